@@ -6083,6 +6083,9 @@ components:
         from_ms: {type: integer}
         to_ms: {type: integer}
         text: {type: string}
+        partial:
+          type: boolean
+          description: "only the checks that the text names were left out, as is usual on a busy server"
     InFlight:
       type: object
       patternProperties:

@@ -77,6 +77,8 @@ type Gap struct {
 	From int64  `json:"from_ms"`
 	To   int64  `json:"to_ms"`
 	Text string `json:"text"`
+	// Partial means that only the checks that Text names were left out, as is usual on a busy server.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // Cover extends the fact's time to include a range.

@@ -222,7 +222,8 @@ func (all Slots) Gaps(nodes []string, from, to int64) []Gap {
 			}
 		}
 		if missing.To != 0 {
-			gaps = append(gaps, Gap{missing.From, missing.To, "Records of the disk and the connections of " + nodeName(node) + " are missing."})
+			text := "Records of the disk and the connections of " + nodeName(node) + " are missing."
+			gaps = append(gaps, Gap{From: missing.From, To: missing.To, Text: text})
 		}
 	}
 	return gaps

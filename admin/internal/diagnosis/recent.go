@@ -23,7 +23,7 @@ type review struct {
 	deadlocked map[string][]recent.Occurrence // by key
 
 	holds                                      []*hold
-	holdsOfKey, holdsOfProgram, holdsOfPattern map[string][]*hold
+	holdsOfJob, holdsOfProgram, holdsOfPattern map[string][]*hold
 }
 
 // ReviewOf reports what went wrong or changed in a time range, and which records of that time are missing.

@@ -113,6 +113,9 @@ func actionFact(title, did string, list []action) recent.Fact {
 	}
 	f.Title, f.Place, f.Unit, f.Neutral = title, list[0].Reason, "time", true
 	f.Summary = recent.AnAdmin + " " + did + "."
+	if lastOf(list).Outcome == audit.Unknown {
+		f.Summary += " The server couldn't confirm that it took effect."
+	}
 	addAdmins(&f, list)
 	f.Keys = slices.DeleteFunc(namesIn(list, func(a action) string { return a.key }), func(key string) bool { return key == "" })
 	if len(f.Keys) > 0 {
@@ -127,13 +130,19 @@ func actionFact(title, did string, list []action) recent.Fact {
 
 // addAdmins adds who carried out some actions, and the last reason.
 func addAdmins(f *recent.Fact, list []action) {
-	f.Admins = namesIn(list, func(a action) string { return a.User })
+	f.Admins = union(nil, namesIn(list, func(a action) string { return a.User }))
 	if len(list) > 0 && lastOf(list).Reason != "" {
 		f.Summary += fmt.Sprintf(" The reason was %q.", lastOf(list).Reason)
 	}
 }
 
-func (v *review) pauseFact(list []action) recent.Fact {
+// pauseFact reports the pauses with one reason. If some are still in effect, its summary describes only those.
+func (v *review) pauseFact(all []action) recent.Fact {
+	list := filtered(all, func(a action) bool { return a.To == v.past.Now })
+	goesOn := len(list) > 0
+	if !goesOn {
+		list = all
+	}
 	var longest int64
 	skipped := 0
 	for _, a := range list {
@@ -144,11 +153,13 @@ func (v *review) pauseFact(list []action) recent.Fact {
 	}
 	keys := namesIn(list, func(a action) string { return a.key })
 	did := fmt.Sprintf("paused %s for %s", recent.List(keys), spokenMillis(longest))
-	goesOn := slices.ContainsFunc(list, func(a action) bool { return a.To == v.past.Now })
-	if goesOn {
+	switch {
+	case goesOn:
 		did = fmt.Sprintf("paused %s %s ago", recent.List(keys), spokenMillis(longest))
+	case len(list) > 1:
+		did = fmt.Sprintf("paused %s for up to %s", recent.List(keys), spokenMillis(longest))
 	}
-	f := actionFact("Job paused", did+soSkipped(skipped), list)
+	f := actionFact("Job paused", did+soSkipped(skipped), all)
 	f.Kind, f.Unit, f.Current = "job", "", goesOn
 	f.Detail = "A paused job doesn't trigger alerts."
 	f.LinkTo("Show the job", "job", "key", keys[0])

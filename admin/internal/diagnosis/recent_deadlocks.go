@@ -58,7 +58,7 @@ func (v *review) addDeadlocks() {
 			f.Keys, f.Programs = union(f.Keys, namesIn(steps, keyOf)), union(f.Programs, namesIn(steps, programOf))
 		}
 		for _, step := range stepsOf(last) {
-			if h := longestHold(v.holdsOfKey[step.Key], timeOf(last).From, timeOf(last).To); h != nil && h.Source != "" {
+			if h := longestHold(v.holdsOfKey(step.Key), timeOf(last).From, timeOf(last).To); h != nil && h.Source != "" {
 				f.Detail += "\n" + v.holdStory(h)
 			}
 		}

@@ -11,9 +11,14 @@ import (
 )
 
 const (
-	// Errors are a problem if manyErrors of them happen within errorWindow holds of one client or one key. Fewer are part of most programs.
+	// Errors are a problem if manyErrors of them happen within errorWindow holds of one client, key or program.
 	manyErrors  = 8
 	errorWindow = 16
+	// Errors are routine in a program if they always end routineShare of its holds, as declined payments do. Short bursts then happen
+	// by chance, so the share must rise by routineMargin for routineWindow holds.
+	routineShare  = 0.02
+	routineMargin = 0.5
+	routineWindow = 48
 	// errorsGoOn is how long after the last error the problem counts as current.
 	errorsGoOn = 20 * time.Second
 )
@@ -59,9 +64,26 @@ func (v *review) errorFacts(all []*hold) []recent.Fact {
 	return []recent.Fact{f}
 }
 
+// usualErrorShare returns the share of failed holds in the quarter of a list that has the fewest.
+func usualErrorShare(all []*hold) float64 {
+	const parts = 4
+	lowest := 1.0
+	for i := range parts {
+		part := all[i*len(all)/parts : (i+1)*len(all)/parts]
+		lowest = min(lowest, float64(len(filtered(part, (*hold).failed)))/float64(max(1, len(part))))
+	}
+	return lowest
+}
+
+// frequentErrors returns the holds that begin or end a burst of errors.
 func frequentErrors(all []*hold) map[*hold]bool {
+	many, window := manyErrors, errorWindow
+	if usual := usualErrorShare(all); usual >= routineShare {
+		window = min(routineWindow, len(all))
+		many = max(manyErrors, int(float64(window)*min(1, usual+routineMargin)))
+	}
 	isFrequent := map[*hold]bool{}
-	for _, nameOf := range []func(*hold) string{clientOfHold, keyOfHold} {
+	for _, nameOf := range []func(*hold) string{clientOfHold, keyOfHold, programOfHold} {
 		for _, list := range groupBy(all, nameOf) {
 			var failed []int
 			for i, h := range list {
@@ -69,8 +91,8 @@ func frequentErrors(all []*hold) map[*hold]bool {
 					failed = append(failed, i)
 				}
 			}
-			for ; len(failed) >= manyErrors; failed = failed[1:] {
-				if first, last := failed[0], failed[manyErrors-1]; last-first < errorWindow {
+			for ; len(failed) >= many; failed = failed[1:] {
+				if first, last := failed[0], failed[many-1]; last-first < window {
 					isFrequent[list[first]], isFrequent[list[last]] = true, true
 				}
 			}
@@ -88,7 +110,7 @@ func whatErrorsShare(failed, all []*hold) (text string) {
 	ofKey := len(groupBy(failed, keyOfHold)[key])
 	if 2*ofKey > len(failed) && grouping.IsPattern(failed[0].pattern) {
 		text += fmt.Sprintf(" The same key, %s, failed %d times.", key, ofKey)
-		if len(namesIn(all, keyOfHold)) == 1 {
+		if allShare(all, keyOfHold) {
 			text += " The program acquired no other such key meanwhile."
 		}
 	}

@@ -36,26 +36,41 @@ func sourceOfHold(h *hold) string  { return h.Source }
 func (v *review) indexHolds() {
 	programs, patterns := map[string]string{}, map[use]string{}
 	holds := make([]hold, len(v.past.Holds))
-	v.holds, v.holdsOfKey = make([]*hold, len(holds)), make(map[string][]*hold, len(holds))
+	v.holds = make([]*hold, len(holds))
 	for i, h := range v.past.Holds {
-		if programs[h.Client] == "" {
-			programs[h.Client] = grouping.Program(h.Client)
+		program, isKnown := programs[h.Client]
+		if !isKnown {
+			program = grouping.Program(h.Client)
+			programs[h.Client] = program
 		}
-		plain := use{programs[h.Client], v.plainPattern(h.Key)}
-		if patterns[plain] == "" {
-			patterns[plain] = v.patternFor(plain.program, h.Key)
+		plain := use{program, v.plainPattern(h.Key)}
+		pattern, isKnown := patterns[plain]
+		if !isKnown {
+			pattern = v.patternFor(program, h.Key)
+			patterns[plain] = pattern
 		}
-		holds[i] = hold{h, use{plain.program, patterns[plain]}}
+		holds[i] = hold{h, use{program, pattern}}
 		v.holds[i] = &holds[i]
-		v.holdsOfKey[h.Key] = append(v.holdsOfKey[h.Key], v.holds[i])
 	}
+	v.holdsOfJob = groupBy(filtered(v.holds, func(h *hold) bool { return v.past.Jobs[h.Key] != nil }), keyOfHold)
 	v.holdsOfProgram = groupBy(v.holds, programOfHold)
 	v.holdsOfPattern = groupBy(v.holds, patternOfHold)
 }
 
-// addHolds adds what only the single holds show.
+// holdsOfKey returns a key's holds. Apart from jobs, a review asks about so few keys that an index would cost more than it saves.
+func (v *review) holdsOfKey(key string) []*hold {
+	if v.past.Jobs[key] != nil {
+		return v.holdsOfJob[key]
+	}
+	return filtered(v.holds, func(h *hold) bool { return h.Key == key })
+}
+
+// addHolds adds what only the individual holds show.
 func (v *review) addHolds() {
-	v.addGap(v.From, v.past.HoldsSince, "Holds weren't checked for errors and changed settings.")
+	if since := v.past.HoldsSince; since > v.From {
+		const text = "Only the newest holds are checked for application errors, changed settings and misspelled keys."
+		v.Gaps = append(v.Gaps, recent.Gap{From: v.From, To: min(since, v.To), Text: text, Partial: true})
+	}
 	var facts []recent.Fact
 	for _, list := range v.holdsOfPattern {
 		facts = append(facts, newProgramFacts(list)...)
@@ -89,7 +104,8 @@ func (v *review) addLongHolds() {
 		}
 		f := holdsFact("requests", "Long hold", []*hold{h})
 		f.Neutral, f.Summary = true, v.holdStory(h)
-		if later := endedIn(v.holdsOfKey[h.Key], h.To+1, v.past.Now); len(later) > 0 {
+		later := filtered(endedIn(all, h.To+1, v.past.Now), func(other *hold) bool { return other.Key == h.Key })
+		if len(later) > 0 {
 			f.Detail = recent.Count(len(later), "hold") + " followed. " + whoAcquired(later)
 		}
 		facts = append(facts, f)
@@ -100,13 +116,16 @@ func (v *review) addLongHolds() {
 // addNewest adds the newest facts of each title that reach into the range, and notes a gap if it leaves out a problem.
 func (v *review) addNewest(facts []recent.Fact) {
 	slices.SortFunc(facts, func(x, y recent.Fact) int { return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Place, y.Place)) })
-	listed := map[string]int{}
+	places, isListed := map[string]int{}, map[string]bool{}
 	var unlisted recent.Fact
 	for _, f := range facts {
 		switch {
 		case !f.HappenedIn(v.From, v.To):
-		case listed[f.Title] < maxPlaces:
-			listed[f.Title]++
+		case isListed[f.ID()]:
+			v.addOrJoin(f)
+		case places[f.Title] < maxPlaces:
+			places[f.Title]++
+			isListed[f.ID()] = true
 			f.Headline = f.Title + ": " + f.Where
 			v.addOrJoin(f)
 		case !f.Neutral:
@@ -116,11 +135,16 @@ func (v *review) addNewest(facts []recent.Fact) {
 	v.addGap(unlisted.From, unlisted.To, "There were more problems than can be listed. Choose a shorter time range.")
 }
 
+// groupBy keeps the order within each group. It adds neighbors with the same name at once, because most lists have few names.
 func groupBy[T any, K comparable](list []T, nameOf func(T) K) map[K][]T {
 	groups := map[K][]T{}
-	for _, element := range list {
-		name := nameOf(element)
-		groups[name] = append(groups[name], element)
+	for len(list) > 0 {
+		name, n := nameOf(list[0]), 1
+		for n < len(list) && nameOf(list[n]) == name {
+			n++
+		}
+		groups[name] = append(groups[name], list[:n]...)
+		list = list[n:]
 	}
 	return groups
 }
@@ -132,6 +156,11 @@ func filtered[T any](list []T, isWanted func(T) bool) (wanted []T) {
 		}
 	}
 	return wanted
+}
+
+// allShare reports whether all holds have the same name.
+func allShare(list []*hold, nameOf func(*hold) string) bool {
+	return !slices.ContainsFunc(list, func(h *hold) bool { return nameOf(h) != nameOf(list[0]) })
 }
 
 // inOrder returns groups of holds in the order of their first ones.
@@ -173,11 +202,11 @@ func holdsFact(kind, title string, list []*hold) recent.Fact {
 	f.Name(title, last.pattern, "hold")
 	f.Place += " " + last.program
 	f.Who, f.Programs, f.Keys = last.program, []string{last.program}, []string{last.pattern}
-	if len(namesIn(list, clientOfHold)) == 1 {
+	if allShare(list, clientOfHold) {
 		f.Who = clientOfHold(last)
 	}
 	example := last.evidence()
-	if len(namesIn(list, keyOfHold)) == 1 {
+	if allShare(list, keyOfHold) {
 		f.Where, f.Keys = last.Key, []string{last.Key}
 		example = recent.Occurrence{From: f.From, To: f.To}.Evidence(showHolders, "key", "key", last.Key)
 	}

@@ -228,3 +228,21 @@ func BenchmarkReviewOfHolds(b *testing.B) {
 		ReviewOf(p)
 	}
 }
+
+func TestTimeoutsAfterARolloutHintAtALowerWaitLimit(t *testing.T) {
+	for _, c := range []struct {
+		waited, rollout int64
+		want            bool
+	}{{900, atSecond(60), true}, {100, atSecond(60), false}, {900, 0, false}} {
+		p := newHour()
+		p.work("web shop[1]", 0, 10, func(_ int, h *history.Hold) { h.Waited = c.waited })
+		p.Others.Events = []history.Event{{
+			At: 1000 * atSecond(70), Kind: events.Timeout, Key: "order:1", Client: "web shop[2]", Details: &events.Details{WaitLimit: 100},
+		}}
+		span := requests.Span{From: atSecond(60), To: atSecond(90)}
+		p.Requests.Changes = []requests.Change{{Span: span, Kind: "failed", Program: "web shop", Pattern: "order:*", Rollout: c.rollout}}
+		if got := ReviewOf(p).Facts[0].Detail; strings.Contains(got, "the wait limit may have been lowered") != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}

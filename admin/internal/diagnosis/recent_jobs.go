@@ -136,7 +136,7 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncid
 		f.Summary = "The job had no success within its limit of " + recent.Spoken(p.Overdue) + "."
 	case jobs.Missed:
 		f.Summary = "The job was started, but didn't get its lock. That lasted " + lasted + "."
-		if h := longestHold(v.holdsOfKey[p.Key], in.From, in.From+earlyStart); h != nil {
+		if h := longestHold(v.holdsOfKey(p.Key), in.From, in.From+earlyStart); h != nil {
 			f.Summary += fmt.Sprintf(" %s held it for %s.", clientOfHold(h), spokenMillis(h.Length()))
 		}
 	}

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
@@ -97,55 +95,4 @@ func (c keyChange) fact(changed, old []*hold) recent.Fact {
 	}
 	f.Detail = whoAcquired(changed) + " One key was " + changed[0].Key + "." + whatRemained(c.dropped, changed, old)
 	return f
-}
-
-// spellingFacts reports the clients that held two spellings of one key at the same time.
-func (v *review) spellingFacts() (facts []recent.Fact) {
-	previous, rivals := make(map[string]*hold, len(v.holdsOfKey)), map[*hold]*hold{}
-	var list []*hold
-	for _, h := range endedIn(v.holds, v.From, v.To) {
-		meaning := meaningOf(h.Key)
-		other := previous[meaning]
-		previous[meaning] = h
-		overlaps := other != nil && other.Key != h.Key && other.To > h.From
-		if overlaps && !v.hasRecentlyHeld(h, other.Key) && !v.hasRecentlyHeld(other, h.Key) {
-			rivals[h] = other
-			list = append(list, h)
-		}
-	}
-	patternsOf := func(h *hold) string {
-		return min(h.pattern, rivals[h].pattern) + " " + max(h.pattern, rivals[h].pattern)
-	}
-	for place, overlapping := range groupBy(list, patternsOf) {
-		f, last := holdsFact("spelling", "One key, two spellings", overlapping), lastOf(overlapping)
-		other := rivals[last]
-		f.Place, f.Unit = place, "overlap"
-		f.Keys, f.Programs = union(f.Keys, []string{other.pattern}), union(f.Programs, []string{other.program})
-		f.Summary = fmt.Sprintf("Two clients held %s and %s at the same time. Different keys don't exclude each other.", other.Key, last.Key)
-		f.Detail = v.holdStory(other) + "\n" + v.holdStory(last)
-		facts = append(facts, f)
-	}
-	return facts
-}
-
-// hasRecentlyHeld reports whether a hold's process is among another key's last holders. It then means different things by the two keys.
-func (v *review) hasRecentlyHeld(h *hold, key string) bool {
-	list := v.holdsOfKey[key]
-	return slices.ContainsFunc(list[max(0, len(list)-comparedHolds):], func(other *hold) bool { return other.Client == h.Client })
-}
-
-// meaningOf returns a key without its case, separators and leading zeros. With exactly one number, the order of its words is ignored too.
-func meaningOf(key string) string {
-	words := strings.FieldsFunc(strings.ToLower(key), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-	numbers := 0
-	for i, word := range words {
-		if strings.ContainsFunc(word, unicode.IsDigit) {
-			words[i] = strings.TrimLeft(word, "0")
-			numbers++
-		}
-	}
-	if numbers == 1 {
-		slices.Sort(words)
-	}
-	return strings.Join(words, " ")
 }

@@ -42,7 +42,7 @@ func (v *review) addLongWaits() {
 		f.Summary = "Up to " + spokenMillis(longest.Waited) + causeOf(longest) + "."
 		f.Headline = "Clients waited a long time for " + keysOf(&f)
 		f.Detail = waitStory(longest)
-		if h := longestHold(v.holdsOfKey[longest.Key], timeOf(longest).From, timeOf(longest).To-handOverSlack); h != nil {
+		if h := longestHold(v.holdsOfKey(longest.Key), timeOf(longest).From, timeOf(longest).To-handOverSlack); h != nil {
 			f.Detail += longestHoldLabel + v.holdStory(h)
 		}
 		f.Links = append(f.Links, waitEvidence(longest))

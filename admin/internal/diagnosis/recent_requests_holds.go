@@ -30,7 +30,7 @@ func (v *review) addHoldEvidence(f *recent.Fact, main requests.Change) {
 
 	rivals := v.holdsOfPattern[main.Pattern]
 	if main.Key != "" {
-		rivals = v.holdsOfKey[main.Key]
+		rivals = v.holdsOfKey(main.Key)
 	}
 	if h := longestHold(rivals, main.From, main.To); h != nil {
 		f.Detail += longestHoldLabel + v.holdStory(h)

@@ -58,7 +58,7 @@ func (v *review) pastOf(j *jobs.Status) *jobPast {
 	isRecorded := func(token uint64) bool {
 		return slices.ContainsFunc(recorded, func(r run) bool { return r.token == token })
 	}
-	for _, h := range v.holdsOfKey[j.Key] {
+	for _, h := range v.holdsOfKey(j.Key) {
 		switch {
 		case isRecorded(h.Token):
 		case isForgotten(h.From) && commandOf(h.Client) == commandOf(cmp.Or(j.LastSuccess.Holder, j.LastFailure.Holder)):

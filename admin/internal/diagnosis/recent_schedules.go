@@ -46,7 +46,7 @@ func (v *review) gapStory(p *jobPast, gap recent.Occurrence) string {
 	if h := longestHold(p.otherHolds, gap.From, gap.To); h != nil {
 		lines = append(lines, v.holdStory(h))
 	}
-	if earlier := endedIn(v.holdsOfKey[p.Key], 0, gap.From+earlyStart); len(earlier) > 0 {
+	if earlier := endedIn(v.holdsOfKey(p.Key), 0, gap.From+earlyStart); len(earlier) > 0 {
 		if h := lastOf(earlier); h.Cooldown > 0 && h.To+h.Cooldown > gap.From+earlyStart {
 			lines = append(lines, v.holdStory(h))
 		}
@@ -62,7 +62,7 @@ func (v *review) gapStory(p *jobPast, gap recent.Occurrence) string {
 // delayFacts reports the runs that had to wait long for their lock.
 func (v *review) delayFacts(p *jobPast) []recent.Fact {
 	var waits []recent.Occurrence
-	for _, h := range endedIn(v.holdsOfKey[p.Key], v.From, v.past.Now) {
+	for _, h := range endedIn(v.holdsOfKey(p.Key), v.From, v.past.Now) {
 		if h.Waited >= longRunMargin.Milliseconds() && !slices.Contains(p.otherHolds, h) {
 			waits = append(waits, recent.Occurrence{From: h.From - h.Waited, To: h.From, Count: 1})
 		}
@@ -73,7 +73,7 @@ func (v *review) delayFacts(p *jobPast) []recent.Fact {
 	f := jobFact(p.Status, "Run delayed", waits...)
 	longest := slices.MaxFunc(waits, func(x, y recent.Occurrence) int { return cmp.Compare(x.To-x.From, y.To-y.From) })
 	f.Unit, f.Summary = "run", "The job waited up to "+spokenMillis(longest.To-longest.From)+" for its lock."
-	if h := longestHold(v.holdsOfKey[p.Key], longest.From, longest.To-earlyStart); h != nil {
+	if h := longestHold(v.holdsOfKey(p.Key), longest.From, longest.To-earlyStart); h != nil {
 		f.Detail = v.holdStory(h)
 	}
 	return []recent.Fact{f}
@@ -106,6 +106,7 @@ func scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
 	for _, old := range j.Replaced {
 		if next.ID != 0 {
 			f := jobFact(j, "Schedule changed", moment(next.Since))
+			f.Where = f.Place
 			f.Place += " " + decimal(next.ID)
 			f.Summary = "The schedule changed from " + planText(&old) + " to " + planText(&next) + "."
 			facts = append(facts, f)

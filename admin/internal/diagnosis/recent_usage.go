@@ -50,10 +50,10 @@ func slotsText(slots int64) string {
 // settingFacts reports the settings that changed among the holds of one program and pattern.
 func settingFacts(all []*hold) (facts []recent.Fact) {
 	for _, s := range settings {
-		known := filtered(all, func(h *hold) bool { return s.valueOf(h) != 0 })
-		if !slices.ContainsFunc(known, func(h *hold) bool { return s.valueOf(h) != s.valueOf(known[0]) }) {
+		if !s.varies(all) {
 			continue
 		}
+		known := filtered(all, func(h *hold) bool { return s.valueOf(h) != 0 })
 		byValue := groupBy(known, s.valueOf)
 		if len(byValue) > maxValues {
 			continue
@@ -69,6 +69,20 @@ func settingFacts(all []*hold) (facts []recent.Fact) {
 		}
 	}
 	return facts
+}
+
+// varies reports whether some holds show more than one value.
+func (s *setting) varies(list []*hold) bool {
+	var last int64
+	for _, h := range list {
+		switch value := s.valueOf(h); {
+		case last == 0:
+			last = value
+		case value != 0 && value != last:
+			return true
+		}
+	}
+	return false
 }
 
 // replaces reports whether some clients switched from one kind of hold to another, as opposed to using both, like readers that also write.

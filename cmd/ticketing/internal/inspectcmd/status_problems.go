@@ -94,10 +94,21 @@ func (h *lastHour) printProblems(w io.Writer, zone *time.Location) {
 	if len(changes) > maxStatusChanges {
 		printBeside(w, "", fmt.Sprintf("The console lists %d more.", len(changes)-maxStatusChanges))
 	}
-	if len(h.Gaps) > 0 {
-		fmt.Fprintf(w, "\nNOT KNOWN (%s)\n", zoneName)
+	unknown := slices.DeleteFunc(slices.Clone(h.Gaps), func(g recent.Gap) bool { return g.Partial })
+	partial := slices.DeleteFunc(slices.Clone(h.Gaps), func(g recent.Gap) bool { return !g.Partial })
+	printRecordGaps(w, "NOT KNOWN ("+zoneName+")", unknown, clock)
+	heading := "PARTLY CHECKED (" + zoneName + ")"
+	if len(problems) == 0 {
+		heading = "NO PROBLEMS FOUND IN THE LAST HOUR, " + heading
 	}
-	for _, g := range h.Gaps {
+	printRecordGaps(w, heading, partial, clock)
+}
+
+func printRecordGaps(w io.Writer, heading string, gaps []recent.Gap, clock func(ms int64) string) {
+	if len(gaps) > 0 {
+		fmt.Fprintf(w, "\n%s\n", heading)
+	}
+	for _, g := range gaps {
 		printBeside(w, clock(g.From), "to "+clock(g.To)+": "+g.Text)
 	}
 }

@@ -39,3 +39,13 @@ NOT KNOWN (UTC)
 		t.Errorf("got:%s\nwant:%s", &got, want)
 	}
 }
+
+func TestStatusOfABusyHealthyServerSaysWhatWasNotChecked(t *testing.T) {
+	h := lastHour{Gaps: []recent.Gap{{To: 5000, Text: "Holds weren't checked.", Partial: true}}}
+	var got strings.Builder
+	h.printProblems(&got, time.UTC)
+	want := "\nNO PROBLEMS FOUND IN THE LAST HOUR, PARTLY CHECKED (UTC)\n00:00:00  to 00:00:05: Holds weren't checked.\n"
+	if got.String() != want {
+		t.Errorf("got:%s\nwant:%s", &got, want)
+	}
+}

@@ -66,7 +66,7 @@ export function ProblemList({ of: { data: list, problem } }) {
     <header>
       <h2 id="problems">Problems</h2>
       ${problems.length > 0 && isCurrent && html`<span class="tally">${tally}</span>`}
-      ${isClear && html`<${AllClear} hasGaps=${list.gaps.length > 0} />`}
+      ${isClear && html`<${AllClear} gaps=${list.gaps} />`}
       ${!isCurrent && html`<span class="not-known"><${Badge}>out of date<//> The leader is not responding.</span>`}
       ${beginsLate && html`<span class="muted">The records begin at <${Time} at=${list.from_ms} />.</span>`}
       <a class="more" href=${href('/history')}>Show all events</a>
@@ -80,11 +80,13 @@ export function ProblemList({ of: { data: list, problem } }) {
   </section>`;
 }
 
-/** @param {{hasGaps: boolean}} props */
-function AllClear({ hasGaps }) {
+/** @param {{gaps: Api.RecordGap[]}} props */
+function AllClear({ gaps }) {
   const where = chosenTeam() ? ' in your namespaces' : '';
-  if (hasGaps) return html`<span>None${where} now, and none in the records that exist.</span>`;
-  return html`<span class="all-clear"><${Badge} kind="ok">No problems${where}<//></span>`;
+  const found = gaps.length > 0 ? ' found' : '';
+  const lacksRecords = gaps.some((gap) => !gap.partial);
+  if (lacksRecords) return html`<span>None${where} now, and none in the records that exist.</span>`;
+  return html`<span class="all-clear"><${Badge} kind="ok">No problems${found}${where}<//></span>`;
 }
 
 function Headings() {
