@@ -246,3 +246,41 @@ func TestTimeoutsAfterARolloutHintAtALowerWaitLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestABriefBurstOfErrorsNamesItsClientKeyAndRollout(t *testing.T) {
+	p := newHour()
+	p.work("web-1 shop[1]", 0, 900, nil)
+	p.work("web-2 shop[1]", 600, 600+manyErrors, func(_ int, h *history.Hold) { h.Key, h.Errored = "order:7", true })
+	p.Requests.Rollouts = []requests.Rollout{{Program: "web-* shop", At: atSecond(590)}}
+	f := ReviewOf(p).Facts[0]
+	if f.Neutral || f.Who != "web-2 shop" || f.Where != "order:7" || !strings.HasSuffix(f.Summary, "It began after a rollout.") {
+		t.Errorf("got %+v", f)
+	}
+}
+
+func TestAnExpirySaysWhetherItsProcessWentOn(t *testing.T) {
+	for later, want := range map[string]string{
+		"web-1 shop[1]": "the same name and ID", "web-1 shop[2]": "another one on its host", "web-2 shop[1]": "no later hold",
+	} {
+		p := newHour()
+		p.Lost.Events = []history.Event{{At: 1000 * atSecond(60), Kind: events.Expired, Key: "order:1", Client: "web-1 shop[1]"}}
+		p.work(later, 70, 80, nil)
+		if got := ReviewOf(p).Facts[0].Detail; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestLongWaitsOfTwoPodsComeFirstAndNameTheirProgram(t *testing.T) {
+	p := newHour()
+	p.Others.Events = []history.Event{{At: 1000 * atSecond(3000), Kind: events.Action, Text: "drain, done: "}}
+	for client, second := range map[string]int{"web-1 shop": 60, "web-2 shop": 2000} {
+		span := requests.Span{From: atSecond(second), To: atSecond(second + 30)}
+		c := requests.Change{Span: span, Kind: "wait", Program: "web-* shop", Client: client, Pattern: "order:*", Harmful: true}
+		p.Requests.Changes = append(p.Requests.Changes, c)
+	}
+	wantRows(t, p, "!Long waits", "Node drained")
+	if who := changeFacts(p.Requests.Changes)[0].Who; who != "web-* shop" {
+		t.Errorf("the row blames %q", who)
+	}
+}

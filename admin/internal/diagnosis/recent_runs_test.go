@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // jobTime is atSecond in the form that jobs' records use.
@@ -107,4 +108,16 @@ func TestACurrentPauseIsNotDatedByAnEarlierOne(t *testing.T) {
 	wantRows(t, p, "Job paused: An admin paused sync 30 s ago, so 1 run was skipped.")
 	pause.Until = jobTime(3580)
 	wantRows(t, p, "Job paused: An admin paused sync for up to 2 min, so 2 runs were skipped.")
+}
+
+func TestAWatchedJobsOlderRunsComeFromTheStoredRuns(t *testing.T) {
+	p := hourOfJob(map[int]int64{5: 30_000})
+	stored := make([]runs.Run, len(p.Holds))
+	for i, h := range p.Holds {
+		r := &stored[i]
+		r.Watched, r.Start, r.End, r.Token, r.Client, r.Ending = true, h.From, h.To, h.Token, h.Client, lock.Succeeded
+	}
+	p.Holds, p.Jobs["sync"].OnlyWatched = nil, true
+	p.RunsOf = func(string) []runs.Run { return stored }
+	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s.")
 }

@@ -2,10 +2,8 @@ package diagnosis
 
 import (
 	"fmt"
-	"hash/maphash"
 	"slices"
 	"strings"
-	"sync"
 	"unicode"
 
 	"github.com/ticketing-io/ticketing/internal/recent"
@@ -15,18 +13,22 @@ import (
 func (v *review) spellingFacts() (facts []recent.Fact) {
 	inRange := endedIn(v.holds, v.From, v.To)
 	previous, rivals := make(map[uint64]*hold, len(inRange)), map[*hold]*hold{}
-	used := sync.OnceValue(v.usedNames)
 	var list []*hold
 	for _, h := range inRange {
 		hash := hashOfWords(h.Key)
 		other := previous[hash]
 		previous[hash] = h
 		overlaps := other != nil && other.Key != h.Key && other.To > h.From
-		if overlaps && mayMeanOneKey(h, other) && !used().hasBoth(h, other) && !used().hasBoth(other, h) {
+		if overlaps && mayMeanOneKey(h, other) {
 			rivals[h] = other
 			list = append(list, h)
 		}
 	}
+	if len(list) == 0 {
+		return nil
+	}
+	used := v.usedNames()
+	list = slices.DeleteFunc(list, func(h *hold) bool { return used.hasBoth(h, rivals[h]) || used.hasBoth(rivals[h], h) })
 	patternsOf := func(h *hold) string {
 		return min(h.pattern, rivals[h].pattern) + " " + max(h.pattern, rivals[h].pattern)
 	}
@@ -91,10 +93,16 @@ func wordsOf(key string) []string {
 
 // hashOfWords is the same for keys that have the same wordsOf, in any order. It runs for every hold, so it avoids building that list.
 func hashOfWords(key string) (sum uint64) {
-	for word := range strings.FieldsFuncSeq(strings.ToLower(key), isSeparator) {
-		sum += maphash.String(wordSeed, strings.TrimLeft(word, "0"))
+	const fnvPrime = 1099511628211
+	var word uint64
+	for _, r := range key {
+		isLeadingZero := r == '0' && word == 0
+		switch {
+		case isSeparator(r):
+			sum, word = sum+word*word, 0 // without the square, "1:4" and "2:3" would have the same sum
+		case !isLeadingZero:
+			word = (word ^ uint64(unicode.ToLower(r))) * fnvPrime
+		}
 	}
-	return sum
+	return sum + word*word
 }
-
-var wordSeed = maphash.MakeSeed()

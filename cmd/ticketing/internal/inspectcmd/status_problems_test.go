@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 func TestStatusPrintsTheRowsOfOverviewWithWholeKeys(t *testing.T) {
