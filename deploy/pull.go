@@ -3,6 +3,7 @@ package deploy
 import (
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,7 +25,8 @@ type PullOptions struct {
 	// Now and Version are as in Options.
 	Now     time.Time
 	Version string
-	// Cert and Key are an operator's certificate and key in PEM form. A new bundle gets a copy if they belong to one of its admins.
+	// Cert and Key are an operator's certificate and key in PEM form. They are copied into a new bundle,
+	// and replace that operator's local files if those no longer work.
 	Cert, Key []byte
 }
 
@@ -132,41 +134,51 @@ func unusableDescription(cause error) error {
 // keepOperators keeps the local operator certificates that the nodes still accept. If a colleague has renewed one,
 // only that colleague has the new key.
 func (p *puller) keepOperators() {
-	trusted := poolOf(p.keep.trustedCAs(ClusterCA))
 	for _, a := range p.s.Admins {
 		certFile, keyFile := adminDir(a.Name)+"/operator.pem", adminDir(a.Name)+"/operator-key.pem"
 		cert, key := p.local.text(certFile), p.local.text(keyFile)
-		if len(p.local.Files) == 0 {
+		hasUnusableKey := key != nil && p.acceptedOperator(a.Name, cert, key) == nil
+		if len(p.local.Files) == 0 || hasUnusableKey {
 			cert, key = p.Cert, p.Key
 		}
-		pair, err := tls.X509KeyPair(cert, key)
-		if err != nil {
-			continue
-		}
-		want := p.s.operatorLeaf(a.Name)
-		isAccepted := want.fits(pair.Leaf, trusted, p.Now) && !p.d.Revision.Withdrawn.Covers(a.Name, pair.Leaf.NotBefore)
-		if !isAccepted {
+		accepted := p.acceptedOperator(a.Name, cert, key)
+		if accepted == nil {
 			continue
 		}
 
-		described, err := parseCertificates(p.keep.text(certFile))
-		if err == nil && described[0].NotBefore.After(pair.Leaf.NotBefore) {
-			p.notes = append(p.notes, Note{certFile, "still works, but was renewed: get the new certificate and key from the admin who did that"})
+		described := p.keep.operator(a.Name)
+		if described != nil && described.NotBefore.After(accepted.NotBefore) {
+			const text = "still works, but was renewed: replace it and its key with the files from the admin who did that"
+			p.notes = append(p.notes, Note{certFile, text})
 		}
 		p.keep.put(certFile, modeOpen, onlyCertificates(cert))
 		p.keep.put(keyFile, modeSecret, key)
 	}
 }
 
+// acceptedOperator returns an admin's certificate if it matches the key and the nodes accept it, or else nil.
+func (p *puller) acceptedOperator(name string, cert, key []byte) *x509.Certificate {
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return nil
+	}
+	want := p.s.operatorLeaf(name)
+	isValid := want.fits(pair.Leaf, poolOf(p.keep.trustedCAs(ClusterCA)), p.Now)
+	if !isValid || p.d.Revision.Withdrawn.Covers(name, pair.Leaf.NotBefore) {
+		return nil
+	}
+	return pair.Leaf
+}
+
 // keepKey keeps a local key if a certificate in its directory matches it. A CA's files change their names during its rotation.
 func (p *puller) keepKey(name string) {
 	key := p.local.text(name)
-	for file, cert := range p.d.Files {
+	for file := range p.d.Files {
 		stem, isCertificate := strings.CutSuffix(file, ".pem")
 		if !isCertificate || path.Dir(file) != path.Dir(name) {
 			continue
 		}
-		if _, err := tls.X509KeyPair([]byte(cert), key); err == nil {
+		if _, err := tls.X509KeyPair(p.keep.text(file), key); err == nil {
 			p.keep.put(stem+keySuffix, modeSecret, key)
 		}
 	}

@@ -274,6 +274,39 @@ func TestPullAfterAColleagueReplacedCertificates(t *testing.T) {
 	}
 }
 
+func TestPullReplacesAWithdrawnOperatorKeyWithTheGivenOne(t *testing.T) {
+	t.Parallel()
+	const cert, key = "admins/bob/operator.pem", "admins/bob/operator-key.pem"
+	first := render(t, teamSpec(TargetSystemd), Options{})
+	rotated := bundleOf(t)(RotateToken(first, "bob", nextDay))
+	o := PullOptions{Now: nextDay.Now, Cert: rotated.File(cert), Key: rotated.File(key)}
+
+	pulled, err := Pull(first, rotated.File(describedAt), o)
+	if err != nil || !bytes.Equal(pulled.File(key), o.Key) {
+		t.Fatalf("the bundle lacks the new key: %v", err)
+	}
+	wantSetAside(t, first, pulled, key)
+
+	pulled, err = Pull(pull(t, nil, first), rotated.File(describedAt), o)
+	if err != nil || pulled.File(key) != nil {
+		t.Errorf("a key that is kept outside the bundle was copied into it: %v", err)
+	}
+}
+
+func TestSummaryNamesACompanyCAWithoutPrintingIt(t *testing.T) {
+	t.Parallel()
+	s := teamSpec("")
+	first := render(t, s, Options{})
+	trusting := func(ca string) *Bundle {
+		s.Outbound = &Outbound{CA: string(first.File(caFile(ca, "")))}
+		return render(t, s, Options{Keep: first})
+	}
+	got := Summarize(trusting(ClusterCA), trusting(ServiceCA))
+	if !slices.Equal(got, []string{`replace  outbound.ca = ["CN=orders service CA"]`}) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestAnOversizedDescriptionDoesNotBlockARevocation(t *testing.T) {
 	t.Parallel()
 	s := specOf("a")

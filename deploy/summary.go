@@ -71,8 +71,7 @@ func (b *Bundle) topics() map[string]topic {
 
 	m.Cluster.Clients, m.Cluster.Admins = nil, nil
 	for name, value := range m.Cluster.statements() {
-		text, _ := json.Marshal(value) // the manifest has held it
-		topics[name] = topic{detail: " = " + string(text)}
+		topics[name] = settingTopic(value)
 	}
 	for _, item := range m.Files {
 		isAdded := path.Dir(item.Path) == "." && item.Path != SpecFile
@@ -86,6 +85,21 @@ func (b *Bundle) topics() map[string]topic {
 		}
 	}
 	return topics
+}
+
+// settingTopic returns the topic for a value in cluster.toml. It shows certificates by their subjects.
+func settingTopic(value any) topic {
+	text, _ := value.(string)
+	list, err := parseCertificates([]byte(text))
+	if err != nil {
+		shown, _ := json.Marshal(value) // the manifest has held it
+		return topic{detail: " = " + string(shown)}
+	}
+	var subjects []string
+	for _, cert := range list {
+		subjects = append(subjects, cert.Subject.String())
+	}
+	return topic{detail: fmt.Sprintf(" = %q", subjects), content: text}
 }
 
 // rights describes what a user may do.

@@ -42,6 +42,9 @@ func newGeneratePull(p *cli.Program) *cobra.Command {
 			if err := f.check(cmd); err != nil {
 				return err
 			}
+			if strings.Contains(f.node, "/") {
+				return cli.UsageFault(cmd, errors.New("--node takes a host such as a.example.com, not a URL"))
+			}
 			return bundles.Fault(args[0], f.pull(cmd, p, args[0]))
 		},
 	}
@@ -71,7 +74,8 @@ func (f *pullFlags) pull(cmd *cobra.Command, p *cli.Program, dir string) error {
 		contents, err = local.Contents()
 	case f.from == "" && !canConnect:
 		err = cli.UsageFault(cmd, fmt.Errorf("%s has no bundle yet: to create it, set --node, --cert, --key and --ca", dir))
-	case f.cert != "":
+	}
+	if err == nil && f.cert != "" {
 		o.Cert, o.Key, err = f.readPair()
 	}
 	if err != nil {

@@ -29,6 +29,8 @@ func TestTwoAdminsShareAClusterByPulling(t *testing.T) {
 	h.run("cp locks/clients/app/client.json revoked.json; cp locks/admins/admin/admin-token revoked-token")
 
 	t.Log("they take turns")
+	h.exits(exitcode.Usage, create+" --node https://a.example.com:5280/", "not a URL")
+	h.exits(exitcode.Error, create+" --node a.example.com:5280", "cluster port")
 	h.exits(0, create, "Pulled revision 2", "add      client token app")
 	if keys := h.run("grep -rlE 'PRIVATE KEY-|^tka_' bob/locks"); keys != "bob/locks/admins/bob/operator-key.pem\n" {
 		t.Errorf("bob has the secrets %s", keys)

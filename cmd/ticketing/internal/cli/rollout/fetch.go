@@ -99,7 +99,8 @@ func (f Fetch) reachable(ctx context.Context) (nodes []Node, warnings []string, 
 	if nodes == nil {
 		hint := "Check that the nodes run, and that this machine may connect to them. If they have moved, name one with --node."
 		if all[0].Distrusts() {
-			hint = "If a colleague has replaced the cluster CA, ask for your new files, and name them with --cert, --key and --ca."
+			hint = fmt.Sprintf("Check that this is the node's cluster port, which is %d by default.\n", config.DefaultClusterPort) +
+				"If a colleague has replaced the cluster CA, ask for your new files, and name them with --cert, --key and --ca."
 		}
 		return nil, nil, &Problem{Message: fmt.Sprintf("no node is reachable: %v", all[0].Err), Hint: hint}
 	}

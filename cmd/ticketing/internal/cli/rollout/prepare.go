@@ -98,6 +98,7 @@ func (r *Rollout) Prepare(ctx context.Context) *Plan {
 		p.Refusals = r.checkCertificates(p)
 	}
 	if p.Refusals != nil {
+		r.Bundle.addRevocationAdvice(p.Refusals)
 		return p
 	}
 
@@ -216,6 +217,16 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 
 func (b *Bundle) pullAdvice() string {
 	return "Pull the cluster's revision, and then repeat your change:\nticketing generate pull " + b.Dir
+}
+
+// addRevocationAdvice says how to get an urgent change past refused files. It names two commands, because "render --apply" refuses
+// to change a port back.
+func (b *Bundle) addRevocationAdvice(refusals []Problem) {
+	advice := "\nTo revoke something first, undo only the refused change in the bundle, and run:\n" +
+		fmt.Sprintf("ticketing generate render %[1]s\nticketing apply %[1]s", b.Dir)
+	for i := range refusals {
+		refusals[i].Hint = strings.TrimSpace(refusals[i].Hint + advice)
+	}
 }
 
 // validate lets all reachable members check their files. A new node has no contact with the cluster yet,

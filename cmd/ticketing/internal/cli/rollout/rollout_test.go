@@ -90,6 +90,7 @@ func spoil(name, problem string, change func(w *world, c *fakeNode)) scenario {
 
 var failures = []scenario{
 	spoil("invalid files", "node c rejects its files: rejected\nAsk the node.", func(_ *world, c *fakeNode) { c.rejects = true }),
+	spoil("invalid files hold up a revocation", "To revoke something first, undo", func(_ *world, c *fakeNode) { c.rejects = true }),
 	spoil("an earlier release", "one at a time:\ninstall c --restart", func(_ *world, c *fakeNode) { c.err = ErrOldRelease }),
 	spoil("not allowed", "cluster.allow_apply is off", func(_ *world, c *fakeNode) { c.state.Allowed = false }),
 	spoil("no revision", "not installed from a bundle", func(_ *world, c *fakeNode) { c.state.Revision = nil }),
