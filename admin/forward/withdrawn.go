@@ -20,7 +20,7 @@ func (f *Forwarder) isWithdrawn(ctx context.Context) bool {
 func withdrawnProblem(name string) *answer.Problem {
 	return &answer.Problem{
 		Status: http.StatusForbidden, Code: answer.Forbidden,
-		Message: "the certificate of the operator " + name + " was withdrawn when that user lost the role admin",
+		Message: "the certificate of the operator " + name + " was withdrawn when that user lost the role admin or got new credentials",
 		Hint:    "Use the certificate of an admin in the current bundle.",
 	}
 }

@@ -2,6 +2,7 @@ package nodeconfig
 
 import (
 	"bytes"
+	"crypto/tls"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -47,6 +48,9 @@ func PlanInstall(dir, file, root string) (*Install, error) {
 	if !l.Config.Clustered() {
 		return plan, nil
 	}
+	if err := checkInstalledKey(l.installation, bundle); err != nil {
+		return nil, err
+	}
 
 	plan.Warning = l.olderWarning(bundle, plan.Files) + l.rotationWarning(bundle, plan.Files)
 	plan.Refusal = l.refusalOf(bundle, plan.Files)
@@ -55,6 +59,21 @@ func PlanInstall(dir, file, root string) (*Install, error) {
 		plan.Files[previousFile] = encodePrevious(bundle.revision, previous)
 	}
 	return plan, nil
+}
+
+// checkInstalledKey returns an error if a bundle without keys, such as a pulled one, has a new provided certificate that doesn't
+// match the installed key. install.sh checks the generated certificates itself.
+func checkInstalledKey(installed, bundle installation) error {
+	cert, key := bundle.content(providedCert), installed.content(providedKey)
+	isNew := cert != nil && !bytes.Equal(cert, installed.content(providedCert))
+	keepsKey := key != nil && bundle.content(providedKey) == nil
+	if !isNew || !keepsKey {
+		return nil
+	}
+	if _, err := tls.X509KeyPair(cleanPEM(cert), cleanPEM(key)); err != nil {
+		return fmt.Errorf("the new %s doesn't work with %s: %w. Use the bundle that has its key", providedCert, installed.path(providedKey), err)
+	}
+	return nil
 }
 
 // loadBelow returns what is valid of the configuration in effect. An installation may be the cure for its errors.

@@ -182,3 +182,19 @@ func TestAClusterOfOneGrowsOnlyAfterAnInstallation(t *testing.T) {
 	m.install(grown)
 	m.apply(grown)
 }
+
+func TestAnInstallationWithoutKeysNeedsTheInstalledKeyToMatch(t *testing.T) {
+	m := running(t)
+	keyless := maps.Clone(m.first)
+	delete(keyless, providedKey)
+	m.installMerged(keyless.add(providedCert, "\n"))
+
+	renewed := m.first.with(filesOf(t, ours, "b", m.data), providedCert)
+	delete(renewed, providedKey)
+	dir := t.TempDir()
+	for name, data := range renewed {
+		m.write(filepath.Join(dir, name), data)
+	}
+	_, err := PlanInstall(dir, m.sources().File, "/")
+	wantText(t, err, "Use the bundle that has its key")
+}
