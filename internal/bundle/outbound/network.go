@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -82,7 +83,19 @@ func (n *Network) RoundTrip(r *http.Request) (*http.Response, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.Proxy, transport.DisableKeepAlives = n.Proxy, true
 	transport.TLSClientConfig = &tls.Config{RootCAs: n.Roots()}
+	transport.OnProxyConnectResponse = checkTunnel
 	return transport.RoundTrip(r)
+}
+
+// checkTunnel returns an error if a proxy has refused an HTTPS connection. Go's own error is a bare status text, such as "Forbidden".
+func checkTunnel(_ context.Context, _ *url.URL, _ *http.Request, response *http.Response) error {
+	switch response.StatusCode {
+	case http.StatusOK:
+		return nil
+	case http.StatusProxyAuthRequired:
+		return errors.New("the proxy needs a valid login: check the user in its URL, and the bundle's file proxy-password")
+	}
+	return fmt.Errorf("the proxy refused the connection with HTTP status %d", response.StatusCode)
 }
 
 // Current holds the Network of a running server, which a reload replaces.

@@ -42,6 +42,20 @@ func TestAProxysErrorPageRevealsNeitherItsPasswordNorTheURL(t *testing.T) {
 	}
 }
 
+func TestARefusedTunnelIsBlamedOnTheProxy(t *testing.T) {
+	for status, want := range map[int]string{
+		http.StatusProxyAuthRequired: "the proxy needs a valid login",
+		http.StatusForbidden:         "the proxy refused the connection with HTTP status 403",
+	} {
+		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+		t.Cleanup(proxy.Close)
+		target := config.Target{Receiver: config.Receiver{Format: config.FormatSlack}, URL: "https://chat.invalid/s3cret"}
+		if got := tryThrough(t, outbound.Settings{Proxy: proxy.URL}, target); !strings.Contains(got.Error, want) {
+			t.Errorf("got %+v, want %q", got, want)
+		}
+	}
+}
+
 func TestAMailServerCanHaveACertificateFromTheCompanysCA(t *testing.T) {
 	web := httptest.NewTLSServer(nil) // only for its certificate
 	web.Close()

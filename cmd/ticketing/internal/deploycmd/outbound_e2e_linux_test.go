@@ -125,6 +125,18 @@ func TestANodeBehindACompanysProxyAndCA(t *testing.T) {
 	h.exits(0, "! ticketing webhook test chta --bundle locks", "Use one of: chat")
 	h.exits(0, "ssh root@a ticketing webhook test", "accepted: HTTP status 200")
 
+	t.Log("a support archive leaves out the proxy's password")
+	h.run("ssh root@a ticketing support --output - > support.tar.gz")
+	if strings.Contains(h.run("gzip -dc support.tar.gz"), "ssw0rd") {
+		t.Error("the archive has the password")
+	}
+
+	t.Log("without a bundle, the environment names the proxy and the CA")
+	h.write(workstation, "/run/company.pem", cas)
+	h.run(`echo 'webhook.url_file = "locks/webhook-chat"' > single.toml`)
+	const environment = "HTTPS_PROXY=http://locks:p%40ssw0rd@workstation:3128 NO_PROXY=none SSL_CERT_FILE=/run/company.pem "
+	h.exits(0, environment+"ticketing webhook test --config single.toml", "accepted: HTTP status 200")
+
 	t.Log("the company's CAs don't authenticate a client, an admin or a node")
 	h.run("cat {locks,foreign}/nodes/a/tls/cluster-ca.pem > both.pem") // or the command itself would refuse the certificate
 	const status = "ticketing status --node a:5226 --ca both.pem --cert $c.pem --key $c-key.pem"
