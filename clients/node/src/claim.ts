@@ -53,6 +53,14 @@ export interface Call {
   began: number;
   /** The same time by the wall clock. */
   startedAt: number;
+  /** Its place among the unanswered acquires. It outlasts a grant, or a burst's calls would get one key each. */
+  start?: Place;
+}
+
+/** Makes room for the client's next acquire. */
+export function leaveStarts(call: Call): void {
+  call.start?.leave();
+  call.start = undefined;
 }
 
 /** Returns how long a call has waited. With the fake, the wall clock counts too, because fake timers advance it. */
@@ -70,7 +78,6 @@ export function timeLeft(call: Call): number {
 
 export class Claim {
   #id = randomUUID();
-  #start?: Place; // until a server has answered
   #stamp?: string;
   #token?: string;
   #hasErrored = false; // the work has thrown
@@ -102,9 +109,14 @@ export class Claim {
     const request = new Request(client.servers, 'acquire', this.lease.signal, trace);
     const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#undecided()));
     try {
-      if (place.turn) await within(this.#waitLeft(), place.turn, this.lease.signal);
-      this.#start = client.joinStarts();
-      if (this.#start?.turn) await this.#awaitStart(this.#start.turn);
+      if (place.turn) {
+        leaveStarts(this.call);
+        await within(this.#waitLeft(), place.turn, this.lease.signal);
+      }
+      if (!this.call.start) {
+        this.call.start = client.joinStarts();
+        if (this.call.start?.turn) await this.#awaitStart(this.call.start.turn);
+      }
       const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
       this.#token = grant.body.token;
       this.#count(grant);
@@ -113,7 +125,6 @@ export class Claim {
     } finally {
       cancelTimer();
       request.close();
-      this.#start?.leave();
       place.leave();
     }
   }
@@ -237,7 +248,7 @@ export class Claim {
     const poll = Math.min(Math.max(useful, FIRST_POLL), client.poll);
     const fields: Fields = { key: this.key, name: client.name, claim: this.#id, stamp: this.#stamp, ...terms.fields };
     fields.wait = duration(wait);
-    const isCrowded = this.#start?.turn !== undefined;
+    const isCrowded = this.call.start?.turn !== undefined;
     fields.poll = duration(isCrowded ? Math.min(poll, CROWDED_POLL) : poll); // the timeout stays the same
     fields.waited = duration(Math.min(waited, MAX_WAIT));
     if (holding.length > 0) fields.holding = holding.slice(-MAX_HOLDING);
@@ -248,10 +259,8 @@ export class Claim {
     const sent = await within(limit, request.send(fields, Math.min(wait, poll)));
     const answer = sent ?? failure('unknown', 'no server answered before the end of the period');
     const { code, body } = answer;
-    if (!NODE_FAILURES.includes(code)) {
-      this.#start?.leave();
-      this.#start = undefined;
-    }
+    const keepsTurn = code === 'ok' || NODE_FAILURES.includes(code);
+    if (!keepsTurn) leaveStarts(this.call);
     this.#stamp = body.stamp ?? this.#stamp;
     const assumedEnd = this.#periodEnd;
     if (body.period_end) this.#periodEnd = Date.parse(body.period_end);

@@ -3,7 +3,7 @@
 import { inspect } from 'node:util';
 import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, failure } from './api';
-import { type Call, Claim, timeLeft, timeWaited } from './claim';
+import { type Call, Claim, leaveStarts, timeLeft, timeWaited } from './claim';
 import { type Client, traceHeaders } from './client';
 import { LockLostError, PeriodOverError, StoppedError, UnavailableError, UnconfirmedError } from './errors';
 import { Lease } from './lease';
@@ -70,9 +70,11 @@ export async function acquireAll<T>(
         const grant = await (terms.isHandle ? acquire : nesting.watch(claim.key, lease, acquire));
         tenure.grants.set(claim.key, grant);
       }
+      leaveStarts(call);
       lease.signal.throwIfAborted();
       checkPeriod(call, tenure.grants.get(terms.keys[0]));
     } catch (error) {
+      leaveStarts(call);
       leave();
       const cancels = Promise.all(claims.map((claim) => claim.cancel()));
       const isUrgent = error instanceof UnavailableError || error instanceof PeriodOverError;

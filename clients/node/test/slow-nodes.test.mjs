@@ -191,3 +191,12 @@ test('a handle sends nothing from its maximum until its first release, from whic
   assertAbout(Number(idle), 1000);
   assert.equal(network.sent.release.length, 2);
 });
+
+test('in a burst, a call that has its first key keeps its turn for the others', async (t) => {
+  const network = new Network(t);
+  network.delays.acquire = [350];
+  const call = (_, i) => network.locks.hold([`a${i}`, `b${i}`], { wait: 200 }, () => 'ok').catch(String);
+  const endings = await network.run(Promise.all(Array.from({ length: 400 }, call)));
+  assert.equal(endings.filter((ending) => ending === 'ok').length, 192);
+  assert.deepEqual([network.sent.acquire.length, network.sent.cancel.length], [2 * 192, 0]);
+});
