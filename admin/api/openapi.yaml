@@ -3438,42 +3438,80 @@ components:
       additionalProperties: false
       required: [changed_by, since]
       properties:
-        changed_by: {type: string, enum: [files, install, apply], description: "how a change reaches this node outside the console"}
-        client_tokens: {type: array, items: {$ref: "#/components/schemas/InventoryToken"}}
-        users: {type: array, items: {$ref: "#/components/schemas/InventoryUser"}}
-        receivers: {type: array, items: {$ref: "#/components/schemas/InventoryReceiver"}}
-        namespaces: {type: array, items: {$ref: "#/components/schemas/InventoryNamespace"}}
-        limits: {type: array, items: {$ref: "#/components/schemas/InventoryLimit"}}
-        certificates: {type: array, items: {$ref: "#/components/schemas/InventoryCertificate"}}
-        since: {type: string, format: date-time, description: "the latest start of a node; earlier activity may be forgotten"}
-        unanswered: {type: array, items: {type: string}, description: "the nodes whose activity is missing"}
+        changed_by:
+          type: string
+          enum: [files, install, apply]
+          description: "how a change reaches this node outside the console"
+        client_tokens:
+          type: array
+          items: {$ref: "#/components/schemas/InventoryToken"}
+        users:
+          type: array
+          items: {$ref: "#/components/schemas/InventoryUser"}
+        receivers:
+          type: array
+          items: {$ref: "#/components/schemas/InventoryReceiver"}
+        namespaces:
+          type: array
+          items: {$ref: "#/components/schemas/InventoryNamespace"}
+        limits:
+          type: array
+          items: {$ref: "#/components/schemas/InventoryLimit"}
+        certificates:
+          type: array
+          items: {$ref: "#/components/schemas/InventoryCertificate"}
+        since:
+          type: string
+          format: date-time
+          description: "the latest start of a node; earlier activity may be forgotten"
+        unanswered:
+          type: array
+          items: {type: string}
+          description: "the nodes whose activity is missing"
     InventoryToken:
       type: object
       additionalProperties: false
       required: [name, connections]
       properties:
-        name: {type: string, description: "the new token of a rotation ends in `.new`"}
+        name:
+          type: string
+          description: "the new token of a rotation ends in `.new`"
         connections: {type: integer}
-        last_seen: {type: string, format: date-time, description: "when a connection last closed"}
+        last_seen:
+          type: string
+          format: date-time
+          description: "when a connection last closed"
     InventoryUser:
       type: object
       additionalProperties: false
       required: [name, role]
       properties:
         name: {type: string}
-        grant: {type: string, description: "for single sign-on, the kind of condition whose value is `name`"}
+        grant:
+          type: string
+          description: "for single sign-on, the kind of condition whose value is `name`"
         role: {type: string}
-        manages: {type: array, items: {type: string}}
-        expires: {type: string, format: date-time}
+        manages:
+          type: array
+          items: {type: string}
+        expires:
+          type: string
+          format: date-time
     InventoryReceiver:
       type: object
       additionalProperties: false
       required: [name, format]
       properties:
         name: {type: string}
-        format: {type: string, description: "empty for the heartbeat"}
-        namespaces: {type: array, items: {type: string}}
-        to: {type: array, items: {type: string}}
+        format:
+          type: string
+          description: "empty for the heartbeat"
+        namespaces:
+          type: array
+          items: {type: string}
+        to:
+          type: array
+          items: {type: string}
         from: {type: string}
         last_delivery: {$ref: "#/components/schemas/InventoryDelivery"}
     InventoryDelivery:
@@ -3481,7 +3519,9 @@ components:
       additionalProperties: false
       required: [at]
       properties:
-        at: {type: string, format: date-time}
+        at:
+          type: string
+          format: date-time
         error: {type: string}
     InventoryNamespace:
       type: object
@@ -3489,8 +3529,13 @@ components:
       required: [prefix]
       properties:
         prefix: {type: string}
-        clients: {type: array, items: {type: string}, description: "absent if all but the observers are allowed"}
-        observers: {type: array, items: {type: string}}
+        clients:
+          type: array
+          items: {type: string}
+          description: "absent if all but the observers are allowed"
+        observers:
+          type: array
+          items: {type: string}
         max_locks: {type: integer}
         max_waiters: {type: integer}
     InventoryLimit:
@@ -3506,8 +3551,12 @@ components:
       required: [use, expires, due]
       properties:
         use: {type: string}
-        expires: {type: string, format: date-time}
-        due: {type: boolean, description: "it's time to renew it"}
+        expires:
+          type: string
+          format: date-time
+        due:
+          type: boolean
+          description: "it's time to renew it"
     ApplianceState:
       type: object
       description: "the machine of one node; unknown fields are absent"

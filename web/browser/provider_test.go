@@ -119,11 +119,17 @@ func (b *tab) reachConsole(address string) {
 
 func (b *tab) leaveMark() { b.do(evaluate("window.mark = true")) }
 
-// logIn fills in the provider's forms.
-func (b *tab) logIn(account string) {
+// enterPassword fills in the provider's first form.
+func (b *tab) enterPassword(account string) {
 	b.t.Helper()
 	b.reach(`document.querySelector('input[name=login]') && document.readyState === 'complete'`)
 	b.do(evaluate(fmt.Sprintf("{ const f = document.forms[0]; f.login.value = %q; f.password.value = 'x'; f.submit(); }", account)))
+}
+
+// logIn fills in the provider's forms.
+func (b *tab) logIn(account string) {
+	b.t.Helper()
+	b.enterPassword(account)
 	b.reach(`document.querySelector('input[value=consent]') && document.readyState === 'complete'`)
 	b.do(evaluate("document.forms[0].submit()"))
 }

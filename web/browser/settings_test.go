@@ -35,24 +35,24 @@ http_port = %d
 admin_port = %d
 `
 
-// startEditable starts the nodes a, b and c from a bundle that allows changes in the console, and returns the bundle's directory.
-func startEditable(t *testing.T) (bundle string, nodes []*testcluster.Node) {
+// startEditable renders a bundle in dir that allows changes in the console, with further lines for cluster.toml, and starts its nodes.
+func startEditable(t *testing.T, dir, lines string, ids ...string) (nodes []*testcluster.Node) {
 	needBrowser(t)
-	dir, program, spec := t.TempDir(), testenv.Program(t), editableSpec
-	bundle = filepath.Join(dir, "locks")
-	for _, id := range []string{"a", "b", "c"} {
+	program, spec := testenv.Program(t), editableSpec+lines
+	for _, id := range ids {
 		port := testenv.FreePort(t)
 		spec += fmt.Sprintf(editableNode, id, testenv.FreePort(t), testenv.FreePort(t), testenv.FreePort(t), port)
 		n := testcluster.NewServer(t, program)
-		n.Config, n.Flags = filepath.Join(bundle, "nodes", id, "ticketing.toml"), nil
+		n.Config, n.Flags = filepath.Join(dir, "nodes", id, "ticketing.toml"), nil
 		n.AdminURL = fmt.Sprint("https://127.0.0.1:", port)
 		nodes = append(nodes, n)
 	}
-	testenv.Run(t, ".", nil, program, "generate", "render", writeFile(t, filepath.Join(dir, "cluster.toml"), spec), "--out", bundle)
+	testenv.Run(t, ".", nil, program, "generate", "render", writeFile(t, filepath.Join(dir, "cluster.toml"), spec), "--out", dir)
 	for _, n := range nodes {
 		n.Start()
 	}
-	return bundle, nodes
+	checkPython(t, filepath.Join(dir, "clients/app/client.json"), gotLock) // it waits for a leader
+	return nodes
 }
 
 const holdOrder = `
@@ -97,14 +97,21 @@ const ageSignIn = `{
 	true;
 }`
 
+// changeBehindTheForm changes the receiver as a colleague would.
+const changeBehindTheForm = `import('./js/api.js').then(async ({post}) => {
+	const change = {kind: 'change-receiver', name: 'chat', format: 'slack', namespaces: ['']};
+	const {base} = await post('/settings/preview', {change});
+	return (await post('/actions/change-settings', {change, base, reason: 'only jobs'})).revision;
+})`
+
 func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	t.Parallel()
-	bundle, nodes := startEditable(t)
+	bundle := t.TempDir()
+	nodes := startEditable(t, bundle, "", "a", "b", "c")
 	token := readSecret(t, bundle, "admins/ops/admin-token")
 	b := openTab(t)
 	b.expects("502", "503", "WebSocket")
 	b.do(security.SetIgnoreCertificateErrors(true))
-	checkPython(t, filepath.Join(bundle, "clients/app/client.json"), gotLock)
 	b.signIn(nodes[0], token)
 	p := openSettings(b, token, timeout)
 	p.shows("up to date")
@@ -113,7 +120,7 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	first := p.addClient(t.TempDir())
 	checkPython(t, first, gotLock)
 	p.connectReceiver("127.0.0.1")
-	p.await(`!/(not|none) since/.test(document.querySelector('.settings').innerText)`)
+	p.await(`!document.querySelector('.settings').innerText.includes('no record')`)
 
 	t.Log("the page's data contains no secret")
 	p.do(evaluate(`fetch('api/v1/settings').then((r) => r.text()).then((text) => { window.answer = text; })`))
@@ -123,6 +130,13 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 			t.Errorf("%q is in %s", secret, answer)
 		}
 	}
+
+	t.Log("an open form doesn't undo a colleague's change")
+	p.choose("Change chat")
+	awaitPromise(b, changeBehindTheForm)
+	p.button("Review")
+	p.shows("was changed in the meantime")
+	p.button("Cancel")
 
 	t.Log("the old token works until the rotation is finished")
 	p.choose("Rotate billing")
@@ -162,6 +176,35 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	b.signIn(nodes[1], viewer)
 	b.to("/settings")
 	b.awaitText("Only users with the admin role can see the settings.")
+}
+
+const editableProvider = `[settings.admin.oidc]
+issuer = %q
+client_id = "ticketing"
+scopes = ["profile", "email"]
+grant = [{email = "alice@example.com", role = "admin"}]
+`
+
+func TestAChangeNeedsAnotherSignInAtTheProvider(t *testing.T) {
+	t.Parallel()
+	dir, issuer := t.TempDir(), fmt.Sprint("https://localhost:", testenv.FreePort(t))
+	writeFile(t, filepath.Join(dir, "oidc-secret"), clientSecret)
+	writeCertificate(t, filepath.Join(dir, "oidc-ca.pem"), filepath.Join(dir, "key.pem"))
+	console := startEditable(t, dir, fmt.Sprintf(editableProvider, issuer), "a")[0].AdminURL + "/"
+	startProvider(t, issuer, dir, console)
+	b := openTab(t)
+	b.expects("/api/v1/session", "fonts.googleapis.com", "favicon")
+	b.do(security.SetIgnoreCertificateErrors(true))
+	b.open(console + "#/settings")
+	b.button(providerButton)
+	b.logIn("u-17")
+	b.reachText("single sign-on, by email")
+
+	b.button("Add client…")
+	b.button("Sign in again")
+	b.enterPassword("u-17")
+	b.reachConsole(console + "#/settings")
+	openSettings(b, "", timeout).addClient(t.TempDir())
 }
 
 func TestSettingsShowTheCommandWhereEditingIsOff(t *testing.T) {

@@ -23,6 +23,8 @@ const interval = 5000;
 const dialogTime = 60000;
 /** The tasks that the console can't carry out, even where editing is on. */
 const commandTasks = ['edit', 'renew', 'enable'];
+/** The user that a bundle creates by itself. */
+const metricsUser = 'prometheus';
 
 export function Settings() {
   useNoFeed();
@@ -102,7 +104,8 @@ function TaskDialog({ task, inventory, status, onClose, onOutcome }) {
       <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div>
     <//>`;
   }
-  const needsCommand = !status.enabled || commandTasks.includes(task.kind);
+  const turnsMetricsOff = task.kind === 'remove-user' && task.name === metricsUser;
+  const needsCommand = !status.enabled || commandTasks.includes(task.kind) || turnsMetricsOff;
   if (needsCommand) return html`<${CommandDialog} task=${task} inventory=${inventory} onClose=${onClose} />`;
   return html`<${ChangeDialog} initial=${task} inventory=${inventory} onOutcome=${onOutcome} ...${common} />`;
 }

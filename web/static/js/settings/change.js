@@ -1,13 +1,14 @@
 // The dialogs of a change: its form, its preview and its result, or the commands where editing is off.
 import { useEffect, useState } from '../../vendor/hooks.mjs';
-import { html, Loading } from '../ui.js';
-import { postSlow, Problem } from '../api.js';
+import { html, Badge, Loading } from '../ui.js';
+import { get, postSlow, Problem } from '../api.js';
 import { Copy } from '../deploy/preview.js';
 import { Dialog, save } from '../dialog.js';
+import { thisNode } from '../state.js';
 import { stepsOf } from './commands.js';
 import { Confirm, ProviderPrompt } from './confirm.js';
 import { ClientFields, ReceiverFields, UserFields } from './forms.js';
-import { connectionsText, newSuffix, nodesText, taskNames, titleOf } from './words.js';
+import { connectionsText, newSuffix, nodesText, partsOf, taskNames, titleOf } from './words.js';
 
 /** @typedef {{base: string, summary: string[], warnings: string[], unreachable: string[]}} Preview */
 /** @typedef {{change: Api.ConsoleChange, result: Api.ConsoleChangeResult}} Outcome */
@@ -36,7 +37,9 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
     event?.preventDefault();
     setReview({ busy: true });
     try {
-      setReview({ preview: /** @type {Preview} */ (await postSlow('/settings/preview', { change })) });
+      const answer = await postSlow('/settings/preview', { change });
+      if (change.kind === 'change-receiver') await checkCurrent(initial);
+      setReview({ preview: /** @type {Preview} */ (answer) });
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
       if (err.code === 'unanswered') err.hint = 'Nothing was changed. Try again.';
@@ -57,7 +60,8 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
 
   // The preview must match what is sent, so the fields don't change while it's being made.
   const set = (/** @type {object} */ fields) => setTyped((before) => ({ ...before, ...(!busy && fields) }));
-  const prefixes = (inventory.namespaces ?? []).map((n) => n.prefix);
+  const hasEffect = (/** @type {Api.InventoryNamespace} */ n) => change.kind !== 'add-client' || n.clients; // the others allow every client
+  const prefixes = (inventory.namespaces ?? []).filter(hasEffect).map((n) => n.prefix);
   return html`<${Dialog} title=${titleOf(initial)} onClose=${onClose}>
     <form class="bare" onSubmit=${check}>
       ${Fields && !isFresh && html`<${ProviderPrompt} />`}
@@ -69,6 +73,25 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
       </div>
     </form>
   <//>`;
+}
+
+/**
+ * Throws a Problem if a receiver's form was filled from outdated settings. The form sends all fields, so it would undo a change.
+ * @param {Api.ConsoleChange} initial
+ */
+async function checkCurrent(initial) {
+  const refusal = (/** @type {string} */ message, /** @type {string} */ hint) =>
+    new Problem(409, { code: 'rejected', message, hint });
+  const { pending } = await get('/settings/changes');
+  if (pending.includes(thisNode.value?.id ?? ''))
+    throw refusal('this node lacks the last change', 'Finish that change first.');
+
+  const { receivers } = await get('/settings');
+  const current = receivers?.find((r) => r.name === initial.name);
+  const fields = (/** @type {object | undefined} */ receiver) =>
+    JSON.stringify(receiver, ['format', 'namespaces', 'to', 'from']);
+  if (fields(current) !== fields(initial))
+    throw refusal('the receiver was changed in the meantime', 'Cancel, and open it again.');
 }
 
 /** Counts the open connections whose token a change revokes. @param {Api.ConsoleChange} change @param {Api.Inventory} inventory */
@@ -91,8 +114,15 @@ function Plan({ of: { summary, warnings, unreachable }, connections }) {
       `The console can’t reach ${nodesText(unreachable)}. You can finish the change there later.`,
   ].filter(Boolean);
   return html`<p>This takes effect at once, without a restart:</p>
-    <pre class="raw wrapped">${summary.join('\n') || 'No setting changes.'}</pre>
+    <ul class="plan">${summary.length > 0 ? summary.map(planRow) : html`<li>Nothing changes.</li>`}</ul>
     ${notes.length > 0 && html`<div class="note warn">${notes.map((text) => html`<p>${text}</p>`)}</div>`}`;
+}
+
+/** @param {string} line of a summary */
+function planRow(line) {
+  const { verb, subject, details } = partsOf(line);
+  const kind = { add: 'ok', revoke: 'bad', remove: 'bad' }[verb];
+  return html`<li><${Badge} kind=${kind}>${verb}<//><div>${subject}<small class="muted">${details}</small></div></li>`;
 }
 
 /** @param {{of: {message: string, hint: string}}} props */
@@ -116,7 +146,8 @@ export function OutcomeDialog({ change, result: { secret, problem, pending }, on
       <div class="copyable">
         <code>${secret.file}</code>
         <${Copy} text=${secret.text.trim()} />
-        <button type="button" class="small primary" onClick=${() => save(new Blob([secret.text], { type: 'application/octet-stream' }), secret.file)}>Download</button>
+        <button type="button" class="small primary"
+          onClick=${() => save(new Blob([secret.text], { type: 'application/octet-stream' }), secret.file)}>Download</button>
       </div>
       <div class="note warn"><b>Save it now. The console won’t offer it again.</b></div>`;
   return html`<${Dialog} title=${problem ? 'The change is incomplete' : `New token for ${change.name}`} onClose=${onClose}>

@@ -23,16 +23,16 @@ export function stepsOf(changedBy, task, name) {
   if (changedBy === 'files') return [fileStep(task, word), lastFileStep(task)];
 
   const { command = 'render BUNDLE', edit } = bundleChange(task, word);
-  const where = 'Run this with your bundle’s directory in place of BUNDLE';
+  const where = 'BUNDLE stands for your bundle’s directory.';
   const generate = `ticketing generate ${command}`;
   const edits = edit ? [edit] : [];
   if (changedBy === 'install')
-    return [...edits, { says: `${where}, and follow the steps that it prints.`, text: generate }];
+    return [...edits, { says: `Run this, and follow the steps that it prints. ${where}`, text: generate }];
 
-  const pull = { says: `${where}, so that it has the latest changes.`, text: 'ticketing generate pull BUNDLE' };
+  const pull = { says: `Fetch the latest changes. ${where}`, text: 'ticketing generate pull BUNDLE' };
   const hasFurtherSteps = task === 'finish-rotation'; // the programs need the new token before the old one is revoked
   if (hasFurtherSteps) return [pull, { says: 'Run this, and follow the steps that it prints.', text: generate }];
-  return [pull, ...edits, { says: 'Apply the change to all nodes.', text: `${generate} --apply` }];
+  return [pull, ...edits, { says: 'Make the change on all nodes.', text: `${generate} --apply` }];
 }
 
 /** @param {Task} task @param {string} name @returns {{command?: string, edit?: Step}} */

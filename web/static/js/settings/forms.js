@@ -21,13 +21,12 @@ const roles = [
   { value: 'viewer', name: 'viewer: sees locks and jobs' },
   { value: 'operator', name: 'operator: also sees job output and the audit log' },
   { value: 'admin', name: 'admin: can change everything' },
-  { value: 'metrics', name: 'metrics: only for Prometheus' },
 ];
 
 /** @param {Props} props */
 export function UserFields(props) {
   const { change, set } = props;
-  const canManage = change.role === 'viewer' || change.role === 'operator';
+  const canManage = change.role !== 'admin';
   return html`<${Field} label="Name" ...${binder(change, '', [], set)('name')} hint="The audit log shows this name." />
     <${Choice} label="Role" name="role" value=${change.role} options=${roles}
       onChange=${(/** @type {Api.ConsoleChange['role']} */ role) => set({ role, namespaces: [] })} />
@@ -41,7 +40,7 @@ const secrets = {
   slack: { member: 'url', label: 'Webhook URL', placeholder: 'https://hooks.slack.com/services/…' },
   teams: { member: 'url', label: 'Workflow URL' },
   pagerduty: { member: 'routing_key', label: 'Integration key' },
-  alertmanager: { member: 'url', label: 'URL', placeholder: 'https://HOST:9093/api/v2/alerts' },
+  alertmanager: { member: 'url', label: 'URL', placeholder: 'https://HOST:9093' },
   email: { member: 'url', label: 'Mail server URL', placeholder: 'smtps://USER:PASSWORD@HOST' },
 };
 
@@ -53,19 +52,19 @@ export function ReceiverFields(props) {
   const { member, ...secret } = secrets[change.format ?? 'slack'];
   const hint = isNew
     ? 'This is a secret, so the console won’t show it again.'
-    : 'Leave it empty to keep it. A new destination needs it again.';
+    : 'Leave it empty to keep the stored one, unless you change the type or the addresses.';
   const setFormat = (/** @type {Api.ConsoleChange['format']} */ format) =>
     set({ format, url: '', routing_key: '', to: [], from: '' });
   const addresses = html`<${ListField} label="To" ...${bind('to')} placeholder="ops@example.com" />
     <${Field} label="From (optional)" ...${bind('from')} />`;
   const endpoint = html`<${Field} label="Events URL (optional)" ...${bind('url')} hint="Only for an account outside the US region." />`;
-  const withOtherKeys = prefixes.length > 0 ? [...new Set([...prefixes, ''])] : [];
+  const withOtherKeys = prefixes.length > 0 || change.namespaces ? [...new Set([...prefixes, ''])] : [];
   return html`${isNew && html`<${Field} label="Name" ...${bind('name')} placeholder="ops" />`}
     <${Choice} label="Type" name="format" value=${change.format} options=${formats} onChange=${setFormat} />
     <${Field} ...${secret} ...${bind(member)} type="password" hint=${hint} />
     ${change.format === 'email' && addresses}
     ${change.format === 'pagerduty' && endpoint}
-    <${Prefixes} ...${props} prefixes=${withOtherKeys} legend="Send only the job alerts of" hint="Choose none to send all alerts." />`;
+    <${Prefixes} ...${props} prefixes=${withOtherKeys} legend="Send only alerts about jobs in" hint="Choose none to send all alerts." />`;
 }
 
 /** @param {Props & {legend: string, hint?: string}} props */

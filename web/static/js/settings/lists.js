@@ -25,7 +25,8 @@ function List({ title, about, add, open, children }) {
 /** @param {string} label @param {Request} request @param {Props['open']} open */
 function rowButton(label, request, open) {
   const tone = request.kind.startsWith('remove') ? 'removes' : '';
-  return html`<button type="button" class="small ${tone}" aria-label="${label} ${request.name}" onClick=${() => open(request)}>${label}…</button>`;
+  return html`<button type="button" class="small ${tone}" aria-label="${label} ${request.name}"
+    onClick=${() => open(request)}>${label}…</button>`;
 }
 
 /** @param {string} name @param {Content} detail */
@@ -38,10 +39,15 @@ function remark(text) {
   return html`<p class="remark muted">${text}</p>`;
 }
 
-/** @param {Api.Inventory} inventory @param {string} what is incomplete */
-function missingNodes({ unanswered }, what) {
-  return unanswered && remark(`The ${what} of ${nodesText(unanswered)} are unknown.`);
+/** Says which activity a list can't know. @param {Api.Inventory} inventory */
+function gaps({ since, unanswered }) {
+  return html`<p class="remark"><small>
+    Activity before the last restart (<${Time} at=${since} />) may be missing.
+    ${unanswered && html` <b>The activity on ${nodesText(unanswered)} is unknown.</b>`}
+  </small></p>`;
 }
+
+const noRecord = () => html`<span class="muted">no record</span>`;
 
 /** @param {Props} props */
 export function Clients({ of, open }) {
@@ -56,7 +62,7 @@ export function Clients({ of, open }) {
   /** @param {Api.InventoryToken} token */
   const seen = ({ connections, last_seen: at }) => {
     if (connections > 0) return html`<${Badge} kind="ok">${connectionsText(connections)}<//>`;
-    return at ? html`<${Time} at=${at} />` : html`<span class="muted">not since <${Time} at=${of.since} /></span>`;
+    return at ? html`<${Time} at=${at} />` : noRecord();
   };
   /** @param {Api.InventoryToken} token */
   const activity = (token) => {
@@ -82,17 +88,16 @@ export function Clients({ of, open }) {
     ],
   });
   return html`<${List} title="Clients" about="Applications that can acquire locks" add=${{ kind: 'add-client', name: '' }} open=${open}>
-    ${list}${missingNodes(of, 'connections')}
+    ${list}${of.client_tokens && gaps(of)}
   <//>`;
 }
 
 /** @param {Props} props */
 export function Users({ of: { users = [] }, open }) {
   /** @param {Api.InventoryUser} user */
-  const button = ({ name, grant }) => {
-    if (grant) return rowButton('Change', { kind: 'edit', name }, open);
-    const isMe = name === session.value?.user && !session.value.identity;
-    return isMe ? html`<span class="muted">you</span>` : rowButton('Remove', { kind: 'remove-user', name }, open);
+  const button = (user) => {
+    if (user.grant) return rowButton('Change', { kind: 'edit', name: user.name }, open);
+    return !isMe(user) && rowButton('Remove', { kind: 'remove-user', name: user.name }, open);
   };
   /** @param {Api.InventoryUser} user */
   const rights = ({ role, manages }) => html`<${Badge}>${role}<//>
@@ -103,13 +108,18 @@ export function Users({ of: { users = [] }, open }) {
     rows: users,
     empty: remark('No users are set up. Only the one-time link signs you in.'),
     columns: [
-      { name: 'Name', cell: (u) => named(u.name, signInText(u)) },
+      { name: 'Name', cell: (u) => named(isMe(u) ? `${u.name} (you)` : u.name, signInText(u)) },
       { name: 'Role', cell: rights },
       { name: 'Actions', kind: 'actions', cell: button },
     ],
   });
   const add = { kind: 'add-user', name: '', role: 'viewer' };
-  return html`<${List} title="Users" about="People who can sign in to this console" add=${add} open=${open}>${list}<//>`;
+  return html`<${List} title="Users" about="Who can sign in to this console" add=${add} open=${open}>${list}<//>`;
+}
+
+/** @param {Api.InventoryUser} user */
+function isMe({ name, grant }) {
+  return !grant && name === session.value?.user && !session.value.identity;
 }
 
 /** @param {Api.InventoryUser} user */
@@ -118,7 +128,7 @@ function signInText({ grant, expires }) {
   return expires && `valid until ${day(new Date(expires), true)}`;
 }
 
-/** @typedef {{busy?: boolean, error?: string, answer?: string, advice?: string}} Test */
+/** @typedef {{receiver: string, busy?: boolean, error?: string, answer?: string, advice?: string}} Test */
 
 /** @param {string} receiver @returns {Promise<Test>} */
 async function sendTest(receiver) {
@@ -127,44 +137,42 @@ async function sendTest(receiver) {
     return /** @type {{results: Test[]}} */ (answer).results[0];
   } catch (err) {
     if (!(err instanceof Problem)) throw err;
-    return { error: err.message, advice: err.hint };
+    return { receiver, error: err.message, advice: err.hint };
   }
 }
 
 /** @param {Test} test */
-function testResult({ busy, error, answer, advice }) {
-  if (busy) return html`<${Badge}>Sending a test…<//>`;
-  if (!error) return html`<${Badge} kind="ok">Test delivered<//>`;
-  const details = [error, answer, advice].map((text) => text && html`<small>${text}</small>`);
-  return html`<${Badge} kind="bad">Test failed<//>${details}`;
+function testResult({ receiver, busy, error, answer, advice }) {
+  if (busy) return html`<p class="remark">Sending a test to ${receiver}…</p>`;
+  if (!error)
+    return html`<p class="remark"><${Badge} kind="ok">Test delivered<//> The receiver ${receiver} accepted it.</p>`;
+  const details = [answer, advice].map((text) => text && html`<small>${text}</small>`);
+  return html`<p class="remark"><${Badge} kind="bad">Test failed<//> ${receiver}: ${error}${details}</p>`;
 }
 
 /** @param {Props} props */
 export function Receivers({ of, open }) {
-  const [tests, setTests] = useState(/** @type {Map<string, Test>} */ (new Map()));
-  /** @param {string} name */
-  const test = async (name) => {
-    const show = (/** @type {Test} */ state) => setTests((before) => new Map(before).set(name, state));
-    show({ busy: true });
-    show(await sendTest(name));
+  const [tested, setTested] = useState(/** @type {Test | null} */ (null));
+  /** @param {string} receiver */
+  const test = async (receiver) => {
+    setTested({ receiver, busy: true });
+    setTested(await sendTest(receiver));
   };
   /** A test's result says nothing about the changed receiver. @param {Request} request */
   const edit = (request) => {
-    setTests(new Map());
+    setTested(null);
     open(request);
   };
   /** @param {Api.InventoryReceiver} receiver */
-  const delivery = ({ name, last_delivery: last }) => {
-    const tested = tests.get(name);
-    const time = last
-      ? html`<${Time} at=${last.at} />`
-      : html`<span class="muted">none since <${Time} at=${of.since} /></span>`;
-    return html`${time}${last?.error && html` <${Badge} kind="bad">failed<//><small>${last.error}</small>`}
-      <div role="status">${tested && testResult(tested)}</div>`;
+  const delivery = ({ last_delivery: last }) => {
+    if (!last) return noRecord();
+    const failure = html`<${Badge} kind="bad">failed<//><small>${last.error}</small>`;
+    return html`<${Time} at=${last.at} /> ${last.error ? failure : html`<${Badge} kind="ok">delivered<//>`}`;
   };
   /** @param {Api.InventoryReceiver} receiver */
   const buttons = ({ name, format, namespaces, to, from }) => [
-    html`<button type="button" class="small" aria-label="Send test to ${name}" disabled=${tests.get(name)?.busy} onClick=${() => test(name)}>Send test</button>`,
+    html`<button type="button" class="small" aria-label="Send test to ${name}" disabled=${tested?.busy}
+      onClick=${() => test(name)}>Send test</button>`,
     format &&
       rowButton(
         'Change',
@@ -187,7 +195,7 @@ export function Receivers({ of, open }) {
   });
   const add = { kind: 'add-receiver', name: '', format: 'slack' };
   return html`<${List} title="Notifications" about="Where alerts are sent" add=${add} open=${open}>
-    ${list}${of.receivers && missingNodes(of, 'deliveries')}
+    ${list}<div role="status">${tested && testResult(tested)}</div>${of.receivers && gaps(of)}
   <//>`;
 }
 

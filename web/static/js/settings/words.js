@@ -48,3 +48,33 @@ export function nodesText(ids) {
 export function connectionsText(n) {
   return `${count(n)} ${n === 1 ? 'connection' : 'connections'}`;
 }
+
+/**
+ * Splits a line of a change's summary, and puts the JSON of a namespace or receiver into words. Other lines stay as they are.
+ * @param {string} line
+ */
+export function partsOf(line) {
+  const [word] = line.split(' ');
+  const verb = word.toLowerCase();
+  const text = line
+    .slice(word.length)
+    .trim()
+    .replace(/^settings\.(webhook\.)?/, '')
+    .replace(/^file webhook-/, 'stored secret ');
+  const [, subject, json] = /^(.*?) = (\{.*\})$/.exec(text) ?? [];
+  try {
+    const shown = Object.entries(JSON.parse(json)).filter(([key]) => !/^(name|prefix|.*_file)$/.test(key));
+    const details = shown.map(
+      ([key, value]) =>
+        `${key}: ${
+          [value]
+            .flat()
+            .map((v) => prefixText(String(v)))
+            .join(', ') || 'none'
+        }`,
+    );
+    return { verb, subject, details: details.join(' · ') };
+  } catch {
+    return { verb, subject: text, details: '' };
+  }
+}

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stepsOf } from '../static/js/settings/commands.js';
+import { partsOf } from '../static/js/settings/words.js';
 
 /** @param {Parameters<typeof stepsOf>} args */
 const commands = (...args) => stepsOf(...args).map((step) => step.text);
@@ -23,4 +24,14 @@ test('a name stays one word in a shell', () => {
     commands('files', 'remove-user', "o'neil$")[0],
     "ticketing admin credential remove 'o'\\''neil$' --file FILE",
   );
+});
+
+test('a preview puts tables into words, and keeps what it cannot read', () => {
+  const words = (/** @type {string} */ line) => Object.values(partsOf(line)).join('|');
+  assert.equal(
+    words('change   settings.namespace "a/" = {"clients":[],"prefix":"a/"}'),
+    'change|namespace "a/"|clients: none',
+  );
+  assert.equal(words('REVOKE   client token web'), 'revoke|client token web|');
+  assert.equal(words('change   x = {cut}'), 'change|x = {cut}|');
 });
