@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/server/inventory"
+	"github.com/ticketing-io/ticketing/internal/inventory"
 )
 
 func TestSettingsAddUpTheNodesAndNameThoseThatDoNotAnswer(t *testing.T) {

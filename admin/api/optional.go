@@ -8,9 +8,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+	"github.com/ticketing-io/ticketing/internal/inventory"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
-	"github.com/ticketing-io/ticketing/internal/server/inventory"
 )
 
 // deadlockFinder is the optional part of Locks that finds deadlocks.

@@ -78,6 +78,7 @@ func (p settingsPage) awaitFile(dir, pattern string) string {
 func (p settingsPage) saveSecret(dir, name string) string {
 	p.t.Helper()
 	p.shows("Save it now.")
+	p.press(escape) // it must not discard the secret
 	p.downloads(dir)
 	p.button("Download")
 	file := p.awaitFile(dir, name)

@@ -35,24 +35,39 @@ http_port = %d
 admin_port = %d
 `
 
-// startEditable renders a bundle in dir that allows changes in the console, with further lines for cluster.toml, and starts its nodes.
-func startEditable(t *testing.T, dir, lines string, ids ...string) (nodes []*testcluster.Node) {
+// editable is a cluster whose bundle allows changes in the console.
+type editable struct {
+	bundle string // its directory
+	nodes  []*testcluster.Node
+}
+
+// newEditable renders a bundle with further lines for cluster.toml.
+func newEditable(t *testing.T, lines string, ids ...string) editable {
 	needBrowser(t)
+	c := editable{bundle: t.TempDir()}
 	program, spec := testenv.Program(t), editableSpec+lines
 	for _, id := range ids {
 		port := testenv.FreePort(t)
 		spec += fmt.Sprintf(editableNode, id, testenv.FreePort(t), testenv.FreePort(t), testenv.FreePort(t), port)
 		n := testcluster.NewServer(t, program)
-		n.Config, n.Flags = filepath.Join(dir, "nodes", id, "ticketing.toml"), nil
+		n.Config, n.Flags = filepath.Join(c.bundle, "nodes", id, "ticketing.toml"), nil
 		n.AdminURL = fmt.Sprint("https://127.0.0.1:", port)
-		nodes = append(nodes, n)
+		c.nodes = append(c.nodes, n)
 	}
-	testenv.Run(t, ".", nil, program, "generate", "render", writeFile(t, filepath.Join(dir, "cluster.toml"), spec), "--out", dir)
-	for _, n := range nodes {
+	file := writeFile(t, filepath.Join(t.TempDir(), "cluster.toml"), spec)
+	testenv.Run(t, ".", nil, program, "generate", "render", file, "--out", c.bundle)
+	return c
+}
+
+// start starts the nodes, and waits until they grant a lock.
+func (c editable) start(t *testing.T) {
+	for _, n := range c.nodes {
 		n.Start()
 	}
-	checkPython(t, filepath.Join(dir, "clients/app/client.json"), gotLock) // it waits for a leader
-	return nodes
+	for _, n := range c.nodes {
+		n.AwaitLog("serving console")
+	}
+	checkPython(t, filepath.Join(c.bundle, "clients/app/client.json"), gotLock)
 }
 
 const holdOrder = `
@@ -106,13 +121,13 @@ const changeBehindTheForm = `import('./js/api.js').then(async ({post}) => {
 
 func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	t.Parallel()
-	bundle := t.TempDir()
-	nodes := startEditable(t, bundle, "", "a", "b", "c")
-	token := readSecret(t, bundle, "admins/ops/admin-token")
+	c := newEditable(t, "", "a", "b", "c")
+	c.start(t)
+	token := readSecret(t, c.bundle, "admins/ops/admin-token")
 	b := openTab(t)
 	b.expects("502", "503", "WebSocket")
 	b.do(security.SetIgnoreCertificateErrors(true))
-	b.signIn(nodes[0], token)
+	b.signIn(c.nodes[0], token)
 	p := openSettings(b, token, timeout)
 	p.shows("up to date")
 
@@ -125,7 +140,7 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	t.Log("the page's data contains no secret")
 	p.do(evaluate(`fetch('api/v1/settings').then((r) => r.text()).then((text) => { window.answer = text; })`))
 	p.await("window.answer?.includes('chat')")
-	for _, secret := range []string{token, receiverSecret, readSecret(t, bundle, "clients/app/token"), "sha256"} {
+	for _, secret := range []string{token, receiverSecret, readSecret(t, c.bundle, "clients/app/token"), "sha256"} {
 		if answer := eval[string](b, "answer"); strings.Contains(answer, secret) {
 			t.Errorf("%q is in %s", secret, answer)
 		}
@@ -146,16 +161,16 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	p.choose("Finish rotation billing")
 	p.shows("still use the old token")
 	p.accessible(t, loadAxe(t), themes[0])
-	p.confirm("Revoke old token")
+	p.confirm("Finish rotation: billing")
 	p.await("!document.querySelector('dialog')")
 	checkPython(t, first, tokenRefused)
 	checkPython(t, second, gotLock)
 
 	t.Log("the token is revoked while a node is down")
-	nodes[2].Kill()
+	c.nodes[2].Kill()
 	p.revokeWithoutNodeC()
 	checkPython(t, second, tokenRefused)
-	nodes[2].Start()
+	c.nodes[2].Start()
 	p.finishOnNodeC()
 	p.downloadCopy(t.TempDir())
 
@@ -173,7 +188,7 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	viewer := readSecret(t, p.saveSecret(t.TempDir(), "admin-token"))
 
 	t.Log("the new user can sign in, but can't see the settings")
-	b.signIn(nodes[1], viewer)
+	b.signIn(c.nodes[1], viewer)
 	b.to("/settings")
 	b.awaitText("Only users with the admin role can see the settings.")
 }
@@ -187,10 +202,13 @@ grant = [{email = "alice@example.com", role = "admin"}]
 
 func TestAChangeNeedsAnotherSignInAtTheProvider(t *testing.T) {
 	t.Parallel()
-	dir, issuer := t.TempDir(), fmt.Sprint("https://localhost:", testenv.FreePort(t))
+	issuer := fmt.Sprint("https://localhost:", testenv.FreePort(t))
+	c := newEditable(t, fmt.Sprintf(editableProvider, issuer), "a")
+	dir, console := c.bundle, c.nodes[0].AdminURL+"/"
 	writeFile(t, filepath.Join(dir, "oidc-secret"), clientSecret)
 	writeCertificate(t, filepath.Join(dir, "oidc-ca.pem"), filepath.Join(dir, "key.pem"))
-	console := startEditable(t, dir, fmt.Sprintf(editableProvider, issuer), "a")[0].AdminURL + "/"
+	testenv.Run(t, ".", nil, testenv.Program(t), "generate", "render", dir)
+	c.start(t)
 	startProvider(t, issuer, dir, console)
 	b := openTab(t)
 	b.expects("/api/v1/session", "fonts.googleapis.com", "favicon")

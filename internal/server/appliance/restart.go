@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"errors"
 	"os"
 
 	"github.com/ticketing-io/ticketing/admin/api"
@@ -12,6 +13,14 @@ const (
 	restartRequest = "/run/ticketing/restart"        // starts appliance-restart.service
 	restartFailure = "/run/ticketing/restart-failed" // that service moves the request here when it gives up
 )
+
+// The values of api.ApplianceState.Restart.
+const (
+	restartWaiting = "waiting"
+	restartFailed  = "failed"
+)
+
+var errRestarting = errors.New("the appliance is about to restart: upload the update again afterward")
 
 // RestartInTurn asks root to run "ticketing drain --in-turn", and then to restart the machine.
 func (*Machine) RestartInTurn() error {
@@ -25,13 +34,13 @@ func (*Machine) RestartInTurn() error {
 	return nil
 }
 
-// restartState returns the value of api.ApplianceState.Restart.
+// restartState returns "" unless a restart was requested.
 func restartState() string {
 	if _, err := os.Stat(path(restartRequest)); err == nil {
-		return "waiting"
+		return restartWaiting
 	}
 	if _, err := os.Stat(path(restartFailure)); err == nil {
-		return "failed"
+		return restartFailed
 	}
 	return ""
 }

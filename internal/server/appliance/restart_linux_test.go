@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,6 +24,7 @@ func restartUnitValue(t *testing.T, kind, setting string) string {
 func TestARestartWaitsUntilItsServiceGivesUp(t *testing.T) {
 	t.Setenv("DESTDIR", t.TempDir())
 	putFile(t, filepath.Dir(restartRequest)+"/keep", "")
+	putFile(t, updateDir+"/keep", "")
 	var m Machine
 	check := func(err error, want string) {
 		t.Helper()
@@ -35,6 +37,9 @@ func TestARestartWaitsUntilItsServiceGivesUp(t *testing.T) {
 		check(m.RestartInTurn(), "waiting")
 		_, err := os.Stat(restartUnitValue(t, "path", "PathExists"))
 		check(err, "waiting")
+		if err := Updates("0.8.0")(strings.NewReader("")); !errors.Is(err, errRestarting) {
+			t.Errorf("an update during the wait got %v", err)
+		}
 		check(exec.Command("sh", "-c", restartUnitValue(t, "service", "ExecStopPost")).Run(), "failed")
 	}
 

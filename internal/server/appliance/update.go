@@ -210,6 +210,9 @@ func Updates(version string) func(io.Reader) error {
 		return nil
 	}
 	return func(from io.Reader) error {
+		if restartState() == restartWaiting {
+			return errRestarting
+		}
 		key, err := publicKey(path(updateKey))
 		if err != nil {
 			return err

@@ -4,7 +4,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/server/inventory"
+	"github.com/ticketing-io/ticketing/internal/inventory"
 )
 
 // nodeWithInventory passes the inventory to the admin API, whose released Config can't name an internal type.

@@ -14,8 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
+	"github.com/ticketing-io/ticketing/internal/inventory"
 	"github.com/ticketing-io/ticketing/internal/recent"
-	"github.com/ticketing-io/ticketing/internal/server/inventory"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/server/inventory"
+	"github.com/ticketing-io/ticketing/internal/inventory"
 )
 
 // failure is a request that has failed. It implements api.WebhookFailure.

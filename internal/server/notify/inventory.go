@@ -2,7 +2,7 @@ package notify
 
 import (
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/server/inventory"
+	"github.com/ticketing-io/ticketing/internal/inventory"
 )
 
 // Inventory lists the receivers and the heartbeat, each with this node's last delivery.

@@ -18,7 +18,7 @@ export class Problem extends Error {
 
 /** Timeouts in milliseconds, for requests, for slow actions, for uploaded files, and for a download that receives nothing. */
 const answerTime = 20000,
-  slowTime = 90000,
+  slowTime = 130000,
   uploadTime = 600000,
   silenceTime = 140000;
 
@@ -131,7 +131,8 @@ export async function post(path, body) {
 /**
  * Posts an action that waits for other nodes or services.
  * @param {string} path @param {object} body
- * @param {{token?: string, read?: (response: Response) => Promise<unknown>}} [options] token: an admin token instead of the session
+ * @param {{token?: string, read?: (response: Response) => Promise<unknown>}} [options]
+ *   token: an admin token instead of the session
  */
 export async function postSlow(path, body, { token, read = (r) => r.json() } = {}) {
   const headers = token ? { Authorization: `Bearer ${token}` } : undefined;

@@ -89,7 +89,7 @@ function notesOn(list) {
     if (update) notes.push(updateText(who, update));
     if (restart === 'waiting') notes.push(`${who} is waiting for its turn to restart.`);
     if (restart === 'failed')
-      notes.push(`${who} didn’t get its turn to restart. Try again when all nodes are healthy.`);
+      notes.push(`${who} didn’t get its turn to restart. It needs healthy nodes that have a majority without it.`);
   }
   if (list.some(isLow)) notes.push('Disk space is low. Enlarge the virtual disk, and restart the machine.');
   if (list.some((a) => a.clock === 'unsynchronized')) {

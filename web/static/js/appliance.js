@@ -87,10 +87,11 @@ const restart = (id) => ({
   body: {},
   button: 'Restart',
   done: 'Restart requested.',
-  says: html`<p>Locks stay held, but this console is unavailable until the machine is back.</p>
+  says: html`<p>This console is unavailable until the machine is back.</p>
     <p>
       In a cluster, the appliance first waits up to 10 minutes until all other nodes are healthy and none is restarting.
-      A single appliance restarts at once, and can’t grant or renew locks in the meantime.
+      Locks stay held.
+      A single appliance restarts at once, and can’t grant or renew locks until it’s back.
     </p>`,
 });
 /** @param {string} [id] */

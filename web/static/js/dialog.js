@@ -6,7 +6,8 @@ import { notify } from './state.js';
 
 /**
  * A modal dialog. Escape closes it.
- * @param {{title: string, onClose: () => void, closedby?: 'any', children?: Content}} props closedby: so does a click beside it
+ * @param {{title: string, onClose: () => void, closedby?: 'any' | 'none', children?: Content}} props
+ *   closedby: with any, a click beside it closes it too; with none, only its own buttons do
  */
 export function Dialog({ title, onClose, closedby, children }) {
   const element = useRef(/** @type {HTMLDialogElement | null} */ (null));
@@ -23,7 +24,7 @@ export function Dialog({ title, onClose, closedby, children }) {
   const cancel = (e) => {
     if (e.target !== element.current) return;
     e.preventDefault();
-    onClose();
+    if (closedby !== 'none') onClose();
   };
   return html`<dialog ref=${element} aria-labelledby="dialog-title" closedby=${closedby} onCancel=${cancel}>
     ${html`<div class="body"><h2 id="dialog-title">${title}</h2>${children}</div>`}

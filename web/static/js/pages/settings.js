@@ -17,8 +17,9 @@ import { hasRole, notify } from '../state.js';
 /** @typedef {import('../settings/change.js').Outcome} Outcome */
 /** @typedef {import('../settings/reminders.js').Status} Status */
 
-/** How often the page is refreshed, in ms. */
+/** How often the lists and the state of the changes are refreshed, in ms. */
 const interval = 5000;
+const statusInterval = 15000;
 /** A sign-in counts as recent if it leaves this many ms for filling in a dialog. */
 const dialogTime = 60000;
 /** The tasks that the console can't carry out, even where editing is on. */
@@ -35,7 +36,7 @@ export function Settings() {
 
 function AdminView() {
   const inventory = useApi('/settings', {}, interval);
-  const status = useApi('/settings/changes', {}, interval);
+  const status = useApi('/settings/changes', {}, statusInterval, String(inventory.data?.unanswered));
   const [task, open] = useState(/** @type {Request | 'finish' | 'copy' | null} */ (null));
   const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
   const close = () => {
@@ -50,7 +51,11 @@ function AdminView() {
     else announce(next.result);
   };
   const cards = (/** @type {Api.Inventory} */ of) => html`<div class="settings">
-    <div class="stack">${[Clients, Users, Receivers].map((Card) => html`<${Card} of=${of} open=${open} />`)}</div>
+    <div class="stack">
+      <${Clients} of=${of} open=${open} editable=${status.data?.enabled} />
+      <${Users} of=${of} open=${open} />
+      <${Receivers} of=${of} open=${open} />
+    </div>
     <div class="stack">
       ${answered(status, (now) => html`<${Editing} of=${of} status=${now} open=${open} />`)}
       ${[Namespaces, Limits, Certificates].map((Card) => html`<${Card} of=${of} open=${open} />`)}
@@ -68,7 +73,7 @@ function AdminView() {
 
 /** @param {Api.ConsoleChangeResult} result */
 function announce({ revision, pending, problem }) {
-  if (problem) notify(`The change is incomplete, because ${problem.message}.`, true);
+  if (problem) notify(`The change is incomplete, because ${problem.message}. ${problem.hint}`, true);
   else if (pending.length > 0) notify(`Revision ${revision} is in effect, except on ${nodesText(pending)}.`);
   else notify(`Revision ${revision} is in effect on all nodes.`);
 }
@@ -78,11 +83,12 @@ function Editing({ of, status, open }) {
   if (!status.enabled) {
     const button = of.changed_by === 'apply' ? 'Turn on…' : '';
     return html`<${SideCard} title="Editing is off" button=${button} onClick=${() => open({ kind: 'enable', name: '' })}>
+      ${status.problem && html`<p class="reason">${status.problem.message}.</p>`}
       <p class="muted">The buttons on this page show you how to make each change.</p>
     <//>`;
   }
   const hasReachedAll = status.pending.length === 0 && !status.forked;
-  const lag = status.forked ? 'in conflict' : `unconfirmed on ${status.pending.join(', ')}`;
+  const lag = status.forked ? 'in conflict' : `pending on ${status.pending.join(', ')}`;
   const facts = [
     ['Revision', status.revision],
     ['Nodes', hasReachedAll ? html`<${Badge} kind="ok">up to date<//>` : html`<${Badge} kind="warn">${lag}<//>`],
@@ -95,6 +101,7 @@ function Editing({ of, status, open }) {
  *   onOutcome: (outcome: Outcome) => void}} props
  */
 function TaskDialog({ task, inventory, status, onClose, onOutcome }) {
+  const [wasEnabled] = useState(status.enabled); // a refresh must not replace a form
   const common = { isFresh: status.fresh_ms > dialogTime, onClose };
   if (task === 'finish') return html`<${Confirm} ...${finish(status)} ...${common} />`;
   if (task === 'copy') return html`<${Confirm} ...${copy(status)} ...${common} />`;
@@ -105,7 +112,7 @@ function TaskDialog({ task, inventory, status, onClose, onOutcome }) {
     <//>`;
   }
   const turnsMetricsOff = task.kind === 'remove-user' && task.name === metricsUser;
-  const needsCommand = !status.enabled || commandTasks.includes(task.kind) || turnsMetricsOff;
+  const needsCommand = !wasEnabled || commandTasks.includes(task.kind) || turnsMetricsOff;
   if (needsCommand) return html`<${CommandDialog} task=${task} inventory=${inventory} onClose=${onClose} />`;
   return html`<${ChangeDialog} initial=${task} inventory=${inventory} onOutcome=${onOutcome} ...${common} />`;
 }
@@ -121,8 +128,8 @@ const finish = ({ revision }) => ({
 });
 
 /** @param {Status} status */
-function copy({ revision }) {
-  const file = `description-${revision}.json.gz`;
+function copy({ unreachable }) {
+  const gap = html`<p>The console can’t reach ${nodesText(unreachable)}, which may have newer settings.</p>`;
   return {
     title: 'Download a copy of the settings',
     path: '/actions/download-description',
@@ -131,7 +138,11 @@ function copy({ revision }) {
     harmless: true,
     says: html`<p>The file contains the client tokens and the receivers’ secrets. <b>Store it as you store passwords.</b></p>
       <p>Before you rebuild the cluster, update your bundle from it:</p>
-      <pre class="raw wrapped">ticketing generate pull BUNDLE --from ${file}</pre>`,
-    read: async (/** @type {Response} */ response) => save(await response.blob(), file),
+      <pre class="raw wrapped">ticketing generate pull BUNDLE --from FILE</pre>
+      ${unreachable.length > 0 && gap}`,
+    read: async (/** @type {Response} */ response) => {
+      const name = response.headers.get('Content-Disposition')?.split('"')[1];
+      save(await response.blob(), name ?? 'description.json.gz');
+    },
   };
 }

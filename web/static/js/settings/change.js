@@ -54,14 +54,18 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
     const says = html`<${Plan} of=${preview} connections=${closedBy(change, inventory)} />`;
     const read = async (/** @type {Response} */ response) => onOutcome({ change, result: await response.json() });
     return html`<${Confirm} title=${titleOf(change)} path="/actions/change-settings" body=${{ change, base: preview.base }}
-      says=${says} button=${taskNames[change.kind]} harmless=${Boolean(Fields) || change.kind === 'rotate-token'} isFresh=${isFresh}
-      read=${read} cancel=${Fields && 'Back'} onClose=${Fields ? () => setReview({}) : onClose} />`;
+      says=${says} button=${taskNames[change.kind]} harmless=${Boolean(Fields) || change.kind === 'rotate-token'}
+      isFresh=${isFresh} read=${read} cancel=${Fields && 'Back'} onClose=${Fields ? () => setReview({}) : onClose} />`;
   }
 
   // The preview must match what is sent, so the fields don't change while it's being made.
   const set = (/** @type {object} */ fields) => setTyped((before) => ({ ...before, ...(!busy && fields) }));
-  const hasEffect = (/** @type {Api.InventoryNamespace} */ n) => change.kind !== 'add-client' || n.clients; // the others allow every client
+  // A namespace without a list already allows every client.
+  const hasEffect = (/** @type {Api.InventoryNamespace} */ n) => change.kind !== 'add-client' || n.clients;
   const prefixes = (inventory.namespaces ?? []).filter(hasEffect).map((n) => n.prefix);
+  const submit = html`<button type="submit" class="primary" disabled=${busy || !change.name}>
+    ${busy ? 'Checking…' : 'Review'}
+  </button>`;
   return html`<${Dialog} title=${titleOf(initial)} onClose=${onClose}>
     <form class="bare" onSubmit=${check}>
       ${Fields && !isFresh && html`<${ProviderPrompt} />`}
@@ -69,7 +73,7 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
       ${problem && html`<${Wrong} of=${problem} />`}
       <div class="buttons">
         <button type="button" onClick=${onClose}>Cancel</button>
-        ${Fields && html`<button type="submit" class="primary" disabled=${busy || !change.name}>${busy ? 'Checking…' : 'Review'}</button>`}
+        ${Fields && submit}
       </div>
     </form>
   <//>`;
@@ -94,7 +98,10 @@ async function checkCurrent(initial) {
     throw refusal('the receiver was changed in the meantime', 'Cancel, and open it again.');
 }
 
-/** Counts the open connections whose token a change revokes. @param {Api.ConsoleChange} change @param {Api.Inventory} inventory */
+/**
+ * Counts the open connections whose token a change revokes.
+ * @param {Api.ConsoleChange} change @param {Api.Inventory} inventory
+ */
 function closedBy({ kind, name }, { client_tokens: tokens = [] }) {
   /** @type {Record<string, string[] | undefined>} */
   const revoked = {
@@ -107,11 +114,15 @@ function closedBy({ kind, name }, { client_tokens: tokens = [] }) {
 
 /** @param {{of: Preview, connections: number}} props */
 function Plan({ of: { summary, warnings, unreachable }, connections }) {
+  const revokes = summary.some((line) => partsOf(line).verb === 'revoke');
   const notes = [
     ...warnings,
     connections > 0 && `This closes ${connectionsText(connections)}.`,
     unreachable.length > 0 &&
       `The console can’t reach ${nodesText(unreachable)}. You can finish the change there later.`,
+    unreachable.length > 0 &&
+      revokes &&
+      'A node may accept the revoked token until it’s back in contact with the others.',
   ].filter(Boolean);
   return html`<p>This takes effect at once, without a restart:</p>
     <ul class="plan">${summary.length > 0 ? summary.map(planRow) : html`<li>Nothing changes.</li>`}</ul>
@@ -150,7 +161,8 @@ export function OutcomeDialog({ change, result: { secret, problem, pending }, on
           onClick=${() => save(new Blob([secret.text], { type: 'application/octet-stream' }), secret.file)}>Download</button>
       </div>
       <div class="note warn"><b>Save it now. The console won’t offer it again.</b></div>`;
-  return html`<${Dialog} title=${problem ? 'The change is incomplete' : `New token for ${change.name}`} onClose=${onClose}>
+  return html`<${Dialog} title=${problem ? 'The change is incomplete' : `New token for ${change.name}`}
+    closedby=${secret && 'none'} onClose=${onClose}>
     ${problem && html`<${Wrong} of=${problem} />`}
     ${offer}
     ${pending.length > 0 && html`<p>The change is still pending on ${nodesText(pending)}.</p>`}

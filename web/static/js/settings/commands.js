@@ -65,7 +65,10 @@ function bundleChange(task, name) {
 function fileStep(task, name) {
   const step = (/** @type {string} */ says, text = '') => ({ says, text });
   const addToken = (/** @type {string} */ to) =>
-    step('Add a token to the file that client_tokens_file names.', `echo ${to} "$(openssl rand -hex 24)" >> FILE`);
+    step(
+      'Add a token to the file that client_tokens_file names.',
+      `printf '\\n%s %s\\n' ${to} "$(openssl rand -hex 24)" >> FILE`,
+    );
   const credential = (/** @type {string} */ words) =>
     step(
       'Run this with the file that admin.credentials_file names.',
@@ -76,7 +79,10 @@ function fileStep(task, name) {
     'add-client': addToken(name),
     'rotate-token': addToken(`${name}.new`),
     'finish-rotation': step(`In client_tokens_file, delete the token ${name}, and rename ${name}.new to ${name}.`),
-    'remove-client': step(`Delete the token ${name} from client_tokens_file or client_tokens.`),
+    'remove-client': step(
+      `Delete ${name} and any ${name}.new from client_tokens_file or client_tokens. ` +
+        'Keep at least one token, because a server without tokens accepts every client.',
+    ),
     'add-user': credential(`add ${name} --role viewer`),
     'remove-user': credential(`remove ${name}`),
     'add-receiver': step(

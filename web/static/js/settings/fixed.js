@@ -48,7 +48,9 @@ export function Limits({ of: { limits = [] }, open }) {
     html`<span title=${setting}>${limitNames[setting]}</span>`,
     count(value),
   ]);
-  return html`<${SideCard} title="Limits" button="Change…" onClick=${() => open({ kind: 'edit', name: '' })}><${Facts} of=${facts} /><//>`;
+  return html`<${SideCard} title="Limits" button="Change…" onClick=${() => open({ kind: 'edit', name: '' })}>
+    <${Facts} of=${facts} />
+  <//>`;
 }
 
 /** @type {Record<string, string>} */

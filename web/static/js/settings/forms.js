@@ -57,14 +57,16 @@ export function ReceiverFields(props) {
     set({ format, url: '', routing_key: '', to: [], from: '' });
   const addresses = html`<${ListField} label="To" ...${bind('to')} placeholder="ops@example.com" />
     <${Field} label="From (optional)" ...${bind('from')} />`;
-  const endpoint = html`<${Field} label="Events URL (optional)" ...${bind('url')} hint="Only for an account outside the US region." />`;
+  const endpoint = html`<${Field} label="Events URL (optional)" ...${bind('url')}
+    hint="Only for an account outside the US region. Enter it again whenever you enter a new key." />`;
   const withOtherKeys = prefixes.length > 0 || change.namespaces ? [...new Set([...prefixes, ''])] : [];
   return html`${isNew && html`<${Field} label="Name" ...${bind('name')} placeholder="ops" />`}
     <${Choice} label="Type" name="format" value=${change.format} options=${formats} onChange=${setFormat} />
     <${Field} ...${secret} ...${bind(member)} type="password" hint=${hint} />
     ${change.format === 'email' && addresses}
     ${change.format === 'pagerduty' && endpoint}
-    <${Prefixes} ...${props} prefixes=${withOtherKeys} legend="Send only alerts about jobs in" hint="Choose none to send all alerts." />`;
+    <${Prefixes} ...${props} prefixes=${withOtherKeys} legend="Send only alerts about jobs in"
+      hint="Choose none to send all alerts." />`;
 }
 
 /** @param {Props & {legend: string, hint?: string}} props */
@@ -75,5 +77,7 @@ function Prefixes({ change: { namespaces = [] }, set, prefixes, legend, hint }) 
     return html`<${Check} name="namespace" label=${prefixText(prefix)} checked=${namespaces.includes(prefix)}
       onChange=${(/** @type {boolean} */ on) => set({ namespaces: on ? [...others, prefix] : others })} />`;
   });
-  return html`<fieldset class="choices"><legend>${legend}</legend>${boxes}${hint && html`<small class="muted">${hint}</small>`}</fieldset>`;
+  return html`<fieldset class="choices">
+    <legend>${legend}</legend>${boxes}${hint && html`<small class="muted">${hint}</small>`}
+  </fieldset>`;
 }

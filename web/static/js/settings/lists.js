@@ -49,8 +49,8 @@ function gaps({ since, unanswered }) {
 
 const noRecord = () => html`<span class="muted">no record</span>`;
 
-/** @param {Props} props */
-export function Clients({ of, open }) {
+/** @param {Props & {editable?: boolean}} props editable: only the console can start a rotation over */
+export function Clients({ of, open, editable }) {
   const { client_tokens: tokens = [], namespaces = [] } = of;
   const successorOf = (/** @type {Api.InventoryToken} */ { name }) => tokens.find((t) => t.name === name + newSuffix);
   const successors = tokens.map(successorOf);
@@ -72,7 +72,7 @@ export function Clients({ of, open }) {
   /** @param {Api.InventoryToken} token */
   const buttons = (token) => [
     successorOf(token) && rowButton('Finish rotation', { kind: 'finish-rotation', name: token.name }, open),
-    rowButton('Rotate', { kind: 'rotate-token', name: token.name }, open),
+    (editable || !successorOf(token)) && rowButton('Rotate', { kind: 'rotate-token', name: token.name }, open),
     rowButton('Revoke', { kind: 'remove-client', name: token.name }, open),
   ];
   const list = table({
@@ -87,7 +87,8 @@ export function Clients({ of, open }) {
       { name: 'Actions', kind: 'actions', cell: buttons },
     ],
   });
-  return html`<${List} title="Clients" about="Applications that can acquire locks" add=${{ kind: 'add-client', name: '' }} open=${open}>
+  const add = { kind: 'add-client', name: '' };
+  return html`<${List} title="Clients" about="Applications that can acquire locks" add=${add} open=${open}>
     ${list}${of.client_tokens && gaps(of)}
   <//>`;
 }
@@ -194,14 +195,14 @@ export function Receivers({ of, open }) {
     ],
   });
   const add = { kind: 'add-receiver', name: '', format: 'slack' };
-  return html`<${List} title="Notifications" about="Where alerts are sent" add=${add} open=${open}>
+  return html`<${List} title="Receivers" about="Where notifications are sent" add=${add} open=${open}>
     ${list}<div role="status">${tested && testResult(tested)}</div>${of.receivers && gaps(of)}
   <//>`;
 }
 
 /** @param {Api.InventoryReceiver} receiver */
 function destinationText({ format, to, namespaces }) {
-  if (!format) return 'tells an outside service that Ticketing works';
+  if (!format) return 'for an outside monitor';
   const recipients = to ? ` to ${to.map(keyText).join(', ')}` : '';
   return `${formatNames[format]}${recipients} · ${namespaces?.map(prefixText).join(', ') ?? 'all alerts'}`;
 }

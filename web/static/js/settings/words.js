@@ -14,7 +14,7 @@ export const formatNames = {
 export const taskNames = {
   'add-client': 'Add client',
   'rotate-token': 'Rotate token',
-  'finish-rotation': 'Revoke old token',
+  'finish-rotation': 'Finish rotation',
   'remove-client': 'Revoke client',
   'add-user': 'Add user',
   'remove-user': 'Remove user',
@@ -50,7 +50,7 @@ export function connectionsText(n) {
 }
 
 /**
- * Splits a line of a change's summary, and puts the JSON of a namespace or receiver into words. Other lines stay as they are.
+ * Splits a line of a change's summary, and puts the JSON of a namespace into words. Other lines stay as they are.
  * @param {string} line
  */
 export function partsOf(line) {
@@ -59,17 +59,16 @@ export function partsOf(line) {
   const text = line
     .slice(word.length)
     .trim()
-    .replace(/^settings\.(webhook\.)?/, '')
-    .replace(/^file webhook-/, 'stored secret ');
+    .replace(/^settings\./, '');
   const [, subject, json] = /^(.*?) = (\{.*\})$/.exec(text) ?? [];
   try {
-    const shown = Object.entries(JSON.parse(json)).filter(([key]) => !/^(name|prefix|.*_file)$/.test(key));
+    const shown = Object.entries(JSON.parse(json)).filter(([key]) => key !== 'prefix');
     const details = shown.map(
       ([key, value]) =>
         `${key}: ${
           [value]
             .flat()
-            .map((v) => prefixText(String(v)))
+
             .join(', ') || 'none'
         }`,
     );
