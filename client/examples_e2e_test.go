@@ -63,7 +63,7 @@ func main() {
 }
 `
 
-var wrapperExample = regexp.MustCompile("(?s)## Replace redsync.*?```go\n(.*?)```")
+var wrapperExample = regexp.MustCompile("(?s)## Replace redsync.*?(type Locker .*?)```")
 
 func TestGoExamplesNeverSkipWorkInSilence(t *testing.T) {
 	t.Parallel()

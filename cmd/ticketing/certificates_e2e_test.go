@@ -314,7 +314,7 @@ func TestClusterPassesTheLifeOfItsCertificates(t *testing.T) {
 	c.install(renewed.Bundle, "clients/app")
 	for _, step := range []struct{ id, missed string }{{"a", "nodes b, c"}, {"b", "node c"}, {"c", ""}} {
 		c.install(renewed.Bundle, "nodes/"+step.id)
-		c.check(c.nodes[step.id].Reload(c.config(step.id)))
+		c.check(c.nodes[step.id].Reload(c.config(step.id), nil))
 		c.nodes[step.id].PublishFacts()
 		if step.missed != "" {
 			c.expect(c.statusOn("a"), exitcode.Degraded, "a certificate of "+step.missed+" expired at")

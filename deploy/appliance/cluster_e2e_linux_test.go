@@ -114,7 +114,7 @@ func (s *story) formCluster(a *machine) {
 	})
 	s.check("equal and older builds are refused", answerTime, func() {
 		s.rebuild(s.build(-time.Second), "")
-		for _, file := range []string{today + ".update", "rebuild/update", released + ".update"} {
+		for _, file := range []string{today + ".update", "rebuild/update", releasedImage + ".update"} {
 			s.must("! as ops appliance update "+file, "is not newer than")
 		}
 	})

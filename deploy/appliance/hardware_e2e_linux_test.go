@@ -9,8 +9,8 @@ import (
 
 // Patterns for the files of a build, for the shell and without their extension.
 const (
-	today    = `"$BUILD"/appliance/*-appliance`
-	released = `"$BUILD"/appliance-0.6.0/*-appliance`
+	today         = `"$BUILD"/appliance/*-appliance`
+	releasedImage = `"$BUILD"/appliance-0.6.0/*-appliance`
 )
 
 // hardware is a disk image, and what a hypervisor runs it on.

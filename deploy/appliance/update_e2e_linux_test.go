@@ -59,7 +59,7 @@ func (s *story) keepsLock(client string, event func()) {
 func updateTrial(t *testing.T) {
 	s := newStory(t, "trial", 2)
 	s.startNetwork(s.withDHCP())
-	m := s.newMachine("a", likeProxmox(released))
+	m := s.newMachine("a", likeProxmox(releasedImage))
 	s.step("0.6.0 boots", bootTime, func() {
 		m.start()
 		m.awaitScreen("healthy: locks are granted")
@@ -112,7 +112,7 @@ func updateTrial(t *testing.T) {
 func updateNode(t *testing.T) {
 	s := newStory(t, "node", 3)
 	s.startNetwork()
-	m := s.newMachine("a", likeProxmox(released))
+	m := s.newMachine("a", likeProxmox(releasedImage))
 	s.step("0.6.0 boots", bootTime, func() {
 		old := s.operator
 		old.program = filepath.Join(env(s.t, "BUILD"), "appliance-0.6.0", "ticketing")
