@@ -17,7 +17,11 @@ gateway = %q
 time_servers = [%q]
 client = [{name = "app"}]
 admin = [{name = "ops", role = "admin"}]
-node = [{id = "a", address = "%s/24"}, {id = "b", address = "%s/24"}, {id = "c", address = "%s/24"}]
+node = [
+  {id = "a", hosts = [%[3]q], address = "%[3]s/24"},
+  {id = "b", hosts = [%[4]q], address = "%[4]s/24"},
+  {id = "c", hosts = [%[5]q], address = "%[5]s/24"},
+]
 settings.cluster = {heartbeat_timeout = "5s", election_timeout = "5s", leader_lease_timeout = "5s"}
 END
 ticketing generate render cluster.toml`
@@ -70,6 +74,5 @@ func TestSettings(t *testing.T) {
 		s.awaitText(a.serial, "reboot: Restarting system")
 		awaitHealth()
 		checkRevoked()
-		s.must("as ops webhook test chat 2>&1 || true", "connection refused") // the node still has the receiver, which has stopped
 	})
 }

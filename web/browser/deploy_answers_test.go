@@ -46,7 +46,8 @@ var sameAnswers = []struct {
 		w.clearHosts(3)
 		w.click(`[name="http"]:checked`)
 	}},
-	{"an appliance", "--target appliance --host locks1,10.0.0.11/24 --gateway 10.0.0.1 --dns 10.0.0.2 --search-domain corp.local", func(w *tab) {
+	{"an appliance", "--target appliance --console-changes --host locks1,10.0.0.11/24 " +
+		"--gateway 10.0.0.1 --dns 10.0.0.2 --search-domain corp.local", func(w *tab) {
 		w.set("target", "appliance")
 		w.button("1")
 		w.set("node[0].hosts", "locks1")
