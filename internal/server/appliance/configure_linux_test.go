@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -126,5 +127,34 @@ func TestFirstBundleNeedsARestart(t *testing.T) {
 	a, _ := newVolumes(t)
 	if _, err := store(a, time.Now()); err == nil || !strings.Contains(err.Error(), "attach appliance.iso") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAnUploadNeedsTheNodesKey(t *testing.T) {
+	a, _ := newVolumes(t)
+	installFiles(t, a)
+	delete(a.Files, "tls/node-key.pem")
+	image, err := volume.Pack(a.Files)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := &Machine{Undoes: func(map[string][]byte) ([]string, error) { return nil, nil }}
+	for _, mayUndo := range []bool{true, false} {
+		if _, err := m.configure(t.Context(), image, mayUndo); err == nil || !strings.Contains(err.Error(), "lacks the node's key") {
+			t.Errorf("got %v, want a refusal", err)
+		}
+	}
+}
+
+func TestAnotherBundlesKeyIsRefusedEvenWithThisClustersCA(t *testing.T) {
+	a, _ := newVolumes(t)
+	foreign, _ := newVolumes(t)
+	installFiles(t, a)
+	const ca = "tls/cluster-ca.pem"
+	for _, name := range []string{ca, "tls/node.pem"} {
+		foreign.Files[name] = slices.Concat(foreign.Files[name], a.Files[ca])
+	}
+	if _, err := store(foreign, time.Now()); err == nil || !strings.Contains(err.Error(), "another bundle") {
+		t.Errorf("got %v, want a refusal", err)
 	}
 }

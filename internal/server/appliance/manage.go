@@ -25,8 +25,11 @@ const (
 	backupDir       = backups.Dir
 )
 
-// volumeFile is the volume in a node's directory of the bundle.
-const volumeFile = "appliance.iso"
+// Paths in a node's directory of the bundle.
+const (
+	volumeFile  = "appliance.iso"
+	nodeKeyFile = "tls/node-key.pem"
+)
 
 // Here reports whether this machine is an appliance.
 func Here() bool {
@@ -62,13 +65,17 @@ func (m *Machine) ConfigureUnlessOlder(ctx context.Context, image []byte) (api.C
 	return m.configure(ctx, image, false)
 }
 
-// undoneBy lists the changes that a volume would undo.
-func (m *Machine) undoneBy(image []byte) ([]string, error) {
+// uploadedFiles returns the files of an upload. These must include the node's key, which shows that the sender has the
+// bundle. Otherwise root would keep the installed key, and a stolen admin session could replace all credentials.
+func uploadedFiles(image []byte) (map[string][]byte, error) {
 	v, err := volume.Read(bytes.NewReader(image))
 	if err != nil {
-		return nil, nil // root refuses it
+		return nil, err
 	}
-	return m.Undoes(v.Files)
+	if len(v.Files[nodeKeyFile]) == 0 {
+		return nil, errors.New("this file lacks the node's key: upload the appliance.iso of a complete bundle, or use ticketing apply")
+	}
+	return v.Files, nil
 }
 
 func (m *Machine) configure(ctx context.Context, image []byte, mayUndo bool) (api.Configured, error) {
@@ -77,7 +84,11 @@ func (m *Machine) configure(ctx context.Context, image []byte, mayUndo bool) (ap
 	}
 	defer m.busy.Unlock()
 
-	undone, err := m.undoneBy(image)
+	files, err := uploadedFiles(image)
+	if err != nil {
+		return api.Configured{}, nodeconfig.Rejected(err.Error())
+	}
+	undone, err := m.Undoes(files)
 	switch {
 	case mayUndo: // only root decides
 	case err != nil:

@@ -136,7 +136,18 @@ func checkTerm(name string, s *certs.Series, now time.Time) error {
 // trusts reports whether a node with this configuration accepts the certificate of a node with the other.
 func (l *Loaded) trusts(other *Loaded) bool {
 	s, err := certs.Parse(other.pem(other.Config.Cluster.Cert))
-	return err == nil && l.hasSigned(slices.Concat(s.Leaves, s.Chain))
+	return err == nil && l.hasSigned(linkedChain(s))
+}
+
+// linkedChain returns a file's leaves and their issuers. It skips unrelated certificates, because anybody can append a public one.
+func linkedChain(s *certs.Series) []*x509.Certificate {
+	chain := slices.Clone(s.Leaves)
+	for _, issuer := range s.Chain {
+		if slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return c.CheckSignatureFrom(issuer) == nil }) {
+			chain = append(chain, issuer)
+		}
+	}
+	return chain
 }
 
 // hasSigned reports whether one of the cluster's CAs has signed a certificate of a chain.
