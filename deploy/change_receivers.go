@@ -3,9 +3,11 @@ package deploy
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // receiverFileKeys are the keys of a receiver's table that name files.
@@ -38,6 +40,10 @@ func ChangeReceiver(b *Bundle, r Receiver, o Options) (Change, error) {
 		if r.URL == "" && r.RoutingKey == "" {
 			return r.tableWithFilesOf(old)
 		}
+		staysPagerDuty := r.Format == config.FormatPagerDuty && old["format"] == r.Format
+		if staysPagerDuty && r.URL == "" && old["url_file"] != nil {
+			return nil, errors.New("this receiver has its own endpoint: enter its URL again, or remove and add the receiver to use the default")
+		}
 		table, err := r.tableWithSecrets(keep)
 		if err == nil && r.Format == config.FormatEmail {
 			copyKeys(table, old, "ca_file")
@@ -67,6 +73,9 @@ func replaceReceiver(b *Bundle, name string, o Options, change receiverChange) (
 		return Change{}, err
 	}
 	keep, set := &Bundle{Files: slices.Clone(b.Files)}, s.chosen(&Node{})
+	if err := b.checkSameReceivers(s.Nodes, set[receiverSetting]); err != nil {
+		return Change{}, err
+	}
 	tables := tablesOf(set[receiverSetting])
 	if name == config.DefaultReceiver && keep.lookup(webhookFile) != nil { // it becomes a receiver like the others
 		file := keep.addReceiverSecret(name, keep.File(webhookFile))
@@ -90,6 +99,23 @@ func replaceReceiver(b *Bundle, name string, o Options, change receiverChange) (
 		insert(s.Settings, key, value)
 	}
 	return updateSpec(keep, s, o)
+}
+
+// checkSameReceivers returns an error if a node has its own list of receivers, because a render can't merge two lists.
+func (b *Bundle) checkSameReceivers(nodes []Node, shared any) error {
+	for _, n := range nodes {
+		file := path.Join(nodeDir(n.ID), "ticketing.toml")
+		var table map[string]any
+		if err := safedecode.Settings.TOML(b.text(file), &table); err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		set := map[string]any{}
+		flatten(set, "", table)
+		if !sameValue(set[receiverSetting], shared) {
+			return fmt.Errorf("the receivers in %s differ from the cluster's: move them to [settings] in %s, and apply it", file, SpecFile)
+		}
+	}
+	return nil
 }
 
 // table returns the receiver's table without any files.

@@ -97,7 +97,7 @@ func (a *API) changeSettings(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	c := body.Change
-	of := &action{Reason: body.Reason, change: strings.TrimSpace(fmt.Sprintf("%.20s %.64s %.20s", c.Kind, c.Name, c.Role))}
+	of := &action{Reason: body.Reason, change: auditTextOf(&c)}
 	var result edit.Result
 	err := a.performEdit(w, r, "change-settings", of, func(ctx context.Context, e edit.Editor) (err error) {
 		if removesSelf(r, &c) {
@@ -107,6 +107,24 @@ func (a *API) changeSettings(w http.ResponseWriter, r *http.Request) error {
 		return of.noteResult(&result, err)
 	})
 	return answerResult(w, &result, err)
+}
+
+// auditTextOf describes a change without its secrets. It limits each part, because the change isn't validated yet.
+func auditTextOf(c *edit.Change) string {
+	text := strings.TrimSpace(fmt.Sprintf("%.20s %.64s %.20s", c.Kind, c.Name, c.Role))
+	if c.Format != "" {
+		text += fmt.Sprintf("; format %.20s", c.Format)
+	}
+	if len(c.Namespaces) > 0 {
+		text += "; namespaces " + listOf(c.Namespaces)
+	}
+	if len(c.To) > 0 {
+		text += "; to " + listOf(c.To)
+	}
+	if c.URL != "" || c.RoutingKey != "" {
+		text += "; new secret"
+	}
+	return text
 }
 
 func (a *API) finishSettings(w http.ResponseWriter, r *http.Request) error {

@@ -3284,6 +3284,32 @@ components:
             text:
               type: string
               description: "only this answer contains it"
+    BundleRevision:
+      type: object
+      additionalProperties: false
+      required: [format, cluster, number, id, ancestors]
+      properties:
+        format: {type: integer}
+        cluster: {type: string}
+        number: {type: integer}
+        id: {type: string}
+        ancestors:
+          type: array
+          items: {type: string}
+        withdrawn:
+          type: array
+          description: >-
+            operators whose certificates are revoked. The node still accepts a certificate whose validity starts after the
+            time in `through`
+          items:
+            type: object
+            additionalProperties: false
+            required: [name, through]
+            properties:
+              name: {type: string}
+              through:
+                type: string
+                format: date-time
     Bundle:
       type: object
       additionalProperties: false
@@ -3296,32 +3322,8 @@ components:
           type: boolean
           description: "the value of the setting `cluster.allow_apply`"
         revision:
-          type: object
+          $ref: "#/components/schemas/BundleRevision"
           description: "missing if no bundle has installed the node's files"
-          additionalProperties: false
-          required: [format, cluster, number, id, ancestors]
-          properties:
-            format: {type: integer}
-            cluster: {type: string}
-            number: {type: integer}
-            id: {type: string}
-            ancestors:
-              type: array
-              items: {type: string}
-            withdrawn:
-              type: array
-              description: >-
-                operators whose certificates are revoked. The node still accepts a certificate whose validity starts after the
-                time in `through`
-              items:
-                type: object
-                additionalProperties: false
-                required: [name, through]
-                properties:
-                  name: {type: string}
-                  through:
-                    type: string
-                    format: date-time
         source:
           type: string
           enum: [installed, received]
@@ -3329,6 +3331,9 @@ components:
           type: string
           enum: [needed, made, unknown]
           description: "`needed` if the newest revision came from a console, and `made` once an admin has fetched it from this node"
+        taken:
+          $ref: "#/components/schemas/BundleRevision"
+          description: "the revision whose number is in `taken_revision`"
         taken_revision:
           type: integer
           description: >-

@@ -2,7 +2,6 @@ package nodeconfig
 
 import (
 	"bytes"
-	"fmt"
 	"path/filepath"
 
 	"github.com/ticketing-io/ticketing/internal/base/durable"
@@ -15,6 +14,12 @@ import (
 // version 0.7.0 deletes what the record doesn't list.
 const descriptionsDir = ".descriptions"
 
+// The errors of NewestDescription on a node that works as it was set up.
+var (
+	ErrApplyOff      error = Rejected("this node doesn't accept ticketing apply, so it doesn't hand out its description either")
+	ErrNoDescription error = Rejected("the node's revision came without a description")
+)
+
 // Description returns the node's newest description for an admin who takes it out of the cluster. Its error is an *answer.Problem.
 func (m *Manager) Description() ([]byte, error) { return m.NewestDescription(true) }
 
@@ -26,7 +31,7 @@ func (m *Manager) NewestDescription(forCopy bool) ([]byte, error) {
 	}
 	defer m.release()
 	if m.checkAllowed() != nil {
-		return nil, Rejected("this node doesn't accept ticketing apply, so it doesn't hand out its description either")
+		return nil, ErrApplyOff
 	}
 
 	l := m.running.Load()
@@ -40,7 +45,7 @@ func (m *Manager) NewestDescription(forCopy bool) ([]byte, error) {
 		return nil, Rejected("cannot read the description: " + err.Error())
 	}
 	if data == nil {
-		return nil, Rejected(fmt.Sprintf("revision %s came without a description", l.Revision))
+		return nil, ErrNoDescription
 	}
 	if forCopy {
 		if err := l.store.mark(id, edit.CopyMade); err != nil {

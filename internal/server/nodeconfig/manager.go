@@ -234,7 +234,8 @@ func (m *Manager) Status() api.Bundle {
 		status.Revision, status.Copy = &l.Revision, l.copyState()
 	}
 	if l.HasTaken() {
-		status.TakenRevision = l.CredentialRevision().Number
+		taken := l.CredentialRevision()
+		status.Taken, status.TakenRevision = &taken, taken.Number
 	}
 
 	next, err := load(m.sources)

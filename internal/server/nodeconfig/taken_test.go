@@ -79,7 +79,7 @@ func TestANodeTakesOnlyTheCredentialsOfTheBundle(t *testing.T) {
 		if !m.Withdrawn(eve) || m.config.Insecure || m.config.LogLevel != 0 || facts.Disagree(m.facts(), p.facts()) {
 			t.Error("want eve withdrawn, the other settings unchanged, and agreement")
 		}
-		if status := m.Status(); status.Revision.Number != 1 || status.TakenRevision != c.Revision.Number {
+		if status := m.Status(); status.Revision.Number != 1 || status.TakenRevision != c.Revision.Number || status.Taken.ID != c.Revision.ID {
 			t.Errorf("got %+v, want the node behind with newer credentials", status)
 		}
 		m.start()

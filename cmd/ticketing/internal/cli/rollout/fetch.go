@@ -62,14 +62,19 @@ func (f Fetch) Run(ctx context.Context) (*Fetched, error) {
 		return nil, err
 	}
 	for _, n := range nodes {
-		conflicts := !n.Revision().IsZero() && !fetched.Revision.Descends(n.Revision())
+		own := n.CredentialRevision()
+		conflicts := !own.IsZero() && !fetched.Revision.Descends(own)
+		hasLater := n.State.TakenRevision > max(fetched.Revision.Number, nodes[0].Revision().Number)
+		if n.State.Taken != nil {
+			hasLater = revision.Follows(own, fetched.Revision)
+		}
 		switch {
-		case n.State.TakenRevision > max(fetched.Revision.Number, nodes[0].Revision().Number):
+		case hasLater:
 			return nil, n.newerCredentialsProblem(fetched)
 		case conflicts && f.Prefer == "":
 			return nil, n.conflictProblem(fetched)
 		case conflicts:
-			fetched.Overruled = append(fetched.Overruled, n.Revision().Encode())
+			fetched.Overruled = append(fetched.Overruled, own.Encode())
 		}
 	}
 
@@ -114,12 +119,16 @@ func (f Fetch) newest(nodes []Node) (revision.Revision, error) {
 		return nodes[0].Revision(), nil
 	}
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.ID == f.Prefer })
+	if i < 0 || nodes[i].Revision().IsZero() {
+		return revision.Revision{}, &Problem{Message: fmt.Sprintf("no node %q has reported a revision", f.Prefer), Hint: "Prefer another node."}
+	}
+	preferred := nodes[i].CredentialRevision()
 	for _, n := range nodes {
-		if i >= 0 && n.Revision().Descends(nodes[i].Revision()) {
+		if n.Revision().Descends(preferred) {
 			return n.Revision(), nil
 		}
 	}
-	return revision.Revision{}, &Problem{Message: fmt.Sprintf("no node %q has reported a revision", f.Prefer), Hint: "Prefer another node."}
+	return preferred, nil
 }
 
 // fetchRevision returns the description of a revision or a later one. It tries each node that has that revision,
@@ -134,7 +143,7 @@ func (f Fetch) fetchRevision(ctx context.Context, nodes []Node, wanted revision.
 			`If that bundle is lost, see "Apply refuses or stops" in the manual.`,
 	}
 	for _, n := range nodes {
-		hasWanted := best == nil && n.Revision().ID == wanted.ID
+		hasWanted := best == nil && (n.Revision().ID == wanted.ID || n.CredentialRevision().ID == wanted.ID)
 		mayHaveLater := best != nil && n.State.TakenRevision > best.Revision.Number
 		if !hasWanted && !mayHaveLater {
 			continue
@@ -178,7 +187,7 @@ func (n *Node) newerCredentialsProblem(f *Fetched) *Problem {
 func (n *Node) conflictProblem(f *Fetched) *Problem {
 	const message = "the nodes have conflicting copies of the bundle: node %s has revision %s, and node %s has %s"
 	return &Problem{
-		Node: n.ID, Message: fmt.Sprintf(message, f.From, f.Revision, n.ID, n.Revision()),
+		Node: n.ID, Message: fmt.Sprintf(message, f.From, f.Revision, n.ID, n.CredentialRevision()),
 		Hint: fmt.Sprintf("Choose one by adding --prefer %s or --prefer %s. That shows what the other copy would lose.", f.From, n.ID),
 	}
 }

@@ -18,6 +18,7 @@ import (
 type describingNode struct {
 	has, describes revision.Revision
 	taken          int
+	credentials    *revision.Revision
 	unconfirmed    string
 	err            error
 }
@@ -29,7 +30,7 @@ var pairMembers = []config.Member{{ID: "a"}, {ID: "b"}}
 
 func (p describingPair) State(_ context.Context, id string) (api.Bundle, error) {
 	n := p[id[0]-'a']
-	return api.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Unconfirmed: n.unconfirmed}, n.err
+	return api.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Taken: n.credentials, Unconfirmed: n.unconfirmed}, n.err
 }
 
 func (p describingPair) Description(_ context.Context, id string) ([]byte, error) {
@@ -55,6 +56,7 @@ func TestFetchRefusesADescriptionThatANodeIsAheadOf(t *testing.T) {
 		"from node b: it has none":                 {at(first), {has: second}},
 		"from node b: it describes revision 1":     {at(first), {has: second, describes: first}},
 		"node b has the credentials of revision 2": {at(first), {has: first, describes: first, taken: 2}},
+		"node a has the credentials of revision 2": {{has: first, describes: first, taken: 2, credentials: &second}, at(first)},
 		"conflicting copies":                       {at(second), at(fork)},
 		"node b refuses: withdrawn":                {at(first), withdrawn},
 		"no node is reachable":                     {down, down},
@@ -77,5 +79,24 @@ func TestPreferringAnOutdatedNodeUndoesNothing(t *testing.T) {
 	f, err := Fetch{Source: nodes, Members: pairMembers, Prefer: "a"}.Run(t.Context())
 	if err != nil || f.Revision.ID != second.ID || f.Overruled != nil {
 		t.Errorf("got %+v, %v", f, err)
+	}
+}
+
+func TestEitherSideWinsAForkInTakenCredentials(t *testing.T) {
+	first := revision.First()
+	second, fork := first.Next(), first.Next()
+	nodes := describingPair{{has: second, describes: second}, {has: first, describes: fork, taken: 2, credentials: &fork}}
+	_, err := Fetch{Source: nodes, Members: pairMembers}.Run(t.Context())
+	if !strings.Contains(fmt.Sprint(err), "conflicting copies") {
+		t.Errorf("got %v, want a conflict", err)
+	}
+	for prefer, want := range map[string]struct{ winner, loser revision.Revision }{"a": {second, fork}, "b": {fork, second}} {
+		f, err := Fetch{Source: nodes, Members: pairMembers, Prefer: prefer}.Run(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f.Revision.ID != want.winner.ID || len(f.Overruled) != 1 || string(f.Overruled[0]) != string(want.loser.Encode()) {
+			t.Errorf("preferring %s gives %s, and overrules %s", prefer, f.Revision, f.Overruled)
+		}
 	}
 }

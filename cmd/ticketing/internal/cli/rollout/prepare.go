@@ -63,6 +63,14 @@ func (n *Node) Revision() revision.Revision {
 	return *n.State.Revision
 }
 
+// CredentialRevision returns the revision whose credentials the node has taken, if it reports one, or else Revision.
+func (n *Node) CredentialRevision() revision.Revision {
+	if n.State.Taken == nil {
+		return n.Revision()
+	}
+	return *n.State.Taken
+}
+
 // Distrusts reports whether the node and the operator have different cluster CAs.
 func (n *Node) Distrusts() bool {
 	// Package tls has no type for the alert with which the node rejects the operator.

@@ -18,7 +18,11 @@ import (
 // surveyTime is how long a node has to report its revision before it counts as unreachable.
 const surveyTime = 5 * time.Second
 
-var errOldVersion = errors.New("it runs a version before 0.8.0")
+// The reasons why a running node counts as unreachable. It can't accept a change, but must not block a revocation.
+var (
+	errOldVersion = errors.New("it runs a version before 0.8.0")
+	errNoRevision = errors.New("it wasn't installed from a bundle with a revision")
+)
 
 // cluster has the states of the bundle's nodes, in the order of the updates.
 type cluster []rollout.Node
@@ -26,8 +30,9 @@ type cluster []rollout.Node
 // Status implements edit.Editor.
 func (e *Editor) Status(ctx context.Context) edit.Status {
 	c, err := e.survey(ctx)
+	_, isOff := errors.AsType[offError](err)
 	status := edit.Status{
-		Enabled: err == nil, Revision: c.newest(), Pending: append(c.behind(c.newest()), c.unreachable()...),
+		Enabled: !isOff, Revision: c.newest(), Pending: append(c.behind(c.newest()), c.unreachable()...),
 		Unreachable: c.unreachable(), NeedsCopy: c.needsCopy(), Forked: c.checkFork() != nil,
 	}
 	if p, ok := errors.AsType[*answer.Problem](cmp.Or(err, c.check())); ok {
@@ -56,7 +61,11 @@ func (e *Editor) stateOf(ctx context.Context, id string) (state api.Bundle, err 
 		return e.Files.Status(), nil
 	}
 	err = e.Call(ctx, id, "/bundle", nil, &state)
-	if err == nil && state.Copy == "" { // it takes the new credentials from the others, so it must not block a revocation
+	switch {
+	case err != nil:
+	case state.Revision == nil:
+		err = errNoRevision
+	case state.Copy == "":
 		err = errOldVersion
 	}
 	return state, err
@@ -93,7 +102,10 @@ func (c cluster) unreachable() []string {
 // versionWarnings explains why nodes that run count as unreachable.
 func (c cluster) versionWarnings() (warnings []string) {
 	for _, n := range c {
-		if errors.Is(n.Err, errOldVersion) {
+		switch {
+		case errors.Is(n.Err, errNoRevision):
+			warnings = append(warnings, fmt.Sprintf("Node %s won't get this change, because %v.", n.ID, n.Err))
+		case errors.Is(n.Err, errOldVersion):
 			warnings = append(warnings, fmt.Sprintf("Node %s gets only the tokens and users for now, because %v.", n.ID, n.Err))
 		}
 	}
@@ -136,16 +148,28 @@ func (c cluster) check() error {
 	return c.checkFork()
 }
 
+// checkConfirmed returns an error if the newest revision may have come from an outdated installation.
+func (c cluster) checkConfirmed() error {
+	confirms := func(n rollout.Node) bool {
+		return n.Err == nil && credentialNumber(&n) == c.newest() && n.State.Unconfirmed == ""
+	}
+	if !slices.ContainsFunc(c, confirms) {
+		return rejected("no reachable node can confirm that its settings are the newest, so they may contain revoked credentials",
+			"Keep your last download. Start the other nodes, or run ticketing apply with the newest bundle.")
+	}
+	return nil
+}
+
 func (c cluster) checkFork() error {
 	for i, a := range c {
 		for _, b := range c[i+1:] {
-			first, second := a.Revision(), b.Revision()
+			first, second := a.CredentialRevision(), b.CredentialRevision()
 			areCompatible := first.IsZero() || second.IsZero() || first.Descends(second) || second.Descends(first)
 			if areCompatible {
 				continue
 			}
 			return rejected(fmt.Sprintf("two changes conflict: node %s has revision %s, and node %s has %s", a.ID, first, b.ID, second),
-				"Choose one node's revision, and repeat the changes that it lacks: ticketing generate pull DIR --prefer NODE")
+				"Choose a revision with ticketing generate pull DIR --prefer NODE, repeat the changes that it lacks, and run: ticketing apply DIR")
 		}
 	}
 	return nil

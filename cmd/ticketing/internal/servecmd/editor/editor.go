@@ -2,6 +2,7 @@
 package editor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,8 @@ import (
 
 const (
 	finishHint = "Finish the change on the Settings page."
-	applyHint  = "Try again. If the node still refuses, run: ticketing generate pull DIR && ticketing apply DIR"
+	applyHint  = "Try again. If the change is urgent, shut that node down and repeat the change, as long as a majority keeps running. " +
+		"To update the node, run: ticketing generate pull DIR && ticketing apply DIR"
 )
 
 // Files is the part of nodeconfig.Manager that an Editor uses.
@@ -92,7 +94,7 @@ func (e *Editor) Download(ctx context.Context) (description []byte, revision int
 	if err != nil {
 		return nil, 0, err
 	}
-	if err := cluster.checkFork(); err != nil {
+	if err := cmp.Or(cluster.checkFork(), cluster.checkConfirmed()); err != nil {
 		return nil, 0, err
 	}
 	newest, err := source{e, cluster, edit.DescriptionRequest{ForCopy: true}}.fetch(ctx)

@@ -164,3 +164,40 @@ func TestEditingIsAChoice(t *testing.T) {
 		wantError(t, err, "console_changes")
 	}
 }
+
+func TestANewPagerDutyKeyDoesNotResetTheEndpoint(t *testing.T) {
+	c := edit.Change{Kind: edit.AddReceiver, Name: "eu", Format: "pagerduty", URL: "https://eu.example", RoutingKey: strings.Repeat("0", 32)}
+	base := must(nodeA.draft(described(testSpec), c)).description
+	c.Kind = edit.ChangeReceiver
+	must(nodeA.draft(base, c))
+	c.URL = ""
+	_, err := nodeA.draft(base, c)
+	wantError(t, err, "its own endpoint")
+}
+
+func wantWarning(t *testing.T, base []byte, want string) {
+	t.Helper()
+	c := edit.Change{Kind: edit.RemoveClient, Name: "old"}
+	if got := fmt.Sprint(must(nodeA.draft(base, c)).warnings(c)); !strings.Contains(got, want) {
+		t.Errorf("got %s, want %q", got, want)
+	}
+}
+
+func TestEditsOfANodesFileAreNotLostSilently(t *testing.T) {
+	const file = "nodes/a/ticketing.toml"
+	base := described(testSpec + "settings.log_level = 'debug'")
+	d := must(description.Parse(base))
+	d.Files[file] = strings.Replace(string(must(nodeA.pull(base)).File(file)), "'debug'", "'warn'", 1) +
+		"\n[[webhook.receiver]]\nname = 'own'\nurl_file = 'webhook-url'\n[[namespace]]\nprefix = 'own/'\n"
+	base = must(d.Encode())
+
+	_, err := nodeA.draft(base, edit.Change{Kind: edit.AddReceiver, Name: "chat", URL: "https://chat.example"})
+	wantError(t, err, "the receivers in "+file)
+	wantWarning(t, base, file+" was edited")
+	_, err = nodeA.checked(base, must(nodeA.draft(base, edit.Change{Kind: edit.RemoveClient, Name: "old"})).description)
+	wantError(t, err, "namespace in "+file)
+}
+
+func TestThePreviewWarnsThatNodesMayRunFromTheBundle(t *testing.T) {
+	wantWarning(t, described(strings.Replace(testSpec, `target = "appliance"`, "", 1)), "before you render")
+}

@@ -12,16 +12,26 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 // This file has what each node does for the console's node, which it doesn't trust.
 
-var errOff = rejected("changes in the console are turned off",
-	"To turn them on, add console_changes = true at the top of cluster.toml, and run: ticketing generate render DIR --apply")
+// offError marks an answer that means that editing is off, rather than broken.
+type offError struct{ error }
+
+// Unwrap returns the answer.
+func (e offError) Unwrap() error { return e.error }
+
+var errOff = offError{rejected("changes in the console are turned off",
+	"To turn them on, add console_changes = true at the top of cluster.toml, and run: ticketing generate render DIR --apply")}
 
 // editableSpec returns the Spec in the node's description, or an error if editing is off.
 func (e *Editor) editableSpec() (deploy.Spec, error) {
 	data, err := e.Files.NewestDescription(false)
+	if errors.Is(err, nodeconfig.ErrApplyOff) || errors.Is(err, nodeconfig.ErrNoDescription) {
+		return deploy.Spec{}, offError{err}
+	}
 	if err != nil {
 		return deploy.Spec{}, rejected("the console can't change the settings: "+err.Error(), "")
 	}

@@ -3,6 +3,7 @@ package editor
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -41,6 +42,21 @@ func receiverText(c edit.Change) string {
 
 // warnings returns the consequences that the summary doesn't show.
 func (d *draft) warnings(c edit.Change) []string {
+	warnings := d.accessWarnings(c)
+	for _, w := range d.after.Warnings {
+		if path.Base(w.Field) == "ticketing.toml" { // accessWarnings covers the generator's warning about a former admin
+			warnings = append(warnings, "In the bundle, "+w.Field+" "+w.Text)
+		}
+	}
+	if d.spec.Target == "" && len(d.spec.Targets) == 0 {
+		warnings = append(warnings, "If the nodes run straight from the bundle's directory, changing that bundle can undo this change. "+
+			"Run ticketing generate pull DIR before you render it again.")
+	}
+	return warnings
+}
+
+// accessWarnings returns the consequences for a client or a user.
+func (d *draft) accessWarnings(c edit.Change) []string {
 	isAdmin := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == c.Name && a.Role == "admin" })
 	switch {
 	case c.Kind == edit.RemoveClient:
@@ -50,7 +66,7 @@ func (d *draft) warnings(c edit.Change) []string {
 	case c.Kind == edit.RotateToken && d.isRotating(c.Name):
 		return []string{"This replaces the new token of the unfinished rotation. Programs that already use it will lose their locks."}
 	case c.Kind == edit.AddUser && c.Role == "admin":
-		return []string{"To use ticketing apply too, this admin needs an operator certificate. " +
+		return []string{"This admin can use the console right away, and needs an operator certificate only for ticketing apply. " +
 			"Create it with: ticketing generate pull DIR && ticketing generate render DIR --ca-keys KEYS --apply"}
 	case c.Kind == edit.RemoveUser && isAdmin:
 		return []string{"This admin may have kept a bundle or a download, with the client tokens and the receivers' secrets. " +

@@ -1,0 +1,69 @@
+package editor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+)
+
+// fakeFiles implements the methods of Files that only read.
+type fakeFiles struct {
+	Files
+	state    api.Bundle
+	data     []byte
+	err      error
+	isCopied bool
+}
+
+func (f *fakeFiles) Status() api.Bundle { return f.state }
+
+func (f *fakeFiles) NewestDescription(forCopy bool) ([]byte, error) {
+	f.isCopied = f.isCopied || forCopy
+	return f.data, f.err
+}
+
+func TestOnlyAConfirmedRevisionIsDownloaded(t *testing.T) {
+	data := described(testSpec)
+	own := must(description.Parse(data)).Revision
+	for _, unconfirmed := range []string{"", "it has lost its data"} {
+		files := &fakeFiles{data: data, state: api.Bundle{Node: "a", Revision: &own, Unconfirmed: unconfirmed}}
+		_, _, err := (&Editor{Self: "a", Files: files}).Download(t.Context())
+		if want := unconfirmed == ""; (err == nil) != want || files.isCopied != want {
+			t.Errorf("%q: got the error %v, copied: %v", unconfirmed, err, files.isCopied)
+		}
+	}
+}
+
+func TestAFailureIsNotReportedAsEditingBeingOff(t *testing.T) {
+	off := described(strings.Replace(testSpec, "console_changes = true", "", 1))
+	for files, want := range map[*fakeFiles]bool{
+		{data: off}: false, {err: nodeconfig.ErrApplyOff}: false, {err: nodeconfig.ErrNoDescription}: false,
+		{err: errors.New("busy")}: true, {data: []byte("damaged")}: true,
+	} {
+		if got := (&Editor{Self: "a", Files: files}).Status(t.Context()); got.Enabled != want || got.Problem == nil {
+			t.Errorf("got enabled: %v, with the problem %v", got.Enabled, got.Problem)
+		}
+	}
+}
+
+func TestAForkInTakenCredentialsIsReported(t *testing.T) {
+	first := revision.First()
+	second, fork := first.Next(), first.Next()
+	c := cluster{{State: api.Bundle{Revision: &second}}, {State: api.Bundle{Revision: &first, Taken: &fork}}}
+	wantError(t, c.checkFork(), "two changes conflict")
+}
+
+func TestANodeWithoutARevisionIsNotCalledOld(t *testing.T) {
+	e := &Editor{Call: func(context.Context, string, string, any, any) error { return nil }}
+	_, err := e.stateOf(t.Context(), "b")
+	if got := fmt.Sprint(cluster{{Err: err}}.versionWarnings()); !strings.Contains(got, "installed from a bundle") {
+		t.Errorf("got %s", got)
+	}
+}
