@@ -143,6 +143,35 @@ def test_a_short_wait_without_a_turn_fails_unsent(
     assert {body["key"] for _, body, _ in proxy.requests} == {key}
 
 
+@pytest.mark.parametrize("form", ["thread", "task"])
+def test_only_the_first_key_of_a_call_waits_for_a_turn(
+    proxy: Proxy, key: str, monkeypatch: pytest.MonkeyPatch, form: str
+) -> None:
+    def start(keys: list[str]) -> "asyncio.Task[Any]":
+        hold = proxy.locks.hold(keys)
+        return asyncio.create_task(hold(asyncio.sleep)(0) if form == "task" else asyncio.to_thread(hold(list)))
+
+    async def main() -> None:
+        first = start([f"{key}/{n}" for n in range(3)])
+        await asyncio.to_thread(eventually, lambda: proxy.requests and not proxy.once)
+        second = start([key])
+        done, _ = await asyncio.wait([first], timeout=TIMEOUT)
+        may_ask.set()
+        await asyncio.gather(first, second)
+        assert done
+
+    def ask(claim: _claim.Claim, *arguments: Any) -> Any:
+        if claim.key == key:  # the second call keeps the only turn
+            may_ask.wait()
+        return real_ask(claim, *arguments)
+
+    may_ask, real_ask = threading.Event(), _claim.Claim._ask
+    monkeypatch.setattr(_claim.Claim, "_ask", ask)
+    proxy.headers["Connection"] = "close"
+    proxy.once["acquire"] = lambda send: (await_line(2), send())[1]
+    asyncio.run(main())
+
+
 def test_a_blocked_loop_piles_up_no_grants_and_delays_no_thread(proxy: Proxy, key: str) -> None:
     async def main() -> None:
         tasks = [asyncio.create_task(proxy.locks.acquire_async(f"{key}/{n}", maximum=None)) for n in range(3)]

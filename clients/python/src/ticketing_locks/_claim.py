@@ -85,7 +85,7 @@ class Caller:
 class Claim(Driver):
     """`_run` has the whole life of a claim. The caller's steps send its first acquire and its first release early."""
 
-    def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int]) -> None:
+    def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int], is_later_key: bool = False) -> None:
         super().__init__(key, lease)
         self.grant: Grant | None = None
         self.accepted = False  # the work starts, so the claim must never be cancelled
@@ -98,6 +98,7 @@ class Claim(Driver):
         self._may_hold = False  # an attempt may have been granted
         self._unanswered = False  # an attempt may still arrive at the leader
         self._is_crowded = False  # it had to wait for other acquires, and no server has answered it yet
+        self._is_later_key = is_later_key  # its call already has a grant
         self._is_late_release = False
         self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
@@ -215,7 +216,7 @@ class Claim(Driver):
         limit = self._give_up_after() + LATE_TURN
         has_turn = self._stand_in_loop_line(limit)
         if has_turn:
-            has_turn = self._stand_in(self._start_line, limit)
+            has_turn = self._stand_in_or_jump(self._start_line, limit)
         self._is_crowded |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit
         if is_too_late or self._lease.over():
@@ -228,12 +229,18 @@ class Claim(Driver):
         self.due = self._caller.began + limit  # first, so that it can't overwrite the time of a later hand_over
         return line.join(self.hand_over)
 
+    def _stand_in_or_jump(self, line: Line, limit: float) -> bool:
+        """Like `_stand_in`, but only a call's first key waits. Otherwise, a burst's calls would get one key each."""
+        if self._is_later_key:
+            line.jump(self.hand_over)
+        return self._stand_in(line, limit)
+
     def _stand_in_loop_line(self, limit: float) -> bool:
         """Like `_stand_in`. A task keeps this turn until it sees its result, so a busy loop doesn't pile up grants."""
         if not self._caller.loop:
             return True
         self._loop_line = Line((self._transport.config, self._caller.loop))
-        return self._stand_in(self._loop_line, limit)
+        return self._stand_in_or_jump(self._loop_line, limit)
 
     def _end_unsent(self) -> None:
         self._leave_lines()

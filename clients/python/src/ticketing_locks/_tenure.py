@@ -159,7 +159,7 @@ class Tenure:
             grants: dict[str, Grant] = {}
             tokens = [*holding]
             for key in sorted(self.keys):  # the order of their bytes, as in all libraries, so that none deadlock
-                claim, asked_at = Claim(caller, self.lease, key, tokens), now()
+                claim, asked_at = Claim(caller, self.lease, key, tokens, is_later_key=bool(grants)), now()
                 self._claims.append(claim)
                 claim.start()
                 yield self._decided

@@ -14,7 +14,7 @@ Waiter = Callable[[], None]  # called when its turn comes; it never blocks
 class _Lines:
     def __init__(self) -> None:
         self.mutex = threading.RLock()  # only in plain with blocks, which a signal can't leave locked
-        self.lines: dict[Hashable, dict[Waiter, bool]] = {}  # in order of arrival; True if it has its turn
+        self.lines: dict[Hashable, dict[Waiter, bool]] = {}  # from front to back; True if it has its turn
 
 
 _lines = PerProcess(_Lines)
@@ -31,6 +31,11 @@ class Line:
         with self._shared.mutex:
             line = self._shared.lines.setdefault(self._name, {})
             return line.setdefault(waiter, len(line) < MAX_WAITERS)
+
+    def jump(self, waiter: Waiter) -> None:
+        """Take a turn at once, even in a full line. It counts toward the limit, so the others wait longer."""
+        with self._shared.mutex:
+            self._shared.lines[self._name] = {waiter: True} | self._shared.lines.get(self._name, {})
 
     def is_first(self, waiter: Waiter) -> bool:
         with self._shared.mutex:
