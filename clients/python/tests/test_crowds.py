@@ -11,7 +11,7 @@ import pytest
 from conftest import TIMEOUT, Proxy, eventually, fails, refuse
 
 import ticketing_locks as tl
-from ticketing_locks import _claim, _lease, _outage, _tenure, _turns
+from ticketing_locks import _claim, _driver, _lease, _outage, _tenure, _turns
 
 
 @pytest.fixture(autouse=True)
@@ -168,6 +168,25 @@ def test_only_the_first_key_of_a_call_waits_for_a_turn(
     may_ask, real_ask = threading.Event(), _claim.Claim._ask
     monkeypatch.setattr(_claim.Claim, "_ask", ask)
     proxy.headers["Connection"] = "close"
+    proxy.once["acquire"] = lambda send: (await_line(2), send())[1]
+    asyncio.run(main())
+
+
+def test_a_task_whose_turn_comes_sends_without_a_thread(
+    proxy: Proxy, key: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def main() -> None:
+        first = asyncio.create_task(proxy.locks.acquire_async(key, maximum=None, lease=250))
+        second = asyncio.create_task(proxy.locks.acquire_async([key + "/a", key + "/b"], maximum=None, lease=250))
+        handles = await asyncio.gather(first, second)
+        names = [thread.name for thread in threading.enumerate()]
+        lines = _turns._lines.get().lines.copy()
+        for handle in handles:
+            await handle.release_async()
+        assert sum(key in name for name in names) == 1
+        assert not lines
+
+    monkeypatch.setattr(_driver, "MAX_UNATTENDED", TIMEOUT)
     proxy.once["acquire"] = lambda send: (await_line(2), send())[1]
     asyncio.run(main())
 

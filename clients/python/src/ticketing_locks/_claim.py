@@ -34,7 +34,7 @@ POLL_GROWTH = 3  # a poll is at most this multiple of the wait so far, because a
 MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
 HANDLE_TRY_TIMEOUT = 3  # the same for a handle
-LATE_TURN = 1.5  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
+LATE_TURN = 2.3  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
 MAX_RENEW_INTERVAL = 25  # keeps the connection in the pool; a TLS handshake needs the GIL many times
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
@@ -80,12 +80,13 @@ class Caller:
     ancestors: frozenset[int]  # the tokens of processes that started this one under a lock
     gives_up_at: float  # within the grace after an explicit wait or a handle's try; otherwise infinite
     loop: asyncio.AbstractEventLoop | None  # if the caller is a task
+    is_in_burst: bool = False  # its first key had to wait for other acquires
 
 
 class Claim(Driver):
     """`_run` has the whole life of a claim. The caller's steps send its first acquire and its first release early."""
 
-    def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int], is_later_key: bool = False) -> None:
+    def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int]) -> None:
         super().__init__(key, lease)
         self.grant: Grant | None = None
         self.accepted = False  # the work starts, so the claim must never be cancelled
@@ -98,7 +99,7 @@ class Claim(Driver):
         self._may_hold = False  # an attempt may have been granted
         self._unanswered = False  # an attempt may still arrive at the leader
         self._is_crowded = False  # it had to wait for other acquires, and no server has answered it yet
-        self._is_later_key = is_later_key  # its call already has a grant
+        self._is_later_key = False  # its call already has a grant
         self._is_late_release = False
         self._ancestors_checked = not caller.ancestors
         self._report_after: float = FIRST_REPORT
@@ -106,6 +107,7 @@ class Claim(Driver):
         self._stuck_at = math.inf
         self._key_line, self._start_line = Line((self._transport.config, key)), Line(self._transport.config)
         self._loop_line: Line | None = None  # once the claim has joined it
+        self._awaits_loop_turn = False
         self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
         self._body = self._acquire_fields(holding)
         self._releasing: Request | None = None
@@ -116,9 +118,20 @@ class Claim(Driver):
 
     # The caller's steps.
 
-    def start(self) -> None:
+    def start(self, previous: "Claim | None" = None) -> None:
+        """`previous` has acquired the call's previous key, and passes on its turn in the event loop's line."""
+        self._is_later_key = previous is not None
         self._begin(is_task=self._caller.loop is not None)
+        if previous and previous._loop_line:
+            self._step(partial(self._take_loop_turn, previous._loop_line))
+            previous.leave_loop_line()
         self._step(self._post_acquire)
+
+    async def resume(self) -> None:
+        """Send the first acquire, if the keeper has handed the claim back. That costs far less than a thread."""
+        if not self._acquiring.posted:
+            self._step(self._post_acquire)
+        await self.collect_async()
 
     def leave_loop_line(self) -> None:
         """Make room for the event loop's next call."""
@@ -144,6 +157,11 @@ class Claim(Driver):
         claim.grant, claim.accepted, claim._is_late_release = self.grant, True, True
         claim._begin(is_task=self._caller.loop is not None)
         return claim
+
+    def _take_loop_turn(self, line: Line) -> bool:
+        self._loop_line = line
+        line.jump(self.hand_over)
+        return True
 
     def _post_acquire(self) -> bool:
         has_turn = self._key_line.join(self.hand_over)
@@ -176,6 +194,7 @@ class Claim(Driver):
         self._learn(answer)
         self._key_line.leave(self.hand_over)
         if is_verdict:
+            self.leave_loop_line()
             self.error = self._verdict(answer)
             self._end()
         else:
@@ -211,17 +230,24 @@ class Claim(Driver):
         has_turn = self._stand_in(self._key_line, limit)
         is_wait_over = self._lease.over() or self._waited() >= limit
         if not (has_turn or is_wait_over):
+            self.leave_loop_line()
             return True
 
         limit = self._give_up_after() + LATE_TURN
         has_turn = self._stand_in_loop_line(limit)
-        if has_turn:
+        may_resume = has_turn and self._awaits_loop_turn
+        self._awaits_loop_turn = not has_turn
+        if has_turn and not may_resume:
             has_turn = self._stand_in_or_jump(self._start_line, limit)
         self._is_crowded |= not has_turn
+        self._caller.is_in_burst |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit
         if is_too_late or self._lease.over():
             self._end_unsent()
             return False
+        if may_resume:
+            self._hand_back(until=min(self._caller.began + limit, self._caller.gives_up_at))
+            return True
         return not has_turn
 
     def _stand_in(self, line: Line, limit: float) -> bool:
@@ -390,7 +416,8 @@ class Claim(Driver):
         if "stamp" in body and not self._acquiring.failures:
             poll = max(min(POLL_GROWTH * waited, self._report_after - waited), FIRST_POLL)
         poll = min(poll, self._transport.config.poll)
-        asked_poll = min(poll, CROWDED_POLL) if self._is_crowded else poll  # the timeout stays the same
+        must_make_room = self._caller.is_in_burst and not self.was_queued
+        asked_poll = min(poll, CROWDED_POLL) if must_make_room else poll  # the timeout stays the same
         body["wait"], body["poll"], body["waited"] = millis(left), millis(asked_poll), millis(min(waited, MAX_WAIT))
         if self._options.periodic:
             body["clock"] = datetime.now(timezone.utc).isoformat()

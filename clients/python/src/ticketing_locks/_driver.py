@@ -33,7 +33,7 @@ class Driver(ABC):
     def __init__(self, key: str, lease: Lease) -> None:
         self.key, self._lease = key, lease
         self.error: Exception | None = None  # why it has no grant
-        self._latest_start = self.due = now() + min(MAX_UNATTENDED, lease.length * UNATTENDED_PART)
+        self._latest_start = self.due = _latest_start(lease)
         self._keeper = current_keeper()
         self._mutex = threading.RLock()  # of the caller's steps; only in plain with blocks
         self._awaited: Request | None = None  # the posted request whose answer the caller reads
@@ -192,6 +192,13 @@ class Driver(ABC):
             self._start_thread()
         self.wake_caller()
 
+    def _hand_back(self, until: float) -> None:
+        """Let the caller take steps again. Only `_line_up` may call this, for a claim that hasn't sent anything."""
+        self._latest_start = _latest_start(self._lease)
+        self.due = min(self._latest_start, until)
+        self._is_handed_over = False
+        self.wake_caller()
+
     def wake_caller(self) -> None:
         self._lease.notify()
 
@@ -215,6 +222,10 @@ class Driver(ABC):
             if not self._lacks_thread:
                 log.warning("lock %r: still trying: %s", self.key, self._lease.obstacle)
             self._lacks_thread = True
+
+
+def _latest_start(lease: Lease) -> float:
+    return now() + min(MAX_UNATTENDED, lease.length * UNATTENDED_PART)
 
 
 @types.coroutine

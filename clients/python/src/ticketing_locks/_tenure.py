@@ -101,6 +101,8 @@ class Tenure:
                 continue
             for is_over, timeout in self._parts(condition):
                 await self.lease.wait_async(is_over, timeout, self._must_poll)
+                if not condition():
+                    await self._claims[-1].resume()
         assert self.lock
         return self.lock
 
@@ -159,11 +161,10 @@ class Tenure:
             grants: dict[str, Grant] = {}
             tokens = [*holding]
             for key in sorted(self.keys):  # the order of their bytes, as in all libraries, so that none deadlock
-                claim, asked_at = Claim(caller, self.lease, key, tokens, is_later_key=bool(grants)), now()
+                claim, asked_at = Claim(caller, self.lease, key, tokens), now()
                 self._claims.append(claim)
-                claim.start()
+                claim.start(previous=self._claims[-2] if grants else None)
                 yield self._decided
-                claim.leave_loop_line()
                 self._check_stops()
                 if self._ended or self.lease.over():
                     break
@@ -175,6 +176,7 @@ class Tenure:
                     raise claim.error or Unavailable(key, self._explain_timeout(len(grants), asked_at), "unknown")
                 grants[key], tokens = claim.grant, [*tokens, claim.grant.token]
             else:
+                claim.leave_loop_line()
                 self._accept(grants, self._started_at)
                 return
 
