@@ -40,6 +40,8 @@ final class Acquisition {
     private final List<Long> holding = new ArrayList<>();
     /** Own tokens whose key or server is unknown here. Only the list of holders shows whether they are in the way. */
     private final List<Long> suspects = new ArrayList<>();
+    /** A call stays inside the throttle from one key to the next, or a burst's calls would each get only one key. */
+    private boolean isInsideThrottle;
 
     /**
      * When a call gives up.
@@ -147,6 +149,7 @@ final class Acquisition {
                             "a key was lost before the work could start; use a longer lease");
                 }
             } finally {
+                leaveThrottle();
                 if (!accepted) {
                     hold.abandon();
                     Duration wait = terms.minimum().isZero() ? CANCEL_WAIT : CANCEL_WAIT_WITH_MINIMUM;
@@ -227,6 +230,7 @@ final class Acquisition {
         Grant grant = hold.grant(key);
         Deadline end = Deadline.after(Deadline.min(limits.left(), untilYield()).dividedBy(2));
         while (grant.isStale() && hold.mayWork() && !end.passed()) {
+            leaveThrottle();
             hold.awaitEnd(Deadline.min(end.left(), RENEWAL_CHECK));
             checkInTime(key, "the grant came too late", null);
         }
@@ -292,7 +296,12 @@ final class Acquisition {
 
     /** Waits for the call's turn. A call that can't wait any longer goes ahead, since only the server can refuse it. */
     private void awaitTurn(Turns.Place place, String key, Hold hold) throws InterruptedException {
+        boolean hasTurnAtOnce = place.await(Duration.ZERO);
+        if (hasTurnAtOnce) {
+            return;
+        }
         while (hold.mayWork() && !waitLeft().isZero()) {
+            leaveThrottle();
             Duration left = Deadline.min(waitLeft(), limits.untilStartBy());
             boolean hasTurn = place.await(Deadline.min(left, locks.poll));
             if (hasTurn) {
@@ -303,13 +312,22 @@ final class Acquisition {
     }
 
     private Attempt sendThrottled(Claim claim, Duration poll, Deadline yieldEnd) throws InterruptedException {
-        boolean maySend = locks.throttle.enter(Deadline.min(limits.forThrottle(), yieldEnd.left()));
-        if (!maySend) {
+        if (!isInsideThrottle) {
+            isInsideThrottle = locks.throttle.enter(Deadline.min(limits.forThrottle(), yieldEnd.left()));
+        }
+        if (!isInsideThrottle) {
             return new Attempt(Throttle.notSent(), true);
         }
-        try {
-            return send(claim, locks.throttle.limitPoll(poll), yieldEnd);
-        } finally {
+        Attempt attempt = send(claim, locks.throttle.limitPoll(poll), yieldEnd);
+        if (!attempt.answer().is(Answer.OK)) {
+            leaveThrottle();
+        }
+        return attempt;
+    }
+
+    private void leaveThrottle() {
+        if (isInsideThrottle) {
+            isInsideThrottle = false;
             locks.throttle.leave();
         }
     }

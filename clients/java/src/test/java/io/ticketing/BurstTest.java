@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -104,6 +105,22 @@ class BurstTest {
         locks.throttle.leave();
         call.get();
         assertThat(sent).isEmpty();
+    }
+
+    @Test
+    void laterKeysOfACallDontQueueBehindOtherCalls() throws Exception {
+        fillThrottle();
+        Future<?> call = Transport.THREADS.submit(() -> locks.requestAll(List.of("a", "b")).run(Lock::check));
+        Server.await(() -> !locks.throttle.limitPoll(ofSeconds(1)).equals(ofSeconds(1)));
+        var next = new FutureTask<>(() -> locks.throttle.enter(Server.TIMEOUT));
+        var nextThread = new Thread(next);
+        nextThread.start();
+        Server.await(() -> nextThread.getState() == Thread.State.TIMED_WAITING);
+
+        locks.throttle.leave();
+        assertThat(next.get()).isTrue();
+        assertThat(sent).startsWith("acquire", "acquire");
+        call.get();
     }
 
     @Test
