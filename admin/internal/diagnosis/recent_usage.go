@@ -14,7 +14,7 @@ import (
 const kindUsage = "usage"
 
 const (
-	// settledHolds is how many holds show that a setting is no exception, and settledTime for how long a usage must have been known.
+	// A setting counts as usual after settledHolds holds, and a usage as established after settledTime.
 	settledHolds = 5
 	settledTime  = time.Minute
 	// maxValues is how many values a setting can have. A program with more computes it for each lock.
@@ -175,7 +175,7 @@ func (v *review) addRolloutBefore(f *recent.Fact) {
 	}
 }
 
-// relateUsage repeats a change of usage in the facts about the same keys that began with it.
+// relateUsage repeats a usage change in the facts that concern the same keys and began at the same time.
 func (v *review) relateUsage() {
 	for _, change := range filtered(v.Facts, func(f recent.Fact) bool { return f.Kind == kindUsage }) {
 		for i := range v.Facts {
