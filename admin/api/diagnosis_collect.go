@@ -136,6 +136,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		Requests:    a.optional().requests.Report(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
 		IncidentsOf: a.incidentsOf,
+		TurnedAway:  a.turnedAway,
 		RunsOf:      func(key string) []runs.Run { return runs.Of(a.Runs, key) },
 	}
 	if p.From > p.To { // nothing is known about the range

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/internal/holds"
 	"github.com/ticketing-io/ticketing/internal/requests"
@@ -57,4 +58,17 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 	})
 	answer.JSON(w, holdsForm{Span: span, Rows: summary.Rows(), Gaps: gapsOf(gaps)})
 	return nil
+}
+
+// turnedAwayMax is how many journal records turnedAway reads.
+const turnedAwayMax = 1000
+
+// turnedAway counts a key's timeouts, including those of standbys, between two Unix times in ms. A series of failed tries counts once.
+func (a *API) turnedAway(key string, from, to int64) (n int) {
+	a.Memory.History.Scan(history.Query{Key: key, Since: 1000 * from, Until: 1000 * to, Limit: turnedAwayMax}, func(e *history.Event) {
+		if e.Kind == events.Timeout || e.Kind == events.FailedTries {
+			n++
+		}
+	})
+	return n
 }

@@ -606,7 +606,7 @@ paths:
           required: false
           schema:
             type: string
-            enum: [released, succeeded, failed, expired, timeout, rejected, failed_tries, errored]
+            enum: [released, succeeded, failed, expired, timeout, rejected, failed_tries, errored, not_granted]
           description: "only the events with this result"
         - name: local
           in: query
@@ -4841,8 +4841,8 @@ components:
       properties:
         name:
           type: string
-          enum: [slots, lease, wait]
-          description: "slots are known for all holds, the lease for a sample, and the wait if it failed"
+          enum: [slots, lease, wait, cooldown]
+          description: "slots and cooldowns are known for all holds, the lease for a sample, and the wait if it failed"
         value:
           type: integer
           description: "milliseconds, or the number of slots, which is 0 for an exclusive lock"

@@ -107,6 +107,9 @@ func (a *API) problemList(ctx context.Context, q reviewQuery, subject diagnosis.
 	now := a.attentionOf(q.within)
 	rows := diagnosis.ProblemsOf(now, &asked.Report, &latest.Report)
 	rows = slices.DeleteFunc(rows, func(p diagnosis.Problem) bool { return !subject.Selects(&p) })
+	for i := range rows {
+		rows[i].Summary = subject.Summary(&rows[i])
+	}
 	return &problemList{
 		From: asked.From, To: asked.To, Now: time.Now().UnixMilli(), Complete: now.Causes != nil, OnlyJobs: asked.onlyJobs,
 		Rows: convertAll(rows, encodeProblem), Gaps: asked.Gaps, Requests: asked.requests,

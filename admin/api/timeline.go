@@ -148,7 +148,9 @@ func timelineSpan(v url.Values) (time.Duration, error) {
 }
 
 // timelineResults are the valid values of the parameter result.
-var timelineResults = []string{"released", "succeeded", "failed", "expired", "timeout", "rejected", "failed_tries", "errored"}
+var timelineResults = []string{
+	"released", "succeeded", "failed", "expired", "timeout", "rejected", "failed_tries", "errored", "not_granted",
+}
 
 // selectionOf returns the parameters sample and result.
 func selectionOf(v url.Values) (sample bool, result string, err error) {

@@ -278,6 +278,9 @@ func TestSkipsAreOrdinaryAndRejectionsAreNot(t *testing.T) {
 	r.AcquireDecided(&service.AcquireEvent{Key: "k", Result: service.AcquireRejected, Refused: service.RefusedZone, Holder: client("web"), At: now})
 	r.Close()
 	want(t, s.Timeline(Query{Limit: 100}), "rejected web, zone")
+	if got := s.Timeline(Query{Key: "k", Limit: 100, Result: "not_granted"}); len(got.Events) != skipsMax+1 {
+		t.Errorf("not granted: got %q", lines(got))
+	}
 	if got := s.Timeline(Query{Key: "k", Limit: 100}); len(got.Events) != skipsMax+1 {
 		t.Errorf("got %q", lines(got))
 	}

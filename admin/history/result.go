@@ -1,6 +1,8 @@
 package history
 
 import (
+	"slices"
+
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 )
@@ -26,7 +28,17 @@ func (e *Event) result() string {
 	return string(e.Kind)
 }
 
-func (q *Query) hasResult(e *Event) bool { return q.Result == "" || e.result() == q.Result }
+// notGranted has the ways in which a request ends without its lock, whether or not that counts as a failure.
+var notGranted = []events.Kind{
+	events.Timeout, events.FailedTries, events.Busy, events.Rejected, "exhausted", "unknown", "cancelled", "disconnected", "skipped", "paused",
+}
+
+func (q *Query) hasResult(e *Event) bool {
+	if q.Result == "not_granted" {
+		return slices.Contains(notGranted, e.Kind)
+	}
+	return q.Result == "" || e.result() == q.Result
+}
 
 // withResult narrows a filter of holds to the query's result.
 func (q *Query) withResult(f journal.Filter) journal.Filter {

@@ -41,7 +41,7 @@ func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event))
 		read++
 		details = events.Details{Outcome: r.Outcome, Slots: uint32(r.Slots), Source: r.Source, Errored: r.Errored}
 		e = Event{At: r.To, Key: r.Key, Client: r.Name, Address: r.Address(), Details: &details}
-		e.Held, e.Lease = (r.To-r.From)/1000, int64(r.Lease)
+		e.Held, e.Lease, e.Cooldown = (r.To-r.From)/1000, int64(r.Lease), int64(r.Cooldown)
 		switch {
 		case isHold(r):
 			e.Kind = endKinds[r.Kind]

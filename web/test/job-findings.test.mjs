@@ -42,3 +42,12 @@ test('a time without runs stands out only for a job that starts steadily', () =>
   ]);
   assert.deepEqual(silencesOf(runsOf([], [run(1), run(2), run(5), run(12), run(14), run(40)])), []);
 });
+
+test('another command under the same key is found with the starts that it displaced', () => {
+  const other = run(6, 4000, { client: 'b2 linen[3]' });
+  const skips = [5, 6].map((n) => event('skipped', n * minute + 5000));
+  assert.deepEqual(found([...ordinary, other, ...skips]), [
+    'other 1: succeeded',
+    'skipped 1: skipped: b2 linen ran instead of b1 sync',
+  ]);
+});

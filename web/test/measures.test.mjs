@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeOf, measures } from '../static/js/contention/measures.js';
+import { judgeOf, measures, othersText } from '../static/js/contention/measures.js';
 import { topWithoutOutliers } from '../static/js/contention/scale.js';
 import { percent, perSecond } from '../static/js/format.js';
 
@@ -73,4 +73,9 @@ test('one long hold does not set the scale, but a lasting rise does', () => {
 
 test('all rates are per second', () => {
   assert.deepEqual([0, 0.001, 0.045, 1.94, 1200].map(perSecond), ['0/s', '<0.01/s', '0.04/s', '1.9/s', '1,200/s']);
+});
+
+test('requests that ended without their lock are named even if they did not fail', () => {
+  assert.equal(othersText({ skipped: 0, cancelled: 0 }), '');
+  assert.match(othersText({ skipped: 8, cancelled: 1 }), /^8 skipped \(a cooldown.* and 1 cancelled$/);
 });

@@ -37,6 +37,7 @@ type Past struct {
 
 	Holds      []*history.Hold // since HoldsLead before From, the earliest end first
 	HoldsSince int64           // Unix time in ms before which Holds is cut off, or 0
+	TurnedAway func(key string, from, to int64) int
 
 	Requests *requests.Report
 

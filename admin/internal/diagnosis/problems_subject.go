@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/grouping"
@@ -26,6 +27,14 @@ func (s Subject) Selects(p *Problem) bool {
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area()
 	return isInArea && hasPattern && hasProgram
+}
+
+// Summary returns a problem's summary. For a program, it warns if the figures also cover others.
+func (s Subject) Summary(p *Problem) string {
+	if s.Program == "" || len(p.Programs) < 2 {
+		return p.Summary
+	}
+	return fmt.Sprintf("Across %d programs, not only this one: %s", len(p.Programs), p.Summary)
 }
 
 // hasKey reports whether any of some keys or patterns matches a wanted one, or is matched by it.

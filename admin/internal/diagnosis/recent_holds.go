@@ -78,6 +78,7 @@ func (v *review) addHolds() {
 			facts = append(facts, v.errorFacts(own)...)
 			facts = append(facts, v.foreignReleaseFacts(own)...)
 			facts = append(facts, settingFacts(own)...)
+			facts = append(facts, v.cooldownFacts(own)...)
 		}
 	}
 	for _, list := range v.holdsOfProgram {

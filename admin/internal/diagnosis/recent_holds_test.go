@@ -130,6 +130,7 @@ func hourOfJob(lengths map[int]int64) *Past {
 
 func TestUnusualRunsAreListedAfterTheyHaveLeftTheJobsRecord(t *testing.T) {
 	wantRows(t, hourOfJob(nil))
+	wantRows(t, hourOfJob(map[int]int64{5: 1000}), "Shorter run")
 	wantRows(t, hourOfJob(map[int]int64{5: 30_000}), "Longer run: One run took 30 s instead of 4 s.")
 	wantRows(t, hourOfJob(map[int]int64{5: 20}), "Shorter run: The job reported success after only 20 ms instead of 4 s.")
 	wantRows(t, hourOfJob(map[int]int64{5: -1, 6: -1}), "Runs missing: No run is recorded for 2 scheduled times.")
@@ -282,5 +283,22 @@ func TestLongWaitsOfTwoPodsComeFirstAndNameTheirProgram(t *testing.T) {
 	wantRows(t, p, "!Long waits", "Node drained")
 	if who := changeFacts(p.Requests.Changes)[0].Who; who != "web-* shop" {
 		t.Errorf("the row blames %q", who)
+	}
+}
+
+func TestALongerCooldownIsAProblemOnlyIfItBeginsToTurnRequestsAway(t *testing.T) {
+	const row = "Cooldown changed: The cooldown changed from 3 s to 50 s. At least 8 requests"
+	for since, want := range map[int]string{0: row, 601: "!" + row} {
+		p := newHour()
+		p.TurnedAway = func(_ string, _, to int64) int {
+			if to < atSecond(since) {
+				return 0
+			}
+			return 8
+		}
+		p.work("web-1 shop[1]", 0, 600, func(s int, h *history.Hold) { h.Cooldown = 3000 - int64(s) })
+		wantRows(t, p)
+		p.work("web-2 shop[1]", 600, 601, func(_ int, h *history.Hold) { h.Cooldown = 50_000 })
+		wantRows(t, p, want)
 	}
 }

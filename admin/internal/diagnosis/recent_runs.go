@@ -18,8 +18,9 @@ const (
 	longRunFactor = 3
 	longRunMargin = 15 * time.Second
 	// A run is short if the usual one takes shortRunFactor times as long, and shortRunMargin more.
-	shortRunFactor = 5
-	shortRunMargin = time.Second
+	// web/static/js/job/findings.js has the same limits.
+	shortRunFactor = 3
+	shortRunMargin = 2 * time.Second
 	// earlyStart is how long before its scheduled time a host may start a run, in ms.
 	earlyStart = 2000
 	// maxCountedTicks limits the scheduled times that are counted for one pause or run.
@@ -237,6 +238,10 @@ func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
 		f.Summary = "The job was interrupted after " + took + ", before it had finished."
 	case titleCutShort:
 		f.Summary = "The command succeeded, but left child processes behind, which were stopped."
+	}
+	commandOfRun := func(r run) string { return commandOf(r.client) }
+	if its, usual := commandOfRun(last), namesIn(p.runs, commandOfRun)[0]; its != usual && its != "" && usual != "" {
+		f.Summary += fmt.Sprintf(" The command was %s, while most runs are by %s.", its, usual)
 	}
 	return f
 }

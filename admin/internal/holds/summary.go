@@ -71,7 +71,7 @@ func (s *Summary) Add(e *history.Event) {
 	case e.Kind == events.FailedTries:
 		row.note(value{Name: "wait"}, &u)
 	case e.Kind != events.Timeout:
-		row.addHold(&u, &d, e.Lease)
+		row.addHold(&u, &d, e)
 	case d.WaitLimit > 0:
 		row.note(value{Name: "wait", Number: rounded(d.WaitLimit)}, &u)
 	}
@@ -125,7 +125,7 @@ func narrowest(patterns []string, key string) (best string) {
 	return best
 }
 
-func (r *Row) addHold(u *use, d *events.Details, lease int64) {
+func (r *Row) addHold(u *use, d *events.Details, e *history.Event) {
 	if r.Holds.Count > 0 {
 		r.addBreak(Span{u.To, r.Holds.From})
 	}
@@ -139,9 +139,20 @@ func (r *Row) addHold(u *use, d *events.Details, lease int64) {
 		r.Errors.add(u)
 	}
 	r.note(value{Name: "slots", Number: int64(d.Slots)}, u)
-	if lease > 0 {
-		r.note(value{Name: "lease", Number: lease}, u)
+	if e.Lease > 0 {
+		r.note(value{Name: "lease", Number: e.Lease}, u)
 	}
+	if e.Cooldown > 0 {
+		r.note(value{Name: "cooldown", Number: rounded(e.Cooldown)}, u)
+	}
+}
+
+// SameCooldown reports whether two cooldowns may come from the same setting. What remains of a minimum hold differs each time.
+func SameCooldown(a, b int64) bool { return max(a, b) < 2*min(a, b) }
+
+func (v value) matches(other value) bool {
+	areCooldowns := v.Name == "cooldown" && other.Name == v.Name
+	return v == other || areCooldowns && SameCooldown(v.Number, other.Number)
 }
 
 func (r *Row) addBreak(idle Span) {
@@ -154,7 +165,7 @@ func (r *Row) addBreak(idle Span) {
 func (r *Row) note(v value, u *use) {
 	others := 0
 	for _, setting := range r.Settings {
-		if setting.value == v {
+		if setting.matches(v) {
 			setting.Seen.add(u)
 			return
 		}

@@ -8,9 +8,9 @@ import { Time } from './parts/time.js';
 const mostResults = 20;
 const namedKeys = 5;
 
-/** Returns a key's longest word with a digit. A shorter one than four characters would match by chance. @param {string} key */
+/** Returns a key's longest word with a digit. A year or a very short word would match by chance. @param {string} key */
 function idOf(key) {
-  const ids = key.match(/[a-z\d]{4,}/gi)?.filter((word) => /\d/.test(word)) ?? [];
+  const ids = key.match(/[a-z\d]{4,}/gi)?.filter((word) => /\d/.test(word) && !/^(19|20)\d\d$/.test(word)) ?? [];
   return ids.toSorted((a, b) => b.length - a.length).at(0);
 }
 

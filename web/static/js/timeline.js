@@ -93,13 +93,20 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
     <a href=${href('/traces', { key })}>Traces</a>
     <a href=${href('/history', { key, kind: 'live', since: '' })}>Every event</a>`;
   return html`<section class="card flush timeline">
-    <header><h2>Timeline</h2>${tools}</header>
+    <header><h2>Timeline</h2><${NotGranted} />${tools}</header>
     ${content}
     <footer>
       <span class="muted">This list shows holds, failed requests, and waits of 100 ms or more.</span>
       ${key && links}
     </footer>
   </section>`;
+}
+
+/** Lists only the requests that ended without their lock, which newer holds can push off the first page. */
+function NotGranted() {
+  const isChosen = currentPage().query.get('result') === 'not_granted';
+  const toggle = () => changeParams({ result: isChosen ? '' : 'not_granted' });
+  return html`<button type="button" class="small" aria-pressed=${isChosen} onClick=${toggle}>Not granted</button>`;
 }
 
 /** Says which holds and failed tries a timeline may lack. @param {{of: Api.Timeline, from: number}} props */

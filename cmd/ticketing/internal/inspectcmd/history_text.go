@@ -266,6 +266,12 @@ func totalsText(t *api.Timeline) string {
 	if sum.Rejected > 0 {
 		text += " (counting each retry)"
 	}
+	for i := range t.Events {
+		if t.Events[i].Standby {
+			text += ".\nThese figures leave out standbys, which include jobs that waited behind a cooldown"
+			break
+		}
+	}
 	if longest > 0 {
 		text += ".\nThe longest wait took " + view.Measured(longest)
 	}

@@ -62,7 +62,11 @@ func outcomesText(r *requests.Report) string {
 	if total.Failed() > 0 {
 		text += fmt.Sprintf(" (%s, %s, %d rejected)", triesText(uint64(total.FailedTries)), cli.Plural(int(total.Timeouts), "timeout"), total.Rejected)
 	}
-	return text + ", and " + cli.Plural(int(total.Expired), "lock") + " expired."
+	text += ", and " + cli.Plural(int(total.Expired), "lock") + " expired."
+	if others := total.Skipped + total.Cancelled; others > 0 {
+		text += fmt.Sprintf(" Another %d ended without the lock (%d skipped, %d cancelled).", others, total.Skipped, total.Cancelled)
+	}
+	return text
 }
 
 // printCoverage says so if the figures aren't about exactly the keys that the user asked for.

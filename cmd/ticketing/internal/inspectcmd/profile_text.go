@@ -111,6 +111,9 @@ func topSentence(c *api.Contention, pattern string) string {
 	if top == nil && c.KnownSince > c.To {
 		return "The waiting at that time is unknown."
 	}
+	if top == nil && c.Standbys.Wait > 0 {
+		return "Only standbys waited, which includes jobs behind a cooldown."
+	}
 	if top == nil {
 		return "No client had to wait for a lock."
 	}

@@ -46,6 +46,17 @@ export function failuresText({ failed_tries: tries, timeouts, rejected }) {
   return parts.filter(Boolean).join(', ');
 }
 
+const skipReasons = 'a cooldown, a pause, a run that was already done, or a standby that wasn’t needed';
+
+/** Describes the requests that neither failed nor got their lock, or returns ''. @param {Api.RequestFigures} f */
+export function othersText({ skipped, cancelled }) {
+  const parts = [
+    skipped > 0 && `${count(skipped)} skipped (${skipReasons})`,
+    cancelled > 0 && `${count(cancelled)} cancelled`,
+  ];
+  return parts.filter(Boolean).join(' and ');
+}
+
 /** Failed tries are often intended, so only a change makes them unusual. @param {Counted} row */
 function failsOften({ current }) {
   return current.timeouts + current.rejected >= Math.max(leastSamples, highShare * current.requests);
@@ -85,6 +96,13 @@ export const measures = [
     ...share(failedOf),
     isHigh: failsOften,
     detail: failuresText,
+  },
+  {
+    id: 'skipped',
+    name: 'Skipped',
+    help: `Ended without the lock because of ${skipReasons}`,
+    ...share((f) => f.skipped),
+    optional: true,
   },
   {
     id: 'cancelled',

@@ -1,4 +1,4 @@
-// A table of requests. Its unusual figures are highlighted, and their rows come before the busiest.
+// A table of requests. Its unusual figures are highlighted, and rows with failures or such figures come first.
 import { html, Empty } from '../ui.js';
 import { duration, keyText } from '../format.js';
 import { href } from '../state.js';
@@ -9,13 +9,12 @@ import { period, useFirst } from './text.js';
 
 /** @typedef {import('./measures.js').Counted} Counted */
 
-/** How many rows the table, and its brief form, show at first. */
-const firstRows = 12;
-const briefRows = 6;
+/** How many rows the table shows at first. */
+const firstRows = 20;
 
 const longerHoldsNote = 'A hold includes the network’s round trip, so a slow network also makes it longer.';
 
-const briefMeasures = ['requests', 'failed', 'expired', 'wait', 'hold'];
+const briefMeasures = ['requests', 'failed', 'skipped', 'expired', 'wait', 'hold'];
 
 /** @param {import('./measures.js').Measure} measure @param {Counted} row @param {import('./measures.js').Verdict} verdict */
 function figureCell({ name, text, key, detail }, { current }, { value, isUnusual, comparison }) {
@@ -57,8 +56,11 @@ export function RequestRows({ of: report, title, rows: all, names, clients, brie
     const unusual = figures.map(({ judge }) => judge(row)).filter((verdict) => verdict.isUnusual);
     return unusual.length + unusual.filter((verdict) => verdict.comparison).length;
   };
-  const unusualFirst = all.toSorted((a, b) => weight(b) - weight(a) || b.current.requests - a.current.requests);
-  const [rows, more] = useFirst(order.sorted(unusualFirst), brief ? briefRows : firstRows);
+  const fails = (/** @type {Row} */ { current }) => Math.sign(current.timeouts + current.rejected + current.expired);
+  const unusualFirst = all.toSorted(
+    (a, b) => fails(b) - fails(a) || weight(b) - weight(a) || b.current.requests - a.current.requests,
+  );
+  const [rows, more] = useFirst(order.sorted(unusualFirst), firstRows);
 
   /** @type {import('../parts/table.js').Column<Row>[]} */
   const columns = figures.map(({ measure, judge }) => ({

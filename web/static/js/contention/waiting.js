@@ -43,6 +43,11 @@ function waitersText({ waiters }) {
   return waiters.slice(0, namedWaiters).map(keyText).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
 }
 
+/** @param {Api.ProgramCause} row */
+function waitingCell({ wait_ms: ms, waiters }) {
+  return html`${span(ms)}${waiters.length > 1 && html`<div class="muted detail">across ${waiters.length} programs</div>`}`;
+}
+
 /** @typedef {{of: Api.Contention, pattern: string, program: string, clients: Api.RequestRow[]}} Props clients: the program's */
 
 /** Returns the causes in which the selected program held or waited. @param {Api.ProgramCause[]} causes @param {Props} props */
@@ -74,7 +79,8 @@ export function TopCause(props) {
   const isItself = top.holder === program || clients.some((row) => row.client === top.holder);
   const isNormal = total?.timeouts === 0 && (isItself || !hasLongWaits(total));
   if (program && isNormal) return null;
-  return html`<p class="sentence">${sentence(top, pattern ? 'the waiting for these keys' : 'all waiting')}</p>`;
+  const all = program ? 'all waiting on the server' : 'all waiting';
+  return html`<p class="sentence">${sentence(top, pattern ? 'the waiting for these keys' : all)}</p>`;
 }
 
 /** @param {Props} props */
@@ -102,7 +108,7 @@ export function Waiting(props) {
         cell: (row) => (row.pattern || isSplit ? patternLink(row) : special('Various keys', '')),
       },
       { name: 'Who waited', from: 'desktop', class: 'waited', cell: waitersText },
-      { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms), help: 'The time of all its waiters together' },
+      { name: 'Waiting', kind: 'num', cell: waitingCell, help: 'The time of all its waiters together' },
       { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
     ],
   });

@@ -37,13 +37,13 @@ export function Totals({ of: totals, errors, now }) {
   if (badges.length === 0) return null;
 
   const program = totals.program && html`, all processes of <${Name} of=${totals.program} whole />`;
-  const covered = totals.whole_range ? '' : ' (earlier counts are not known)';
+  const covered = totals.whole_range ? '' : 'only ';
   const { since, to } = pageRange();
   const start = html`<${Time} at=${now - totals.since_ms} />`;
   const end = minute * (Math.floor(to / minute) + 1);
   const period = since || end > now ? html`since ${start}` : html`from ${start} to <${Time} at=${end} />`;
   return html`<p class="totals">
+    <span class=${covered ? '' : 'muted'}>Counted ${covered}${period}${program}:</span>
     ${badges}
-    <span class="muted">${period}${covered}${program}</span>
   </p>`;
 }

@@ -47,6 +47,7 @@ export function hasLongHold(row) {
 /** @param {Api.HoldSetting} setting */
 export function settingText({ name, value }) {
   if (name === 'lease') return `lease ${duration(value)}`;
+  if (name === 'cooldown') return `cooldown ≈${duration(value)}`;
   if (name === 'wait') return value > 0 ? `waits up to ${duration(value)}` : 'doesn’t wait';
   if (value === unlimited) return 'shared';
   return value > 1 ? `${count(value)} slots` : 'exclusive';

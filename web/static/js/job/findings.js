@@ -4,11 +4,12 @@ import { isEnd } from '../past.js';
 
 /** @typedef {Api.JobRun & {event?: Api.PastEvent}} Run event: set if only the history knows the run */
 /** @typedef {{from: number, to: number}} Span */
-/** @typedef {Span & {kind: 'failed' | 'slow' | 'short' | 'skipped', runs: Run[]}} Finding runs: the oldest first */
+/** @typedef {Span & {kind: 'failed' | 'slow' | 'short' | 'skipped' | 'other', runs: Run[]}} Finding runs: the oldest first */
 
-/** A run is slow or short if it differs from the usual one by this factor, and by this many ms. */
+/** A run is slow or short if it differs from the usual one by this factor, and by this many ms, as in the list of problems. */
 const factor = 3;
-const leastDifference = 2000;
+const slowMargin = 15000;
+const shortMargin = 2000;
 
 /** How many successful runs it takes to know what is usual. */
 const leastRuns = 4;
@@ -24,6 +25,20 @@ const endOf = (run) => (run.periods && run.period_end ? Date.parse(run.period_en
 
 /** @param {Run} run @param {Span} range */
 export const isIn = (run, { from, to }) => startOf(run) <= to && endOf(run) >= from;
+
+/** Returns a client's name without its process ID. @param {{client?: string}} run */
+export const starterOf = ({ client = '' }) => client.replace(/\[\d+\]$/, '');
+
+/** @param {{client?: string}} run */
+const commandOf = (run) => starterOf(run).split(' ').slice(1).join(' ');
+
+/** Returns the last run of the command that started more than half of the runs. @param {Run[]} runs */
+export function usualRun(runs) {
+  const started = runs.filter((run) => run.token);
+  const middle = started.map(commandOf).sort()[Math.floor(started.length / 2)];
+  const usual = started.filter((run) => commandOf(run) === middle);
+  return 2 * usual.length > started.length ? usual.at(-1) : undefined;
+}
 
 /** @param {number[]} list */
 const median = (list) => list.toSorted((a, b) => a - b)[Math.floor((list.length - 1) / 2)];
@@ -71,6 +86,20 @@ function skippedStart(event, runs) {
 }
 
 /**
+ * Returns the start that an event stands for, if it was skipped because another command had run under the job's key.
+ * @param {Api.PastEvent} event @param {Run[]} runs the oldest first @returns {Run[]}
+ */
+function displacedStart(event, runs) {
+  const winner = event.kind === 'skipped' && runs.findLast((run) => run.token && startOf(run) <= event.at_ms);
+  if (!winner || commandOf(winner) === commandOf(event)) return [];
+  const text = `skipped: ${starterOf(winner)} ran instead of ${starterOf(event)}`;
+  return [{ start: new Date(event.at_ms).toJSON(), duration_ms: 0, event, outcome: 'missed', text }];
+}
+
+/** @param {Run} a @param {Run} b */
+const byStart = (a, b) => startOf(a) - startOf(b);
+
+/**
  * Returns the runs, the oldest first. A job's record has only the latest, so the history supplies the others.
  * @param {Api.JobRun[]} recorded @param {Api.PastEvent[]} events @returns {Run[]}
  */
@@ -88,7 +117,8 @@ export function runsOf(recorded, events) {
     starts.push(at);
     runs.push(skip);
   }
-  return runs.sort((a, b) => startOf(a) - startOf(b));
+  runs.sort(byStart);
+  return [...runs, ...events.flatMap((event) => displacedStart(event, runs))].sort(byStart);
 }
 
 /** Returns the median duration of the successful runs, if there are enough. @param {Run[]} runs */
@@ -101,9 +131,10 @@ export function usualDuration(runs) {
 function kindOf({ token, outcome, duration_ms: length }, usual, slowAfter) {
   if (!token) return outcome === 'waiting' ? undefined : 'skipped';
   if (!['succeeded', 'running', 'finished'].includes(outcome)) return 'failed';
-  const exceeds = (/** @type {number} */ a, /** @type {number} */ b) => a >= Math.max(factor * b, b + leastDifference);
-  if (length > slowAfter || exceeds(length, usual ?? Infinity)) return 'slow';
-  return outcome === 'succeeded' && exceeds(usual ?? 0, length) ? 'short' : undefined;
+  /** @type {(a: number, b: number, margin: number) => boolean} */
+  const exceeds = (a, b, margin) => a >= Math.max(factor * b, b + margin);
+  if (length > slowAfter || exceeds(length, usual ?? Infinity, slowMargin)) return 'slow';
+  return outcome === 'succeeded' && exceeds(usual ?? 0, length, shortMargin) ? 'short' : undefined;
 }
 
 /**
@@ -114,14 +145,20 @@ export function findingsOf(runs, range, slowAfter) {
   const usual = usualDuration(runs);
   /** @type {Map<string, Finding>} */
   const groups = new Map();
-  for (const run of runs.filter((each) => isIn(each, range))) {
-    const kind = kindOf(run, usual, slowAfter || Infinity);
-    if (!kind) continue;
-    const name = `${kind} ${run.text}`;
+  /** @param {Run} run @param {Finding['kind']} kind @param {string} text */
+  const add = (run, kind, text) => {
+    const name = `${kind} ${text}`;
     const group = groups.get(name) ?? { kind, from: startOf(run), to: 0, runs: [] };
     group.runs.push(run);
     group.to = Math.max(group.to, endOf(run));
     groups.set(name, group);
+  };
+  const typical = usualRun(runs);
+  for (const run of runs.filter((each) => isIn(each, range))) {
+    const isOtherCommand = run.token && typical && commandOf(run) !== commandOf(typical);
+    if (isOtherCommand) add(run, 'other', starterOf(run));
+    const kind = kindOf(run, usual, slowAfter || Infinity);
+    if (kind) add(run, kind, run.text);
   }
   return [...groups.values()];
 }

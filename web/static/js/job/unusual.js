@@ -10,7 +10,7 @@ import { useApi } from '../parts/data.js';
 import { rangeText } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { runLink, runText, toneOf } from '../runs.js';
-import { findingsOf, isIn, silencesOf, startOf, usualDuration } from './findings.js';
+import { findingsOf, isIn, silencesOf, starterOf, startOf, usualDuration, usualRun } from './findings.js';
 
 /** @typedef {import('./findings.js').Run} Run */
 /** @typedef {import('./findings.js').Span} Span */
@@ -50,8 +50,12 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOut
   });
   const showsOutput = kind === 'failed' && last.token !== shownOutput;
   const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
-  const headings = { slow: 'took longer than expected', short: 'ended much sooner than usual' };
-  const heading = kind === 'slow' || kind === 'short' ? `${headings[kind]} (${runText(last)})` : runText(last);
+  const headings = {
+    slow: `took longer than expected (${runText(last)})`,
+    short: `ended much sooner than usual (${runText(last)})`,
+    other: keyText(`by ${starterOf(last)} instead of the usual ${starterOf(usualRun(all) ?? {})}`),
+  };
+  const heading = kind === 'failed' || kind === 'skipped' ? runText(last) : headings[kind];
   const content = html`<b>${counted(number, 'run')}${last.outcome === 'not_asked' && ':'} ${heading}</b>
     ${!last.periods && html`<p>${runs.length > namedRuns ? 'Most recently at' : 'At'} ${starts}${last.token ? facts : '.'}</p>`}
     ${showsOutput && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;

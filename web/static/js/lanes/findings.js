@@ -11,6 +11,12 @@ import { incidentOf } from '../history/entry.js';
 /** The history doesn't record shorter waits, in ms. */
 const leastWait = 100;
 
+/** @param {Turn} turn */
+const metCooldown = ({ acquire }) => acquire.cooldown_after || acquire.cause?.kind === 'cooldown';
+
+/** @param {Turn} turn */
+const stoodBy = ({ acquire }) => acquire.kind === 'timeout' && acquire.standby;
+
 /** @type {[title: string, tone: string, applies: (turn: Turn) => unknown][]} */
 const troubles = [
   ['Possible overlap', 'bad', ({ end }) => end?.late?.overlap],
@@ -20,8 +26,13 @@ const troubles = [
   ['Released by another client', '', ({ end }) => end?.released_by],
   ['Ended with an error', 'warn', ({ end }) => end?.errored],
   ['Timeouts', 'warn', ({ acquire }) => acquire.kind === 'timeout' && !acquire.standby],
-  ['Rejections', 'warn', ({ acquire }) => acquire.kind === 'busy' || acquire.kind === 'rejected'],
+  ['Rejections', 'warn', ({ acquire }) => ['busy', 'rejected', 'exhausted', 'unknown'].includes(acquire.kind)],
   ['Failed tries', '', ({ acquire }) => acquire.tries],
+  ['Timeouts in a cooldown', '', (turn) => stoodBy(turn) && metCooldown(turn)],
+  ['Standby timeouts', '', (turn) => stoodBy(turn) && !metCooldown(turn)],
+  ['Cancelled', '', ({ acquire }) => acquire.kind === 'cancelled' || acquire.kind === 'disconnected'],
+  ['Skipped: already done', '', ({ acquire }) => acquire.kind === 'skipped'],
+  ['Skipped: paused', '', ({ acquire }) => acquire.kind === 'paused'],
 ];
 
 /** @param {Turn[]} turns @returns {Finding[]} */
@@ -40,6 +51,9 @@ function longestOf(noun, turns, spanOf) {
   const longest = turns.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));
   return [{ title: `Longest ${noun} ${duration(lengthOf(longest))}`, turns: [longest], span: spanOf(longest) }];
 }
+
+/** @param {Turn} turn */
+const wasPrompt = ({ token, acquire }) => token !== '' && acquire.waited_ms < leastWait;
 
 /** @param {Finding} finding */
 function tile({ title, tone = '', turns, span }) {
@@ -65,10 +79,10 @@ export function Findings({ lanes, isComplete, isLoaded }) {
     ];
   }, [lanes]);
   if (findings.length === 0) return null;
-  const hasOnlyHolds = findings.length === 1 && findings[0].turns[0].token !== '';
+  const hasOnlyHolds = findings.length === 1 && lanes.every((lane) => lane.turns.every(wasPrompt));
   const calm = html`<div>
     <b>No recorded waits</b>
-    ${isComplete ? `No request failed, or waited for ${duration(leastWait)} or more.` : 'The record of this range is incomplete.'}
+    ${isComplete ? `Every recorded request got its lock in ${duration(leastWait)}.` : 'The record of this range is incomplete.'}
   </div>`;
   return html`<div class="key-findings" aria-busy=${!isLoaded}>${findings.map(tile)}${hasOnlyHolds && calm}</div>`;
 }

@@ -53,6 +53,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     chart((points) => (1000 * sum(points, name)) / Math.max(step / 2, sum(points, 'counted_ms')));
 
   const failed = sum(series, 'failed');
+  const others = total.skipped + total.cancelled;
   const figures = [
     {
       name: 'Requests',
@@ -64,7 +65,10 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     {
       name: 'Failed',
       figure: percent(failed / Math.max(1, total.requests)),
-      note: `${count(failed)} in total`,
+      note:
+        others > 0
+          ? `${count(failed)}, and ${count(others)} ${total.cancelled > 0 ? 'skipped or cancelled' : 'skipped'}`
+          : `${count(failed)} in total`,
       text: perSecond,
       tone: 'warn',
       ...rateOf('failed'),

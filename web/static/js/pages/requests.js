@@ -11,7 +11,7 @@ import { errorsIn } from '../holds/unusual.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
-import { failedOf } from '../contention/measures.js';
+import { failedOf, othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
 import { counted, linkTo, patternLink, programName } from '../contention/text.js';
 import { TopCause, Waiting } from '../contention/waiting.js';
@@ -93,11 +93,17 @@ function Outcomes({ of: report, errors }) {
   const why = blocker?.holder && html`, mostly because <b>${programName(blocker.holder)}</b> held the lock`;
   const requests = counted(total.requests, 'request');
   const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}${why}.`;
+  const except = total.skipped > 0 ? ', apart from skipped requests' : '';
+  const others = othersText(total);
+  const grants = others
+    ? `${count(total.granted)} of ${requests} got the lock.`
+    : `${requests}, and none was denied its lock.`;
   return html`<p>
     ${errors > 0 && html`<b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code. `}
-    ${failed > 0 ? failures : `${requests}, and none was denied its lock.`}
+    ${failed > 0 ? failures : grants}
+    ${others && ` Others ended without the lock: ${others}.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
-    ${total.wait.max_ms > 0 && ` The longest wait took ${span(total.wait.max_ms)}.`}
+    ${total.wait.max_ms > 0 && ` The longest wait took ${span(total.wait.max_ms)}${except}.`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
   </p>`;
 }
