@@ -125,6 +125,7 @@ type Change struct {
 	OnlyTries     bool   `json:"-"` // all failures were failed tries
 	OthersAsUsual bool   `json:"-"` // the program had other clients than Client, and their durations didn't change
 	Traffic       string `json:"-"` // a sentence if the request rate is known not to have risen
+	Holds         string `json:"-"` // a sentence if more requests came with normal holds
 
 	// Steps divide Count into steps of Step ms, beginning at From.
 	Steps []int64 `json:"-"`

@@ -32,6 +32,7 @@ type finding struct {
 	values    []ratio // of all steps around the range
 	sustained bool
 	isReturn  bool
+	recurs    bool
 	explanation
 }
 
@@ -43,7 +44,7 @@ func (s *Store) addChanges(report *Report, r *reading) {
 	found := s.withoutOrdinary(r, w.findings())
 	found = report.mostImportant(withoutDuplicates(found), maxCandidates, (*finding).isSubstantial)
 	r.explain(found)
-	found = slices.DeleteFunc(found, func(f *finding) bool { return f.mayBeUsualTries() || s.isRoutine(r, f) })
+	found = slices.DeleteFunc(found, func(f *finding) bool { return f.isUsualBurst() || f.mayBeUsualTries() || s.isRoutine(r, f) })
 	found = report.mostImportant(found, maxChanges, (*finding).isHarmful)
 	slices.SortFunc(found, newestFirst)
 
@@ -57,6 +58,9 @@ func (s *Store) addChanges(report *Report, r *reading) {
 		c.Step = r.step
 		if row := w.rows[f.row]; row != nil && f.figure != rateFigure {
 			c.Traffic = f.trafficText(row.ratios(rateFigure, counted, r.step))
+		}
+		if row := w.rows[f.row]; row != nil && f.figure == rateFigure && !f.fell() {
+			c.Holds = f.holdsText(row.cells)
 		}
 		c.Rollout = rolloutBefore(&c, rollouts)
 		report.Changes = append(report.Changes, c)

@@ -25,8 +25,12 @@ func (s *Store) withoutOrdinary(r *reading, found []*finding) (kept []*finding) 
 	rows := r.earlierSeries(past, buckets, found)
 	counted := past.counted(buckets)
 	for _, f := range found {
+		earlier := rows[f.row].ratios(f.figure, counted, past.step)
+		if f.hasUsualWaits(earlier) {
+			continue
+		}
+		f.recurs = f.canRecur() && f.continuesBursts(earlier, past, r.around)
 		if f.canReturn() {
-			earlier := rows[f.row].ratios(f.figure, counted, past.step)
 			wasUsual, wasFirst := f.compareLevel(earlier, past.step, r.step)
 			if wasUsual || f.isBatch(earlier) {
 				continue
@@ -49,11 +53,12 @@ func (f *finding) isBlip() bool {
 	return f.figure == rateFigure && !f.isLasting() && !f.isLarge()
 }
 
-// earlierSeries reads the rows of the findings that can be a return.
+// earlierSeries reads the rows of the findings that can be a return or a regular burst.
 func (r *reading) earlierSeries(past window, buckets []*bucket, found []*finding) map[labels]series {
 	rows := map[labels]series{}
 	for _, f := range found {
-		if f.canReturn() && rows[f.row] == nil {
+		needsPast := f.canReturn() || f.canRecur()
+		if needsPast && rows[f.row] == nil {
 			rows[f.row] = newSeries(past)
 		}
 	}
@@ -114,10 +119,7 @@ func (f *finding) isBatch(earlier []ratio) bool {
 	rule := &rules[rateFigure]
 	others := slices.DeleteFunc(rule.find(f.values, 0), func(e episode) bool { return e.first < f.end && f.first < e.end })
 	others = append(others, rule.find(earlier, 0)...)
-	mayGrow := f.end+maxLull >= len(f.values)
-	return slices.ContainsFunc(others, func(e episode) bool {
-		return isWithin(similarFactor, e.excess(), f.excess()) || mayGrow && e.excess() > f.excess()
-	})
+	return slices.ContainsFunc(others, f.resembles)
 }
 
 func (f *finding) hasOnlyTries() bool {

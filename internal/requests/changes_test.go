@@ -184,14 +184,14 @@ func TestFailuresThatStopAreNoChange(t *testing.T) {
 	})
 }
 
-func TestARecurringBatchCountsOnlyForTheWaitsThatItCauses(t *testing.T) {
+func TestANewBatchCountsOnlyForTheWaitsThatItCauses(t *testing.T) {
 	for _, period := range []int{2, 60} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLeader(t)
 			during(time.Duration(period+25)*time.Minute, func() {
 				l.lock(podA, "k", ms)
 				l.lock("export", "status", ms)
-				if now := time.Now(); now.Minute()%period == 19%period && now.Second() < 40 {
+				if now := time.Now(); now.Minute() >= 10 && now.Minute()%period == 19%period && now.Second() < 40 {
 					for range 5 {
 						l.lock("export", "k", 200*ms)
 					}
@@ -368,4 +368,44 @@ func TestAMergedRowHidesOnlyChangesUnderItsPrefix(t *testing.T) {
 			t.Errorf("%s: got %v", pattern, got)
 		}
 	}
+}
+
+func TestRegularBurstsAreComparedWithEarlierOnes(t *testing.T) {
+	for period, length := range map[time.Duration]time.Duration{40 * time.Second: 10 * time.Second, 13 * time.Minute: 40 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			l, start, wait := newLeader(t), time.Now(), time.Second
+			work := func() {
+				l.lock(podA, "k", ms)
+				if time.Since(start)%period >= period-length {
+					l.waitFor(podA, "k", wait, service.AcquireGranted)
+					l.lock(podA, "k", time.Second)
+					l.fail(podA, "k", podB)
+				}
+			}
+			during(52*time.Minute, work)
+			if got := l.recent(); len(got) > 0 {
+				t.Errorf("every %v: got %+v", period, got)
+			}
+			wait *= 16
+			during(13*time.Minute, work)
+			if got := l.recent(); summaries(got) != "wait in checkout-* worker.py" {
+				t.Errorf("every %v, with longer waits: got %+v", period, got)
+			}
+		})
+	}
+}
+
+func TestASurgeHasOneUnitAndMentionsNormalHolds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		for range 30 {
+			l.lock(podA, "k", 200*ms)
+			time.Sleep(10 * time.Second)
+		}
+		during(time.Minute, l.steady(2, 200*ms))
+		const want = "Requests rose from 5.9 a minute to 120 a minute. Holds were normal (200 ms on average)."
+		if got := l.recent(); len(got) != 1 || got[0].Text+" "+got[0].Holds != want {
+			t.Errorf("got %+v", got)
+		}
+	})
 }

@@ -40,10 +40,11 @@ func (f *finding) text() string {
 		}
 		return fmt.Sprintf("%.0f locks expired before they were released.", f.sum)
 	}
+	was, is := rateTexts(f.usual, f.value())
 	if f.fell() {
-		return fmt.Sprintf("Requests fell from %s to %s.", rateText(f.usual), rateText(f.value()))
+		return fmt.Sprintf("Requests fell from %s to %s.", was, is)
 	}
-	return fmt.Sprintf("Requests rose from %s to %s.", rateText(f.usual), rateText(f.value()))
+	return fmt.Sprintf("Requests rose from %s to %s.", was, is)
 }
 
 // remark returns a further sentence about the cause, with a space before it, or "".
@@ -68,13 +69,24 @@ const sameRateFactor = 1.3
 func (f *finding) trafficText(rates []ratio) string {
 	began := max(0, slices.IndexFunc(rates[:f.first], func(r ratio) bool { return r.sum > 0 }), f.first-leadSteps)
 	before, during := sumOf(rates[began:f.first]).value(), sumOf(rates[f.first:f.end]).value()
+	was, is := rateTexts(before, during)
 	switch {
 	case during == 0, during >= sameRateFactor*before:
 		return ""
 	case isWithin(sameRateFactor, during, before):
-		return fmt.Sprintf("The request rate was about the same (%s, and %s before).", rateText(during), rateText(before))
+		return fmt.Sprintf("The request rate was about the same (%s, and %s before).", is, was)
 	}
-	return fmt.Sprintf("The request rate didn't rise (%s, and %s before).", rateText(during), rateText(before))
+	return fmt.Sprintf("The request rate didn't rise (%s, and %s before).", is, was)
+}
+
+// holdsText says that the holds during a finding were as long as before. It is empty if they weren't, or aren't known.
+func (f *finding) holdsText(cells series) string {
+	const normalFactor = 1.5
+	before, during := cells[:f.first].holds().value(), cells[f.first:f.end].holds().value()
+	if !isWithin(normalFactor, during, before) {
+		return ""
+	}
+	return fmt.Sprintf("Holds were normal (%s on average).", durationText(during))
 }
 
 func failureVerb(o *Outcomes) string {
@@ -89,13 +101,22 @@ func failureVerb(o *Outcomes) string {
 	return "failed"
 }
 
-func rateText(perMilli float64) string {
+// rateTexts describes two rates in the same unit.
+func rateTexts(a, b float64) (string, string) {
+	isSlow := func(perMilli float64) bool { return perMilli*minute >= 1 && perMilli*second < 1 }
+	perMinute := isSlow(a) || isSlow(b)
+	return rateTextIn(a, perMinute), rateTextIn(b, perMinute)
+}
+
+func rateText(perMilli float64) string { return rateTextIn(perMilli, perMilli*second < 1) }
+
+func rateTextIn(perMilli float64, perMinute bool) string {
 	switch {
 	case perMilli == 0:
 		return "none"
 	case perMilli*minute < 1:
 		return "almost none"
-	case perMilli*second < 1:
+	case perMinute:
 		return numberText(perMilli*minute) + " a minute"
 	}
 	return numberText(perMilli*second) + " a second"

@@ -200,8 +200,8 @@ func join(episodes []episode, values []ratio) (joined episode, longestPause int)
 	return joined, longestPause
 }
 
-// episodesOf returns the episodes of a figure that are worth listing. A habit is listed as one episode if it makes a program wait that
-// otherwise doesn't, or if its failures began after a long calm.
+// episodesOf returns the episodes of a figure that are worth listing. A habit is listed as one episode if its failures or waits
+// began after a long calm, or from when it got much worse.
 func episodesOf(f figure, values []ratio) []episode {
 	all := rules[f].find(values, 0)
 	rare, habits := splitHabits(all, len(values))
@@ -210,17 +210,16 @@ func episodesOf(f figure, values []ratio) []episode {
 		return all
 	}
 	joined, longestPause := join(habits, values)
-	calm := 0
-	for _, v := range values[:joined.first] {
-		if v.per > 0 {
-			calm++
-		}
-	}
-	beganToFail := f == failedFigure && calm >= max(habitSteps, calmPauses*longestPause)
-	hasOtherRequests := habits[len(habits)-1].basis >= habit
-	isHeldUp := f == waitFigure && hasOtherRequests
-	if beganToFail || isHeldUp {
+	doesHarm := f == failedFigure || f == waitFigure
+	if doesHarm && isLongCalm(values[:joined.first], longestPause) {
 		return append(rare, joined)
+	}
+	if worse := worsened(habits); len(worse) >= habit && f != rateFigure {
+		joined, _ = join(worse, values)
+		rare = append(rare, joined)
+	}
+	if rules[f].isDuration() {
+		rules[f].compareWithHabits(rare, habits)
 	}
 	return rare
 }

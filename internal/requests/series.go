@@ -31,6 +31,9 @@ func (r ratio) value() float64 {
 	return r.sum / r.per
 }
 
+// isEmpty reports whether a step is unknown, or has no durations.
+func (r ratio) isEmpty() bool { return r.per <= negligible }
+
 func sumOf(values []ratio) (sum ratio) {
 	for _, v := range values {
 		sum = sum.plus(v)
