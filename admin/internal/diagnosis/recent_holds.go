@@ -77,12 +77,12 @@ func (v *review) addHolds() {
 		for _, own := range groupBy(list, programOfHold) {
 			facts = append(facts, v.errorFacts(own)...)
 			facts = append(facts, v.foreignReleaseFacts(own)...)
-			facts = append(facts, settingFacts(own)...)
 			facts = append(facts, v.cooldownFacts(own)...)
 		}
 	}
 	for _, list := range v.holdsOfProgram {
 		facts = append(facts, droppedKeyFacts(list)...)
+		facts = append(facts, v.settingFacts(list)...)
 	}
 	v.addNewest(append(facts, v.spellingFacts()...))
 }

@@ -58,7 +58,7 @@ func wantRows(t *testing.T, p *Past, want ...string) {
 func TestARowSaysWhatANewVersionDidDifferently(t *testing.T) {
 	for want, change := range map[string]func(int, *history.Hold){
 		"Slots changed: The lock changed from exclusive to 20 slots.":             func(_ int, h *history.Hold) { h.Slots = 20 },
-		"Slots changed: The lock changed from exclusive to shared.":               func(_ int, h *history.Hold) { h.Slots = lock.Unlimited },
+		"Lock became shared: The lock changed from exclusive to shared.":          func(_ int, h *history.Hold) { h.Slots = lock.Unlimited },
 		"Lease changed: The lease changed from 30 s to 3 s.":                      func(_ int, h *history.Hold) { h.Lease = 3000 },
 		"Key changed: New clients acquired eu/order:* instead of order:*.":        func(_ int, h *history.Hold) { h.Key = "eu/" + h.Key },
 		"Some errors: The work under the lock failed in 10 of 1800":               func(s int, h *history.Hold) { h.Errored = s%20 == 0 },
@@ -300,5 +300,18 @@ func TestALongerCooldownIsAProblemOnlyIfItBeginsToTurnRequestsAway(t *testing.T)
 		wantRows(t, p)
 		p.work("web-2 shop[1]", 600, 601, func(_ int, h *history.Hold) { h.Cooldown = 50_000 })
 		wantRows(t, p, want)
+	}
+}
+
+func TestOneChangeToSeveralKeysIsOneRow(t *testing.T) {
+	p := newHour()
+	p.Requests.Rollouts = []requests.Rollout{{At: atSecond(600), Program: "web-* shop"}}
+	for _, key := range []string{"plan/graz", "plan/lyon", "plan/porto"} {
+		p.work("web-1 shop[1]", 0, 600, func(_ int, h *history.Hold) { h.Key = key })
+		p.work("web-2 shop[1]", 600, 800, func(_ int, h *history.Hold) { h.Key, h.Slots = key, lock.Unlimited })
+	}
+	wantRows(t, p, "Lock became shared: The lock changed from exclusive to shared. It began after a rollout.")
+	if got := ReviewOf(p).Facts[0].Where; got != "plan/*" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -132,6 +132,9 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncid
 		return
 	case jobs.Late:
 		f.Summary = "No host started the job on time. That lasted " + lasted + "."
+		if absent := p.neverStarted(in.Occurrence); absent > 0 {
+			f.Summary = recent.Count(absent, "scheduled run") + " never started, on any host. That lasted " + lasted + "."
+		}
 	case jobs.Overdue:
 		f.Summary = "The job had no success within its limit of " + recent.Spoken(p.Overdue) + "."
 	case jobs.Missed:
@@ -141,4 +144,13 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncid
 		}
 	}
 	f.Detail += "\n" + v.gapStory(p, in.Occurrence)
+}
+
+// neverStarted counts the scheduled times without a run between the runs around a gap. It returns 0 if those runs aren't known.
+func (p *jobPast) neverStarted(gap recent.Occurrence) int {
+	next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From })
+	if next <= 0 || !p.hadSchedule(p.runs[next-1]) {
+		return 0
+	}
+	return max(0, p.timesDue(p.runs[next-1].to, p.runs[next].from)-1)
 }

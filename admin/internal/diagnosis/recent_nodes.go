@@ -34,6 +34,7 @@ func (v *review) addInterruptions() {
 	var lost time.Duration
 	var story string
 	var hadCrash bool
+	var missing []string // in the last interruption
 	latest := v.past.Leaderships[0]
 	for _, next := range v.past.Leaderships[1:] {
 		last := latest
@@ -52,7 +53,7 @@ func (v *review) addInterruptions() {
 		count++
 		hadCrash = hadCrash || !last.Ended
 		f.Add(o)
-		f.Where = last.Node
+		f.Where, missing = last.Node, v.missingMajority(o)
 		if next.Node != last.Node {
 			changes++
 			story = next.Node + " took over from " + last.Node
@@ -74,16 +75,42 @@ func (v *review) addInterruptions() {
 		f.Summary = "No locks were granted for " + recent.Spoken(lost) + "."
 	}
 	f.Headline = "The server stopped granting locks" + recent.Repeatedly(count)
-	if changes == count {
+	if changes == count && missing == nil {
 		f.Title = "Unplanned failover"
 		f.Headline = "The leader changed unexpectedly" + recent.Repeatedly(count)
 	}
 	f.Severe, f.Detail = lost > 0, interruptionDetail(story, count, lost)
+	if missing != nil {
+		cause := "nodes " + recent.List(missing) + " were down together, so there was no majority."
+		if count > 1 {
+			cause = "the last time, " + cause
+		}
+		f.Where = strings.Join(missing, ", ")
+		f.Summary += " " + capitalized(cause)
+		f.Detail = f.Summary
+	}
 	if hadCrash {
 		f.Detail += " Events from the last moments before that may be missing."
 	}
 	f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
 	v.Facts = append(v.Facts, f)
+}
+
+// missingMajority returns the nodes that were down together in the middle of an interruption, or nil if a majority was left.
+func (v *review) missingMajority(o recent.Occurrence) (down []string) {
+	middle := (o.From + o.To) / 2
+	for _, e := range v.events[events.NodeDown] {
+		if timeOf(e).Overlaps(middle, middle) && v.isCredible(e) {
+			down = union(down, []string{e.Client})
+		}
+	}
+	hadMajority := 2*len(down) < len(v.past.Nodes)
+	wereOnlyCutOff := len(down) >= len(v.past.Nodes) // each was recorded by another that was running
+	if len(down) < 2 || hadMajority || wereOnlyCutOff {
+		return nil
+	}
+	slices.Sort(down)
+	return down
 }
 
 // interruptionDetail tells the story of the last interruption, which begins with a node's ID or with "the server".

@@ -109,8 +109,16 @@ func (v *review) isExplained(c requests.Change) bool {
 		hasItsCommits := c.Kind == "commit" && (f.Kind == "disk" || f.Kind == "commits")
 		hasItsWaits := !c.Harmful && (c.Kind == "wait" || c.Kind == "hold") && f.Kind == "waits" && f.Place == c.Pattern
 		hasItsKey := !c.Harmful && c.Single && !f.Neutral && hasKey(f.Keys, c.Key)
+		if f.Kind == "outage" {
+			return !c.Harmful && slices.ContainsFunc(f.Occurrences, func(o recent.Occurrence) bool { return isEffectOf(c, o) })
+		}
 		return (hasItsCommits || hasItsWaits || hasItsKey) && f.HappenedIn(c.From-c.Step, c.To)
 	})
+}
+
+// isEffectOf reports whether a change happened only during an outage, or while the clients returned.
+func isEffectOf(c requests.Change, outage recent.Occurrence) bool {
+	return c.To > outage.From && liesWithin(c.Span, requests.Span{From: outage.From - c.Step, To: outage.To + c.Step})
 }
 
 // addOrJoin adds a fact, or adds its times to the one with the same row. A current fact tells the story.
@@ -311,7 +319,9 @@ func addTraffic(f *recent.Fact, group []requests.Change) {
 	flood := slices.IndexFunc(group, func(c requests.Change) bool { return c.Kind == "rate" && !c.Fell })
 	switch {
 	case flood > 0 && group[flood].Program == main.Program && !main.OnlyTries: // failed tries cause retries
-		f.Summary += " " + group[flood].Text
+		f.Summary += " " + strings.TrimSpace(group[flood].Text+" "+group[flood].Holds)
+	case flood == 0 && main.Holds != "":
+		f.Summary += " " + main.Holds
 	case flood >= 0:
 	case slowdown >= 0 && group[slowdown].Traffic != "":
 		f.Summary += " " + group[slowdown].Traffic

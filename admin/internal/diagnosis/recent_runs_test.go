@@ -65,7 +65,7 @@ func TestAScheduleChangeOnManyHostsIsOneRow(t *testing.T) {
 
 func TestAnIncidentSaysWhyAJobDidNotRun(t *testing.T) {
 	for cause, want := range map[jobs.State]string{
-		jobs.Late: "!Job late: No host started the job on time. That lasted 2 min. The job \"sync\" had the state \"late\".\n" +
+		jobs.Late: "!Job late: 2 scheduled runs never started, on any host. That lasted 2 min. The job \"sync\" had the state \"late\".\n" +
 			"ops fix held sync for 1 min 40 s.\nThe run before was on db, and took 4 s. The next one started 3 min after it, on db.",
 		jobs.Missed: "!Job missed: The job was started, but didn't get its lock. That lasted 2 min. ops fix held it for 1 min 40 s.",
 	} {

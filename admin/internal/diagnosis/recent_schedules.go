@@ -91,7 +91,7 @@ func (v *review) newJobFacts(p *jobPast) []recent.Fact {
 	if !isScript || len(keys) != 1 || keys[0] == p.Key {
 		return nil
 	}
-	f := jobFact(p.Status, "New job key", recent.Occurrence{From: first.from, To: lastOf(p.runs).to})
+	f := jobFact(p.Status, "New job key", recent.Occurrence{From: first.from, To: first.from})
 	f.Who, f.Keys, f.Detail = first.host(), union(f.Keys, keys), p.hostsStory(p.runs)
 	f.Summary = fmt.Sprintf("%s began to run under this key. Before, it had only used %s.", commandOf(first.client), keys[0])
 	return []recent.Fact{f}

@@ -1,11 +1,13 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -47,9 +49,43 @@ func slotsText(slots int64) string {
 	return fmt.Sprintf("%d slots", slots)
 }
 
-// settingFacts reports the settings that changed among the holds of one program and pattern.
-func settingFacts(all []*hold) (facts []recent.Fact) {
-	for _, s := range settings {
+// transition is a setting together with its old and its new value.
+type transition struct {
+	*setting
+	was, is int64
+}
+
+// settingChange has the holds with a setting's new value, those with its old one, and all holds of their patterns.
+type settingChange struct {
+	transition
+	changed, old, all []*hold
+}
+
+// settingFacts reports the settings that changed among one program's holds. The same change in several patterns is one fact.
+func (v *review) settingFacts(own []*hold) (facts []recent.Fact) {
+	var changes []settingChange
+	for _, list := range inOrder(groupBy(own, patternOfHold)) {
+		changes = append(changes, settingChanges(list)...)
+	}
+	for t, alike := range groupBy(changes, func(c settingChange) transition { return c.transition }) {
+		var changed, old, all []*hold
+		for _, c := range alike {
+			changed, old, all = append(changed, c.changed...), append(old, c.old...), append(all, c.all...)
+		}
+		for _, list := range [][]*hold{changed, old, all} {
+			slices.SortFunc(list, func(x, y *hold) int { return cmp.Compare(x.To, y.To) })
+		}
+		f := t.fact(changed, old, all)
+		v.addRolloutBefore(&f)
+		facts = append(facts, f)
+	}
+	return facts
+}
+
+// settingChanges returns the changes among the holds of one program and pattern.
+func settingChanges(all []*hold) (changes []settingChange) {
+	for i := range settings {
+		s := &settings[i]
 		if !s.varies(all) {
 			continue
 		}
@@ -64,11 +100,11 @@ func settingFacts(all []*hold) (facts []recent.Fact) {
 				continue
 			}
 			if old := byValue[s.valueOf(lastOf(before))]; replaces(changed, old) {
-				facts = append(facts, s.fact(changed, old, all))
+				changes = append(changes, settingChange{transition{s, s.valueOf(old[0]), s.valueOf(changed[0])}, changed, old, all})
 			}
 		}
 	}
-	return facts
+	return changes
 }
 
 // varies reports whether some holds show more than one value.
@@ -96,15 +132,24 @@ func replaces(changed, old []*hold) bool {
 	return wasSettled && !slices.ContainsFunc(old, usesBoth)
 }
 
-func (s *setting) fact(changed, old, all []*hold) recent.Fact {
-	f := holdsFact(kindUsage, s.title, changed)
-	was, is := s.words(s.valueOf(old[0])), s.words(s.valueOf(changed[0]))
+func (t transition) fact(changed, old, all []*hold) recent.Fact {
+	f := holdsFact(kindUsage, t.title, changed)
+	if patterns := namesIn(changed, patternOfHold); len(patterns) > 1 {
+		f.Keys, f.Where = patterns, cmp.Or(grouping.Common(patterns), anyKey)
+		f.Place = f.Where + " " + changed[0].program
+	}
+	was, is := t.words(t.was), t.words(t.is)
 	f.Neutral, f.Unit = true, ""
 	f.Place += " " + is
-	f.Summary = fmt.Sprintf("%s changed from %s to %s.", s.subject, was, is)
-	if s.title == titleSlots {
+	f.Summary = fmt.Sprintf("%s changed from %s to %s.", t.subject, was, is)
+	if t.title == titleSlots {
+		if t.is == 1 || t.is == lock.Unlimited {
+			f.Title = "Lock became " + is
+		}
 		during, before := mostHolders(alongside(all, changed)), mostHolders(endedIn(all, 0, changed[0].From))
-		f.Summary += fmt.Sprintf(" It had up to %s at once, and %d before.", recent.Count(during, "holder"), before)
+		if during > max(1, before) {
+			f.Summary += fmt.Sprintf(" A key then had up to %d holders at once.", during)
+		}
 	}
 	f.Detail = whoAcquired(changed) + whatRemained(was, changed, old)
 	return f
@@ -170,7 +215,8 @@ func (v *review) addRolloutBefore(f *recent.Fact) {
 	cameFirst := func(o requests.Rollout) bool {
 		return o.Program == f.Programs[0] && o.At <= f.From && f.From-o.At <= rolloutLead.Milliseconds()
 	}
-	if !f.Neutral && slices.ContainsFunc(v.past.Requests.Rollouts, cameFirst) {
+	needsCause := !f.Neutral || f.Kind == kindUsage
+	if needsCause && slices.ContainsFunc(v.past.Requests.Rollouts, cameFirst) {
 		f.Summary += " It began after a rollout."
 	}
 }

@@ -92,7 +92,7 @@ function AllClear({ gaps }) {
 function Headings() {
   return html`<div class="line headings" aria-hidden="true">
     <span>What</span><span>Where</span><span>Evidence</span><span>When</span>
-    <span class="amount">Count</span><span class="last">Last</span>
+    <span class="amount">Count</span><span class="last">Time</span>
   </div>`;
 }
 

@@ -31,10 +31,19 @@ export function Row({ of: row, toggled }) {
       <p class="summary">${keyText(row.summary)}</p>
       <${When} of=${row.chart} />
       <span class="amount">${amount}</span>
-      <span class="last">${row.current ? html`<b>now</b>` : html`<${Time} at=${row.to_ms} />`}</span>
+      <${Times} of=${row} />
     </div>
     ${isOpen && html`<${Explanation} of=${row} />`}
   </li>`;
+}
+
+/** The start stands above the end. @param {{of: Api.ProblemRow}} props */
+function Times({ of: { from_ms: from = 0, to_ms: to = 0, current } }) {
+  const hasStart = from > 0 && (current || to - from >= 1000);
+  return html`<span class="last">
+    ${hasStart && html`<span class="start muted"><${Time} at=${from} /> to </span>`}
+    ${current ? html`<b>now</b>` : html`<${Time} at=${to} />`}
+  </span>`;
 }
 
 /** @param {Api.ProblemRow} row */
