@@ -56,7 +56,7 @@ func (f *finding) hasUsualWaits(earlier []ratio) bool {
 	if f.figure != waitFigure {
 		return false
 	}
-	typical, isKnown := medianOf(slices.DeleteFunc(slices.Clone(earlier), ratio.isEmpty))
+	typical, isKnown := medianOf(slices.DeleteFunc(slices.Clone(earlier), ratio.isEmpty), rules[waitFigure].warmUp)
 	return isKnown && rules[waitFigure].direction(f.ratio, typical) == 0
 }
 

@@ -224,14 +224,13 @@ func (w *watch) isOtherWork(f *finding) bool {
 		}
 	}
 	differsFrom := func(mean float64) bool { return rule.direction(f.ratio, mean) == rule.direction(f.ratio, f.usual) }
-	typical, isKnown := medianOf(f.values[:f.first])
+	typical, isKnown := medianOf(f.values[:f.first], 2*rule.warmUp)
 	isReal := isKnown && f.isLasting() && differsFrom(expected.value()) && differsFrom(typical)
 	return !isReal
 }
 
 // medianOf returns the value of the typical step, if enough steps have one.
-func medianOf(values []ratio) (median float64, isKnown bool) {
-	const enough = 6
+func medianOf(values []ratio, enough int) (median float64, isKnown bool) {
 	var known []float64
 	for _, v := range values {
 		if v.per > 0 {

@@ -374,6 +374,7 @@ func TestRegularBurstsAreComparedWithEarlierOnes(t *testing.T) {
 	for period, length := range map[time.Duration]time.Duration{40 * time.Second: 10 * time.Second, 13 * time.Minute: 40 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			l, start, wait := newLeader(t), time.Now(), time.Second
+			time.Sleep(250 * ms) // away from the edges of the steps
 			work := func() {
 				l.lock(podA, "k", ms)
 				if time.Since(start)%period >= period-length {
@@ -398,12 +399,13 @@ func TestRegularBurstsAreComparedWithEarlierOnes(t *testing.T) {
 func TestASurgeHasOneUnitAndMentionsNormalHolds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeader(t)
+		time.Sleep(250 * ms) // away from the edges of the steps
 		for range 30 {
 			l.lock(podA, "k", 200*ms)
 			time.Sleep(10 * time.Second)
 		}
 		during(time.Minute, l.steady(2, 200*ms))
-		const want = "Requests rose from 5.9 a minute to 120 a minute. Holds were normal (200 ms on average)."
+		const want = "Requests rose from 6 a minute to 120 a minute. Holds were normal (200 ms on average)."
 		if got := l.recent(); len(got) != 1 || got[0].Text+" "+got[0].Holds != want {
 			t.Errorf("got %+v", got)
 		}
