@@ -54,7 +54,7 @@ type change struct {
 	fromCopy bool // the Spec is from a file outside the bundle
 	pull     bool // Options.Keep is from a description, whose revision and certificates stay as they are
 
-	overruled []revision.Revision // see Overrule
+	overruled *[]revision.Revision // see Overrule; the pointer keeps Options comparable
 }
 
 // Render creates the bundle of a Spec. It returns Faults if the Spec is invalid, lacks a node of

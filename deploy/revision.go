@@ -71,7 +71,11 @@ func (m *maker) revise() error {
 	hasChanged := m.revision.IsZero() || !isSame || describesOtherSpec || m.change.overruled != nil
 	isNew := hasChanged && !m.change.pull
 	if isNew {
-		m.revision = revision.Overruling(m.revision, m.change.overruled)
+		var overruled []revision.Revision
+		if m.change.overruled != nil {
+			overruled = *m.change.overruled
+		}
+		m.revision = revision.Overruling(m.revision, overruled)
 		m.revision.Withdrawn = m.withdrawn
 	}
 	for _, n := range m.s.Nodes {
@@ -84,13 +88,15 @@ func (m *maker) revise() error {
 // Overrule returns a bundle that nodes accept although they have revisions from other copies. Applying it undoes the changes of
 // those copies, including their revocations. Each of others is the content of a node's revision.json.
 func Overrule(b *Bundle, others [][]byte, o Options) (*Bundle, error) {
+	var overruled []revision.Revision
 	var c change
 	for _, data := range others {
 		r, err := revision.Parse(data)
 		if err != nil {
 			return nil, err
 		}
-		c.overruled = append(c.overruled, r)
+		overruled = append(overruled, r)
+		c.overruled = &overruled
 	}
 	return rerender(b, o, c)
 }
