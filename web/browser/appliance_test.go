@@ -10,6 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -24,7 +25,11 @@ const refuseAsOlder = `{
 // The test stands in for the appliance's configuration service. The node has no leader.
 func TestManageAnAppliance(t *testing.T) {
 	t.Parallel()
-	root, image := t.TempDir(), strings.Repeat("\x00", 32808)+"TICKETING "+strings.Repeat("\x00", 64<<10)
+	packed, err := volume.Pack(map[string][]byte{"tls/node-key.pem": []byte("key")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	root, image := t.TempDir(), string(packed)
 	for name, content := range map[string]string{
 		"run/appliance.iso": image, "run/cluster.toml": "name", "var/lib/ticketing-update/keep": "", "var/lib/ticketing-backup/friday.snapshot": "locks",
 		"ticketing-build": "0.7.0.20270315120000\n", "run/ticketing/keep": "",

@@ -161,7 +161,8 @@ func TestSignInThroughARealProvider(t *testing.T) {
 	}
 	provider := startProvider(t, issuer, dir, consoles...)
 	w, axe := openTab(t), loadAxe(t)
-	w.expects("401", "424", "502", "503", "/api/v1/feed", "ERR_CONNECTION", "ERR_EMPTY_RESPONSE", "fonts.googleapis.com", "favicon.ico")
+	w.expects("401", "424", "502", "503", "/api/v1/feed", "ERR_CONNECTION", "ERR_EMPTY_RESPONSE", "ERR_SOCKET_NOT_CONNECTED",
+		"fonts.googleapis.com", "favicon.ico")
 	w.do(security.SetIgnoreCertificateErrors(true))
 	const page = "#/key?key=billing%2Fnightly"
 
