@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -57,7 +58,7 @@ type Bundle struct {
 	// TakenRevision is the number of the later revision whose credentials the node has taken from another node, or 0.
 	TakenRevision int `json:"taken_revision,omitempty"`
 	// Taken is that revision itself, or nil. Versions before 0.8.0 report only its number.
-	Taken *revision.Revision `json:"taken,omitempty"`
+	Taken json.RawMessage `json:"taken,omitempty"`
 	// Copy is "needed" if the node's newest revision came from a console, "made" once an admin has fetched it here, or "unknown".
 	Copy string `json:"copy,omitempty"`
 	// NeedRestart are the settings that differ from those with which the node has started.

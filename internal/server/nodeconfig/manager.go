@@ -235,7 +235,7 @@ func (m *Manager) Status() api.Bundle {
 	}
 	if l.HasTaken() {
 		taken := l.CredentialRevision()
-		status.Taken, status.TakenRevision = &taken, taken.Number
+		status.Taken, status.TakenRevision = taken.Encode(), taken.Number
 	}
 
 	next, err := load(m.sources)

@@ -79,7 +79,8 @@ func TestANodeTakesOnlyTheCredentialsOfTheBundle(t *testing.T) {
 		if !m.Withdrawn(eve) || m.config.Insecure || m.config.LogLevel != 0 || facts.Disagree(m.facts(), p.facts()) {
 			t.Error("want eve withdrawn, the other settings unchanged, and agreement")
 		}
-		if status := m.Status(); status.Revision.Number != 1 || status.TakenRevision != c.Revision.Number || status.Taken.ID != c.Revision.ID {
+		status := m.Status()
+		if status.Revision.Number != 1 || status.TakenRevision != c.Revision.Number || string(status.Taken) != string(c.Revision.Encode()) {
 			t.Errorf("got %+v, want the node behind with newer credentials", status)
 		}
 		m.start()

@@ -65,7 +65,8 @@ func (f Fetch) Run(ctx context.Context) (*Fetched, error) {
 		own := n.CredentialRevision()
 		conflicts := !own.IsZero() && !fetched.Revision.Descends(own)
 		hasLater := n.State.TakenRevision > max(fetched.Revision.Number, nodes[0].Revision().Number)
-		if n.State.Taken != nil {
+		knowsTaken := own.ID != n.Revision().ID
+		if knowsTaken {
 			hasLater = revision.Follows(own, fetched.Revision)
 		}
 		switch {

@@ -30,7 +30,11 @@ var pairMembers = []config.Member{{ID: "a"}, {ID: "b"}}
 
 func (p describingPair) State(_ context.Context, id string) (api.Bundle, error) {
 	n := p[id[0]-'a']
-	return api.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Taken: n.credentials, Unconfirmed: n.unconfirmed}, n.err
+	state := api.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Unconfirmed: n.unconfirmed}
+	if n.credentials != nil {
+		state.Taken = n.credentials.Encode()
+	}
+	return state, n.err
 }
 
 func (p describingPair) Description(_ context.Context, id string) ([]byte, error) {

@@ -65,10 +65,11 @@ func (n *Node) Revision() revision.Revision {
 
 // CredentialRevision returns the revision whose credentials the node has taken, if it reports one, or else Revision.
 func (n *Node) CredentialRevision() revision.Revision {
-	if n.State.Taken == nil {
+	taken, err := revision.Parse(n.State.Taken)
+	if err != nil {
 		return n.Revision()
 	}
-	return *n.State.Taken
+	return taken
 }
 
 // Distrusts reports whether the node and the operator have different cluster CAs.

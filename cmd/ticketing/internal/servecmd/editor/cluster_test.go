@@ -56,7 +56,7 @@ func TestAFailureIsNotReportedAsEditingBeingOff(t *testing.T) {
 func TestAForkInTakenCredentialsIsReported(t *testing.T) {
 	first := revision.First()
 	second, fork := first.Next(), first.Next()
-	c := cluster{{State: api.Bundle{Revision: &second}}, {State: api.Bundle{Revision: &first, Taken: &fork}}}
+	c := cluster{{State: api.Bundle{Revision: &second}}, {State: api.Bundle{Revision: &first, Taken: fork.Encode()}}}
 	wantError(t, c.checkFork(), "two changes conflict")
 }
 
