@@ -16,7 +16,7 @@ func tryLock(dir *os.File) (unlock func(), ok bool) {
 	name := fmt.Sprintf(`Global\ticketing-bundle-%x-%x-%x`, info.VolumeSerialNumber, info.FileIndexHigh, info.FileIndexLow)
 
 	event, err := windows.CreateEvent(nil, 0, 0, windows.StringToUTF16Ptr(name))
-	unlock = func() { _ = windows.CloseHandle(event) } // it fails only if there is no event
+	unlock = func() { _ = windows.CloseHandle(event) } // closing fails only for an invalid handle
 	if errors.Is(err, windows.ERROR_ALREADY_EXISTS) {
 		unlock()
 		return nil, false

@@ -81,7 +81,7 @@ func (v *review) addInterruptions() {
 	}
 	f.Severe, f.Detail = lost > 0, interruptionDetail(story, count, lost)
 	if missing != nil {
-		cause := "nodes " + recent.List(missing) + " were down together, so there was no majority."
+		cause := "nodes " + recent.List(missing) + " were unreachable, so the cluster lost its majority."
 		if count > 1 {
 			cause = "the last time, " + cause
 		}
@@ -96,7 +96,7 @@ func (v *review) addInterruptions() {
 	v.Facts = append(v.Facts, f)
 }
 
-// missingMajority returns the nodes that were down together in the middle of an interruption, or nil if a majority was left.
+// missingMajority returns the nodes that were unreachable in the middle of an interruption, or nil if a majority was left.
 func (v *review) missingMajority(o recent.Occurrence) (down []string) {
 	middle := (o.From + o.To) / 2
 	for _, e := range v.events[events.NodeDown] {

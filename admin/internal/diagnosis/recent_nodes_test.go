@@ -23,6 +23,6 @@ func TestAnOutageNamesTheMissingNodesAndHidesItsEffects(t *testing.T) {
 		{Kind: "wait", Pattern: "door:*", Span: requests.Span{From: atSecond(130), To: atSecond(140)}},
 		{Kind: "hold", Pattern: "cart:*", Span: requests.Span{From: atSecond(130), To: atSecond(900)}},
 	}
-	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were down together, so there was no majority.",
+	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.",
 		"!Node down", "!Node down", "Longer holds")
 }

@@ -142,7 +142,7 @@ type Description struct {
 	Data []byte `json:"description"`
 }
 
-// What a node knows about a revision's copy outside the cluster.
+// These states say whether an admin still has to save a copy of a revision outside the cluster.
 const (
 	CopyNeeded  = "needed"  // the revision came from a console
 	CopyMade    = "made"    // an admin has pulled or downloaded it from this node

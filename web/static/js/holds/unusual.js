@@ -1,4 +1,4 @@
-// What stands out in a summary of holds. No side effects.
+// Finds the unusual figures in a summary of holds. These functions are pure.
 import { count, duration } from '../format.js';
 import { unlimited } from '../outcome.js';
 

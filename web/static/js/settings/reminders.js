@@ -1,4 +1,4 @@
-// What an admin still has to do after changes: end a fork, update the remaining nodes, and save a copy.
+// Reminds admins to resolve conflicting changes, update the remaining nodes, and save a copy.
 import { html } from '../ui.js';
 import { useApi } from '../parts/data.js';
 import { hasRole, href, thisNode } from '../state.js';
