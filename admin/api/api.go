@@ -302,6 +302,7 @@ func (a *API) routes() []route {
 		act("change-settings", a.changeSettings).with(needsNothing),
 		act("finish-settings", a.finishSettings).with(needsNothing),
 		act("download-description", a.downloadDescription).with(needsNothing),
+		post("/settings/downloaded", a.confirmDownload).with(needsNothing),
 		post(edit.OfferPath, a.receiveSettings).with(needsNothing),
 		post(edit.DescriptionPath, a.shareDescription).with(needsNothing),
 		post("/deploy/check", a.deploy(func(d *Deploy) handler { return d.check })).with(needsNothing),

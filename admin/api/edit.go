@@ -181,6 +181,23 @@ func (a *API) downloadDescription(w http.ResponseWriter, r *http.Request) error 
 	return ignored(err)
 }
 
+// confirmDownload is a request of its own, because only the browser knows whether the whole file has arrived.
+func (a *API) confirmDownload(w http.ResponseWriter, r *http.Request) error {
+	var body struct {
+		Revision int `json:"revision"`
+	}
+	if err := readStrict(w, r, maxBody, &body); err != nil {
+		return err
+	}
+	if access.FreshFor(r.Context()) == 0 {
+		return errSignInAgain
+	}
+	return a.withEditor(w, r, func(ctx context.Context, e edit.Editor) error {
+		err := e.ConfirmDownload(ctx, body.Revision)
+		return answerUnless(err, w, struct{}{})
+	})
+}
+
 // removesSelf reports whether a change removes the admin token with which it was requested.
 func removesSelf(r *http.Request, c *edit.Change) bool {
 	user := access.Of(r.Context())

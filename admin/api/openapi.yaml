@@ -2761,6 +2761,34 @@ paths:
                 type: string
                 format: binary
         default: {$ref: "#/components/responses/Problem"}
+  /settings/downloaded:
+    post:
+      summary: "Confirm that a download of the description has arrived"
+      description: >-
+        This ends the console's reminder, unless the settings have changed again. It needs a recent sign-in, like the download.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [revision]
+              properties:
+                revision:
+                  type: integer
+                  description: "the number in the file's name"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+        default: {$ref: "#/components/responses/Problem"}
   /actions/receive-settings:
     post:
       summary: "Take a change from another node's console"
@@ -2814,9 +2842,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                for_copy:
-                  type: boolean
-                  description: "an admin is downloading it"
+                copied:
+                  type: integer
+                  description: "the number of a revision that an admin has downloaded"
       responses:
         "200":
           description: "OK"

@@ -23,7 +23,7 @@ var trueInAnOutage = []string{
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup", "/actions/restart-appliance",
 	"/settings",
 	"/bundle", "/actions/apply-bundle", "/actions/pull-bundle", "/actions/restart-node", "/appliances", "/nodes", "/actions/download-support",
-	"/settings/changes", "/settings/preview", "/settings/description", "/actions/change-settings",
+	"/settings/changes", "/settings/preview", "/settings/description", "/settings/downloaded", "/actions/change-settings",
 	"/actions/finish-settings", "/actions/download-description", "/actions/receive-settings",
 }
 

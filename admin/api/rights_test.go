@@ -132,6 +132,7 @@ var rights = map[string]right{
 	"POST deploy/bundle":               {role: access.Admin},
 
 	"GET settings/changes":              {role: access.Admin},
+	"POST settings/downloaded":          {role: access.Admin, body: "{}"},
 	"POST settings/preview":             {role: access.Admin},
 	"POST actions/change-settings":      {role: access.Admin, body: `{"reason":"a test"}`},
 	"POST actions/finish-settings":      {role: access.Admin, body: `{"reason":"a test"}`},

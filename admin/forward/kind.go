@@ -63,6 +63,7 @@ var kinds = map[string]kind{
 	// Only the node that has authenticated an admin knows how long ago that was.
 	"settings/changes":             localKind,
 	"settings/preview":             localKind,
+	"settings/downloaded":          localKind,
 	"settings/description":         localKind,
 	"actions/change-settings":      localKind,
 	"actions/finish-settings":      localKind,

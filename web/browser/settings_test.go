@@ -112,6 +112,15 @@ const ageSignIn = `{
 	true;
 }`
 
+const breakNextDownload = `{
+	const {blob} = Response.prototype;
+	Response.prototype.blob = async () => {
+		Response.prototype.blob = blob;
+		throw new TypeError('network error');
+	};
+	true;
+}`
+
 // changeBehindTheForm changes the receiver as a colleague would.
 const changeBehindTheForm = `import('./js/api.js').then(async ({post}) => {
 	const change = {kind: 'change-receiver', name: 'chat', format: 'slack', namespaces: ['']};
@@ -133,6 +142,7 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 
 	t.Log("a new client gets a lock, and a new receiver gets a test")
 	first := p.addClient(t.TempDir())
+	p.shows("no record since restart")
 	checkPython(t, first, gotLock)
 	p.connectReceiver("127.0.0.1")
 	p.await(`!document.querySelector('.settings').innerText.includes('no record')`)
@@ -172,6 +182,13 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	checkPython(t, second, tokenRefused)
 	c.nodes[2].Start()
 	p.finishOnNodeC()
+
+	t.Log("a download that breaks off doesn't end the reminder")
+	p.do(evaluate(breakNextDownload))
+	p.button("Download a copy…")
+	p.confirm("Store it as you store passwords.")
+	p.shows("Check before you try again.")
+	p.button("Cancel")
 	p.downloadCopy(t.TempDir())
 
 	t.Log("after an old sign-in, a change needs the right admin token")

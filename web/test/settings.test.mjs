@@ -19,6 +19,11 @@ test('the end of a rotation leaves time to hand out the new token', () => {
   );
 });
 
+test('a command that may sign a certificate says when it needs the CA keys', () => {
+  assert.match(stepsOf('apply', 'add-client', 'web')[1].says, /--ca-keys/);
+  assert.match(stepsOf('install', 'renew', '')[0].says, /--ca-keys/);
+});
+
 test('a name stays one word in a shell', () => {
   assert.equal(
     commands('files', 'remove-user', "o'neil$")[0],

@@ -22,6 +22,8 @@ type Editor interface {
 	Finish(ctx context.Context, by Author) (Result, error)
 	// Download returns the newest description and the number of its revision.
 	Download(ctx context.Context) (description []byte, revision int, err error)
+	// ConfirmDownload records that the download of a revision has arrived, which ends the reminder to copy it.
+	ConfirmDownload(ctx context.Context, revision int) error
 
 	// Receive handles a request to OfferPath.
 	Receive(ctx context.Context, o Offer) (Receipt, error)
@@ -133,8 +135,8 @@ type Receipt struct {
 
 // DescriptionRequest asks a node for its newest description.
 type DescriptionRequest struct {
-	// ForCopy means that an admin takes the description out of the cluster.
-	ForCopy bool `json:"for_copy"`
+	// Copied is the number of a revision that an admin has downloaded, or 0.
+	Copied int `json:"copied"`
 }
 
 // Description is the answer to a DescriptionRequest.
@@ -145,6 +147,6 @@ type Description struct {
 // These states say whether an admin still has to save a copy of a revision outside the cluster.
 const (
 	CopyNeeded  = "needed"  // the revision came from a console
-	CopyMade    = "made"    // an admin has pulled or downloaded it from this node
+	CopyMade    = "made"    // an admin has pulled or downloaded it
 	CopyUnknown = "unknown" // neither; versions before 0.8.0 report nothing
 )

@@ -118,6 +118,23 @@ func checkAdminRemains(next *Loaded) error {
 	return nil
 }
 
+// MarkCopied records that an admin has a copy of a revision, if that is the node's newest. Its error is an *answer.Problem.
+func (m *Manager) MarkCopied(number int) error {
+	if err := m.acquireSoon(); err != nil {
+		return Rejected(err.Error())
+	}
+	defer m.release()
+	l := m.running.Load()
+	newest := l.CredentialRevision()
+	if newest.Number != number {
+		return nil
+	}
+	if err := l.store.mark(newest.ID, edit.CopyMade); err != nil {
+		return Rejected("cannot record the download: " + err.Error())
+	}
+	return nil
+}
+
 // markName returns the name of the empty file that records edit.CopyNeeded or edit.CopyMade for a revision.
 func markName(id, state string) string { return id + ".copy-" + state }
 

@@ -21,11 +21,14 @@ var (
 )
 
 // Description returns the node's newest description for an admin who takes it out of the cluster. Its error is an *answer.Problem.
-func (m *Manager) Description() ([]byte, error) { return m.NewestDescription(true) }
+func (m *Manager) Description() ([]byte, error) { return m.newestDescription(true) }
 
 // NewestDescription returns the description of the credentials in effect if the node has it, or else that of its files.
-// With forCopy, it records that an admin has a copy. Its error is an *answer.Problem.
-func (m *Manager) NewestDescription(forCopy bool) ([]byte, error) {
+// Its error is an *answer.Problem.
+func (m *Manager) NewestDescription() ([]byte, error) { return m.newestDescription(false) }
+
+// newestDescription also records that an admin has a copy, if forCopy is set.
+func (m *Manager) newestDescription(forCopy bool) ([]byte, error) {
 	if err := m.acquireSoon(); err != nil {
 		return nil, Rejected(err.Error())
 	}

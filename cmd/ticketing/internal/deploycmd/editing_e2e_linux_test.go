@@ -67,6 +67,10 @@ func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	c.run("apply DIR", "newer than this bundle")
 	download, err := c.send(c.nodes['b'].AdminURL+"/api/v1/actions/download-description", c.token, onlyReason)
 	clitest.NoErrors(t, err)
+	for _, revision := range []int{7, 8} { // only the arrival of the newest one ends the reminder
+		c.awaitStatus('c', "NeedsCopy:true")
+		clitest.NoErrors(t, c.ask('b', "/settings/downloaded", map[string]any{"revision": revision}, new(any)))
+	}
 	c.awaitStatus('c', "NeedsCopy:false")
 	c.run("generate pull DIR --from "+clitest.WriteFile(t, "download", string(download)), "Pulled revision 8", "from the download")
 	c.run("apply DIR", "up to date: all 3 nodes")

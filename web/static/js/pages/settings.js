@@ -1,6 +1,7 @@
 // Settings: who has access and what is configured, with the routine changes.
 import { useState } from '../../vendor/hooks.mjs';
 import { html, Badge, Title } from '../ui.js';
+import { postSlow } from '../api.js';
 import { isTrial, Trial } from '../appliance-state.js';
 import { Dialog, save } from '../dialog.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -140,9 +141,16 @@ function copy({ unreachable }) {
       <p>Before you rebuild the cluster, update your bundle from it:</p>
       <pre class="raw wrapped">ticketing generate pull BUNDLE --from FILE</pre>
       ${unreachable.length > 0 && gap}`,
-    read: async (/** @type {Response} */ response) => {
-      const name = response.headers.get('Content-Disposition')?.split('"')[1];
-      save(await response.blob(), name ?? 'description.json.gz');
-    },
+    read: saveCopy,
   };
+}
+
+/** Saves a download, and only then ends the reminder. @param {Response} response @param {string} token */
+async function saveCopy(response, token) {
+  const name = response.headers.get('Content-Disposition')?.split('"')[1] ?? 'description.json.gz';
+  save(await response.blob(), name);
+  const revision = Number(/\d+/.exec(name)?.[0]);
+  await postSlow('/settings/downloaded', { revision }, { token }).catch((/** @type {Error} */ err) =>
+    notify(`The reminder may stay, although you have the copy: ${err.message}.`, true),
+  );
 }

@@ -22,25 +22,26 @@ export function stepsOf(changedBy, task, name) {
   const word = shellWord(name || 'NAME');
   if (changedBy === 'files') return [fileStep(task, word), lastFileStep(task)];
 
-  const { command = 'render BUNDLE', edit } = bundleChange(task, word);
+  const { command = 'render BUNDLE', edit, note = '' } = bundleChange(task, word);
   const where = 'BUNDLE stands for your bundle’s directory.';
   const generate = `ticketing generate ${command}`;
   const edits = edit ? [edit] : [];
   if (changedBy === 'install')
-    return [...edits, { says: `Run this, and follow the steps that it prints. ${where}`, text: generate }];
+    return [...edits, { says: `Run this, and follow the steps that it prints. ${where}${note}`, text: generate }];
 
   const pull = { says: `Fetch the latest changes. ${where}`, text: 'ticketing generate pull BUNDLE' };
   const hasFurtherSteps = task === 'finish-rotation'; // the programs need the new token before the old one is revoked
   if (hasFurtherSteps) return [pull, { says: 'Run this, and follow the steps that it prints.', text: generate }];
-  return [pull, ...edits, { says: 'Make the change on all nodes.', text: `${generate} --apply` }];
+  return [pull, ...edits, { says: `Make the change on all nodes.${note}`, text: `${generate} --apply` }];
 }
 
-/** @param {Task} task @param {string} name @returns {{command?: string, edit?: Step}} */
+/** @param {Task} task @param {string} name @returns {{command?: string, edit?: Step, note?: string}} */
 function bundleChange(task, name) {
   const edit = (/** @type {string} */ says, text = '') => ({ edit: { says, text } });
+  const caKeys = '--ca-keys with the directory of the CA keys, unless they’re in the bundle.';
   const receiver = `the receiver ${name} in cluster.toml, or the file webhook-url if it has no section there.`;
   return {
-    'add-client': { command: `add-client BUNDLE ${name}` },
+    'add-client': { command: `add-client BUNDLE ${name}`, note: ` If clients need certificates, add ${caKeys}` },
     'rotate-token': { command: `rotate-token BUNDLE ${name}` },
     'finish-rotation': { command: `rotate-token BUNDLE ${name} --finish` },
     'remove-client': { command: `remove-client BUNDLE ${name}` },
@@ -53,7 +54,7 @@ function bundleChange(task, name) {
     'change-receiver': edit(`Edit ${receiver}`),
     'remove-receiver': edit(`Delete ${receiver}`),
     edit: edit('Edit the settings in cluster.toml.'),
-    renew: { command: 'renew BUNDLE --ca-keys KEYS' },
+    renew: { command: 'renew BUNDLE', note: ` Add ${caKeys}` },
     enable: edit(
       'Add this line at the top of cluster.toml. It isn’t available with Docker Compose.',
       'console_changes = true',

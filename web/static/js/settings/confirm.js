@@ -21,7 +21,7 @@ export function ProviderPrompt() {
  * An ActionDialog that asks for the admin token if the sign-in is too old. The token goes with the request, because a new session
  * would end the current one, and with it the page that has to show the new secret.
  * @param {Omit<Parameters<typeof ActionDialog>[0], 'send'> &
- *   {isFresh: boolean, read: (response: Response) => Promise<unknown>}} props
+ *   {isFresh: boolean, read: (response: Response, token: string) => Promise<unknown>}} props
  */
 export function Confirm({ isFresh, read, ...action }) {
   const [needsToken, setNeedsToken] = useState(!isFresh);
@@ -35,12 +35,13 @@ export function Confirm({ isFresh, read, ...action }) {
   );
   /** @param {string} path @param {object} body */
   const send = async (path, body) => {
+    const entered = token.trim();
     try {
-      return await postSlow(path, body, { token: token.trim(), read });
+      return await postSlow(path, body, { token: entered, read: (response) => read(response, entered) });
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
       if (err.code === 'sign_in_again') setNeedsToken(true);
-      if (err.code === 'unanswered')
+      if (err.code === 'unanswered' && 'change' in body)
         err.hint += ' To replace a new token that didn’t arrive, rotate it or add its user again.';
       if (!isOpen.current) notify(`${action.title} failed: ${err.message}. ${err.hint}`, true);
       throw err;

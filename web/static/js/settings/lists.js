@@ -47,7 +47,10 @@ function gaps({ since, unanswered }) {
   </small></p>`;
 }
 
-const noRecord = () => html`<span class="muted">no record</span>`;
+/** The nodes keep activity only in memory, so its absence doesn't mean "never". @param {Api.Inventory} inventory */
+function noRecord({ unanswered }) {
+  return html`<span class="muted">${unanswered ? 'unknown' : 'no record since restart'}</span>`;
+}
 
 /** @param {Props & {editable?: boolean}} props editable: only the console can start a rotation over */
 export function Clients({ of, open, editable }) {
@@ -62,7 +65,7 @@ export function Clients({ of, open, editable }) {
   /** @param {Api.InventoryToken} token */
   const seen = ({ connections, last_seen: at }) => {
     if (connections > 0) return html`<${Badge} kind="ok">${connectionsText(connections)}<//>`;
-    return at ? html`<${Time} at=${at} />` : noRecord();
+    return at ? html`<${Time} at=${at} />` : noRecord(of);
   };
   /** @param {Api.InventoryToken} token */
   const activity = (token) => {
@@ -166,7 +169,7 @@ export function Receivers({ of, open }) {
   };
   /** @param {Api.InventoryReceiver} receiver */
   const delivery = ({ last_delivery: last }) => {
-    if (!last) return noRecord();
+    if (!last) return noRecord(of);
     const failure = html`<${Badge} kind="bad">failed<//><small>${last.error}</small>`;
     return html`<${Time} at=${last.at} /> ${last.error ? failure : html`<${Badge} kind="ok">delivered<//>`}`;
   };

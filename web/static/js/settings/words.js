@@ -63,15 +63,7 @@ export function partsOf(line) {
   const [, subject, json] = /^(.*?) = (\{.*\})$/.exec(text) ?? [];
   try {
     const shown = Object.entries(JSON.parse(json)).filter(([key]) => key !== 'prefix');
-    const details = shown.map(
-      ([key, value]) =>
-        `${key}: ${
-          [value]
-            .flat()
-
-            .join(', ') || 'none'
-        }`,
-    );
+    const details = shown.map(([key, value]) => `${key}: ${[value].flat().join(', ') || 'none'}`);
     return { verb, subject, details: details.join(' · ') };
   } catch {
     return { verb, subject: text, details: '' };

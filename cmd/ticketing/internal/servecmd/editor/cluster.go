@@ -177,9 +177,8 @@ func (c cluster) checkFork() error {
 
 // source is the rollout.Source for nodes that were just surveyed.
 type source struct {
-	editor  *Editor
-	nodes   cluster
-	request edit.DescriptionRequest
+	editor *Editor
+	nodes  cluster
 }
 
 func (s source) fetch(ctx context.Context) (*rollout.Fetched, error) {
@@ -201,12 +200,7 @@ func (s source) State(_ context.Context, id string) (api.Bundle, error) {
 }
 
 // Description implements rollout.Source.
-func (s source) Description(ctx context.Context, id string) (_ []byte, err error) {
-	var d edit.Description
-	if id == s.editor.Self {
-		d, err = s.editor.Describe(s.request)
-	} else {
-		err = s.editor.Call(ctx, id, edit.DescriptionPath, s.request, &d)
-	}
+func (s source) Description(ctx context.Context, id string) ([]byte, error) {
+	d, err := s.editor.describe(ctx, id, edit.DescriptionRequest{})
 	return d.Data, err
 }

@@ -16,18 +16,14 @@ import (
 // fakeFiles implements the methods of Files that only read.
 type fakeFiles struct {
 	Files
-	state    api.Bundle
-	data     []byte
-	err      error
-	isCopied bool
+	state api.Bundle
+	data  []byte
+	err   error
 }
 
 func (f *fakeFiles) Status() api.Bundle { return f.state }
 
-func (f *fakeFiles) NewestDescription(forCopy bool) ([]byte, error) {
-	f.isCopied = f.isCopied || forCopy
-	return f.data, f.err
-}
+func (f *fakeFiles) NewestDescription() ([]byte, error) { return f.data, f.err }
 
 func TestOnlyAConfirmedRevisionIsDownloaded(t *testing.T) {
 	data := described(testSpec)
@@ -35,8 +31,8 @@ func TestOnlyAConfirmedRevisionIsDownloaded(t *testing.T) {
 	for _, unconfirmed := range []string{"", "it has lost its data"} {
 		files := &fakeFiles{data: data, state: api.Bundle{Node: "a", Revision: &own, Unconfirmed: unconfirmed}}
 		_, _, err := (&Editor{Self: "a", Files: files}).Download(t.Context())
-		if want := unconfirmed == ""; (err == nil) != want || files.isCopied != want {
-			t.Errorf("%q: got the error %v, copied: %v", unconfirmed, err, files.isCopied)
+		if want := unconfirmed == ""; (err == nil) != want {
+			t.Errorf("%q: got the error %v", unconfirmed, err)
 		}
 	}
 }

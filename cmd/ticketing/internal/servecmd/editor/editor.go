@@ -25,7 +25,8 @@ const (
 // Files is the part of nodeconfig.Manager that an Editor uses.
 type Files interface {
 	Status() api.Bundle
-	NewestDescription(forCopy bool) ([]byte, error)
+	NewestDescription() ([]byte, error)
+	MarkCopied(revision int) error
 	ApplyFromConsole(ctx context.Context, step edit.Step, render nodeconfig.Render) (api.BundlePlan, error)
 }
 
@@ -97,11 +98,26 @@ func (e *Editor) Download(ctx context.Context) (description []byte, revision int
 	if err := cmp.Or(cluster.checkFork(), cluster.checkConfirmed()); err != nil {
 		return nil, 0, err
 	}
-	newest, err := source{e, cluster, edit.DescriptionRequest{ForCopy: true}}.fetch(ctx)
+	newest, err := source{editor: e, nodes: cluster}.fetch(ctx)
 	if err != nil {
 		return nil, 0, err
 	}
 	return newest.Data, newest.Revision.Number, nil
+}
+
+// ConfirmDownload implements edit.Editor. It tells all reachable nodes, so that losing one doesn't bring the reminder back.
+func (e *Editor) ConfirmDownload(ctx context.Context, revision int) error {
+	cluster, err := e.survey(ctx)
+	if err := cmp.Or(err, cluster.checkFork()); err != nil { // after a fork, a number can stand for two revisions
+		return err
+	}
+	var failure error
+	for _, id := range cluster.reachable() {
+		if _, err := e.describe(ctx, id, edit.DescriptionRequest{Copied: revision}); err != nil {
+			failure = rejected(fmt.Sprintf("node %s hasn't recorded the download: %v", id, err), "Try again.")
+		}
+	}
+	return failure
 }
 
 // spread stages a description on the nodes, and then updates them in order until one fails. After an error, no node uses it.
@@ -155,6 +171,14 @@ func (e *Editor) offer(ctx context.Context, id string, o edit.Offer) (receipt ed
 	}
 	err = e.Call(ctx, id, edit.OfferPath, o, &receipt)
 	return receipt, err
+}
+
+func (e *Editor) describe(ctx context.Context, id string, r edit.DescriptionRequest) (d edit.Description, err error) {
+	if id == e.Self {
+		return e.Describe(r)
+	}
+	err = e.Call(ctx, id, edit.DescriptionPath, r, &d)
+	return d, err
 }
 
 // isRefusal reports whether a node has answered that it changed nothing.

@@ -28,7 +28,7 @@ var errOff = offError{rejected("changes in the console are turned off",
 
 // editableSpec returns the Spec in the node's description, or an error if editing is off.
 func (e *Editor) editableSpec() (deploy.Spec, error) {
-	data, err := e.Files.NewestDescription(false)
+	data, err := e.Files.NewestDescription()
 	if errors.Is(err, nodeconfig.ErrApplyOff) || errors.Is(err, nodeconfig.ErrNoDescription) {
 		return deploy.Spec{}, offError{err}
 	}
@@ -58,7 +58,12 @@ func (e *Editor) Describe(r edit.DescriptionRequest) (edit.Description, error) {
 	if _, err := e.editableSpec(); err != nil {
 		return edit.Description{}, err
 	}
-	data, err := e.Files.NewestDescription(r.ForCopy)
+	if r.Copied != 0 {
+		if err := e.Files.MarkCopied(r.Copied); err != nil {
+			return edit.Description{}, err
+		}
+	}
+	data, err := e.Files.NewestDescription()
 	return edit.Description{Data: data}, err
 }
 

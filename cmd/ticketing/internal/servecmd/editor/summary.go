@@ -5,17 +5,21 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 )
 
-// summary returns the lines of a preview. They are the generator's, except where those would name files or call a renamed token revoked.
+// summary returns the lines of a preview. They are the generator's, except where those would name files, quote lists,
+// or call a renamed token revoked.
 func (d *draft) summary(c edit.Change) []string {
 	switch c.Kind {
 	case edit.FinishRotation:
 		return []string{"REVOKE   the old client token " + c.Name}
+	case edit.AddUser:
+		return []string{"add      " + userText(c)}
 	case edit.AddReceiver:
 		return []string{"add      " + receiverText(c)}
 	case edit.ChangeReceiver:
@@ -26,18 +30,37 @@ func (d *draft) summary(c edit.Change) []string {
 	return deploy.Summarize(d.before, d.after)
 }
 
-func receiverText(c edit.Change) string {
-	details := "all events"
+func userText(c edit.Change) string {
+	details := c.Role
 	if len(c.Namespaces) > 0 {
-		details = fmt.Sprintf("namespaces %q", c.Namespaces)
+		details += "; manages " + namespacesText(c.Namespaces)
+	}
+	return fmt.Sprintf("admin token %s (role %s)", c.Name, details)
+}
+
+func namespacesText(prefixes []string) string {
+	var names []string
+	for _, prefix := range prefixes {
+		names = append(names, cmp.Or(prefix, "all other keys"))
+	}
+	return strings.Join(names, ", ")
+}
+
+func receiverText(c edit.Change) string {
+	details := "all alerts"
+	if len(c.Namespaces) > 0 {
+		details = "jobs in " + namespacesText(c.Namespaces)
 	}
 	if len(c.To) > 0 {
-		details += fmt.Sprintf(", to %q", c.To)
+		details += "; to " + strings.Join(c.To, ", ")
+	}
+	if c.From != "" {
+		details += "; from " + c.From
 	}
 	if c.URL != "" || c.RoutingKey != "" {
-		details += ", with a new secret"
+		details += "; with a new secret"
 	}
-	return fmt.Sprintf("receiver %s (%s, %s)", c.Name, cmp.Or(c.Format, config.FormatSlack), details)
+	return fmt.Sprintf("receiver %s (%s; %s)", c.Name, cmp.Or(c.Format, config.FormatSlack), details)
 }
 
 // warnings returns the consequences that the summary doesn't show.
