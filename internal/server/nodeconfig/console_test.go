@@ -3,8 +3,11 @@ package nodeconfig
 import (
 	"os"
 	"testing"
+	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 func (m *machine) fromConsole(step edit.Step, f files) error {
@@ -38,4 +41,21 @@ func TestAbandonedChangesAreLimitedAndNeverHandedOut(t *testing.T) {
 		t.Errorf("got %d files and the error %v", len(entries), err)
 	}
 	m.wantDescription(m.first)
+}
+
+func TestTheConsoleCannotChangeFilesUnderTheRunningRevision(t *testing.T) {
+	m := running(t)
+	disguised := m.first.revoke("old").add("description.json.gz", "other")
+	disguised[revision.File] = m.first[revision.File]
+	if err := m.fromConsole(edit.Commit, disguised); err != nil {
+		t.Fatal(err)
+	}
+	m.wantClients("app old")
+	m.wantDescription(m.first)
+}
+
+func TestAnExpiredAdminDoesNotCountAsTheLastOne(t *testing.T) {
+	var next Loaded
+	next.Credentials = []access.Credential{{Role: access.Viewer}, {Role: access.Admin, Expires: time.Unix(1, 0)}}
+	wantText(t, checkAdminRemains(&next), "no valid admin token")
 }

@@ -63,3 +63,10 @@ func TestANodeWithoutARevisionIsNotCalledOld(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestAnOutdatedNodeDoesNotConfirmTheNewestRevision(t *testing.T) {
+	first := revision.First()
+	second := first.Next()
+	c := cluster{{State: api.Bundle{Revision: &first}}, {State: api.Bundle{Revision: &second, Unconfirmed: "it has lost its data"}}}
+	wantError(t, c.checkConfirmed(), "no reachable node can confirm")
+}

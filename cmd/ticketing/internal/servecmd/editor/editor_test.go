@@ -201,3 +201,12 @@ func TestEditsOfANodesFileAreNotLostSilently(t *testing.T) {
 func TestThePreviewWarnsThatNodesMayRunFromTheBundle(t *testing.T) {
 	wantWarning(t, described(strings.Replace(testSpec, `target = "appliance"`, "", 1)), "before you render")
 }
+
+func TestTheLastAdminWithAnOperatorCertificateStays(t *testing.T) {
+	base := described(testSpec)
+	for _, c := range []edit.Change{{Kind: edit.AddUser, Name: "kim", Role: "admin"}, {Kind: edit.RemoveUser, Name: "bob"}} {
+		base = must(nodeA.draft(base, c)).description
+	}
+	_, err := nodeA.draft(base, edit.Change{Kind: edit.RemoveUser, Name: "ops"})
+	wantError(t, err, "operator certificate")
+}
