@@ -130,7 +130,7 @@ const changeBehindTheForm = `import('./js/api.js').then(async ({post}) => {
 
 func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	t.Parallel()
-	c := newEditable(t, "", "a", "b", "c")
+	c := newEditable(t, `settings.namespace = [{prefix = "shop/", max_locks = 7}]`+"\n", "a", "b", "c")
 	c.start(t)
 	token := readSecret(t, c.bundle, "admins/ops/admin-token")
 	b := openTab(t)
@@ -138,7 +138,9 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	b.do(security.SetIgnoreCertificateErrors(true))
 	b.signIn(c.nodes[0], token)
 	p := openSettings(b, token, timeout)
-	p.shows("up to date")
+	for _, text := range []string{"up to date", "ops (you)", "lock quota 7", "Waiters per key", "Cluster CA"} {
+		p.shows(text)
+	}
 
 	t.Log("a new client gets a lock, and a new receiver gets a test")
 	first := p.addClient(t.TempDir())
