@@ -10,6 +10,8 @@ import (
 // KindBehind marks the warning about a node that lacks the newest revision of the cluster's bundle.
 const KindBehind = "behind"
 
+const catchUpHint = "If the change was made in the console, finish it in Settings. Otherwise run: ticketing apply BUNDLE"
+
 // behindWarnings returns a warning for each node that lacks the newest revision among the nodes. They are not
 // problems, because nodes differ during every installation, and scripts that restart nodes wait for health.
 func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
@@ -39,17 +41,16 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 			Kind:    KindBehind,
 			Topic:   explain.Bundle,
 			Message: fmt.Sprintf("node %s is behind: it has revision %s of the bundle, and node %s has %s", n.id, has, newestNode, newest),
-			Hint: "It may reject new tokens and accept revoked ones. Run: ticketing apply BUNDLE. " +
-				"If that finds a node with files from another copy of the bundle, install that node again from the right one.",
+			Hint:    "It may reject new tokens and accept revoked ones. " + catchUpHint,
 		}
 		if n.CredentialRevision().ID == newest.ID {
-			w.Hint = "It has taken the newest credentials from another node, but lacks the other changes. Run: ticketing apply BUNDLE"
+			w.Hint = "It has taken the newest credentials from another node, but lacks the other changes. " + catchUpHint
 		}
 		if has.Number == newest.Number {
 			w.Message = fmt.Sprintf("nodes %s and %s have files from different copies of the bundle: revisions %s and %s",
 				newestNode, n.id, newest, has)
-			w.Hint = "They may accept different tokens. Choose one copy, and install it on the nodes that lack it, because apply refuses them: " +
-				"ticketing generate installer BUNDLE ID | ssh root@HOST sh -s -- --replace"
+			w.Hint = "They may accept different tokens. Choose one copy with ticketing generate pull BUNDLE --prefer NODE, " +
+				"repeat the changes that it lacks, and run: ticketing apply BUNDLE"
 		}
 		if inPods {
 			w.Hint = "They may accept different tokens. If this lasts, run kubectl apply -k and restart.sh with the newest copy of the bundle."
