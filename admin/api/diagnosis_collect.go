@@ -133,10 +133,11 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		Namespaces:  convertAll(a.allNamespaces(), func(n Namespace) string { return n.Prefix }),
 		Slots:       a.optional().measurements.Slots(),
 		Leaderships: store.Terms(),
-		Requests:    a.optional().requests.Report(requests.Query{From: from, To: to, Within: within, Trim: true}),
+		Requests:    a.requestsWithJobs(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
 		IncidentsOf: a.incidentsOf,
 		TurnedAway:  a.turnedAway,
+		SkipsOf:     store.Skips,
 		RunsOf:      func(key string) []runs.Run { return runs.Of(a.Runs, key) },
 	}
 	if p.From > p.To { // nothing is known about the range

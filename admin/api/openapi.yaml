@@ -5232,6 +5232,14 @@ components:
             properties:
               pattern: {type: string}
           description: "the busiest first"
+        jobs:
+          type: array
+          items:
+            type: object
+            required: [pattern]
+            properties:
+              pattern: {type: string}
+          description: "the patterns that are job keys"
         current: {$ref: "#/components/schemas/RequestFigures"}
         previous: {$ref: "#/components/schemas/RequestFigures"}
     RequestFigures:

@@ -257,6 +257,21 @@ func TestTheBusiestPodIsBlamedOnlyIfTheOthersDidNotSlowDown(t *testing.T) {
 	}
 }
 
+func TestAProgramSaysWhichOfItsPatternsAreJobs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.runJob("publish", lock.Succeeded)
+		w.work(oldPod, 0, time.Minute)
+		var got []string
+		for _, row := range w.wantRows("since=5m&requests=1").Requests.Programs {
+			got = append(got, row.Jobs...)
+		}
+		if !slices.Equal(got, []string{"publish"}) {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
 func TestAProgramListsOnlyThePatternsThatItUsedInTheRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSituation(t)

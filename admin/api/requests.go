@@ -24,6 +24,20 @@ func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) 
 	if q.Trim, err = boolParameter(v, "trim"); err != nil {
 		return err
 	}
-	answer.JSON(w, a.optional().requests.Report(q))
+	answer.JSON(w, a.requestsWithJobs(q))
 	return nil
+}
+
+// requestsWithJobs returns a report that also says which of each program's patterns are jobs.
+func (a *API) requestsWithJobs(q requests.Query) *requests.Report {
+	report := a.optional().requests.Report(q)
+	for i := range report.Programs {
+		row := &report.Programs[i]
+		for _, pattern := range row.Patterns {
+			if a.isJob(pattern) {
+				row.Jobs = append(row.Jobs, pattern)
+			}
+		}
+	}
+	return report
 }

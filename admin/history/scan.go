@@ -53,3 +53,20 @@ func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event))
 	}
 	return 0
 }
+
+// Skips returns the starts of a job that were skipped as already done, the oldest first.
+// Only the last ones are kept, and isFull means that there may have been earlier ones.
+func (s *Store) Skips(key string) (list []Event, isFull bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k := s.keys[key]
+	if k == nil {
+		return nil, false
+	}
+	for _, e := range k.skips {
+		if e.Kind == events.Skipped {
+			list = append(list, *e)
+		}
+	}
+	return list, len(k.skips) == skipsMax
+}

@@ -47,7 +47,8 @@ type ProgramRow struct {
 	Program  string      `json:"program"`
 	Client   string      `json:"client,omitempty"` // if there is only one
 	Clients  int         `json:"clients"`
-	Patterns PatternList `json:"patterns"` // the busiest first
+	Patterns PatternList `json:"patterns"`       // the busiest first
+	Jobs     PatternList `json:"jobs,omitempty"` // the patterns that are job keys; the API sets it
 	Current  Figures     `json:"current"`
 	Previous Figures     `json:"previous"`
 }

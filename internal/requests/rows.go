@@ -69,7 +69,7 @@ func (c comparison) programs(rows []Row) []ProgramRow {
 	programs := make([]ProgramRow, len(totals))
 	for i := range totals {
 		row := &totals[i]
-		programs[i] = ProgramRow{row.Program, row.Client, row.Clients, patterns[row.Program], row.Current, row.Previous}
+		programs[i] = ProgramRow{row.Program, row.Client, row.Clients, patterns[row.Program], nil, row.Current, row.Previous}
 	}
 	return programs
 }

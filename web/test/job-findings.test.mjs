@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findingsOf, runsOf, silencesOf } from '../static/js/job/findings.js';
+import { findingsOf, repeatOf, runsOf, silencesOf } from '../static/js/job/findings.js';
 
 const minute = 60000;
 const always = { from: 0, to: Infinity };
@@ -50,4 +50,23 @@ test('another command under the same key is found with the starts that it displa
     'other 1: succeeded',
     'skipped 1: skipped: b2 linen ran instead of b1 sync',
   ]);
+});
+
+test('a start that its own host had already done is found, and is not a time without records', () => {
+  const skips = [6, 7, 8].map((n) => event('skipped', n * minute));
+  const events = [...ordinary, ...skips, event('skipped', 6 * minute, { client: 'b2 sync[1]' }), run(9)];
+  assert.deepEqual(found(events), ['skipped 3: skipped: the job was started, but counted as already done']);
+  assert.deepEqual(silencesOf(runsOf([], events)), []);
+});
+
+test('a run that was cut short or interrupted is not called failed', () => {
+  for (const outcome of ['cut_short', 'interrupted']) assert.match(found([run(1, 4000, { outcome })])[0], /^stopped 1/);
+});
+
+test('a repeat follows at once or within the same period, unlike the next scheduled run', () => {
+  const [failed, prompt, later, scheduled] = runsOf([], [run(1, 15000), run(1.25), run(1.5), run(2)]);
+  failed.period_end = scheduled.start;
+  assert.deepEqual(repeatOf(failed, [failed, prompt]), { run: prompt, delay: 0 });
+  assert.deepEqual(repeatOf(failed, [failed, later]), { run: later, delay: 15000 });
+  assert.equal(repeatOf(failed, [failed, scheduled]), undefined);
 });

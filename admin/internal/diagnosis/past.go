@@ -44,6 +44,7 @@ type Past struct {
 	Jobs        map[string]*jobs.Status // by key
 	IncidentsOf func(key string) []*jobs.Incident
 	RunsOf      func(key string) []runs.Run
+	SkipsOf     func(key string) (list []history.Event, isFull bool)
 }
 
 // HistoryQueries adds to a query the times, topics and limits for Lost and Others.

@@ -147,7 +147,7 @@ func (v *review) pauseFact(all []action) recent.Fact {
 	skipped := 0
 	for _, a := range list {
 		longest = max(longest, a.To-a.From)
-		if j := v.past.Jobs[a.key]; j != nil && !j.OnlyWatched {
+		if j := v.past.Jobs[a.key]; j != nil && !j.OnlyWatched && j.Plan.Since.Milliseconds() <= a.From {
 			skipped += jobs.TimesDue(j.Job, a.From, a.To, maxCountedTicks)
 		}
 	}

@@ -22,6 +22,7 @@ func newHour() *Past {
 	return &Past{
 		From: atSecond(0), To: atSecond(3600), Now: atSecond(3600), Requests: new(requests.Report),
 		IncidentsOf: func(string) []*jobs.Incident { return nil },
+		SkipsOf:     func(string) ([]history.Event, bool) { return nil, false },
 	}
 }
 
@@ -213,7 +214,7 @@ func TestChangesToAJobsScheduleOrKeyAreListed(t *testing.T) {
 	j, at := p.Jobs["sync"], time.Duration(atSecond(600))*time.Millisecond
 	j.Plan.Since, j.Replaced = at, []lock.Plan{{ID: 2, Text: "0 * * * *", Zone: "UTC", Holder: "db sync.sh"}}
 	p.Jobs["sync-v2"] = &jobs.Status{Job: &lock.Job{Key: "sync-v2", Created: at, Runs: j.Runs[:1]}, Heard: at}
-	wantRows(t, p, "New job key: sync.sh began to run under this key. Before, it had only used sync.",
+	wantRows(t, p, "New job key: sync.sh began to run under this key. Its latest runs before that used sync.",
 		`Schedule changed: The schedule changed from "0 * * * *" (UTC, on db) to "* * * * *"`)
 }
 

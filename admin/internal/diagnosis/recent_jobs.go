@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
@@ -31,20 +32,42 @@ func (v *review) addFailedRuns() {
 	})
 	for place, list := range byPlace(failed, func(e *history.Event) string { return placeOfJob(v.past.Jobs[e.Key]) }) {
 		f, last := factAt("job", place, list), list[0]
+		p := v.pastOf(v.past.Jobs[last.Key])
 		f.Title, f.Unit = jobTitle(jobs.Failing.Words()), "run"
 		f.AtLeast = v.past.Others.OmittedFailures > 0
-		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "."
+		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "." + p.repeatStory(last)
 		f.Headline = recent.Count(len(list), "run") + " failed: " + keysOf(&f)
-		f.Detail = "Runs failed on " + clientsOf(list) + "." + v.successStory(list)
+		f.Detail = "Runs failed on " + clientsOf(list) + "." + p.successStory(list)
 		f.Run = recent.Run{Key: last.Key, Token: last.Token}
 		f.Links = append(f.Links, recent.NewLink("Show the run", "run", "key", last.Key, "token", decimal(last.Token)))
 		v.addEvents(f, last)
 	}
 }
 
+// repeatStory says who ran a job again right after a failure, or before its next scheduled time. It begins with a space.
+func (p *jobPast) repeatStory(failure *history.Event) string {
+	i := slices.IndexFunc(p.runs, func(r run) bool { return r.token == failure.Token })
+	if i < 0 || i == len(p.runs)-1 {
+		return ""
+	}
+	failed, next := p.runs[i], p.runs[i+1]
+	delay := next.from - failed.to
+	when := "at once"
+	if delay >= earlyStart {
+		when = spokenMillis(delay) + " later"
+	}
+	isSameTick := p.hadSchedule(failed) && p.timesDue(failed.from, next.from) == 0
+	switch {
+	case delay < -earlyStart, delay >= earlyStart && !isSameTick:
+		return ""
+	case next.succeeded():
+		return fmt.Sprintf(" %s ran the job again %s, and succeeded.", next.host(), when)
+	}
+	return fmt.Sprintf(" %s ran the job again %s.", next.host(), when)
+}
+
 // successStory compares the failed runs of a job with its successes. Each sentence has a space before it.
-func (v *review) successStory(failed []*history.Event) (text string) {
-	p := v.pastOf(v.past.Jobs[failed[0].Key])
+func (p *jobPast) successStory(failed []*history.Event) (text string) {
 	between := filtered(p.runs, func(r run) bool { return r.succeeded() && lastOf(failed).At/1000 < r.to && r.to < failed[0].At/1000 })
 	if len(between) > 0 {
 		text = " In between, the job succeeded on " + recent.List(namesIn(between, run.host)) + "."
@@ -79,7 +102,8 @@ func (v *review) addEndedIncidents() {
 	for key, j := range v.past.Jobs {
 		for _, in := range v.past.IncidentsOf(key) {
 			o := recent.Occurrence{From: in.Began().UnixMilli(), To: in.End.Milliseconds(), Count: 1}
-			if in.End != 0 && in.Cause != jobs.Failing && o.Overlaps(v.From, v.To) {
+			hasOtherRow := in.Cause == jobs.Failing || isChangeBack(j.Job, in)
+			if in.End != 0 && !hasOtherRow && o.Overlaps(v.From, v.To) {
 				byCause[in.Cause] = append(byCause[in.Cause], endedIncident{o, j})
 			}
 		}
@@ -118,6 +142,7 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncid
 		if len(during) > 0 {
 			slowest := []run{slices.MaxFunc(during, byLength)}
 			f.Summary, _ = p.slowStory(slowest)
+			v.addJobsDuring(f, p, slowest[0])
 			f.Who, f.Detail = slowest[0].host(), p.hostsStory(slowest)
 			if slowest[0].succeeded() {
 				f.Detail += " The slow run succeeded in the end."
@@ -125,20 +150,21 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncid
 		}
 		return
 	case jobs.Conflict:
-		f.Summary = "Its hosts disagreed about the schedule, or started it too often, for " + lasted + "."
-		if len(p.Replaced) > 0 {
-			f.Detail = "The last schedules were " + planText(&p.Plan) + " and " + planText(&p.Replaced[0]) + "."
-		}
+		f.Summary = p.conflictStory(in.Occurrence)
+		f.Detail = "These are the times of the incident, which opens when the server notices a conflict, and can outlast its cause."
 		return
 	case jobs.Late:
-		f.Summary = "No host started the job on time. That lasted " + lasted + "."
-		if absent := p.neverStarted(in.Occurrence); absent > 0 {
-			f.Summary = recent.Count(absent, "scheduled run") + " never started, on any host. That lasted " + lasted + "."
+		f.Summary = "No start reached the server on time. The incident lasted " + lasted + "."
+		if absent := p.timesWithoutRun(in.Occurrence); absent > 0 {
+			f.Summary = "No run is recorded for " + recent.Count(absent, "scheduled time") + ". The incident lasted " + lasted + "."
 		}
 	case jobs.Overdue:
-		f.Summary = "The job had no success within its limit of " + recent.Spoken(p.Overdue) + "."
+		f.Summary = "No success was reported within the job's --overdue limit."
+		if p.Overdue > 0 {
+			f.Summary += " That limit is now " + recent.Spoken(p.Overdue) + "."
+		}
 	case jobs.Missed:
-		f.Summary = "The job was started, but didn't get its lock. That lasted " + lasted + "."
+		f.Summary = "The job was started, but didn't get its lock. The incident lasted " + lasted + "."
 		if h := longestHold(v.holdsOfKey(p.Key), in.From, in.From+earlyStart); h != nil {
 			f.Summary += fmt.Sprintf(" %s held it for %s.", clientOfHold(h), spokenMillis(h.Length()))
 		}
@@ -146,10 +172,27 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncid
 	f.Detail += "\n" + v.gapStory(p, in.Occurrence)
 }
 
-// neverStarted counts the scheduled times without a run between the runs around a gap. It returns 0 if those runs aren't known.
-func (p *jobPast) neverStarted(gap recent.Occurrence) int {
+// conflictStory names the cause of a past conflict, if the job's record still has evidence from that time.
+func (p *jobPast) conflictStory(incident recent.Occurrence) string {
+	isDuring := func(at time.Duration) bool {
+		return incident.Overlaps(at.Milliseconds(), (at + actionSlack).Milliseconds())
+	}
+	if p.Drifted.Drift != 0 && isDuring(p.Drifted.At) {
+		return p.Drifted.Host + " started the job at times that didn't match its --schedule."
+	}
+	plans := plansOf(p.Job)
+	for i, old := range p.Replaced {
+		if old.Rival && isDuring(plans[i].Since) {
+			return "The job was started with both " + planText(&old) + " and " + planText(&plans[i]) + "."
+		}
+	}
+	return "The job had a conflict, whose cause is no longer recorded."
+}
+
+// timesWithoutRun counts the scheduled times without a run between the runs around a gap. It returns 0 if those runs aren't known.
+func (p *jobPast) timesWithoutRun(gap recent.Occurrence) int {
 	next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From })
-	if next <= 0 || !p.hadSchedule(p.runs[next-1]) {
+	if next <= 0 || p.runs[next].from > gap.To+earlyStart || !p.hadSchedule(p.runs[next-1]) {
 		return 0
 	}
 	return max(0, p.timesDue(p.runs[next-1].to, p.runs[next].from)-1)

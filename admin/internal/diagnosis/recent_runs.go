@@ -25,6 +25,8 @@ const (
 	earlyStart = 2000
 	// maxCountedTicks limits the scheduled times that are counted for one pause or run.
 	maxCountedTicks = 1000
+	// maxLinkedJobs limits the links to other jobs in one fact.
+	maxLinkedJobs = 3
 )
 
 // run is a job's run that has ended. Its times are Unix times in ms.
@@ -98,7 +100,7 @@ func (p *jobPast) timesDue(from, to int64) int {
 
 // skippedBy counts the scheduled times during a run that got no run of their own.
 func (p *jobPast) skippedBy(r run) int {
-	if p.OnlyWatched {
+	if p.OnlyWatched || !p.hadSchedule(r) {
 		return 0
 	}
 	due := jobs.TimesDue(p.Job, r.from+earlyStart, r.to, maxCountedTicks)
@@ -147,7 +149,8 @@ func (v *review) addOddRuns() {
 			facts = append(facts, v.missingRunFacts(p)...)
 			facts = append(facts, v.delayFacts(p)...)
 			facts = append(facts, v.newJobFacts(p)...)
-			facts = append(facts, scheduleFacts(j)...)
+			facts = append(facts, v.skipFacts(p)...)
+			facts = append(facts, v.scheduleFacts(j)...)
 		}
 	}
 	v.addNewest(facts)
@@ -204,12 +207,12 @@ func (v *review) oddRunFacts(p *jobPast) (facts []recent.Fact) {
 		}
 	}
 	for title, list := range byTitle {
-		facts = append(facts, p.oddRunFact(title, list))
+		facts = append(facts, v.oddRunFact(p, title, list))
 	}
 	return facts
 }
 
-func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
+func (v *review) oddRunFact(p *jobPast, title string, list []run) recent.Fact {
 	var times []recent.Occurrence
 	for _, r := range list {
 		times = append(times, recent.Occurrence{From: r.from, To: r.to, Count: 1})
@@ -222,6 +225,7 @@ func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
 	case titleLongRun:
 		story, skipped := p.slowStory(list)
 		f.Summary = story
+		v.addJobsDuring(&f, p, slices.MaxFunc(list, byLength))
 		if skipped > 0 {
 			f.Title, f.Neutral = jobTitle(jobs.Slow.Words()), false
 		}
@@ -238,12 +242,36 @@ func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
 		f.Summary = "The job was interrupted after " + took + ", before it had finished."
 	case titleCutShort:
 		f.Summary = "The command succeeded, but left child processes behind, which were stopped."
+		f.Neutral = !slices.ContainsFunc(p.runs, run.succeeded) // some commands always leave an agent behind
 	}
 	commandOfRun := func(r run) string { return commandOf(r.client) }
 	if its, usual := commandOfRun(last), namesIn(p.runs, commandOfRun)[0]; its != usual && its != "" && usual != "" {
 		f.Summary += fmt.Sprintf(" The command was %s, while most runs are by %s.", its, usual)
 	}
 	return f
+}
+
+// addJobsDuring names the other locked jobs that started while a long run was past its usual length.
+func (v *review) addJobsDuring(f *recent.Fact, p *jobPast, long run) {
+	if p.usual == 0 {
+		return
+	}
+	startedThen := func(h *hold) bool { return long.from+p.usual < h.From && h.From < long.to }
+	var keys []string
+	for key, list := range v.holdsOfJob {
+		if key != p.Key && slices.ContainsFunc(list, startedThen) {
+			keys = append(keys, key)
+		}
+	}
+	if len(keys) == 0 {
+		return
+	}
+	slices.Sort(keys)
+	f.Summary += " During the extra time, " + recent.List(keys) + " started."
+	during := recent.Occurrence{From: long.from, To: long.to}
+	for _, key := range keys[:min(len(keys), maxLinkedJobs)] {
+		f.Links = append(f.Links, during.Evidence("Show "+key, "job", "key", key))
+	}
 }
 
 // hostsStory says who started some runs, and on which other hosts the job ran.

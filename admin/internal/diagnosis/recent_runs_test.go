@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,10 +17,10 @@ import (
 // jobTime is atSecond in the form that jobs' records use.
 func jobTime(second int) time.Duration { return time.Duration(atSecond(second)) * time.Millisecond }
 
-func TestRunsThatEndedEarlyAreNeutralRows(t *testing.T) {
+func TestRunsThatEndedEarlyAreListed(t *testing.T) {
 	for ending, want := range map[lock.Ending]string{
 		lock.Interrupted: "Run interrupted: The job was interrupted after 4 s",
-		lock.CutShort:    "Run cut short: The command succeeded, but left child processes behind",
+		lock.CutShort:    "!Run cut short: The command succeeded, but left child processes behind",
 	} {
 		p := hourOfJob(nil)
 		p.Holds[5].Outcome = ending.String()
@@ -65,9 +66,10 @@ func TestAScheduleChangeOnManyHostsIsOneRow(t *testing.T) {
 
 func TestAnIncidentSaysWhyAJobDidNotRun(t *testing.T) {
 	for cause, want := range map[jobs.State]string{
-		jobs.Late: "!Job late: 2 scheduled runs never started, on any host. That lasted 2 min. The job \"sync\" had the state \"late\".\n" +
+		jobs.Late: "!Job late: No run is recorded for 2 scheduled times. The incident lasted 2 min. " +
+			"The job \"sync\" had the state \"late\".\n" +
 			"ops fix held sync for 1 min 40 s.\nThe run before was on db, and took 4 s. The next one started 3 min after it, on db.",
-		jobs.Missed: "!Job missed: The job was started, but didn't get its lock. That lasted 2 min. ops fix held it for 1 min 40 s.",
+		jobs.Missed: "!Job missed: The job was started, but didn't get its lock. The incident lasted 2 min. ops fix held it for 1 min 40 s.",
 	} {
 		p := hourOfJob(map[int]int64{5: -1, 6: -1})
 		for _, second := range []int{10, 290} { // the first hold makes it a regular user of the key
@@ -120,4 +122,82 @@ func TestAWatchedJobsOlderRunsComeFromTheStoredRuns(t *testing.T) {
 	p.Holds, p.Jobs["sync"].OnlyWatched = nil, true
 	p.RunsOf = func(string) []runs.Run { return stored }
 	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s.")
+}
+
+// hourWithWrongSchedule has a job that is started every minute, but whose --schedule said every five from minute 4 to minute 9.
+func hourWithWrongSchedule(skippedClient string) *Past {
+	p := hourOfJob(map[int]int64{4: -1, 6: -1, 7: -1, 8: -1})
+	j := p.Jobs["sync"]
+	j.Created, j.Plan.Since, j.Plan.Holder = jobTime(0), jobTime(540), "db"
+	j.Replaced = []lock.Plan{{ID: 2, Text: "*/5 * * * *", Zone: "UTC", Holder: "db", Since: jobTime(240), Rival: true}}
+	p.SkipsOf = func(string) (list []history.Event, isFull bool) {
+		for _, second := range []int{240, 360, 420, 480} {
+			list = append(list, history.Event{At: 1000 * atSecond(second), Client: skippedClient})
+		}
+		return list, false
+	}
+	return p
+}
+
+func (p *Past) addConflict(from, to int) {
+	p.IncidentsOf = func(string) []*jobs.Incident {
+		return []*jobs.Incident{{Cause: jobs.Conflict, State: jobs.Conflict, Start: jobTime(from), End: jobTime(to)}}
+	}
+}
+
+func TestAWrongScheduleIsDatedByItsSkippedStarts(t *testing.T) {
+	p := hourWithWrongSchedule("db sync.sh[2]")
+	p.addConflict(541, 900)
+	wantRows(t, p, `!Starts skipped: The job was started, but skipped as already done. Its --schedule was "*/5 * * * *".`,
+		`Schedule changed: The schedule changed from "*/5 * * * *" (UTC, on db) to "* * * * *" (UTC, on db). Changing it back counted`,
+		`Schedule changed: The schedule changed to "*/5 * * * *"`)
+	if f := RecentOf(ReviewOf(p)).Facts[0]; f.From != atSecond(240) || f.To != atSecond(480) || len(f.Occurrences) != 4 {
+		t.Errorf("got %+v", f)
+	}
+	wantRows(t, hourWithWrongSchedule("standby sync.sh[2]"), "Schedule changed", "Schedule changed")
+}
+
+func TestAPastConflictNamesOnlyACauseFromItsTime(t *testing.T) {
+	p := hourWithWrongSchedule("standby sync.sh[2]")
+	p.From = atSecond(600)
+	p.addConflict(100, 900)
+	wantRows(t, p, `!Job conflict: The job was started with both "*/5 * * * *"`)
+	p.addConflict(1000, 1200)
+	wantRows(t, p, "!Job conflict: The job had a conflict, whose cause is no longer recorded.")
+	p.Jobs["sync"].Drifted = lock.Drifted{Drift: lock.OtherDay, Host: "db", At: jobTime(1100)}
+	wantRows(t, p, "!Job conflict: db started the job at times that didn't match")
+}
+
+func TestAFailedRunsRowNamesItsRepeat(t *testing.T) {
+	p := hourOfJob(nil)
+	failed := p.Holds[5]
+	failed.Outcome = lock.Failed.String()
+	p.Others.Events = []history.Event{{
+		At: 1000 * failed.To, Kind: events.Released, Key: "sync", Token: failed.Token, Held: 4000,
+		Details: events.ReportDetails(lock.Report{Ending: lock.Failed, Code: 1}),
+	}}
+	const failure = "!Job failed: The last failed run ended with exit code 1 after 4 s. "
+	wantRows(t, p, failure+"Runs failed")
+	p.work("db2 sync.sh[2]", 304, 305, func(_ int, h *history.Hold) {
+		h.Key, h.To, h.Outcome = "sync", h.From+4000, lock.Succeeded.String()
+	})
+	if got := RecentOf(ReviewOf(p)).Facts[0].Summary; !strings.HasSuffix(got, " db2 ran the job again at once, and succeeded.") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestALongRunNamesTheJobsThatStartedInItsExtraTime(t *testing.T) {
+	p := hourOfJob(map[int]int64{5: 30_000})
+	for key, second := range map[string]int{"early": 302, "publish": 320, "after": 340} {
+		p.Jobs[key] = &jobs.Status{Job: &lock.Job{Key: key}}
+		p.work("web "+key, second, second+1, func(_ int, h *history.Hold) { h.Key = key })
+	}
+	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s. During the extra time, publish started.")
+}
+
+func TestSkippedRunsAreNotCountedByALaterSchedule(t *testing.T) {
+	p := hourOfJob(map[int]int64{5: 150_000, 6: -1, 7: -1})
+	j := p.Jobs["sync"]
+	j.Plan.Since, j.Pause.Since, j.Pause.Until = jobTime(1800), jobTime(610), jobTime(730)
+	wantRows(t, p, "Job paused: An admin paused sync for 2 min. ", "Longer run: One run took 2 min 30 s instead of 4 s. ")
 }

@@ -93,25 +93,26 @@ func (v *review) newJobFacts(p *jobPast) []recent.Fact {
 	}
 	f := jobFact(p.Status, "New job key", recent.Occurrence{From: first.from, To: first.from})
 	f.Who, f.Keys, f.Detail = first.host(), union(f.Keys, keys), p.hostsStory(p.runs)
-	f.Summary = fmt.Sprintf("%s began to run under this key. Before, it had only used %s.", commandOf(first.client), keys[0])
+	f.Summary = fmt.Sprintf("%s began to run under this key. Its latest runs before that used %s.", commandOf(first.client), keys[0])
 	return []recent.Fact{f}
 }
 
 // scheduleFacts reports when a job got another schedule, or lost its last crontab entry.
-func scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
+func (v *review) scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
 	moment := func(at time.Duration) recent.Occurrence {
 		return recent.Occurrence{From: at.Milliseconds(), To: at.Milliseconds()}
 	}
-	next := j.Plan
-	for _, old := range j.Replaced {
-		if next.ID != 0 {
-			f := jobFact(j, "Schedule changed", moment(next.Since))
-			f.Where = f.Place
-			f.Place += " " + decimal(next.ID)
-			f.Summary = "The schedule changed from " + planText(&old) + " to " + planText(&next) + "."
-			facts = append(facts, f)
+	for i, plan := range plansOf(j.Job) {
+		summary := v.changeStory(j.Job, i)
+		if plan.ID == 0 || summary == "" {
+			continue
 		}
-		next = old
+		f := jobFact(j, "Schedule changed", moment(plan.Since))
+		f.Where = f.Place
+		f.Place += " " + decimal(plan.ID)
+		f.Summary = summary
+		f.Detail = "This is when the schedule reached the server. It may have been edited earlier."
+		facts = append(facts, f)
 	}
 	if j.Retired {
 		f := jobFact(j, "Job retired", moment(j.Used))
@@ -119,6 +120,39 @@ func scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
 		facts = append(facts, f)
 	}
 	return facts
+}
+
+// plansOf returns a job's known schedules, the latest first. One that came back appears only at its latest use.
+func plansOf(j *lock.Job) []lock.Plan { return append([]lock.Plan{j.Plan}, j.Replaced...) }
+
+// changeStory says how a job got the schedule at an index of plansOf. It returns "" if that isn't known to be a change.
+func (v *review) changeStory(j *lock.Job, i int) string {
+	plans := plansOf(j)
+	to := planText(&plans[i])
+	// A schedule that came back later has left its place in the list, so the next one there may not be the predecessor.
+	hasHole := slices.ContainsFunc(j.Replaced[:i], func(p lock.Plan) bool { return p.Rival })
+	isOriginal := (plans[i].Since - j.Created).Milliseconds() < earlyStart
+	switch {
+	case hasHole && !isOriginal:
+		return "The schedule changed to " + to + "."
+	case hasHole, i == len(j.Replaced):
+		return ""
+	}
+	text := "The schedule changed from " + planText(&plans[i+1]) + " to " + to + "."
+	for _, in := range v.past.IncidentsOf(j.Key) {
+		if i == 0 && isChangeBack(j, in) {
+			text += " Changing it back counted as a conflict for " + recent.Spoken(in.End-in.Start) + "."
+		}
+	}
+	return text
+}
+
+// isChangeBack reports whether an ended conflict was only the return to an earlier schedule, which the job has kept since.
+func isChangeBack(j *lock.Job, in *jobs.Incident) bool {
+	cameBack := len(j.Replaced) > 0 && j.Replaced[0].Rival
+	beganThen := (in.Start - j.Plan.Since).Abs() < actionSlack
+	wasOnlyConflict := in.Cause == jobs.Conflict && in.State == jobs.Conflict && len(in.Runs) == 0
+	return cameBack && beganThen && wasOnlyConflict && in.End != 0
 }
 
 func planText(p *lock.Plan) string {

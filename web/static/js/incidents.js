@@ -14,6 +14,8 @@ const endings = {
   cleared: 'ended when the problem cleared',
 };
 
+const conflictNote = 'The cause may have been earlier: changing a schedule back also counts as a conflict for a while.';
+
 /** Says that the job has an open incident. That can be so in a good state, as during a late run. @param {{of: Api.Job}} props */
 export function IncidentNote({ of: job }) {
   const newest = job.incidents?.[0];
@@ -60,6 +62,7 @@ function row(job, { since, opened, end, ended_by: endedBy = '', cause, runs = []
       <span class="muted">${end ? `${endings[endedBy] ?? endedBy}, after ${length}` : `still open, for ${length}`}</span>
     </div>
     ${group && html`<div><${Group} of=${group} /></div>`}
+    ${end && cause === 'conflict' && html`<div class="muted">${conflictNote}</div>`}
     ${lines}
   </li>`;
 }

@@ -19,6 +19,7 @@ const tones = {
   waiting: 'accent',
   not_asked: '',
   overlapped: '',
+  skipped: '',
 };
 
 /** The number of runs in a strip. */
@@ -75,7 +76,7 @@ function longest(runs) {
 
 /** Returns the classes of a mark. One without a run is a dot, so that it has no height to read. @param {string} mark */
 function classesOf(mark) {
-  const nothingRan = ['missed', 'late', 'paused', 'waiting', 'not_asked', 'overlapped'].includes(mark);
+  const nothingRan = ['missed', 'late', 'paused', 'waiting', 'not_asked', 'overlapped', 'skipped'].includes(mark);
   return `run ${toneOf(mark)} ${mark} ${nothingRan ? 'dot' : ''}`;
 }
 

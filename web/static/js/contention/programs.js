@@ -35,8 +35,11 @@ export function Programs({ of: report, pattern = '', q = '', brief }) {
 }
 
 /** @param {Program} row */
-function patternsCell({ patterns }) {
-  const links = patterns.slice(0, namedPatterns).map((pattern) => patternLink({ pattern, namespace: '' }));
+function patternsCell({ patterns, jobs = [] }) {
+  const isJob = (/** @type {string} */ key) => jobs.some((job) => job.pattern === key);
+  const links = patterns
+    .slice(0, namedPatterns)
+    .map((pattern) => patternLink({ pattern, namespace: '', job: isJob(pattern) }));
   const rest = patterns.slice(namedPatterns).map(keyText);
   const more =
     rest.length > 0 && html`<span class="muted detail" title=${rest.join('\n')}>+${count(rest.length)}</span>`;

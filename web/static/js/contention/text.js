@@ -30,10 +30,11 @@ export function special(text, help = 'These are combined, because they are too s
   return html`<i class="muted" title=${help}>${text}</i>`;
 }
 
-/** @param {{pattern: string, namespace: string}} row @param {string} [program] stays selected */
-export function patternLink({ pattern, namespace }, program = '') {
+/** @param {{pattern: string, namespace: string, job?: boolean}} row @param {string} [program] stays selected */
+export function patternLink({ pattern, namespace, job }, program = '') {
   if (!pattern) return special(namespace ? `Other keys in ${namespace}` : 'Other keys');
-  return html`<a href=${linkTo({ pattern, program })}><${Key} of=${pattern} link=${false} /></a>`;
+  const link = job ? href('/job', { key: pattern }) : linkTo({ pattern, program });
+  return html`<a href=${link}><${Key} of=${pattern} link=${false} /></a>`;
 }
 
 /** @param {string} name */

@@ -4,7 +4,7 @@ import { isEnd } from '../past.js';
 
 /** @typedef {Api.JobRun & {event?: Api.PastEvent}} Run event: set if only the history knows the run */
 /** @typedef {{from: number, to: number}} Span */
-/** @typedef {Span & {kind: 'failed' | 'slow' | 'short' | 'skipped' | 'other', runs: Run[]}} Finding runs: the oldest first */
+/** @typedef {Span & {kind: 'failed' | 'stopped' | 'slow' | 'short' | 'skipped' | 'other', runs: Run[]}} Finding */
 
 /** A run is slow or short if it differs from the usual one by this factor, and by this many ms, as in the list of problems. */
 const factor = 3;
@@ -16,6 +16,9 @@ const leastRuns = 4;
 
 /** Hosts that start a job within this many ms are taken to mean the same scheduled time. */
 const sameStart = 20000;
+
+/** How long before its scheduled time a host may start a run, in ms. */
+const earlyStart = 2000;
 
 /** @param {Run} run */
 export const startOf = (run) => Date.parse(run.start);
@@ -86,14 +89,20 @@ function skippedStart(event, runs) {
 }
 
 /**
- * Returns the start that an event stands for, if it was skipped because another command had run under the job's key.
+ * Returns the start that an event stands for, if it was skipped as already done. A host that only lost the race doesn't count.
  * @param {Api.PastEvent} event @param {Run[]} runs the oldest first @returns {Run[]}
  */
-function displacedStart(event, runs) {
+function doneStart(event, runs) {
   const winner = event.kind === 'skipped' && runs.findLast((run) => run.token && startOf(run) <= event.at_ms);
-  if (!winner || commandOf(winner) === commandOf(event)) return [];
-  const text = `skipped: ${starterOf(winner)} ran instead of ${starterOf(event)}`;
-  return [{ start: new Date(event.at_ms).toJSON(), duration_ms: 0, event, outcome: 'missed', text }];
+  if (!winner) return [];
+  const skip = { start: new Date(event.at_ms).toJSON(), duration_ms: 0, client: event.client, event };
+  if (commandOf(winner) !== commandOf(event))
+    return [{ ...skip, outcome: 'missed', text: `skipped: ${starterOf(winner)} ran instead of ${starterOf(event)}` }];
+
+  const isLater = event.at_ms - event.waited_ms - startOf(winner) >= sameStart;
+  const isRepeat = isLater && starterOf(winner) === starterOf(event);
+  const outcome = /** @type {Run['outcome']} */ (event.kind);
+  return isRepeat ? [{ ...skip, outcome, text: 'skipped: the job was started, but counted as already done' }] : [];
 }
 
 /** @param {Run} a @param {Run} b */
@@ -118,7 +127,20 @@ export function runsOf(recorded, events) {
     runs.push(skip);
   }
   runs.sort(byStart);
-  return [...runs, ...events.flatMap((event) => displacedStart(event, runs))].sort(byStart);
+  return [...runs, ...events.flatMap((event) => doneStart(event, runs))].sort(byStart);
+}
+
+/**
+ * Says who ran the job again right after a failure, or before its next scheduled time.
+ * @param {Run} failed @param {Run[]} runs the oldest first
+ */
+export function repeatOf(failed, runs) {
+  const run = runs.find((other) => other.token && other.token !== failed.token && startOf(other) > startOf(failed));
+  if (!run) return undefined;
+  const delay = startOf(run) - endOf(failed);
+  if (Math.abs(delay) < earlyStart) return { run, delay: 0 };
+  const isSamePeriod = failed.period_end && startOf(run) + earlyStart < Date.parse(failed.period_end);
+  return delay > 0 && isSamePeriod ? { run, delay } : undefined;
 }
 
 /** Returns the median duration of the successful runs, if there are enough. @param {Run[]} runs */
@@ -130,6 +152,7 @@ export function usualDuration(runs) {
 /** @param {Run} run @param {number | undefined} usual @param {number} slowAfter @returns {Finding['kind'] | undefined} */
 function kindOf({ token, outcome, duration_ms: length }, usual, slowAfter) {
   if (!token) return outcome === 'waiting' ? undefined : 'skipped';
+  if (outcome === 'cut_short' || outcome === 'interrupted') return 'stopped';
   if (!['succeeded', 'running', 'finished'].includes(outcome)) return 'failed';
   /** @type {(a: number, b: number, margin: number) => boolean} */
   const exceeds = (a, b, margin) => a >= Math.max(factor * b, b + margin);

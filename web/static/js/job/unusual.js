@@ -5,12 +5,13 @@ import { counted, time, useFirst } from '../contention/text.js';
 import { Gap, Gaps } from '../history/gaps.js';
 import { keyLink } from '../history/list.js';
 import { describe } from '../history/words.js';
+import { words } from '../jobs.js';
 import { OutputOfRun } from '../output.js';
 import { useApi } from '../parts/data.js';
 import { rangeText } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { runLink, runText, toneOf } from '../runs.js';
-import { findingsOf, isIn, silencesOf, starterOf, startOf, usualDuration, usualRun } from './findings.js';
+import { findingsOf, isIn, repeatOf, silencesOf, starterOf, startOf, usualDuration, usualRun } from './findings.js';
 
 /** @typedef {import('./findings.js').Run} Run */
 /** @typedef {import('./findings.js').Span} Span */
@@ -30,9 +31,23 @@ const interval = 15000;
 const firstItems = 6;
 const namedRuns = 4;
 
+/** As skipsMax in admin/history. */
+const keptSkips = 16;
+
 /** An old run has a page only if it failed. Others open on the key's page. @param {string} key @param {Run} run */
 export function linkToRun(key, { event, token = '', outcome }) {
   return event && toneOf(outcome) !== 'bad' ? keyLink(event) : runLink(key, token);
+}
+
+/** Names the run that repeated a failed one. @param {{of: Run, runs: Run[], job: string}} props */
+export function Repeat({ of: failed, runs, job }) {
+  const repeat = toneOf(failed.outcome) === 'bad' && failed.token && repeatOf(failed, runs);
+  if (!repeat) return null;
+  const { run, delay } = repeat;
+  return html`<p class="repeat">
+    <b>${keyText(run.host ?? '')} ran the job again ${delay ? `${duration(delay)} later` : 'at once'}</b>${', '}
+    at <a href=${linkToRun(job, run)}>${time(startOf(run))}</a> (${runText(run)}, ${duration(run.duration_ms)}).
+  </p>`;
 }
 
 /** @param {import('./findings.js').Finding} finding @param {Props} props @returns {Item} */
@@ -48,9 +63,11 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOut
     const start = time(startOf(run));
     return html`${i > 0 && ', '}${run.token ? html`<a href=${linkToRun(key, run)}>${start}</a>` : start}`;
   });
-  const showsOutput = kind === 'failed' && last.token !== shownOutput;
+  const showsOutput = ['failed', 'stopped'].includes(kind) && last.token !== shownOutput;
+  const isFromSkips = last.event?.kind === 'skipped';
   const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
   const headings = {
+    stopped: last.outcome === 'cut_short' ? 'left child processes behind, which were stopped' : runText(last),
     slow: `took longer than expected (${runText(last)})`,
     short: `ended much sooner than usual (${runText(last)})`,
     other: keyText(`by ${starterOf(last)} instead of the usual ${starterOf(usualRun(all) ?? {})}`),
@@ -58,8 +75,11 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOut
   const heading = kind === 'failed' || kind === 'skipped' ? runText(last) : headings[kind];
   const content = html`<b>${counted(number, 'run')}${last.outcome === 'not_asked' && ':'} ${heading}</b>
     ${!last.periods && html`<p>${runs.length > namedRuns ? 'Most recently at' : 'At'} ${starts}${last.token ? facts : '.'}</p>`}
+    ${isFromSkips && html`<p class="muted">The server keeps only a job’s last ${keptSkips} skipped starts.</p>`}
+    <${Repeat} of=${last} runs=${all} job=${key} />
     ${showsOutput && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;
-  return { from, to, label: kind, tone: kind === 'failed' ? 'bad' : 'warn', content };
+  const label = kind === 'stopped' ? words(last.outcome) : kind;
+  return { from, to, label, tone: kind === 'failed' ? 'bad' : 'warn', content };
 }
 
 /**

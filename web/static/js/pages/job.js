@@ -90,6 +90,7 @@ function Summary({ of: job }) {
   const [oldest, ...others] = running;
   return html`<section class="card verdict">
     <p class="job-states job-verdict">
+      ${!pageRange().since && html`<span class="muted">Now:</span>`}
       <${JobState} of=${job.state} />${job.watched && html`<${OnlyWatched} />`}${headline(job)}
       <${ExplainState} of=${job.state} />
     </p>

@@ -3,10 +3,13 @@ import { html, Badge, Name, Title } from '../ui.js';
 import { duration, keyText } from '../format.js';
 import { ExplainState, JobState, OnlyWatched, headline, setting, words } from '../jobs.js';
 import { JobName } from '../job-label.js';
+import { runsOf } from '../job/findings.js';
+import { Repeat } from '../job/unusual.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
+import { fixedParams } from '../parts/range.js';
 import { Time } from '../parts/time.js';
 import { OutageLink, RunClient, runLink, runText, toneOf } from '../runs.js';
 import { back, currentPage, href, traceLink } from '../state.js';
@@ -16,6 +19,10 @@ import { JobPage } from './job.js';
 
 /** How often the page asks, in milliseconds. */
 const interval = 2000;
+
+/** How much of the history after a run is searched for a repeat, in ms and in events. */
+const repeatTime = 900000;
+const repeatEvents = 2000;
 
 export function RunPage() {
   const { query } = currentPage();
@@ -80,9 +87,19 @@ function Verdict({ of: details, job }) {
     </p>
     <${StopNote} of=${run.stopped} pending=${running} watched=${run.watched} />
     ${run.lost_in && html`<p><${OutageLink} of=${run} button /></p>`}
+    ${job && run.end && html`<${RepeatOfRun} of=${run} job=${job} />`}
     <${Output} of=${details} />
     ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
   </section>`;
+}
+
+/** An older run's repeat comes from the history. @param {{of: Api.JobRun, job: Api.Job}} props */
+function RepeatOfRun({ of: run, job: { key, runs } }) {
+  const end = Date.parse(run.start) + run.duration_ms;
+  const isRecorded = runs.some(({ token }) => token === run.token);
+  const query = { key, limit: repeatEvents, ...fixedParams(end, end + run.duration_ms + repeatTime) };
+  const { data } = useApi('/timeline', isRecorded ? null : query, 0);
+  return html`<${Repeat} of=${run} runs=${runsOf(runs, data?.events ?? [])} job=${key} />`;
 }
 
 /** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job, run: Api.JobRun}} props */
