@@ -136,6 +136,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		Requests:    a.requestsWithJobs(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
 		IncidentsOf: a.incidentsOf,
+		HoldersOf:   a.holdingsOf,
 		TurnedAway:  a.turnedAway,
 		SkipsOf:     store.Skips,
 		RunsOf:      func(key string) []runs.Run { return runs.Of(a.Runs, key) },

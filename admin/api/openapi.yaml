@@ -4477,6 +4477,9 @@ components:
           type: boolean
           description: "the holder's work had ended before its lease did, so nothing overlapped"
         running: {$ref: "#/components/schemas/StillRunning"}
+        gave_up:
+          type: boolean
+          description: "the late release said that the holder had counted the lock as lost, so its work may be unfinished"
         maybe_delayed:
           type: boolean
           description: "there was an outage, so the request may have been sent in time"

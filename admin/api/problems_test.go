@@ -233,7 +233,7 @@ func TestAShorterLeaseIsListedWithTheExpiryThatItCaused(t *testing.T) {
 		w.service.Acquire(w.pod(newPod), service.Acquire{Key: "order:1", Lease: 15 * time.Second})
 		w.work(oldPod, 0, time.Minute)
 		r := w.wantRows("pattern=order:1", "earlier | Locks expired", "neutral | Lease changed").Rows[0]
-		if !strings.Contains(r.Summary, "never renewed its 15 s lease") || !strings.Contains(r.Detail, "from 1 min to 15 s") {
+		if !strings.Contains(r.Summary, "No renewal of the 15 s lease") || !strings.Contains(r.Detail, "from 1 min to 15 s") {
 			t.Errorf("got %+v", r)
 		}
 		w.wantRows("mine=1")

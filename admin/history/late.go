@@ -46,6 +46,7 @@ type Late struct {
 
 	InTime  bool `json:"in_time,omitempty"` // the holder's work had ended before its lock did
 	Running bool `json:"running,omitempty"` // the work may still have been running when the release was sent
+	GaveUp  bool `json:"gave_up,omitempty"` // the holder had counted the lock as lost before its work ended
 }
 
 // Overlap is the first holder that could not have had the lock if the late one had still held it.
@@ -112,6 +113,7 @@ type loss struct {
 	workEnded  int64            // at the latest, according to the releases that say so
 	stopped    int64            // the arrival of the first release that was sent after the work, even if its idle time is unusable
 	wasRunning bool             // a release has said that the work may not have ended
+	gaveUp     bool             // a stale release has said that the holder had counted the lock as lost
 }
 
 // GaveUp reports whether the event is the successful release of a lock that its holder had counted as lost.
@@ -153,6 +155,7 @@ func (l *loss) addEvent(e *Event) {
 		l.holder = lock.Holder{Name: e.Client, Addr: e.Address}
 	case e.Kind == events.NotCurrent:
 		l.addArrival(e.Text, e.At, uint64(d.Idle), d.StillRunning)
+		l.gaveUp = l.gaveUp || d.GaveUp
 		if d.GaveUp && !d.StillRunning {
 			l.stopped = earliest(l.stopped, e.At)
 		}
@@ -166,6 +169,7 @@ func (l *loss) addRecord(r *journal.Record) {
 	switch {
 	case r.Kind == journal.StaleRelease:
 		l.addArrival(release, r.To, r.Waited, r.Has(journal.StillRunning))
+		l.gaveUp = l.gaveUp || r.Has(journal.GaveUp)
 	case r.Kind == journal.StaleRenewal:
 		l.addArrival(renewal, r.To, 0, false)
 	case r.Kind == journal.Expired, r.Kind == journal.Forced, r.Has(journal.StillRunning):
@@ -229,7 +233,7 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 		request = renewal
 	}
 	arrived := max(l.ended, l.arrivals[request])
-	late := &Late{Request: request, By: (arrived - l.ended) / 1000, At: arrived / 1000}
+	late := &Late{Request: request, By: (arrived - l.ended) / 1000, At: arrived / 1000, GaveUp: l.gaveUp}
 	workedUntil := arrived
 	switch {
 	case l.workEnded != 0:
@@ -327,8 +331,11 @@ func (l *loss) describe(late *Late) string {
 	}
 	text := fmt.Sprintf("Its %s arrived %s after %s", late.Request, when, end)
 	switch {
+	case late.InTime && late.GaveUp:
+		return text + ". The client was alive, and had given up the lock and stopped working before the lock ended. " +
+			"Nothing overlapped, but the work may be unfinished."
 	case late.InTime:
-		return text + ", but its work had ended in time, so nothing overlapped."
+		return text + ", but it had stopped working before the lock ended, so nothing overlapped."
 	case late.Running:
 		return text + ", and its work may still have been running."
 	case l.workEnded != 0:

@@ -59,7 +59,7 @@ func (c WaitCause) withoutWriter() string {
 		if c.Slots > 0 {
 			return fmt.Sprintf("all %d slots were in use", c.Slots)
 		}
-		return "other clients held the lock, and no single holder explains half of the wait"
+		return "several other holds came first"
 	case CauseCommit:
 		return "the server was writing to its log"
 	case CauseCooldown:

@@ -14,6 +14,8 @@ const (
 	routineFactor = 1.5
 	// unseenTries is how many more failed tries the time before a change could have had by chance.
 	unseenTries = 2
+	// startUpTime is how long after the counts begin a program's first requests may only mean that it has started too.
+	startUpTime = 3 * minute
 )
 
 // withoutOrdinary drops the batches and the returns to normal, and marks what may be such a return. The steps around the range
@@ -26,7 +28,7 @@ func (s *Store) withoutOrdinary(r *reading, found []*finding) (kept []*finding) 
 	counted := past.counted(buckets)
 	for _, f := range found {
 		earlier := rows[f.row].ratios(f.figure, counted, past.step)
-		if f.hasUsualWaits(earlier) {
+		if f.hasUsualWaits(earlier) || f.mayBeStartUp(r.knownSince) {
 			continue
 		}
 		f.recurs = f.canRecur() && f.continuesBursts(earlier, past, r.around)
@@ -40,6 +42,11 @@ func (s *Store) withoutOrdinary(r *reading, found []*finding) (kept []*finding) 
 		kept = append(kept, f)
 	}
 	return kept
+}
+
+// mayBeStartUp reports whether requests rose from none so soon after the counts began that the rise lasted longer than the silence.
+func (f *finding) mayBeStartUp(countsBegan int64) bool {
+	return f.figure == rateFigure && f.usual == 0 && f.From-countsBegan < min(startUpTime, f.To-f.From)
 }
 
 // canReturn reports whether the finding's figure changes in both directions.

@@ -411,3 +411,19 @@ func TestASurgeHasOneUnitAndMentionsNormalHolds(t *testing.T) {
 		}
 	})
 }
+
+func TestFirstRequestsAreAChangeOnlyAfterALongSilence(t *testing.T) {
+	for silence, want := range map[time.Duration]int{80 * time.Second: 0, 5 * time.Minute: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLeader(t)
+			during(silence, func() { l.lock(podA, "k", ms) })
+			during(8*time.Minute, func() {
+				l.lock(podA, "k", ms)
+				l.lock("export", "report", ms)
+			})
+			if got := l.recent(); len(got) != want {
+				t.Errorf("after %v: got %+v", silence, got)
+			}
+		})
+	}
+}

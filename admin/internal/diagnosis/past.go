@@ -35,8 +35,9 @@ type Past struct {
 	Leaderships     []history.Term
 	Outages         []history.Outage // since From
 
-	Holds      []*history.Hold // since HoldsLead before From, the earliest end first
-	HoldsSince int64           // Unix time in ms before which Holds is cut off, or 0
+	Holds      []*history.Hold                    // since HoldsLead before From, the earliest end first
+	HoldsSince int64                              // Unix time in ms before which Holds is cut off, or 0
+	HoldersOf  func(key string) []history.Holding // the current ones; may be nil
 	TurnedAway func(key string, from, to int64) int
 
 	Requests *requests.Report

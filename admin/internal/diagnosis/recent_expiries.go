@@ -82,6 +82,9 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 		addAdmins(&f, v.actionsBehind(list))
 	}
 	f.Summary += renewalStory(worst)
+	if slices.ContainsFunc(list, func(e *history.Event) bool { return !endedAlike(e, worst) }) {
+		f.Summary = "One of them: " + f.Summary
+	}
 	f.Severe = kind == overlapped
 	f.AtLeast = v.past.Lost.More > 0 || v.past.Lost.OmittedFailures > 0
 	f.Headline = strings.Replace(kind.headline, "LOCKS", recent.Count(len(list), "lock"), 1) + ": " + keysOf(&f)
@@ -102,6 +105,14 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 	v.addEvents(f, worst)
 }
 
+// endedAlike reports whether the holders of two lost locks behaved in the same way, so that one story stands for both.
+func endedAlike(x, y *history.Event) bool {
+	if x.Late == nil || y.Late == nil {
+		return x.Late == y.Late
+	}
+	return x.Late.InTime == y.Late.InTime && x.Late.GaveUp == y.Late.GaveUp
+}
+
 // latenessOf returns how many ms after a loss its holder came back, or -1 if it didn't.
 func latenessOf(e *history.Event) int64 {
 	if e.Late == nil {
@@ -120,8 +131,10 @@ func lossSummary(e *history.Event) string {
 		return recent.AnAdmin + " released a lock that had been held for " + spokenMillis(e.Held) + "."
 	case e.GaveUp():
 		return "The holder gave up its lock, because it couldn't renew it or had reached its maximum hold time."
+	case e.Late != nil && e.Late.InTime && e.Late.GaveUp:
+		return "The client was alive and gave up its lock, so its work may be unfinished. Its release only got through after the expiry."
 	case e.Late != nil && e.Late.InTime:
-		return "The work had ended in time, but its release arrived after the expiry."
+		return "The holder stopped working before the expiry, but its release arrived " + spokenMillis(e.Late.By) + " after it."
 	case e.Late != nil:
 		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " after the expiry."
 	case e.Outage != nil:
@@ -130,7 +143,8 @@ func lossSummary(e *history.Event) string {
 	return "No release arrived."
 }
 
-// renewalStory says whether a holder had renewed its lease. It returns a sentence with a space before it, or "".
+// renewalStory says how many renewals arrived. The server can't know how many were sent.
+// It returns a sentence with a space before it, or "".
 func renewalStory(e *history.Event) string {
 	switch {
 	case e.Kind == events.Forced && e.Renewals > 0:
@@ -138,9 +152,9 @@ func renewalStory(e *history.Event) string {
 	case e.Kind != events.Expired, e.Lease == 0, e.Outage != nil:
 		return ""
 	case e.Renewals == 0:
-		return " The holder never renewed its " + spokenMillis(e.Lease) + " lease."
+		return " No renewal of the " + spokenMillis(e.Lease) + " lease arrived in time."
 	}
-	return " The holder renewed its " + spokenMillis(e.Lease) + " lease " + recent.Count(int(e.Renewals), "time") + ", and then stopped."
+	return " After " + recent.Count(int(e.Renewals), "renewal") + " of the " + spokenMillis(e.Lease) + " lease, no more arrived in time."
 }
 
 // aftermath returns lines about the process that lost a lock, and about the longest wait for that lock.
@@ -154,7 +168,7 @@ func (v *review) aftermath(e *history.Event) (text string) {
 	case slices.ContainsFunc(later, func(h *hold) bool { return h.Client == e.Client }):
 		text = "\nA process with the same name and ID acquired locks afterward."
 	default:
-		text = "\nThat process acquired no more locks, but another one on its host did."
+		text = "\nThis range has later holds only by another process on its host."
 	}
 	if waits := filtered(v.waits, func(w *history.Event) bool { return w.Cause != nil && w.Cause.Token == e.Token }); len(waits) > 0 {
 		text += "\n" + waitStory(longestOf(waits))

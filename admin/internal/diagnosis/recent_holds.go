@@ -65,6 +65,20 @@ func (v *review) holdsOfKey(key string) []*hold {
 	return filtered(v.holds, func(h *hold) bool { return h.Key == key })
 }
 
+// openHolds returns a key's current holds as if they ended now.
+func (v *review) openHolds(key string) (list []*hold) {
+	if v.past.HoldersOf == nil {
+		return nil
+	}
+	for _, g := range v.past.HoldersOf(key) {
+		h := &history.Hold{Key: key, Token: g.Token, Client: cmp.Or(g.Client, g.Address), From: g.Granted / 1000, To: v.past.Now}
+		h.Slots = g.Details.For(g.End).Slots
+		program := grouping.Program(h.Client)
+		list = append(list, &hold{h, use{program, v.patternFor(program, key)}})
+	}
+	return list
+}
+
 // addHolds adds what only the individual holds show.
 func (v *review) addHolds() {
 	if since := v.past.HoldsSince; since > v.From {
@@ -99,8 +113,10 @@ func (v *review) addLongHolds() {
 			continue
 		}
 		similar := len(filtered(all, func(other *hold) bool { return longHoldFactor*other.Length() > h.Length() }))
-		isCovered := slices.ContainsFunc(v.Facts, func(f recent.Fact) bool { return hasKey(f.Keys, h.Key) && f.HappenedIn(h.From, h.To) })
-		if similar >= settledHolds || isCovered || h.Renewals == 0 {
+		isCovered := slices.ContainsFunc(v.Facts, func(f recent.Fact) bool {
+			return (hasKey(f.Keys, h.Key) || f.Where == h.pattern) && f.HappenedIn(h.From, h.To)
+		})
+		if similar >= settledHolds || isCovered || h.Renewals == 0 || v.mayBeLeader(h) {
 			continue
 		}
 		f := holdsFact("requests", "Long hold", []*hold{h})
@@ -112,6 +128,19 @@ func (v *review) addLongHolds() {
 		facts = append(facts, f)
 	}
 	v.addNewest(facts)
+}
+
+// mayBeLeader reports whether a program seems to hold a key all the time, by passing it from one lasting hold to the next.
+// The holds after the range are unknown, so a hold that outlasts it needs earlier ones to compare with.
+func (v *review) mayBeLeader(h *hold) bool {
+	if h.To > v.To && len(endedIn(v.holdsOfPattern[h.pattern], 0, h.From)) < settledHolds {
+		return true
+	}
+	slack := changeSlack.Milliseconds()
+	return slices.ContainsFunc(slices.Concat(v.holdsOfKey(h.Key), v.openHolds(h.Key)), func(other *hold) bool {
+		isLasting := other.Renewals > 0 || other.To == v.past.Now
+		return other != h && isLasting && other.program == h.program && other.time().Overlaps(h.From-slack, h.To+slack)
+	})
 }
 
 // addNewest adds the newest facts of each title that reach into the range, and notes a gap if it leaves out a problem.

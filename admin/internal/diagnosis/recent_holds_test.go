@@ -94,7 +94,7 @@ func TestMixedWorkWithADeployHasNoRowUnlessALockIsDropped(t *testing.T) {
 	p.work("web-2 shop[1]", 590, 1800, mixed)
 	wantRows(t, p)
 	p.work("web-3 shop[1]", 1800, 1900, func(_ int, h *history.Hold) { mixed(0, h) })
-	wantRows(t, p, "Lock no longer used: New clients never acquired order:*, although they still acquired cart:*.")
+	wantRows(t, p, "Not used by new clients: New clients never acquired order:*, although they still acquired cart:*.")
 }
 
 func TestTwoSpellingsAreAProblemOnlyIfTheyMeanOneKey(t *testing.T) {
@@ -262,7 +262,7 @@ func TestABriefBurstOfErrorsNamesItsClientKeyAndRollout(t *testing.T) {
 
 func TestAnExpirySaysWhetherItsProcessWentOn(t *testing.T) {
 	for later, want := range map[string]string{
-		"web-1 shop[1]": "the same name and ID", "web-1 shop[2]": "another one on its host", "web-2 shop[1]": "no later hold",
+		"web-1 shop[1]": "the same name and ID", "web-1 shop[2]": "another process on its host", "web-2 shop[1]": "no later hold",
 	} {
 		p := newHour()
 		p.Lost.Events = []history.Event{{At: 1000 * atSecond(60), Kind: events.Expired, Key: "order:1", Client: "web-1 shop[1]"}}

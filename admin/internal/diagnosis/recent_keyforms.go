@@ -30,7 +30,7 @@ func droppedKeyFacts(all []*hold) (facts []recent.Fact) {
 	changes, replacements, isAdded := map[keyChange][]*hold{}, map[string]string{}, map[string]bool{}
 	for _, own := range processes[max(0, len(processes)-maxNewProcesses):] {
 		before := endedIn(all, 0, own[0].To-1)
-		c := keyChangeOf(own, before[max(0, len(before)-comparedHolds):])
+		c := keyChangeOf(own, predecessors(own, before[max(0, len(before)-comparedHolds):]))
 		isRollback := isAdded[c.dropped]
 		if c.dropped == "" || isRollback {
 			continue
@@ -49,7 +49,21 @@ func droppedKeyFacts(all []*hold) (facts []recent.Fact) {
 	return facts
 }
 
-// keyChangeOf compares the holds of a process with its program's earlier ones.
+// predecessors returns the earlier holds to compare a process with, because a program's hosts can each have their own keys. It prefers
+// those of the same client, and then those of the clients that share a pattern with it.
+func predecessors(own, before []*hold) []*hold {
+	if same := groupBy(before, clientOfHold)[clientOfHold(own[0])]; same != nil {
+		return same
+	}
+	used := groupBy(own, patternOfHold)
+	peers := groupBy(filtered(before, func(h *hold) bool { return used[h.pattern] != nil }), clientOfHold)
+	if len(peers) == 0 {
+		return before
+	}
+	return filtered(before, func(h *hold) bool { return peers[clientOfHold(h)] != nil })
+}
+
+// keyChangeOf compares the holds of a process with earlier ones.
 func keyChangeOf(own, before []*hold) (c keyChange) {
 	used, usedBefore := groupBy(own, patternOfHold), groupBy(before, patternOfHold)
 	lifetime := lastOf(own).To - own[0].From
@@ -83,7 +97,7 @@ func (c keyChange) fact(changed, old []*hold) recent.Fact {
 	f.Place += " " + c.dropped
 	f.Keys = union([]string{c.dropped}, []string{c.added})
 	if c.added == "" {
-		f.Title, f.Where, f.Links = "Lock no longer used", c.dropped, f.Links[1:]
+		f.Title, f.Where, f.Links = "Not used by new clients", c.dropped, f.Links[1:]
 		f.Summary = fmt.Sprintf("New clients never acquired %s, although they still acquired %s.",
 			c.dropped, recent.List(namesIn(changed, patternOfHold)))
 		f.Detail = "The new clients were " + recent.List(namesIn(changed, clientOfHold)) + ".\nAt other times: " + whoAcquired(old)

@@ -39,13 +39,20 @@ func (v *review) addLongWaits() {
 		f, longest := factAt("waits", place, list), longestOf(list)
 		f.Title, f.Unit = titleLongWaits, "wait"
 		f.AtLeast = v.past.Others.Omitted > 0
-		f.Summary = "Up to " + spokenMillis(longest.Waited) + causeOf(longest) + "."
+		incident := waitsAround(longest, list)
+		f.Summary = "The longest wait took " + spokenMillis(longest.Waited) + causeOf(longest) + "."
+		if story := v.holdersStory(longest, incident); story != "" {
+			f.Summary = story + " Waits took up to " + spokenMillis(longest.Waited) + "."
+		}
 		f.Headline = "Clients waited a long time for " + keysOf(&f)
 		f.Detail = waitStory(longest)
-		if h := longestHold(v.holdsOfKey(longest.Key), timeOf(longest).From, timeOf(longest).To-handOverSlack); h != nil {
+		if h := mainHold(v.holdsOfKey(longest.Key), timeOf(longest)); h != nil {
 			f.Detail += longestHoldLabel + v.holdStory(h)
 		}
-		f.Links = append(f.Links, waitEvidence(longest))
+		if len(namesIn(incident, keyOf)) > 1 && place != elsewhere {
+			f.Links = append(f.Links, spanOf(incident).Evidence("Show the requests", "requests", "pattern", place))
+		}
+		f.Links = append(f.Links, waitEvidence(longest, incident))
 		v.addEvents(f, longest)
 	}
 }
@@ -58,8 +65,9 @@ func waitStory(e *history.Event) string {
 	return fmt.Sprintf("%s waited %s for %s%s.", clientOf(e), spokenMillis(e.Waited), e.Key, causeOf(e))
 }
 
-func waitEvidence(e *history.Event) recent.Link {
-	return timeOf(e).Evidence(showHolders, "key", "key", e.Key)
+// waitEvidence links to a wait's key, for as long as an incident had waits for that key.
+func waitEvidence(e *history.Event, incident []*history.Event) recent.Link {
+	return spanOf(groupBy(incident, keyOf)[e.Key]).Evidence(showHolders, "key", "key", e.Key)
 }
 
 // causeOf returns a clause that explains a wait, or "".

@@ -49,7 +49,8 @@ func indexOfKind(c requests.Change) int {
 
 // addChanges adds a fact for each kind of change and key pattern. The largest incident of each explains it.
 func (v *review) addChanges() {
-	for _, group := range groupChanges(v.withoutFalseBlame(v.past.Requests.Changes)) {
+	changes := slices.DeleteFunc(v.withoutFalseBlame(v.past.Requests.Changes), isLoneWait)
+	for _, group := range groupChanges(changes) {
 		switch deadlock := v.deadlockBehind(group[0]); {
 		case deadlock != nil && group[0].Kind == "failed":
 			deadlock.Detail += "\n" + programLine(group[:1])
@@ -101,6 +102,9 @@ func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change 
 	return changes
 }
 
+// isLoneWait reports whether a change comes down to one wait. If that was long, addLongWaits lists it.
+func isLoneWait(c requests.Change) bool { return c.Kind == "wait" && c.Single && !c.Harmful }
+
 func isLongerHold(c requests.Change) bool { return c.Kind == "hold" && !c.Fell }
 
 // isExplained reports whether a fact from the nodes' measurements or from the history already says more than a change.
@@ -145,8 +149,9 @@ func (v *review) addOrJoin(f recent.Fact) {
 	if f.Who != first.Who && len(first.Programs) > 0 {
 		first.Who = first.Programs[0]
 	}
-	if f.Detail != "" && !strings.Contains(first.Detail, anotherTime) {
-		first.Detail += anotherTime + f.Detail
+	news := filtered(strings.Split(f.Detail, "\n"), func(line string) bool { return !strings.Contains(first.Detail, line) })
+	if len(news) > 0 && !strings.Contains(first.Detail, anotherTime) {
+		first.Detail += anotherTime + strings.Join(news, "\n")
 	}
 	first.Keys, first.Programs = union(first.Keys, f.Keys), union(first.Programs, f.Programs)
 	first.AddLinks(f.Links)
@@ -281,10 +286,12 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	main := group[0]
 	waits := v.waitsOf(main)
 	var example *history.Event
+	var holders string
 	switch {
 	case len(waits) > 0:
 		example = waits[len(waits)/2]
-		addExample(f, example)
+		holders = v.holdersStory(example, waits)
+		addExample(f, example, waits, holders)
 		if main.Kind == "failed" && int64(len(waits)) < main.Count {
 			f.Detail += "\nHistory lists fewer timeouts, because it joins retries into one wait and keeps only some events of a busy minute."
 		}
@@ -292,10 +299,15 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 		f.Links = append(f.Links, recent.Occurrence{From: main.From, To: main.To}.Evidence(showHolders, "key", "key", main.Key))
 	}
 	if main.Holder != "" {
-		f.Summary += " The holder was mostly " + main.Holder + "."
+		if !strings.Contains(holders, main.Holder) {
+			f.Summary += " The holder was mostly " + main.Holder + "."
+		}
 		f.Programs = union(f.Programs, []string{grouping.Program(main.Holder)})
 	}
-	isOfHolder := func(c requests.Change) bool { return isLongerHold(c) && isHolder(c.Program, group[:1]) }
+	isOfHolder := func(c requests.Change) bool {
+		isTold := c.Single && holders != ""
+		return isLongerHold(c) && isHolder(c.Program, group[:1]) && !isTold
+	}
 	if at := slices.IndexFunc(group, isOfHolder); at > 0 {
 		f.Summary += " " + group[at].Text
 	}
@@ -346,19 +358,23 @@ func addRollout(f *recent.Fact, group []requests.Change) {
 }
 
 // addExample adds what only a single wait can tell. If the fact is about one key, that key's timeline is its best evidence.
-func addExample(f *recent.Fact, wait *history.Event) {
+// holders is the incident's holdersStory.
+func addExample(f *recent.Fact, wait *history.Event, incident []*history.Event, holders string) {
 	f.Detail += "\nFor example, " + waitStory(wait)
-	f.Links = append(f.Links, waitEvidence(wait))
+	f.Links = append(f.Links, waitEvidence(wait, incident))
 	if f.Where == wait.Key {
 		slices.Reverse(f.Links)
 	}
 
 	cause := cmp.Or(wait.Cause, new(events.Cause))
 	limit := wait.Details.For(wait.Kind).WaitLimit
+	if holders != "" {
+		f.Summary += " " + holders
+	}
 	switch {
 	case cause.Writer != "":
 		f.Summary += " Readers were queued behind a waiting writer."
-	case cause.Slots > 0:
+	case cause.Slots > 0 && holders == "":
 		f.Summary += " All slots were in use."
 	case limit > 0:
 		f.Summary += " The wait limit was " + spokenMillis(limit) + "."

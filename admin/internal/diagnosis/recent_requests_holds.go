@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-const longestHoldLabel = "\nThe longest hold: "
+const longestHoldLabel = "\nThe longest hold at that time: "
 
 // addHoldEvidence adds what the journal knows about the holds during an incident.
 func (v *review) addHoldEvidence(f *recent.Fact, main requests.Change) {
@@ -32,7 +32,11 @@ func (v *review) addHoldEvidence(f *recent.Fact, main requests.Change) {
 	if main.Key != "" {
 		rivals = v.holdsOfKey(main.Key)
 	}
-	if h := longestHold(rivals, main.From, main.To); h != nil {
+	h := mainHold(rivals, recent.Occurrence{From: main.From, To: main.To})
+	if main.Kind == "hold" { // a hold is counted when it ends
+		h = longestHold(endedIn(rivals, main.From, main.To), main.From, main.To)
+	}
+	if h != nil {
 		f.Detail += longestHoldLabel + v.holdStory(h)
 		if main.Single {
 			f.Links = slices.Insert(filtered(f.Links, func(l recent.Link) bool { return l.Text != showHolders }), 0, h.evidence())
@@ -66,11 +70,11 @@ func silenceStory(ofPattern, ofProgram []*hold, c requests.Change) string {
 	if len(silent) == 0 || from >= to {
 		return ""
 	}
-	text := "\n" + recent.List(namesIn(silent, clientOfHold)) + " stopped using these locks. The last key was " + lastOf(silent).Key + "."
+	text := "\n" + recent.List(namesIn(silent, clientOfHold)) + " released no more of these locks. The last key was " + lastOf(silent).Key + "."
 	if rest := endedIn(ofProgram, from, to); len(rest) > 0 {
 		return text + " Meanwhile, " + recent.List(namesIn(rest, clientOfHold)) + " used " + recent.List(namesIn(rest, patternOfHold)) + "."
 	}
-	return text + " The program released no other locks either, so it was idle, stuck, down or working without locks."
+	return text + " The program released no other locks either, so it may have been idle, stuck, down, cut off or working without locks."
 }
 
 // earlierWaitStory returns a line if a program used to wait longer than its failed requests did, which suggests a lower wait limit.

@@ -159,9 +159,9 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
 	inTime := &history.Late{Request: "release", By: 2000, InTime: true}
 	for want, e := range map[string]api.TimelineEvent{
-		"expired: last heard from 57s before the expiry":            {Kind: "expired", Silence: 57_000, LastHeard: "…", Details: events.Details{Outcome: "lost"}},
-		"expired: release came 2s late, its work had ended in time": {Kind: "expired", Late: inTime},
-		"lost: its holder gave the lock up":                         {Kind: "released", Details: events.Details{GaveUp: true}, Late: new(history.Late)},
+		"expired: last heard from 57s before the expiry":    {Kind: "expired", Silence: 57_000, LastHeard: "…", Details: events.Details{Outcome: "lost"}},
+		"expired: release came 2s late, nothing overlapped": {Kind: "expired", Late: inTime},
+		"lost: its holder gave the lock up":                 {Kind: "released", Details: events.Details{GaveUp: true}, Late: new(history.Late)},
 	} {
 		if got := eventName(&e) + ": " + details(&e); got != want {
 			t.Errorf("got %q, want %q", got, want)

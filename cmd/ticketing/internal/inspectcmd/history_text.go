@@ -161,8 +161,11 @@ func lateFacts(e *api.TimelineEvent) (list []string) {
 	if events.Kind(e.Kind) != events.Released {
 		list = append(list, e.Late.Request+" came "+view.Measured(e.Late.By)+" late")
 	}
+	if e.Late.GaveUp {
+		list = append(list, "its holder had given it up")
+	}
 	if e.Late.InTime {
-		list = append(list, "its work had ended in time")
+		list = append(list, "nothing overlapped")
 	}
 	if o := e.Late.Overlap; o != nil {
 		list = append(list, "may have overlapped with "+cmp.Or(o.Client, o.Address))
