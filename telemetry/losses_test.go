@@ -136,7 +136,7 @@ func TestTheTelemetrySaysWhatHappenedToALostLock(t *testing.T) {
 		for _, want := range []string{
 			`namespace_lost_locks_total{prefix="*"} 1.0`, `namespace_given_up_locks_total{prefix="*"} 1.0`,
 			"lock lost: its holder gave it up", "late_by=3s work_ended_in_time=true",
-			"the holder could not renew the lock", "the holder's work had ended in time",
+			"the holder could not renew the lock", "the holder had finished or abandoned its work before the expiry",
 		} {
 			if !strings.Contains(all, want) {
 				t.Errorf("missing: %s", want)

@@ -57,7 +57,7 @@ func lossText(late *service.LateRequest) string {
 	case late.GaveUp:
 		return "the holder could not renew the lock in time, or reached its maximum"
 	case late.InTime():
-		return "the lease expired before the release arrived, but the holder's work had ended in time"
+		return "the lease expired before the release arrived, but the holder had finished or abandoned its work before the expiry"
 	}
 	return "the lease expired, and its holder may still have been using the lock"
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -49,10 +49,10 @@ func mainHold(list []*hold, span recent.Occurrence) *hold {
 	if len(list) == 0 {
 		return nil
 	}
-	return slices.MaxFunc(list, func(x, y *hold) int { return cmp.Or(cmp.Compare(x.timeIn(span), y.timeIn(span)), byLength(x, y)) })
+	return slices.MaxFunc(list, func(x, y *hold) int { return cmp.Or(cmp.Compare(x.timeIn(span), y.timeIn(span)), shorterFirst(x, y)) })
 }
 
-func byLength(x, y *hold) int { return cmp.Compare(x.Length(), y.Length()) }
+func shorterFirst(x, y *hold) int { return cmp.Compare(x.Length(), y.Length()) }
 
 // holdersStory describes the holds behind an incident's waits, if they show more than the cause of one of those waits. Otherwise it
 // returns "".
@@ -60,12 +60,12 @@ func (v *review) holdersStory(wait *history.Event, incident []*history.Event) st
 	if wait.Cause == nil || wait.Cause.Writer != "" {
 		return ""
 	}
-	if kind := service.CauseKind(wait.Cause.Kind); kind != service.CauseHolder && kind != service.CauseQueue {
+	if kind := wait.Cause.Kind; kind != events.CauseHolder && kind != events.CauseQueue {
 		return ""
 	}
 	span := spanOf(groupBy(incident, keyOf)[wait.Key])
 	all := slices.Concat(v.holdsOfKey(wait.Key), v.openHolds(wait.Key))
-	slices.SortFunc(all, byLength)
+	slices.SortFunc(all, shorterFirst)
 	main := mainHold(all, timeOf(wait))
 	switch {
 	case main == nil:
