@@ -51,7 +51,7 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 		if row.Errors.Count != 3 || row.Errors.Key != "balance:1" || row.Errors.KeyCount != 3 {
 			t.Errorf("the errors: got %+v", row.Errors)
 		}
-		if row.Longest.Key != "balance:2" || row.Held != 4 {
+		if row.Longest[0].Key != "balance:2" || row.Held != 4 {
 			t.Errorf("got %d ms in all, and the longest hold %+v", row.Held, row.Longest)
 		}
 		settings := map[string][]string{}

@@ -4834,7 +4834,7 @@ components:
       description: "how one program used the keys of one pattern. After 100 rows, the rest share one with empty names"
       type: object
       additionalProperties: false
-      required: [program, pattern, holds, errors, settings, longest_break, second_break_ms, held_ms, longest]
+      required: [program, pattern, holds, errors, settings, longest_break, second_break_ms, held_ms, longest, by_client]
       properties:
         program:
           type: string
@@ -4859,11 +4859,50 @@ components:
           type: integer
           description: "the length of all holds together"
         longest:
-          $ref: "#/components/schemas/HoldTally"
-          description: "the longest hold"
-        longest_source:
+          type: array
+          items: {$ref: "#/components/schemas/RankedHold"}
+          description: "the ten longest holds, the longest first"
+        by_client:
+          type: array
+          items: {$ref: "#/components/schemas/HoldClient"}
+          description: "the 32 clients with the newest holds"
+    RankedHold:
+      description: "one of the longest holds"
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms, key, client]
+      properties:
+        from_ms:
+          type: integer
+        to_ms:
+          type: integer
+        key:
+          type: string
+        client:
+          type: string
+        source:
           type: string
           description: "the file and line that acquired it, if it was renewed"
+    HoldClient:
+      description: "one client's part of a HoldRow"
+      type: object
+      additionalProperties: false
+      required: [holds, longest_break, second_break_ms, most_at_once, peak]
+      properties:
+        holds:
+          $ref: "#/components/schemas/HoldTally"
+        longest_break:
+          $ref: "#/components/schemas/HistoryGap"
+          description: "the longest time between two holds"
+        second_break_ms:
+          type: integer
+          description: "the length of the second longest"
+        most_at_once:
+          type: integer
+          description: "the most holds that it had at the same time, up to 2,000"
+        peak:
+          $ref: "#/components/schemas/HistoryGap"
+          description: "the longest time in which it had that many"
     HoldSetting:
       description: "one value of a setting"
       type: object

@@ -100,7 +100,7 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	ticket.Close()
 	<-next
 	w.clickMoving(".timeline a[href^='#/requests']")
-	w.await(blameSentence + "?.startsWith('api-0 checkout caused ') && " + namesIn(".busiest") + " === 'stock/42'")
+	w.await(namesIn(".blame") + ".startsWith('api-0 checkout') && " + namesIn(".busiest") + " === 'stock/42'")
 
 	t.Log("one click leads from a program to its pods, and to the holder that made their tries fail")
 	acquire(t, holder, "cart:7", time.Minute)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { breaksOf, hasLongHold, settingText, settingsOf } from '../static/js/holds/unusual.js';
+import { breaksOf, dipsOf, longHolds, peakClient, settingText, settingsOf } from '../static/js/holds/unusual.js';
 
 const minutes = (from, to) => ({ from_ms: from * 60000, to_ms: to * 60000 });
 const hour = minutes(0, 60);
@@ -28,7 +28,45 @@ test('a setting is shared only if one value is known for all requests', () => {
 });
 
 test('a long hold stands out only among short ones', () => {
-  const row = { holds: { count: 100 }, longest: minutes(1, 4) };
-  assert.ok(hasLongHold({ ...row, held_ms: 4 * 60000 }));
-  assert.ok(!hasLongHold({ ...row, held_ms: 100 * 60000 }));
+  const row = { holds: { count: 100 }, longest: [minutes(1, 4)] };
+  assert.equal(longHolds({ ...row, held_ms: 4 * 60000 }).length, 1);
+  assert.equal(longHolds({ ...row, held_ms: 100 * 60000 }).length, 0);
+});
+
+test('several long holds do not hide each other', () => {
+  const long = [minutes(0, 4), minutes(1, 5), minutes(2, 5), minutes(3, 6)];
+  assert.deepEqual(longHolds({ holds: { count: 24 }, held_ms: 15 * 60000, longest: [...long, minutes(7, 7.1)] }), long);
+});
+
+test('a leader before a restart loop is not a long hold', () => {
+  const row = { holds: { ...minutes(0, 24), count: 13 }, held_ms: 23 * 60000, longest: [minutes(0, 20)] };
+  assert.deepEqual(longHolds(row), []);
+});
+
+function pod(from, to, pause = minutes(from, from + 0.1)) {
+  return {
+    holds: { ...minutes(from, to), count: 100 },
+    longest_break: pause,
+    second_break_ms: 5000,
+  };
+}
+
+const dips = (pods, summary = hour) => dipsOf({ holds: { clients: pods.length }, by_client: pods }, summary);
+
+test('a time with fewer clients lasts until one resumes or is replaced', () => {
+  const dip = { ...minutes(20, 23), during: 1, before: 2 };
+  assert.deepEqual(dips([pod(0, 60), pod(1, 20), pod(23, 60)]), [dip]);
+  assert.deepEqual(dips([pod(0, 60), pod(1, 60, minutes(20, 23))]), [dip]);
+});
+
+test('rollouts, scaling down and missing records are not times with fewer clients', () => {
+  assert.deepEqual(dips([pod(0, 60), pod(0, 20), pod(20.2, 60)]), []);
+  assert.deepEqual(dips([pod(0, 20), pod(19.8, 40), pod(39.8, 60)]), []);
+  assert.deepEqual(dips([pod(0, 60), pod(0, 20), pod(0, 20), pod(40, 60)]), []);
+  assert.deepEqual(dips([pod(0, 60), pod(0, 20), pod(23, 60)], { ...hour, gaps: [minutes(20, 23)] }), []);
+});
+
+test('simultaneous holds are listed only if they lasted', () => {
+  const lasting = { most_at_once: 6, peak: minutes(1, 3) };
+  assert.equal(peakClient({ by_client: [{ most_at_once: 9, peak: minutes(1, 1.01) }, lasting] }), lasting);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeOf, measures, othersText } from '../static/js/contention/measures.js';
+import { judgeOf, measures, othersText, waitingMatters } from '../static/js/contention/measures.js';
 import { topWithoutOutliers } from '../static/js/contention/scale.js';
 import { percent, perSecond } from '../static/js/format.js';
 
@@ -78,4 +78,17 @@ test('all rates are per second', () => {
 test('requests that ended without their lock are named even if they did not fail', () => {
   assert.equal(othersText({ skipped: 0, cancelled: 0 }), '');
   assert.match(othersText({ skipped: 8, cancelled: 1 }), /^8 skipped \(a cooldown.* and 1 cancelled$/);
+});
+
+test('nobody is blamed for a little waiting', () => {
+  const matters = (ms, waits, longest, timeouts = 0) => {
+    const profile = { from: 0, known_since: 0, to: 600000, waiting: { wait_ms: ms, waits } };
+    return waitingMatters(ms, profile, { requests: 5000, timeouts, wait: { max_ms: longest } });
+  };
+  assert.ok(!matters(612, 2, 410));
+  assert.ok(!matters(30000, 100, 550));
+  assert.ok(matters(30000, 100, 550, 3), 'timeouts');
+  assert.ok(matters(30000, 100, 9000), 'a long wait');
+  assert.ok(matters(30000, 0, 0), 'a wait that goes on');
+  assert.ok(matters(900000, 4000, 550), 'a constant queue');
 });

@@ -19,20 +19,30 @@ const (
 	maxValues = 6
 	// maxNames limits each set of keys, patterns or clients.
 	maxNames = 2000
+	// maxClients is how many clients a row describes separately.
+	maxClients = 32
+	// maxLongest is how many of its longest holds a row lists.
+	maxLongest = 10
 )
 
 // Row describes how one program has used the keys of one pattern. admin/api/openapi.yaml explains the fields.
 type Row struct {
+	Activity
 	Program  string     `json:"program"`
 	Pattern  string     `json:"pattern"`
-	Holds    Tally      `json:"holds"`
 	Errors   Tally      `json:"errors"`
 	Settings []*Setting `json:"settings"`
-	Break    Span       `json:"longest_break"`
-	Usual    int64      `json:"second_break_ms"`
 	Held     int64      `json:"held_ms"`
-	Longest  Tally      `json:"longest"`
-	Source   string     `json:"longest_source,omitempty"`
+	Longest  []Hold     `json:"longest"`
+	Clients  []*Client  `json:"by_client"`
+}
+
+// Hold is one of a row's longest holds.
+type Hold struct {
+	Span
+	Key    string `json:"key"`
+	Client string `json:"client"`
+	Source string `json:"source,omitempty"`
 }
 
 // Setting is one value of a setting, with the requests that are known to have had it.
@@ -103,7 +113,7 @@ func (s *Summary) rowOf(u *use) *Row {
 		id = rowID{}
 	}
 	if s.rows[id] == nil {
-		s.rows[id] = &Row{Program: id.program, Pattern: id.pattern, Settings: []*Setting{}}
+		s.rows[id] = &Row{Program: id.program, Pattern: id.pattern, Settings: []*Setting{}, Longest: []Hold{}, Clients: []*Client{}}
 	}
 	remember(s.byPlain, plain, s.rows[id])
 	return s.rows[id]
@@ -126,15 +136,10 @@ func narrowest(patterns []string, key string) (best string) {
 }
 
 func (r *Row) addHold(u *use, d *events.Details, e *history.Event) {
-	if r.Holds.Count > 0 {
-		r.addBreak(Span{u.To, r.Holds.From})
-	}
-	r.Holds.add(u)
+	r.add(u)
+	r.addToClient(u)
 	r.Held += u.length()
-	if u.length() > r.Longest.length() {
-		r.Longest, r.Source = Tally{}, d.Source
-		r.Longest.add(u)
-	}
+	r.rank(Hold{Span: u.Span, Key: u.key, Client: u.client, Source: d.Source})
 	if d.Errored && d.Outcome == "" { // with an outcome, it counts as a failed run
 		r.Errors.add(u)
 	}
@@ -155,11 +160,28 @@ func (v value) matches(other value) bool {
 	return v == other || areCooldowns && SameCooldown(v.Number, other.Number)
 }
 
-func (r *Row) addBreak(idle Span) {
-	if idle.length() > r.Break.length() {
-		r.Break, idle = idle, r.Break
+func (r *Row) addToClient(u *use) {
+	for _, c := range r.Clients {
+		if c.Holds.Client == u.client {
+			c.add(u)
+			return
+		}
 	}
-	r.Usual = max(r.Usual, idle.length())
+	if len(r.Clients) < maxClients {
+		c := new(Client)
+		c.add(u)
+		r.Clients = append(r.Clients, c)
+	}
+}
+
+// rank keeps a hold if it is among the longest.
+func (r *Row) rank(h Hold) {
+	place := len(r.Longest)
+	for place > 0 && r.Longest[place-1].length() < h.length() {
+		place--
+	}
+	r.Longest = slices.Insert(r.Longest, place, h)
+	r.Longest = r.Longest[:min(len(r.Longest), maxLongest)]
 }
 
 func (r *Row) note(v value, u *use) {

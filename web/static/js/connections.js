@@ -4,13 +4,15 @@ import { html, ClientLink, Name, Badge, Empty } from './ui.js';
 import { useFirst } from './contention/text.js';
 import { useAction } from './dialog.js';
 import { bytes, count, duration, hostOf, keyText, programOf, times, whoText } from './format.js';
-import { answered, useApi } from './parts/data.js';
+import { answered, arrival, useApi } from './parts/data.js';
 import { matches } from './parts/match.js';
 import { table } from './parts/table.js';
+import { Time } from './parts/time.js';
 import { hasRole } from './state.js';
 
 /** How many connections a table shows at first. */
 const firstRows = 50;
+const firstPastRows = 6;
 
 /** @type {Record<string, string>} */
 const reasons = {
@@ -175,6 +177,36 @@ function Closed({ list }) {
     ],
   });
   return html`${connections}${more}`;
+}
+
+/**
+ * The connections that a client had in a time range, and that have closed since.
+ * @param {{client: string, range: import('./parts/range.js').Range}} props
+ */
+export function PastConnections({ client, range }) {
+  const { data, at } = useAllNodes('/connections', { client }, 10000);
+  const closedAt = (/** @type {Api.ClosedConnection} */ c) => arrival(at) - c.ago_ms;
+  const openedAt = (/** @type {Api.ClosedConnection} */ c) => closedAt(c) - c.duration_ms;
+  const inRange = data?.closed.filter((c) => openedAt(c) <= range.to && closedAt(c) >= range.from) ?? [];
+  const [rows, more] = useFirst(inRange, firstPastRows);
+  if (!data) return null;
+
+  const connections = table({
+    label: 'Closed connections',
+    rows,
+    rowKey: (c) => c.id,
+    empty: html`<p class="muted none">None is on record for this time.</p>`,
+    columns: [
+      ...clientColumns,
+      { name: 'Opened', kind: 'num', from: 'tablet', cell: (c) => html`<${Time} at=${openedAt(c)} />` },
+      { name: 'Closed', kind: 'num', cell: (c) => html`<${Time} at=${closedAt(c)} />` },
+      { name: 'Reason', cell: (c) => reasonText(c.reason) },
+    ],
+  });
+  return html`<section class="card flush below past-connections">
+    <header><h2>Closed connections</h2><span class="muted">Each node remembers only its latest ones</span></header>
+    ${connections}${more}
+  </section>`;
 }
 
 /**

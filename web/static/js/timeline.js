@@ -93,7 +93,7 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
     <a href=${href('/traces', { key })}>Traces</a>
     <a href=${href('/history', { key, kind: 'live', since: '' })}>Every event</a>`;
   return html`<section class="card flush timeline">
-    <header><h2>Timeline</h2><${NotGranted} />${tools}</header>
+    <header><h2>Timeline</h2>${tools}<${NotGranted} /></header>
     ${content}
     <footer>
       <span class="muted">This list shows holds, failed requests, and waits of 100 ms or more.</span>
@@ -106,7 +106,9 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
 function NotGranted() {
   const isChosen = currentPage().query.get('result') === 'not_granted';
   const toggle = () => changeParams({ result: isChosen ? '' : 'not_granted' });
-  return html`<button type="button" class="small" aria-pressed=${isChosen} onClick=${toggle}>Not granted</button>`;
+  return html`<label class="check more">
+    <input type="checkbox" checked=${isChosen} onChange=${toggle} /> Show only requests that weren’t granted
+  </label>`;
 }
 
 /** Says which holds and failed tries a timeline may lack. @param {{of: Api.Timeline, from: number}} props */

@@ -27,6 +27,9 @@ const leastSamples = 3;
 const highShare = 0.01;
 const highWait = 1000;
 
+/** Nobody is blamed for less waiting than this in total, in ms. */
+const leastWaiting = 5000;
+
 /** How many clients a program needs to have a typical one. */
 const leastCopies = 3;
 
@@ -35,6 +38,19 @@ export const failedOf = (f) => f.failed_tries + f.timeouts + f.rejected;
 
 /** @param {Api.RequestFigures} f */
 export const hasLongWaits = (f) => f.wait.p99_ms >= Math.max(highWait, f.hold.p50_ms);
+
+/**
+ * Whether waiting deserves a headline: it added up to several seconds, and requests timed out, waited long or usually queued.
+ * @param {number} ms the waiting in question
+ * @param {Api.Contention} profile @param {Api.RequestFigures} [total] of ended requests
+ */
+export function waitingMatters(ms, { waiting, from, to, known_since: known }, total) {
+  if (ms < leastWaiting) return false;
+  if (!total?.requests) return true;
+  const longest = Math.max(total.wait.max_ms, waiting.wait_ms / Math.max(1, waiting.waits));
+  const usuallyQueued = 2 * ms >= to - Math.max(from, known);
+  return total.timeouts > 0 || longest >= highWait || usuallyQueued;
+}
 
 /** Says how requests have failed. @param {Api.RequestFigures} f */
 export function failuresText({ failed_tries: tries, timeouts, rejected }) {

@@ -3,7 +3,7 @@ import { useState } from '../../vendor/hooks.mjs';
 import { html, Key, Name } from '../ui.js';
 import { keyText } from '../format.js';
 import { table } from '../parts/table.js';
-import { hasLongWaits } from './measures.js';
+import { hasLongWaits, waitingMatters } from './measures.js';
 import { clientLink, counted, linkTo, patternLink, percent, period, span, special, useFirst } from './text.js';
 
 /** How many causes the table shows at first, and how many waiting programs of each. */
@@ -50,10 +50,16 @@ function waitingCell({ wait_ms: ms, waiters }) {
 
 /** @typedef {{of: Api.Contention, pattern: string, program: string, clients: Api.RequestRow[]}} Props clients: the program's */
 
-/** Returns the causes in which the selected program held or waited. @param {Api.ProgramCause[]} causes @param {Props} props */
+/**
+ * Returns the causes in which the selected program held or waited, each with its share among them.
+ * @param {Api.ProgramCause[]} causes @param {Props} props
+ */
 function concerning(causes, { program, clients }) {
+  if (!program) return causes;
   const names = new Set([program, ...clients.map((row) => row.client)]);
-  return causes.filter(({ holder, waiters }) => !program || names.has(holder) || waiters.includes(program));
+  const own = causes.filter(({ holder, waiters }) => names.has(holder) || waiters.includes(program));
+  const whole = own.reduce((sum, row) => sum + row.wait_ms, 0);
+  return own.map((row) => ({ ...row, share: whole > 0 ? row.wait_ms / whole : 0 }));
 }
 
 /**
@@ -63,9 +69,12 @@ function concerning(causes, { program, clients }) {
 function largestCause(causes, props) {
   const [ofPattern] = concerning(causes, props);
   const [ofProgram] = concerning(props.of.programs ?? causes, props);
-  const saysMore = ofPattern && ofProgram && !ofProgram.pattern && 2 * ofPattern.share > ofProgram.share;
+  const saysMore = ofPattern && ofProgram && !ofProgram.pattern && 2 * ofPattern.wait_ms > ofProgram.wait_ms;
   return saysMore ? ofPattern : ofProgram;
 }
+
+/** @param {Api.Contention} profile */
+const countedPeriod = ({ from, to, known_since: known }) => period({ from: Math.max(from, known), to });
 
 /**
  * Some waiting is normal. So a program's page leads with it only after timeouts, or after long waits for anything but itself.
@@ -75,12 +84,17 @@ export function TopCause(props) {
   const { of: profile, program, pattern, clients, total } = props;
   const top = profile.causes ? largestCause(profile.causes, props) : profile.top;
   if (!top) return null;
+  const ms = 'wait_ms' in top ? Number(top.wait_ms) : top.share * profile.waiting.wait_ms;
+  if (!waitingMatters(ms, profile, total)) return null;
 
   const isItself = top.holder === program || clients.some((row) => row.client === top.holder);
   const isNormal = total?.timeouts === 0 && (isItself || !hasLongWaits(total));
   if (program && isNormal) return null;
-  const all = program ? 'all waiting on the server' : 'all waiting';
-  return html`<p class="sentence">${sentence(top, pattern ? 'the waiting for these keys' : all)}</p>`;
+  const all = pattern ? 'the waiting for these keys' : 'all waiting';
+  return html`<p>
+    <span class="sentence">${sentence(top, program ? 'the waiting on this page' : all)}</span>${' '}
+    <span class="muted">Those waits add up to ${span(ms)}, from ${countedPeriod(profile)}.</span>
+  </p>`;
 }
 
 /** @param {Props} props */
@@ -115,10 +129,9 @@ export function Waiting(props) {
   const toggle = html`<button type="button" class="small more" onClick=${() => setSplit(!isSplit)}>
     ${isSplit ? 'Group by program' : 'Split by key'}
   </button>`;
-  const known = period({ from: Math.max(profile.from, profile.known_since), to: profile.to });
   return html`<section class="card flush blame">
     <header>
-      <h2>Who caused the waiting</h2><span class="muted">${known}, without standbys</span>
+      <h2>Who caused the waiting</h2><span class="muted">${countedPeriod(profile)}, without standbys</span>
       ${byPattern.length > byProgram.length && toggle}
     </header>
     ${list}${more}

@@ -10,9 +10,10 @@ import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { When } from '../problems/row.js';
-import { breaksOf, hasLongHold, isUnusual, lengthOf, settingText, settingsOf, usualHold } from './unusual.js';
+import { breaksOf, isUnusual, lengthOf, longHolds, peakClient, settingText, settingsOf, usualHold } from './unusual.js';
 
-/** @typedef {{subject: Content, facts: Content, seen: Api.HoldTally, times: Content, tone?: string}} Line */
+/** @typedef {Pick<Api.HoldTally, 'chart' | 'client' | 'clients'>} Seen */
+/** @typedef {{subject: Content, facts: Content, seen: Seen, times: Content, tone?: string}} Line */
 
 /** How often a summary is requested, in ms. The server reads every hold for it, so a large one is requested less often. */
 const interval = 5000;
@@ -37,8 +38,8 @@ export function useHolds(subject) {
 /** @param {{from_ms: number, to_ms: number}} span */
 const spanText = (span) => [...new Set([time(span.from_ms), time(span.to_ms)])].join(' to ');
 
-/** @param {Api.HoldRow} row @param {Api.Holds} summary */
-function timesOf(row, summary) {
+/** Says when the holds began and ended. @param {Api.HoldRow | Api.HoldClient} row @param {Api.Holds} summary */
+export function timesOf(row, summary) {
   const { holds } = row;
   if (holds.count === 0) return null;
   const { began, paused, stopped } = breaksOf(row, summary);
@@ -65,19 +66,48 @@ function errorLine(errors) {
   };
 }
 
-/** @param {Api.HoldRow} row @returns {Line} */
-function longHoldLine(row) {
-  const { longest, longest_source: source } = row;
+/**
+ * Charts some times in the same way as their row.
+ * @param {{from_ms: number, to_ms: number, client: string}[]} spans @param {Api.HoldRow} row @param {Api.Holds} summary
+ * @returns {Seen}
+ */
+function seenOf(spans, { holds }, summary) {
+  const step = lengthOf(summary) / holds.chart.length;
+  const starts = holds.chart.map((_, i) => summary.from_ms + i * step);
+  const chart = starts.map((start) => spans.filter((one) => one.from_ms < start + step && one.to_ms >= start).length);
+  return { chart, client: spans[0].client, clients: new Set(spans.map((one) => one.client)).size };
+}
+
+/** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
+function longHoldLines(row, summary) {
+  const holds = longHolds(row);
+  if (holds.length === 0) return [];
+  const [longest] = holds;
+  const [most, least] = [longest, holds[holds.length - 1]].map((hold) => duration(lengthOf(hold)));
+  const number = `${holds.length === row.longest.length ? 'at least ' : ''}${holds.length}`;
+  const lengths = holds.length > 1 && `${[...new Set([least, most])].join(' to ')}, `;
+  const title = holds.length === 1 ? `longest hold ${most}` : `${number} long holds`;
+  const on = holds.every(({ key }) => key === longest.key) ? 'on' : 'the longest on';
   const link = evidenceLink('/key', { key: longest.key }, longest.from_ms, longest.to_ms);
-  const where = source ? `Acquired in ${keyText(source)}. ` : '';
-  return {
-    subject: html`<mark>longest hold ${duration(lengthOf(longest))}</mark>`,
-    facts: html`on <a href=${link}><${Key} of=${longest.key} link=${false} whole /></a>
-      <div class="muted detail">${where}The others averaged ${duration(usualHold(row))}.</div>`,
-    seen: longest,
-    times: spanText(longest),
-    tone: 'warn',
-  };
+  const acquired = holds.every(({ source }) => source === longest.source) ? 'Acquired' : 'The longest was acquired';
+  const where = longest.source ? `${acquired} in ${keyText(longest.source)}. ` : '';
+  const facts = html`${lengths}${on} <a href=${link}><${Key} of=${longest.key} link=${false} whole /></a>
+    <div class="muted detail">${where}The others averaged ${duration(usualHold(row, holds))}.</div>`;
+  const ends = holds.flatMap((hold) => [hold.from_ms, hold.to_ms]);
+  const times = spanText({ from_ms: Math.min(...ends), to_ms: Math.max(...ends) });
+  return [{ subject: html`<mark>${title}</mark>`, facts, seen: seenOf(holds, row, summary), times, tone: 'warn' }];
+}
+
+/** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
+function peakLines(row, summary) {
+  const client = peakClient(row);
+  if (!client) return [];
+  const { peak, holds, most_at_once: most } = client;
+  const subject = html`<b>${count(most)} held at once</b>`;
+  const seen = seenOf([{ ...peak, client: holds.client }], row, summary);
+  return [
+    { subject, facts: `by one client, for ${duration(lengthOf(peak))}`, seen, times: spanText(peak), tone: 'plain' },
+  ];
 }
 
 /**
@@ -101,7 +131,8 @@ function linesOf(row, summary, subject) {
   return [
     { subject, facts, seen: row.holds, times: timesOf(row, summary) },
     ...errors,
-    ...(hasLongHold(row) ? [longHoldLine(row)] : []),
+    ...longHoldLines(row, summary),
+    ...peakLines(row, summary),
     ...differing.map((one) => settingLine(one, differing)),
   ];
 }

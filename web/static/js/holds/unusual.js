@@ -13,12 +13,16 @@ const holdFactor = 15;
 /** With fewer holds than this, it isn't known what is usual. */
 const leastHolds = 10;
 
+/** A client's simultaneous holds are listed if there were this many for this long, in ms. */
+const leastAtOnce = 3;
+const leastPeak = 10000;
+
 /** @param {{from_ms: number, to_ms: number}} span */
 export const lengthOf = (span) => span.to_ms - span.from_ms;
 
 /**
  * Says whether a row's holds began late, had a break, or stopped early. Time that the records lack doesn't count.
- * @param {Api.HoldRow} row @param {Api.Holds} summary
+ * @param {Api.HoldRow | Api.HoldClient} row @param {Api.Holds} summary
  */
 export function breaksOf({ holds, longest_break: longest, second_break_ms: usual }, summary) {
   /** @param {number} from @param {number} to @param {number} other the break to compare with */
@@ -36,12 +40,60 @@ export function breaksOf({ holds, longest_break: longest, second_break_ms: usual
   };
 }
 
-/** Returns the average length of a row's holds without the longest, in ms. @param {Api.HoldRow} row */
-export const usualHold = (row) => (row.held_ms - lengthOf(row.longest)) / (row.holds.count - 1);
+/**
+ * Returns the times in which fewer clients held a row's keys than before and after. Each begins when a regular client
+ * stopped, and ends when it resumed or another one began.
+ * @param {Api.HoldRow} row @param {Api.Holds} summary
+ */
+export function dipsOf({ holds, by_client: clients }, summary) {
+  if (clients.length < holds.clients) return [];
+  const spans = clients.flatMap((client) => activeSpans(client, summary));
+  return spans.flatMap(({ to: stop, holdCount, usualBreak }) => {
+    const next = Math.min(...spans.map(({ from }) => from).filter((from) => from > stop));
+    const during = spans.filter(({ from, to }) => from < next && to > stop).length;
+    // Old and new clients overlap briefly during a rollout, so those that had only just begun don't count.
+    const before = spans.filter(({ from, to }) => from <= stop - leastBreak && to >= stop - usualBreak).length;
+    const after = spans.filter(({ from, to }) => from <= next + leastBreak && to >= next).length;
+    const isKnown = next < summary.to_ms && !summary.gaps?.some((gap) => gap.from_ms < next && gap.to_ms > stop);
+    const isLong = holdCount >= leastHolds && next - stop >= Math.max(leastBreak, breakFactor * usualBreak);
+    const isDip = isKnown && isLong && during > 0 && during < before && after >= before;
+    return isDip ? { from_ms: stop, to_ms: next, during, before } : [];
+  });
+}
 
-/** @param {Api.HoldRow} row */
-export function hasLongHold(row) {
-  return row.holds.count >= leastHolds && lengthOf(row.longest) >= Math.max(leastLongHold, holdFactor * usualHold(row));
+/** Splits a client's active time at an unusual break. @param {Api.HoldClient} of @param {Api.Holds} summary */
+function activeSpans(of, summary) {
+  const { holds, longest_break: pause } = of;
+  const whole = { holdCount: holds.count, from: holds.from_ms, to: holds.to_ms, usualBreak: of.second_break_ms };
+  if (!breaksOf(of, summary).paused) return [{ ...whole, usualBreak: lengthOf(pause) }];
+  return [
+    { ...whole, to: pause.from_ms },
+    { ...whole, from: pause.to_ms },
+  ];
+}
+
+/** Returns the client that held the most of a row's locks at once, unless they were few or brief. @param {Api.HoldRow} row */
+export function peakClient(row) {
+  const lasting = row.by_client.filter((one) => one.most_at_once >= leastAtOnce && lengthOf(one.peak) >= leastPeak);
+  return lasting.sort((a, b) => b.most_at_once - a.most_at_once).at(0);
+}
+
+/** Returns the average length of a row's other holds, in ms. @param {Api.HoldRow} row @param {Api.RankedHold[]} except */
+export function usualHold(row, except) {
+  return except.reduce((rest, hold) => rest - lengthOf(hold), row.held_ms) / (row.holds.count - except.length);
+}
+
+/** Returns the holds that were much longer than the rest, the longest first. @param {Api.HoldRow} row */
+export function longHolds(row) {
+  const last = row.longest.findLastIndex((hold, i) => {
+    const usual = usualHold(row, row.longest.slice(0, i + 1));
+    return row.holds.count - i >= leastHolds && lengthOf(hold) >= Math.max(leastLongHold, holdFactor * usual);
+  });
+  const long = row.longest.slice(0, last + 1);
+  // If holders took turns and the first held long, the short holds may be the unusual ones, as when a leader keeps restarting.
+  const tookTurns = row.held_ms <= lengthOf(row.holds);
+  const beganLong = long.some((hold) => hold.from_ms === row.holds.from_ms);
+  return tookTurns && beganLong ? [] : long;
 }
 
 /** @param {Api.HoldSetting} setting */
@@ -68,11 +120,12 @@ export function settingsOf({ settings }) {
 /** @param {Api.HoldRow} row @param {Api.Holds} summary */
 export function isUnusual(row, summary) {
   const hasBreak = Object.values(breaksOf(row, summary)).includes(true);
-  return hasBreak || hasLongHold(row) || row.errors.count > 0 || settingsOf(row).differing.length > 0;
+  return hasBreak || longHolds(row).length > 0 || row.errors.count > 0 || settingsOf(row).differing.length > 0;
 }
 
-/** Whether holds ended with errors, or were acquired with different slots or modes. @param {Api.Holds | null} summary */
-export function hasErrorsOrMixedSlots(summary) {
+/** Whether holds ended with errors, had different slots or modes, or several were long. @param {Api.Holds | null} summary */
+export function showsMoreThanChart(summary) {
+  if (summary?.rows.some((row) => longHolds(row).length > 1)) return true;
   const slots = summary?.rows.flatMap((row) => row.settings).filter(({ name }) => name === 'slots');
   return errorsIn(summary) > 0 || new Set(slots?.map(settingText)).size > 1;
 }

@@ -44,6 +44,11 @@ export function Track({ turns, spans, scale, chosen }) {
   const waits = barsOf(scale, parts.wait);
   // If a client waits while it also holds, for example with several threads, its waits move below its holds.
   const waitTop = overlap(waits, holds) ? (height + holdHeight) / 2 + 1 : (height - waitHeight) / 2;
+  // Its crosses move there too, so that they don't cover the texts on the holds.
+  const crossesHold = times.refused.some((time) =>
+    holds.some(([left, right]) => left < xOf(scale, time) && xOf(scale, time) < right),
+  );
+  const refusedY = crossesHold ? height - 5 : height / 2;
   const thin = (/** @type {Span} */ bar) => rectangle(bar, waitTop, Math.min(waitHeight, height - waitTop - 3));
   const thick = (/** @type {Span} */ bar) => rectangle(bar, (height - holdHeight) / 2, holdHeight);
   const marks = (/** @type {keyof typeof times} */ name, /** @type {(x: number) => string} */ shape) =>
@@ -54,7 +59,8 @@ export function Track({ turns, spans, scale, chosen }) {
     ${lateTexts(scale, parts.late)}
     ${marks('unfinished', arrow)}${path('lease', barsOf(scale, parts.lease), thick)}${path('hold', holds, thick)}
     ${marks('renewal', notch)}${holdTexts(scale, parts.hold)}${leaseText(scale, parts.lease)}
-    ${marks('refused', (x) => cross(x, 4))}${marks('expired', (x) => cross(x, 6))}${marks('forced', diamond)}
+    ${marks('refused', (x) => cross(x, refusedY, 4))}
+    ${marks('expired', (x) => cross(x, height / 2, 6))}${marks('forced', diamond)}
     ${chosen && outline(scale, spans(chosen))}
   </svg>`;
 }
@@ -128,10 +134,10 @@ function notch(x) {
   return `M${x.toFixed(1)} ${(height + holdHeight) / 2 - 5}l3 5h-6z`;
 }
 
-/** @param {number} x @param {number} radius */
-function cross(x, radius) {
+/** @param {number} x @param {number} y @param {number} radius */
+function cross(x, y, radius) {
   const size = 2 * radius;
-  return `M${(x - radius).toFixed(1)} ${height / 2 - radius}l${size} ${size}m0 -${size}l-${size} ${size}`;
+  return `M${(x - radius).toFixed(1)} ${y - radius}l${size} ${size}m0 -${size}l-${size} ${size}`;
 }
 
 /** @param {number} x */

@@ -12,7 +12,7 @@ import { HoldsCard } from '../holds/card.js';
 import { Problems } from '../problems/list.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
-import { Open, UnknownNodes, useAllNodes } from '../connections.js';
+import { Open, PastConnections, UnknownNodes, useAllNodes } from '../connections.js';
 
 export function ClientPage() {
   const name = currentPage().query.get('name') ?? '';
@@ -28,14 +28,20 @@ export function ClientPage() {
   const timeline = useTimeline({ client: name }, useTimelineRange(data ? idleTime(data) : 0));
   const hasPileUps = !currentPage().query.has('result');
   const mayRelease = data?.held.some((row) => mayOperate(row.key));
+  const present = answered(
+    answer,
+    (d) => html`<div class="grid">${held(d.held, answer.at)}${waiting(d.waiting)}</div>`,
+  );
   const head = html`<${Name} of=${name} whole />`;
   return html`<${Title} title=${keyText(name)} head=${head} question="Its locks, waits and connections">
       ${mayRelease && html`<${ReleaseAllButton} of=${{ client: name }} onDone=${answer.reload} />`}
     </${Title}>
     <div class="leading"><${Problems} program=${name} /><${HoldsCard} of=${timeline.holds} by="pattern" /></div>
     ${hasPileUps && html`<${ClientWaits} of=${timeline} name=${name} />`}
-    ${answered(answer, (d) => html`<div class="grid">${held(d.held, answer.at)}${waiting(d.waiting)}</div>`)}
+    ${timeline.isCurrent && present}
     <div class="grid below"><${TimelineList} of=${timeline} /></div>
+    <${PastConnections} client=${name} range=${timeline.range} />
+    ${!timeline.isCurrent && html`<div class="below">${present}</div>`}
     ${data && html`<${Connections} of=${data} onAct=${openDialog} />`}
     ${dialog}`;
 }
@@ -64,7 +70,7 @@ function held(rows, at) {
     ],
   });
   return html`<section class="card flush span-6">
-    <header><h2>Holds</h2><span class="muted">${some(rows.length, 'lock')}</span></header>
+    <header><h2>Holds now</h2><span class="muted">${some(rows.length, 'lock')}</span></header>
     ${list}
   </section>`;
 }
@@ -90,14 +96,14 @@ function waiting(rows) {
     ],
   });
   return html`<section class="card flush span-6">
-    <header><h2>Waits for</h2><span class="muted">${some(rows.length, 'acquire')}</span></header>
+    <header><h2>Waiting now</h2><span class="muted">${some(rows.length, 'acquire')}</span></header>
     ${list}
   </section>`;
 }
 
 /** @param {{of: Api.Client, onAct: (action: import('../dialog.js').Action) => void}} props */
 function Connections({ of: { connections, addresses, tokens, nodes }, onAct }) {
-  const none = nodes?.some(({ error }) => error) ? 'No known connections' : 'Not connected';
+  const none = nodes?.some(({ error }) => error) ? 'No known connections' : 'Not connected now';
   const named = tokens.filter(Boolean);
   const summary = [
     some(connections.length, 'connection'),
@@ -105,7 +111,7 @@ function Connections({ of: { connections, addresses, tokens, nodes }, onAct }) {
     named.length > 0 && `client token ${named.join(', ')}`,
   ];
   return html`<section class="card flush below">
-    <header><h2>Connections</h2><span class="muted">${summary.filter(Boolean).join(', ')}</span></header>
+    <header><h2>Connections now</h2><span class="muted">${summary.filter(Boolean).join(', ')}</span></header>
     <${Open} list=${connections} empty=${html`<${Empty} title=${none} />`} onAct=${onAct} />
     <${UnknownNodes} of=${nodes} />
   </section>`;

@@ -69,9 +69,10 @@ function largest(clients, what, use) {
 function LastFailure({ of: failures }) {
   const [last] = failures.toSorted((a, b) => b.to_ms - a.to_ms);
   const attempts = failures.reduce((sum, failure) => sum + failure.count, 0);
+  const first = Math.min(...failures.map((failure) => failure.from_ms));
   const who = last.client || last.host;
   return html`<p>
-    <a class="late" href=${href('/clients', { show: 'failures' })}>${counted(attempts, 'connection')} failed</a>, most
-    ${` recently at ${time(last.to_ms)}`}${who && ` from ${keyText(who)}`}: ${reasonText(last.reason)}.
+    <a class="late" href=${href('/clients', { show: 'failures' })}>${counted(attempts, 'connection')} failed</a>
+    ${` since ${time(first)}, most recently at ${time(last.to_ms)}`}${who && ` from ${keyText(who)}`}: ${reasonText(last.reason)}.
   </p>`;
 }

@@ -12,7 +12,7 @@ import { mayOperate } from '../team.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { pastEvent } from '../history/entry.js';
 import { HoldsCard } from '../holds/card.js';
-import { hasErrorsOrMixedSlots } from '../holds/unusual.js';
+import { showsMoreThanChart } from '../holds/unusual.js';
 import { LanesCard } from '../lanes/card.js';
 import { useRecording } from '../lanes/record.js';
 import { rangeText } from '../parts/range.js';
@@ -68,7 +68,7 @@ export function KeyPage() {
   const recording = useRecording(key, answer, timeline.paged.polled);
   const listed = html`<span class="muted">${rangeText(range, Date.now())}</span>`;
   const usage = html`<${HoldsCard} of=${timeline.holds} by="program" ofKey />`;
-  const leadsWithUsage = hasErrorsOrMixedSlots(timeline.holds.data);
+  const leadsWithUsage = showsMoreThanChart(timeline.holds.data);
   const hasOneHolder = data?.row.held && !data.row.holders;
   const mayRelease = hasOneHolder && mayOperate(key);
   const mayEndCooldown = data && Boolean(data.row.cooldown_ms) && mayOperate(key);

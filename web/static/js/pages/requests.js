@@ -7,13 +7,14 @@ import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { fixedParams, parseIncident, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { HoldsCard, useHolds } from '../holds/card.js';
+import { FewerClients } from '../holds/fewer-clients.js';
 import { errorsIn } from '../holds/unusual.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
 import { failedOf, othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
-import { counted, linkTo, patternLink, programName } from '../contention/text.js';
+import { counted, linkTo, patternLink, period, programName } from '../contention/text.js';
 import { TopCause, Waiting } from '../contention/waiting.js';
 
 /** @typedef {{pattern: string, program: string}} Selection */
@@ -31,7 +32,8 @@ export function Requests() {
   const report = requests.data;
   const pattern = report?.pattern ?? asked;
   const waiting = useApi('/contention', { ...query, pattern }, every);
-  const holds = useHolds(pattern || program ? { ...mineParameter(), match: pattern, program } : null);
+  const subject = pattern || program ? { ...mineParameter(), match: pattern, program } : null;
+  const holds = useHolds(subject);
 
   const hasOlderLeader = requests.problem?.status === 404 || requests.problem?.message === 'program needs a pattern';
   const counts = hasOlderLeader
@@ -47,6 +49,7 @@ export function Requests() {
       ${(pattern || program) && html`<${Path} pattern=${pattern} program=${program} />`}
       <div class="conclusion">
         ${causes && html`<${TopCause} ...${causes} total=${report?.total} />`}
+        ${subject && html`<${FewerClients} of=${holds.data} subject=${subject} />`}
         ${report && html`<${Outcomes} of=${report} errors=${errorsIn(holds.data)} /><${Coverage} of=${report} asked=${asked} />`}
       </div>
       ${counts}
@@ -93,6 +96,8 @@ function Outcomes({ of: report, errors }) {
   const why = blocker?.holder && html`, mostly because <b>${programName(blocker.holder)}</b> held the lock`;
   const requests = counted(total.requests, 'request');
   const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}${why}.`;
+  const range = pageRange();
+  const isWider = !range.since && (report.from < range.from || report.to > range.to);
   const except = total.skipped > 0 ? ', apart from skipped requests' : '';
   const others = othersText(total);
   const grants = others
@@ -104,6 +109,7 @@ function Outcomes({ of: report, errors }) {
     ${others && ` Others ended without the lock: ${others}.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
     ${total.wait.max_ms > 0 && ` The longest wait took ${span(total.wait.max_ms)}${except}.`}
+    ${isWider && html` <span class="muted">Requests are counted from ${period(report)}.</span>`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
   </p>`;
 }
@@ -120,15 +126,15 @@ function Coverage({ of: { pattern = '', wider = [] }, asked }) {
 
 /**
  * Compares the clients during the shaded incident, if there is one, because the time around it would hide a slow client.
- * @param {Selection & {of: Api.Requests, q: string}} props
+ * @param {Selection & {of: Api.Requests, holds: Api.Holds | null, q: string}} props
  */
-function Clients({ of: report, pattern, program, q }) {
+function Clients({ of: report, holds, pattern, program, q }) {
   const incident = parseIncident(currentPage().query);
   const isInRange = incident && report.from < incident.from && incident.from < Math.min(incident.to, report.to);
   const query = isInRange ? { ...fixedParams(incident.from, incident.to), ...mineParameter(), pattern, program } : null;
   const during = useApi('/contention/requests', query, 0).data;
-  if (!isInRange || !during?.total.requests) return html`<${ClientRows} of=${report} q=${q} />`;
-  return html`<${ClientRows} of=${during} q=${q} title="Clients during the incident" />`;
+  if (!isInRange || !during?.total.requests) return html`<${ClientRows} of=${report} holds=${holds} q=${q} />`;
+  return html`<${ClientRows} of=${during} holds=${holds} q=${q} title="Clients during the incident" />`;
 }
 
 /** @param {Selection & {of: Api.Requests, holds: ReturnType<typeof useHolds>, q: string}} props */
@@ -143,6 +149,6 @@ function Counts({ of: report, holds, pattern, program, q }) {
   if (!pattern && !program) return html`${programs}${charts}${problems}`;
   return html`${problems}<${HoldsCard} of=${holds} by=${program ? 'pattern' : 'program'} />${charts}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
-    <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />
+    <${Clients} of=${report} holds=${holds.data} pattern=${pattern} program=${program} q=${q} />
     <div class="pair"><${BusiestKeys} of=${report.keys} /><${Blockers} of=${report.blockers} /></div>`;
 }

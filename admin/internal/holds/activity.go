@@ -1,0 +1,49 @@
+package holds
+
+import "slices"
+
+// Activity says when a program or one of its clients held locks.
+type Activity struct {
+	Holds Tally `json:"holds"`
+	Break Span  `json:"longest_break"`
+	Usual int64 `json:"second_break_ms"`
+}
+
+func (a *Activity) add(u *use) {
+	if a.Holds.Count > 0 {
+		a.addBreak(Span{u.To, a.Holds.From})
+	}
+	a.Holds.add(u)
+}
+
+func (a *Activity) addBreak(idle Span) {
+	if idle.length() > a.Break.length() {
+		a.Break, idle = idle, a.Break
+	}
+	a.Usual = max(a.Usual, idle.length())
+}
+
+// Client describes one client's part of a row.
+type Client struct {
+	Activity
+	MostAtOnce int  `json:"most_at_once"`
+	Peak       Span `json:"peak"` // the longest time with that many holds
+
+	starts []int64 // sorted; of the holds that were in progress when the last added one ended
+}
+
+func (c *Client) add(u *use) {
+	c.Activity.add(u)
+
+	inProgress, _ := slices.BinarySearch(c.starts, u.To)
+	c.starts = c.starts[:min(inProgress, maxNames-1)]
+	place, _ := slices.BinarySearch(c.starts, u.From)
+	c.starts = slices.Insert(c.starts, place, u.From)
+
+	atOnce := len(c.starts)
+	together := Span{c.starts[atOnce-1], u.To}
+	isLongerPeak := atOnce == c.MostAtOnce && together.length() > c.Peak.length()
+	if atOnce > c.MostAtOnce || isLongerPeak {
+		c.MostAtOnce, c.Peak = atOnce, together
+	}
+}

@@ -1,0 +1,48 @@
+package holds
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+)
+
+func addHold(s *Summary, pod int, held Span) {
+	client := fmt.Sprintf("ingest-%d app[1]", pod)
+	s.Add(&history.Event{Kind: events.Released, Key: "part-1", Client: client, At: 1000 * held.To, Held: held.length()})
+}
+
+func TestEachClientHasItsOwnTimesAndSimultaneousHolds(t *testing.T) {
+	s := NewSummary(Span{0, 100}, nil)
+	addHold(s, 0, Span{0, 90})
+	addHold(s, 0, Span{40, 80})
+	addHold(s, 0, Span{45, 70})
+	addHold(s, 1, Span{20, 30})
+	addHold(s, 1, Span{10, 20})
+	addHold(s, 0, Span{5, 15})
+
+	clients := s.Rows()[0].Clients
+	if c := clients[0]; c.MostAtOnce != 3 || c.Peak != (Span{45, 70}) {
+		t.Errorf("overlapping holds: got %d at once in %v", c.MostAtOnce, c.Peak)
+	}
+	if c := clients[1]; c.MostAtOnce != 1 || c.Holds.Span != (Span{10, 30}) {
+		t.Errorf("consecutive holds: got %d at once, from first to last %v", c.MostAtOnce, c.Holds.Span)
+	}
+}
+
+func TestARowLimitsItsClientsAndLongestHolds(t *testing.T) {
+	s := NewSummary(Span{0, 100}, nil)
+	for pod := range 50 {
+		addHold(s, pod, Span{int64(7 * pod % 50), 100})
+	}
+	row := s.Rows()[0]
+	if row.Holds.Clients != 50 || len(row.Clients) != maxClients || len(row.Longest) != maxLongest {
+		t.Fatalf("got %d of %d clients, and %d holds", len(row.Clients), row.Holds.Clients, len(row.Longest))
+	}
+	for i, h := range row.Longest {
+		if h.From != int64(i) {
+			t.Errorf("place %d: got %v", i, h.Span)
+		}
+	}
+}
