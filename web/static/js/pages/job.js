@@ -166,7 +166,7 @@ function NoRuns({ of: job }) {
 
 /** @param {{of: Api.Job, onChanged: () => void}} props */
 function Settings({ of: job, onChanged }) {
-  const lock = html`none, so it always runs. To run it on one host, use <code>ticketing crontab wrap --install --lock</code>.`;
+  const lock = html`none, so it always runs. Use <code>ticketing crontab wrap --install --lock</code> to run it on one host.`;
   const facts = [...runFacts(job), ['Lock', job.watched && lock], ...scheduleFacts(job), ...alertFacts(job)];
   return html`<section class="card job-facts">
     <${Facts} of=${facts} />
