@@ -167,7 +167,7 @@ func TestAnOverlapEndsWhenTheWorkDid(t *testing.T) {
 		"just too late":              {0, []events.Details{{Idle: 9_999}}, true, "up to 1 ms without the lock"},
 		"before the next holder":     {5 * time.Second, []events.Details{{Idle: 6000}}, false, "No conflicting holder"},
 		"copies that were held up":   {0, []events.Details{{Idle: 1}, {Idle: 10_800}, {Idle: 5000}}, false, "nothing overlapped"},
-		"resends that prove nothing": {0, append(make([]events.Details, copiesMax), events.Details{Idle: 10_800}), false, "nothing overlapped"},
+		"resends that prove nothing": {0, append(make([]events.Details, copiesMax), events.Details{Idle: 10_800}), false, "stopped"},
 		"still running":              {12 * time.Second, []events.Details{running}, true, "may still have been running"},
 		"no longer running":          {12 * time.Second, []events.Details{running, {Idle: 1}}, false, "No conflicting holder"},
 	} {

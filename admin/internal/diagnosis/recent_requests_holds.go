@@ -70,7 +70,8 @@ func silenceStory(ofPattern, ofProgram []*hold, c requests.Change) string {
 	if len(silent) == 0 || from >= to {
 		return ""
 	}
-	text := "\n" + recent.List(namesIn(silent, clientOfHold)) + " released no more of these locks. The last key was " + lastOf(silent).Key + "."
+	text := "\n" + recent.List(namesIn(silent, clientOfHold)) + " released no more of these locks."
+	text += " The last key was " + lastOf(silent).Key + "."
 	if rest := endedIn(ofProgram, from, to); len(rest) > 0 {
 		return text + " Meanwhile, " + recent.List(namesIn(rest, clientOfHold)) + " used " + recent.List(namesIn(rest, patternOfHold)) + "."
 	}
