@@ -95,11 +95,7 @@ func slotsStory(all []*hold, span recent.Occurrence, slots uint32) string {
 
 // keysStory says how many keys of a pattern the process behind a hold had for most of a wait, or returns "" if it had only one.
 func (v *review) keysStory(main *hold, wait recent.Occurrence, incident []*history.Event) string {
-	all := slices.Clone(v.holdsOfPattern[main.pattern])
-	awaited := namesIn(incident, keyOf)
-	for _, key := range awaited[:min(len(awaited), maxFactNames)] {
-		all = append(all, v.openHolds(key)...)
-	}
+	all := slices.Concat(v.holdsOfPattern[main.pattern], v.openHoldsOfFirst(namesIn(incident, keyOf)))
 	own := filtered(all, func(h *hold) bool { return h.Client == main.Client && 2*h.timeIn(wait) > wait.To-wait.From })
 	keys := len(namesIn(own, keyOfHold))
 	if keys <= 1 {

@@ -109,3 +109,15 @@ func TestAnAbandonedLockDoesNotReadAsASuccess(t *testing.T) {
 	p.Lost.Events = append(p.Lost.Events, silent)
 	wantRows(t, p, "!Locks expired: One of them: "+story)
 }
+
+func TestALockThatIsStillHeldHasNotBeenDropped(t *testing.T) {
+	p := newHour()
+	p.work("web-1 shop[1]", 0, 600, func(_ int, h *history.Hold) { h.Key = "leader" })
+	p.work("web-1 shop[1]", 0, 600, nil)
+	p.work("web-2 shop[1]", 600, 900, nil)
+	wantRows(t, p, "Not used by new clients")
+	p.HoldersOf = func(string) []history.Holding {
+		return []history.Holding{{Holder: history.Holder{Client: "web-2 shop[1]"}}}
+	}
+	wantRows(t, p)
+}

@@ -79,6 +79,14 @@ func (v *review) openHolds(key string) (list []*hold) {
 	return list
 }
 
+// openHoldsOfFirst returns the current holds of the first maxFactNames keys.
+func (v *review) openHoldsOfFirst(keys []string) (list []*hold) {
+	for _, key := range keys[:min(len(keys), maxFactNames)] {
+		list = append(list, v.openHolds(key)...)
+	}
+	return list
+}
+
 // addHolds adds what only the individual holds show.
 func (v *review) addHolds() {
 	if since := v.past.HoldsSince; since > v.From {
@@ -95,7 +103,7 @@ func (v *review) addHolds() {
 		}
 	}
 	for _, list := range v.holdsOfProgram {
-		facts = append(facts, droppedKeyFacts(list)...)
+		facts = append(facts, v.droppedKeyFacts(list)...)
 		facts = append(facts, v.settingFacts(list)...)
 	}
 	v.addNewest(append(facts, v.spellingFacts()...))

@@ -21,7 +21,7 @@ const (
 type keyChange struct{ dropped, added string }
 
 // droppedKeyFacts reports the patterns that a program used steadily, but that its new processes don't use.
-func droppedKeyFacts(all []*hold) (facts []recent.Fact) {
+func (v *review) droppedKeyFacts(all []*hold) (facts []recent.Fact) {
 	byPattern := groupBy(all, patternOfHold)
 	if len(byPattern) == 1 {
 		return nil
@@ -32,7 +32,7 @@ func droppedKeyFacts(all []*hold) (facts []recent.Fact) {
 		before := endedIn(all, 0, own[0].To-1)
 		c := keyChangeOf(own, predecessors(own, before[max(0, len(before)-comparedHolds):]))
 		isRollback := isAdded[c.dropped]
-		if c.dropped == "" || isRollback {
+		if c.dropped == "" || isRollback || v.stillHolds(own[0].Client, byPattern[c.dropped]) {
 			continue
 		}
 		c.added = cmp.Or(c.added, replacements[c.dropped]) // it is new only for the first process
@@ -47,6 +47,11 @@ func droppedKeyFacts(all []*hold) (facts []recent.Fact) {
 		facts = append(facts, c.fact(list, byPattern[c.dropped]))
 	}
 	return facts
+}
+
+// stillHolds reports whether a process now holds the key of one of some holds. The journal has only the holds that have ended.
+func (v *review) stillHolds(process string, list []*hold) bool {
+	return slices.ContainsFunc(v.openHoldsOfFirst(namesIn(list, keyOfHold)), func(h *hold) bool { return h.Client == process })
 }
 
 // predecessors returns the earlier holds to compare a process with, because a program's hosts can each have their own keys. It prefers
