@@ -148,7 +148,7 @@ func (p *Past) addConflict(from, to int) {
 func TestAWrongScheduleIsDatedByItsSkippedStarts(t *testing.T) {
 	p := hourWithWrongSchedule("db sync.sh[2]")
 	p.addConflict(541, 900)
-	wantRows(t, p, `!Starts skipped: The job was started, but skipped as already done. Its --schedule was "*/5 * * * *".`,
+	wantRows(t, p, `!Starts skipped: The job was started, but skipped as already done. Its declared schedule was "*/5 * * * *".`,
 		`Schedule changed: The schedule changed from "*/5 * * * *" (UTC, on db) to "* * * * *" (UTC, on db). Changing it back counted`,
 		`Schedule changed: The schedule changed to "*/5 * * * *"`)
 	if f := RecentOf(ReviewOf(p)).Facts[0]; f.From != atSecond(240) || f.To != atSecond(480) || len(f.Occurrences) != 4 {
