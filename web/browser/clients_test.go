@@ -33,3 +33,18 @@ func TestOneLeakingPodStandsOutAmong200(t *testing.T) {
 	w.button("Close…")
 	w.awaitText("This closes the connection of web-77 shop")
 }
+
+func TestAClientsPageListsTheClosedConnectionsOfItsRange(t *testing.T) {
+	s, tokens := startSingle(t)
+	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "quant-1 forecast[7]"})
+	acquire(t, b, "model", time.Minute).Close()
+	b.Close()
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.to("/client?name=quant-1 forecast")
+	w.await("document.querySelector('.past-connections tbody .client')")
+	w.click(".timeline .check input")
+	w.await("location.hash.includes('result=not_granted')")
+	w.to("/client?name=quant-1 forecast&from=1000&to=2000")
+	w.awaitText("None is on record for this time.")
+}

@@ -88,6 +88,7 @@ func TestReasonForWait(t *testing.T) {
 	w.await("document.querySelector('.waterfall') && " + ofOne)
 	w.click(".chosen-entry .links a")
 	w.await("location.hash.startsWith('#/key?') && document.querySelector('.timeline') && " + ofOne)
+	w.await("location.hash.includes('incident=')") // or zooming in could overwrite the next address
 
 	w.to("/client?name=batch-1 reindex")
 	w.await("document.querySelector('.client-waits .caused .wait') && !document.querySelector('.client-waits .own')")
