@@ -104,7 +104,7 @@ func (f *Fact) Row(from, to int64) Row {
 	case r.Count < f.Described:
 		r.Summary = withRemark(r.Summary, fmt.Sprintf("%d of them in this range", r.Count))
 	case r.Count > f.Described:
-		r.Summary = withRemark(r.Summary, fmt.Sprintf("%d in all, with other times and programs", r.Count))
+		r.Summary = withRemark(r.Summary, fmt.Sprintf("%d in all, counting other times or programs", r.Count))
 	}
 	r.Detail = withoutRepeats(f.Detail, f.Summary)
 	return r

@@ -16,7 +16,7 @@ const (
 	turnFactor = 2
 )
 
-// waitsAround returns the waits of one incident: those that no pause of settledTime separates from a given one.
+// waitsAround returns the waits in the same incident as a given one. An incident ends when nobody has waited for settledTime.
 func waitsAround(wait *history.Event, all []*history.Event) (incident []*history.Event) {
 	byStart := func(x, y *history.Event) int { return cmp.Compare(timeOf(x).From, timeOf(y).From) }
 	var end int64
@@ -38,12 +38,16 @@ func spanOf(waits []*history.Event) recent.Occurrence {
 	return recent.Occurrence{From: f.From, To: f.To}
 }
 
+func spanOfKey(waits []*history.Event, key string) recent.Occurrence {
+	return spanOf(filtered(waits, func(e *history.Event) bool { return e.Key == key }))
+}
+
 // timeIn returns how many ms of a hold lie within a span. It is negative if the two are apart.
 func (h *hold) timeIn(span recent.Occurrence) int64 {
 	return min(h.To, span.To) - max(h.From, span.From)
 }
 
-// mainHold returns the hold that fills most of a span, or nil. A longer one that barely touches the span doesn't explain it.
+// mainHold returns the hold that overlaps a span the longest, or nil.
 func mainHold(list []*hold, span recent.Occurrence) *hold {
 	list = filtered(list, func(h *hold) bool { return h.timeIn(span) > 0 })
 	if len(list) == 0 {
@@ -63,7 +67,7 @@ func (v *review) holdersStory(wait *history.Event, incident []*history.Event) st
 	if kind := wait.Cause.Kind; kind != events.CauseHolder && kind != events.CauseQueue {
 		return ""
 	}
-	span := spanOf(groupBy(incident, keyOf)[wait.Key])
+	span := spanOfKey(incident, wait.Key)
 	all := slices.Concat(v.holdsOfKey(wait.Key), v.openHolds(wait.Key))
 	slices.SortFunc(all, shorterFirst)
 	main := mainHold(all, timeOf(wait))
@@ -96,12 +100,14 @@ func slotsStory(all []*hold, span recent.Occurrence, slots uint32) string {
 // keysStory says how many keys of a pattern the process behind a hold had for most of a wait, or returns "" if it had only one.
 func (v *review) keysStory(main *hold, wait recent.Occurrence, incident []*history.Event) string {
 	all := slices.Concat(v.holdsOfPattern[main.pattern], v.openHoldsOfFirst(namesIn(incident, keyOf)))
-	own := filtered(all, func(h *hold) bool { return h.Client == main.Client && 2*h.timeIn(wait) > wait.To-wait.From })
+	own := filtered(all, func(h *hold) bool {
+		return h.Client == main.Client && h.pattern == main.pattern && 2*h.timeIn(wait) > wait.To-wait.From
+	})
 	keys := len(namesIn(own, keyOfHold))
 	if keys <= 1 {
 		return ""
 	}
-	return fmt.Sprintf("%s held at least %d of these keys at once.", clientOfHold(main), keys)
+	return fmt.Sprintf("%s held at least %d %s keys at once.", clientOfHold(main), keys, main.pattern)
 }
 
 // turnsStory describes the holds that resemble main if they fill most of a span, or returns "". all has the shortest hold first.

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/events"
@@ -32,6 +33,7 @@ func TestARestartLoopIsNotBlamedOnOneHolder(t *testing.T) {
 	p := newHour()
 	p.held("web-5 shop[1]", "leader", 0, 600)
 	p.waited("leader", 100, 111, events.Cause{Kind: "mixed"})
+	p.waited("leader", 2000, 2011, p.held("web-5 shop[2]", "leader", 2000, 2011))
 	for i := range 6 {
 		from := 600 + 18*i
 		p.waited("leader", from+2, from+18, p.held(fmt.Sprintf("web-%d shop[%d]", i%2, i), "leader", from, from+18))
@@ -49,9 +51,29 @@ func TestAQueueIsDescribedByItsHolds(t *testing.T) {
 	wantRows(t, p, "!Long waits: 7 clients of web-* shop held the lock in turn, for 14 s each.")
 }
 
+func TestOnlySimilarExclusiveHoldsCountAsTurns(t *testing.T) {
+	p := newHour()
+	p.waited("schema", 0, 60, events.Cause{Kind: "queue"})
+	p.held("web-1 shop[1]", "schema", 0, 18)
+	p.held("web-2 shop[1]", "schema", 18, 32)
+	p.held("web-3 shop[1]", "schema", 32, 33)
+	p.held("web-4 shop[1]", "schema", 33, 45)
+	lastOf(p.Holds).Slots = 5
+	wantRows(t, p, "!Long waits: The longest wait took")
+	p.held("web-5 shop[1]", "schema", 45, 60)
+	wantRows(t, p, "!Long waits: 3 clients of web-* shop held the lock in turn, for 14 s to 18 s each.")
+	for _, cause := range []events.Cause{{Kind: "commit"}, {Kind: "queue", Writer: "db"}} {
+		p.Others.Events[0].Cause = &cause
+		wantRows(t, p, "!Long waits: The longest wait took")
+	}
+	p.waited("schema", 0, 200, events.Cause{Kind: "queue"}) // the turns explain too little of it
+	wantRows(t, p, "!Long waits: The longest wait took")
+}
+
 func TestStuckSlotsComeFirstEvenIfTheyAreStillHeld(t *testing.T) {
 	p := newHour()
 	p.work("web-1 shop[1]", 3000, 3600, func(_ int, h *history.Hold) { h.Key = "pdf" })
+	p.held("web-1 shop[1]", "pdf", 3100, 3130)
 	p.waited("pdf", 3500, 3512, events.Cause{Kind: "queue", Slots: 3})
 	wantRows(t, p, "!Long waits: The longest wait took 12 s, because all 3 slots were in use.")
 	p.held("web-1 shop[1]", "pdf", 3400, 3520)
@@ -64,10 +86,12 @@ func TestStuckSlotsComeFirstEvenIfTheyAreStillHeld(t *testing.T) {
 func TestWaitsForSeveralKeysLinkToAllAndNameTheirCommonHolder(t *testing.T) {
 	p := newHour()
 	p.held("web-1 shop[1]", "part:0", 0, 200)
+	p.held("web-1 shop[1]", "part:9", 60, 70)
+	p.held("web-2 shop[1]", "part:8", 50, 200)
 	for _, key := range []string{"part:1", "part:2"} {
 		p.waited(key, 60, 200, p.held("web-1 shop[1]", key, 50, 200))
 	}
-	wantRows(t, p, "!Long waits: web-1 shop held at least 3 of these keys at once.")
+	wantRows(t, p, "!Long waits: web-1 shop held at least 3 part:* keys at once.")
 	wantLink(t, p, "requests?incident=%d-%d&pattern=part%%3A%%2A", 60, 200)
 }
 
@@ -120,4 +144,13 @@ func TestALockThatIsStillHeldHasNotBeenDropped(t *testing.T) {
 		return []history.Holding{{Holder: history.Holder{Client: "web-2 shop[1]"}}}
 	}
 	wantRows(t, p)
+}
+
+func TestAHoldAtAnotherTimeDoesNotExplainAWait(t *testing.T) {
+	p := newHour()
+	p.held("web-1 shop[1]", "schema", 0, 5)
+	p.waited("schema", 100, 120, events.Cause{Kind: "queue"})
+	if got := ReviewOf(p).Facts[0].Detail; strings.Contains(got, longestHoldLabel) {
+		t.Errorf("got %q", got)
+	}
 }

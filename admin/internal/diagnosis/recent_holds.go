@@ -32,7 +32,7 @@ func programOfHold(h *hold) string { return h.program }
 func patternOfHold(h *hold) string { return h.pattern }
 func sourceOfHold(h *hold) string  { return h.Source }
 
-// indexHolds groups the journal's holds. Each list has the earliest end first.
+// indexHolds groups the journal's holds. Each group has the earliest end first.
 func (v *review) indexHolds() {
 	programs, patterns := map[string]string{}, map[use]string{}
 	holds := make([]hold, len(v.past.Holds))
@@ -52,7 +52,9 @@ func (v *review) indexHolds() {
 		holds[i] = hold{h, use{program, pattern}}
 		v.holds[i] = &holds[i]
 	}
-	v.holdsOfJob = groupBy(filtered(v.holds, func(h *hold) bool { return v.past.Jobs[h.Key] != nil }), keyOfHold)
+	ofJobs := filtered(v.holds, func(h *hold) bool { return v.past.Jobs[h.Key] != nil })
+	v.holdsOfJob = groupBy(ofJobs, keyOfHold)
+	v.jobStarts = slices.SortedStableFunc(slices.Values(ofJobs), func(x, y *hold) int { return cmp.Compare(x.From, y.From) })
 	v.holdsOfProgram = groupBy(v.holds, programOfHold)
 	v.holdsOfPattern = groupBy(v.holds, patternOfHold)
 }
@@ -145,9 +147,10 @@ func (v *review) mayBeLeader(h *hold) bool {
 		return true
 	}
 	slack := changeSlack.Milliseconds()
-	return slices.ContainsFunc(slices.Concat(v.holdsOfKey(h.Key), v.openHolds(h.Key)), func(other *hold) bool {
+	return slices.ContainsFunc(slices.Concat(v.holdsOfPattern[h.pattern], v.openHolds(h.Key)), func(other *hold) bool {
 		isLasting := other.Renewals > 0 || other.To == v.past.Now
-		return other != h && isLasting && other.program == h.program && other.time().Overlaps(h.From-slack, h.To+slack)
+		isPeer := other != h && other.Key == h.Key && other.program == h.program
+		return isPeer && isLasting && other.time().Overlaps(h.From-slack, h.To+slack)
 	})
 }
 

@@ -67,7 +67,7 @@ func waitStory(e *history.Event) string {
 
 // waitEvidence links to a wait's key, for as long as an incident had waits for that key.
 func waitEvidence(e *history.Event, incident []*history.Event) recent.Link {
-	return spanOf(groupBy(incident, keyOf)[e.Key]).Evidence(showHolders, "key", "key", e.Key)
+	return spanOfKey(incident, e.Key).Evidence(showHolders, "key", "key", e.Key)
 }
 
 // causeOf returns a clause that explains a wait, or "".
@@ -78,7 +78,7 @@ func causeOf(e *history.Event) string {
 	return ", because " + e.Cause.Text()
 }
 
-// rejectionTexts explains the rejections by a limit or a rule. The others are part of a leader change, or show in a job's state.
+// rejectionTexts explains the rejections by a limit or a rule. The others are part of a leader change, or an admin's action.
 var rejectionTexts = map[string]string{
 	service.RefusedAcquires.String():    "too many acquires were in progress",
 	service.RefusedKeys.String():        "too many keys were in use",
@@ -89,6 +89,12 @@ var rejectionTexts = map[string]string{
 	service.RefusedDenied.String():      "the namespace doesn't allow the client token",
 	service.RefusedLockQuota.String():   "the namespace's lock quota was reached",
 	service.RefusedWaiterQuota.String(): "the namespace's waiter quota was reached",
+	service.RefusedZone.String():        "the host's time zone differed from the job's",
+	service.RefusedClock.String():       "the server's clock disagreed with the host's, or with the job's record",
+	service.RefusedJobs.String():        "all job records were in use",
+	service.RefusedInMemory.String():    "scheduled jobs need a server that was started with --data-dir",
+	service.RefusedSchedule.String():    "the job's schedule or time zone was invalid",
+	service.RefusedLevel.String():       "the cluster's feature level was too low",
 }
 
 // addRejections adds one fact for each reason, because a limit affects all keys alike. A request that its library
@@ -109,7 +115,9 @@ func (v *review) addRejections() {
 		f.Detail = fmt.Sprintf("They were for %s, and came from %s.", keysOf(&f), clientsOf(list))
 		f.Place = reason
 		f.LinkTo("Show the history", "history", "kind", string(history.TopicRejection), "id", list[0].ID())
-		f.Links = append(f.Links, recent.Link(showLimits))
+		if list[0].Kind == events.Busy {
+			f.Links = append(f.Links, recent.Link(showLimits))
+		}
 		v.Facts = append(v.Facts, f)
 	}
 }

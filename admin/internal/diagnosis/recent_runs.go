@@ -27,6 +27,8 @@ const (
 	maxCountedTicks = 1000
 	// maxLinkedJobs limits the links to other jobs in one fact.
 	maxLinkedJobs = 3
+	// maxStartsDuring limits how many starts of other jobs are examined for one long run.
+	maxStartsDuring = 200
 )
 
 // run is a job's run that has ended. Its times are Unix times in ms.
@@ -256,13 +258,9 @@ func (v *review) addJobsDuring(f *recent.Fact, p *jobPast, long run) {
 	if p.usual == 0 {
 		return
 	}
-	startedThen := func(h *hold) bool { return long.from+p.usual < h.From && h.From < long.to }
-	var keys []string
-	for key, list := range v.holdsOfJob {
-		if key != p.Key && slices.ContainsFunc(list, startedThen) {
-			keys = append(keys, key)
-		}
-	}
+	first, _ := slices.BinarySearchFunc(v.jobStarts, long.from+p.usual+1, func(h *hold, at int64) int { return cmp.Compare(h.From, at) })
+	later := v.jobStarts[first:min(first+maxStartsDuring, len(v.jobStarts))]
+	keys := namesIn(filtered(later, func(h *hold) bool { return h.Key != p.Key && h.From < long.to }), keyOfHold)
 	if len(keys) == 0 {
 		return
 	}

@@ -157,6 +157,31 @@ func TestAWrongScheduleIsDatedByItsSkippedStarts(t *testing.T) {
 	wantRows(t, hourWithWrongSchedule("standby sync.sh[2]"), "Schedule changed", "Schedule changed")
 }
 
+func TestLosingARaceOnTheSameHostIsRoutine(t *testing.T) {
+	p := hourOfJob(nil)
+	p.SkipsOf = func(string) ([]history.Event, bool) {
+		return []history.Event{{At: 1000 * atSecond(65), Client: "db sync.sh[2]"}}, false
+	}
+	wantRows(t, p)
+}
+
+func TestOneExtraStartIsNotAProblem(t *testing.T) {
+	p := hourWithWrongSchedule("db sync.sh[2]")
+	p.From, p.To = atSecond(410), atSecond(440)
+	wantRows(t, p, "Starts skipped")
+}
+
+func TestSkippedStartsAreALowerBoundOnlyIfSomeWereDropped(t *testing.T) {
+	for _, isFull := range []bool{false, true} {
+		p := hourWithWrongSchedule("db sync.sh[2]")
+		skips, _ := p.SkipsOf("sync")
+		p.SkipsOf = func(string) ([]history.Event, bool) { return skips, isFull }
+		if f := RecentOf(ReviewOf(p)).Facts[0]; f.AtLeast != isFull {
+			t.Errorf("isFull is %v: got %+v", isFull, f)
+		}
+	}
+}
+
 func TestAPastConflictNamesOnlyACauseFromItsTime(t *testing.T) {
 	p := hourWithWrongSchedule("standby sync.sh[2]")
 	p.From = atSecond(600)

@@ -43,8 +43,9 @@ func (v *review) skipFacts(p *jobPast) []recent.Fact {
 	plans = plans[:min(len(plans), 2)] // the record doesn't say until when the older ones applied
 	if i := slices.IndexFunc(plans, func(plan lock.Plan) bool { return plan.Since.Milliseconds() <= f.To+earlyStart }); i >= 0 {
 		f.Summary += fmt.Sprintf(" Its declared schedule was %q.", plans[i].Text)
-		if other := planDueAt(slices.Delete(plans, i, i+1), f.To); other != nil {
-			f.Neutral = false
+		others := slices.Delete(plans, i, i+1)
+		if other := planDueAt(others, f.To); other != nil {
+			f.Neutral = len(times) == 1 // a start by hand can match by chance
 			f.Detail += fmt.Sprintf(" The last skipped start matches %q, which the job has also used.", other.Text)
 		}
 	}

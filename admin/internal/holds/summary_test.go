@@ -46,3 +46,23 @@ func TestARowLimitsItsClientsAndLongestHolds(t *testing.T) {
 		}
 	}
 }
+
+func TestAClientsPeakIsItsLongestTimeWithTheMostHolds(t *testing.T) {
+	s := NewSummary(Span{0, 100}, nil)
+	for _, held := range []Span{{90, 95}, {90, 95}, {70, 80}, {70, 80}, {60, 62}, {60, 62}, {0, 50}} {
+		addHold(s, 0, held)
+	}
+	if c := s.Rows()[0].Clients[0]; c.MostAtOnce != 2 || c.Peak != (Span{70, 80}) {
+		t.Errorf("got %d at once in %v", c.MostAtOnce, c.Peak)
+	}
+}
+
+func TestARowKeepsItsTwoLongestBreaks(t *testing.T) {
+	s := NewSummary(Span{0, 100}, nil)
+	for _, held := range []Span{{90, 95}, {70, 80}, {20, 30}, {10, 15}} {
+		addHold(s, 0, held)
+	}
+	if row := s.Rows()[0]; row.Break != (Span{30, 70}) || row.Usual != 10 {
+		t.Errorf("got %v and %d ms", row.Break, row.Usual)
+	}
+}
