@@ -88,7 +88,6 @@ func TestReasonForWait(t *testing.T) {
 	w.await("document.querySelector('.waterfall') && " + ofOne)
 	w.click(".chosen-entry .links a")
 	w.await("location.hash.startsWith('#/key?') && document.querySelector('.timeline') && " + ofOne)
-	w.await("location.hash.includes('incident=')") // or zooming in could overwrite the next address
 
 	w.to("/client?name=batch-1 reindex")
 	w.await("document.querySelector('.client-waits .caused .wait') && !document.querySelector('.client-waits .own')")
@@ -104,6 +103,21 @@ func TestReasonForWait(t *testing.T) {
 	w.await(ofAll + " && document.querySelector('.history-list tr[aria-current]')")
 	w.to("/key?key=shop/stock&id=granted-1")
 	w.await(headline + " === 'This entry was not found'")
+}
+
+func TestParameterChangeDoesNotUndoNavigation(t *testing.T) {
+	s, tokens := startSingle(t)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	eval[any](w, `import('./js/state.js').then(({changeParams}) => {
+		location.hash = '#/clients';
+		changeParams({since: '15m'});
+		window.reached = location.hash;
+	})`)
+	w.await("window.reached")
+	if got := eval[string](w, "window.reached"); got != "#/clients" {
+		t.Errorf("got %q", got)
+	}
 }
 
 func TestSearchFindsClientByName(t *testing.T) {

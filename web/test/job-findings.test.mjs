@@ -10,7 +10,7 @@ const run = (n, length = 4000, more = {}) =>
 const tried = (n) => event('failed_tries', n * minute + 300, { tries: { count: 1 } });
 const ordinary = [1, 2, 3, 4, 5].map((n) => run(n));
 const found = (events, range = always) =>
-  findingsOf(runsOf([], events), range).map(({ kind, runs }) => `${kind} ${runs.length}: ${runs[0].text}`);
+  findingsOf(runsOf([], events, true), range).map(({ kind, runs }) => `${kind} ${runs.length}: ${runs[0].text}`);
 
 test('a host that loses the race for a run has not skipped one', () => {
   assert.deepEqual(found([...ordinary, tried(1), tried(2)]), []);
@@ -56,7 +56,11 @@ test('a start that its own host had already done is found, and is not a time wit
   const skips = [6, 7, 8].map((n) => event('skipped', n * minute));
   const events = [...ordinary, ...skips, event('skipped', 6 * minute, { client: 'b2 sync[1]' }), run(9)];
   assert.deepEqual(found(events), ['skipped 3: skipped: the job was started, but counted as already done']);
-  assert.deepEqual(silencesOf(runsOf([], events)), []);
+  assert.deepEqual(silencesOf(runsOf([], events, true)), []);
+});
+
+test('extra starts are routine for a job without a cron schedule', () => {
+  assert.deepEqual(runsOf([], [...ordinary, event('skipped', 6 * minute)]), runsOf([], ordinary));
 });
 
 test('a run that was cut short or interrupted is not called failed', () => {

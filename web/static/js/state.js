@@ -22,7 +22,7 @@ export const rows = signal(0);
 /** Increases twice a second, to update countdowns. */
 export const tick = signal(0);
 /** @type {import('../vendor/signals.mjs').Signal<string>} */
-export const route = signal(location.hash.slice(1) || '/');
+export const route = signal(addressedRoute());
 export const notice = signal(/** @type {{text: string, bad: boolean} | null} */ (null));
 /** Why the server can't provide data. */
 export const serverProblem = signal(/** @type {Problem | null} */ (null));
@@ -165,10 +165,15 @@ export function notify(text, bad = false) {
   }, 6000);
 }
 
+/** Returns the route in the address bar. After a navigation, `route` lags behind it until the hashchange event. */
+function addressedRoute() {
+  return location.hash.slice(1) || '/';
+}
+
 let moved = false; // whether the user has changed the page in this tab
 addEventListener('hashchange', () => {
   moved = true;
-  route.value = location.hash.slice(1) || '/';
+  route.value = addressedRoute();
 });
 
 /** Goes back in the history, or to a page of the console if the user came from outside. @param {string} otherwise */
@@ -221,11 +226,13 @@ function address(path, query) {
  */
 export function replaceParams(path, query) {
   history.replaceState(null, '', address(path, query));
-  route.value = location.hash.slice(1) || '/';
+  route.value = addressedRoute();
 }
 
 /** Changes some parameters of the current page. An empty one is removed. @param {Record<string, string>} changes */
 export function changeParams(changes) {
+  const isLeaving = route.value !== addressedRoute();
+  if (isLeaving) return;
   const { path, query } = currentPage();
   replaceParams(path, { ...Object.fromEntries(query), ...changes });
 }

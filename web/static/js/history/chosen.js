@@ -4,7 +4,7 @@ import { html, Key, Name, Result, Who } from '../ui.js';
 import { count, duration, keyText, times } from '../format.js';
 import { modeOf, resultOf } from '../outcome.js';
 import { isEnd } from '../past.js';
-import { changeParams, currentPage, evidenceLink, hasRole, href, outage } from '../state.js';
+import { changeParams, currentPage, evidenceLink, hasRole, href, outage, route } from '../state.js';
 import { answered, useApi } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { usePaged } from '../parts/paged.js';
@@ -88,8 +88,9 @@ export function Chosen({ id, lockKey = '' }) {
 
   const card = useRef(/** @type {HTMLElement | null} */ (null));
   useEffect(() => card.current?.focus(), []);
+  const renderedRoute = route.value; // the user may navigate before the effect runs
   useEffect(() => {
-    if (entry) reveal(entry.event);
+    if (entry && route.value === renderedRoute) reveal(entry.event);
   }, [Boolean(entry)]);
 
   const content = entry ? html`<${Opened} of=${entry} />` : answered(polled, () => html`<${Unknown} id=${id} />`);

@@ -17,8 +17,8 @@ export function FewerClients({ of, subject }) {
   const wider = useApi('/holds', isShort ? { ...subject, ...fixedParams(from - margin, to + margin) } : null, 0);
   const summary = isShort ? wider.data : of;
   const dips = summary?.rows.flatMap((row) => dipsOf(row, summary).map((dip) => ({ ...dip, row }))) ?? [];
-  const inRange = dips.filter((one) => one.from_ms < to && one.to_ms > from);
-  const [dip] = inRange.sort((a, b) => a.during - b.during || lengthOf(b) - lengthOf(a));
+  const relevant = dips.filter((one) => one.row.pattern && one.from_ms < to && one.to_ms > from);
+  const [dip] = relevant.sort((a, b) => a.during - b.during || lengthOf(b) - lengthOf(a));
   if (!dip) return null;
 
   const keys = html`<${Key} of=${dip.row.pattern} link=${false} whole />`;

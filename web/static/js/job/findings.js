@@ -90,9 +90,9 @@ function skippedStart(event, runs) {
 
 /**
  * Returns the start that an event stands for, if it was skipped as already done. A host that only lost the race doesn't count.
- * @param {Api.PastEvent} event @param {Run[]} runs the oldest first @returns {Run[]}
+ * @param {Api.PastEvent} event @param {Run[]} runs the oldest first @param {boolean} hasSchedule @returns {Run[]}
  */
-function doneStart(event, runs) {
+function doneStart(event, runs, hasSchedule) {
   const winner = event.kind === 'skipped' && runs.findLast((run) => run.token && startOf(run) <= event.at_ms);
   if (!winner) return [];
   const skip = { start: new Date(event.at_ms).toJSON(), duration_ms: 0, client: event.client, event };
@@ -100,7 +100,7 @@ function doneStart(event, runs) {
     return [{ ...skip, outcome: 'missed', text: `skipped: ${starterOf(winner)} ran instead of ${starterOf(event)}` }];
 
   const isLater = event.at_ms - event.waited_ms - startOf(winner) >= sameStart;
-  const isRepeat = isLater && starterOf(winner) === starterOf(event);
+  const isRepeat = hasSchedule && isLater && starterOf(winner) === starterOf(event);
   const outcome = /** @type {Run['outcome']} */ (event.kind);
   return isRepeat ? [{ ...skip, outcome, text: 'skipped: the job was started, but counted as already done' }] : [];
 }
@@ -110,9 +110,11 @@ const byStart = (a, b) => startOf(a) - startOf(b);
 
 /**
  * Returns the runs, the oldest first. A job's record has only the latest, so the history supplies the others.
- * @param {Api.JobRun[]} recorded @param {Api.PastEvent[]} events @returns {Run[]}
+ * @param {Api.JobRun[]} recorded @param {Api.PastEvent[]} events
+ * @param {boolean} [hasSchedule] without a cron schedule, it is routine to start a job that is already done
+ * @returns {Run[]}
  */
-export function runsOf(recorded, events) {
+export function runsOf(recorded, events, hasSchedule = false) {
   const tokens = new Set(recorded.map((run) => run.token));
   const ends = events.filter((event) => (isEnd(event) || event.kind === 'watched') && !tokens.has(event.token));
   const runs = [...ends.map(endedRun), ...recorded];
@@ -127,7 +129,7 @@ export function runsOf(recorded, events) {
     runs.push(skip);
   }
   runs.sort(byStart);
-  return [...runs, ...events.flatMap((event) => doneStart(event, runs))].sort(byStart);
+  return [...runs, ...events.flatMap((event) => doneStart(event, runs, hasSchedule))].sort(byStart);
 }
 
 /**

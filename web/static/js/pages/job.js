@@ -70,7 +70,8 @@ export function JobPage({ note }) {
 function Sections({ of: job, onChanged }) {
   const query = { key: job.key, limit: mostEvents, ...rangeParams(pageRange()) };
   const timeline = useApi('/timeline', query, historyInterval);
-  const runs = useMemo(() => runsOf(job.runs, timeline.data?.events ?? []), [job, timeline.data]);
+  const hasSchedule = Boolean(job.schedule);
+  const runs = useMemo(() => runsOf(job.runs, timeline.data?.events ?? [], hasSchedule), [job, timeline.data]);
   return html`<div class="grid aside job-page">
     <${Summary} of=${job} />
     <${UnusualRuns} of=${job} runs=${runs} timeline=${timeline} shownOutput=${unresolvedFailure(job)} />

@@ -87,7 +87,7 @@ function Verdict({ of: details, job }) {
     </p>
     <${StopNote} of=${run.stopped} pending=${running} watched=${run.watched} />
     ${run.lost_in && html`<p><${OutageLink} of=${run} button /></p>`}
-    ${job && run.end && html`<${RepeatOfRun} of=${run} job=${job} />`}
+    ${job && toneOf(run.outcome) === 'bad' && run.end && html`<${RepeatOfRun} of=${run} job=${job} />`}
     <${Output} of=${details} />
     ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
   </section>`;
