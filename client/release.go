@@ -33,7 +33,7 @@ type ReleaseOptions struct {
 	// Outcome is how the work ended, for the history and the job's record. A server that is too old
 	// for both releases the lock without it.
 	Outcome Outcome
-	// Code is the exit code with Failed, or the signal with Signalled and Interrupted.
+	// Code is the exit code with Succeeded and Failed, or the signal with Signalled and Interrupted.
 	Code uint32
 	// Output is the text that the work printed, or its error, which the console shows. Only the last 4,096 bytes are
 	// sent, and nothing is sent to servers below feature level 7.
@@ -42,10 +42,10 @@ type ReleaseOptions struct {
 
 func (o ReleaseOptions) check(key string, shared bool) error {
 	f := checkCooldown("Cooldown", o.Cooldown)
-	takesCode := o.Outcome == Failed || o.Outcome == Signalled || o.Outcome == Interrupted
+	takesCode := o.Outcome == Succeeded || o.Outcome == Failed || o.Outcome == Signalled || o.Outcome == Interrupted
 	switch {
 	case o.Outcome > Interrupted || o.Code != 0 && !takesCode:
-		f = invalidOptions("unknown Outcome, or a Code without Failed, Signalled or Interrupted")
+		f = invalidOptions("unknown Outcome, or a Code without Succeeded, Failed, Signalled or Interrupted")
 	case shared && o.Cooldown > 0:
 		f = invalidOptions("Cooldown needs an exclusive lock")
 	}

@@ -290,7 +290,7 @@ func TestCompensationIsRetried(t *testing.T) {
 }
 
 func TestAReleaseReportsTheExitCodeOrSignal(t *testing.T) {
-	for _, outcome := range []Outcome{Failed, Signalled, Interrupted} {
+	for _, outcome := range []Outcome{Succeeded, Failed, Signalled, Interrupted} {
 		inLab(t, func(l *lab) {
 			b, _, p := l.openExtended(wire.ScheduleLevel)
 			options := ReleaseOptions{Outcome: outcome, Code: 9}

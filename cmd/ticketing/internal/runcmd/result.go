@@ -99,7 +99,7 @@ func reportOf(end supervisor.End) client.ReleaseOptions {
 	case end.CutShort:
 		return client.ReleaseOptions{Outcome: client.CutShort}
 	}
-	return client.ReleaseOptions{Outcome: client.Succeeded}
+	return client.ReleaseOptions{Outcome: client.Succeeded, Code: uint32(end.Exit)}
 }
 
 // recordSuccess releases the lock with the outcome and the cooldown. A server without cooldowns gets a

@@ -162,12 +162,12 @@ func TestSuccessCodesCountAsASuccessAndStayTheExitCode(t *testing.T) {
 	cases := make(overlapping, 4)
 	defer cases.wait()
 	for i, test := range []struct{ name, line, seen, outcome string }{
-		{"listed", `-- sh -c 'exit 24'`, "exit=24", "succeeded 0"},
+		{"listed", `-- sh -c 'exit 24'`, "exit=24", "succeeded 24"},
 		{"not listed", `-- sh -c 'exit 2'`, "exit=2", "failed 2"},
 		{"a signal is no exit code", `-- sh -c 'kill -USR1 $$'`, "exit=138", "signalled 10"},
 		{"lost output", `--keep-output -- sh -c 'echo a; exit 24' >/dev/full`, "exit=1", "failed 1"},
 		{"interrupted", `-- sh -c "$FINISH" & await up; kill $!; wait $!`, "exit=24", "interrupted 15"},
-		{"finished", `--finishes-on-term -- sh -c "$FINISH" & await up; kill $!; wait $!`, "exit=24", "succeeded 0"},
+		{"finished", `--finishes-on-term -- sh -c "$FINISH" & await up; kill $!; wait $!`, "exit=24", "succeeded 24"},
 	} {
 		for _, mode := range []string{"", "--watch-only"} {
 			cases.run(t, test.name+" "+mode, func(t *testing.T) {
