@@ -87,7 +87,7 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q.Job, q.Holders = a.jobOf, a.holdingsOf
+	q.Job, q.Holders = a.jobWithEarlierRuns, a.holdingsOf
 	q.Operators = access.Of(r.Context()).Role >= access.Operator
 	q.Outages = slices.DeleteFunc(a.outagesSince(q.From), func(o history.Outage) bool { return o.From > q.To })
 	inRange := q.Outages

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/backups"
@@ -139,7 +140,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		HoldersOf:   a.holdingsOf,
 		TurnedAway:  a.turnedAway,
 		SkipsOf:     store.Skips,
-		RunsOf:      func(key string) []runs.Run { return runs.Of(a.Runs, key) },
+		EarlierRuns: func(j *lock.Job) []lock.Run { return runs.Earlier(a.Runs, j) },
 	}
 	if p.From > p.To { // nothing is known about the range
 		p.From = min(from.UnixMilli(), p.To)

@@ -111,7 +111,7 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 	}
 	a.adviseOfUncountedRun(&j, record)
 	a.addIncidentsOf(&j, record)
-	answer.JSON(w, j)
+	answer.JSON(w, a.withPast(j, record))
 	return nil
 }
 

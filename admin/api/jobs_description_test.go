@@ -87,7 +87,10 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	outage := records[0].Outages[0]
 	w.api.Memory.History.Served(history.Term{From: 1, Until: outage.From.Microseconds()})
 	w.api.Memory.History.Served(history.Term{From: outage.To.Microseconds(), Until: time.Now().UnixMicro()})
-	seen := map[string]bool{"cooldown_until": true, "stoppable": true, "incidents": true, "incidents_since": true} // not in a record
+	seen := map[string]bool{ // these need more than a record
+		"cooldown_until": true, "stoppable": true, "incidents": true, "incidents_since": true,
+		"earlier_runs": true, "runs_since": true, "skips_since": true,
+	}
 	check := func(path, query string) {
 		var got any
 		w.get(path+query, &got)

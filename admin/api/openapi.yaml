@@ -6623,6 +6623,18 @@ components:
           description: >-
             the job's incidents from up to 90 days back, newest first. Only the newest can still be open. Present only
             in GET /job
+        earlier_runs:
+          type: array
+          items: {$ref: "#/components/schemas/JobRun"}
+          description: "some of the runs before `runs`, preferring failed and unusual ones. Present only in GET /job"
+        runs_since:
+          type: string
+          format: date-time
+          description: "`runs` may lack the runs before this time. Present only in GET /job"
+        skips_since:
+          type: string
+          format: date-time
+          description: "GET /timeline may lack the job's skipped starts before this time. Present only in GET /job"
         incidents_since:
           type: string
           format: date-time
@@ -6812,7 +6824,7 @@ components:
           type: string
           format: date-time
           description: >-
-            the scheduled time that the run counts for, if the job has a schedule. For `not_asked`, the first scheduled
+            the scheduled time that the run counts for, if a schedule or its client names one. For `not_asked`, the first scheduled
             time without a run
         period_end:
           type: string

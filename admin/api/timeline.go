@@ -202,7 +202,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q := history.Query{Since: from, Job: a.jobOf, Holders: a.holdingsOf}
+	q := history.Query{Since: from, Job: a.jobWithEarlierRuns, Holders: a.holdingsOf}
 	q.Limit, err = limitOf(v.Get("limit"), timelineRows, timelineRowsMax)
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ type Run struct {
 	Start     time.Time `json:"start"`
 	End       time.Time `json:"end,omitzero"`
 	Duration  int64     `json:"duration_ms"`   // 0 if nothing ran
-	Tick      time.Time `json:"tick,omitzero"` // with a schedule; with OutcomeNotAsked, the first
+	Tick      time.Time `json:"tick,omitzero"` // see ScheduledTime; with OutcomeNotAsked, the first
 	PeriodEnd time.Time `json:"period_end,omitzero"`
 	Again     bool      `json:"again,omitempty"`   // it was to run even if its period was done
 	Periods   int       `json:"periods,omitempty"` // with OutcomeNotAsked, or several of OutcomePaused: how many; PeriodEnd is that of the last
@@ -100,9 +100,7 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		return nil
 	}
 	f := &Run{Outcome: r.Ending.String(), Text: endingTexts[r.Ending], Code: r.Code, Start: Time(r.Start), End: Time(r.End), PeriodEnd: Time(r.PeriodEnd)}
-	if r.PlanID != 0 {
-		f.Tick = Time(r.For)
-	}
+	f.Tick = Time(ScheduledTime(&r))
 	if r.Paused {
 		f.Outcome, f.Text, f.End = OutcomePaused, "skipped: the job was paused", time.Time{}
 		return f
@@ -130,8 +128,8 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Outcome, f.Text, f.Duration = OutcomeRunning, "running", max(0, now.Sub(f.Start).Milliseconds())
 	case r.Ending == lock.Failed && r.Code == exitNotStarted:
 		f.Text = fmt.Sprintf("failed with exit code %d, which usually means that its command could not be started", r.Code)
-	case r.Ending == lock.Failed && r.Code != 0:
-		f.Text = fmt.Sprintf("failed with exit code %d", r.Code)
+	case r.Ending == lock.Failed && r.Code != 0, r.Ending == lock.Succeeded && r.Code != 0:
+		f.Text += fmt.Sprintf(" with exit code %d", r.Code)
 	case r.Ending == lock.Signalled && r.Code != 0:
 		f.Text = fmt.Sprintf("ended by signal %d", r.Code)
 	case r.Ending == lock.Interrupted && r.Code != 0:
@@ -146,6 +144,22 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.addStop(&r)
 	}
 	return f
+}
+
+// ScheduledTime returns the time that a run counts for, if its schedule or --scheduled-at names one. Otherwise it returns 0.
+func ScheduledTime(r *lock.Run) time.Duration {
+	if r.PlanID == 0 && !r.Chosen {
+		return 0
+	}
+	return r.For
+}
+
+// RecordedSince returns the time before which a job's record may have dropped runs, or 0 if it has them all.
+func RecordedSince(j *lock.Job) time.Duration {
+	if len(j.Runs) < lock.MaxRuns {
+		return 0
+	}
+	return j.Runs[0].Start
 }
 
 // hostOf returns the first word of a client's name.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findingsOf, repeatOf, runsOf, silencesOf } from '../static/js/job/findings.js';
+import { findingsOf, gapsOf, repeatOf, runsOf, silencesOf, startsOf } from '../static/js/job/findings.js';
 
 const minute = 60000;
 const always = { from: 0, to: Infinity };
@@ -10,7 +10,7 @@ const run = (n, length = 4000, more = {}) =>
 const tried = (n) => event('failed_tries', n * minute + 300, { tries: { count: 1 } });
 const ordinary = [1, 2, 3, 4, 5].map((n) => run(n));
 const found = (events, range = always) =>
-  findingsOf(runsOf([], events, true), range).map(({ kind, runs }) => `${kind} ${runs.length}: ${runs[0].text}`);
+  findingsOf(runsOf([], events), range).map(({ kind, runs }) => `${kind} ${runs.length}: ${runs[0].text}`);
 
 test('a host that loses the race for a run has not skipped one', () => {
   assert.deepEqual(found([...ordinary, tried(1), tried(2)]), []);
@@ -52,15 +52,38 @@ test('another command under the same key is found with the starts that it displa
   ]);
 });
 
-test('a start that its own host had already done is found, and is not a time without records', () => {
-  const skips = [6, 7, 8].map((n) => event('skipped', n * minute));
-  const events = [...ordinary, ...skips, event('skipped', 6 * minute, { client: 'b2 sync[1]' }), run(9)];
-  assert.deepEqual(found(events), ['skipped 3: skipped: the job was started, but counted as already done']);
-  assert.deepEqual(silencesOf(runsOf([], events, true)), []);
+test('every skipped start is listed, and hosts that were skipped together share an entry', () => {
+  const skips = ['b2', 'b3'].map((host) => event('skipped', minute + 5000, { client: `${host} sync[1]` }));
+  const events = [run(1), ...skips, run(2), tried(2), event('skipped', 3 * minute)];
+  assert.deepEqual(found(events), []);
+  assert.deepEqual(
+    startsOf(runsOf([], events), events).map(({ text, clients }) => `${clients}: ${text}`),
+    [
+      'b1 sync[7]: succeeded',
+      'b2 sync[1],b3 sync[1]: skipped: already done',
+      'b1 sync[7]: succeeded',
+      'b1 sync[7]: skipped: b1 sync[7] still held the lock',
+      'b1 sync[7]: skipped: already done',
+    ],
+  );
 });
 
-test('extra starts are routine for a job without a cron schedule', () => {
-  assert.deepEqual(runsOf([], [...ordinary, event('skipped', 6 * minute)]), runsOf([], ordinary));
+test('before its record, a job without a lock may lack runs, which is not a time without any', () => {
+  const runs = runsOf([], [...ordinary, run(9)]);
+  const job = { runs_since: runs.at(-1).start };
+  const gaps = [{ from_ms: 0, to_ms: 9 * minute }];
+  assert.deepEqual(gapsOf({ ...job, watched: true }, runs, {}), gaps);
+  assert.deepEqual(gapsOf(job, runs, { gaps: [{ from_ms: 0, to_ms: 20 * minute }] }), gaps);
+  assert.deepEqual(gapsOf(job, runs, {}), []);
+  assert.deepEqual(gapsOf({ watched: true }, runs, {}), []);
+  assert.deepEqual(silencesOf(runs, gaps), []);
+});
+
+test('a success with an exit code stands out only if others have none', () => {
+  const plain = { ...runsOf([], [run(1)])[0], event: undefined };
+  const withCode = { ...plain, code: 24 };
+  assert.deepEqual(findingsOf([plain, withCode], always)[0].runs, [withCode]);
+  assert.deepEqual(findingsOf([withCode, withCode], always), []);
 });
 
 test('a run that was cut short or interrupted is not called failed', () => {

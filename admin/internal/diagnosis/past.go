@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -44,7 +44,7 @@ type Past struct {
 
 	Jobs        map[string]*jobs.Status // by key
 	IncidentsOf func(key string) []*jobs.Incident
-	RunsOf      func(key string) []runs.Run
+	EarlierRuns func(*lock.Job) []lock.Run // some of those that have left its record
 	SkipsOf     func(key string) (list []history.Event, isFull bool)
 }
 

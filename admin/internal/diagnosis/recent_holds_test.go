@@ -22,6 +22,7 @@ func newHour() *Past {
 	return &Past{
 		From: atSecond(0), To: atSecond(3600), Now: atSecond(3600), Requests: new(requests.Report),
 		IncidentsOf: func(string) []*jobs.Incident { return nil },
+		EarlierRuns: func(*lock.Job) []lock.Run { return nil },
 		SkipsOf:     func(string) ([]history.Event, bool) { return nil, false },
 	}
 }

@@ -192,8 +192,13 @@ func (p *jobPast) conflictStory(incident recent.Occurrence) string {
 // timesWithoutRun counts the scheduled times without a run between the runs around a gap. It returns 0 if those runs aren't known.
 func (p *jobPast) timesWithoutRun(gap recent.Occurrence) int {
 	next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From })
-	if next <= 0 || p.runs[next].from > gap.To+earlyStart || !p.hadSchedule(p.runs[next-1]) {
+	if next <= 0 {
 		return 0
 	}
-	return max(0, p.timesDue(p.runs[next-1].to, p.runs[next].from)-1)
+	before, after := p.runs[next-1], p.runs[next]
+	areAroundGap := after.from <= gap.To+earlyStart && !p.mayLackRunsBetween(before, after)
+	if !areAroundGap || !p.hadSchedule(before) {
+		return 0
+	}
+	return max(0, p.timesDue(before.to, after.from)-1)
 }

@@ -27,7 +27,7 @@ const (
 	maxCountedTicks = 1000
 	// maxLinkedJobs limits the links to other jobs in one fact.
 	maxLinkedJobs = 3
-	// maxStartsDuring limits how many starts of other jobs are examined for one long run.
+	// maxStartsDuring is how many starts during a long run are examined for their keys. If there are more, they are only counted.
 	maxStartsDuring = 200
 )
 
@@ -36,6 +36,15 @@ type run struct {
 	from, to        int64
 	token           uint64
 	client, outcome string
+	scheduled       int64 // 0 if it isn't known
+	watched, again  bool
+}
+
+func runOf(r *lock.Run) run {
+	return run{
+		from: r.Start.Milliseconds(), to: r.End.Milliseconds(), token: r.Token, client: r.Holder, outcome: r.Ending.String(),
+		scheduled: jobs.ScheduledTime(r).Milliseconds(), watched: r.Watch != 0, again: r.Again,
+	}
 }
 
 func (r run) length() int64   { return r.to - r.from }
@@ -55,28 +64,30 @@ func (v *review) pastOf(j *jobs.Status) *jobPast {
 	p := &jobPast{Status: j}
 	for i := range j.Runs {
 		if r := &j.Runs[i]; r.Token != 0 {
-			p.runs = append(p.runs, run{r.Start.Milliseconds(), r.End.Milliseconds(), r.Token, r.Holder, r.Ending.String()})
+			p.runs = append(p.runs, runOf(r))
 		}
 	}
-	recorded := p.runs
-	isForgotten := func(start int64) bool { return len(j.Runs) == lock.MaxRuns && start < j.Runs[0].Start.Milliseconds() }
-	isRecorded := func(token uint64) bool {
-		return slices.ContainsFunc(recorded, func(r run) bool { return r.token == token })
+	recorded, recordedSince := p.runs, jobs.RecordedSince(j.Job).Milliseconds()
+	var stored []lock.Run
+	if v.From < recordedSince {
+		stored = v.past.EarlierRuns(j.Job)
 	}
 	for _, h := range v.holdsOfKey(j.Key) {
+		isRecorded := slices.ContainsFunc(recorded, func(r run) bool { return r.token == h.Token })
+		inStore := slices.IndexFunc(stored, func(r lock.Run) bool { return r.Token == h.Token })
 		switch {
-		case isRecorded(h.Token):
-		case isForgotten(h.From) && commandOf(h.Client) == commandOf(cmp.Or(j.LastSuccess.Holder, j.LastFailure.Holder)):
-			p.runs = append(p.runs, run{h.From, h.To, h.Token, h.Client, h.Outcome})
+		case isRecorded:
+		case inStore >= 0:
+			p.runs = append(p.runs, runOf(&stored[inStore]))
+		case h.From < recordedSince && commandOf(h.Client) == commandOf(cmp.Or(j.LastSuccess.Holder, j.LastFailure.Holder)):
+			p.runs = append(p.runs, run{from: h.From, to: h.To, token: h.Token, client: h.Client, outcome: h.Outcome})
 		default:
 			p.otherHolds = append(p.otherHolds, h)
 		}
 	}
-	if j.OnlyWatched && isForgotten(v.From) {
-		for _, r := range v.past.RunsOf(j.Key) {
-			if r.Watched && r.End != 0 && !isRecorded(r.Token) {
-				p.runs = append(p.runs, run{r.Start, r.End, r.Token, r.Client, r.Ending.String()})
-			}
+	for i := range stored {
+		if r := runOf(&stored[i]); r.watched && r.to >= v.From-HoldsLead.Milliseconds() {
+			p.runs = append(p.runs, r)
 		}
 	}
 	slices.SortFunc(p.runs, func(x, y run) int { return cmp.Compare(x.from, y.from) })
@@ -85,6 +96,11 @@ func (v *review) pastOf(j *jobs.Status) *jobPast {
 		p.usual = successes[(len(successes)-1)/2].length()
 	}
 	return p
+}
+
+// mayLackRunsBetween reports whether the runs between two known ones may have been dropped. The journal has only those with a lock.
+func (p *jobPast) mayLackRunsBetween(before, after run) bool {
+	return (before.watched || after.watched) && before.from < jobs.RecordedSince(p.Job).Milliseconds()
 }
 
 func byLength(x, y run) int { return cmp.Compare(x.length(), y.length()) }
@@ -102,7 +118,7 @@ func (p *jobPast) timesDue(from, to int64) int {
 
 // skippedBy counts the scheduled times during a run that got no run of their own.
 func (p *jobPast) skippedBy(r run) int {
-	if p.OnlyWatched || !p.hadSchedule(r) {
+	if r.watched || !p.hadSchedule(r) {
 		return 0
 	}
 	due := jobs.TimesDue(p.Job, r.from+earlyStart, r.to, maxCountedTicks)
@@ -148,6 +164,7 @@ func (v *review) addOddRuns() {
 		if j.Heard.Milliseconds() >= v.From {
 			p := v.pastOf(j)
 			facts = append(facts, v.oddRunFacts(p)...)
+			facts = append(facts, v.unlockedRunFacts(p)...)
 			facts = append(facts, v.missingRunFacts(p)...)
 			facts = append(facts, v.delayFacts(p)...)
 			facts = append(facts, v.newJobFacts(p)...)
@@ -171,18 +188,20 @@ const (
 // oddityOf returns the title for an unusual run, or "". previous is the earlier run that ended last.
 func (p *jobPast) oddityOf(r, previous run) string {
 	bothSucceeded := r.succeeded() && previous.succeeded()
+	bothLockOrNeither := r.watched == previous.watched // unlockedRunFacts reports the others
+	isSameTick := func() bool { return p.hadSchedule(previous) && p.timesDue(previous.from, r.from) == 0 }
 	switch {
 	case r.outcome == lock.Interrupted.String():
 		return titleInterrupted
 	case r.outcome == lock.CutShort.String():
 		return titleCutShort
-	case r.from+earlyStart < previous.to:
+	case bothLockOrNeither && r.from+earlyStart < previous.to:
 		return titleOverlapping
 	case p.usual > 0 && r.length() >= max(longRunFactor*p.usual, p.usual+longRunMargin.Milliseconds()):
 		return titleLongRun
 	case r.succeeded() && p.usual >= max(shortRunFactor*r.length(), r.length()+shortRunMargin.Milliseconds()):
 		return titleShortRun
-	case bothSucceeded && p.hadSchedule(previous) && p.timesDue(previous.from, r.from) == 0:
+	case r.again, bothSucceeded && bothLockOrNeither && isSameTick():
 		return titleExtraRun
 	}
 	return ""
@@ -214,14 +233,20 @@ func (v *review) oddRunFacts(p *jobPast) (facts []recent.Fact) {
 	return facts
 }
 
-func (v *review) oddRunFact(p *jobPast, title string, list []run) recent.Fact {
+// runsFact returns a neutral fact about some runs.
+func (p *jobPast) runsFact(title string, list []run) recent.Fact {
 	var times []recent.Occurrence
 	for _, r := range list {
 		times = append(times, recent.Occurrence{From: r.from, To: r.to, Count: 1})
 	}
-	f, last := jobFact(p.Status, title, times...), lastOf(list)
+	f := jobFact(p.Status, title, times...)
 	f.Unit, f.Who, f.Detail = "run", firstOf(namesIn(list, run.host)), p.hostsStory(list)
-	f.Run = recent.Run{Key: p.Key, Token: last.token}
+	f.Run = recent.Run{Key: p.Key, Token: lastOf(list).token}
+	return f
+}
+
+func (v *review) oddRunFact(p *jobPast, title string, list []run) recent.Fact {
+	f, last := p.runsFact(title, list), lastOf(list)
 	took := spokenMillis(last.length())
 	switch title {
 	case titleLongRun:
@@ -235,16 +260,22 @@ func (v *review) oddRunFact(p *jobPast, title string, list []run) recent.Fact {
 		f.Summary = fmt.Sprintf("The job reported success after only %s instead of %s.", took, spokenMillis(p.usual))
 	case titleOverlapping:
 		f.Summary = "The job started while an earlier run was still going on."
-		if p.OnlyWatched {
-			f.Summary += " It is only watched, so no lock prevents that."
+		if last.watched {
+			f.Summary += " Neither had a lock (--watch-only)."
 		}
 	case titleExtraRun:
 		f.Summary = "The job ran again after a success, before its next scheduled time."
+		if last.again {
+			f.Summary = "The job was run with --again."
+		}
 	case titleInterrupted:
 		f.Summary = "The job was interrupted after " + took + ", before it had finished."
 	case titleCutShort:
 		f.Summary = "The command succeeded, but left child processes behind, which were stopped."
 		f.Neutral = !slices.ContainsFunc(p.runs, run.succeeded) // some commands always leave an agent behind
+	}
+	if title == titleExtraRun || last.again {
+		f.Summary += last.scheduleStory()
 	}
 	commandOfRun := func(r run) string { return commandOf(r.client) }
 	if its, usual := commandOfRun(last), namesIn(p.runs, commandOfRun)[0]; its != usual && its != "" && usual != "" {
@@ -253,14 +284,31 @@ func (v *review) oddRunFact(p *jobPast, title string, list []run) recent.Fact {
 	return f
 }
 
+// scheduleStory names a run's scheduled time, if that is known. It begins with a space.
+func (r run) scheduleStory() string {
+	if r.scheduled == 0 {
+		return ""
+	}
+	when := time.UnixMilli(r.scheduled).UTC().Format("2006-01-02 15:04 MST")
+	if delay := r.from - r.scheduled; delay >= sameStart {
+		return fmt.Sprintf(" Its scheduled time was %s before its start (%s).", spokenMillis(delay), when)
+	}
+	return " Its scheduled time was " + when + "."
+}
+
 // addJobsDuring names the other locked jobs that started while a long run was past its usual length.
 func (v *review) addJobsDuring(f *recent.Fact, p *jobPast, long run) {
 	if p.usual == 0 {
 		return
 	}
-	first, _ := slices.BinarySearchFunc(v.jobStarts, long.from+p.usual+1, func(h *hold, at int64) int { return cmp.Compare(h.From, at) })
-	later := v.jobStarts[first:min(first+maxStartsDuring, len(v.jobStarts))]
-	keys := namesIn(filtered(later, func(h *hold) bool { return h.Key != p.Key && h.From < long.to }), keyOfHold)
+	byStart := func(h *hold, at int64) int { return cmp.Compare(h.From, at) }
+	first, _ := slices.BinarySearchFunc(v.jobStarts, long.from+p.usual+1, byStart)
+	starts, _ := slices.BinarySearchFunc(v.jobStarts[first:], long.to, byStart)
+	if starts > maxStartsDuring {
+		f.Summary += fmt.Sprintf(" During the extra time, at least %d other runs started.", starts)
+		return
+	}
+	keys := namesIn(filtered(v.jobStarts[first:first+starts], func(h *hold) bool { return h.Key != p.Key }), keyOfHold)
 	if len(keys) == 0 {
 		return
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 )
 
 // jobTime is atSecond in the form that jobs' records use.
@@ -112,16 +111,38 @@ func TestACurrentPauseIsNotDatedByAnEarlierOne(t *testing.T) {
 	wantRows(t, p, "Job paused: An admin paused sync for up to 2 min, so 2 runs were skipped.")
 }
 
-func TestAWatchedJobsOlderRunsComeFromTheStoredRuns(t *testing.T) {
-	p := hourOfJob(map[int]int64{5: 30_000})
-	stored := make([]runs.Run, len(p.Holds))
-	for i, h := range p.Holds {
-		r := &stored[i]
-		r.Watched, r.Start, r.End, r.Token, r.Client, r.Ending = true, h.From, h.To, h.Token, h.Client, lock.Succeeded
-	}
-	p.Holds, p.Jobs["sync"].OnlyWatched = nil, true
-	p.RunsOf = func(string) []runs.Run { return stored }
+// store adds a successful run that has left the job's record. Its times are in seconds.
+func (p *Past) store(r lock.Run, from, to int) {
+	r.Start, r.End, r.Ending = jobTime(from), jobTime(to), lock.Succeeded
+	all := append(p.EarlierRuns(nil), r)
+	p.EarlierRuns = func(*lock.Job) []lock.Run { return all }
+}
+
+func TestAWatchedJobsOlderRunsAreListedButTheDroppedOnesAreNotMissing(t *testing.T) {
+	p := hourOfJob(nil)
+	p.Holds = nil
+	p.store(lock.Run{Token: 5, Watch: 1}, 300, 330)
 	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s.")
+}
+
+func TestARunWithoutTheLockIsAProblemIfItOverlapsALockedOne(t *testing.T) {
+	const overlap = "!Run without a lock: old ran the job with --watch-only while db held its lock. The runs overlapped for 3 s."
+	for second, want := range map[int]string{299: overlap, 301: overlap, 330: "Run without a lock: The job ran with --watch-only"} {
+		p := hourOfJob(nil)
+		p.store(lock.Run{Token: 99, Watch: 1, Holder: "old sync.sh[2]"}, second, second+4)
+		wantRows(t, p, want)
+		p.From = atSecond(400)
+		wantRows(t, p)
+	}
+}
+
+func TestAnExtraRunNamesItsScheduledTime(t *testing.T) {
+	p := hourOfJob(nil)
+	p.work("db sync.sh[2]", 330, 331, func(_ int, h *history.Hold) {
+		h.Key = "sync"
+		p.store(lock.Run{Token: h.Token, Holder: h.Client, Again: true, Chosen: true, For: jobTime(60)}, 330, 334)
+	})
+	wantRows(t, p, "Extra run: The job was run with --again. Its scheduled time was 4 min 30 s before its start (2027-01-15 08:01 UTC).")
 }
 
 // hourWithWrongSchedule has a job that is started every minute, but whose --schedule said every five from minute 4 to minute 9.
@@ -218,6 +239,10 @@ func TestALongRunNamesTheJobsThatStartedInItsExtraTime(t *testing.T) {
 		p.work("web "+key, second, second+1, func(_ int, h *history.Hold) { h.Key = key })
 	}
 	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s. During the extra time, publish started.")
+	for range maxStartsDuring {
+		p.work("web early", 310, 311, func(_ int, h *history.Hold) { h.Key = "early" })
+	}
+	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s. During the extra time, at least 201 other runs started.")
 }
 
 func TestSkippedRunsAreNotCountedByALaterSchedule(t *testing.T) {

@@ -19,7 +19,7 @@ func (v *review) missingRunFacts(p *jobPast) []recent.Fact {
 	total := 0
 	for i := 1; i < len(p.runs); i++ {
 		o := recent.Occurrence{From: p.runs[i-1].to, To: p.runs[i].from}
-		mayLackRecords := o.From < max(v.From, v.past.HoldsSince) || o.To > v.To
+		mayLackRecords := o.From < max(v.From, v.past.HoldsSince) || o.To > v.To || p.mayLackRunsBetween(p.runs[i-1], p.runs[i])
 		if mayLackRecords || !p.hadSchedule(p.runs[i-1]) {
 			continue
 		}
@@ -51,7 +51,8 @@ func (v *review) gapStory(p *jobPast, gap recent.Occurrence) string {
 			lines = append(lines, v.holdStory(h))
 		}
 	}
-	if next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From && r.from <= v.To }); next > 0 {
+	next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From && r.from <= v.To })
+	if next > 0 && !p.mayLackRunsBetween(p.runs[next-1], p.runs[next]) {
 		before, after := p.runs[next-1], p.runs[next]
 		lines = append(lines, fmt.Sprintf("The run before was on %s, and took %s. The next one started %s after it, on %s.",
 			before.host(), spokenMillis(before.length()), spokenMillis(after.from-before.from), after.host()))

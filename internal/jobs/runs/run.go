@@ -11,10 +11,14 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // Format is the number of the file format, whose rows are the JSON of Run. Format 2 adds Watched.
 const Format = 2
+
+// Minor makes that format 2.1, which adds Scheduled and Again.
+const Minor = 1
 
 // Run is a run of a job, or another grant whose release had output. A leader may have seen only its start or its end.
 type Run struct {
@@ -32,6 +36,9 @@ type Run struct {
 	Ending lock.Ending `json:"ending,omitempty"`
 	Code   uint32      `json:"code,omitempty"`
 	Output []byte      `json:"output,omitempty"` // never modified
+
+	Scheduled int64 `json:"scheduled,omitempty"` // Unix time in ms; see jobs.ScheduledTime
+	Again     bool  `json:"again,omitempty"`
 }
 
 // Record returns the run as a job's record has it.
@@ -39,6 +46,7 @@ func (r *Run) Record() lock.Run {
 	run := lock.Run{
 		Report: lock.Report{Ending: r.Ending, Code: r.Code}, Token: r.Token, Holder: cmp.Or(r.Client, r.Address),
 		Start: time.Duration(r.Start) * time.Millisecond, End: time.Duration(r.End) * time.Millisecond,
+		For: time.Duration(r.Scheduled) * time.Millisecond, Chosen: r.Scheduled != 0, Again: r.Again,
 	}
 	if r.Watched {
 		run.Watch = r.Token // readers only ask whether it has an ID
@@ -56,6 +64,12 @@ func (r *Run) complete(other *Run) (changed bool) {
 	}
 	if other.Address != "" && r.Address == "" {
 		r.Address, changed = other.Address, true
+	}
+	if other.Scheduled != 0 && r.Scheduled == 0 {
+		r.Scheduled, changed = other.Scheduled, true
+	}
+	if other.Again && !r.Again {
+		r.Again, changed = true, true
 	}
 	corrects := r.Watched && other.corrects(r)
 	ends := r.Ending == 0 && other.Ending != 0 || corrects
@@ -98,7 +112,7 @@ func (s *Store) Ended(e *service.RunEvent, trace string) {
 	s.add(&Run{
 		Key: e.Key, Token: e.Run.Token, Job: true, Watched: e.Run.Watch != 0, Client: e.Holder.Name, Address: e.Holder.Addr,
 		Start: e.Run.Start.Milliseconds(), End: e.Run.End.Milliseconds(), Ending: e.Run.Ending, Code: e.Run.Code,
-		Trace: trace, Output: []byte(e.Output),
+		Trace: trace, Output: []byte(e.Output), Scheduled: jobs.ScheduledTime(&e.Run).Milliseconds(), Again: e.Run.Again,
 	})
 }
 
@@ -125,6 +139,7 @@ func (s *Store) Repeated(e *service.RepeatEvent) {
 	r.Watched = e.Run.Watch != 0
 	if r.Job {
 		r.Start, r.End = e.Run.Start.Milliseconds(), e.Run.End.Milliseconds()
+		r.Scheduled, r.Again = jobs.ScheduledTime(&e.Run).Milliseconds(), e.Run.Again
 	} else {
 		r.End = time.Now().UnixMilli()
 		r.Start = r.End

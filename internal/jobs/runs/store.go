@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 const (
@@ -93,12 +94,19 @@ func (s *Store) Find(key string, token uint64) (r Run, found bool) {
 	return s.keys[key][at].Run, true
 }
 
-// Of returns the runs of a key, by token. As a method, it would become part of the released API.
-func Of(s *Store, key string) (found []Run) {
+// Earlier returns the stored runs that have left a job's record, by token. As a method, it would become part of the released API.
+func Earlier(s *Store, j *lock.Job) (found []lock.Run) {
+	if jobs.RecordedSince(j) == 0 {
+		return nil
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, e := range s.keys[key] {
-		found = append(found, e.Run)
+	for _, e := range s.keys[j.Key] {
+		endedInThisJob := e.Job && e.Ending != 0 && e.End >= j.Created.Milliseconds() // a forgotten job can have had the same key
+		isRecorded := slices.ContainsFunc(j.Runs, func(r lock.Run) bool { return r.Token == e.Token })
+		if endedInThisJob && !isRecorded {
+			found = append(found, e.Record())
+		}
 	}
 	return found
 }
@@ -138,8 +146,9 @@ func (s *Store) add(r *Run) {
 	s.stamp = max(s.stamp+1, time.Now().UnixMicro())
 	p := &s.pools[e.pool()]
 	e.stamp, e.inPool, e.inChanges = s.stamp, p.entries.PushBack(e), s.changes.PushBack(e)
-	addsLittle := e.Watched && e.wentWell() && e.Trace == "" // to the job's record
-	if addsLittle {                                          // so that a fleet's successes evict nothing else
+	followsLockedRun := at > 0 && !s.keys[e.Key][at-1].Watched
+	addsLittle := e.Watched && e.wentWell() && e.Trace == "" && !followsLockedRun // to the job's record
+	if addsLittle {                                                               // so that a fleet's successes evict nothing else
 		p.entries.MoveToFront(e.inPool)
 	}
 	p.used += e.size()
@@ -155,39 +164,6 @@ func (s *Store) add(r *Run) {
 		s.remove(p.entries.Front().Value.(*entry))
 	}
 }
-
-// leastUseful returns the run that a key gives up first, among those that have left the job's record. A success goes
-// before a failure, so that the link in a notification still opens after many later runs. Last go the runs that open
-// incidents link to, and the two with which the current series of failures began: the last success and the run after it.
-func leastUseful(all []*entry) *entry {
-	lastSuccess := -1
-	for i, e := range all {
-		if e.wentWell() {
-			lastSuccess = i
-		}
-	}
-	worth := func(i int) int {
-		switch {
-		case all[i].isPinned():
-			return 3
-		case i == lastSuccess, i == lastSuccess+1:
-			return 2
-		case !all[i].wentWell():
-			return 1
-		}
-		return 0
-	}
-
-	least := 0
-	for i := range len(all) - lock.MaxRuns {
-		if worth(i) < worth(least) {
-			least = i
-		}
-	}
-	return all[least]
-}
-
-func (r *Run) wentWell() bool { return r.Ending.Success() || r.Ending == lock.Finished }
 
 func (s *Store) remove(e *entry) {
 	p := &s.pools[e.pool()]

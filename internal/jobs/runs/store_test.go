@@ -117,6 +117,35 @@ func TestFailureOutlastsLaterSuccesses(t *testing.T) {
 	}
 }
 
+func TestAnUnusualSuccessOutlastsOrdinaryOnes(t *testing.T) {
+	for name, change := range map[string]func(*lock.Run){
+		"short":          func(r *lock.Run) { r.End = r.Start },
+		"long":           func(r *lock.Run) { r.End += 30 * time.Second },
+		"without a lock": func(r *lock.Run) { r.Watch = r.Token },
+		"overlapping":    func(r *lock.Run) { r.Start, r.End = r.Start-time.Minute, r.End-time.Minute },
+		"with a code":    func(r *lock.Run) { r.Code = 24 },
+		"repeated":       func(r *lock.Run) { r.Again, r.Chosen, r.For = true, true, time.Second },
+	} {
+		leader, follower := New(limit), New(limit)
+		var want lock.Run
+		for token := uint64(1); token <= 3*keyRuns; token++ {
+			e := ended("k", token, lock.Succeeded, "")
+			e.Run.Start = time.Duration(token) * time.Minute
+			e.Run.End = e.Run.Start + 10*time.Second
+			if token == 5 {
+				change(&e.Run)
+				want = e.Run
+			}
+			leader.add(&Run{Key: "k", Token: token, Start: e.Run.Start.Milliseconds()})
+			leader.Ended(e, "")
+		}
+		copyAll(t, leader, follower)
+		if got, _ := follower.Find("k", 5); got.Record() != want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
 func TestMemoryStaysWithinTheLimit(t *testing.T) {
 	heap := func() int64 {
 		runtime.GC()
@@ -200,7 +229,7 @@ func TestRepeatedReleaseKeepsItsOutputWhateverTheNewLeaderKnew(t *testing.T) {
 func TestFormat1(t *testing.T) {
 	s := New(limit)
 	err := s.Merge([]byte(format1))
-	want := Run{"k", 7, true, false, "c", "h:1", 5, new(int64), "aa", 9, lock.Failed, 3, []byte("hi")}
+	want := Run{"k", 7, true, false, "c", "h:1", 5, new(int64), "aa", 9, lock.Failed, 3, []byte("hi"), 0, false}
 	if got, _ := s.Find("k", 7); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}

@@ -32,7 +32,7 @@ func (i *Instance) tables() []keptTable {
 	journal, format, fileLimit := i.history.Journal()
 	return []keptTable{
 		{statefile.Spec{Name: "journal", Format: format, Minor: journalMinor, Limit: fileLimit}, journal},
-		{statefile.Spec{Name: "runs", Format: runs.Format, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
+		{statefile.Spec{Name: "runs", Format: runs.Format, Minor: runs.Minor, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
 		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
 		{statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 3 * requests.MaxMemory}, i.requests},
 		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},

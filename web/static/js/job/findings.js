@@ -3,8 +3,9 @@ import { resultOf } from '../outcome.js';
 import { isEnd } from '../past.js';
 
 /** @typedef {Api.JobRun & {event?: Api.PastEvent}} Run event: set if only the history knows the run */
+/** @typedef {Run & {clients: string[]}} Start */
 /** @typedef {{from: number, to: number}} Span */
-/** @typedef {Span & {kind: 'failed' | 'stopped' | 'slow' | 'short' | 'skipped' | 'other', runs: Run[]}} Finding */
+/** @typedef {Span & {kind: 'failed' | 'stopped' | 'slow' | 'short' | 'skipped' | 'other' | 'exit code', runs: Run[]}} Finding */
 
 /** A run is slow or short if it differs from the usual one by this factor, and by this many ms, as in the list of problems. */
 const factor = 3;
@@ -71,38 +72,40 @@ function endedRun(event) {
   };
 }
 
+/** @param {Api.PastEvent} event a request that wasn't granted */
+const startIn = (event) => ({
+  start: new Date(event.at_ms - event.waited_ms).toJSON(),
+  duration_ms: 0,
+  client: event.client,
+  event,
+});
+
 /**
  * Returns the start that an event stands for, if it didn't get the lock.
  * @param {Api.PastEvent} event @param {Run[]} runs @returns {Run[]}
  */
 function skippedStart(event, runs) {
   const at = event.at_ms - event.waited_ms;
-  const skip = { start: new Date(at).toJSON(), duration_ms: 0, event };
+  const skip = startIn(event);
   if (event.kind === 'paused') return [{ ...skip, outcome: 'paused', text: 'skipped: the job was paused' }];
   if (event.kind === 'busy' || event.kind === 'rejected')
     return [{ ...skip, outcome: 'missed', text: `rejected: ${resultOf(event).means}` }];
   if (!event.tries && event.kind !== 'timeout') return [];
 
-  const holder = runs.find((run) => run.token && isIn(run, { from: at, to: at }));
+  const holder = runs.find((run) => run.token && !run.watched && isIn(run, { from: at, to: at }));
   const why = holder ? `${holder.client} still held the lock` : 'the key was held or cooling down';
   return [{ ...skip, outcome: 'overlapped', text: `skipped: ${why}` }];
 }
 
 /**
- * Returns the start that an event stands for, if it was skipped as already done. A host that only lost the race doesn't count.
- * @param {Api.PastEvent} event @param {Run[]} runs the oldest first @param {boolean} hasSchedule @returns {Run[]}
+ * Returns the start that an event stands for, if it was skipped because another command had run under the job's key.
+ * @param {Api.PastEvent} event @param {Run[]} runs the oldest first @returns {Run[]}
  */
-function doneStart(event, runs, hasSchedule) {
+function displacedStart(event, runs) {
   const winner = event.kind === 'skipped' && runs.findLast((run) => run.token && startOf(run) <= event.at_ms);
-  if (!winner) return [];
-  const skip = { start: new Date(event.at_ms).toJSON(), duration_ms: 0, client: event.client, event };
-  if (commandOf(winner) !== commandOf(event))
-    return [{ ...skip, outcome: 'missed', text: `skipped: ${starterOf(winner)} ran instead of ${starterOf(event)}` }];
-
-  const isLater = event.at_ms - event.waited_ms - startOf(winner) >= sameStart;
-  const isRepeat = hasSchedule && isLater && starterOf(winner) === starterOf(event);
-  const outcome = /** @type {Run['outcome']} */ (event.kind);
-  return isRepeat ? [{ ...skip, outcome, text: 'skipped: the job was started, but counted as already done' }] : [];
+  if (!winner || commandOf(winner) === commandOf(event)) return [];
+  const text = `skipped: ${starterOf(winner)} ran instead of ${starterOf(event)}`;
+  return [{ ...startIn(event), outcome: 'missed', text }];
 }
 
 /** @param {Run} a @param {Run} b */
@@ -111,10 +114,9 @@ const byStart = (a, b) => startOf(a) - startOf(b);
 /**
  * Returns the runs, the oldest first. A job's record has only the latest, so the history supplies the others.
  * @param {Api.JobRun[]} recorded @param {Api.PastEvent[]} events
- * @param {boolean} [hasSchedule] without a cron schedule, it is routine to start a job that is already done
  * @returns {Run[]}
  */
-export function runsOf(recorded, events, hasSchedule = false) {
+export function runsOf(recorded, events) {
   const tokens = new Set(recorded.map((run) => run.token));
   const ends = events.filter((event) => (isEnd(event) || event.kind === 'watched') && !tokens.has(event.token));
   const runs = [...ends.map(endedRun), ...recorded];
@@ -129,7 +131,48 @@ export function runsOf(recorded, events, hasSchedule = false) {
     runs.push(skip);
   }
   runs.sort(byStart);
-  return [...runs, ...events.flatMap((event) => doneStart(event, runs, hasSchedule))].sort(byStart);
+  return [...runs, ...events.flatMap((event) => displacedStart(event, runs))].sort(byStart);
+}
+
+/**
+ * Adds the starts that runsOf leaves out, such as those that lost the race. Hosts that were skipped together share an entry.
+ * @param {Run[]} runs @param {Api.PastEvent[]} events @returns {Start[]} the oldest first
+ */
+export function startsOf(runs, events) {
+  const listed = new Set(runs.map((run) => run.event));
+  const outcome = /** @type {Run['outcome']} */ (/** @type {string} */ ('skipped'));
+  /** @param {Api.PastEvent} event @returns {Run[]} */
+  const skipOf = (event) =>
+    event.kind === 'skipped'
+      ? [{ ...startIn(event), outcome, text: 'skipped: already done' }]
+      : skippedStart(event, runs);
+  const skips = events.filter((event) => !listed.has(event)).flatMap(skipOf);
+
+  /** @type {Start[]} */
+  const starts = [];
+  for (const start of [...runs, ...skips].sort(byStart)) {
+    const last = starts.at(-1);
+    const clients = start.client ? [start.client] : [];
+    const isAlike = !start.token && last?.outcome === start.outcome;
+    if (isAlike && startOf(start) - startOf(last) < sameStart) last.clients.push(...clients);
+    else starts.push({ ...start, clients });
+  }
+  return starts;
+}
+
+/**
+ * Returns the times in which a job may have had runs that neither its record nor the history lists.
+ * @param {Api.Job} job @param {Run[]} runs @param {Api.Timeline | null} timeline @returns {Api.HistoryGap[]}
+ */
+export function gapsOf(job, runs, timeline) {
+  if (!job.runs_since) return [];
+  const recorded = Date.parse(job.runs_since);
+  const isMostlyWatched = 2 * runs.filter((run) => run.watched).length >= runs.filter((run) => run.token).length;
+  if (!timeline || job.watched || isMostlyWatched) return [{ from_ms: 0, to_ms: recorded }];
+  const unread = timeline.next ? [{ from_ms: 0, to_ms: timeline.events.at(-1)?.at_ms ?? recorded }] : [];
+  return [...unread, ...(timeline.gaps ?? [])]
+    .filter((gap) => gap.from_ms < recorded)
+    .map((gap) => ({ ...gap, to_ms: Math.min(gap.to_ms, recorded) }));
 }
 
 /**
@@ -179,9 +222,11 @@ export function findingsOf(runs, range, slowAfter) {
     groups.set(name, group);
   };
   const typical = usualRun(runs);
+  const hasPlainSuccess = runs.some((run) => run.outcome === 'succeeded' && !run.code && !run.event);
   for (const run of runs.filter((each) => isIn(each, range))) {
     const isOtherCommand = run.token && typical && commandOf(run) !== commandOf(typical);
     if (isOtherCommand) add(run, 'other', starterOf(run));
+    if (run.outcome === 'succeeded' && run.code && hasPlainSuccess) add(run, 'exit code', run.text);
     const kind = kindOf(run, usual, slowAfter || Infinity);
     if (kind) add(run, kind, run.text);
   }
@@ -190,9 +235,9 @@ export function findingsOf(runs, range, slowAfter) {
 
 /**
  * Returns the times in which a job that starts at a steady interval has no entry at all.
- * @param {Run[]} runs @returns {(Span & {usual: number})[]}
+ * @param {Run[]} runs @param {Api.HistoryGap[]} [gaps] @returns {(Span & {usual: number})[]}
  */
-export function silencesOf(runs) {
+export function silencesOf(runs, gaps = []) {
   if (runs.length <= leastRuns) return [];
   const intervals = runs.slice(1).map((run, i) => startOf(run) - startOf(runs[i]));
   const usual = median(intervals);
@@ -200,6 +245,7 @@ export function silencesOf(runs) {
   if (usual < sameStart / 2 || steady.length < 0.75 * intervals.length) return [];
   return intervals.flatMap((_, i) => {
     const [from, to] = [endOf(runs[i]), startOf(runs[i + 1])];
-    return runs[i].token && to - from > 1.5 * usual ? { from, to, usual } : [];
+    const isKnown = gaps.every((gap) => gap.to_ms <= from || gap.from_ms >= to);
+    return isKnown && runs[i].token && to - from > 1.5 * usual ? { from, to, usual } : [];
   });
 }

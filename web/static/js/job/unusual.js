@@ -1,8 +1,7 @@
-// The card that says what was unusual about a job in the page's time range.
+// The card that says what was unusual about a job in the page's time range. The list of problems reports further kinds.
 import { html, Badge } from '../ui.js';
 import { duration, keyText } from '../format.js';
 import { counted, time, useFirst } from '../contention/text.js';
-import { Gap, Gaps } from '../history/gaps.js';
 import { keyLink } from '../history/list.js';
 import { describe } from '../history/words.js';
 import { words } from '../jobs.js';
@@ -20,7 +19,7 @@ import { findingsOf, isIn, repeatOf, silencesOf, starterOf, startOf, usualDurati
  * @typedef {object} Props
  * @property {Api.Job} of
  * @property {Run[]} runs
- * @property {import('../parts/data.js').Polled<Api.Timeline>} timeline
+ * @property {Api.HistoryGap[]} gaps
  * @property {string} [shownOutput] the token of the run whose output the page already shows
  */
 
@@ -30,9 +29,6 @@ const interval = 15000;
 /** How many items the card shows at first, and how many runs each names. */
 const firstItems = 6;
 const namedRuns = 4;
-
-/** As skipsMax in admin/history. */
-const keptSkips = 16;
 
 /** An old run has a page only if it failed. Others open on the key's page. @param {string} key @param {Run} run */
 export function linkToRun(key, { event, token = '', outcome }) {
@@ -64,7 +60,6 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOut
     return html`${i > 0 && ', '}${run.token ? html`<a href=${linkToRun(key, run)}>${start}</a>` : start}`;
   });
   const showsOutput = ['failed', 'stopped'].includes(kind) && last.token !== shownOutput;
-  const isFromSkips = last.event?.kind === 'skipped';
   const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
   const headings = {
     stopped: last.outcome === 'cut_short' ? 'left child processes behind, which were stopped' : runText(last),
@@ -72,10 +67,9 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOut
     short: `ended much sooner than usual (${runText(last)})`,
     other: keyText(`by ${starterOf(last)} instead of the usual ${starterOf(usualRun(all) ?? {})}`),
   };
-  const heading = kind === 'failed' || kind === 'skipped' ? runText(last) : headings[kind];
+  const heading = kind === 'failed' || kind === 'skipped' || kind === 'exit code' ? runText(last) : headings[kind];
   const content = html`<b>${counted(number, 'run')}${last.outcome === 'not_asked' && ':'} ${heading}</b>
     ${!last.periods && html`<p>${runs.length > namedRuns ? 'Most recently at' : 'At'} ${starts}${last.token ? facts : '.'}</p>`}
-    ${isFromSkips && html`<p class="muted">The server keeps only a job’s last ${keptSkips} skipped starts.</p>`}
     <${Repeat} of=${last} runs=${all} job=${key} />
     ${showsOutput && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;
   const label = kind === 'stopped' ? words(last.outcome) : kind;
@@ -105,20 +99,9 @@ function itemOfSilence({ from, to, usual }) {
   return { from, to, label: 'no runs', tone: '', content };
 }
 
-/** Says which runs the card can't know. @param {Props} props */
-function Unknown({ of: job, timeline: { data, problem } }) {
-  const { from } = pageRange();
-  if (!data) return problem && html`<${Gap}>Only the latest runs are known: ${problem.message}.<//>`;
-  const lacksSuccesses = job.watched && (data.totals?.watched_succeeded ?? 0) > job.runs.length;
-  const oldest = data.next && data.events.at(-1);
-  return html`<${Gaps} of=${data.gaps} from=${from} what="Runs" />
-    ${oldest && html`<${Gap}>Choose a shorter range to include the runs before ${time(oldest.at_ms)}.<//>`}
-    ${lacksSuccesses && html`<${Gap}>Before ${time(startOf(job.runs[0]))}, only the runs that failed are listed.<//>`}`;
-}
-
 /** @param {Props} props */
 export function UnusualRuns(props) {
-  const { of: job, runs, timeline } = props;
+  const { of: job, runs, gaps } = props;
   const range = pageRange();
   const span = { from: range.from, to: range.since ? Infinity : range.to };
   const inRange = runs.filter((run) => isIn(run, span));
@@ -127,9 +110,11 @@ export function UnusualRuns(props) {
   const all = [
     ...findingsOf(runs, span, job.warn_after_ms).map((finding) => itemOfRuns(finding, props)),
     ...itemsOfActions(actions.data?.entries ?? []),
-    ...(job.watched ? [] : silencesOf(inRange).map(itemOfSilence)),
+    ...silencesOf(inRange, gaps).map(itemOfSilence),
   ].filter(({ from, to }) => from <= span.to && to >= span.from);
   const [items, more] = useFirst(all, firstItems);
+  if (all.length === 0) return null;
+
   const rows = items.map(
     ({ label, tone, content, from, to }) => html`<li key="${label} ${from}">
       <${Badge} kind=${tone}>${label}<//>
@@ -137,14 +122,11 @@ export function UnusualRuns(props) {
       <span class="muted">${[...new Set([time(from), time(to)])].join(' to ')}</span>
     </li>`,
   );
-  const started = counted(inRange.filter((run) => run.token).length, 'recorded run');
-  const isCalm = all.length === 0 && inRange.length > 0 && timeline.data && actions.data;
   return html`<section class="card flush job-unusual">
     <header>
-      <h2>Unusual runs</h2>${isCalm && html`<span>None found.</span>`}
-      <span class="muted">${started} · ${rangeText(range, Date.now())}</span>
+      <h2>Unusual runs</h2>
+      <span class="muted">${rangeText(range, Date.now())}</span>
     </header>
     <ol>${rows}</ol>${more}
-    <${Unknown} ...${props} />
   </section>`;
 }

@@ -1,7 +1,6 @@
 // The page of a job: its state and the reason, what was unusual in the time range, its runs, its settings and its incidents.
 import { useMemo, useState } from '../../vendor/hooks.mjs';
-import { html, Empty, Key, Title } from '../ui.js';
-import { useFirst } from '../contention/text.js';
+import { html, Key, Title } from '../ui.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
 import { IncidentNote, Incidents } from '../incidents.js';
@@ -19,8 +18,9 @@ import {
   until,
 } from '../jobs.js';
 import { JobName, LabeledKey, withFile } from '../job-label.js';
-import { isIn, runsOf } from '../job/findings.js';
-import { UnusualRuns, linkToRun } from '../job/unusual.js';
+import { gapsOf, isIn, runsOf } from '../job/findings.js';
+import { Runs } from '../job/starts.js';
+import { UnusualRuns } from '../job/unusual.js';
 import { useKeys } from '../keyboard.js';
 import { Machines, SilenceNote } from '../machines.js';
 import { OutputOfRun } from '../output.js';
@@ -28,9 +28,8 @@ import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
-import { table } from '../parts/table.js';
 import { Problems } from '../problems/list.js';
-import { Durations, Mark, OutageLink, RunClient, RunLegend, markOf, runLink, runText } from '../runs.js';
+import { OutageLink, runLink } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
 import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
 import { mayOperate } from '../team.js';
@@ -40,10 +39,6 @@ import { mayOperate } from '../team.js';
 /** How often the range's events are requested, in ms, and how many. The job's record has the latest runs sooner. */
 const historyInterval = 30000;
 const mostEvents = 2000;
-
-/** How many runs the list shows at first, and how many the chart draws. */
-const firstRuns = 24;
-const drawnRuns = 90;
 
 /** @param {{note?: Content}} props note: shown below the title */
 export function JobPage({ note }) {
@@ -68,15 +63,19 @@ export function JobPage({ note }) {
 
 /** @param {{of: Api.Job, onChanged: () => void}} props */
 function Sections({ of: job, onChanged }) {
-  const query = { key: job.key, limit: mostEvents, ...rangeParams(pageRange()) };
+  const range = pageRange();
+  const query = { key: job.key, limit: mostEvents, ...rangeParams(range) };
   const timeline = useApi('/timeline', query, historyInterval);
-  const hasSchedule = Boolean(job.schedule);
-  const runs = useMemo(() => runsOf(job.runs, timeline.data?.events ?? [], hasSchedule), [job, timeline.data]);
+  const runs = useMemo(() => {
+    const earlier = job.earlier_runs?.filter((run) => isIn(run, range)) ?? [];
+    return runsOf([...earlier, ...job.runs], timeline.data?.events ?? []);
+  }, [job, timeline.data]);
+  const gaps = gapsOf(job, runs, timeline.data).filter((gap) => gap.to_ms > range.from);
   return html`<div class="grid aside job-page">
     <${Summary} of=${job} />
-    <${UnusualRuns} of=${job} runs=${runs} timeline=${timeline} shownOutput=${unresolvedFailure(job)} />
+    <${UnusualRuns} of=${job} runs=${runs} gaps=${gaps} shownOutput=${unresolvedFailure(job)} />
     <${Problems} pattern=${job.key} />
-    <div class="stack span-8"><${Runs} of=${job} all=${runs} /><${Incidents} of=${job} /></div>
+    <div class="stack span-8"><${Runs} of=${job} runs=${runs} gaps=${gaps} timeline=${timeline} /><${Incidents} of=${job} /></div>
     <div class="stack span-4"><${Settings} of=${job} onChanged=${onChanged} /><${Machines} of=${job} /></div>
   </div>`;
 }
@@ -120,54 +119,12 @@ function Step({ of: { text, command } }) {
   return html`<li>${keyText(text)} ${command && html`<code>${keyText(command)}</code>`}</li>`;
 }
 
-/**
- * A range that ends now also lists the earlier runs in the job's record, or a daily job would rarely have any.
- * @param {{of: Api.Job, all: Api.JobRun[]}} props
- */
-function Runs({ of: job, all }) {
-  const range = pageRange();
-  const inFixedRange = range.since ? [] : all.filter((run) => isIn(run, range));
-  const [title, runs] = inFixedRange.length > 0 ? ['Runs in this range', inFixedRange] : ['Recent runs', all];
-  const [listed, more] = useFirst(runs.toReversed(), firstRuns);
-  if (runs.length === 0) return html`<${NoRuns} of=${job} />`;
-
-  const drawn = runs.slice(-drawnRuns);
-  const started = (/** @type {Api.JobRun} */ run) =>
-    run.token ? html`<a href=${linkToRun(job.key, run)}>${at(job, run.start)}</a>` : at(job, run.start);
-  const outcome = (/** @type {Api.JobRun} */ run) => html`<${Mark} of=${markOf(run)} />${runText(run)}
-    ${run.watched && !job.watched && ' (--watch-only)'}
-    <${OutageLink} of=${run} />
-    ${run.token && html`<div class="narrow">on ${keyText(run.host ?? '')}, ${duration(run.duration_ms)}</div>`}`;
-  const rows = table({
-    label: title,
-    rows: listed,
-    rowKey: (run) => run.token ?? `${run.outcome} ${run.start}`,
-    columns: [
-      { name: 'Started', cell: started },
-      { name: 'Outcome', kind: 'prose', cell: outcome },
-      { name: 'Client', kind: 'name', from: 'tablet', cell: (run) => html`<${RunClient} of=${run} />` },
-      { name: 'Duration', kind: 'num', from: 'tablet', cell: (run) => (run.token ? duration(run.duration_ms) : '–') },
-    ],
-  });
-  const chart = html`<section class="card flush">
-    <header><h2>Durations</h2></header>
-    <${Durations} of=${job} runs=${drawn} />
-    <${RunLegend} runs=${drawn}>Click or drag to see what else happened then.</${RunLegend}>
-  </section>`;
-  return html`${drawn.some((run) => run.token) && chart}
-    <section class="card flush job-runs"><header><h2>${title}</h2></header>${rows}${more}</section>`;
-}
-
-/** @param {{of: Api.Job}} props */
-function NoRuns({ of: job }) {
-  const next = job.schedule?.next_tick;
-  const expected = next && `Its next run is due ${until(job, next)}. If no host starts it then, it becomes late.`;
-  return html`<section class="card"><${Empty} title="No runs yet">${expected && html`<p>${expected}</p>`}</${Empty}></section>`;
-}
-
 /** @param {{of: Api.Job, onChanged: () => void}} props */
 function Settings({ of: job, onChanged }) {
-  const lock = html`none, so it always runs. Use <code>ticketing crontab wrap --install --lock</code> to run it on one host.`;
+  const noLock = html`none, so it always runs. Use <code>ticketing crontab wrap --install --lock</code> to run it on one host.`;
+  const lock = job.runs.some((run) => run.token && !run.watched)
+    ? 'none in its latest run, unlike earlier ones'
+    : noLock;
   const facts = [...runFacts(job), ['Lock', job.watched && lock], ...scheduleFacts(job), ...alertFacts(job)];
   return html`<section class="card job-facts">
     <${Facts} of=${facts} />
