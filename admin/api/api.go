@@ -290,6 +290,7 @@ func (a *API) routes() []route {
 		only(access.Operator, get("/bundle", a.bundle)).with(needsNothing),
 		act("apply-bundle", a.applyBundle).with(needsNothing),
 		act("pull-bundle", a.pullBundle).with(needsNothing),
+		post("/bundle/pulled", a.confirmPull).with(needsNothing),
 		act("restart-node", a.restartNode).with(needsNothing),
 		only(access.Admin, get("/backups", a.backups)).with(needsNothing),
 		act("download-backup", a.downloadBackup).with(needsNothing),

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
@@ -198,6 +199,19 @@ func (a *API) applyBundle(w http.ResponseWriter, r *http.Request) error {
 // describer is a Bundles that keeps the cluster's description. Bundles itself is released, so it can't gain a method.
 type describer interface {
 	Description() ([]byte, error)
+	MarkCopied(revision int) error
+}
+
+// describerFor returns the node's describer if the request is from an operator.
+func (a *API) describerFor(r *http.Request) (describer, error) {
+	if _, err := a.operatorOf(r); err != nil {
+		return nil, err
+	}
+	node, ok := a.Bundles.(describer)
+	if !ok {
+		return nil, &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "this server doesn't keep a description"}
+	}
+	return node, nil
 }
 
 // pullBundle sends the cluster's description, which contains secrets. The audit log has each attempt.
@@ -208,13 +222,9 @@ func (a *API) pullBundle(w http.ResponseWriter, r *http.Request) error {
 	}
 	var description []byte
 	err = a.perform(r, "pull-bundle", body, func(context.Context) error {
-		_, err := a.operatorOf(r)
+		node, err := a.describerFor(r)
 		if err != nil {
 			return err
-		}
-		node, ok := a.Bundles.(describer)
-		if !ok {
-			return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "this server doesn't keep a description"}
 		}
 		description, err = node.Description()
 		return err
@@ -223,6 +233,20 @@ func (a *API) pullBundle(w http.ResponseWriter, r *http.Request) error {
 		answer.JSON(w, map[string][]byte{"description": description})
 	}
 	return err
+}
+
+// confirmPull is a request of its own, because a pull can still fail after it has fetched the description.
+func (a *API) confirmPull(w http.ResponseWriter, r *http.Request) error {
+	var saved edit.Saved
+	if err := readStrict(w, r, maxBody, &saved); err != nil {
+		return err
+	}
+	node, err := a.describerFor(r)
+	if err != nil {
+		return err
+	}
+	err = node.MarkCopied(saved.Revision)
+	return answerUnless(err, w, struct{}{})
 }
 
 func readBundleRequest(w http.ResponseWriter, r *http.Request) (request BundleRequest, err error) {

@@ -70,6 +70,8 @@ func TestApplyNeedsAnOperatorAndTheAuditLog(t *testing.T) {
 
 func (*fakeBundles) Description() ([]byte, error) { return []byte("secret"), nil }
 
+func (*fakeBundles) MarkCopied(int) error { return nil }
+
 func TestPullNeedsAnOperatorAndTheAuditLog(t *testing.T) {
 	w := newWorld(t)
 	var chain []*x509.Certificate

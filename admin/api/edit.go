@@ -183,17 +183,15 @@ func (a *API) downloadDescription(w http.ResponseWriter, r *http.Request) error 
 
 // confirmDownload is a request of its own, because only the browser knows whether the whole file has arrived.
 func (a *API) confirmDownload(w http.ResponseWriter, r *http.Request) error {
-	var body struct {
-		Revision int `json:"revision"`
-	}
-	if err := readStrict(w, r, maxBody, &body); err != nil {
+	var saved edit.Saved
+	if err := readStrict(w, r, maxBody, &saved); err != nil {
 		return err
 	}
 	if access.FreshFor(r.Context()) == 0 {
 		return errSignInAgain
 	}
 	return a.withEditor(w, r, func(ctx context.Context, e edit.Editor) error {
-		err := e.ConfirmDownload(ctx, body.Revision)
+		err := e.ConfirmDownload(ctx, saved.Revision)
 		return answerUnless(err, w, struct{}{})
 	})
 }

@@ -2894,6 +2894,34 @@ paths:
                     type: string
                     description: "the node's file description.json.gz, in base64"
         default: {$ref: "#/components/responses/Problem"}
+  /bundle/pulled:
+    post:
+      summary: "Confirm that a pull has saved the description"
+      description: >-
+        This ends the console's reminder, unless the settings have changed again. It needs an operator certificate, like the pull.
+      x-role: admin
+      x-node: local
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [revision]
+              properties:
+                revision:
+                  type: integer
+                  description: "the number of the saved revision"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+        default: {$ref: "#/components/responses/Problem"}
   /actions/restart-node:
     post:
       summary: "Drain this node and start it again with its current settings"

@@ -126,6 +126,7 @@ var rights = map[string]right{
 	"POST actions/download-support":    {role: access.Admin},
 	"POST actions/apply-bundle":        {role: nobody, body: `{"reason":"a test"}`},
 	"POST actions/pull-bundle":         {role: nobody, body: `{"reason":"a test"}`},
+	"POST bundle/pulled":               {role: nobody, body: "{}"},
 	"POST actions/restart-node":        {role: nobody, body: `{"reason":"a test"}`},
 	"POST actions/test-receiver":       {role: access.Admin, body: `{"reason":"a test"}`},
 	"POST deploy/check":                {role: access.Admin},

@@ -56,6 +56,7 @@ var kinds = map[string]kind{
 
 	// Each node has its own files, and must see the operator's certificate itself.
 	"bundle":               localKind,
+	"bundle/pulled":        localKind,
 	"actions/apply-bundle": localKind,
 	"actions/pull-bundle":  localKind,
 	"actions/restart-node": localKind,

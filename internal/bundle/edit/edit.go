@@ -133,6 +133,11 @@ type Receipt struct {
 	Added, Revoked []string `json:"-"`
 }
 
+// Saved tells a node that a pull or a download has succeeded.
+type Saved struct {
+	Revision int `json:"revision"`
+}
+
 // DescriptionRequest asks a node for its newest description.
 type DescriptionRequest struct {
 	// Copied is the number of a revision that an admin has downloaded, or 0.

@@ -78,6 +78,7 @@ type Files interface {
 	catchup.Files
 	Describe(*facts.Facts)
 	Description() ([]byte, error)
+	MarkCopied(revision int) error
 	Withdrawn(operator *x509.Certificate) bool
 }
 

@@ -130,7 +130,7 @@ func (m *Manager) MarkCopied(number int) error {
 		return nil
 	}
 	if err := l.store.mark(newest.ID, edit.CopyMade); err != nil {
-		return Rejected("cannot record the download: " + err.Error())
+		return Rejected("cannot record the copy: " + err.Error())
 	}
 	return nil
 }

@@ -14,21 +14,15 @@ import (
 // version 0.7.0 deletes what the record doesn't list.
 const descriptionsDir = ".descriptions"
 
-// The errors of NewestDescription on a node that works as it was set up.
+// The errors of Description on a node that works as it was set up.
 var (
 	ErrApplyOff      error = Rejected("this node doesn't accept ticketing apply, so it doesn't hand out its description either")
 	ErrNoDescription error = Rejected("the node's revision came without a description")
 )
 
-// Description returns the node's newest description for an admin who takes it out of the cluster. Its error is an *answer.Problem.
-func (m *Manager) Description() ([]byte, error) { return m.newestDescription(true) }
-
-// NewestDescription returns the description of the credentials in effect if the node has it, or else that of its files.
+// Description returns the description of the credentials in effect if the node has it, or else that of its files.
 // Its error is an *answer.Problem.
-func (m *Manager) NewestDescription() ([]byte, error) { return m.newestDescription(false) }
-
-// newestDescription also records that an admin has a copy, if forCopy is set.
-func (m *Manager) newestDescription(forCopy bool) ([]byte, error) {
+func (m *Manager) Description() ([]byte, error) {
 	if err := m.acquireSoon(); err != nil {
 		return nil, Rejected(err.Error())
 	}
@@ -38,10 +32,8 @@ func (m *Manager) newestDescription(forCopy bool) ([]byte, error) {
 	}
 
 	l := m.running.Load()
-	id := l.CredentialRevision().ID
-	data, err := readOptional(l.store.descriptionPath(id))
+	data, err := readOptional(l.store.descriptionPath(l.CredentialRevision().ID))
 	if data == nil {
-		id = l.Revision.ID
 		data, err = l.description()
 	}
 	if err != nil {
@@ -49,11 +41,6 @@ func (m *Manager) newestDescription(forCopy bool) ([]byte, error) {
 	}
 	if data == nil {
 		return nil, ErrNoDescription
-	}
-	if forCopy {
-		if err := l.store.mark(id, edit.CopyMade); err != nil {
-			m.log.Warn("cannot record that an admin has the description; the console may keep asking for a copy", "error", err)
-		}
 	}
 	return data, nil
 }

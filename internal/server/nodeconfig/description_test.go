@@ -45,8 +45,8 @@ func TestNodeKeepsTheDescriptionOfItsRevision(t *testing.T) {
 	wantText(t, err, "came without a description")
 	wantText(t, m.apply(third).Files, description.File)
 	m.wantDescription(third)
-	if stored, _ := os.ReadDir(filepath.Join(m.data, descriptionsDir)); len(stored) != 2 {
-		t.Errorf("got the descriptions %v, want one and the mark of its copy", stored)
+	if stored, _ := os.ReadDir(filepath.Join(m.data, descriptionsDir)); len(stored) != 1 {
+		t.Errorf("got the descriptions %v, want one", stored)
 	}
 
 	m.editHere(SettingsFile, "allow_apply = true", "")

@@ -24,6 +24,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 )
 
 // stateTimeout limits a request for a node's state. It is longer than the link's handshake.
@@ -118,6 +119,16 @@ func (c *bundleCluster) Description(ctx context.Context, id string) ([]byte, err
 	request := &adminclient.Request{Path: "/actions/pull-bundle", Query: admincli.LocalQuery, Body: body, Timeout: adminclient.RequestTimeout}
 	err = c.node(id).Ask(ctx, request, adminclient.Decode(&pulled))
 	return pulled.Description, err
+}
+
+// confirmPull tells a node that an admin has saved a revision.
+func (c *bundleCluster) confirmPull(ctx context.Context, id string, revision int) error {
+	body, err := json.Marshal(edit.Saved{Revision: revision})
+	if err != nil {
+		return err
+	}
+	request := &adminclient.Request{Path: "/bundle/pulled", Query: admincli.LocalQuery, Body: body, Timeout: adminclient.RequestTimeout}
+	return c.node(id).Ask(ctx, request, adminclient.Decode(&struct{}{}))
 }
 
 // HasForeignCA begins a TLS handshake as a client would. A port that it can't reach proves nothing.

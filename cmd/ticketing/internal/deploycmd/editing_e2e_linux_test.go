@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -82,6 +84,10 @@ func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	c.start("c")
 	c.change('a', edit.Change{Kind: edit.RemoveClient, Name: "old"})
 	c.awaitToken("abc", old, false)
+	unwritable := filepath.Join(t.TempDir(), "dangling")
+	clitest.NoErrors(t, os.Symlink("missing/target", unwritable))
+	const operator = " --cert DIR/admins/ops/operator.pem --key DIR/admins/ops/operator-key.pem --ca DIR/ca/cluster-ca.pem"
+	c.run("generate pull "+unwritable+"/copy --node "+c.raft+operator, "mkdir")
 	c.awaitStatus('a', "Pending:[c] Unreachable:[c] NeedsCopy:true")
 	c.run("generate pull DIR", "REVOKE   client token old")
 	c.awaitStatus('a', "NeedsCopy:false")

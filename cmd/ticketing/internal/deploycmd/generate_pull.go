@@ -23,6 +23,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
+// pullReason is the default reason for the audit log.
+const pullReason = "ticketing generate pull"
+
 // maxFetchRounds limits how often a pull follows a description to the nodes that it lists.
 const maxFetchRounds = 5
 
@@ -101,11 +104,28 @@ func (f *pullFlags) pull(cmd *cobra.Command, p *cli.Program, dir string) error {
 			return err
 		}
 	}
+	if err := f.confirm(cmd.Context(), p, dir, contents, fetched); err != nil {
+		const warning = "the console may keep asking for a copy, because node %s hasn't recorded this one: %v"
+		fetched.Warnings = append(fetched.Warnings, fmt.Sprintf(warning, fetched.From, err))
+	}
 	printPull(p, dir, local, pulled, fetched)
 	if fetched.Overruled == nil {
 		return nil
 	}
 	return f.overrule(cmd.Context(), p, dir, pulled, fetched.Overruled)
+}
+
+// confirm ends the console's reminder to copy the description. A download was already confirmed by the browser.
+func (f *pullFlags) confirm(ctx context.Context, p *cli.Program, dir string, contents *deploy.Contents, fetched *rollout.Fetched) error {
+	if f.from != "" {
+		return nil
+	}
+	cluster, err := f.connect(ctx, p, dir, contents, pullReason)
+	if err != nil {
+		return err
+	}
+	defer cluster.close()
+	return cluster.confirmPull(ctx, fetched.From, fetched.Revision.Number)
 }
 
 // overrule makes the bundle acceptable to the nodes that have other copies, and shows what an apply would undo there.
@@ -143,7 +163,7 @@ func (f *pullFlags) fetch(ctx context.Context, p *cli.Program, dir string, conte
 	}
 	var known *rollout.Fetched
 	for range maxFetchRounds {
-		cluster, err := f.connect(ctx, p, dir, contents, "ticketing generate pull")
+		cluster, err := f.connect(ctx, p, dir, contents, pullReason)
 		if err != nil {
 			return nil, err
 		}

@@ -28,6 +28,7 @@ type editedCluster struct {
 	t      *testing.T
 	bundle string
 	token  string // of the admin ops
+	raft   string // the cluster address of node a
 	web    *http.Client
 	nodes  map[rune]*clitest.Server
 }
@@ -44,6 +45,7 @@ func startEditedCluster(t *testing.T) *editedCluster {
 			ClientPort: testenv.FreePort(t), RaftPort: testenv.FreePort(t), AdminPort: testenv.FreePort(t), HTTPPort: testenv.FreePort(t),
 		})
 	}
+	c.raft = fmt.Sprint("127.0.0.1:", s.Nodes[0].RaftPort)
 	b, err := deploy.Render(s, deploy.Options{})
 	clitest.NoErrors(t, err)
 	installed := t.TempDir()

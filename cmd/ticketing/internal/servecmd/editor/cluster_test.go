@@ -23,7 +23,7 @@ type fakeFiles struct {
 
 func (f *fakeFiles) Status() api.Bundle { return f.state }
 
-func (f *fakeFiles) NewestDescription() ([]byte, error) { return f.data, f.err }
+func (f *fakeFiles) Description() ([]byte, error) { return f.data, f.err }
 
 func TestOnlyAConfirmedRevisionIsDownloaded(t *testing.T) {
 	data := described(testSpec)

@@ -25,7 +25,7 @@ const (
 // Files is the part of nodeconfig.Manager that an Editor uses.
 type Files interface {
 	Status() api.Bundle
-	NewestDescription() ([]byte, error)
+	Description() ([]byte, error)
 	MarkCopied(revision int) error
 	ApplyFromConsole(ctx context.Context, step edit.Step, render nodeconfig.Render) (api.BundlePlan, error)
 }

@@ -28,7 +28,7 @@ var errOff = offError{rejected("changes in the console are turned off",
 
 // editableSpec returns the Spec in the node's description, or an error if editing is off.
 func (e *Editor) editableSpec() (deploy.Spec, error) {
-	data, err := e.Files.NewestDescription()
+	data, err := e.Files.Description()
 	if errors.Is(err, nodeconfig.ErrApplyOff) || errors.Is(err, nodeconfig.ErrNoDescription) {
 		return deploy.Spec{}, offError{err}
 	}
@@ -63,7 +63,7 @@ func (e *Editor) Describe(r edit.DescriptionRequest) (edit.Description, error) {
 			return edit.Description{}, err
 		}
 	}
-	data, err := e.Files.NewestDescription()
+	data, err := e.Files.Description()
 	return edit.Description{Data: data}, err
 }
 
