@@ -131,8 +131,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		To:          min(to.UnixMilli(), now.UnixMilli()),
 		Now:         now.UnixMilli(),
 		Nodes:       a.nodeIDs(),
-		Namespaces:  convertAll(a.allNamespaces(), func(n Namespace) string { return n.Prefix }),
-		Slots:       a.optional().measurements.Slots(),
+		LockQuotas:  map[string]int{},
 		Leaderships: store.Terms(),
 		Requests:    a.requestsWithJobs(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
@@ -145,6 +144,11 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 	if p.From > p.To { // nothing is known about the range
 		p.From = min(from.UnixMilli(), p.To)
 	}
+	for _, n := range a.allNamespaces() {
+		p.Namespaces = append(p.Namespaces, n.Prefix)
+		p.LockQuotas[n.Prefix] = n.Locks.collected().Limit
+	}
+	p.Slots = a.optional().measurements.Since(p.SlotsSince())
 	for _, j := range a.jobStatuses() {
 		if within.Contains(j.Key) {
 			p.Jobs[j.Key] = j

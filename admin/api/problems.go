@@ -112,7 +112,7 @@ func (a *API) problemList(ctx context.Context, q reviewQuery, subject diagnosis.
 	}
 	return &problemList{
 		From: asked.From, To: asked.To, Now: time.Now().UnixMilli(), Complete: now.Causes != nil, OnlyJobs: asked.onlyJobs,
-		Rows: convertAll(rows, encodeProblem), Gaps: asked.Gaps, Requests: asked.requests,
+		Rows: convertAll(rows, encodeProblem), Gaps: subject.Gaps(asked.Gaps), Requests: asked.requests,
 	}, nil
 }
 

@@ -70,7 +70,7 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		for i := range 20 {
 			w.acquire(w.pod(fmt.Sprintf("web-%d shop[1]", i)), fmt.Sprint("order:", i), 0)
 		}
-		time.Sleep(2 * time.Hour)
+		time.Sleep(recent.Kept + time.Minute)
 
 		const row = "earlier | Locks expired | order:* | web-* shop | 20"
 		got := w.wantRows("since=24h", row)
@@ -78,7 +78,7 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		if r := got.Rows[0]; r.Chart[0] == 0 || r.Chart[1] != 0 || !strings.HasPrefix(r.Links[0].Page, incident) {
 			t.Errorf("got %+v, want a bar at the start, and a link to the hold", r)
 		}
-		if !slices.ContainsFunc(got.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, "only for the last hour") }) {
+		if !slices.ContainsFunc(got.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, "kept for only 3 hours") }) {
 			t.Errorf("got the gaps %+v, want one for the nodes' measurements", got.Gaps)
 		}
 		w.wantRows(rangeOf(start, start.Add(3*time.Minute)), row)
@@ -233,7 +233,7 @@ func TestAShorterLeaseIsListedWithTheExpiryThatItCaused(t *testing.T) {
 		w.service.Acquire(w.pod(newPod), service.Acquire{Key: "order:1", Lease: 15 * time.Second})
 		w.work(oldPod, 0, time.Minute)
 		r := w.wantRows("pattern=order:1", "earlier | Locks expired", "neutral | Lease changed").Rows[0]
-		if !strings.Contains(r.Summary, "No renewal of the 15 s lease") || !strings.Contains(r.Detail, "from 1 min to 15 s") {
+		if !strings.Contains(r.Summary, "No renewal of the 15 s lease") || !strings.Contains(r.Summary, "from 1 min to 15 s") {
 			t.Errorf("got %+v", r)
 		}
 		w.wantRows("mine=1")
@@ -279,6 +279,25 @@ func TestAProgramListsOnlyThePatternsThatItUsedInTheRange(t *testing.T) {
 		w.work(oldPod, 0, 8*time.Minute)
 		if got := w.wantRows("since=5m&requests=1").Requests.Programs[0].Patterns; len(got) != 1 {
 			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestAStallStaysInAFixedRangeUntilANoteReplacesIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, start := newSituation(t), time.Now()
+		time.Sleep(time.Minute)
+		now, fixed := time.Now().UnixMilli(), rangeOf(start, time.Now())
+		w.vitals.Add(recent.Slot{Node: "a", From: start.UnixMilli(), To: now, Stall: 3 * time.Second, Resumed: now})
+		time.Sleep(2 * time.Hour)
+		w.wantRows(fixed, "earlier | Server stood still | a |  | 1")
+
+		time.Sleep(recent.Kept)
+		for subject, want := range map[string]bool{"": true, "&only=server": true, "&pattern=order:*": false} {
+			gaps := w.wantRows(fixed + subject).Gaps
+			if strings.Contains(fmt.Sprint(gaps), "Server stalls") != want {
+				t.Errorf("%q: got %+v", subject, gaps)
+			}
 		}
 	})
 }

@@ -79,6 +79,8 @@ type Gap struct {
 	Text string `json:"text"`
 	// Partial means that only the checks that Text names were left out, as is usual on a busy server.
 	Partial bool `json:"partial,omitempty"`
+	// OfNodes means that only the nodes' own measurements are missing.
+	OfNodes bool `json:"-"`
 }
 
 // Cover extends the fact's time to include a range.

@@ -206,9 +206,10 @@ func (all Slots) WasShutDown(node string, at int64) bool {
 	})
 }
 
-// Gaps returns for each of the nodes from when to when its slots are missing in a range. A planned restart is no gap.
+// Gaps returns for each of the nodes from when to when its slots are missing in a range. Nodes with the same times share a gap.
+// A planned restart doesn't count.
 func (all Slots) Gaps(nodes []string, from, to int64) []Gap {
-	gaps := []Gap{}
+	gaps, names := []Gap{}, map[Gap][]string{}
 	for _, node := range nodes {
 		var missing Fact
 		known, allowed := from, maxDelay
@@ -221,10 +222,14 @@ func (all Slots) Gaps(nodes []string, from, to int64) []Gap {
 				allowed = MaxRestart
 			}
 		}
-		if missing.To != 0 {
-			text := "Records of the disk and the connections of " + nodeName(node) + " are missing."
-			gaps = append(gaps, Gap{From: missing.From, To: missing.To, Text: text})
+		gap := Gap{From: missing.From, To: missing.To, OfNodes: true}
+		if gap.To != 0 && names[gap] == nil {
+			gaps = append(gaps, gap)
 		}
+		names[gap] = append(names[gap], nodeName(node))
+	}
+	for i, gap := range gaps {
+		gaps[i].Text = "Stalls, slow disks and failed connections aren't known for " + List(names[gap]) + "."
 	}
 	return gaps
 }

@@ -96,9 +96,9 @@ func TestBusyMachineShowsNoProblem(t *testing.T) {
 
 func TestMissingSlotsAreGaps(t *testing.T) {
 	all := halfHour(func(_ int, _, b *Slot) { b.Node = "other" })
-	gaps := all.Gaps([]string{"a", "b", "silent"}, start, start+1_800_000)
+	gaps := all.Gaps([]string{"a", "b", "silent", "mute"}, start, start+1_800_000)
 	if len(gaps) != 2 || gaps[0].To-gaps[0].From != 60_000 || gaps[1].To-gaps[1].From != 1_800_000 {
-		t.Errorf("got %+v, want a minute of b, and the whole time of silent", gaps)
+		t.Errorf("got %+v, want a minute of b, and the whole time once for the other two", gaps)
 	}
 }
 

@@ -124,6 +124,7 @@ type Change struct {
 
 	Single        bool   `json:"-"` // Text is about one long hold or wait
 	OnlyTries     bool   `json:"-"` // all failures were failed tries
+	OnlyRejected  bool   `json:"-"` // all failures were rejections
 	OthersAsUsual bool   `json:"-"` // the program had other clients than Client, and their durations didn't change
 	Traffic       string `json:"-"` // a sentence if the request rate is known not to have risen
 	Holds         string `json:"-"` // a sentence if more requests came with normal holds

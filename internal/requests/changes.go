@@ -100,6 +100,7 @@ func (f *finding) change() Change {
 		Span: f.Span, Kind: rules[f.figure].kind, Program: f.row[programLabel], Text: f.text() + f.remark(),
 		Harmful: f.isHarmful(), Fell: f.fell(), Sustained: f.sustained, WholeProgram: f.isTotal(),
 		Single: f.outlier() != nil, OnlyTries: f.hasOnlyTries(),
+		OnlyRejected: f.figure == failedFigure && f.total.Rejected == f.total.Failed(),
 	}
 	c.Namespace, c.Pattern = f.place()
 	for _, v := range f.values[f.first:f.end] {

@@ -14,6 +14,8 @@ const (
 	routineFactor = 1.5
 	// unseenTries is how many more failed tries the time before a change could have had by chance.
 	unseenTries = 2
+	// starvedShare is how many of its tries must fail for a program to be locked out.
+	starvedShare = 0.8
 	// startUpTime is how long after the counts begin a program's first requests may only mean that it has started too.
 	startUpTime = 3 * minute
 )
@@ -135,7 +137,8 @@ func (f *finding) hasOnlyTries() bool {
 
 // mayBeUsualTries reports whether failed tries stand out only because the time before them happened to have few.
 func (f *finding) mayBeUsualTries() bool {
-	if !f.hasOnlyTries() {
+	isStarved := f.usual == 0 && f.To-f.From > minute && f.sum >= starvedShare*float64(f.total.Requests)
+	if !f.hasOnlyTries() || isStarved {
 		return false
 	}
 	e := f.episode

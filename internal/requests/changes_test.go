@@ -2,6 +2,7 @@ package requests
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -129,7 +130,7 @@ func TestChangesAreReportedInBothDirections(t *testing.T) {
 		want    string
 		harmful bool
 	}{
-		{4, 2 * ms, "Holds took 2 ms on average, down from 900 ms. The work may be running without its lock, for example because an await is missing.", true},
+		{4, 2 * ms, "Holds took 2 ms on average, down from 900 ms.", true},
 		{4, 60 * ms, "Holds took 60 ms on average, down from 900 ms.", false},
 		{4, 3 * time.Second, "Holds took 3 s on average, up from 900 ms.", true},
 		{0, 0, "Requests fell from 4 a second to none.", false},
@@ -423,6 +424,40 @@ func TestFirstRequestsAreAChangeOnlyAfterALongSilence(t *testing.T) {
 			})
 			if got := l.recent(); len(got) != want {
 				t.Errorf("after %v: got %+v", silence, got)
+			}
+		})
+	}
+}
+
+func TestASurgeAfterAQuietMinuteKeepsItsOwnTimes(t *testing.T) {
+	level := func(steps int, requests float64) []ratio {
+		return slices.Repeat([]ratio{{requests, 10 * second}}, steps)
+	}
+	for _, before := range []int{0, 40} {
+		for after, wantSteps := range map[float64]int{3: 18, 20: 168} {
+			got := episodesOf(rateFigure, slices.Concat(level(6, 1), level(before, 3), level(18, 80), level(150, after)))
+			if len(got) != 1 || got[0].first != 6+before || got[0].end-got[0].first != wantSteps {
+				t.Errorf("with %d steps before, and %v requests after: got %+v", before, after, got)
+			}
+		}
+	}
+}
+
+func TestRareTriesAreAProblemIfTheyAllFailForMinutes(t *testing.T) {
+	for successes, want := range []int{1, 0} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLeader(t)
+			for i := range 50 {
+				if i < 40 {
+					l.lock(podA, "k", ms)
+				} else {
+					l.fail(podA, "k", "indexer")
+				}
+				l.steady(successes, ms)()
+				time.Sleep(15 * time.Second)
+			}
+			if got := l.recent(); len(got) != want {
+				t.Errorf("with %d successes for each failure: got %+v", successes, got)
 			}
 		})
 	}

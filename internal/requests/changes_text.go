@@ -56,8 +56,6 @@ func (f *finding) remark() string {
 		return " The server's slow commits at that time may be the cause."
 	case f.isReturn:
 		return " That is a return to an earlier level."
-	case f.holdsVanished():
-		return " The work may be running without its lock, for example because an await is missing."
 	}
 	return ""
 }

@@ -90,7 +90,8 @@ func (r *rule) find(values []ratio, from int) (found []episode) {
 		if knowsUsual && r.direction(values[i], usual.value()) != 0 {
 			e := r.follow(values, i, usual.value())
 			e.basis = usual.per
-			if r.isChange(&e, ordinary) {
+			e, beginsLater := r.withoutFringes(e, values)
+			if !beginsLater && r.isChange(&e, ordinary) {
 				// A lasting change must not hide a later one, but the way back to normal is none.
 				later := r.find(values[:e.end-1], i+1)
 				found = append(found, e)
@@ -124,6 +125,42 @@ func (r *rule) follow(values []ratio, first int, usual float64) episode {
 		e.trimToShrunk(values)
 	}
 	return e
+}
+
+// withoutFringes ends a rise with its peak, unless the time after the peak is a change by itself. It judges the time before the peak
+// in the same way. If the usual value is low by chance, ordinary steps would otherwise prolong a real surge indefinitely.
+func (r *rule) withoutFringes(e episode, values []ratio) (_ episode, beginsLater bool) {
+	if r.fall == 0 || e.excess() <= 0 { // every failure or wait counts, because there are usually none
+		return e, false
+	}
+	peak := e.peak(values)
+	isFringe := func(part episode) bool {
+		return part.end-part.first > maxLull && peak.value() > similarFactor*part.value() && !r.isClear(&part)
+	}
+	if isFringe(e.part(values, peak.end, e.end)) {
+		e = e.part(values, e.first, peak.end)
+	}
+	return e, isFringe(e.part(values, e.first, peak.first))
+}
+
+func (e *episode) part(values []ratio, first, end int) episode {
+	return episode{first, end, sumOf(values[first:end]), e.usual, e.basis}
+}
+
+// peak returns the run of steps that exceeds the episode's mean by the most.
+func (e *episode) peak(values []ratio) episode {
+	first, end, start := e.first, e.end, e.first
+	var most, excess float64
+	for i := e.first; i < e.end; i++ {
+		excess += values[i].sum - e.value()*values[i].per
+		switch {
+		case excess <= 0:
+			start, excess = i+1, 0
+		case excess > most:
+			first, end, most = start, i+1, excess
+		}
+	}
+	return e.part(values, first, end)
 }
 
 // trimToShrunk leaves out the steps at both ends in which only some durations had shrunk. The others would dominate the mean.

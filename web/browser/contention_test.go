@@ -112,6 +112,10 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	}
 	w.click(".selection a")
 	w.awaitText("2 of them in web-* shop")
+	w.to("/")
+	w.await(`document.querySelector('.overview .note a[href^="#/requests?"][href*="program=web-"]')?.textContent === '2 failed tries'`)
+	w.to("/requests")
+	w.awaitText("2 of them in web-* shop")
 	w.button("Failed")
 	w.await("location.hash.includes('sort=failed') && " + namesIn(".request-rows") + ".startsWith('web-* shop2 clients')")
 	w.clickMoving(".request-rows a[href*='program=web-']")

@@ -26,8 +26,9 @@ const (
 type Past struct {
 	From, To, Now int64 // Unix times in ms
 	Nodes         []string
-	Namespaces    []string // their prefixes
-	Slots         recent.Slots
+	Namespaces    []string       // their prefixes
+	LockQuotas    map[string]int // the current ones, by prefix
+	Slots         recent.Slots   // since SlotsSince
 
 	HistoryBegan    int64            // Unix time in µs
 	Lost, Others    history.Activity // the results of HistoryQueries
@@ -46,6 +47,11 @@ type Past struct {
 	IncidentsOf func(key string) []*jobs.Incident
 	EarlierRuns func(*lock.Job) []lock.Run // some of those that have left its record
 	SkipsOf     func(key string) (list []history.Event, isFull bool)
+}
+
+// SlotsSince returns from when a review needs the nodes' measurements. Those before the range show what is usual.
+func (p *Past) SlotsSince() int64 {
+	return min(p.From-recent.MaxRestart.Milliseconds(), p.To-recent.Latest.Milliseconds())
 }
 
 // HistoryQueries adds to a query the times, topics and limits for Lost and Others.

@@ -29,6 +29,7 @@ func ProblemsOf(now *Attention, asked, latest *recent.Report) []Problem {
 		list = append(list, Problem{f.Row(asked.From, asked.To), c})
 	}
 
+	facts = joinNodeFacts(facts)
 	slices.SortStableFunc(facts, func(x, y recent.Fact) int { return cmp.Or(rankOf(&x)-rankOf(&y), cmp.Compare(y.To, x.To)) })
 	for i := range facts {
 		list = append(list, Problem{Row: facts[i].Row(asked.From, asked.To)})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // The areas into which problems fall.
@@ -27,6 +28,12 @@ func (s Subject) Selects(p *Problem) bool {
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area()
 	return isInArea && hasPattern && hasProgram
+}
+
+// Gaps returns the gaps that can hide a problem about the subject.
+func (s Subject) Gaps(all []recent.Gap) []recent.Gap {
+	includesNodes := s == Subject{} || s == Subject{Area: AreaServer}
+	return slices.DeleteFunc(slices.Clone(all), func(g recent.Gap) bool { return g.OfNodes && !includesNodes })
 }
 
 // Summary returns a problem's summary. For a program, it warns if the figures also cover others.

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -85,7 +86,10 @@ func newReview(p *Past) *review {
 // addMeasurements adds what the nodes have measured themselves.
 func (v *review) addMeasurements() {
 	keptSince := v.past.Now - recent.Kept.Milliseconds()
-	v.addGap(v.From, keptSince, "Slow disks and failed connections are recorded only for the last hour.")
+	if keptSince > v.From {
+		text := fmt.Sprintf("Server stalls, slow disks and failed connections are kept for only %.0f hours.", recent.Kept.Hours())
+		v.Gaps = append(v.Gaps, recent.Gap{From: v.From, To: min(keptSince, v.To), Text: text, OfNodes: true})
+	}
 	slots := v.past.Slots.Until(v.To)
 	v.Facts = append(v.Facts, slots.Facts(v.From)...)
 	v.Gaps = append(v.Gaps, slots.Gaps(v.past.Nodes, max(v.From, keptSince), v.To)...)

@@ -7,6 +7,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -82,6 +84,9 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 		addAdmins(&f, v.actionsBehind(list))
 	}
 	f.Summary += renewalStory(worst)
+	if kind == givenUp {
+		f.Summary += v.leaderChangeNear(worst)
+	}
 	if slices.ContainsFunc(list, func(e *history.Event) bool { return !endedAlike(e, worst) }) {
 		f.Summary = "One of them: " + f.Summary
 	}
@@ -124,9 +129,9 @@ func latenessOf(e *history.Event) int64 {
 func lossSummary(e *history.Event) string {
 	switch {
 	case lossKindOf(e) == overlapped && e.Late.Running:
-		return "The holder's code may still have been running when another client got the lock."
+		return "The holder's code may still have been running when " + nextHolder(e) + " got the lock."
 	case lossKindOf(e) == overlapped:
-		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " late, and another client had the lock meanwhile."
+		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " late, and " + nextHolder(e) + " had the lock meanwhile."
 	case e.Kind == events.Forced:
 		return recent.AnAdmin + " released a lock that had been held for " + spokenMillis(e.Held) + "."
 	case e.GaveUp():
@@ -141,6 +146,15 @@ func lossSummary(e *history.Event) string {
 		return cmp.Or(e.LastHeard(), "No renewal or release arrived in time.")
 	}
 	return "No release arrived."
+}
+
+// nextHolder names the client whose hold may have overlapped a lost one.
+func nextHolder(e *history.Event) string {
+	name := grouping.Client(lock.Holder{Name: e.Late.Overlap.Client, Addr: e.Late.Overlap.Address})
+	if name == "" || name == clientOf(e) {
+		return "another holder"
+	}
+	return name
 }
 
 // renewalStory says how many renewals arrived. The server can't know how many were sent.

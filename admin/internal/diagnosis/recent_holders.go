@@ -110,6 +110,16 @@ func (v *review) keysStory(main *hold, wait recent.Occurrence, incident []*histo
 	return fmt.Sprintf("%s held at least %d %s keys at once.", clientOfHold(main), keys, main.pattern)
 }
 
+// turnsOn describes the similar holds that kept a key busy for most of a span, or returns "".
+func (v *review) turnsOn(key string, span recent.Occurrence) string {
+	all := slices.SortedFunc(slices.Values(v.holdsOfKey(key)), shorterFirst)
+	main := mainHold(all, span)
+	if main == nil {
+		return ""
+	}
+	return turnsStory(all, main, span)
+}
+
 // turnsStory describes the holds that resemble main if they fill most of a span, or returns "". all has the shortest hold first.
 func turnsStory(all []*hold, main *hold, span recent.Occurrence) string {
 	turns := filtered(all, func(h *hold) bool {

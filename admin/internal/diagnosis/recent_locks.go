@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // showHolders is the text of a link to a key's timeline.
@@ -115,9 +116,51 @@ func (v *review) addRejections() {
 		f.Detail = fmt.Sprintf("They were for %s, and came from %s.", keysOf(&f), clientsOf(list))
 		f.Place = reason
 		f.LinkTo("Show the history", "history", "kind", string(history.TopicRejection), "id", list[0].ID())
+		if list[0].Text == service.RefusedLockQuota.String() {
+			v.addQuotaUser(&f, list[len(list)/2])
+		}
 		if list[0].Kind == events.Busy {
 			f.Links = append(f.Links, recent.Link(showLimits))
 		}
 		v.Facts = append(v.Facts, f)
 	}
+}
+
+// addQuotaUser says which program held the most locks in a namespace at the time of a rejection. The journal lacks the locks that are
+// still held, so it must account for most of the quota.
+func (v *review) addQuotaUser(f *recent.Fact, rejection *history.Event) {
+	at, namespace := rejection.At/1000, v.namespaceOf(rejection.Key)
+	quota := v.past.LockQuotas[namespace]
+	held := filtered(v.holds, func(h *hold) bool { return h.time().Overlaps(at, at) && v.namespaceOf(h.Key) == namespace })
+	if len(held) == 0 || 2*len(held) <= quota {
+		f.Detail += " The recorded holds don't show who filled the quota. Locks that are still held are listed under Keys."
+		return
+	}
+	program := namesIn(held, programOfHold)[0]
+	own := groupBy(held, programOfHold)[program]
+	f.Summary += fmt.Sprintf(" %s held %s on %s, for up to %s.", holdersOf(own), recent.Count(len(own), "lock"),
+		recent.List(namesIn(own, patternOfHold)), spokenMillis(longestHold(own, at, at).Length()))
+	if quota > 0 {
+		f.Summary += fmt.Sprintf(" The quota is %d.", quota)
+	}
+	f.Programs = union(f.Programs, []string{program})
+	whole := recent.Occurrence{From: f.From, To: f.To}
+	f.Links = append(f.Links, whole.Evidence("Show who filled the quota", "requests", "program", program))
+}
+
+// rejectionBehind returns the fact that has the reason for a group of changes whose only harm was rejections, or nil.
+func (v *review) rejectionBehind(group []requests.Change) *recent.Fact {
+	main := group[0]
+	hasOtherHarm := slices.ContainsFunc(group, func(c requests.Change) bool { return c.Harmful && !c.OnlyRejected })
+	if !main.OnlyRejected || hasOtherHarm {
+		return nil
+	}
+	for i := range v.Facts {
+		f := &v.Facts[i]
+		isInSamePlace := slices.Contains(f.Programs, main.Program) && hasKey(f.Keys, main.Pattern)
+		if f.Kind == "rejected" && isInSamePlace && f.HappenedIn(main.From, main.To) {
+			return f
+		}
+	}
+	return nil
 }

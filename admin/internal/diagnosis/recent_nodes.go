@@ -70,7 +70,7 @@ func (v *review) addInterruptions() {
 		return
 	}
 
-	f.Title, f.Unit, f.Summary = titleOutage, "time", "Another node took over at once."
+	f.Title, f.Unit, f.Summary = titleOutage, "time", interruptionDetail(story, count, 0)
 	if lost > 0 {
 		f.Summary = "No locks were granted for " + recent.Spoken(lost) + "."
 	}
@@ -127,6 +127,18 @@ func interruptionDetail(story string, count int, lost time.Duration) string {
 		text += " No locks were granted for " + total + "."
 	}
 	return text
+}
+
+// leaderChangeNear returns a sentence with a space before it if the leader changed at about the time of an event, or else "".
+func (v *review) leaderChangeNear(e *history.Event) string {
+	terms := v.past.Leaderships
+	for i := 1; i < len(terms); i++ {
+		distance := time.Duration(terms[i].From-e.At) * time.Microsecond
+		if terms[i].Node != terms[i-1].Node && distance.Abs() <= maxHandOver {
+			return " The cluster's leader changed at that time."
+		}
+	}
+	return ""
 }
 
 // wasPlanned reports whether an admin has ended a leadership.

@@ -2,9 +2,11 @@ package diagnosis
 
 import (
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
@@ -24,5 +26,21 @@ func TestAnOutageNamesTheMissingNodesAndHidesItsEffects(t *testing.T) {
 		{Kind: "hold", Pattern: "cart:*", Span: requests.Span{From: atSecond(130), To: atSecond(900)}},
 	}
 	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.",
-		"!Node down", "!Node down", "Longer holds")
+		"Longer holds")
+}
+
+func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
+	p := newHour()
+	p.Nodes = []string{"a", "b", "c"}
+	p.Leaderships = []history.Term{{Node: "b", Until: 1000 * atSecond(103)}, {Node: "a", From: 1000 * atSecond(103), Until: 1000 * p.To}}
+	for _, id := range p.Nodes[1:] {
+		down := history.Event{Kind: events.NodeDown, Client: id, Text: "unreachable from a", At: 1000 * atSecond(101), Held: 1100}
+		p.Others.Events = append(p.Others.Events, down)
+		stall := recent.Slot{Node: id, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}
+		p.Slots = append(p.Slots, &stall)
+	}
+	const failover = "!Unplanned failover: Node a took over from b. Nodes b and c stood still for up to 3 s."
+	wantRows(t, p, failover)
+	p.Others.Events[1].Held = 600_000
+	wantRows(t, p, "!Node down", failover)
 }

@@ -86,14 +86,15 @@ func (v *review) patternFor(program, key string) string {
 }
 
 // plainPattern returns a key's pattern without any learned wildcards.
-func (v *review) plainPattern(key string) string {
-	namespace := ""
+func (v *review) plainPattern(key string) string { return grouping.Pattern(key, v.namespaceOf(key)) }
+
+func (v *review) namespaceOf(key string) (namespace string) {
 	for _, prefix := range v.past.Namespaces {
 		if strings.HasPrefix(key, prefix) {
 			namespace = max(namespace, prefix)
 		}
 	}
-	return grouping.Pattern(key, namespace)
+	return namespace
 }
 
 func programOf(e *history.Event) string { return grouping.Program(clientOf(e)) }

@@ -51,7 +51,11 @@ func indexOfKind(c requests.Change) int {
 func (v *review) addChanges() {
 	changes := slices.DeleteFunc(v.withoutFalseBlame(v.past.Requests.Changes), isLoneWait)
 	for _, group := range groupChanges(changes) {
-		switch deadlock := v.deadlockBehind(group[0]); {
+		deadlock, rejection := v.deadlockBehind(group[0]), v.rejectionBehind(group)
+		switch {
+		case rejection != nil:
+			rejection.Detail += "\n" + changeDetail(group)
+			rejection.Current = rejection.Current || group[0].Ongoing
 		case deadlock != nil && group[0].Kind == "failed":
 			deadlock.Detail += "\n" + programLine(group[:1])
 		case deadlock == nil && !v.isExplained(group[0]):
@@ -68,8 +72,9 @@ func (v *review) addChanges() {
 	v.addGap(missing.From, missing.To, "Request counts are missing.")
 	unlisted := v.past.Requests.Unlisted
 	v.addGap(unlisted.From, unlisted.To, "There were more problems with requests than can be listed. Choose a shorter time range.")
-	if step := v.past.Requests.Step; step > time.Minute.Milliseconds() {
-		v.addGap(v.From, v.To, "Requests are compared in steps of "+spokenMillis(step)+", which can hide brief changes.")
+	if step := v.past.Requests.Step; step >= time.Minute.Milliseconds() {
+		text := "Requests are compared in steps of " + spokenMillis(step) + ", which can hide brief changes."
+		v.Gaps = append(v.Gaps, recent.Gap{From: v.From, To: v.To, Text: text, Partial: step == time.Minute.Milliseconds()})
 	}
 }
 
@@ -296,7 +301,12 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 			f.Detail += "\nHistory lists fewer timeouts, because it joins retries into one wait and keeps only some events of a busy minute."
 		}
 	case main.Key != "":
-		f.Links = append(f.Links, recent.Occurrence{From: main.From, To: main.To}.Evidence(showHolders, "key", "key", main.Key))
+		span := recent.Occurrence{From: main.From, To: main.To}
+		f.Links = slices.Insert(f.Links, 0, span.Evidence(showHolders, "key", "key", main.Key))
+		if main.OnlyTries {
+			holders = v.turnsOn(main.Key, span)
+			f.Summary = strings.TrimSpace(f.Summary + " They didn't wait. " + holders)
+		}
 	}
 	if main.Holder != "" {
 		if !strings.Contains(holders, main.Holder) {
@@ -313,6 +323,9 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	}
 	v.addHoldEvidence(f, main)
 	f.Detail += v.earlierWaitStory(main, example)
+	if main.Fell && main.Harmful {
+		f.Detail += "\nEither the work ended at once, or it ran without its lock, as it does when an await is missing."
+	}
 	isSlowHold := isLongerHold(main) && !main.Single
 	if isSlowHold {
 		f.Detail += "\nA hold includes the network's round trip."
@@ -431,11 +444,21 @@ func isHolder(program string, group []requests.Change) bool {
 	})
 }
 
+// firstOfEachKind leaves out a change within a larger one, whose figures would seem to contradict it.
+func firstOfEachKind(changes []requests.Change) (first []requests.Change) {
+	for _, c := range changes {
+		if !slices.ContainsFunc(first, func(other requests.Change) bool { return indexOfKind(other) == indexOfKind(c) }) {
+			first = append(first, c)
+		}
+	}
+	return first
+}
+
 // programLine describes the changes of one program. Their figures cover all its clients, so a client is never the subject.
 func programLine(changes []requests.Change) string {
 	named := changes[0].Program
 	line := named + ":"
-	changes = slices.CompactFunc(changes, func(x, y requests.Change) bool { return x.Text == y.Text })
+	changes = firstOfEachKind(changes)
 	for _, c := range changes[:min(len(changes), maxLineChanges)] {
 		line += " " + c.Text
 		if c.Client != "" && c.Client != named {

@@ -19,11 +19,15 @@ func (v *review) addHoldEvidence(f *recent.Fact, main requests.Change) {
 	own := endedIn(ofPattern, main.From, main.To)
 	switch {
 	case main.Kind == "rate" && main.Fell:
+		main.To = min(main.To, v.To) // later holds weren't read
 		f.Detail += silenceStory(ofPattern, ofProgram, main)
 		return
 	case main.Kind == "rate", main.Fell:
 		if len(own) > 0 {
 			f.Detail += "\n" + whoAcquired(own) + " They were for " + recent.Count(len(namesIn(own, keyOfHold)), "key") + "."
+		}
+		if !main.Fell {
+			v.addRepeats(f, ofPattern, main)
 		}
 		return
 	}
@@ -45,6 +49,31 @@ func (v *review) addHoldEvidence(f *recent.Fact, main requests.Change) {
 	if during := endedIn(rivals, main.From, main.To); len(namesIn(during, clientOfHold)) > 1 {
 		f.Detail += "\nHolds by client: " + holdsByClient(during) + "."
 	}
+}
+
+// repeatFactor is by how much the holds per key must rise to be mentioned.
+const repeatFactor = 3
+
+// addRepeats says if more requests were for the same keys again, and leads to the busiest key. It compares the start of the surge with
+// an equally long time before it.
+func (v *review) addRepeats(f *recent.Fact, ofPattern []*hold, c requests.Change) {
+	knownSince := max(v.past.HoldsSince, v.From-HoldsLead.Milliseconds(), v.past.HistoryBegan/1000)
+	length := min(min(c.To, v.To)-c.From, c.From-knownSince)
+	before, during := endedIn(ofPattern, c.From-length, c.From-1), endedIn(ofPattern, c.From, c.From+length)
+	keys := namesIn(during, keyOfHold)
+	if len(before) < settledHolds || len(keys) < 2 || c.Key != "" {
+		return
+	}
+	was := float64(len(before)) / float64(len(namesIn(before, keyOfHold)))
+	is := float64(len(during)) / float64(len(keys))
+	if is < repeatFactor*was {
+		return
+	}
+	busiest := filtered(during, func(h *hold) bool { return h.Key == keys[0] })
+	span := recent.Occurrence{From: busiest[0].From, To: lastOf(busiest).To}
+	f.Summary += fmt.Sprintf(" Holds per key rose from %.0f to %.0f, and %s was acquired %d times in %s by %s.",
+		was, is, keys[0], len(busiest), spokenMillis(span.To-span.From), recent.Count(len(namesIn(busiest, clientOfHold)), "client"))
+	f.Links = slices.Insert(f.Links, 0, span.Evidence("Show the busiest key", "key", "key", keys[0]))
 }
 
 // holdsByClient lists the number and the mean length of each client's holds. Those that held the locks longest come first.

@@ -5,9 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
+
+func spanAt(from, to int) requests.Span { return requests.Span{From: atSecond(from), To: atSecond(to)} }
 
 func changeFacts(changes []requests.Change) []recent.Fact {
 	v := newReview(&Past{Requests: &requests.Report{Changes: changes}})
@@ -87,4 +90,32 @@ func TestACurrentProblemIsNotBlamedOnAnEarlierHolder(t *testing.T) {
 			t.Errorf("got %+v, want %d failures, now behind reindex", got, count)
 		}
 	}
+}
+
+func TestASurgeHasOneRateAndLeadsToARepeatedKey(t *testing.T) {
+	for repeats, want := range map[int][2]string{
+		1:  {"It rose. These locks", "requests?"},
+		20: {"It rose. Holds per key rose from 1 to 20, and order:30 was acquired 20 times in 19 s by 1 client. These locks", "key?"},
+	} {
+		p := newHour()
+		p.work("shop[1]", 0, 600, nil)
+		p.work("shop[1]", 600, 700, func(s int, h *history.Hold) { h.Key = fmt.Sprint("order:", s/repeats) })
+		p.Requests.Changes = []requests.Change{
+			{Span: spanAt(600, 700), Kind: "rate", Pattern: "order:*", Program: "shop", Count: 100, Text: "It rose."},
+			{Span: spanAt(660, 680), Kind: "rate", Pattern: "order:*", Program: "shop", Count: 20, Text: "It peaked."},
+		}
+		wantRows(t, p, "More requests: "+want[0])
+		if got := ReviewOf(p).Facts[0].Links[0].Page; !strings.HasPrefix(got, want[1]) {
+			t.Errorf("with %d holds per key, the row leads to %s", repeats, got)
+		}
+	}
+}
+
+func TestFailedTriesNameWhoKeptTheLockBusy(t *testing.T) {
+	p := newHour()
+	p.work("indexer[1]", 0, 100, func(_ int, h *history.Hold) { h.Key, h.To = "k", h.From+1000 })
+	p.Requests.Changes = []requests.Change{
+		{Span: spanAt(0, 100), Kind: "failed", Pattern: "k", Key: "k", Harmful: true, OnlyTries: true, Text: "10 failed."},
+	}
+	wantRows(t, p, "!Requests failed: 10 failed. They didn't wait. indexer held the lock 100 times, for 1 s each.")
 }

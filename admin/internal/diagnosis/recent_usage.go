@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -32,11 +33,14 @@ type setting struct {
 	words          func(int64) string
 }
 
-const titleSlots = "Slots changed"
+const (
+	titleSlots = "Slots changed"
+	titleLease = "Lease changed"
+)
 
 var settings = []setting{
 	{titleSlots, "The lock", func(h *hold) int64 { return max(1, int64(h.Slots)) }, slotsText},
-	{"Lease changed", "The lease", func(h *hold) int64 { return h.Lease }, spokenMillis},
+	{titleLease, "The lease", func(h *hold) int64 { return h.Lease }, spokenMillis},
 }
 
 func slotsText(slots int64) string {
@@ -222,13 +226,21 @@ func (v *review) addRolloutBefore(f *recent.Fact) {
 }
 
 // relateUsage repeats a usage change in the facts that concern the same keys and began at the same time.
+// A changed lease matters to every lock that was lost while it applied.
 func (v *review) relateUsage() {
 	for _, change := range filtered(v.Facts, func(f recent.Fact) bool { return f.Kind == kindUsage }) {
 		for i := range v.Facts {
 			f := &v.Facts[i]
 			sharesKey := slices.ContainsFunc(change.Keys, func(key string) bool { return hasKey(f.Keys, key) })
 			beganWithIt := change.From-changeSlack.Milliseconds() <= f.From && f.From <= min(change.To, change.From+rolloutLead.Milliseconds())
-			if f.Kind != kindUsage && sharesKey && beganWithIt {
+			isOwnLoss := (f.Kind == expired.Kind || f.Kind == overlapped.Kind) && slices.Contains(f.Programs, change.Programs[0])
+			beganMeanwhile := change.From <= f.From && f.From <= change.To+changeSlack.Milliseconds()
+			switch {
+			case f.Kind == kindUsage, !sharesKey:
+			case change.Title == titleLease && isOwnLoss && beganMeanwhile:
+				what, _, _ := strings.Cut(change.Summary+" ", ". ")
+				f.Summary += " " + what + " before that."
+			case beganWithIt:
 				f.Detail += "\nAt the same time: " + change.Summary
 			}
 		}

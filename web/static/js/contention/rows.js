@@ -5,7 +5,7 @@ import { href } from '../state.js';
 import { pageOrder } from '../parts/order.js';
 import { table } from '../parts/table.js';
 import { judgeOf, measures } from './measures.js';
-import { period, useFirst } from './text.js';
+import { linkTo, period, useFirst } from './text.js';
 
 /** @typedef {import('./measures.js').Counted} Counted */
 
@@ -16,12 +16,17 @@ const longerHoldsNote = 'A hold includes the network’s round trip, so a slow n
 
 const briefMeasures = ['requests', 'failed', 'skipped', 'expired', 'wait', 'hold'];
 
-/** @param {import('./measures.js').Measure} measure @param {Counted} row @param {import('./measures.js').Verdict} verdict */
-function figureCell({ name, text, key, detail }, { current }, { value, isUnusual, comparison }) {
+/**
+ * @param {import('./measures.js').Measure} measure @param {Counted} row @param {import('./measures.js').Verdict} verdict
+ * @param {string} page explains the figure's details; empty if this page does
+ */
+function figureCell({ name, text, key, detail }, { current }, { value, isUnusual, comparison }, page) {
   const figure = value === undefined ? '–' : text(value);
   const linked = value && key?.(current);
   const shown = linked ? html`<a href=${href('/key', { key: linked })} title=${keyText(linked)}>${figure}</a>` : figure;
-  const notes = [comparison, ...(detail?.(current).split(', ') ?? [])].filter(Boolean);
+  const details = (detail?.(current).split(', ') ?? []).filter(Boolean);
+  const links = details.map((words) => (page ? html`<a href=${page}>${words}</a>` : words));
+  const notes = [comparison, ...links].filter(Boolean);
   return html`<div class="muted detail label">${name}</div>
     ${isUnusual ? html`<mark>${shown}</mark>` : html`<span class=${value ? '' : 'muted'}>${shown}</span>`}
     ${notes.map((note) => html`<div class="muted detail note">${note}</div>`)}`;
@@ -62,12 +67,13 @@ export function RequestRows({ of: report, title, rows: all, names, clients, brie
   );
   const [rows, more] = useFirst(order.sorted(unusualFirst), firstRows);
 
+  const pageOf = (/** @type {Row} */ { program }) => (brief && program ? linkTo({ program }) : '');
   /** @type {import('../parts/table.js').Column<Row>[]} */
   const columns = figures.map(({ measure, judge }) => ({
     name: measure.name,
     help: measure.help,
     kind: 'num',
-    cell: (row) => figureCell(measure, row, judge(row)),
+    cell: (row) => figureCell(measure, row, judge(row), pageOf(row)),
     sort: brief ? undefined : order.by(measure.id),
   }));
   const hold = figures.find(({ measure }) => measure.id === 'hold');

@@ -102,7 +102,7 @@ function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
   const [waiters, note] = pageRange().since ? [waiting, now] : [peak, 'at the peak'];
   return {
     name: chosenTeam() ? 'Waiters in all namespaces' : 'Waiters',
-    link: href('/keys', { contended: '1', sort: 'waiters', order: 'desc' }),
+    link: pageRange().since ? href('/keys', { contended: '1', sort: 'waiters', order: 'desc' }) : href('/requests'),
     figure: waiters === undefined ? '–' : count(waiters),
     note,
     text: count,

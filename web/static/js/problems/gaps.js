@@ -4,8 +4,7 @@ import { Time } from '../parts/time.js';
 
 /** @param {{of: Api.RecordGap[]}} props */
 export function Gaps({ of: gaps }) {
-  return gaps.map(({ from_ms: from, to_ms: to, text, partial }) => {
-    const label = partial ? 'Partly checked' : html`<b>Not known</b>`;
-    return html`<p class="unknown">${label} from <${Time} at=${from} /> to <${Time} at=${to} />. ${text}</p>`;
+  return gaps.map(({ from_ms: from, to_ms: to, text }) => {
+    return html`<p class="unknown">${text} This applies from <${Time} at=${from} /> to <${Time} at=${to} />.</p>`;
   });
 }

@@ -1,0 +1,65 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+// joinNodeFacts gives one incident one row. An interruption includes the nodes that stood still or were down only at that time,
+// and a node that was down includes its own stalls.
+func joinNodeFacts(facts []recent.Fact) []recent.Fact {
+	isJoined := map[string]bool{}
+	for _, kind := range []string{"outage", "node"} {
+		for i := range facts {
+			whole := &facts[i]
+			if whole.Kind != kind || isJoined[whole.ID()] {
+				continue
+			}
+			parts := filtered(facts, func(f recent.Fact) bool { return isPartOf(&f, whole) && !isJoined[f.ID()] })
+			for _, part := range parts {
+				isJoined[part.ID()] = true
+				whole.Cover(part.From, part.To)
+				whole.Detail += "\n" + part.Headline + ". " + part.Detail
+			}
+			whole.Summary += stallStory(filtered(parts, func(f recent.Fact) bool { return f.Kind == "stall" }))
+		}
+	}
+	return slices.DeleteFunc(facts, func(f recent.Fact) bool { return isJoined[f.ID()] })
+}
+
+func isPartOf(part, whole *recent.Fact) bool {
+	isOfInterruption := whole.Kind == "outage" && (part.Kind == "node" || part.Kind == "stall")
+	isOwnStall := part.Kind == "stall" && part.Where == whole.Where
+	isAtOtherTime := func(o recent.Occurrence) bool {
+		return !slices.ContainsFunc(whole.Occurrences, func(w recent.Occurrence) bool {
+			return liesWithin(requests.Span{From: o.From, To: o.To}, requests.Span{From: w.From, To: w.To})
+		})
+	}
+	return (isOfInterruption || isOwnStall) && !part.Current && !slices.ContainsFunc(part.Occurrences, isAtOtherTime)
+}
+
+// stallStory returns a sentence with a space before it, or "" if there are no stalls.
+func stallStory(stalls []recent.Fact) string {
+	if len(stalls) == 0 {
+		return ""
+	}
+	var nodes []string
+	var longest int64
+	for _, f := range stalls {
+		nodes = union(nodes, []string{f.Where})
+		for _, o := range f.Occurrences {
+			longest = max(longest, o.To-o.From)
+		}
+	}
+	slices.Sort(nodes)
+	who := "The server"
+	switch {
+	case len(nodes) == 1:
+		who = "Node " + nodes[0]
+	case len(nodes) > 1:
+		who = "Nodes " + recent.List(nodes)
+	}
+	return " " + who + " stood still for up to " + spokenMillis(longest) + "."
+}
