@@ -96,7 +96,7 @@ func TestStaleDataIsMarked(t *testing.T) {
 	w.to("/")
 	w.await("document.querySelector('.not-known') && !document.querySelector('.all-clear')")
 	s.Thaw()
-	w.await("!document.querySelector('.stale, .not-known') && document.querySelector('.problem-list [data-kind=stall]')")
+	w.await("!document.querySelector('.stale, .not-known') && document.querySelector('.problem-list')?.innerText.includes('stood still')")
 	w.await("!document.querySelector('.all-clear')") // never above a recent problem
 }
 

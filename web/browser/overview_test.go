@@ -59,7 +59,7 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w, axe := openTab(t), loadAxe(t)
 	w.setTheme(themes[2])
 	w.signIn(s, tokens["viewer"])
-	w.await("document.querySelector('.all-clear')?.textContent.includes('No problems') || document.querySelector('[data-kind=stall]')") // on a busy machine
+	w.await("/No problems|stood still/.test(document.querySelector('.problem-list')?.innerText)") // a busy machine can stall
 
 	runJob(t, s, "exit 4", "shop/stock", "--overdue", "1h")
 	runJob(t, s, "echo no such table; exit 3", "billing/invoices", "--once-per", "24h", "--keep-output").Wait()
