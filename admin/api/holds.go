@@ -3,21 +3,28 @@ package api
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/internal/holds"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // summarizedHoldsMax is how many holds GET /holds reads. It reports the time of the older ones as a gap.
 const summarizedHoldsMax = 250_000
 
+// scannedLocksMax is the size of the largest lock table in which GET /holds looks for current holds.
+const scannedLocksMax = 10_000
+
 // holdsForm is the answer to GET /holds.
 type holdsForm struct {
 	holds.Span
+	Now  int64        `json:"now_ms,omitempty"` // 0 if the current holds are left out
 	Rows []*holds.Row `json:"rows"`
 	Gaps []Gap        `json:"gaps,omitempty"`
 }
@@ -51,13 +58,53 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 	}
 
 	summary := holds.NewSummary(span, patterns)
-	gaps := a.Memory.History.Scan(q, func(e *history.Event) {
+	add := func(e *history.Event) {
 		if within.Contains(e.Key) {
 			summary.Add(e)
 		}
+	}
+	form := holdsForm{Span: span}
+	stats := a.Locks.Stats()
+	includesCurrent := a.optional().scanner != nil && v.Get("local") != "1" && stats.Held+stats.Cooling <= scannedLocksMax
+	if includesCurrent {
+		form.Now = time.Now().UnixMilli()
+		for _, e := range a.currentHolds(&q, form.Now) {
+			add(e)
+		}
+	}
+	gaps := a.Memory.History.Scan(q, func(e *history.Event) {
+		wasCurrent := includesCurrent && e.At/1000 > form.Now
+		if !wasCurrent {
+			add(e)
+		}
 	})
-	answer.JSON(w, holdsForm{Span: span, Rows: summary.Rows(), Gaps: gapsOf(gaps)})
+	form.Rows, form.Gaps = summary.Rows(), gapsOf(gaps)
+	answer.JSON(w, form)
 	return nil
+}
+
+// currentHolds returns a query's unfinished holds as if they ended now, which is a Unix time in ms. The newest comes first.
+func (a *API) currentHolds(q *history.Query, now int64) (list []*history.Event) {
+	a.scan(q.Key, func(k *service.Key, grants []service.Key) {
+		hasKey := (q.Key == "" || k.Key == q.Key) && (q.Match == "" || grouping.Match(q.Match, k.Key))
+		if !hasKey || k.Cooldown > 0 {
+			return
+		}
+		for i := range grants {
+			g := &grants[i]
+			held := g.HeldFor.Milliseconds()
+			isInRange := now-held <= q.Until/1000 && now >= q.Since/1000
+			hasClient := q.Client == nil || q.Client(g.Holder)
+			if isInRange && hasClient {
+				e := &history.Event{Kind: events.Released, At: 1000 * now, Key: k.Key, Client: g.Holder.Name, Address: g.Holder.Addr}
+				e.Held, e.Lease, e.Details = held, g.Lease.Milliseconds(), &events.Details{Slots: g.Slots, Source: g.Source}
+				e.Waited, e.Standby = a.Memory.History.WaitOf(k.Key, g.Token)
+				list = append(list, e)
+			}
+		}
+	})
+	slices.SortFunc(list, func(a, b *history.Event) int { return cmp.Or(cmp.Compare(a.Held, b.Held), cmp.Compare(a.Key, b.Key)) })
+	return list
 }
 
 // turnedAwayMax is how many journal records turnedAway reads.

@@ -74,3 +74,43 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 		}
 	})
 }
+
+func TestTheSummaryOfHoldsIncludesTheCurrentHolderAndItsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		oldPod, newPod := w.client("fees-0 app[1]"), w.client("fees-1 app[1]")
+		w.acquire(oldPod, "primary", 0)
+		w.acquire(oldPod, "primary-2", 0)
+		time.Sleep(time.Second)
+		w.acquire(newPod, "primary", time.Minute)
+		time.Sleep(2 * time.Second)
+		w.release(oldPod, "primary")
+		time.Sleep(time.Second)
+
+		check := func(query string, isCurrent bool) {
+			t.Helper()
+			var got holdsForm
+			w.get("/holds?"+query, &got)
+			if len(got.Rows) != 1 || got.Rows[0].Holds.Count != 2 {
+				t.Fatalf("%s: got %+v, want one row with two holds", query, got.Rows)
+			}
+			c := got.Rows[0].Clients[0]
+			if c.Holds.Client != "fees-1 app" || c.Held != 1000 || c.Wait.To-c.Wait.From != 2000 || (c.Holds.To == got.Now) != isCurrent {
+				t.Errorf("%s: got %+v at %d", query, c, got.Now)
+			}
+		}
+		check("key=primary", true)
+		check("match=primary", true)
+		w.wantAnswerDescribed("/holds", "")
+
+		var other holdsForm
+		w.get("/holds?program=other", &other)
+		if len(other.Rows) != 0 {
+			t.Errorf("another program: got %+v", other.Rows)
+		}
+
+		w.release(newPod, "primary")
+		time.Sleep(time.Second)
+		check("key=primary", false)
+	})
+}

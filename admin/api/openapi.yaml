@@ -624,7 +624,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /holds:
     get:
-      summary: "Summarize the holds that have ended, by program and key pattern, with their errors and settings"
+      summary: "Summarize the holds by program and key pattern, with their errors and settings"
       x-role: viewer
       x-node: leader
       parameters:
@@ -4850,6 +4850,9 @@ components:
         to_ms:
           type: integer
           description: "the end of the range, or now if that is earlier"
+        now_ms:
+          type: integer
+          description: "when the current holds count as ended. Missing if they are left out: with local, or above 10,000 locks"
         rows:
           type: array
           items: {$ref: "#/components/schemas/HoldRow"}
@@ -4862,7 +4865,8 @@ components:
       description: "how one program used the keys of one pattern. After 100 rows, the rest share one with empty names"
       type: object
       additionalProperties: false
-      required: [program, pattern, holds, errors, settings, longest_break, second_break_ms, held_ms, longest, by_client]
+      required: [program, pattern, holds, errors, settings, longest_break, second_break_ms, held_ms, longest, by_client,
+        longest_wait, by_key, keys, bursts, largest_burst, sole_key]
       properties:
         program:
           type: string
@@ -4894,6 +4898,74 @@ components:
           type: array
           items: {$ref: "#/components/schemas/HoldClient"}
           description: "the 32 clients with the newest holds"
+        longest_wait:
+          $ref: "#/components/schemas/HoldWait"
+        by_key:
+          type: array
+          items: {$ref: "#/components/schemas/HoldKey"}
+          description: "the 32 keys that were held longest in total"
+        keys:
+          type: integer
+          description: "the number of keys"
+        more_keys:
+          type: boolean
+          description: "keys, by_key and bursts are incomplete, because a summary follows only the 5,000 keys with the newest holds"
+        bursts:
+          $ref: "#/components/schemas/HoldTally"
+          description: "the times when one client acquired one key at least ten times in a row, with pauses of up to a second"
+        largest_burst:
+          $ref: "#/components/schemas/HoldSeries"
+        sole_key:
+          $ref: "#/components/schemas/HoldSeries"
+          description: "the most holds of one key that ended while none of the row's other keys was held"
+    HoldSeries:
+      description: "consecutive holds of one key"
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms, key, count]
+      properties:
+        from_ms:
+          type: integer
+        to_ms:
+          type: integer
+        key:
+          type: string
+        count:
+          type: integer
+    HoldWait:
+      description: "the wait before a hold. Waits under 100 ms count as 0"
+      type: object
+      additionalProperties: false
+      required: [from_ms, to_ms]
+      properties:
+        from_ms:
+          type: integer
+        to_ms:
+          type: integer
+        standby:
+          type: boolean
+    HoldKey:
+      description: "one key's part of a HoldRow"
+      type: object
+      additionalProperties: false
+      required: [holds, longest_break, second_break_ms, held_ms, longest_wait]
+      properties:
+        holds:
+          $ref: "#/components/schemas/HoldTally"
+        longest_break:
+          $ref: "#/components/schemas/HistoryGap"
+          description: "the longest time between two holds"
+        second_break_ms:
+          type: integer
+          description: "the length of the second longest"
+        held_ms:
+          type: integer
+          description: "the length of all holds together"
+        longest_wait:
+          $ref: "#/components/schemas/HoldWait"
+        most_in_a_row:
+          type: integer
+          description: "the number of holds in its largest burst"
     RankedHold:
       description: "one of the longest holds"
       type: object
@@ -4915,7 +4987,7 @@ components:
       description: "one client's part of a HoldRow"
       type: object
       additionalProperties: false
-      required: [holds, longest_break, second_break_ms, most_at_once, peak]
+      required: [holds, longest_break, second_break_ms, held_ms, longest_wait, most_at_once, peak]
       properties:
         holds:
           $ref: "#/components/schemas/HoldTally"
@@ -4925,6 +4997,14 @@ components:
         second_break_ms:
           type: integer
           description: "the length of the second longest"
+        held_ms:
+          type: integer
+          description: "the length of all holds together"
+        longest_wait:
+          $ref: "#/components/schemas/HoldWait"
+        most_in_a_row:
+          type: integer
+          description: "the number of holds in its largest burst"
         most_at_once:
           type: integer
           description: "the most holds that it had at the same time, up to 2,000"

@@ -42,6 +42,7 @@ func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event))
 		details = events.Details{Outcome: r.Outcome, Slots: uint32(r.Slots), Source: r.Source, Errored: r.Errored}
 		e = Event{At: r.To, Key: r.Key, Client: r.Name, Address: r.Address(), Details: &details}
 		e.Held, e.Lease, e.Cooldown = (r.To-r.From)/1000, int64(r.Lease), int64(r.Cooldown)
+		e.Waited, e.Standby = int64(r.Waited), r.Standby
 		switch {
 		case isHold(r):
 			e.Kind = endKinds[r.Kind]
@@ -52,6 +53,17 @@ func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event))
 		}
 	}
 	return 0
+}
+
+// WaitOf returns how long one of a key's last holders waited for its grant in ms, and whether it was a standby.
+func (s *Store) WaitOf(key string, token uint64) (waited int64, wasStandby bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k := s.keys[key]
+	if k == nil || k.find(token) == nil {
+		return 0, false
+	}
+	return k.find(token).Waited, k.waitOf(token).Standby
 }
 
 // Skips returns the starts of a job that were skipped as already done, the oldest first.

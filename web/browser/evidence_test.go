@@ -33,6 +33,7 @@ func TestANameAndATimeLeadToTheEvidence(t *testing.T) {
 	w.search("Price-List:eur")
 	w.await(from + " && " + inLane(culprit, "path.hold") + " && " + inLane(victim, "path.refused"))
 	w.awaitText("too many holds to draw")
+	w.await("[...document.querySelectorAll('.timeline footer a')].every((link) => link.hash.includes('from='))")
 
 	t.Log("a count filters the list, and a finding shades its time")
 	w.button("1 timeout")

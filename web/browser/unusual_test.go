@@ -22,6 +22,16 @@ func TestOneSearchShowsWhatWasUnusual(t *testing.T) {
 	w.await("document.querySelector('.holds-summary')?.textContent.includes('Courier:')")
 	w.awaitOnFirstScreen("lease 2")
 
+	t.Log("it has a line for each client and key, with bursts and current holds")
+	for range 30 {
+		acquire(t, newPod, "balance:7", time.Minute).Release(t.Context())
+	}
+	acquire(t, oldPod, "balance:8", time.Minute)
+	for name, fact := range map[string]string{"2lltp": "in a row", "balance:7": "30 holds", "x2k9p": "to now", "balance:8": "to now"} {
+		w.await("[...document.querySelectorAll('.holds-summary tr')].some((row) => " +
+			"row.cells[0].textContent.includes(" + js(name) + ") && row.textContent.includes(" + js(fact) + "))")
+	}
+
 	t.Log("a key's page names the other keys with its ID")
 	w.search("20306")
 	w.await("document.querySelectorAll('.related-keys a').length === 1")

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { breaksOf, dipsOf, longHolds, peakClient, settingText, settingsOf } from '../static/js/holds/unusual.js';
+import {
+  breaksOf,
+  firstParts,
+  isRecorded,
+  keptToOneKey,
+  longHolds,
+  peakClient,
+  settingText,
+  settingsOf,
+} from '../static/js/holds/unusual.js';
 
 const minutes = (from, to) => ({ from_ms: from * 60000, to_ms: to * 60000 });
 const hour = minutes(0, 60);
@@ -51,19 +60,31 @@ function pod(from, to, pause = minutes(from, from + 0.1)) {
   };
 }
 
-const dips = (pods, summary = hour) => dipsOf({ holds: { clients: pods.length }, by_client: pods }, summary);
-
-test('a time with fewer clients lasts until one resumes or is replaced', () => {
-  const dip = { ...minutes(20, 23), during: 1, before: 2 };
-  assert.deepEqual(dips([pod(0, 60), pod(1, 20), pod(23, 60)]), [dip]);
-  assert.deepEqual(dips([pod(0, 60), pod(1, 60, minutes(20, 23))]), [dip]);
+test('clients and keys that paused or stopped are shown before busier ones', () => {
+  const parts = [pod(0, 60), pod(0, 60), pod(0, 20), pod(0, 60, minutes(20, 23))].map((part, i) => ({
+    ...part,
+    held_ms: 9 - i,
+  }));
+  assert.deepEqual(firstParts(parts, hour, 3), [parts[2], parts[3], parts[0]]);
 });
 
-test('rollouts, scaling down and missing records are not times with fewer clients', () => {
-  assert.deepEqual(dips([pod(0, 60), pod(0, 20), pod(20.2, 60)]), []);
-  assert.deepEqual(dips([pod(0, 20), pod(19.8, 40), pod(39.8, 60)]), []);
-  assert.deepEqual(dips([pod(0, 60), pod(0, 20), pod(0, 20), pod(40, 60)]), []);
-  assert.deepEqual(dips([pod(0, 60), pod(0, 20), pod(23, 60)], { ...hour, gaps: [minutes(20, 23)] }), []);
+test('a rarely used key does not stand out for a break', () => {
+  const rare = { ...pod(0, 60, minutes(20, 40)), holds: { ...hour, count: 20 } };
+  assert.ok(!breaksOf(rare, hour).paused);
+  assert.ok(breaksOf({ ...rare, pattern: 'zone:*' }, hour).paused);
+});
+
+test('a time is fully recorded only without gaps, and with the current holds', () => {
+  const summary = { now_ms: 1, gaps: [minutes(20, 23)] };
+  assert.ok(isRecorded(minutes(10, 20), summary));
+  assert.ok(!isRecorded(minutes(10, 21), summary));
+  assert.ok(!isRecorded(minutes(10, 20), {}));
+});
+
+test('keeping to one key is listed only for a program that has others', () => {
+  const sole = { ...minutes(20, 23), count: 140 };
+  assert.ok(keptToOneKey({ keys: 6, sole_key: sole }));
+  assert.ok(!keptToOneKey({ keys: 1, sole_key: sole }));
 });
 
 test('simultaneous holds are listed only if they lasted', () => {

@@ -2,11 +2,20 @@ package holds
 
 import "slices"
 
-// Activity says when a program or one of its clients held locks.
+// Activity says when a program, a client or a key had holds.
 type Activity struct {
-	Holds Tally `json:"holds"`
-	Break Span  `json:"longest_break"`
-	Usual int64 `json:"second_break_ms"`
+	Holds  Tally `json:"holds"`
+	Break  Span  `json:"longest_break"`
+	Usual  int64 `json:"second_break_ms"`
+	Held   int64 `json:"held_ms"`
+	Wait   Wait  `json:"longest_wait"`
+	InARow int   `json:"most_in_a_row,omitempty"` // the holds in a client's or a key's largest burst
+}
+
+// Wait is the time from a request to its grant.
+type Wait struct {
+	Span
+	Standby bool `json:"standby,omitempty"`
 }
 
 func (a *Activity) add(u *use) {
@@ -14,6 +23,10 @@ func (a *Activity) add(u *use) {
 		a.addBreak(Span{u.To, a.Holds.From})
 	}
 	a.Holds.add(u)
+	a.Held += u.length()
+	if u.wait.length() > a.Wait.length() {
+		a.Wait = u.wait
+	}
 }
 
 func (a *Activity) addBreak(idle Span) {

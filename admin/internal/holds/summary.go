@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
@@ -23,6 +24,8 @@ const (
 	maxClients = 32
 	// maxLongest is how many of its longest holds a row lists.
 	maxLongest = 10
+	// leastSiblings is how many keys with one prefix share a row.
+	leastSiblings = 3
 )
 
 // Row describes how one program has used the keys of one pattern. admin/api/openapi.yaml explains the fields.
@@ -32,9 +35,19 @@ type Row struct {
 	Pattern  string     `json:"pattern"`
 	Errors   Tally      `json:"errors"`
 	Settings []*Setting `json:"settings"`
-	Held     int64      `json:"held_ms"`
 	Longest  []Hold     `json:"longest"`
 	Clients  []*Client  `json:"by_client"`
+
+	Keys         []*Key `json:"by_key"`
+	KeyCount     int    `json:"keys"`
+	HasMoreKeys  bool   `json:"more_keys,omitempty"`
+	Bursts       Tally  `json:"bursts"`
+	LargestBurst Series `json:"largest_burst"`
+	SoleKey      Series `json:"sole_key"`
+
+	byKey     map[string]*Key
+	sole      Series // the last added holds, which may become SoleKey
+	soleUntil int64  // when the first of the holds after them began
 }
 
 // Hold is one of a row's longest holds.
@@ -65,11 +78,38 @@ type Summary struct {
 	rows     map[rowID]*Row
 	byPlain  map[rowID]*Row    // by the result of grouping.Pattern
 	programs map[string]string // by client
+	followed int               // keys
 }
 
 // NewSummary returns an empty summary of a range. known has the patterns by which to group each program's keys.
 func NewSummary(span Span, known map[string][]string) *Summary {
-	return &Summary{span: span, known: known, rows: map[rowID]*Row{}, byPlain: map[rowID]*Row{}, programs: map[string]string{}}
+	joined := map[string][]string{}
+	for program, patterns := range known {
+		joined[program] = joinSiblings(patterns)
+	}
+	return &Summary{span: span, known: joined, rows: map[rowID]*Row{}, byPlain: map[rowID]*Row{}, programs: map[string]string{}}
+}
+
+// joinSiblings replaces keys that differ only in their last segment, such as "shop/york" and "shop/leeds", with one pattern.
+// In one row, they can be compared.
+func joinSiblings(patterns []string) (joined []string) {
+	byPrefix := map[string][]string{}
+	for _, pattern := range patterns {
+		prefix := pattern[:strings.LastIndexAny(pattern, "/:.")+1]
+		if prefix == "" || grouping.IsPattern(pattern) {
+			joined = append(joined, pattern)
+		} else {
+			byPrefix[prefix] = append(byPrefix[prefix], pattern)
+		}
+	}
+	for _, prefix := range slices.Sorted(maps.Keys(byPrefix)) {
+		if keys := byPrefix[prefix]; len(keys) < leastSiblings {
+			joined = append(joined, keys...)
+		} else {
+			joined = append(joined, prefix+"*")
+		}
+	}
+	return joined
 }
 
 // Add counts the end of a hold, or notes how long a failed request was willing to wait. Holds must come newest first.
@@ -81,7 +121,9 @@ func (s *Summary) Add(e *history.Event) {
 	case e.Kind == events.FailedTries:
 		row.note(value{Name: "wait"}, &u)
 	case e.Kind != events.Timeout:
+		u.wait = Wait{Span{u.From - e.Waited, u.From}, e.Standby}
 		row.addHold(&u, &d, e)
+		s.addToKey(row, &u)
 	case d.WaitLimit > 0:
 		row.note(value{Name: "wait", Number: rounded(d.WaitLimit)}, &u)
 	}
@@ -113,7 +155,10 @@ func (s *Summary) rowOf(u *use) *Row {
 		id = rowID{}
 	}
 	if s.rows[id] == nil {
-		s.rows[id] = &Row{Program: id.program, Pattern: id.pattern, Settings: []*Setting{}, Longest: []Hold{}, Clients: []*Client{}}
+		s.rows[id] = &Row{
+			Program: id.program, Pattern: id.pattern,
+			Settings: []*Setting{}, Longest: []Hold{}, Clients: []*Client{}, Keys: []*Key{}, byKey: map[string]*Key{},
+		}
 	}
 	remember(s.byPlain, plain, s.rows[id])
 	return s.rows[id]
@@ -136,9 +181,9 @@ func narrowest(patterns []string, key string) (best string) {
 }
 
 func (r *Row) addHold(u *use, d *events.Details, e *history.Event) {
+	r.addToSoleKey(u)
 	r.add(u)
 	r.addToClient(u)
-	r.Held += u.length()
 	r.rank(Hold{Span: u.Span, Key: u.key, Client: u.client, Source: d.Source})
 	if d.Errored && d.Outcome == "" { // with an outcome, it counts as a failed run
 		r.Errors.add(u)
@@ -160,12 +205,19 @@ func (v value) matches(other value) bool {
 	return v == other || areCooldowns && SameCooldown(v.Number, other.Number)
 }
 
-func (r *Row) addToClient(u *use) {
+func (r *Row) clientNamed(name string) *Client {
 	for _, c := range r.Clients {
-		if c.Holds.Client == u.client {
-			c.add(u)
-			return
+		if c.Holds.Client == name {
+			return c
 		}
+	}
+	return nil
+}
+
+func (r *Row) addToClient(u *use) {
+	if c := r.clientNamed(u.client); c != nil {
+		c.add(u)
+		return
 	}
 	if len(r.Clients) < maxClients {
 		c := new(Client)
@@ -202,9 +254,13 @@ func (r *Row) note(v value, u *use) {
 	}
 }
 
-// Rows returns the rows, those with the most holds first.
+// Rows completes the summary and returns its rows, those with the most holds first.
 func (s *Summary) Rows() []*Row {
 	rows := slices.AppendSeq([]*Row{}, maps.Values(s.rows))
+	for _, r := range rows {
+		r.finishKeys(s.span)
+		r.endSoleKey()
+	}
 	slices.SortFunc(rows, func(a, b *Row) int {
 		return cmp.Or(b.Holds.Count-a.Holds.Count, cmp.Compare(a.Pattern, b.Pattern), cmp.Compare(a.Program, b.Program))
 	})

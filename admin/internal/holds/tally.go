@@ -20,6 +20,7 @@ func (s Span) partAt(at int64) int64 {
 type use struct {
 	Span
 	client, key string
+	wait        Wait // before a hold
 	within      Span // the summary's range
 }
 

@@ -163,7 +163,7 @@ function Closed({ list }) {
     label: 'Closed connections',
     rows,
     rowKey: (c) => c.id,
-    empty: html`<p class="muted none">No closed connections.</p>`,
+    empty: html`<p class="muted none">No closed connections are on record.</p>`,
     columns: [
       ...clientColumns,
       {

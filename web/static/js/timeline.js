@@ -91,7 +91,7 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
   });
   const links = html`<${PatternLink} of=${key} />
     <a href=${href('/traces', { key })}>Traces</a>
-    <a href=${href('/history', { key, kind: 'live', since: '' })}>Every event</a>`;
+    <a href=${href('/history', { key })}>History</a>`;
   return html`<section class="card flush timeline">
     <header><h2>Timeline</h2>${tools}<${NotGranted} /></header>
     ${content}

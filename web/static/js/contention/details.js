@@ -2,7 +2,7 @@
 import { html, Key } from '../ui.js';
 import { count } from '../format.js';
 import { table } from '../parts/table.js';
-import { clientLink, span, special, useFirst } from './text.js';
+import { clientLink, special, useFirst } from './text.js';
 
 /** How many rows a table shows at first. */
 const firstRows = 6;
@@ -25,7 +25,6 @@ export function BusiestKeys({ of }) {
       { name: 'Requests', kind: 'num', cell: (row) => count(row.requests) },
       { name: 'Failed', kind: 'num', cell: (row) => count(row.failed) },
       of.some((row) => row.expired > 0) && { name: 'Expired', kind: 'num', cell: (row) => count(row.expired) },
-      { name: 'Waiting', kind: 'num', cell: (row) => span(row.wait_ms) },
     ],
   });
   const note = rows.length > 0 ? 'Lower bounds' : 'No key stands out.';

@@ -1,8 +1,6 @@
 // The requests of each program, and those of the selected patterns and clients.
 import { html, Name } from '../ui.js';
 import { count, keyText } from '../format.js';
-import { timesOf } from '../holds/card.js';
-import { When } from '../problems/row.js';
 import { matches } from '../parts/match.js';
 import { RequestRows } from './rows.js';
 import { clientLink, counted, linkTo, patternLink, special } from './text.js';
@@ -62,33 +60,23 @@ export function Patterns({ of: report, program, q }) {
   return html`<${RequestRows} of=${report} title="Keys" rows=${rows} names=${names} />`;
 }
 
-/** Shows when a client held its keys. @param {Api.RequestRow} row @param {Api.Holds} summary */
-function activityCell({ program, pattern, client, current, previous }, summary) {
-  const ofProgram = summary.rows.find((row) => row.program === program && row.pattern === pattern);
-  const own = ofProgram?.by_client.find(({ holds }) => holds.client === client);
-  if (own) return html`<${When} of=${own.holds.chart} /><div class="detail">${timesOf(own, summary)}</div>`;
+/** @param {Api.RequestRow} row */
+function requestsText({ current, previous }) {
   const hasStopped = current.requests === 0 && previous.requests > 0;
-  const note = hasStopped ? `${counted(previous.requests, 'request')} in the previous period` : '–';
-  return html`<span class="muted detail">${note}</span>`;
+  return (
+    counted(current.requests, 'request') + (hasStopped ? `, ${count(previous.requests)} in the previous period` : '')
+  );
 }
 
-/** @param {{of: Api.Requests, holds: Api.Holds | null, q: string, title?: string}} props */
-export function ClientRows({ of: report, holds, q, title = 'Clients' }) {
+/** @param {{of: Api.Requests, q: string, title?: string}} props */
+export function ClientRows({ of: report, q, title = 'Clients' }) {
   const { clients } = report;
   const hasPatterns = new Set(clients.map((row) => row.pattern)).size > 1;
   const cell = (/** @type {Api.RequestRow} */ row) => html`<div class="program">
     ${row.client ? clientLink(row.client) : special('Other clients')}${hasPatterns && patternLink(row)}
-    <span class="muted detail">${counted(row.current.requests, 'request')}</span>
+    <span class="muted detail">${requestsText(row)}</span>
   </div>`;
-  const names = [
-    { name: 'Client', kind: 'key', class: 'subject', cell },
-    holds !== null && {
-      name: 'Holds, first to last',
-      help: 'In the page’s whole time range, without current holds',
-      class: 'subject activity',
-      cell: (/** @type {Api.RequestRow} */ row) => activityCell(row, holds),
-    },
-  ];
+  const names = [{ name: 'Client', kind: 'key', class: 'subject', cell }];
   const rows = clients.filter((row) => matches(q, row.client, row.program, row.pattern));
   return html`<${RequestRows} of=${report} title=${title} rows=${rows} names=${names} clients=${clients} />`;
 }

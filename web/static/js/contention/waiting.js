@@ -77,7 +77,8 @@ function largestCause(causes, props) {
 const countedPeriod = ({ from, to, known_since: known }) => period({ from: Math.max(from, known), to });
 
 /**
- * Some waiting is normal. So a program's page leads with it only after timeouts, or after long waits for anything but itself.
+ * Some waiting is normal. Without timeouts, a page doesn't lead with a program that waited for itself, as standbys do,
+ * and a program's page doesn't lead with short waits.
  * @param {Props & {total?: Api.RequestFigures}} props
  */
 export function TopCause(props) {
@@ -87,9 +88,10 @@ export function TopCause(props) {
   const ms = 'wait_ms' in top ? Number(top.wait_ms) : top.share * profile.waiting.wait_ms;
   if (!waitingMatters(ms, profile, total)) return null;
 
-  const isItself = top.holder === program || clients.some((row) => row.client === top.holder);
-  const isNormal = total?.timeouts === 0 && (isItself || !hasLongWaits(total));
-  if (program && isNormal) return null;
+  const holder = clients.find((row) => row.client === top.holder)?.program ?? top.holder;
+  const isItself = program ? holder === program : clients.length > 0 && clients.every((row) => row.program === holder);
+  const isNormal = total?.timeouts === 0 && (isItself || (program && !hasLongWaits(total)));
+  if (isNormal) return null;
   const all = pattern ? 'the waiting for these keys' : 'all waiting';
   return html`<p>
     <span class="sentence">${sentence(top, program ? 'the waiting on this page' : all)}</span>${' '}
@@ -131,9 +133,12 @@ export function Waiting(props) {
   </button>`;
   return html`<section class="card flush blame">
     <header>
-      <h2>Who caused the waiting</h2><span class="muted">${countedPeriod(profile)}, without standbys</span>
+      <h2>Who caused the waiting</h2><span class="muted">${countedPeriod(profile)}</span>
       ${byPattern.length > byProgram.length && toggle}
     </header>
     ${list}${more}
+    <footer class="muted detail">
+      This includes unfinished waits. An undeclared standby counts until the holder has had its lock for five minutes.
+    </footer>
   </section>`;
 }

@@ -94,7 +94,7 @@ export function Topics({ kind, counts }) {
   return html`<div class="topics" role="group" aria-label="Kinds of events">
     ${stored}
     <button type="button" class="unstored" data-topic=${live} aria-pressed=${kind === live} onClick=${toggleLive}
-      title="Show all events as they happen, including ordinary grants and releases">Every event</button>
+      title="Show all events as they happen, including ordinary grants and releases">Live events</button>
   </div>`;
 }
 

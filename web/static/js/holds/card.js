@@ -1,19 +1,31 @@
 // Which keys each program held in the page's range, when, and with which settings.
-import { useRef } from '../../vendor/hooks.mjs';
+import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Key } from '../ui.js';
 import { count, duration, keyText } from '../format.js';
 import { evidenceLink } from '../state.js';
-import { clientLink, counted, linkTo, patternLink, programName, time, useFirst } from '../contention/text.js';
+import { clientLink, counted, linkTo, patternLink, period, programName, useFirst } from '../contention/text.js';
 import { Gaps } from '../history/gaps.js';
 import { useApi } from '../parts/data.js';
+import { Marks } from '../parts/marks.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { When } from '../problems/row.js';
-import { breaksOf, isUnusual, lengthOf, longHolds, peakClient, settingText, settingsOf, usualHold } from './unusual.js';
+import { clientLines, keyLines } from './parts.js';
+import { gapOf, noneIn, spanText, timesOf } from './times.js';
+import {
+  isUnusual,
+  keptToOneKey,
+  lengthOf,
+  longHolds,
+  peakClient,
+  settingText,
+  settingsOf,
+  usualHold,
+} from './unusual.js';
 
 /** @typedef {Pick<Api.HoldTally, 'chart' | 'client' | 'clients'>} Seen */
-/** @typedef {{subject: Content, facts: Content, seen: Seen, times: Content, tone?: string}} Line */
+/** @typedef {{subject: Content, facts?: Content, seen?: Seen, times?: Content, gap?: Content, tone?: string}} Line */
 
 /** How often a summary is requested, in ms. The server reads every hold for it, so a large one is requested less often. */
 const interval = 5000;
@@ -35,25 +47,18 @@ export function useHolds(subject) {
   return polled;
 }
 
-/** @param {{from_ms: number, to_ms: number}} span */
-const spanText = (span) => [...new Set([time(span.from_ms), time(span.to_ms)])].join(' to ');
-
-/** Says when the holds began and ended. @param {Api.HoldRow | Api.HoldClient} row @param {Api.Holds} summary */
-export function timesOf(row, summary) {
-  const { holds } = row;
-  if (holds.count === 0) return null;
-  const { began, paused, stopped } = breaksOf(row, summary);
-  const notes = [
-    began && stopped && `only ${spanText(holds)}`,
-    began && !stopped && `began at ${time(holds.from_ms)}`,
-    paused && `none from ${spanText(row.longest_break)}`,
-    stopped && !began && `the last ended at ${time(holds.to_ms)}`,
-  ].filter(Boolean);
-  return notes.length > 0 ? notes.map((note) => html`<div><mark>${note}</mark></div>`) : spanText(holds);
+/** Links to a key at a time. @param {{key: string, from_ms: number, to_ms: number}} held */
+function keyLink({ key, from_ms: from, to_ms: to }) {
+  return html`<a href=${evidenceLink('/key', { key }, from, to)}><${Key} of=${key} link=${false} whole /></a>`;
 }
 
-/** @param {Api.HoldTally} errors @returns {Line} */
-function errorLine(errors) {
+/** Names one of the clients, which shows the deployment that they belong to. @param {Seen} seen */
+function byClients({ clients, client }) {
+  return html`<div class="muted detail">by ${clientLink(client)}${clients > 1 && ` and ${count(clients - 1)} more`}</div>`;
+}
+
+/** @param {Api.HoldTally} errors @param {Api.Holds} summary @returns {Line} */
+function errorLine(errors, summary) {
   const { key, key_count: ofKey, count: all } = errors;
   const link = evidenceLink('/key', { key, result: 'errored' }, errors.from_ms, errors.to_ms);
   const some = 2 * ofKey > all ? 'mostly on' : 'on several keys, such as';
@@ -61,7 +66,7 @@ function errorLine(errors) {
     subject: html`<mark>${count(all)} ended with an error</mark>`,
     facts: html`${ofKey === all ? 'all on' : some} <a href=${link}><${Key} of=${key} link=${false} whole /></a>`,
     seen: errors,
-    times: spanText(errors),
+    times: spanText(errors, summary),
     tone: 'bad',
   };
 }
@@ -88,13 +93,12 @@ function longHoldLines(row, summary) {
   const lengths = holds.length > 1 && `${[...new Set([least, most])].join(' to ')}, `;
   const title = holds.length === 1 ? `longest hold ${most}` : `${number} long holds`;
   const on = holds.every(({ key }) => key === longest.key) ? 'on' : 'the longest on';
-  const link = evidenceLink('/key', { key: longest.key }, longest.from_ms, longest.to_ms);
   const acquired = holds.every(({ source }) => source === longest.source) ? 'Acquired' : 'The longest was acquired';
   const where = longest.source ? `${acquired} in ${keyText(longest.source)}. ` : '';
-  const facts = html`${lengths}${on} <a href=${link}><${Key} of=${longest.key} link=${false} whole /></a>
+  const facts = html`${lengths}${on} ${keyLink(longest)}
     <div class="muted detail">${where}The others averaged ${duration(usualHold(row, holds))}.</div>`;
   const ends = holds.flatMap((hold) => [hold.from_ms, hold.to_ms]);
-  const times = spanText({ from_ms: Math.min(...ends), to_ms: Math.max(...ends) });
+  const times = spanText({ from_ms: Math.min(...ends), to_ms: Math.max(...ends) }, summary);
   return [{ subject: html`<mark>${title}</mark>`, facts, seen: seenOf(holds, row, summary), times, tone: 'warn' }];
 }
 
@@ -105,19 +109,41 @@ function peakLines(row, summary) {
   const { peak, holds, most_at_once: most } = client;
   const subject = html`<b>${count(most)} held at once</b>`;
   const seen = seenOf([{ ...peak, client: holds.client }], row, summary);
-  return [
-    { subject, facts: `by one client, for ${duration(lengthOf(peak))}`, seen, times: spanText(peak), tone: 'plain' },
-  ];
+  return [{ subject, facts: `for ${duration(lengthOf(peak))}`, seen, times: spanText(peak, summary), tone: 'plain' }];
+}
+
+/** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
+function burstLines({ bursts, largest_burst: largest, more_keys: isPartial }, summary) {
+  if (bursts.count === 0) return [];
+  const subject = html`<b>same key ${bursts.count > 1 && 'up to '}${count(largest.count)} times in a row</b>`;
+  const number = `${isPartial ? 'at least ' : ''}${counted(bursts.count, 'burst')}${bursts.count > 1 ? ', the largest' : ''}`;
+  const facts = html`${number} on ${keyLink(largest)}`;
+  return [{ subject, facts, seen: bursts, times: spanText(bursts, summary), tone: 'plain' }];
+}
+
+/** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
+function soleKeyLines(row, summary) {
+  if (!keptToOneKey(row)) return [];
+  const sole = row.sole_key;
+  const subject = html`<b>one key for ${duration(lengthOf(sole))}</b>`;
+  const facts = html`${counted(sole.count, 'hold')} of ${keyLink(sole)}, and ${noneIn(sole, summary)} of the other keys`;
+  const seen = seenOf([{ ...sole, client: '' }], row, summary);
+  return [{ subject, facts, seen, times: spanText(sole, summary), tone: 'plain' }];
 }
 
 /**
  * Marks all values but the first one that was used. Only the slots are known for every hold.
- * @param {Api.HoldSetting} setting @param {Api.HoldSetting[]} all @returns {Line}
+ * @param {Api.HoldSetting} setting @param {Api.HoldSetting[]} all @param {Api.Holds} summary @returns {Line}
  */
-function settingLine(setting, all) {
+function settingLine(setting, all, summary) {
   const { name, seen } = setting;
   const holds = `in ${name === 'slots' ? '' : 'at least '}${counted(seen.count, 'hold')}`;
-  const line = { facts: name === 'wait' ? 'in requests that failed' : holds, seen, times: spanText(seen) };
+  const where = seen.key_count === seen.count && html`, on ${keyLink(seen)}`;
+  const line = {
+    facts: html`${name === 'wait' ? 'in requests that failed' : holds}${where}`,
+    seen,
+    times: spanText(seen, summary),
+  };
   const isFirst = setting === all.find((other) => other.name === name);
   if (isFirst) return { ...line, subject: html`<span>${settingText(setting)}</span>`, tone: 'plain' };
   return { ...line, subject: html`<mark>${settingText(setting)}</mark>`, tone: 'warn' };
@@ -126,36 +152,35 @@ function settingLine(setting, all) {
 /** @param {Api.HoldRow} row @param {Api.Holds} summary @param {Content} subject @returns {Line[]} */
 function linesOf(row, summary, subject) {
   const { common, differing } = settingsOf(row);
-  const facts = [counted(row.holds.count, 'hold'), ...common.map(settingText)].join(' · ');
-  const errors = row.errors.count > 0 ? [errorLine(row.errors)] : [];
-  return [
-    { subject, facts, seen: row.holds, times: timesOf(row, summary) },
+  const totals = [counted(row.holds.count, 'hold'), ...common.map(settingText)].join(' · ');
+  const facts = html`${totals}${row.holds.clients === 1 && byClients(row.holds)}`;
+  const errors = row.errors.count > 0 ? [errorLine(row.errors, summary)] : [];
+  const findings = [
     ...errors,
     ...longHoldLines(row, summary),
     ...peakLines(row, summary),
-    ...differing.map((one) => settingLine(one, differing)),
+    ...differing.map((one) => settingLine(one, differing, summary)),
+    ...burstLines(row, summary),
+  ];
+  return [
+    { subject, facts, seen: row.holds, times: timesOf(row, summary), gap: gapOf(row, summary) },
+    ...findings.map((line) => ({ ...line, facts: html`${line.facts}${line.seen && byClients(line.seen)}` })),
+    ...soleKeyLines(row, summary),
   ];
 }
 
-/** A marked line names one of its clients, which shows the deployment that they belong to. @param {Line} line */
-function clientsCell({ seen: { clients, client }, tone = 'plain' }) {
-  if (clients === 0) return null;
-  if (clients === 1) return clientLink(client);
-  if (tone === 'plain') return counted(clients, 'client');
-  return html`${clientLink(client)}<div class="muted detail">and ${count(clients - 1)} more</div>`;
-}
-
 /**
- * @param {{of: ReturnType<typeof useHolds>, by: 'pattern' | 'program', ofKey?: boolean}} props
- * by: what names a row; ofKey: the page is about one key
+ * @param {{of: ReturnType<typeof useHolds>, by: 'pattern' | 'program', ofKey?: boolean, brief?: boolean}} props
+ * by: what names a row; ofKey: the page is about one key; brief: without a line for each client and key
  */
-export function HoldsCard({ of: { data: summary, problem }, by, ofKey }) {
+export function HoldsCard({ of: { data: summary, problem }, by, ofKey, brief }) {
+  const [expanded, setExpanded] = useState(/** @type {string[]} */ ([]));
   const all = summary?.rows ?? [];
   const unusual = all.filter((row) => summary && isUnusual(row, summary));
   const [rows, more] = useFirst([...new Set([...unusual, ...all])], Math.max(firstRows, unusual.length));
   if (problem && !summary) {
     const why = problem.status === 404 ? 'the leader runs an older version' : problem.message;
-    return html`<p class="holds-summary muted">Errors and lock settings can’t be summarized: ${why}.</p>`;
+    return html`<p class="holds-summary muted">The holds can’t be summarized: ${why}.</p>`;
   }
   if (!summary || (all.length === 0 && !summary.gaps)) return null;
 
@@ -165,9 +190,18 @@ export function HoldsCard({ of: { data: summary, problem }, by, ofKey }) {
     if (by === 'pattern') return keys;
     return html`<a href=${linkTo({ program })}>${programName(program)}</a>${hasPatterns && html`<div>${keys}</div>`}`;
   };
+  const partsOf = (/** @type {Api.HoldRow} */ row) => {
+    if (brief) return [];
+    const id = JSON.stringify([row.program, row.pattern]);
+    const onMore = !expanded.includes(id) && (() => setExpanded([...expanded, id]));
+    return [...(ofKey ? [] : keyLines(row, summary, onMore)), ...clientLines(row, summary, onMore)];
+  };
+  const chartOf = (/** @type {Line} */ { seen }) =>
+    seen &&
+    html`<div class="plot"><${Marks} from=${summary.from_ms} to=${summary.to_ms} /><${When} of=${seen.chart} /></div>`;
   const list = table({
     label: 'Lock usage',
-    rows: rows.flatMap((row) => linesOf(row, summary, subjectOf(row))),
+    rows: rows.flatMap((row) => [...linesOf(row, summary, subjectOf(row)), ...partsOf(row)]),
     empty: html`<div></div>`,
     columns: [
       {
@@ -177,13 +211,14 @@ export function HoldsCard({ of: { data: summary, problem }, by, ofKey }) {
         cell: (line) => line.subject,
       },
       { name: 'Holds and settings', kind: 'prose', class: 'subject', cell: (line) => line.facts },
-      { name: 'Clients', kind: 'name', class: 'subject', cell: clientsCell },
-      { name: 'When', class: ({ tone = '' }) => tone, cell: (line) => html`<${When} of=${line.seen.chart} />` },
+      { name: 'When', class: ({ tone = '' }) => `subject ${tone}`, cell: chartOf },
       { name: 'First to last', class: 'times', cell: (line) => line.times },
+      { name: 'Longest gap', class: 'times', cell: (line) => line.gap, help: 'The longest time between two holds' },
     ],
   });
+  const range = period({ from: summary.from_ms, to: summary.to_ms });
   return html`<section class="card flush holds-summary blocks">
-    <header><h2>Lock usage</h2><span class="muted">${spanText(summary)}, without current holds</span></header>
+    <header><h2>Lock usage</h2><span class="muted">${range}${!summary.now_ms && ', without current holds'}</span></header>
     ${list}${more}
     <${Gaps} of=${summary.gaps} from=${summary.from_ms} what="Holds" />
   </section>`;

@@ -2,6 +2,8 @@
 import { count, duration } from '../format.js';
 import { unlimited } from '../outcome.js';
 
+/** @typedef {Api.HoldRow | Api.HoldClient | Api.HoldKey} Activity */
+
 /** A time without holds stands out if it lasts this long in ms, and this many times as long as the usual ones. */
 const leastBreak = 45000;
 const breakFactor = 3;
@@ -13,6 +15,9 @@ const holdFactor = 15;
 /** With fewer holds than this, it isn't known what is usual. */
 const leastHolds = 10;
 
+/** A client or a key needs more holds, because one of many would otherwise stand out by chance. */
+const leastHoldsOfPart = 30;
+
 /** A client's simultaneous holds are listed if there were this many for this long, in ms. */
 const leastAtOnce = 3;
 const leastPeak = 10000;
@@ -21,17 +26,19 @@ const leastPeak = 10000;
 export const lengthOf = (span) => span.to_ms - span.from_ms;
 
 /**
- * Says whether a row's holds began late, had a break, or stopped early. Time that the records lack doesn't count.
- * @param {Api.HoldRow | Api.HoldClient} row @param {Api.Holds} summary
+ * Says whether holds began late, had a break, or stopped early. Time that the records lack doesn't count.
+ * @param {Activity} activity @param {Api.Holds} summary
  */
-export function breaksOf({ holds, longest_break: longest, second_break_ms: usual }, summary) {
+export function breaksOf(activity, summary) {
+  const { holds, longest_break: longest, second_break_ms: usual } = activity;
+  const hasEnough = holds.count >= ('pattern' in activity ? leastHolds : leastHoldsOfPart);
   /** @param {number} from @param {number} to @param {number} other the break to compare with */
   const standsOut = (from, to, other) => {
     const unknown = (summary.gaps ?? []).map((gap) =>
       Math.max(0, Math.min(to, gap.to_ms) - Math.max(from, gap.from_ms)),
     );
     const known = unknown.reduce((rest, ms) => rest - ms, to - from);
-    return holds.count >= leastHolds && known >= Math.max(leastBreak, breakFactor * other);
+    return hasEnough && known >= Math.max(leastBreak, breakFactor * other);
   };
   return {
     began: standsOut(summary.from_ms, holds.from_ms, lengthOf(longest)),
@@ -40,36 +47,27 @@ export function breaksOf({ holds, longest_break: longest, second_break_ms: usual
   };
 }
 
-/**
- * Returns the times in which fewer clients held a row's keys than before and after. Each begins when a regular client
- * stopped, and ends when it resumed or another one began.
- * @param {Api.HoldRow} row @param {Api.Holds} summary
- */
-export function dipsOf({ holds, by_client: clients }, summary) {
-  if (clients.length < holds.clients) return [];
-  const spans = clients.flatMap((client) => activeSpans(client, summary));
-  return spans.flatMap(({ to: stop, holdCount, usualBreak }) => {
-    const next = Math.min(...spans.map(({ from }) => from).filter((from) => from > stop));
-    const during = spans.filter(({ from, to }) => from < next && to > stop).length;
-    // Old and new clients overlap briefly during a rollout, so those that had only just begun don't count.
-    const before = spans.filter(({ from, to }) => from <= stop - leastBreak && to >= stop - usualBreak).length;
-    const after = spans.filter(({ from, to }) => from <= next + leastBreak && to >= next).length;
-    const isKnown = next < summary.to_ms && !summary.gaps?.some((gap) => gap.from_ms < next && gap.to_ms > stop);
-    const isLong = holdCount >= leastHolds && next - stop >= Math.max(leastBreak, breakFactor * usualBreak);
-    const isDip = isKnown && isLong && during > 0 && during < before && after >= before;
-    return isDip ? { from_ms: stop, to_ms: next, during, before } : [];
-  });
+/** @param {Activity} activity @param {Api.Holds} summary */
+const hasBreak = (activity, summary) => Object.values(breaksOf(activity, summary)).includes(true);
+
+/** Whether the summary has every hold of a time. @param {{from_ms: number, to_ms: number}} span @param {Api.Holds} summary */
+export function isRecorded(span, { gaps = [], now_ms: now }) {
+  return now !== undefined && !gaps.some((gap) => gap.from_ms < span.to_ms && gap.to_ms > span.from_ms);
 }
 
-/** Splits a client's active time at an unusual break. @param {Api.HoldClient} of @param {Api.Holds} summary */
-function activeSpans(of, summary) {
-  const { holds, longest_break: pause } = of;
-  const whole = { holdCount: holds.count, from: holds.from_ms, to: holds.to_ms, usualBreak: of.second_break_ms };
-  if (!breaksOf(of, summary).paused) return [{ ...whole, usualBreak: lengthOf(pause) }];
-  return [
-    { ...whole, to: pause.from_ms },
-    { ...whole, from: pause.to_ms },
-  ];
+/**
+ * Chooses the clients or keys to show: first those that began, paused or stopped, and then those held for the longest time.
+ * @template {Activity} Part
+ * @param {Part[]} parts @param {Api.Holds} summary @param {number} limit
+ */
+export function firstParts(parts, summary, limit) {
+  const rank = (/** @type {Part} */ part) => Number(hasBreak(part, summary));
+  return parts.toSorted((a, b) => rank(b) - rank(a) || b.held_ms - a.held_ms).slice(0, limit);
+}
+
+/** Whether a program that has several keys kept to one of them for a long time. @param {Api.HoldRow} row */
+export function keptToOneKey({ keys, sole_key: sole }) {
+  return keys > 1 && sole.count >= leastHolds && lengthOf(sole) >= leastBreak;
 }
 
 /** Returns the client that held the most of a row's locks at once, unless they were few or brief. @param {Api.HoldRow} row */
@@ -119,8 +117,8 @@ export function settingsOf({ settings }) {
 
 /** @param {Api.HoldRow} row @param {Api.Holds} summary */
 export function isUnusual(row, summary) {
-  const hasBreak = Object.values(breaksOf(row, summary)).includes(true);
-  return hasBreak || longHolds(row).length > 0 || row.errors.count > 0 || settingsOf(row).differing.length > 0;
+  const hasBreaks = [row, ...row.by_key].some((part) => hasBreak(part, summary));
+  return hasBreaks || longHolds(row).length > 0 || row.errors.count > 0 || settingsOf(row).differing.length > 0;
 }
 
 /** Whether holds ended with errors, had different slots or modes, or several were long. @param {Api.Holds | null} summary */

@@ -61,7 +61,7 @@ function held(rows, at) {
     box: { class: 'some' },
     rows,
     rowKey: (r) => r.token,
-    empty: html`<p class="muted none">No locks.</p>`,
+    empty: html`<p class="muted none">No locks right now.</p>`,
     columns: [
       { name: 'Key', kind: 'key', cell: (r) => html`<${Key} of=${r.key} />` },
       { name: 'Held for', kind: 'num', cell: (r) => duration(r.held_for_ms) },
@@ -82,7 +82,7 @@ function waiting(rows) {
     box: { class: 'some' },
     rows,
     rowKey: (w) => w.id,
-    empty: html`<p class="muted none">No waits.</p>`,
+    empty: html`<p class="muted none">No waits right now.</p>`,
     columns: [
       { name: 'Key', kind: 'key', cell: (w) => html`<${Key} of=${w.key} /><${WaitCause} of=${w} />` },
       { name: 'Waiting for', kind: 'num', cell: (w) => duration(w.waited_ms) },

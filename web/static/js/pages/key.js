@@ -67,8 +67,8 @@ export function KeyPage() {
   const timeline = useTimeline({ key }, range);
   const recording = useRecording(key, answer, timeline.paged.polled);
   const listed = html`<span class="muted">${rangeText(range, Date.now())}</span>`;
-  const usage = html`<${HoldsCard} of=${timeline.holds} by="program" ofKey />`;
   const leadsWithUsage = showsMoreThanChart(timeline.holds.data);
+  const usage = html`<${HoldsCard} of=${timeline.holds} by="program" ofKey brief=${leadsWithUsage} />`;
   const hasOneHolder = data?.row.held && !data.row.holders;
   const mayRelease = hasOneHolder && mayOperate(key);
   const mayEndCooldown = data && Boolean(data.row.cooldown_ms) && mayOperate(key);
@@ -219,7 +219,8 @@ function Holder({ of: d, at }) {
   if (d.row.in_progress && !d.row.held) {
     return html`<${Empty} title="Granting"><p>The next waiter is about to get this lock.</p></${Empty}>`;
   }
-  if (!d.row.held) return html`<${Empty} title=${d.pause ? 'Paused' : 'Free'}><p>This key is not held.</p></${Empty}>`;
+  if (!d.row.held)
+    return html`<${Empty} title=${d.pause ? 'Paused' : 'Free'}><p>This key is not held right now.</p></${Empty}>`;
 
   const row = timed(d.row, at - feed.offset);
   const held = serverNow() - row.granted;
@@ -336,7 +337,7 @@ function leaseTone(part, late) {
 function Queue({ of: { row, queue, queue_total: total }, onDrop }) {
   const [showsAll, setShowsAll] = useState(false);
   if (queue.length === 0)
-    return html`<${Empty} title="No waiters"><p>No client is waiting for this key.</p></${Empty}>`;
+    return html`<${Empty} title="No waiters"><p>No client is waiting for this key right now.</p></${Empty}>`;
   const listed = showsAll ? queue : queue.slice(0, firstWaiters);
   const items = listed.map((w) => {
     const isShared = w.slots || row.holders;

@@ -7,7 +7,6 @@ import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { fixedParams, parseIncident, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { HoldsCard, useHolds } from '../holds/card.js';
-import { FewerClients } from '../holds/fewer-clients.js';
 import { errorsIn } from '../holds/unusual.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
@@ -49,7 +48,6 @@ export function Requests() {
       ${(pattern || program) && html`<${Path} pattern=${pattern} program=${program} />`}
       <div class="conclusion">
         ${causes && html`<${TopCause} ...${causes} total=${report?.total} />`}
-        ${subject && html`<${FewerClients} of=${holds.data} subject=${subject} />`}
         ${report && html`<${Outcomes} of=${report} errors=${errorsIn(holds.data)} /><${Coverage} of=${report} asked=${asked} />`}
       </div>
       ${counts}
@@ -98,7 +96,6 @@ function Outcomes({ of: report, errors }) {
   const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}${why}.`;
   const range = pageRange();
   const isWider = !range.since && (report.from < range.from || report.to > range.to);
-  const except = total.skipped > 0 ? ', apart from skipped requests' : '';
   const others = othersText(total);
   const grants = others
     ? `${count(total.granted)} of ${requests} got the lock.`
@@ -108,7 +105,7 @@ function Outcomes({ of: report, errors }) {
     ${failed > 0 ? failures : grants}
     ${others && ` Others ended without the lock: ${others}.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
-    ${total.wait.max_ms > 0 && ` The longest wait took ${span(total.wait.max_ms)}${except}.`}
+    ${total.wait.max_ms > 0 && ` The longest finished wait took ${span(total.wait.max_ms)}, not counting standbys.`}
     ${isWider && html` <span class="muted">Requests are counted from ${period(report)}.</span>`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
   </p>`;
@@ -126,29 +123,31 @@ function Coverage({ of: { pattern = '', wider = [] }, asked }) {
 
 /**
  * Compares the clients during the shaded incident, if there is one, because the time around it would hide a slow client.
- * @param {Selection & {of: Api.Requests, holds: Api.Holds | null, q: string}} props
+ * @param {Selection & {of: Api.Requests, q: string}} props
  */
-function Clients({ of: report, holds, pattern, program, q }) {
+function Clients({ of: report, pattern, program, q }) {
   const incident = parseIncident(currentPage().query);
   const isInRange = incident && report.from < incident.from && incident.from < Math.min(incident.to, report.to);
   const query = isInRange ? { ...fixedParams(incident.from, incident.to), ...mineParameter(), pattern, program } : null;
   const during = useApi('/contention/requests', query, 0).data;
-  if (!isInRange || !during?.total.requests) return html`<${ClientRows} of=${report} holds=${holds} q=${q} />`;
-  return html`<${ClientRows} of=${during} holds=${holds} q=${q} title="Clients during the incident" />`;
+  if (!isInRange || !during?.total.requests) return html`<${ClientRows} of=${report} q=${q} />`;
+  return html`<${ClientRows} of=${during} q=${q} title="Clients during the incident" />`;
 }
 
 /** @param {Selection & {of: Api.Requests, holds: ReturnType<typeof useHolds>, q: string}} props */
 function Counts({ of: report, holds, pattern, program, q }) {
   const problems = html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
+  const usage = html`<${HoldsCard} of=${holds} by=${program ? 'pattern' : 'program'} />`;
   if (report.counted_ms === 0 && report.total.requests === 0) {
-    return html`${problems}<${Unknown}>No leader counted them, or its counts are gone.<//>`;
+    return html`${problems}${usage}<${Unknown}>No leader counted them, or its counts are gone.<//>`;
   }
   const programs = html`<${Programs} of=${report} pattern=${pattern} q=${q} />`;
   const charts = html`<${Charts} of=${report} />`;
-  if (programsOf(report).length === 0) return report.wider?.length ? problems : html`${problems}${programs}${charts}`;
+  if (programsOf(report).length === 0)
+    return report.wider?.length ? html`${problems}${usage}` : html`${problems}${usage}${programs}${charts}`;
   if (!pattern && !program) return html`${programs}${charts}${problems}`;
-  return html`${problems}<${HoldsCard} of=${holds} by=${program ? 'pattern' : 'program'} />${charts}
+  return html`${problems}${usage}${charts}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
-    <${Clients} of=${report} holds=${holds.data} pattern=${pattern} program=${program} q=${q} />
+    <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />
     <div class="pair"><${BusiestKeys} of=${report.keys} /><${Blockers} of=${report.blockers} /></div>`;
 }

@@ -1,0 +1,84 @@
+package holds
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+)
+
+// addSeries adds n holds of 10 ms, one every step ms. The last ends at end.
+func addSeries(s *Summary, pod, key int, n, step, end int64) {
+	for i := range n {
+		client := fmt.Sprintf("ingest-%d app[1]", pod)
+		s.Add(&history.Event{Kind: events.Released, Key: fmt.Sprint("part-", key), Client: client, At: 1000 * (end - i*step), Held: 10})
+	}
+}
+
+func TestAKeyThatWentQuietHasItsOwnBreak(t *testing.T) {
+	s := NewSummary(Span{0, 1000}, nil)
+	addSeries(s, 0, 1, 1, 0, 1000)
+	addSeries(s, 0, 2, 8, 100, 900)
+	addSeries(s, 0, 1, 1, 0, 100)
+	row := s.Rows()[0]
+	if k := row.Keys[1]; k.Holds.Key != "part-1" || k.Break != (Span{100, 990}) || k.Held != 20 {
+		t.Errorf("the quiet key: got %+v", k)
+	}
+	if want := (Series{Span{190, 900}, "part-2", 8}); row.SoleKey != want {
+		t.Errorf("the other key: got %v, want %v", row.SoleKey, want)
+	}
+}
+
+func TestAKeyIsNotTheSoleOneWhileAnotherIsHeld(t *testing.T) {
+	s := NewSummary(Span{0, 1000}, nil)
+	addHold(s, 0, Span{550, 1000})
+	addSeries(s, 0, 2, 8, 100, 900)
+	addHold(s, 0, Span{0, 195})
+	if got, want := s.Rows()[0].SoleKey, (Series{Span{195, 500}, "part-2", 4}); got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestABurstIsOneClientsQuickSeriesOnOneKey(t *testing.T) {
+	s := NewSummary(Span{0, 100_000}, nil)
+	addSeries(s, 0, 1, 20, 2000, 100_000) // too slow
+	addSeries(s, 0, 1, 20, 1, 50_000)     // simultaneous
+	for i := range 20 {                   // taking turns
+		addSeries(s, i%2, 1, 1, 0, int64(40_000-20*i))
+	}
+	for i := range int64(12) { // two bursts at once
+		addSeries(s, 1, 2, 2, 20, 10_000-100*i)
+		addSeries(s, 1, 3, 1, 0, 9950-100*i)
+	}
+	row := s.Rows()[0]
+	if row.Bursts.Count != 2 || row.LargestBurst != (Series{Span{8870, 10_000}, "part-2", 24}) {
+		t.Errorf("got %d bursts, the largest %v", row.Bursts.Count, row.LargestBurst)
+	}
+	if a, b := row.Clients[0].InARow, row.Clients[1].InARow; a != 0 || b != 24 {
+		t.Errorf("the clients: got %d and %d in a row", a, b)
+	}
+}
+
+func TestSiblingKeysShareARow(t *testing.T) {
+	keys := []string{"shop/york", "shop/leeds", "shop/hull", "fees/primary", "fees/table"}
+	s := NewSummary(Span{0, 100}, map[string][]string{"app": keys})
+	for _, key := range keys {
+		s.Add(&history.Event{Kind: events.Released, Key: key, Client: "app"})
+	}
+	if rows := s.Rows(); len(rows) != 3 || rows[0].Pattern != "shop/*" || len(rows[0].Keys) != 3 {
+		t.Errorf("got %d rows, first %q with %d keys", len(rows), rows[0].Pattern, len(rows[0].Keys))
+	}
+}
+
+func TestARowSaysThatItHasTooManyKeys(t *testing.T) {
+	s := NewSummary(Span{0, 100}, nil)
+	for key := range maxFollowed + 1 {
+		addSeries(s, 0, key, 1, 0, 100)
+	}
+	addSeries(s, 0, 77, 1, 0, 50)
+	row := s.Rows()[0]
+	if !row.HasMoreKeys || row.KeyCount != maxFollowed || len(row.Keys) != maxKeys || row.Keys[0].Holds.Key != "part-77" {
+		t.Errorf("got %d of %d keys, first %q, more: %t", len(row.Keys), row.KeyCount, row.Keys[0].Holds.Key, row.HasMoreKeys)
+	}
+}
