@@ -72,7 +72,7 @@ func (a *API) clients(w http.ResponseWriter, r *http.Request) error {
 	nodes, slots, now := a.allConnections(r, connectionFilter{countsOnly: true}).Nodes, a.optional().measurements.Slots(), time.Now()
 	locks, knowsLocks := a.locksByClient()
 	rows, failures := clientRows(nodes, locks, slots.Peaks()), slots.Failures()
-	since := a.recordedSince(now.Add(-recent.Latest))
+	since := a.recordedSince(now.Add(-recent.Kept))
 	answer.JSON(w, clientList{
 		Clients: rows[:min(len(rows), openRows)], Total: len(rows), KnowsLocks: knowsLocks, Nodes: withoutClients(nodes),
 		Failures: failures[:min(len(failures), openRows)], Since: since, Gaps: slots.Gaps(a.nodeIDs(), since, now.UnixMilli()),

@@ -132,6 +132,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		Now:         now.UnixMilli(),
 		Nodes:       a.nodeIDs(),
 		LockQuotas:  map[string]int{},
+		Slots:       a.optional().measurements.Slots(),
 		Leaderships: store.Terms(),
 		Requests:    a.requestsWithJobs(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
@@ -148,7 +149,6 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		p.Namespaces = append(p.Namespaces, n.Prefix)
 		p.LockQuotas[n.Prefix] = n.Locks.collected().Limit
 	}
-	p.Slots = a.optional().measurements.Since(p.SlotsSince())
 	for _, j := range a.jobStatuses() {
 		if within.Contains(j.Key) {
 			p.Jobs[j.Key] = j

@@ -70,7 +70,7 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		for i := range 20 {
 			w.acquire(w.pod(fmt.Sprintf("web-%d shop[1]", i)), fmt.Sprint("order:", i), 0)
 		}
-		time.Sleep(recent.Kept + time.Minute)
+		time.Sleep(2 * time.Hour)
 
 		const row = "earlier | Locks expired | order:* | web-* shop | 20"
 		got := w.wantRows("since=24h", row)
@@ -78,7 +78,7 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		if r := got.Rows[0]; r.Chart[0] == 0 || r.Chart[1] != 0 || !strings.HasPrefix(r.Links[0].Page, incident) {
 			t.Errorf("got %+v, want a bar at the start, and a link to the hold", r)
 		}
-		if !slices.ContainsFunc(got.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, "kept for only 3 hours") }) {
+		if !slices.ContainsFunc(got.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, "kept for only an hour") }) {
 			t.Errorf("got the gaps %+v, want one for the nodes' measurements", got.Gaps)
 		}
 		w.wantRows(rangeOf(start, start.Add(3*time.Minute)), row)
@@ -289,7 +289,7 @@ func TestAStallStaysInAFixedRangeUntilANoteReplacesIt(t *testing.T) {
 		time.Sleep(time.Minute)
 		now, fixed := time.Now().UnixMilli(), rangeOf(start, time.Now())
 		w.vitals.Add(recent.Slot{Node: "a", From: start.UnixMilli(), To: now, Stall: 3 * time.Second, Resumed: now})
-		time.Sleep(2 * time.Hour)
+		time.Sleep(recent.Kept / 2)
 		w.wantRows(fixed, "earlier | Server stood still | a |  | 1")
 
 		time.Sleep(recent.Kept)

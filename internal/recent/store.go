@@ -13,10 +13,8 @@ import (
 const (
 	// TableName is the name under which nodes ask each other for their Store.
 	TableName = "vitals"
-	// Kept is how long a Store keeps a slot. The finest request counts last equally long, so the rows about one incident age together.
-	Kept = 3 * time.Hour
-	// Latest is the time that Store.Slots covers.
-	Latest = time.Hour
+	// Kept is how long a Store keeps a slot.
+	Kept = time.Hour
 	// maxSlots is enough for seven nodes.
 	maxSlots = 7 * int(Kept/SlotTime)
 	// partSlots is how many slots are sent at once.
@@ -63,15 +61,12 @@ func (s *Store) Add(slots ...Slot) {
 }
 
 // Slots returns the slots of the last hour.
-func (s *Store) Slots() Slots { return s.Since(time.Now().Add(-Latest).UnixMilli()) }
-
-// Since returns the slots that ended after a time.
-func (s *Store) Since(from int64) Slots {
+func (s *Store) Slots() Slots {
 	s.mu.Lock()
-	all := Slots(s.slots).Since(max(from, time.Now().Add(-Kept).UnixMilli()))
+	all := Slots(slices.Clone(s.slots))
 	s.mu.Unlock()
 	slices.SortFunc(all, func(a, b *Slot) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Node, b.Node)) })
-	return all
+	return all.Since(time.Now().Add(-Kept).UnixMilli())
 }
 
 // Stamp implements statefile.Table.

@@ -28,7 +28,7 @@ type Past struct {
 	Nodes         []string
 	Namespaces    []string       // their prefixes
 	LockQuotas    map[string]int // the current ones, by prefix
-	Slots         recent.Slots   // since SlotsSince
+	Slots         recent.Slots
 
 	HistoryBegan    int64            // Unix time in µs
 	Lost, Others    history.Activity // the results of HistoryQueries
@@ -47,11 +47,6 @@ type Past struct {
 	IncidentsOf func(key string) []*jobs.Incident
 	EarlierRuns func(*lock.Job) []lock.Run // some of those that have left its record
 	SkipsOf     func(key string) (list []history.Event, isFull bool)
-}
-
-// SlotsSince returns from when a review needs the nodes' measurements. Those before the range show what is usual.
-func (p *Past) SlotsSince() int64 {
-	return min(p.From-recent.MaxRestart.Milliseconds(), p.To-recent.Latest.Milliseconds())
 }
 
 // HistoryQueries adds to a query the times, topics and limits for Lost and Others.

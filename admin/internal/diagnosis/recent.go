@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -87,7 +86,7 @@ func newReview(p *Past) *review {
 func (v *review) addMeasurements() {
 	keptSince := v.past.Now - recent.Kept.Milliseconds()
 	if keptSince > v.From {
-		text := fmt.Sprintf("Server stalls, slow disks and failed connections are kept for only %.0f hours.", recent.Kept.Hours())
+		const text = "Server stalls, slow disks and failed connections are kept for only an hour."
 		v.Gaps = append(v.Gaps, recent.Gap{From: v.From, To: min(keptSince, v.To), Text: text, OfNodes: true})
 	}
 	slots := v.past.Slots.Until(v.To)
