@@ -13,6 +13,7 @@ import {
 } from '../static/js/lanes/layout.js';
 import { mostTurns, Recording } from '../static/js/lanes/recording.js';
 import { frozen, scenesOf, stateLife } from '../static/js/lanes/scene.js';
+import { troublesOf } from '../static/js/lanes/troubles.js';
 
 const event = (kind, at_ms, fields = {}) => pastEvent({ kind, at_ms, key: 'k', client: 'web[1]', ...fields });
 const holder = (token, held_for_ms, fields = {}) => ({
@@ -348,4 +349,11 @@ test('an incident is the wait or the hold of its event, and a pile-up is only it
 
 test('a label gives way only to an earlier one that is shown', () => {
   assert.deepEqual(labelsThatFit([300, 240, 180], 100), [true, false, true]);
+});
+
+test('an expiry after the range gets no tile', () => {
+  const end = { kind: 'expired', at_ms: 5000, held_for_ms: 4000, waited_ms: 0 };
+  const turns = [{ acquire: { kind: 'granted' }, end }];
+  assert.equal(troublesOf(turns, 5000)[0].title, 'Lease expired');
+  assert.deepEqual(troublesOf(turns, 4999), []);
 });

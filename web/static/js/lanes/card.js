@@ -92,7 +92,8 @@ function Lanes({ recording, state, range, listed }) {
       ${scene.isFitted || !fits ? zoom : range.since !== '1m' && watch}
     </header>
     <div class="data">
-      <${Findings} lanes=${scene.lanes} isComplete=${scene.isComplete} isLoaded=${stored !== null} />
+      <${Findings} lanes=${scene.lanes} until=${range.since ? Infinity : range.to}
+        isComplete=${scene.isComplete} isLoaded=${stored !== null} />
       <${Picture} scene=${scene} rollouts=${rollouts}>
         ${emptyText(stored, hasGap)} ${stored && html`<${LastHold} of=${state} />`}
       <//>

@@ -3,46 +3,13 @@ import { useMemo } from '../../vendor/hooks.mjs';
 import { html, Name } from '../ui.js';
 import { count, duration, moment } from '../format.js';
 import { evidenceLink } from '../state.js';
-import { incidentOf } from '../history/entry.js';
+import { troublesOf } from './troubles.js';
 
 /** @typedef {import('./recording.js').Turn} Turn */
-/** @typedef {{title: string, tone?: string, turns: Turn[], span: import('./layout.js').Span}} Finding */
+/** @typedef {import('./troubles.js').Finding} Finding */
 
 /** The history doesn't record shorter waits, in ms. */
 const leastWait = 100;
-
-/** @param {Turn} turn */
-const metCooldown = ({ acquire }) => acquire.cooldown_after || acquire.cause?.kind === 'cooldown';
-
-/** @param {Turn} turn */
-const stoodBy = ({ acquire }) => acquire.kind === 'timeout' && acquire.standby;
-
-/** @type {[title: string, tone: string, applies: (turn: Turn) => unknown][]} */
-const troubles = [
-  ['Possible overlap', 'bad', ({ end }) => end?.late?.overlap],
-  ['Lease expired', 'bad', ({ end }) => end?.kind === 'expired' && !end.late?.overlap],
-  ['Lock lost', 'bad', ({ end }) => end?.gave_up && !end.late?.overlap],
-  ['Released by force', 'bad', ({ end }) => end?.kind === 'forced'],
-  ['Released by another client', '', ({ end }) => end?.released_by],
-  ['Ended with an error', 'warn', ({ end }) => end?.errored],
-  ['Timeouts', 'warn', ({ acquire }) => acquire.kind === 'timeout' && !acquire.standby],
-  ['Rejections', 'warn', ({ acquire }) => ['busy', 'rejected', 'exhausted', 'unknown'].includes(acquire.kind)],
-  ['Failed tries', '', ({ acquire }) => acquire.tries],
-  ['Timeouts in a cooldown', '', (turn) => stoodBy(turn) && metCooldown(turn)],
-  ['Standby timeouts', '', (turn) => stoodBy(turn) && !metCooldown(turn)],
-  ['Cancelled', '', ({ acquire }) => acquire.kind === 'cancelled' || acquire.kind === 'disconnected'],
-  ['Skipped: already done', '', ({ acquire }) => acquire.kind === 'skipped'],
-  ['Skipped: paused', '', ({ acquire }) => acquire.kind === 'paused'],
-];
-
-/** @param {Turn[]} turns @returns {Finding[]} */
-function troublesOf(turns) {
-  return troubles.flatMap(([title, tone, applies]) => {
-    const affected = turns.filter(applies);
-    const times = affected.flatMap(({ end, acquire }) => incidentOf(end ?? acquire));
-    return affected.length > 0 ? { title, tone, turns: affected, span: [Math.min(...times), Math.max(...times)] } : [];
-  });
-}
 
 /** @param {string} noun @param {Turn[]} turns @param {(turn: Turn) => Finding['span']} spanOf @returns {Finding[]} */
 function longestOf(noun, turns, spanOf) {
@@ -66,18 +33,18 @@ function tile({ title, tone = '', turns, span }) {
   </a>`;
 }
 
-/** @param {{lanes: import('./layout.js').Lane[], isComplete: boolean, isLoaded: boolean}} props */
-export function Findings({ lanes, isComplete, isLoaded }) {
+/** @param {{lanes: import('./layout.js').Lane[], until: number, isComplete: boolean, isLoaded: boolean}} props */
+export function Findings({ lanes, until, isComplete, isLoaded }) {
   const findings = useMemo(() => {
     const turns = lanes.flatMap((lane) => lane.turns);
     const holds = turns.filter((turn) => turn.token);
     const waits = turns.filter(({ acquire }) => acquire.waited_ms >= leastWait && !acquire.standby);
     return [
-      ...troublesOf(turns),
+      ...troublesOf(turns, until),
       ...longestOf('hold', holds, (turn) => [turn.decided, turn.until]),
       ...longestOf('wait', waits, (turn) => [turn.queued, turn.decided]),
     ];
-  }, [lanes]);
+  }, [lanes, until]);
   if (findings.length === 0) return null;
   const hasOnlyHolds = findings.length === 1 && lanes.every((lane) => lane.turns.every(wasPrompt));
   const calm = html`<div>
