@@ -61,7 +61,7 @@ func (f *Job) reason(j *lock.Job, now time.Time, c Causes) string {
 	case f.State == Overdue:
 		return f.overdueReason(j)
 	case f.State == Late:
-		return f.lateReason()
+		return f.lateReason(j)
 	case f.State == Conflict:
 		return f.conflictReason(j)
 	case f.State == Failing && missed.Ending != 0:
@@ -128,13 +128,31 @@ func successReason(j *lock.Job, success lock.Run, now time.Time, c Causes) strin
 	return RunOf(success, now).Text
 }
 
-func (f *Job) lateReason() string {
+// lateReason explains the latest ticks without a request. Outages split those into several series, so it also gives their total.
+func (f *Job) lateReason(j *lock.Job) string {
+	var series []Run // consecutive ones, the latest first
 	for _, r := range slices.Backward(f.Runs) {
-		if r.Outcome == OutcomeNotAsked {
-			return r.Text
+		adjoins := len(series) == 0 || r.PeriodEnd.Equal(series[len(series)-1].Start)
+		if r.Outcome == OutcomeNotAsked && adjoins {
+			series = append(series, r)
 		}
 	}
-	return "no host started it on time" // this node's rules for the zone differ from those of the leader that stored the tick
+	switch len(series) {
+	case 0:
+		return "no host started it on time" // this node's rules for the zone differ from those of the leader that stored the tick
+	case 1:
+		return series[0].Text
+	}
+
+	total, orMore := 0, ""
+	for _, r := range series {
+		total += r.Periods
+		if r.Periods == maxCountedTicks {
+			orMore = " or more"
+		}
+	}
+	since := parsePlan(&j.Plan).format(series[len(series)-1].Start)
+	return fmt.Sprintf("%s; in total, %d%s runs are missing since %s", series[0].Text, total, orMore, since)
 }
 
 func (f *Job) overdueReason(j *lock.Job) string {

@@ -215,7 +215,8 @@ func TestAnOutageExplainsOnlyItsOwnTicks(t *testing.T) {
 	outage("5 02:03", "6 09:00")
 	w.wantOf(j, "6 09:00", Late, "succeeded not_asked not_asked not_asked", "no request arrived for the 2 runs scheduled since 2027-01-05 02:00 UTC: the server")
 	outage("7 02:06", "7 09:00")
-	w.wantOf(j, "7 09:00", Late, "succeeded not_asked not_asked not_asked not_asked", "no host started the run scheduled for 2027-01-07")
+	w.wantOf(j, "7 09:00", Late, "succeeded not_asked not_asked not_asked not_asked",
+		"no host started the run scheduled for 2027-01-07 02:00 UTC; in total, 6 runs are missing since 2027-01-02 02:00 UTC")
 }
 
 func TestAMachineWithoutTheScheduleCountsAsAsking(t *testing.T) {

@@ -89,6 +89,9 @@ func addPast(current, past *recent.Fact) {
 	current.Occurrences, current.Unit, current.AtLeast = past.Occurrences, past.Unit, past.AtLeast
 	current.Programs = union(current.Programs, past.Programs)
 	current.Detail = "Earlier: " + past.Detail
+	if past.Unit == unitIncident { // the current summary covers only the open one
+		current.Summary += " Earlier: " + past.Summary
+	}
 	current.Run = past.Run
 	current.AddLinks(past.Links)
 }

@@ -90,6 +90,9 @@ func endingOf(run *history.Event) string {
 	return "ended"
 }
 
+// unitIncident is the unit of a fact about a job's past incidents.
+const unitIncident = "incident"
+
 // endedIncident is a past incident of a job.
 type endedIncident struct {
 	recent.Occurrence
@@ -123,19 +126,23 @@ func (v *review) incidentFact(cause jobs.State, place string, list []endedIncide
 	for _, in := range list {
 		f.Add(in.Occurrence)
 	}
-	f.Name(jobTitle(cause.Words()), place, "incident")
+	f.Name(jobTitle(cause.Words()), place, unitIncident)
 	f.Keys = []string{last.job.Key}
 	f.Summary = "The last incident ended after " + spokenMillis(last.To-last.From) + "."
 	f.Headline = f.Title + ": " + place
 	f.Detail = fmt.Sprintf("The job %s had the state %q.", jobs.Title(last.job.Job), cause.Words())
 	f.LinkTo("Show the job", "job", "key", last.job.Key)
-	v.explainIncident(&f, cause, last)
+	v.explainIncident(&f, cause, list)
 	return f
 }
 
-// explainIncident replaces a fact's general texts with what the job's runs say about its last incident.
-func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncident) {
-	p, lasted := v.pastOf(in.job), spokenMillis(in.To-in.From)
+// explainIncident replaces a fact's general texts with what the job's runs say about the last incident, which is first in the list.
+func (v *review) explainIncident(f *recent.Fact, cause jobs.State, list []endedIncident) {
+	in, which := list[0], "The incident"
+	if len(list) > 1 {
+		which = fmt.Sprintf("The last of %d incidents", len(list))
+	}
+	p, lasted := v.pastOf(in.job), which+" lasted "+spokenMillis(in.To-in.From)+"."
 	during := filtered(p.runs, func(r run) bool { return r.from < in.To && r.to > in.From })
 	switch cause {
 	case jobs.Slow:
@@ -154,17 +161,14 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, in endedIncid
 		f.Detail = "These are the times of the incident, which opens when the server notices a conflict, and can outlast its cause."
 		return
 	case jobs.Late:
-		f.Summary = "No start reached the server on time. The incident lasted " + lasted + "."
-		if absent := p.timesWithoutRun(in.Occurrence); absent > 0 {
-			f.Summary = "No run is recorded for " + recent.Count(absent, "scheduled time") + ". The incident lasted " + lasted + "."
-		}
+		f.Summary = p.lateStory(list) + " " + lasted
 	case jobs.Overdue:
 		f.Summary = "No success was reported within the job's --overdue limit."
 		if p.Overdue > 0 {
 			f.Summary += " That limit is now " + recent.Spoken(p.Overdue) + "."
 		}
 	case jobs.Missed:
-		f.Summary = "The job was started, but didn't get its lock. The incident lasted " + lasted + "."
+		f.Summary = "The job was started, but didn't get its lock. " + lasted
 		if h := longestHold(v.holdsOfKey(p.Key), in.From, in.From+earlyStart); h != nil {
 			f.Summary += fmt.Sprintf(" %s held it for %s.", clientOfHold(h), spokenMillis(h.Length()))
 		}
@@ -187,6 +191,25 @@ func (p *jobPast) conflictStory(incident recent.Occurrence) string {
 		}
 	}
 	return "The job had a conflict, whose cause is no longer recorded."
+}
+
+// lateStory counts the scheduled times without a run in all the job's incidents. The list can also have those of other hosts' jobs.
+func (p *jobPast) lateStory(list []endedIncident) string {
+	total, atLeast := 0, ""
+	for _, in := range list {
+		absent := 0
+		if in.job == p.Status {
+			absent = p.timesWithoutRun(in.Occurrence)
+		}
+		if absent == 0 {
+			atLeast = "at least "
+		}
+		total += absent
+	}
+	if total == 0 {
+		return "No start reached the server on time."
+	}
+	return "No run is recorded for " + atLeast + recent.Count(total, "scheduled time") + "."
 }
 
 // timesWithoutRun counts the scheduled times without a run between the runs around a gap. It returns 0 if those runs aren't known.

@@ -141,7 +141,7 @@ func (v *review) addQuotaUser(f *recent.Fact, rejection *history.Event) {
 	f.Summary += fmt.Sprintf(" %s held %s on %s, for up to %s.", holdersOf(own), recent.Count(len(own), "lock"),
 		recent.List(namesIn(own, patternOfHold)), spokenMillis(longestHold(own, at, at).Length()))
 	if quota > 0 {
-		f.Summary += fmt.Sprintf(" The quota is %d.", quota)
+		f.Summary += fmt.Sprintf(" The quota is now %d.", quota)
 	}
 	f.Programs = union(f.Programs, []string{program})
 	whole := recent.Occurrence{From: f.From, To: f.To}

@@ -22,7 +22,7 @@ func TestEveryFinalRejectionIsAProblem(t *testing.T) {
 func TestAFullQuotaIsOneRowThatNamesWhoFilledIt(t *testing.T) {
 	const row = "!Requests rejected: The namespace's lock quota was reached. "
 	for locks, want := range map[int]string{
-		40: row + "db count held 40 locks on wh/order:*, for up to 50 s. The quota is 40.",
+		40: row + "db count held 40 locks on wh/order:*, for up to 50 s. The quota is now 40.",
 		2:  row + "They were for wh/tote, and came from picker. The recorded holds don't show",
 	} {
 		p := newHour()

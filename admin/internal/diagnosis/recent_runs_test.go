@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // jobTime is atSecond in the form that jobs' records use.
@@ -80,6 +81,27 @@ func TestAnIncidentSaysWhyAJobDidNotRun(t *testing.T) {
 		}
 		wantRows(t, p, want)
 	}
+}
+
+func TestALateJobsRowCoversAllItsIncidents(t *testing.T) {
+	p := hourOfJob(map[int]int64{5: -1, 6: -1, 20: -1})
+	incidents := []*jobs.Incident{
+		{Cause: jobs.Late, Since: jobTime(300), End: jobTime(420)},
+		{Cause: jobs.Late, Since: jobTime(1200), End: jobTime(1260)},
+	}
+	p.IncidentsOf = func(string) []*jobs.Incident { return incidents }
+	const both = "No run is recorded for 3 scheduled times. The last of 2 incidents lasted 1 min."
+	wantRows(t, p, "!Job late: "+both)
+
+	var current recent.Fact
+	current.Summary = "No host started it."
+	addPast(&current, &ReviewOf(p).Facts[0])
+	if want := "No host started it. Earlier: " + both; current.Summary != want {
+		t.Errorf("while the job is late again: got %q, want %q", current.Summary, want)
+	}
+
+	p.Holds = p.Holds[5:] // the runs before the first incident are no longer known
+	wantRows(t, p, "!Job late: No run is recorded for at least 1 scheduled time.")
 }
 
 func TestAdminActionsAreListedIfClientsCanNoticeThem(t *testing.T) {
