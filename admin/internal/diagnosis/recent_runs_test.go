@@ -158,6 +158,13 @@ func TestARunWithoutTheLockIsAProblemIfItOverlapsALockedOne(t *testing.T) {
 	}
 }
 
+func TestAnOverlapIsAProblemWhileTheLockedRunIsStillGoingOn(t *testing.T) {
+	p := hourOfJob(map[int]int64{59: -1})
+	p.Jobs["sync"].Running = lock.Run{Token: 98, Holder: "db sync.sh[1]", Start: jobTime(3540)}
+	p.store(lock.Run{Token: 99, Watch: 1, Holder: "old sync.sh[2]"}, 3550, 3554)
+	wantRows(t, p, "!Run without a lock: old ran the job with --watch-only while db held its lock. The runs overlapped for 4 s.")
+}
+
 func TestAnExtraRunNamesItsScheduledTime(t *testing.T) {
 	p := hourOfJob(nil)
 	p.work("db sync.sh[2]", 330, 331, func(_ int, h *history.Hold) {

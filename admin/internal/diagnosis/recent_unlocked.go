@@ -10,13 +10,17 @@ import (
 // unlockedRunFacts reports the runs without a lock in a job that had already run with one.
 // They are a problem if one of them overlapped a locked run.
 func (v *review) unlockedRunFacts(p *jobPast) []recent.Fact {
-	firstLocked := slices.IndexFunc(p.runs, func(r run) bool { return !r.watched })
-	if firstLocked < 0 {
+	locked := filtered(p.runs, func(r run) bool { return !r.watched })
+	if current := runOf(&p.Running); current.token != 0 {
+		current.to = v.past.Now
+		locked = append(locked, current)
+	}
+	if len(locked) == 0 {
 		return nil
 	}
 	unlocked := filtered(p.runs, func(r run) bool {
 		isInRange := r.to >= v.From && r.from <= v.To
-		return r.watched && isInRange && r.to > p.runs[firstLocked].from
+		return r.watched && isInRange && r.to > locked[0].from
 	})
 	if len(unlocked) == 0 {
 		return nil
@@ -25,11 +29,11 @@ func (v *review) unlockedRunFacts(p *jobPast) []recent.Fact {
 	f := p.runsFact("Run without a lock", unlocked)
 	f.Summary = "The job ran with --watch-only, although an earlier run had acquired its lock."
 	for _, r := range unlocked {
-		i := slices.IndexFunc(p.runs, func(other run) bool { return !other.watched && overlapOfRuns(r, other) > 0 })
+		i := slices.IndexFunc(locked, func(other run) bool { return overlapOfRuns(r, other) > 0 })
 		if i >= 0 {
 			f.Neutral = false
 			f.Summary = fmt.Sprintf("%s ran the job with --watch-only while %s held its lock. The runs overlapped for %s.",
-				r.host(), p.runs[i].host(), spokenMillis(overlapOfRuns(r, p.runs[i])))
+				r.host(), locked[i].host(), spokenMillis(overlapOfRuns(r, locked[i])))
 		}
 	}
 	return []recent.Fact{f}
