@@ -164,7 +164,7 @@ func TestListsHaveAllKeysUnlessTheUserAsksForItsOwn(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		synctest.Wait()
-		for _, path := range []string{"/keys?", "/jobs?", "/activity?", "/contention?", "/search?q=billing&", "/search?recent=1&"} {
+		for _, path := range []string{"/keys?", "/jobs?", "/activity?", "/contention?", "/holds?", "/search?q=billing&", "/search?recent=1&"} {
 			all, mine := w.asTeam(billing, path, "").Body.String(), w.asTeam(billing, path+"mine=1", "").Body.String()
 			if !strings.Contains(all, "foreign") || strings.Contains(mine, "foreign") || !strings.Contains(mine, "billing/own") {
 				t.Errorf("%s is %s, and with mine=1 %s", path, all, mine)

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/events"
@@ -45,4 +46,26 @@ func TestALostLockMentionsItsShorterLease(t *testing.T) {
 	p.work("web-2 shop[1]", 600, 1200, func(_ int, h *history.Hold) { h.Lease = 2000 })
 	p.Lost.Events = []history.Event{{At: 1000 * atSecond(1000), Kind: events.Expired, Key: "order:7", Client: "web-2 shop[1]"}}
 	wantRows(t, p, "!Locks expired: No release arrived. The lease changed from 30 s to 2 s before that.", "Lease changed")
+
+	p.Lost.Events[0].At = 1000 * atSecond(300)
+	wantRows(t, p, "!Locks expired: No release arrived. No renewal", "Lease changed")
+}
+
+func TestOneOfSeveralLostLocksIsCalledAnExample(t *testing.T) {
+	p := newHour()
+	for i, want := range []bool{false, true} {
+		lost := history.Event{At: 1000 * atSecond(60-i), Kind: events.Expired, Key: "k", Token: uint64(2 - i), Client: "shop"}
+		p.Lost.Events = append(p.Lost.Events, lost)
+		if got := ReviewOf(p).Facts[0].Detail; strings.Contains(got, "For example, shop") != want {
+			t.Errorf("with %d locks: got %q", len(p.Lost.Events), got)
+		}
+	}
+}
+
+func TestAShortWaitIsNotAProblem(t *testing.T) {
+	p := newHour()
+	p.waited("k", 0, 9, events.Cause{Kind: "queue"})
+	wantRows(t, p)
+	p.waited("k", 0, 10, events.Cause{Kind: "queue"})
+	wantRows(t, p, "!Long waits")
 }

@@ -119,3 +119,12 @@ func TestFailedTriesNameWhoKeptTheLockBusy(t *testing.T) {
 	}
 	wantRows(t, p, "!Requests failed: 10 failed. They didn't wait. indexer held the lock 100 times, for 1 s each.")
 }
+
+func TestAClientThatKeptWorkingIsNotCalledSilent(t *testing.T) {
+	p := newHour()
+	p.work("shop[1]", 0, 700, nil)
+	all := newReview(p).holds
+	if got := silenceStory(all, all, requests.Change{Span: spanAt(600, 700)}); got != "" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -69,9 +69,11 @@ func TestAnIncidentSaysWhyAJobDidNotRun(t *testing.T) {
 		jobs.Late: "!Job late: No run is recorded for 2 scheduled times. The incident lasted 2 min. " +
 			"The job \"sync\" had the state \"late\".\n" +
 			"ops fix held sync for 1 min 40 s.\nThe run before was on db, and took 4 s. The next one started 3 min after it, on db.",
-		jobs.Missed: "!Job missed: The job was started, but didn't get its lock. The incident lasted 2 min. ops fix held it for 1 min 40 s.",
+		jobs.Missed:  "!Job missed: The job was started, but didn't get its lock. The incident lasted 2 min. ops fix held it for 1 min 40 s.",
+		jobs.Overdue: "!Job overdue: No success was reported within the job's --overdue limit. That limit is now 2 min.",
 	} {
 		p := hourOfJob(map[int]int64{5: -1, 6: -1})
+		p.Jobs["sync"].Overdue = 2 * time.Minute
 		for _, second := range []int{10, 290} { // the first hold makes it a regular user of the key
 			p.work("ops fix[1]", second, second+1, func(_ int, h *history.Hold) { h.Key = "sync" })
 		}

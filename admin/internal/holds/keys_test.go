@@ -82,3 +82,27 @@ func TestARowSaysThatItHasTooManyKeys(t *testing.T) {
 		t.Errorf("got %d of %d keys, first %q, more: %t", len(row.Keys), row.KeyCount, row.Keys[0].Holds.Key, row.HasMoreKeys)
 	}
 }
+
+func TestALearnedPatternKeepsItsKeysInOneRow(t *testing.T) {
+	s := NewSummary(Span{0, 100}, map[string][]string{"app": {"shop/*/till"}})
+	for _, key := range []string{"shop/york/till", "shop/hull/till"} {
+		s.Add(&history.Event{Kind: events.Released, Key: key, Client: "app"})
+	}
+	if rows := s.Rows(); len(rows) != 1 || rows[0].Pattern != "shop/*/till" {
+		t.Errorf("got %d rows, first %q", len(rows), rows[0].Pattern)
+	}
+}
+
+func TestARowHasItsLongestWaitAndEachLease(t *testing.T) {
+	s := NewSummary(Span{0, 100}, nil)
+	for i, waited := range []int64{10, 30, 20} {
+		s.Add(&history.Event{Kind: events.Released, Key: "k", Client: "app", At: 100_000, Waited: waited, Lease: int64(30+i) * 1000})
+	}
+	row := s.Rows()[0]
+	if want := (Span{70, 100}); row.Wait.Span != want {
+		t.Errorf("the longest wait: got %v, want %v", row.Wait, want)
+	}
+	if len(row.Settings) != 4 {
+		t.Errorf("got %d settings, want the slots and three leases", len(row.Settings))
+	}
+}
