@@ -29,7 +29,9 @@ func (o *operator) move() error {
 	}
 	nodes := o.c.existing()
 	stopAll(nodes)
-	if !agreeOnVoters(nodes) {
+	// The manual asks for a healthy cluster, because the others would refuse a node that has missed the previous move.
+	hasOutdatedNode := slices.ContainsFunc(nodes, func(n *Node) bool { return before.Supersedes(n.recordedLife()) })
+	if hasOutdatedNode || !agreeOnVoters(nodes) {
 		restartAll(nodes)
 		return nil
 	}
