@@ -120,7 +120,9 @@ func (c *Cluster) newNode(name string, founders []replica.Member) *Node {
 	n.listed.Store(&founders)
 	d.stored = func(l *raft.Log) {
 		c.Ledger.stored.note(l)
-		c.Network.rules.stored(l)
+		if !n.destroyed.Load() { // a forgotten node recovers unsynced entries, whose indexes and terms a new cluster uses too
+			c.Network.rules.stored(l)
+		}
 		c.written.note(l)
 	}
 	d.saved = func(index uint64, content []byte) { c.Ledger.Saved(name, index, content) }

@@ -423,3 +423,20 @@ func TestWrongClockGainsAYearPerStart(t *testing.T) {
 		}
 	})
 }
+
+func TestTheUnsyncedEntriesOfAForgottenNodeDontConflictWithANewCluster(t *testing.T) {
+	inScene(t, func(s scene) {
+		forgotten := s.follower()
+		forgotten.Disk.FailSyncs(true)
+		s.grant()
+		s.rebuild()
+		s.settle()
+		s.grant()
+
+		forgotten.Disk.FailSyncs(false)
+		forgotten.restart()
+		s.Run(time.Second)
+		forgotten.stop()
+		s.must(s.Network.rules.err())
+	})
+}
