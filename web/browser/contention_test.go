@@ -145,11 +145,11 @@ func TestCloseRolloutsShareAReadableLabel(t *testing.T) {
 	w.signIn(s, tokens["viewer"])
 	w.await(withRollouts)
 	const labels = `[...document.querySelectorAll('.rollout-label small')]
-		.filter((label) => label.textContent === '8 rollouts' && label.scrollWidth <= label.clientWidth).length`
+		.filter((label) => label.textContent.startsWith('8 rollouts: a, b, c') && label.clientWidth >= 96).length`
 	w.click("nav a[href='#/requests']")
 	w.await(labels + " === 1 && document.querySelectorAll('.over-time .rollout-mark').length === 8")
 	w.click("nav a[href='#/']")
-	w.await(labels + " === 4")
+	w.await(labels + " === 1 && document.querySelectorAll('.vitals .rollout-mark').length === 32")
 }
 
 // BenchmarkRequestsPage measures the time from a link to the causes of waiting, with more rows in each bucket than it can keep.

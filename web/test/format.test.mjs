@@ -1,6 +1,17 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { bytes, duration, fine, keyParts, keyText, moment, rate, times, whoText } from '../static/js/format.js';
+import {
+  bytes,
+  duration,
+  fine,
+  keyParts,
+  keyText,
+  moment,
+  rate,
+  times,
+  whoText,
+  splitAtQuantities,
+} from '../static/js/format.js';
 
 test('durations', () => {
   const cases = [
@@ -82,4 +93,8 @@ test('a time has its date if it is not today, and its year if it is not this yea
 
 test('number of times', () => {
   assert.deepEqual([0, 1, 1592000].map(times), ['never', 'once', '1,592,000 times']);
+});
+
+test('a number stays with its unit', () => {
+  assert.deepEqual(splitAtQuantities('3 slots for 1.5 s.'), ['3 slots for ', '1.5 s', '.']);
 });

@@ -53,3 +53,11 @@ test('a timeout names its limit, and an expiry the last sign of its holder', () 
   assert.equal(describe(wait({ kind: 'expired', last_heard: heard }))[1], heard);
   assert.equal(describe(wait({ kind: 'timeout', wait_limit_ms: 5 }))[1], 'Its wait limit was 5\u00a0ms.');
 });
+
+test('an action in a timeline names its admin', () => {
+  const operator = { user: 'ann', action: 'force-release', outcome: 'done', reason: 'stuck' };
+  assert.deepEqual(describe(entryOf(pastEvent({ kind: 'action', operator }))), [
+    'ann released the lock by force',
+    '“stuck”',
+  ]);
+});

@@ -7,16 +7,16 @@ function labels(...times) {
   return rolloutGroups(rollouts, { from: 0, to: 1000 }, 100).map(({ label, start, end }) => [label, start, end]);
 }
 
-test('close rollouts share a label, and a lone one names its program', () => {
+test('close rollouts share a label, which names each program once', () => {
   assert.deepEqual(labels(680, 200, 600, 760), [
     ['rollout: web-*', 0, 600],
-    ['3 rollouts', 600, 1000],
+    ['3 rollouts: web-*', 600, 1000],
   ]);
 });
 
 test('a label at the end of the chart still has room', () => {
   assert.deepEqual(labels(200, 995)[1], ['rollout: web-*', 900, 1000]);
-  assert.deepEqual(labels(850, 995), [['2 rollouts', 0, 1000]]);
+  assert.deepEqual(labels(850, 995), [['2 rollouts: web-*', 0, 1000]]);
 });
 
 test('rollouts outside the chart are left out', () => {

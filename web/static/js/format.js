@@ -183,3 +183,8 @@ export function times(n) {
   if (n === 0) return 'never';
   return n === 1 ? 'once' : `${count(n)} times`;
 }
+
+/** Splits a text so that the parts at odd positions are numbers with their units. @param {string} text */
+export function splitAtQuantities(text) {
+  return text.split(/(\b\d[\d.,]* (?:%|(?:µs|ms|s|min|h|d)\b))/);
+}

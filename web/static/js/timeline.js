@@ -1,17 +1,18 @@
 // The timeline of a key or client: holders, waits and their causes.
 import { useEffect } from '../vendor/hooks.mjs';
 import { html, Badge, Empty, Name, Result, Who } from './ui.js';
-import { duration, keyText } from './format.js';
+import { duration, keyText, times } from './format.js';
 import { modeOf } from './outcome.js';
 import { isEnd, rowsOf } from './past.js';
 import { changeParams, currentPage, href } from './state.js';
 import { PatternLink } from './contention/pattern-link.js';
 import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
+import { entryOf } from './history/entry.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
 import { keyLink, KeyThen, Lateness, openLink, openRow } from './history/list.js';
 import { Totals } from './history/totals.js';
-import { limitText, longWait, repeatsText, triesText, waitText } from './history/words.js';
+import { describe, limitText, longWait, repeatsText, triesText, waitText } from './history/words.js';
 import { useHolds } from './holds/card.js';
 import { errorsIn } from './holds/unusual.js';
 import { answered } from './parts/data.js';
@@ -81,8 +82,10 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
     const rows = rowsOf(events, begun);
     const newest = html`<button type="button" class="small" onClick=${paged.showNewest}>Update</button>`;
     const nothing = known >= range.to ? 'Nothing is known about this time' : 'Nothing is listed for this time';
+    const errors = errorsIn(timeline.holds.data);
+    const hasForced = events.some(({ kind }) => kind === 'forced');
     return html`${children}
-      ${data.totals && html`<${Totals} of=${data.totals} errors=${errorsIn(timeline.holds.data)} now=${now} />`}
+      ${data.totals && html`<${Totals} of=${data.totals} errors=${errors} hasForced=${hasForced} now=${now} />`}
       ${paged.frozen && isCurrent && html`<${Gap}>Newer entries are not loaded. ${newest}<//>`}
       <${Omitted} count=${data.omitted} />
       <${Missing} of=${data} from=${from} />
@@ -180,12 +183,18 @@ function timeCell({ first, last, at }) {
   return html`<a href=${linkTo(event)} data-entry=${event.id} onClick=${() => rememberClicked(event)}><${Time} at=${at} /></a>`;
 }
 
+/** Describes an admin's action in the same words as History. @param {Api.PastEvent} event */
+function actionText(event) {
+  const [sentence, detail] = describe(entryOf(event));
+  return html`${sentence}${detail && html`<div class="muted detail">${detail}</div>`}`;
+}
+
 /** @param {Row} row @param {boolean} ofClient */
 function subjectCell({ first, last, overlapped }, ofClient) {
   if (first.pile_up || !first.key) return html`<b>${keyText(first.text)}</b>`;
 
   const isOperator = first.kind === 'action' || first.kind === 'cooldown_ended';
-  const actor = isOperator ? `an admin${first.text && `: ${keyText(first.text)}`}` : html`<${Who} of=${first} brief />`;
+  const actor = isOperator ? actionText(first) : html`<${Who} of=${first} brief />`;
   const { released_by: releaser } = last;
   const lateHolder = overlapped && keyText(overlapped.client || overlapped.address);
   const note = first.note ?? last.note;
@@ -195,6 +204,7 @@ function subjectCell({ first, last, overlapped }, ofClient) {
     ${first.waited_ms > 0 && html`<div class="waited detail ${tone}">waited ${waitText(first)}</div>`}
     ${first.tries && html`<div class="muted detail">found the lock unavailable${repeatsText(first)}</div>`}
     ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}
+    ${last.renewals > 0 && html`<div class="muted detail">renewed ${times(last.renewals)}</div>`}
     ${first.wait_limit_ms && html`<div class="muted detail">${limitText(first)}</div>`}
     ${last.last_heard && html`<div class="muted detail">${keyText(last.last_heard)}</div>`}
     <${Lateness} of=${last.late} />

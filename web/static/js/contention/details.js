@@ -27,7 +27,7 @@ export function BusiestKeys({ of }) {
       of.some((row) => row.expired > 0) && { name: 'Expired', kind: 'num', cell: (row) => count(row.expired) },
     ],
   });
-  const note = rows.length > 0 ? 'Lower bounds' : 'No key stands out.';
+  const note = rows.length > 0 ? 'Each key had at least this many' : 'No key stands out.';
   return html`<section class="card flush busiest">
     <header><h2>Busiest keys</h2><span class="muted">${note}</span></header>
     ${rows.length > 0 && keys}${more}

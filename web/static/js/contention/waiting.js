@@ -99,7 +99,7 @@ export function TopCause(props) {
   </p>`;
 }
 
-/** @param {Props} props */
+/** @param {Props & {total?: Api.RequestFigures}} props */
 export function Waiting(props) {
   const profile = props.of;
   const [isSplit, setSplit] = useState(false);
@@ -131,6 +131,8 @@ export function Waiting(props) {
   const toggle = html`<button type="button" class="small more" onClick=${() => setSplit(!isSplit)}>
     ${isSplit ? 'Group by program' : 'Split by key'}
   </button>`;
+  const longest = props.total?.wait.max_ms ?? 0;
+  const isPartial = longest > 2 * byProgram.reduce((sum, row) => sum + row.wait_ms, 0);
   return html`<section class="card flush blame">
     <header>
       <h2>Who caused the waiting</h2><span class="muted">${countedPeriod(profile)}</span>
@@ -138,6 +140,7 @@ export function Waiting(props) {
     </header>
     ${list}${more}
     <footer class="muted detail">
+      ${isPartial && html`<b>One request waited ${span(longest)}, so these causes explain only part of the waiting. </b>`}
       This includes unfinished waits. An undeclared standby counts until the holder has had its lock for five minutes.
     </footer>
   </section>`;

@@ -25,7 +25,10 @@ export function pastEvent(fields) {
 
 /** @param {Api.PastEvent} event of a timeline @returns {Entry} */
 export function entryOf(event) {
-  return { event, at_ms: event.at_ms, ongoing: event.ongoing };
+  const entry = { event, at_ms: event.at_ms, ongoing: event.ongoing };
+  if (event.kind !== 'action' || !event.operator?.action) return entry;
+  const { action: name, outcome = 'unknown', reason = '', ...rest } = event.operator;
+  return { ...entry, action: { ...rest, name, outcome, reason } };
 }
 
 /** @param {Api.Event} live from the feed @param {number} now when it arrived @returns {Entry} */

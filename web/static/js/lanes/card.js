@@ -10,6 +10,7 @@ import { rangeParams } from '../parts/range.js';
 import { setPageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { Findings } from './findings.js';
+import { LongestHold } from './longest-hold.js';
 import { Picture } from './picture.js';
 import { serverTime } from './record.js';
 import { frozen, scenesOf } from './scene.js';
@@ -97,6 +98,7 @@ function Lanes({ recording, state, range, listed }) {
       <${Picture} scene=${scene} rollouts=${rollouts}>
         ${emptyText(stored, hasGap)} ${stored && html`<${LastHold} of=${state} />`}
       <//>
+      ${listed?.journal && html`<${LongestHold} lanes=${scene.lanes} state=${state} />`}
     </div>
     <footer>
       <${Legend} hasGap=${hasGap} />${(range.since || paused) && pause}

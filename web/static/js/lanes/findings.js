@@ -11,22 +11,23 @@ import { troublesOf } from './troubles.js';
 /** The history doesn't record shorter waits, in ms. */
 const leastWait = 100;
 
-/** @param {string} noun @param {Turn[]} turns @param {(turn: Turn) => Finding['span']} spanOf @returns {Finding[]} */
+/** @param {'hold' | 'wait'} noun @param {Turn[]} turns @param {(turn: Turn) => Finding['span']} spanOf @returns {Finding[]} */
 function longestOf(noun, turns, spanOf) {
   if (turns.length === 0) return [];
   const lengthOf = (/** @type {Turn} */ turn) => spanOf(turn)[1] - spanOf(turn)[0];
   const longest = turns.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));
-  return [{ title: `Longest ${noun} ${duration(lengthOf(longest))}`, turns: [longest], span: spanOf(longest) }];
+  const { id } = noun === 'hold' ? (longest.end ?? longest.acquire) : longest.acquire;
+  return [{ title: `Longest ${noun} ${duration(lengthOf(longest))}`, turns: [longest], span: spanOf(longest), id }];
 }
 
 /** @param {Turn} turn */
 const wasPrompt = ({ token, acquire }) => token !== '' && acquire.waited_ms < leastWait;
 
-/** @param {Finding} finding */
-function tile({ title, tone = '', turns, span }) {
+/** @param {Finding} finding if it has an id, the link also opens that event */
+function tile({ title, tone = '', turns, span, id = '' }) {
   const clients = [...new Set(turns.map(({ client, address }) => client || address))];
   const times = new Set(span.map((time) => moment(new Date(time), new Date())));
-  return html`<a class=${tone} href=${evidenceLink('/key', { key: turns[0].acquire.key }, ...span)}>
+  return html`<a class=${tone} href=${evidenceLink('/key', { key: turns[0].acquire.key, id }, ...span)}>
     <b>${title}</b>
     <${Name} of=${clients.length === 1 ? clients[0] : `${count(clients.length)} clients`} />
     <span>${[...times].join(' to ')}</span>

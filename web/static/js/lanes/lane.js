@@ -42,24 +42,23 @@ export function Track({ turns, spans, scale, chosen }) {
   const { parts, times } = shapesOf(turns, spans);
   const holds = barsOf(scale, parts.hold);
   const waits = barsOf(scale, parts.wait);
-  // If a client waits while it also holds, for example with several threads, its waits move below its holds.
-  const waitTop = overlap(waits, holds) ? (height + holdHeight) / 2 + 1 : (height - waitHeight) / 2;
-  // Its crosses move there too, so that they don't cover the texts on the holds.
+  // If a client waits while it also holds, for example with several threads, its waits and crosses move below its holds.
   const crossesHold = times.refused.some((time) =>
     holds.some(([left, right]) => left < xOf(scale, time) && xOf(scale, time) < right),
   );
-  const refusedY = crossesHold ? height - 5 : height / 2;
-  const thin = (/** @type {Span} */ bar) => rectangle(bar, waitTop, Math.min(waitHeight, height - waitTop - 3));
+  const hasTwoRows = crossesHold || overlap(waits, holds);
+  const waitY = hasTwoRows ? height : height / 2;
+  const thin = (/** @type {Span} */ bar) => rectangle(bar, waitY - waitHeight / 2, waitHeight);
   const thick = (/** @type {Span} */ bar) => rectangle(bar, (height - holdHeight) / 2, holdHeight);
   const marks = (/** @type {keyof typeof times} */ name, /** @type {(x: number) => string} */ shape) =>
     path(name, marksOf(scale, times[name], markRoom), shape);
-  return html`<svg class="track" width="100%" height=${height} aria-hidden="true">
+  return html`<svg class="track" width="100%" height=${hasTwoRows ? height + waitHeight : height} aria-hidden="true">
     ${path('standby', barsOf(scale, parts.standby), thin)}${path('wait', waits, thin)}
     ${path('tries', barsOf(scale, parts.tries), line)}${path('overrun', barsOf(scale, parts.late), thick)}
     ${lateTexts(scale, parts.late)}
     ${marks('unfinished', arrow)}${path('lease', barsOf(scale, parts.lease), thick)}${path('hold', holds, thick)}
     ${marks('renewal', notch)}${holdTexts(scale, parts.hold)}${leaseText(scale, parts.lease)}
-    ${marks('refused', (x) => cross(x, refusedY, 4))}
+    ${marks('refused', (x) => cross(x, waitY, 4))}
     ${marks('expired', (x) => cross(x, height / 2, 6))}${marks('forced', diamond)}
     ${chosen && outline(scale, spans(chosen))}
   </svg>`;

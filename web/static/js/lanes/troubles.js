@@ -2,7 +2,7 @@
 import { incidentOf } from '../history/entry.js';
 
 /** @typedef {import('./recording.js').Turn} Turn */
-/** @typedef {{title: string, tone?: string, turns: Turn[], span: import('./layout.js').Span}} Finding */
+/** @typedef {{title: string, tone?: string, turns: Turn[], span: import('./layout.js').Span, id?: string}} Finding */
 
 /** @param {Turn} turn */
 const metCooldown = ({ acquire }) => acquire.cooldown_after || acquire.cause?.kind === 'cooldown';

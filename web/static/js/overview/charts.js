@@ -54,6 +54,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
 
   const failed = sum(series, 'failed');
   const others = total.skipped + total.cancelled;
+  const otherwise = total.cancelled > 0 ? 'skipped or cancelled' : 'skipped';
   const figures = [
     {
       name: 'Requests',
@@ -65,10 +66,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     {
       name: 'Failed',
       figure: percent(failed / Math.max(1, total.requests)),
-      note:
-        others > 0
-          ? `${count(failed)}, and ${count(others)} ${total.cancelled > 0 ? 'skipped or cancelled' : 'skipped'}`
-          : `${count(failed)} in total`,
+      note: others > 0 ? `(${count(failed)} failed, ${count(others)} ${otherwise})` : `(${count(failed)} failed)`,
       text: perSecond,
       tone: 'warn',
       ...rateOf('failed'),

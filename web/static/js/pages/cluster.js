@@ -6,9 +6,10 @@ import { count, duration, moment } from '../format.js';
 import { Limits } from '../limits.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
+import { chosenRange } from '../parts/range.js';
 import { table } from '../parts/table.js';
 import { Problems } from '../problems/list.js';
-import { hasRole, href, outage, overview } from '../state.js';
+import { currentPage, hasRole, href, outage, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
 import { UnknownVitals, vitalColumns } from '../vitals.js';
 import { consoleLink } from '../signin/provider.js';
@@ -102,7 +103,7 @@ function Members({ of: d, nodes, onAct }) {
       <h2>${d.leader ? `${total - ill.length} of ${total} nodes healthy` : 'No leader'}</h2>
       <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>
       <span class="muted">as seen by ${d.self}</span>
-      <a class="more" href=${href('/history', { since: '7d' })}>Show past leaders and outages</a>
+      <a class="more" href=${pastLink()}>Show past leaders and outages</a>
     </header>
     ${list}
     <${UnknownVitals} of=${nodes} />
@@ -264,3 +265,10 @@ const drain = (id) => ({
     ${id && 'It transfers its leadership, but still votes. '}<b>It serves clients again only after a restart.</b>
   </p>`,
 });
+
+/** Links to the cluster's events in the chosen range. They are rare, so the default is a week. */
+function pastLink() {
+  const hasRange = Object.keys(chosenRange(currentPage().query)).length > 0;
+  const kind = 'outage,node,leader';
+  return href('/history', hasRange ? { kind } : { kind, since: '7d' });
+}

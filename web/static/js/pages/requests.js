@@ -10,6 +10,7 @@ import { HoldsCard, useHolds } from '../holds/card.js';
 import { errorsIn } from '../holds/unusual.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
+import { busiestKeys } from '../contention/busiest.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
 import { failedOf, othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
@@ -51,7 +52,7 @@ export function Requests() {
         ${report && html`<${Outcomes} of=${report} errors=${errorsIn(holds.data)} /><${Coverage} of=${report} asked=${asked} />`}
       </div>
       ${counts}
-      ${causes && html`<${Waiting} ...${causes} />`}
+      ${causes && html`<${Waiting} ...${causes} total=${report?.total} />`}
       ${waiting.problem && !waiting.data && html`<p class="muted">The leader couldn’t say who caused the waiting.</p>`}
     </div>`;
 }
@@ -149,5 +150,5 @@ function Counts({ of: report, holds, pattern, program, q }) {
   return html`${problems}${usage}${charts}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
     <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />
-    <div class="pair"><${BusiestKeys} of=${report.keys} /><${Blockers} of=${report.blockers} /></div>`;
+    <div class="pair"><${BusiestKeys} of=${busiestKeys(report.keys, holds.data)} /><${Blockers} of=${report.blockers} /></div>`;
 }

@@ -16,7 +16,8 @@ export function rolloutGroups(rollouts, { from, to }, room) {
   return firsts.map((first, i) => {
     const next = firsts.at(i + 1);
     const members = shown.slice(first, next);
-    const label = members.length > 1 ? `${count(members.length)} rollouts` : `rollout: ${keyText(members[0].program)}`;
+    const programs = new Set(members.map(({ program }) => keyText(program)));
+    const label = `${members.length > 1 ? `${count(members.length)} rollouts` : 'rollout'}: ${[...programs].join(', ')}`;
     return { members, label, start: i === 0 ? from : startOf(first), end: next ? startOf(next) : to };
   });
 }

@@ -2,7 +2,7 @@
 import { html, Key, Name } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
 import { counted } from '../contention/text.js';
-import { keyText } from '../format.js';
+import { keyText, splitAtQuantities } from '../format.js';
 import { OutputText } from '../output.js';
 import { Time } from '../parts/time.js';
 import { href } from '../state.js';
@@ -28,7 +28,7 @@ export function Row({ of: row, toggled }) {
     <div class="line" onClick=${toggle}>
       <button type="button" class="what" aria-expanded=${isOpen}>${row.title}</button>
       <${Where} of=${row} />
-      <p class="summary">${keyText(row.summary)}</p>
+      <p class="summary">${prose(row.summary)}</p>
       <${When} of=${row.chart} />
       <span class="amount">${amount}</span>
       <${Times} of=${row} />
@@ -86,7 +86,7 @@ function Explanation({ of: row }) {
   return html`<div class="explanation">
     ${concern?.headline && html`<b class="headline">${keyText(concern.headline)}</b>`}
     ${concern && html`<${Cause} of=${concern} />`}
-    ${detail?.split('\n').map((line) => html`<p>${keyText(line)}</p>`)}
+    ${detail?.split('\n').map((line) => html`<p>${prose(line)}</p>`)}
     ${row.output_of && html`<${OutputText} query=${row.output_of} />`}
     ${lacksIncident && html`<p class="muted">No incident has been opened yet.</p>`}
     <div class="acts">
@@ -103,4 +103,11 @@ function Period({ of: { from_ms: from, to_ms: to = 0, current } }) {
   if (current) return html`First seen at <${Time} at=${from} />`;
   if (to - from < 1000) return html`At <${Time} at=${from} />`;
   return html`From <${Time} at=${from} /> to <${Time} at=${to} />`;
+}
+
+/** Shows the server's sentences, and keeps each number on one line with its unit. @param {string} text */
+function prose(text) {
+  return splitAtQuantities(keyText(text)).map((part, i) =>
+    i % 2 ? html`<span class="quantity">${part}</span>` : part,
+  );
 }
