@@ -20,7 +20,7 @@ const (
 	// maxDelay is how long the leader may need to get a node's measurements. Shorter gaps aren't reported.
 	maxDelay = 25 * time.Second
 
-	// MaxRestart is how long a node may be away on purpose without being listed. That is enough for a reboot.
+	// MaxRestart is how long a node may be away on purpose without being a problem. That is enough for a reboot.
 	MaxRestart = 5 * time.Minute
 	// noticedWithin is how close to the announcement of a shutdown the other nodes miss a node.
 	noticedWithin = 15 * time.Second

@@ -172,12 +172,42 @@ func (w *watch) findings() []*finding {
 }
 
 func (w *watch) search(row labels, f figure, values []ratio) (found []*finding) {
-	for _, e := range episodesOf(f, values) {
+	episodes := episodesOf(f, values)
+	if f == failedFigure {
+		addStrayFailures(episodes, values, int(minute/w.step))
+	}
+	for _, e := range episodes {
 		if span := w.spanOf(&e); span.overlaps(w.Span) {
 			found = append(found, &finding{episode: e, Span: span, figure: f, row: row, values: values})
 		}
 	}
 	return found
+}
+
+// addStrayFailures extends each episode over the failures at most reach steps apart from it, if there is usually less than one a minute.
+// On a rarely used key, an incident's first and last failures are too sparse to stand out by themselves.
+func addStrayFailures(episodes []episode, values []ratio, reach int) {
+	isFree := func(step int) bool {
+		isTaken := slices.ContainsFunc(episodes, func(e episode) bool { return e.first <= step && step < e.end })
+		return 0 <= step && step < len(values) && !isTaken
+	}
+	for i := range episodes {
+		e := &episodes[i]
+		if e.usual*minute >= 1 {
+			continue
+		}
+		for step := e.first - 1; e.first-step <= reach && isFree(step); step-- {
+			if values[step].sum > 0 {
+				e.first = step
+			}
+		}
+		for step := e.end; step-e.end < reach && isFree(step); step++ {
+			if values[step].sum > 0 {
+				e.end = step + 1
+			}
+		}
+		e.ratio = sumOf(values[e.first:e.end])
+	}
 }
 
 func (w *watch) spanOf(e *episode) Span {

@@ -462,3 +462,26 @@ func TestRareTriesAreAProblemIfTheyAllFailForMinutes(t *testing.T) {
 		})
 	}
 }
+
+func TestAnIncidentIncludesItsSparseFirstAndLastFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeader(t)
+		during(10*time.Minute, l.burstEvery(time.Minute, 0))
+		began := time.Now().UnixMilli()
+		for _, failures := range []int{2, 15, 1, 0, 0, 1} {
+			for range failures {
+				l.fail(podA, "k", "export")
+			}
+			during(50*time.Second, l.burstEvery(time.Minute, 0))
+		}
+		if got := l.recent(); len(got) != 1 || got[0].From != began || got[0].Count != 18 {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestALongDurationReadsAsInOtherRows(t *testing.T) {
+	if got := durationText(167e6); got != "2 min 47 s" {
+		t.Errorf("got %q", got)
+	}
+}

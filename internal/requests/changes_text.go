@@ -5,6 +5,9 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 func (f *finding) text() string {
@@ -121,16 +124,10 @@ func rateTextIn(perMilli float64, perMinute bool) string {
 }
 
 func durationText(micros float64) string {
-	switch ms := micros / 1000; {
-	case ms < second:
+	if ms := micros / 1000; ms < second {
 		return numberText(ms) + " ms"
-	case ms < 2*minute:
-		return numberText(ms/second) + " s"
-	case ms < 2*hour:
-		return numberText(ms/minute) + " min"
-	default:
-		return numberText(ms/hour) + " h"
 	}
+	return recent.Spoken(time.Duration(micros) * time.Microsecond)
 }
 
 // numberText has a decimal only below 10.

@@ -14,7 +14,7 @@ func joinNodeFacts(facts []recent.Fact) []recent.Fact {
 	for _, kind := range []string{"outage", "node"} {
 		for i := range facts {
 			whole := &facts[i]
-			if whole.Kind != kind || isJoined[whole.ID()] {
+			if whole.Kind != kind || whole.Neutral || isJoined[whole.ID()] {
 				continue
 			}
 			parts := filtered(facts, func(f recent.Fact) bool { return isPartOf(&f, whole) && !isJoined[f.ID()] })

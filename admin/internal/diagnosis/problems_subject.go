@@ -22,8 +22,12 @@ type Subject struct {
 	Program string // or a client
 }
 
-// Selects reports whether a problem is about the subject.
+// Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program.
 func (s Subject) Selects(p *Problem) bool {
+	isOfNodes := p.Kind == "outage" || p.Kind == "node" || p.Kind == "nodes"
+	if s.Program != "" && isOfNodes {
+		return true
+	}
 	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area()

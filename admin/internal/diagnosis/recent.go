@@ -38,6 +38,7 @@ func ReviewOf(p *Past) recent.Report {
 	v.addHistoryGaps(&p.Lost, &p.Others)
 	v.addInterruptions()
 	v.addNodesDown(p.Slots)
+	v.addHandOvers()
 	v.addLosses()
 	v.addDeadlocks()
 	v.addLongWaits()

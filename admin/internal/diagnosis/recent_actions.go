@@ -35,6 +35,8 @@ var actionWords = map[string]struct{ title, did string }{
 	"install-update":     {"Update installed", "installed an update"},
 	"add-member":         {"Node added", "added a node"},
 	"remove-member":      {"Node removed", "removed a node"},
+	"promote-member":     {"Node promoted", "made a node a voter"},
+	"finalize-upgrade":   {"Upgrade finalized", "finalized an upgrade"},
 }
 
 // action is something that an admin did. A pause lasts until its end.

@@ -50,7 +50,7 @@ func (v *review) addDeadlocks() {
 			f.Place += " " + programs
 		}
 		f.Title, f.Unit = titleDeadlock, "time"
-		f.Summary = "Clients waited for each other for " + spokenMillis(last.Held) + "."
+		f.Summary = v.cycleStory(last)
 		f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), strings.TrimPrefix(last.Text, "deadlock: "))
 		for _, e := range list[:min(len(list), maxFactNames)] {
@@ -62,8 +62,45 @@ func (v *review) addDeadlocks() {
 				f.Detail += "\n" + v.holdStory(h)
 			}
 		}
+		f.Summary += v.rolloutStory(&f)
 		v.addEvents(f, last)
 	}
+}
+
+// cycleStory says how long a deadlock lasted, and which program held which pattern.
+func (v *review) cycleStory(e *history.Event) string {
+	var sides []string
+	for _, step := range stepsOf(e) {
+		sides = union(sides, []string{programOf(step) + " held " + v.patternOf(step)})
+	}
+	text := "Clients waited for each other for " + spokenMillis(e.Held)
+	if len(sides) < 2 {
+		return text + "."
+	}
+	return text + ": " + recent.List(sides) + "."
+}
+
+// rolloutStory names a fact's programs that were rolled out just before it. It returns a sentence with a space before it, or "".
+func (v *review) rolloutStory(f *recent.Fact) string {
+	var programs []string
+	for _, o := range v.past.Requests.Rollouts {
+		cameJustBefore := f.From-settledTime.Milliseconds() <= o.At && o.At <= f.From
+		if cameJustBefore && slices.Contains(f.Programs, o.Program) {
+			programs = union(programs, []string{o.Program})
+		}
+	}
+	if programs == nil {
+		return ""
+	}
+	return " It began after a rollout of " + recent.List(programs) + "."
+}
+
+// addFailures adds failed requests to the deadlock that caused them. The summary has room for one change per program.
+func addFailures(deadlock *recent.Fact, c requests.Change) {
+	if lead := " In " + c.Program + ", "; !strings.Contains(deadlock.Summary, lead) {
+		deadlock.Summary += lead + c.Text
+	}
+	deadlock.Detail += "\n" + programLine([]requests.Change{c})
 }
 
 // deadlockBehind returns the fact about the deadlocks that caused a change, or nil.

@@ -84,6 +84,47 @@ func (v *review) holdersStory(wait *history.Event, incident []*history.Event) st
 	return turnsStory(all, main, span)
 }
 
+// oneHoldStory describes the hold that is recorded as the cause of most of an incident's timeouts, or returns "". failed is the number
+// of its failed requests, of which the history may have only some.
+func (v *review) oneHoldStory(timeouts []*history.Event, failed int64) string {
+	behindHolder := filtered(timeouts, func(e *history.Event) bool {
+		return e.Cause != nil && e.Cause.Kind == events.CauseHolder && e.Cause.Slots == 0 && e.Cause.Writer == ""
+	})
+	for token, caused := range groupBy(behindHolder, func(e *history.Event) uint64 { return e.Cause.Token }) {
+		if len(caused) < 2 || 2*len(caused) <= len(timeouts) {
+			continue
+		}
+		all := slices.Concat(v.holdsOfKey(caused[0].Key), v.openHolds(caused[0].Key))
+		at := slices.IndexFunc(all, func(h *hold) bool { return h.Token == token })
+		if at < 0 {
+			return ""
+		}
+		share := fmt.Sprint("at least ", len(caused))
+		if int64(len(caused)) >= failed {
+			share = "all"
+		}
+		return "One hold caused " + share + " of them: " + v.blockerStory(all[at])
+	}
+	return ""
+}
+
+// blockerStory says how long a hold lasted, and what shows that its process was alive.
+func (v *review) blockerStory(h *hold) string {
+	verb, renewals := "held", "with no recorded renewal"
+	if h.To == v.past.Now {
+		verb = "has held"
+	}
+	if h.Renewals > 0 {
+		renewals = "and renewed it " + recent.Count(int(h.Renewals), "time")
+	}
+	text := fmt.Sprintf("%s %s %s for %s, %s.", clientOfHold(h), verb, h.Key, spokenMillis(h.Length()), renewals)
+	isOtherWork := func(other *hold) bool { return other.Client == h.Client && other.Key != h.Key && other.From > h.From }
+	if others := filtered(endedIn(v.holdsOfProgram[h.program], h.From, h.To), isOtherWork); len(others) > 0 {
+		text += " Meanwhile, it acquired and released other keys at least " + recent.Count(len(others), "time") + "."
+	}
+	return text
+}
+
 // slotsStory describes the unusually long holds that occupied a semaphore at once, or returns "". all has the shortest hold first.
 func slotsStory(all []*hold, span recent.Occurrence, slots uint32) string {
 	typical := all[len(all)/2].Length()

@@ -154,3 +154,30 @@ func TestAHoldAtAnotherTimeDoesNotExplainAWait(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestTimeoutsBehindOneHoldSayWhatItsProcessDid(t *testing.T) {
+	for failed, share := range map[int64]string{3: "all", 5: "at least 3"} {
+		p := newHour()
+		cause := p.held("web-1 shop[1]", "door", 100, 267)
+		p.work("web-1 shop[1]", 90, 111, nil)
+		for _, from := range []int{110, 150, 200} {
+			p.waited("door", from, from+5, cause)
+		}
+		p.Requests.Changes = []requests.Change{{
+			Span: spanAt(110, 210), Kind: "failed", Pattern: "door", Program: "web-* shop", Harmful: true, Text: "Some failed.",
+			Count: failed, Steps: []int64{failed}, Step: 100_000,
+		}}
+		wantRows(t, p, "!Requests failed: Some failed. One hold caused "+share+" of them: web-1 shop held door for 2 min 47 s, "+
+			"and renewed it 3 times. Meanwhile, it acquired and released other keys at least 10 times.")
+	}
+}
+
+func TestADeadlockNamesBothSidesTheRolloutAndTheFailures(t *testing.T) {
+	p := newHour()
+	const cycle = `deadlock: shop[1] holds "cart:1" and waits for "van:2", while post[2] holds "van:2" and waits for "cart:1"`
+	p.Others.Events = []history.Event{{Kind: events.Deadlock, At: 1000 * atSecond(100), Held: 8000, Key: "cart:1", Text: cycle}}
+	p.Requests.Rollouts = []requests.Rollout{{At: atSecond(90), Program: "shop"}, {At: atSecond(200), Program: "post"}}
+	p.Requests.Changes = []requests.Change{{Span: spanAt(100, 110), Kind: "failed", Pattern: "cart:*", Program: "post", Text: "6 failed."}}
+	wantRows(t, p, "!Deadlock: Clients waited for each other for 8 s: shop held cart:* and post held van:*. "+
+		"It began after a rollout of shop. In post, 6 failed.")
+}

@@ -74,7 +74,7 @@ func (v *review) openHolds(key string) (list []*hold) {
 	}
 	for _, g := range v.past.HoldersOf(key) {
 		h := &history.Hold{Key: key, Token: g.Token, Client: cmp.Or(g.Client, g.Address), From: g.Granted / 1000, To: v.past.Now}
-		h.Slots = g.Details.For(g.End).Slots
+		h.Slots, h.Renewals = g.Details.For(g.End).Slots, g.Renewals
 		program := grouping.Program(h.Client)
 		list = append(list, &hold{h, use{program, v.patternFor(program, key)}})
 	}

@@ -16,8 +16,10 @@ import (
 const (
 	// plannedWithin is how close to an admin's action a leader change counts as its result.
 	plannedWithin = 5 * time.Second
-	// maxHandOver is how long a planned interruption may last without being listed.
+	// maxHandOver is how long a planned interruption may last without being a problem.
 	maxHandOver = 5 * time.Second
+	// busyHolds is how many holds in some time make it remarkable that there are none in an equally long time.
+	busyHolds = 8
 )
 
 // handOverActions can end a leadership.
@@ -152,16 +154,41 @@ func (v *review) wasPlanned(t history.Term) bool {
 	})
 }
 
-// addNodesDown adds one fact for each node that was down, except for a planned restart.
-func (v *review) addNodesDown(slots recent.Slots) {
-	byNode := map[string][]*history.Event{}
-	for _, e := range v.eventsOf(events.NodeDown) {
-		isPlanned := wasStopped(e, slots) && e.Held < recent.MaxRestart.Milliseconds()
-		if !isPlanned && v.isCredible(e) {
-			byNode[e.Client] = append(byNode[e.Client], e)
+// addHandOvers adds a neutral fact for the leaders that were shut down, unless another fact already covers that time.
+func (v *review) addHandOvers() {
+	terms := v.past.Leaderships
+	var facts []recent.Fact
+	for i := 1; i < len(terms); i++ {
+		last, next := terms[i-1], terms[i]
+		o := recent.Occurrence{From: min(last.Until, next.From) / 1000, To: next.From / 1000, Count: 1}
+		isListed := slices.ContainsFunc(v.Facts, func(f recent.Fact) bool {
+			isOfNode := f.Kind == "outage" || f.Kind == "node" && f.Where == last.Node
+			return isOfNode && f.HappenedIn(o.From, o.To+plannedWithin.Milliseconds())
+		})
+		if last.Why != recent.ShutDown || isListed {
+			continue
 		}
+		f := recent.Fact{Kind: "node"}
+		f.Add(o)
+		f.Name("Planned shutdown", last.Node, "time")
+		f.Neutral, f.Summary = true, "The server was shut down. Locks were granted again after "+spokenMillis(o.To-o.From)+"."
+		f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
+		facts = append(facts, f)
 	}
-	for id, list := range byNode {
+	v.addNewest(facts)
+}
+
+// addNodesDown adds one fact for each node that was down. Its planned restarts get a separate, neutral one.
+func (v *review) addNodesDown(slots recent.Slots) {
+	type absence struct {
+		node      string
+		isPlanned bool
+	}
+	absenceOf := func(e *history.Event) absence {
+		return absence{e.Client, wasStopped(e, slots) && e.Held < recent.MaxRestart.Milliseconds()}
+	}
+	for a, list := range groupBy(filtered(v.eventsOf(events.NodeDown), v.isCredible), absenceOf) {
+		id := a.node
 		f, last := factOf("node", list), list[0]
 		longest := slices.MaxFunc(list, func(x, y *history.Event) int { return cmp.Compare(x.Held, y.Held) })
 		length := spokenMillis(longest.Held)
@@ -172,6 +199,10 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		f.Detail = fmt.Sprintf("For %s, it was %s.", length, last.Text)
 		f.Name("Node down", id, "time")
 		f.Summary, f.Current = f.Detail, last.Ongoing
+		if a.isPlanned {
+			f.Title, f.Neutral = "Node down as planned", true
+		}
+		f.Summary += v.silentProgramsStory(timeOf(longest))
 		if wasStopped(last, slots) {
 			f.Detail += " It had been stopped on purpose."
 		}
@@ -185,6 +216,29 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
 		v.Facts = append(v.Facts, f)
 	}
+}
+
+// silentProgramsStory names the programs whose holds stopped while a node was down, and then resumed, although other programs kept
+// working. It returns a sentence with a space before it, or "".
+func (v *review) silentProgramsStory(down recent.Occurrence) string {
+	from, to := down.From+maxHandOver.Milliseconds(), down.To-maxHandOver.Milliseconds()
+	length := to - from
+	if length < changeSlack.Milliseconds() || to > v.To || len(endedIn(v.holds, from, to)) == 0 {
+		return ""
+	}
+	var silent []string
+	for program, holds := range v.holdsOfProgram {
+		wasBusy := len(endedIn(holds, down.From-length, down.From)) >= busyHolds
+		resumed := len(endedIn(holds, to, down.To+length)) > 0
+		if wasBusy && resumed && len(endedIn(holds, from, to)) == 0 {
+			silent = append(silent, program)
+		}
+	}
+	if silent == nil {
+		return ""
+	}
+	slices.Sort(silent)
+	return " Holds by " + recent.List(silent) + " stopped for that time, while other programs kept working."
 }
 
 // wasStopped reports whether a node was down because an admin had drained it or shut it down.

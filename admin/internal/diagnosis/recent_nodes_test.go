@@ -44,3 +44,34 @@ func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 	p.Others.Events[1].Held = 600_000
 	wantRows(t, p, "!Node down", failover)
 }
+
+func TestAPlannedRestartIsANeutralRowThatNamesTheProgramsThatStopped(t *testing.T) {
+	p := newHour()
+	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: 1000 * atSecond(100), Held: 50_000}
+	p.Others.Events = []history.Event{down}
+	p.Slots = recent.Slots{{Node: "c", From: atSecond(90), To: atSecond(100), ShutDown: true}}
+	p.work("shop[1]", 0, 200, nil)
+	p.work("batch[1]", 0, 100, nil)
+	p.work("gate[1]", 0, 100, nil)
+	p.work("gate[1]", 150, 200, nil)
+	wantRows(t, p, "Node down as planned: For 50 s, it was unreachable from a. Holds by gate stopped for that time")
+
+	report := ReviewOf(p)
+	for _, row := range ProblemsOf(new(Attention), &report, &report) {
+		for s, want := range map[Subject]bool{{Area: AreaServer}: true, {Area: AreaLocks, Program: "gate"}: true, {Area: AreaJobs}: false} {
+			if got := s.Selects(&row); got != want {
+				t.Errorf("%+v: got %v", s, got)
+			}
+		}
+	}
+}
+
+func TestAServersRestartIsOneRowHoweverShort(t *testing.T) {
+	for back, want := range map[int]string{102: "Planned shutdown", 130: "!" + titleOutage} {
+		p := newHour()
+		from, to := 1000*atSecond(100), 1000*atSecond(back)
+		p.Leaderships = []history.Term{{Until: from, Ended: true, Why: recent.ShutDown}, {From: to, Until: 1000 * p.To}}
+		p.Outages = []history.Outage{{From: from, To: to}}
+		wantRows(t, p, want)
+	}
+}

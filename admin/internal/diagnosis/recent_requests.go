@@ -57,7 +57,7 @@ func (v *review) addChanges() {
 			rejection.Detail += "\n" + changeDetail(group)
 			rejection.Current = rejection.Current || group[0].Ongoing
 		case deadlock != nil && group[0].Kind == "failed":
-			deadlock.Detail += "\n" + programLine(group[:1])
+			addFailures(deadlock, group[0])
 		case deadlock == nil && !v.isExplained(group[0]):
 			v.addOrJoin(v.changeFact(group))
 		}
@@ -296,6 +296,9 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 	case len(waits) > 0:
 		example = waits[len(waits)/2]
 		holders = v.holdersStory(example, waits)
+		if holders == "" && main.Kind == "failed" {
+			holders = v.oneHoldStory(waits, main.Count)
+		}
 		addExample(f, example, waits, holders)
 		if main.Kind == "failed" && int64(len(waits)) < main.Count {
 			f.Detail += "\nHistory lists fewer timeouts, because it joins retries into one wait and keeps only some events of a busy minute."
