@@ -140,6 +140,7 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		HoldersOf:   a.holdingsOf,
 		TurnedAway:  a.turnedAway,
 		SkipsOf:     store.Skips,
+		TimelineOf:  store.Timeline,
 		EarlierRuns: func(j *lock.Job) []lock.Run { return runs.Earlier(a.Runs, j) },
 	}
 	if p.From > p.To { // nothing is known about the range

@@ -53,6 +53,9 @@ type Fact struct {
 	Detail   string `json:"detail"` // whole sentences, in one or more lines
 	Link     Link   `json:"link"`
 	Brief    `json:"-"`
+
+	// Aftermath is the end of Summary that says whether another start took over from a failed run. It begins with a space.
+	Aftermath string `json:"-"`
 }
 
 // Link leads to the page that explains a fact.

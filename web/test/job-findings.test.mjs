@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findingsOf, gapsOf, repeatOf, runsOf, silencesOf, startsOf } from '../static/js/job/findings.js';
+import {
+  findingsOf,
+  gapsOf,
+  otherStartsOf,
+  repeatOf,
+  runsOf,
+  silencesOf,
+  startsOf,
+} from '../static/js/job/findings.js';
 
 const minute = 60000;
 const always = { from: 0, to: Infinity };
@@ -18,7 +26,7 @@ test('a host that loses the race for a run has not skipped one', () => {
 
 test('a hung run is found with the runs that it kept from starting, however many hosts tried', () => {
   assert.deepEqual(found([...ordinary, run(6, 150000), tried(6), tried(7), tried(7), tried(8)]), [
-    'slow 1: succeeded',
+    'long 1: succeeded',
     'skipped 2: skipped: b1 sync[7] still held the lock',
   ]);
 });
@@ -96,4 +104,20 @@ test('a repeat follows at once or within the same period, unlike the next schedu
   assert.deepEqual(repeatOf(failed, [failed, prompt]), { run: prompt, delay: 0 });
   assert.deepEqual(repeatOf(failed, [failed, later]), { run: later, delay: 15000 });
   assert.equal(repeatOf(failed, [failed, scheduled]), undefined);
+});
+
+test('a run is called slow only if it exceeds the limit of its job', () => {
+  const runs = runsOf([], [...ordinary, run(6, 2 * minute)]);
+  assert.equal(findingsOf(runs, always, 3 * minute)[0].kind, 'long');
+  assert.equal(findingsOf(runs, always, minute)[0].kind, 'slow');
+});
+
+test('a failed run has the starts that could not take over, but not those of other runs', () => {
+  const timeout = event('timeout', 2 * minute + 35000, { waited_ms: 30000, cause: { text: 'of a cooldown' } });
+  const events = [run(1), tried(1), run(2, 1000, { outcome: 'failed', cooldown_ms: 49000 }), timeout, run(3), tried(3)];
+  const runs = runsOf([], events);
+  const { cooldown, starts } = otherStartsOf(runs[1], runs, events);
+  assert.equal(cooldown, 49000);
+  assert.equal(starts.length, 1);
+  assert.match(starts[0].text, /^timed out after waiting 30\ss, because of a cooldown$/);
 });

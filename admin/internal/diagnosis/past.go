@@ -47,6 +47,7 @@ type Past struct {
 	IncidentsOf func(key string) []*jobs.Incident
 	EarlierRuns func(*lock.Job) []lock.Run // some of those that have left its record
 	SkipsOf     func(key string) (list []history.Event, isFull bool)
+	TimelineOf  func(history.Query) history.Timeline
 }
 
 // HistoryQueries adds to a query the times, topics and limits for Lost and Others.

@@ -85,6 +85,9 @@ func continues(current, past *recent.Fact) bool {
 }
 
 func addPast(current, past *recent.Fact) {
+	if isSameIncident := past.To+sameStart >= current.From; isSameIncident {
+		current.Summary += past.Aftermath
+	}
 	current.Cover(past.From, past.To)
 	current.Occurrences, current.Unit, current.AtLeast = past.Occurrences, past.Unit, past.AtLeast
 	current.Programs = union(current.Programs, past.Programs)

@@ -24,7 +24,6 @@ type review struct {
 
 	holds                                      []*hold
 	holdsOfJob, holdsOfProgram, holdsOfPattern map[string][]*hold
-	jobStarts                                  []*hold // all jobs' holds, the earliest start first
 }
 
 // ReviewOf reports what went wrong or changed in a time range, and which records of that time are missing.

@@ -54,7 +54,6 @@ func (v *review) indexHolds() {
 	}
 	ofJobs := filtered(v.holds, func(h *hold) bool { return v.past.Jobs[h.Key] != nil })
 	v.holdsOfJob = groupBy(ofJobs, keyOfHold)
-	v.jobStarts = slices.SortedStableFunc(slices.Values(ofJobs), func(x, y *hold) int { return cmp.Compare(x.From, y.From) })
 	v.holdsOfProgram = groupBy(v.holds, programOfHold)
 	v.holdsOfPattern = groupBy(v.holds, patternOfHold)
 }

@@ -24,6 +24,7 @@ func newHour() *Past {
 		IncidentsOf: func(string) []*jobs.Incident { return nil },
 		EarlierRuns: func(*lock.Job) []lock.Run { return nil },
 		SkipsOf:     func(string) ([]history.Event, bool) { return nil, false },
+		TimelineOf:  func(history.Query) history.Timeline { return history.Timeline{} },
 	}
 }
 

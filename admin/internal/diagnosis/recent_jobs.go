@@ -35,7 +35,8 @@ func (v *review) addFailedRuns() {
 		p := v.pastOf(v.past.Jobs[last.Key])
 		f.Title, f.Unit = jobTitle(jobs.Failing.Words()), "run"
 		f.AtLeast = v.past.Others.OmittedFailures > 0
-		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "." + p.repeatStory(last)
+		f.Aftermath = p.repeatStory(last) + v.otherStartsStory(last)
+		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "." + f.Aftermath
 		f.Headline = recent.Count(len(list), "run") + " failed: " + keysOf(&f)
 		f.Detail = "Runs failed on " + clientsOf(list) + "." + p.successStory(list)
 		f.Run = recent.Run{Key: last.Key, Token: last.Token}
@@ -149,7 +150,6 @@ func (v *review) explainIncident(f *recent.Fact, cause jobs.State, list []endedI
 		if len(during) > 0 {
 			slowest := []run{slices.MaxFunc(during, byLength)}
 			f.Summary, _ = p.slowStory(slowest)
-			v.addJobsDuring(f, p, slowest[0])
 			f.Who, f.Detail = slowest[0].host(), p.hostsStory(slowest)
 			if slowest[0].succeeded() {
 				f.Detail += " The slow run succeeded in the end."

@@ -25,10 +25,6 @@ const (
 	earlyStart = 2000
 	// maxCountedTicks limits the scheduled times that are counted for one pause or run.
 	maxCountedTicks = 1000
-	// maxLinkedJobs limits the links to other jobs in one fact.
-	maxLinkedJobs = 3
-	// maxStartsDuring is how many starts during a long run are examined for their keys. If there are more, they are only counted.
-	maxStartsDuring = 200
 )
 
 // run is a job's run that has ended. Its times are Unix times in ms.
@@ -228,7 +224,7 @@ func (v *review) oddRunFacts(p *jobPast) (facts []recent.Fact) {
 		}
 	}
 	for title, list := range byTitle {
-		facts = append(facts, v.oddRunFact(p, title, list))
+		facts = append(facts, p.oddRunFact(title, list))
 	}
 	return facts
 }
@@ -245,14 +241,13 @@ func (p *jobPast) runsFact(title string, list []run) recent.Fact {
 	return f
 }
 
-func (v *review) oddRunFact(p *jobPast, title string, list []run) recent.Fact {
+func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
 	f, last := p.runsFact(title, list), lastOf(list)
 	took := spokenMillis(last.length())
 	switch title {
 	case titleLongRun:
 		story, skipped := p.slowStory(list)
 		f.Summary = story
-		v.addJobsDuring(&f, p, slices.MaxFunc(list, byLength))
 		if skipped > 0 {
 			f.Title, f.Neutral = jobTitle(jobs.Slow.Words()), false
 		}
@@ -294,30 +289,6 @@ func (r run) scheduleStory() string {
 		return fmt.Sprintf(" Its scheduled time was %s before its start (%s).", spokenMillis(delay), when)
 	}
 	return " Its scheduled time was " + when + "."
-}
-
-// addJobsDuring names the other locked jobs that started while a long run was past its usual length.
-func (v *review) addJobsDuring(f *recent.Fact, p *jobPast, long run) {
-	if p.usual == 0 {
-		return
-	}
-	byStart := func(h *hold, at int64) int { return cmp.Compare(h.From, at) }
-	first, _ := slices.BinarySearchFunc(v.jobStarts, long.from+p.usual+1, byStart)
-	starts, _ := slices.BinarySearchFunc(v.jobStarts[first:], long.to, byStart)
-	if starts > maxStartsDuring {
-		f.Summary += fmt.Sprintf(" During the extra time, at least %d other runs started.", starts)
-		return
-	}
-	keys := namesIn(filtered(v.jobStarts[first:first+starts], func(h *hold) bool { return h.Key != p.Key }), keyOfHold)
-	if len(keys) == 0 {
-		return
-	}
-	slices.Sort(keys)
-	f.Summary += " During the extra time, " + recent.List(keys) + " started."
-	during := recent.Occurrence{From: long.from, To: long.to}
-	for _, key := range keys[:min(len(keys), maxLinkedJobs)] {
-		f.Links = append(f.Links, during.Evidence("Show "+key, "job", "key", key))
-	}
 }
 
 // hostsStory says who started some runs, and on which other hosts the job ran.

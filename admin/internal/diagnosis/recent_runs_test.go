@@ -180,6 +180,7 @@ func TestAnExtraRunNamesItsScheduledTime(t *testing.T) {
 func hourWithWrongSchedule(skippedClient string) *Past {
 	p := hourOfJob(map[int]int64{4: -1, 6: -1, 7: -1, 8: -1})
 	j := p.Jobs["sync"]
+	p.HistoryBegan = 1000 * atSecond(0)
 	j.Created, j.Plan.Since, j.Plan.Holder = jobTime(0), jobTime(540), "db"
 	j.Replaced = []lock.Plan{{ID: 2, Text: "*/5 * * * *", Zone: "UTC", Holder: "db", Since: jobTime(240), Rival: true}}
 	p.SkipsOf = func(string) (list []history.Event, isFull bool) {
@@ -263,17 +264,53 @@ func TestAFailedRunsRowNamesItsRepeat(t *testing.T) {
 	}
 }
 
-func TestALongRunNamesTheJobsThatStartedInItsExtraTime(t *testing.T) {
+func TestAFailedRunsRowSaysWhyNoOtherStartTookOver(t *testing.T) {
+	p := hourOfJob(nil)
+	p.Others.Events = []history.Event{{
+		At: 1000 * atSecond(304), Kind: events.Released, Key: "sync", Token: 6, Held: 4000, Cooldown: 46_000,
+		Details: events.ReportDetails(lock.Report{Ending: lock.Failed, Code: 1}),
+	}}
+	cooldown := &events.Cause{Kind: events.CauseCooldown, Client: "db"}
+	p.TimelineOf = func(history.Query) history.Timeline {
+		return history.Timeline{Events: []history.Event{
+			{At: 1000 * atSecond(364), Kind: events.Skipped, Client: "after sync.sh[4]"},
+			{At: 1000 * atSecond(360), Kind: events.Granted, Token: 7},
+			{At: 1000 * atSecond(340), Kind: events.FailedTries, Client: "db3 sync.sh[3]"},
+			{At: 1000 * atSecond(335), Kind: events.Timeout, Client: "db2 sync.sh[2]", Waited: 30_000, Cause: cooldown},
+			{At: 1000 * atSecond(299), Kind: events.FailedTries, Client: "before sync.sh[5]"},
+		}}
+	}
+	const want = " Another start on db2 timed out after waiting 30 s, because the key was cooling down after db." +
+		" Further starts on db3 didn't run either. The failed run left a cooldown of 46 s."
+	wantRows(t, p, "!Job failed: The last failed run ended with exit code 1 after 4 s."+want)
+
+	var current recent.Fact
+	addPast(&current, &ReviewOf(p).Facts[0])
+	if current.Summary != want {
+		t.Errorf("while the job is still failing: got %q", current.Summary)
+	}
+}
+
+func TestALongRunDoesNotNameUnrelatedJobs(t *testing.T) {
 	p := hourOfJob(map[int]int64{5: 30_000})
-	for key, second := range map[string]int{"early": 302, "publish": 320, "after": 340} {
-		p.Jobs[key] = &jobs.Status{Job: &lock.Job{Key: key}}
-		p.work("web "+key, second, second+1, func(_ int, h *history.Hold) { h.Key = key })
-	}
-	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s. During the extra time, publish started.")
-	for range maxStartsDuring {
-		p.work("web early", 310, 311, func(_ int, h *history.Hold) { h.Key = "early" })
-	}
-	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s. During the extra time, at least 201 other runs started.")
+	p.Jobs["publish"] = &jobs.Status{Job: &lock.Job{Key: "publish"}}
+	p.work("web publish", 320, 321, func(_ int, h *history.Hold) { h.Key = "publish" })
+	wantRows(t, p, "Longer run: One run took 30 s instead of 4 s. It was run by")
+}
+
+func TestAFirstRunIsAChangeUnlessTheRecordsHadJustBegun(t *testing.T) {
+	const want = `New job: This was the job's first recorded run. Its schedule was "* * * * *", in the time zone Europe/Helsinki.`
+	p := hourOfJob(nil)
+	j := p.Jobs["sync"]
+	j.Created, j.Plan.Zone = jobTime(0), "Europe/Helsinki"
+	wantRows(t, p, want)
+	p.HistoryBegan = 1000 * atSecond(-60)
+	wantRows(t, p)
+
+	p.Holds, j.Running, j.Runs = nil, j.Runs[0], nil // declared long before its first run, which is still going on
+	wantRows(t, p, want)
+	p.From = j.Running.Start.Milliseconds() + 1000
+	wantRows(t, p)
 }
 
 func TestSkippedRunsAreNotCountedByALaterSchedule(t *testing.T) {

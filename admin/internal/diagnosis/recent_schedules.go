@@ -80,8 +80,46 @@ func (v *review) delayFacts(p *jobPast) []recent.Fact {
 	return []recent.Fact{f}
 }
 
-// newJobFacts reports a new job whose command an older job runs under another key. The two don't exclude each other.
+// discoveryTime is how long after the records began a first run isn't a change, because every job is new to a new server.
+const discoveryTime = 5 * time.Minute
+
+// newJobFacts reports a job's first run.
 func (v *review) newJobFacts(p *jobPast) []recent.Fact {
+	if facts := v.newKeyFacts(p); facts != nil {
+		return facts
+	}
+	first, isKnown := v.firstRun(p)
+	if !isKnown || first.from < v.past.HistoryBegan/1000+discoveryTime.Milliseconds() {
+		return nil
+	}
+	f := jobFact(p.Status, "New job", recent.Occurrence{From: first.from, To: first.from})
+	f.Who, f.Detail = first.host(), p.hostsStory([]run{first})
+	f.Summary = "This was the job's first recorded run."
+	for _, plan := range plansOf(p.Job) {
+		if plan.ID != 0 && plan.Since.Milliseconds() <= first.from+earlyStart {
+			f.Summary += fmt.Sprintf(" Its schedule was %q, in the time zone %s.", plan.Text, plan.Zone)
+			break
+		}
+	}
+	return []recent.Fact{f}
+}
+
+// firstRun returns a job's first run, which may still be going on. It isn't known if earlier runs may have been dropped.
+func (v *review) firstRun(p *jobPast) (first run, isKnown bool) {
+	first = runOf(new(jobs.OldestRun(p.Job)))
+	if len(p.runs) > 0 {
+		first = p.runs[0]
+	}
+	created := p.Created.Milliseconds()
+	recordHasAll := len(p.Runs) <= lock.MaxRuns/2 // a record that was full can shrink a little
+	journalHasAll := !first.watched && created >= max(v.From-HoldsLead.Milliseconds(), v.past.HoldsSince)
+	createdTheJob := first.from < created+earlyStart
+	isOfThisJob := first.watched || first.from > created-earlyStart // a forgotten job can have had the same key
+	return first, first.token != 0 && isOfThisJob && (recordHasAll || journalHasAll || createdTheJob)
+}
+
+// newKeyFacts reports a new job whose command an older job runs under another key. The two don't exclude each other.
+func (v *review) newKeyFacts(p *jobPast) []recent.Fact {
 	if p.OnlyWatched || len(p.runs) == 0 || p.Created.Milliseconds() < v.From {
 		return nil
 	}

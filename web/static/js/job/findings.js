@@ -1,15 +1,17 @@
 // A job's runs in a time range, and which of them were unusual. No side effects.
+import { duration } from '../format.js';
 import { resultOf } from '../outcome.js';
 import { isEnd } from '../past.js';
 
 /** @typedef {Api.JobRun & {event?: Api.PastEvent}} Run event: set if only the history knows the run */
 /** @typedef {Run & {clients: string[]}} Start */
 /** @typedef {{from: number, to: number}} Span */
-/** @typedef {Span & {kind: 'failed' | 'stopped' | 'slow' | 'short' | 'skipped' | 'other' | 'exit code', runs: Run[]}} Finding */
+/** @typedef {'failed' | 'stopped' | 'slow' | 'long' | 'short' | 'skipped' | 'other' | 'exit code'} Kind */
+/** @typedef {Span & {kind: Kind, runs: Run[]}} Finding */
 
-/** A run is slow or short if it differs from the usual one by this factor, and by this many ms, as in the list of problems. */
+/** A run is long or short if it differs from the usual one by this factor, and by this many ms, as in the list of problems. */
 const factor = 3;
-const slowMargin = 15000;
+const longMargin = 15000;
 const shortMargin = 2000;
 
 /** How many successful runs it takes to know what is usual. */
@@ -94,7 +96,10 @@ function skippedStart(event, runs) {
 
   const holder = runs.find((run) => run.token && !run.watched && isIn(run, { from: at, to: at }));
   const why = holder ? `${holder.client} still held the lock` : 'the key was held or cooling down';
-  return [{ ...skip, outcome: 'overlapped', text: `skipped: ${why}` }];
+  const text = event.waited_ms
+    ? `timed out after waiting ${duration(event.waited_ms)}, because ${event.cause?.text ?? why}`
+    : `skipped: ${why}`;
+  return [{ ...skip, outcome: 'overlapped', text }];
 }
 
 /**
@@ -107,6 +112,9 @@ function displacedStart(event, runs) {
   const text = `skipped: ${starterOf(winner)} ran instead of ${starterOf(event)}`;
   return [{ ...startIn(event), outcome: 'missed', text }];
 }
+
+/** @param {Run} start */
+const isTimeout = (start) => start.event?.kind === 'timeout';
 
 /** @param {Run} a @param {Run} b */
 const byStart = (a, b) => startOf(a) - startOf(b);
@@ -134,26 +142,44 @@ export function runsOf(recorded, events) {
   return [...runs, ...events.flatMap((event) => displacedStart(event, runs))].sort(byStart);
 }
 
+/** Like skippedStart, but includes the routine skips. @param {Api.PastEvent} event @param {Run[]} runs @returns {Run[]} */
+function startWithoutRun(event, runs) {
+  if (event.kind !== 'skipped') return skippedStart(event, runs);
+  const outcome = /** @type {Run['outcome']} */ (/** @type {string} */ ('skipped'));
+  return [{ ...startIn(event), outcome, text: 'skipped: already done' }];
+}
+
+/**
+ * Returns a failed run's cooldown in ms, and the starts that ended without the lock during the run, during its cooldown or just after.
+ * @param {Run} failed @param {Run[]} runs the oldest first @param {Api.PastEvent[]} events
+ */
+export function otherStartsOf(failed, runs, events) {
+  const cooldown = events.find((event) => isEnd(event) && event.token === failed.token)?.cooldown_ms ?? 0;
+  const next = runAfter(failed, runs);
+  const to = Math.min(endOf(failed) + cooldown + sameStart, next ? startOf(next) : Infinity);
+  const during = events.filter((event) => startOf(failed) <= event.at_ms && event.at_ms < to);
+  return { cooldown, starts: during.flatMap((event) => startWithoutRun(event, runs)).sort(byStart) };
+}
+
+/** @param {Run} run @param {Run[]} runs the oldest first */
+function runAfter(run, runs) {
+  return runs.find((other) => other.token && other.token !== run.token && startOf(other) > startOf(run));
+}
+
 /**
  * Adds the starts that runsOf leaves out, such as those that lost the race. Hosts that were skipped together share an entry.
  * @param {Run[]} runs @param {Api.PastEvent[]} events @returns {Start[]} the oldest first
  */
 export function startsOf(runs, events) {
   const listed = new Set(runs.map((run) => run.event));
-  const outcome = /** @type {Run['outcome']} */ (/** @type {string} */ ('skipped'));
-  /** @param {Api.PastEvent} event @returns {Run[]} */
-  const skipOf = (event) =>
-    event.kind === 'skipped'
-      ? [{ ...startIn(event), outcome, text: 'skipped: already done' }]
-      : skippedStart(event, runs);
-  const skips = events.filter((event) => !listed.has(event)).flatMap(skipOf);
+  const skips = events.filter((event) => !listed.has(event)).flatMap((event) => startWithoutRun(event, runs));
 
   /** @type {Start[]} */
   const starts = [];
   for (const start of [...runs, ...skips].sort(byStart)) {
     const last = starts.at(-1);
     const clients = start.client ? [start.client] : [];
-    const isAlike = !start.token && last?.outcome === start.outcome;
+    const isAlike = !start.token && last?.outcome === start.outcome && isTimeout(last) === isTimeout(start);
     if (isAlike && startOf(start) - startOf(last) < sameStart) last.clients.push(...clients);
     else starts.push({ ...start, clients });
   }
@@ -180,7 +206,7 @@ export function gapsOf(job, runs, timeline) {
  * @param {Run} failed @param {Run[]} runs the oldest first
  */
 export function repeatOf(failed, runs) {
-  const run = runs.find((other) => other.token && other.token !== failed.token && startOf(other) > startOf(failed));
+  const run = runAfter(failed, runs);
   if (!run) return undefined;
   const delay = startOf(run) - endOf(failed);
   if (Math.abs(delay) < earlyStart) return { run, delay: 0 };
@@ -201,7 +227,8 @@ function kindOf({ token, outcome, duration_ms: length }, usual, slowAfter) {
   if (!['succeeded', 'running', 'finished'].includes(outcome)) return 'failed';
   /** @type {(a: number, b: number, margin: number) => boolean} */
   const exceeds = (a, b, margin) => a >= Math.max(factor * b, b + margin);
-  if (length > slowAfter || exceeds(length, usual ?? Infinity, slowMargin)) return 'slow';
+  if (length > slowAfter) return 'slow';
+  if (exceeds(length, usual ?? Infinity, longMargin)) return 'long';
   return outcome === 'succeeded' && exceeds(usual ?? 0, length, shortMargin) ? 'short' : undefined;
 }
 

@@ -10,7 +10,17 @@ import { useApi } from '../parts/data.js';
 import { rangeText } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { runLink, runText, toneOf } from '../runs.js';
-import { findingsOf, isIn, repeatOf, silencesOf, starterOf, startOf, usualDuration, usualRun } from './findings.js';
+import {
+  findingsOf,
+  isIn,
+  otherStartsOf,
+  repeatOf,
+  silencesOf,
+  starterOf,
+  startOf,
+  usualDuration,
+  usualRun,
+} from './findings.js';
 
 /** @typedef {import('./findings.js').Run} Run */
 /** @typedef {import('./findings.js').Span} Span */
@@ -19,6 +29,7 @@ import { findingsOf, isIn, repeatOf, silencesOf, starterOf, startOf, usualDurati
  * @typedef {object} Props
  * @property {Api.Job} of
  * @property {Run[]} runs
+ * @property {Api.PastEvent[]} events
  * @property {Api.HistoryGap[]} gaps
  * @property {string} [shownOutput] the token of the run whose output the page already shows
  */
@@ -35,9 +46,25 @@ export function linkToRun(key, { event, token = '', outcome }) {
   return event && toneOf(outcome) !== 'bad' ? keyLink(event) : runLink(key, token);
 }
 
+/**
+ * Says what became of the job's other starts when a run failed.
+ * @param {{of: Run, runs: Run[], events: Api.PastEvent[], job: string}} props
+ */
+export function Aftermath({ of: failed, runs, events, job }) {
+  if (toneOf(failed.outcome) !== 'bad' || !failed.token) return null;
+  const { cooldown, starts } = otherStartsOf(failed, runs, events);
+  const lines = starts.slice(0, namedRuns).map((start) => {
+    const heading = `${keyText(starterOf(start))} was also started at ${time(startOf(start))}, but didn’t run`;
+    return html`<p><b>${heading}</b> (${runText(start)}).</p>`;
+  });
+  return html`<${Repeat} of=${failed} runs=${runs} job=${job} />${lines}
+    ${starts.length > namedRuns && html`<p>${counted(starts.length - namedRuns, 'more start')} didn’t run either.</p>`}
+    ${starts.length > 0 && cooldown > 0 && html`<p>The failed run left a cooldown of ${duration(cooldown)}.</p>`}`;
+}
+
 /** Names the run that repeated a failed one. @param {{of: Run, runs: Run[], job: string}} props */
-export function Repeat({ of: failed, runs, job }) {
-  const repeat = toneOf(failed.outcome) === 'bad' && failed.token && repeatOf(failed, runs);
+function Repeat({ of: failed, runs, job }) {
+  const repeat = repeatOf(failed, runs);
   if (!repeat) return null;
   const { run, delay } = repeat;
   return html`<p class="repeat">
@@ -47,7 +74,7 @@ export function Repeat({ of: failed, runs, job }) {
 }
 
 /** @param {import('./findings.js').Finding} finding @param {Props} props @returns {Item} */
-function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOutput }) {
+function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events, shownOutput }) {
   const last = runs[runs.length - 1];
   const usual = usualDuration(all);
   const lengths = runs.map((run) => run.duration_ms);
@@ -63,14 +90,15 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, shownOut
   const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
   const headings = {
     stopped: last.outcome === 'cut_short' ? 'left child processes behind, which were stopped' : runText(last),
-    slow: `took longer than expected (${runText(last)})`,
+    slow: `took longer than the job’s current limit (${runText(last)})`,
+    long: `took much longer than usual (${runText(last)})`,
     short: `ended much sooner than usual (${runText(last)})`,
     other: keyText(`by ${starterOf(last)} instead of the usual ${starterOf(usualRun(all) ?? {})}`),
   };
   const heading = kind === 'failed' || kind === 'skipped' || kind === 'exit code' ? runText(last) : headings[kind];
   const content = html`<b>${counted(number, 'run')}${last.outcome === 'not_asked' && ':'} ${heading}</b>
     ${!last.periods && html`<p>${runs.length > namedRuns ? 'Most recently at' : 'At'} ${starts}${last.token ? facts : '.'}</p>`}
-    <${Repeat} of=${last} runs=${all} job=${key} />
+    <${Aftermath} of=${last} runs=${all} events=${events} job=${key} />
     ${showsOutput && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;
   const label = kind === 'stopped' ? words(last.outcome) : kind;
   return { from, to, label, tone: kind === 'failed' ? 'bad' : 'warn', content };

@@ -66,14 +66,15 @@ function Sections({ of: job, onChanged }) {
   const range = pageRange();
   const query = { key: job.key, limit: mostEvents, ...rangeParams(range) };
   const timeline = useApi('/timeline', query, historyInterval);
+  const events = timeline.data?.events ?? [];
   const runs = useMemo(() => {
     const earlier = job.earlier_runs?.filter((run) => isIn(run, range)) ?? [];
-    return runsOf([...earlier, ...job.runs], timeline.data?.events ?? []);
+    return runsOf([...earlier, ...job.runs], events);
   }, [job, timeline.data]);
   const gaps = gapsOf(job, runs, timeline.data).filter((gap) => gap.to_ms > range.from);
   return html`<div class="grid aside job-page">
     <${Summary} of=${job} />
-    <${UnusualRuns} of=${job} runs=${runs} gaps=${gaps} shownOutput=${unresolvedFailure(job)} />
+    <${UnusualRuns} of=${job} runs=${runs} events=${events} gaps=${gaps} shownOutput=${unresolvedFailure(job)} />
     <${Problems} pattern=${job.key} />
     <div class="stack span-8"><${Runs} of=${job} runs=${runs} gaps=${gaps} timeline=${timeline} /><${Incidents} of=${job} /></div>
     <div class="stack span-4"><${Settings} of=${job} onChanged=${onChanged} /><${Machines} of=${job} /></div>

@@ -4,7 +4,7 @@ import { duration, keyText } from '../format.js';
 import { ExplainState, JobState, OnlyWatched, headline, setting, words } from '../jobs.js';
 import { JobName } from '../job-label.js';
 import { runsOf } from '../job/findings.js';
-import { Repeat } from '../job/unusual.js';
+import { Aftermath } from '../job/unusual.js';
 import { useKeys } from '../keyboard.js';
 import { Output } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -19,8 +19,9 @@ import { JobPage } from './job.js';
 
 /** How often the page asks, in milliseconds. */
 const interval = 2000;
+const historyInterval = 15000;
 
-/** How much of the history after a run is searched for a repeat, in ms and in events. */
+/** How much of the history after a run is searched for other starts, in ms and in events. */
 const repeatTime = 900000;
 const repeatEvents = 2000;
 
@@ -87,19 +88,19 @@ function Verdict({ of: details, job }) {
     </p>
     <${StopNote} of=${run.stopped} pending=${running} watched=${run.watched} />
     ${run.lost_in && html`<p><${OutageLink} of=${run} button /></p>`}
-    ${job && toneOf(run.outcome) === 'bad' && run.end && html`<${RepeatOfRun} of=${run} job=${job} />`}
+    ${job && toneOf(run.outcome) === 'bad' && run.end && html`<${AftermathOfRun} of=${run} job=${job} />`}
     <${Output} of=${details} />
     ${logs && html`<p><a class="button" href=${logs} target="_blank" rel="noreferrer">Open its logs ↗</a></p>`}
   </section>`;
 }
 
-/** An older run's repeat comes from the history. @param {{of: Api.JobRun, job: Api.Job}} props */
-function RepeatOfRun({ of: run, job: { key, runs } }) {
-  const end = Date.parse(run.start) + run.duration_ms;
-  const isRecorded = runs.some(({ token }) => token === run.token);
-  const query = { key, limit: repeatEvents, ...fixedParams(end, end + run.duration_ms + repeatTime) };
-  const { data } = useApi('/timeline', isRecorded ? null : query, 0);
-  return html`<${Repeat} of=${run} runs=${runsOf(runs, data?.events ?? [])} job=${key} />`;
+/** @param {{of: Api.JobRun, job: Api.Job}} props */
+function AftermathOfRun({ of: run, job: { key, runs } }) {
+  const start = Date.parse(run.start);
+  const end = start + run.duration_ms;
+  const query = { key, limit: repeatEvents, ...fixedParams(start, end + run.duration_ms + repeatTime) };
+  const events = useApi('/timeline', query, historyInterval).data?.events ?? [];
+  return html`<${Aftermath} of=${run} runs=${runsOf(runs, events)} events=${events} job=${key} />`;
 }
 
 /** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job, run: Api.JobRun}} props */
