@@ -150,7 +150,8 @@ function startWithoutRun(event, runs) {
 }
 
 /**
- * Returns a failed run's cooldown in ms, and the starts that ended without the lock during the run, during its cooldown or just after.
+ * Returns a failed run's cooldown in ms, and the starts that ended without the lock during the run,
+ * during its cooldown or just after.
  * @param {Run} failed @param {Run[]} runs the oldest first @param {Api.PastEvent[]} events
  */
 export function otherStartsOf(failed, runs, events) {
