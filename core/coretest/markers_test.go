@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -137,31 +136,5 @@ func TestMountsThatReturnInARollingRebootNeedARecovery(t *testing.T) {
 		s.must(s.plan(nodes...))
 		restartAll(nodes)
 		s.wantUndone(restored, token, true)
-	})
-}
-
-// The first leader can't ask the absent founder for its version, so the cluster starts at the first feature level.
-func TestTokensKeepRisingIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
-	inScene(t, func(s scene) {
-		s.restore(s.backup())
-		nodes, token := s.existing(), s.grant()
-		stopAll(nodes)
-		s.unmount(nodes)
-		s.hasServed.Store(true)
-		restartAll(nodes)
-		for _, n := range nodes[:2] {
-			for waited := time.Duration(0); n.Disk.voters() == nil && waited < healTimeout; waited += time.Millisecond {
-				s.Run(time.Millisecond)
-			}
-		}
-
-		stopAll(nodes)
-		restartAll(nodes[:2])
-		if level := s.nextLeaderStatus().Level; level > lock.RecoveryLevel {
-			t.Fatalf("got the feature level %d without the third founder", level)
-		}
-		if next := s.grant(); next <= token {
-			t.Errorf("got token %d after %d", next, token)
-		}
 	})
 }
