@@ -206,6 +206,9 @@ func (all Slots) WasShutDown(node string, at int64) bool {
 	})
 }
 
+// MayHaveForgotten reports whether the slot that WasShutDown needs for a time may have expired by now.
+func MayHaveForgotten(at, now int64) bool { return now-at >= (Kept - noticedWithin).Milliseconds() }
+
 // Gaps returns for each of the nodes from when to when its slots are missing in a range. Nodes with the same times share a gap.
 // A planned restart doesn't count.
 func (all Slots) Gaps(nodes []string, from, to int64) []Gap {

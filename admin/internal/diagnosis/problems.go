@@ -81,7 +81,8 @@ func rankOf(f *recent.Fact) int {
 func continues(current, past *recent.Fact) bool {
 	isSameKind := current.Title == past.Title || current.Kind == "nodes" && past.Kind == "node"
 	isSamePlace := current.Where == past.Where || current.Where == past.Place
-	return isSameKind && isSamePlace
+	isFinishedRestart := past.Kind == "node" && past.Neutral && !past.Current
+	return isSameKind && isSamePlace && !isFinishedRestart
 }
 
 func addPast(current, past *recent.Fact) {

@@ -100,7 +100,7 @@ func (v *review) oneHoldStory(timeouts []*history.Event, failed int64) string {
 			return ""
 		}
 		share := fmt.Sprint("at least ", len(caused))
-		if int64(len(caused)) >= failed {
+		if len(caused) >= max(len(timeouts), int(failed)) {
 			share = "all"
 		}
 		return "One hold caused " + share + " of them: " + v.blockerStory(all[at])

@@ -181,3 +181,40 @@ func TestADeadlockNamesBothSidesTheRolloutAndTheFailures(t *testing.T) {
 	wantRows(t, p, "!Deadlock: Clients waited for each other for 8 s: shop held cart:* and post held van:*. "+
 		"It began after a rollout of shop. In post, 6 failed.")
 }
+
+func TestOneHoldIsNotBlamedForAllTimeoutsIfOneHadAnotherCause(t *testing.T) {
+	p := newHour()
+	cause := p.held("web-1 shop[1]", "door", 100, 267)
+	v := &review{past: p}
+	v.indexHolds()
+	behindHold := &history.Event{Key: "door", Cause: &cause}
+	got := v.oneHoldStory([]*history.Event{behindHold, behindHold, {Key: "door"}}, 2)
+	if !strings.HasPrefix(got, "One hold caused at least 2 of them") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestADeadlockDoesNotClaimTheFailuresBehindAnotherProgram(t *testing.T) {
+	const cycle = `deadlock: shop[1] holds "cart:1" and waits for "van:2", while post[2] holds "van:2" and waits for "cart:1"`
+	for holder, want := range map[string][]string{"shop[1]": {"!Deadlock"}, "audit[3]": {"!Requests failed", "!Deadlock"}} {
+		p := newHour()
+		p.Others.Events = []history.Event{{Kind: events.Deadlock, At: 1000 * atSecond(100), Held: 8000, Key: "cart:1", Text: cycle}}
+		p.Requests.Changes = []requests.Change{{
+			Span: spanAt(100, 110), Kind: "failed", Pattern: "cart:*", Program: "post", Holder: holder, Harmful: true,
+			Count: 6, Steps: []int64{6}, Step: 10_000,
+		}}
+		wantRows(t, p, want...)
+	}
+}
+
+func TestDeadlocksOfDifferentProgramsOnOnePatternHaveTheirOwnIDs(t *testing.T) {
+	p := newHour()
+	for _, client := range []string{"post[2]", "audit[3]"} {
+		cycle := `deadlock: shop[1] holds "cart:1" and waits for "van:2", while ` + client + ` holds "van:2" and waits for "cart:1"`
+		e := history.Event{Kind: events.Deadlock, At: 1000 * atSecond(100), Held: 8000, Key: "cart:1", Text: cycle}
+		p.Others.Events = append(p.Others.Events, e)
+	}
+	if facts := ReviewOf(p).Facts; len(facts) != 2 || facts[0].ID() == facts[1].ID() {
+		t.Errorf("got %+v", facts)
+	}
+}

@@ -187,6 +187,9 @@ func (v *review) addNodesDown(slots recent.Slots) {
 	absenceOf := func(e *history.Event) absence {
 		return absence{e.Client, wasStopped(e, slots) && e.Held < recent.MaxRestart.Milliseconds()}
 	}
+	isUncertain := func(e *history.Event) bool {
+		return !wasStopped(e, slots) && recent.MayHaveForgotten(e.At/1000, v.past.Now)
+	}
 	for a, list := range groupBy(filtered(v.eventsOf(events.NodeDown), v.isCredible), absenceOf) {
 		id := a.node
 		f, last := factOf("node", list), list[0]
@@ -197,6 +200,9 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		}
 		f.Headline = "Node " + id + " went down" + recent.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("For %s, it was %s.", length, last.Text)
+		if slices.ContainsFunc(list, isUncertain) {
+			f.Detail += " After an hour, it's no longer known whether a stop was planned."
+		}
 		f.Name("Node down", id, "time")
 		f.Summary, f.Current = f.Detail, last.Ongoing
 		if a.isPlanned {

@@ -75,3 +75,27 @@ func TestAServersRestartIsOneRowHoweverShort(t *testing.T) {
 		wantRows(t, p, want)
 	}
 }
+
+func TestAnOldAbsenceSaysThatItMayHaveBeenPlanned(t *testing.T) {
+	const summary = "For 50 s, it was unreachable from a."
+	p := newHour()
+	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: 1000 * atSecond(100), Held: 50_000}
+	p.Others.Events = []history.Event{down}
+	if got := ReviewOf(p).Facts[0].Summary; got != summary {
+		t.Errorf("within the hour: got %q", got)
+	}
+	p.Now = atSecond(3700)
+	wantRows(t, p, "!Node down: "+summary+" After an hour, it's no longer known whether a stop was planned.")
+}
+
+func TestANodeThatIsDownNowDoesNotContinueAnEarlierPlannedRestart(t *testing.T) {
+	current, planned := recent.Fact{Kind: "nodes"}, recent.Fact{Kind: "node"}
+	current.Name("Node down", "c", "time")
+	planned.Name("Node down as planned", "c", "time")
+	planned.Neutral = true
+	for _, planned.Current = range []bool{false, true} {
+		if got := continues(&current, &planned); got != planned.Current {
+			t.Errorf("the restart is still going on: %v, but got %v", planned.Current, got)
+		}
+	}
+}

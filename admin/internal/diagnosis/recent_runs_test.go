@@ -319,3 +319,10 @@ func TestSkippedRunsAreNotCountedByALaterSchedule(t *testing.T) {
 	j.Plan.Since, j.Pause.Since, j.Pause.Until = jobTime(1800), jobTime(610), jobTime(730)
 	wantRows(t, p, "Job paused: An admin paused sync for 2 min. ", "Longer run: One run took 2 min 30 s instead of 4 s. ")
 }
+
+func TestAFirstRunIsNotGivenALaterSchedule(t *testing.T) {
+	p := hourOfJob(nil)
+	j := p.Jobs["sync"]
+	j.Created, j.Plan.Since = jobTime(0), jobTime(540)
+	wantRows(t, p, "New job: This was the job's first recorded run. It was run by")
+}
