@@ -387,6 +387,7 @@ func TestTokensRiseAfterAReturnToACopy(t *testing.T) {
 		stopAll(nodes)
 		for i, n := range nodes {
 			returns[i]()
+			n.marker.Store(nil)                   // otherwise the nodes would notice, and skip tokens
 			n.clock.skew.Store(-int64(time.Hour)) // as in a copy that includes the running process
 		}
 		restartAll(nodes)
