@@ -2,14 +2,15 @@ package coretest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// foundWithoutThird starts stopped, empty nodes, one of which fails before the first election. The first leader can't ask
-// it for its version, so the cluster starts at the first feature level and has no identity.
+// foundWithoutThird starts stopped, empty nodes, one of which fails before the first election. It gives the others
+// time to elect a leader, which can't ask that node for its version.
 func (s scene) foundWithoutThird(waives bool) {
 	s.t.Helper()
 	nodes := s.existing()
@@ -29,9 +30,27 @@ func (s scene) foundWithoutThird(waives bool) {
 
 	stopAll(nodes)
 	restartAll([]*Node{nodes[first], nodes[(first+1)%len(nodes)]})
-	if level := s.nextLeaderStatus().Level; level > lock.RecoveryLevel {
+	s.Run(10 * time.Second)
+}
+
+// foundWithoutIdentity replaces the cluster with one on new machines that has started without its third founder.
+func (s scene) foundWithoutIdentity() {
+	s.t.Helper()
+	stopAll(s.existing())
+	s.unmount(s.existing())
+	for _, n := range s.existing() {
+		n.marker.Store(nil)
+	}
+	s.foundWithoutThird(false)
+	if level := s.nextLeaderStatus().Level; level >= lock.IdentityLevel {
 		s.t.Fatalf("got the feature level %d without the third founder", level)
 	}
+	s.startThird()
+}
+
+func (s scene) startThird() {
+	restartAll(s.existing())
+	s.settle()
 }
 
 // loseMounts stops all nodes and empties their disks. It returns the function that mounts the old ones again.
@@ -71,6 +90,14 @@ func TestTokensKeepRisingIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 		for _, waives := range []bool{false, true} {
 			s.loseMounts()
 			s.foundWithoutThird(waives)
+			s.wantNoService()
+			explains := func(n *Node) bool {
+				return n.Replica() != nil && strings.Contains(n.Replica().Status().Reason, "needs all members")
+			}
+			if !slices.ContainsFunc(s.existing(), explains) {
+				s.t.Error("no node says what the cluster is waiting for")
+			}
+			s.startThird()
 			token = s.grantAbove(token)
 			if reportsLoss := !s.nextLeaderStatus().LostAt.IsZero(); reportsLoss == waives {
 				s.t.Errorf("waived: %v, but loss reported: %v", waives, reportsLoss)
@@ -81,21 +108,18 @@ func TestTokensKeepRisingIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 
 func TestMountsReturnSafelyIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 	inScene(t, func(s scene) {
-		s.restore(s.backup())
-		mountFirst := s.loseMounts()
-		s.foundWithoutThird(false)
+		s.foundWithoutIdentity()
 		s.grant()
-		mountSecond := s.loseMounts()
+		mount := s.loseMounts()
 		s.foundWithoutThird(false)
-		s.wantSafeReturn(mountSecond)
-		s.wantSafeReturn(mountFirst)
+		s.startThird()
+		s.wantSafeReturn(mount)
 	})
 }
 
 func TestRollbackIsNoticedIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 	inScene(t, func(s scene) {
-		s.loseMounts()
-		s.foundWithoutThird(false)
+		s.foundWithoutIdentity()
 		s.grant()
 		toCopy := s.copyAll()
 		restartAll(s.existing())
@@ -118,25 +142,25 @@ func (s scene) copyAll() (toCopy func()) {
 	}
 }
 
-// Two clusters without an identity would mix their logs here. It is enough that one of them was finalized.
-func TestRollingReturnOfFinalizedDataIsSafeIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
+// Two clusters without an identity would mix their logs here.
+func TestRollingReturnOfMountsIsSafeIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 	inScene(t, func(s scene) {
 		nodes := s.existing()
-		startEmpty := func() {
-			s.loseMounts()
-			s.foundWithoutThird(false)
-			restartAll(nodes)
-			s.settle()
+		s.foundWithoutIdentity()
+		for range 10 {
+			s.grant()
 		}
-		startEmpty()
-		s.must(s.Leader().Replica().Finalize(s.t.Context()))
-		s.settle()
 		stopAll(nodes)
 		mounts := map[*Node]func(){}
 		for _, n := range nodes {
 			mounts[n] = n.Disk.copy()
 		}
-		startEmpty()
+		s.loseMounts()
+		s.foundWithoutThird(false)
+		s.startThird()
+		for range 12 {
+			s.grant()
+		}
 		token, leader := s.grant(), s.Leader()
 
 		followers := slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool { return n == leader })

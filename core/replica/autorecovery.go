@@ -137,7 +137,7 @@ func (r *Replica) logRecovery(e recoveryEvidence, d recoveryDecision) {
 	case d.cause == skippedElsewhere:
 		r.log.Warn("raised the fencing tokens above those that were granted with an earlier data directory")
 	}
-	if !e.isFirstEpoch && e.level < lock.RecoveryLevel {
+	if d.cause.concernsTail() && e.level < lock.RecoveryLevel {
 		r.log.Warn("the recovery raised the feature level; a rollback is no longer possible", "level", lock.RecoveryLevel)
 	}
 }

@@ -78,7 +78,7 @@ func (e recoveryEvidence) cause() recoveryCause {
 
 	// A lossless leader was elected only by lossless nodes, so it has all committed entries.
 	hasAllEntries := e.isLossless && e.everSkipped() <= e.skipped
-	wouldEndRollback := e.level < lock.RecoveryLevel && !e.followsLoss
+	wouldEndRollback := e.level < lock.RecoveryLevel
 	switch {
 	case e.isTorn && hasAllEntries:
 		return interruptedWrite

@@ -53,7 +53,6 @@ func forAllEvidence(visit func(recoveryEvidence)) {
 		vary(&e.level, lock.RecoveryLevel-1, lock.RecoveryLevel, lock.IdentityLevel),
 		vary(&e.skipped, 0, some),
 		vary(&e.graceLeft, 0, time.Second),
-		vary(&e.followsLoss, false, true),
 		vary(&e.hasOtherVoters, false, true),
 		vary(&e.hasGrantedFile, false, true),
 		vary(&e.grantedSkipped, 0, some),
@@ -132,11 +131,6 @@ func possibleLosses(e recoveryEvidence) (l losses) {
 	return l
 }
 
-// lacksSkipped reports whether the tokens must follow a marker. Only the data of an old version may ignore it.
-func lacksSkipped(e recoveryEvidence) bool {
-	return e.markerSkipped > e.skipped && (e.level >= lock.RecoveryLevel || e.followsLoss)
-}
-
 // highestPossibleToken returns the highest token that a client may have.
 func highestPossibleToken(e recoveryEvidence, l losses) uint64 {
 	reached := e.reached
@@ -147,7 +141,7 @@ func highestPossibleToken(e recoveryEvidence, l losses) uint64 {
 	if l.discard {
 		highest = reached + e.grantedSkipped + reachedStep
 	}
-	if lacksSkipped(e) {
+	if e.level >= lock.RecoveryLevel && e.markerSkipped > e.skipped {
 		highest = max(highest, e.reached+e.markerSkipped+lock.TailJump)
 	}
 
@@ -166,7 +160,8 @@ func brokenPromise(e recoveryEvidence, after settlement) string {
 	l := possibleLosses(e)
 	needsWait := l.leases || l.entries
 	recoversAtOnce := l.discard || l.leases
-	isIntact := !recoversAtOnce && !e.isTorn && !lacksSkipped(e)
+	lacksSkipped := e.markerSkipped > e.skipped && e.level >= lock.RecoveryLevel
+	isIntact := !recoversAtOnce && !e.isTorn && !lacksSkipped
 	undoesLife := e.isTorn && e.generation != 0 && e.undoneRank > e.generation
 	mayMissOldVersion := e.isTorn && e.hasOtherVoters && e.level < lock.RecoveryLevel && !recoversAtOnce
 	wantedTime := e.reached

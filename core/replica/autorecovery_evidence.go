@@ -26,7 +26,6 @@ type recoveryEvidence struct {
 	grantedReached uint64
 
 	// From the founders of the cluster.
-	followsLoss bool // one of them had served with other data
 	owesWait    bool // they stopped waiting for earlier leases, to allow a restore
 	leasesEnded bool // they have waited for those leases, or an admin has waived that
 
@@ -53,7 +52,6 @@ func (ri *raftInstance) collectEvidence() recoveryEvidence {
 		graceLeft:         own.GracePeriod,
 		hasOtherVoters:    len(own.Voters) > 1,
 		grantedReached:    own.Reached,
-		followsLoss:       own.Founding.LostAt != 0,
 		owesWait:          own.Founding.OwesWait,
 		leasesEnded:       own.LeasesEnded,
 		isTorn:            own.Tail != TailIntact,

@@ -67,7 +67,6 @@ func TestEvidenceHasWhatTheNodeRemembers(t *testing.T) {
 		wantEvidence(t, l.raftInstance, want)
 
 		l.r.learnFounding(Founding{LostAt: 1, OwesWait: true, Skipped: 3})
-		want.followsLoss = true
 		want.owesWait = true
 		want.markerSkipped = 3
 		wantEvidence(t, l.raftInstance, want)

@@ -42,7 +42,7 @@ func (r *Replica) noticeLoss() {
 }
 
 // pendingLoss returns the time of a loss that a state can't store at its level, or 0. A cluster stays below that level
-// if a founder is down or outdated at its first epoch. Each founder then reports the loss by itself.
+// if a founder is outdated at its first epoch. Each founder then reports the loss by itself.
 func (f Founding) pendingLoss(m *lock.Machine) time.Duration {
 	wasRestored := m.Skipped() >= f.Skipped+lock.TokenJump
 	if !f.reportsLoss() || m.Level() >= lock.LossLevel || wasRestored {

@@ -141,13 +141,21 @@ func (ri *raftInstance) lead() {
 			serving = 0
 			if err := ri.begin(change); err != nil {
 				ri.r.log.Debug("elected leader, but not serving yet", "error", err)
-				retry.Reset(leadRetry)
+				retry.Reset(ri.retryPause())
 				continue
 			}
 			serving, term = change, ri.raft.CurrentTerm()
 		}
 		ri.updateMarker()
 	}
+}
+
+// retryPause returns the time until the next attempt to serve. Each one writes an entry, and a founder may be away for long.
+func (ri *raftInstance) retryPause() time.Duration {
+	if ri.absentFounder.Load() != nil {
+		return askPause
+	}
+	return leadRetry
 }
 
 // whyNotLeader returns why this node lost the leadership that it had in the given term.
@@ -233,7 +241,12 @@ func (ri *raftInstance) barrier() error {
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
 func (ri *raftInstance) beginEpoch() (uint64, error) {
-	level := ri.initialLevel()
+	level, err := ri.initialLevel()
+	if err != nil {
+		ri.absentFounder.Store(&err)
+		return 0, err
+	}
+	ri.absentFounder.Store(nil)
 	e := ri.epochEntry(slices.Concat(level, ri.firstEpochRecovery(level), ri.r.recoveredLife(), ri.movedLife())...)
 	ri.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, ri.missingMembers(m)...) })
 	out, err := ri.apply(lock.AppendEntry(nil, &e), func() {})

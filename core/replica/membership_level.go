@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -88,24 +89,32 @@ func (r *Replica) checkLevel(needs uint32) error {
 
 // initialLevel returns the commands that give a new cluster the newest level that all its members
 // support. It returns none if the cluster has served before, or if a member has never answered.
-func (ri *raftInstance) initialLevel() []lock.Command {
+//
+// After a loss of data, it returns an error until all members have answered. At a lower level, the cluster would have no
+// identity to refuse the returning data, and its fencing tokens wouldn't follow the markers.
+func (ri *raftInstance) initialLevel() ([]lock.Command, error) {
 	if ri.r.Status().Epoch > 0 {
-		return nil
+		return nil, nil
 	}
 	level := ri.r.opts.Level
+	followsLoss := ri.r.currentFounding().LostAt != 0
 	var members []answer
 	for _, a := range ri.r.askAll(ri.otherMembers()) {
 		ri.r.recordAnswer(a, 0)
 		p, _ := ri.r.lastSeen(a.member.ID) // the first start has asked, too
+		isUnknown := a.err != nil && p.status.Introduction.Directory == 0
+		if followsLoss && isUnknown {
+			return nil, fmt.Errorf("after a loss of data, it needs all members: %s: %w", a.member.ID, a.err)
+		}
 		members = append(members, answer{member: a.member, status: p.status})
 		level = min(level, p.status.Supports)
 	}
 	if level <= ri.r.level() {
-		return nil
+		return nil, nil
 	}
 	commands, err := ri.r.levelCommands(level, members)
-	if err != nil { // a member has not answered since it prepared
-		return []lock.Command{{Kind: lock.KindLevel, Level: lock.IdentityLevel - 1}}
+	if err != nil && !followsLoss { // a member has not answered since it prepared
+		return []lock.Command{{Kind: lock.KindLevel, Level: lock.IdentityLevel - 1}}, nil
 	}
-	return commands
+	return commands, err
 }

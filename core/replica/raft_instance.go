@@ -61,6 +61,8 @@ type raftInstance struct {
 	reachedFailed time.Time // when recordReached last failed; zero after a success
 
 	awaitedReturn atomic.Pointer[string] // the last result of firstAbsentNode, for Status
+	// absentFounder says which member the first epoch is waiting for, or is nil.
+	absentFounder atomic.Pointer[error]
 
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded

@@ -228,7 +228,10 @@ func (ri *raftInstance) describe(st *Status) {
 	}
 	obstacle, awaited := ri.r.moving.obstacle.Load(), ri.awaitedReturn.Load()
 	awaitsReturn := st.Undoes != 0 && awaited != nil && *awaited != ""
+	absentFounder := ri.absentFounder.Load()
 	switch {
+	case st.Role == Leader && absentFounder != nil:
+		st.Reason = "cluster not started yet: " + (*absentFounder).Error()
 	case st.Role == Leader:
 		if st.Ready = ri.r.serving.Load(); !st.Ready {
 			st.Reason = "elected leader, but not serving yet"
