@@ -107,10 +107,7 @@ func (c teams) wantFailure(team, text string, args ...string) {
 
 func (c teams) guessedTokenReleasesNothing() {
 	theirs := clitest.AcquireToken(c.T, c.as("billing"), "billing/invoices", "--lease", "250s")
-	own := clitest.AcquireToken(c.T, c.as("shop"), "shop/door", "--lease", "250s")
-	if guess := fmt.Sprint(clitest.Number(c.T, own) - 1); guess != theirs {
-		c.T.Fatalf("guessed %s, but the token is %s", guess, theirs)
-	}
+	clitest.AcquireToken(c.T, c.as("shop"), "shop/door", "--lease", "250s") // usually the next token, which gives theirs away
 	c.wantFailure("shop", "not among the clients", "release", "billing/invoices", theirs)
 	c.Serving().AwaitLog(`"namespace":"billing/","operation":"release","token_name":"shop"`)
 	if r := clitest.Run(c.T, c.as("next"), "release", "billing/invoices", theirs); r.Code != exitcode.OK {
