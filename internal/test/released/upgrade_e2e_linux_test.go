@@ -215,7 +215,8 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 		all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
 	}
 	all.checkLevel(t, lock.Level)
-	if status := all.awaitAdmin(t, "healthy: locks are granted", "status"); strings.Contains(status, "finalize") {
+	all.awaitAdmin(t, "healthy: locks are granted", "status")
+	if status := all.awaitAdmin(t, "{", "status", "--json"); strings.Contains(status, `"enables"`) {
 		t.Errorf("status after finalizing:\n%s", status)
 	}
 	if level >= lock.WatchLevel {
