@@ -40,7 +40,7 @@ func isPartOf(part, whole *recent.Fact) bool {
 	return (isOfInterruption || isOwnStall) && !part.Current && !slices.ContainsFunc(part.Occurrences, isAtOtherTime)
 }
 
-// stallStory returns a sentence with a space before it, or "" if there are no stalls.
+// stallStory says which nodes stalled, and for how long. The text starts with a space, so that it can be appended to a summary.
 func stallStory(stalls []recent.Fact) string {
 	if len(stalls) == 0 {
 		return ""
