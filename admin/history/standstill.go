@@ -16,7 +16,11 @@ const tokenLag = 1e6
 // The token and the outages must agree on the correction, because the clock runs on in some outages, and not all tokens are times.
 func (s *Store) realStart(token uint64, start, end int64) int64 {
 	issued := int64(token)
-	if start <= issued+tokenLag || s.unserved(start, end) == 0 {
+	if start <= issued+tokenLag {
+		return start
+	}
+	// The last grant before an outage seems to begin when the outage ends, or a little later.
+	if s.unserved(start-shortestOutage, end) == 0 {
 		return start
 	}
 	earliest := start - s.unserved(issued, end)

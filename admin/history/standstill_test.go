@@ -16,6 +16,8 @@ func TestAHoldKeepsItsStartThroughAnOutage(t *testing.T) {
 		"the clock ran on":             {75500 * time.Millisecond, 75 * second, 75 * second},
 		"the clock ran for a part":     {75 * second, 45 * second, 75 * second},
 		"the new leader's first grant": {5200 * time.Millisecond, 5200 * time.Millisecond, 5200 * time.Millisecond},
+		"the old leader's last grant":  {65 * second, 4900 * time.Millisecond, 64900 * time.Millisecond},
+		"counting from the restart":    {5200 * time.Millisecond, 3 * second, 3 * second},
 		"tokens that only count":       {time.Hour, 15 * second, 15 * second},
 		"tokens after a restore":       {-time.Hour, 15 * second, 15 * second},
 	} {
