@@ -233,7 +233,7 @@ func (a *API) routes() []route {
 		get("/search", a.search, "q", "match", "limit", "mine", "recent"),
 		get("/jobs", a.jobs, "q", "search", "state", "machine", "line", "group", "sort", "limit", "after", "mine").with(needsCopy),
 		get("/job", a.job, "key").with(needsCopy),
-		get("/run", a.runDetails, "key", "token").with(needsCopy),
+		get("/run", a.runDetails, "key", "token", "other_starts").with(needsCopy),
 		only(access.Operator, get("/run/output", a.runOutput, "key", "token")).with(needsHistory).forTeams(),
 		get("/timeline", a.timeline, "key", "client", "since", "from", "to", "group", "id", "in", "before", "limit",
 			"sample", "result", "match", "program").with(needsHistory),

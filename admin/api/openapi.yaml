@@ -387,6 +387,13 @@ paths:
           required: true
           schema: {type: string}
           description: "the run's `token` field, as returned by GET /job"
+        - name: other_starts
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to search the history for starts that didn't take over from this run"
         - name: local
           in: query
           required: false
@@ -4825,6 +4832,18 @@ components:
         outage:
           $ref: "#/components/schemas/Outage"
           description: "the details of the outage named in the run's `lost_in` field"
+        other_starts:
+          type: object
+          description: "only on request, for a run that held the lock and has ended"
+          additionalProperties: false
+          required: [text, final]
+          properties:
+            text:
+              type: string
+              description: "why the job's other starts didn't take over from this run; empty if none is recorded"
+            final:
+              type: boolean
+              description: "later starts won't change the text"
     RunOutput:
       type: object
       additionalProperties: false

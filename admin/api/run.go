@@ -8,7 +8,9 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -25,6 +27,18 @@ type RunDetails struct {
 	LogURL    string   `json:"log_url,omitempty"`
 	HasOutput bool     `json:"has_output"`
 	Outage    *Outage  `json:"outage,omitempty"` // the one of Run.LostIn
+}
+
+// runForm adds the parts of GET /run that a caller must ask for.
+type runForm struct {
+	RunDetails
+	OtherStarts *otherStarts `json:"other_starts,omitempty"`
+}
+
+// otherStarts says why a job's other starts didn't take over from a run.
+type otherStarts struct {
+	Text  string `json:"text"`
+	Final bool   `json:"final"` // later starts won't change Text
 }
 
 // RunOutput is the answer to GET /run/output.
@@ -45,6 +59,10 @@ func runParameters(r *http.Request) (key string, token uint64, err error) {
 
 func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	key, token, err := runParameters(r)
+	if err != nil {
+		return err
+	}
+	wantsStarts, err := boolParameter(r.URL.Query(), "other_starts")
 	if err != nil {
 		return err
 	}
@@ -79,8 +97,27 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	if lostIn := f.Run.LostIn; lostIn != nil {
 		f.Outage = new(outageOf(*history.FindOutage(causes.Outages(), lostIn.ID)))
 	}
-	answer.JSON(w, f)
+	form := runForm{RunDetails: f}
+	isEndedHold := run.Ending != 0 && !f.Run.Watched
+	if isEndedHold && wantsStarts {
+		form.OtherStarts = a.otherStartsOf(key, &run, now)
+	}
+	answer.JSON(w, form)
 	return nil
+}
+
+func (a *API) otherStartsOf(key string, run *lock.Run, now time.Time) *otherStarts {
+	end := &history.Event{Kind: events.Released, Key: key, Token: run.Token}
+	end.At, end.Held = run.End.Microseconds(), (run.End - run.Start).Milliseconds()
+	if run.Ending == lock.Lost {
+		end.Kind = events.Expired
+	}
+	timelineOf := a.Memory.History.Timeline
+	if found := timelineOf(history.Query{Key: key, Limit: 1, View: history.View{ID: end.ID()}}).Events; len(found) > 0 {
+		end = &found[0] // only the history has the cooldown
+	}
+	text := diagnosis.OtherStartsStory(end, timelineOf)
+	return &otherStarts{Text: strings.TrimSpace(text), Final: now.UnixMilli() > diagnosis.TakeoverDeadline(end)}
 }
 
 // recordedRuns returns all runs of a job's record, also those in progress. Some may be zero, or appear twice.

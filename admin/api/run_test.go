@@ -108,6 +108,28 @@ func TestRunHasItsDetailsAfterItLeftTheRecord(t *testing.T) {
 	})
 }
 
+func TestARunSaysWhyNoOtherStartTookOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		c, token := w.startRun("k")
+		time.Sleep(time.Second)
+		w.service.ReleaseWith(c, 8, "k", token, &wire.Fields{Cooldown: time.Minute, Options: wire.Options{Outcome: wire.OutcomeFailed}})
+		w.acquire(w.client("standby sync[2]"), "k", 30*time.Second)
+		query := "?key=k&other_starts=1&token=" + decimal(token)
+		const text = "Another start on standby timed out after waiting 30 s, because the key was cooling down after web. " +
+			"The failed run left a cooldown of 1 min."
+		for _, isFinal := range []bool{false, true} {
+			time.Sleep(time.Minute)
+			var f runForm
+			w.get("/run"+query, &f)
+			if want := (otherStarts{text, isFinal}); *f.OtherStarts != want {
+				t.Errorf("got %+v, want %+v", *f.OtherStarts, want)
+			}
+		}
+		w.wantAnswerDescribed("/run", query)
+	})
+}
+
 func TestOnlyItsRouteHasTheOutput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -221,7 +221,9 @@ func unaskedAfter(j *lock.Job, all []lock.Run, i int, now time.Time) Run {
 	if !hasPeriods || from == 0 || repeatsEarlier(all, i) {
 		return Run{}
 	}
+	wasStartedLater := false
 	for k, r := range all {
+		wasStartedLater = wasStartedLater || k > i && !repeatsEarlier(all, k)
 		limit := until
 		switch {
 		case k > i && r.PeriodEnd == from && !repeatsEarlier(all, k):
@@ -240,7 +242,12 @@ func unaskedAfter(j *lock.Job, all []lock.Run, i int, now time.Time) Run {
 		return Run{}
 	}
 	gap := Run{Outcome: OutcomeNotAsked, Text: "no host started it", Start: Time(from), End: end, PeriodEnd: end, Periods: n}
-	if n > 1 {
+	switch {
+	case wasStartedLater && n == 1: // the next start may be this period's, which came late
+		gap.Text = "not started before its period ended"
+	case wasStartedLater:
+		gap.Text = fmt.Sprintf("not started for %d periods", n)
+	case n > 1:
 		gap.Text += fmt.Sprintf(" the last %d times that it was due", n)
 	}
 	return gap

@@ -54,7 +54,7 @@ type Fact struct {
 	Link     Link   `json:"link"`
 	Brief    `json:"-"`
 
-	// Aftermath is the end of Summary that says whether another start took over from a failed run. It begins with a space.
+	// Aftermath is the end of Summary that compares a failed run with the job's other starts. It begins with a space.
 	Aftermath string `json:"-"`
 }
 

@@ -1,14 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  findingsOf,
-  gapsOf,
-  otherStartsOf,
-  repeatOf,
-  runsOf,
-  silencesOf,
-  startsOf,
-} from '../static/js/job/findings.js';
+import { afterGap, findingsOf, gapsOf, repeatOf, runsOf, silencesOf, startsOf } from '../static/js/job/findings.js';
 
 const minute = 60000;
 const always = { from: 0, to: Infinity };
@@ -112,12 +104,12 @@ test('a run is called slow only if it exceeds the limit of its job', () => {
   assert.equal(findingsOf(runs, always, minute)[0].kind, 'slow');
 });
 
-test('a failed run has the starts that could not take over, but not those of other runs', () => {
-  const timeout = event('timeout', 2 * minute + 35000, { waited_ms: 30000, cause: { text: 'of a cooldown' } });
-  const events = [run(1), tried(1), run(2, 1000, { outcome: 'failed', cooldown_ms: 49000 }), timeout, run(3), tried(3)];
-  const runs = runsOf([], events);
-  const { cooldown, starts } = otherStartsOf(runs[1], runs, events);
-  assert.equal(cooldown, 49000);
-  assert.equal(starts.length, 1);
-  assert.match(starts[0].text, /^timed out after waiting 30\ss, because of a cooldown$/);
+test('a late run has the start that it displaced, but not a lost race or a skip in another period', () => {
+  const gap = { start: new Date(minute).toJSON() };
+  const [late] = runsOf([], [run(2.1)]);
+  late.period_end = new Date(3 * minute).toJSON();
+  const [race, displaced, later] = [2.2, 2.75, 3.5].map((n) => event('skipped', n * minute));
+  assert.equal(afterGap(gap, [gap, late], [later, displaced, race]).skip.event, displaced);
+  assert.deepEqual(afterGap(gap, [gap, late], [later, race]), { run: late, skip: undefined });
+  assert.equal(afterGap(gap, [gap], []), undefined);
 });

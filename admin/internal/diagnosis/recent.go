@@ -24,6 +24,7 @@ type review struct {
 
 	holds                                      []*hold
 	holdsOfJob, holdsOfProgram, holdsOfPattern map[string][]*hold
+	runsOfScript                               map[string][]*hold
 }
 
 // ReviewOf reports what went wrong or changed in a time range, and which records of that time are missing.

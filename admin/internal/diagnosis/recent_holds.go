@@ -54,6 +54,7 @@ func (v *review) indexHolds() {
 	}
 	ofJobs := filtered(v.holds, func(h *hold) bool { return v.past.Jobs[h.Key] != nil })
 	v.holdsOfJob = groupBy(ofJobs, keyOfHold)
+	v.runsOfScript = runsByScript(v.holds)
 	v.holdsOfProgram = groupBy(v.holds, programOfHold)
 	v.holdsOfPattern = groupBy(v.holds, patternOfHold)
 }

@@ -35,11 +35,15 @@ func (v *review) addFailedRuns() {
 		p := v.pastOf(v.past.Jobs[last.Key])
 		f.Title, f.Unit = jobTitle(jobs.Failing.Words()), "run"
 		f.AtLeast = v.past.Others.OmittedFailures > 0
-		f.Aftermath = p.repeatStory(last) + v.otherStartsStory(last)
+		f.Aftermath = p.repeatStory(last) + OtherStartsStory(last, v.past.TimelineOf) + p.failingHostsStory(list)
 		f.Summary = "The last failed run " + endingOf(last) + " after " + spokenMillis(last.Held) + "." + f.Aftermath
 		f.Headline = recent.Count(len(list), "run") + " failed: " + keysOf(&f)
-		f.Detail = "Runs failed on " + clientsOf(list) + "." + p.successStory(list)
+		f.Detail = "Runs failed on " + clientsOf(list) + "."
+		if p.usual > 0 {
+			f.Detail += " A successful run usually takes " + spokenMillis(p.usual) + "."
+		}
 		f.Run = recent.Run{Key: last.Key, Token: last.Token}
+		f.LinkTo("Show the job", "job", "key", last.Key)
 		f.Links = append(f.Links, recent.NewLink("Show the run", "run", "key", last.Key, "token", decimal(last.Token)))
 		v.addEvents(f, last)
 	}
@@ -67,17 +71,20 @@ func (p *jobPast) repeatStory(failure *history.Event) string {
 	return fmt.Sprintf(" %s ran the job again %s.", next.host(), when)
 }
 
-// successStory compares the failed runs of a job with its successes. Each sentence has a space before it.
-func (p *jobPast) successStory(failed []*history.Event) (text string) {
+// failingHostsStory says where a job failed repeatedly, and where it succeeded in between. Each sentence has a space before it.
+func (p *jobPast) failingHostsStory(failed []*history.Event) string {
+	if len(failed) == 1 || len(namesIn(failed, keyOf)) > 1 {
+		return ""
+	}
+	text := fmt.Sprintf(" The %d recorded failures were on %s.", len(failed), recent.List(namesIn(failed, hostOfEvent)))
 	between := filtered(p.runs, func(r run) bool { return r.succeeded() && lastOf(failed).At/1000 < r.to && r.to < failed[0].At/1000 })
 	if len(between) > 0 {
-		text = " In between, the job succeeded on " + recent.List(namesIn(between, run.host)) + "."
-	}
-	if p.usual > 0 {
-		text += " A successful run usually takes " + spokenMillis(p.usual) + "."
+		text += " In between, the job succeeded on " + recent.List(namesIn(between, run.host)) + "."
 	}
 	return text
 }
+
+func hostOfEvent(e *history.Event) string { return lock.Holder{Name: clientOf(e)}.Host() }
 
 func endingOf(run *history.Event) string {
 	switch d := run.Details.For(run.Kind); {

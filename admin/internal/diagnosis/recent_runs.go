@@ -43,6 +43,10 @@ func runOf(r *lock.Run) run {
 	}
 }
 
+func runOfHold(h *hold) run {
+	return run{from: h.From, to: h.To, token: h.Token, client: h.Client, outcome: h.Outcome}
+}
+
 func (r run) length() int64   { return r.to - r.from }
 func (r run) host() string    { return lock.Holder{Name: r.client}.Host() }
 func (r run) succeeded() bool { return r.outcome == lock.Succeeded.String() }
@@ -76,7 +80,7 @@ func (v *review) pastOf(j *jobs.Status) *jobPast {
 		case inStore >= 0:
 			p.runs = append(p.runs, runOf(&stored[inStore]))
 		case h.From < recordedSince && commandOf(h.Client) == commandOf(cmp.Or(j.LastSuccess.Holder, j.LastFailure.Holder)):
-			p.runs = append(p.runs, run{from: h.From, to: h.To, token: h.Token, client: h.Client, outcome: h.Outcome})
+			p.runs = append(p.runs, runOfHold(h))
 		default:
 			p.otherHolds = append(p.otherHolds, h)
 		}
@@ -155,7 +159,7 @@ func (p *jobPast) slowStory(list []run) (text string, skipped int) {
 
 // addOddRuns adds what is unusual about the jobs' runs and schedules, unless a fact about an incident already says it.
 func (v *review) addOddRuns() {
-	var facts []recent.Fact
+	facts := v.secondKeyFacts()
 	for _, j := range v.past.Jobs {
 		if j.Heard.Milliseconds() >= v.From {
 			p := v.pastOf(j)

@@ -289,6 +289,9 @@ func TestAFailedRunsRowSaysWhyNoOtherStartTookOver(t *testing.T) {
 	if current.Summary != want {
 		t.Errorf("while the job is still failing: got %q", current.Summary)
 	}
+
+	p.TimelineOf = func(history.Query) history.Timeline { return history.Timeline{More: 1} }
+	wantRows(t, p, "!Job failed: The last failed run ended with exit code 1 after 4 s. There are too many events")
 }
 
 func TestALongRunDoesNotNameUnrelatedJobs(t *testing.T) {
@@ -325,4 +328,60 @@ func TestAFirstRunIsNotGivenALaterSchedule(t *testing.T) {
 	j := p.Jobs["sync"]
 	j.Created, j.Plan.Since = jobTime(0), jobTime(540)
 	wantRows(t, p, "New job: This was the job's first recorded run. It was run by")
+}
+
+func TestRepeatedFailuresNameTheirHostAndOpenTheJob(t *testing.T) {
+	p := hourOfJob(nil)
+	for _, h := range []*history.Hold{p.Holds[7], p.Holds[5]} {
+		h.Client, h.Outcome = "new sync.sh[2]", lock.Failed.String()
+		p.Others.Events = append(p.Others.Events, history.Event{
+			At: 1000 * h.To, Kind: events.Released, Key: h.Key, Token: h.Token, Client: h.Client, Held: 4000,
+			Details: events.ReportDetails(lock.Report{Ending: lock.Failed, Code: 1}),
+		})
+	}
+	f := RecentOf(ReviewOf(p)).Facts[0]
+	const want = " The 2 recorded failures were on new. In between, the job succeeded on db."
+	if !strings.HasSuffix(f.Summary, want) || !strings.HasPrefix(f.Links[0].Page, "job?incident=") {
+		t.Errorf("got %q with the links %v", f.Summary, f.Links)
+	}
+}
+
+func TestALateRunIsListedWithTheStartThatItDisplaced(t *testing.T) {
+	p := hourOfJob(map[int]int64{6: -1})
+	j := p.Jobs["sync"]
+	j.Plan, j.Period, j.PeriodEnd = lock.Plan{}, time.Minute, jobTime(3615)
+	p.Holds[5].From, p.Holds[5].To = atSecond(325), atSecond(329)
+	p.SkipsOf = func(string) ([]history.Event, bool) {
+		return []history.Event{{At: 1000 * atSecond(329)}, {At: 1000 * atSecond(360)}, {At: 1000 * atSecond(425)}}, false
+	}
+	for _, from := range []int{0, 290, 350} {
+		p.From = atSecond(from)
+		wantRows(t, p, "Runs missing: No run is recorded for 1 scheduled time. "+
+			"The next run counted for the following period, so a start 35 s after it was skipped as already done.")
+	}
+	p.From = atSecond(361)
+	wantRows(t, p)
+}
+
+func TestAJobsScriptUnderASecondKeyIsListed(t *testing.T) {
+	withRun := func(p *Past, client, key string) *Past {
+		p.work(client, 301, 302, func(_ int, h *history.Hold) { h.Key, h.To, h.Outcome = key, h.From+4000, lock.Succeeded.String() })
+		return p
+	}
+	withCopy := func() *Past { return withRun(hourOfJob(nil), "old sync.sh[2]", "copy") }
+	p := withCopy()
+	wantRows(t, p, "One command, two keys: sync.sh also ran on old, under the key copy. It overlapped with this job's run on db for 3 s.")
+	p.From = atSecond(400)
+	wantRows(t, p)
+	wantRows(t, withRun(hourOfJob(nil), "old other.sh[2]", "copy"))
+	wantRows(t, withRun(hourOfJob(nil), "db sync.sh[1]", "nested"))
+	wantRows(t, withRun(withCopy(), "old sync.sh[3]", "third"))
+	wantRows(t, withRun(withCopy(), "old sync.sh[2]", "copy")) // a service
+}
+
+func TestANewKeyForAJobsScriptIsListedOnAnyHost(t *testing.T) {
+	p, at := hourOfJob(nil), jobTime(600)
+	runs := []lock.Run{{Token: 99, Holder: "old sync.sh[2]", Start: at, End: at + time.Second}}
+	p.Jobs["copy"] = &jobs.Status{Job: &lock.Job{Key: "copy", Created: at, Runs: runs}, Heard: at}
+	wantRows(t, p, "New job key: sync.sh began to run under this key. Its latest runs before that used sync.")
 }

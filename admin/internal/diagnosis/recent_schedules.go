@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
@@ -16,16 +15,25 @@ import (
 // missingRunFacts reports the scheduled times without a run that no pause, long run or incident explains.
 func (v *review) missingRunFacts(p *jobPast) []recent.Fact {
 	var times []recent.Occurrence
-	total := 0
+	total, skipStory := 0, ""
+	knownSince := max(v.From-HoldsLead.Milliseconds(), v.past.HoldsSince)
 	for i := 1; i < len(p.runs); i++ {
 		o := recent.Occurrence{From: p.runs[i-1].to, To: p.runs[i].from}
-		mayLackRecords := o.From < max(v.From, v.past.HoldsSince) || o.To > v.To || p.mayLackRunsBetween(p.runs[i-1], p.runs[i])
+		mayLackRecords := o.From < knownSince || o.To > v.To || p.mayLackRunsBetween(p.runs[i-1], p.runs[i])
 		if mayLackRecords || !p.hadSchedule(p.runs[i-1]) {
 			continue
 		}
 		missing := p.timesDue(o.From, o.To) - 1
 		wasPaused := slices.ContainsFunc(v.pauses[p.Key], func(a action) bool { return a.Overlaps(o.From, o.To) })
-		if missing > 0 && !wasPaused && !v.hadIncident(p.Key, o.From, o.To, jobs.Late, jobs.Missed, jobs.Overdue) {
+		if missing <= 0 || wasPaused || v.hadIncident(p.Key, o.From, o.To, jobs.Late, jobs.Missed, jobs.Overdue) {
+			continue
+		}
+		if skipped := v.firstSkipAfter(p, p.runs[i]); skipped != 0 {
+			const text = " The next run counted for the following period, so a start %s after it was skipped as already done."
+			skipStory = fmt.Sprintf(text, spokenMillis(skipped-o.To))
+			o.To = skipped
+		}
+		if o.To >= v.From {
 			o.Count = int64(missing)
 			times = append(times, o)
 			total += missing
@@ -35,7 +43,7 @@ func (v *review) missingRunFacts(p *jobPast) []recent.Fact {
 		return nil
 	}
 	f := jobFact(p.Status, "Runs missing", times...)
-	f.Unit, f.Summary = "run", "No run is recorded for "+recent.Count(total, "scheduled time")+"."
+	f.Unit, f.Summary = "run", "No run is recorded for "+recent.Count(total, "scheduled time")+"."+skipStory
 	f.Detail = v.gapStory(p, lastOf(times))
 	return []recent.Fact{f}
 }
@@ -116,24 +124,6 @@ func (v *review) firstRun(p *jobPast) (first run, isKnown bool) {
 	createdTheJob := first.from < created+earlyStart
 	isOfThisJob := first.watched || first.from > created-earlyStart // a forgotten job can have had the same key
 	return first, first.token != 0 && isOfThisJob && (recordHasAll || journalHasAll || createdTheJob)
-}
-
-// newKeyFacts reports a new job whose command an older job runs under another key. The two don't exclude each other.
-func (v *review) newKeyFacts(p *jobPast) []recent.Fact {
-	if p.OnlyWatched || len(p.runs) == 0 || p.Created.Milliseconds() < v.From {
-		return nil
-	}
-	first := p.runs[0]
-	earlier := endedIn(v.holdsOfProgram[grouping.Program(first.client)], 0, p.Created.Milliseconds()-settledTime.Milliseconds())
-	keys := namesIn(earlier[max(0, len(earlier)-comparedHolds):], keyOfHold)
-	isScript := strings.ContainsAny(commandOf(first.client), ".-_") // an interpreter such as php runs many jobs
-	if !isScript || len(keys) != 1 || keys[0] == p.Key {
-		return nil
-	}
-	f := jobFact(p.Status, "New job key", recent.Occurrence{From: first.from, To: first.from})
-	f.Who, f.Keys, f.Detail = first.host(), union(f.Keys, keys), p.hostsStory(p.runs)
-	f.Summary = fmt.Sprintf("%s began to run under this key. Its latest runs before that used %s.", commandOf(first.client), keys[0])
-	return []recent.Fact{f}
 }
 
 // scheduleFacts reports when a job got another schedule, or lost its last crontab entry.

@@ -56,6 +56,23 @@ func (v *review) skipFacts(p *jobPast) []recent.Fact {
 	return []recent.Fact{f}
 }
 
+// firstSkipAfter returns the Unix time in ms of the first start in the range that found its --once-per period done by a run, or 0.
+// It ignores the hosts that lost the race for that run.
+func (v *review) firstSkipAfter(p *jobPast, r run) int64 {
+	if p.Plan.ID != 0 || !r.succeeded() {
+		return 0
+	}
+	skips, _ := v.past.SkipsOf(p.Key)
+	for _, e := range skips {
+		at := e.At/1000 - e.Waited
+		isLaterInPeriod := at-r.from >= sameStart && jobs.TimesDue(p.Job, r.from, at, 1) == 0
+		if isLaterInPeriod && v.From <= at && at <= v.To {
+			return at
+		}
+	}
+	return 0
+}
+
 // runBefore returns the last run that had started by a Unix time in ms, or the zero run.
 func (p *jobPast) runBefore(at int64) run {
 	for _, r := range slices.Backward(p.runs) {

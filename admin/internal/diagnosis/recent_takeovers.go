@@ -5,20 +5,32 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // maxEventsOfFailure is how many events around a failed run are searched for other starts.
-const maxEventsOfFailure = 200
+const maxEventsOfFailure = 2000
 
-// otherStartsStory says why a job's other starts didn't take over from a failed run. Each sentence has a space before it.
-func (v *review) otherStartsStory(failure *history.Event) string {
-	starts := v.otherStarts(failure)
+// TakeoverDeadline returns the Unix time in ms until which a start counts as an attempt to take over from a failed run.
+func TakeoverDeadline(failure *history.Event) int64 {
+	return failure.At/1000 + failure.Cooldown + sameStart
+}
+
+// OtherStartsStory says why a job's other starts didn't take over from a failed run. Each sentence has a space before it.
+func OtherStartsStory(failure *history.Event, timelineOf func(history.Query) history.Timeline) string {
+	if failure.Kind == events.Watched {
+		return ""
+	}
+	from, to := failure.At-1000*failure.Held, 1000*TakeoverDeadline(failure)
+	around := timelineOf(history.Query{Key: failure.Key, Since: from, Until: to, Limit: maxEventsOfFailure})
+	if around.More != 0 {
+		return " There are too many events around this run to tell whether other starts gave up."
+	}
+	starts := otherStarts(failure, around.Events)
 	if len(starts) == 0 {
 		return ""
 	}
-	hostOfStart := func(e history.Event) string { return lock.Holder{Name: clientOf(&e)}.Host() }
+	hostOfStart := func(e history.Event) string { return hostOfEvent(&e) }
 	first := lastOf(starts)
 	text := " Another start on " + hostOfStart(first) + " " + fateOf(&first) + "."
 	if later := starts[:len(starts)-1]; len(later) > 0 {
@@ -30,15 +42,9 @@ func (v *review) otherStartsStory(failure *history.Event) string {
 	return text
 }
 
-// otherStarts returns the starts that ended without the lock during a failed run, during its cooldown or just after, the newest first.
-// web/static/js/job/findings.js has the same rule.
-func (v *review) otherStarts(failure *history.Event) []history.Event {
-	if failure.Kind == events.Watched {
-		return nil
-	}
-	end := failure.At / 1000
-	from, to := end-failure.Held, end+failure.Cooldown+sameStart
-	list := v.past.TimelineOf(history.Query{Key: failure.Key, Since: 1000 * from, Until: 1000 * to, Limit: maxEventsOfFailure}).Events
+// otherStarts returns the starts that ended without the lock between a failed run's start and its TakeoverDeadline or the next run.
+func otherStarts(failure *history.Event, list []history.Event) []history.Event {
+	from, to := failure.At/1000-failure.Held, TakeoverDeadline(failure)
 	for _, e := range list {
 		isLaterRun := e.Kind == events.Granted && e.Token > failure.Token
 		if isLaterRun {

@@ -14,6 +14,9 @@ const endings = {
   cleared: 'ended when the problem cleared',
 };
 
+const failureNote =
+  'Not every failed or missed run opens an incident. For example, a job that runs every minute or two may fail once without one.';
+const silenceNote = 'Without --schedule or --overdue, no incident is opened if the job stops running.';
 const conflictNote = 'The cause may have been earlier: changing a schedule back also counts as a conflict for a while.';
 
 /** Says that the job has an open incident. That can be so in a good state, as during a late run. @param {{of: Api.Job}} props */
@@ -37,14 +40,11 @@ export function Incidents({ of: job }) {
   if (!job.incidents_since) return null;
   const list = job.incidents ?? [];
   const since = at(job, job.incidents_since);
-  const limit =
-    job.schedule || job.overdue_ms
-      ? 'A failed or missed run doesn’t always open an incident, for example during a pause or with --alert-after.'
-      : 'Without --schedule or --overdue, no incident is opened if the job stops running.';
+  const noticesSilence = job.schedule || job.overdue_ms;
   return html`<section class="card flush job-incidents">
-    <header><h2>Incidents</h2><span class="muted">${list.length > 0 ? 'complete' : 'none'} since ${since}</span></header>
+    <header><h2>Incidents</h2><span class="muted">${list.length > 0 ? 'opened' : 'none opened'} since ${since}</span></header>
     <ol>${list.map((incident) => row(job, incident))}</ol>
-    <p>${limit} <${Explain} topic="incidents">All exceptions</${Explain}></p>
+    <p>${failureNote} ${!noticesSilence && silenceNote} <${Explain} topic="incidents">All exceptions</${Explain}></p>
   </section>`;
 }
 

@@ -36,7 +36,7 @@ func printIncidents(t io.Writer, j *jobs.Job, at func(time.Time) string) {
 	summary := "\nNo incident since %s.\n"
 	if len(j.Incidents) > 0 {
 		fmt.Fprintln(t, "\nINCIDENT FROM\tUNTIL\tENDED AS\tCAUSE")
-		summary = "The list of incidents is complete since %s.\n"
+		summary = "These are the incidents opened since %s.\n"
 	}
 	for _, i := range j.Incidents {
 		cause := i.Cause

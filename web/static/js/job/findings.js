@@ -150,16 +150,16 @@ function startWithoutRun(event, runs) {
 }
 
 /**
- * Returns a failed run's cooldown in ms, and the starts that ended without the lock during the run,
- * during its cooldown or just after.
- * @param {Run} failed @param {Run[]} runs the oldest first @param {Api.PastEvent[]} events
+ * Returns the run that followed a time without starts, and the first later start that was skipped because of that run.
+ * @param {Run} gap @param {Run[]} runs the oldest first @param {Api.PastEvent[]} events
  */
-export function otherStartsOf(failed, runs, events) {
-  const cooldown = events.find((event) => isEnd(event) && event.token === failed.token)?.cooldown_ms ?? 0;
-  const next = runAfter(failed, runs);
-  const to = Math.min(endOf(failed) + cooldown + sameStart, next ? startOf(next) : Infinity);
-  const during = events.filter((event) => startOf(failed) <= event.at_ms && event.at_ms < to);
-  return { cooldown, starts: during.flatMap((event) => startWithoutRun(event, runs)).sort(byStart) };
+export function afterGap(gap, runs, events) {
+  const run = runAfter(gap, runs);
+  if (!run?.period_end) return undefined;
+  const rest = { from: startOf(run) + sameStart, to: Date.parse(run.period_end) };
+  const skips = events.filter((event) => event.kind === 'skipped').flatMap((event) => startWithoutRun(event, runs));
+  const skip = skips.sort(byStart).find((start) => isIn(start, rest));
+  return { run, skip: run.outcome === 'succeeded' ? skip : undefined };
 }
 
 /** @param {Run} run @param {Run[]} runs the oldest first */

@@ -1,4 +1,5 @@
 // The card that says what was unusual about a job in the page's time range. The list of problems reports further kinds.
+import { useEffect } from '../../vendor/hooks.mjs';
 import { html, Badge } from '../ui.js';
 import { duration, keyText } from '../format.js';
 import { counted, time, useFirst } from '../contention/text.js';
@@ -11,9 +12,9 @@ import { rangeText } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { runLink, runText, toneOf } from '../runs.js';
 import {
+  afterGap,
   findingsOf,
   isIn,
-  otherStartsOf,
   repeatOf,
   silencesOf,
   starterOf,
@@ -34,7 +35,7 @@ import {
  * @property {string} [shownOutput] the token of the run whose output the page already shows
  */
 
-/** How often the admins' actions are requested, in ms. */
+/** How often the admins' actions and a recent failure's other starts are requested, in ms. */
 const interval = 15000;
 
 /** How many items the card shows at first, and how many runs each names. */
@@ -48,18 +49,40 @@ export function linkToRun(key, { event, token = '', outcome }) {
 
 /**
  * Says what became of the job's other starts when a run failed.
+ * @param {{of: Run, runs: Run[], job: string}} props
+ */
+export function Aftermath({ of: failed, runs, job }) {
+  if (toneOf(failed.outcome) !== 'bad' || !failed.token) return null;
+  return html`<${Repeat} of=${failed} runs=${runs} job=${job} /><${OtherStarts} token=${failed.token} job=${job} />`;
+}
+
+/** @param {{token: string, job: string}} props */
+function OtherStarts({ token, job }) {
+  const { data, reload } = useApi('/run', { key: job, token, other_starts: 1 }, 0);
+  const starts = data?.other_starts;
+  useEffect(() => {
+    if (!starts || starts.final) return;
+    const timer = setTimeout(reload, interval);
+    return () => clearTimeout(timer);
+  }, [starts]);
+  return starts?.text && html`<p>${keyText(starts.text)}</p>`;
+}
+
+/**
+ * Says what followed a period without a start, because a late start uses up the next period.
  * @param {{of: Run, runs: Run[], events: Api.PastEvent[], job: string}} props
  */
-export function Aftermath({ of: failed, runs, events, job }) {
-  if (toneOf(failed.outcome) !== 'bad' || !failed.token) return null;
-  const { cooldown, starts } = otherStartsOf(failed, runs, events);
-  const lines = starts.slice(0, namedRuns).map((start) => {
-    const heading = `${keyText(starterOf(start))} was also started at ${time(startOf(start))}, but didn’t run`;
-    return html`<p><b>${heading}</b> (${runText(start)}).</p>`;
-  });
-  return html`<${Repeat} of=${failed} runs=${runs} job=${job} />${lines}
-    ${starts.length > namedRuns && html`<p>${counted(starts.length - namedRuns, 'more start')} didn’t run either.</p>`}
-    ${starts.length > 0 && cooldown > 0 && html`<p>The failed run left a cooldown of ${duration(cooldown)}.</p>`}`;
+function AfterGap({ of: gap, runs, events, job }) {
+  const after = afterGap(gap, runs, events);
+  if (!after) return null;
+  const { run, skip } = after;
+  const delay = startOf(run) - Date.parse(gap.period_end ?? '');
+  return html`<p>
+      The next run started ${delay > 0 && `${duration(delay)} later, `}at${' '}
+      <a href=${linkToRun(job, run)}>${time(startOf(run))}</a>, and counted for the period
+      until ${time(Date.parse(run.period_end ?? ''))}.
+    </p>
+    ${skip && html`<p><b>The start at ${time(startOf(skip))} was therefore skipped as already done.</b></p>`}`;
 }
 
 /** Names the run that repeated a failed one. @param {{of: Run, runs: Run[], job: string}} props */
@@ -87,6 +110,7 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events, 
     return html`${i > 0 && ', '}${run.token ? html`<a href=${linkToRun(key, run)}>${start}</a>` : start}`;
   });
   const showsOutput = ['failed', 'stopped'].includes(kind) && last.token !== shownOutput;
+  const isEmptyPeriod = last.outcome === 'not_asked' && !last.tick;
   const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
   const headings = {
     stopped: last.outcome === 'cut_short' ? 'left child processes behind, which were stopped' : runText(last),
@@ -98,7 +122,8 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events, 
   const heading = kind === 'failed' || kind === 'skipped' || kind === 'exit code' ? runText(last) : headings[kind];
   const content = html`<b>${counted(number, 'run')}${last.outcome === 'not_asked' && ':'} ${heading}</b>
     ${!last.periods && html`<p>${runs.length > namedRuns ? 'Most recently at' : 'At'} ${starts}${last.token ? facts : '.'}</p>`}
-    <${Aftermath} of=${last} runs=${all} events=${events} job=${key} />
+    ${isEmptyPeriod && html`<${AfterGap} of=${last} runs=${all} events=${events} job=${key} />`}
+    <${Aftermath} of=${last} runs=${all} job=${key} />
     ${showsOutput && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;
   const label = kind === 'stopped' ? words(last.outcome) : kind;
   return { from, to, label, tone: kind === 'failed' ? 'bad' : 'warn', content };

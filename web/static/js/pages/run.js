@@ -19,9 +19,8 @@ import { JobPage } from './job.js';
 
 /** How often the page asks, in milliseconds. */
 const interval = 2000;
-const historyInterval = 15000;
 
-/** How much of the history after a run is searched for other starts, in ms and in events. */
+/** How much of the history after an old run is searched for its repeat, in ms and in events. */
 const repeatTime = 900000;
 const repeatEvents = 2000;
 
@@ -99,8 +98,9 @@ function AftermathOfRun({ of: run, job: { key, runs } }) {
   const start = Date.parse(run.start);
   const end = start + run.duration_ms;
   const query = { key, limit: repeatEvents, ...fixedParams(start, end + run.duration_ms + repeatTime) };
-  const events = useApi('/timeline', query, historyInterval).data?.events ?? [];
-  return html`<${Aftermath} of=${run} runs=${runsOf(runs, events)} events=${events} job=${key} />`;
+  const isRecorded = runs.some(({ token }) => token === run.token); // then so are the runs after it
+  const events = useApi('/timeline', isRecorded ? null : query, 0).data?.events ?? [];
+  return html`<${Aftermath} of=${run} runs=${runsOf(runs, events)} job=${key} />`;
 }
 
 /** A link can be hours old, so the page also says how the job is doing by now. @param {{of: Api.Job, run: Api.JobRun}} props */
