@@ -105,13 +105,18 @@ func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	filter := &grouping.Filter{Text: pattern, Wildcards: a.optional().requests.Wildcards(from, to)}
-	report := contention.Select(a.Contention, from, to, within, filter)
+	between := func(from, to time.Time) contention.Report {
+		return contention.Select(a.Contention, from, to, within, filter)
+	}
+	report := between(from, to)
 	beginsInRange := report.KnownSince.After(from) && report.KnownSince.Before(to)
 	if trim && beginsInRange { // a shorter range also has finer steps
-		report = contention.Select(a.Contention, report.KnownSince, to, within, filter)
+		report = between(report.KnownSince, to)
 	}
+	wider := filter.Wider() // before the filter sees later rows
+	report.BackdateStandbys(between)
 	c := contentionOf(&report)
-	c.Wider = filter.Wider()
+	c.Wider = wider
 	answer.JSON(w, c)
 	return nil
 }

@@ -5158,7 +5158,7 @@ components:
         series_ms:
           type: array
           items: {type: number}
-          description: "the waiting in each step from the start of the range, without standbys"
+          description: "the waiting in each step from the start of the range, without those known as standbys at that time"
         keys_from:
           type: integer
           description: "the figures in `keys` cover only the part of the range after this time"

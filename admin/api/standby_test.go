@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -123,6 +124,29 @@ func TestAnotherProgramBehindPossibleStandbysNeedsAttention(t *testing.T) {
 		items := queuesOf(w.attention().Items)
 		if len(items) != 1 || !strings.HasPrefix(items[0].Lines[0].Message, "db-1 migrate[3]") {
 			t.Errorf("got %+v", items)
+		}
+	})
+}
+
+func TestALeaderIsNotBlamedForTheFirstMinutesOfItsStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, start := newWorld(t), time.Now()
+		for _, name := range []string{"web-1 scheduler[1]", "web-2 scheduler[2]", "db-1 migrate[3]"} {
+			w.service.Acquire(w.client(name), service.Acquire{Key: "leader", Wait: wire.MaxLongWait, Lease: time.Hour})
+		}
+		for range 7 * 60 { // the profile takes a longer pause between collections for a frozen process
+			time.Sleep(time.Second)
+			w.get("/contention/key?key=leader", new(KeyUse))
+		}
+		for _, length := range []time.Duration{time.Minute, 6 * time.Minute} {
+			var c Contention
+			w.get(fmt.Sprintf("/contention?from=%d&to=%d", start.UnixMilli(), start.Add(length).UnixMilli()), &c)
+			if each := float64(length.Milliseconds()); c.Waiting.Wait != each || c.Standbys.Wait != each {
+				t.Errorf("in the first %s: got the waiting %+v and the standbys %+v", length, c.Waiting, c.Standbys)
+			}
+			if len(c.Causes) != 1 || !slices.Equal(c.Causes[0].Waiters, []string{"db-* migrate"}) {
+				t.Errorf("in the first %s: got the causes %+v", length, c.Causes)
+			}
 		}
 	})
 }
