@@ -83,6 +83,7 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 
 	w.awaitText("Nothing is known about this time’s requests") // as after an upgrade
 	w.await(namesIn(".blame") + " === 'api-0 checkout,api-1 <b>restock,api-2 billing,Cooldowns,Other holders'")
+	w.await(says(".blame .standby", `web-2 scheduler was on standby for 2.min.00.s, while web-1 scheduler held`))
 	w.click(".blame a[href*='pattern=mail']")
 	w.await(namesIn(".blame") + " === 'Cooldowns'")
 	w.await(blameSentence + "?.includes('100 % of the waiting for these keys')")
@@ -124,6 +125,30 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
 }
 
+func TestAKeyOpensItsOwnPageFromEveryTable(t *testing.T) {
+	s, tokens := startSingle(t)
+	acquire(t, connect(t, s.Addr), "commander", time.Minute)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	for _, page := range []string{"/?since=15m", "/requests?pattern=commander&since=15m"} {
+		w.to(page)
+		w.await(`document.querySelector('.patterns a') && [...document.querySelectorAll('main a')]
+			.filter((a) => a.textContent === 'commander').every((a) => a.hash === '#/key?key=commander&since=15m')`)
+	}
+}
+
+func TestTheWaitTimeLeadsToTheCommitsOfTheChosenRange(t *testing.T) {
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	acquire(t, connect(t, s.Addr), "stock/42", time.Minute)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.awaitText("Commit, p99")
+	w.clickMoving(".vitals .commit")
+	w.await(says(".cluster .over-time", `Commits were slowest from .* with a mean of \d`))
+	w.to(fmt.Sprint("/cluster?at=", time.Now().Add(-time.Hour).UnixMilli()))
+	w.awaitText("No grant was counted in this time.")
+}
+
 // withRollouts adds eight rollouts to the request counts that the page receives, because real ones take minutes.
 const withRollouts = `(() => {
 	const fetchReal = window.fetch;
@@ -132,7 +157,7 @@ const withRollouts = `(() => {
 		if (!response.ok || !url.includes('requests')) return response;
 		const body = await response.json();
 		const report = body.requests ?? body;
-		report.rollouts = [...'abcdefgh'].map((program) => ({ program, at: body.to_ms ?? report.to }));
+		report.rollouts = [...'abcdefgh'].map((letter) => ({ program: letter.repeat(40), at: body.to_ms ?? report.to }));
 		return Response.json(body, { headers: response.headers });
 	};
 	return true;
@@ -145,7 +170,7 @@ func TestCloseRolloutsShareAReadableLabel(t *testing.T) {
 	w.signIn(s, tokens["viewer"])
 	w.await(withRollouts)
 	const labels = `[...document.querySelectorAll('.rollout-label small')]
-		.filter((label) => label.textContent.startsWith('8 rollouts: a, b, c') && label.clientWidth >= 96).length`
+		.filter((label) => label.textContent === '8 rollouts' && label.clientWidth > 0 && label.scrollWidth <= label.clientWidth).length`
 	w.click("nav a[href='#/requests']")
 	w.await(labels + " === 1 && document.querySelectorAll('.over-time .rollout-mark').length === 8")
 	w.click("nav a[href='#/']")

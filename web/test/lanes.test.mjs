@@ -357,3 +357,21 @@ test('an expiry after the range gets no tile', () => {
   assert.equal(troublesOf(turns, 5000)[0].title, 'Lease expired');
   assert.deepEqual(troublesOf(turns, 4999), []);
 });
+
+const tilesOf = (turn) => troublesOf([turn], 5000).map(({ title }) => title);
+
+test('a script that releases with a second process is not another client', () => {
+  const releasedBy = (client, address) => {
+    const end = event('released', 2000, { address: '10.0.0.1:1', released_by: { client, address } });
+    return tilesOf({ acquire: event('granted', 1000), end });
+  };
+  assert.deepEqual(releasedBy('web[2]', '10.0.0.1:2'), []);
+  assert.deepEqual(releasedBy('ops[2]', '10.0.0.1:2'), ['Released by another client']);
+  assert.deepEqual(releasedBy('web[2]', '10.0.0.2:2'), ['Released by another client']);
+});
+
+test('a standby that left is told apart from a cancelled request', () => {
+  assert.deepEqual(tilesOf({ acquire: event('disconnected', 1000, { standby: true }) }), ['Standby left the queue']);
+  assert.deepEqual(tilesOf({ acquire: event('cancelled', 1000) }), ['Cancelled']);
+  assert.deepEqual(tilesOf({ acquire: event('cancelled', 5001) }), [], 'after the range');
+});

@@ -6,10 +6,10 @@ import { percent, perSecond } from '../static/js/format.js';
 
 const report = { counted_ms: 60000, previous: { counted_ms: 30000 } };
 
-function figures({ requests = 600, hold = 50, wait = 0, ...outcomes }) {
+function figures({ requests = 600, hold = 50, wait = 0, commit = 4, ...outcomes }) {
   const times = (ms) => ({ count: requests, p50_ms: ms, p99_ms: ms, max_ms: 5000 });
   const none = { failed_tries: 0, timeouts: 0, rejected: 0, cancelled: 0, expired: 0 };
-  return { requests, ...none, ...outcomes, hold: times(hold), wait: times(wait) };
+  return { requests, ...none, ...outcomes, hold: times(hold), wait: times(wait), commit: times(commit) };
 }
 
 const row = (now, before) => ({
@@ -32,6 +32,10 @@ test('holds and rates are highlighted in both directions', () => {
   assert.deepEqual(highlights(row({ hold: 500 })), ['hold was 50 ms']);
   assert.deepEqual(highlights(row({ hold: 2 })), ['hold was 50 ms']);
   assert.deepEqual(highlights(row({ requests: 0 })), ['requests was 10/s']);
+});
+
+test('slow commits are highlighted although nobody waited', () => {
+  assert.deepEqual(highlights(row({ commit: 120 })), ['commit was 4.0 ms']);
 });
 
 test('timeouts, expiries and long waits need no earlier period', () => {
@@ -77,7 +81,10 @@ test('all rates are per second', () => {
 
 test('requests that ended without their lock are named even if they did not fail', () => {
   assert.equal(othersText({ skipped: 0, cancelled: 0 }), '');
-  assert.match(othersText({ skipped: 8, cancelled: 1 }), /^8 skipped \(a cooldown.* and 1 cancelled$/);
+  assert.equal(
+    othersText({ skipped: 8, cancelled: 1 }),
+    '8 skipped job starts or standbys that left the queue and 1 cancelled',
+  );
 });
 
 test('nobody is blamed for a little waiting', () => {

@@ -4,7 +4,11 @@ import { rolloutGroups } from '../static/js/parts/rollouts.js';
 
 function labels(...times) {
   const rollouts = times.map((at) => ({ at, program: 'web-*' }));
-  return rolloutGroups(rollouts, { from: 0, to: 1000 }, 100).map(({ label, start, end }) => [label, start, end]);
+  return rolloutGroups(rollouts, { from: 0, to: 1000 }, 100, () => 100).map(({ label, start, end }) => [
+    label,
+    start,
+    end,
+  ]);
 }
 
 test('close rollouts share a label, which names each program once', () => {
@@ -21,4 +25,10 @@ test('a label at the end of the chart still has room', () => {
 
 test('rollouts outside the chart are left out', () => {
   assert.deepEqual(labels(-1, 1001), []);
+});
+
+test('a label leaves out names that would be cut off', () => {
+  const rollouts = [200, 900].map((at) => ({ at, program: 'web-*' }));
+  const [wide, narrow] = rolloutGroups(rollouts, { from: 0, to: 1000 }, 100, () => 101);
+  assert.deepEqual([wide.label, narrow.label], ['rollout: web-*', 'rollout']);
 });

@@ -12,7 +12,15 @@ import { entryOf } from './history/entry.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
 import { keyLink, KeyThen, Lateness, openLink, openRow } from './history/list.js';
 import { Totals } from './history/totals.js';
-import { describe, limitText, longWait, repeatsText, triesText, waitText } from './history/words.js';
+import {
+  describe,
+  limitText,
+  longWait,
+  repeatsText,
+  triesText,
+  waitText,
+  wasReleasedByOther,
+} from './history/words.js';
 import { useHolds } from './holds/card.js';
 import { errorsIn } from './holds/unusual.js';
 import { answered } from './parts/data.js';
@@ -214,7 +222,8 @@ function subjectCell({ first, last, overlapped }, ofClient) {
     ${
       releaser &&
       html`<div class="releaser detail">
-        <span class="late">released by</span> <${Who} of=${releaser} brief=${releaser.client !== last.client} />
+        <span class=${wasReleasedByOther(last) ? 'late' : 'muted'}>released by</span>${' '}
+        <${Who} of=${releaser} brief=${releaser.client !== last.client} />
       </div>`
     }`;
 }

@@ -29,7 +29,7 @@ export function vitalColumns({ data, problem }, hasDisk = false) {
   });
   return [
     column('Version', (node) => node.version),
-    hasDisk && column('Disk latency', latency, 'The mean time of a write to the log in the last minute'),
+    hasDisk && column('Disk latency now', latency, 'The mean time of a write to the log in the last minute'),
     hasDisk && column('Free space', freeSpace, 'In the data directory'),
     column('Certificate expiry', expiry, 'Of the certificate or CA that must be renewed first'),
   ];

@@ -70,8 +70,9 @@ function Notes({ of: { gaps, merged, from, known_since: known } }) {
   return notes.filter(Boolean).map((note) => html`<p class="muted detail">${note}</p>`);
 }
 
-/** @param {{of: Api.Requests}} props */
-export function Charts({ of: report }) {
+/** @param {{of: Api.Requests, title?: string, only?: string[], children?: Content}} props only: the figures to show */
+export function Charts({ of: report, title = 'Over time', only, children }) {
+  const shown = figures.filter(({ name }) => !only || only.includes(name));
   const { from, to } = report;
   const timeAt = (/** @type {number} */ part) => from + part * (to - from);
   const widthOf = (/** @type {number} */ ms) => `${(100 * ms) / (to - from)}%`;
@@ -80,13 +81,14 @@ export function Charts({ of: report }) {
   );
   return html`<section class="card over-time">
     <header>
-      <h2>Over time</h2>
+      <h2>${title}</h2>
       <span class="muted">Drag to narrow the time range</span>
       <a class="more" href=${href('/history', fixedParams(from, to))}>History of this time</a>
     </header>
+    ${children}
     <${Scrub} label="Requests" timeAt=${timeAt} steps=${report.series.length} rollouts=${report.rollouts}>
       <div class="gaps">${gaps}</div>
-      ${figures.map((figure) => html`<${Strip} figure=${figure} of=${report} />`)}
+      ${shown.map((figure) => html`<${Strip} figure=${figure} of=${report} />`)}
     <//>
     <div class="times muted detail">${[0, 0.5, 1].map((part) => html`<span>${time(timeAt(part))}</span>`)}</div>
     <${Notes} of=${report} />

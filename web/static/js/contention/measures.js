@@ -62,14 +62,13 @@ export function failuresText({ failed_tries: tries, timeouts, rejected }) {
   return parts.filter(Boolean).join(', ');
 }
 
-const skipReasons = 'a cooldown, a pause, a run that was already done, or a standby that wasn’t needed';
-
 /** Describes the requests that neither failed nor got their lock, or returns ''. @param {Api.RequestFigures} f */
 export function othersText({ skipped, cancelled }) {
-  const parts = [
-    skipped > 0 && `${count(skipped)} skipped (${skipReasons})`,
-    cancelled > 0 && `${count(cancelled)} cancelled`,
-  ];
+  const either =
+    skipped === 1
+      ? 'skipped job start or standby that left the queue'
+      : 'skipped job starts or standbys that left the queue';
+  const parts = [skipped > 0 && `${count(skipped)} ${either}`, cancelled > 0 && `${count(cancelled)} cancelled`];
   return parts.filter(Boolean).join(' and ');
 }
 
@@ -78,7 +77,9 @@ function failsOften({ current }) {
   return current.timeouts + current.rejected >= Math.max(leastSamples, highShare * current.requests);
 }
 
-/** @type {(field: 'wait' | 'hold', part: 'p50_ms' | 'p99_ms' | 'max_ms') => Pick<Measure, 'of' | 'text' | 'samples'>} */
+/** @typedef {'p50_ms' | 'p99_ms' | 'max_ms'} Statistic */
+
+/** @type {(field: 'wait' | 'commit' | 'hold', part: Statistic) => Pick<Measure, 'of' | 'text' | 'samples'>} */
 const time = (field, part) => ({
   of: (f) => (f[field].count > 0 ? f[field][part] : undefined),
   text: span,
@@ -115,8 +116,8 @@ export const measures = [
   },
   {
     id: 'skipped',
-    name: 'Skipped',
-    help: `Ended without the lock because of ${skipReasons}`,
+    name: 'Skipped or left',
+    help: 'Job starts that were skipped, and standbys that left the queue. The key’s page tells them apart',
     ...share((f) => f.skipped),
     optional: true,
   },
@@ -140,11 +141,19 @@ export const measures = [
   {
     id: 'wait',
     name: 'Wait, p99',
-    help: '99 % of the requests waited less. A figure links to the key with the longest wait',
+    help: '99 % of the requests waited less, not counting the commit. A figure links to the key with the longest wait',
     ...time('wait', 'p99_ms'),
     least: 250,
     isHigh: ({ current }) => hasLongWaits(current),
     key: (f) => f.wait.key,
+  },
+  {
+    id: 'commit',
+    name: 'Commit, p99',
+    help: 'The time in which Ticketing stores a grant. Acquiring a lock takes the wait plus the commit',
+    ...time('commit', 'p99_ms'),
+    least: 50,
+    optional: true,
   },
   {
     id: 'hold',

@@ -14,7 +14,7 @@ const firstRows = 20;
 
 const longerHoldsNote = 'A hold includes the network’s round trip, so a slow network also makes it longer.';
 
-const briefMeasures = ['requests', 'failed', 'skipped', 'expired', 'wait', 'hold'];
+const briefMeasures = ['requests', 'failed', 'skipped', 'expired', 'wait', 'commit', 'hold'];
 
 /**
  * @param {import('./measures.js').Measure} measure @param {Counted} row @param {import('./measures.js').Verdict} verdict

@@ -1,7 +1,7 @@
 // The words and links of the Requests page.
 import { useState } from '../../vendor/hooks.mjs';
 import { html, ClientLink, Key, Name } from '../ui.js';
-import { count, moment } from '../format.js';
+import { count, moment, span } from '../format.js';
 import { currentPage, href } from '../state.js';
 
 export { percent, span } from '../format.js';
@@ -20,6 +20,14 @@ export const time = (ms) => moment(new Date(ms), new Date());
 /** @param {{from: number, to: number}} range */
 export const period = ({ from, to }) => `${time(from)} to ${time(to)}`;
 
+/** @param {Api.RequestFigures['commit']} commit */
+export function commitText({ p50_ms: typical, p99_ms: p99, max_ms: longest }) {
+  return `Committing a grant typically took ${span(typical)} (p99 ${span(p99)}, longest ${span(longest)}).`;
+}
+
+/** Whether a pattern is a single key. @param {string} pattern */
+export const isOneKey = (pattern) => !pattern.includes('*');
+
 /** Links within this page. It keeps "key", which lifts the team's filter. @param {Record<string, string>} query */
 export function linkTo(query) {
   return href('/requests', { ...query, key: currentPage().query.get('key') ?? '' });
@@ -30,11 +38,18 @@ export function special(text, help = 'These are combined, because they are too s
   return html`<i class="muted" title=${help}>${text}</i>`;
 }
 
-/** @param {{pattern: string, namespace: string, job?: boolean}} row @param {string} [program] stays selected */
+/**
+ * Links a key or a job to its own page, and a pattern to its requests, unless those are already shown.
+ * @param {{pattern: string, namespace: string, job?: boolean}} row @param {string} [program] stays selected
+ */
 export function patternLink({ pattern, namespace, job }, program = '') {
   if (!pattern) return special(namespace ? `Other keys in ${namespace}` : 'Other keys');
-  const link = job ? href('/job', { key: pattern }) : linkTo({ pattern, program });
-  return html`<a href=${link}><${Key} of=${pattern} link=${false} /></a>`;
+  const name = html`<${Key} of=${pattern} link=${false} />`;
+  if (job || isOneKey(pattern)) return html`<a href=${href(job ? '/job' : '/key', { key: pattern })}>${name}</a>`;
+
+  const { path, query } = currentPage();
+  const isShown = path === '/requests' && query.get('pattern') === pattern && (query.get('program') ?? '') === program;
+  return isShown ? name : html`<a href=${linkTo({ pattern, program })}>${name}</a>`;
 }
 
 /** @param {string} name */

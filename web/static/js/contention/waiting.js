@@ -2,13 +2,28 @@
 import { useState } from '../../vendor/hooks.mjs';
 import { html, Key, Name } from '../ui.js';
 import { keyText } from '../format.js';
+import { longWait } from '../history/words.js';
 import { table } from '../parts/table.js';
 import { hasLongWaits, waitingMatters } from './measures.js';
-import { clientLink, counted, linkTo, patternLink, percent, period, span, special, useFirst } from './text.js';
+import {
+  clientLink,
+  counted,
+  linkTo,
+  patternLink,
+  percent,
+  period,
+  programName,
+  span,
+  special,
+  useFirst,
+} from './text.js';
 
 /** How many causes the table shows at first, and how many waiting programs of each. */
 const firstRows = 6;
 const namedWaiters = 2;
+
+/** How many standbys are named below the table. */
+const namedStandbys = 3;
 
 const otherCauses = {
   cooldown: 'Cooldowns',
@@ -99,6 +114,19 @@ export function TopCause(props) {
   </p>`;
 }
 
+/** Describes the longest standbys, because a client behind a hung copy of its program also counts as one. @param {Props} props */
+function standbyLines({ of: profile, program, clients }) {
+  const names = new Set([program, ...clients.map((row) => row.client)]);
+  const named = profile.rows.filter((row) => row.standby && row.holder && row.waiter && row.wait_ms >= longWait);
+  const selected = named.filter((row) => !program || names.has(row.holder) || names.has(row.waiter));
+  return selected.slice(0, namedStandbys).map(
+    (row) => html`<p class="standby">
+      ${programName(row.waiter)} was on standby for ${span(row.wait_ms)}, while${' '}
+      ${programName(row.holder)} held ${patternLink(row)}.
+    </p>`,
+  );
+}
+
 /** @param {Props & {total?: Api.RequestFigures}} props */
 export function Waiting(props) {
   const profile = props.of;
@@ -106,7 +134,8 @@ export function Waiting(props) {
   const byPattern = concerning(profile.causes ?? [], props);
   const byProgram = profile.programs ? concerning(profile.programs, props) : byPattern;
   const [rows, more] = useFirst(isSplit ? byPattern : byProgram, firstRows);
-  if (rows.length === 0) return null;
+  const standbys = standbyLines(props);
+  if (rows.length + standbys.length === 0) return null;
 
   const list = table({
     label: 'Causes of waiting',
@@ -138,10 +167,12 @@ export function Waiting(props) {
       <h2>Who caused the waiting</h2><span class="muted">${countedPeriod(profile)}</span>
       ${byPattern.length > byProgram.length && toggle}
     </header>
-    ${list}${more}
+    ${rows.length > 0 && list}${more}
+    ${standbys.length > 0 && html`<footer>${standbys}</footer>`}
     <footer class="muted detail">
       ${isPartial && html`<b>One request waited ${span(longest)}, so these causes explain only part of the waiting. </b>`}
-      This includes unfinished waits. An undeclared standby counts until the holder has had its lock for five minutes.
+      Unfinished waits count, but standbys don’t.${' '}
+      An undeclared standby is recognized once the holder has had its lock for five minutes.
     </footer>
   </section>`;
 }

@@ -1,5 +1,5 @@
 // The names, colours and sentences of the entries of History. No side effects.
-import { count, duration, keyText, times, whoText } from '../format.js';
+import { count, duration, hostOf, keyText, programOf, times, whoText } from '../format.js';
 import { modeOf, resultOf } from '../outcome.js';
 
 /** @typedef {import('./entry.js').Entry} Entry */
@@ -91,6 +91,15 @@ const deeds = {
 /** Whether a holder reported something else than a success. @param {Api.PastEvent} event */
 function isFailure(event) {
   return ['released', 'watched'].includes(event.kind) && Boolean(event.outcome) && resultOf(event).tone === 'bad';
+}
+
+/**
+ * Whether another program or host released a lock. A script normally acquires and releases with two processes.
+ * @param {Api.PastEvent} event
+ */
+export function wasReleasedByOther({ client, address, released_by: by }) {
+  if (!by) return false;
+  return programOf(by.client) !== programOf(client) || hostOf(by.address) !== hostOf(address);
 }
 
 /** Returns the short name of an entry and its colour. @param {Entry} entry @returns {[string, Tone]} */
@@ -223,7 +232,8 @@ function describeRelease(event) {
     return [`${who} had an error, or had to give up its work, after ${held}`, ''];
   if (event.outage) return [`${who} had to give up its work after ${held}`, ''];
   if (isFailure(event)) return [`${who} ${ending(event)} after ${held}`, ''];
-  if (event.released_by) return [`${nameOf(event.released_by)} released the lock of ${who}`, ''];
+  if (event.released_by && wasReleasedByOther(event))
+    return [`${nameOf(event.released_by)} released the lock of ${who}`, ''];
   return [`${who} ${event.outcome ? 'succeeded' : 'released the lock'} after ${held}`, resultOf(event).means];
 }
 

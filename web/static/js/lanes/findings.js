@@ -1,7 +1,7 @@
 // The conclusion above a key's picture: what went wrong in its range, and the longest hold and wait. Each zooms in on its time.
 import { useMemo } from '../../vendor/hooks.mjs';
 import { html, Name } from '../ui.js';
-import { count, duration, moment } from '../format.js';
+import { count, duration, moment, programOf } from '../format.js';
 import { evidenceLink } from '../state.js';
 import { troublesOf } from './troubles.js';
 
@@ -25,7 +25,8 @@ const wasPrompt = ({ token, acquire }) => token !== '' && acquire.waited_ms < le
 
 /** @param {Finding} finding if it has an id, the link also opens that event */
 function tile({ title, tone = '', turns, span, id = '' }) {
-  const clients = [...new Set(turns.map(({ client, address }) => client || address))];
+  const processes = [...new Set(turns.map(({ client, address }) => client || address))];
+  const clients = processes.length === 1 ? processes : [...new Set(processes.map(programOf))];
   const times = new Set(span.map((time) => moment(new Date(time), new Date())));
   return html`<a class=${tone} href=${evidenceLink('/key', { key: turns[0].acquire.key, id }, ...span)}>
     <b>${title}</b>

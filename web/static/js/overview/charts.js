@@ -54,7 +54,9 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
 
   const failed = sum(series, 'failed');
   const others = total.skipped + total.cancelled;
-  const otherwise = total.cancelled > 0 ? 'skipped or cancelled' : 'skipped';
+  const commit = html`<a class="commit" href=${href('/cluster')}>
+    plus commit: ${span(total.commit.p99_ms)} p99
+  </a>`;
   const figures = [
     {
       name: 'Requests',
@@ -66,7 +68,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     {
       name: 'Failed',
       figure: percent(failed / Math.max(1, total.requests)),
-      note: others > 0 ? `(${count(failed)} failed, ${count(others)} ${otherwise})` : `(${count(failed)} failed)`,
+      note: others > 0 ? `(${count(failed)} failed, ${count(others)} skipped or left)` : `(${count(failed)} failed)`,
       text: perSecond,
       tone: 'warn',
       ...rateOf('failed'),
@@ -74,7 +76,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     {
       name: 'Wait time',
       figure: span(total.wait.p99_ms),
-      note: `p99, longest ${duration(total.wait.max_ms)}`,
+      note: html`p99, longest ${duration(total.wait.max_ms)}${total.commit.max_ms > 0 && commit}`,
       text: (/** @type {number} */ ms) => `${span(ms)} mean`,
       least: 10,
       ...chart((points) => Math.max(...points.map((point) => point.wait_ms))),

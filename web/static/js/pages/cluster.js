@@ -1,6 +1,7 @@
 import { html, Title, Badge } from '../ui.js';
 import { Appliance } from '../appliance.js';
 import { Appliances } from '../appliance-state.js';
+import { Commits } from '../commits.js';
 import { useAction } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
 import { Limits } from '../limits.js';
@@ -47,7 +48,11 @@ export function Cluster() {
     </${Title}>
     ${draining && drainingNote}
     <${Upgrade} onAct=${openDialog} />
-    <div class="stack cluster">${content}${!outage.value && html`<${Problems} only="server" />`}</div>
+    <div class="stack cluster">
+      ${content}
+      ${durable && !outage.value && html`<${Commits} clustered=${clustered} />`}
+      ${!outage.value && html`<${Problems} only="server" />`}
+    </div>
     ${appliance && html`<${Appliances} />`}
     ${hasRole('admin') && appliance && html`<${Appliance} id=${id} onAct=${openDialog} />`}
     ${answer.data && !outage.value && html`<${Limits} />`}
@@ -100,9 +105,9 @@ function Members({ of: d, nodes, onAct }) {
   const total = d.members.length;
   return html`<section class="card flush node-list blocks">
     <header>
-      <h2>${d.leader ? `${total - ill.length} of ${total} nodes healthy` : 'No leader'}</h2>
+      <h2>${d.leader ? `${total - ill.length} of ${total} nodes healthy now` : 'No leader'}</h2>
       <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>
-      <span class="muted">as seen by ${d.self}</span>
+      <span class="muted">As seen by ${d.self}. The time range doesn’t apply to this table.</span>
       <a class="more" href=${pastLink()}>Show past leaders and outages</a>
     </header>
     ${list}

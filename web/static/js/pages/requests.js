@@ -14,7 +14,7 @@ import { busiestKeys } from '../contention/busiest.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
 import { failedOf, othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
-import { counted, linkTo, patternLink, period, programName } from '../contention/text.js';
+import { commitText, counted, isOneKey, linkTo, patternLink, period, programName } from '../contention/text.js';
 import { TopCause, Waiting } from '../contention/waiting.js';
 
 /** @typedef {{pattern: string, program: string}} Selection */
@@ -66,14 +66,14 @@ function Unknown({ children }) {
 
 /** @param {Selection} props */
 function Path({ pattern, program }) {
-  const keys = html`<${Key} of=${pattern} link=${false} whole />`;
+  const keys = html`<${Key} of=${pattern} link=${isOneKey(pattern)} whole />`;
   const separator = html`<span class="muted" aria-hidden="true">›</span>`;
   const both = html`<a href=${linkTo({ program })}>${programName(program)}</a>${separator}
-    <a href=${linkTo({ pattern })}>${keys}</a>`;
+    ${isOneKey(pattern) ? keys : html`<a href=${linkTo({ pattern })}>${keys}</a>`}`;
   const { from, to } = pageRange();
-  const holds = pattern.includes('*')
-    ? href('/keys', { q: pattern, ...fixedParams(from, to) })
-    : href('/key', { key: pattern });
+  const holds = isOneKey(pattern)
+    ? href('/key', { key: pattern })
+    : href('/keys', { q: pattern, ...fixedParams(from, to) });
   const one = html`<b>${pattern ? keys : programName(program)}</b>`;
   return html`<nav class="selection" aria-label="Selection">
     <a href=${linkTo({})}>All requests</a>${separator}${pattern && program ? both : one}
@@ -106,7 +106,8 @@ function Outcomes({ of: report, errors }) {
     ${failed > 0 ? failures : grants}
     ${others && ` Others ended without the lock: ${others}.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
-    ${total.wait.max_ms > 0 && ` The longest finished wait took ${span(total.wait.max_ms)}, not counting standbys.`}
+    ${total.wait.max_ms > 0 && ` The longest finished wait took ${span(total.wait.max_ms)}, not counting standbys or the commit.`}
+    ${total.commit.max_ms > 0 && ` ${commitText(total.commit)}`}
     ${isWider && html` <span class="muted">Requests are counted from ${period(report)}.</span>`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
   </p>`;

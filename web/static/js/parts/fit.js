@@ -14,17 +14,22 @@ const rightToLeft = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}
 /** @type {CanvasRenderingContext2D | null} */
 let ruler = null;
 
-/** Returns the longest form of a text that fits. @param {HTMLElement} box @param {string} text @param {Shorten} shorten */
-function fitted(box, text, shorten) {
+/** Returns the width of a text in an element's font, in px. @param {HTMLElement} box @param {string} text */
+export function textWidth(box, text) {
   ruler ??= document.createElement('canvas').getContext('2d');
-  if (!ruler) return text;
+  if (!ruler) return 0;
   const { fontWeight, fontSize, fontFamily } = getComputedStyle(box);
   ruler.font = `${fontWeight} ${fontSize} ${fontFamily}`;
+  return ruler.measureText(text).width;
+}
+
+/** Returns the longest form of a text that fits. @param {HTMLElement} box @param {string} text @param {Shorten} shorten */
+function fitted(box, text, shorten) {
   const width = box.getBoundingClientRect().width;
   const estimate = Math.ceil((text.length * width) / box.scrollWidth);
   for (let length = estimate; length > minLength; length--) {
     const short = shorten(text, length);
-    if (ruler.measureText(short).width <= width) return short;
+    if (textWidth(box, short) <= width) return short;
   }
   return shorten(text, minLength);
 }

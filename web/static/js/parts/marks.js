@@ -4,6 +4,7 @@ import { html } from '../ui.js';
 import { keyText, moment } from '../format.js';
 import { currentPage, outage } from '../state.js';
 import { useApi } from './data.js';
+import { textWidth } from './fit.js';
 import { parseIncident, rangeParams } from './range.js';
 import { rolloutGroups } from './rollouts.js';
 
@@ -12,8 +13,9 @@ import { rolloutGroups } from './rollouts.js';
 /** How often rollouts are requested, in ms. */
 const rolloutInterval = 60000;
 
-/** The least width of a readable label, in px. */
+/** The least width of a readable label, and the space after its text, in px. */
 const labelWidth = 96;
+const labelGap = 6;
 
 /** A marker within this many px of the previous one is only a tick, because dense lines would hide the chart. */
 const lineDistance = 12;
@@ -58,7 +60,10 @@ function Rollouts({ rollouts, ...chart }) {
   }, []);
 
   const msPerPixel = (chart.to - chart.from) / Math.max(width, labelWidth);
-  const groups = rolloutGroups(rollouts, chart, labelWidth * msPerPixel).map(({ members, label, start, end }) => {
+  const lengthOf = (/** @type {string} */ label) =>
+    box.current ? (textWidth(box.current, label) + labelGap) * msPerPixel : Infinity;
+  const room = labelWidth * msPerPixel;
+  const groups = rolloutGroups(rollouts, chart, room, lengthOf).map(({ members, label, start, end }) => {
     const indent = across({ from: start, to: end }, start, members[0].at).width;
     const lines = members.map(({ at }, i) => {
       const isCrowded = i > 0 && at - members[i - 1].at < lineDistance * msPerPixel;
