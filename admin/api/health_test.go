@@ -83,6 +83,14 @@ func TestHealth(t *testing.T) {
 	}
 }
 
+func TestAClusterThatWaitsForAFounderNamesTheWayOut(t *testing.T) {
+	s := Stats{Node: nodeForm{Clustered: true, Why: replica.ReasonAbsentFounder + "c: timeout"}}
+	got := healthOf(&s, []Member{{Health: Healthy}, {Health: Healthy}, {Health: Unreachable}}, 0).Problems[0]
+	if !strings.Contains(got.Hint, "empty replacement") {
+		t.Errorf("got the hint %q", got.Hint)
+	}
+}
+
 func TestASlowElectionIsNotPromisedWithinSeconds(t *testing.T) {
 	s := Stats{Node: nodeForm{Clustered: true, Why: replica.ReasonSlowElection + "b"}}
 	got := healthOf(&s, []Member{{Health: Healthy}, {Health: Healthy}, {Health: Unreachable}}, 0).Problems[0]

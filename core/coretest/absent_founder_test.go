@@ -1,12 +1,14 @@
 package coretest
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 // foundWithoutThird starts stopped, empty nodes, one of which fails before the first election. It gives the others
@@ -46,6 +48,24 @@ func (s scene) foundWithoutIdentity() {
 		s.t.Fatalf("got the feature level %d without the third founder", level)
 	}
 	s.startThird()
+}
+
+// third returns the founder that is down.
+func (s scene) third() *Node { return slices.DeleteFunc(s.existing(), (*Node).Runs)[0] }
+
+// wantWaitFor expects a leader that names the absent founder. Waiting leaders give way, so there isn't always one.
+func (s scene) wantWaitFor(absent *Node) {
+	s.t.Helper()
+	explains := func(n *Node) bool {
+		r := n.Replica()
+		return r != nil && strings.HasPrefix(r.Status().Reason, replica.ReasonAbsentFounder+absent.Name)
+	}
+	s.must(await(healTimeout, func() error {
+		if !slices.ContainsFunc(s.existing(), explains) {
+			return errors.New("no node says what the cluster is waiting for")
+		}
+		return nil
+	}))
 }
 
 func (s scene) startThird() {
@@ -91,17 +111,54 @@ func TestTokensKeepRisingIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 			s.loseMounts()
 			s.foundWithoutThird(waives)
 			s.wantNoService()
-			explains := func(n *Node) bool {
-				return n.Replica() != nil && strings.Contains(n.Replica().Status().Reason, "needs all members")
-			}
-			if !slices.ContainsFunc(s.existing(), explains) {
-				s.t.Error("no node says what the cluster is waiting for")
-			}
+			s.wantWaitFor(s.third())
 			s.startThird()
 			token = s.grantAbove(token)
 			if reportsLoss := !s.nextLeaderStatus().LostAt.IsZero(); reportsLoss == waives {
 				s.t.Errorf("waived: %v, but loss reported: %v", waives, reportsLoss)
 			}
+		}
+	})
+}
+
+func TestLostFounderIsReplacedByEmptyingAllNodes(t *testing.T) {
+	inScene(t, func(s scene) {
+		s.restore(s.backup())
+		token, backup := s.grant(), s.backup()
+		s.loseMounts()
+		s.foundWithoutThird(false)
+
+		lost := s.third()
+		lost.Disk.clear()
+		lost.marker.Store(nil)
+		s.exited = nil // the others know the replacement as a voter
+		s.wantWaitFor(lost)
+		lost.restart()
+		s.wantNoService()
+
+		s.startWithoutMounts()
+		if st := s.nextLeaderStatus(); st.Level != lock.Level || st.LostAt.IsZero() {
+			s.t.Errorf("got the feature level %d, and a loss at %v", st.Level, st.LostAt)
+		}
+		token = s.grantAbove(token)
+		s.restore(backup)
+		s.grantAbove(token)
+	})
+}
+
+func TestClusterStartsAfterALossWithoutAFounderThatHasAnswered(t *testing.T) {
+	inScene(t, func(s scene) {
+		s.loseMounts()
+		nodes := s.existing()
+		restartAll(nodes)
+		late := slices.Clone(nodes)
+		for waited := time.Duration(0); len(late) > 1 && waited < healTimeout; waited += time.Millisecond {
+			s.Run(time.Millisecond)
+			late = slices.DeleteFunc(late, func(n *Node) bool { return n.Disk.voters() != nil })
+		}
+		nodes[0].stop()
+		if level := s.nextLeaderStatus().Level; level != lock.Level {
+			s.t.Errorf("got the feature level %d", level)
 		}
 	})
 }

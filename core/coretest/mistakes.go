@@ -237,15 +237,13 @@ func (o *operator) settleLoss(backup []byte) error {
 		return err
 	}
 
-	// If a founder was down during the first election, the cluster has no identity yet, and its status asks for this.
-	err := o.command("finalize", func(ctx context.Context, r *replica.Replica) error { return r.Finalize(ctx) })
 	restoresLate := !restoresEarly && o.random.IntN(4) > 0
-	if err != nil || !restoresLate {
-		return err
+	if !restoresLate {
+		return nil
 	}
 	time.Sleep(upTo(o.random, 3*time.Second))
 	o.c.Network.events.count("restores over a cluster with lost records")
-	err = o.restoreOnLeader(backup)
+	err := o.restoreOnLeader(backup)
 	restoresAgain := o.random.IntN(2) == 0
 	if err != nil || !restoresAgain {
 		return err

@@ -126,6 +126,7 @@ func (ri *raftInstance) lead() {
 		switch {
 		case !leads:
 			serving = 0
+			ri.absentFounder.Store(nil) // the next leader may start the cluster
 			leader := ri.otherLeader()
 			if leader.Client != known && leader.Client != "" {
 				ri.r.log.Info("following leader", "leader", leader.ID, "address", leader.Client)
@@ -243,7 +244,10 @@ func (ri *raftInstance) barrier() error {
 func (ri *raftInstance) beginEpoch() (uint64, error) {
 	level, err := ri.initialLevel()
 	if err != nil {
-		ri.absentFounder.Store(&err)
+		previous := ri.absentFounder.Swap(&err)
+		if previous == nil {
+			ri.r.log.Warn("cluster not started yet: waiting for its members", "reason", err)
+		}
 		return 0, err
 	}
 	ri.absentFounder.Store(nil)

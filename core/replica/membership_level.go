@@ -104,7 +104,7 @@ func (ri *raftInstance) initialLevel() ([]lock.Command, error) {
 		p, _ := ri.r.lastSeen(a.member.ID) // the first start has asked, too
 		isUnknown := a.err != nil && p.status.Introduction.Directory == 0
 		if followsLoss && isUnknown {
-			return nil, fmt.Errorf("after a loss of data, it needs all members: %s: %w", a.member.ID, a.err)
+			return nil, fmt.Errorf("%s: %w", a.member.ID, a.err)
 		}
 		members = append(members, answer{member: a.member, status: p.status})
 		level = min(level, p.status.Supports)

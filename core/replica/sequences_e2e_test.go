@@ -53,7 +53,7 @@ func TestVolumeIsOutdatedAfterACopyFromBeforeARecoveryHasServed(t *testing.T) {
 	play(t, turn{step: recoverStep, ids: "abc"}, turn{step: "stand in a copy", ids: "a"}, turn{step: "remount", ids: "a"})
 }
 
-// Without node b at its first election, the new cluster stays at the lowest feature level.
+// A reset is deliberate and doesn't count as a loss, so the new cluster starts without node b, and without an identity.
 func TestRollbackIsNoticedInAClusterThatWasFoundedWithoutOneNode(t *testing.T) {
 	play(t, turn{"reset", "abc", plannedRun{isBrief: true}}, turn{"restart", "abc", plannedRun{isClean: true}},
 		turn{step: "roll back the data", ids: "abc"})

@@ -32,6 +32,9 @@ const ReasonNoLeader = "no leader"
 // ReasonSlowElection replaces ReasonNoLeader while voters are storing their votes on slow disks. Their IDs follow it.
 const ReasonSlowElection = ReasonNoLeader + "; the election is waiting for a slow disk on "
 
+// ReasonAbsentFounder begins the Status.Reason of a first leader that is waiting for a member. That member's ID follows it.
+const ReasonAbsentFounder = "cluster not started yet: after a loss of data, it needs all members: "
+
 // reasonStarting is the Status.Reason with Status.Starting.
 const reasonStarting = "the node is opening its data directory"
 
@@ -231,7 +234,7 @@ func (ri *raftInstance) describe(st *Status) {
 	absentFounder := ri.absentFounder.Load()
 	switch {
 	case st.Role == Leader && absentFounder != nil:
-		st.Reason = "cluster not started yet: " + (*absentFounder).Error()
+		st.Reason = ReasonAbsentFounder + (*absentFounder).Error()
 	case st.Role == Leader:
 		if st.Ready = ri.r.serving.Load(); !st.Ready {
 			st.Reason = "elected leader, but not serving yet"

@@ -103,6 +103,8 @@ func (s *Server) notReady(healthy, voters int) (message, hint string) {
 		return s.Why, hintsMember[replica.OutOfService]
 	case !s.State.Clustered:
 		return s.Why, "If the server is starting, wait. Otherwise fix the reason: the server then continues by itself."
+	case strings.HasPrefix(s.Why, replica.ReasonAbsentFounder):
+		return s.Why, absentFounderHint
 	case s.State.Leader.ID != "":
 		return s.Why, "Wait. If this lasts longer than a minute, read the log of this node."
 	case healthy >= quorum && strings.HasPrefix(s.Why, replica.ReasonSlowElection):
@@ -119,7 +121,7 @@ func (s *Server) notReadyTopic() string {
 	switch {
 	case s.Draining:
 		return explain.Restart
-	case s.State.Role == replica.Waiting:
+	case s.State.Role == replica.Waiting, strings.HasPrefix(s.Why, replica.ReasonAbsentFounder):
 		return explain.FirstStart
 	case s.State.Role == replica.Stopped || !s.State.Clustered:
 		return explain.OutOfService
@@ -146,6 +148,9 @@ const waitingHint = "A new or recovered cluster starts when all its members run 
 	"If nodes were added, removed or moved since this one was installed, run ticketing apply to give it the current members. " +
 	"Without a bundle, make sure that the former members are stopped for good, then correct cluster.members and restart the node. " +
 	"To add this node to a running cluster: ticketing members add"
+
+const absentFounderHint = "Check the mounts of all nodes, and start the missing one. If it is lost for good, stop the others, " +
+	"discard their data as the manual describes, and start them together with an empty replacement that has the same ID and address."
 
 const startingHint = "Wait. It continues by itself when it has read its log."
 
