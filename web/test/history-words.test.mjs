@@ -61,3 +61,11 @@ test('an action in a timeline names its admin', () => {
     '“stuck”',
   ]);
 });
+
+test('a queue is a pile-up only if a wait was long or timed out', () => {
+  const heading = (timeouts, longest) =>
+    headingOf(wait({ kind: 'pile_up', cause: { kind: 'queue' }, pile_up: { timeouts, longest_wait_ms: longest } }));
+  assert.deepEqual(heading(0, 3000), ['Queue', '']);
+  assert.deepEqual(heading(1, 3000), ['Pile-up', 'warn']);
+  assert.deepEqual(heading(0, 10000), ['Pile-up', 'warn']);
+});

@@ -10,7 +10,7 @@ import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
 import { entryOf } from './history/entry.js';
 import { Gap, Gaps, ListEnd, Omitted } from './history/gaps.js';
-import { keyLink, KeyThen, Lateness, openLink, openRow } from './history/list.js';
+import { Heading, keyLink, KeyThen, Lateness, openLink, openRow, WaitsStart } from './history/list.js';
 import { Totals } from './history/totals.js';
 import {
   describe,
@@ -188,7 +188,8 @@ function Rows({ of: rows, ofClient }) {
 /** A long wait is what people ask about. Without one, the end says more. @param {Row} row */
 function timeCell({ first, last, at }) {
   const event = first.waited_ms >= longWait && !last.late ? first : last;
-  return html`<a href=${linkTo(event)} data-entry=${event.id} onClick=${() => rememberClicked(event)}><${Time} at=${at} /></a>`;
+  return html`<${WaitsStart} of=${event} />
+    <a href=${linkTo(event)} data-entry=${event.id} onClick=${() => rememberClicked(event)}><${Time} at=${at} /></a>`;
 }
 
 /** Describes an admin's action in the same words as History. @param {Api.PastEvent} event */
@@ -217,7 +218,7 @@ function subjectCell({ first, last, overlapped }, ofClient) {
     ${last.last_heard && html`<div class="muted detail">${keyText(last.last_heard)}</div>`}
     <${Lateness} of=${last.late} />
     ${lateHolder && html`<div class="detail overlapped">may have overlapped with ${lateHolder}</div>`}
-    ${first.pile_up_id && html`<div class="piled detail">waited ${piledFor}in a pile-up</div>`}
+    ${first.pile_up_id && html`<div class="piled detail">waited ${piledFor}in a queue</div>`}
     ${note && html`<div class="muted detail"><${Name} of=${note} /></div>`}
     ${
       releaser &&
@@ -237,7 +238,7 @@ function heldCell({ last, held }) {
 
 /** @param {Row} row */
 function resultCell({ first, last, held }) {
-  if (first.pile_up) return html`<a class="badge warn" href=${linkTo(first)}>pile-up</a>`;
+  if (first.pile_up) return html`<a href=${linkTo(first)}><${Heading} of=${entryOf(first)} /></a>`;
   if (first.tries) return html`<span class="kind warn tried">${triesText(first.tries.count)}</span>`;
   const result = held ? html`<${Badge} kind="accent">holds it</${Badge}>` : html`<${Result} of=${last} />`;
   return html`${result}

@@ -63,12 +63,17 @@ export function Heading({ of: entry }) {
   return html`<span class="badge ${tone}">${name}</span>`;
 }
 
+/** When a group of waits began. Its entry's time is its end, which can be after the range. @param {{of: Api.PastEvent}} props */
+export function WaitsStart({ of: { pile_up: waits } }) {
+  return waits && html`<div class="muted"><${Time} at=${waits.from_ms} /> to</div>`;
+}
+
 /** The time of an entry, which opens it. @param {Entry} entry */
 function timeCell(entry) {
   const { id } = entry.event;
   const time = html`<${Time} at=${entry.at_ms} fine=${Boolean(entry.seq)} />`;
   const link = id ? openLink(id) : spansLink(entry);
-  return link ? html`<a href=${link} data-entry=${id}>${time}</a>` : time;
+  return link ? html`<${WaitsStart} of=${entry.event} /><a href=${link} data-entry=${id}>${time}</a>` : time;
 }
 
 /** @param {Entry} entry */

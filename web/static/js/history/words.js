@@ -8,6 +8,9 @@ import { modeOf, resultOf } from '../outcome.js';
 /** From this length on, a wait is unusual, in ms. */
 export const longWait = 1000;
 
+/** From this length on, the server lists a wait as a problem, in ms. */
+const longQueueWait = 10000;
+
 /** The server can't tell a crash from a hang or a lost connection, so it names no cause. */
 const silentExpiry = 'Its lease expired, and no later request for this lock is recorded.';
 
@@ -107,12 +110,18 @@ export function headingOf({ event }) {
   if (event.late?.overlap && event.kind !== 'not_current') return ['Possible overlap', 'bad'];
   if (event.late && event.kind === 'not_current') return [`Late ${event.text}`, 'warn'];
   if (event.standby) return ['Standby', ''];
+  if (isPlainQueue(event)) return ['Queue', ''];
   if (event.kind === 'watched' && event.outcome === 'lost') return ['Run lost', 'bad'];
   if (isFailure(event)) return ['Run failed', 'bad'];
   if (event.kind === 'released' && event.gave_up) return ['Lock lost', 'bad'];
   if (event.kind === 'granted') return event.waited_ms >= longWait ? ['Long wait', 'warn'] : ['Granted', ''];
   const { name, tone } = resultOf(event);
   return headings[event.kind] ?? [name[0].toUpperCase() + name.slice(1), /** @type {Tone} */ (tone)];
+}
+
+/** Whether a group of waits is just clients taking turns, and all got the lock soon. @param {Api.PastEvent} event */
+function isPlainQueue({ pile_up: waits, cause }) {
+  return cause?.kind === 'queue' && waits?.timeouts === 0 && waits.longest_wait_ms < longQueueWait;
 }
 
 /** Returns a client's name, or its address. @param {{client: string, address: string}} who */
