@@ -137,11 +137,13 @@ func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosi
 		Requests:    a.requestsWithJobs(requests.Query{From: from, To: to, Within: within, Trim: true}),
 		Jobs:        map[string]*jobs.Status{},
 		IncidentsOf: a.incidentsOf,
-		HoldersOf:   a.holdingsOf,
 		TurnedAway:  a.turnedAway,
 		SkipsOf:     store.Skips,
 		TimelineOf:  store.Timeline,
 		EarlierRuns: func(j *lock.Job) []lock.Run { return runs.Earlier(a.Runs, j) },
+	}
+	if a.checkServing() == nil {
+		p.HoldersOf = a.holdingsOf
 	}
 	if p.From > p.To { // nothing is known about the range
 		p.From = min(from.UnixMilli(), p.To)

@@ -103,6 +103,8 @@ type Activity struct {
 
 	Gaps  []Gap  // as in a Timeline
 	Tries uint64 // the known failed tries of the query's keys; 0 if it has topics or a text
+
+	Standbys map[string][]*Event // only from Unusual: the ended waits of standbys by key, at any time; don't change them
 }
 
 // Activity returns what happened in a time range. It filters and sorts without the store's lock, because stored events

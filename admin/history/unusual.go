@@ -12,6 +12,12 @@ func (s *Store) Unusual(q ActivityQuery) Activity {
 	q.View = View{}
 	a, r, log, _ := s.activityOf(&q)
 	log = slices.DeleteFunc(log, func(e *Event) bool { return !slices.Contains(q.Topics, e.Topic()) || !q.hasKey(e.Key) })
+	a.Standbys = map[string][]*Event{}
+	for _, e := range log {
+		if e.stoodBy() {
+			a.Standbys[e.Key] = append(a.Standbys[e.Key], e)
+		}
+	}
 	log = withStates(log, time.Now().UnixMicro())
 	log = slices.DeleteFunc(log, func(e *Event) bool { return !e.overlaps(q.From, q.To) })
 	slices.Reverse(log) // most of them were in the order of their times

@@ -56,6 +56,8 @@ type Fact struct {
 
 	// Aftermath is the end of Summary that compares a failed run with the job's other starts. It begins with a space.
 	Aftermath string `json:"-"`
+	// Was and Is are the old and the new value of a changed setting.
+	Was, Is string `json:"-"`
 }
 
 // Link leads to the page that explains a fact.

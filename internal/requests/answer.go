@@ -123,6 +123,7 @@ type Change struct {
 	Rollout      int64 `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
 
 	Single        bool   `json:"-"` // Text is about one long hold or wait
+	Mild          bool   `json:"-"` // commits were slower, but not enough to explain failures
 	OnlyTries     bool   `json:"-"` // all failures were failed tries
 	OnlyRejected  bool   `json:"-"` // all failures were rejections
 	OthersAsUsual bool   `json:"-"` // the program had other clients than Client, and their durations didn't change

@@ -31,6 +31,7 @@ type finding struct {
 	row       labels  // a program's total has no pattern, and the server has no labels
 	values    []ratio // of all steps around the range
 	sustained bool
+	isMild    bool // found by mildCommits
 	isReturn  bool
 	recurs    bool
 	explanation
@@ -99,7 +100,7 @@ func (f *finding) change() Change {
 	c := Change{
 		Span: f.Span, Kind: rules[f.figure].kind, Program: f.row[programLabel], Text: f.text() + f.remark(),
 		Harmful: f.isHarmful(), Fell: f.fell(), Sustained: f.sustained, WholeProgram: f.isTotal(),
-		Single: f.outlier() != nil, OnlyTries: f.hasOnlyTries(),
+		Single: f.outlier() != nil, OnlyTries: f.hasOnlyTries(), Mild: f.isMild,
 		OnlyRejected: f.figure == failedFigure && f.total.Rejected == f.total.Failed(),
 	}
 	c.Namespace, c.Pattern = f.place()
@@ -122,7 +123,7 @@ func (f *finding) isHarmful() bool {
 	switch {
 	case f.isFailure():
 		return true
-	case f.figure == rateFigure, f.isReturn, f.duringGap, f.duringSlowCommits:
+	case f.figure == rateFigure, f.isMild, f.isReturn, f.duringGap, f.duringSlowCommits:
 		return false
 	case f.fell():
 		return f.holdsVanished()

@@ -95,10 +95,19 @@ func (f *finding) noteDisruptions(gaps []Span, all []*finding, step int64) {
 		return 2*common >= f.To-f.From
 	}
 	isSlowServer := func(other *finding) bool {
-		return other.figure == commitFigure && other.overlaps(f.Span) && explains(other.Span)
+		return other.figure == commitFigure && other.overlaps(f.Span) && explains(other.Span) && other.isSlowEnoughFor(f)
 	}
 	f.duringGap = slices.ContainsFunc(gaps, explains)
 	f.duringSlowCommits = f.figure != commitFigure && slices.ContainsFunc(all, isSlowServer)
+}
+
+// commitsPerHold is how many commits a hold or a wait can plausibly include, as when a program acquires several locks in a row.
+const commitsPerHold = 16
+
+// isSlowEnoughFor reports whether a finding's commits can account for another finding. Mild ones explain only slightly longer durations.
+func (f *finding) isSlowEnoughFor(effect *finding) bool {
+	tookLonger := rules[effect.figure].isDuration() && !effect.fell()
+	return !f.isMild || tookLonger && effect.value()-effect.usual <= commitsPerHold*(f.value()-f.usual)
 }
 
 // place returns a pattern that matches the finding's keys, and their namespace if they share one.

@@ -159,7 +159,7 @@ func (w *watch) findings() []*finding {
 		firstUsed := slices.IndexFunc(w.server, func(c cell) bool { return c != cell{} })
 		clear(counted[:max(0, firstUsed)])
 	}
-	found := w.search(labels{}, commitFigure, w.server.ratios(commitFigure, counted, w.step))
+	found := w.searchCommits(w.server.ratios(commitFigure, counted, w.step))
 	for l, row := range w.rows {
 		for _, f := range []figure{expiredFigure, holdFigure, waitFigure, cancelledFigure, rateFigure} {
 			found = append(found, w.search(l, f, row.ratios(f, counted, w.step))...)
@@ -182,6 +182,27 @@ func (w *watch) search(row labels, f figure, values []ratio) (found []*finding) 
 		}
 	}
 	return found
+}
+
+// searchCommits returns the times with slow commits. A mild slowdown counts if it lasted for lastingTime, not counting the severe ones.
+func (w *watch) searchCommits(values []ratio) []*finding {
+	found := w.search(labels{}, commitFigure, values)
+	for _, e := range mildCommits.find(values, 0) {
+		var unlisted int64
+		for i := e.first; i < e.end; i++ {
+			if mildCommits.direction(values[i], e.usual) > 0 && !anyHasStep(found, i) {
+				unlisted += w.step
+			}
+		}
+		if span := w.spanOf(&e); unlisted >= lastingTime && span.overlaps(w.Span) {
+			found = append(found, &finding{episode: e, Span: span, figure: commitFigure, values: values, isMild: true})
+		}
+	}
+	return found
+}
+
+func anyHasStep(found []*finding, step int) bool {
+	return slices.ContainsFunc(found, func(f *finding) bool { return f.first <= step && step < f.end })
 }
 
 // addStrayFailures extends each episode over the failures at most reach steps apart from it, if there is usually less than one a minute.
@@ -223,7 +244,7 @@ func (w *watch) searchTimeouts(row labels, values []ratio, rises []*finding) (fo
 		listed := 0.0
 		for i := e.first; i < e.end; i++ {
 			e.ratio = e.plus(values[i])
-			if slices.ContainsFunc(rises, func(f *finding) bool { return f.first <= i && i < f.end }) {
+			if anyHasStep(rises, i) {
 				listed += values[i].sum
 			}
 		}

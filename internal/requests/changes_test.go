@@ -485,3 +485,34 @@ func TestALongDurationReadsAsInOtherRows(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestMildlySlowCommitsAreListedIfTheyLast(t *testing.T) {
+	for name, c := range map[string]struct {
+		commit, hold, lasting time.Duration
+		want                  []string // a harmful change begins with "!"
+	}{
+		"a hiccup":               {40 * ms, 40 * ms, 20 * time.Second, nil},
+		"a busy machine":         {9 * ms, 40 * ms, time.Minute, nil},
+		"starved followers":      {40 * ms, 40 * ms, time.Minute, []string{"commit"}},
+		"nested locks":           {40 * ms, 400 * ms, time.Minute, []string{"commit", "hold"}},
+		"an unrelated long hold": {40 * ms, 3000 * ms, time.Minute, []string{"commit", "!hold"}},
+		"a severe slowdown":      {400 * ms, 40 * ms, time.Minute, []string{"!commit"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLeader(t)
+			during(5*time.Minute, func() { l.lock(podA, "k", 40*ms) })
+			l.commit = c.commit
+			during(c.lasting, func() { l.lock(podA, "k", c.hold) })
+			var got []string
+			for _, change := range l.recent() {
+				if change.Harmful {
+					change.Kind = "!" + change.Kind
+				}
+				got = append(got, change.Kind)
+			}
+			if !slices.Equal(got, c.want) {
+				t.Errorf("%s: got %q, want %q", name, got, c.want)
+			}
+		})
+	}
+}

@@ -27,6 +27,9 @@ var rules = [figureCount]rule{
 	waitFigure:      {kind: "wait", factor: 3, least: 5e6, margin: 20e3, warmUp: 3, slight: 250e3},
 }
 
+// mildCommits finds smaller slowdowns than the rule for commitFigure. A busy machine causes those too, so they are never harmful.
+var mildCommits = rule{factor: 3, least: 0.5e6, margin: 10e3, warmUp: 3}
+
 func (r *rule) isDuration() bool { return r.margin > 0 }
 
 const (

@@ -38,7 +38,7 @@ type Past struct {
 
 	Holds      []*history.Hold                    // since HoldsLead before From, the earliest end first
 	HoldsSince int64                              // Unix time in ms before which Holds is cut off, or 0
-	HoldersOf  func(key string) []history.Holding // the current ones; may be nil
+	HoldersOf  func(key string) []history.Holding // the current ones; nil if this node doesn't know them
 	TurnedAway func(key string, from, to int64) int
 
 	Requests *requests.Report

@@ -65,10 +65,12 @@ func withLatest(asked, latest *recent.Report) []recent.Fact {
 
 func rankOf(f *recent.Fact) int {
 	switch {
-	case f.Neutral && f.Kind == "requests": // what somebody did explains more than a figure that moved
-		return 4
-	case f.Neutral:
+	case f.Title == titleSlowerCommits, f.Title == titleNoHolder: // the neutral facts that most likely did harm
 		return 3
+	case f.Neutral && f.Kind == "requests": // what somebody did explains more than a figure that moved
+		return 5
+	case f.Neutral:
+		return 4
 	case f.Current:
 		return 0
 	case f.Severe:

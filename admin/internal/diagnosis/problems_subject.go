@@ -22,10 +22,12 @@ type Subject struct {
 	Program string // or a client
 }
 
-// Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program.
+// Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program, and slow commits
+// also every key.
 func (s Subject) Selects(p *Problem) bool {
 	isOfNodes := p.Kind == "outage" || p.Kind == "node" || p.Kind == "nodes"
-	if s.Program != "" && isOfNodes {
+	isOfCommits := p.Title == recent.SlowCommits || p.Title == titleSlowerCommits
+	if s.Program != "" && isOfNodes || s.Area != AreaJobs && isOfCommits {
 		return true
 	}
 	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)

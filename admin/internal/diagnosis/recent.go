@@ -49,8 +49,10 @@ func ReviewOf(p *Past) recent.Report {
 	v.addActions()
 	v.addHolds()
 	v.addChanges()
+	v.addVacancies()
 	v.addLongHolds()
 	v.relateUsage()
+	v.joinRejections()
 	slices.SortFunc(v.Facts, func(x, y recent.Fact) int {
 		return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Headline, y.Headline))
 	})

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -38,7 +39,7 @@ func (v *review) errorFacts(all []*hold) []recent.Fact {
 	}
 	isFrequent := frequentErrors(all)
 	frequent := filtered(failed, func(h *hold) bool { return isFrequent[h] })
-	title := "Some errors"
+	title, inRange := "Some errors", len(failed)
 	if len(frequent) > 0 {
 		title, failed = "Holds ended in errors", alongside(failed, frequent)
 	}
@@ -51,6 +52,9 @@ func (v *review) errorFacts(all []*hold) []recent.Fact {
 	}
 	f.Summary = fmt.Sprintf("The work under the lock failed in %d of %s.", len(failed), recent.Count(len(during), "hold"))
 	f.Summary += whatErrorsShare(failed, during)
+	if others := inRange - len(failed); others > 0 {
+		f.Summary += fmt.Sprintf(" %d more failed at other times in this range.", others)
+	}
 	f.Detail = whoAcquired(failed) + " The last one was released after " + spokenMillis(last.Length())
 	if last.ExitCode != 0 {
 		f.Detail += fmt.Sprintf(", with exit code %d", last.ExitCode)
@@ -78,7 +82,8 @@ func usualErrorShare(all []*hold) float64 {
 // frequentErrors returns the holds that begin or end a burst of errors.
 func frequentErrors(all []*hold) map[*hold]bool {
 	many, window := manyErrors, errorWindow
-	if usual := usualErrorShare(all); usual >= routineShare {
+	usual := usualErrorShare(all)
+	if usual >= routineShare {
 		window = min(routineWindow, len(all))
 		many = max(manyErrors, int(float64(window)*min(1, usual+routineMargin)))
 	}
@@ -98,7 +103,22 @@ func frequentErrors(all []*hold) map[*hold]bool {
 			}
 		}
 	}
+	if usual < routineShare {
+		extendBursts(isFrequent, slices.All(all))
+		extendBursts(isFrequent, slices.Backward(all))
+	}
 	return isFrequent
+}
+
+// extendBursts adds each error that follows a burst within errorWindow holds. An incident's first and last errors can be sparse.
+func extendBursts(isFrequent map[*hold]bool, holds iter.Seq2[int, *hold]) {
+	reach := 0
+	for _, h := range holds {
+		reach--
+		if h.failed() && (reach > 0 || isFrequent[h]) {
+			isFrequent[h], reach = true, errorWindow
+		}
+	}
 }
 
 // whatErrorsShare returns sentences about the key and the client that stand out, each with a space before it.

@@ -90,6 +90,9 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 	if slices.ContainsFunc(list, func(e *history.Event) bool { return !endedAlike(e, worst) }) {
 		f.Summary = "One of them: " + f.Summary
 	}
+	if timeouts := v.timeoutsBehind(list); len(timeouts) > 0 {
+		f.Summary += " " + timeoutsStory(timeouts) + " behind the holder."
+	}
 	f.Severe = kind == overlapped
 	f.AtLeast = v.past.Lost.More > 0 || v.past.Lost.OmittedFailures > 0
 	f.Headline = strings.Replace(kind.headline, "LOCKS", recent.Count(len(list), "lock"), 1) + ": " + keysOf(&f)
@@ -103,11 +106,22 @@ func (v *review) addLoss(kind lossKind, place string, list []*history.Event) {
 		f.Detail += "\nCheck the data that both clients wrote, unless your database checks fencing tokens."
 	}
 
-	hold := timeOf(worst)
-	hold.From -= worst.Held
-	hold.To += max(0, latenessOf(worst))
-	f.Links = append(f.Links, hold.Evidence(showHolders, "key", "key", worst.Key))
+	var shown recent.Fact
+	for _, e := range list {
+		if e == worst || e.Key == worst.Key && kind != overlapped { // a wide range would hide an overlap
+			shown.Cover(e.At/1000-e.Held, e.At/1000+max(0, latenessOf(e)))
+		}
+	}
+	f.Links = append(f.Links, recent.Occurrence{From: shown.From, To: shown.To}.Evidence(showHolders, "key", "key", worst.Key))
 	v.addEvents(f, worst)
+}
+
+// timeoutsBehind returns the timeouts whose recorded cause is one of some lost locks.
+func (v *review) timeoutsBehind(losses []*history.Event) []*history.Event {
+	byToken := groupBy(losses, func(e *history.Event) uint64 { return e.Token })
+	return filtered(v.waits, func(e *history.Event) bool {
+		return e.Kind == events.Timeout && e.Cause != nil && e.Cause.Kind == events.CauseHolder && byToken[e.Cause.Token] != nil
+	})
 }
 
 // endedAlike reports whether the holders of two lost locks behaved in the same way, so that one story stands for both.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
@@ -66,6 +67,11 @@ func waitStory(e *history.Event) string {
 	return fmt.Sprintf("%s waited %s for %s%s.", clientOf(e), spokenMillis(e.Waited), e.Key, causeOf(e))
 }
 
+// timeoutsStory begins a sentence about some timeouts. The history joins retries, so there can have been more.
+func timeoutsStory(list []*history.Event) string {
+	return fmt.Sprintf("At least %s from %s timed out", recent.Count(len(list), "request"), clientsOf(list))
+}
+
 // waitEvidence links to a wait's key, for as long as an incident had waits for that key.
 func waitEvidence(e *history.Event, incident []*history.Event) recent.Link {
 	return spanOfKey(incident, e.Key).Evidence(showHolders, "key", "key", e.Key)
@@ -115,6 +121,9 @@ func (v *review) addRejections() {
 		f.Headline = "Acquires were rejected because " + reason
 		f.Detail = fmt.Sprintf("They were for %s, and came from %s.", keysOf(&f), clientsOf(list))
 		f.Place = reason
+		if list[0].Text == service.RefusedDenied.String() {
+			v.addRolloutBefore(&f)
+		}
 		f.LinkTo("Show the history", "history", "kind", string(history.TopicRejection), "id", list[0].ID())
 		if list[0].Text == service.RefusedLockQuota.String() {
 			v.addQuotaUser(&f, list[len(list)/2])
@@ -126,8 +135,8 @@ func (v *review) addRejections() {
 	}
 }
 
-// addQuotaUser says which program held the most locks in a namespace at the time of a rejection. The journal lacks the locks that are
-// still held, so it must account for most of the quota.
+// addQuotaUser says which program held more than half of a namespace's quota at the time of a rejection. The journal lacks the locks
+// that are still held.
 func (v *review) addQuotaUser(f *recent.Fact, rejection *history.Event) {
 	at, namespace := rejection.At/1000, v.namespaceOf(rejection.Key)
 	quota := v.past.LockQuotas[namespace]
@@ -136,8 +145,13 @@ func (v *review) addQuotaUser(f *recent.Fact, rejection *history.Event) {
 		f.Detail += " The recorded holds don't show who filled the quota. Locks that are still held are listed under Keys."
 		return
 	}
-	program := namesIn(held, programOfHold)[0]
+	programs := namesIn(held, programOfHold)
+	program := programs[0]
 	own := groupBy(held, programOfHold)[program]
+	if 2*len(own) <= max(quota, len(held)) {
+		f.Summary += fmt.Sprintf(" The %d recorded locks were spread over %s.", len(held), recent.List(programs))
+		return
+	}
 	f.Summary += fmt.Sprintf(" %s held %s on %s, for up to %s.", holdersOf(own), recent.Count(len(own), "lock"),
 		recent.List(namesIn(own, patternOfHold)), spokenMillis(longestHold(own, at, at).Length()))
 	if quota > 0 {
@@ -163,4 +177,41 @@ func (v *review) rejectionBehind(group []requests.Change) *recent.Fact {
 		}
 	}
 	return nil
+}
+
+// joinRejections gives one incident one row. A program's rejections include its errors and usage changes that began and ended with them.
+func (v *review) joinRejections() {
+	inRange := func(f *recent.Fact) requests.Span {
+		return requests.Span{From: max(f.From, v.From), To: min(f.To, v.To)}
+	}
+	isJoined := map[string]bool{}
+	for i := range v.Facts {
+		whole := &v.Facts[i]
+		if whole.Kind != "rejected" {
+			continue
+		}
+		var names []string
+		for _, kind := range []string{"errors", kindUsage} {
+			for _, part := range filtered(v.Facts, func(f recent.Fact) bool { return f.Kind == kind }) {
+				isAtSameTime := liesWithin(inRange(&part), inRange(whole)) && liesWithin(inRange(whole), inRange(&part))
+				if isAtSameTime && slices.Equal(part.Programs, whole.Programs) {
+					isJoined[part.ID()] = true
+					addPart(whole, &part)
+					names = append(names, fmt.Sprintf("%s (%s)", strings.ToLower(part.Title), part.Where))
+				}
+			}
+		}
+		if names != nil {
+			whole.Summary += " At the same time: " + strings.Join(names, "; ") + "."
+		}
+	}
+	v.Facts = slices.DeleteFunc(v.Facts, func(f recent.Fact) bool { return isJoined[f.ID()] })
+}
+
+func addPart(whole, part *recent.Fact) {
+	whole.Detail += "\n" + part.Where + ": " + part.Summary + " " + part.Detail
+	whole.Keys = union(whole.Keys, part.Keys)
+	whole.Current = whole.Current || part.Current
+	whole.Run = cmp.Or(whole.Run, part.Run)
+	whole.AddLinks(part.Links)
 }

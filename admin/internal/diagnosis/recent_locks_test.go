@@ -69,3 +69,49 @@ func TestAShortWaitIsNotAProblem(t *testing.T) {
 	p.waited("k", 0, 10, events.Cause{Kind: "queue"})
 	wantRows(t, p, "!Long waits")
 }
+
+func TestAProgramWithASmallShareIsNotBlamedForAFullQuota(t *testing.T) {
+	p := newHour()
+	p.LockQuotas = map[string]int{"": 12}
+	for i, client := range []string{"pack", "pick", "ship"} {
+		p.work(client, 10*i, 10*i+5-i, func(_ int, h *history.Hold) { h.To = atSecond(50) })
+	}
+	p.Others.Events = []history.Event{{At: 1000 * atSecond(45), Kind: events.Busy, Key: "k", Text: service.RefusedLockQuota.String()}}
+	wantRows(t, p, "!Requests rejected: The namespace's lock quota was reached. The 12 recorded locks were spread over pack, pick and ship.")
+}
+
+func TestExpiriesNameTheirTimeoutsAndOpenAllTheirHolds(t *testing.T) {
+	p := newHour()
+	for _, end := range []int{300, 200, 100} {
+		lost := history.Event{At: 1000 * atSecond(end), Kind: events.Expired, Key: "k", Token: uint64(end), Held: 45_000}
+		p.Lost.Events = append(p.Lost.Events, lost)
+		p.waited("k", end-20, end-10, events.Cause{Kind: events.CauseHolder, Token: lost.Token})
+	}
+	p.waited("k", 400, 401, events.Cause{Kind: events.CauseHolder, Token: 400})
+	wantRows(t, p, "!Locks expired: No release arrived. At least 3 requests from web-9 shop timed out behind the holder.")
+	wantLink(t, p, "key?incident=%d-%d&key=k", 55, 300)
+}
+
+func TestRejectionsIncludeOnlyTheErrorsThatBeganAndEndedWithThem(t *testing.T) {
+	const row = "!Requests rejected: The namespace doesn't allow the client token. "
+	for errorsEnd, want := range map[int][]string{
+		700: {row + "At the same time: holds ended in errors (order:*)."},
+		900: {"!Holds ended in errors", row + "They were"},
+	} {
+		p := newHour()
+		p.work("shop", 0, 1000, func(s int, h *history.Hold) { h.Errored = 600 <= s && s <= errorsEnd })
+		for _, s := range []int{700, 600} {
+			e := history.Event{At: 1000 * atSecond(s), Kind: events.Rejected, Key: "card", Client: "shop", Text: service.RefusedDenied.String()}
+			p.Others.Events = append(p.Others.Events, e)
+		}
+		wantRows(t, p, want...)
+	}
+}
+
+func TestABurstOfErrorsIncludesItsSparseEnds(t *testing.T) {
+	p := newHour()
+	p.work("shop", 0, 1000, func(s int, h *history.Hold) {
+		h.Errored = s == 5 || 600 <= s && s < 610 || 550 <= s && s <= 700 && s%10 == 0
+	})
+	wantRows(t, p, "!Holds ended in errors: The work under the lock failed in 25 of 151 holds. 1 more failed at other times")
+}

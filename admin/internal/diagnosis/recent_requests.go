@@ -23,6 +23,8 @@ const (
 	minCountGap = 30 * time.Second
 )
 
+const titleSlowerCommits = "Slower commits"
+
 // changeKind has the words for one kind of change. Its rows have no count if unit is empty.
 type changeKind struct {
 	kind                   string
@@ -37,7 +39,7 @@ var changeKinds = []changeKind{
 	{"hold", false, "Much longer holds", "Longer holds", "hold"},
 	{"wait", false, titleLongWaits, "Longer waits", "wait"},
 	{"cancelled", false, "Requests cancelled", "More cancellations", "request"},
-	{"commit", false, recent.SlowCommits, "Slower commits", ""},
+	{"commit", false, recent.SlowCommits, titleSlowerCommits, ""},
 	{"rate", true, "", "Fewer requests", ""},
 	{"rate", false, "", "More requests", ""},
 }
@@ -86,7 +88,7 @@ func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change 
 		slowServer = append(slowServer, requests.Span{From: o.From / 1000, To: o.To / 1000})
 	}
 	for _, c := range changes {
-		if c.Kind == "commit" {
+		if c.Kind == "commit" && !c.Mild {
 			slowServer = append(slowServer, c.Span)
 		}
 	}
@@ -224,6 +226,9 @@ func belongsTo(c, main requests.Change) bool {
 // anyKey is the pattern of a change in a program's total whose keys have nothing in common.
 const anyKey = "*"
 
+// allKeys is the place of a change in the whole server.
+const allKeys = "all keys"
+
 func placeOfChange(c requests.Change) string {
 	if c.Pattern == anyKey {
 		return c.Program
@@ -241,7 +246,7 @@ func (v *review) changeFact(group []requests.Change) recent.Fact {
 		f.Title, f.Neutral = words.neutral, true
 	}
 	f.Where, f.Who = cmp.Or(main.Key, f.Place), cmp.Or(main.Client, main.Program)
-	f.Headline = f.Title + ": " + cmp.Or(f.Where, "all keys")
+	f.Headline = f.Title + ": " + cmp.Or(f.Where, allKeys)
 	f.Summary, f.Current = main.Text, main.Ongoing && !main.Single
 	if main.Single {
 		f.Unit = ""
@@ -260,8 +265,26 @@ func (v *review) changeFact(group []requests.Change) recent.Fact {
 		f.Where = f.Keys[0]
 	}
 	f.LinkTo("Show the requests", "requests", "pattern", main.Pattern, "program", main.Program)
-	v.addCause(&f, group)
+	if main.Kind == "commit" {
+		v.addCommitEffects(&f)
+	} else {
+		v.addCause(&f, group)
+	}
 	return f
+}
+
+// addCommitEffects completes the fact about slow commits. They are a problem if they are the recorded cause of a timeout.
+func (v *review) addCommitEffects(f *recent.Fact) {
+	f.Place, f.Where, f.Who = allKeys, allKeys, "all programs"
+	f.Summary = "Ticketing itself was slow, even for free locks. " + f.Summary
+	f.Links = slices.Insert(f.Links, 0, recent.Occurrence{From: f.From, To: f.To}.Evidence("Show the cluster", "cluster"))
+	timeouts := filtered(v.waits, func(e *history.Event) bool {
+		return e.Kind == events.Timeout && e.Cause != nil && e.Cause.Kind == events.CauseCommit && timeOf(e).Overlaps(f.From, f.To)
+	})
+	if len(timeouts) > 0 {
+		f.Title, f.Neutral = recent.SlowCommits, false
+		f.Summary += " " + timeoutsStory(timeouts) + " as a result."
+	}
 }
 
 // countedStep identifies a step of a program in a row. A change within a longer one repeats its steps.
@@ -413,7 +436,8 @@ func (v *review) waitsOf(c requests.Change) (list []*history.Event) {
 // changeDetail has a line for each program, and ends with those that held the locks.
 func changeDetail(group []requests.Change) string {
 	if group[0].Kind == "commit" {
-		return group[0].Text + " Check the nodes' disks, CPU load and network."
+		return group[0].Text + "\nEvery acquire and release waits until a majority of the nodes has stored it. " +
+			"Check the nodes' disks, CPU load and network."
 	}
 	var victims, others []string
 	for _, changes := range byProgram(group) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
@@ -127,4 +128,18 @@ func TestAClientThatKeptWorkingIsNotCalledSilent(t *testing.T) {
 	if got := silenceStory(all, all, requests.Change{Span: spanAt(600, 700)}); got != "" {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestSlowerCommitsConcernEveryKeyAndAreAProblemOnlyIfTheyCauseATimeout(t *testing.T) {
+	p := newHour()
+	p.Requests.Changes = []requests.Change{{Span: spanAt(60, 130), Kind: "commit", Mild: true, Text: "40 ms."}}
+	p.waited("k", 70, 71, events.Cause{Kind: events.CauseHolder})
+	const summary = "Ticketing itself was slow, even for free locks. 40 ms."
+	wantRows(t, p, "Slower commits: "+summary)
+	row := Problem{Row: ReviewOf(p).Facts[0].Row(p.From, p.To)}
+	if !(Subject{Area: AreaLocks, Pattern: "order:*", Program: "shop"}).Selects(&row) {
+		t.Error("a pattern's list lacks the row")
+	}
+	p.waited("k", 80, 81, events.Cause{Kind: events.CauseCommit})
+	wantRows(t, p, "!Slow commits: "+summary+" At least 1 request from web-9 shop timed out as a result.")
 }

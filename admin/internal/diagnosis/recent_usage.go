@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -142,20 +141,20 @@ func (t transition) fact(changed, old, all []*hold) recent.Fact {
 		f.Keys, f.Where = patterns, cmp.Or(grouping.Common(patterns), anyKey)
 		f.Place = f.Where + " " + changed[0].program
 	}
-	was, is := t.words(t.was), t.words(t.is)
+	f.Was, f.Is = t.words(t.was), t.words(t.is)
 	f.Neutral, f.Unit = true, ""
-	f.Place += " " + is
-	f.Summary = fmt.Sprintf("%s changed from %s to %s.", t.subject, was, is)
+	f.Place += " " + f.Is
+	f.Summary = fmt.Sprintf("%s changed from %s to %s.", t.subject, f.Was, f.Is)
 	if t.title == titleSlots {
 		if t.is == 1 || t.is == lock.Unlimited {
-			f.Title = "Lock became " + is
+			f.Title = "Lock became " + f.Is
 		}
 		during, before := mostHolders(alongside(all, changed)), mostHolders(endedIn(all, 0, changed[0].From))
 		if during > max(1, before) {
 			f.Summary += fmt.Sprintf(" A key then had up to %d holders at once.", during)
 		}
 	}
-	f.Detail = whoAcquired(changed) + whatRemained(was, changed, old)
+	f.Detail = whoAcquired(changed) + whatRemained(f.Was, changed, old)
 	return f
 }
 
@@ -238,8 +237,7 @@ func (v *review) relateUsage() {
 			switch {
 			case f.Kind == kindUsage, !sharesKey:
 			case change.Title == titleLease && isOwnLoss && beganMeanwhile:
-				what, _, _ := strings.Cut(change.Summary+" ", ". ")
-				f.Summary += " " + what + " before that."
+				f.Summary += fmt.Sprintf(" The lease changed from %s to %s before that.", change.Was, change.Is)
 			case beganWithIt:
 				f.Detail += "\nAt the same time: " + change.Summary
 			}
