@@ -69,6 +69,7 @@ const dispensable = {
   '/timeline': ['sample'],
   '/traces': ['since', 'from', 'to', 'search', 'order'],
   '/search': ['mine', 'recent'],
+  '/run': ['other_starts'],
 };
 
 /** The answers to requests that had to do without such a parameter. */

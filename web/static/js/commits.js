@@ -1,4 +1,4 @@
-// How long the server took to commit grants in the chosen time range, on the page Cluster.
+// How long the server took to commit grants in the chosen time range, for the Cluster page.
 import { html } from './ui.js';
 import { Charts } from './contention/chart.js';
 import { commitText, period, span } from './contention/text.js';

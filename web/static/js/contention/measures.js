@@ -150,7 +150,7 @@ export const measures = [
   {
     id: 'commit',
     name: 'Commit, p99',
-    help: 'The time in which Ticketing stores a grant. Acquiring a lock takes the wait plus the commit',
+    help: 'How long Ticketing takes to store a grant. Acquiring a lock takes the wait plus the commit',
     ...time('commit', 'p99_ms'),
     least: 50,
     optional: true,
