@@ -73,6 +73,26 @@ func (f *Run) explainUnasked(c Causes) {
 	}
 }
 
+// minHinderingOutage is the shortest outage that is mentioned for periods without a request. It leaves out ordinary failovers.
+const minHinderingOutage = 10 * time.Second
+
+// explainEmptyPeriods mentions an outage in the --once-per periods without a request, because a host may have started the job then.
+// It doesn't set LostIn, because the server doesn't know when in a period the job starts. c may be nil.
+func (f *Run) explainEmptyPeriods(c Causes) {
+	if c == nil {
+		return
+	}
+	id, times := c.OutageDuring(unix(f.Start), unix(f.End))
+	if id == "" || times.To-times.From < minHinderingOutage {
+		return
+	}
+	periods := "a period that overlaps"
+	if f.Periods > 1 {
+		periods = fmt.Sprintf("%d periods, a time that overlaps", f.Periods)
+	}
+	f.Text = "no request arrived for " + periods + " " + OutageText(outageOf(id, times))
+}
+
 func (f *Run) explainWait(key string, c Causes) {
 	why, holder := c.CauseOfWait(key, unix(f.Start), unix(f.PeriodEnd))
 	if why != "" {

@@ -38,3 +38,18 @@ func TestOnlyAnOutageInTheTimeToAskExplainsATick(t *testing.T) {
 		}
 	}
 }
+
+func TestHostsAreNotBlamedForAPeriodWithAnOutage(t *testing.T) {
+	const start, blame = 2*day + 2*time.Hour, "no host started it"
+	const excuse = "no request arrived for a period that overlaps the outage of 1h at 1970-01-03 02:00:00 UTC"
+	for outage, want := range map[lock.Outage]string{
+		{From: start, To: start + time.Hour}:   excuse,
+		{From: start, To: start + time.Second}: blame,
+		{From: day, To: day + time.Hour}:       blame,
+	} {
+		runs := runsOf(daily(on(1, lock.Succeeded)), nil, Time(start+day), oneOutage{times: outage})
+		if got := runs[len(runs)-1].Text; got != want {
+			t.Errorf("with the outage %v: got %q, want %q", outage, got, want)
+		}
+	}
+}

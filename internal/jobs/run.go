@@ -188,6 +188,7 @@ func runsOf(j *lock.Job, unasked []Run, now time.Time, c Causes) []Run {
 		}
 		list = append(list, *describeEntry(j, r, now, c))
 		if gap := unaskedAfter(j, all, i, now); gap.Periods > 0 {
+			gap.explainEmptyPeriods(c)
 			list = append(list, gap)
 		}
 	}
