@@ -22,11 +22,11 @@ type Subject struct {
 	Program string // or a client
 }
 
-// Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program, and slow commits
-// also every key.
+// Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program. Slow commits that
+// show in the request counts affect every program and key.
 func (s Subject) Selects(p *Problem) bool {
 	isOfNodes := p.Kind == "outage" || p.Kind == "node" || p.Kind == "nodes"
-	isOfCommits := p.Title == recent.SlowCommits || p.Title == titleSlowerCommits
+	isOfCommits := p.Kind == "requests" && (p.Title == recent.SlowCommits || p.Title == titleSlowerCommits)
 	if s.Program != "" && isOfNodes || s.Area != AreaJobs && isOfCommits {
 		return true
 	}

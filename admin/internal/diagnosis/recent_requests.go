@@ -283,6 +283,7 @@ func (v *review) addCommitEffects(f *recent.Fact) {
 	})
 	if len(timeouts) > 0 {
 		f.Title, f.Neutral = recent.SlowCommits, false
+		f.Headline = f.Title + ": " + allKeys
 		f.Summary += " " + timeoutsStory(timeouts) + " as a result."
 	}
 }

@@ -142,4 +142,7 @@ func TestSlowerCommitsConcernEveryKeyAndAreAProblemOnlyIfTheyCauseATimeout(t *te
 	}
 	p.waited("k", 80, 81, events.Cause{Kind: events.CauseCommit})
 	wantRows(t, p, "!Slow commits: "+summary+" At least 1 request from web-9 shop timed out as a result.")
+	if got := ReviewOf(p).Facts[0].Headline; got != "Slow commits: all keys" {
+		t.Errorf("got the headline %q", got)
+	}
 }
