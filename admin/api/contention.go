@@ -114,7 +114,7 @@ func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
 		report = between(report.KnownSince, to)
 	}
 	wider := filter.Wider() // before the filter sees later rows
-	report.BackdateStandbys(between)
+	contention.BackdateStandbys(&report, between)
 	c := contentionOf(&report)
 	c.Wider = wider
 	answer.JSON(w, c)

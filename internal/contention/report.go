@@ -80,7 +80,7 @@ func Select(p *Profile, from, to time.Time, within scope.Scope, filter *grouping
 // BackdateStandbys counts the first minutes of an undeclared standby's wait as standby time, which the ledger couldn't know then.
 // It moves a row in which no wait ended, if its waiter stood by behind the same holder in the range or just after it.
 // report must select the same keys as r. Series is left as it was recorded.
-func (r *Report) BackdateStandbys(report func(from, to time.Time) Report) {
+func BackdateStandbys(r *Report, report func(from, to time.Time) Report) {
 	stoodBy := map[Labels]bool{}
 	for _, row := range slices.Concat(r.Rows, report(r.To, r.To.Add(leaderHold)).Rows) {
 		isNamed := row.Pattern != "" && row.Holder != "" && row.Waiter != ""
