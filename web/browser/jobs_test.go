@@ -160,7 +160,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 	w.button("1 overdue")
 	w.await("document.querySelectorAll('[data-job]').length === 1")
 	w.click("[data-job] a")
-	w.awaitText("no host started it")
+	w.await("/no host started it|overlaps the outage/.test(document.body.innerText)") // a slow restart is named instead
 	w.inspect("job", axe)
 
 	act := func(action, done string) {
