@@ -4941,7 +4941,7 @@ components:
       description: "consecutive holds of one key"
       type: object
       additionalProperties: false
-      required: [from_ms, to_ms, key, count]
+      required: [from_ms, to_ms, key, count, client]
       properties:
         from_ms:
           type: integer
@@ -4951,6 +4951,9 @@ components:
           type: string
         count:
           type: integer
+        client:
+          type: string
+          description: "who had the last of them"
     HoldWait:
       description: "the wait before a hold. Waits under 100 ms count as 0"
       type: object
@@ -5068,7 +5071,7 @@ components:
           description: "counted up to 2,000"
         client:
           type: string
-          description: "the most recent one"
+          description: "the one that had the most"
         key:
           type: string
           description: "the key that has the majority, or else any of the keys"

@@ -19,14 +19,15 @@ const (
 // Series is a number of consecutive holds of one key.
 type Series struct {
 	Span
-	Key   string `json:"key"`
-	Count int    `json:"count"`
+	Key    string `json:"key"`
+	Count  int    `json:"count"`
+	Client string `json:"client"` // of the last hold
 }
 
 // prepend adds an earlier hold.
 func (s *Series) prepend(u *use) {
 	if s.Count == 0 {
-		s.Span, s.Key = u.Span, u.key
+		s.Span, s.Key, s.Client = u.Span, u.key, u.client
 	}
 	s.From = min(s.From, u.From)
 	s.Count++
@@ -37,7 +38,6 @@ type Key struct {
 	Activity
 
 	series Series // the last added holds, which may become a burst
-	client string // who had them
 }
 
 func (s *Summary) addToKey(r *Row, u *use) {
@@ -55,12 +55,11 @@ func (s *Summary) addToKey(r *Row, u *use) {
 	k.add(u)
 
 	pause := k.series.From - u.To
-	continues := u.client == k.client && pause >= 0 && pause <= burstPause
+	continues := u.client == k.series.Client && pause >= 0 && pause <= burstPause
 	if !continues {
 		r.endSeries(k, s.span)
 	}
 	k.series.prepend(u)
-	k.client = u.client
 }
 
 // endSeries counts a key's series if it is a burst, and begins the next one.
@@ -70,12 +69,12 @@ func (r *Row) endSeries(k *Key, within Span) {
 	if series.Count < leastBurst {
 		return
 	}
-	r.Bursts.add(&use{Span: series.Span, client: k.client, key: series.Key, within: within})
+	r.Bursts.add(&use{Span: series.Span, client: series.Client, key: series.Key, within: within})
 	if series.Count > r.LargestBurst.Count {
 		r.LargestBurst = series
 	}
 	k.InARow = max(k.InARow, series.Count)
-	if c := r.clientNamed(k.client); c != nil {
+	if c := r.clientNamed(series.Client); c != nil {
 		c.InARow = max(c.InARow, series.Count)
 	}
 }

@@ -25,7 +25,7 @@ func TestAKeyThatWentQuietHasItsOwnBreak(t *testing.T) {
 	if k := row.Keys[1]; k.Holds.Key != "part-1" || k.Break != (Span{100, 990}) || k.Held != 20 {
 		t.Errorf("the quiet key: got %+v", k)
 	}
-	if want := (Series{Span{190, 900}, "part-2", 8}); row.SoleKey != want {
+	if want := (Series{Span{190, 900}, "part-2", 8, "ingest-0 app"}); row.SoleKey != want {
 		t.Errorf("the other key: got %v, want %v", row.SoleKey, want)
 	}
 }
@@ -35,7 +35,7 @@ func TestAKeyIsNotTheSoleOneWhileAnotherIsHeld(t *testing.T) {
 	addHold(s, 0, Span{550, 1000})
 	addSeries(s, 0, 2, 8, 100, 900)
 	addHold(s, 0, Span{0, 195})
-	if got, want := s.Rows()[0].SoleKey, (Series{Span{195, 500}, "part-2", 4}); got != want {
+	if got, want := s.Rows()[0].SoleKey, (Series{Span{195, 500}, "part-2", 4, "ingest-0 app"}); got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
@@ -52,11 +52,21 @@ func TestABurstIsOneClientsQuickSeriesOnOneKey(t *testing.T) {
 		addSeries(s, 1, 3, 1, 0, 9950-100*i)
 	}
 	row := s.Rows()[0]
-	if row.Bursts.Count != 2 || row.LargestBurst != (Series{Span{8870, 10_000}, "part-2", 24}) {
+	if row.Bursts.Count != 2 || row.LargestBurst != (Series{Span{8870, 10_000}, "part-2", 24, "ingest-1 app"}) {
 		t.Errorf("got %d bursts, the largest %v", row.Bursts.Count, row.LargestBurst)
 	}
 	if a, b := row.Clients[0].InARow, row.Clients[1].InARow; a != 0 || b != 24 {
 		t.Errorf("the clients: got %d and %d in a row", a, b)
+	}
+}
+
+func TestALineNamesTheClientThatItIsMostlyAbout(t *testing.T) {
+	s := NewSummary(Span{0, 100_000}, nil)
+	addSeries(s, 0, 1, 10, 20, 90_000)
+	addSeries(s, 1, 1, 50, 20, 50_000)
+	addSeries(s, 0, 1, 10, 20, 10_000)
+	if row := s.Rows()[0]; row.Holds.Client != "ingest-1 app" || row.LargestBurst.Client != "ingest-1 app" || row.Holds.Clients != 2 {
+		t.Errorf("got %+v, and the largest burst %+v", row.Holds, row.LargestBurst)
 	}
 }
 

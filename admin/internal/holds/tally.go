@@ -30,26 +30,37 @@ type Tally struct {
 	Count    int             `json:"count"`
 	Chart    [chartParts]int `json:"chart"`
 	Clients  int             `json:"clients"`
-	Client   string          `json:"client"`    // the newest
+	Client   string          `json:"client"`    // the most frequent, or the newest of several
 	Key      string          `json:"key"`       // the most frequent, if one has a majority
 	KeyCount int             `json:"key_count"` // a lower bound
 
-	clients map[string]bool
+	clients map[string]int
 	votes   int // for Key, less those for other keys
 }
 
 func (t *Tally) add(u *use) {
 	if t.Count == 0 {
-		t.Span, t.Client, t.clients = u.Span, u.client, map[string]bool{}
+		t.Span, t.Client, t.clients = u.Span, u.client, map[string]int{}
 	}
 	t.Count++
 	t.From, t.To = min(t.From, u.From), max(t.To, u.To)
 	for part := u.within.partAt(u.From); part <= u.within.partAt(u.To); part++ {
 		t.Chart[part]++
 	}
-	remember(t.clients, u.client, true)
-	t.Clients = len(t.clients)
+	t.countClient(u.client)
 	t.vote(u.key)
+}
+
+func (t *Tally) countClient(client string) {
+	count, isKnown := t.clients[client]
+	if !isKnown && len(t.clients) == maxNames {
+		return
+	}
+	t.clients[client] = count + 1
+	t.Clients = len(t.clients)
+	if count+1 > t.clients[t.Client] {
+		t.Client = client
+	}
 }
 
 // vote is the Boyer-Moore majority vote, which needs no memory for each key.

@@ -5,7 +5,7 @@ import { count, duration, keyText } from '../format.js';
 import { evidenceLink } from '../state.js';
 import { clientLink, counted, linkTo, patternLink, period, programName, useFirst } from '../contention/text.js';
 import { Gaps } from '../history/gaps.js';
-import { useApi } from '../parts/data.js';
+import { useApi, whyUnanswered } from '../parts/data.js';
 import { Marks } from '../parts/marks.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
@@ -118,7 +118,8 @@ function burstLines({ bursts, largest_burst: largest, more_keys: isPartial }, su
   const subject = html`<b>same key ${bursts.count > 1 && 'up to '}${count(largest.count)} times in a row</b>`;
   const number = `${isPartial ? 'at least ' : ''}${counted(bursts.count, 'burst')}${bursts.count > 1 ? ', the largest' : ''}`;
   const facts = html`${number} on ${keyLink(largest)}`;
-  return [{ subject, facts, seen: bursts, times: spanText(bursts, summary), tone: 'plain' }];
+  const seen = { ...bursts, client: largest.client };
+  return [{ subject, facts, seen, times: spanText(bursts, summary), tone: 'plain' }];
 }
 
 /** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
@@ -179,8 +180,7 @@ export function HoldsCard({ of: { data: summary, problem }, by, ofKey, brief }) 
   const unusual = all.filter((row) => summary && isUnusual(row, summary));
   const [rows, more] = useFirst([...new Set([...unusual, ...all])], Math.max(firstRows, unusual.length));
   if (problem && !summary) {
-    const why = problem.status === 404 ? 'the leader runs an older version' : problem.message;
-    return html`<p class="holds-summary muted">The holds can’t be summarized: ${why}.</p>`;
+    return html`<p class="holds-summary muted">The holds can’t be summarized: ${whyUnanswered(problem)}.</p>`;
   }
   if (!summary || (all.length === 0 && !summary.gaps)) return null;
 

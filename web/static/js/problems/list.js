@@ -5,7 +5,7 @@ import { html, Badge, Loading } from '../ui.js';
 import { isTrial } from '../appliance-state.js';
 import { Concerns } from '../attention.js';
 import { count } from '../format.js';
-import { useApi } from '../parts/data.js';
+import { useApi, whyUnanswered } from '../parts/data.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
@@ -110,8 +110,7 @@ function Rows({ of: rows, folded, toggled }) {
 
 /** Shows only the current problems, which the overview has too. @param {{problem: PolledProblems['problem']}} props */
 function Unlisted({ problem }) {
-  const why =
-    problem?.status === 404 ? 'the leader runs an older version' : (problem?.message ?? 'the leader is not responding');
+  const why = problem ? whyUnanswered(problem) : 'the leader is not responding';
   return html`<section class="card flush problem-list" aria-labelledby="problems">
     <header>
       <h2 id="problems">Problems</h2>
