@@ -94,7 +94,7 @@ func TestOnlyUnplannedLeaderChangesAreFacts(t *testing.T) {
 		serve("a", "", 500*time.Millisecond)
 		w.wantFacts("", "Node a took over from c.")
 		serve("b", "", 3*time.Second)
-		w.wantFacts("", "2 times. The last time, node a stopped serving without notice, and b took over. No locks were granted for 3 s")
+		w.wantFacts("", "2 times. Node a took over from c. Later, node a stopped serving without notice, and b took over. No locks were granted for 3 s")
 		serve("c", recent.SlowDisk, 0)
 		serve("a", "", 0)
 		w.wantFacts("", "node a took over from c, whose disk was slow.")

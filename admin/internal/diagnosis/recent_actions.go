@@ -95,7 +95,7 @@ func (v *review) addActions() {
 	isInRange := func(a action) bool { return a.Overlaps(v.From, v.To) }
 	for _, list := range groupBy(filtered(v.actions, isInRange), func(a action) string { return a.Action + " " + a.Reason }) {
 		if words, isListed := actionWords[list[0].Action]; isListed {
-			facts = append(facts, actionFact(words.title, words.did, list))
+			facts = append(facts, v.actionFact(words.title, words.did, list))
 		}
 	}
 	var pauses []action
@@ -108,7 +108,8 @@ func (v *review) addActions() {
 	v.addNewest(facts)
 }
 
-func actionFact(title, did string, list []action) recent.Fact {
+// actionFact describes some actions. If they concern one key, its first link shows what they did to that key.
+func (v *review) actionFact(title, did string, list []action) recent.Fact {
 	f := recent.Fact{Kind: "action"}
 	for _, a := range list {
 		f.Add(a.Occurrence)
@@ -123,8 +124,14 @@ func actionFact(title, did string, list []action) recent.Fact {
 	if len(f.Keys) > 0 {
 		f.Where = firstOf(f.Keys)
 	}
-	if len(f.Keys) > 1 {
+	switch {
+	case len(f.Keys) > 1:
 		f.Detail = "This affected " + recent.List(f.Keys) + "."
+	case len(f.Keys) == 0:
+	case v.past.Jobs[f.Keys[0]] != nil:
+		f.LinkTo("Show the job", "job", "key", f.Keys[0])
+	default:
+		f.LinkTo(showHolders, "key", "key", f.Keys[0])
 	}
 	f.LinkTo("Show the history", "history", "kind", string(history.TopicAction))
 	return f
@@ -161,10 +168,9 @@ func (v *review) pauseFact(all []action) recent.Fact {
 	case len(list) > 1:
 		did = fmt.Sprintf("paused %s for up to %s", recent.List(keys), spokenMillis(longest))
 	}
-	f := actionFact("Job paused", did+soSkipped(skipped), all)
+	f := v.actionFact("Job paused", did+soSkipped(skipped), all)
 	f.Kind, f.Unit, f.Current = "job", "", goesOn
 	f.Detail = "A paused job doesn't trigger alerts."
-	f.LinkTo("Show the job", "job", "key", keys[0])
 	return f
 }
 

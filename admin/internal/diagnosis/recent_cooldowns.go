@@ -45,7 +45,7 @@ func (v *review) cooldownFact(changed, old []*hold) recent.Fact {
 
 	cooling := recent.Occurrence{From: changed[0].To, To: min(last.To+last.Cooldown, v.past.Now)}
 	f.Cover(cooling.From, cooling.To)
-	f.Links[0] = cooling.Evidence(showHolders, "key", "key", last.Key)
+	leadToKey(&f, cooling, last.Key)
 	if n := v.past.TurnedAway(last.Key, cooling.From, cooling.To); n > 0 {
 		f.Summary += fmt.Sprintf(" At least %s then didn't get the lock.", recent.Count(n, "request"))
 		f.Neutral = v.past.TurnedAway(last.Key, f.From-(cooling.To-cooling.From), f.From-1) > 0

@@ -23,8 +23,6 @@ type use struct{ program, pattern string }
 
 func (h *hold) time() recent.Occurrence { return recent.Occurrence{From: h.From, To: h.To, Count: 1} }
 
-func (h *hold) evidence() recent.Link { return h.time().Evidence(showHolders, "key", "key", h.Key) }
-
 func keyOfHold(h *hold) string     { return h.Key }
 func processOfHold(h *hold) string { return h.Client }
 func clientOfHold(h *hold) string  { return events.Program(h.Client) }
@@ -234,7 +232,7 @@ func longestHold(list []*hold, from, to int64) (longest *hold) {
 	return longest
 }
 
-// holdsFact returns a fact that counts some holds of one program and pattern.
+// holdsFact returns a fact that counts some holds of one program and pattern. Its first link shows all of them.
 func holdsFact(kind, title string, list []*hold) recent.Fact {
 	f, last := recent.Fact{Kind: kind}, lastOf(list)
 	for _, h := range list {
@@ -246,13 +244,13 @@ func holdsFact(kind, title string, list []*hold) recent.Fact {
 	if allShare(list, clientOfHold) {
 		f.Who = clientOfHold(last)
 	}
-	example := last.evidence()
+	f.LinkTo("Show the requests", "requests", "program", last.program)
 	if allShare(list, keyOfHold) {
 		f.Where, f.Keys = last.Key, []string{last.Key}
-		example = recent.Occurrence{From: f.From, To: f.To}.Evidence(showHolders, "key", "key", last.Key)
+		leadToKey(&f, recent.Occurrence{From: f.From, To: f.To}, last.Key)
+	} else {
+		f.Links = append(f.Links, last.time().Evidence(showExample, "key", "key", last.Key))
 	}
-	f.Links = append(f.Links, example)
-	f.LinkTo("Show the requests", "requests", "program", last.program)
 	return f
 }
 

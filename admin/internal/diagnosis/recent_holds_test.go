@@ -217,7 +217,7 @@ func TestChangesToAJobsScheduleOrKeyAreListed(t *testing.T) {
 	j.Plan.Since, j.Replaced = at, []lock.Plan{{ID: 2, Text: "0 * * * *", Zone: "UTC", Holder: "db sync.sh"}}
 	p.Jobs["sync-v2"] = &jobs.Status{Job: &lock.Job{Key: "sync-v2", Created: at, Runs: j.Runs[:1]}, Heard: at}
 	wantRows(t, p, "New job key: sync.sh began to run under this key. Its latest runs before that used sync.",
-		`Schedule changed: The schedule changed from "0 * * * *" (UTC, on db) to "* * * * *"`)
+		`Schedule changed: The schedule changed from "0 * * * *" (UTC) to "* * * * *"`)
 }
 
 func BenchmarkReviewOfHolds(b *testing.B) {

@@ -102,7 +102,8 @@ func (c keyChange) fact(changed, old []*hold) recent.Fact {
 	f.Place += " " + c.dropped
 	f.Keys = union([]string{c.dropped}, []string{c.added})
 	if c.added == "" {
-		f.Title, f.Where, f.Links = "Not used by new clients", c.dropped, f.Links[1:]
+		f.Title, f.Where, f.Links = "Not used by new clients", c.dropped, nil
+		f.LinkTo("Show the requests", "requests", "program", changed[0].program)
 		f.Summary = fmt.Sprintf("New clients never acquired %s, although they still acquired %s.",
 			c.dropped, recent.List(namesIn(changed, patternOfHold)))
 		f.Detail = "The new clients were " + recent.List(namesIn(changed, clientOfHold)) + ".\nAt other times: " + whoAcquired(old)

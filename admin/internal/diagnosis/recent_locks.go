@@ -13,8 +13,18 @@ import (
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-// showHolders is the text of a link to a key's timeline.
-const showHolders = "Show who held the key"
+// These are the texts of a link to a key's timeline.
+const (
+	showHolders = "Show who held the key"
+	showExample = "Show one of the keys"
+)
+
+// leadToKey makes a key's timeline a fact's first link, which the console opens when the user clicks the row's place.
+// It replaces the fact's other links to a timeline.
+func leadToKey(f *recent.Fact, shown recent.Occurrence, key string) {
+	others := filtered(f.Links, func(l recent.Link) bool { return l.Text != showHolders && l.Text != showExample })
+	f.Links = slices.Insert(others, 0, shown.Evidence(showHolders, "key", "key", key))
+}
 
 // addEvents adds a fact with a link that lists its events in History, and opens one of them.
 func (v *review) addEvents(f recent.Fact, opened *history.Event) {

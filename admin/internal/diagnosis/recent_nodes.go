@@ -32,9 +32,9 @@ func (v *review) addInterruptions() {
 	}
 	f := recent.Fact{Kind: "outage"}
 	outages := v.past.Outages
-	var count, changes int
+	var changes int
 	var lost time.Duration
-	var story string
+	var stories, leaders []string // the oldest first
 	var hadCrash bool
 	var missing []string // in the last interruption
 	latest := v.past.Leaderships[0]
@@ -52,10 +52,10 @@ func (v *review) addInterruptions() {
 			continue
 		}
 
-		count++
 		hadCrash = hadCrash || !last.Ended
 		f.Add(o)
-		f.Where, missing = last.Node, v.missingMajority(o)
+		leaders, missing = union(leaders, []string{last.Node}), v.missingMajority(o)
+		var story string
 		if next.Node != last.Node {
 			changes++
 			story = next.Node + " took over from " + last.Node
@@ -67,21 +67,29 @@ func (v *review) addInterruptions() {
 			lost += pause
 			story = outages[at].Text
 		}
+		stories = append(stories, story)
 	}
+	count := len(stories)
 	if count == 0 {
 		return
 	}
 
-	f.Title, f.Unit, f.Summary = titleOutage, "time", interruptionDetail(story, count, 0)
+	f.Title, f.Unit, f.Where = titleOutage, "time", strings.Join(leaders, ", ")
+	f.Summary = interruptionsStory(stories)
+	f.Detail = f.Summary
 	if lost > 0 {
-		f.Summary = "No locks were granted for " + recent.Spoken(lost) + "."
+		total := recent.Spoken(lost)
+		if count > 1 {
+			total += " in total"
+		}
+		f.Severe, f.Summary = true, "No locks were granted for "+total+"."
+		f.Detail += " " + f.Summary
 	}
 	f.Headline = "The server stopped granting locks" + recent.Repeatedly(count)
 	if changes == count && missing == nil {
-		f.Title = "Unplanned failover"
+		f.Title, f.Summary = "Unplanned failover", f.Detail
 		f.Headline = "The leader changed unexpectedly" + recent.Repeatedly(count)
 	}
-	f.Severe, f.Detail = lost > 0, interruptionDetail(story, count, lost)
 	if missing != nil {
 		cause := "nodes " + recent.List(missing) + " were unreachable, so the cluster lost its majority."
 		if count > 1 {
@@ -115,20 +123,23 @@ func (v *review) missingMajority(o recent.Occurrence) (down []string) {
 	return down
 }
 
-// interruptionDetail tells the story of the last interruption, which begins with a node's ID or with "the server".
-func interruptionDetail(story string, count int, lost time.Duration) string {
-	if !strings.HasPrefix(story, "the server") {
-		story = "node " + story
+// maxStories is how many interruptions a fact describes.
+const maxStories = 3
+
+// interruptionsStory joins the stories of the last interruptions. Each begins with a node's ID or with "the server".
+func interruptionsStory(stories []string) string {
+	var clauses []string
+	for _, story := range stories[max(0, len(stories)-maxStories):] {
+		if !strings.HasPrefix(story, "the server") {
+			story = "node " + story
+		}
+		clauses = append(clauses, story)
 	}
-	total := recent.Spoken(lost)
-	if count > 1 {
-		story, total = "the last time, "+story, total+" in total"
+	text := strings.Join(clauses, ". Later, ") + "."
+	if len(stories) > maxStories {
+		return fmt.Sprintf("These were the last %d of %d times: %s", maxStories, len(stories), text)
 	}
-	text := capitalized(story) + "."
-	if lost > 0 {
-		text += " No locks were granted for " + total + "."
-	}
-	return text
+	return capitalized(text)
 }
 
 // leaderChangeNear returns a sentence with a space before it if the leader changed at about the time of an event, or else "".

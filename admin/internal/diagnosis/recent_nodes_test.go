@@ -99,3 +99,20 @@ func TestANodeThatIsDownNowDoesNotContinueAnEarlierPlannedRestart(t *testing.T) 
 		}
 	}
 }
+
+func TestARowForSeveralFailoversNamesEachLeader(t *testing.T) {
+	p := newHour()
+	leadFor := func(nodes ...string) {
+		p.Leaderships = nil
+		for i, id := range nodes {
+			p.Leaderships = append(p.Leaderships, history.Term{Node: id, From: 1000 * atSecond(100*i), Until: 1000 * atSecond(100*i+100)})
+		}
+	}
+	leadFor("a", "b", "c")
+	wantRows(t, p, "!Unplanned failover: Node b took over from a. Later, node c took over from b.")
+	if got := ReviewOf(p).Facts[0].Where; got != "a, b" {
+		t.Errorf("the place is %q", got)
+	}
+	leadFor("a", "b", "c", "a", "b")
+	wantRows(t, p, "!Unplanned failover: These were the last 3 of 4 times: node c took over from b. Later, node a took over from c. Later,")
+}

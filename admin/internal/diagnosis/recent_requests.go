@@ -267,9 +267,13 @@ func (v *review) changeFact(group []requests.Change) recent.Fact {
 	f.LinkTo("Show the requests", "requests", "pattern", main.Pattern, "program", main.Program)
 	if main.Kind == "commit" {
 		v.addCommitEffects(&f)
-	} else {
-		v.addCause(&f, group)
+		return f
 	}
+	isAboutOneKey := f.Where == main.Pattern && f.Where != "" && !grouping.IsPattern(f.Where)
+	if isAboutOneKey {
+		leadToKey(&f, recent.Occurrence{From: f.From, To: f.To}, f.Where)
+	}
+	v.addCause(&f, group)
 	return f
 }
 
@@ -329,7 +333,7 @@ func (v *review) addCause(f *recent.Fact, group []requests.Change) {
 		}
 	case main.Key != "":
 		span := recent.Occurrence{From: main.From, To: main.To}
-		f.Links = slices.Insert(f.Links, 0, span.Evidence(showHolders, "key", "key", main.Key))
+		leadToKey(f, span, main.Key)
 		if main.OnlyTries {
 			holders = v.turnsOn(main.Key, span)
 			f.Summary = strings.TrimSpace(f.Summary + " They didn't wait. " + holders)
@@ -401,9 +405,10 @@ func addRollout(f *recent.Fact, group []requests.Change) {
 // holders is the incident's holdersStory.
 func addExample(f *recent.Fact, wait *history.Event, incident []*history.Event, holders string) {
 	f.Detail += "\nFor example, " + waitStory(wait)
-	f.Links = append(f.Links, waitEvidence(wait, incident))
 	if f.Where == wait.Key {
-		slices.Reverse(f.Links)
+		leadToKey(f, spanOfKey(incident, wait.Key), wait.Key)
+	} else {
+		f.Links = append(f.Links, waitEvidence(wait, incident))
 	}
 
 	cause := cmp.Or(wait.Cause, new(events.Cause))

@@ -43,7 +43,7 @@ func (v *review) addHoldEvidence(f *recent.Fact, main requests.Change) {
 	if h != nil {
 		f.Detail += longestHoldLabel + v.holdStory(h)
 		if main.Single {
-			f.Links = slices.Insert(filtered(f.Links, func(l recent.Link) bool { return l.Text != showHolders }), 0, h.evidence())
+			leadToKey(f, h.time(), h.Key)
 		}
 	}
 	if during := endedIn(rivals, main.From, main.To); len(namesIn(during, clientOfHold)) > 1 {

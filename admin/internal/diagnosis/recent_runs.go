@@ -33,23 +33,26 @@ type run struct {
 	token           uint64
 	client, outcome string
 	scheduled       int64 // 0 if it isn't known
+	exitCode        int
 	watched, again  bool
 }
 
 func runOf(r *lock.Run) run {
 	return run{
 		from: r.Start.Milliseconds(), to: r.End.Milliseconds(), token: r.Token, client: r.Holder, outcome: r.Ending.String(),
-		scheduled: jobs.ScheduledTime(r).Milliseconds(), watched: r.Watch != 0, again: r.Again,
+		scheduled: jobs.ScheduledTime(r).Milliseconds(), exitCode: int(r.Code), watched: r.Watch != 0, again: r.Again,
 	}
 }
 
 func runOfHold(h *hold) run {
-	return run{from: h.From, to: h.To, token: h.Token, client: h.Client, outcome: h.Outcome}
+	return run{from: h.From, to: h.To, token: h.Token, client: h.Client, outcome: h.Outcome, exitCode: int(h.ExitCode)}
 }
 
 func (r run) length() int64   { return r.to - r.from }
 func (r run) host() string    { return lock.Holder{Name: r.client}.Host() }
 func (r run) succeeded() bool { return r.outcome == lock.Succeeded.String() }
+
+func (r run) exitedWithZero() bool { return r.succeeded() && r.exitCode == 0 }
 
 // jobPast has the known runs of a job.
 type jobPast struct {
@@ -183,6 +186,7 @@ const (
 	titleExtraRun    = "Extra run"
 	titleInterrupted = "Run interrupted"
 	titleCutShort    = "Run cut short"
+	titleExitCode    = "Unusual exit code"
 )
 
 // oddityOf returns the title for an unusual run, or "". previous is the earlier run that ended last.
@@ -197,6 +201,8 @@ func (p *jobPast) oddityOf(r, previous run) string {
 		return titleCutShort
 	case bothLockOrNeither && r.from+earlyStart < previous.to:
 		return titleOverlapping
+	case r.succeeded() && r.exitCode != 0 && slices.ContainsFunc(p.runs, run.exitedWithZero):
+		return titleExitCode
 	case p.usual > 0 && r.length() >= max(longRunFactor*p.usual, p.usual+longRunMargin.Milliseconds()):
 		return titleLongRun
 	case r.succeeded() && p.usual >= max(shortRunFactor*r.length(), r.length()+shortRunMargin.Milliseconds()):
@@ -267,6 +273,9 @@ func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
 		if last.again {
 			f.Summary = "The job was run with --again."
 		}
+	case titleExitCode:
+		const text = "The job ended with exit code %d after %s, which --success-codes counts as a success. Other runs exited with 0."
+		f.Summary = fmt.Sprintf(text, last.exitCode, took)
 	case titleInterrupted:
 		f.Summary = "The job was interrupted after " + took + ", before it had finished."
 	case titleCutShort:

@@ -202,8 +202,8 @@ func TestAWrongScheduleIsDatedByItsSkippedStarts(t *testing.T) {
 	p := hourWithWrongSchedule("db sync.sh[2]")
 	p.addConflict(541, 900)
 	wantRows(t, p, `!Starts skipped: The job was started, but skipped as already done. Its declared schedule was "*/5 * * * *".`,
-		`Schedule changed: The schedule changed from "*/5 * * * *" (UTC, on db) to "* * * * *" (UTC, on db). Changing it back counted`,
-		`Schedule changed: The schedule changed to "*/5 * * * *"`)
+		`Schedule changed: The schedule changed from "*/5 * * * *" (UTC) to "* * * * *" (UTC). Changing it back counted`,
+		`Schedule changed: The schedule changed to "*/5 * * * *" (UTC). It has since been replaced, and was last used by db.`)
 	if f := RecentOf(ReviewOf(p)).Facts[0]; f.From != atSecond(240) || f.To != atSecond(480) || len(f.Occurrences) != 4 {
 		t.Errorf("got %+v", f)
 	}
@@ -239,7 +239,10 @@ func TestAPastConflictNamesOnlyACauseFromItsTime(t *testing.T) {
 	p := hourWithWrongSchedule("standby sync.sh[2]")
 	p.From = atSecond(600)
 	p.addConflict(100, 900)
-	wantRows(t, p, `!Job conflict: The job was started with both "*/5 * * * *"`)
+	p.Jobs["sync"].Replaced[0].Holder = "standby sync.sh[2]"
+	for _, p.Jobs["sync"].Plan.Holder = range []string{"db", "standby"} { // whoever ran it last
+		wantRows(t, p, `!Job conflict: standby started the job with "*/5 * * * *" (UTC), which conflicted with "* * * * *" (UTC).`)
+	}
 	p.addConflict(1000, 1200)
 	wantRows(t, p, "!Job conflict: The job had a conflict, whose cause is no longer recorded.")
 	p.Jobs["sync"].Drifted = lock.Drifted{Drift: lock.OtherDay, Host: "db", At: jobTime(1100)}
@@ -384,4 +387,19 @@ func TestANewKeyForAJobsScriptIsListedOnAnyHost(t *testing.T) {
 	runs := []lock.Run{{Token: 99, Holder: "old sync.sh[2]", Start: at, End: at + time.Second}}
 	p.Jobs["copy"] = &jobs.Status{Job: &lock.Job{Key: "copy", Created: at, Runs: runs}, Heard: at}
 	wantRows(t, p, "New job key: sync.sh began to run under this key. Its latest runs before that used sync.")
+}
+
+func TestAnAcceptedExitCodeIsListedUnlessTheJobAlwaysHasOne(t *testing.T) {
+	p := hourOfJob(nil)
+	p.Holds[5].ExitCode = 23
+	wantRows(t, p, "Unusual exit code: The job ended with exit code 23 after 4 s")
+
+	p.Holds = nil
+	runs := p.Jobs["sync"].Runs
+	runs[0].Code = 24
+	wantRows(t, p, "Unusual exit code: The job ended with exit code 24")
+	for i := range runs {
+		runs[i].Code = 24
+	}
+	wantRows(t, p)
 }

@@ -141,6 +141,9 @@ func (v *review) scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
 		f.Place += " " + decimal(plan.ID)
 		f.Summary = summary
 		f.Detail = "This is when the schedule reached the server. It may have been edited earlier."
+		if i > 0 {
+			f.Summary += " It has since been replaced, and was last used by " + lastHostOf(&plan) + "."
+		}
 		facts = append(facts, f)
 	}
 	if j.Retired {
@@ -184,6 +187,7 @@ func isChangeBack(j *lock.Job, in *jobs.Incident) bool {
 	return cameBack && beganThen && wasOnlyConflict && in.End != 0
 }
 
-func planText(p *lock.Plan) string {
-	return fmt.Sprintf("%q (%s, on %s)", p.Text, p.Zone, lock.Holder{Name: p.Holder}.Host())
-}
+func planText(p *lock.Plan) string { return fmt.Sprintf("%q (%s)", p.Text, p.Zone) }
+
+// lastHostOf returns the last host that used a schedule. The record doesn't say which host introduced it.
+func lastHostOf(p *lock.Plan) string { return lock.Holder{Name: p.Holder}.Host() }

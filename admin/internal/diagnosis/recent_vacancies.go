@@ -46,14 +46,21 @@ func (v *review) addVacancies() {
 	v.addNewest(facts)
 }
 
-// holdsOfTenuredKeys returns all holds of the newest keys that had an exclusive hold of minTenure. It leaves out jobs.
+// holdsOfTenuredKeys returns all holds of the newest keys that had an exclusive hold of minTenure, and notes a gap if there are more.
+// It leaves out jobs.
 func (v *review) holdsOfTenuredKeys() map[string][]*hold {
 	isTenured := map[string]bool{}
 	for _, h := range slices.Backward(v.holds) {
 		isTenure := h.Length() >= minTenure.Milliseconds() && h.Slots <= 1 && v.past.Jobs[h.Key] == nil
-		if isTenure && len(isTenured) < maxTenuredKeys {
-			isTenured[h.Key] = true
+		if !isTenure || isTenured[h.Key] {
+			continue
 		}
+		if len(isTenured) == maxTenuredKeys {
+			text := fmt.Sprintf("Only the newest %d keys with long holds are checked for times without a holder.", maxTenuredKeys)
+			v.Gaps = append(v.Gaps, recent.Gap{From: v.From, To: v.To, Text: text, Partial: true})
+			break
+		}
+		isTenured[h.Key] = true
 	}
 	return groupBy(filtered(v.holds, func(h *hold) bool { return isTenured[h.Key] }), keyOfHold)
 }

@@ -40,3 +40,14 @@ func TestOnlyAKeyThatIsAlwaysHeldCanLackAHolder(t *testing.T) {
 		})
 	}
 }
+
+func TestTheListSaysIfItChecksOnlySomeKeysForAHolder(t *testing.T) {
+	for keys, want := range map[int]bool{maxTenuredKeys: false, maxTenuredKeys + 1: true} {
+		p := newHour()
+		p.HoldersOf = func(string) []history.Holding { return nil }
+		p.work("shards[1]", 0, keys, func(_ int, h *history.Hold) { h.To = atSecond(600) })
+		if got := slices.ContainsFunc(ReviewOf(p).Gaps, func(g recent.Gap) bool { return g.Partial }); got != want {
+			t.Errorf("%d keys: got %+v", keys, ReviewOf(p).Gaps)
+		}
+	}
+}

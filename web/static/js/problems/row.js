@@ -1,7 +1,7 @@
 // One row of the list of problems. It opens to the explanation and the actions.
 import { html, Key, Name } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
-import { counted, isOneKey } from '../contention/text.js';
+import { counted } from '../contention/text.js';
 import { keyText, splitAtQuantities } from '../format.js';
 import { OutputText } from '../output.js';
 import { Time } from '../parts/time.js';
@@ -59,18 +59,8 @@ function addressOf({ page }, isCurrent) {
   return params.incident || isCurrent ? `#/${page}` : href(path, params);
 }
 
-/** Turns a link to one key's requests into one to the key's page. @param {Api.FactLink} link @param {string} key */
-function toKeyPage(link, key) {
-  const [path, query] = link.page.split('?');
-  const { pattern, incident } = Object.fromEntries(new URLSearchParams(query));
-  const isAboutKey = path === 'requests' && pattern === key && isOneKey(key);
-  if (!isAboutKey) return link;
-  return { text: 'Show the key', page: `key?${new URLSearchParams({ key, ...(incident && { incident }) })}` };
-}
-
 /** The place leads straight to the best evidence. @param {{of: Api.ProblemRow}} props */
-function Where({ of: { where, who, current, links: [first] = [] } }) {
-  const best = first && where && toKeyPage(first, where);
+function Where({ of: { where, who, current, links: [best] = [] } }) {
   const name = where && html`<${Key} of=${where} whole link=${false} />`;
   return html`<div class="where">
     ${name && best ? html`<a href=${addressOf(best, current)} title=${best.text}>${name}</a>` : name}
