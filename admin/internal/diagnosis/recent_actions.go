@@ -171,6 +171,9 @@ func (v *review) pauseFact(all []action) recent.Fact {
 	f := v.actionFact("Job paused", did+soSkipped(skipped), all)
 	f.Kind, f.Unit, f.Current = "job", "", goesOn
 	f.Detail = "A paused job doesn't trigger alerts."
+	if len(f.Keys) > 1 {
+		f.LinkTo("Show the job", "job", "key", keys[0])
+	}
 	return f
 }
 

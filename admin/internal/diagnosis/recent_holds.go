@@ -244,7 +244,12 @@ func holdsFact(kind, title string, list []*hold) recent.Fact {
 	if allShare(list, clientOfHold) {
 		f.Who = clientOfHold(last)
 	}
-	f.LinkTo("Show the requests", "requests", "program", last.program)
+	isOfOnePattern := allShare(list, patternOfHold) && last.pattern != anyKey
+	if isOfOnePattern {
+		f.LinkTo("Show the requests", "requests", "pattern", last.pattern)
+	} else {
+		f.LinkTo("Show the requests", "requests", "program", last.program)
+	}
 	if allShare(list, keyOfHold) {
 		f.Where, f.Keys = last.Key, []string{last.Key}
 		leadToKey(&f, recent.Occurrence{From: f.From, To: f.To}, last.Key)

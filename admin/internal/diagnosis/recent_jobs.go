@@ -194,7 +194,7 @@ func (p *jobPast) conflictStory(incident recent.Occurrence) string {
 	plans := plansOf(p.Job)
 	for i, old := range p.Replaced {
 		if old.Rival && isDuring(plans[i].Since) {
-			return fmt.Sprintf("%s started the job with %s, which conflicted with %s.", lastHostOf(&old), planText(&old), planText(&plans[i]))
+			return fmt.Sprintf("%s had the schedule %s, which conflicted with %s.", lastHostOf(&old), planText(&old), planText(&plans[i]))
 		}
 	}
 	return "The job had a conflict, whose cause is no longer recorded."

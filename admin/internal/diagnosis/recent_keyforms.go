@@ -101,9 +101,10 @@ func (c keyChange) fact(changed, old []*hold) recent.Fact {
 	f.Neutral, f.Unit = true, ""
 	f.Place += " " + c.dropped
 	f.Keys = union([]string{c.dropped}, []string{c.added})
+	f.Links = nil // only the program's page has both the old and the new keys
+	f.LinkTo("Show the requests", "requests", "program", changed[0].program)
 	if c.added == "" {
-		f.Title, f.Where, f.Links = "Not used by new clients", c.dropped, nil
-		f.LinkTo("Show the requests", "requests", "program", changed[0].program)
+		f.Title, f.Where = "Not used by new clients", c.dropped
 		f.Summary = fmt.Sprintf("New clients never acquired %s, although they still acquired %s.",
 			c.dropped, recent.List(namesIn(changed, patternOfHold)))
 		f.Detail = "The new clients were " + recent.List(namesIn(changed, clientOfHold)) + ".\nAt other times: " + whoAcquired(old)

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/events"
@@ -43,7 +44,7 @@ func TestARowAboutHoldsLeadsToAllOfThem(t *testing.T) {
 	p.work("shop[1]", 0, 100, nil)
 	p.work("shop[1]", 100, 120, func(_ int, h *history.Hold) { h.Errored = true })
 	from, to := atSecond(100), atSecond(119)+200
-	wantFirstLink(t, p, "requests", from, to, "program=shop")
+	wantFirstLink(t, p, "requests", from, to, "pattern=order%3A%2A")
 
 	for _, h := range p.Holds[100:] {
 		h.Key = "order:7"
@@ -58,4 +59,17 @@ func TestAChangeInTheRequestsForOneKeyLeadsToThatKey(t *testing.T) {
 	wantFirstLink(t, p, "key", span.From, span.To, "key=ledger")
 	p.Requests.Changes[0].Pattern = "order:*"
 	wantFirstLink(t, p, "requests", span.From, span.To, "pattern=order%3A%2A&program=shop")
+}
+
+func TestAPauseOfSeveralJobsLeadsToOneThatIsStillPaused(t *testing.T) {
+	p := hourOfJob(nil)
+	p.Others.Events = []history.Event{{
+		At: 1000 * atSecond(270), Kind: events.Action, Key: "backup", Text: "pause-job, done: ",
+		Operator: &events.Operator{Target: "for_ms 120000"},
+	}}
+	pause := &p.Jobs["sync"].Pause
+	pause.Since, pause.Until = jobTime(3570), jobTime(9000)
+	if got := lastOf(ReviewOf(p).Facts[0].Links).Page; !strings.HasSuffix(got, "&key=sync") {
+		t.Errorf("got %s", got)
+	}
 }

@@ -126,8 +126,9 @@ func (v *review) missingMajority(o recent.Occurrence) (down []string) {
 // maxStories is how many interruptions a fact describes.
 const maxStories = 3
 
-// interruptionsStory joins the stories of the last interruptions. Each begins with a node's ID or with "the server".
-func interruptionsStory(stories []string) string {
+// interruptionsStory joins the stories of the last interruptions, without repeats. Each begins with a node's ID or with "the server".
+func interruptionsStory(all []string) string {
+	stories := slices.Compact(slices.Clone(all))
 	var clauses []string
 	for _, story := range stories[max(0, len(stories)-maxStories):] {
 		if !strings.HasPrefix(story, "the server") {
@@ -136,8 +137,11 @@ func interruptionsStory(stories []string) string {
 		clauses = append(clauses, story)
 	}
 	text := strings.Join(clauses, ". Later, ") + "."
-	if len(stories) > maxStories {
-		return fmt.Sprintf("These were the last %d of %d times: %s", maxStories, len(stories), text)
+	switch {
+	case len(stories) > maxStories:
+		return "After earlier interruptions, " + text
+	case len(stories) == 1 && len(all) > 1:
+		return "Each time, " + text
 	}
 	return capitalized(text)
 }

@@ -114,5 +114,12 @@ func TestARowForSeveralFailoversNamesEachLeader(t *testing.T) {
 		t.Errorf("the place is %q", got)
 	}
 	leadFor("a", "b", "c", "a", "b")
-	wantRows(t, p, "!Unplanned failover: These were the last 3 of 4 times: node c took over from b. Later, node a took over from c. Later,")
+	wantRows(t, p, "!Unplanned failover: After earlier interruptions, node c took over from b. Later, node a took over from c. Later,")
+}
+
+func TestARepeatedInterruptionIsDescribedOnce(t *testing.T) {
+	const story = "the server stopped"
+	if got, want := interruptionsStory([]string{story, story, story}), "Each time, the server stopped."; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,13 +28,15 @@ const (
 	maxCountedTicks = 1000
 )
 
+const unknownCode = -1
+
 // run is a job's run that has ended. Its times are Unix times in ms.
 type run struct {
 	from, to        int64
 	token           uint64
 	client, outcome string
 	scheduled       int64 // 0 if it isn't known
-	exitCode        int
+	exitCode        int   // unknownCode if only the journal has the run
 	watched, again  bool
 }
 
@@ -45,14 +48,12 @@ func runOf(r *lock.Run) run {
 }
 
 func runOfHold(h *hold) run {
-	return run{from: h.From, to: h.To, token: h.Token, client: h.Client, outcome: h.Outcome, exitCode: int(h.ExitCode)}
+	return run{from: h.From, to: h.To, token: h.Token, client: h.Client, outcome: h.Outcome, exitCode: unknownCode}
 }
 
 func (r run) length() int64   { return r.to - r.from }
 func (r run) host() string    { return lock.Holder{Name: r.client}.Host() }
 func (r run) succeeded() bool { return r.outcome == lock.Succeeded.String() }
-
-func (r run) exitedWithZero() bool { return r.succeeded() && r.exitCode == 0 }
 
 // jobPast has the known runs of a job.
 type jobPast struct {
@@ -201,16 +202,33 @@ func (p *jobPast) oddityOf(r, previous run) string {
 		return titleCutShort
 	case bothLockOrNeither && r.from+earlyStart < previous.to:
 		return titleOverlapping
-	case r.succeeded() && r.exitCode != 0 && slices.ContainsFunc(p.runs, run.exitedWithZero):
-		return titleExitCode
 	case p.usual > 0 && r.length() >= max(longRunFactor*p.usual, p.usual+longRunMargin.Milliseconds()):
 		return titleLongRun
 	case r.succeeded() && p.usual >= max(shortRunFactor*r.length(), r.length()+shortRunMargin.Milliseconds()):
 		return titleShortRun
 	case r.again, bothSucceeded && bothLockOrNeither && isSameTick():
 		return titleExtraRun
+	case p.hasUnusualCode(r):
+		return titleExitCode
 	}
 	return ""
+}
+
+// hasUnusualCode reports whether --success-codes accepted a run's exit code, although the job succeeds with 0 at least as often.
+func (p *jobPast) hasUnusualCode(r run) bool {
+	successesWith := func(code int) int {
+		return len(filtered(p.runs, func(other run) bool { return other.succeeded() && other.exitCode == code }))
+	}
+	return r.succeeded() && r.exitCode > 0 && successesWith(0) >= successesWith(r.exitCode)
+}
+
+// codeStory names the unusual exit codes of some runs in a sentence with a space before it, or returns "".
+func (p *jobPast) codeStory(list []run) string {
+	codes := namesIn(filtered(list, p.hasUnusualCode), func(r run) string { return strconv.Itoa(r.exitCode) })
+	if len(codes) == 0 {
+		return ""
+	}
+	return " The job exited with code " + recent.List(codes) + " instead of 0, which --success-codes counts as a success."
 }
 
 // hadSchedule reports whether the job's current schedule applied to a run.
@@ -273,15 +291,13 @@ func (p *jobPast) oddRunFact(title string, list []run) recent.Fact {
 		if last.again {
 			f.Summary = "The job was run with --again."
 		}
-	case titleExitCode:
-		const text = "The job ended with exit code %d after %s, which --success-codes counts as a success. Other runs exited with 0."
-		f.Summary = fmt.Sprintf(text, last.exitCode, took)
 	case titleInterrupted:
 		f.Summary = "The job was interrupted after " + took + ", before it had finished."
 	case titleCutShort:
 		f.Summary = "The command succeeded, but left child processes behind, which were stopped."
 		f.Neutral = !slices.ContainsFunc(p.runs, run.succeeded) // some commands always leave an agent behind
 	}
+	f.Summary = strings.TrimSpace(f.Summary + p.codeStory(list))
 	if title == titleExtraRun || last.again {
 		f.Summary += last.scheduleStory()
 	}

@@ -203,7 +203,7 @@ func TestAWrongScheduleIsDatedByItsSkippedStarts(t *testing.T) {
 	p.addConflict(541, 900)
 	wantRows(t, p, `!Starts skipped: The job was started, but skipped as already done. Its declared schedule was "*/5 * * * *".`,
 		`Schedule changed: The schedule changed from "*/5 * * * *" (UTC) to "* * * * *" (UTC). Changing it back counted`,
-		`Schedule changed: The schedule changed to "*/5 * * * *" (UTC). It has since been replaced, and was last used by db.`)
+		`Schedule changed: The schedule changed to "*/5 * * * *" (UTC). The last host with the new schedule was db.`)
 	if f := RecentOf(ReviewOf(p)).Facts[0]; f.From != atSecond(240) || f.To != atSecond(480) || len(f.Occurrences) != 4 {
 		t.Errorf("got %+v", f)
 	}
@@ -241,7 +241,7 @@ func TestAPastConflictNamesOnlyACauseFromItsTime(t *testing.T) {
 	p.addConflict(100, 900)
 	p.Jobs["sync"].Replaced[0].Holder = "standby sync.sh[2]"
 	for _, p.Jobs["sync"].Plan.Holder = range []string{"db", "standby"} { // whoever ran it last
-		wantRows(t, p, `!Job conflict: standby started the job with "*/5 * * * *" (UTC), which conflicted with "* * * * *" (UTC).`)
+		wantRows(t, p, `!Job conflict: standby had the schedule "*/5 * * * *" (UTC), which conflicted with "* * * * *" (UTC).`)
 	}
 	p.addConflict(1000, 1200)
 	wantRows(t, p, "!Job conflict: The job had a conflict, whose cause is no longer recorded.")
@@ -389,17 +389,20 @@ func TestANewKeyForAJobsScriptIsListedOnAnyHost(t *testing.T) {
 	wantRows(t, p, "New job key: sync.sh began to run under this key. Its latest runs before that used sync.")
 }
 
-func TestAnAcceptedExitCodeIsListedUnlessTheJobAlwaysHasOne(t *testing.T) {
+func TestAnAcceptedExitCodeIsListedUnlessItIsTheUsualOne(t *testing.T) {
+	const story = "The job exited with code 23 instead of 0, which --success-codes counts as a success."
 	p := hourOfJob(nil)
-	p.Holds[5].ExitCode = 23
-	wantRows(t, p, "Unusual exit code: The job ended with exit code 23 after 4 s")
-
-	p.Holds = nil
 	runs := p.Jobs["sync"].Runs
-	runs[0].Code = 24
-	wantRows(t, p, "Unusual exit code: The job ended with exit code 24")
-	for i := range runs {
-		runs[i].Code = 24
+	runs[0].Code = 23
+	wantRows(t, p, "Unusual exit code: "+story)
+
+	runs[0].End = runs[0].Start + 20*time.Millisecond
+	wantRows(t, p, "Shorter run: The job reported success after only 20 ms instead of 4 s. "+story)
+
+	p = hourOfJob(nil) // the journal has twice as many runs, but not their codes
+	runs = p.Jobs["sync"].Runs
+	for i := range runs[1:] {
+		runs[i].Code = 23
 	}
 	wantRows(t, p)
 }

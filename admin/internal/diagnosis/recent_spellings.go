@@ -42,7 +42,9 @@ func (v *review) spellingFacts() (facts []recent.Fact) {
 		f.Keys, f.Programs = union(f.Keys, []string{other.pattern}), union(f.Programs, []string{other.program})
 		f.Summary = fmt.Sprintf("Two clients held %s and %s at the same time. Different keys don't exclude each other.", other.Key, last.Key)
 		f.Detail = v.holdStory(other) + "\n" + v.holdStory(last)
-		leadToKey(&f, last.time(), last.Key) // its page names the other spelling
+		if f.Where != last.Key { // a pattern's page would have only one of the spellings
+			leadToKey(&f, last.time(), last.Key)
+		}
 		facts = append(facts, f)
 	}
 	return facts

@@ -30,7 +30,7 @@ type Tally struct {
 	Count    int             `json:"count"`
 	Chart    [chartParts]int `json:"chart"`
 	Clients  int             `json:"clients"`
-	Client   string          `json:"client"`    // the most frequent, or the newest of several
+	Client   string          `json:"client"`    // the most frequent of those that are counted
 	Key      string          `json:"key"`       // the most frequent, if one has a majority
 	KeyCount int             `json:"key_count"` // a lower bound
 
