@@ -19,6 +19,8 @@ type ProgramCause struct {
 	Clients  int      `json:"clients"`
 	Wait     float64  `json:"wait_ms"`
 	Waiters  []string `json:"waiters"` // programs, the one that has waited longest first
+
+	WaitByWaiter map[string]float64 `json:"wait_by_waiter_ms"`
 }
 
 // causeSum is the sum of some rows of the profile.
@@ -50,6 +52,14 @@ func (s *causeSum) split(least int64) []*causeSum {
 	own := slices.DeleteFunc(slices.Clone(s.rows), func(r contention.Row) bool { return r.Holder != names[0] })
 	others := slices.DeleteFunc(slices.Clone(s.rows), func(r contention.Row) bool { return r.Holder == names[0] })
 	return []*causeSum{sumCauses(own), sumCauses(others)}
+}
+
+func (s *causeSum) waitByWaiter() map[string]float64 {
+	waits := map[string]float64{}
+	for program, wait := range s.waiters {
+		waits[program] = fromMicroseconds(wait)
+	}
+	return waits
 }
 
 func longestFirst(waits map[string]int64) []string {
@@ -102,7 +112,7 @@ func programCauses(rows []contention.Row, all contention.Counts, leastOfClient i
 				top.Holder = s.rows[0].Holder
 			}
 			if s.Wait > 0 {
-				causes = append(causes, ProgramCause{top, len(s.holders), fromMicroseconds(s.Wait), longestFirst(s.waiters)})
+				causes = append(causes, ProgramCause{top, len(s.holders), fromMicroseconds(s.Wait), longestFirst(s.waiters), s.waitByWaiter()})
 			}
 		}
 	}

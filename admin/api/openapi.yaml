@@ -5275,6 +5275,10 @@ components:
           type: array
           items: {type: string}
           description: "the programs that waited"
+        wait_by_waiter_ms:
+          type: object
+          additionalProperties: {type: number}
+          description: "each program's known part of `wait_ms`. A leader before 0.8.0 leaves it out"
     Requests:
       description: "the calls and holds that ended in a range, which is widened to 10 seconds, minutes or hours"
       type: object

@@ -178,7 +178,7 @@ func (v views) checkBlame(program string) {
 			want -= cause.Wait
 		}
 	}
-	if math.Abs(want) > 1 || top.Share < 0.5 || !slices.Equal(top.Waiters, []string{program}) {
+	if math.Abs(want) > 1 || top.Share < 0.5 || !slices.Equal(top.Waiters, []string{program}) || top.WaitByWaiter[program] < top.Wait/2 {
 		v.t.Errorf("%s caused all waiting, but got %+v", program, profile.Programs)
 	}
 }

@@ -18,7 +18,7 @@ const (
 	abandonedWithin   = 12
 
 	// A client's connections have piled up if they reached minPileUp, after growing in pileUpRises slots, by pileUpFactor.
-	// A pool that fills at once is no leak.
+	// If half of them came at once, as when a pool fills or clients reconnect, that is no leak.
 	minPileUp    = 50
 	pileUpRises  = 3
 	pileUpFactor = 3
@@ -190,8 +190,8 @@ type Peak struct {
 	At    int64 `json:"at_ms"`
 
 	// These describe the growth that led to it.
-	began        int64
-	first, rises int
+	began                     int64
+	first, rises, largestRise int
 }
 
 // Peaks returns the peaks of the clients that had the most connections.
@@ -215,6 +215,7 @@ func (all Slots) Peaks() map[string]Peak {
 			case !seen || n <= p.first || 2*n < p.Count:
 				p = Peak{Count: n, At: at, began: at, first: n}
 			case n > p.Count:
+				p.largestRise = max(p.largestRise, n-p.Count)
 				p.Count, p.At, p.rises = n, at, p.rises+1
 			}
 			growing[client] = p
@@ -232,7 +233,8 @@ func (all Slots) piledUpConnections() []Fact {
 	peaks, counts := all.Peaks(), map[string]int{}
 	for client, p := range peaks {
 		keptGrowing := p.rises >= pileUpRises && p.Count >= pileUpFactor*p.first
-		if keptGrowing && p.Count >= minPileUp {
+		cameAtOnce := 2*p.largestRise >= p.Count
+		if keptGrowing && !cameAtOnce && p.Count >= minPileUp {
 			fact.Add(Occurrence{From: p.began, To: p.At})
 			counts[client] = p.Count
 		}

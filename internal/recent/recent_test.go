@@ -94,6 +94,13 @@ func TestBusyMachineShowsNoProblem(t *testing.T) {
 	}
 }
 
+func TestClientsThatReconnectAtOnceAreNoLeak(t *testing.T) {
+	all := halfHour(func(i int, a, _ *Slot) { a.Open["10.0.0.8"] = []int{1, 2, 3, 4, 117, 2}[i] })
+	if facts := all.Facts(start); len(facts) > 0 {
+		t.Errorf("got %+v", facts)
+	}
+}
+
 func TestMissingSlotsAreGaps(t *testing.T) {
 	all := halfHour(func(_ int, _, b *Slot) { b.Node = "other" })
 	gaps := all.Gaps([]string{"a", "b", "silent", "mute"}, start, start+1_800_000)

@@ -31,9 +31,8 @@ func (h *hold) failed() bool { return h.Errored || slices.Contains(failedOutcome
 
 // errorFacts reports the holds of one program and pattern whose work failed. Jobs and deadlocks have their own facts.
 func (v *review) errorFacts(all []*hold) []recent.Fact {
-	failed := filtered(endedIn(all, v.From, v.To), func(h *hold) bool {
-		return h.failed() && v.past.Jobs[h.Key] == nil && !v.wasInDeadlock(h.Key, h.time())
-	})
+	allFailed := filtered(endedIn(all, v.From, v.To), (*hold).failed)
+	failed := filtered(allFailed, func(h *hold) bool { return v.past.Jobs[h.Key] == nil && !v.wasInDeadlock(h.Key, h.time()) })
 	if len(failed) == 0 {
 		return nil
 	}
@@ -54,6 +53,9 @@ func (v *review) errorFacts(all []*hold) []recent.Fact {
 	f.Summary += whatErrorsShare(failed, during)
 	if others := inRange - len(failed); others > 0 {
 		f.Summary += fmt.Sprintf(" %d more failed at other times in this range.", others)
+	}
+	if others := len(allFailed) - inRange; others > 0 {
+		f.Summary += fmt.Sprintf(" That doesn't count %d in deadlocks or jobs.", others)
 	}
 	f.Detail = whoAcquired(failed) + " The last one was released after " + spokenMillis(last.Length())
 	if last.ExitCode != 0 {

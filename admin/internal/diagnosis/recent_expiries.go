@@ -126,6 +126,9 @@ func (v *review) timeoutsBehind(losses []*history.Event) []*history.Event {
 
 // endedAlike reports whether the holders of two lost locks behaved in the same way, so that one story stands for both.
 func endedAlike(x, y *history.Event) bool {
+	if x.Renewals != y.Renewals {
+		return false
+	}
 	if x.Late == nil || y.Late == nil {
 		return x.Late == y.Late
 	}
@@ -148,6 +151,8 @@ func lossSummary(e *history.Event) string {
 		return "A " + e.Late.Request + " arrived " + spokenMillis(e.Late.By) + " late, and " + nextHolder(e) + " had the lock meanwhile."
 	case e.Kind == events.Forced:
 		return recent.AnAdmin + " released a lock that had been held for " + spokenMillis(e.Held) + "."
+	case e.GaveUp() && e.Outage != nil:
+		return "The holder gave up its lock, which it couldn't renew during the outage."
 	case e.GaveUp():
 		return "The holder gave up its lock, because it couldn't renew it or had reached its maximum hold time."
 	case e.Late != nil && e.Late.InTime && e.Late.GaveUp:

@@ -103,7 +103,7 @@ func (v *review) addHolds() {
 		}
 	}
 	for _, list := range v.holdsOfProgram {
-		facts = append(facts, v.droppedKeyFacts(list)...)
+		facts = append(facts, v.keyFormFacts(list)...)
 		facts = append(facts, v.settingFacts(list)...)
 	}
 	v.addNewest(append(facts, v.spellingFacts()...))

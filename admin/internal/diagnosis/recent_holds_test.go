@@ -99,6 +99,18 @@ func TestMixedWorkWithADeployHasNoRowUnlessALockIsDropped(t *testing.T) {
 	wantRows(t, p, "Not used by new clients: New clients never acquired order:*, although they still acquired cart:*.")
 }
 
+func TestACanarysOtherKeysAreListedEvenIfEachTenantHasItsOwnPattern(t *testing.T) {
+	tenants := strings.Fields("york leeds hull bath cork gent graz oslo riga wien")
+	withCanary := func(form string) *Past {
+		p := newHour()
+		p.work("web-1 shop[1]", 0, 900, func(s int, h *history.Hold) { h.Key = fmt.Sprintf("room:%s:%d", tenants[s%10], s) })
+		p.work("web-2 shop[1]", 600, 634, func(s int, h *history.Hold) { h.Key = fmt.Sprintf(form, tenants[s%7], 5000+s) })
+		return p
+	}
+	wantRows(t, withCanary("rooms/%s/%d"), "Key changed: New clients acquired rooms/*/* instead of room:*:*. Both were in use at once")
+	wantRows(t, withCanary("room:%s:%d"))
+}
+
 func TestTwoSpellingsAreAProblemOnlyIfTheyMeanOneKey(t *testing.T) {
 	for keys, want := range map[[2]string][]string{
 		{"order:7", "Order/007"}:     {"!One key, two spellings: Two clients held order:7 and Order/007"},
@@ -179,6 +191,9 @@ func TestADeadlockIsOneRowWithItsSideEffects(t *testing.T) {
 		p.Requests.Changes = append(p.Requests.Changes, c)
 	}
 	wantRows(t, p, "!Deadlock", "!Long waits: cart:*")
+
+	p.work("web shop[1]", 500, 501, func(_ int, h *history.Hold) { h.Key, h.Errored = "van:1", true })
+	wantRows(t, p, "!Deadlock", "!Long waits", "Some errors: The work under the lock failed in 1 of 2 holds. That doesn't count 1 in deadlocks")
 }
 
 func TestARowExplainsACountThatDiffersFromItsSentence(t *testing.T) {

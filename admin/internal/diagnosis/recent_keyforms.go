@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -19,6 +21,43 @@ const (
 
 // keyChange is a pattern that new processes no longer use. added is the one that they use instead, or "".
 type keyChange struct{ dropped, added string }
+
+// keyFormFacts reports the keys that a program's new processes don't use. If keys have names in them, such as those of tenants,
+// each pattern can be too rare to be missed. So it also compares the patterns with those names replaced.
+func (v *review) keyFormFacts(all []*hold) []recent.Fact {
+	if facts := v.droppedKeyFacts(all); facts != nil {
+		return facts
+	}
+	common := map[string]string{}
+	for _, alike := range groupBy(namesIn(all, patternOfHold), outlineOf) {
+		if len(alike) >= manyPatterns {
+			common[outlineOf(alike[0])] = grouping.Common(alike)
+		}
+	}
+	if len(common) == 0 {
+		return nil
+	}
+	var joined []*hold
+	for pattern, list := range groupBy(all, patternOfHold) {
+		pattern = cmp.Or(common[outlineOf(pattern)], pattern)
+		for _, h := range list {
+			joined = append(joined, &hold{h.Hold, use{h.program, pattern}})
+		}
+	}
+	slices.SortFunc(joined, func(x, y *hold) int { return cmp.Or(cmp.Compare(x.To, y.To), cmp.Compare(x.Token, y.Token)) })
+	return v.droppedKeyFacts(joined)
+}
+
+// outlineOf returns a pattern's first segment and the separators of the others, such as "room::" for "room:york:*".
+func outlineOf(pattern string) string {
+	const separators = ":/|#="
+	end := strings.IndexAny(pattern, separators)
+	if end < 0 {
+		return pattern
+	}
+	others := filtered([]rune(pattern[end:]), func(r rune) bool { return strings.ContainsRune(separators, r) })
+	return pattern[:end] + string(others)
+}
 
 // droppedKeyFacts reports the patterns that a program used steadily, but that its new processes don't use.
 func (v *review) droppedKeyFacts(all []*hold) (facts []recent.Fact) {

@@ -96,7 +96,7 @@ func (v *review) addInterruptions() {
 			cause = "the last time, " + cause
 		}
 		f.Where = strings.Join(missing, ", ")
-		f.Summary += " " + capitalized(cause)
+		f.Summary += " " + capitalized(cause) + v.plannedStopsStory(lastOf(f.Occurrences))
 		f.Detail = f.Summary
 	}
 	if hadCrash {
@@ -121,6 +121,17 @@ func (v *review) missingMajority(o recent.Occurrence) (down []string) {
 	}
 	slices.Sort(down)
 	return down
+}
+
+// plannedStopsStory names the nodes that had been stopped on purpose before an interruption. Each sentence has a space before it.
+func (v *review) plannedStopsStory(o recent.Occurrence) (text string) {
+	for _, e := range v.events[events.NodeDown] {
+		lead := o.From - e.At/1000
+		if lead >= plannedWithin.Milliseconds() && timeOf(e).Overlaps(o.From, o.To) && wasStopped(e, v.past.Slots) {
+			text += fmt.Sprintf(" Node %s had been stopped on purpose %s earlier.", e.Client, spokenMillis(lead))
+		}
+	}
+	return text
 }
 
 // maxStories is how many interruptions a fact describes.
@@ -214,7 +225,7 @@ func (v *review) addNodesDown(slots recent.Slots) {
 			length = "up to " + length
 		}
 		f.Headline = "Node " + id + " went down" + recent.Repeatedly(len(list))
-		f.Detail = fmt.Sprintf("For %s, it was %s.", length, last.Text)
+		f.Detail = fmt.Sprintf("For %s, it was %s.", length, longest.Text)
 		if slices.ContainsFunc(list, isUncertain) {
 			f.Detail += " After an hour, it's no longer known whether a stop was planned."
 		}

@@ -27,6 +27,12 @@ func TestAnOutageNamesTheMissingNodesAndHidesItsEffects(t *testing.T) {
 	}
 	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.",
 		"Longer holds")
+
+	p.Requests.Changes = nil
+	p.Others.Events[1].At, p.Others.Events[1].Held = micros(60), 100_000
+	p.Slots = recent.Slots{{Node: "c", From: atSecond(50), To: atSecond(60), ShutDown: true}}
+	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority. "+
+		"Node c had been stopped on purpose 40 s earlier.", "Node down as planned")
 }
 
 func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {

@@ -228,6 +228,7 @@ func (v *review) addRolloutBefore(f *recent.Fact) {
 // A changed lease matters to every lock that was lost while it applied.
 func (v *review) relateUsage() {
 	for _, change := range filtered(v.Facts, func(f recent.Fact) bool { return f.Kind == kindUsage }) {
+		isOfSlots := change.Was != "" && change.Title != titleLease
 		for i := range v.Facts {
 			f := &v.Facts[i]
 			sharesKey := slices.ContainsFunc(change.Keys, func(key string) bool { return hasKey(f.Keys, key) })
@@ -238,6 +239,8 @@ func (v *review) relateUsage() {
 			case f.Kind == kindUsage, !sharesKey:
 			case change.Title == titleLease && isOwnLoss && beganMeanwhile:
 				f.Summary += fmt.Sprintf(" The lease changed from %s to %s before that.", change.Was, change.Is)
+			case beganWithIt && !f.Neutral && isOfSlots:
+				f.Summary += fmt.Sprintf(" At the same time, the lock changed from %s to %s.", change.Was, change.Is)
 			case beganWithIt:
 				f.Detail += "\nAt the same time: " + change.Summary
 			}

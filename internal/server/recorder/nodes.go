@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
-// settle is how long after its start, or after an election, a node doesn't trust its view of the others.
+// settle is how long after its start, a stall or an election a node doesn't trust its view of the others.
 const settle = 5 * time.Second
 
 // lookAtNodes records the members that went down or came back.
@@ -58,7 +58,7 @@ func (w *watcher) lookAtNodes(st node.State, states []history.Event, now time.Ti
 // whyDown returns why a member counts as down, or "".
 func (w *watcher) whyDown(st node.State, m replica.MemberState, now time.Time) string {
 	switch {
-	case m.Health == replica.Unreachable && now.Sub(w.started) >= settle:
+	case m.Health == replica.Unreachable && now.Sub(w.runsSince) >= settle:
 		return recent.UnreachableFrom + st.ID
 	case m.Health == replica.OutOfService && m.For >= settle && w.servedFor(settle, now):
 		return "out of service: " + m.Why

@@ -41,7 +41,7 @@ type Config struct {
 // watcher is the state of Run.
 type watcher struct {
 	Config
-	started time.Time
+	runsSince time.Time // when the process started, or resumed after it had stood still
 
 	leadership history.Term // the current or last one
 	serving    time.Time    // when the current leadership began; zero without one
@@ -53,7 +53,7 @@ type watcher struct {
 
 // Run records until the context ends.
 func Run(ctx context.Context, c Config) {
-	w := &watcher{Config: c, started: time.Now(), reported: map[string]bool{}}
+	w := &watcher{Config: c, runsSince: time.Now(), reported: map[string]bool{}}
 	w.Record(events.Event{Kind: events.Started, Holder: lock.Holder{Name: w.State().ID}})
 	ticker := wakeup.NewTicker(tickTime)
 	defer ticker.Stop()
@@ -78,6 +78,7 @@ func Run(ctx context.Context, c Config) {
 func (w *watcher) followLeadership(st node.State, now time.Time) {
 	if now.Sub(w.lastTick) >= frozen {
 		w.endLeadership("its process did not run")
+		w.runsSince = now
 	}
 	w.lastTick = now
 	if st.Outage() != nil {

@@ -162,3 +162,21 @@ func TestALeadershipEndsWithTheSlowDiskAsItsReason(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestANodeThatStoodStillDoesNotBlameTheOthersAtOnce(t *testing.T) {
+	st, now := node.State{Clustered: true, ID: "a", Reason: "no leader"}, time.Now()
+	w := &watcher{runsSince: now.Add(-time.Hour), lastTick: now}
+	silent := replica.MemberState{Health: replica.Unreachable}
+
+	w.followLeadership(st, now.Add(tickTime))
+	if w.whyDown(st, silent, w.lastTick) == "" {
+		t.Error("a running node doesn't record an unreachable one")
+	}
+	w.followLeadership(st, now.Add(time.Minute))
+	if why := w.whyDown(st, silent, w.lastTick); why != "" {
+		t.Errorf("right after the stall: got %q", why)
+	}
+	if w.whyDown(st, silent, w.lastTick.Add(settle)) == "" {
+		t.Error("a node that stays unreachable isn't recorded")
+	}
+}

@@ -66,13 +66,18 @@ function waitingCell({ wait_ms: ms, waiters }) {
 /** @typedef {{of: Api.Contention, pattern: string, program: string, clients: Api.RequestRow[]}} Props clients: the program's */
 
 /**
- * Returns the causes in which the selected program held or waited, each with its share among them.
+ * Returns the waiting that the selected program caused, and its own part of the other waiting. Each cause has its share among these.
  * @param {Api.ProgramCause[]} causes @param {Props} props
  */
 function concerning(causes, { program, clients }) {
   if (!program) return causes;
   const names = new Set([program, ...clients.map((row) => row.client)]);
-  const own = causes.filter(({ holder, waiters }) => names.has(holder) || waiters.includes(program));
+  const own = causes.flatMap((row) => {
+    if (names.has(row.holder)) return row;
+    if (!row.waiters.includes(program)) return [];
+    return row.wait_by_waiter_ms ? { ...row, waiters: [program], wait_ms: row.wait_by_waiter_ms[program] } : row;
+  });
+  own.sort((a, b) => b.wait_ms - a.wait_ms);
   const whole = own.reduce((sum, row) => sum + row.wait_ms, 0);
   return own.map((row) => ({ ...row, share: whole > 0 ? row.wait_ms / whole : 0 }));
 }
@@ -110,7 +115,7 @@ export function TopCause(props) {
   const all = pattern ? 'the waiting for these keys' : 'all waiting';
   return html`<p>
     <span class="sentence">${sentence(top, program ? 'the waiting on this page' : all)}</span>${' '}
-    <span class="muted">Those waits add up to ${span(ms)}, from ${countedPeriod(profile)}.</span>
+    <span class="muted">Those waits add up to ${span(ms)}, counted from ${countedPeriod(profile)}.</span>
   </p>`;
 }
 

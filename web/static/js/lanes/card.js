@@ -93,8 +93,7 @@ function Lanes({ recording, state, range, listed }) {
       ${scene.isFitted || !fits ? zoom : range.since !== '1m' && watch}
     </header>
     <div class="data">
-      <${Findings} lanes=${scene.lanes} until=${range.since ? Infinity : range.to}
-        isComplete=${scene.isComplete} isLoaded=${stored !== null} />
+      <${Findings} scene=${scene} until=${range.since ? Infinity : range.to} isLoaded=${stored !== null} />
       <${Picture} scene=${scene} rollouts=${rollouts}>
         ${emptyText(stored, hasGap)} ${stored && html`<${LastHold} of=${state} />`}
       <//>

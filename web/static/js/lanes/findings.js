@@ -35,8 +35,16 @@ function tile({ title, tone = '', turns, span, id = '' }) {
   </a>`;
 }
 
-/** @param {{lanes: import('./layout.js').Lane[], until: number, isComplete: boolean, isLoaded: boolean}} props */
-export function Findings({ lanes, until, isComplete, isLoaded }) {
+/** @param {import('./scene.js').Scene} scene */
+function calmText({ isComplete, isChartComplete }) {
+  if (isComplete) return `Every recorded request got its lock in ${duration(leastWait)}.`;
+  if (isChartComplete) return 'The record is complete for the time in the chart, but not for the whole range.';
+  return 'The record of this range is incomplete.';
+}
+
+/** @param {{scene: import('./scene.js').Scene, until: number, isLoaded: boolean}} props */
+export function Findings({ scene, until, isLoaded }) {
+  const { lanes } = scene;
   const findings = useMemo(() => {
     const turns = lanes.flatMap((lane) => lane.turns);
     const holds = turns.filter((turn) => turn.token);
@@ -51,7 +59,7 @@ export function Findings({ lanes, until, isComplete, isLoaded }) {
   const hasOnlyHolds = findings.length === 1 && lanes.every((lane) => lane.turns.every(wasPrompt));
   const calm = html`<div>
     <b>No recorded waits</b>
-    ${isComplete ? `Every recorded request got its lock in ${duration(leastWait)}.` : 'The record of this range is incomplete.'}
+    ${calmText(scene)}
   </div>`;
   return html`<div class="key-findings" aria-busy=${!isLoaded}>${findings.map(tile)}${hasOnlyHolds && calm}</div>`;
 }

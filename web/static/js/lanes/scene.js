@@ -14,6 +14,7 @@ import { extentOf, futureOf, lanesOf, spansOf } from './layout.js';
  * @property {number} rangeFrom where the picture would begin if it weren't fitted
  * @property {boolean} isFitted it shows only the part of its range in which the key was used
  * @property {boolean} isComplete nothing is known to be missing in the whole range
+ * @property {boolean} isChartComplete nothing is known to be missing between from and to
  * @property {number} now
  * @property {number} at the time that a link points to, or 0
  * @property {number} knownUntil where the waits and holds that are ongoing end
@@ -84,6 +85,7 @@ export function scenesOf(recording) {
       rangeFrom: whole[0],
       isFitted,
       isComplete: !stored?.omitted && !gaps.some((gap) => gap[1] > whole[0] + roundingError && gap[0] < whole[1]),
+      isChartComplete: !stored?.omitted && !gaps.some(isVisible),
       now,
       knownUntil,
       isOngoing,

@@ -68,11 +68,13 @@ function largest(clients, what, use) {
 /** @param {{of: Api.FailedConnections[]}} props */
 function LastFailure({ of: failures }) {
   const [last] = failures.toSorted((a, b) => b.to_ms - a.to_ms);
-  const attempts = failures.reduce((sum, failure) => sum + failure.count, 0);
-  const first = Math.min(...failures.map((failure) => failure.from_ms));
+  const alike = failures.filter((failure) => failure.reason === last.reason);
+  const [attempts, all] = [alike, failures].map((list) => list.reduce((sum, failure) => sum + failure.count, 0));
+  const first = Math.min(...alike.map((failure) => failure.from_ms));
   const who = last.client || last.host;
   return html`<p>
     <a class="late" href=${href('/clients', { show: 'failures' })}>${counted(attempts, 'connection')} failed</a>
     ${` since ${time(first)}, most recently at ${time(last.to_ms)}`}${who && ` from ${keyText(who)}`}: ${reasonText(last.reason)}.
+    ${all > attempts && ` ${count(all - attempts)} more failed for other reasons.`}
   </p>`;
 }
