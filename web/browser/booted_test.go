@@ -22,6 +22,9 @@ import (
 // transferTime limits an upload to an emulated machine, or a download from it.
 const transferTime = 10 * time.Minute
 
+// changeTime limits a step on the Settings page. It ends before the whole scene is killed, so that a failure shows the page.
+const changeTime = 4 * time.Minute
+
 // booted is a tab with the console of a booted appliance.
 type booted struct {
 	*tab
@@ -164,7 +167,7 @@ func TestBootedUpdate(t *testing.T) {
 
 func TestBootedAddClient(t *testing.T) {
 	b := openBooted(t, "Admin token")
-	page := openSettings(b.tab, os.Getenv("SECRET"), transferTime)
+	page := openSettings(b.tab, os.Getenv("SECRET"), changeTime)
 	page.addClient(b.dir)
 	page.connectReceiver(os.Getenv("DESKTOP"))
 	b.picture("settings")
@@ -172,13 +175,13 @@ func TestBootedAddClient(t *testing.T) {
 
 func TestBootedRevoke(t *testing.T) {
 	b := openBooted(t, "Admin token")
-	openSettings(b.tab, os.Getenv("SECRET"), transferTime).revokeWithoutNodeC()
+	openSettings(b.tab, os.Getenv("SECRET"), changeTime).revokeWithoutNodeC()
 	b.picture("revoked")
 }
 
 func TestBootedFinish(t *testing.T) {
 	b := openBooted(t, "Admin token")
-	page := openSettings(b.tab, os.Getenv("SECRET"), transferTime)
+	page := openSettings(b.tab, os.Getenv("SECRET"), changeTime)
 	page.finishOnNodeC()
 	page.downloadCopy(b.dir)
 	b.picture("finished")
