@@ -85,7 +85,8 @@ func TestTheReleaseSaysHowLateTheWorkEnded(t *testing.T) {
 		for range 2 * keyMinuteMax { // so the log has no room for the release
 			l.stale("k", 100, renewal)
 		}
-		const want = "Its renewal arrived 1 s after the lease had expired. No conflicting holder is recorded for the time after the lock had ended."
+		const want = "Its renewal arrived 1 s after the lease had expired. " +
+			"No conflicting holder is recorded while it may have worked without the lock."
 		if got := l.late().Text; got != want {
 			t.Error(got)
 		}

@@ -18,10 +18,11 @@ const (
 	abandonedWithin   = 12
 
 	// A client's connections have piled up if they reached minPileUp, after growing in pileUpRises slots, by pileUpFactor.
-	// If half of them came at once, as when a pool fills or clients reconnect, that is no leak.
+	// If nearly all of them came with the last two rises, as when a pool fills or clients reconnect, that is no leak.
 	minPileUp    = 50
 	pileUpRises  = 3
 	pileUpFactor = 3
+	suddenFactor = 5
 )
 
 const (
@@ -190,8 +191,9 @@ type Peak struct {
 	At    int64 `json:"at_ms"`
 
 	// These describe the growth that led to it.
-	began                     int64
-	first, rises, largestRise int
+	began        int64
+	first, rises int
+	before       [2]int // the counts before the last two rises, the earlier one first
 }
 
 // Peaks returns the peaks of the clients that had the most connections.
@@ -215,7 +217,7 @@ func (all Slots) Peaks() map[string]Peak {
 			case !seen || n <= p.first || 2*n < p.Count:
 				p = Peak{Count: n, At: at, began: at, first: n}
 			case n > p.Count:
-				p.largestRise = max(p.largestRise, n-p.Count)
+				p.before = [2]int{p.before[1], p.Count}
 				p.Count, p.At, p.rises = n, at, p.rises+1
 			}
 			growing[client] = p
@@ -233,7 +235,7 @@ func (all Slots) piledUpConnections() []Fact {
 	peaks, counts := all.Peaks(), map[string]int{}
 	for client, p := range peaks {
 		keptGrowing := p.rises >= pileUpRises && p.Count >= pileUpFactor*p.first
-		cameAtOnce := 2*p.largestRise >= p.Count
+		cameAtOnce := p.Count > suddenFactor*p.before[0]
 		if keptGrowing && !cameAtOnce && p.Count >= minPileUp {
 			fact.Add(Occurrence{From: p.began, To: p.At})
 			counts[client] = p.Count

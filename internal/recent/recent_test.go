@@ -95,9 +95,11 @@ func TestBusyMachineShowsNoProblem(t *testing.T) {
 }
 
 func TestClientsThatReconnectAtOnceAreNoLeak(t *testing.T) {
-	all := halfHour(func(i int, a, _ *Slot) { a.Open["10.0.0.8"] = []int{1, 2, 3, 4, 117, 2}[i] })
-	if facts := all.Facts(start); len(facts) > 0 {
-		t.Errorf("got %+v", facts)
+	for counts, want := range map[[6]int]int{{1, 2, 3, 4, 117, 2}: 0, {1, 2, 3, 60, 117, 2}: 0, {10, 20, 40, 80, 160, 2}: 1} {
+		all := halfHour(func(i int, a, _ *Slot) { a.Open["10.0.0.8"] = counts[i] })
+		if facts := all.Facts(start); len(facts) != want {
+			t.Errorf("%v: got %+v", counts, facts)
+		}
 	}
 }
 

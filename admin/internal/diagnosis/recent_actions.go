@@ -171,7 +171,7 @@ func (v *review) pauseFact(all []action) recent.Fact {
 	f := v.actionFact("Job paused", did+soSkipped(skipped), all)
 	f.Kind, f.Unit, f.Current = "job", "", goesOn
 	f.Detail = "A paused job doesn't trigger alerts."
-	if len(f.Keys) > 1 {
+	if len(f.Keys) > 1 && v.past.Jobs[keys[0]] != nil {
 		f.LinkTo("Show the job", "job", "key", keys[0])
 	}
 	return f

@@ -55,7 +55,7 @@ func (v *review) errorFacts(all []*hold) []recent.Fact {
 		f.Summary += fmt.Sprintf(" %d more failed at other times in this range.", others)
 	}
 	if others := len(allFailed) - inRange; others > 0 {
-		f.Summary += fmt.Sprintf(" That doesn't count %d in deadlocks or jobs.", others)
+		f.Summary += fmt.Sprintf(" %d more failed in a deadlock or a job.", others)
 	}
 	f.Detail = whoAcquired(failed) + " The last one was released after " + spokenMillis(last.Length())
 	if last.ExitCode != 0 {

@@ -126,7 +126,7 @@ func (v *review) timeoutsBehind(losses []*history.Event) []*history.Event {
 
 // endedAlike reports whether the holders of two lost locks behaved in the same way, so that one story stands for both.
 func endedAlike(x, y *history.Event) bool {
-	if x.Renewals != y.Renewals {
+	if renewalStory(x) != renewalStory(y) {
 		return false
 	}
 	if x.Late == nil || y.Late == nil {

@@ -246,7 +246,7 @@ func holdsFact(kind, title string, list []*hold) recent.Fact {
 	}
 	isOfOnePattern := allShare(list, patternOfHold) && last.pattern != anyKey
 	if isOfOnePattern {
-		f.LinkTo("Show the requests", "requests", "pattern", last.pattern)
+		f.LinkTo("Show the requests", "requests", "pattern", last.pattern, "program", last.program)
 	} else {
 		f.LinkTo("Show the requests", "requests", "program", last.program)
 	}

@@ -111,6 +111,33 @@ func TestACanarysOtherKeysAreListedEvenIfEachTenantHasItsOwnPattern(t *testing.T
 	wantRows(t, withCanary("room:%s:%d"))
 }
 
+func TestAProblemMentionsALockThatBecameExclusiveOnce(t *testing.T) {
+	p := newHour()
+	for _, program := range []string{"search", "shop"} {
+		p.work(program+"-1 app[1]", 0, 600, func(_ int, h *history.Hold) { h.Key, h.Slots = "tariffs", lock.Unlimited })
+		p.work(program+"-2 app[1]", 600, 700, func(_ int, h *history.Hold) { h.Key = "tariffs" })
+	}
+	span := requests.Span{From: atSecond(620), To: atSecond(700)}
+	p.Requests.Changes = []requests.Change{{Span: span, Kind: "failed", Pattern: "tariffs", Text: "Some timed out.", Harmful: true}}
+	const want = "Some timed out. At about that time, the lock changed from shared to exclusive."
+	if got := RecentOf(ReviewOf(p)).Facts[0].Summary; got != want {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestANewHostIsNotComparedWithThoseOfOtherTenants(t *testing.T) {
+	p := newHour()
+	serve := func(client, tenant string, from int) {
+		p.work(client, from, 900, func(s int, h *history.Hold) { h.Key = fmt.Sprintf("room:%s:%d", tenant, s) })
+	}
+	p.work("web-1 shop[1]", 0, 900, nil)
+	serve("web-1 shop[1]", "york", 0)
+	serve("web-2 shop[1]", "leeds", 0)
+	serve("web-3 shop[1]", "hull", 0)
+	serve("web-4 shop[1]", "leeds", 600)
+	wantRows(t, p)
+}
+
 func TestTwoSpellingsAreAProblemOnlyIfTheyMeanOneKey(t *testing.T) {
 	for keys, want := range map[[2]string][]string{
 		{"order:7", "Order/007"}:     {"!One key, two spellings: Two clients held order:7 and Order/007"},
@@ -193,7 +220,7 @@ func TestADeadlockIsOneRowWithItsSideEffects(t *testing.T) {
 	wantRows(t, p, "!Deadlock", "!Long waits: cart:*")
 
 	p.work("web shop[1]", 500, 501, func(_ int, h *history.Hold) { h.Key, h.Errored = "van:1", true })
-	wantRows(t, p, "!Deadlock", "!Long waits", "Some errors: The work under the lock failed in 1 of 2 holds. That doesn't count 1 in deadlocks")
+	wantRows(t, p, "!Deadlock", "!Long waits", "Some errors: The work under the lock failed in 1 of 2 holds. 1 more failed in a deadlock")
 }
 
 func TestARowExplainsACountThatDiffersFromItsSentence(t *testing.T) {

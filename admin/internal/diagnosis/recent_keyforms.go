@@ -19,6 +19,8 @@ const (
 	comparedHolds   = 1000
 )
 
+const titleKeyChanged = "Key changed"
+
 // keyChange is a pattern that new processes no longer use. added is the one that they use instead, or "".
 type keyChange struct{ dropped, added string }
 
@@ -45,7 +47,8 @@ func (v *review) keyFormFacts(all []*hold) []recent.Fact {
 		}
 	}
 	slices.SortFunc(joined, func(x, y *hold) int { return cmp.Or(cmp.Compare(x.To, y.To), cmp.Compare(x.Token, y.Token)) })
-	return v.droppedKeyFacts(joined)
+	// Without their names, the keys of different hosts look alike, so only a replacement means something.
+	return filtered(v.droppedKeyFacts(joined), func(f recent.Fact) bool { return f.Title == titleKeyChanged })
 }
 
 // outlineOf returns a pattern's first segment and the separators of the others, such as "room::" for "room:york:*".
@@ -136,7 +139,7 @@ func longestPause(list []*hold, from, to int64) (longest int64) {
 }
 
 func (c keyChange) fact(changed, old []*hold) recent.Fact {
-	f := holdsFact(kindUsage, "Key changed", changed)
+	f := holdsFact(kindUsage, titleKeyChanged, changed)
 	f.Neutral, f.Unit = true, ""
 	f.Place += " " + c.dropped
 	f.Keys = union([]string{c.dropped}, []string{c.added})
@@ -153,6 +156,7 @@ func (c keyChange) fact(changed, old []*hold) recent.Fact {
 	if len(alongside(old, changed)) > 0 {
 		f.Summary += " Both were in use at once, and they don't exclude each other."
 	}
+	f.Links = append(f.Links, changed[0].time().Evidence(showExample, "key", "key", changed[0].Key))
 	f.Detail = whoAcquired(changed) + " One key was " + changed[0].Key + "." + whatRemained(c.dropped, changed, old)
 	return f
 }

@@ -44,7 +44,7 @@ func TestARowAboutHoldsLeadsToAllOfThem(t *testing.T) {
 	p.work("shop[1]", 0, 100, nil)
 	p.work("shop[1]", 100, 120, func(_ int, h *history.Hold) { h.Errored = true })
 	from, to := atSecond(100), atSecond(119)+200
-	wantFirstLink(t, p, "requests", from, to, "pattern=order%3A%2A")
+	wantFirstLink(t, p, "requests", from, to, "pattern=order%3A%2A&program=shop")
 
 	for _, h := range p.Holds[100:] {
 		h.Key = "order:7"
@@ -72,4 +72,11 @@ func TestAPauseOfSeveralJobsLeadsToOneThatIsStillPaused(t *testing.T) {
 	if got := lastOf(ReviewOf(p).Facts[0].Links).Page; !strings.HasSuffix(got, "&key=sync") {
 		t.Errorf("got %s", got)
 	}
+}
+
+func TestANewProgramLeadsToAllUsersOfItsKeys(t *testing.T) {
+	p := newHour()
+	p.work("shop[1]", 0, 600, nil)
+	p.work("laptop fix[1]", 600, 610, nil)
+	wantFirstLink(t, p, "requests", atSecond(600), atSecond(609)+200, "pattern=order%3A%2A")
 }

@@ -226,6 +226,9 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		}
 		f.Headline = "Node " + id + " went down" + recent.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("For %s, it was %s.", length, longest.Text)
+		if last.Text != longest.Text {
+			f.Detail += " The last time, it was " + last.Text + "."
+		}
 		if slices.ContainsFunc(list, isUncertain) {
 			f.Detail += " After an hour, it's no longer known whether a stop was planned."
 		}

@@ -224,11 +224,13 @@ func (p *jobPast) hasUnusualCode(r run) bool {
 
 // codeStory names the unusual exit codes of some runs in a sentence with a space before it, or returns "".
 func (p *jobPast) codeStory(list []run) string {
-	codes := namesIn(filtered(list, p.hasUnusualCode), func(r run) string { return strconv.Itoa(r.exitCode) })
-	if len(codes) == 0 {
+	unusual := filtered(list, p.hasUnusualCode)
+	if len(unusual) == 0 {
 		return ""
 	}
-	return " The job exited with code " + recent.List(codes) + " instead of 0, which --success-codes counts as a success."
+	codes := namesIn(unusual, func(r run) string { return strconv.Itoa(r.exitCode) })
+	return fmt.Sprintf(" %s exited with code %s instead of 0, which --success-codes counts as a success.",
+		recent.Count(len(unusual), "run"), recent.List(codes))
 }
 
 // hadSchedule reports whether the job's current schedule applied to a run.

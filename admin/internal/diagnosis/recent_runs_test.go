@@ -203,7 +203,7 @@ func TestAWrongScheduleIsDatedByItsSkippedStarts(t *testing.T) {
 	p.addConflict(541, 900)
 	wantRows(t, p, `!Starts skipped: The job was started, but skipped as already done. Its declared schedule was "*/5 * * * *".`,
 		`Schedule changed: The schedule changed from "*/5 * * * *" (UTC) to "* * * * *" (UTC). Changing it back counted`,
-		`Schedule changed: The schedule changed to "*/5 * * * *" (UTC). The last host with the new schedule was db.`)
+		`Schedule changed: The schedule changed to "*/5 * * * *" (UTC). Another schedule followed. The last host with this one was db.`)
 	if f := RecentOf(ReviewOf(p)).Facts[0]; f.From != atSecond(240) || f.To != atSecond(480) || len(f.Occurrences) != 4 {
 		t.Errorf("got %+v", f)
 	}
@@ -390,7 +390,7 @@ func TestANewKeyForAJobsScriptIsListedOnAnyHost(t *testing.T) {
 }
 
 func TestAnAcceptedExitCodeIsListedUnlessItIsTheUsualOne(t *testing.T) {
-	const story = "The job exited with code 23 instead of 0, which --success-codes counts as a success."
+	const story = "1 run exited with code 23 instead of 0, which --success-codes counts as a success."
 	p := hourOfJob(nil)
 	runs := p.Jobs["sync"].Runs
 	runs[0].Code = 23

@@ -142,7 +142,7 @@ func (v *review) scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
 		f.Summary = summary
 		f.Detail = "This is when the schedule reached the server. It may have been edited earlier."
 		if i > 0 {
-			f.Summary += " The last host with the new schedule was " + lastHostOf(&plan) + "."
+			f.Summary += " Another schedule followed. The last host with this one was " + lastHostOf(&plan) + "."
 		}
 		facts = append(facts, f)
 	}

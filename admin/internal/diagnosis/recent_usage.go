@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -203,6 +204,9 @@ func newProgramFacts(all []*hold) (facts []recent.Fact) {
 		}
 		f, others := holdsFact(kindUsage, "Used by another program", own), namesIn(before, programOfHold)
 		f.Neutral, f.Programs = true, union(f.Programs, others)
+		if grouping.IsPattern(f.Where) {
+			f.Links[0] = recent.Occurrence{From: f.From, To: f.To}.Evidence("Show all programs", "requests", "pattern", f.Where)
+		}
 		f.Summary = fmt.Sprintf("%s acquired locks that only %s had used in the %s before.", f.Who, recent.List(others), spokenMillis(known))
 		f.Detail = whoAcquired(own) + " The longest hold took " + spokenMillis(longestHold(own, f.From, f.To).Length()) + "."
 		if its, theirs := max(1, own[0].Slots), max(1, lastOf(before).Slots); its != theirs {
@@ -239,10 +243,12 @@ func (v *review) relateUsage() {
 			case f.Kind == kindUsage, !sharesKey:
 			case change.Title == titleLease && isOwnLoss && beganMeanwhile:
 				f.Summary += fmt.Sprintf(" The lease changed from %s to %s before that.", change.Was, change.Is)
-			case beganWithIt && !f.Neutral && isOfSlots:
-				f.Summary += fmt.Sprintf(" At the same time, the lock changed from %s to %s.", change.Was, change.Is)
 			case beganWithIt:
 				f.Detail += "\nAt the same time: " + change.Summary
+				brief := fmt.Sprintf(" At about that time, the lock changed from %s to %s.", change.Was, change.Is)
+				if isOfSlots && !f.Neutral && !strings.Contains(f.Summary, brief) {
+					f.Summary += brief
+				}
 			}
 		}
 	}

@@ -158,7 +158,7 @@ export function Waiting(props) {
         cell: (row) => (row.pattern || isSplit ? patternLink(row) : special('Various keys', '')),
       },
       { name: 'Who waited', from: 'desktop', class: 'waited', cell: waitersText },
-      { name: 'Waiting', kind: 'num', cell: waitingCell, help: 'The time of all its waiters together' },
+      { name: 'Waiting', kind: 'num', cell: waitingCell, help: 'The time of all listed waiters together' },
       { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
     ],
   });
