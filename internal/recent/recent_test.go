@@ -94,8 +94,14 @@ func TestBusyMachineShowsNoProblem(t *testing.T) {
 	}
 }
 
-func TestClientsThatReconnectAtOnceAreNoLeak(t *testing.T) {
-	for counts, want := range map[[6]int]int{{1, 2, 3, 4, 117, 2}: 0, {1, 2, 3, 60, 117, 2}: 0, {10, 20, 40, 80, 160, 2}: 1} {
+func TestOnlyLastingGrowthIsALeak(t *testing.T) {
+	for counts, want := range map[[6]int]int{
+		{10, 20, 40, 80, 160, 2}: 1,
+		{1, 2, 3, 4, 117, 2}:     0,
+		{1, 2, 3, 60, 117, 2}:    0,
+		{20, 40, 60, 60, 60, 60}: 0,
+		{50, 55, 60, 65, 70, 75}: 0,
+	} {
 		all := halfHour(func(i int, a, _ *Slot) { a.Open["10.0.0.8"] = counts[i] })
 		if facts := all.Facts(start); len(facts) != want {
 			t.Errorf("%v: got %+v", counts, facts)

@@ -125,6 +125,20 @@ func TestAProblemMentionsALockThatBecameExclusiveOnce(t *testing.T) {
 	}
 }
 
+func TestARollbackToTheOldKeysIsNotAnotherChange(t *testing.T) {
+	p := newHour()
+	p.work("web-1 shop[1]", 0, 300, nil)
+	p.work("web-2 shop[1]", 300, 1500, func(_ int, h *history.Hold) { h.Key = "eu/" + h.Key })
+	p.work("web-3 shop[1]", 1500, 2400, nil)
+	wantRows(t, p, "Key changed: New clients acquired eu/order:* instead of order:*.")
+}
+
+func TestErrorsOutsideDeadlocksAreCountedOnce(t *testing.T) {
+	p := newHour()
+	p.work("web shop[1]", 0, 100, func(s int, h *history.Hold) { h.Errored = s == 50 })
+	wantRows(t, p, "Some errors: The work under the lock failed in 1 of 100 holds. These locks were acquired by")
+}
+
 func TestANewHostIsNotComparedWithThoseOfOtherTenants(t *testing.T) {
 	p := newHour()
 	serve := func(client, tenant string, from int) {

@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +32,9 @@ func TestAnOutageNamesTheMissingNodesAndHidesItsEffects(t *testing.T) {
 
 	p.Requests.Changes = nil
 	p.Others.Events[1].At, p.Others.Events[1].Held = micros(60), 100_000
+	if got := ReviewOf(p).Facts; slices.ContainsFunc(got, func(f recent.Fact) bool { return strings.Contains(f.Summary, "on purpose") }) {
+		t.Errorf("node c had crashed, but got %+v", got)
+	}
 	p.Slots = recent.Slots{{Node: "c", From: atSecond(50), To: atSecond(60), ShutDown: true}}
 	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority. "+
 		"Node c had been stopped on purpose 40 s earlier.", "Node down as planned")
@@ -128,4 +133,15 @@ func TestARepeatedInterruptionIsDescribedOnce(t *testing.T) {
 	if got, want := interruptionsStory([]string{story, story, story}), "Each time, the server stopped."; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestSeveralOutagesAreAddedUp(t *testing.T) {
+	p := newHour()
+	p.Leaderships = []history.Term{{Until: 1000 * atSecond(100)}}
+	for _, second := range []int{100, 200} {
+		from, to := 1000*atSecond(second), 1000*atSecond(second+10)
+		p.Outages = append(p.Outages, history.Outage{From: from, To: to})
+		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: 1000 * atSecond(second+100)})
+	}
+	wantRows(t, p, "!"+titleOutage+": No locks were granted for 20 s in total.")
 }

@@ -33,7 +33,7 @@ func TestOnlyAKeyThatIsAlwaysHeldCanLackAHolder(t *testing.T) {
 			if c.change != nil {
 				c.change(p)
 			}
-			isListed := slices.ContainsFunc(ReviewOf(p).Facts, func(f recent.Fact) bool { return f.Title == titleNoHolder })
+			isListed := slices.ContainsFunc(ReviewOf(p).Facts, func(f recent.Fact) bool { return f.Title == titleNoHolder && f.Neutral })
 			if isListed != c.isListed {
 				t.Errorf("got %+v", ReviewOf(p).Facts)
 			}

@@ -180,3 +180,35 @@ func TestANodeThatStoodStillDoesNotBlameTheOthersAtOnce(t *testing.T) {
 		t.Error("a node that stays unreachable isn't recorded")
 	}
 }
+
+func TestAStallEndsALeadership(t *testing.T) {
+	st, now := node.State{Clustered: true, ID: "a", Role: replica.Leader, Serving: true}, time.Now()
+	w := &watcher{Config: Config{History: history.New(1 << 20)}}
+	w.followLeadership(st, now)
+	resumed := now.Add(time.Minute)
+	w.followLeadership(st, resumed)
+	if w.leadership.From != resumed.UnixMicro() {
+		t.Errorf("the leadership %+v includes the stall", w.leadership)
+	}
+}
+
+func TestANodeWithoutALeaderRecordsTheReturnOfOneThatItMissed(t *testing.T) {
+	st, store := node.State{Clustered: true, ID: "a", Role: replica.Follower}, history.New(1<<20)
+	other := replica.MemberState{Member: replica.Member{ID: "b"}}
+	var recorded []events.Event
+	w := &watcher{reported: map[string]bool{}}
+	w.Members = func() []replica.MemberState { return []replica.MemberState{other} }
+	w.Record = func(e events.Event) {
+		recorded = append(recorded, e)
+		e.Unusual = true
+		store.Add([]events.Event{e}, 0)
+	}
+	down := time.Now().Truncate(time.Second)
+	other.Health = replica.Unreachable
+	w.lookAtNodes(st, store.States(), down)
+	other.Health = replica.Behind
+	w.lookAtNodes(st, store.States(), down.Add(time.Minute))
+	if len(recorded) != 2 || recorded[1].Kind != events.NodeUp || recorded[1].Held != time.Minute {
+		t.Errorf("got %+v", recorded)
+	}
+}
