@@ -66,7 +66,7 @@ function waitingCell({ wait_ms: ms, waiters }) {
 /** @typedef {{of: Api.Contention, pattern: string, program: string, clients: Api.RequestRow[]}} Props clients: the program's */
 
 /**
- * Returns the waiting that the selected program caused, and its own part of the other waiting. Each cause has its share among these.
+ * Returns the waiting that the selected program caused, and its own part of other waiting, each with its share among these.
  * @param {Api.ProgramCause[]} causes @param {Props} props
  */
 function concerning(causes, { program, clients }) {
