@@ -168,7 +168,18 @@ func (w *watch) findings() []*finding {
 		found = append(found, failures...)
 		found = append(found, w.searchTimeouts(l, row.ratios(longTimeoutsFigure, counted, w.step), failures)...)
 	}
-	return slices.DeleteFunc(found, w.isOtherWork)
+	return slices.DeleteFunc(found, func(f *finding) bool { return f.hasTypicalHolds() || w.isOtherWork(f) })
+}
+
+// hasTypicalHolds reports whether the holds are like those of the typical earlier step. A few steps with very many holds can move the
+// mean, but not that step.
+func (f *finding) hasTypicalHolds() bool {
+	if f.figure != holdFigure {
+		return false
+	}
+	rule := &rules[holdFigure]
+	typical, isKnown := medianOf(f.values[:f.first], 2*rule.warmUp)
+	return isKnown && rule.direction(f.ratio, typical) != rule.direction(f.ratio, f.usual)
 }
 
 func (w *watch) search(row labels, f figure, values []ratio) (found []*finding) {
@@ -256,7 +267,7 @@ func (w *watch) searchTimeouts(row labels, values []ratio, rises []*finding) (fo
 }
 
 // isOtherWork reports whether a program's mean hold has changed only because it has used other keys, as during a batch. It compares
-// the holds with what each pattern's earlier ones would predict, and with the typical step, which an earlier batch doesn't move.
+// the holds with what each pattern's earlier ones would predict.
 func (w *watch) isOtherWork(f *finding) bool {
 	if !f.isTotal() || f.figure != holdFigure {
 		return false
@@ -274,9 +285,9 @@ func (w *watch) isOtherWork(f *finding) bool {
 			expected.sum += during.sum - f.usual*during.per
 		}
 	}
-	differsFrom := func(mean float64) bool { return rule.direction(f.ratio, mean) == rule.direction(f.ratio, f.usual) }
-	typical, isKnown := medianOf(f.values[:f.first], 2*rule.warmUp)
-	isReal := isKnown && f.isLasting() && differsFrom(expected.value()) && differsFrom(typical)
+	isUnexpected := rule.direction(f.ratio, expected.value()) == rule.direction(f.ratio, f.usual)
+	_, hasPast := medianOf(f.values[:f.first], 2*rule.warmUp)
+	isReal := hasPast && f.isLasting() && isUnexpected
 	return !isReal
 }
 

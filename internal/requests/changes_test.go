@@ -174,6 +174,24 @@ func TestAReturnToNormalIsNoProblem(t *testing.T) {
 	}
 }
 
+func TestAFloodOfShortHoldsOnAQuietKeyIsNoBaseline(t *testing.T) {
+	batches := func(steps int) []ratio { return slices.Repeat([]ratio{{700e3, 1}, {}}, steps) }
+	flood := slices.Repeat([]ratio{{33 * 37e3, 33}, {}}, 7)
+	for name, c := range map[string]struct {
+		before []ratio
+		want   bool
+	}{
+		"batches are typical": {slices.Concat(batches(4), flood, batches(8)), true},
+		"the flood is":        {slices.Concat(flood, flood, batches(2)), false},
+		"too few steps":       {batches(1), false},
+	} {
+		f := finding{figure: holdFigure, values: c.before, episode: episode{ratio: ratio{7 * 700e3, 7}, usual: 76e3, first: len(c.before)}}
+		if got := f.hasTypicalHolds(); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
 func TestFailuresThatStopAreNoChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeader(t)

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -28,6 +29,35 @@ const (
 var failedOutcomes = []string{lock.Failed.String(), lock.Signalled.String(), lock.TimedOut.String()}
 
 func (h *hold) failed() bool { return h.Errored || slices.Contains(failedOutcomes, h.Outcome) }
+
+// programErrorFacts reports one program's errors by pattern. Occasional errors in many patterns share a fact, so that they don't
+// crowd out the other changes.
+func (v *review) programErrorFacts(all []*hold) []recent.Fact {
+	var problems, occasional []recent.Fact
+	var patterns []string // of occasional
+	hasProblem := map[string]bool{}
+	for pattern, own := range groupBy(all, patternOfHold) {
+		switch facts := v.errorFacts(own); {
+		case facts == nil:
+		case facts[0].Neutral:
+			occasional, patterns = append(occasional, facts...), append(patterns, pattern)
+		default:
+			problems, hasProblem[pattern] = append(problems, facts...), true
+		}
+	}
+	if len(patterns) < manyPatterns {
+		return append(problems, occasional...)
+	}
+	slices.Sort(patterns)
+	common := use{all[0].program, cmp.Or(grouping.Common(patterns), anyKey)}
+	var joined []*hold
+	for _, h := range all {
+		if !hasProblem[h.pattern] && grouping.Match(common.pattern, h.Key) {
+			joined = append(joined, &hold{h.Hold, common})
+		}
+	}
+	return append(problems, v.errorFacts(joined)...)
+}
 
 // errorFacts reports the holds of one program and pattern whose work failed. Jobs and deadlocks have their own facts.
 func (v *review) errorFacts(all []*hold) []recent.Fact {

@@ -97,12 +97,12 @@ func (v *review) addHolds() {
 	for _, list := range v.holdsOfPattern {
 		facts = append(facts, newProgramFacts(list)...)
 		for _, own := range groupBy(list, programOfHold) {
-			facts = append(facts, v.errorFacts(own)...)
 			facts = append(facts, v.foreignReleaseFacts(own)...)
 			facts = append(facts, v.cooldownFacts(own)...)
 		}
 	}
 	for _, list := range v.holdsOfProgram {
+		facts = append(facts, v.programErrorFacts(list)...)
 		facts = append(facts, v.keyFormFacts(list)...)
 		facts = append(facts, v.settingFacts(list)...)
 	}

@@ -139,6 +139,17 @@ func TestErrorsOutsideDeadlocksAreCountedOnce(t *testing.T) {
 	wantRows(t, p, "Some errors: The work under the lock failed in 1 of 100 holds. These locks were acquired by")
 }
 
+func TestOccasionalErrorsOfManyTenantsAreOneRow(t *testing.T) {
+	tenants := strings.Fields("york leeds hull bath cork")
+	p := newHour()
+	p.work("web shop[1]", 0, 1000, func(s int, h *history.Hold) {
+		h.Key, h.Errored = fmt.Sprintf("pickup:%s:%d", tenants[s%5], s), s%301 == 0
+	})
+	wantRows(t, p, "Some errors: The work under the lock failed in 4 of 1000 holds.")
+	p.work("web shop[1]", 1000, 1020, func(s int, h *history.Hold) { h.Key, h.Errored = fmt.Sprint("pickup:york:", s), true })
+	wantRows(t, p, "!Holds ended in errors: The work under the lock failed in 20 of 20", "Some errors: The work under the lock failed in 3 of 800")
+}
+
 func TestANewHostIsNotComparedWithThoseOfOtherTenants(t *testing.T) {
 	p := newHour()
 	serve := func(client, tenant string, from int) {

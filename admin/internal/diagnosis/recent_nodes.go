@@ -18,6 +18,8 @@ const (
 	plannedWithin = 5 * time.Second
 	// maxHandOver is how long a planned interruption may last without being a problem.
 	maxHandOver = 5 * time.Second
+	// stallSlack is the shortest stall that can end a leadership, and how far from the stall's end that can be recorded.
+	stallSlack = 2 * time.Second
 	// busyHolds is how many holds in some time make it remarkable that there are none in an equally long time.
 	busyHolds = 8
 )
@@ -44,10 +46,11 @@ func (v *review) addInterruptions() {
 			latest = next
 		}
 		at := slices.IndexFunc(outages, func(o history.Outage) bool { return o.To == next.From })
-		pause := time.Duration(next.From-last.Until) * time.Microsecond
+		stopped := v.endOfService(last)
+		pause := time.Duration(next.From-stopped) * time.Microsecond
 		isHandOver := pause < maxHandOver && v.wasPlanned(last)
 		isNoticeable := at >= 0 || next.Node != last.Node
-		o := recent.Occurrence{From: min(last.Until, next.From) / 1000, To: next.From / 1000, Count: 1}
+		o := recent.Occurrence{From: min(stopped, next.From) / 1000, To: next.From / 1000, Count: 1}
 		if !o.Overlaps(v.From, v.To) || isHandOver || !isNoticeable {
 			continue
 		}
@@ -64,8 +67,10 @@ func (v *review) addInterruptions() {
 			}
 		}
 		if at >= 0 {
-			lost += pause
 			story = outages[at].Text
+		}
+		if at >= 0 || stopped < last.Until {
+			lost += max(0, pause)
 		}
 		stories = append(stories, story)
 	}
@@ -104,6 +109,18 @@ func (v *review) addInterruptions() {
 	}
 	f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
 	v.Facts = append(v.Facts, f)
+}
+
+// endOfService returns the Unix time in µs at which a leader stopped granting locks. After a short stall, a leader only notices
+// that it was replaced once it has resumed, so its term includes the stall.
+func (v *review) endOfService(t history.Term) int64 {
+	for _, s := range v.past.Slots {
+		endedTheTerm := (time.Duration(t.Until/1000-s.Resumed) * time.Millisecond).Abs() <= stallSlack
+		if s.Node == t.Node && s.Stall >= stallSlack && endedTheTerm {
+			return 1000 * (s.Resumed - s.Stall.Milliseconds())
+		}
+	}
+	return t.Until
 }
 
 // missingMajority returns the nodes that were unreachable in the middle of an interruption, or nil if a majority was left.

@@ -50,10 +50,25 @@ func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 		stall := recent.Slot{Node: id, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}
 		p.Slots = append(p.Slots, &stall)
 	}
-	const failover = "!Unplanned failover: Node a took over from b. Nodes b and c stood still for up to 3 s."
+	const failover = "!" + titleOutage + ": No locks were granted for 3 s. Nodes b and c were unreachable, so the cluster lost its majority. " +
+		"Nodes b and c stood still for up to 3 s."
 	wantRows(t, p, failover)
 	p.Others.Events[1].Held = 600_000
-	wantRows(t, p, "!Node down", failover)
+	wantRows(t, p, failover, "!Node down")
+}
+
+func TestAnInterruptionIncludesOnlyTheStallThatEndedTheLeadership(t *testing.T) {
+	for stall, want := range map[*recent.Slot]int64{
+		{Node: "b", Stall: 3 * time.Second, Resumed: atSecond(103)}: atSecond(100),
+		{Node: "b", Stall: 3 * time.Second, Resumed: atSecond(90)}:  atSecond(103),
+		{Node: "b", Stall: time.Second, Resumed: atSecond(103)}:     atSecond(103),
+		{Node: "c", Stall: 3 * time.Second, Resumed: atSecond(103)}: atSecond(103),
+	} {
+		v := review{past: &Past{Slots: recent.Slots{stall}}}
+		if got := v.endOfService(history.Term{Node: "b", Until: 1000 * atSecond(103)}); got != 1000*want {
+			t.Errorf("%+v: got %d, want %d", stall, got/1000, want)
+		}
+	}
 }
 
 func TestAPlannedRestartIsANeutralRowThatNamesTheProgramsThatStopped(t *testing.T) {
@@ -144,4 +159,14 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: 1000 * atSecond(second+100)})
 	}
 	wantRows(t, p, "!"+titleOutage+": No locks were granted for 20 s in total.")
+}
+
+func TestOneWaitDuringAFailoverIsNoProblemOfItsKey(t *testing.T) {
+	p := newHour()
+	p.From = atSecond(110)
+	span := requests.Span{From: atSecond(60), To: atSecond(130)}
+	p.Requests.Changes = []requests.Change{{Kind: "wait", Pattern: "dock:*", Span: span, Single: true, Harmful: true}}
+	wantRows(t, p, "!"+titleLongWaits)
+	p.Leaderships = []history.Term{{Node: "a", Until: 1000 * atSecond(100)}, {Node: "b", From: 1000 * atSecond(100), Until: 1000 * p.To}}
+	wantRows(t, p)
 }

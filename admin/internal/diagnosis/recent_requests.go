@@ -51,7 +51,7 @@ func indexOfKind(c requests.Change) int {
 
 // addChanges adds a fact for each kind of change and key pattern. The largest incident of each explains it.
 func (v *review) addChanges() {
-	changes := slices.DeleteFunc(v.withoutFalseBlame(v.past.Requests.Changes), isLoneWait)
+	changes := slices.DeleteFunc(v.withoutFalseBlame(v.past.Requests.Changes), v.isLoneWait)
 	for _, group := range groupChanges(changes) {
 		deadlock, rejection := v.deadlockBehind(group[0]), v.rejectionBehind(group)
 		switch {
@@ -109,8 +109,11 @@ func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change 
 	return changes
 }
 
-// isLoneWait reports whether a change comes down to one wait. If that was long, addLongWaits lists it.
-func isLoneWait(c requests.Change) bool { return c.Kind == "wait" && c.Single && !c.Harmful }
+// isLoneWait reports whether a change comes down to one wait, which was harmless or can be due to a failover.
+// If that wait was long, addLongWaits lists it.
+func (v *review) isLoneWait(c requests.Change) bool {
+	return c.Kind == "wait" && c.Single && (!c.Harmful || v.leaderChangedIn(c.From, c.To))
+}
 
 func isLongerHold(c requests.Change) bool { return c.Kind == "hold" && !c.Fell }
 
