@@ -171,15 +171,20 @@ func (w *watch) findings() []*finding {
 	return slices.DeleteFunc(found, func(f *finding) bool { return f.hasTypicalHolds() || w.isOtherWork(f) })
 }
 
-// hasTypicalHolds reports whether the holds are like those of the typical earlier step. A few steps with very many holds can move the
-// mean, but not that step.
+// similarVolume is by which factor the number of holds can differ between steps that are compared.
+const similarVolume = 4
+
+// hasTypicalHolds reports whether longer holds are like those of the typical earlier step with a similar number of holds.
+// A flood of short holds can lower the mean of a quiet key for a long time.
 func (f *finding) hasTypicalHolds() bool {
-	if f.figure != holdFigure {
+	if f.figure != holdFigure || f.fell() {
 		return false
 	}
-	rule := &rules[holdFigure]
-	typical, isKnown := medianOf(f.values[:f.first], 2*rule.warmUp)
-	return isKnown && rule.direction(f.ratio, typical) != rule.direction(f.ratio, f.usual)
+	rule, perStep := &rules[holdFigure], max(1, f.per/float64(f.end-f.first))
+	similar := slices.DeleteFunc(slices.Clone(f.values[:f.first]), func(v ratio) bool { return !isWithin(similarVolume, v.per, perStep) })
+	typical, isKnown := medianOf(similar, 2*rule.warmUp)
+	hadFlood := slices.ContainsFunc(f.values[:f.first], func(v ratio) bool { return v.per > similarVolume*perStep })
+	return hadFlood && isKnown && rule.direction(f.ratio, typical) == 0
 }
 
 func (w *watch) search(row labels, f figure, values []ratio) (found []*finding) {
@@ -267,7 +272,7 @@ func (w *watch) searchTimeouts(row labels, values []ratio, rises []*finding) (fo
 }
 
 // isOtherWork reports whether a program's mean hold has changed only because it has used other keys, as during a batch. It compares
-// the holds with what each pattern's earlier ones would predict.
+// the holds with what each pattern's earlier ones would predict, and with the typical step, which an earlier batch doesn't move.
 func (w *watch) isOtherWork(f *finding) bool {
 	if !f.isTotal() || f.figure != holdFigure {
 		return false
@@ -285,9 +290,9 @@ func (w *watch) isOtherWork(f *finding) bool {
 			expected.sum += during.sum - f.usual*during.per
 		}
 	}
-	isUnexpected := rule.direction(f.ratio, expected.value()) == rule.direction(f.ratio, f.usual)
-	_, hasPast := medianOf(f.values[:f.first], 2*rule.warmUp)
-	isReal := hasPast && f.isLasting() && isUnexpected
+	differsFrom := func(mean float64) bool { return rule.direction(f.ratio, mean) == rule.direction(f.ratio, f.usual) }
+	typical, isKnown := medianOf(f.values[:f.first], 2*rule.warmUp)
+	isReal := isKnown && f.isLasting() && differsFrom(expected.value()) && differsFrom(typical)
 	return !isReal
 }
 

@@ -179,13 +179,17 @@ func TestAFloodOfShortHoldsOnAQuietKeyIsNoBaseline(t *testing.T) {
 	flood := slices.Repeat([]ratio{{33 * 37e3, 33}, {}}, 7)
 	for name, c := range map[string]struct {
 		before []ratio
+		holds  float64
 		want   bool
 	}{
-		"batches are typical": {slices.Concat(batches(4), flood, batches(8)), true},
-		"the flood is":        {slices.Concat(flood, flood, batches(2)), false},
-		"too few steps":       {batches(1), false},
+		"batches again":     {slices.Concat(batches(4), flood, batches(8)), 7, true},
+		"a slower flood":    {slices.Concat(batches(4), flood, batches(8)), 7 * 33, false},
+		"no earlier flood":  {batches(12), 7, false},
+		"too few batches":   {slices.Concat(batches(1), flood), 7, false},
+		"batches were fast": {slices.Concat(slices.Repeat([]ratio{{37e3, 1}}, 12), flood), 7, false},
 	} {
-		f := finding{figure: holdFigure, values: c.before, episode: episode{ratio: ratio{7 * 700e3, 7}, usual: 76e3, first: len(c.before)}}
+		e := episode{ratio: ratio{c.holds * 700e3, c.holds}, usual: 76e3, first: len(c.before), end: len(c.before) + 7}
+		f := finding{figure: holdFigure, values: c.before, episode: e}
 		if got := f.hasTypicalHolds(); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}

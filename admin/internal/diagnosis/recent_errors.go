@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -30,33 +29,32 @@ var failedOutcomes = []string{lock.Failed.String(), lock.Signalled.String(), loc
 
 func (h *hold) failed() bool { return h.Errored || slices.Contains(failedOutcomes, h.Outcome) }
 
-// programErrorFacts reports one program's errors by pattern. Occasional errors in many patterns share a fact, so that they don't
-// crowd out the other changes.
-func (v *review) programErrorFacts(all []*hold) []recent.Fact {
-	var problems, occasional []recent.Fact
-	var patterns []string // of occasional
-	hasProblem := map[string]bool{}
+// programErrorFacts reports one program's errors by pattern. Occasional errors in many similar patterns share a fact, so that they
+// don't crowd out the other changes.
+func (v *review) programErrorFacts(all []*hold) (facts []recent.Fact) {
+	var patterns []string
 	for pattern, own := range groupBy(all, patternOfHold) {
-		switch facts := v.errorFacts(own); {
-		case facts == nil:
-		case facts[0].Neutral:
-			occasional, patterns = append(occasional, facts...), append(patterns, pattern)
-		default:
-			problems, hasProblem[pattern] = append(problems, facts...), true
+		if found := v.errorFacts(own); found != nil {
+			facts, patterns = append(facts, found...), append(patterns, pattern)
 		}
 	}
-	if len(patterns) < manyPatterns {
-		return append(problems, occasional...)
-	}
+	isProblem := func(f recent.Fact) bool { return !f.Neutral }
 	slices.Sort(patterns)
-	common := use{all[0].program, cmp.Or(grouping.Common(patterns), anyKey)}
+	common := use{all[0].program, grouping.Common(patterns)}
+	if len(patterns) < manyPatterns || common.pattern == "" || slices.ContainsFunc(facts, isProblem) {
+		return facts
+	}
 	var joined []*hold
 	for _, h := range all {
-		if !hasProblem[h.pattern] && grouping.Match(common.pattern, h.Key) {
+		if grouping.Match(common.pattern, h.Key) {
 			joined = append(joined, &hold{h.Hold, common})
 		}
 	}
-	return append(problems, v.errorFacts(joined)...)
+	shared := v.errorFacts(joined)
+	if slices.ContainsFunc(shared, isProblem) { // another mix of patterns can look like a burst
+		return facts
+	}
+	return shared
 }
 
 // errorFacts reports the holds of one program and pattern whose work failed. Jobs and deadlocks have their own facts.

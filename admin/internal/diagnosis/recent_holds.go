@@ -122,7 +122,8 @@ func (v *review) addLongHolds() {
 		}
 		similar := len(filtered(all, func(other *hold) bool { return longHoldFactor*other.Length() > h.Length() }))
 		isCovered := slices.ContainsFunc(v.Facts, func(f recent.Fact) bool {
-			return (hasKey(f.Keys, h.Key) || f.Where == h.pattern) && f.HappenedIn(h.From, h.To)
+			isOccasionalError := f.Kind == "errors" && f.Neutral
+			return !isOccasionalError && (hasKey(f.Keys, h.Key) || f.Where == h.pattern) && f.HappenedIn(h.From, h.To)
 		})
 		if similar >= settledHolds || isCovered || h.Renewals == 0 || v.mayBeLeader(h) {
 			continue

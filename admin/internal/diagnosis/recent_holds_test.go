@@ -147,7 +147,17 @@ func TestOccasionalErrorsOfManyTenantsAreOneRow(t *testing.T) {
 	})
 	wantRows(t, p, "Some errors: The work under the lock failed in 4 of 1000 holds.")
 	p.work("web shop[1]", 1000, 1020, func(s int, h *history.Hold) { h.Key, h.Errored = fmt.Sprint("pickup:york:", s), true })
-	wantRows(t, p, "!Holds ended in errors: The work under the lock failed in 20 of 20", "Some errors: The work under the lock failed in 3 of 800")
+	wantRows(t, p, "!Holds ended in errors: The work under the lock failed in 20 of 20", "Some errors", "Some errors", "Some errors")
+}
+
+func TestRoutineErrorsOfABatchAreNoProblemTogether(t *testing.T) {
+	kinds := strings.Fields("pay refund payout")
+	p := newHour()
+	p.work("web shop[1]", 0, 2000, func(s int, h *history.Hold) { h.Key = fmt.Sprint("shop:cart:", s) })
+	p.work("web shop[1]", 2000, 2600, func(s int, h *history.Hold) {
+		h.Key, h.Errored = fmt.Sprintf("shop:%s:%d", kinds[s%3], s), s%2 == 0
+	})
+	wantRows(t, p, "Some errors", "Some errors", "Some errors")
 }
 
 func TestANewHostIsNotComparedWithThoseOfOtherTenants(t *testing.T) {

@@ -18,8 +18,10 @@ const (
 	plannedWithin = 5 * time.Second
 	// maxHandOver is how long a planned interruption may last without being a problem.
 	maxHandOver = 5 * time.Second
-	// stallSlack is the shortest stall that can end a leadership, and how far from the stall's end that can be recorded.
-	stallSlack = 2 * time.Second
+	// longStall is the shortest stall that counts as a part of an interruption.
+	longStall = 2 * time.Second
+	// noticeTime is how long a leader that has resumed may need to notice that it was replaced.
+	noticeTime = 2 * time.Second
 	// busyHolds is how many holds in some time make it remarkable that there are none in an equally long time.
 	busyHolds = 8
 )
@@ -42,7 +44,7 @@ func (v *review) addInterruptions() {
 	latest := v.past.Leaderships[0]
 	for _, next := range v.past.Leaderships[1:] {
 		last := latest
-		if next.Until > latest.Until {
+		if next.Until > v.endOfService(latest) {
 			latest = next
 		}
 		at := slices.IndexFunc(outages, func(o history.Outage) bool { return o.To == next.From })
@@ -102,7 +104,7 @@ func (v *review) addInterruptions() {
 		}
 		f.Where = strings.Join(missing, ", ")
 		f.Summary += " " + capitalized(cause) + v.plannedStopsStory(lastOf(f.Occurrences))
-		f.Detail = f.Summary
+		f.Detail = f.Summary + " " + interruptionsStory(stories)
 	}
 	if hadCrash {
 		f.Detail += " Events from the last moments before that may be missing."
@@ -115,12 +117,24 @@ func (v *review) addInterruptions() {
 // that it was replaced once it has resumed, so its term includes the stall.
 func (v *review) endOfService(t history.Term) int64 {
 	for _, s := range v.past.Slots {
-		endedTheTerm := (time.Duration(t.Until/1000-s.Resumed) * time.Millisecond).Abs() <= stallSlack
-		if s.Node == t.Node && s.Stall >= stallSlack && endedTheTerm {
-			return 1000 * (s.Resumed - s.Stall.Milliseconds())
+		endedTheTerm := (time.Duration(t.Until/1000-s.Resumed) * time.Millisecond).Abs() <= noticeTime
+		if s.Node == t.Node && s.Stall >= longStall && endedTheTerm && !v.wasPlanned(t) {
+			return max(t.From, 1000*(s.Resumed-s.Stall.Milliseconds()))
 		}
 	}
 	return t.Until
+}
+
+// hadFailoverIn reports whether another node became the leader in a range, without an admin's action.
+func (v *review) hadFailoverIn(from, to int64) bool {
+	terms := v.past.Leaderships
+	for i := 1; i < len(terms); i++ {
+		last, began := terms[i-1], terms[i].From/1000
+		if from <= began && began <= to && terms[i].Node != last.Node && !v.wasPlanned(last) {
+			return true
+		}
+	}
+	return false
 }
 
 // missingMajority returns the nodes that were unreachable in the middle of an interruption, or nil if a majority was left.

@@ -61,12 +61,18 @@ func TestAnInterruptionIncludesOnlyTheStallThatEndedTheLeadership(t *testing.T) 
 	for stall, want := range map[*recent.Slot]int64{
 		{Node: "b", Stall: 3 * time.Second, Resumed: atSecond(103)}: atSecond(100),
 		{Node: "b", Stall: 3 * time.Second, Resumed: atSecond(90)}:  atSecond(103),
+		{Node: "b", Stall: time.Minute, Resumed: atSecond(103)}:     atSecond(80),
 		{Node: "b", Stall: time.Second, Resumed: atSecond(103)}:     atSecond(103),
 		{Node: "c", Stall: 3 * time.Second, Resumed: atSecond(103)}: atSecond(103),
 	} {
+		term := history.Term{Node: "b", From: 1000 * atSecond(80), Until: 1000 * atSecond(103)}
 		v := review{past: &Past{Slots: recent.Slots{stall}}}
-		if got := v.endOfService(history.Term{Node: "b", Until: 1000 * atSecond(103)}); got != 1000*want {
+		if got := v.endOfService(term); got != 1000*want {
 			t.Errorf("%+v: got %d, want %d", stall, got/1000, want)
+		}
+		term.Why = recent.ShutDown
+		if got := v.endOfService(term); got != term.Until {
+			t.Errorf("%+v, before a shutdown: got %d", stall, got/1000)
 		}
 	}
 }
@@ -169,4 +175,6 @@ func TestOneWaitDuringAFailoverIsNoProblemOfItsKey(t *testing.T) {
 	wantRows(t, p, "!"+titleLongWaits)
 	p.Leaderships = []history.Term{{Node: "a", Until: 1000 * atSecond(100)}, {Node: "b", From: 1000 * atSecond(100), Until: 1000 * p.To}}
 	wantRows(t, p)
+	p.Leaderships[0].Why = recent.ShutDown
+	wantRows(t, p, "!"+titleLongWaits)
 }

@@ -112,7 +112,7 @@ func (v *review) withoutFalseBlame(changes []requests.Change) []requests.Change 
 // isLoneWait reports whether a change comes down to one wait, which was harmless or can be due to a failover.
 // If that wait was long, addLongWaits lists it.
 func (v *review) isLoneWait(c requests.Change) bool {
-	return c.Kind == "wait" && c.Single && (!c.Harmful || v.leaderChangedIn(c.From, c.To))
+	return c.Kind == "wait" && c.Single && (!c.Harmful || v.hadFailoverIn(c.From, c.To))
 }
 
 func isLongerHold(c requests.Change) bool { return c.Kind == "hold" && !c.Fell }
