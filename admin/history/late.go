@@ -353,7 +353,7 @@ func (l *Late) describeOverlap(isComplete bool) (text string) {
 	case l.Running:
 		text = "It isn't known when the work ended, so it may have overlapped with a later holder's."
 	case isComplete:
-		text = "No conflicting holder is recorded while it may have worked without the lock."
+		text = "No conflicting holder is recorded for the time in which this client may have worked without the lock."
 	default:
 		text = "It isn't known whether a conflicting holder had the lock meanwhile."
 	}

@@ -86,7 +86,7 @@ func TestTheReleaseSaysHowLateTheWorkEnded(t *testing.T) {
 			l.stale("k", 100, renewal)
 		}
 		const want = "Its renewal arrived 1 s after the lease had expired. " +
-			"No conflicting holder is recorded while it may have worked without the lock."
+			"No conflicting holder is recorded for the time in which this client may have worked without the lock."
 		if got := l.late().Text; got != want {
 			t.Error(got)
 		}

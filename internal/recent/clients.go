@@ -18,10 +18,10 @@ const (
 	abandonedWithin   = 12
 
 	// A client's connections have piled up if they reached minPileUp, after growing in pileUpRises slots, by pileUpFactor.
-	// If nearly all of them came with the last two rises, as when a pool fills or clients reconnect, that is no leak.
 	minPileUp    = 50
 	pileUpRises  = 3
 	pileUpFactor = 3
+	// A count that grows by more than suddenFactor in its last two increases isn't a leak. A filling pool or a reconnect causes that.
 	suddenFactor = 5
 )
 

@@ -171,7 +171,7 @@ func (w *watch) findings() []*finding {
 	return slices.DeleteFunc(found, func(f *finding) bool { return f.hasTypicalHolds() || w.isOtherWork(f) })
 }
 
-// similarVolume is by which factor the number of holds can differ between steps that are compared.
+// Two steps are comparable if their numbers of holds differ by less than the factor similarVolume.
 const similarVolume = 4
 
 // hasTypicalHolds reports whether longer holds are like those of the typical earlier step with a similar number of holds.

@@ -47,7 +47,7 @@ func (v *review) keyFormFacts(all []*hold) []recent.Fact {
 		}
 	}
 	slices.SortFunc(joined, func(x, y *hold) int { return cmp.Or(cmp.Compare(x.To, y.To), cmp.Compare(x.Token, y.Token)) })
-	// Without their names, the keys of different hosts look alike, so only a replacement means something.
+	// The joined patterns hide that hosts can serve different tenants, so a pattern counts only if another one has replaced it.
 	return filtered(v.droppedKeyFacts(joined), func(f recent.Fact) bool { return f.Title == titleKeyChanged })
 }
 

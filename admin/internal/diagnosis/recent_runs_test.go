@@ -240,7 +240,8 @@ func TestAPastConflictNamesOnlyACauseFromItsTime(t *testing.T) {
 	p.From = atSecond(600)
 	p.addConflict(100, 900)
 	p.Jobs["sync"].Replaced[0].Holder = "standby sync.sh[2]"
-	for _, p.Jobs["sync"].Plan.Holder = range []string{"db", "standby"} { // whoever ran it last
+	for _, host := range []string{"db", "standby"} { // the text must not depend on which host used the current schedule last
+		p.Jobs["sync"].Plan.Holder = host
 		wantRows(t, p, `!Job conflict: standby had the schedule "*/5 * * * *" (UTC), which conflicted with "* * * * *" (UTC).`)
 	}
 	p.addConflict(1000, 1200)

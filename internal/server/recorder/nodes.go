@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
-// settle is how long after its start, a stall or an election a node doesn't trust its view of the others.
+// settle is how long a node doesn't trust its view of the others after a start, a stall or an election.
 const settle = 5 * time.Second
 
 // lookAtNodes records the members that went down or came back.
