@@ -25,19 +25,8 @@ var neverRun = []excludedTest{
 	{"clients/rust/src/tests/fence.rs", "", "It builds its tickets from private types. The table of cases covers the public fence."},
 }
 
-const (
-	expectsOneFrame     = "It expects a source location without the callers in other files."
-	expectsPlainRelease = "It expects that the release of a lost lock reports neither the loss nor when the work ended."
-)
-
 // excludedTests lists, for each release, the tests that today's libraries need not pass: those that use private names which have
 // changed, and those of a behavior that was changed on purpose. Any other failure is a break of compatibility.
 var excludedTests = map[string][]excludedTest{
-	released.V0_7: {
-		{"client/diagnosis_test.go", "TestALostLockIsReleasedWhenItsWorkEnds", expectsPlainRelease},
-		{"client/diagnosis_test.go", "TestALostTicketIsReleasedOnceAndReportsNoSuccess", expectsPlainRelease},
-		{"clients/java/src/test/java/io/ticketing/SourceTest.java", "runnableNamesTheLineThatCreatedIt", expectsOneFrame},
-		{"clients/node/test/source.test.mjs", "", expectsOneFrame},
-		{"clients/python/tests/test_source.py", "test_the_server_learns_the_line_and_that_the_block_raised", expectsOneFrame},
-	},
+	released.V0_8: {},
 }

@@ -28,10 +28,11 @@ const (
 	V0_5    = "3926be2b"
 	V0_6    = "05853055"
 	V0_7    = "a3fa30f8"
+	V0_8    = "22365ad0"
 )
 
 // Latest is the newest release. Its library tests run against today's libraries, and exported names that it lacks count as new.
-const Latest = V0_7
+const Latest = V0_8
 
 // All has every release, the oldest first.
 var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7}
