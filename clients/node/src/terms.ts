@@ -90,7 +90,7 @@ export interface HoldOptions {
 export interface AcquireOptions extends Pick<HoldOptions, 'lease' | 'slots' | 'shared' | 'note'> {
   /**
    * How many milliseconds you may hold the lock, or Infinity for no limit. After that time, the lock counts as lost and
-   * is no longer renewed, so a forgotten handle frees its keys within one more lease.
+   * is no longer renewed, so a forgotten handle frees its keys within one more lease. `Handle.extend` restarts it.
    */
   maximum: number;
   /**
@@ -147,7 +147,13 @@ export function handleTerms(keys: string | readonly string[], options: Partial<A
   const unknown = Object.keys(options).find((name) => !HANDLE_OPTIONS.includes(name));
   if (unknown) throw new TypeError(`unknown option ${unknown}: acquire accepts ${HANDLE_OPTIONS.join(', ')}`);
   const { maximum, ...common } = options;
-  if (typeof maximum === 'number' && maximum > 0) return new Terms(keys, common, maximum);
+  checkMaximum(maximum);
+  return new Terms(keys, common, maximum);
+}
+
+/** @internal */
+export function checkMaximum(maximum: unknown): asserts maximum is number {
+  if (typeof maximum === 'number' && maximum > 0) return;
   const advice = 'pass how many milliseconds the lock may be held, or Infinity for no limit';
   throw new RangeError(`invalid maximum ${inspect(maximum)}: ${advice}`);
 }

@@ -56,6 +56,50 @@ test('the maximum counts from the grant, and the keys are free one lease after i
   assert.match(errors.join('\n'), /^error ticketing: lock "a": lost: .*maximum$/);
 });
 
+test('extend keeps a handle for as long as its work makes progress', async (t) => {
+  const { fake, advance } = setUp(t);
+  const handle = await fake.acquire(['a', 'b'], { maximum: 10_000 });
+  const { signal } = handle;
+  for (let turn = 0; turn < 5; turn++) {
+    await advance(9000);
+    assert.deepEqual([handle.extend(10_000), handle.of('b').remaining], [true, 10_000]);
+  }
+  await advance(10_000);
+  assert.match(signal.reason.message, /maximum/);
+  await advance(15_000);
+  await fake.acquire(['a', 'b'], TRY);
+});
+
+test('extend can lift or shorten the maximum, and rejects an invalid one', async (t) => {
+  const { fake, advance } = setUp(t);
+  const handle = await fake.acquire('k', { maximum: 1000 });
+  const { signal } = handle;
+  for (const maximum of [0, -1, NaN, undefined, '5']) assert.throws(() => handle.extend(maximum), RangeError);
+  handle.extend(Infinity);
+  await advance(100_000);
+  assert.equal(handle.extend(100), true);
+  await advance(100);
+  assert.equal(signal.aborted, true);
+});
+
+test('extend never revives a handle that has ended', async () => {
+  const fake = new FakeLocks({ logger: { warn() {} } });
+  const endings = {
+    lost: (handle) => fake.lose(handle.key),
+    released: (handle) => void handle.release(),
+    overdue: (handle) => {
+      handle.extend(20);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 40); // no timer has noticed the maximum
+    },
+  };
+  for (const [key, end] of Object.entries(endings)) {
+    const handle = await fake.acquire(key, UNLIMITED);
+    end(handle);
+    assert.deepEqual([handle.extend(60_000), handle.remaining], [false, 0], key);
+    assert.throws(() => handle.check(), LockLostError);
+  }
+});
+
 test('check and release see the maximum right after a blocked event loop', async () => {
   for (const method of ['check', 'release']) {
     const warnings = [];

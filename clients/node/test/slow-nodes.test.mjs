@@ -192,6 +192,20 @@ test('a handle sends nothing from its maximum until its first release, from whic
   assert.equal(network.sent.release.length, 2);
 });
 
+test("extend lets the renewals go on, but doesn't prolong the lease", async (t) => {
+  const network = new Network(t);
+  const handle = await network.run(network.locks.acquire('k', { maximum: 1000 }));
+  handle.extend(60_000);
+  await network.run(sleep(20_000));
+  const { remaining } = handle;
+  assert.deepEqual([handle.extend(60_000), handle.remaining], [true, remaining]);
+
+  network.delays.renew = [FROZEN];
+  await network.run(sleep(remaining));
+  assert.equal(handle.extend(60_000), false);
+  await network.run(assert.rejects(handle.release(), /not renewed in time/));
+});
+
 test('in a burst, a call that has its first key keeps its turn for the others', async (t) => {
   const network = new Network(t);
   network.delays.acquire = [350];
