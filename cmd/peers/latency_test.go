@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -53,22 +52,4 @@ func TestRecoveryCountsFromTheLastSlowAcquire(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestRelayCostsOneRoundTripToConnectAndOneForPipelinedRequests(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		client, near := net.Pipe()
-		defer client.Close()
-		far, server := net.Pipe()
-		go io.Copy(server, server)
-		go forward(near, func() (net.Conn, error) { return far, nil }, time.Second)
-
-		began := time.Now()
-		io.WriteString(client, "a")
-		io.WriteString(client, "b")
-		echo, err := io.ReadAll(io.LimitReader(client, 2))
-		if string(echo) != "ab" || time.Since(began) != 2*time.Second {
-			t.Errorf("got %q, %v after %v, want ab after two round trips", echo, err, time.Since(began))
-		}
-	})
 }

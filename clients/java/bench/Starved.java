@@ -1,0 +1,84 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ticketing.Lock;
+import io.ticketing.LockRequest;
+import io.ticketing.Locks;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Holds many locks for internal/test/starved, which describes the commands. */
+public final class Starved {
+    private static final int THREADS = 200;
+    private static final long CHECK_MILLIS = 500;
+
+    private final Locks locks = Locks.fromEnvironment();
+    private final Queue<Lock> held = new ConcurrentLinkedQueue<>();
+    private final AtomicLong least = new AtomicLong(Long.MAX_VALUE);
+
+    private Starved() {
+    }
+
+    public static void main(String[] args) throws IOException, InterruptedException {
+        var program = new Starved();
+        Executors.newSingleThreadScheduledExecutor()
+                .scheduleWithFixedDelay(program::check, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        var input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+        for (String line = input.readLine(); line != null; line = input.readLine()) {
+            String[] words = line.split(" ");
+            program.answer(program.run(words[0], Integer.parseInt(words[1])));
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    /** Returns how many calls have failed. */
+    private int run(String command, int count) throws InterruptedException {
+        List<Callable<Boolean>> calls = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            int number = i;
+            calls.add(() -> call(command, number));
+        }
+        ExecutorService callers = Executors.newFixedThreadPool(command.equals("hold") ? 1 : THREADS);
+        int failed = 0;
+        for (Future<Boolean> result : callers.invokeAll(calls)) {
+            try {
+                failed += result.get() ? 0 : 1;
+            } catch (ExecutionException e) {
+                failed++;
+            }
+        }
+        callers.shutdown();
+        return failed;
+    }
+
+    private boolean call(String command, int number) throws InterruptedException {
+        if (command.equals("hold")) {
+            return held.add(locks.hold("shard:" + number));
+        }
+        LockRequest request = locks.request("order:" + number);
+        return command.equals("try") ? request.tryRun(lock -> { }) : request.run(lock -> { });
+    }
+
+    private void check() {
+        for (Lock lock : held) {
+            least.accumulateAndGet(lock.remaining().toMillis(), Math::min);
+        }
+    }
+
+    private void answer(int failed) {
+        check();
+        long lost = held.stream().filter(lock -> !lock.isHeld()).count();
+        System.out.println(failed + " " + lost + " " + least.getAndSet(Long.MAX_VALUE));
+    }
+}

@@ -1,0 +1,102 @@
+// Command holder is the Go program of package starved, which describes its commands.
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+const checkInterval = 500 * time.Millisecond
+
+type program struct {
+	broker *client.Broker
+	failed atomic.Int64
+
+	mu    sync.Mutex
+	held  []*client.Handle
+	least time.Duration
+}
+
+func main() {
+	broker, err := client.New(client.Config{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	p := &program{broker: broker, least: math.MaxInt64}
+	go func() {
+		for range time.Tick(checkInterval) {
+			p.check()
+		}
+	}()
+
+	for {
+		var command string
+		var count int
+		_, err = fmt.Scanln(&command, &count)
+		if err != nil {
+			return
+		}
+		if command == "hold" {
+			p.hold(count)
+		} else {
+			p.burst(count, client.HoldOptions{Try: command == "try"})
+		}
+		p.answer()
+	}
+}
+
+func (p *program) hold(count int) {
+	for n := range count {
+		keys := []string{fmt.Sprint("shard:", n)}
+		handle, err := p.broker.Lock(context.Background(), keys, client.LockOptions{Maximum: time.Hour})
+		if err != nil {
+			p.failed.Add(1)
+			continue
+		}
+		p.mu.Lock()
+		p.held = append(p.held, handle)
+		p.mu.Unlock()
+	}
+}
+
+func (p *program) burst(count int, options client.HoldOptions) {
+	work := func(context.Context, []*client.Ticket) error { return nil }
+	var calls sync.WaitGroup
+	for n := range count {
+		calls.Go(func() {
+			err := p.broker.Hold(context.Background(), []string{fmt.Sprint("order:", n)}, options, work)
+			if err != nil {
+				p.failed.Add(1)
+			}
+		})
+	}
+	calls.Wait()
+}
+
+func (p *program) check() (lost int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, handle := range p.held {
+		left := handle.Tickets()[0].Remaining()
+		p.least = min(p.least, left)
+		if left == 0 {
+			lost++
+		}
+	}
+	return lost
+}
+
+func (p *program) answer() {
+	lost := p.check()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	fmt.Println(p.failed.Swap(0), lost, p.least.Milliseconds())
+	p.least = math.MaxInt64
+}

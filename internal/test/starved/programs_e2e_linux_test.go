@@ -1,0 +1,144 @@
+//go:build e2e
+
+package starved
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// libraries build their programs, and return the command lines.
+var libraries = []struct {
+	name  string
+	build func(*testing.B) []string
+}{
+	{"go", func(b *testing.B) []string { return []string{testenv.GoProgram(b, "internal/test/starved/holder")} }},
+	{"rust", buildRust},
+	{"java", buildJava},
+	{"python", func(b *testing.B) []string { return python(b, "threads") }},
+	{"asyncio", func(b *testing.B) []string { return python(b, "asyncio") }},
+	{"node", buildNode},
+}
+
+// librarySource returns the sources that LIBRARY selects.
+func librarySource(b *testing.B) string {
+	commit := os.Getenv("LIBRARY")
+	if commit == "" {
+		return testenv.Root(b)
+	}
+	return released.Source(b, commit)
+}
+
+func buildRust(b *testing.B) []string {
+	crate := filepath.Join(testenv.Root(b), "clients/rust")
+	testenv.Run(b, crate, nil, need.Tool(b, "cargo"), "build", "--quiet", "--release", "--locked", "--bin=starved",
+		"--manifest-path=bench/Cargo.toml", "--target-dir=target")
+	return []string{crate + "/target/release/starved"}
+}
+
+func buildJava(b *testing.B) []string {
+	library, classes := testenv.JavaLibrary(b, librarySource(b)), b.TempDir()
+	path := fmt.Sprintf("%s:%s/classes:%[2]s/lib/*", classes, library)
+	source := filepath.Join(testenv.Root(b), "clients/java/bench/Starved.java")
+	testenv.Run(b, "", nil, need.Tool(b, "javac"), "-proc:none", "-cp", path, "-d", classes, source)
+	// The JVM chooses this count by itself if the limit is that of its container.
+	return []string{"java", "-XX:ActiveProcessorCount=1", "-cp", path, "Starved"}
+}
+
+func python(b *testing.B, style string) []string {
+	program := filepath.Join(testenv.Root(b), "clients/python/bench_starved.py")
+	return []string{"env", "PYTHONPATH=" + librarySource(b) + "/clients/python/src", need.Tool(b, "python3"), program, style}
+}
+
+func buildNode(b *testing.B) []string {
+	program := filepath.Join(testenv.Root(b), "clients/node/bench/starved.mjs")
+	return []string{need.Tool(b, "node"), program, testenv.NodeLibraryOf(b, librarySource(b)) + "/dist/esm/index.js"}
+}
+
+const (
+	// commandTimeout is how long a program may take for a command.
+	commandTimeout = 3 * time.Minute
+	usageInterval  = 250 * time.Millisecond
+)
+
+// program is a running program of a library.
+type program struct {
+	b        *testing.B
+	pid      int
+	commands io.Writer
+	output   *os.File
+	answers  *bufio.Reader
+}
+
+// result is a program's answer, and what the benchmark has seen meanwhile.
+type result struct {
+	failed, lost int
+	leastLeft    time.Duration
+	took         time.Duration
+	peak         usage
+}
+
+func startProgram(b *testing.B, env, command []string) *program {
+	cmd := exec.Command(command[0], command[1:]...)
+	commands, err := cmd.StdinPipe()
+	check(b, err)
+	output, programsEnd, err := os.Pipe()
+	check(b, err)
+	defer programsEnd.Close()
+	b.Cleanup(func() { output.Close() })
+	cmd.Env, cmd.Stdout = env, programsEnd
+	process := testcluster.Run(b, cmd)
+	return &program{b: b, pid: process.PID(), commands: commands, output: output, answers: bufio.NewReader(output)}
+}
+
+// do sends a command, and waits for the answer.
+func (p *program) do(command string, count int) result {
+	return p.after(func() {}, command, count)
+}
+
+// after is like do, but its result includes an event that comes first.
+func (p *program) after(event func(), command string, count int) (r result) {
+	began := time.Now()
+	peak := watchUsage(p.pid)
+	defer func() { r.peak = peak() }()
+	event()
+
+	_, err := fmt.Fprintln(p.commands, command, count)
+	check(p.b, err)
+	check(p.b, p.output.SetReadDeadline(time.Now().Add(commandTimeout)))
+	var milliseconds int64
+	_, err = fmt.Fscanln(p.answers, &r.failed, &r.lost, &milliseconds)
+	check(p.b, err)
+	r.leastLeft = time.Duration(min(milliseconds, lease.Milliseconds())) * time.Millisecond
+	r.took = time.Since(began)
+	return r
+}
+
+// watchUsage returns a function that ends the watch, and returns the highest usage.
+func watchUsage(pid int) func() usage {
+	peaks := make(chan usage)
+	go func() {
+		var peak usage
+		for {
+			now := usageOf(pid)
+			peak = usage{max(peak.threads, now.threads), max(peak.sockets, now.sockets)}
+			select {
+			case peaks <- peak:
+				return
+			case <-time.After(usageInterval):
+			}
+		}
+	}()
+	return func() usage { return <-peaks }
+}
