@@ -64,6 +64,7 @@ var limitSentences = map[string]string{
 	"The default lease is":         "client.DefaultHoldLease",
 	"With ticketing acquire":       "client.DefaultLease == httpapi.defaultLease",
 	"The server starts to reject":  "service.RejectPercent, service.AcceptPercent",
+	"A cluster therefore grants":   "(wire.MaxKeysCluster*service.RejectPercent+99)/100",
 	"HTTP requests that would":     "httpapi.waitPercent",
 	"The log needs":                "replica.trailingBytes+replica.snapshotBytes+2*store.SegmentSize",
 	"By default, the history gets": "config.defaultHistory<<20",
