@@ -119,7 +119,9 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 		r.add(&recent[i])
 	}
 	if q.ID != "" {
-		s.addNamedHold(r, q.hasKey)
+		for _, hold := range s.namedHold(q.ID, q.hasKey) {
+			r.addRecord(hold)
+		}
 		r.addHolds()
 	}
 	explainLeaders(r.all, s.Terms())
@@ -187,7 +189,7 @@ func (s *Store) activityOf(q *ActivityQuery) (a Activity, r *reading, log []*Eve
 	a.Omitted, a.OmittedFailures = o.Omitted, o.OmittedFailures
 	a.Since, a.FailuresSince = s.completeSince(q.Key, q.Topics...), s.completeSince(q.Key, TopicFailure)
 	if k := s.keyOfID(q.ID); k != nil && q.hasKey(k.name) {
-		k.each(func(e *Event) { recent = append(recent, *e) })
+		recent = k.appendEvents(nil)
 	}
 	r, log = s.read(q.View)
 	return a, r, log, recent

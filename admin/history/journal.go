@@ -192,9 +192,9 @@ func (q *Query) wantedRecords() func(*journal.Record) bool {
 	}
 }
 
-// addJournal adds the grants and ends that a page of a key's or a client's timeline needs, and enough more to show that another
-// page follows.
-func (s *Store) addJournal(to *reading, q *Query) {
+// holdsFor returns the holds that a page of a key's or a client's timeline needs, and enough more to show that another
+// page follows. isSampled means that a sample has left some out.
+func (s *Store) holdsFor(q *Query) (list []*journal.Record, isSampled bool) {
 	ofClient := q.wantedRecords()
 	f := journal.Filter{
 		Key: q.Key, Hint: q.hint(), Span: journal.Span{From: q.Since, To: q.endOfPage()},
@@ -202,34 +202,34 @@ func (s *Store) addJournal(to *reading, q *Query) {
 	}
 	f = q.withResult(f)
 	if q.Sample {
-		s.sampleJournal(to, f, q.Limit)
-		return
+		return s.sampleJournal(f, q.Limit)
 	}
 	onPage, oldest := 0, f.To
 	for r := range s.journal.Newest(f) {
-		to.addRecord(r)
+		list = append(list, new(*r))
 		if onPage > q.Limit && r.To < oldest { // a page takes all events of its last microsecond
-			return
+			break
 		}
 		if r.To < f.To {
 			onPage++
 			oldest = r.To
 		}
 	}
+	return list, false
 }
 
-// addNamedHold adds the hold that a reading's ID names, if its key is wanted.
-func (s *Store) addNamedHold(to *reading, isWanted func(key string) bool) {
-	token := tokenOfID(to.ID)
+// namedHold returns the hold that an ID names, if its key is wanted, and otherwise an empty list.
+func (s *Store) namedHold(id string, isWanted func(key string) bool) []*journal.Record {
+	token := tokenOfID(id)
 	if token == 0 {
-		return
+		return nil
 	}
 	for r := range s.journal.Newest(journal.Filter{Token: token, Where: isHold}) {
 		if isWanted(r.Key) {
-			to.addRecord(r)
-			return
+			return []*journal.Record{new(*r)}
 		}
 	}
+	return nil
 }
 
 // addRecord adds the grant and the end of a hold, unless they are known from elsewhere.

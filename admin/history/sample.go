@@ -20,7 +20,7 @@ type sampler[T any] struct {
 	shift   int // a slot lasts 2^shift µs
 	groups  map[sampleGroup]int
 	kept    map[sampleSlot]sampled[T]
-	dropped bool
+	offered int
 }
 
 type sampleGroup struct {
@@ -43,99 +43,134 @@ func newSampler[T any](limit int) *sampler[T] {
 	return &sampler[T]{limit: max(1, limit), groups: map[sampleGroup]int{}, kept: map[sampleSlot]sampled[T]{}}
 }
 
-// add offers a request that ended at a Unix time in µs.
-func (s *sampler[T]) add(client string, kind events.Kind, at, length int64, value T) {
+// add offers a request that ended at a Unix time in µs. It calls value only if it keeps the request.
+func (s *sampler[T]) add(client string, kind events.Kind, at, length int64, value func() T) {
 	group := sampleGroup{events.Program(client), kind}
 	number := s.groups[group]
 	if number == 0 && len(s.groups) < s.limit/4 {
 		number = len(s.groups) + 1
 		s.groups[sampleGroup{strings.Clone(group.client), kind}] = number
 	}
-	s.keepLonger(sampleSlot{number, max(0, at) >> s.shift}, sampled[T]{length, at, value})
+	slot := sampleSlot{number, max(0, at) >> s.shift}
+	s.offered++
+	if s.wins(slot, length, at) {
+		s.kept[slot] = sampled[T]{length, at, value()}
+	}
+	s.shrink()
+}
 
+// shrink makes the slots longer until the requests fit.
+func (s *sampler[T]) shrink() {
 	for len(s.kept) > s.limit {
 		before := maps.Clone(s.kept)
 		clear(s.kept)
 		s.shift++
 		for slot, request := range before {
-			s.keepLonger(sampleSlot{slot.group, slot.time >> 1}, request)
+			slot.time >>= 1
+			if s.wins(slot, request.length, request.at) {
+				s.kept[slot] = request
+			}
 		}
 	}
 }
 
-func (s *sampler[T]) keepLonger(slot sampleSlot, request sampled[T]) {
+// wins reports whether a request is longer than the one in a slot, if there is any.
+func (s *sampler[T]) wins(slot sampleSlot, length, at int64) bool {
 	rival, isTaken := s.kept[slot]
-	s.dropped = s.dropped || isTaken
-	isBetter := cmp.Or(cmp.Compare(request.length, rival.length), cmp.Compare(request.at, rival.at)) > 0
-	if !isTaken || isBetter {
-		s.kept[slot] = request
-	}
+	return !isTaken || cmp.Or(cmp.Compare(length, rival.length), cmp.Compare(at, rival.at)) > 0
 }
 
-// sampleJournal adds a sample of the holds that match a filter. Failures don't compete with the others.
-func (s *Store) sampleJournal(to *reading, f journal.Filter, limit int) {
-	ordinary, failures := newSampler[journal.Record](limit), newSampler[journal.Record](limit)
+func (s *sampler[T]) hasDropped() bool { return s.offered > len(s.kept) }
+
+// values returns the kept requests, the newest first.
+func (s *sampler[T]) values() (list []T) {
+	newestFirst := func(a, b sampled[T]) int { return cmp.Compare(b.at, a.at) }
+	for _, request := range slices.SortedFunc(maps.Values(s.kept), newestFirst) {
+		list = append(list, request.value)
+	}
+	return list
+}
+
+// sampleJournal returns a sample of the holds that match a filter. Failures don't compete with the others.
+func (s *Store) sampleJournal(f journal.Filter, limit int) (list []*journal.Record, isSampled bool) {
+	ordinary, failures := newSampler[*journal.Record](limit), newSampler[*journal.Record](limit)
 	for r := range s.journal.Newest(f) {
 		holds := ordinary
 		wentWrong := r.Kind != journal.Released || r.Errored || r.Has(journal.GaveUp) || isFailure(&events.Details{Outcome: r.Outcome})
 		if wentWrong {
 			holds = failures
 		}
-		holds.add(r.Name, endKinds[r.Kind], r.To, max(r.To-r.From, 1000*int64(r.Waited)), *r)
+		length := max(r.To-r.From, 1000*int64(r.Waited))
+		holds.add(r.Name, endKinds[r.Kind], r.To, length, func() *journal.Record { return new(*r) })
 	}
-	for _, holds := range []*sampler[journal.Record]{ordinary, failures} {
-		for _, hold := range holds.kept {
-			to.addRecord(&hold.value)
-		}
-	}
-	to.sampled = ordinary.dropped || failures.dropped
+	return append(ordinary.values(), failures.values()...), ordinary.hasDropped() || failures.hasDropped()
 }
 
-// sample returns at most about limit of some events, in their order. Failures get their room first, up to two thirds of it,
-// and a grant stays with its end.
-func (r *reading) sample(all []Event, limit int) []Event {
-	if len(all) <= limit {
-		return all
+// A sample keeps at most about limit of the entries that it is given. Failures get their room first, up to two thirds
+// of it, and a grant stays with its end.
+type sample struct {
+	limit              int
+	count              int
+	all                []Event // while they fit
+	failures, ordinary *sampler[[]Event]
+}
+
+func newSample(limit int) *sample {
+	return &sample{limit: limit, failures: newSampler[[]Event](limit / 3), ordinary: newSampler[[]Event](limit / 2)}
+}
+
+// add offers all entries of one key, the newest first.
+func (s *sample) add(entries []Event) {
+	s.count += len(entries)
+	if !s.isPartial() {
+		s.all = append(s.all, entries...)
 	}
-	grants := map[uint64]int{}
-	for i := range all {
-		if all[i].Kind == events.Granted {
-			grants[all[i].Token] = i
+
+	grants := map[uint64]*Event{}
+	for i := range entries {
+		if entries[i].Kind == events.Granted {
+			grants[entries[i].Token] = &entries[i]
 		}
 	}
-	var requests [][2]int // the indexes of the first and the last event
-	for i := range all {
-		grant, hasGrant := grants[all[i].Token]
+	for i := range entries {
+		e := &entries[i]
+		grant, hasGrant := grants[e.Token]
 		switch {
-		case hasGrant && slices.Contains(endKinds[:], all[i].Kind):
-			requests = append(requests, [2]int{grant, i})
-			delete(grants, all[i].Token)
-		case all[i].Kind != events.Granted || hasGrant: // an end is listed before its grant
-			requests = append(requests, [2]int{i, i})
+		case hasGrant && slices.Contains(endKinds[:], e.Kind):
+			s.offer(grant, e)
+			delete(grants, e.Token)
+		case e.Kind != events.Granted || hasGrant: // an end is listed before its grant
+			s.offer(e, e)
 		}
 	}
+}
 
-	chosen := map[int]bool{}
-	choose := func(failures bool, most int) {
-		s := newSampler[[2]int](most)
-		for _, request := range requests {
-			first, last := &all[request[0]], &all[request[1]]
-			if last.wentWrong() == failures {
-				s.add(last.Client, last.Kind, last.At, max(first.Waited, last.Held), request)
-			}
-		}
-		for _, request := range s.kept {
-			chosen[request.value[0]], chosen[request.value[1]] = true, true
-		}
+// offer offers a request with its first and its last event, which can be the same one.
+func (s *sample) offer(first, last *Event) {
+	requests := s.ordinary
+	if last.wentWrong() {
+		requests = s.failures
 	}
-	choose(true, limit/3)
-	choose(false, (limit-len(chosen))/2)
+	requests.add(last.Client, last.Kind, last.At, max(first.Waited, last.Held), func() []Event {
+		if first == last {
+			return []Event{*last}
+		}
+		return []Event{*first, *last}
+	})
+}
 
-	r.sampled = true
-	list := make([]Event, 0, len(chosen))
-	for _, i := range slices.Sorted(maps.Keys(chosen)) {
-		list = append(list, all[i])
+func (s *sample) isPartial() bool { return s.count > s.limit }
+
+// events returns the sample, the newest first. It ends the sample.
+func (s *sample) events() []Event {
+	list := s.all
+	if s.isPartial() {
+		list = slices.Concat(s.failures.values()...)
+		s.ordinary.limit = max(1, (s.limit-len(list))/2)
+		s.ordinary.shrink()
+		list = append(list, slices.Concat(s.ordinary.values()...)...)
 	}
+	slices.SortFunc(list, newestFirst)
 	return list
 }
 

@@ -59,9 +59,10 @@ func (s *Store) Keys() []Use {
 	return list
 }
 
-// keysMatching returns the entries of the keys that match a pattern. The caller must hold the lock.
+// keysMatching returns the entries of the keys that match a pattern, the last changed one first. The caller must hold the lock.
 func (s *Store) keysMatching(pattern string) (list []*key) {
-	for _, k := range s.keys {
+	for at := s.recent.Front(); at != nil; at = at.Next() {
+		k := at.Value.(*key)
 		if !k.isClient() && matchesKey(pattern, k.name) {
 			list = append(list, k)
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
@@ -65,50 +64,37 @@ type Timeline struct {
 // Timeline returns the unusual events that match a query, and the holds and failed tries of the key or client.
 func (s *Store) Timeline(q Query) Timeline {
 	q.Until = cmp.Or(q.Until, math.MaxInt64)
-	ofServer := !q.selectsKeys() && q.Client == nil
-	t, r, log, recent := s.find(&q)
-	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e.Key) })
-	log = withRecorded(log, q.Job, q.Key, q.View)
-	if q.Group {
-		log = withStates(log, time.Now().UnixMicro())
-	}
-	r.addLog(log, q.Since, q.Until)
-	for i := range recent {
-		r.add(&recent[i])
-	}
-	if q.Match != "" {
-		s.addMatchingEntries(r, &q)
-	}
-	if q.Current != nil {
-		r.add(new(q.Current.event(q.Key)))
-	}
-	for _, h := range s.withRealStarts(q.Sharing) {
-		r.add(new(h.event(q.Key)))
-	}
-	if !ofServer && q.target() == "" {
-		s.addJournal(r, &q)
-	}
-	s.addNamedHold(r, q.hasKey)
-	if !ofServer || q.ID != "" {
-		r.addHolds()
-		s.addTriesTo(r, &q)
-	}
+	ofServer := q.isOfServer()
+	t, r, sources := s.gather(&q)
 	outages := s.Outages(0)
-	if ofServer || q.ID != "" {
-		explainLeaders(r.all, s.Terms())
-		r.all = appendOutages(r.all, outages)
-	}
-	if q.selectsKeys() || q.Client == nil {
-		t.Omitted += r.unlisted(q.Since, q.Until)
+	listsServer := ofServer || q.ID != ""
+	if listsServer {
+		sources.of("").outages = outages
 	}
 
-	matches := func(e *Event) bool { return !(ofServer && e.isBackground()) && q.isOfClient(e) }
-	entries := r.entries(q.inRange, func(e *Event) bool { return matches(e) && q.hasResult(e) })
+	inRange, terms := q.inRange, s.Terms()
+	matches := func(e *Event) bool { return !(ofServer && e.isBackground()) && q.isOfClient(e) && q.hasResult(e) }
+	page, sample := pager{before: q.Before, limit: q.Limit}, newSample(q.Limit)
+	for _, source := range sources.list {
+		s.readKey(r, source, &q)
+		if listsServer {
+			explainLeaders(r.all, terms)
+		}
+		if q.selectsKeys() || q.Client == nil {
+			t.Omitted += r.unlisted(q.Since, q.Until)
+		}
+		switch {
+		case q.Sample:
+			sample.add(r.entries(inRange, matches))
+		case page.mayTake(r.all):
+			page.add(r.entries(inRange, matches))
+		}
+	}
 	if q.Sample {
-		t.Events = r.sample(entries, q.Limit)
-		t.Sampled = r.sampled
+		t.Events = sample.events()
+		t.Sampled = t.Sampled || sample.isPartial()
 	} else {
-		t.Events, t.More = page(entries, q.Before, q.Limit)
+		t.Events, t.More = page.events()
 	}
 	nameOutages(t.Events, outages)
 	s.explainLosses(t.Events, q.Holders)
@@ -139,6 +125,12 @@ func (s *Store) completeCounts(t *Timeline, q *Query) {
 
 func (q *Query) selectsKeys() bool { return q.Key != "" || q.Match != "" }
 
+// isOfServer reports whether a query selects neither keys nor clients.
+func (q *Query) isOfServer() bool { return !q.selectsKeys() && q.Client == nil }
+
+// listsHolds reports whether a query can list ordinary holds and failed tries.
+func (q *Query) listsHolds() bool { return !q.isOfServer() || q.ID != "" }
+
 func (q *Query) hasKey(key string) bool {
 	return (q.Key == "" || key == q.Key) && matchesKey(q.Match, key)
 }
@@ -167,30 +159,23 @@ func (q *Query) isOfClient(e *Event) bool {
 	return !e.Kind.OfNode() && q.Client(lock.Holder{Name: e.Client, Addr: e.Address}) // a client can have the name of a node
 }
 
-// find reads what Timeline needs under the store's lock. recent has the last grants and skips.
-func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []Event) {
+// find reads what Timeline needs under the store's lock. keys has the entries whose last grants and skips it may list.
+func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, keys []*key) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.Began, t.Since, t.FailuresSince = s.began, s.completeSince(q.Key), s.completeSince(q.Key, TopicFailure)
 	t.Gaps, t.bypassed = s.crashGaps(), s.bypassedUntil(q.Key)
 	r, log = s.read(q.View)
 
-	add := func(e *Event) {
-		if q.ID != "" || q.isOfClient(e) {
-			recent = append(recent, *e)
-		}
-	}
 	k := s.keys[q.Key]
 	if q.Key == "" && q.ID != "" {
 		k = s.keyOfID(q.ID)
 	}
 	switch {
 	case k != nil:
-		k.each(add)
-	case !q.selectsKeys() && q.Client != nil:
-		for _, k := range s.keys {
-			k.each(add)
-		}
+		keys = []*key{k}
+	case q.Match != "", q.Key == "" && q.Client != nil:
+		keys = s.keysMatching(q.Match)
 	}
 
 	t.Minutes, t.Counted = s.countsOf(q)
@@ -202,27 +187,7 @@ func (s *Store) find(q *Query) (t Timeline, r *reading, log []*Event, recent []E
 		t.addMinutes(s.minutesOf(q.Key), q.Since, q.Until)
 	}
 	t.Outages = slices.DeleteFunc(s.outages(q.Since), func(o Outage) bool { return o.From > q.Until })
-	return t, r, log, recent
-}
-
-// addMatchingEntries adds the last grants and skips of the keys that match a query's pattern. It locks the store for one key at a
-// time, so that a wide pattern doesn't hold up new events.
-func (s *Store) addMatchingEntries(to *reading, q *Query) {
-	s.mu.Lock()
-	keys := s.keysMatching(q.Match)
-	s.mu.Unlock()
-	var ofKey []Event
-	for _, k := range keys {
-		ofKey = ofKey[:0]
-		s.mu.Lock()
-		k.each(func(e *Event) { ofKey = append(ofKey, *e) })
-		s.mu.Unlock()
-		for i := range ofKey {
-			if e := &ofKey[i]; q.hasKey(e.Key) && q.inRange(e) && q.isOfClient(e) {
-				to.add(e)
-			}
-		}
-	}
+	return t, r, log, keys
 }
 
 // Past returns the last grants of a key that have ended, the newest first.
@@ -289,17 +254,19 @@ func (h *Holding) end(key string) Event {
 	}
 }
 
-// each calls add with the skipped runs of a key, its grants and their ends.
-func (k *key) each(add func(*Event)) {
+// appendEvents appends the skipped runs of a key, its grants and their ends.
+func (k *key) appendEvents(list []Event) []Event {
 	for _, e := range k.skips {
-		add(e)
+		list = append(list, *e)
 	}
-	for _, h := range k.sorted() {
+	for i := range k.holders {
+		h := &k.holders[(k.newest+1+i)%len(k.holders)]
 		grant, wait := h.event(k.name), k.waitOf(h.Token)
 		grant.Cause, grant.Standby = wait.Cause, wait.Standby
-		add(&grant)
+		list = append(list, grant)
 		if h.End != "" {
-			add(new(h.end(k.name)))
+			list = append(list, h.end(k.name))
 		}
 	}
+	return list
 }

@@ -65,14 +65,14 @@ func (s *Store) triesCompleteSince(from, to int64) (since int64) {
 	return since
 }
 
-// addTriesTo is like addJournal, for the failed tries.
-func (s *Store) addTriesTo(to *reading, q *Query) {
+// triesFor is like holdsFor, for the failed tries.
+func (s *Store) triesFor(q *Query) (list []*Event) {
 	f := journal.Filter{Series: journal.OfTries, Key: q.Key, Where: q.wantedRecords(), Span: wholeMinutes(q.Since, q.endOfPage())}
 	f.Hint = q.hint()
 	if q.target() != "" {
 		minute, found := minuteOfID(q.ID)
 		if !found {
-			return
+			return nil
 		}
 		f.Span = wholeMinutes(startOf(minute), startOf(minute))
 		f.Where = func(r *journal.Record) bool { return triesEvent(r).triesID() == q.ID }
@@ -98,6 +98,7 @@ func (s *Store) addTriesTo(to *reading, q *Query) {
 		if e == nil {
 			e = triesEvent(r)
 			entries[id], oldest = e, r.To
+			list = append(list, e)
 			if r.To < q.endOfPage() {
 				onPage++
 			}
@@ -105,9 +106,7 @@ func (s *Store) addTriesTo(to *reading, q *Query) {
 		e.Tries.Count += r.Count
 		e.Tries.From = min(e.Tries.From, r.From/1000)
 	}
-	for _, e := range entries {
-		to.add(e)
-	}
+	return list
 }
 
 // triesEvent returns an entry that ends with a record, and hasn't counted it yet.

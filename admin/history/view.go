@@ -74,7 +74,7 @@ type reading struct {
 	grants     map[grantEvent]int // the indexes in all
 	holds      map[uint64]*Event  // by token
 	named      *Event             // the stored event whose time is in the view's target; nil if there is none
-	sampled    bool               // a sample has left something out
+	ofEntry    []Event            // a buffer for readKey
 }
 
 type grantEvent struct {
@@ -89,6 +89,23 @@ func (s *Store) read(v View) (r *reading, log []*Event) {
 		r.named = s.log.byTime[at]
 	}
 	return r, s.log.clone()
+}
+
+// reset removes all events. The entries that the reading has returned become invalid.
+func (r *reading) reset() {
+	r.all = r.all[:0]
+	r.grants, r.holds = emptied(r.grants), emptied(r.holds)
+}
+
+// reusedMapMax is the length of the largest map that emptied reuses. Clearing takes as long as a map has ever been large.
+const reusedMapMax = 4 * holdersMax
+
+func emptied[K comparable, V any](m map[K]V) map[K]V {
+	if len(m) > reusedMapMax {
+		return map[K]V{}
+	}
+	clear(m)
+	return m
 }
 
 // addLog adds events of the log, which must come before all others. It skips the keys without an event in a range of Unix times
@@ -158,10 +175,21 @@ func (r *reading) entries(inRange, matches func(*Event) bool) []Event {
 	case r.Group:
 		all = grouped(all, piles, inRange, matches)
 	default:
-		all = slices.DeleteFunc(all, func(e Event) bool { return e.Tally != nil || !inRange(&e) || !matches(&e) })
+		all = without(all, func(e *Event) bool { return e.Tally != nil || !inRange(e) || !matches(e) })
 	}
 	slices.SortFunc(all, newestFirst)
 	return all
+}
+
+// without is like slices.DeleteFunc, whose copy of each event would end up on the heap.
+func without(all []Event, isUnwanted func(*Event) bool) []Event {
+	kept := all[:0]
+	for i := range all {
+		if !isUnwanted(&all[i]) {
+			kept = append(kept, all[i])
+		}
+	}
+	return kept
 }
 
 func grouped(all, piles []Event, inRange, matches func(*Event) bool) []Event {
@@ -177,7 +205,7 @@ func grouped(all, piles []Event, inRange, matches func(*Event) bool) []Event {
 			ofGrant[e.Token] = &own
 		}
 	}
-	all = slices.DeleteFunc(all, func(e Event) bool { return e.PileUp != nil || e.Tally != nil || !inRange(&e) || !matches(&e) })
+	all = without(all, func(e *Event) bool { return e.PileUp != nil || e.Tally != nil || !inRange(e) || !matches(e) })
 	for i := range all { // the end of a grant stays in the list, and must not look as if its client had not waited
 		if e := &all[i]; e.isOfGrant() {
 			e.PileUp = ofGrant[e.Token]
@@ -225,21 +253,6 @@ func (r *reading) indexOfNamed(all []Event) int {
 	return slices.IndexFunc(all, func(e Event) bool {
 		return isWait(e.Kind) && e.Key == n.Key && e.Client == n.Client && e.began() <= n.At && n.At <= e.At
 	})
-}
-
-// page returns the first events before a Unix time in µs, or 0, and that time for the next page, if there is one.
-func page(all []Event, before int64, limit int) (_ []Event, more int64) {
-	if before > 0 {
-		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= before })
-	}
-	n := min(max(limit, 1), len(all))
-	for n > 0 && n < len(all) && all[n].At == all[n-1].At {
-		n++ // keep events of the same time on one page
-	}
-	if n < len(all) {
-		more = all[n-1].At
-	}
-	return all[:n], more
 }
 
 // newestFirst compares events. Within a microsecond, a key may be released, granted and released

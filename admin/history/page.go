@@ -1,0 +1,62 @@
+package history
+
+import "slices"
+
+// page returns the first events before a Unix time in µs, or 0, and that time for the next page, if there is one.
+func page(all []Event, before int64, limit int) (_ []Event, more int64) {
+	if before > 0 {
+		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= before })
+	}
+	n := min(max(limit, 1), len(all))
+	for n > 0 && n < len(all) && all[n].At == all[n-1].At {
+		n++ // keep events of the same time on one page
+	}
+	if n < len(all) {
+		more = all[n-1].At
+	}
+	return all[:n], more
+}
+
+// A pager finds a page among entries that arrive in any order. It keeps about two pages of them.
+type pager struct {
+	before int64 // as in a Query
+	limit  int
+	kept   []Event
+	cut    int   // the length of kept after the last trim
+	more   int64 // Unix time in µs before which entries are on a later page; 0 until one is known to follow
+}
+
+// mayTake reports whether the entries that are made from some events can change the page.
+func (p *pager) mayTake(list []Event) bool {
+	for i := range list {
+		if e := &list[i]; max(e.At, e.ended()) >= p.more {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *pager) add(entries []Event) {
+	for i := range entries {
+		e := &entries[i]
+		isOnEarlierPage := p.before > 0 && e.At >= p.before
+		if !isOnEarlierPage && e.At >= p.more {
+			p.kept = append(p.kept, *e)
+		}
+	}
+	if len(p.kept) > 2*max(p.limit, p.cut) {
+		p.trim()
+	}
+}
+
+func (p *pager) trim() {
+	slices.SortFunc(p.kept, newestFirst)
+	kept, more := page(p.kept, 0, p.limit)
+	p.kept, p.cut, p.more = kept, len(kept), max(p.more, more)
+}
+
+// events is like page, for all entries that were added.
+func (p *pager) events() (_ []Event, more int64) {
+	p.trim()
+	return p.kept, p.more
+}
