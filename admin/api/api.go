@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	_ "embed"
 	"encoding/json"
+	"errors"
 	"io"
 	"log/slog"
 	"net/http"
@@ -163,6 +164,7 @@ type API struct {
 	reviewed reviewCache
 	released recentKeysCache
 	jobPages jobs.Pager
+	reads    *readLimit
 	stop     chan struct{}
 
 	backupDir    string                // tests replace it
@@ -177,7 +179,10 @@ func New(c Config) *API {
 	if c.Expiring == nil {
 		c.Expiring = func() time.Time { return time.Time{} }
 	}
-	return &API{Config: c, run: rand.Text()[:runLetters], started: time.Now(), stop: make(chan struct{}), backupDir: backups.Dir}
+	return &API{
+		Config: c, run: rand.Text()[:runLetters], started: time.Now(), reads: newReadLimit(), stop: make(chan struct{}),
+		backupDir: backups.Dir,
+	}
 }
 
 // Stop ends all event streams. Call it only once.
@@ -194,11 +199,19 @@ type route struct {
 	handle       handler
 	need         need
 	teams        bool // see forTeams
+	isLimited    bool // it waits for a place in the readLimit
 }
 
 // with returns the route with a lower need.
 func (r route) with(n need) route {
 	r.need = n
+	return r
+}
+
+// unlimited returns a reading route that never waits for other reads. It must need little memory, or have a limit of
+// its own.
+func (r route) unlimited() route {
+	r.isLimited = false
 	return r
 }
 
@@ -210,21 +223,21 @@ var description []byte
 // routes returns all endpoints.
 func (a *API) routes() []route {
 	get := func(path string, h handler, parameters ...string) route {
-		return route{http.MethodGet, path, access.Viewer, parameters, h, needsLocks, false}
+		return route{http.MethodGet, path, access.Viewer, parameters, h, needsLocks, false, true}
 	}
 	only := func(role access.Role, r route) route {
 		r.role = role
 		return r
 	}
 	post := func(path string, h handler, parameters ...string) route {
-		return route{http.MethodPost, path, access.Admin, parameters, h, needsLocks, false}
+		return route{http.MethodPost, path, access.Admin, parameters, h, needsLocks, false, false}
 	}
 	act := func(name string, h handler) route {
 		return post("/actions/"+name, h)
 	}
 	return []route{
-		get("/node", a.node).with(needsNothing),
-		get("/overview", a.overview).with(needsNothing),
+		get("/node", a.node).with(needsNothing).unlimited(),
+		get("/overview", a.overview).with(needsNothing).unlimited(),
 		get("/problems", a.problems, "since", "from", "to", "mine", "requests", "only", "pattern", "program").with(needsHistory),
 		get("/recent", a.recent, "mine").with(needsHistory),
 		get("/history", a.history, "span").with(needsNothing),
@@ -241,8 +254,8 @@ func (a *API) routes() []route {
 		get("/activity", a.activity, "kind", "key", "prefix", "q", "since", "from", "to", "group", "id", "in", "before", "limit", "mine",
 			"trim", "match", "search").with(needsHistory),
 		get("/client", a.client, "name", "all_nodes"),
-		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing),
-		only(access.Admin, get("/notified", a.notified, "receiver", "after")).with(needsNothing),
+		only(access.Admin, get("/memory", a.memory, "after")).with(needsNothing).unlimited(),
+		only(access.Admin, get("/notified", a.notified, "receiver", "after")).with(needsNothing).unlimited(),
 		get("/connections", a.connections, "all_nodes", "client", "counts_only").with(needsNothing),
 		get("/clients", a.clients).with(needsNothing),
 		get("/admission", a.admission),
@@ -252,17 +265,17 @@ func (a *API) routes() []route {
 		get("/contention/requests", a.requestReport, "since", "from", "to", "mine", "trim", "pattern", "program").with(needsHistory),
 		get("/contention/key", a.keyUse, "key"),
 		get("/release-preview", a.releasePreview, "prefix", "client", "cooldowns"),
-		get("/cluster", a.cluster).with(needsNothing),
-		get("/nodes", a.nodes).with(needsNothing),
+		get("/cluster", a.cluster).with(needsNothing).unlimited(),
+		get("/nodes", a.nodes).with(needsNothing).unlimited(),
 		get("/traces", a.traces, "outcome", "slowest", "key", "token", "limit",
 			"since", "from", "to", "search", "order", "match").with(needsNothing),
 		get("/traces/{id}", a.trace, "span").with(needsNothing),
-		get("/events", a.events, "key", "renewals").with(needsStream),
-		only(access.Operator, get("/audit", a.audit, "limit", "from", "to")).with(needsNothing),
-		only(access.Operator, get("/config", a.config)).with(needsNothing),
-		only(access.Admin, get("/settings", a.inventory)).with(needsNothing),
-		get("/openapi.yaml", a.describe).with(needsNothing),
-		get("/feed", a.feed).with(needsStream),
+		get("/events", a.events, "key", "renewals").with(needsStream).unlimited(),
+		only(access.Operator, get("/audit", a.audit, "limit", "from", "to")).with(needsNothing).unlimited(),
+		only(access.Operator, get("/config", a.config)).with(needsNothing).unlimited(),
+		only(access.Admin, get("/settings", a.inventory)).with(needsNothing).unlimited(),
+		get("/openapi.yaml", a.describe).with(needsNothing).unlimited(),
+		get("/feed", a.feed).with(needsStream).unlimited(),
 		act("force-release", a.forceRelease).forTeams(),
 		act("release-all", a.releaseAll).forTeams(),
 		act("end-cooldown", a.endCooldown).forTeams(),
@@ -287,18 +300,18 @@ func (a *API) routes() []route {
 		post("/actions/restore-snapshot", a.restoreSnapshot, "reason", "without_grace_period").with(needsLogOrNone),
 		post("/actions/install-update", a.installUpdate, "reason").with(needsNothing),
 		post("/actions/configure-appliance", a.configureAppliance, "reason", "refuse_older").with(needsNothing),
-		only(access.Operator, get("/bundle", a.bundle)).with(needsNothing),
+		only(access.Operator, get("/bundle", a.bundle)).with(needsNothing).unlimited(),
 		act("apply-bundle", a.applyBundle).with(needsNothing),
 		act("pull-bundle", a.pullBundle).with(needsNothing),
 		post("/bundle/pulled", a.confirmPull).with(needsNothing),
 		act("restart-node", a.restartNode).with(needsNothing),
-		only(access.Admin, get("/backups", a.backups)).with(needsNothing),
+		only(access.Admin, get("/backups", a.backups)).with(needsNothing).unlimited(),
 		act("download-backup", a.downloadBackup).with(needsNothing),
 		act("restart-appliance", a.restartAppliance).with(needsNothing),
-		get("/appliances", a.appliances).with(needsNothing),
+		get("/appliances", a.appliances).with(needsNothing).unlimited(),
 		act("download-support", a.downloadSupport).with(needsNothing),
 		act("test-receiver", a.testReceiver).with(needsNothing),
-		only(access.Admin, get("/settings/changes", a.editStatus)).with(needsNothing),
+		only(access.Admin, get("/settings/changes", a.editStatus)).with(needsNothing).unlimited(),
 		post("/settings/preview", a.previewChange).with(needsNothing),
 		act("change-settings", a.changeSettings).with(needsNothing),
 		act("finish-settings", a.finishSettings).with(needsNothing),
@@ -330,6 +343,9 @@ func (a *API) wrap(rt route) http.Handler {
 		err := checkParameters(r.URL.RawQuery, rt.parameters)
 		if err == nil {
 			err = a.serve(rt, w, r)
+		}
+		if errors.Is(err, errBusy) {
+			w.Header().Set("Retry-After", "5")
 		}
 		if err != nil {
 			answer.Refuse(w, problemOf(err))

@@ -69,7 +69,11 @@ func (c clientLocks) awaiting(key string, age time.Duration, isStandby bool) cli
 }
 
 func (a *API) clients(w http.ResponseWriter, r *http.Request) error {
-	nodes, slots, now := a.allConnections(r, connectionFilter{countsOnly: true}).Nodes, a.optional().measurements.Slots(), time.Now()
+	all, err := a.allConnections(r, connectionFilter{countsOnly: true})
+	if err != nil {
+		return err
+	}
+	nodes, slots, now := all.Nodes, a.optional().measurements.Slots(), time.Now()
 	locks, knowsLocks := a.locksByClient()
 	rows, failures := clientRows(nodes, locks, slots.Peaks()), slots.Failures()
 	since := a.recordedSince(now.Add(-recent.Kept))

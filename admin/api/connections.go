@@ -109,18 +109,26 @@ func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (Co
 		return ConnectionList{}, err
 	}
 	if allNodes {
-		return a.allConnections(r, filter), nil
+		return a.allConnections(r, filter)
 	}
 	return a.ownConnections(filter), nil
 }
 
 // allConnections returns the connections of all nodes, or with local=1 of this one.
-func (a *API) allConnections(r *http.Request, filter connectionFilter) ConnectionList {
-	f := a.ownConnections(filter)
+func (a *API) allConnections(r *http.Request, filter connectionFilter) (ConnectionList, error) {
 	ask := func(ctx context.Context, m *replica.MemberState) ConnectionList {
 		return a.askForConnections(ctx, m, filter)
 	}
-	for _, other := range askOthers(a, r, ask) {
+	var others []ConnectionList
+	if len(a.nodesToAsk(r)) > 0 {
+		err := withoutPlace(r.Context(), func() { others = askOthers(a, r, ask) })
+		if err != nil {
+			return ConnectionList{}, err
+		}
+	}
+
+	f := a.ownConnections(filter)
+	for _, other := range others {
 		f.Open, f.Ended, f.Nodes = append(f.Open, other.Open...), append(f.Ended, other.Ended...), append(f.Nodes, other.Nodes...)
 		f.Total += other.Total
 		f.Limit += other.Limit
@@ -128,7 +136,7 @@ func (a *API) allConnections(r *http.Request, filter connectionFilter) Connectio
 	slices.SortStableFunc(f.Open, func(x, y connectionForm) int { return cmp.Compare(x.Age, y.Age) })
 	slices.SortStableFunc(f.Ended, func(x, y endedForm) int { return cmp.Compare(x.Ago, y.Ago) })
 	slices.SortFunc(f.Nodes, func(x, y nodeConnections) int { return cmp.Compare(x.ID, y.ID) })
-	return f
+	return f, nil
 }
 
 func (a *API) nodesToAsk(r *http.Request) []replica.MemberState {
@@ -196,7 +204,11 @@ func connectionNotFound() error {
 
 // closeElsewhere has another node close one of its connections. It returns notFound if no node lists that.
 func (a *API) closeElsewhere(w http.ResponseWriter, r *http.Request, body *action, notFound error) error {
-	open := a.allConnections(r, connectionFilter{}).Open
+	all, err := a.allConnections(r, connectionFilter{})
+	if err != nil {
+		return err
+	}
+	open := all.Open
 	for _, m := range a.nodesToAsk(r) {
 		hasIt := slices.ContainsFunc(open, func(c connectionForm) bool { return c.Node == m.ID && isSameRun(c.ID, body.Connection) })
 		if !hasIt {

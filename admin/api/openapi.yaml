@@ -15,6 +15,10 @@ info:
     **Outages.** A node that is out of service responds to requests about locks, jobs, namespaces, members and snapshots with
     status 503 and the reason. Its other responses give the reason in the header `Ticketing-Out-Of-Service`.
 
+    **Busy servers.** A node computes only a few queries at a time, and the others wait for up to 15 seconds. If it can't answer a
+    query in that time, or too many answers are waiting for slow clients, it responds with status 429, the code `too_many` and the
+    header `Retry-After`. Actions, streams, and requests about health, nodes and settings never wait for queries.
+
     **Format.** Fencing tokens, owners and IDs are sent as strings, because they are 64-bit numbers. Fields that end in `_ms` are
     in milliseconds. Errors have a machine-readable `code`, and a human-readable `message` and `hint`.
 

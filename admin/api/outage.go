@@ -61,15 +61,24 @@ func (a *API) serve(rt route, w http.ResponseWriter, r *http.Request) error {
 	if reason := a.Node.State().Reason; reason != "" {
 		w.Header().Set(outageHeader, reason)
 	}
-	check := func() error { return a.checkNeed(rt.need, r) }
-	if err := check(); err != nil {
+	if err := a.checkNeed(rt.need, r); err != nil {
 		return err
 	}
+	handle := func(w http.ResponseWriter, r *http.Request) error { return a.handleChecked(rt, w, r) }
+	if rt.isLimited {
+		return a.reads.serve(w, r, handle)
+	}
+	return handle(w, r)
+}
+
+// handleChecked calls the handler of a route, and checks the node's state again before a read answers.
+func (a *API) handleChecked(rt route, w http.ResponseWriter, r *http.Request) error {
 	if rt.method != http.MethodGet || rt.need == needsStream || rt.need == needsNothing {
 		return rt.handle(withOldFields(w, rt.path), r)
 	}
 
 	// An outage can begin while the handler reads. Its answer or its "not found" is then wrong.
+	check := func() error { return a.checkNeed(rt.need, r) }
 	checked := &checkedWriter{ResponseWriter: w, check: check}
 	err := rt.handle(withOldFields(checked, rt.path), r)
 	if err == nil {
