@@ -18,7 +18,8 @@ var errMaximum = errors.New("the handle wasn't released within its maximum")
 // LockOptions configure Lock. Only Maximum is required.
 type LockOptions struct {
 	// Maximum is how long the handle may hold its locks, or NoMaximum. It keeps a forgotten handle from holding them
-	// forever, so choose a time that your work never needs. A handle that reaches its maximum is lost.
+	// forever, so choose a time that your work never needs. A handle that reaches its maximum is lost, unless
+	// [Handle.Extend] has moved it.
 	Maximum time.Duration
 	// Try makes Lock return ErrHeld at once if a lock is held, and ignores Wait. If no server answers, Lock returns
 	// ErrTimeout after about 3 seconds.
@@ -39,14 +40,14 @@ type LockOptions struct {
 // of its locks by force. The loss is logged as an error, to Config.Logger or else to [slog.Default]. The renewals then end,
 // so the locks become free at the release, or when their lease runs out.
 type Handle struct {
-	holder  *holder
-	locks   []*Ticket     // in the caller's order
-	began   time.Duration // on the broker's clock
-	maximum time.Duration
-	ctx     context.Context
-	cancel  context.CancelCauseFunc
+	holder *holder
+	locks  []*Ticket // in the caller's order
+	ctx    context.Context
+	cancel context.CancelCauseFunc
 
-	mu           sync.Mutex // decides whether a loss or the release comes first
+	mu           sync.Mutex    // decides whether a loss, an extension or the release comes first
+	began        time.Duration // when maximum began to count, on the broker's clock
+	maximum      time.Duration
 	isReleased   bool
 	timer        *time.Timer
 	stopWatching func()
@@ -115,14 +116,40 @@ func (h *Handle) Tickets() []*Ticket { return h.locks }
 // stop then. After a loss, context.Cause matches ErrLost. The context has the values of the one that was passed to Lock.
 func (h *Handle) Context() context.Context { return h.ctx }
 
+// Extend restarts the handle's maximum, so that it ends this long from now, or never with NoMaximum. Call it whenever your
+// work makes progress, and the locks become free if the work hangs. It sends no request, because the lease is renewed anyway.
+//
+// Extend can't bring a lock back. It returns ErrLost after a loss, ErrNotCurrent after the release, and ErrClosed if the
+// broker is closed.
+func (h *Handle) Extend(maximum time.Duration) error {
+	key := h.locks[0].key
+	if maximum <= 0 {
+		return &callError{op: "extend", key: key, fault: *invalidOptions("the maximum must be positive")}
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.isReleased {
+		return &callError{op: "extend", key: key, fault: fault{kind: ErrNotCurrent, detail: "the handle was released"}}
+	}
+	// After a freeze, the timers may not have fired yet.
+	h.checkMaximum()
+	lost := findLost(h.ctx, h.locks)
+	if lost != nil {
+		h.end(lost)
+	}
+	if h.ctx.Err() != nil {
+		return context.Cause(h.ctx)
+	}
+	h.began, h.maximum = h.holder.b.clock.mono(), maximum
+	h.timer.Reset(maximum)
+	return nil
+}
+
 // Release releases the locks, so call it after your work has ended. Its only error is ErrLost, which means that another
 // client may have worked at the same time. If no server answers within 5 seconds, the release continues in the
 // background. Further calls do nothing, and return nil.
 func (h *Handle) Release() error {
-	held := h.holder.b.clock.mono() - h.began
-	if held >= h.maximum { // after a freeze, the timer may not have fired yet
-		h.reachMaximum()
-	}
 	isFirst := h.markReleased()
 	if !isFirst {
 		return nil
@@ -139,6 +166,7 @@ func (h *Handle) Release() error {
 func (h *Handle) markReleased() (isFirst bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.checkMaximum() // after a freeze, the timer may not have fired yet
 	isFirst = !h.isReleased
 	h.isReleased = true
 	h.endContext(nil)
@@ -150,17 +178,30 @@ func (h *Handle) watch() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.stopWatching = cancelWhenLost(h.locks, h.interrupt)
-	h.timer = time.AfterFunc(h.maximum, h.reachMaximum)
+	h.timer = time.AfterFunc(h.maximum, func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.checkMaximum()
+	})
 }
 
-func (h *Handle) reachMaximum() {
-	h.interrupt(&lostError{key: h.locks[0].key, cause: fmt.Errorf("%w of %s", errMaximum, h.maximum)})
+// checkMaximum ends the handle if it has reached its maximum. Callers hold h.mu.
+func (h *Handle) checkMaximum() {
+	held := h.holder.b.clock.mono() - h.began
+	if held >= h.maximum {
+		h.end(&lostError{key: h.locks[0].key, cause: fmt.Errorf("%w of %s", errMaximum, h.maximum)})
+	}
 }
 
 // interrupt tells the work to stop. cause is a loss or ErrClosed.
 func (h *Handle) interrupt(cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.end(cause)
+}
+
+// end is interrupt for callers that hold h.mu.
+func (h *Handle) end(cause error) {
 	switch {
 	case h.ctx.Err() != nil:
 	case errors.Is(cause, ErrLost):
