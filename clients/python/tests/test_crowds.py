@@ -179,13 +179,15 @@ def test_a_task_whose_turn_comes_sends_without_a_thread(
         first = asyncio.create_task(proxy.locks.acquire_async(key, maximum=None, lease=250))
         second = asyncio.create_task(proxy.locks.acquire_async([key + "/a", key + "/b"], maximum=None, lease=250))
         handles = await asyncio.gather(first, second)
-        names = [thread.name for thread in threading.enumerate()]
+        names = started.copy()
         lines = _turns._lines.get().lines.copy()
         for handle in handles:
             await handle.release_async()
         assert sum(key in name for name in names) == 1
         assert not lines
 
+    started, start = [], _driver.Thread.start
+    monkeypatch.setattr(_driver.Thread, "start", lambda thread: (started.append(thread.name), start(thread)))
     monkeypatch.setattr(_driver, "MAX_UNATTENDED", TIMEOUT)
     proxy.once["acquire"] = lambda send: (await_line(2), send())[1]
     asyncio.run(main())

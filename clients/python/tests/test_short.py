@@ -257,12 +257,12 @@ def test_a_keeper_that_fails_has_a_successor_and_the_claim_one_thread(busy, prox
         if is_interrupted:
             raise SystemExit  # from a signal handler, which gevent runs in any greenlet
 
-    def remove_late(keeper, claim, remove=_keeper.Keeper.remove):
+    def drive_late(claim, thread, drive=_claim.Claim._drive):
         eventually(lambda: len(starts) > 1)
-        remove(keeper, claim)
+        drive(claim, thread)
 
     monkeypatch.setattr(_threads.Thread, "start", fail_once)
-    monkeypatch.setattr(_keeper.Keeper, "remove", remove_late)
+    monkeypatch.setattr(_claim.Claim, "_drive", drive_late)
     monkeypatch.setattr(_claim.Claim, "_run", lambda claim: (runs.append(claim), run(claim)))
     proxy.locks.hold(key, wait=TIMEOUT)(list)()
     eventually(has_no_threads)

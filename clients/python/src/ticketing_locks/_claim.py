@@ -11,14 +11,15 @@ from datetime import datetime, timezone
 from functools import partial
 from typing import Any
 
-from ._driver import Driver
+from ._driver import Driver, latest_start
 from ._errors import AlreadyDone, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
-from ._lease import MARGIN, Lease, Stop
+from ._lease import Lease, Stop
 from ._lock import Grant
 from ._next_tick import WaitLimit
 from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
+from ._renewer import Renewal, Renewer, renewal_time, start_renewing
 from ._source import Source, source_headers
 from ._trace import Headers
 from ._transport import ANSWER_TIMEOUT, NODE_FAILURES, TEMPORARY, Answer, Breaker, Request, Transport
@@ -35,7 +36,6 @@ MAX_WAIT = 365 * DAY  # of one request
 TRY_TIMEOUT = 30  # for finding a server with wait=0
 HANDLE_TRY_TIMEOUT = 3  # the same for a handle
 LATE_TURN = 2.3  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
-MAX_RENEW_INTERVAL = 25  # keeps the connection in the pool; a TLS handshake needs the GIL many times
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
 MIN_IDLE = 0.1  # a release that is this late says when the work ended
@@ -84,7 +84,7 @@ class Caller:
 
 
 class Claim(Driver):
-    """`_run` has the whole life of a claim. The caller's steps send its first acquire and its first release early."""
+    """`_run` acquires and releases, and the renewer renews. The caller sends the first acquire and release early."""
 
     def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int]) -> None:
         super().__init__(key, lease)
@@ -92,7 +92,7 @@ class Claim(Driver):
         self.accepted = False  # the work starts, so the claim must never be cancelled
         self.was_queued = False  # a server has answered that the claim must wait
         self.release: Answer | None = None
-        self._breaker = Breaker()  # of the acquire and the renewals
+        self._breaker = Breaker()  # of the acquire
         self._caller, self._transport, self._options = caller, caller.transport, caller.options
         self._common = {"key": key, "name": caller.name}
         self._id = os.urandom(16).hex()
@@ -105,11 +105,14 @@ class Claim(Driver):
         self._report_after: float = FIRST_REPORT
         self._warn_at = caller.began + FIRST_WARNING
         self._stuck_at = math.inf
-        self._key_line, self._start_line = Line((self._transport.config, key)), Line(self._transport.config)
+        self._key_line = Line((self._transport.config, key))
+        self._start_line = Line(self._transport.config, self._transport.is_starved)
         self._loop_line: Line | None = None  # once the claim has joined it
-        self._awaits_loop_turn = False
+        self._is_in_start_line = False
+        self._resumes_at_turn = False  # the keeper then hands the claim back to its caller
         self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
         self._body = self._acquire_fields(holding)
+        self._renewing: tuple[Renewer, Renewal] | None = None
         self._releasing: Request | None = None
 
     @property
@@ -127,11 +130,10 @@ class Claim(Driver):
             previous.leave_loop_line()
         self._step(self._post_acquire)
 
-    async def resume(self) -> None:
+    def resume(self) -> None:
         """Send the first acquire, if the keeper has handed the claim back. That costs far less than a thread."""
         if not self._acquiring.posted:
             self._step(self._post_acquire)
-        await self.collect_async()
 
     def leave_loop_line(self) -> None:
         """Make room for the event loop's next call."""
@@ -164,7 +166,13 @@ class Claim(Driver):
         return True
 
     def _post_acquire(self) -> bool:
+        if self.grant:  # a thread has acquired it since the caller last looked
+            return True
         has_turn = self._key_line.join(self.hand_over)
+        must_take_turns = not (self._caller.loop or self._is_later_key) and self._transport.is_starved()
+        if has_turn and must_take_turns:
+            self._is_in_start_line = True
+            has_turn = self._start_line.join(self.hand_over)
         if not has_turn:
             return False
         hold = self._set_times(self._body)
@@ -177,6 +185,7 @@ class Claim(Driver):
         is_plain = self.accepted and not self._lease.watchers and not self._lease.lost_key
         if not (self.grant and is_plain):
             return False
+        self._stop_renewals()
         self._releasing = self._final_request("release")
         self._releasing.post(self._release_fields(self.grant))
         return self._expect(self._releasing)
@@ -192,7 +201,7 @@ class Claim(Driver):
         if not (is_verdict or self._is_usable(answer)):
             return False
         self._learn(answer)
-        self._key_line.leave(self.hand_over)
+        self._leave_lines()
         if is_verdict:
             self.leave_loop_line()
             self.error = self._verdict(answer)
@@ -215,6 +224,14 @@ class Claim(Driver):
 
     # The keeper.
 
+    def _keep_holding(self) -> bool:
+        if not (self.grant and self._lease.needs_renewals(self.key)):
+            return False
+        if not self._renewing:
+            self._start_renewals(self.grant)
+        self.due = self._next_look()
+        return self._lease.needs_renewals(self.key)  # again, in case the line above has overwritten an earlier time
+
     def _line_up(self) -> bool:
         """Stand in the key's line, then in the event loop's, and then in that of the client's unanswered acquires.
 
@@ -235,10 +252,16 @@ class Claim(Driver):
 
         limit = self._give_up_after() + LATE_TURN
         has_turn = self._stand_in_loop_line(limit)
-        may_resume = has_turn and self._awaits_loop_turn
-        self._awaits_loop_turn = not has_turn
+        is_task = self._caller.loop is not None
+        may_resume = has_turn and is_task and self._resumes_at_turn
+        if is_task:
+            self._resumes_at_turn = not has_turn
         if has_turn and not may_resume:
+            self._is_in_start_line = True
             has_turn = self._stand_in_or_jump(self._start_line, limit)
+        if not is_task:
+            may_resume = has_turn and self._resumes_at_turn and self._transport.is_starved()
+            self._resumes_at_turn = not has_turn
         self._is_crowded |= not has_turn
         self._caller.is_in_burst |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit
@@ -275,7 +298,8 @@ class Claim(Driver):
         self._end()
 
     def _leave_lines(self) -> None:
-        self._start_line.leave(self.hand_over)
+        if self._is_in_start_line:
+            self._start_line.leave(self.hand_over)
         self._key_line.leave(self.hand_over)
 
     # The thread.
@@ -284,14 +308,18 @@ class Claim(Driver):
         lease = self._lease
         try:
             self.grant = self.grant or self._acquire_in_turn()
-            lease.notify()
-            with self._request("renew", self._caller.trace | source_headers(self._caller.source)) as request:
-                self._renew(request, self.grant)
         except Exception as error:
             self.error = error
-            if self.grant:
-                lease.lose(self.key, str(error))
-            lease.notify()
+        if self.grant and lease.needs_renewals(self.key):
+            self._rest(until=renewal_time(lease, self.key))
+            return
+
+        self._keeper.remove(self)  # this thread does all that is left
+        lease.notify()
+        self._stop_renewals()
+        has_lost_own_key = self.grant and lease.loss() and lease.lost_key == self.key
+        if has_lost_own_key and not lease.is_handle:
+            log.warning("lock %r: lost: %s", self.key, lease.loss())
         try:
             # Even a lost lock is released only after the work.
             lease.wait(lambda: lease.ended or lease.inherited() or lease.is_lost_handle())
@@ -306,12 +334,9 @@ class Claim(Driver):
             elif self._may_hold or self._acquiring.posted:
                 self._cancel()
         finally:
-            self._thread.expect_end()
+            self._expect_thread_end()
             self._end()
             lease.notify()
-
-    def _request(self, op: str, headers: Headers | None = None) -> Request:
-        return self._transport.request(op, self._breaker, headers)
 
     # Acquire.
 
@@ -485,7 +510,7 @@ class Claim(Driver):
         return warning
 
     def _look(self) -> Observation | None:
-        with self._request("holders") as request:
+        with self._transport.request("holders", self._breaker) as request:
             answer = request.send({"key": self.key}, limit=LOOK_TIMEOUT)
         with suppress(LookupError, TypeError, ValueError):
             return parse_observation(answer.body)
@@ -514,31 +539,37 @@ class Claim(Driver):
 
     # Renew.
 
-    def _renew(self, request: Request, grant: Grant) -> None:
-        """Renew until the work ends, even after a stop, or if a block has lost another of its keys."""
-        lease, key = self._lease, self.key
-        body = {**self._common, "token": str(grant.token), "lease": millis(lease.length)}
-        due = max(lease.length * 2 / 3, lease.length * (1 - MARGIN) - MAX_RENEW_INTERVAL)
+    def _start_renewals(self, grant: Grant) -> None:
+        breaker, headers = Breaker(), self._caller.trace | source_headers(self._caller.source)
+        request = self._transport.request("renew", breaker, headers)
+        body = {**self._common, "token": str(grant.token), "lease": millis(self._lease.length)}
+        renewal = Renewal(self.key, self._lease, request, breaker, body, self._note_stop)
+        client = (self._transport.config, self._keeper)  # greenlets need a renewer in their keeper's thread
+        self._renewing = start_renewing(client, renewal), renewal
+        self._lease.listeners.append(self._note_change)
 
-        def stopped() -> bool:
-            return lease.ended or lease.inherited() or lease.left(key) <= 0 or lease.is_lost_handle()
+    def _stop_renewals(self) -> None:
+        if not self._renewing or self._lease.inherited():
+            return
+        renewer, renewal = self._renewing
+        renewer.remove(renewal)
+        with suppress(ValueError):  # a signal has interrupted an earlier call
+            self._lease.listeners.remove(self._note_change)
+        self._renewing = None
 
-        while True:
-            lease.wait(lambda: stopped() or lease.left(key) <= due, lease.left(key) - due)
-            if stopped():
-                break
-            answer = request.send(body, limit=max(lease.left(key) / 4, 0.1))  # leaves time for the other nodes
-            if answer.code == "ok":
-                lease.extend(key, answer.valid_until)
-                self._note_stop(answer)
-            elif answer.code == "not_current":
-                lease.lose(key, answer.message)
-                break
-            else:
-                lease.obstacle = answer.message
-                lease.wait(stopped, request.pause(0.25) if answer.code in TEMPORARY else 0.25)
-        if lease.loss() and lease.lost_key == key and not lease.is_handle:
-            log.warning("lock %r: lost: %s", key, lease.loss())
+    def _next_look(self) -> float:
+        """Return when the claim needs a thread, unless a renewal succeeds or the caller releases the key by then."""
+        lease = self._lease
+        if lease.ended:
+            return latest_start(lease)
+        if not lease.needs_renewals(self.key):
+            return 0
+        return now() + lease.left(None if lease.is_handle else self.key)
+
+    def _note_change(self) -> None:
+        due = self._next_look()
+        if due < self.due:
+            self._set_due(due)
 
     def _note_stop(self, answer: Answer) -> None:
         if not answer.body.get("stop"):

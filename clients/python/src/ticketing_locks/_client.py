@@ -234,7 +234,7 @@ class Locks:
         Args:
             maximum: How long the library renews the lock, or None for no limit. After that time, the lock counts as
                 lost, and becomes free when its lease runs out. Without a limit, a handle that you forget to release
-                keeps its lock until the process exits.
+                keeps its lock until the process exits. `Handle.extend` restarts this time.
             wait: How long to wait for the lock. None waits without a limit. With 0, the call gives up at once if the
                 lock is held, and after about 3 seconds during an outage.
 

@@ -1,7 +1,8 @@
-"""Who drives a claim: its caller for as long as nothing needs a wait, and from then on a thread."""
+"""Who drives a claim: its caller for as long as nothing needs a wait, and otherwise a thread."""
 
 import asyncio
 import logging
+import math
 import threading
 import types
 from abc import ABC, abstractmethod
@@ -17,7 +18,7 @@ from ._values import now
 
 log = logging.getLogger("ticketing_locks")
 
-# A claim gets its thread well before its first renewal, because a start needs the GIL several times.
+# The keeper looks at a claim well before its first renewal, because starting a thread needs the GIL several times.
 MAX_UNATTENDED = 1  # seconds
 UNATTENDED_PART = 1 / 10  # of the lease
 
@@ -28,23 +29,32 @@ class Driver(ABC):
     Each such step is optional. The thread's `_run` continues from any state, also from one in which a signal has
     interrupted a step. The keeper starts it when the caller asks for that, or when the claim is `due`. So neither a
     cancellation nor a blocked event loop can drop an answer or delay a renewal.
+
+    While a claim only holds its key, it has no thread, and the caller may take steps again.
     """
 
     def __init__(self, key: str, lease: Lease) -> None:
         self.key, self._lease = key, lease
         self.error: Exception | None = None  # why it has no grant
-        self._latest_start = self.due = _latest_start(lease)
+        self._latest_start = self.due = latest_start(lease)
         self._keeper = current_keeper()
         self._mutex = threading.RLock()  # of the caller's steps; only in plain with blocks
         self._awaited: Request | None = None  # the posted request whose answer the caller reads
         self._has_begun = self._has_ended = False
         self._is_handed_over = False  # the caller takes no more steps
-        self._has_thread = self._lacks_thread = False
-        self._is_driven = False  # a thread has entered _run
+        self._lacks_thread = False
+        self._is_driven = False  # a thread is in _run
+        self._started: Thread | None = None  # the latest thread
+        self._arrived: tuple[Thread, ...] = ()  # the threads that have begun to run
+        self._thread: Thread | None = None  # the one that drives the claim
 
     @abstractmethod
     def _run(self) -> None:
-        """Do all that is left, and call `_end`."""
+        """Do what needs a wait, and then call `_rest` or `_end`."""
+
+    @abstractmethod
+    def _keep_holding(self) -> bool:
+        """Report whether the claim only holds its key. If so, have it renewed, and set when it is `due` again."""
 
     @abstractmethod
     def _take(self, answer: Answer) -> bool:
@@ -56,6 +66,11 @@ class Driver(ABC):
 
         It may also end a claim that has sent nothing.
         """
+
+    @property
+    def _has_thread(self) -> bool:
+        is_on_its_way = self._started is not None and self._started not in self._arrived
+        return is_on_its_way or self._is_driven
 
     @property
     def awaits_thread(self) -> bool:
@@ -177,24 +192,41 @@ class Driver(ABC):
         if not is_between_steps:
             return
         try:
-            self._is_handed_over, self._awaited = True, None
-            needs_thread = not (self._has_ended or self._has_thread or self._is_driven)
-            must_wait = self._line_up() if needs_thread else False
+            needs_attention = self._review()
         finally:
             self._mutex.release()
-        if must_wait:
+        if not needs_attention:
             return
 
-        self.due = now() + TICK  # for the next attempt, unless the claim has left the keeper by then
         if self._has_ended:  # a signal may have interrupted _end
             self._keeper.remove(self)
         elif not self._has_thread:
             self._start_thread()
         self.wake_caller()
 
+    def _review(self) -> bool:
+        """Set when the claim is `due` again, and report False if it can do without a thread until then."""
+        if self._is_driven:
+            self.due = math.inf
+            return False
+        is_unattended = not (self._has_ended or self._has_thread)
+        try:
+            is_holding = is_unattended and self._keep_holding()
+        except RuntimeError as error:
+            self.due = now() + TICK
+            self._note_lack_of_thread(error)
+            return False
+        if is_holding:
+            return False
+        self._is_handed_over, self._awaited = True, None
+        must_wait = is_unattended and self._line_up()
+        if not must_wait:
+            self.due = now() + TICK  # for the next attempt, unless a thread has arrived by then
+        return not must_wait
+
     def _hand_back(self, until: float) -> None:
         """Let the caller take steps again. Only `_line_up` may call this, for a claim that hasn't sent anything."""
-        self._latest_start = _latest_start(self._lease)
+        self._latest_start = latest_start(self._lease)
         self.due = min(self._latest_start, until)
         self._is_handed_over = False
         self.wake_caller()
@@ -203,28 +235,56 @@ class Driver(ABC):
         self._lease.notify()
 
     def _start_thread(self) -> None:
-        def run() -> None:
-            with self._mutex:
-                if self._is_driven or self._has_ended:  # the keeper has failed, and its successor was faster
-                    return
-                self._is_driven, self._thread = True, thread
-            self._keeper.remove(self)
+        thread = Thread(self.key, lambda: self._drive(thread))
+        try:
+            thread.start()
+            self._started = thread
+        except RuntimeError as error:
+            is_last_release = self._lease.ended and not threading.main_thread().is_alive()
+            if is_last_release:  # an exiting interpreter may never start another thread, so the keeper is free
+                self._drive(None)
+            else:
+                self._note_lack_of_thread(error)
+
+    def _note_lack_of_thread(self, error: RuntimeError) -> None:
+        """The interpreter exits, or has too many threads."""
+        self._lease.obstacle = f"no thread for its requests: {error}"
+        if not threading.main_thread().is_alive():  # a wait without a limit would block the exit for ever
+            self.error = error
+        if not self._lacks_thread:
+            log.warning("lock %r: still trying: %s", self.key, self._lease.obstacle)
+        self._lacks_thread = True
+
+    # The thread.
+
+    def _drive(self, thread: Thread | None) -> None:
+        with self._mutex:
+            # After a failure of the keeper, its successor may have started a second thread.
+            is_needed = self._is_handed_over and not (self._is_driven or self._has_ended)
+            if is_needed:
+                self._is_driven, self._thread, self.due = True, thread, math.inf
+            if thread:
+                self._arrived += (thread,)
+        if is_needed:
             self._run()
 
-        try:
-            thread = Thread(self.key, run)
-            thread.start()
-            self._has_thread = True
-        except RuntimeError as error:  # the interpreter exits, or has too many threads
-            self._lease.obstacle = f"no thread for its requests: {error}"
-            if not threading.main_thread().is_alive():  # a wait without a limit would block the exit for ever
-                self.error = error
-            if not self._lacks_thread:
-                log.warning("lock %r: still trying: %s", self.key, self._lease.obstacle)
-            self._lacks_thread = True
+    def _expect_thread_end(self) -> None:
+        if self._thread:
+            self._thread.expect_end()
+
+    def _rest(self, until: float) -> None:
+        """Leave a granted claim to the caller and the keeper. The thread must end after this."""
+        self._expect_thread_end()
+        with self._mutex:
+            self._latest_start = min(latest_start(self._lease), until)
+            self._is_handed_over = self._is_driven = False
+            self._set_due(self._latest_start)
+        if self._lease.ended:  # its hand_over may have seen this thread
+            self.hand_over()
+        self.wake_caller()
 
 
-def _latest_start(lease: Lease) -> float:
+def latest_start(lease: Lease) -> float:
     return now() + min(MAX_UNATTENDED, lease.length * UNATTENDED_PART)
 
 

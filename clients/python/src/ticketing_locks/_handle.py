@@ -1,10 +1,15 @@
 """A lock that is acquired and released in separate calls."""
 
 import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
 
+from ._errors import LockLost
 from ._lock import Lock
+from ._options import maximum_seconds
 from ._outcome import SUCCEEDED
 from ._tenure import Tenure
+from ._values import Duration
 
 
 class Handle(Lock):
@@ -12,12 +17,49 @@ class Handle(Lock):
 
     Any thread or task may use and release it. Garbage collection never releases it. If the lock is lost, the library
     logs an error, but doesn't interrupt your work, so call `check` regularly, or use `on_lost` or `cancel_on_end`.
+
+    In a `with` or `async with` statement, the end of the block releases the handle.
+
+    Only the process that acquired a handle renews it, so become a daemon first. In a forked child, the handle counts as
+    lost and logs a warning on its first use. There, `release` does nothing, and the parent's callbacks aren't called.
     """
 
     def __init__(self, tenure: Tenure, lock: Lock) -> None:
         super().__init__(lock._work, lock.key)
         self._tenure = tenure
         self._released = threading.Lock()
+
+    def __enter__(self) -> "Handle":
+        return self
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        with _keeping(error):
+            self.release()
+
+    async def __aenter__(self) -> "Handle":
+        return self
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        if isinstance(error, GeneratorExit):  # a coroutine that is being closed can't wait
+            self._end_work()
+            self._tenure.end()
+            return
+        with _keeping(error):
+            await self.release_async()
+
+    def extend(self, maximum: Duration | None) -> bool:
+        """Restart the maximum, so that the lock ends this long from now, even if that is sooner than before.
+
+        Call it whenever your work makes progress, and another process can take over if the work hangs. None removes the
+        limit. The call never blocks, so asyncio code can use it too. It doesn't change the lease, which the library
+        renews by itself.
+
+        Returns:
+            True if the lock is still held. A lock that is lost or released, or has reached its maximum, stays ended.
+        """
+        limit = maximum_seconds(maximum)
+        self._lease.warn_if_inherited(self.key)
+        return self._lease.restart_maximum(limit)
 
     def release(self) -> None:
         """Release the lock, and raise `LockLost` if it was lost in the meantime. Further calls do nothing.
@@ -39,11 +81,23 @@ class Handle(Lock):
     def _end_work(self) -> bool:
         """Report whether this is the first release."""
         self._tenure.end_work(SUCCEEDED)  # first, so that the release follows even if a signal interrupts the rest
+        self._lease.warn_if_inherited(self.key)
         is_first = self._released.acquire(blocking=False)
         if is_first and self._lease.is_lost_handle():
             self._lease.log_handle_loss(self._lease.lost_key, self._lease.loss())
             self._tenure.start_late_releases()
         return is_first
+
+
+@contextmanager
+def _keeping(error: BaseException | None) -> Iterator[None]:
+    """Let a loss replace a block's exception, unless the block is interrupted or already knows of a loss."""
+    try:
+        yield
+    except LockLost:
+        is_replaceable = isinstance(error, Exception) and not isinstance(error, LockLost)
+        if error is None or is_replaceable:
+            raise
 
 
 def acquire_handle(tenure: Tenure) -> Handle:

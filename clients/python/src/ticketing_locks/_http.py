@@ -214,17 +214,18 @@ def wait_readable(connections: Sequence[Connection], timeout: float) -> None:
         wait_ready([connection.socket for connection in connections], timeout)
 
 
-def wait_ready(sockets: Sequence[socket.socket], timeout: float, to_write: bool = False) -> None:
-    descriptors = [sock.fileno() for sock in sockets]
-    if -1 in descriptors:  # after a fork
-        return
+def wait_ready(sockets: Sequence[socket.socket], timeout: float, to_write: bool = False) -> list[socket.socket]:
+    """Return the sockets that are ready, as soon as there are any."""
+    by_descriptor = {sock.fileno(): sock for sock in sockets}
+    if -1 in by_descriptor:  # after a fork
+        return list(sockets)
     if not hasattr(select, "poll"):
-        select.select([] if to_write else sockets, sockets if to_write else [], [], timeout)
-        return
+        readable, writable, _ = select.select([] if to_write else sockets, sockets if to_write else [], [], timeout)
+        return readable + writable
     poller = select.poll()  # select can't take descriptors above 1023
-    for descriptor in descriptors:
+    for descriptor in by_descriptor:
         poller.register(descriptor, select.POLLOUT if to_write else select.POLLIN)
-    poller.poll(math.ceil(timeout * 1000))
+    return [by_descriptor[descriptor] for descriptor, _ in poller.poll(math.ceil(timeout * 1000))]
 
 
 class _Recording:

@@ -21,7 +21,11 @@ log = logging.getLogger("ticketing_locks")
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
 PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
-AT_MAXIMUM = "the handle has reached its maximum: release it sooner, or pass a greater maximum"
+AT_MAXIMUM = "the handle has reached its maximum: release it sooner, extend it, or pass a greater maximum"
+INHERITED = (
+    "lock %r: this process was forked after the handle was acquired, so it can't renew or release the lock, which "
+    "expires when process %d exits: acquire the lock after forking or becoming a daemon"
+)
 SHUT_DOWN = "the coordinator was stopped"  # a loss that the program itself has asked for, through tooz
 
 Check = Callable[[], bool]
@@ -69,13 +73,24 @@ class Lease:
         self._maximum_at = math.inf  # of a handle
         self._first_end = math.inf  # the earliest of these times
         self._loss = ""
+        self._revoked: tuple[str, ...] = ()  # the keys that no renewal can keep
         self._is_loss_logged = False
         self._pid = os.getpid()
+        self._warned_in: dict[int, object] = {}  # the forked processes that have used the handle
         self._mutex = threading.RLock()
         self.listeners: list[Callable[[], object]] = []
 
     def inherited(self) -> bool:
         return self._pid != os.getpid()
+
+    def warn_if_inherited(self, key: str) -> None:
+        """Log once in each forked child that uses a handle. It takes no mutex, which the fork may have left locked."""
+        if not (self.is_handle and self.inherited()) or self.ended:
+            return
+        use = object()
+        first_use = self._warned_in.setdefault(os.getpid(), use)
+        if first_use is use:
+            log.warning(INHERITED, key, self._pid)
 
     def has(self, key: str) -> bool:
         return key in self._ends
@@ -102,9 +117,20 @@ class Lease:
     def become_handle(self, maximum: float) -> None:
         """Start counting toward a handle's maximum."""
         with self._mutex:
-            self.is_handle, self._maximum_at = True, now() + maximum
-            self._first_end = min(self._first_end, self._maximum_at)
+            self.is_handle = True
+            self.restart_maximum(maximum)
+
+    def restart_maximum(self, maximum: float) -> bool:
+        """Let a handle end `maximum` seconds from now. Report False, and change nothing, if it has already ended."""
+        if self.inherited():
+            return False
+        with self._mutex:
+            if self.over():
+                return False
+            self._maximum_at = now() + maximum
+            self._first_end = min(self._maximum_at, *self._ends.values())
         self.notify()
+        return True
 
     def is_lost_handle(self) -> bool:
         return self.is_handle and not self.inherited() and bool(self.loss())
@@ -158,6 +184,17 @@ class Lease:
             if not self._loss and not self.ended:
                 self.lost_key, self._loss = key, reason
                 self.notify()
+
+    def revoke(self, key: str, reason: str) -> None:
+        """Lose a key, and end its renewals."""
+        with self._mutex:
+            self._revoked += (key,)
+            self.lose(key, reason)
+
+    def needs_renewals(self, key: str) -> bool:
+        """A key is renewed until the work ends, even after a stop, or if a block has lost another of its keys."""
+        is_gone = key in self._revoked or self.left(key) <= 0
+        return not (self.ended or is_gone or self.inherited() or self.is_lost_handle())
 
     def end(self, ending: Ending) -> None:
         """End the work, unless that has happened, or it is the parent's."""

@@ -3,6 +3,7 @@
 import asyncio
 import concurrent.futures
 import math
+import os
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
@@ -78,11 +79,13 @@ class Lock:
     @property
     def remaining(self) -> float:
         """How many seconds the lock will last if it isn't renewed again. It is 0 once the lock is lost or released."""
+        self._lease.warn_if_inherited(self.key)
         return 0 if self._lease.over() else max(0, self._lease.left())
 
     @property
     def stopped(self) -> Stop | None:
         """An admin's request to stop the work, or None. The lock stays held until the block ends."""
+        self._lease.warn_if_inherited(self.key)
         return self._lease.see_stop()
 
     @property
@@ -121,13 +124,16 @@ class Lock:
 
         The release of the lock waits up to 1 second for the callback to finish.
         """
-        lease = self._lease
+        lease, process = self._lease, os.getpid()
+        lease.warn_if_inherited(self.key)
 
         def watch() -> None:
             try:
                 lease.wait(lease.must_stop)
                 lease.see_stop()
-                callback()
+                is_parents = lease.is_handle and os.getpid() != process  # under gevent, this thread survives a fork
+                if not is_parents:
+                    callback()
             finally:
                 thread.expect_end()
                 lease.watchers.remove(watch)

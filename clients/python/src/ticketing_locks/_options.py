@@ -90,9 +90,7 @@ def handle_options(
     maximum: Duration | None, wait: Duration | None, lease: Duration, slots: int, shared: bool, note: str
 ) -> Options:
     """Return the options for the arguments of `Locks.acquire`."""
-    limit = math.inf if maximum is None else seconds("maximum", maximum, -math.inf, math.inf)
-    if limit <= 0:
-        raise ValueError(f"invalid maximum {maximum!r}: use a positive duration, or None for no limit")
+    limit = maximum_seconds(maximum)
     return Options(
         lease=_lease_seconds(lease),
         wait=_wait_seconds(wait),
@@ -104,6 +102,13 @@ def handle_options(
         is_handle=True,
         maximum=limit,
     )
+
+
+def maximum_seconds(maximum: Duration | None) -> float:
+    limit = math.inf if maximum is None else seconds("maximum", maximum, -math.inf, math.inf)
+    if limit <= 0:
+        raise ValueError(f"invalid maximum {maximum!r}: use a positive duration, or None for no limit")
+    return limit
 
 
 def _lease_seconds(lease: Duration) -> float:

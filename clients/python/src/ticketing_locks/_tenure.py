@@ -90,6 +90,8 @@ class Tenure:
                 with spare_thread(self.keys[0]):
                     for is_over, timeout in self._parts(condition):
                         self._wait(is_over, timeout)
+                        if not condition():
+                            self._claims[-1].resume()
         assert self.lock
         return self.lock
 
@@ -102,7 +104,8 @@ class Tenure:
             for is_over, timeout in self._parts(condition):
                 await self.lease.wait_async(is_over, timeout, self._must_poll)
                 if not condition():
-                    await self._claims[-1].resume()
+                    self._claims[-1].resume()
+                    await self._claims[-1].collect_async()
         assert self.lock
         return self.lock
 

@@ -38,6 +38,8 @@ ANSWER_TIMEOUT = 10  # a working server answers within this time after the poll
 TAKE_BACK_TIMEOUT = 1  # for cancelling a claim at a server that this client doesn't follow
 MAX_LATENCY = 1  # the most that one slow answer counts for in Transport.latency
 JUST_RELOADED = 0.002  # files that were read this recently count as unchanged
+RENEWAL_RELOAD = 0.1  # the same after a renewal, of which there can be hundreds in a second
+STARVED_FOR = 5  # after renewals have lacked CPU time; about one round of them
 AVOID_FAILED = 60  # for how long other nodes are preferred
 
 MAX_PENDING = 4  # unanswered attempts of one request
@@ -103,7 +105,8 @@ class Transport:
         self.lateness = Lateness()
         self.old_server_until = 0.0  # until then, acquires leave out the fields that a server has rejected
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
-        self.reloaded_at = -math.inf  # by a post
+        self.starved_until = -math.inf
+        self._refreshed_at = -math.inf
         self._nodes = Nodes({url.geturl(): Node(url) for url in config.urls})
         self.scout = Scout(config, self._nodes)
         self._vetting = Vetting(config.source, self.scout) if isinstance(config.source, FromClientFile) else None
@@ -120,6 +123,16 @@ class Transport:
         self.config.source.reload()
         if self._vetting:
             self._vetting.advance(is_urgent, limit)
+
+    def refresh(self, clock: float, max_age: float) -> None:
+        """Reload without waiting, unless this function has done so within `max_age`."""
+        if clock - self._refreshed_at >= max_age:
+            self._refreshed_at = clock
+            self.reload(False, 0)
+
+    def is_starved(self) -> bool:
+        """Report whether acquires must leave CPU time to the renewals."""
+        return now() < self.starved_until
 
     def backlog(self) -> Backlog:
         return _backlogs.get().setdefault(self, Backlog())
@@ -183,7 +196,8 @@ class Request:
     stay open: the first answer counts. Only an acquire closes them, because it may accept only its latest grant.
 
     A caller that must not block can make the first attempt with `post` and `peek`. The next `send` takes that attempt
-    over in whatever state it is, and returns its answer.
+    over in whatever state it is, and returns its answer. The renewer never calls `send`: it starts each attempt with
+    `post` or `prepare`, and ends it with `collect`.
     """
 
     def __init__(self, transport: Transport, op: str, breaker: Breaker, headers: Headers | None) -> None:
@@ -215,24 +229,29 @@ class Request:
         return self
 
     def __exit__(self, *error: object) -> None:
+        self.close()
+
+    def close(self) -> None:
         self._close_pending(keep=0)
 
     def post(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> None:
-        """Send the first attempt if that needs no wait: the node is known, and has an idle connection."""
+        """Send an attempt if that needs no wait: the node is known, and has an idle connection."""
         transport, clock = self._transport, now()
-        if self._op == "acquire" and clock - transport.reloaded_at >= JUST_RELOADED:  # a release follows soon after
-            transport.reloaded_at = clock
-            transport.reload(False, limit)
+        if self._op == "acquire":  # a release follows soon after
+            transport.refresh(clock, JUST_RELOADED)
         route = transport.scout.known_route(self._op)
         if not route:
             return
         node = transport.best_node(route.addresses)
-        connection = node.take_idle(clock)
+        may_need_new = self.failures > 0 and node.outage.is_long()  # only _attempt takes the turn for a new connection
+        connection = None if may_need_new else node.take_idle(clock)
         if not connection:
             return
+        if self.failures:
+            self._close_pending(keep=MAX_PENDING - 1)
         self._url, self._token = node.url, self._config.source.credentials(node.url).token
         self._keeps_alive = node.outage.is_long()
-        self.began, self._hold, self.posted = clock, hold, INTERRUPTED
+        self.began, self._hold, self._timed_out, self.posted = clock, hold, False, INTERRUPTED
         self.posted = self._write(node, connection, route, body, clock, hold + self._timeout(limit))
 
     def peek(self) -> Answer | None:
@@ -250,15 +269,49 @@ class Request:
         attempt = self.posted
         return attempt if isinstance(attempt, _Attempt) and not attempt.response else None
 
+    def prepare(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> None:
+        """Like `post`, but wait for a node and a connection if necessary."""
+        self.began, self._hold, self._timed_out = now(), hold, False
+        self._patience = min(self._slow_timeout(), limit)
+        self.posted = self._attempt(body, hold, self._timeout(limit), limit)
+
     def send(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> Answer:
         """Make one attempt. The server may take `hold` seconds, and the answer may be up to `limit` late."""
-        self._timed_out = False
+        if not self.posted:
+            self.prepare(body, hold=hold, limit=limit)
         attempt, self.posted = self.posted, None
-        if not attempt:
-            self.began, self._hold = now(), hold
-            self._patience = min(self._slow_timeout(), limit)
-            attempt = self._attempt(body, hold, self._timeout(limit), limit)
+        assert attempt
         answer = attempt if isinstance(attempt, Answer) else self._await(attempt)
+        self._conclude(answer)
+        return answer
+
+    def sockets(self) -> list[socket.socket]:
+        """Return the sockets of the unanswered attempts."""
+        return [attempt.connection.socket for attempt in self._pending]
+
+    def deadline(self) -> float:
+        """Return when `collect` has an answer even if the sockets stay silent."""
+        if isinstance(self.posted, _Attempt):
+            return self.posted.deadline
+        return -math.inf if self.posted else math.inf
+
+    def collect(self) -> Answer | None:
+        """Return what `send` would return by now, without waiting. Earlier attempts count even between two attempts."""
+        attempt = self.posted
+        if isinstance(attempt, _Attempt):
+            late = now() >= attempt.deadline
+            answer = self._earlier_answer(but=attempt) or self._read(attempt)
+            if late and not answer:
+                answer = self._time_out(attempt)
+        else:
+            answer = attempt or self._earlier_answer()
+        if answer:
+            self.posted = None
+            self._conclude(answer)
+        return answer
+
+    def _conclude(self, answer: Answer) -> None:
+        """Note how the latest attempt has ended."""
         self.silences += self._timed_out
         self.new_silences += self._timed_out
         self._was_late = self._timed_out or now() - self.began >= self._hold + FIRST_TIMEOUT
@@ -274,8 +327,10 @@ class Request:
         if answer.code not in TEMPORARY or self._op == "acquire":
             self._close_pending(keep=0)
         if answer.code == "ok" and self._op == "renew" and self._config.client_file:
-            self._transport.reload(False, limit)  # so that a holder checks new URLs while its cluster serves
-        return answer
+            self._transport.refresh(now(), RENEWAL_RELOAD)  # so that a holder checks new URLs while its cluster serves
+
+    def note_starvation(self) -> None:
+        self._transport.starved_until = now() + STARVED_FOR
 
     def pause(self, longest: float) -> float:
         """Return the time before the next attempt. It is 0 after a timeout, and until each node had its turn."""
@@ -378,8 +433,11 @@ class Request:
             if gets_more_time:
                 deadline = slow_deadline
             elif late or self._breaker.tripped:
-                self._timed_out = True
-                return self._judge(latest.node, Answer("unknown", f"no answer within {now() - latest.sent:.1f} s"))
+                return self._time_out(latest)
+
+    def _time_out(self, latest: _Attempt) -> Answer:
+        self._timed_out = True
+        return self._judge(latest.node, Answer("unknown", f"no answer within {now() - latest.sent:.1f} s"))
 
     def _earlier_answer(self, but: _Attempt | None = None) -> Answer | None:
         for attempt in self._pending.copy():

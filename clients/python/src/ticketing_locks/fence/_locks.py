@@ -73,4 +73,7 @@ def _each_key(lock: Grant) -> Sequence[Grant]:
 
 def first_ended(locks: Sequence[Grant]) -> Lock | None:
     """Return a lock that the library knows is lost or released. A stop doesn't end a lock."""
-    return next((lock for lock in locks if isinstance(lock, Lock) and lock._lease.known_end()), None)
+    own = [lock for lock in locks if isinstance(lock, Lock)]
+    for lock in own:
+        lock._lease.warn_if_inherited(lock.key)
+    return next((lock for lock in own if lock._lease.known_end()), None)

@@ -1,0 +1,287 @@
+"""The threads that renew the locks of one client. DESIGN.md explains their limits."""
+
+import heapq
+import itertools
+import math
+import queue
+import threading
+from collections.abc import Callable, Hashable
+from contextlib import suppress
+from functools import partial
+
+from ._http import wait_ready
+from ._lease import MARGIN, TICK, Lease
+from ._threads import PerProcess, Thread
+from ._transport import NODE_FAILURES, TEMPORARY, Answer, Breaker, Request
+from ._values import now
+
+# In seconds.
+MAX_INTERVAL = 25  # between two renewals of a key; it keeps the connection in the pool
+MAX_PAUSE = 0.25  # before a retry
+MIN_LIMIT = 0.1  # for one attempt, however little of the lease is left
+QUIET = 0.01  # if no answer arrives for this long, the server or the network is the bottleneck, and not this process
+BEHIND = 0.5  # a renewer that has had a backlog for this long, without a quiet moment, lacks CPU time
+
+MAX_RENEWERS = 16  # of one client
+MAX_OPEN = 20  # a renewer starts no further renewal while this many of its attempts are unanswered
+
+
+class Renewal:
+    """The renewals of one key. Only the renewer's thread uses the request, unless it has lent it to a connector."""
+
+    def __init__(
+        self,
+        key: str,
+        lease: Lease,
+        request: Request,
+        breaker: Breaker,
+        body: dict[str, str],
+        on_success: Callable[[Answer], None],
+    ) -> None:
+        self.key, self.lease, self.request, self.breaker = key, lease, request, breaker
+        self.connector: Thread | None = None
+        self.send_at = renewal_time(lease, key)
+        self._body, self._on_success = body, on_success
+
+    def is_over(self) -> bool:
+        return self.breaker.tripped or not self.lease.needs_renewals(self.key)
+
+    def post(self) -> None:
+        self.request.post(self._body, limit=self._limit())
+
+    def connect(self) -> None:
+        self.request.prepare(self._body, limit=self._limit())
+
+    def _limit(self) -> float:
+        return max(self.lease.left(self.key) / 4, MIN_LIMIT)  # leaves time for the other nodes
+
+    def take(self, answer: Answer) -> None:
+        """Use an answer, and decide when to send again."""
+        if answer.code == "ok":
+            self.lease.extend(self.key, answer.valid_until)
+            self.send_at = renewal_time(self.lease, self.key)
+            self._on_success(answer)
+        elif answer.code == "not_current":
+            self.lease.revoke(self.key, answer.message)
+        else:
+            self.lease.obstacle = answer.message
+            self.send_at = now() + (self.request.pause(MAX_PAUSE) if answer.code in TEMPORARY else MAX_PAUSE)
+
+
+def renewal_time(lease: Lease, key: str) -> float:
+    """Return when a key is due for its next renewal."""
+    left_by_then = max(lease.length * 2 / 3, lease.length * (1 - MARGIN) - MAX_INTERVAL)
+    return now() + lease.left(key) - left_by_then
+
+
+class _Process:
+    def __init__(self) -> None:
+        self.mutex = threading.RLock()  # only in plain with blocks, which a signal can't leave locked
+        self.renewers: dict[Hashable, list[Renewer]] = {}
+
+
+_process = PerProcess(_Process)
+
+
+def start_renewing(client: Hashable, renewal: Renewal) -> "Renewer":
+    """Give a renewal to one of its client's renewers. Raise RuntimeError if there is none, and none can start."""
+    process = _process.get()
+    with process.mutex:
+        renewers = process.renewers.get(client, [])
+        if len(renewers) < MAX_RENEWERS:
+            try:
+                renewers = process.renewers[client] = [*renewers, Renewer(process, client)]
+            except RuntimeError:
+                if not renewers:
+                    raise
+        renewer = min(renewers, key=Renewer.load)
+        renewer.add(renewal)
+    return renewer
+
+
+class Renewer:
+    """It ends with its last renewal. Each renewal is scheduled, then due, and then under way until a node decides."""
+
+    def __init__(self, process: _Process, client: Hashable) -> None:
+        self._process, self._client = process, client
+        self._members: set[Renewal] = set()
+        self._has_ended = False
+        self._order = itertools.count()  # breaks ties in the heaps
+        self._scheduled: list[tuple[float, int, Renewal]] = []  # a heap by the time to send; it needs the mutex
+        self._due: list[tuple[float, int, Renewal]] = []  # a heap by the end of the lease
+        self._under_way: list[Renewal] = []  # the oldest first
+        self._kept_up_at = now()  # when it last had no backlog, or had to wait for a server
+        self._alarm: queue.SimpleQueue[None] = queue.SimpleQueue()
+        self._start()
+
+    def load(self) -> int:
+        return len(self._members)
+
+    def add(self, renewal: Renewal) -> None:
+        with self._process.mutex:
+            self._members.add(renewal)
+            self._schedule(renewal)
+            if self._scheduled[0][2] is renewal:
+                self._alarm.put(None)
+
+    def remove(self, renewal: Renewal) -> None:
+        """Stop a renewal. This can be repeated after a signal has interrupted it."""
+        with self._process.mutex:
+            renewal.breaker.trip()
+            if renewal.connector:
+                renewal.connector.expect_end()
+            self._members.discard(renewal)
+            if self._members:
+                return
+            others = [other for other in self._process.renewers.get(self._client, []) if other is not self]
+            self._process.renewers[self._client] = others
+            if not others:
+                del self._process.renewers[self._client]
+            self._has_ended = True
+            self._thread.expect_end()
+            self._alarm.put(None)
+
+    def _schedule(self, renewal: Renewal) -> None:
+        with self._process.mutex:
+            heapq.heappush(self._scheduled, (renewal.send_at, next(self._order), renewal))
+
+    def _start(self) -> None:
+        self._thread = Thread("renewer", self._run)
+        self._thread.start()
+
+    def _run(self) -> None:
+        thread, is_quiet = self._thread, False
+        try:
+            while thread.is_running() and not self._has_ended:  # under gevent, it survives a fork
+                self._note_due()
+                self._send(is_quiet)
+                is_quiet = self._receive()
+                if is_quiet or not self._due:
+                    self._kept_up_at = now()
+                elif now() - self._kept_up_at >= BEHIND:
+                    self._due[0][2].request.note_starvation()
+        except BaseException:  # under gevent, a signal handler can raise in any greenlet
+            if thread.is_running():
+                self._start()
+            raise
+        for renewal in self._under_way:
+            if not renewal.connector:
+                renewal.request.close()
+
+    def _note_due(self) -> None:
+        clock = now()
+        with self._process.mutex:
+            while self._scheduled and self._scheduled[0][0] <= clock:
+                _, order, renewal = heapq.heappop(self._scheduled)
+                heapq.heappush(self._due, (clock + renewal.lease.left(renewal.key), order, renewal))
+
+    # Send.
+
+    def _send(self, is_quiet: bool) -> None:
+        """Send the retries, and start one more renewal at a time while the server is the bottleneck."""
+        for place, renewal in enumerate(self._under_way.copy()):
+            if renewal.connector:
+                continue
+            request = renewal.request
+            if renewal.is_over():
+                self._under_way.remove(renewal)
+                request.close()
+            elif not request.posted and now() >= renewal.send_at:
+                may_connect = place == 0 or not request.sockets()  # only the oldest opens a second connection
+                self._attempt(renewal, may_connect, is_quiet)
+
+        needs_another = self._due and (is_quiet or not self._under_way)
+        if needs_another and self._count_open() < MAX_OPEN:
+            self._start_next(may_connect=True, is_quiet=is_quiet)
+
+    def _start_next(self, may_connect: bool, is_quiet: bool) -> None:
+        """Start the most urgent renewal, if there is a connection for it."""
+        while self._due and self._due[0][2].is_over():
+            heapq.heappop(self._due)[2].request.close()
+        if not self._due:
+            return
+        renewal = self._due[0][2]
+        has_started = self._attempt(renewal, may_connect, is_quiet)
+        if has_started:
+            self._under_way.append(renewal)
+            heapq.heappop(self._due)
+
+    def _attempt(self, renewal: Renewal, may_connect: bool, is_quiet: bool) -> bool:
+        """Send on an idle connection, or start to open one. Report False if the renewal has to wait."""
+        _guarded(renewal, renewal.post)
+        if renewal.request.posted:
+            return True
+        if not may_connect or any(other.connector for other in self._under_way):
+            return False
+        would_help = is_quiet or not any(other.request.sockets() for other in self._under_way)
+        if not would_help:
+            return False
+
+        renewal.connector = Thread("connector", lambda: self._connect(renewal))
+        try:
+            renewal.connector.start()
+        except RuntimeError:  # the interpreter exits, or has too many threads
+            renewal.connector = None
+            self._connect(renewal)
+        return True
+
+    def _connect(self, renewal: Renewal) -> None:
+        try:
+            _guarded(renewal, renewal.connect)
+        finally:
+            with self._process.mutex:
+                if renewal.breaker.tripped:  # the renewer may be gone
+                    renewal.request.close()
+                renewal.connector = None
+            self._alarm.put(None)
+
+    def _count_open(self) -> int:
+        """A renewal that waits for its retry counts too, so that an outage doesn't bring ever more of them."""
+        return sum(len(renewal.request.sockets()) or 1 for renewal in self._under_way)
+
+    # Receive.
+
+    def _receive(self) -> bool:
+        """Wait for answers, and use them. Report whether there was none."""
+        renewals = [renewal for renewal in self._under_way if not renewal.connector]
+        sockets = {sock: renewal for renewal in renewals for sock in renewal.request.sockets()}
+        clock = now()  # read before the sockets, so that a pause of this process is not a timeout
+        ready = {renewal for renewal in renewals if renewal.request.deadline() <= clock}
+        if sockets:
+            ready.update(sockets[sock] for sock in wait_ready(list(sockets), 0 if ready else QUIET))
+        elif not ready:
+            self._sleep()
+        for renewal in renewals:
+            if renewal in ready:
+                _guarded(renewal, partial(self._collect, renewal))
+        return not ready
+
+    def _collect(self, renewal: Renewal) -> None:
+        answer = renewal.request.collect()
+        if not answer:
+            return
+        renewal.take(answer)
+        if answer.code in NODE_FAILURES:
+            return
+        self._schedule(renewal)
+        self._under_way.remove(renewal)
+        retry_waits = any(not (other.request.posted or other.connector) for other in self._under_way)
+        if not retry_waits:  # at once, before an acquire takes the connection
+            self._start_next(may_connect=False, is_quiet=False)
+
+    def _sleep(self) -> None:
+        """Wait until a renewal is due, or a connector has finished."""
+        clock = now()
+        times = [renewal.send_at for renewal in self._under_way if not renewal.connector]
+        times.append(self._scheduled[0][0] if self._scheduled else math.inf)
+        pause = QUIET if self._due else min(times) - clock
+        with suppress(queue.Empty):
+            self._alarm.get(timeout=min(max(pause, QUIET), TICK))
+
+
+def _guarded(renewal: Renewal, step: Callable[[], None]) -> None:
+    """Take a step for one key, whose failure must not end the renewals of the others."""
+    try:
+        step()
+    except Exception as error:
+        renewal.lease.revoke(renewal.key, str(error))
