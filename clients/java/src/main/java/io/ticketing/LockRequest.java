@@ -347,7 +347,9 @@ public final class LockRequest {
      *
      * @throws IllegalArgumentException if the work returns a reactive type such as {@code Mono} or {@code Flux}, which
      *     would run only after the release. Return {@code mono.toFuture()} instead, and keep this blocking call off the
-     *     event loop.
+     *     event loop. The check comes after the work, so whatever that has done by then counts as a failed run.
+     *     {@code Mono.just} and {@code Mono.empty} are accepted, unless an operator or one of Reactor's hooks, such as
+     *     its debug mode, has wrapped them.
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
         Objects.requireNonNull(work);

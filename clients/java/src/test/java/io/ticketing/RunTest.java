@@ -18,6 +18,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
 
 /** Work learns that its lock has ended, and its caller learns why. These tests use the fake. */
 @Timeout(120)
@@ -55,6 +56,26 @@ class RunTest {
         }
         assertThat(fake.outcomes("k")).containsExactly(Outcome.FAILED, Outcome.FAILED);
         assertThat(fake.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void finishedMonoIsASuccess() throws Exception {
+        for (Mono<?> result : List.of(Mono.just("done"), Mono.empty())) {
+            assertThat(request.<Object, IOException>call(lock -> result)).isSameAs(result);
+        }
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.SUCCEEDED, Outcome.SUCCEEDED);
+    }
+
+    @Test
+    void monoThatFailsOrHasWorkLeftIsRefusedWithoutASubscription() {
+        List<String> ran = new ArrayList<>();
+        List<Mono<?>> results = List.of(Mono.error(new IOException()), Mono.fromCallable(() -> ran.add("callable")),
+                Mono.just("map").map(ran::add));
+        for (Mono<?> result : results) {
+            assertThrows(IllegalArgumentException.class, () -> request.call(lock -> result));
+        }
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.FAILED, Outcome.FAILED, Outcome.FAILED);
+        assertThat(ran).isEmpty();
     }
 
     @Test

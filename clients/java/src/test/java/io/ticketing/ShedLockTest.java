@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.sqlite.SQLiteDataSource;
@@ -99,6 +100,13 @@ class ShedLockTest {
         assertThat(assertThrows(IllegalArgumentException.class, () -> executor.executeWithLock(() -> likeMono, job)))
                 .hasMessageContaining("block()");
         assertThat(outcomes()).containsExactly("failed");
+    }
+
+    @Test
+    void finishedMonoIsASuccess() throws Throwable {
+        Mono<String> result = Mono.just("done");
+        assertThat(provider.executor().executeWithLock(() -> result, job).getResult()).isSameAs(result);
+        assertThat(outcomes()).containsExactly("succeeded");
     }
 
     @Test

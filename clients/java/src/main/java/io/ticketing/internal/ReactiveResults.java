@@ -1,6 +1,7 @@
 package io.ticketing.internal;
 
 import java.util.Arrays;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 
@@ -13,6 +14,12 @@ public final class ReactiveResults {
             "io\\.reactivex\\.(rxjava3\\.core\\.)?(Observable|Single|Maybe|Completable)Source",
             "io\\.smallrye\\.mutiny\\.Uni",
             "kotlinx\\.coroutines\\.flow\\.Flow"));
+    /**
+     * The classes of Mono.just and Mono.empty, which have nothing left to run. Their interface ScalarCallable wouldn't
+     * do, because Mono.error has it too.
+     */
+    private static final Set<String> FINISHED =
+            Set.of("reactor.core.publisher.MonoJust", "reactor.core.publisher.MonoEmpty");
 
     private static final ClassValue<Boolean> IS_REACTIVE = new ClassValue<>() {
         @Override
@@ -26,9 +33,10 @@ public final class ReactiveResults {
     private ReactiveResults() {
     }
 
-    /** Throws an {@link IllegalArgumentException} that names the fix if a result is reactive. It may be null. */
+    /** Throws an {@link IllegalArgumentException} that names the fix if a result runs later. It may be null. */
     public static void refuse(String key, Object result, String fix) {
-        boolean runsLater = result != null && !(result instanceof Future) && IS_REACTIVE.get(result.getClass());
+        boolean isReactive = result != null && !(result instanceof Future) && IS_REACTIVE.get(result.getClass());
+        boolean runsLater = isReactive && !FINISHED.contains(result.getClass().getName());
         if (runsLater) {
             throw new IllegalArgumentException("hold \"" + key + "\": the work returned a reactive type ("
                     + result.getClass().getName() + "), which would run after the lock is released; " + fix);
