@@ -18,7 +18,7 @@ final class Grant {
     private final Terms terms;
     private final long token;
     private volatile Deadline leaseEnd;
-    private Deadline nextRenewal;
+    private volatile Deadline nextRenewal;
     private Answer failedRenewal;
     private volatile boolean isStale;
     private volatile boolean hasThrown;
@@ -63,6 +63,10 @@ final class Grant {
 
     void renewNow() {
         nextRenewal = Deadline.now();
+    }
+
+    void renewAfter(Duration pause) {
+        nextRenewal = Deadline.after(pause);
     }
 
     /** Takes the answer to the acquire or to a renewal into account. */

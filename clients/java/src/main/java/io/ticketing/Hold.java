@@ -17,9 +17,10 @@ import java.util.concurrent.TimeUnit;
  * it, so none can stop the renewals by holding that monitor.
  */
 final class Hold {
-    private static final Set<Hold> ALL = ConcurrentHashMap.newKeySet();
     /** How often the leases are checked against the wall clock. Timers don't count while the machine sleeps. */
-    private static final Duration CHECK_TIME = Timer.TICK;
+    static final Duration CHECK_TIME = Timer.TICK;
+
+    private static final Set<Hold> ALL = ConcurrentHashMap.newKeySet();
     private static final Duration RELEASE_TIME = Duration.ofSeconds(10);
     /** The time to record a success. It can exceed the lease, which stands still while a cluster has no leader. */
     private static final Duration REPORT_TIME = Duration.ofSeconds(30);
@@ -35,14 +36,14 @@ final class Hold {
     private final List<Runnable> endListeners = new ArrayList<>();
     /** Opens when the work must end. Before Java 24, a wait on the monitor would pin a virtual thread's carrier. */
     private final CountDownLatch ended = new CountDownLatch(1);
-    private Deadline maximum = Deadline.after(Deadline.FOREVER);
+    private volatile Deadline maximum = Deadline.after(Deadline.FOREVER);
     /** Why the lock is lost, or null. It never comes back. */
-    private Loss loss;
+    private volatile Loss loss;
     /** An operator's request, or null. It ends the work, but neither the lock nor its renewals. */
     private Stop stop;
     /** The work has ended, so a request to stop comes too late. */
     private boolean isWorkOver;
-    private boolean closed;
+    private volatile boolean closed;
     /** The failure of the work, for the release. It is null without keepOutput. */
     private volatile String output;
 
@@ -84,7 +85,7 @@ final class Hold {
         grants.add(grant);
         ALL.add(this);
         noteStop(grant, answer);
-        keepers.add(new Keeper(() -> keep(grant), () -> endRenewals(grant)));
+        keepers.add(new Keeper(this, grant));
         wakeIfSoon(grant.untilRenewal());
     }
 
@@ -139,8 +140,7 @@ final class Hold {
             return;
         }
         stop = request;
-        Transport.THREADS.execute( // a slow handler of the log must not delay the renewals
-                () -> Transport.LOG.log(Level.WARNING, "hold \"{0}\": {1}", request.key(), request.describe()));
+        Transport.warnLater("hold \"" + request.key() + "\": " + request.describe());
         ended.countDown();
         notifyListeners();
     }
@@ -227,7 +227,6 @@ final class Hold {
         ended.countDown();
         keepers.forEach(Keeper::cancel);
         ALL.remove(this);
-        notifyAll();
         notifyListeners();
         return true;
     }
@@ -288,22 +287,16 @@ final class Hold {
         }
     }
 
-    /** Renews a grant until the hold ends. */
-    private void keep(Grant grant) {
-        try {
-            while (awaitRenewal(grant)) {
-                try (Exchanges copies = Exchanges.ofRenewal()) {
-                    renew(grant, copies);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } finally {
-            endRenewals(grant);
-        }
+    /** Returns the time until the hold ends, as far as one grant shows. It needs no monitor, so it may be outdated. */
+    Duration timeLeft(Grant grant) {
+        return closed || loss != null ? Duration.ZERO : Deadline.min(grant.usable(), maximum.left());
+    }
+
+    /** Logs the loss of a grant, if the hold has ended by one. After the maximum, it also releases the key. */
+    void reportLoss(Grant grant) {
         Loss lost = loss();
         if (lost != null && lost.key().equals(grant.key())) {
-            Transport.LOG.log(Level.WARNING, "hold \"{0}\": lock lost: {1}", lost.key(), lost.reason());
+            Transport.warnLater("hold \"" + lost.key() + "\": lock lost: " + lost.reason());
         }
         if (lost != null && lost.isTimeout()) {
             grant.giveUp();
@@ -311,19 +304,10 @@ final class Hold {
         }
     }
 
-    private synchronized void endRenewals(Grant grant) {
+    synchronized void endRenewals(Grant grant) {
         ALL.remove(this);
         lose(new Loss(grant.key(), "its renewals have stopped", false));
         notifyListeners();
-    }
-
-    /** Waits until a renewal is due. Returns false if the hold has ended. */
-    private synchronized boolean awaitRenewal(Grant grant) throws InterruptedException {
-        while (isHeld() && !grant.untilRenewal().isZero()) {
-            Duration time = Deadline.min(Deadline.min(grant.untilRenewal(), CHECK_TIME), remaining());
-            TimeUnit.NANOSECONDS.timedWait(this, time.toNanos());
-        }
-        return isHeld();
     }
 
     /** Each keeper looks at the state within CHECK_TIME anyway. */
@@ -335,12 +319,18 @@ final class Hold {
 
     /** Makes the keepers look at the state now. */
     private void wake() {
-        keepers.forEach(Keeper::start);
-        notifyAll();
+        keepers.forEach(Keeper::wake);
+    }
+
+    /** See {@link Renewals.Renewal#run}. */
+    Duration renew(Grant grant) throws InterruptedException {
+        try (Exchanges copies = Exchanges.ofRenewal()) {
+            return renew(grant, copies);
+        }
     }
 
     /** Repeats a renewal until it succeeds or the hold ends. Also a rejected one, because the token file can change. */
-    private void renew(Grant grant, Exchanges copies) throws InterruptedException {
+    private Duration renew(Grant grant, Exchanges copies) throws InterruptedException {
         Attempts attempts = locks.transport.attempts(Attempts.URGENT);
         Diagnosis diagnosis = new Diagnosis(grant.claim.trace, source.header(), null);
         while (isHeld()) {
@@ -351,18 +341,24 @@ final class Hold {
             Answer answer = attempts.hedge(copies, "renew", renewal, diagnosis, remaining());
             synchronized (this) {
                 if (answer.is("not_current")) {
-                    revoke(grant.key(), answer.isLost());
+                    lose(Loss.revoked(grant.key(), answer.isLost())); // the keeper calls the listeners
+                    break;
                 }
                 if (isHeld()) { // a late success doesn't bring a lock back
                     grant.count(answer);
                     noteStop(grant, answer);
                 }
+                if (answer.is("denied")) { // it concerns only this key, so the others must get the thread
+                    grant.renewAfter(Attempts.URGENT);
+                    break;
+                }
             }
             if (answer.is(Answer.OK)) {
-                return;
+                return answer.sent().elapsed();
             }
             attempts.pause(remaining());
         }
+        return Duration.ZERO;
     }
 
     private void noteStop(Grant grant, Answer answer) {

@@ -46,7 +46,7 @@ final class HttpEndpoint implements Endpoint {
 
     /**
      * The suppliers are asked for each request. If the source may block, as a file can, each request gets a thread.
-     * Otherwise, it could stop a keeper, and the holder would get no signal of the loss.
+     * Otherwise, it could block a caller or the renewals beyond their deadlines.
      */
     HttpEndpoint(Address address, Supplier<Access> source, boolean sourceMayBlock, IntSupplier urlCount) {
         this.address = address;

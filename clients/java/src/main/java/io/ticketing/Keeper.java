@@ -1,39 +1,109 @@
 package io.ticketing;
 
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The thread that renews a grant. It starts only when it has something to do, so a short hold needs none. */
+/**
+ * Watches the time for one grant, without a thread of its own. It queues each renewal when that is due, and signals the
+ * end of the lease however long the renewals take. Its checks run in the {@link Timer}'s thread, so they never take the
+ * hold's monitor, under which the application's listeners run.
+ */
 final class Keeper {
-    private final Runnable work;
-    private final Runnable withoutThread;
-    /** The thread has started, or never will. */
-    private final AtomicBoolean isDecided = new AtomicBoolean();
-    private final Future<?> alarm;
+    /** A check that comes this late shows that the process lacks CPU time. A container's limit stops it for longer. */
+    private static final Duration STARVED_DELAY = Duration.ofMillis(40);
+    /** How long such a check counts. It spans several checks, because some are on time even in a starved process. */
+    private static final Duration STARVED_MEMORY = Duration.ofSeconds(5);
 
-    /** Starts the work after a tick. If the system has no thread for it, the second action runs instead. */
-    Keeper(Runnable work, Runnable withoutThread) {
-        this.work = work;
-        this.withoutThread = withoutThread;
-        alarm = Timer.afterTick(this::start);
+    private final Hold hold;
+    private final Grant grant;
+    private volatile Future<?> alarm = CompletableFuture.completedFuture(null);
+    /** A renewal is queued or under way. */
+    private volatile boolean isRenewing;
+    /** A thread signals the end of the hold, or has done so. */
+    private volatile boolean isEnding;
+
+    /** The first check comes after a tick, so a short hold causes no work. */
+    Keeper(Hold hold, Grant grant) {
+        this.hold = hold;
+        this.grant = grant;
+        checkAfter(Timer.TICK);
     }
 
-    /** Starts the work now, unless it has started or was cancelled. */
-    void start() {
-        boolean wasDecided = isDecided.getAndSet(true);
-        if (wasDecided) {
+    /** Checks now, because the hold or one of its times has changed. */
+    void wake() {
+        Timer.after(Duration.ZERO, this::check);
+    }
+
+    /** Has no effect on a check that {@link #wake} has asked for. */
+    void cancel() {
+        alarm.cancel(false);
+    }
+
+    private void checkAfter(Duration delay) {
+        Deadline due = Deadline.after(delay);
+        alarm = Timer.after(delay, () -> {
+            boolean isStarved = due.elapsed().compareTo(STARVED_DELAY) > 0;
+            if (isStarved) {
+                hold.locks.throttle.narrow(STARVED_MEMORY);
+            }
+            check();
+        });
+    }
+
+    private void check() {
+        cancel();
+        if (isEnding) {
             return;
         }
+        Duration left = hold.timeLeft(grant);
+        if (left.isZero()) {
+            startEnding();
+            return;
+        }
+
+        boolean isDue = !isRenewing && grant.untilRenewal().isZero();
+        if (isDue) {
+            isRenewing = true;
+            hold.locks.renewals.add(Deadline.after(grant.usable()), this::renew);
+        }
+        Duration untilEvent = isRenewing ? left : Deadline.min(left, grant.untilRenewal());
+        checkAfter(Deadline.min(untilEvent, Hold.CHECK_TIME));
+    }
+
+    private Duration renew() throws InterruptedException {
         try {
-            Transport.THREADS.execute(work);
-        } catch (OutOfMemoryError e) {
-            withoutThread.run();
+            boolean isOver = hold.timeLeft(grant).isZero(); // a listener may then have the hold's monitor
+            return isOver ? Duration.ZERO : hold.renew(grant);
+        } catch (RuntimeException | Error e) {
+            hold.endRenewals(grant);
+            throw e;
+        } finally {
+            isRenewing = false;
+            boolean isDueSoon = grant.untilRenewal().compareTo(Hold.CHECK_TIME) < 0;
+            if (isDueSoon && !hold.timeLeft(grant).isZero()) {
+                wake();
+            }
         }
     }
 
-    /** Has no effect on work that has started. */
-    void cancel() {
-        isDecided.set(true);
-        alarm.cancel(false);
+    /** Each end has a thread, so that a slow listener can't delay the signal of another loss. */
+    private void startEnding() {
+        isEnding = true;
+        try {
+            Transport.THREADS.execute(this::end);
+        } catch (OutOfMemoryError e) { // the system has no thread, and the holder must learn of the loss all the same
+            hold.endRenewals(grant);
+        }
+    }
+
+    private void end() {
+        if (hold.isHeld()) { // it was renewed or extended at the last moment
+            isEnding = false;
+            wake();
+            return;
+        }
+        hold.endRenewals(grant);
+        hold.reportLoss(grant);
     }
 }

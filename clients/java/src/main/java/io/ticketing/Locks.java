@@ -44,6 +44,7 @@ public final class Locks {
     final Executor holderLookups = WaitLog.newLookups();
     final Turns turns = new Turns();
     final Throttle throttle = new Throttle();
+    final Renewals renewals = new Renewals(throttle::isNarrow);
 
     private final Duration retryTime;
 

@@ -1,6 +1,5 @@
 package io.ticketing;
 
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -258,10 +257,7 @@ final class Scout {
         logWarnings();
     }
 
-    /** A slow handler of the log must not delay the renewals. */
     private void logWarnings() {
-        for (String warning : choice.takeWarnings()) {
-            Transport.THREADS.execute(() -> Transport.LOG.log(Level.WARNING, warning));
-        }
+        choice.takeWarnings().forEach(Transport::warnLater);
     }
 }

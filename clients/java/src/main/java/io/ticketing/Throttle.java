@@ -10,10 +10,27 @@ import java.util.concurrent.TimeUnit;
  */
 final class Throttle {
     static final int MAX_UNANSWERED = 128;
+    /** The limit while the process lacks CPU time, of which each running thread gets an equal share. */
+    static final int MAX_WHILE_STARVED = Math.min(4 * Runtime.getRuntime().availableProcessors(), MAX_UNANSWERED);
 
     private static final Duration CROWDED_POLL = Duration.ofMillis(10);
 
-    private final Semaphore permits = new Semaphore(MAX_UNANSWERED, true);
+    private final Permits permits = new Permits();
+    /** When the lower limit ends, or null while the usual one applies. The monitor guards it. */
+    private Deadline starvedUntil;
+
+    /** A fair semaphore that can withdraw permits which are in use. */
+    private static final class Permits extends Semaphore {
+        private static final long serialVersionUID = 1;
+
+        Permits() {
+            super(MAX_UNANSWERED, true);
+        }
+
+        void withdraw(int count) {
+            reducePermits(count);
+        }
+    }
 
     /**
      * Waits for up to a time, and reports whether the caller may send. If so, it must call {@link #leave}. A caller
@@ -37,6 +54,28 @@ final class Throttle {
         permits.release();
     }
 
+    /** Applies {@link #MAX_WHILE_STARVED} for a time from now. Acquires that are under way go on. */
+    synchronized void narrow(Duration time) {
+        if (starvedUntil == null) {
+            permits.withdraw(MAX_UNANSWERED - MAX_WHILE_STARVED);
+            Timer.after(time, this::widenIfDue);
+        }
+        starvedUntil = Deadline.after(time);
+    }
+
+    synchronized boolean isNarrow() {
+        return starvedUntil != null;
+    }
+
+    private synchronized void widenIfDue() {
+        if (starvedUntil.passed()) {
+            starvedUntil = null;
+            permits.release(MAX_UNANSWERED - MAX_WHILE_STARVED);
+        } else {
+            Timer.after(starvedUntil.left(), this::widenIfDue);
+        }
+    }
+
     /** Shortens a poll while others wait here, so that an acquire for a held key makes room after one round trip. */
     Duration limitPoll(Duration poll) {
         return permits.hasQueuedThreads() ? Deadline.min(poll, CROWDED_POLL) : poll;
@@ -44,7 +83,7 @@ final class Throttle {
 
     /** Returns the result of an acquire whose time ended here. */
     static Answer notSent() {
-        return Answer.failure(Answer.Kind.FAILURE, Answer.UNREACHABLE, "no request was sent, because " + MAX_UNANSWERED
+        return Answer.failure(Answer.Kind.FAILURE, Answer.UNREACHABLE, "no request was sent, because too many"
                 + " other acquires of this client had no answer yet; make fewer calls at once, or wait longer", null);
     }
 }

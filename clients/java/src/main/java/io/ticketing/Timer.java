@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 /** One thread for the delayed actions of all clients. It ends when none is left. */
 final class Timer {
     /**
-     * All actions have the same delay. A pool's sweep is then ahead of each new hold in the queue, so a hold doesn't
-     * wake the thread.
+     * The delay of a pool's sweep and of a hold's first check. The sweep is so ahead of each new hold in the queue, and
+     * a hold doesn't wake the thread.
      */
     static final Duration TICK = Duration.ofSeconds(1);
 
@@ -24,8 +24,12 @@ final class Timer {
     private Timer() {
     }
 
-    /** The action must not block, because the renewals of all locks depend on this thread. */
     static Future<?> afterTick(Runnable action) {
-        return THREAD.schedule(action, TICK.toNanos(), TimeUnit.NANOSECONDS);
+        return after(TICK, action);
+    }
+
+    /** The action must not block, because the renewals of all locks depend on this thread. */
+    static Future<?> after(Duration delay, Runnable action) {
+        return THREAD.schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 }

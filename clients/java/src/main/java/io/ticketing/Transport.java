@@ -1,21 +1,29 @@
 package io.ticketing;
 
 import com.google.gson.JsonObject;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Sends each request to an address that its route allows, and learns from the answer where to send the next one. */
 final class Transport {
-    /** Has a thread for each key that is renewed, each probe and each late request. Idle threads end after a minute. */
+    /** Runs the renewals, the probes, the late requests and the ends of holds. Idle threads end after a minute. */
     static final ExecutorService THREADS = Executors.newCachedThreadPool(Transport::newThread);
     static final System.Logger LOG = System.getLogger("io.ticketing");
     /** The flag of an answer whose claim was cancelled at a server that this client doesn't follow. */
     static final String TAKEN_BACK = "taken_back";
 
+    /** Further warnings are logged by their callers. */
+    private static final int MAX_QUEUED_WARNINGS = 16_384;
+    private static final ExecutorService WARNINGS = new ThreadPoolExecutor(0, 1, 1, TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(MAX_QUEUED_WARNINGS), Transport::newThread, (warning, pool) -> warning.run());
     private static final Duration LATENESS_MEMORY = Duration.ofSeconds(10);
     private static final Duration OLD_SERVER_MEMORY = Duration.ofMinutes(1);
     private static final Duration TAKE_BACK_TIME = Duration.ofSeconds(1);
@@ -49,6 +57,11 @@ final class Transport {
         Thread thread = new Thread(null, task, "ticketing", 0, false);
         thread.setDaemon(true);
         return thread;
+    }
+
+    /** Logs from one other thread, so that a slow handler neither delays the renewals nor piles up threads. */
+    static void warnLater(String message) {
+        WARNINGS.execute(() -> LOG.log(Level.WARNING, message));
     }
 
     /** Looks for changes of the client file. An urgent caller waits a moment for new URLs, within the limit. */

@@ -40,6 +40,15 @@ class BurstTest {
         }
     }
 
+    /** Returns how many callers the throttle lets in. */
+    private int enterAll() throws InterruptedException {
+        int count = 0;
+        while (locks.throttle.enter(ZERO)) {
+            count++;
+        }
+        return count;
+    }
+
     @Test
     void callsForOneKeyGetTheirTurnsInOrder() throws Exception {
         List<Turns.Place> ahead = join("k", Turns.MAX_PER_KEY);
@@ -93,6 +102,25 @@ class BurstTest {
             lock.check();
         }
         assertThat(server.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void starvedProcessThatHoldsALockSendsFewAcquiresAtOnce() throws Exception {
+        try (Lock lock = locks.request("k").lease(ofSeconds(240)).hold()) {
+            Timer.after(ZERO, () -> Server.await(Deadline.after(Timer.TICK.plusMillis(100))::passed));
+            Server.await(locks.throttle::isNarrow);
+            locks.throttle.narrow(Server.TIMEOUT); // outlasts a stalled machine
+            assertThat(enterAll()).isEqualTo(Throttle.MAX_WHILE_STARVED);
+            lock.check();
+        }
+    }
+
+    @Test
+    void usualLimitReturnsAfterTheShortage() throws Exception {
+        locks.throttle.narrow(ofMillis(1));
+        locks.throttle.narrow(ofMillis(20));
+        Server.await(() -> !locks.throttle.isNarrow());
+        assertThat(enterAll()).isEqualTo(Throttle.MAX_UNANSWERED);
     }
 
     @Test
