@@ -30,6 +30,7 @@ public final class Starved {
     private Starved() {
     }
 
+    /** Answers commands until the input ends. */
     public static void main(String[] args) throws IOException, InterruptedException {
         var program = new Starved();
         Executors.newSingleThreadScheduledExecutor()
