@@ -269,6 +269,25 @@ func TestASlowLeaderStaysIfItsFollowersAreOnlyLessSlow(t *testing.T) {
 	})
 }
 
+func TestAVerySlowLeaderHandsOverToMediocreDisksInOneShortElection(t *testing.T) {
+	const leaderSync, followerSync = 2500 * time.Millisecond, 120 * time.Millisecond
+	withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+		slow, _, _ := roles(c)
+		term := slow.Replica().Status().Term
+		slowAll(c, followerSync)
+		slow.Disk.Slow(leaderSync)
+		lockWhileServing(t, c, slow, lockOnce)
+		next := c.AwaitOther(slow, 4*time.Second)
+		if next == nil || next.Replica().Status().Term != term+1 || !slow.Replica().Status().SlowDiskHandOver {
+			t.Fatalf("the slow leader of term %d now has %+v", term, slow.Replica().Status())
+		}
+		lockOnce() // finds the new leader
+		if took := lockOnce(); took > 3*followerSync {
+			t.Errorf("an acquire still takes %v", took)
+		}
+	})
+}
+
 func TestASlowLeaderStaysInServiceAfterItHandsOver(t *testing.T) {
 	for _, sync := range []time.Duration{1700 * time.Millisecond, 4 * time.Second} {
 		withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {

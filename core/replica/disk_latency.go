@@ -9,9 +9,12 @@ import (
 
 const (
 	// The leader loses an entry to a member if its own write takes at least slowWrite, and slowFactor times as long as the
-	// member's round trip and write. The member must take less than slowWrite, or its election would cost holders their locks.
+	// member's round trip and write. The member must take less than fastMember.
 	slowWrite  = 100 * time.Millisecond
 	slowFactor = 4
+	// fastMember keeps a hand-over, which costs about 25 syncs of the members, below four seconds. A longer one would
+	// end locks whose renewals the slow leader has already delayed.
+	fastMember = 150 * time.Millisecond
 	// A streak lasts while it has lossesPerWin lost entries for each other one.
 	lossesPerWin = 3
 	// maxMargin limits the lost entries that a streak can save up, so that it ends soon after the disk has recovered.
@@ -60,7 +63,7 @@ func (r *writeRace) record(term uint64, id raft.ServerID, times writeTimes) {
 	if times.own < slowWrite {
 		r.fastTerm = term
 	}
-	isLoss := times.member < slowWrite && times.own >= max(slowWrite, slowFactor*times.member)
+	isLoss := times.member < fastMember && times.own >= max(slowWrite, slowFactor*times.member)
 	if isLoss {
 		r.addLoss(id, times)
 	} else {

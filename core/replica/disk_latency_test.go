@@ -16,6 +16,8 @@ func TestOnlyALastingDifferenceProvesAMemberFaster(t *testing.T) {
 		'S': {4000 * ms, 2 * ms},   // a stall
 		'=': {400 * ms, 150 * ms},  // a busy machine
 		'w': {1700 * ms, 400 * ms}, // a slow member, and a worse leader
+		'q': {2500 * ms, 125 * ms}, // a member whose election is just quick enough
+		'l': {2500 * ms, 190 * ms}, // and one whose election is too long
 	}
 	for name, c := range map[string]struct {
 		pattern string
@@ -25,6 +27,8 @@ func TestOnlyALastingDifferenceProvesAMemberFaster(t *testing.T) {
 		"with a few fast writes":     {"sssss.", true},
 		"with hiccups of the member": {"sssss=", true},
 		"a member that is slow too":  {"w", false},
+		"a quick election":           {"q", true},
+		"a long election":            {"l", false},
 		"a mediocre disk":            {"m", false},
 		"a busy machine":             {"=s=.ss=", false},
 		"long stalls":                {"SSS..", false},

@@ -15,7 +15,7 @@ const (
 	// slowTransferTimeout has room for the leader's last write and for an election.
 	slowTransferTimeout = 2 * outcomeTimeout
 	// fastCandidacy is the longest time that a fast successor needs to vote for itself.
-	fastCandidacy = voteWrites * syncsPerVoteWrite * slowWrite
+	fastCandidacy = voteWrites * syncsPerVoteWrite * fastMember
 	// slowRetry is the pause after a failed transfer, because each attempt interrupts the grants.
 	slowRetry = 30 * time.Second
 )

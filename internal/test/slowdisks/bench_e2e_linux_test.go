@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,10 +19,22 @@ import (
 // casesAtOnce is how many cases run side by side, each with one cluster per program. Two cores must have time to spare.
 const casesAtOnce = 6
 
+// closeCalls are the cases in which the followers are slow too, so that a hand-over may cost more locks than it saves.
+var closeCalls = []scenario{
+	mustHandOver,
+	{2500 * time.Millisecond, onLeader, stays, 250 * time.Millisecond},
+	{1700 * time.Millisecond, onLeader, stays, 400 * time.Millisecond},
+}
+
+var mustHandOver = scenario{2500 * time.Millisecond, onLeader, stays, 120 * time.Millisecond}
+
+// closeCallRuns is how often each of closeCalls runs, because the losses depend on when the renewals are due.
+const closeCallRuns = 3
+
 // program is a version of the server.
 type program struct{ name, path string }
 
-// programs returns the versions to compare, beginning with today's.
+// programs returns the versions to compare, beginning with today's and the last release.
 func programs(b *testing.B) (list []program) {
 	for _, given := range strings.Fields(os.Getenv("PROGRAMS")) {
 		name, path, ok := strings.Cut(given, "=")
@@ -35,8 +48,8 @@ func programs(b *testing.B) (list []program) {
 	}
 	return []program{
 		{"today", testenv.Program(b)},
+		{"0.8.0", released.Program(b, released.V0_8)},
 		{"0.7.0", released.Program(b, released.V0_7)},
-		{"0.6.0", released.Program(b, released.V0_6)},
 	}
 }
 
@@ -49,7 +62,7 @@ func scenarios(b *testing.B) (list []scenario) {
 	for _, sync := range []time.Duration{2 * time.Second, time.Second, 400 * time.Millisecond, 0} {
 		for _, slow := range []string{onAll, onFollower, onLeader} {
 			for _, fate := range []string{stays, killed, stopped} {
-				s := scenario{sync, slow, fate}
+				s := scenario{sync: sync, slow: slow, fate: fate}
 				isDuplicate := sync == 0 && slow != onAll
 				if !isDuplicate && wanted.MatchString(s.String()) {
 					list = append(list, s)
@@ -57,16 +70,22 @@ func scenarios(b *testing.B) (list []scenario) {
 			}
 		}
 	}
+	for _, s := range closeCalls {
+		if wanted.MatchString(s.String()) {
+			list = append(list, slices.Repeat([]scenario{s}, closeCallRuns)...)
+		}
+	}
 	return list
 }
 
 // BenchmarkSlowDisks slows the disks of three-node clusters, and prints a table with the longest time without a grant and the locks
 // that holders have lost. All versions get today's Go client. It fails if today's program doesn't grant locks again, or if one of
-// its nodes exits. Run it with -benchtime 1x. It reads these variables:
+// its nodes exits. In closeCalls, it also must not lose more locks than the second program. Run it with -benchtime 1x.
+// It reads these variables:
 //
-//   - CASES is a regular expression for names such as 400ms/follower/killed.
-//   - PROGRAMS lists programs that are already built, as in "today=PATH 0.7.0=PATH".
-//   - LOGS is a directory for the nodes' logs.
+//   - CASES is a regular expression for names such as 400ms/follower/killed or 2.5s/leader/stays/others-120ms.
+//   - PROGRAMS lists programs that are already built, as in "today=PATH 0.8.0=PATH".
+//   - LOGS is a directory for the nodes' logs, whose names begin with their row in the table.
 func BenchmarkSlowDisks(b *testing.B) {
 	versions, cases := programs(b), scenarios(b)
 	results := make([][]result, len(cases))
@@ -75,7 +94,7 @@ func BenchmarkSlowDisks(b *testing.B) {
 	for i, s := range cases {
 		slots <- struct{}{}
 		running.Go(func() {
-			results[i] = compare(b, s, versions)
+			results[i] = compare(b, i+1, s, versions)
 			<-slots
 		})
 	}
@@ -87,30 +106,51 @@ func BenchmarkSlowDisks(b *testing.B) {
 		if !today.grantsAgain || today.exits > 0 {
 			b.Errorf("%v: %v", s, today)
 		}
+		if s == mustHandOver && !today.handedOver {
+			b.Errorf("%v: the leader has not handed over", s)
+		}
+	}
+	if len(versions) > 1 {
+		checkCloseCalls(b, versions[1], cases, results)
 	}
 	b.ReportMetric(0, "ns/op")
 }
 
+// checkCloseCalls compares the locks that today's program and the second one have lost in all runs of a case.
+func checkCloseCalls(b *testing.B, second program, cases []scenario, results [][]result) {
+	lostToday, lostBefore := map[scenario]int{}, map[scenario]int{}
+	for i, s := range cases {
+		lostToday[s] += results[i][0].lost
+		lostBefore[s] += results[i][1].lost
+	}
+	for _, s := range closeCalls {
+		if lostToday[s] > lostBefore[s] {
+			b.Errorf("%v: %d locks were lost, against %d with %s", s, lostToday[s], lostBefore[s], second.name)
+		}
+	}
+}
+
 // compare runs a case with all versions at the same time. So they share the machine's load, and the write of .granted that
 // is due every 4.5 minutes.
-func compare(b *testing.B, s scenario, versions []program) []result {
+func compare(b *testing.B, row int, s scenario, versions []program) []result {
 	results := make([]result, len(versions))
 	var running sync.WaitGroup
 	for i, p := range versions {
-		running.Go(func() { results[i] = s.run(b, p) })
+		running.Go(func() { results[i] = s.run(b, row, p) })
 	}
 	running.Wait()
 	return results
 }
 
 func printTable(versions []program, cases []scenario, results [][]result) {
-	fmt.Printf("\nThe longest time without a grant, and how many of %d holders lost their lock:\n\n| sync | slow disk | leader |", holders)
+	fmt.Printf("\nThe longest time without a grant, and how many of %d holders lost their lock:\n\n", holders)
+	fmt.Print("| sync | slow disk | other disks | leader |")
 	for _, p := range versions {
 		fmt.Printf(" %s |", p.name)
 	}
-	fmt.Printf("\n| ---: | --- | --- |%s\n", strings.Repeat(" ---: |", len(versions)))
+	fmt.Printf("\n| ---: | --- | ---: | --- |%s\n", strings.Repeat(" ---: |", len(versions)))
 	for i, s := range cases {
-		fmt.Printf("| %g s | %s | %s |", s.sync.Seconds(), s.slow, s.fate)
+		fmt.Printf("| %g s | %s | %g s | %s |", s.sync.Seconds(), s.slow, s.otherSync.Seconds(), s.fate)
 		for _, r := range results[i] {
 			fmt.Printf(" %v |", r)
 		}

@@ -43,19 +43,30 @@ const (
 	maxRunTime = 120 * time.Second
 )
 
+// handOverMessage is a part of what a leader logs before it hands over.
+const handOverMessage = "this node's disk is slow, so it transfers the leadership"
+
 // scenario is one case of the benchmark.
 type scenario struct {
 	sync       time.Duration
 	slow, fate string
+	otherSync  time.Duration // of the remaining disks
 }
 
-func (s scenario) String() string { return fmt.Sprintf("%v/%s/%s", s.sync, s.slow, s.fate) }
+func (s scenario) String() string {
+	name := fmt.Sprintf("%v/%s/%s", s.sync, s.slow, s.fate)
+	if s.otherSync > 0 {
+		name += fmt.Sprintf("/others-%v", s.otherSync)
+	}
+	return name
+}
 
 // result is what the clients of one cluster have seen. It is zero if the cluster didn't start.
 type result struct {
 	gap         time.Duration // the longest one without a grant
 	grantsAgain bool
-	lost        int // locks
+	handedOver  bool // the leader has transferred the leadership because of its disk
+	lost        int  // locks
 	exits       int // of nodes that should have kept running
 }
 
@@ -67,6 +78,9 @@ func (r result) String() string {
 	if !r.grantsAgain {
 		text = "over " + text
 	}
+	if r.handedOver {
+		text += ", handed over"
+	}
 	if r.exits > 0 {
 		text += fmt.Sprintf(", %d exited", r.exits)
 	}
@@ -74,14 +88,14 @@ func (r result) String() string {
 }
 
 // run measures the case on a new cluster.
-func (s scenario) run(b *testing.B, p program) (r result) {
+func (s scenario) run(b *testing.B, row int, p program) (r result) {
 	c := testcluster.New(b, testcluster.Options{Bare: true, Prebuilt: p.path, ProductionTimers: true})
 	defer c.Kill()
 	disks := map[*testcluster.Node]*disk{}
 	for _, n := range c.Nodes {
 		disks[n] = startOnDisk(b, n)
 	}
-	defer saveLogs(b, c, s.String()+"/"+p.name)
+	defer saveLogs(b, c, fmt.Sprintf("%d/%v/%s", row, s, p.name))
 	c.Leader()
 	prober := connect(b, c)
 	defer prober.Close()
@@ -90,6 +104,9 @@ func (s scenario) run(b *testing.B, p program) (r result) {
 
 	leader := c.Leader()
 	slow := map[string][]*testcluster.Node{onLeader: {leader}, onFollower: {c.Follower()}, onAll: c.Nodes}
+	for _, d := range disks {
+		d.pause.Store(int64(s.otherSync))
+	}
 	for _, n := range slow[s.slow] {
 		disks[n].pause.Store(int64(s.sync))
 	}
@@ -106,6 +123,8 @@ func (s scenario) run(b *testing.B, p program) (r result) {
 	probing.Wait()
 
 	r.lost = int(lost.Load())
+	hasTried := strings.Contains(leader.Log(), handOverMessage)
+	r.handedOver = hasTried && leader.Runs() && leader.LeaderAddr() != leader.Addr
 	for _, n := range c.Nodes {
 		shouldRun := n != leader || s.fate == stays
 		if shouldRun && n.Exited() {
