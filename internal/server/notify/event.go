@@ -92,6 +92,9 @@ type event struct {
 	Digest  string `json:"digest,omitempty"`  // of these jobs and their states
 	Bulk    bool   `json:"bulk,omitempty"`    // see laneBulk
 
+	// MessageID is set in a note that is being sent, as batch.ID is for other events.
+	MessageID string `json:"message_id,omitempty"`
+
 	// These are the same in all events of a problem, because receivers recognize it by them.
 	Since     time.Time `json:"since"`
 	Cluster   string    `json:"cluster"`

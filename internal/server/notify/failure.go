@@ -45,13 +45,21 @@ type lastFailure struct {
 }
 
 func (l *lastFailure) set(f failure) {
+	l.show(f.err)
 	if f.err == nil {
 		l.Store(nil)
-		l.delivery.Store(&inventory.Delivery{At: time.Now()})
 		return
 	}
 	l.Store(&f)
-	l.delivery.Store(&inventory.Delivery{At: time.Now(), Error: f.err.Error()})
+}
+
+// show records a request for the console's list of receivers, without any effect on the health.
+func (l *lastFailure) show(err error) {
+	delivery := inventory.Delivery{At: time.Now()}
+	if err != nil {
+		delivery.Error = err.Error()
+	}
+	l.delivery.Store(&delivery)
 }
 
 // LastError joins an api.WebhookFailure for each receiver whose last request has failed, and for the heartbeat. It contains

@@ -91,7 +91,7 @@ func (s *sender) publish() {
 
 func (s *sender) snapshot() *snapshot {
 	return &snapshot{
-		Format: fileFormat, Own: encode(&s.own.ledger), Cluster: encode(&s.cluster.ledger),
+		Format: fileFormat, Own: encode(&s.own.ledger), Cluster: encode(s.cluster.stored()),
 		version: s.cluster.Version, linked: s.cluster.linkedRuns(),
 	}
 }

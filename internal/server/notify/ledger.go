@@ -33,6 +33,7 @@ type ledger struct {
 
 	Outages outageMarks `json:"outages,omitzero"`
 
+	notes   []event    // about overlaps, oldest first; a leader keeps them out of Outbox (notes.go)
 	changed bool       // since it was published
 	health  []*problem // the result of openHealth; nil if it is outdated
 }

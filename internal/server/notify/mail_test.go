@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/mail"
 	"net/textproto"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -99,9 +100,15 @@ func (w *world) DialContext(ctx context.Context, network, address string) (net.C
 	}
 	stores := func(message []byte) {
 		message = append([]byte("Envelope-To: "+strings.Join(envelope, " ")+"\n"), message...)
+		got := request{"mail", message}
 		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.requests = append(w.requests, request{"mail", message})
+		w.requests = append(w.requests, got)
+		isStuck := w.noteStatus == hangs && got.hasNote()
+		w.mu.Unlock()
+		if isStuck {
+			<-ctx.Done()
+			runtime.Goexit() // without a reply
+		}
 	}
 	return relay{hears: hears, stores: stores}.DialContext(ctx, network, address)
 }

@@ -30,7 +30,7 @@ type lane int
 const (
 	laneHealth lane = iota
 	laneLocked      // jobs with the lock
-	laneBulk        // watched jobs, hints and overlaps, of which one cause can have thousands
+	laneBulk        // watched jobs and hints, of which one cause can have thousands
 	lanes
 )
 
@@ -138,6 +138,14 @@ func (o *outbox) withdrawOpening() {
 	}
 }
 
+// unseal removes the batch with its events. Its counts and singles wait for the next one.
+func (o *outbox) unseal() {
+	o.Omitted += o.Sending.Omitted
+	o.Undelivered += o.Sending.Undelivered
+	o.singles = singles{slices.Concat(o.Sending.Singles, o.Singles), o.Sending.OmittedSingles + o.OmittedSingles}
+	o.Sending = nil
+}
+
 // drop gives up the batch. It keeps the last event of each problem for a later message, because the receiver must
 // learn how things stand. It returns the number of the other events, which are lost.
 func (o *outbox) drop() (lost int) {
@@ -150,10 +158,8 @@ func (o *outbox) drop() (lost int) {
 	for _, e := range slices.Concat(o.Sending.Events, o.Waiting) {
 		latest[series{e.Subject, e.Phase == passed}] = e
 	}
-	o.Omitted += o.Sending.Omitted
-	o.Undelivered += o.Sending.Undelivered
-	o.singles = singles{slices.Concat(o.Sending.Singles, o.Singles), o.Sending.OmittedSingles + o.OmittedSingles}
-	o.Sending, o.Waiting = nil, nil
+	o.unseal()
+	o.Waiting = nil
 
 	for _, e := range all {
 		s := series{e.Subject, e.Phase == passed}

@@ -41,18 +41,20 @@ func (f *finder) ofOverlaps(namespaces []string) {
 	}
 }
 
-// noteOverlaps adds a program's note if it is due and has room. Otherwise, a later view has the overlaps again.
+// noteOverlaps adds a program's note if it is due and has room, and the previous one has arrived. Otherwise, a later view has the
+// overlaps again.
 func (f *finder) noteOverlaps(program string, list []overlap) {
-	now, way := unix(f.view.now), route{lane: laneBulk}
+	now, s := unix(f.view.now), subject{topicOverlap, program}
 	noted, hadNote := f.Hints[lastOverlapNote+program]
 	canRemember := hadNote || len(f.Hints) < maxHints+overlapHints
-	if now < noted+overlapPause || !canRemember || !f.hasRoom(way, false) {
+	isWaiting := slices.ContainsFunc(f.notes, func(e event) bool { return e.Subject == s })
+	if now < noted+overlapPause || !canRemember || isWaiting || len(f.notes) >= maxNotes {
 		return
 	}
 	last := list[len(list)-1]
-	f.report(subject{topicOverlap, program}, passed, way, func() event {
-		return event{Kind: kindOverlap, State: "possible", Text: overlapText(list, hadNote), Page: last.page()}
-	})
+	note := event{Kind: kindOverlap, State: "possible", Text: overlapText(list, hadNote), Page: last.page()}
+	note.Bulk = true // for older versions, which have it in their outbox
+	f.notes, f.changed = append(f.notes, f.complete(note, s, passed, maxJobText)), true
 	f.Hints[lastOverlapNote+program], f.Hints[lastOverlapCounted+program] = now, last.revealed()
 }
 

@@ -83,7 +83,7 @@ func TestAHolderThatStoppedInTimeCausesNoOverlapNote(t *testing.T) {
 func TestOverlapNotesWaitForRoomInTheOutbox(t *testing.T) {
 	withChat(t, func(w *world) {
 		var want []string
-		for letter := 'a'; letter <= 'a'+maxChatJobEvents; letter++ {
+		for letter := 'a'; letter <= 'a'+maxNotes; letter++ {
 			program := fmt.Sprintf("shop%c", letter)
 			w.lose(program, program)
 			want = append(want, program)

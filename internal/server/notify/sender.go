@@ -46,7 +46,9 @@ type sender struct {
 	nextAt     time.Time // when a chat may get the next batch
 	nextBulkAt time.Time // the same for a batch with only laneBulk, which doesn't move nextAt
 	quietUntil time.Time // the end of the pause that the receiver has asked for
-	deferred   []deferredMail
+	deferred   deferredMails
+	notes      noteDelivery
+	aside      chan func() // gets the end of postAside; nil unless that is posting
 }
 
 // journal is a ledger with the state that need not survive the process.
@@ -92,7 +94,13 @@ func (s *sender) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
+			if s.aside != nil {
+				finish := <-s.aside
+				finish()
+			}
 			return
+		case finish := <-s.aside:
+			finish()
 		case v := <-s.views:
 			s.step(ctx, v)
 		}
@@ -120,6 +128,7 @@ func (s *sender) step(ctx context.Context, v *view) {
 	isIdle := !slices.ContainsFunc(journals, func(j *journal) bool { return j.Outbox.Sending != nil })
 	if isIdle {
 		s.retryDeferredMail(ctx)
+		s.sendNotes(ctx, v)
 	}
 	s.noteBlocked(journals)
 	s.publish() // only here, because it encodes the whole ledgers
@@ -146,7 +155,7 @@ func (s *sender) retarget(t config.Target) {
 	if address != s.address {
 		s.own.attempts, s.own.retryAt = 0, time.Time{}
 		s.cluster.attempts, s.cluster.retryAt = 0, time.Time{}
-		s.quietUntil, s.deferred = time.Time{}, nil
+		s.quietUntil, s.deferred, s.notes = time.Time{}, nil, noteDelivery{}
 		s.last.Store(nil)
 		s.last.delivery.Store(nil)
 	}
@@ -162,11 +171,13 @@ func addressOf(t config.Target) string {
 func (s *sender) followLeadership(ctx context.Context, v *view) {
 	if v.leads != s.leads {
 		s.cluster.restart()
+		s.notes = noteDelivery{deferred: s.notes.deferred}
 		s.last.Store(nil)
 	}
 	switch {
 	case v.leads && !s.leads:
 		s.copyFromAll(ctx, v)
+		s.cluster.separateNotes()
 	case v.follows():
 		s.adopt(s.fetch(ctx, v.state.Leader, s.cluster.Version))
 	}
@@ -276,7 +287,7 @@ func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
 
 	if answer.partial {
 		s.Logger.Warn("the mail server rejects a recipient; the others got the email", "error", err)
-		s.deferMail(deferredMail{message: body, recipients: answer.deferred, attempts: 1})
+		s.deferMail(&s.deferred, deferredMail{message: body, recipients: answer.deferred, attempts: 1})
 	}
 
 	j.attempts++

@@ -59,6 +59,7 @@ type world struct {
 	log      string
 
 	isRelayDown bool // the mail server refuses connections
+	noteStatus  int  // replaces status for a message with a note about an overlap; the mail server knows only hangs
 }
 
 // hangs is the status of a receiver that doesn't answer.
@@ -222,7 +223,13 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		got.body, _ = io.ReadAll(r.Body)
 	}
-	status := locked(w, func() int { w.requests = append(w.requests, got); return w.status[got.receiver] })()
+	status := locked(w, func() int {
+		w.requests = append(w.requests, got)
+		if w.noteStatus != 0 && got.hasNote() {
+			return w.noteStatus
+		}
+		return w.status[got.receiver]
+	})()
 	switch status {
 	case hangs:
 		<-r.Context().Done()
