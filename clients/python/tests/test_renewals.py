@@ -66,7 +66,9 @@ def test_a_thousand_locks_are_renewed_by_a_few_threads(tmp_path: Path, suspend: 
             suspend(DUE)
             counts: list[int] = []
             eventually(lambda: counts.append(count_threads()) or are_renewed(held))
-            assert max(counts) <= 3 * _renewer.MAX_RENEWERS  # with their connectors, and those that are just ending
+            assert (
+                max(counts) <= 2 * _renewer.MAX_RENEWERS
+            )  # with the keeper, the connectors, and those that are ending
 
     with serve(tmp_path) as address:
         asyncio.run(main(tl.Locks(address)))
@@ -89,6 +91,26 @@ def test_late_answers_bring_more_connections_up_to_a_limit(
     assert sorted(map(keys.count, set(keys)))[:-1] == [1, 1]
     thaw.set()
     eventually(lambda: are_renewed(handles))
+
+
+def test_a_slow_server_gets_the_waiting_renewals_before_any_repeat(
+    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
+    monkeypatch.setattr(_renewer, "MAX_OPEN", 2)
+    monkeypatch.setattr(_driver, "MAX_UNATTENDED", 0)
+    handles = hold(proxy.locks, 10)
+    eventually(lambda: all(handle._tenure._claims[0]._renewing for handle in handles))
+    suspend(DUE)
+    eventually(lambda: len(proxy.sent("renew")) == 2)
+    monkeypatch.setattr(_renewer, "MAX_CONNECTORS", 0)
+    monkeypatch.setattr(_renewer, "MAX_OPEN", 10)
+    suspend(_transport.ANSWER_TIMEOUT)
+    eventually(lambda: sum("no answer" in handle._lease.obstacle for handle in handles) == 2)
+    monkeypatch.setattr(_renewer, "MAX_CONNECTORS", 1)
+    eventually(lambda: len(proxy.sent("renew")) >= 10)
+    assert len({body["key"] for body in proxy.sent("renew")[:10]}) == 10
+    thaw.set()
 
 
 def test_the_most_urgent_renewal_goes_first(
@@ -162,6 +184,48 @@ def test_a_renewal_is_sent_while_the_handshakes_of_acquires_hang(
         eventually(lambda: len(hanging) == 2)
         suspend(DUE)
         eventually(lambda: are_renewed(handles))
+
+
+def test_acquires_leave_the_connection_of_many_locks_alone(
+    proxy: Proxy, key: str, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
+    monkeypatch.setattr(_driver, "MAX_UNATTENDED", 0)
+    handles = hold(proxy.locks, 2)
+    eventually(lambda: all(handle._tenure._claims[0]._renewing for handle in handles))
+    suspend(DUE)
+    eventually(lambda: are_renewed(handles))
+    proxy.locks.hold(key)(list)()
+    last_operations = [operations[-1] for operations in proxy.connections if "renew" in operations]
+    assert set(last_operations) == {"renew"}
+
+
+def test_renewals_open_only_a_few_connections_at_a_time(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def dial(*arguments: Any) -> Any:
+        hanging.append(arguments)
+        may_connect.wait(TIMEOUT)
+        return real_dial(*arguments)
+
+    def take_turn(renewer: _renewer.Renewer) -> bool:
+        has_turn = real_take_turn(renewer)
+        asked.add(renewer)
+        return has_turn
+
+    hanging: list[object] = []
+    asked: set[_renewer.Renewer] = set()
+    may_connect, real_dial, real_take_turn = threading.Event(), _http._dial, _renewer.Renewer._take_connecting_turn
+    proxy.headers["Connection"] = "close"
+    handles = hold(proxy.locks, 10)
+    monkeypatch.setattr(_http, "_dial", dial)
+    monkeypatch.setattr(_renewer.Renewer, "_take_connecting_turn", take_turn)
+    with ExitStack() as cleanup:
+        cleanup.callback(may_connect.set)
+        suspend(DUE)
+        eventually(lambda: len(asked) == 10 and len(hanging) >= _renewer.MAX_CONNECTORS)
+        assert len(hanging) == _renewer.MAX_CONNECTORS
+    eventually(lambda: are_renewed(handles))
 
 
 def test_acquires_take_turns_while_renewals_lack_cpu_time(

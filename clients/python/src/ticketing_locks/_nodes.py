@@ -31,7 +31,7 @@ class Reuse(Enum):
 
 
 class Node:
-    """It has no mutex, which a fork could leave locked. Threads share its list only through atomic calls."""
+    """It has no mutex, which a fork could leave locked. Threads share its lists only through atomic calls."""
 
     def __init__(self, url: SplitResult) -> None:
         self.url, self.address = url, url.geturl()
@@ -42,6 +42,7 @@ class Node:
         self._identity: Identity | None = None  # see expect
         self._listed_in = 0  # the process whose Pools have this node
         self._idle: list[tuple[Connection, float, int]] = []  # with time and process ID; the oldest first
+        self._reserved: list[tuple[Connection, float, int]] = []  # the same, but only renewals may take these
 
     def has_idle(self) -> bool:
         return bool(self._idle)
@@ -50,11 +51,12 @@ class Node:
         """Report whether `take_idle` would return a connection that was opened in the background."""
         return any(connection.is_spare for connection, _, _ in self._idle[-1:])
 
-    def take_idle(self, clock: float) -> Connection | None:
+    def take_idle(self, clock: float, is_renewal: bool = False) -> Connection | None:
         """Return the connection that was used last, so that the surplus of a burst expires."""
         while True:
+            idle = self._reserved if is_renewal and self._reserved else self._idle
             try:
-                connection, since, pid = self._idle.pop()
+                connection, since, pid = idle.pop()
             except IndexError:
                 return None
             age = clock - since
@@ -64,15 +66,16 @@ class Node:
                 return connection
             connection.close()
 
-    def keep(self, connection: Connection, since: float) -> None:
-        count, pid = len(self._idle), os.getpid()
+    def keep(self, connection: Connection, since: float, is_reserved: bool = False) -> None:
+        idle = self._reserved if is_reserved else self._idle
+        count, pid = len(idle), os.getpid()
         if count >= MAX_UNATTENDED and count >= self._idle_limit():
             connection.close()
             return
         if self._listed_in != pid:
             pools.get().nodes.add(weakref.ref(self))
             self._listed_in = pid
-        self._idle.append((connection, since, pid))
+        idle.append((connection, since, pid))
 
     def expect(self, identity: Identity) -> None:
         """Close the idle connections if they were kept for another identity, before the client had chosen one."""
@@ -104,9 +107,10 @@ class Node:
 
     def close_idle(self, keep: int, used_before: float) -> None:
         """Close the connections whose last use was before a time, and the oldest beyond a number."""
-        with suppress(IndexError):
-            while len(self._idle) > keep or self._idle[0][1] <= used_before:
-                self._idle.pop(0)[0].close()
+        for idle in (self._idle, self._reserved):
+            with suppress(IndexError):
+                while len(idle) > keep or idle[0][1] <= used_before:
+                    idle.pop(0)[0].close()
 
 
 class Nodes(dict[str, Node]):

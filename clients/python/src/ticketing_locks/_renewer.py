@@ -20,9 +20,12 @@ MAX_INTERVAL = 25  # between two renewals of a key; it keeps the connection in t
 MAX_PAUSE = 0.25  # before a retry
 MIN_LIMIT = 0.1  # for one attempt, however little of the lease is left
 QUIET = 0.01  # if no answer arrives for this long, the server or the network is the bottleneck, and not this process
+LONG_QUIET = 0.05  # replaces it while a renewer can only wait
+OVERTAKEN = 0.25  # an attempt is stuck if one that was sent this much later has its answer
 BEHIND = 0.5  # a renewer that has had a backlog for this long, without a quiet moment, lacks CPU time
 
 MAX_RENEWERS = 16  # of one client
+MAX_CONNECTORS = 4  # of one client; each is a thread that opens a connection for a renewal
 MAX_OPEN = 20  # a renewer starts no further renewal while this many of its attempts are unanswered
 
 
@@ -106,10 +109,13 @@ class Renewer:
         self._process, self._client = process, client
         self._members: set[Renewal] = set()
         self._has_ended = False
+        self._is_connecting = False
         self._order = itertools.count()  # breaks ties in the heaps
         self._scheduled: list[tuple[float, int, Renewal]] = []  # a heap by the time to send; it needs the mutex
         self._due: list[tuple[float, int, Renewal]] = []  # a heap by the end of the lease
         self._under_way: list[Renewal] = []  # the oldest first
+        self._answered_at = -math.inf  # when a renewal last succeeded
+        self._newest_success = -math.inf  # when the newest successful attempt was sent
         self._kept_up_at = now()  # when it last had no backlog, or had to wait for a server
         self._alarm: queue.SimpleQueue[None] = queue.SimpleQueue()
         self._start()
@@ -154,8 +160,8 @@ class Renewer:
         try:
             while thread.is_running() and not self._has_ended:  # under gevent, it survives a fork
                 self._note_due()
-                self._send(is_quiet)
-                is_quiet = self._receive()
+                has_sent = self._send(is_quiet)
+                is_quiet = self._receive(LONG_QUIET if is_quiet and not has_sent else QUIET)
                 if is_quiet or not self._due:
                     self._kept_up_at = now()
                 elif now() - self._kept_up_at >= BEHIND:
@@ -177,8 +183,9 @@ class Renewer:
 
     # Send.
 
-    def _send(self, is_quiet: bool) -> None:
-        """Send the retries, and start one more renewal at a time while the server is the bottleneck."""
+    def _send(self, is_quiet: bool) -> bool:
+        """Send the retries, and one more renewal if the server is the bottleneck. Report whether any has started."""
+        has_sent = False
         for place, renewal in enumerate(self._under_way.copy()):
             if renewal.connector:
                 continue
@@ -186,35 +193,47 @@ class Renewer:
             if renewal.is_over():
                 self._under_way.remove(renewal)
                 request.close()
-            elif not request.posted and now() >= renewal.send_at:
-                may_connect = place == 0 or not request.sockets()  # only the oldest opens a second connection
-                self._attempt(renewal, may_connect, is_quiet)
+            elif self._needs_retry(renewal):
+                may_double = is_quiet and place == 0  # only the oldest opens a second connection
+                has_sent |= self._attempt(renewal, may_connect=may_double or not request.sockets())
 
         needs_another = self._due and (is_quiet or not self._under_way)
         if needs_another and self._count_open() < MAX_OPEN:
-            self._start_next(may_connect=True, is_quiet=is_quiet)
+            has_sent |= self._start_next(may_connect=True)
+        return has_sent
 
-    def _start_next(self, may_connect: bool, is_quiet: bool) -> None:
-        """Start the most urgent renewal, if there is a connection for it."""
+    def _needs_retry(self, renewal: Renewal) -> bool:
+        """In a backlog, an open attempt is repeated only if it's stuck, because the server may just be slow."""
+        request = renewal.request
+        if renewal.connector or request.posted or now() < renewal.send_at:
+            return False
+        if not (self._due and request.sockets()):
+            return True
+        is_overtaken = self._newest_success >= request.began + OVERTAKEN
+        is_oldest_in_silence = renewal is self._under_way[0] and self._answered_at < request.began
+        return is_overtaken or (is_oldest_in_silence and self._count_open() >= MAX_OPEN)
+
+    def _start_next(self, may_connect: bool) -> bool:
+        """Start the most urgent renewal, and report whether there was one, and a connection for it."""
         while self._due and self._due[0][2].is_over():
             heapq.heappop(self._due)[2].request.close()
         if not self._due:
-            return
+            return False
         renewal = self._due[0][2]
-        has_started = self._attempt(renewal, may_connect, is_quiet)
+        has_started = self._attempt(renewal, may_connect)
         if has_started:
             self._under_way.append(renewal)
             heapq.heappop(self._due)
+        return has_started
 
-    def _attempt(self, renewal: Renewal, may_connect: bool, is_quiet: bool) -> bool:
+    def _attempt(self, renewal: Renewal, may_connect: bool) -> bool:
         """Send on an idle connection, or start to open one. Report False if the renewal has to wait."""
+        renewal.request.reserves_connection = self.load() > 1  # a few locks can afford a handshake for each renewal
         _guarded(renewal, renewal.post)
         if renewal.request.posted:
             return True
-        if not may_connect or any(other.connector for other in self._under_way):
-            return False
-        would_help = is_quiet or not any(other.request.sockets() for other in self._under_way)
-        if not would_help:
+        has_turn = self._take_connecting_turn() if may_connect else False
+        if not has_turn:
             return False
 
         renewal.connector = Thread("connector", lambda: self._connect(renewal))
@@ -225,6 +244,14 @@ class Renewer:
             self._connect(renewal)
         return True
 
+    def _take_connecting_turn(self) -> bool:
+        with self._process.mutex:
+            connecting = sum(renewer._is_connecting for renewer in self._process.renewers.get(self._client, []))
+            if self._is_connecting or connecting >= MAX_CONNECTORS:
+                return False
+            self._is_connecting = True
+            return True
+
     def _connect(self, renewal: Renewal) -> None:
         try:
             _guarded(renewal, renewal.connect)
@@ -232,7 +259,7 @@ class Renewer:
             with self._process.mutex:
                 if renewal.breaker.tripped:  # the renewer may be gone
                     renewal.request.close()
-                renewal.connector = None
+                renewal.connector, self._is_connecting = None, False
             self._alarm.put(None)
 
     def _count_open(self) -> int:
@@ -241,16 +268,17 @@ class Renewer:
 
     # Receive.
 
-    def _receive(self) -> bool:
+    def _receive(self, timeout: float) -> bool:
         """Wait for answers, and use them. Report whether there was none."""
         renewals = [renewal for renewal in self._under_way if not renewal.connector]
         sockets = {sock: renewal for renewal in renewals for sock in renewal.request.sockets()}
-        clock = now()  # read before the sockets, so that a pause of this process is not a timeout
+        clock = now()
         ready = {renewal for renewal in renewals if renewal.request.deadline() <= clock}
         if sockets:
-            ready.update(sockets[sock] for sock in wait_ready(list(sockets), 0 if ready else QUIET))
+            time_left = min(renewal.request.deadline() for renewal in renewals) - clock
+            ready.update(sockets[sock] for sock in wait_ready(list(sockets), max(0, min(timeout, time_left))))
         elif not ready:
-            self._sleep()
+            self._sleep(timeout)
         for renewal in renewals:
             if renewal in ready:
                 _guarded(renewal, partial(self._collect, renewal))
@@ -263,20 +291,22 @@ class Renewer:
         renewal.take(answer)
         if answer.code in NODE_FAILURES:
             return
+        if answer.code == "ok":
+            self._answered_at = now()
+            self._newest_success = max(self._newest_success, answer.valid_until - renewal.lease.length)
         self._schedule(renewal)
         self._under_way.remove(renewal)
-        retry_waits = any(not (other.request.posted or other.connector) for other in self._under_way)
+        retry_waits = any(map(self._needs_retry, self._under_way))
         if not retry_waits:  # at once, before an acquire takes the connection
-            self._start_next(may_connect=False, is_quiet=False)
+            self._start_next(may_connect=False)
 
-    def _sleep(self) -> None:
+    def _sleep(self, shortest: float) -> None:
         """Wait until a renewal is due, or a connector has finished."""
-        clock = now()
         times = [renewal.send_at for renewal in self._under_way if not renewal.connector]
         times.append(self._scheduled[0][0] if self._scheduled else math.inf)
-        pause = QUIET if self._due else min(times) - clock
+        pause = 0 if self._due else min(times) - now()
         with suppress(queue.Empty):
-            self._alarm.get(timeout=min(max(pause, QUIET), TICK))
+            self._alarm.get(timeout=min(max(pause, shortest), TICK))
 
 
 def _guarded(renewal: Renewal, step: Callable[[], None]) -> None:

@@ -203,6 +203,7 @@ class Request:
     def __init__(self, transport: Transport, op: str, breaker: Breaker, headers: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
         self.took_back = False  # a cancel of the claim was sent to a server that this client didn't follow
+        self.reserves_connection = False  # after an answer, only renewals may use it
         self.fresh_headers: Callable[[], Headers] | None = None  # called just before each attempt is written
         self._transport, self._config = transport, transport.config
         self._op, self._breaker, self._own_headers = op, breaker, headers
@@ -244,7 +245,7 @@ class Request:
             return
         node = transport.best_node(route.addresses)
         may_need_new = self.failures > 0 and node.outage.is_long()  # only _attempt takes the turn for a new connection
-        connection = None if may_need_new else node.take_idle(clock)
+        connection = None if may_need_new else node.take_idle(clock, self._op == "renew")
         if not connection:
             return
         if self.failures:
@@ -379,7 +380,7 @@ class Request:
         seeks_other_node = reuse is Reuse.NEVER or (reuse is Reuse.USUAL and self.failures > 0)
         needs_new = seeks_other_node and not node.has_spare()
         try:
-            idle = None if needs_new else node.take_idle(now())
+            idle = None if needs_new else node.take_idle(now(), self._op == "renew")
             connection = idle or Connection(node.url, credentials.tls, max(timeout, FIRST_TIMEOUT), node.failures)
         except OSError as error:
             self._timed_out = isinstance(error, TimeoutError)
@@ -472,7 +473,7 @@ class Request:
 
         self._pending.remove(attempt)
         if reusable and not attempt.connection.is_watched:
-            node.keep(attempt.connection, clock)
+            node.keep(attempt.connection, clock, self.reserves_connection)
         else:
             attempt.connection.close()
         if answer.code == "ok" and self._op in ("renew", "release"):
