@@ -38,8 +38,16 @@ final class Transport {
     private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
     private volatile boolean hasWorked;
     private volatile Deadline oldServerUntil = Deadline.now();
+    private volatile Confirmation lastRenewal = new Confirmation("", Deadline.now());
 
     private record Lateness(Duration time, Deadline expiry) {
+    }
+
+    /** Where and when a successful request was sent. */
+    private record Confirmation(String address, Deadline sent) {
+        boolean follows(String earlierAddress, Deadline earlierSent) {
+            return address.equals(earlierAddress) && earlierSent.isBefore(sent);
+        }
     }
 
     /**
@@ -127,6 +135,10 @@ final class Transport {
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;
         }
+        boolean isRenewed = operation.equals("renew") && answer.is(Answer.OK);
+        if (isRenewed && !answer.sent().isBefore(sent)) { // an earlier copy's answer may come from another address
+            lastRenewal = new Confirmation(address, answer.sent());
+        }
         if (answer.flag(TAKEN_BACK)) {
             takeBack(endpoint, body, sent.plus(timeout).left());
         }
@@ -137,7 +149,18 @@ final class Transport {
         if (needsOtherNode && !endpoint.keepsConnections(answer, sent)) {
             endpoint.dropConnections(sent);
         }
-        if (hasFailed || answer.is(Answer.UNREACHABLE)) {
+        // A node that has confirmed a later renewal isn't frozen, and a move would cost a handshake for each thread.
+        boolean wasOvertaken = answer.kind() == Answer.Kind.SILENCE && lastRenewal.follows(address, sent);
+        if (!wasOvertaken) {
+            steer(answer, address, route);
+        }
+        return answer.is(Answer.OK) ? answer : answer.withMessage(endpoint + ": " + answer.message());
+    }
+
+    /** Leaves an address that has failed or that only forwards. */
+    private void steer(Answer answer, String address, Route route) {
+        boolean isLost = answer.is(Answer.UNKNOWN) || answer.is("no_leader") || answer.is(Answer.UNREACHABLE);
+        if (isLost) {
             scout.lose(address);
         }
         boolean anotherMayWork = answer.isTemporary() && !answer.is("superseded") || answer.is("unauthorized");
@@ -147,7 +170,6 @@ final class Transport {
             rotation.leaveFollower(scout.addresses(), address, route);
             scout.refresh();
         }
-        return answer.is(Answer.OK) ? answer : answer.withMessage(endpoint + ": " + answer.message());
     }
 
     /** Returns the server's answer if it counts, and otherwise "other_cluster". */

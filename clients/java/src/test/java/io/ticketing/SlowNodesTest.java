@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -105,6 +106,37 @@ class SlowNodesTest {
     void renewalLeavesAFrozenNodeInTimeAlsoAfterLateAnswers() throws Exception {
         assertThat(firstTimeoutOfARenewal(ZERO, ofSeconds(9))).isLessThanOrEqualTo(ofSeconds(1));
         assertThat(firstTimeoutOfARenewal(ofSeconds(5), ofSeconds(9))).isLessThanOrEqualTo(Duration.ofMillis(3250));
+    }
+
+    @Test
+    void clientStaysWithANodeThatConfirmsALaterRenewal() throws Exception {
+        BlockingQueue<Pending> atFirst = new LinkedBlockingQueue<>();
+        Endpoint first = (operation, json, trace, required) -> {
+            Pending renewal = new Pending();
+            atFirst.add(renewal);
+            return renewal;
+        };
+        Endpoint second = (operation, json, trace, required) -> new Pending();
+        Transport transport = Locks.builder().build(List.of(first, second)).transport;
+
+        Future<Answer> overtaken = Transport.THREADS.submit(() -> renew(transport, Server.TIMEOUT));
+        Pending silent = atFirst.take();
+        Future<Answer> later = Transport.THREADS.submit(() -> renew(transport, Server.TIMEOUT));
+        Pending confirmed = atFirst.take();
+        confirmed.answers.add(Answer.parse("renew", 200, GRANT, Deadline.now()));
+        later.get();
+        silent.answers.add(Answer.failure(Answer.Kind.SILENCE, Answer.UNKNOWN, "no answer", null));
+        overtaken.get();
+
+        assertThat(renew(transport, ZERO).message()).startsWith(first.toString());
+        assertThat(renew(transport, ZERO).message()).startsWith(second.toString());
+    }
+
+    private static Answer renew(Transport transport, Duration timeout) throws InterruptedException {
+        try (Exchanges copies = Exchanges.ofRenewal()) {
+            Route all = Route.to(transport.scout.addresses(), false);
+            return transport.send(copies, all, "renew", new JsonObject(), null, timeout);
+        }
     }
 
     private static Duration firstTimeoutOfARenewal(Duration lateness, Duration leaseLeft) throws InterruptedException {
