@@ -4,10 +4,11 @@ import { randomUUID } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, type Headers, NODE_FAILURES, failure, isTemporary } from './api';
-import type { Client, Place } from './client';
+import type { Client } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
 import { RejectedError, StoppedError, UnavailableError, messageOf } from './errors';
 import type { Lease } from './lease';
+import type { Place } from './line';
 import { Request } from './request';
 import { variable } from './settings';
 import type { Source } from './source';
@@ -40,6 +41,10 @@ const TRY_ADVICE =
 const UNSENT =
   "not sent, because this client's earlier calls are still unanswered: " +
   'check the servers, make fewer calls at once, or use a longer wait';
+
+const RENEWAL_UNSENT =
+  "the renewal had to wait for this client's earlier ones: " +
+  'check the servers and the CPU limit of this process, hold fewer locks, or use a longer lease';
 
 /** The failures of a cluster that is alive, and may soon have a new leader. */
 const FAILOVER = ['no_leader', 'unknown'];
@@ -353,30 +358,22 @@ export class Claim {
     return this.lease.left(this.key) - (this.lease.length * 2) / 3;
   }
 
+  #isHeld(): boolean {
+    return !this.lease.ended.aborted && this.lease.left(this.key) > 0;
+  }
+
   /** Renews until the work ends, also after a stop or the loss of another key. */
   async #renew(): Promise<void> {
     const { lease, key } = this;
-    const { servers, name } = this.call.client;
-    const fields = { key, name, token: this.#token, lease: duration(lease.length) };
-    const isHeld = () => !lease.ended.aborted && lease.left(key) > 0;
-    while (isHeld()) {
+    while (this.#isHeld()) {
       const untilDue = this.#untilRenewal();
       if (untilDue > 0) {
         await sleep(Math.min(untilDue, TICK), lease.ended);
         continue;
       }
 
-      const headers = { ...this.call.trace, ...(await this.call.source.headers()) };
-      const request = new Request(servers, 'renew', lease.ended, headers);
-      const send = () => request.send(fields, 0, Math.max(lease.left(key) / 4, 100)); // leaves time for other nodes
-      let answer = await send();
-      while (isTemporary(answer) && isHeld()) {
-        lease.obstacle = answer.message;
-        await request.pause(RENEW_PAUSE);
-        answer = await send();
-      }
-      request.close();
-
+      const answer = await this.#renewInTurn();
+      if (!answer) return;
       if (answer.code === 'not_current') return lease.lose(key, answer.message);
       if (answer.code === 'ok') {
         this.#count(answer);
@@ -385,6 +382,39 @@ export class Claim {
         await sleep(RENEW_PAUSE, lease.ended);
       }
     }
+  }
+
+  /** Returns nothing if the lock ends before its turn. */
+  async #renewInTurn(): Promise<Answer | undefined> {
+    const place = this.call.client.renewals.join();
+    try {
+      if (place.turn) {
+        this.lease.obstacle = RENEWAL_UNSENT;
+        await within(Infinity, place.turn, this.lease.ended);
+      }
+      return this.#isHeld() ? await this.#sendRenewal() : undefined;
+    } finally {
+      place.leave();
+    }
+  }
+
+  /** Repeats a renewal until a server decides, or the lock ends. */
+  async #sendRenewal(): Promise<Answer> {
+    const { lease, key } = this;
+    const { servers, name, renewals } = this.call.client;
+    const fields = { key, name, token: this.#token, lease: duration(lease.length) };
+    const headers = { ...this.call.trace, ...(await this.call.source.headers()) };
+    const request = new Request(servers, 'renew', lease.ended, headers);
+    const send = () => request.send(fields, 0, Math.max(lease.left(key) / 4, 100)); // leaves time for other nodes
+    let answer = await send();
+    while (isTemporary(answer) && this.#isHeld()) {
+      lease.obstacle = answer.message;
+      await request.pause(RENEW_PAUSE);
+      answer = await send();
+    }
+    request.close();
+    if (answer.code === 'ok') renewals.note(now() - answer.sent, lease.length);
+    return answer;
   }
 
   /** Repeats a release or cancel until a server decides. Its pauses don't keep the process alive. */

@@ -1,5 +1,7 @@
 import type { Headers, Servers } from './api';
 import type { Lease } from './lease';
+import { Line, type Place } from './line';
+import { Renewals } from './renewals';
 
 const MAX_WAITERS = 64; // for one key; each needs a connection, so the others wait in this process
 const MAX_CANCELS = 10_000; // that are not delivered yet
@@ -7,19 +9,12 @@ const CANCELS = 'all cancels'; // the name of their line; no key has a space
 const STARTS = 'all starts';
 const MAX_TRACE_STATE = 512;
 
-/** A place in a line. */
-export interface Place {
-  /** Resolves when its owner may ask the servers. It is missing if the owner may do so at once. */
-  turn?: Promise<void>;
-  isFirst(): boolean;
-  leave(): void;
-}
-
 /** What the calls of one Locks object share. */
 export class Client {
   /** The leases of the calls in progress. */
   readonly leases = new Set<Lease>();
-  readonly #lines = new Map<string, Set<() => void>>();
+  readonly renewals = new Renewals();
+  readonly #lines = new Map<string, Line>();
 
   constructor(
     readonly servers: Servers,
@@ -31,25 +26,10 @@ export class Client {
 
   /** Joins the waiters for a key. */
   join(key: string): Place {
-    const line = this.#lines.get(key) ?? new Set();
+    const forget = () => this.#lines.delete(key);
+    const line = this.#lines.get(key) ?? new Line(() => MAX_WAITERS, forget);
     this.#lines.set(key, line);
-    let admit = () => {};
-    const turn = line.size < MAX_WAITERS ? undefined : new Promise<void>((resolve) => (admit = resolve));
-    line.add(admit);
-
-    const isFirst = () => line.values().next().value === admit;
-    const leave = () => {
-      if (!line.has(admit)) return;
-      line.delete(admit);
-      if (line.size === 0) this.#lines.delete(key);
-      if (line.size < MAX_WAITERS) return; // all have their turn
-      let admitted = 0;
-      for (const next of line) {
-        if (admitted++ === MAX_WAITERS) break;
-        next();
-      }
-    };
-    return { turn, isFirst, leave };
+    return line.join();
   }
 
   /**

@@ -62,16 +62,18 @@ export class Cluster implements Servers {
     const endpoint = this.#best(route.urls);
     if (!endpoint) return { ...failure('unreachable', 'no URL is in use'), ...route.refusal };
 
-    const answered = this.#ask(endpoint, route, attempt);
-    if (!onAnswer) return await answered;
-    const answer = await within(timeout, answered);
+    if (!onAnswer) return await this.#ask(endpoint, route, attempt);
+    let sent = Infinity;
+    const answered = this.#ask(endpoint, route, attempt, () => (sent = now()));
+    let answer = await within(timeout, answered);
+    while (!answer && isOnlyBehind(endpoint, sent, timeout)) answer = await within(slowGap(timeout), answered);
     if (answer) return answer;
     void answered.then(onAnswer);
     const overdue = { ...failure('unknown', `no answer within ${Math.round(timeout)} ms`), isOverdue: true };
     return { ...this.#note(attempt, endpoint, overdue), isPending: true };
   }
 
-  async #ask(endpoint: Endpoint, route: Route, attempt: Attempt): Promise<Answer> {
+  async #ask(endpoint: Endpoint, route: Route, attempt: Attempt, onSent?: () => void): Promise<Answer> {
     const { operation, fields, signal, poll, slowTimeout, freshHeaders } = attempt;
     const headers: Headers = Object.assign({}, attempt.headers, this.urls.length > 1 && CLUSTER_REQUIRED);
     if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
@@ -79,7 +81,7 @@ export class Cluster implements Servers {
     const timeout = attempt.onAnswer ? openFor : attempt.timeout;
     const { token } = this.#roster;
 
-    const exchange = { operation, fields, headers, freshHeaders, signal, poll, timeout, slowTimeout };
+    const exchange = { operation, fields, headers, freshHeaders, signal, poll, timeout, slowTimeout, onSent };
     const received = await endpoint.send(exchange);
     let reply = this.#checkIdentity(attempt, endpoint, route, received);
     if (reply.isTakenBack) await within(Infinity, takeBack(endpoint, fields), signal);
@@ -188,10 +190,11 @@ export class Cluster implements Servers {
 
   /** Notes what a reply says about its node, and names the node in the message. */
   #note({ operation, signal, timeout, poll = 0 }: Attempt, endpoint: Endpoint, reply: Reply): Answer {
-    const recently = Math.min(timeout / 2, MAX_SLOW_GAP);
+    const recently = slowGap(timeout);
     const isOnlySlow = reply.isOverdue && now() - endpoint.succeeded < recently;
     if (!NODE_FAILURES.includes(reply.code)) {
       endpoint.succeeded = now();
+      endpoint.decidedUpTo = Math.max(endpoint.decidedUpTo, Math.min(reply.sent + poll, endpoint.succeeded));
       this.lateness.note(endpoint.succeeded - reply.sent, poll);
       endpoint.failed = -Infinity;
       endpoint.notLeader = reply.isForwarded ? now() : -Infinity;
@@ -208,6 +211,19 @@ export class Cluster implements Servers {
     reply.message = `${operation} at ${endpoint.url}: ${reply.message}`;
     return reply;
   }
+}
+
+function slowGap(timeout: number): number {
+  return Math.min(timeout / 2, MAX_SLOW_GAP);
+}
+
+/**
+ * Reports whether a node is still deciding requests that were sent before an attempt, or at about the same time.
+ * A repeat would then only wait behind that attempt, and cost a connection.
+ */
+function isOnlyBehind({ succeeded, decidedUpTo }: Endpoint, sent: number, timeout: number): boolean {
+  const gap = slowGap(timeout);
+  return now() - succeeded < gap && decidedUpTo < sent + gap;
 }
 
 /** Cancels a claim at a server that the client doesn't follow. If that fails, the lease ends the grant. */

@@ -3,7 +3,7 @@ import { type Answer, type Attempt, type Body, NODE_FAILURES, failure, isExclusi
 import { type Connection, UntrustedError } from './connection';
 import { NONE, type Sighting } from './identity';
 import { KEEP_ALIVE, Outage } from './outage';
-import { Pool, type Taker } from './pool';
+import { Pool, type Priority, type Taker } from './pool';
 import { NotHttpError, type Response } from './response';
 import type { Version } from './settings';
 import { after, endOfTurn, now } from './time';
@@ -21,7 +21,11 @@ const PROOF = {
 /** A running node answers this at once with "100 Continue", however slow its disk is. */
 const EXPECT_CONTINUE = 'Expect: 100-continue\r\n';
 
-type Exchange = Omit<Attempt, 'operation'> & { operation: keyof typeof PROOF };
+interface Exchange extends Omit<Attempt, 'operation'> {
+  operation: keyof typeof PROOF;
+  /** Called when the request is written to a connection. */
+  onSent?: () => void;
+}
 
 export interface Reply extends Answer, Partial<Sighting> {
   isForwarded?: boolean;
@@ -36,6 +40,8 @@ export class Endpoint {
   failed = -Infinity;
   /** When a request last got a decision here. */
   succeeded = -Infinity;
+  /** The latest time at which a request that got a decision here was sent, or its poll ended. */
+  decidedUpTo = -Infinity;
   /** When this node last showed that it is not the leader. */
   notLeader = -Infinity;
   readonly #pool: Pool;
@@ -128,7 +134,7 @@ export class Endpoint {
     };
     let cancelTimer = after(timeout, checkLine);
     const ignoreSignal = onAbort(signal, giveUp);
-    this.#pool.join(taker, operation === 'ready' || !isExclusive(operation));
+    this.#pool.join(taker, priorityOf(operation));
   }
 
   #exchange(connection: Connection, exchange: Exchange, resolve: (reply: Reply) => void): void {
@@ -141,6 +147,7 @@ export class Endpoint {
       else giveUp();
     });
     const ignoreSignal = onAbort(signal, giveUp);
+    exchange.onSent?.();
     connection.send(this.#format(exchange), (result) => {
       cancelTimer();
       ignoreSignal();
@@ -161,6 +168,11 @@ export class Endpoint {
     const body = JSON.stringify(fields);
     return `POST ${head}${this.#postHeaders}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
   }
+}
+
+function priorityOf(operation: Exchange['operation']): Priority {
+  if (operation === 'renew') return 'renewal';
+  return operation !== 'ready' && isExclusive(operation) ? 'usual' : 'urgent';
 }
 
 class SilenceError extends Error {

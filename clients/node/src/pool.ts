@@ -1,12 +1,17 @@
 import type { ConnectionOptions } from 'node:tls';
 import { Connection, type Owner } from './connection';
-import { SECOND, after, now } from './time';
+import { SECOND, after, endOfTurn, now } from './time';
 
 const MAX_IDLE = 256; // connections
 const MAX_IDLE_TIME = 30 * SECOND; // below the timeouts of the server and of common load balancers
 const MAX_HANDSHAKES = 256; // at once
 const MAX_HANDSHAKE_TIME = 10 * SECOND; // including the name lookup
 const MAX_LATE_DIAL_TIME = 2 * SECOND; // for the host to accept a connection that has outlasted its request
+
+// A handshake costs far more CPU time than a request. Beyond the first few, a turn of the event loop starts only one.
+// So a process that is short of CPU time starts them slowly, and keeps serving the connections that it has.
+const PROMPT_HANDSHAKES = 2;
+const RENEWAL_HANDSHAKES = 2; // that renewals may start for themselves, however many others are under way
 
 // Slow handshakes mean that this process or the server is overloaded. More of them would only delay all requests.
 const SLOW_HANDSHAKE = 500;
@@ -15,11 +20,15 @@ const MAX_SLOW_HANDSHAKES = 8; // at once
 interface Handshake {
   connection: Connection;
   began: number;
+  isForRenewal: boolean;
   cancelTimer(): void;
 }
 
 /** A request that needs a connection. It gets one, or the reason why a new one has failed. */
 export type Taker = (result: Connection | Error) => void;
+
+/** The parts of the line for a connection, in the order in which they are served. */
+export type Priority = 'renewal' | 'urgent' | 'usual';
 
 /**
  * The connections to one URL. A request that finds none idle starts a handshake, and takes the first connection that
@@ -29,13 +38,13 @@ export class Pool implements Owner {
   /** When a request in the line last got its connection. */
   lastServed = -Infinity;
   readonly #idle: { connection: Connection; since: number }[] = []; // the oldest first
-  readonly #urgent = new Set<Taker>();
-  readonly #usual = new Set<Taker>();
+  readonly #line: Record<Priority, Set<Taker>> = { renewal: new Set(), urgent: new Set(), usual: new Set() };
   /** The handshakes on which the line relies, the oldest first. */
   readonly #awaited = new Map<Connection, Handshake>();
   /** Those that have outlasted a request. No later one relies on them, because they may lead to a frozen node. */
   readonly #late = new Map<Connection, Handshake>();
   #isSweepDue = false;
+  #hasStartedInTurn = false; // a handshake, in this turn of the event loop
   #rotation = 0; // of the latest handshake
   #nextRotation = 0;
 
@@ -50,17 +59,15 @@ export class Pool implements Owner {
     return this.#idle.pop()?.connection;
   }
 
-  /** Joins the line for a connection. Urgent requests are served first. */
-  join(taker: Taker, isUrgent: boolean): void {
-    const line = isUrgent ? this.#urgent : this.#usual;
-    line.add(taker);
+  /** Joins the line for a connection. */
+  join(taker: Taker, priority: Priority): void {
+    this.#line[priority].add(taker);
     this.#open();
   }
 
   /** Leaves the line without a connection. */
   leave(taker: Taker): void {
-    this.#urgent.delete(taker);
-    this.#usual.delete(taker);
+    for (const part of Object.values(this.#line)) part.delete(taker);
     const [oldest] = this.#awaited.values();
     const isSpare = this.#shortage() < 0;
     if (!oldest || !(isSpare || hasSlow(this.#awaited))) return;
@@ -113,25 +120,42 @@ export class Pool implements Owner {
 
   /** Returns how many requests in the line have no handshake to rely on. */
   #shortage(): number {
-    return this.#urgent.size + this.#usual.size - this.#awaited.size;
+    const { renewal, urgent, usual } = this.#line;
+    return renewal.size + urgent.size + usual.size - this.#awaited.size;
   }
 
   /** Removes the first request from the line, and returns it. */
   #next(): Taker | undefined {
-    const line = this.#urgent.size > 0 ? this.#urgent : this.#usual;
-    const [taker] = line;
-    if (taker) line.delete(taker);
+    const part = Object.values(this.#line).find(({ size }) => size > 0);
+    const [taker] = part ?? [];
+    if (taker) part?.delete(taker);
     return taker;
   }
 
-  /** Starts the handshakes that the line needs. */
+  /** Starts the handshakes that the line needs, as far as the limits allow. */
   #open(): void {
-    while (this.#shortage() > 0) {
-      const isSlow = hasSlow(this.#awaited) || hasSlow(this.#late);
-      const limit = isSlow ? MAX_SLOW_HANDSHAKES : MAX_HANDSHAKES;
-      if (this.#awaited.size >= limit) return;
-      this.#startHandshake();
-    }
+    while (this.#shortage() > 0 && this.#mayStart()) this.#startHandshake();
+  }
+
+  #mayStart(): boolean {
+    if (this.#awaited.size < PROMPT_HANDSHAKES || this.#lacksRenewalHandshake()) return true;
+    if (this.#hasStartedInTurn) return false;
+    const isSlow = hasSlow(this.#awaited) || hasSlow(this.#late);
+    return this.#awaited.size < (isSlow ? MAX_SLOW_HANDSHAKES : MAX_HANDSHAKES);
+  }
+
+  #lacksRenewalHandshake(): boolean {
+    const wanted = Math.min(this.#line.renewal.size, RENEWAL_HANDSHAKES);
+    return wanted > 0 && [...this.#awaited.values()].filter(({ isForRenewal }) => isForRenewal).length < wanted;
+  }
+
+  #openInNextTurn(): void {
+    if (this.#hasStartedInTurn) return;
+    this.#hasStartedInTurn = true;
+    void endOfTurn().then(() => {
+      this.#hasStartedInTurn = false;
+      this.#open();
+    });
   }
 
   /** At the limit, the new handshake replaces the oldest late one. */
@@ -139,10 +163,13 @@ export class Pool implements Owner {
     const [oldestLate] = this.#late.keys();
     if (this.#awaited.size + this.#late.size >= MAX_HANDSHAKES) oldestLate?.close();
     this.#rotation = this.#nextRotation;
+    this.#openInNextTurn();
     try {
       const connection = new Connection(this.url, this.tls, this, this.#rotation);
       const giveUp = () => connection.close(new Error(`no connection within ${MAX_HANDSHAKE_TIME} ms`));
-      this.#awaited.set(connection, { connection, began: now(), cancelTimer: after(MAX_HANDSHAKE_TIME, giveUp) });
+      const cancelTimer = after(MAX_HANDSHAKE_TIME, giveUp);
+      const isForRenewal = this.#line.renewal.size > 0;
+      this.#awaited.set(connection, { connection, began: now(), isForRenewal, cancelTimer });
     } catch (error) {
       this.#next()?.(error as Error);
     }
