@@ -1,0 +1,184 @@
+package corpus
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+var (
+	seeds   = flag.String("seeds", "", "score the whole corpus with these seeds, such as 7 or 101-120")
+	details = flag.Bool("details", false, "print each truth, row and mistake")
+	save    = flag.String("save", "", "write the verdicts to this file")
+	compare = flag.String("compare", "", "compare the verdicts with those that -save has written to this file")
+)
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // the heap is small, so the default would spend much of the time collecting
+	m.Run()
+}
+
+// TestScore prints the score of the workloads that -run selects. Without -seeds, it only checks that a blatant
+// problem gets from the clients through the server and /problems to a verdict.
+func TestScore(t *testing.T) {
+	if *seeds == "" {
+		o := usual(story{"frozen-holder", frozenHolder}).beside().timed(time.Minute, time.Minute, time.Minute).play(t, 1)
+		if v := score(&o); v.Findings[0].Grade != named {
+			writeDetails(t.Output(), &o, &v)
+			t.Error("no row names the frozen holder")
+		}
+		return
+	}
+
+	verdicts := scoreAll(t, seedsOf(t, *seeds))
+	writeReport(os.Stdout, verdicts)
+	if *compare != "" {
+		writeComparison(os.Stdout, readVerdicts(t, *compare), verdicts)
+	}
+	if *save != "" {
+		encoded, _ := json.Marshal(verdicts) // all fields can be encoded
+		if err := os.WriteFile(*save, encoded, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func seedsOf(t *testing.T, text string) (list []uint64) {
+	if !strings.Contains(text, "-") {
+		text += "-" + text
+	}
+	var first, last uint64
+	if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil || last < first {
+		t.Fatal("-seeds must be a number, or a range such as 101-120")
+	}
+	for seed := first; seed <= last; seed++ {
+		list = append(list, seed)
+	}
+	return list
+}
+
+func scoreAll(t *testing.T, seeds []uint64) []verdict {
+	list := workloads()
+	byWorkload := make([][]verdict, len(list))
+	var printing sync.Mutex
+	t.Run("of", func(t *testing.T) { // it returns when its parallel tests have ended
+		for i, w := range list {
+			t.Run(w.name, func(t *testing.T) {
+				t.Parallel()
+				for _, seed := range seeds {
+					o := w.play(t, seed)
+					checkTruth(t, &o, seed)
+					v := score(&o)
+					v.Workload, v.Seed = w.name, seed
+					byWorkload[i] = append(byWorkload[i], v)
+					if *details {
+						printing.Lock()
+						writeDetails(os.Stdout, &o, &v)
+						printing.Unlock()
+					}
+				}
+			})
+		}
+	})
+	return slices.Concat(byWorkload...)
+}
+
+func readVerdicts(t *testing.T, file string) (list []verdict) {
+	encoded, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(encoded, &list); err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+	return list
+}
+
+// chanceHarms is how many timeouts and long waits a healthy story may have.
+const chanceHarms = 5
+
+// checkTruth checks that each story did what it declares, because a score is worthless otherwise.
+func checkTruth(t *testing.T, o *outcome, seed uint64) {
+	t.Helper()
+	for _, found := range o.truths {
+		if objection := found.objection(); objection != "" {
+			t.Errorf("seed %d: %s, but %s", seed, found, objection)
+		}
+	}
+	isServerHealthy := !slices.ContainsFunc(o.truths, func(found *truth) bool { return found.ofServer })
+	for _, l := range o.ledgers {
+		isHealthy := isServerHealthy && !slices.ContainsFunc(o.truths, func(found *truth) bool { return found.ledger == l })
+		counts := map[symptom]int{}
+		for _, h := range l.harms {
+			counts[h.symptom]++
+		}
+		isHarmed := counts[timedOut]+counts[waited] > chanceHarms
+		isUnprotected := counts[lost]+counts[overlap]+counts[missed]+counts[repeated] > 0
+		if isHealthy && (isHarmed || isUnprotected) {
+			t.Errorf("seed %d: a healthy story has %v", seed, counts)
+		}
+	}
+}
+
+// objection says how the measurements contradict what a story declares, or returns "".
+func (t *truth) objection() string {
+	if len(t.harms) == 0 {
+		return "nobody was harmed"
+	}
+	culprits, during := t.cause.culprits(), t.span().widened(time.Minute)
+	var byCulprit, otherwise int
+	for _, h := range t.harms {
+		isCulprit := func(p *pod) bool { return slices.Contains(culprits, p) }
+		byCulprit += oneIf(isCulprit(h.pod) || slices.ContainsFunc(h.by, isCulprit))
+	}
+	for _, h := range t.ledger.harms {
+		otherwise += oneIf(h.symptom == t.symptom && !h.overlaps(during))
+	}
+	switch {
+	case len(culprits) > 0 && 2*byCulprit <= len(t.harms):
+		return fmt.Sprintf("the culprit had a part in only %d of the harms", byCulprit)
+	case !t.ongoing && otherwise >= 2*len(t.harms):
+		return fmt.Sprintf("the symptom also occurred %d times at other times", otherwise)
+	}
+	return ""
+}
+
+// shortened returns the workload without its background and with less time around its fault.
+func (w workload) shortened() workload {
+	length := min(w.length, 16*time.Minute)
+	return w.beside().timed(min(w.lead, time.Minute), length, min(w.tail, 30*time.Second))
+}
+
+func hasRaceDetector() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+}
+
+func TestEachStoryDoesWhatItDeclares(t *testing.T) {
+	for _, w := range workloads() {
+		isTooSlow := len(w.stories) > 1 || hasRaceDetector() && w.name != "outage"
+		if isTooSlow {
+			continue
+		}
+		t.Run(w.name, func(t *testing.T) {
+			o := w.shortened().play(t, 1)
+			checkTruth(t, &o, 1)
+		})
+	}
+}
+
+func TestTheSeedDecidesNamesAndHarms(t *testing.T) {
+	w := usual(story{"batch", blockingBatch}).beside().timed(0, time.Minute, 0)
+	truthOf := func(seed uint64) string { return w.play(t, seed).truths[0].String() }
+	first, again, other := truthOf(1), truthOf(1), truthOf(2)
+	if first != again || first == other {
+		t.Errorf("seed 1 gave %q and %q, and seed 2 gave %q", first, again, other)
+	}
+}

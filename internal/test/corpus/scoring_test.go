@@ -1,0 +1,173 @@
+package corpus
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// example returns an outcome in which a batch causes 4 of 10 requests for order:1 to time out, and 2 of 10 for order:2.
+// The list is read ten minutes later.
+func example(rows ...row) *outcome {
+	l := &ledger{}
+	add := func(word string, hosts ...string) *program {
+		p := &program{word: word}
+		for _, host := range hosts {
+			p.pods = append(p.pods, &pod{program: p, host: host})
+		}
+		l.programs = append(l.programs, p)
+		return p
+	}
+	shop, batch := add("shop", "shop-1", "shop-10"), add("batch", "ip-10-0-0-1")
+	for key, timeouts := range map[string]int{"order:1": 4, "order:2": 2} {
+		for i := range 10 {
+			at := firstDay.Add(time.Duration(5+5*i) * time.Second)
+			request := call{span{at, at.Add(time.Second)}, key, shop.pods[0]}
+			l.requests = append(l.requests, request)
+			if i < timeouts {
+				l.harms = append(l.harms, harm{request, timedOut, batch.pods})
+			}
+		}
+	}
+	found := &truth{symptom: timedOut, story: "example", ledger: l, staged: span{firstDay, firstDay.Add(time.Minute)}}
+	found.cause = cause{mechanisms: []mechanism{longerHolds}, programs: []*program{batch}, ruledOut: []mechanism{rollout}}
+	found.collectHarms()
+
+	rows = slices.Clone(rows)
+	for i := range rows {
+		if rows[i].From == 0 {
+			rows[i].From, rows[i].To = found.staged.from.UnixMilli(), found.staged.to.UnixMilli()
+		}
+	}
+	return &outcome{
+		truths: []*truth{found}, ledgers: []*ledger{l}, rows: rows, readAt: firstDay.Add(11 * time.Minute), readSince: time.Hour,
+	}
+}
+
+func aboutOrders(summary string) row {
+	return row{Title: "Timeouts", Where: "order:*", Summary: summary}
+}
+
+const trueCause = "Longer holds by batch blocked them."
+
+func TestOneRowMustHaveTheWholeCause(t *testing.T) {
+	later := aboutOrders(trueCause)
+	later.From, later.To = firstDay.Add(5*time.Minute).UnixMilli(), firstDay.Add(6*time.Minute).UnixMilli()
+	for name, test := range map[string]struct {
+		rows []row
+		want grade
+	}{
+		"no row":            {nil, unlisted},
+		"other keys":        {[]row{{Where: "cart:*", Keys: []string{"*"}, Summary: "Longer holds."}}, unlisted},
+		"another time":      {[]row{later}, unlisted},
+		"only the symptom":  {[]row{aboutOrders("Requests timed out.")}, listed},
+		"only the program":  {[]row{{Programs: []string{"shop-* shop"}}}, listed},
+		"parts in two rows": {[]row{aboutOrders("Longer holds."), aboutOrders("batch used them.")}, listed},
+		"a longer name":     {[]row{aboutOrders("Longer holds by batches on ip-10-0-0-12.")}, listed},
+		"an invisible name": {[]row{{Summary: "Longer holds.", Programs: []string{"batch"}}}, listed},
+		"the whole cause":   {[]row{aboutOrders(trueCause)}, named},
+		"in the detail":     {[]row{{Where: "order:1", Detail: "Holds on ip-10-0-0-1 took 3.5 s instead of 80 ms."}}, named},
+	} {
+		if got := score(example(test.rows...)).Findings[0]; got.Grade != test.want || got.Harmless {
+			t.Errorf("%s: got %+v, want %s", name, got, test.want)
+		}
+	}
+}
+
+func TestANeutralRowNamesACauseOnlyAsHarmless(t *testing.T) {
+	r := aboutOrders(trueCause)
+	r.Neutral = true
+	if v := score(example(r)); v.Findings[0].Grade != named || !v.Findings[0].Harmless || v.Rows != 1 || v.Neutral != 1 {
+		t.Errorf("got %+v", v)
+	}
+}
+
+func TestBlameIsWrongIfItPointsAwayFromTheCause(t *testing.T) {
+	for summary, isWrong := range map[string]bool{
+		"Requests of shop-1 timed out.":            false,
+		"The holder was shop-10.":                  true,
+		"ip-10-0-0-1 held more than shop-10 did.":  false,
+		"It began after a rollout.":                true,
+		trueCause + " It coincided with a rollout": false,
+	} {
+		if got := score(example(aboutOrders(summary))).WrongBlame; (len(got) > 0) != isWrong {
+			t.Errorf("%q: got %q", summary, got)
+		}
+	}
+}
+
+func TestACountMustFitTheKeysThatItsRowNames(t *testing.T) {
+	for _, test := range []struct {
+		row     row
+		isWrong bool
+	}{
+		{row{Where: "order:*", Count: 6, Unit: "request"}, false},
+		{row{Where: "order:1", Count: 4, Unit: "timeout"}, false},
+		{row{Where: "order:1", Keys: []string{"order:*"}, Count: 6, Unit: "request"}, true},
+		{row{Where: "two keys", Keys: []string{"order:1", "order:2"}, Count: 6, Unit: "request"}, false},
+		{row{Where: "order:*", Count: 5, Unit: "request"}, true},
+		{row{Where: "order:*", Count: 5, Unit: "request", AtLeast: true}, false},
+		{row{Where: "order:*", Count: 7, Unit: "request", AtLeast: true}, true},
+		{row{Where: "order:*", Count: 6, Unit: "lock"}, true},
+		{row{Where: "order:1", Summary: "4 of 10 requests timed out, against 0 of 99 requests before."}, false},
+		{row{Where: "order:1", Summary: "4 of 20 requests timed out."}, true},
+		{row{Where: "order:*", Count: 6, Unit: "request", Summary: "6 of 1,020 requests timed out."}, true},
+	} {
+		v := score(example(test.row))
+		if v.CheckedCounts != 1 || (len(v.WrongCounts) > 0) != test.isWrong {
+			t.Errorf("%+v: got %+v", test.row, v)
+		}
+	}
+	if v := score(example(row{Where: "order:*", Count: 99, Unit: "wait"})); v.UncheckedCounts != 1 || v.WrongCounts != nil {
+		t.Errorf("the server decides which waits are long, but got %+v", v)
+	}
+}
+
+func TestCurrentMeansStillHappening(t *testing.T) {
+	for _, isOngoing := range []bool{false, true} {
+		for _, isCurrent := range []bool{false, true} {
+			o := example(row{Where: "order:*", Current: isCurrent})
+			o.truths[0].ongoing = isOngoing
+			if got := score(o).WrongTense; (len(got) > 0) != (isOngoing != isCurrent) {
+				t.Errorf("ongoing %t, current %t: got %q", isOngoing, isCurrent, got)
+			}
+		}
+	}
+}
+
+func TestAHealthyWorkloadMayListOnlyARealChange(t *testing.T) {
+	for _, test := range []struct {
+		rows               []row
+		hasChange, isClean bool
+	}{
+		{nil, false, true},
+		{[]row{{Neutral: true}}, false, false},
+		{[]row{{Neutral: true}}, true, true},
+		{[]row{{Neutral: true}, {}}, true, false},
+	} {
+		if v := score(&outcome{rows: test.rows, hasChange: test.hasChange}); v.IsClean != test.isClean {
+			t.Errorf("%+v: got %+v", test, v)
+		}
+	}
+}
+
+func TestTheReportLeavesOutProblemsWithoutATraceAndListsLostCauses(t *testing.T) {
+	invisible := example(aboutOrders(trueCause))
+	invisible.truths[0].noTrace = true
+	before := []verdict{score(example(aboutOrders(trueCause), aboutOrders(""))), score(invisible)}
+	after := []verdict{score(example(aboutOrders(""))), score(invisible)}
+	before[1].Seed, after[1].Seed = 1, 1
+
+	var text strings.Builder
+	writeReport(&text, before)
+	writeComparison(&text, before, after)
+	for _, want := range []string{
+		"causes named: 1 of 1 ", "1 more leave no trace", "rows: 3,", "no longer named: example",
+		"1 causes are no longer named, and there are 2 rows instead of 3",
+	} {
+		if !strings.Contains(text.String(), want) {
+			t.Errorf("%q is missing in:\n%s", want, &text)
+		}
+	}
+}
