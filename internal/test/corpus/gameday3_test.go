@@ -125,7 +125,8 @@ func renewalMaximum(s *stage) *truth {
 
 // renamedKey has a version with another key for its election. Its rollout stalls, so there are two leaders.
 func renamedKey(s *stage) *truth {
-	controller, oldKey, newKey := s.programOn(deployment, 2), s.key()+"-leader", s.text(hexDigits, 8)+"."+s.key()+".example"
+	controller := s.programOn(deployment, 2)
+	oldKey, newKey := s.key()+"-leader", s.text(hexDigits, 8)+"."+s.key()+".example"
 	oldLeader, oldStandby := controller.pods[0], controller.pods[1]
 	s.spawn(func() {
 		g := oldLeader.acquire(oldKey, standby)
@@ -235,11 +236,11 @@ func bypassedLock(s *stage) *truth {
 
 // forcedByAdmin has a slow run that an admin releases by force. It carries on beside the next run.
 func forcedByAdmin(s *stage) *truth {
-	hosts, key := s.programOn(machines, 2), s.key()
+	hosts, key := s.programOn(machines, 3), s.key()
 	var runs atomic.Int64
 	s.every(time.Minute, func(tick time.Time) {
 		s.sleep(s.about(300 * ms))
-		g := hosts.pods[runs.Add(1)%2].acquire(key, try)
+		g := hosts.pods[runs.Add(1)%3].acquire(key, try)
 		if g == nil {
 			return
 		}

@@ -66,6 +66,16 @@ func (r *row) namesProgram(p *program) bool {
 
 func (r *row) namesPod(p *pod) bool { return mentions(r.text(), p.host) }
 
+var clauseEnd = regexp.MustCompile(`\n|[.;] |, (against|but|compared|unlike|while) `)
+
+// singlesOut reports whether a clause names a pod without the other pods of its program. A list of all says nothing.
+func (r *row) singlesOut(p *pod) bool {
+	return slices.ContainsFunc(clauseEnd.Split(r.text(), -1), func(clause string) bool {
+		isOtherPod := func(other *pod) bool { return other != p && mentions(clause, other.host) }
+		return mentions(clause, p.host) && !slices.ContainsFunc(p.program.pods, isOtherPod)
+	})
+}
+
 func (r *row) namesKey(key string) bool { return mentions(r.text(), key) }
 
 func (r *row) states(m mechanism) bool { return m.words.MatchString(r.text()) }
@@ -99,7 +109,7 @@ func (r *row) isAbout(t *truth, now time.Time) bool {
 
 // explains reports whether a row has every part of a cause.
 func (r *row) explains(c *cause) bool {
-	hasNames := all(c.programs, r.namesProgram) && all(c.pods, r.namesPod) && all(c.keys, r.namesKey)
+	hasNames := all(c.programs, r.namesProgram) && all(c.pods, r.singlesOut) && all(c.keys, r.namesKey)
 	return hasNames && all(c.mechanisms, r.states)
 }
 

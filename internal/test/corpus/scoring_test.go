@@ -75,6 +75,20 @@ func TestOneRowMustHaveTheWholeCause(t *testing.T) {
 	}
 }
 
+func TestAPodMustBeSingledOut(t *testing.T) {
+	for summary, want := range map[string]grade{
+		"They were acquired by shop-1 and shop-10.":     listed,
+		"Only shop-10 failed.":                          listed,
+		"shop-1 failed 5 times, against 0 for shop-10.": named,
+	} {
+		o := example(aboutOrders(summary))
+		o.truths[0].cause = cause{pods: o.ledgers[0].programs[0].pods[:1]}
+		if got := score(o).Findings[0].Grade; got != want {
+			t.Errorf("%q: got %s", summary, got)
+		}
+	}
+}
+
 func TestANeutralRowNamesACauseOnlyAsHarmless(t *testing.T) {
 	r := aboutOrders(trueCause)
 	r.Neutral = true
