@@ -174,7 +174,8 @@ func (c *process) acquire(key string, t terms) *grant {
 		if t.wait == forever {
 			wait = forever
 		}
-		c.stage.server.locks.Acquire(session, service.Acquire{Key: key, Owner: id, Wait: wait, Lease: t.lease, Ext: new(x)})
+		request := service.Acquire{Key: key, Owner: id, Wait: wait, Lease: t.lease, Ext: new(x)}
+		c.stage.server.locks.Acquire(session, request)
 	})
 	c.recordRequest(call{span{asked, time.Now()}, key, c.pod}, t, a.Outcome)
 	if a.Outcome != service.Granted {

@@ -29,7 +29,8 @@ func TestMain(m *testing.M) {
 // problem gets from the clients through the server and /problems to a verdict.
 func TestScore(t *testing.T) {
 	if *seeds == "" {
-		o := usual(story{"frozen-holder", frozenHolder}).beside().timed(time.Minute, time.Minute, time.Minute).play(t, 1)
+		w := usual(story{"frozen-holder", frozenHolder}).beside().timed(time.Minute, time.Minute, time.Minute)
+		o := w.play(t, 1)
 		if v := score(&o); v.Findings[0].Grade != named {
 			writeDetails(t.Output(), &o, &v)
 			t.Error("no row names the frozen holder")
@@ -114,7 +115,8 @@ func checkTruth(t *testing.T, o *outcome, seed uint64) {
 	}
 	isServerHealthy := !slices.ContainsFunc(o.truths, func(found *truth) bool { return found.ofServer })
 	for _, l := range o.ledgers {
-		isHealthy := isServerHealthy && !slices.ContainsFunc(o.truths, func(found *truth) bool { return found.ledger == l })
+		hasFault := slices.ContainsFunc(o.truths, func(found *truth) bool { return found.ledger == l })
+		isHealthy := isServerHealthy && !hasFault
 		counts := map[symptom]int{}
 		for _, h := range l.harms {
 			counts[h.symptom]++

@@ -91,7 +91,9 @@ func longReader(s *stage) *truth {
 	s.arrivals(1, func() { readers.pick().hold(key, within(3*time.Second).shared(), s.typically(40*ms)) })
 	writer.cron(40*time.Second, func(p *pod, _ time.Time) { p.hold(key, within(25*time.Second), s.about(200*ms)) })
 	s.at(s.begin, func() { reporter.pick().hold(key, within(time.Minute).shared(), time.Until(s.finish)) })
-	return &truth{symptom: timedOut, cause: cause{mechanisms: []mechanism{writerQueued}, programs: []*program{reporter}}}
+	return &truth{symptom: timedOut, cause: cause{
+		mechanisms: []mechanism{writerQueued}, programs: []*program{reporter},
+	}}
 }
 
 // wrongUnit has a version that waits 5 milliseconds instead of 5 seconds.
@@ -162,7 +164,9 @@ func callback(s *stage) *truth {
 		}
 		g.release()
 	})
-	return &truth{symptom: timedOut, cause: cause{mechanisms: []mechanism{endedWithWait}, programs: []*program{billing}}}
+	return &truth{symptom: timedOut, cause: cause{
+		mechanisms: []mechanism{endedWithWait}, programs: []*program{billing},
+	}}
 }
 
 // standby has the terms of a candidate in an election.

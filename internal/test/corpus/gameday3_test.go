@@ -248,7 +248,8 @@ func forcedByAdmin(s *stage) *truth {
 		if s.isFaultyAt(tick) && tick.Sub(s.begin) < time.Minute {
 			work = 150 * time.Second
 			s.at(tick.Add(s.about(80*time.Second)), func() {
-				s.act("oncall", "force-release", map[string]any{"key": key, "token": fmt.Sprint(g.token), "reason": "looks stuck"})
+				body := map[string]any{"key": key, "token": fmt.Sprint(g.token), "reason": "looks stuck"}
+				s.act("oncall", "force-release", body)
 			})
 		}
 		g.work(work)

@@ -7,7 +7,8 @@ import (
 
 // messyButHealthy has situations that look unusual, but in which nobody needs to act.
 var messyButHealthy = []story{
-	{"steady", steady}, {"rolling-deploy", rollingDeploy}, {"faster-version", fasterVersion}, {"autoscaling", autoscaling},
+	{"steady", steady}, {"rolling-deploy", rollingDeploy}, {"faster-version", fasterVersion},
+	{"autoscaling", autoscaling},
 	{"traffic-peak", trafficPeak}, {"lull", lull}, {"new-service", newService}, {"retired-service", retiredService},
 	{"regular-batch", regularBatch}, {"one-off-batch", oneOffBatch}, {"standbys", standbys}, {"duplicates", duplicates},
 	{"cron-on-two-hosts", cronOnTwoHosts}, {"shard-polling", shardPolling}, {"heavy-tails", heavyTails},

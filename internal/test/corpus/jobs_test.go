@@ -6,7 +6,8 @@ import "time"
 var jobTrials = []story{
 	{"failing-job", failingJob}, {"failing-host", failingHost}, {"killed-job", killedJob}, {"hung-job", hungJob},
 	{"blocked-job", blockedJob}, {"silent-host", silentHost}, {"forgotten-pause", forgottenPause},
-	{"wrong-schedule", mismatchedSchedule}, {"unlocked-overlap", unlockedOverlap}, {"job-with-two-keys", jobWithTwoKeys},
+	{"wrong-schedule", mismatchedSchedule}, {"unlocked-overlap", unlockedOverlap},
+	{"job-with-two-keys", jobWithTwoKeys},
 }
 
 // jobPeriod is the time between two runs of these jobs.
@@ -84,7 +85,9 @@ func hungJob(s *stage) *truth {
 // blockedJob misses its runs, because somebody holds its key from a shell.
 func blockedJob(s *stage) *truth {
 	hosts, shell, key := s.programOn(machines, 1), s.programOn(machines, 1), s.key()
-	hosts.cron(jobPeriod, func(host *pod, tick time.Time) { host.runOrMiss(key, tick, s.about(20*time.Second), shell.pods[0]) })
+	hosts.cron(jobPeriod, func(host *pod, tick time.Time) {
+		host.runOrMiss(key, tick, s.about(20*time.Second), shell.pods[0])
+	})
 	s.at(s.begin, func() { shell.pick().hold(key, within(time.Minute), time.Until(s.finish)) })
 	return &truth{symptom: missed, cause: cause{
 		programs: []*program{shell}, keys: []string{key}, ruledOut: []mechanism{notStarted},

@@ -20,7 +20,8 @@ func statedAs(name, words string) mechanism {
 
 // What holders and waiters did.
 var (
-	longerHolds = statedAs("longer holds", `longer (holds?|runs?)|(holds?|runs?)( time)? (rose|grew|took longer|got slower)|`+
+	longerHolds = statedAs("longer holds", `longer (holds?|runs?)|`+
+		`(holds?|runs?)( time)? (rose|grew|took longer|got slower)|`+
 		`held ~longer|(holds?|runs?) ~(instead of|up from|usually)|usually takes|job slow|slow run`)
 	oneLongHold  = statedAs("one long hold", `\bheld\b|\bholder\b|\bholding\b|one hold`)
 	shorterHolds = statedAs("shorter holds", `shorter holds|released at once|holds?( time)? (fell|dropped|shrank)`)
@@ -41,10 +42,13 @@ var (
 var (
 	expiry        = statedAs("an expiry", `expir|no release|without releasing|never released`)
 	overlapping   = statedAs("an overlap", `overlap|at the same time|at once`)
-	renewalsEnded = statedAs("the end of renewals", `maximum|stopped renewing|no longer renewed|renewals (stopped|ended)`)
+	renewalsEnded = statedAs("the end of renewals", `maximum|stopped renewing|no longer renewed|`+
+		`renewals (stopped|ended)`)
 	forcedRelease = statedAs("a forced release", `by force|forced`)
-	leaseLength   = statedAs("the lease's length", `\d+ (s|min|seconds?|minutes?) lease|lease (of|was|changed|fell)|(long|short)\w* lease`)
-	lockNotUsed   = statedAs("a lock that is no longer used", `never (acquired|requested|asked)|not used|no longer (acquire|request|use|ask)|`+
+	leaseLength   = statedAs("the lease's length", `\d+ (s|min|seconds?|minutes?) lease|`+
+		`lease (of|was|changed|fell)|(long|short)\w* lease`)
+	lockNotUsed = statedAs("a lock that is no longer used", `never (acquired|requested|asked)|not used|`+
+		`no longer (acquire|request|use|ask)|`+
 		`stopped (acquiring|requesting|using|asking)|without (a|the|its) lock`)
 	ranTwice = statedAs("a second run", `twice|extra run|ran again|second run|duplicate`)
 )
@@ -57,12 +61,14 @@ var (
 	becameSingle  = statedAs("an exclusive lock", `exclusive`)
 	quota         = statedAs("a quota", `quota`)
 	pause         = statedAs("a pause", `pause`)
-	wrongSchedule = statedAs("a wrong schedule", `match its --schedule|more often than|wrong schedule|declared schedule|skipped as already done`)
+	wrongSchedule = statedAs("a wrong schedule", `match its --schedule|more often than|`+
+		`wrong schedule|declared schedule|skipped as already done`)
 )
 
 // What didn't happen, and the server's own faults.
 var (
-	notStarted = statedAs("a job that wasn't started", `job late|no start|(not|n't|never) (been )?started|no host started|nobody (started|asked)`)
-	slowDisk   = statedAs("a slow disk", `slow(er)? (disk|commits)|(disk|commits|ticketing itself) (was|were) slow`)
-	outage     = statedAs("an outage", `outage|no locks (were )?granted|no leader|failover`)
+	notStarted = statedAs("a job that wasn't started", `job late|no start|`+
+		`(not|n't|never) (been )?started|no host started|nobody (started|asked)`)
+	slowDisk = statedAs("a slow disk", `slow(er)? (disk|commits)|(disk|commits|ticketing itself) (was|were) slow`)
+	outage   = statedAs("an outage", `outage|no locks (were )?granted|no leader|failover`)
 )

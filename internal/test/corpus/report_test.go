@@ -87,11 +87,13 @@ func writeReport(w io.Writer, verdicts []verdict) {
 			causes = "no trace"
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%d\n", name, causes, fraction(t.listed, t.problems),
-			fraction(t.clean, t.healthy), t.rows, t.neutral, t.wrongBlame, fraction(t.wrongCounts, t.checked), t.wrongTense)
+			fraction(t.clean, t.healthy), t.rows, t.neutral,
+			t.wrongBlame, fraction(t.wrongCounts, t.checked), t.wrongTense)
 	}
 	table.Flush()
 
-	fmt.Fprintf(w, "\ncauses named: %s, %d of them only in a neutral row\n", percent(sum.named, sum.problems), sum.harmless)
+	fmt.Fprintf(w, "\ncauses named: %s, %d of them only in a neutral row\n",
+		percent(sum.named, sum.problems), sum.harmless)
 	fmt.Fprintf(w, "problems listed: %s; %d more leave no trace\n", percent(sum.listed, sum.problems), sum.noTrace)
 	fmt.Fprintf(w, "rows: %d, of which %d are neutral\n", sum.rows, sum.neutral)
 	fmt.Fprintf(w, "healthy workloads that are clean: %s; with at most neutral rows: %s\n",
@@ -102,7 +104,7 @@ func writeReport(w io.Writer, verdicts []verdict) {
 	fmt.Fprintf(w, "wrong tense: %d\n", sum.wrongTense)
 }
 
-// writeComparison lists the causes that only an earlier run has named. It compares the workloads and seeds that both have.
+// writeComparison lists the causes that only an earlier run has named, for the workloads and seeds that both have.
 func writeComparison(w io.Writer, earlier, verdicts []verdict) {
 	var compared, earlierRows, rows, losses int
 	for _, v := range verdicts {

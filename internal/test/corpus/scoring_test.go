@@ -31,7 +31,9 @@ func example(rows ...row) *outcome {
 		}
 	}
 	found := &truth{symptom: timedOut, story: "example", ledger: l, staged: span{firstDay, firstDay.Add(time.Minute)}}
-	found.cause = cause{mechanisms: []mechanism{longerHolds}, programs: []*program{batch}, ruledOut: []mechanism{rollout}}
+	found.cause = cause{
+		mechanisms: []mechanism{longerHolds}, programs: []*program{batch}, ruledOut: []mechanism{rollout},
+	}
 	found.collectHarms()
 
 	rows = slices.Clone(rows)
@@ -41,7 +43,8 @@ func example(rows ...row) *outcome {
 		}
 	}
 	return &outcome{
-		truths: []*truth{found}, ledgers: []*ledger{l}, rows: rows, readAt: firstDay.Add(11 * time.Minute), readSince: time.Hour,
+		truths: []*truth{found}, ledgers: []*ledger{l}, rows: rows,
+		readAt: firstDay.Add(11 * time.Minute), readSince: time.Hour,
 	}
 }
 
@@ -67,7 +70,7 @@ func TestOneRowMustHaveTheWholeCause(t *testing.T) {
 		"a longer name":     {[]row{aboutOrders("Longer holds by batches on ip-10-0-0-12.")}, listed},
 		"an invisible name": {[]row{{Summary: "Longer holds.", Programs: []string{"batch"}}}, listed},
 		"the whole cause":   {[]row{aboutOrders(trueCause)}, named},
-		"in the detail":     {[]row{{Where: "order:1", Detail: "Holds on ip-10-0-0-1 took 3.5 s instead of 80 ms."}}, named},
+		"in the detail":     {[]row{{Where: "order:1", Detail: "Holds of batch took 3.5 s instead of 1 s."}}, named},
 	} {
 		if got := score(example(test.rows...)).Findings[0]; got.Grade != test.want || got.Harmless {
 			t.Errorf("%s: got %+v, want %s", name, got, test.want)
@@ -92,7 +95,8 @@ func TestAPodMustBeSingledOut(t *testing.T) {
 func TestANeutralRowNamesACauseOnlyAsHarmless(t *testing.T) {
 	r := aboutOrders(trueCause)
 	r.Neutral = true
-	if v := score(example(r)); v.Findings[0].Grade != named || !v.Findings[0].Harmless || v.Rows != 1 || v.Neutral != 1 {
+	v := score(example(r))
+	if v.Findings[0].Grade != named || !v.Findings[0].Harmless || v.Rows != 1 || v.Neutral != 1 {
 		t.Errorf("got %+v", v)
 	}
 }
@@ -133,7 +137,8 @@ func TestACountMustFitTheKeysThatItsRowNames(t *testing.T) {
 			t.Errorf("%+v: got %+v", test.row, v)
 		}
 	}
-	if v := score(example(row{Where: "order:*", Count: 99, Unit: "wait"})); v.UncheckedCounts != 1 || v.WrongCounts != nil {
+	v := score(example(row{Where: "order:*", Count: 99, Unit: "wait"}))
+	if v.UncheckedCounts != 1 || v.WrongCounts != nil {
 		t.Errorf("the server decides which waits are long, but got %+v", v)
 	}
 }

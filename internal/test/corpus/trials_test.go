@@ -80,7 +80,9 @@ func innocentRollout(s *stage) *truth {
 			batch.pick().hold(keys.pick(), within(time.Minute), s.about(12*time.Second))
 		}
 	})
-	return &truth{symptom: timedOut, cause: cause{programs: []*program{batch}, ruledOut: []mechanism{rollout, waitLimit}}}
+	return &truth{symptom: timedOut, cause: cause{
+		programs: []*program{batch}, ruledOut: []mechanism{rollout, waitLimit},
+	}}
 }
 
 // leakedLock is never released, although its process goes on working. It is still held when the list is read.

@@ -60,7 +60,8 @@ func workloads() (list []workload) {
 		usual(story{"chronic-fault", chronicFault}).timed(0, 30*minute, 0),
 		usual(story{"recurring-fault", recurringFault}).timed(15*minute, 21*minute, 4*minute),
 		usual(story{"quiet-key", quietKey}).timed(30*minute, 13*minute, 6*minute),
-		usual(story{"buried-errors", lostMount}).beside(story{"busy", busyService}).timed(15*minute, 4*minute, 10*minute),
+		usual(story{"buried-errors", lostMount}).beside(story{"busy", busyService}).
+			timed(15*minute, 4*minute, 10*minute),
 		usual(story{"hours-ago", blockingBatch}).beside().timed(15*minute, 5*minute, 4*time.Hour),
 	)
 
