@@ -115,7 +115,8 @@ func forgottenPause(s *stage) *truth {
 	hosts, key := s.programOn(machines, 1), s.key()
 	hosts.cron(jobPeriod, func(host *pod, tick time.Time) { host.runOrMiss(key, tick, s.about(20*time.Second)) })
 	s.at(s.begin, func() {
-		length := s.finish.Sub(s.begin).Milliseconds()
+		s.sleepUntil(s.start.Add(jobPeriod + time.Minute)) // a job can be paused only after its first run
+		length := time.Until(s.finish).Milliseconds()
 		s.act("oncall", "pause-job", map[string]any{"key": key, "for_ms": length, "reason": "maintenance"})
 	})
 	return &truth{symptom: missed, cause: cause{
