@@ -67,7 +67,7 @@ type result struct {
 	grantsAgain bool
 	handedOver  bool // the leader has transferred the leadership because of its disk
 	lost        int  // locks
-	exits       int // of nodes that should have kept running
+	exits       int  // of nodes that should have kept running
 }
 
 func (r result) String() string {
