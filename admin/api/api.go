@@ -258,7 +258,7 @@ func (a *API) routes() []route {
 		only(access.Admin, get("/notified", a.notified, "receiver", "after")).with(needsNothing).unlimited(),
 		get("/connections", a.connections, "all_nodes", "client", "counts_only").with(needsNothing),
 		get("/clients", a.clients).with(needsNothing),
-		get("/admission", a.admission),
+		get("/admission", a.admission).unlimited(),
 		get("/namespaces", a.namespaces),
 		get("/usage", a.usage),
 		get("/contention", a.contention, "since", "from", "to", "mine", "trim", "pattern").with(needsHistory),

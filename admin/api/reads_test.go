@@ -21,7 +21,7 @@ import (
 // neverWait has the reading routes that answer however busy the server is. Before you add one, run
 // BenchmarkViewers in cmd/ticketing/internal/servecmd.
 var neverWait = []string{
-	"/node", "/overview", "/cluster", "/nodes", "/appliances", // health
+	"/node", "/overview", "/cluster", "/nodes", "/appliances", "/admission", // health
 	"/memory", "/notified", // copying between nodes
 	"/audit", "/config", "/settings", "/settings/changes", "/bundle", "/backups", // for admins' actions
 	"/events", "/feed", "/openapi.yaml",
