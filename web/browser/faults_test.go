@@ -79,6 +79,26 @@ func TestUnreachableFollowerIsShown(t *testing.T) {
 	w.await(`document.querySelector('.strip .badge.ok')`)
 }
 
+// A busy server's refusal doesn't look like an empty list, even where a page only leaves out a detail.
+func TestBusyServerIsShown(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.do(evaluate(`{
+		const send = window.fetch;
+		const error = {code: 'too_many', message: 'the server is busy with other queries', hint: 'Try again.'};
+		window.isBusy = true;
+		window.fetch = async (url, init) =>
+			window.isBusy && url.includes('/activity') ? Response.json({error}, {status: 429}) : send(url, init);
+	}`))
+	w.to("/history")
+	w.awaitText("parts of this page are missing")
+	w.awaitText("busy with other queries")
+	w.do(evaluate("window.isBusy = false"))
+	w.await("!document.body.innerText.includes('is busy')")
+}
+
 // If the server hangs, the page keeps its data and marks it as stale.
 func TestStaleDataIsMarked(t *testing.T) {
 	s, tokens := startSingle(t)

@@ -9,6 +9,7 @@ export class Problem extends Error {
   constructor(status, error) {
     super(error.message);
     this.status = status;
+    this.isBusy = status === 429;
     this.code = error.code;
     this.hint = error.hint;
     this.leader = error.leader;

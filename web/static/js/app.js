@@ -5,7 +5,7 @@ import '../vendor/signals.mjs';
 import { html, Loading, Title, Toasts } from './ui.js';
 import { Dialog } from './dialog.js';
 import { Announcer, NodeFacts, Strip } from './header.js';
-import { Notices, Outage } from './health.js';
+import { BusyNotice, Notices, Outage } from './health.js';
 import { session, feedState, outage, stale, currentPage, loadSession, forgetSession } from './state.js';
 import { signOut } from './api.js';
 import { onHelp } from './keyboard.js';
@@ -106,6 +106,7 @@ function App() {
     <${Rail}><${NodeFacts}/><${Account}/></${Rail}><${Strip}/>
     <main id="main" tabindex="-1">
       <${Notices}/>
+      <${BusyNotice}/>
       <${Page}/></main>
     <${Announcer}/>
     <${Toasts} />

@@ -38,7 +38,7 @@ export function GoneTrace({ problem }) {
     };
     findSubstitute(Object.fromEntries(currentPage().query)).then(follow, (err) => {
       if (!(err instanceof Problem)) throw err;
-      fail(problem);
+      fail(err.isBusy ? err : problem);
     });
   }, []);
   return failure ? html`<${Trouble} of=${failure} />` : html`<${Loading} />`;

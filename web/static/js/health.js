@@ -4,7 +4,18 @@ import { html, Empty, Trouble } from './ui.js';
 import { Concerns } from './attention.js';
 import { Explain } from './explain.js';
 import { clock, keyText } from './format.js';
-import { lastUpdate, thisNode, overview, outage, currentPage, route, stale, serverProblem, href } from './state.js';
+import {
+  lastUpdate,
+  thisNode,
+  overview,
+  outage,
+  currentPage,
+  route,
+  stale,
+  serverProblem,
+  refusedRequests,
+  href,
+} from './state.js';
 import { otherConsoles, groupByHint } from './members.js';
 import { consoleLink } from './signin/provider.js';
 
@@ -15,6 +26,14 @@ const shownProblems = 3;
 const limitKinds = ['limit_reached', 'refused_work'];
 
 const phone = matchMedia('(max-width: 760px)');
+
+export function BusyNotice() {
+  if (refusedRequests.value === 0) return null;
+  return html`<div class="banner bad" role="alert">
+    <span class="says">The server is busy, so parts of this page are missing or out of date.</span>${' '}
+    <small>Retrying automatically.</small>
+  </div>`;
+}
 
 export function Notices() {
   const health = overview.value?.data.health;

@@ -26,6 +26,8 @@ export const route = signal(addressedRoute());
 export const notice = signal(/** @type {{text: string, bad: boolean} | null} */ (null));
 /** Why the server can't provide data. */
 export const serverProblem = signal(/** @type {Problem | null} */ (null));
+/** How many of the page's requests a busy server has refused at their last attempt. */
+export const refusedRequests = signal(0);
 
 /** @type {Set<(event: Api.Event) => void>} */
 export const eventListeners = new Set();

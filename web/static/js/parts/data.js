@@ -1,7 +1,7 @@
 // Requests to the API, with the types of admin/api/openapi.yaml.
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { get, pathOf, Problem } from '../api.js';
-import { feed, serverProblem, stale } from '../state.js';
+import { feed, refusedRequests, serverProblem, stale } from '../state.js';
 import { html, Loading, Trouble } from '../ui.js';
 
 /** @typedef {import('../api.js').Query} Query */
@@ -92,6 +92,15 @@ export function useApi(route, query, every, again) {
     if (again !== undefined) run.current();
   }, [again]);
   const current = state.path === path ? state : { data: null, at: 0, problem: null };
+  // Many parts of a page are simply left out without their data, so a banner says that something is missing.
+  const isRefused = Boolean(current.problem?.isBusy);
+  useEffect(() => {
+    if (!isRefused) return;
+    refusedRequests.value++;
+    return () => {
+      refusedRequests.value--;
+    };
+  }, [isRefused]);
   return { data: current.data, at: current.at, problem: current.problem, reload: () => run.current() };
 }
 
