@@ -18,9 +18,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
-// fillJobs brings the server close to its limits of locked and watched jobs, and gives each job all the runs that a
-// record keeps. No two jobs belong to the same crontab entry, so each has its own row in the list.
-func (s *sizedServer) fillJobs() {
+// fillJobs brings the server close to its limits of locked and watched jobs, and gives each job a number of runs.
+// No two jobs belong to the same crontab entry, so each has its own row in the list.
+func (s *sizedServer) fillJobs(runs int) {
 	const locked, watched, workers = 9_900, 19_900, 500
 	broker, err := client.New(client.Config{Addrs: []string{s.Addr}, Name: "web-0001.example.com script.sh[4121]"})
 	if err != nil {
@@ -47,7 +47,7 @@ func (s *sizedServer) fillJobs() {
 	for worker := range workers {
 		all.Go(func() {
 			for job := worker; job < locked+watched; job += workers {
-				for number := range lock.MaxRuns {
+				for number := range runs {
 					if err := run(job, number); err != nil {
 						s.b.Error(err)
 						return
@@ -85,7 +85,7 @@ func (s *sizedServer) measure(args ...string) (memory, output float64) {
 func BenchmarkListOfAllJobs(b *testing.B) {
 	s := &sizedServer{clitest.NewServer(b, "--data-dir", b.TempDir()), b}
 	s.timedStart()
-	s.fillJobs()
+	s.fillJobs(lock.MaxRuns)
 	for name, args := range map[string][]string{"text": {"jobs"}, "json": {"jobs", "--json"}} {
 		memory, output := s.measure(args...)
 		b.ReportMetric(memory, "MiB-for-"+name)

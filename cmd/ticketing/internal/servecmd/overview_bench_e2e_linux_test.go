@@ -36,16 +36,17 @@ func overviewPolls(since string) map[string]time.Duration {
 	}
 }
 
-// viewedServer has a full history. Its consoles send a browser's requests, because ten browsers would use up the machine.
+// viewedServer is a server with consoles. They send a browser's requests, because ten browsers would use up the machine.
 type viewedServer struct {
 	sizedServer
 	header http.Header
 	locks  atomic.Int64
 }
 
-func startViewedServer(b *testing.B) *viewedServer {
+// newViewedServer returns an empty server that is not started, and whose consoles have a role.
+func newViewedServer(b *testing.B, role string) *viewedServer {
 	dir, credentials := b.TempDir(), filepath.Join(b.TempDir(), "credentials")
-	token, err := clitest.Command(nil, "admin", "credential", "add", "viewer", "--role", "viewer", "--file", credentials).Output()
+	token, err := clitest.Command(nil, "admin", "credential", "add", "viewer", "--role", role, "--file", credentials).Output()
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -54,9 +55,6 @@ func startViewedServer(b *testing.B) *viewedServer {
 		header:      http.Header{"Authorization": {"Bearer " + strings.TrimSpace(string(token))}},
 	}
 	s.DataDir = dir
-	s.fillHistory()
-	s.fillRequests()
-	s.startAndLoad()
 	return s
 }
 
@@ -158,7 +156,10 @@ func (s *viewedServer) lockRate(consoles int) float64 {
 // open consoles slow locking. Run it with -benchtime 1x.
 func BenchmarkOverview(b *testing.B) {
 	const consoles, comparisons = 10, 5
-	s := startViewedServer(b)
+	s := newViewedServer(b, "viewer")
+	s.fillHistory()
+	s.fillRequests()
+	s.startAndLoad()
 	b.ReportMetric(s.timeToOpen("24h").Seconds(), "s-to-open-24h")
 
 	s.startLocking()

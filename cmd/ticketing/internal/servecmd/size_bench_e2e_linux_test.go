@@ -17,6 +17,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
@@ -68,9 +69,9 @@ func (s *sizedServer) disk() (mib float64) {
 	return mib
 }
 
-// fill brings the server close to its limits of keys, job records and waiters, with the longest keys, names and notes.
-func (s *sizedServer) fill() {
-	const keys, jobs, waiters = 55_000, 10_000, 11_000
+// fill brings the server close to its limits of keys and waiters, with the longest keys, names and notes. The first keys are jobs.
+func (s *sizedServer) fill(jobs int) {
+	const keys, waiters = 55_000, 11_000
 	key := func(i int) string { return fmt.Sprintf("%0128d", i) }
 	broker, err := client.New(client.Config{Addrs: []string{s.Addr}, Name: strings.Repeat("n", 128), MaxPending: 16_384})
 	if err != nil {
@@ -113,7 +114,7 @@ func BenchmarkSizeOfANode(b *testing.B) {
 			s.startAndLoad()
 			connections := "8"
 			if table == "full" {
-				s.fill()
+				s.fill(lock.MaxJobs)
 				connections = "1000"
 			}
 			load := testcluster.Run(b, clitest.Command(nil, "bench", "--addr", s.Addr, "--workers", "3000", "--connections", connections,

@@ -18,24 +18,33 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/packed"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
+	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/jobs/runs"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // historyMemory is the default of admin.history_memory.
 const historyMemory = 64 << 20
 
-// fillHistory writes a full history and a full journal into the data directory.
+// fillHistory writes a full history and a full journal into the data directory. Each key has had one holder.
 func (s *sizedServer) fillHistory() {
-	const rounds, pause = 400_000, 20 * time.Millisecond
-	past, at := history.New(historyMemory), time.Now().Add(-rounds*pause)
-	past.Merge(&history.Part{Began: at.UnixMicro()})
-	for i := range uint64(rounds) {
-		at = at.Add(pause)
+	s.fillHistoryWith(400_000, func(i uint64, at time.Time) []events.Event {
 		key, holder := fmt.Sprintf("%032x%032x", rand.Uint64(), rand.Uint64()), lock.Holder{Name: "shop", Addr: "10.0.0.7:4711"}
-		past.Add([]events.Event{
+		return []events.Event{
 			{At: at, Kind: events.Expired, Key: key, Holder: holder, Token: i + 1, Held: time.Second, Unusual: true},
 			{At: at, Kind: events.FailedTries, Key: key, Holder: holder, Tries: 1},
-		}, 0)
+		}
+	})
+}
+
+// fillHistoryWith is like fillHistory, with the events that a function returns for each round.
+func (s *sizedServer) fillHistoryWith(rounds uint64, eventsOf func(round uint64, at time.Time) []events.Event) {
+	const span = 8000 * time.Second
+	past, at := history.New(historyMemory), time.Now().Add(-span)
+	past.Merge(&history.Part{Began: at.UnixMicro()})
+	for i := range rounds {
+		at = at.Add(span / time.Duration(rounds))
+		past.Add(eventsOf(i, at), 0)
 	}
 	history.Open(past, s.DataDir, slog.Default()).Close(s.b.Context())
 	journal, format, fileLimit := past.Journal()
@@ -81,6 +90,52 @@ func largeBucket() (tables [3][]byte) {
 	return tables
 }
 
+// fillProfile writes a contention profile with the most rows for each minute and hour into the data directory.
+func (s *sizedServer) fillProfile() {
+	const rowBytes = 6000 // just below the limit of a bucket
+	letters := func(n int) string { return fmt.Sprintf("%c%c", 'a'+n/26, 'a'+n%26) }
+	profile := new(contention.Store)
+	for step, span := range map[time.Duration]time.Duration{time.Minute: contention.MinuteSpan, time.Hour: contention.HourSpan} {
+		for end := time.Now().Truncate(step); time.Since(end) < span; end = end.Add(-step) {
+			var rows, bucket packed.Writer
+			for len(rows.Data) < rowBytes {
+				rows.Number(int64(contention.Held))
+				rows.Names("", "stock/"+letters(rand.IntN(30)), letters(rand.IntN(40)), letters(rand.IntN(40)))
+				rows.Number(rand.Int64N(1e9), 1000, 0, 1e8, 1000)
+			}
+			start := end.Add(-step).UnixMicro()
+			bucket.Number(step.Microseconds(), start, 1, 0, 1, start, end.UnixMicro())
+			bucket.Bytes(rows.Data)
+			bucket.Bytes(nil)
+			if err := profile.Merge(s.asJSON(bucket.Data)); err != nil {
+				s.b.Fatal(err)
+			}
+		}
+	}
+	spec := statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}
+	s.saveFull(profile, spec, contention.MaxMemory*3/4) // the rest is for single keys, and for other leaders
+}
+
+// keyWithOutput has a run with output after fillOutputs, whose token is 1.
+const keyWithOutput = "export"
+
+// fillOutputs writes as many runs with output as the server keeps into the data directory.
+func (s *sizedServer) fillOutputs() {
+	const memory, outputBytes = 16 << 20, 4000 // the default of admin.output_memory
+	kept := runs.New(memory)
+	for token := uint64(2 * memory / outputBytes); token > 0; token-- {
+		run := runs.Run{Key: fmt.Sprint("export-", token), Token: token, Job: token%2 == 1, Output: make([]byte, outputBytes)}
+		if token == 1 {
+			run.Key = keyWithOutput
+		}
+		if err := kept.Merge(s.asJSON([]runs.Run{run})); err != nil {
+			s.b.Fatal(err)
+		}
+	}
+	spec := statefile.Spec{Name: "runs", Format: runs.Format, Minor: runs.Minor, Limit: 2 * memory}
+	s.saveFull(kept, spec, memory*5/8) // the rest is for runs without output
+}
+
 func (s *sizedServer) asJSON(rows any) []byte {
 	data, err := json.Marshal(rows)
 	if err != nil {
@@ -106,7 +161,7 @@ func (s *sizedServer) saveFull(table statefile.Table, spec statefile.Spec, memor
 // startAndLoad is like timedStart, but also waits until the server has read its past. It then replaces each file.
 func (s *sizedServer) startAndLoad() (toServe time.Duration) {
 	files := map[string]os.FileInfo{}
-	for _, name := range []string{".history", ".journal", ".requests"} {
+	for _, name := range []string{".history", ".journal", ".requests", ".profile", ".runs"} {
 		path := filepath.Join(s.DataDir, name)
 		if info, err := os.Stat(path); err == nil {
 			files[path] = info
