@@ -271,7 +271,7 @@ func (a *API) routes() []route {
 			"since", "from", "to", "search", "order", "match").with(needsNothing),
 		get("/traces/{id}", a.trace, "span").with(needsNothing),
 		get("/events", a.events, "key", "renewals").with(needsStream).unlimited(),
-		only(access.Operator, get("/audit", a.audit, "limit", "from", "to")).with(needsNothing).unlimited(),
+		only(access.Operator, get("/audit", a.audit, "limit", "from", "to")).with(needsNothing),
 		only(access.Operator, get("/config", a.config)).with(needsNothing).unlimited(),
 		only(access.Admin, get("/settings", a.inventory)).with(needsNothing).unlimited(),
 		get("/openapi.yaml", a.describe).with(needsNothing).unlimited(),

@@ -61,7 +61,10 @@ func (a *API) audit(w http.ResponseWriter, r *http.Request) error {
 
 	past := a.pastActions(q) // before the logs, which then have the first entry of each of these actions
 	f := a.ownAudit(q)
-	a.addOthers(r.Context(), &f, q)
+	err = withoutPlace(r.Context(), func() { a.addOthers(r.Context(), &f, q) })
+	if err != nil {
+		return err
+	}
 	f.noteLostActions(past, q)
 	a.noteUnknownPast(&f, q)
 	a.addRemovedNodes(&f, q)

@@ -23,7 +23,7 @@ import (
 var neverWait = []string{
 	"/node", "/overview", "/cluster", "/nodes", "/appliances", "/admission", // health
 	"/memory", "/notified", // copying between nodes
-	"/audit", "/config", "/settings", "/settings/changes", "/bundle", "/backups", // for admins' actions
+	"/config", "/settings", "/settings/changes", "/bundle", "/backups", // for admins' actions
 	"/events", "/feed", "/openapi.yaml",
 }
 
@@ -130,7 +130,7 @@ func TestNoReadHasAPlaceWhileItAsksAnotherNode(t *testing.T) {
 		path = rt.path
 		w.as(access.Admin, rt.method, rt.path+"?"+query.Encode(), "")
 	}
-	if !asking["/client"] || !asking["/clients"] || !asking["/connections"] {
+	if !asking["/audit"] || !asking["/client"] || !asking["/clients"] || !asking["/connections"] {
 		t.Errorf("only these routes have asked: %v", asking)
 	}
 }
