@@ -43,7 +43,7 @@ def hold(proxy: Proxy, key: str) -> Iterator[Hold]:
 def thaw(proxy: Proxy) -> Iterator[threading.Event]:
     """The proxy withholds the answers to renewals until this event is set."""
     event = threading.Event()
-    proxy.always["renew"] = lambda send: event.wait(TIMEOUT) and send()
+    proxy.always["renew"] = lambda send: event.wait(2 * TIMEOUT) and send()
     yield event
     event.set()
 
@@ -91,6 +91,21 @@ def test_late_answers_bring_more_connections_up_to_a_limit(
     assert sorted(map(keys.count, set(keys)))[:-1] == [1, 1]
     thaw.set()
     eventually(lambda: are_renewed(handles))
+
+
+def test_a_renewal_is_repeated_if_the_node_froze_just_after_it_answered_an_earlier_one(
+    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
+    monkeypatch.setattr(_renewer, "MAX_OPEN", 3)
+    handles = hold(proxy.locks, 10)
+    proxy.once["renew"] = lambda send: eventually(lambda: len(proxy.sent("renew")) >= 2) and send()
+    suspend(DUE)
+    eventually(lambda: len(proxy.sent("renew")) >= 1 + _renewer.MAX_OPEN)
+    del proxy.always["renew"]  # the open attempts stay unanswered
+    suspend(_transport.ANSWER_TIMEOUT)
+    eventually(lambda: are_renewed(handles))
+    thaw.set()
 
 
 def test_a_slow_server_gets_the_waiting_renewals_before_any_repeat(
@@ -317,4 +332,35 @@ def test_a_held_lock_is_renewed_and_released_when_no_more_threads_can_start(prox
         await_renewal()"""
     proxy.headers["Connection"] = "close"  # so that each request needs a new connection
     assert run_python(proxy.address, code, key) == "released\n"
+    assert not proxy.locks.holders(key)
+
+
+@pytest.mark.parametrize("use", ["acquire(sys.argv[1], maximum=None, lease=250)", "hold(sys.argv[1], lease=250)"])
+def test_a_lock_is_renewed_when_no_thread_can_start_after_its_grant(proxy: Proxy, key: str, use: str) -> None:
+    code = f"""if True:
+        import sys, threading, time, ticketing_locks as tl
+        tl._renewer.MAX_INTERVAL, tl._driver.MAX_UNATTENDED, tl._tenure.RELEASE_WAIT = 0.05, 0.1, 60
+        start, is_held = tl._threads.Thread.start, threading.Event()
+
+        def start_until_held(thread):
+            if is_held.is_set() or "renewer" in thread.name:
+                raise RuntimeError("can't create new thread at interpreter shutdown")
+            start(thread)
+
+        def work():
+            with tl.Locks().{use} as lock:
+                is_held.set()
+                threading.main_thread().join()
+                for _ in range(2):
+                    end = lock._lease._first_end
+                    while lock._lease._first_end == end:
+                        time.sleep(0.01)
+            print("released")
+
+        tl._threads.Thread.start = start_until_held
+        threading.Thread(target=work).start()
+        is_held.wait()"""
+    proxy.headers["Connection"] = "close"
+    assert run_python(proxy.address, code, key) == "released\n"
+    assert len(proxy.sent("renew")) >= 2
     assert not proxy.locks.holders(key)

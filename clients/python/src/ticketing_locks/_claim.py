@@ -113,6 +113,7 @@ class Claim(Driver):
         self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
         self._body = self._acquire_fields(holding)
         self._renewing: tuple[Renewer, Renewal] | None = None
+        self._keepers_renewal: Renewal | None = None  # it remembers timeouts, so that a slow server gets more time
         self._releasing: Request | None = None
 
     @property
@@ -223,6 +224,14 @@ class Claim(Driver):
         )
 
     # The keeper.
+
+    def take_over(self) -> None:
+        """If no renewer can start, as during the interpreter's exit, the keeper sends the renewals itself."""
+        super().take_over()
+        lacks_renewer = self._lacks_thread and not (self._renewing or self._has_thread)
+        if self.grant and lacks_renewer:
+            self._keepers_renewal = self._keepers_renewal or self._new_renewal(self.grant)
+            self._keepers_renewal.send_if_due()
 
     def _keep_holding(self) -> bool:
         if not (self.grant and self._lease.needs_renewals(self.key)):
@@ -539,11 +548,14 @@ class Claim(Driver):
 
     # Renew.
 
-    def _start_renewals(self, grant: Grant) -> None:
+    def _new_renewal(self, grant: Grant) -> Renewal:
         breaker, headers = Breaker(), self._caller.trace | source_headers(self._caller.source)
         request = self._transport.request("renew", breaker, headers)
         body = {**self._common, "token": str(grant.token), "lease": millis(self._lease.length)}
-        renewal = Renewal(self.key, self._lease, request, breaker, body, self._note_stop)
+        return Renewal(self.key, self._lease, request, breaker, body, self._note_stop)
+
+    def _start_renewals(self, grant: Grant) -> None:
+        renewal = self._new_renewal(grant)
         client = (self._transport.config, self._keeper)  # greenlets need a renewer in their keeper's thread
         self._renewing = start_renewing(client, renewal), renewal
         self._lease.listeners.append(self._note_change)

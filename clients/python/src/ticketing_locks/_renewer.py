@@ -22,6 +22,7 @@ MIN_LIMIT = 0.1  # for one attempt, however little of the lease is left
 QUIET = 0.01  # if no answer arrives for this long, the server or the network is the bottleneck, and not this process
 LONG_QUIET = 0.05  # replaces it while a renewer can only wait
 OVERTAKEN = 0.25  # an attempt is stuck if one that was sent this much later has its answer
+SILENT = 0.5  # a renewer that has had no answer for this long may be talking to a frozen node
 BEHIND = 0.5  # a renewer that has had a backlog for this long, without a quiet moment, lacks CPU time
 
 MAX_RENEWERS = 16  # of one client
@@ -54,6 +55,13 @@ class Renewal:
 
     def connect(self) -> None:
         self.request.prepare(self._body, limit=self._limit())
+
+    def send_if_due(self) -> None:
+        """Make one attempt and wait for its answer. This is for a renewal that has no renewer."""
+        if self.is_over() or now() < self.send_at:
+            return
+        with self.request:
+            _guarded(self, lambda: self.take(self.request.send(self._body, limit=self._limit())))
 
     def _limit(self) -> float:
         return max(self.lease.left(self.key) / 4, MIN_LIMIT)  # leaves time for the other nodes
@@ -210,7 +218,8 @@ class Renewer:
         if not (self._due and request.sockets()):
             return True
         is_overtaken = self._newest_success >= request.began + OVERTAKEN
-        is_oldest_in_silence = renewal is self._under_way[0] and self._answered_at < request.began
+        is_silent = self._answered_at < max(request.began, now() - SILENT)
+        is_oldest_in_silence = is_silent and renewal is self._under_way[0]
         return is_overtaken or (is_oldest_in_silence and self._count_open() >= MAX_OPEN)
 
     def _start_next(self, may_connect: bool) -> bool:
