@@ -92,6 +92,18 @@ func TestUndoneRestoreOfAReleaseStaysNoted(t *testing.T) {
 	})
 }
 
+func TestOutdatedCopyThatAReleaseNoticedStaysNoted(t *testing.T) {
+	for _, rec := range released.Newest(released.V0_8) {
+		data := filepath.Join(released.Files(t, rec.Name, "reverted"), "reverted", "data")
+		loaded, err := readNote(noteInDir{filepath.Join(data, noteFile)})
+		noError(t, err)
+		wantFieldsOf(t, contentOf(t, data, noteFile), loaded)
+		if loaded.Undone == nil || !loaded.Undone.Copy {
+			t.Errorf("%s: got %+v, want the report of a copy", rec.Name, loaded)
+		}
+	}
+}
+
 func TestRestoreByAReleaseCanStillBeCorrected(t *testing.T) {
 	sinceMarkers(t, []string{"restored", "restored.backup", "backup"}, func(t *testing.T, dir string) {
 		saved, err := lock.Read(bytes.NewReader(contentOf(t, dir, "restored.backup")))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
@@ -59,6 +60,21 @@ func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
 			t.Errorf("got the users %q", users)
 		}
 	})
+}
+
+func TestDescriptionsThatAReleaseReceivedOrInstalledOpen(t *testing.T) {
+	for _, dir := range []string{"applied", "machine/etc/ticketing"} {
+		sinceRelease(t, released.V0_8, dir, func(t *testing.T, l *Loaded) {
+			data, err := l.description()
+			if err != nil {
+				t.Fatal(err)
+			}
+			d, err := description.Parse(data)
+			if err != nil || d.Revision.ID != l.Revision.ID || d.Revision.Number != 2 || d.Files["cluster.toml"] == "" {
+				t.Errorf("%s: got the revision %v and %d files: %v", dir, d.Revision, len(d.Files), err)
+			}
+		})
+	}
 }
 
 // The node has missed an apply that replaced the client web by batch.

@@ -79,7 +79,7 @@ func TestGoPackagesStayCompatible(t *testing.T) {
 	t.Parallel()
 	apidiff := testenv.GoTool(t, apidiffAt)
 	today := readAPI(t, apidiff, root)
-	for _, release := range since(released.V0_1) {
+	for _, release := range released.ToRun(released.V0_1) {
 		then := readAPI(t, apidiff, released.Source(t, release))
 		for _, line := range breaks(t, apidiff, then, today) {
 			t.Errorf("since %s: %s", release, line)

@@ -163,17 +163,25 @@ func TestHistoriesOpenWhole(t *testing.T) {
 	})
 }
 
+func openRuns(t *testing.T, dir string) []object {
+	store := runs.New(64 << 20)
+	statefile.OpenTable(store, statefile.Spec{Name: "runs", Format: runs.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
+	rows, _, _ := store.Changes(0)
+	return reencoded[[]object](t, rows)
+}
+
 func TestRunsOpenWhole(t *testing.T) {
 	withKeptFile(t, released.V0_3+"-level4", "runs", func(t *testing.T, rec released.Recording, dir string) {
 		parts, _ := savedRecords[[]object](t, dir, "runs")
-		store := runs.New(64 << 20)
-		statefile.OpenTable(store, statefile.Spec{Name: "runs", Format: runs.Format, Limit: 1 << 20}, dir, logTo(t)).Close(t.Context())
-		rows, _, _ := store.Changes(0)
-		got := reencoded[[]object](t, rows)
+		got := openRuns(t, dir)
 		if len(got) == 0 {
 			t.Fatal("got no runs")
 		}
-		wantAll(t, got, slices.Concat(parts...))
+		last := map[string]object{} // a run that was saved while it ran has a second row, which replaces the first
+		for _, row := range slices.Concat(parts...) {
+			last[fmt.Sprint(row["key"], row["token"], row["start"])] = row
+		}
+		wantAll(t, got, slices.Collect(maps.Values(last)))
 		if rec.Level >= lock.PauseLevel {
 			wantAll(t, got, []object{{"key": "alerting", "code": 2.0, "output": base64.StdEncoding.EncodeToString([]byte("disk full"))}})
 		}
@@ -257,6 +265,37 @@ func TestRequestCountsOpen(t *testing.T) {
 			if report.Total.Outcomes != want {
 				t.Errorf("%s: got %+v, want %+v", pattern, report.Total.Outcomes, want)
 			}
+		}
+	})
+}
+
+func TestHistoriesKeepLostLocksWaitLimitsAndQueuedWriters(t *testing.T) {
+	withKeptFile(t, released.V0_8+"-level11", "history", func(t *testing.T, _ released.Recording, dir string) {
+		store := history.New(64 << 20)
+		history.Open(store, dir, logTo(t)).Close(t.Context())
+		facts := reencoded[savedHistory](t, store.Part(history.Cursor{})).facts()
+		wantAll(t, facts, []object{
+			{"key": "doubted", "kind": "released", "details": object{"gave_up": true, "still_running": true}},
+			{"key": "dropped", "kind": "not_current", "details": object{"gave_up": true}},
+			{"key": "readers", "kind": "timeout", "details": object{"wait_limit_ms": 2000.0}},
+		})
+		namesWriter := func(fact object) bool {
+			cause, _ := fact["cause"].(object)
+			return fact["key"] == "readers" && cause["writer"] != nil
+		}
+		if !slices.ContainsFunc(facts, namesWriter) {
+			t.Error("no wait names the writer ahead of it")
+		}
+	})
+}
+
+func TestRunsKeepTheirScheduledTime(t *testing.T) {
+	withKeptFile(t, released.V0_8+"-level11", "runs", func(t *testing.T, _ released.Recording, dir string) {
+		isRepeated := func(run object) bool {
+			return run["key"] == "nightly" && run["again"] == true && run["scheduled"] != nil
+		}
+		if got := openRuns(t, dir); !slices.ContainsFunc(got, isRepeated) {
+			t.Errorf("got %v", got)
 		}
 	})
 }

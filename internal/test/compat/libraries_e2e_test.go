@@ -81,10 +81,11 @@ func TestChangesOfThePythonLibraryAreNoticed(t *testing.T) {
 
 var javaType = regexp.MustCompile(`^(public )?.*?(class|interface) (\S+)(.*) \{$`)
 
-// javaAPI returns the public types with their supertypes and members, as javap prints them.
+// javaAPI returns the public types with their supertypes and members, as javap prints them. The package
+// io.ticketing.internal isn't part of the API.
 func javaAPI(t *testing.T, source string) (facts []string) {
 	classes := testenv.JavaLibrary(t, source) + "/classes"
-	files := strings.Fields(execute(t, classes, "find", ".", "-name", "*.class"))
+	files := strings.Fields(execute(t, classes, "find", ".", "-name", "*.class", "!", "-path", "*/internal/*"))
 	public := "" // the current type, if it is public
 	for _, line := range lines(execute(t, classes, need.Tool(t, "javap"), append([]string{"-protected", "-constants"}, files...)...)) {
 		header := javaType.FindStringSubmatch(line)

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"bytes"
 	"log/slog"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // acceptingServer accepts every configuration.
@@ -62,6 +64,23 @@ func TestBundlesOfAllReleasesCanBeAppliedAndPulled(t *testing.T) {
 		plan := apply(must(deploy.RemoveClient(pulled, "batch", deploy.Options{})).Bundle)
 		if len(plan.Added) > 0 || !slices.Equal(plan.Revoked, []api.BundleCredential{{Kind: api.ClientCredential, Name: "batch"}}) {
 			t.Errorf("got the plan %+v", plan)
+		}
+	})
+}
+
+func TestDescriptionsOfReleasesRecreateTheirBundles(t *testing.T) {
+	eachOf(t, since(released.V0_8), func(t *testing.T) {
+		for _, dir := range []string{"company", "changing", "shrunk", "traced"} {
+			written := must(deploy.Load(dir))
+			pulled := must(deploy.Pull(nil, written.File("nodes/a/description.json.gz"), deploy.PullOptions{}))
+			if got, want := must(pulled.Revision()), must(written.Revision()); got.ID != want.ID {
+				t.Errorf("%s: got the revision %v, want %v", dir, got, want)
+			}
+			for _, name := range []string{"nodes/a/tokens", "nodes/a/tls/node.pem", "proxy-password", "otlp-headers"} {
+				if !bytes.Equal(pulled.File(name), written.File(name)) {
+					t.Errorf("%s/%s differs", dir, name)
+				}
+			}
 		}
 	})
 }

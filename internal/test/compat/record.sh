@@ -19,6 +19,22 @@ bundle() {
   "$program" generate render "$1.toml"
 }
 
+# company_bundle creates a bundle with a company's CA, its proxy, and its certificate for the console.
+company_bundle() {
+  local ca request=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 365)
+  "${request[@]}" -subj '/CN=Example Corp' -addext keyUsage=keyCertSign -keyout corp-key.pem -out corp.pem
+  ca="ca = '''\n$(cat corp.pem)\n'''"
+  bundle company "$quiet\nconsole_changes = true" '' --host a.example.com --target systemd
+  printf '%b\n' '[outbound]' "proxy = 'http://locks@proxy.example.com:3128'" "no_proxy = ['corp.example.com']" "$ca" \
+    '[console_tls]' "$ca" >>company/cluster.toml
+  (umask 077 && echo only-for-this-test >company/proxy-password)
+  "${request[@]}" -CA corp.pem -CAkey corp-key.pem -subj /CN=a.example.com -addext subjectAltName=DNS:a.example.com \
+    -addext basicConstraints=CA:FALSE -addext extendedKeyUsage=serverAuth \
+    -keyout company/nodes/a/tls/admin-key.pem -out company/nodes/a/tls/admin.pem
+  rm corp-key.pem
+  "$program" generate render company
+}
+
 cd "$work"
 quiet='metrics = false'
 bundle local '' '' --nodes 1
@@ -44,6 +60,7 @@ bundle networked "$quiet\nsearch_domains = ['corp.example.com']" '' --host 192.0
 bundle traced "$quiet\notlp_endpoint = 'https://collector.example.com:4318'" '' --host a.example.com --target systemd
 (umask 077 && echo x-api-key=only-for-this-test >traced/otlp-headers)
 "$program" generate render traced
+company_bundle
 "$program" generate add-node shrunk --id b --host b.example.com
 "$program" generate remove-node shrunk b
 "$program" generate add-node changing --id b --host b.example.com

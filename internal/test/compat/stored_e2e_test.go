@@ -161,7 +161,8 @@ func TestBundlesKeepTheirSecretsAndCanBeRenewed(t *testing.T) {
 				if !bytes.Equal(rendered.File(f.Path), f.Data) {
 					t.Errorf("render changed %s/%s", dir, f.Path)
 				}
-				stays := token || strings.HasPrefix(f.Path, "ca/") || strings.HasSuffix(f.Path, "ca.pem")
+				isOfCompany := dir == "company" && strings.HasPrefix(f.Path, "nodes/a/tls/admin")
+				stays := token || isOfCompany || strings.HasPrefix(f.Path, "ca/") || strings.HasSuffix(f.Path, "ca.pem")
 				if bytes.Equal(renewed.File(f.Path), f.Data) != stays {
 					t.Errorf("renew kept %s/%s: %t", dir, f.Path, !stays)
 				}
@@ -386,6 +387,30 @@ func TestBundlesOfFormat5KeepWhatItAdds(t *testing.T) {
 		}
 		contains(t, "traced/otlp-headers", "x-api-key=only-for-this-test", true)
 		contains(t, "traced/nodes/a/otlp-headers", "x-api-key=only-for-this-test", true)
+	})
+}
+
+func TestBundlesOfFormat6KeepWhatItAdds(t *testing.T) {
+	eachOf(t, since(released.V0_8), func(t *testing.T) {
+		const node = "company/nodes/a/"
+		contains(t, "company/MANIFEST.json", `"format": 6`, true)
+		certificate, outbound := read(t, node+"tls/admin.pem"), read(t, node+"webhook-outbound-settings")
+		change(t, "company", render)
+		renewed := change(t, "company", deploy.Renew).Bundle
+
+		contains(t, node+"tls/admin.pem", certificate, true)
+		contains(t, node+"ticketing.toml", "cert = 'tls/admin.pem'", true)
+		contains(t, "company/admins/alice/ca.pem", read(t, "corp.pem"), true)
+		contains(t, "company/proxy-password", "only-for-this-test", true)
+		var got, want object
+		check(t, json.Unmarshal([]byte(read(t, node+"webhook-outbound-settings")), &got))
+		check(t, json.Unmarshal([]byte(outbound), &want))
+		if !released.Includes(got, want) || got["proxy_password"] != "only-for-this-test" {
+			t.Errorf("got the outbound settings %v, want %v", got, want)
+		}
+		if !must(renewed.Spec()).ConsoleChanges {
+			t.Error("the console can no longer make changes")
+		}
 	})
 }
 

@@ -35,9 +35,9 @@ const (
 const Latest = V0_8
 
 // All has every release, the oldest first.
-var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7}
+var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8}
 
-// ToRun returns the releases whose programs a test should run, starting with first. So that the tests don't get slower with each
+// ToRun returns the releases that a test should compile and run, starting with first. So that the tests don't get slower with each
 // release, those are only first and the last two, unless RELEASES is "all".
 func ToRun(first string) []string {
 	later := All[slices.Index(All, first)+1:]
@@ -110,6 +110,17 @@ var Recordings = []Recording{
 	{V0_7 + "-level9", 9},
 	{V0_7 + "-level10", 10},
 	{V0_7 + "-level11", 11},
+	{V0_8 + "-level1", 1},
+	{V0_8 + "-level2", 2},
+	{V0_8 + "-level3", 3},
+	{V0_8 + "-level4", 4},
+	{V0_8 + "-level5", 5},
+	{V0_8 + "-level6", 6},
+	{V0_8 + "-level7", 7},
+	{V0_8 + "-level8", 8},
+	{V0_8 + "-level9", 9},
+	{V0_8 + "-level10", 10},
+	{V0_8 + "-level11", 11},
 }
 
 // Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
@@ -242,6 +253,18 @@ var sums = map[string]string{
 	V0_7 + "-level9":  "8c9e1d3e19dda38d24be02e628efcc786a141e0a78772e883cd03329268a98b5",
 	V0_7 + "-level10": "b43edf4b2e59452ac3a5f42756b1641d959a2206659273b459b423ba48a4aaa0",
 	V0_7 + "-level11": "60378699d4b30c1578025c0e88ad47681ab929ca0647742ba50da86e449a9987",
+
+	V0_8 + "-level1":  "5161e4a020f08b2479953b2166b517bcfa34ae7c94bf06c646efa66389cd578f",
+	V0_8 + "-level2":  "cac97c200b2d4880fe49437480feecb0ec5e23d9f0ef7221262feb9e669176da",
+	V0_8 + "-level3":  "eea29386d67e3cc432d2c185d78cf21ea2cf7877ba74ef6cd3a008c61fcafcb1",
+	V0_8 + "-level4":  "2a92e743b195d781bfecc78a18e61fe597094f24ded6174bbcce1984da1d7876",
+	V0_8 + "-level5":  "558a8d9544a29793ee2224c8ba162b74d164f1c537f4b0104d30e2da516b31b1",
+	V0_8 + "-level6":  "f61b62b5ea258ecf04e895d3ff1d669dbb636a938e466b1285e4ca9f0fdaa54d",
+	V0_8 + "-level7":  "615046ddab900dc55a44243b36ad9060c7e09df22288aa57207d407cd2162792",
+	V0_8 + "-level8":  "b90caa16bfcc82dcb409c894868b314ee78ca65aba769f92353e9a2b12ec88f9",
+	V0_8 + "-level9":  "6231f3002b28495718200860aa5d5f344cec1cb07f9680284a15bb0333f27663",
+	V0_8 + "-level10": "737cb834cdfe333e942fd83d15244a911ad8b4831c5761daee511fce32c57e52",
+	V0_8 + "-level11": "2e7ce409e56b6db08b133ed274b25dfd6b841ced2190bc81e662d54f3dcc134e",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

@@ -6,14 +6,14 @@ import (
 )
 
 func TestOnlyTheFirstAndTheLastTwoReleasesRunByDefault(t *testing.T) {
-	previous, last := All[len(All)-2], All[len(All)-1]
+	previous := All[len(All)-2]
 	for _, c := range []struct {
 		setting, first string
 		want           []string
 	}{
-		{"", V0_1, []string{V0_1, previous, last}},
-		{"", previous, []string{previous, last}},
-		{"", last, []string{last}},
+		{"", V0_1, []string{V0_1, previous, Latest}},
+		{"", previous, []string{previous, Latest}},
+		{"", Latest, []string{Latest}},
 		{"all", V0_1, All[1:]},
 	} {
 		t.Setenv("RELEASES", c.setting)

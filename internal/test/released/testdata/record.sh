@@ -24,6 +24,7 @@
 #   restored the server "lost" after a restore and before its next grant, with restored.backup; since 05853055, like the next
 #   undone   the same server after its data from before the loss has come back
 #   shared   the server "restored" of 05853055 after an upgrade and the end of its backups, and a drill beside it; since a3fa30f8
+#   reverted the server "lost" after an outdated copy has replaced its data; since 22365ad0
 #
 # The preview and 0.1.0 have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
@@ -266,6 +267,25 @@ fill_journal() {
   "$program" locks release-all --prefix forced --up-to-token "$("$program" acquire forced)" --reason hangs >&2
 }
 
+# give_up releases two locks that their holders have counted as lost: one while its work runs, and one long after.
+give_up() {
+  local token mark='Ticketing-Gave-Up: true'
+  token=$(grant doubted '"lease": "30s"')
+  post release "\"key\": \"doubted\", \"token\": \"$token\"" -H "$mark" >&2
+
+  token=$(grant dropped '"lease": "2s"')
+  sleep 4
+  post release "\"key\": \"dropped\", \"token\": \"$token\"" -H "$mark" -H 'Ticketing-Idle-Ms: 3500' >&2 || true
+}
+
+# queue_behind_writer lets a reader wait in vain, because a writer waits for the reader that use_level has left.
+queue_behind_writer() {
+  "$program" acquire readers --wait 6s >&2 &
+  sleep 2
+  post acquire '"key": "readers", "shared": true, "wait": "2s"' >&2 || true
+  wait $! || (($? == 3))
+}
+
 # hold N acquires a lock for good, one that expires, and one that it releases.
 hold() {
   token=$("$program" acquire "held-$1" --lease 250s --wait 30s)
@@ -427,6 +447,22 @@ restore_and_undo() {
   grep -q '"undone"' undone/data/node.json
 }
 
+# revert_to_copy continues lose_records with a copy of its server, whose data goes back to before its last start.
+revert_to_copy() {
+  cp -a lost reverted
+  pids=()
+  serve_node reverted
+  curl -fs --retry 300 --retry-delay 1 --retry-all-errors "$TICKETING_ADMIN/readyz" >&2
+  stop
+
+  rm -r reverted/data
+  cp -a lost/data reverted
+  pids=()
+  serve_node reverted
+  timeout 60 sh -c "until grep -q '\"copy\"' reverted/data/node.json; do sleep 1; done"
+  stop
+}
+
 # share_marker upgrades a server of 0.6.0, and starts a second one whose configuration file is in the same directory.
 share_marker() {
   mkdir shared
@@ -472,7 +508,11 @@ pids=()
 begin 3
 { use_level; hold 1; } > single.held
 pile_up
-[[ $old ]] || fill_journal
+if [[ ! $old ]]; then
+  fill_journal
+  give_up
+  queue_behind_writer
+fi
 ((level < 4)) || timeout 120 sh -c 'until zgrep -q "incident.:{[^}]*failing" single/.incidents; do sleep 1; done' # its incident is open
 sleep 20 # until the history and the profile are saved
 kill -9 "${pids[3]}"
@@ -483,6 +523,7 @@ if [[ ! $old ]]; then
   lose_records
   restore_and_undo
   share_marker
+  revert_to_copy
 fi
 
 for dir in a b c single; do
