@@ -19,6 +19,12 @@ type delay struct {
 	end   time.Time
 }
 
+// The beginnings of a delay's cause.
+const (
+	dataIsEmpty  = "the data directory is empty"
+	dataOfSingle = "the data directory is that of a single server"
+)
+
 // waiverAdvice names the command that calls WaiveGracePeriod.
 const waiverAdvice = "If it should have data, stop the server and check its mount, or restore a backup. " +
 	"If no client still uses a lock of that time, and you need no backup, end the wait: ticketing waive-grace-period no-lease-is-live"
@@ -47,9 +53,9 @@ func waitOf(err error) *Wait {
 
 // beginDelay logs and publishes a wait that ends one grace period after since.
 func (r *Replica) beginDelay(sign string, since time.Time) *delay {
-	data := "the data directory is empty"
+	data := dataIsEmpty
 	if r.isTakingOver() {
-		data = "the data directory is that of a single server"
+		data = dataOfSingle
 	}
 	d := &delay{data + ", but " + sign, since.Add(r.opts.Timers.gracePeriod(false))}
 	r.log.Warn("this first start may follow an earlier life, whose locks clients may still hold: waiting for a grace period",

@@ -53,3 +53,18 @@ func TestOnlyAFirstInstallationServesHTTP(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUpgradeAnnouncesAGracePeriod(t *testing.T) {
+	const announcement = "warning: expect a grace period at the next start"
+	const program = "#!/bin/sh\n[ $1 = check-config ] && echo 'warning: another one' >&2 && echo '" + announcement + "' >&2\n"
+	for _, args := range []string{"configure 0.7.0", "2"} {
+		m := newRemoval(t, map[string]string{
+			"etc/ticketing/ticketing.toml": "", "etc/ticketing/has-served": "", "run/systemd/system/file": "",
+			"bin/systemd-sysusers": "#!/bin/sh\n", "usr/bin/ticketing": program,
+		})
+		said := m.sh(strings.Fields("scripts/postinstall.sh " + args)...)
+		if !strings.HasPrefix(said, announcement) || strings.Contains(said, "another one") {
+			t.Errorf("%s: got %q", args, said)
+		}
+	}
+}

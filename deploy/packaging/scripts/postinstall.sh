@@ -33,6 +33,9 @@ if ! [ -e "$etc/has-served" ]; then
 fi
 [ -d "$root/run/systemd/system" ] || exit 0
 
+if [ -n "$upgrade" ]; then
+  "$root/usr/bin/ticketing" check-config "$etc/ticketing.toml" 2>&1 | grep 'expect a grace period' >&2 || true
+fi
 systemctl daemon-reload
 if ! runs_from_package; then
   echo "ticketing: the service doesn't run the program of this package, and stays as it is"

@@ -10,6 +10,7 @@ import (
 var parsedTexts = []struct{ source, text, parser string }{
 	{"cmd/ticketing/internal/servecmd/", `restart the server to apply`, "install.sh, in the output of reload"},
 	{"internal/server/nodeconfig/", `could not start with the settings`, "install.sh, in the output of check-config"},
+	{"core/replica/", `expect a grace period`, "install.sh and the package, in the output of check-config"},
 	{"internal/server/nodeconfig/", `"WARNING: the node has revision`, "install.sh, in the output of generate merge"},
 	{"admin/api/", `"unknown parameter: "`, "ticketing jobs and the console, to recognize an older server"},
 	{"admin/api/", `"endpoint not found: "`, "the admin commands, to recognize an older server"},

@@ -139,3 +139,42 @@ func TestInstallersUpgradeAndRollBackAnEditedNode(t *testing.T) {
 	install("--no-program")
 	install("")
 }
+
+// An admin copies the data of 0.7.0, tries this version, and puts the copy back. Version 0.7.0 doesn't notice that.
+func TestInstallersAnnounceTheGracePeriodOfAnOutdatedCopy(t *testing.T) {
+	t.Parallel()
+	const server, announcement = "ssh root@a ", "expect a grace period at the next start: the data is older"
+	h := newHosts(t, "a")
+	h.installProgram()
+	old := released.Program(t, released.V0_7)
+	h.run("cp " + old + ` old; ./old generate init locks --host a --target systemd --client app
+		scp old root@a:/usr/local/bin/ticketing
+		./old generate installer locks a --no-program | ` + server + "sh")
+	h.accepts("locks", "app")
+	h.run(server + "'systemctl stop ticketing && cp -a /var/lib/ticketing copy && systemctl start ticketing'")
+
+	// A node's directory with a program installs like an installer, and is cheaper to pack.
+	h.run(`ticketing generate render locks
+		tar -C locks/nodes -c a | ` + server + "tar -x")
+	wantAnnouncements := func(program, option string, want int) string {
+		t.Helper()
+		out := h.run("scp " + program + " root@a:a/ticketing; " + server + "a/install.sh " + option)
+		if strings.Count(out, "grace period") != want || strings.Count(out, announcement) != want {
+			t.Fatalf("%s %s: want %d announcements in\n%s", program, option, want, out)
+		}
+		return out
+	}
+	const today = "/usr/local/bin/ticketing"
+	wantAnnouncements(today, "--restart", 0)
+	h.accepts("locks", "app")
+
+	h.run(server + "'systemctl stop ticketing && find /var/lib/ticketing -mindepth 1 -delete && cp -a copy/. /var/lib/ticketing'")
+	wantParts(t, wantAnnouncements("old", "--restart", 1), "The pause then comes with the next upgrade")
+	h.accepts("locks", "app")
+
+	wantAnnouncements(today, "--check", 1)
+	h.accepts("locks", "app")
+	_, afterwards, _ := strings.Cut(wantAnnouncements(today, "--restart", 1), announcement)
+	wantParts(t, afterwards, "drained")
+	h.await("ticketing status --bundle locks || true", "no locks are granted for")
+}

@@ -50,11 +50,12 @@ type configCheck struct {
 	withOrigins bool
 }
 
-// load returns the configuration with all warnings that a server would log.
+// load returns the configuration with all warnings that a server would log, and that of a pause at its next start.
 func (c *configCheck) load(p *cli.Program) (*nodeconfig.Loaded, error) {
 	l, err := loadAsService(p, c.sources, c.user)
 	if err == nil {
 		l.Warnings = append(l.Warnings, instance.CheckManages(&l.Config, l.Credentials)...)
+		l.Warnings = append(l.Warnings, l.PauseWarnings()...)
 	}
 	return l, err
 }
