@@ -386,10 +386,10 @@ export class Claim {
 
   /** Returns nothing if the lock ends before its turn. */
   async #renewInTurn(): Promise<Answer | undefined> {
-    const place = this.call.client.renewals.join();
+    const place = this.call.client.renewalsFor(this.lease.length).join();
     try {
       if (place.turn) {
-        this.lease.obstacle = RENEWAL_UNSENT;
+        this.lease.obstacle ||= RENEWAL_UNSENT;
         await within(Infinity, place.turn, this.lease.ended);
       }
       return this.#isHeld() ? await this.#sendRenewal() : undefined;
@@ -401,7 +401,7 @@ export class Claim {
   /** Repeats a renewal until a server decides, or the lock ends. */
   async #sendRenewal(): Promise<Answer> {
     const { lease, key } = this;
-    const { servers, name, renewals } = this.call.client;
+    const { servers, name } = this.call.client;
     const fields = { key, name, token: this.#token, lease: duration(lease.length) };
     const headers = { ...this.call.trace, ...(await this.call.source.headers()) };
     const request = new Request(servers, 'renew', lease.ended, headers);
@@ -413,7 +413,7 @@ export class Claim {
       answer = await send();
     }
     request.close();
-    if (answer.code === 'ok') renewals.note(now() - answer.sent, lease.length);
+    if (answer.code === 'ok') this.call.client.renewalsFor(lease.length).note(now() - answer.sent, lease.length);
     return answer;
   }
 

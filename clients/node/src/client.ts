@@ -13,7 +13,7 @@ const MAX_TRACE_STATE = 512;
 export class Client {
   /** The leases of the calls in progress. */
   readonly leases = new Set<Lease>();
-  readonly renewals = new Renewals();
+  readonly #renewals = new Map<number, Renewals>();
   readonly #lines = new Map<string, Line>();
 
   constructor(
@@ -23,6 +23,14 @@ export class Client {
     readonly warn: (message: string) => void,
     readonly logError: (message: string) => void,
   ) {}
+
+  /** Leases of about the same length share a line, so that a short one never waits behind long ones. */
+  renewalsFor(lease: number): Renewals {
+    const magnitude = Math.floor(Math.log2(lease));
+    const renewals = this.#renewals.get(magnitude) ?? new Renewals();
+    this.#renewals.set(magnitude, renewals);
+    return renewals;
+  }
 
   /** Joins the waiters for a key. */
   join(key: string): Place {

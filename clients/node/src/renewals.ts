@@ -3,13 +3,13 @@
 import { Line, type Place } from './line';
 
 const MIN_TURNS = 64;
-const MAX_TURNS = 512;
+const MAX_TURNS = 1024;
 const SAMPLES = 16; // the fastest of this many recent answers shows how long a renewal takes
 const PATIENCE = 1 / 10; // the part of a lease within which the whole line should be served
 
 /**
- * A client's due renewals. Each one that has its turn needs a connection, so there are only a few turns, unless the
- * answers are so slow that a few couldn't serve the line in time. Silence adds no turns.
+ * A client's due renewals of similar leases. Each one that has its turn needs a connection, so there are only a few
+ * turns, unless the answers are so slow that a few couldn't serve the line in time. Silence adds no turns.
  */
 export class Renewals {
   readonly #line = new Line(() => this.#turns());

@@ -10,6 +10,7 @@ import { Locks } from 'ticketing-locks';
 const NEVER = 1e9;
 const STEP = 50;
 const LEASE = 15_000;
+const LONG_LEASE = 240_000;
 const RENEWAL_DUE = 4250; // after the grant
 
 class Network {
@@ -53,10 +54,10 @@ class Network {
     const later = (time, callback) => (time > 0 ? setTimeout(callback, time) : queueMicrotask(callback));
     const socket = Object.assign(new EventEmitter(), { unref() {}, setNoDelay() {}, destroy() {} });
     socket.write = (text) => {
-      const { key } = JSON.parse(text.split('\r\n\r\n')[1] || '{}');
+      const { key, lease } = JSON.parse(text.split('\r\n\r\n')[1] || '{}');
       const request = { operation: /v1\/(\w+)/.exec(text)[1], key, host, sent: this.clock };
       this.requests.push(request);
-      const body = JSON.stringify({ token: '1', valid_ms: LEASE, released: true, ready: true });
+      const body = JSON.stringify({ token: '1', valid_ms: parseInt(lease, 10), released: true, ready: true });
       const response = Buffer.from(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
       later(this.answerTime(request), () => socket.emit('data', response));
     };
@@ -139,6 +140,19 @@ test('1,000 locks keep a third of their lease when each answer suddenly takes 2 
     const least = Math.min(...handles.map(({ remaining }) => remaining));
     assert.ok(least > LEASE / 3, `${least} ms left at ${network.clock}`);
   }
+});
+
+test("a short lease doesn't wait behind many long ones", async (t) => {
+  const network = new Network(t);
+  for (let i = 0; i < 400; i++) await network.locks.acquire(`long${i}`, { lease: LONG_LEASE, maximum: Infinity });
+  network.clock += LONG_LEASE / 3; // so all are due before the short one
+  const [short] = await network.acquire(1);
+  network.answerTime = () => 1000;
+  const due = network.clock + RENEWAL_DUE;
+  await network.pass(RENEWAL_DUE + 2 * STEP);
+  const renewal = network.renewals.find(({ key }) => key === short.key);
+  assert.ok(renewal?.sent <= due + 2 * STEP);
+  assert.ok(keysOf(network.renewals).size < 400, 'the long leases must still be waiting');
 });
 
 test("a late renewal isn't repeated while the node is still answering earlier ones", async (t) => {
