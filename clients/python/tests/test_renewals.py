@@ -1,7 +1,9 @@
 """The work of renewing is bounded, however many locks a client holds and however late the answers are."""
 
 import asyncio
+import math
 import threading
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, ExitStack
@@ -12,7 +14,7 @@ import pytest
 from conftest import TIMEOUT, Proxy, eventually, has_no_threads, refuse, run_python, serve
 
 import ticketing_locks as tl
-from ticketing_locks import _driver, _http, _renewer, _transport, _turns
+from ticketing_locks import _driver, _http, _renewer, _threads, _transport, _turns
 
 LEASE = 250
 DUE = 30  # seconds after which such a lease needs a renewal
@@ -66,9 +68,7 @@ def test_a_thousand_locks_are_renewed_by_a_few_threads(tmp_path: Path, suspend: 
             suspend(DUE)
             counts: list[int] = []
             eventually(lambda: counts.append(count_threads()) or are_renewed(held))
-            assert (
-                max(counts) <= 2 * _renewer.MAX_RENEWERS
-            )  # with the keeper, the connectors, and those that are ending
+            assert max(counts) <= 3 * _renewer.MAX_RENEWERS  # with the keeper, connectors, and those that are ending
 
     with serve(tmp_path) as address:
         asyncio.run(main(tl.Locks(address)))
@@ -118,6 +118,7 @@ def test_a_slow_server_gets_the_waiting_renewals_before_any_repeat(
     eventually(lambda: all(handle._tenure._claims[0]._renewing for handle in handles))
     suspend(DUE)
     eventually(lambda: len(proxy.sent("renew")) == 2)
+    proxy.locks._real.starved_until = math.inf
     monkeypatch.setattr(_renewer, "MAX_CONNECTORS", 0)
     monkeypatch.setattr(_renewer, "MAX_OPEN", 10)
     suspend(_transport.ANSWER_TIMEOUT)
@@ -215,16 +216,17 @@ def test_acquires_leave_the_connection_of_many_locks_alone(
     assert set(last_operations) == {"renew"}
 
 
-def test_renewals_open_only_a_few_connections_at_a_time(
-    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(("starved_until", "expected"), [(math.inf, _renewer.MAX_CONNECTORS), (-math.inf, 10)])
+def test_only_a_starved_client_opens_few_connections_at_a_time(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, starved_until: float, expected: int
 ) -> None:
     def dial(*arguments: Any) -> Any:
         hanging.append(arguments)
         may_connect.wait(TIMEOUT)
         return real_dial(*arguments)
 
-    def take_turn(renewer: _renewer.Renewer) -> bool:
-        has_turn = real_take_turn(renewer)
+    def take_turn(renewer: _renewer.Renewer, is_starved: bool) -> bool:
+        has_turn = real_take_turn(renewer, is_starved)
         asked.add(renewer)
         return has_turn
 
@@ -233,13 +235,15 @@ def test_renewals_open_only_a_few_connections_at_a_time(
     may_connect, real_dial, real_take_turn = threading.Event(), _http._dial, _renewer.Renewer._take_connecting_turn
     proxy.headers["Connection"] = "close"
     handles = hold(proxy.locks, 10)
+    proxy.locks._real.starved_until = starved_until
+    monkeypatch.setattr(_transport.Request, "note_starvation", lambda request: None)
     monkeypatch.setattr(_http, "_dial", dial)
     monkeypatch.setattr(_renewer.Renewer, "_take_connecting_turn", take_turn)
     with ExitStack() as cleanup:
         cleanup.callback(may_connect.set)
         suspend(DUE)
-        eventually(lambda: len(asked) == 10 and len(hanging) >= _renewer.MAX_CONNECTORS)
-        assert len(hanging) == _renewer.MAX_CONNECTORS
+        eventually(lambda: len(asked) == 10 and len(hanging) >= expected)
+        assert len(hanging) == expected
     eventually(lambda: are_renewed(handles))
 
 
@@ -305,6 +309,22 @@ def test_a_renewer_that_fails_has_a_successor(
     suspend(DUE)
     eventually(lambda: are_renewed(handles))
     assert _renewer.wait_ready is _http.wait_ready
+
+
+def test_the_thread_that_acquired_a_handle_is_gone_before_the_program_can_fork(
+    proxy: Proxy, hold: Hold, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def rest_and_linger(claim: _driver.Driver, until: float) -> None:
+        rest(claim, until)
+        time.sleep(0.05)
+        ended.append(claim)
+
+    ended: list[_driver.Driver] = []
+    rest = _driver.Driver._rest
+    monkeypatch.setattr(_driver.Driver, "_rest", rest_and_linger)
+    monkeypatch.setattr(_threads, "EXIT_WAIT", TIMEOUT)
+    hold(proxy.locks, 1)
+    assert len(ended) == 1
 
 
 def test_a_held_lock_is_renewed_and_released_when_no_more_threads_can_start(proxy: Proxy, key: str) -> None:

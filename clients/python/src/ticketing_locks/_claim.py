@@ -314,12 +314,16 @@ class Claim(Driver):
     # The thread.
 
     def _run(self) -> None:
-        lease = self._lease
+        lease, grant = self._lease, self.grant
         try:
-            self.grant = self.grant or self._acquire_in_turn()
+            grant = grant or self._acquire_in_turn()
         except Exception as error:
             self.error = error
-        if self.grant and lease.needs_renewals(self.key):
+        is_holding = grant is not None and lease.needs_renewals(self.key)
+        if is_holding:  # before the caller can see the grant, and looks for threads that are about to end
+            self._expect_thread_end()
+        self.grant = grant
+        if is_holding:
             self._rest(until=renewal_time(lease, self.key))
             return
 

@@ -274,7 +274,6 @@ class Driver(ABC):
 
     def _rest(self, until: float) -> None:
         """Leave a granted claim to the caller and the keeper. The thread must end after this."""
-        self._expect_thread_end()
         with self._mutex:
             self._latest_start = min(latest_start(self._lease), until)
             self._is_handed_over = self._is_driven = False

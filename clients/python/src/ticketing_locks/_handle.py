@@ -102,7 +102,9 @@ def _keeping(error: BaseException | None) -> Iterator[None]:
 
 def acquire_handle(tenure: Tenure) -> Handle:
     try:
-        return Handle(tenure, tenure.acquire())
+        lock = tenure.acquire()
+        tenure.prepare_fork()
+        return Handle(tenure, lock)
     except BaseException:
         tenure.finish()
         raise

@@ -23,10 +23,10 @@ QUIET = 0.01  # if no answer arrives for this long, the server or the network is
 LONG_QUIET = 0.05  # replaces it while a renewer can only wait
 OVERTAKEN = 0.25  # an attempt is stuck if one that was sent this much later has its answer
 SILENT = 0.5  # a renewer that has had no answer for this long may be talking to a frozen node
-BEHIND = 0.5  # a renewer that has had a backlog for this long, without a quiet moment, lacks CPU time
+BEHIND = 0.5  # a backlog this long, without a quiet moment, counts as starvation, even if there is spare CPU time
 
 MAX_RENEWERS = 16  # of one client
-MAX_CONNECTORS = 4  # of one client; each is a thread that opens a connection for a renewal
+MAX_CONNECTORS = 4  # threads that open connections in a starved client; otherwise, each renewer may have one
 MAX_OPEN = 20  # a renewer starts no further renewal while this many of its attempts are unanswered
 
 
@@ -124,7 +124,7 @@ class Renewer:
         self._under_way: list[Renewal] = []  # the oldest first
         self._answered_at = -math.inf  # when a renewal last succeeded
         self._newest_success = -math.inf  # when the newest successful attempt was sent
-        self._kept_up_at = now()  # when it last had no backlog, or had to wait for a server
+        self._kept_up_at = now()  # when it last had no backlog, or had to wait QUIET for a server
         self._alarm: queue.SimpleQueue[None] = queue.SimpleQueue()
         self._start()
 
@@ -241,7 +241,7 @@ class Renewer:
         _guarded(renewal, renewal.post)
         if renewal.request.posted:
             return True
-        has_turn = self._take_connecting_turn() if may_connect else False
+        has_turn = self._take_connecting_turn(renewal.request.is_starved()) if may_connect else False
         if not has_turn:
             return False
 
@@ -253,10 +253,10 @@ class Renewer:
             self._connect(renewal)
         return True
 
-    def _take_connecting_turn(self) -> bool:
+    def _take_connecting_turn(self, is_starved: bool) -> bool:
         with self._process.mutex:
             connecting = sum(renewer._is_connecting for renewer in self._process.renewers.get(self._client, []))
-            if self._is_connecting or connecting >= MAX_CONNECTORS:
+            if self._is_connecting or (is_starved and connecting >= MAX_CONNECTORS):
                 return False
             self._is_connecting = True
             return True

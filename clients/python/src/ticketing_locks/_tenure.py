@@ -109,6 +109,12 @@ class Tenure:
         assert self.lock
         return self.lock
 
+    def prepare_fork(self) -> None:
+        """Let the thread that has acquired a handle end, because the main thread may fork next (see _threads)."""
+        may_fork_next = threading.get_ident() == threading.main_thread().ident
+        if may_fork_next and must_settle():
+            settle(self._grace_end - GRACE_MARGIN - now())
+
     def _wait(self, condition: Check, timeout: float) -> bool:
         deadline = now() + timeout
         for claim in self._claims:

@@ -132,7 +132,7 @@ class Transport:
 
     def is_starved(self) -> bool:
         """Report whether acquires must leave CPU time to the renewals."""
-        return now() < self.starved_until
+        return self.starved_until > -math.inf and now() < self.starved_until  # saves each acquire a look at the clock
 
     def backlog(self) -> Backlog:
         return _backlogs.get().setdefault(self, Backlog())
@@ -329,6 +329,9 @@ class Request:
             self._close_pending(keep=0)
         if answer.code == "ok" and self._op == "renew" and self._config.client_file:
             self._transport.refresh(now(), RENEWAL_RELOAD)  # so that a holder checks new URLs while its cluster serves
+
+    def is_starved(self) -> bool:
+        return self._transport.is_starved()
 
     def note_starvation(self) -> None:
         self._transport.starved_until = now() + STARVED_FOR

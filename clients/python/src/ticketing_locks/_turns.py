@@ -34,7 +34,7 @@ class Line:
         """Stand in the line, and report whether the waiter is among the first, which may send."""
         with self._shared.mutex:
             line = self._shared.lines.setdefault(self._name, {})
-            return line.setdefault(waiter, len(line) < self._turns())
+            return line.setdefault(waiter, not line or len(line) < self._turns())
 
     def jump(self, waiter: Waiter) -> None:
         """Take a turn at once, even in a full line. It counts toward the limit, so the others wait longer."""
