@@ -65,7 +65,7 @@ final class Attempts {
         hadUnknown = true; // stays so after an interrupt
         Deadline earlierSent = firstSent;
         firstSent = earlierSent == null ? before : earlierSent; // stays so after an interrupt
-        Answer answer = transport.send(copies, route, operation, body, diagnosis, timeout);
+        Answer answer = transport.send(copies, route, operation, body, diagnosis, poll, timeout);
         hadUnknown = earlierUnknown || answer.is(Answer.UNKNOWN);
         hasFailed = answer.kind() != Kind.SERVER || answer.is("no_leader");
         boolean mayHaveArrived = !route.isRefused() && !answer.is(Answer.UNREACHABLE);

@@ -219,10 +219,13 @@ final class Hold {
 
     /** Ends the renewals without a release. Returns false if the hold was closed before. */
     synchronized boolean abandon() {
-        if (closed) {
+        isHeld(); // notices a lease that has just expired
+        if (!closed && loss != null) { // the keeper may not have called the listeners yet
+            notifyListeners();
+        }
+        if (closed) { // possibly by one of those listeners
             return false;
         }
-        isHeld(); // notices a lease that has just expired
         closed = true;
         ended.countDown();
         keepers.forEach(Keeper::cancel);
@@ -329,7 +332,7 @@ final class Hold {
         }
     }
 
-    /** Repeats a renewal until it succeeds or the hold ends. Also a rejected one, because the token file can change. */
+    /** Repeats a renewal until it is decided. A rejected one is queued again, because the token file can change. */
     private Duration renew(Grant grant, Exchanges copies) throws InterruptedException {
         Attempts attempts = locks.transport.attempts(Attempts.URGENT);
         Diagnosis diagnosis = new Diagnosis(grant.claim.trace, source.header(), null);
@@ -341,14 +344,15 @@ final class Hold {
             Answer answer = attempts.hedge(copies, "renew", renewal, diagnosis, remaining());
             synchronized (this) {
                 if (answer.is("not_current")) {
-                    lose(Loss.revoked(grant.key(), answer.isLost())); // the keeper calls the listeners
+                    lose(Loss.revoked(grant.key(), answer.isLost())); // the keeper or the close calls the listeners
                     break;
                 }
                 if (isHeld()) { // a late success doesn't bring a lock back
                     grant.count(answer);
                     noteStop(grant, answer);
                 }
-                if (answer.is("denied")) { // it concerns only this key, so the others must get the thread
+                boolean isRejected = !answer.is(Answer.OK) && !answer.isTemporary();
+                if (isRejected) { // it may concern only this key, so the others must get the thread
                     grant.renewAfter(Attempts.URGENT);
                     break;
                 }

@@ -10,10 +10,8 @@ import java.util.concurrent.Future;
  * hold's monitor, under which the application's listeners run.
  */
 final class Keeper {
-    /** A check that comes this late shows that the process lacks CPU time. A container's limit stops it for longer. */
-    private static final Duration STARVED_DELAY = Duration.ofMillis(40);
-    /** How long such a check counts. It spans several checks, because some are on time even in a starved process. */
-    private static final Duration STARVED_MEMORY = Duration.ofSeconds(5);
+    /** A check that comes this late shows a stall. A container's CPU limit causes longer pauses than this. */
+    private static final Duration STALL_DELAY = Duration.ofMillis(40);
 
     private final Hold hold;
     private final Grant grant;
@@ -43,9 +41,9 @@ final class Keeper {
     private void checkAfter(Duration delay) {
         Deadline due = Deadline.after(delay);
         alarm = Timer.after(delay, () -> {
-            boolean isStarved = due.elapsed().compareTo(STARVED_DELAY) > 0;
-            if (isStarved) {
-                hold.locks.throttle.narrow(STARVED_MEMORY);
+            boolean isLate = due.elapsed().compareTo(STALL_DELAY) > 0;
+            if (isLate) {
+                hold.locks.throttle.noteLateCheck(due, Deadline.now());
             }
             check();
         });

@@ -114,8 +114,8 @@ public final class Lock implements AutoCloseable {
 
     /**
      * Runs an action when the lock is lost or an admin stops the work, or at once if that has already happened. The
-     * action must not block. It never runs after {@link #close}, so it is safe to write
-     * {@code lock.onLost(Thread.currentThread()::interrupt)}.
+     * action must not block, because that can delay the renewals of other locks. It never runs after {@link #close},
+     * so it is safe to write {@code lock.onLost(Thread.currentThread()::interrupt)}.
      */
     public void onLost(Runnable action) {
         hold.onLost(Objects.requireNonNull(action));
@@ -124,7 +124,7 @@ public final class Lock implements AutoCloseable {
     /**
      * Runs an action when the lock is lost or closed or an admin stops the work, or at once if that has already
      * happened. Use it to stop other threads and child processes. When you close the lock, the action runs before the
-     * release is sent to the server. The action must not block.
+     * release is sent to the server. The action must not block, because that can delay the renewals of other locks.
      */
     public void onEnd(Runnable action) {
         hold.onEnd(Objects.requireNonNull(action));

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 final class Renewals {
     /** Under a container's CPU limit, a thread may get only one answer in each period of 100 milliseconds. */
     static final int USUAL_THREADS = 32;
-    static final int MAX_THREADS = 512;
+    static final int MAX_THREADS = 1024;
 
     /** How soon the threads should get through all renewals that are due. */
     private static final Duration CATCH_UP_TIME = Duration.ofSeconds(1);
@@ -68,7 +68,7 @@ final class Renewals {
         try {
             Transport.THREADS.execute(this::work);
             threads++;
-        } catch (OutOfMemoryError e) { // the system has no thread; the others go on, and the next renewal tries again
+        } catch (OutOfMemoryError e) { // the system has no thread; the renewal needs another lock's, or its lease ends
             Transport.LOG.log(Level.TRACE, "no thread for a renewal", e);
         }
     }

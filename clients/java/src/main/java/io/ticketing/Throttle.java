@@ -14,10 +14,14 @@ final class Throttle {
     static final int MAX_WHILE_STARVED = Math.min(4 * Runtime.getRuntime().availableProcessors(), MAX_UNANSWERED);
 
     private static final Duration CROWDED_POLL = Duration.ofMillis(10);
+    /** How long a stall counts. It spans several checks, because some are on time even in a starved process. */
+    private static final Duration STALL_MEMORY = Duration.ofSeconds(5);
 
     private final Permits permits = new Permits();
     /** When the lower limit ends, or null while the usual one applies. The monitor guards it. */
     private Deadline starvedUntil;
+    /** When the latest stall was first noticed, or null. The monitor guards it. */
+    private Deadline lastStall;
 
     /** A fair semaphore that can withdraw permits which are in use. */
     private static final class Permits extends Semaphore {
@@ -52,6 +56,22 @@ final class Throttle {
 
     void leave() {
         permits.release();
+    }
+
+    /**
+     * Lowers the limit at the second stall in a short time. A single one, such as a garbage collection, says little,
+     * however many checks it delays.
+     */
+    synchronized void noteLateCheck(Deadline due, Deadline noticed) {
+        boolean isSameStall = lastStall != null && due.isBefore(lastStall);
+        if (isSameStall) {
+            return;
+        }
+        boolean isStarved = lastStall != null && noticed.isBefore(lastStall.plus(STALL_MEMORY));
+        if (isStarved) {
+            narrow(STALL_MEMORY);
+        }
+        lastStall = noticed;
     }
 
     /** Applies {@link #MAX_WHILE_STARVED} for a time from now. Acquires that are under way go on. */

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 /** One thread for the delayed actions of all clients. It ends when none is left. */
 final class Timer {
     /**
-     * The delay of a pool's sweep and of a hold's first check. The sweep is so ahead of each new hold in the queue, and
-     * a hold doesn't wake the thread.
+     * The delay of a pool's sweep and of a hold's first check. The sweep is therefore ahead of each new hold in the
+     * queue, and a hold doesn't wake the thread.
      */
     static final Duration TICK = Duration.ofSeconds(1);
 

@@ -45,8 +45,8 @@ final class Transport {
 
     /** Where and when a successful request was sent. */
     private record Confirmation(String address, Deadline sent) {
-        boolean follows(String earlierAddress, Deadline earlierSent) {
-            return address.equals(earlierAddress) && earlierSent.isBefore(sent);
+        boolean follows(String earlierAddress, Deadline moment) {
+            return address.equals(earlierAddress) && moment.isBefore(sent);
         }
     }
 
@@ -119,9 +119,12 @@ final class Transport {
         }
     }
 
-    /** Sends a copy of a request. The message of a failure names the address. The diagnosis may be null. */
-    Answer send(Exchanges copies, Route route, String operation, JsonObject body, Diagnosis diagnosis, Duration timeout)
-            throws InterruptedException {
+    /**
+     * Sends a copy of a request that the server may keep for the time of a poll. The message of a failure names the
+     * address. The diagnosis may be null.
+     */
+    Answer send(Exchanges copies, Route route, String operation, JsonObject body, Diagnosis diagnosis, Duration poll,
+            Duration timeout) throws InterruptedException {
         if (route.isRefused()) {
             return copies.decision().orElse(Answer.refusal(route));
         }
@@ -149,8 +152,9 @@ final class Transport {
         if (needsOtherNode && !endpoint.keepsConnections(answer, sent)) {
             endpoint.dropConnections(sent);
         }
-        // A node that has confirmed a later renewal isn't frozen, and a move would cost a handshake for each thread.
-        boolean wasOvertaken = answer.kind() == Answer.Kind.SILENCE && lastRenewal.follows(address, sent);
+        // A node that has confirmed a renewal sent after this answer was due isn't frozen, and a move would cost a
+        // handshake for each thread.
+        boolean wasOvertaken = answer.kind() == Answer.Kind.SILENCE && lastRenewal.follows(address, sent.plus(poll));
         if (!wasOvertaken) {
             steer(answer, address, route);
         }

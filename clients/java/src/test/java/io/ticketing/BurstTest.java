@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -107,12 +108,28 @@ class BurstTest {
     @Test
     void starvedProcessThatHoldsALockSendsFewAcquiresAtOnce() throws Exception {
         try (Lock lock = locks.request("k").lease(ofSeconds(240)).hold()) {
-            Timer.after(ZERO, () -> Server.await(Deadline.after(Timer.TICK.plusMillis(100))::passed));
-            Server.await(locks.throttle::isNarrow);
+            while (!locks.throttle.isNarrow()) {
+                Timer.after(ZERO, () -> Server.await(Deadline.after(Timer.TICK.plusMillis(100))::passed)).get();
+            }
             locks.throttle.narrow(Server.TIMEOUT); // outlasts a stalled machine
             assertThat(enterAll()).isEqualTo(Throttle.MAX_WHILE_STARVED);
             lock.check();
         }
+    }
+
+    @Test
+    void onlyASecondStallSoonAfterTheFirstLowersTheLimit() {
+        Deadline start = Deadline.now();
+        BiConsumer<Integer, Integer> lateCheck = (due, noticed) ->
+                locks.throttle.noteLateCheck(start.plus(ofMillis(due)), start.plus(ofMillis(noticed)));
+        lateCheck.accept(0, 100);
+        lateCheck.accept(50, 101); // the same stall
+        lateCheck.accept(6000, 6100); // the first one is forgotten
+        lateCheck.accept(6050, 6150);
+        assertThat(locks.throttle.isNarrow()).isFalse();
+
+        lateCheck.accept(6110, 6210); // counts although the timer has not caught up in between
+        assertThat(locks.throttle.isNarrow()).isTrue();
     }
 
     @Test

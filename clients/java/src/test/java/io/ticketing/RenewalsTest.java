@@ -5,6 +5,7 @@ import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonParser;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 
 /** Many locks share a few threads for their renewals, and none of them suffers from that. */
 @Timeout(120)
@@ -116,8 +118,41 @@ class RenewalsTest {
     }
 
     @Test
+    void closeRightAfterALossStillCallsTheListeners() throws Throwable {
+        assertCloseCallsListeners(lock -> lock.hold.renew(lock.hold.grant("k")));
+        assertCloseCallsListeners(lock -> lock.extend(ofMillis(1)));
+    }
+
+    /** The timer stands still meanwhile, so the keeper can't call them. */
+    private void assertCloseCallsListeners(ThrowingConsumer<Lock> lose) throws Throwable {
+        Lock lock = client(key -> () -> reject("not_current")).request("k").lease(LONG_LEASE).hold();
+        List<String> calls = new CopyOnWriteArrayList<>();
+        lock.onLost(() -> calls.add("lost"));
+        lock.onEnd(() -> calls.add("ended"));
+        var resume = new Semaphore(0);
+        Timer.after(ZERO, resume::acquireUninterruptibly);
+        try {
+            lose.accept(lock);
+            assertThat(lock.awaitEnd(Server.TIMEOUT)).isTrue();
+            assertThatThrownBy(lock::close).isInstanceOf(TicketingException.class);
+            assertThat(calls).containsExactly("lost", "ended");
+        } finally {
+            resume.release();
+        }
+    }
+
+    @Test
     void deniedRenewalsLeaveTheThreadsToOtherKeys() throws Exception {
-        hold(client(key -> () -> reject("denied")), 2 * Renewals.USUAL_THREADS);
+        assertAllKeysGetTurns("denied");
+    }
+
+    @Test
+    void otherRejectedRenewalsLeaveTheThreadsToOtherKeys() throws Exception {
+        assertAllKeysGetTurns("bad_request");
+    }
+
+    private void assertAllKeysGetTurns(String rejection) throws Exception {
+        hold(client(key -> () -> reject(rejection)), 2 * Renewals.USUAL_THREADS);
         renewAll();
         Server.await(() -> renewed.size() == held.size());
         renewed.clear();

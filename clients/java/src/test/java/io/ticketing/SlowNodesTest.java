@@ -110,6 +110,16 @@ class SlowNodesTest {
 
     @Test
     void clientStaysWithANodeThatConfirmsALaterRenewal() throws Exception {
+        assertThat(staysAfterSilence(ZERO)).isTrue();
+    }
+
+    @Test
+    void renewalDuringAPollDoesNotKeepTheClientAtASilentNode() throws Exception {
+        assertThat(staysAfterSilence(ofHours(1))).isFalse();
+    }
+
+    /** A node confirms a renewal, but never answers an earlier request with this poll. */
+    private static boolean staysAfterSilence(Duration poll) throws Exception {
         BlockingQueue<Pending> atFirst = new LinkedBlockingQueue<>();
         Endpoint first = (operation, json, trace, required) -> {
             Pending renewal = new Pending();
@@ -119,23 +129,26 @@ class SlowNodesTest {
         Endpoint second = (operation, json, trace, required) -> new Pending();
         Transport transport = Locks.builder().build(List.of(first, second)).transport;
 
-        Future<Answer> overtaken = Transport.THREADS.submit(() -> renew(transport, Server.TIMEOUT));
+        Future<Answer> overtaken = Transport.THREADS.submit(() -> renew(transport, poll, Server.TIMEOUT));
         Pending silent = atFirst.take();
-        Future<Answer> later = Transport.THREADS.submit(() -> renew(transport, Server.TIMEOUT));
+        Future<Answer> later = Transport.THREADS.submit(() -> renew(transport, ZERO, Server.TIMEOUT));
         Pending confirmed = atFirst.take();
         confirmed.answers.add(Answer.parse("renew", 200, GRANT, Deadline.now()));
         later.get();
         silent.answers.add(Answer.failure(Answer.Kind.SILENCE, Answer.UNKNOWN, "no answer", null));
         overtaken.get();
 
-        assertThat(renew(transport, ZERO).message()).startsWith(first.toString());
-        assertThat(renew(transport, ZERO).message()).startsWith(second.toString());
+        boolean stays = renew(transport, ZERO, ZERO).message().startsWith(first.toString());
+        if (stays) { // but not after another silence
+            assertThat(renew(transport, ZERO, ZERO).message()).startsWith(second.toString());
+        }
+        return stays;
     }
 
-    private static Answer renew(Transport transport, Duration timeout) throws InterruptedException {
+    private static Answer renew(Transport transport, Duration poll, Duration timeout) throws InterruptedException {
         try (Exchanges copies = Exchanges.ofRenewal()) {
             Route all = Route.to(transport.scout.addresses(), false);
-            return transport.send(copies, all, "renew", new JsonObject(), null, timeout);
+            return transport.send(copies, all, "renew", new JsonObject(), null, poll, timeout);
         }
     }
 
