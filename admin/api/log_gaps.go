@@ -24,7 +24,8 @@ func (a *API) pastActions(q auditQuery) []history.Event {
 	found := a.Memory.History.Activity(history.ActivityQuery{
 		From: 1000 * q.from, To: 1000*q.to + 999, Topics: []history.Topic{history.TopicAction}, Limit: 2 * auditRows,
 	})
-	return slices.DeleteFunc(found.Events, func(e history.Event) bool { return e.Kind != events.Action })
+	actions := slices.DeleteFunc(found.Events, func(e history.Event) bool { return e.Kind != events.Action })
+	return slices.Clone(actions) // the page keeps a copy of the whole log in memory, and the caller waits for other nodes
 }
 
 // noteLostActions notes the actions that no log has.
