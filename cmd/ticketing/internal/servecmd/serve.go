@@ -90,6 +90,12 @@ func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, sources 
 	links := logqueue.New(p.Stdout)
 	defer links.Close()
 	collectorErr := setCollectorVariables(p, sources.File)
+	_, hasOwnGCPercent := p.LookupEnv("GOGC")
+	if !hasOwnGCPercent {
+		running, end := context.WithCancel(ctx)
+		defer end()
+		go limitGarbage(running)
+	}
 
 	for {
 		s := &serving{version: p.Version, stdout: p.Stdout, links: links, stderr: stderr, unknownEnv: p.UnknownEnv(), sources: sources, received: received}
