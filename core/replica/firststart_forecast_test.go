@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica/internal/store"
@@ -56,6 +57,7 @@ func TestForecastOfAPauseAgreesWithTheNextStart(t *testing.T) {
 				warning := s.forecast(0)
 				s.boot(0)
 				time.Sleep(5 * time.Second)
+				synctest.Wait()
 				st := s.nodes[0].Status()
 				pauses := st.Delayed || st.GracePeriod > 0
 				if pauses != (warning != "") || pauses != (c.want != "") || !strings.Contains(warning, c.want) {
@@ -79,6 +81,7 @@ func TestForecastSaysThatOtherNodesCanPreventThePause(t *testing.T) {
 		s.boot(follower)
 		s.hold(1)
 		time.Sleep(5 * time.Second)
+		synctest.Wait()
 		hasGracePeriod := s.safe()
 		if warning := s.forecast(follower); hasGracePeriod || warning != "" {
 			s.t.Errorf("grace period: %t, forecast after catching up: %q", hasGracePeriod, warning)
