@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/test/distant"
+	"github.com/ticketing-io/ticketing/internal/base/distant"
 )
 
 // hiddenHost is where a server listens while a relay has its usual address. clusters.sh has it too.

@@ -52,7 +52,7 @@ var wideQueries = map[string][]string{
 	"/job":                 {"key=billing/report-00000"},
 	"/jobs":                {"", "group=line&search=*"},
 	"/key":                 {"key=" + strings.Repeat("0", 128)},
-	"/keys":                {"sort=waiters&expiring_ms=2500VIEWER"},
+	"/keys":                {"sort=waiters&expiring_ms=2499VIEWER"},
 	"/problems":            {"requests=1"},
 	"/release-preview":     {"client=127.0.0.1&cooldowns=1"},
 	"/run":                 {"key=" + keyWithOutput + "&token=1&other_starts=1"},
