@@ -24,6 +24,7 @@ var neverWait = []string{
 	"/node", "/overview", "/cluster", "/nodes", "/appliances", "/admission", // health
 	"/memory", "/notified", // copying between nodes
 	"/config", "/settings", "/settings/changes", "/bundle", "/backups", // for admins' actions
+	"/key", "/job", "/connections", // for the commands and actions that stop a holder or close a connection
 	"/events", "/feed", "/openapi.yaml",
 }
 
@@ -130,7 +131,7 @@ func TestNoReadHasAPlaceWhileItAsksAnotherNode(t *testing.T) {
 		path = rt.path
 		w.as(access.Admin, rt.method, rt.path+"?"+query.Encode(), "")
 	}
-	if !asking["/audit"] || !asking["/client"] || !asking["/clients"] || !asking["/connections"] {
+	if !asking["/audit"] || !asking["/client"] || !asking["/clients"] {
 		t.Errorf("only these routes have asked: %v", asking)
 	}
 }

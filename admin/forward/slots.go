@@ -17,7 +17,8 @@ import (
 // streams of feeds and of forwarded requests. The node that forwards them limits their number.
 //
 // That node keeps a reserve of requests for actions and commands, because consoles poll. It allows as many feeds as the
-// leader does, with the same reserve for admins.
+// leader does, with the same reserve for admins. Requests about the health may use half of the first reserve, because
+// queries keep their slots while they wait for a busy leader.
 //
 // An older leader sets no stream apart. Each node then keeps only a few feeds open.
 const (
@@ -65,12 +66,15 @@ func (s *slots) release() {
 // slotsFor returns the slots that a request uses, and its limit there.
 func (f *Forwarder) slotsFor(r *http.Request, k kind, who User) (*slots, int) {
 	isCommand := r.Context().Value(peerKey{}) != nil
+	asksForHealth := r.URL.Path == prefix+"overview" || r.URL.Path == prefix+"admission"
 	switch {
 	case k == feed:
 		role, _ := access.ParseRole(who.Role) // an unknown role gets no reserve
 		return &f.feeds, consoles.Limit(role)
 	case changes(r) || isCommand:
 		return &f.requests, maxRequests + reservedRequests
+	case asksForHealth:
+		return &f.requests, maxRequests + reservedRequests/2
 	}
 	return &f.requests, maxRequests
 }

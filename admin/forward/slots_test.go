@@ -67,6 +67,9 @@ func TestOpenConsolesLockNobodyOut(t *testing.T) {
 			if a := m.ask("POST", "/api/v1/actions/pause-job", nil); a.status != 200 {
 				t.Errorf("an action through %s: got %+v", m.id, a)
 			}
+			if a := m.ask("GET", "/api/v1/overview", nil); a.status != 200 {
+				t.Errorf("the health through %s: got %+v", m.id, a)
+			}
 		}
 	})
 }

@@ -166,7 +166,7 @@ func (s *sample) events() []Event {
 	list := s.all
 	if s.isPartial() {
 		list = slices.Concat(s.failures.values()...)
-		s.ordinary.limit = max(1, (s.limit-len(list))/2)
+		s.ordinary.limit = max(len(s.ordinary.groups)+1, (s.limit-len(list))/2) // slots of different groups never merge
 		s.ordinary.shrink()
 		list = append(list, slices.Concat(s.ordinary.values()...)...)
 	}

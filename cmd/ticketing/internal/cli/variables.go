@@ -37,6 +37,9 @@ var ZoneEnv = []EnvVar{
 // CredentialsEnv are the environment variables of the commands below "admin credential".
 var CredentialsEnv = []EnvVar{{CredentialsFileEnv, "the server's credentials file, which lists the admin tokens"}}
 
+// ServeEnv are the environment variables of serve that aren't settings.
+var ServeEnv = []EnvVar{{"GOGC", "tunes Go's garbage collector; without it, a server that stores a lot collects more often"}}
+
 // CredentialEnv is the environment variable that contains the admin credential.
 const CredentialEnv = "TICKETING_ADMIN_CREDENTIAL"
 

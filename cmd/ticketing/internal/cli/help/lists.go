@@ -99,6 +99,7 @@ func EnvTables(root *cobra.Command) []EnvTable {
 		{"Set", []string{"run"}, cli.JobEnv},
 		{"Read", commandsWhere(root, hasFlag("credential-file")), cli.AdminEnv},
 		{"Read", []string{"admin credential"}, cli.CredentialsEnv},
+		{"Read", []string{"serve"}, cli.ServeEnv},
 	}
 }
 
