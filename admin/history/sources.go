@@ -72,7 +72,8 @@ func (s *Store) gather(q *Query) (Timeline, *reading, *sources) {
 	return t, r, all
 }
 
-// readKey replaces the events of a reading with those of a source. If several places know a grant, the first one counts.
+// readKey replaces the events of a reading with those of a source. If several places know a grant, the first one
+// counts.
 func (s *Store) readKey(r *reading, from *source, q *Query) {
 	r.reset()
 	r.addLog(from.log, q.Since, q.Until)
