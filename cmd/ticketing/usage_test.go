@@ -47,7 +47,6 @@ func TestUsageErrors(t *testing.T) {
 		{"bench-too-many-loops", "bench --workers 65536 --pipeline 2"},
 		{"bench-count-and-duration", "bench --count 5 --duration 3s"},
 		{"version-with-argument", "version now"},
-		{"members-without-command", "members"},
 		{"members-unknown-command", "members lst"},
 		{"members-list-two-ways", "members list --config f --node a:1"},
 		{"members-list-cert-without-node", "members list --cert f"},

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // StandardStream is the file name for standard input and output.
@@ -30,6 +31,22 @@ func Group(use, short string, below ...*cobra.Command) *cobra.Command {
 	}
 	cmd.AddCommand(below...)
 	return cmd
+}
+
+// ListByDefault lets a group without a subcommand do what list does. list must be a second copy of that subcommand,
+// because the group takes its flags, and hides them in its help.
+func ListByDefault(group, list *cobra.Command) *cobra.Command {
+	list.Flags().VisitAll(func(f *pflag.Flag) { f.Hidden = true })
+	group.Flags().AddFlagSet(list.Flags())
+	group.Annotations = list.Annotations
+	refuse := group.RunE
+	group.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return refuse(cmd, args)
+		}
+		return list.RunE(cmd, args)
+	}
+	return group
 }
 
 // ExactArgs requires one argument for each name.

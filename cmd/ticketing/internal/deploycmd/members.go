@@ -11,8 +11,9 @@ import (
 )
 
 func newMembers(p *cli.Program) *cobra.Command {
-	return cli.Group("members", "List and change the members of a cluster",
+	members := cli.Group("members", "List and change the members of a cluster",
 		newMembersList(p), newMembersAdd(p), newMembersPromote(p), newMembersRemove(p), newTransferLeader(p))
+	return cli.ListByDefault(members, newMembersList(p))
 }
 
 func newMembersAdd(p *cli.Program) *cobra.Command {

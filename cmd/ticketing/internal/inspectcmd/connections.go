@@ -17,7 +17,8 @@ import (
 )
 
 func newConnections(p *cli.Program) *cobra.Command {
-	return cli.Group("connections", "List and close client connections", newConnectionsList(p), newConnectionsClose(p))
+	group := cli.Group("connections", "List and close client connections", newConnectionsList(p), newConnectionsClose(p))
+	return cli.ListByDefault(group, newConnectionsList(p))
 }
 
 func newConnectionsList(p *cli.Program) *cobra.Command {

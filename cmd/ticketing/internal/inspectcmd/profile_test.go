@@ -49,6 +49,26 @@ func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 	wantInProfile(t, text, "a:* +1 web-* shop", "other keys include: b", `(other keys) Time without a leader 2.9s 29 % w\x1b +1`, "Standbys stood by for 1m")
 }
 
+func TestProfileNamesKeysThatShareNoPattern(t *testing.T) {
+	for patterns, want := range map[string]string{
+		"demo,deploy": "deploy and demo", "a,b,c,d": "d, c, b and other keys", "a,": "a and other keys",
+		"": "many different keys",
+	} {
+		top := api.TopCause{Blame: api.Blame{Cause: "holder", Holder: "laptop sleep"}, Share: 1}
+		c := &api.Contention{Programs: []api.ProgramCause{{TopCause: top}}}
+		c.Rows = []api.ContentionRow{{Blame: api.Blame{Cause: "holder", Holder: "db backup", Pattern: "x"}}}
+		c.Rows[0].Wait = 1
+		for i, pattern := range strings.Split(patterns, ",") {
+			row := api.ContentionRow{Blame: top.Blame, Waiting: api.Waiting{Wait: float64(i + 1)}}
+			row.Pattern = pattern
+			c.Rows = append(c.Rows, row)
+		}
+		if got := topSentence(c, ""); !strings.HasSuffix(got, "by holding "+want+".") {
+			t.Errorf("%s: got %s", patterns, got)
+		}
+	}
+}
+
 // wantInProfile ignores the layout, except for its width.
 func wantInProfile(t *testing.T, text string, parts ...string) {
 	t.Helper()

@@ -3,17 +3,23 @@ package inspectcmd
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // shownCauses is how many causes of waiting, keys or blockers a table has.
 const shownCauses = 6
+
+// namedKeys is how many keys or patterns the first sentence names.
+const namedKeys = 3
 
 // otherCauses describes the causes that are not holders: in a pprof file, and in the console's words.
 var otherCauses = map[string]struct{ name, subject string }{
@@ -117,7 +123,7 @@ func topSentence(c *api.Contention, pattern string) string {
 	if top == nil {
 		return "No client had to wait for a lock."
 	}
-	share, keys := percent(top.Share), cli.Printable(cmp.Or(top.Pattern, "many different keys"))
+	share, keys := percent(top.Share), cli.Printable(cmp.Or(top.Pattern, keysOf(top, c.Rows)))
 	whole := "all waiting"
 	if pattern != "" {
 		whole = "the waiting for these keys"
@@ -131,6 +137,33 @@ func topSentence(c *api.Contention, pattern string) string {
 		keys += " for " + view.Measured(top.MeanHold) + " on average"
 	}
 	return fmt.Sprintf("%s caused %s of %s, by holding %s.", who, share, whole, keys)
+}
+
+// keysOf names the keys of a cause that have no pattern in common, those with the most waiting first.
+func keysOf(top *api.TopCause, rows []api.ContentionRow) string {
+	waits := map[string]float64{}
+	for _, row := range rows {
+		isOfHolder := row.Holder == top.Holder || grouping.Program(row.Holder) == top.Holder
+		if isOfHolder && row.Cause == top.Cause && !row.Standby && row.Wait > 0 {
+			waits[row.Pattern] += row.Wait
+		}
+	}
+	_, hasUnnamed := waits[""]
+	delete(waits, "")
+	names := slices.SortedFunc(maps.Keys(waits), func(a, b string) int {
+		return cmp.Or(cmp.Compare(waits[b], waits[a]), cmp.Compare(a, b))
+	})
+	if len(names) == 0 {
+		return "many different keys"
+	}
+	if hasUnnamed || len(names) > namedKeys {
+		names = append(names[:min(len(names), namedKeys)], "other keys")
+	}
+	last := len(names) - 1
+	if last == 0 {
+		return names[0]
+	}
+	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
 func percent(part float64) string {

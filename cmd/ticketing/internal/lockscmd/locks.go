@@ -20,9 +20,10 @@ import (
 )
 
 func newLocks(p *cli.Program) *cobra.Command {
-	return cli.Group("locks", "List, show, stop and release the locks of other clients",
+	locks := cli.Group("locks", "List, show, stop and release the locks of other clients",
 		newLocksList(p), newLocksShow(p), newLocksUsage(p), newLocksStop(p), newLocksRelease(p),
 		newLocksReleaseAll(p), newLocksEndCooldown(p), newLocksDropWaiter(p))
+	return cli.ListByDefault(locks, newLocksList(p))
 }
 
 // keyPage is the number of keys in a request. The API allows no more.
