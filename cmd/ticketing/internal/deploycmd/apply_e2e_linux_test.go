@@ -258,7 +258,8 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 
 	t.Log("other copies, and skipped steps")
 	h.exits(exitcode.Refused, "ticketing apply outdated", "newer than this bundle")
-	h.exits(exitcode.Refused, "ticketing generate add-client outdated other --apply", "from another copy of this bundle")
+	h.exits(exitcode.Refused, "ticketing generate add-client outdated other --apply", "newer than this bundle")
+	h.exits(exitcode.Refused, "ticketing generate add-client outdated other --apply --skip-check", "from another copy")
 	h.run("cp -a locks hasty; ticketing generate rotate-token hasty app; ticketing generate rotate-token hasty app --finish")
 	h.exits(exitcode.Refused, "ticketing apply hasty", "a step of rotate-token was skipped")
 	h.run("for step in begin switch finish; do ticketing generate rotate-ca hasty service --step $step; done")

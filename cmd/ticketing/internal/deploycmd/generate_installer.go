@@ -1,9 +1,11 @@
 package deploycmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -20,6 +22,7 @@ const installerMode = 0o600
 type installerFlags struct {
 	client, user, program, out string
 	noProgram                  bool
+	check                      bundleCheck
 }
 
 func newGenerateInstaller(p *cli.Program) *cobra.Command {
@@ -40,7 +43,7 @@ func newGenerateInstaller(p *cli.Program) *cobra.Command {
 			if f.out == "" && cli.IsTerminalStream(p.Stdout) {
 				return cli.UsageFault(cmd, errors.New("the installer contains secrets, and is not printed on a terminal: add | ssh root@HOST sh, or use --out"))
 			}
-			script, err := f.script(p, args[0], args[1:])
+			script, err := f.script(cmd.Context(), p, args[0], args[1:])
 			if err != nil {
 				return bundles.Fault(args[0], err)
 			}
@@ -54,12 +57,13 @@ func newGenerateInstaller(p *cli.Program) *cobra.Command {
 	cli.TextVar(fs, &f.program, "program", "FILE", "Linux binary, or .deb or .rpm package, to install (default: this program)")
 	fs.BoolVar(&f.noProgram, "no-program", false, "don't include the program, because it is already installed")
 	cli.TextVar(fs, &f.out, "out", "FILE", "write the script to a new file instead of stdout; the file deletes itself after the installation")
+	f.check.register(cmd)
 	cli.NotBoth(cmd, "program", "no-program")
 	return cmd
 }
 
 // script returns the installer of the client, or else of the node with the one ID.
-func (f *installerFlags) script(p *cli.Program, dir string, ids []string) ([]byte, error) {
+func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string, ids []string) ([]byte, error) {
 	b, err := deploy.Load(dir)
 	if err != nil {
 		return nil, err
@@ -67,6 +71,12 @@ func (f *installerFlags) script(p *cli.Program, dir string, ids []string) ([]byt
 	s, err := b.Spec()
 	if err != nil {
 		return nil, err
+	}
+	if s.ConsoleChanges {
+		if err := f.check.run(ctx, p, dir, b); err != nil {
+			return nil, err
+		}
+		warnOfRotation(p, dir, b, f.client)
 	}
 	if b.AcceptsEarlierPrograms() {
 		fmt.Fprintf(p.Stderr, "warning: releases before 0.5.0 still accept this bundle, and their installers can stop an upgraded node. "+
@@ -92,6 +102,19 @@ func (f *installerFlags) script(p *cli.Program, dir string, ids []string) ([]byt
 		return nil, fmt.Errorf("%s %w: name a build for Linux with --program, or use --no-program", name, err)
 	}
 	return script, err
+}
+
+// warnOfRotation warns if a client has two tokens. The console hands out the new one at once, but the bundle's
+// client.json keeps the old one until the rotation is finished.
+func warnOfRotation(p *cli.Program, dir string, b *deploy.Bundle, client string) {
+	contents, err := b.Contents()
+	isRotating := err == nil && slices.Contains(contents.Tokens, client+".new")
+	if !isRotating {
+		return
+	}
+	fmt.Fprintf(p.Stderr, "warning: this installs the old token of %s, which ends with its unfinished rotation.\n"+
+		"  To install the new one, first run: %s generate rotate-token %s %[1]s --finish\n",
+		cli.Printable(client), programName(), cli.Printable(dir))
 }
 
 // programFile returns the program or package for the installer, or "" for none.

@@ -54,7 +54,8 @@ func newGeneratePull(p *cli.Program) *cobra.Command {
 	f.register(cmd)
 	cli.TextVar(cmd.Flags(), &f.node, "node", "HOST:PORT", "cluster address of a node to ask first (default: the nodes in the bundle)")
 	cli.TextVar(cmd.Flags(), &f.prefer, "prefer", "ID", "if the nodes have conflicting copies of the bundle, continue with this node's")
-	cli.TextVar(cmd.Flags(), &f.from, "from", "FILE", "use a description that you downloaded from the console, instead of asking the nodes")
+	cli.TextVar(cmd.Flags(), &f.from, "from", "FILE",
+		"use a copy of the settings that you downloaded from the console, instead of asking the nodes")
 	cli.NotBoth(cmd, "from", "node")
 	cli.NotBoth(cmd, "from", "prefer")
 	return cmd

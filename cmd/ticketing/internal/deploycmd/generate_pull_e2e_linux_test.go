@@ -17,8 +17,8 @@ func TestTwoAdminsShareAClusterByPulling(t *testing.T) {
 	h := newHosts(t, "a.example.com", "b.example.com", "c.example.com")
 	h.installProgram()
 	onEach := func(command string) string { return h.run("set -e; for n in a b c; do " + command + "; done") }
-	guide := stepCommands(t, operateGuide, "Work with other admins")
-	create, update := "cd bob; "+guide[0], guide[1]
+	guide := stepCommands(t, operateGuide, "Manage clients and users")
+	create, update := "cd bob; "+guide[1], guide[0]
 
 	h.run("ticketing generate init locks --host a.example.com --host b.example.com --host c.example.com --target systemd --ca-keys ca-keys")
 	h.exits(0, "ticketing generate add-admin locks bob --role admin --ca-keys ca-keys", "generate pull locks --node a.example.com:5226")
@@ -43,7 +43,8 @@ func TestTwoAdminsShareAClusterByPulling(t *testing.T) {
 
 	t.Log("they collide")
 	const revoke = "ticketing generate remove-client bob/locks app --apply"
-	h.exits(exitcode.Refused, revoke, "from another copy", "ticketing generate pull bob/locks")
+	h.exits(exitcode.Refused, revoke, "newer than this bundle", "ticketing generate pull bob/locks")
+	h.exits(exitcode.Refused, revoke+" --skip-check", "from another copy", "ticketing generate pull bob/locks")
 	h.exits(0, "cd bob; "+update, "Repeat them", "add      client token app", "was renewed")
 	h.exits(0, revoke, "REVOKE   client token app")
 

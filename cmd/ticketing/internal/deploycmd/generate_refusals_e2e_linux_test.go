@@ -84,6 +84,7 @@ func TestAnInstallerFromAnOutdatedCopyRevivesNoToken(t *testing.T) {
 
 	t.Log("the current bundle is lost, and the copy takes its place")
 	h.exits(exitcode.Refused, "ticketing generate remove-client copy former --apply", "ticketing generate pull copy")
+	h.run("ticketing generate remove-client copy former")
 	h.exits(0, installLine("copy", "a")+withReplace, "WARNING")
 	h.await("ticketing apply copy", "up to date")
 	h.accepts("copy", "other")

@@ -109,6 +109,9 @@ func render(ctx context.Context, p *cli.Program, source specSource, out string, 
 	if name != source.spec.Name {
 		return fmt.Errorf("%s is the bundle of another cluster: %q: keep that name, or choose another directory with --out", dir, name)
 	}
+	if err := f.checkBeforeApply(ctx, p, dir, kept); err != nil {
+		return err
+	}
 	c, err := source.update(kept, dir, o)
 	if err != nil {
 		return err

@@ -26,6 +26,7 @@ const maxListedChanges = 12
 type ChangeFlags struct {
 	caKeys       string
 	apply        bool
+	check        bundleCheck
 	spareHolders bool // see rollout.Rollout; scripts for 0.3.0 rely on its commands not to refuse
 }
 
@@ -33,6 +34,15 @@ type ChangeFlags struct {
 func (f *ChangeFlags) Register(cmd *cobra.Command) {
 	f.registerCAKeys(cmd)
 	cmd.Flags().BoolVar(&f.apply, "apply", false, `also send the change to the running cluster, as "ticketing apply" does`)
+	f.check.register(cmd)
+}
+
+// checkBeforeApply returns an error if --apply is set and the bundle in dir is outdated.
+func (f *ChangeFlags) checkBeforeApply(ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle) error {
+	if !f.apply {
+		return nil
+	}
+	return f.check.run(ctx, p, dir, b)
 }
 
 func (f *ChangeFlags) registerCAKeys(cmd *cobra.Command) {
@@ -92,6 +102,9 @@ func (f *ChangeFlags) change(ctx context.Context, p *cli.Program, dir string, ar
 	}
 	o, err := f.options(p, dir)
 	if err != nil {
+		return err
+	}
+	if err := f.checkBeforeApply(ctx, p, dir, b); err != nil {
 		return err
 	}
 

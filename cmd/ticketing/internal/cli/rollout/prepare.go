@@ -210,18 +210,16 @@ func (b *Bundle) objection(n *Node) (message, hint string) {
 	case has.IsZero():
 		return "was not installed from a bundle with revisions",
 			"Install it once more:\n" + b.Install(n.Member)
-	case b.Revision.Descends(has):
-		return "", ""
 	case has.Cluster != b.Revision.Cluster:
 		return "was installed from another bundle",
 			"If this is the wrong bundle, use the one that the node was installed from.\n" +
 				"If the node got the wrong installer, install it again:\n" + b.Replace(n.Member)
-	case has.Descends(b.Revision):
-		return fmt.Sprintf("has revision %s, which is newer than this bundle", has),
-			"This copy is outdated, and could bring back revoked credentials. " + b.pullAdvice()
 	}
-	return fmt.Sprintf("has revision %s, from another copy of this bundle", has),
-		"Each copy has changes that the other lacks. " + b.pullAdvice()
+	message, meaning := n.Outdates(b.Revision)
+	if message == "" {
+		return "", ""
+	}
+	return message, meaning + " " + b.pullAdvice()
 }
 
 func (b *Bundle) pullAdvice() string {

@@ -1,0 +1,106 @@
+package deploycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
+	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+)
+
+// checkTime is how long the nodes have to report their revisions, so that a warning appears within three seconds.
+const checkTime = 2500 * time.Millisecond
+
+// bundleCheck asks the nodes whether a bundle is outdated, before a command uses it.
+type bundleCheck struct{ skip bool }
+
+func (c *bundleCheck) register(cmd *cobra.Command) {
+	const usage = "don't ask the nodes whether the bundle is outdated; use this after a compromise"
+	cmd.Flags().BoolVar(&c.skip, "skip-check", false, usage)
+}
+
+// run returns an error if a node has a change that the bundle in dir lacks. If a node can't tell, it only warns,
+// because a cluster that is down must stay repairable.
+func (c bundleCheck) run(ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle) error {
+	own, errRevision := b.Revision()
+	contents, errContents := b.Contents()
+	isRendered := errRevision == nil && errContents == nil // otherwise, the command converts or reports the bundle
+	if c.skip || !isRendered || contents.Target == deploy.TargetKubernetes {
+		return nil
+	}
+
+	nodes, err := surveyBundle(ctx, p, dir, contents)
+	if err != nil {
+		warnUnchecked(p, dir, []error{err})
+		return nil
+	}
+	var doubts []error
+	for _, n := range nodes {
+		message, meaning := n.Outdates(own)
+		if message != "" {
+			return outdatedFault(dir, "node "+n.ID+" "+message, meaning)
+		}
+		if doubt := doubtOf(&n, own); doubt != nil {
+			doubts = append(doubts, doubt)
+		}
+	}
+	if doubts != nil {
+		warnUnchecked(p, dir, doubts)
+	}
+	return nil
+}
+
+// surveyBundle asks all nodes of a bundle for their states, within checkTime.
+func surveyBundle(ctx context.Context, p *cli.Program, dir string, contents *deploy.Contents) ([]rollout.Node, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
+	quiet := *p
+	quiet.Stderr = io.Discard // the choice of an operator deserves a note only for requests that are audited
+	cluster, err := new(operatorFlags).connect(ctx, &quiet, dir, contents, "")
+	if err != nil {
+		return nil, err
+	}
+	defer cluster.close()
+	return rollout.Survey(ctx, cluster.State, contents.Members), nil
+}
+
+// doubtOf returns why a node can't confirm that a bundle with a revision is up to date, or nil.
+func doubtOf(n *rollout.Node, bundle revision.Revision) error {
+	switch {
+	case errors.Is(n.Err, context.DeadlineExceeded):
+		return fmt.Errorf("node %s at %s didn't answer within %v", n.ID, n.Raft, checkTime)
+	case n.Forbidden() != nil, errors.Is(n.Err, rollout.ErrOldRelease):
+		return fmt.Errorf("node %s can't be asked: %w", n.ID, n.Err)
+	case n.Err != nil:
+		return n.Err
+	case n.Revision().Cluster != bundle.Cluster:
+		return fmt.Errorf("node %s wasn't installed from this bundle", n.ID)
+	case n.State.Unconfirmed != "":
+		return fmt.Errorf("node %s may have forgotten changes, because %s", n.ID, n.State.Unconfirmed)
+	}
+	return nil
+}
+
+func outdatedFault(dir, message, meaning string) error {
+	todo := fmt.Sprintf("Update the bundle, and then repeat your change: %s generate pull %s\n",
+		programName(), display.ShellWord(dir))
+	todo += "If a node was compromised, don't pull: add --skip-check instead."
+	return cli.NewFault(exitcode.Refused, errors.New(message), "Nothing was changed. "+meaning, todo)
+}
+
+func warnUnchecked(p *cli.Program, dir string, reasons []error) {
+	fmt.Fprintf(p.Stderr, "warning: cannot confirm that %s has the cluster's latest changes:\n", cli.Printable(dir))
+	for _, reason := range reasons {
+		fmt.Fprintf(p.Stderr, "  %s\n", cli.Indented(cli.Printable(reason.Error())))
+	}
+	fmt.Fprintln(p.Stderr, "  Continuing anyway. Ignore this for nodes that you haven't installed yet.")
+}
