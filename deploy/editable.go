@@ -135,7 +135,8 @@ func namesOtherFile(receiver map[string]any) bool {
 	})
 }
 
-// addOtherCredentials adds Prometheus' token, and the credentials that were added to the nodes' files by hand.
+// addOtherCredentials adds the credentials that were added to the nodes' files by hand, and Prometheus' user, whose
+// token may be replaced.
 func (p fixedParts) addOtherCredentials(b *Bundle, s *Spec) error {
 	tokens, errTokens := b.tokens()
 	for _, c := range s.Clients {
@@ -145,6 +146,10 @@ func (p fixedParts) addOtherCredentials(b *Bundle, s *Spec) error {
 	users, errUsers := b.credentials()
 	for _, a := range s.Admins {
 		delete(users, a.Name)
+	}
+	if user, exists := users[metricsUser]; exists && s.metrics() {
+		user.Hash = ""
+		users[metricsUser] = user
 	}
 	p.add("client tokens that "+SpecFile+" doesn't list", tokens)
 	p.add("admin tokens that "+SpecFile+" doesn't list", users)

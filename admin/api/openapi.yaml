@@ -2632,6 +2632,12 @@ paths:
                   unreachable:
                     type: array
                     items: {type: string}
+                  needs_apply:
+                    type: array
+                    items: {type: string}
+                    description: >-
+                      the pending nodes that have missed a change that only `ticketing apply` can make. Until then,
+                      they get only the tokens, users and access rules
                   needs_copy:
                     type: boolean
                     description: "nobody has pulled or downloaded the console's last change"
@@ -3303,7 +3309,9 @@ components:
             - add-receiver
             - change-receiver
             - remove-receiver
-        name: {type: string}
+        name:
+          type: string
+          description: "rotate-token also takes a user, as admins/NAME, and replaces that user's token in one step"
         namespaces:
           type: array
           items: {type: string}
@@ -3347,7 +3355,7 @@ components:
           properties:
             file:
               type: string
-              description: "client.json or admin-token"
+              description: "client.json, admin-token or metrics-token"
             text:
               type: string
               description: "only this answer contains it"

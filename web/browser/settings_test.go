@@ -212,6 +212,39 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	b.awaitText("Only users with the admin role can see the settings.")
 }
 
+func TestALeakedAdminTokenIsReplacedAlthoughANodeMissedAnApply(t *testing.T) {
+	t.Parallel()
+	c := newEditable(t, "", "a", "b", "c")
+	own := filepath.Join(t.TempDir(), "locks") // the nodes run from c.bundle
+	program := testenv.Program(t)
+	testenv.Run(t, ".", nil, "cp", "-a", c.bundle, own)
+	c.start(t)
+	c.nodes[2].Kill()
+	spec := filepath.Join(own, "cluster.toml")
+	writeFile(t, spec, readSecret(t, spec)+"\n[settings.admin]\nlog_url = 'https://logs.example.com/'\n")
+	if out, _ := exec.Command(program, "generate", "render", own, "--apply").CombinedOutput(); !strings.Contains(string(out), "updated node b") {
+		t.Fatalf("got %s", out)
+	}
+	c.nodes[2].Start()
+
+	leaked := readSecret(t, own, "admins/ops/admin-token")
+	b := openTab(t)
+	b.expects("401", "502", "503", "WebSocket")
+	b.do(security.SetIgnoreCertificateErrors(true))
+	b.signIn(c.nodes[0], leaked)
+	p := openSettings(b, leaked, timeout)
+	p.shows("hasn’t reached node c")
+	p.choose("Rotate the token of ops")
+	p.shows("Node c gets only the tokens and users")
+	p.confirm("doesn't revoke the operator certificate of ops")
+
+	t.Log("the admin's own session ends, but the new token stays on the screen")
+	p.await("!document.querySelector('.frame')")
+	token := readSecret(t, p.saveSecret(t.TempDir(), "admin-token"))
+	b.signIn(c.nodes[2], token)
+	openSettings(b, token, timeout).shows("ticketing apply BUNDLE")
+}
+
 const editableProvider = `[settings.admin.oidc]
 issuer = %q
 client_id = "ticketing"

@@ -47,9 +47,13 @@ const (
 	RemoveReceiver = "remove-receiver"
 )
 
+// UserPrefix marks the name of a user, as in "ticketing generate rotate-token".
+const UserPrefix = "admins/"
+
 // Change is one change of a client, user or receiver. URL and RoutingKey are secrets.
 type Change struct {
 	Kind string `json:"kind"`
+	// Name can also be a user's for RotateToken. UserPrefix tells it from a client of the same name.
 	Name string `json:"name"`
 	// Namespaces are the prefixes that a client may use, that a user manages, or whose jobs a receiver reports.
 	Namespaces []string `json:"namespaces"`
@@ -80,6 +84,7 @@ type Status struct {
 	Revision    int      `json:"revision"`
 	Pending     []string `json:"pending"` // the nodes that aren't known to have Revision
 	Unreachable []string `json:"unreachable"`
+	NeedsApply  []string `json:"needs_apply,omitempty"` // the pending nodes that Finish can't update
 	NeedsCopy   bool     `json:"needs_copy"`
 	Forked      bool     `json:"forked"`
 	Problem     *Problem `json:"problem,omitempty"`

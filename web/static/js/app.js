@@ -12,6 +12,7 @@ import { onHelp } from './keyboard.js';
 import { Rail, currentPlace } from './navigation.js';
 import { PageFilter } from './search.js';
 import { TeamFilter, awaitsTeam } from './team.js';
+import { OutcomeDialog, unreadOutcome } from './settings/change.js';
 import { returnFromProvider, stopAutomaticSignIn } from './signin/provider.js';
 import { SignIn } from './pages/signin.js';
 
@@ -114,4 +115,8 @@ function App() {
   </div>`;
 }
 
-render(html`<${App}/>`, /** @type {HTMLElement} */ (document.getElementById('app')));
+function Outcome() {
+  return unreadOutcome.value && html`<${OutcomeDialog} ...${unreadOutcome.value}/>`;
+}
+
+render(html`<${App}/><${Outcome}/>`, /** @type {HTMLElement} */ (document.getElementById('app')));

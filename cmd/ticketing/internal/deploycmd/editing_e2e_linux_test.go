@@ -23,7 +23,7 @@ import (
 func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	t.Parallel()
 	c := startEditedCluster(t)
-	c.awaitStatus('a', "Enabled:true Revision:1 Pending:[] Unreachable:[] NeedsCopy:false")
+	c.awaitStatus('a', "Enabled:true Revision:1 Pending:[] Unreachable:[] NeedsApply:[] NeedsCopy:false")
 
 	t.Log("a client is added, and its token is rotated")
 	outdated := c.preview('c', edit.Change{Kind: edit.AddClient, Name: "late"})
@@ -51,12 +51,12 @@ func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	t.Log("a token is revoked while a node is down")
 	c.kill("a")
 	c.change('b', edit.Change{Kind: edit.RemoveClient, Name: "web"})
-	c.awaitStatus('c', "Pending:[a] Unreachable:[a] NeedsCopy:true")
+	c.awaitStatus('c', "Pending:[a] Unreachable:[a] NeedsApply:[] NeedsCopy:true")
 	c.start("a")
 	c.awaitToken("abc", second, false)
 	c.awaitStatus('a', "Pending:[a] Unreachable:[]")
 	c.finish('a')
-	c.awaitStatus('a', "Pending:[] Unreachable:[] NeedsCopy:true")
+	c.awaitStatus('a', "Pending:[] Unreachable:[] NeedsApply:[] NeedsCopy:true")
 	wantParts(t, c.stored('b', "audit.jsonl"), `"change":"remove-client web"`, `"pending":"a"`)
 	wantParts(t, c.stored('c', "audit.jsonl"), `"admin":"ops"`, `"revoked":"client token web"`)
 	for id, n := range c.nodes {
@@ -88,7 +88,7 @@ func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	clitest.NoErrors(t, os.Symlink("missing/target", unwritable))
 	const operator = " --cert DIR/admins/ops/operator.pem --key DIR/admins/ops/operator-key.pem --ca DIR/ca/cluster-ca.pem"
 	c.run("generate pull "+unwritable+"/copy --node "+c.raft+operator, "mkdir")
-	c.awaitStatus('a', "Pending:[c] Unreachable:[c] NeedsCopy:true")
+	c.awaitStatus('a', "Pending:[c] Unreachable:[c] NeedsApply:[] NeedsCopy:true")
 	c.run("generate pull DIR", "REVOKE   client token old")
 	c.awaitStatus('a', "NeedsCopy:false")
 }
@@ -125,7 +125,7 @@ func TestTheConsolesNodeDiesAtEachStepOfAChange(t *testing.T) {
 		t.Logf("node %c died after a change of %s on %c: %+v", step.console, step.file, step.watched, c.awaitStatus('c', "Unreachable:[]"))
 
 		c.finish('c')
-		isRevoked := c.awaitStatus('c', "Pending:[] Unreachable:[] NeedsCopy:true Forked:false").Revision > before
+		isRevoked := c.awaitStatus('c', "Pending:[] Unreachable:[] NeedsApply:[] NeedsCopy:true Forked:false").Revision > before
 		if step.file == record && !isRevoked {
 			t.Error("a stored revocation was lost")
 		}
@@ -157,7 +157,7 @@ func TestConflictingChangesAreRefusedOrReported(t *testing.T) {
 	if (errOne == nil) == (errTwo == nil) {
 		t.Fatalf("got %v and %v, want one refusal", errOne, errTwo)
 	}
-	c.awaitStatus('a', "Revision:2 Pending:[] Unreachable:[] NeedsCopy:true Forked:false")
+	c.awaitStatus('a', "Revision:2 Pending:[] Unreachable:[] NeedsApply:[] NeedsCopy:true Forked:false")
 
 	t.Log("without a majority, only the command revokes a token")
 	old := clitest.ReadFile(t, c.bundle+"/clients/old/token")
@@ -178,7 +178,7 @@ func TestConflictingChangesAreRefusedOrReported(t *testing.T) {
 	c.awaitLeader()
 	c.run("generate pull DIR --prefer b", "add      client token old (on a")
 	c.run("generate remove-client DIR old --apply", "done: all 3 nodes")
-	c.awaitStatus('a', "Pending:[] Unreachable:[] NeedsCopy:false Forked:false")
+	c.awaitStatus('a', "Pending:[] Unreachable:[] NeedsApply:[] NeedsCopy:false Forked:false")
 	c.awaitToken("abc", old, false)
 	c.awaitToken("abc", web, true)
 }

@@ -6,7 +6,7 @@ import { isTrial, Trial } from '../appliance-state.js';
 import { Dialog, save } from '../dialog.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
-import { ChangeDialog, CommandDialog, OutcomeDialog } from '../settings/change.js';
+import { ChangeDialog, CommandDialog, unreadOutcome } from '../settings/change.js';
 import { Confirm } from '../settings/confirm.js';
 import { Certificates, Limits, Namespaces, SideCard } from '../settings/fixed.js';
 import { Clients, Receivers, Users } from '../settings/lists.js';
@@ -39,7 +39,6 @@ function AdminView() {
   const inventory = useApi('/settings', {}, interval);
   const status = useApi('/settings/changes', {}, statusInterval, String(inventory.data?.unanswered));
   const [task, open] = useState(/** @type {Request | 'finish' | 'copy' | null} */ (null));
-  const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
   const close = () => {
     open(null);
     inventory.reload();
@@ -48,7 +47,7 @@ function AdminView() {
   /** @param {Outcome} next */
   const conclude = (next) => {
     close();
-    if (next.result.secret || next.result.problem) setOutcome(next);
+    if (next.result.secret || next.result.problem) unreadOutcome.value = next;
     else announce(next.result);
   };
   const cards = (/** @type {Api.Inventory} */ of) => html`<div class="settings">
@@ -69,7 +68,7 @@ function AdminView() {
   return html`<${Trial} />
     ${status.data && html`<${Reminders} of=${status.data} onAct=${open} />`}
     ${answered(inventory, cards)}
-    ${outcome ? html`<${OutcomeDialog} ...${outcome} onClose=${() => setOutcome(null)} />` : dialog}`;
+    ${!unreadOutcome.value && dialog}`;
 }
 
 /** @param {Api.ConsoleChangeResult} result */

@@ -1,17 +1,22 @@
 // The dialogs of a change: its form, its preview and its result, or the commands where editing is off.
 import { useEffect, useState } from '../../vendor/hooks.mjs';
+import { signal } from '../../vendor/signals.mjs';
 import { html, Badge, Loading } from '../ui.js';
 import { get, postSlow, Problem } from '../api.js';
 import { Copy } from '../deploy/preview.js';
 import { Dialog, save } from '../dialog.js';
-import { thisNode } from '../state.js';
+import { stopAutomaticSignIn } from '../signin/provider.js';
+import { session, thisNode } from '../state.js';
 import { stepsOf } from './commands.js';
 import { Confirm, ProviderPrompt } from './confirm.js';
 import { ClientFields, ReceiverFields, UserFields } from './forms.js';
-import { connectionsText, newSuffix, nodesText, partsOf, taskNames, titleOf } from './words.js';
+import { connectionsText, newSuffix, nodesText, partsOf, rotatedUser, taskNames, titleOf } from './words.js';
 
 /** @typedef {{base: string, summary: string[], warnings: string[], unreachable: string[]}} Preview */
 /** @typedef {{change: Api.ConsoleChange, result: Api.ConsoleChangeResult}} Outcome */
+
+/** The outcome that the admin still has to read. It outlasts the session, which ends if they rotate their own token. */
+export const unreadOutcome = signal(/** @type {Outcome | null} */ (null));
 
 /** @type {Partial<Record<Api.ConsoleChange['kind'], typeof ClientFields>>} */
 const forms = {
@@ -48,13 +53,16 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
   };
   useEffect(() => {
     if (!Fields) check();
+    const endsOwnSession = rotatedUser(change) === session.value?.user && !session.value.identity;
+    if (endsOwnSession) stopAutomaticSignIn(); // it would leave the page before the new token has arrived
   }, []);
 
   if (preview) {
     const says = html`<${Plan} of=${preview} connections=${closedBy(change, inventory)} />`;
     const read = async (/** @type {Response} */ response) => onOutcome({ change, result: await response.json() });
+    const isHarmless = Boolean(Fields) || (change.kind === 'rotate-token' && !rotatedUser(change));
     return html`<${Confirm} title=${titleOf(change)} path="/actions/change-settings" body=${{ change, base: preview.base }}
-      says=${says} button=${taskNames[change.kind]} harmless=${Boolean(Fields) || change.kind === 'rotate-token'}
+      says=${says} button=${taskNames[change.kind]} harmless=${isHarmless}
       isFresh=${isFresh} read=${read} cancel=${Fields && 'Back'} onClose=${Fields ? () => setReview({}) : onClose} />`;
   }
 
@@ -88,7 +96,7 @@ async function checkCurrent(initial) {
     new Problem(409, { code: 'rejected', message, hint });
   const { pending } = await get('/settings/changes');
   if (pending.includes(thisNode.value?.id ?? ''))
-    throw refusal('this node lacks the last change', 'Finish that change first.');
+    throw refusal('this node lacks the last change', 'Update it first, as the Settings page describes.');
 
   const { receivers } = await get('/settings');
   const current = receivers?.find((r) => r.name === initial.name);
@@ -114,7 +122,7 @@ function closedBy({ kind, name }, { client_tokens: tokens = [] }) {
 
 /** @param {{of: Preview, connections: number}} props */
 function Plan({ of: { summary, warnings, unreachable }, connections }) {
-  const revokes = summary.some((line) => partsOf(line).verb === 'revoke');
+  const revokes = summary.some((line) => ['revoke', 'replace'].includes(partsOf(line).verb));
   const notes = [
     ...warnings,
     connections > 0 && `This closes ${connectionsText(connections)}.`,
@@ -141,19 +149,22 @@ function Wrong({ of }) {
   return html`<p class="wrong" role="alert">${of.message}. <span class="muted">${of.hint}</span></p>`;
 }
 
-/** What to do with the secret of a change. @type {Record<string, string>} */
-const secretUses = {
-  'add-client': 'Give this file to the application, and set TICKETING_CLIENT_FILE to its path.',
-  'rotate-token':
-    'Both tokens work for now. Give this file to all of the client’s programs, and then choose “Finish rotation”.',
-  'add-user': 'Give this admin token to the user, who signs in with it.',
-};
+/** Says what to do with the secret of a change. @param {Api.ConsoleChange} change @param {string} file */
+function secretUse({ kind }, file) {
+  if (file === 'metrics-token') return 'Give this token to Prometheus, in place of its file metrics-token.';
+  if (file === 'admin-token') return 'The user signs in with this admin token.';
+  if (kind === 'add-client') return 'Give this file to the application, and set TICKETING_CLIENT_FILE to its path.';
+  return 'Both tokens work for now. Give this file to all of the client’s programs, and then choose “Finish rotation”.';
+}
 
-/** Offers a new secret, or says why a change is incomplete. @param {Outcome & {onClose: () => void}} props */
-export function OutcomeDialog({ change, result: { secret, problem, pending }, onClose }) {
+/** Offers a new secret, or says why a change is incomplete. @param {Outcome} props */
+export function OutcomeDialog({ change, result: { secret, problem, pending } }) {
+  const onClose = () => {
+    unreadOutcome.value = null;
+  };
   const offer =
     secret &&
-    html`<p>${secretUses[change.kind]}</p>
+    html`<p>${secretUse(change, secret.file)}</p>
       <div class="copyable">
         <code>${secret.file}</code>
         <${Copy} text=${secret.text.trim()} />
@@ -161,7 +172,8 @@ export function OutcomeDialog({ change, result: { secret, problem, pending }, on
           onClick=${() => save(new Blob([secret.text], { type: 'application/octet-stream' }), secret.file)}>Download</button>
       </div>
       <div class="note warn"><b>Save it now. The console won’t offer it again.</b></div>`;
-  return html`<${Dialog} title=${problem ? 'The change is incomplete' : `New token for ${change.name}`}
+  const title = problem ? 'The change is incomplete' : `New token for ${rotatedUser(change) || change.name}`;
+  return html`<${Dialog} title=${title}
     closedby=${secret && 'none'} onClose=${onClose}>
     ${problem && html`<${Wrong} of=${problem} />`}
     ${offer}

@@ -1,4 +1,5 @@
 // How to make a change on the command line. No side effects.
+import { userPrefix } from './words.js';
 
 /** @typedef {Api.ConsoleChange['kind'] | 'edit' | 'renew' | 'enable'} Task the last three have no form in the console */
 /** @typedef {{says: string, text: string}} Step what to do, and a text to copy */
@@ -42,7 +43,10 @@ function bundleChange(task, name) {
   const receiver = `the receiver ${name} in cluster.toml, or the file webhook-url if it has no section there.`;
   return {
     'add-client': { command: `add-client BUNDLE ${name}`, note: ` If clients need certificates, add ${caKeys}` },
-    'rotate-token': { command: `rotate-token BUNDLE ${name}` },
+    'rotate-token': {
+      command: `rotate-token BUNDLE ${name}`,
+      note: name.startsWith(userPrefix) ? ` To replace an admin’s operator certificate too, add ${caKeys}` : '',
+    },
     'finish-rotation': { command: `rotate-token BUNDLE ${name} --finish` },
     'remove-client': { command: `remove-client BUNDLE ${name}` },
     'add-user': { command: `add-admin BUNDLE ${name} --role viewer` },

@@ -42,7 +42,7 @@ export function Confirm({ isFresh, read, ...action }) {
       if (!(err instanceof Problem)) throw err;
       if (err.code === 'sign_in_again') setNeedsToken(true);
       if (err.code === 'unanswered' && 'change' in body)
-        err.hint += ' To replace a new token that didn’t arrive, rotate it or add its user again.';
+        err.hint += ' To replace a new token that didn’t arrive, rotate it.';
       if (!isOpen.current) notify(`${action.title} failed: ${err.message}. ${err.hint}`, true);
       throw err;
     }

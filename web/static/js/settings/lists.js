@@ -6,7 +6,16 @@ import { day, keyText } from '../format.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { session } from '../state.js';
-import { connectionsText, formatNames, newSuffix, nodesText, prefixText, taskNames } from './words.js';
+import {
+  connectionsText,
+  formatNames,
+  newSuffix,
+  nodesText,
+  prefixText,
+  rotatedUser,
+  taskNames,
+  userPrefix,
+} from './words.js';
 
 /** @typedef {Omit<Api.ConsoleChange, 'kind'> & {kind: import('./commands.js').Task}} Request */
 /** @typedef {{of: Api.Inventory, open: (request: Request) => void}} Props */
@@ -25,7 +34,9 @@ function List({ title, about, add, open, children }) {
 /** @param {string} label @param {Request} request @param {Props['open']} open */
 function rowButton(label, request, open) {
   const tone = request.kind.startsWith('remove') ? 'removes' : '';
-  return html`<button type="button" class="small ${tone}" aria-label="${label} ${request.name}"
+  const user = rotatedUser(request);
+  const subject = user ? `the token of ${user}` : request.name;
+  return html`<button type="button" class="small ${tone}" aria-label="${label} ${subject}"
     onClick=${() => open(request)}>${label}…</button>`;
 }
 
@@ -97,11 +108,14 @@ export function Clients({ of, open, editable }) {
 }
 
 /** @param {Props} props */
-export function Users({ of: { users = [] }, open }) {
+export function Users({ of: { users = [], changed_by: changedBy }, open }) {
   /** @param {Api.InventoryUser} user */
-  const button = (user) => {
+  const buttons = (user) => {
     if (user.grant) return rowButton('Change', { kind: 'edit', name: user.name }, open);
-    return !isMe(user) && rowButton('Remove', { kind: 'remove-user', name: user.name }, open);
+    return [
+      changedBy !== 'files' && rowButton('Rotate', { kind: 'rotate-token', name: userPrefix + user.name }, open),
+      !isMe(user) && rowButton('Remove', { kind: 'remove-user', name: user.name }, open),
+    ];
   };
   /** @param {Api.InventoryUser} user */
   const rights = ({ role, manages }) => html`<${Badge}>${role}<//>
@@ -114,7 +128,7 @@ export function Users({ of: { users = [] }, open }) {
     columns: [
       { name: 'Name', cell: (u) => named(isMe(u) ? `${u.name} (you)` : u.name, signInText(u)) },
       { name: 'Role', cell: rights },
-      { name: 'Actions', kind: 'actions', cell: button },
+      { name: 'Actions', kind: 'actions', cell: buttons },
     ],
   });
   const add = { kind: 'add-user', name: '', role: 'viewer' };

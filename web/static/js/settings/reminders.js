@@ -9,15 +9,24 @@ import { nodesText } from './words.js';
 
 /** How often Overview asks for the status, in ms. Each request asks all nodes. */
 const overviewInterval = 30000;
+const applyCommand = 'ticketing generate pull BUNDLE && ticketing apply BUNDLE';
 
 /** @param {Status} status @returns {Reminder[]} */
-function remindersOf({ enabled, problem, forked, pending, unreachable, revision, needs_copy: needsCopy }) {
+function remindersOf(status) {
+  const { enabled, problem, forked, pending, unreachable, revision } = status;
+  const { needs_copy: needsCopy, needs_apply: needsApply = [] } = status;
   if (!enabled) return [];
   /** @type {Reminder[]} */
   const list = problem ? [{ says: `${problem.message}.`, hint: problem.hint, bad: true }] : [];
   if (forked) return list;
 
-  const behind = pending.filter((id) => !unreachable.includes(id));
+  const behind = pending.filter((id) => !unreachable.includes(id) && !needsApply.includes(id));
+  if (needsApply.length > 0) {
+    list.push({
+      says: `A change from the command line hasn’t reached ${nodesText(needsApply)}.`,
+      hint: `You can still make changes here, but only tokens and users take effect there. Run: ${applyCommand}`,
+    });
+  }
   if (!problem && behind.length > 0) {
     list.push({
       says: `The last change is still pending on ${nodesText(behind)}.`,

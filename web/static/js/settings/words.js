@@ -29,9 +29,17 @@ export const taskNames = {
 /** During a rotation, this ends the name of the client's new token. */
 export const newSuffix = '.new';
 
+/** In a rotation, this starts the name of a user, who may have the same name as a client. */
+export const userPrefix = 'admins/';
+
+/** Returns the user whose token a task replaces, or ''. @param {{kind: string, name?: string}} task */
+export function rotatedUser({ kind, name = '' }) {
+  return kind === 'rotate-token' && name.startsWith(userPrefix) ? name.slice(userPrefix.length) : '';
+}
+
 /** @param {{kind: import('./commands.js').Task, name?: string}} task */
 export function titleOf({ kind, name }) {
-  return name ? `${taskNames[kind]}: ${keyText(name)}` : taskNames[kind];
+  return name ? `${taskNames[kind]}: ${keyText(rotatedUser({ kind, name }) || name)}` : taskNames[kind];
 }
 
 /** @param {string} prefix of a namespace */

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 )
 
@@ -37,6 +38,17 @@ func (e *Editor) Status(ctx context.Context) edit.Status {
 	}
 	if p, ok := errors.AsType[*answer.Problem](cmp.Or(err, c.check())); ok {
 		status.Problem = &edit.Problem{Message: p.Message, Hint: p.Remedy}
+		return status
+	}
+	if len(c.behind(c.newest())) == 0 {
+		return status
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, surveyTime)
+	defer cancel()
+	newest, err := source{editor: e, nodes: c}.fetch(ctx)
+	if err == nil { // otherwise, the page offers Finish, which explains the error
+		status.NeedsApply = e.needingApply(ctx, c, newest)
 	}
 	return status
 }
@@ -47,13 +59,17 @@ func (e *Editor) survey(ctx context.Context) (cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	return e.surveyNodes(ctx, spec.Nodes), nil
+}
+
+func (e *Editor) surveyNodes(ctx context.Context, nodes []deploy.Node) cluster {
 	var members []config.Member
-	for _, n := range spec.Nodes {
+	for _, n := range nodes {
 		members = append(members, config.Member{ID: n.ID})
 	}
 	ctx, cancel := context.WithTimeout(ctx, surveyTime)
 	defer cancel()
-	return rollout.Survey(ctx, e.stateOf, members), nil
+	return rollout.Survey(ctx, e.stateOf, members)
 }
 
 func (e *Editor) stateOf(ctx context.Context, id string) (state api.Bundle, err error) {
@@ -71,14 +87,55 @@ func (e *Editor) stateOf(ctx context.Context, id string) (state api.Bundle, err 
 	return state, err
 }
 
-// open returns the nodes and their newest description, if the console may change them now.
-func (e *Editor) open(ctx context.Context) (cluster, *rollout.Fetched, error) {
+// opened is a cluster that the console may change now.
+type opened struct {
+	cluster
+	base       *rollout.Fetched // the newest description
+	needsApply []string         // see needingApply
+}
+
+// open returns an error unless the console may change the cluster now.
+func (e *Editor) open(ctx context.Context) (opened, error) {
 	c, err := e.survey(ctx)
-	if err := cmp.Or(err, c.check()); err != nil {
-		return nil, nil, err
+	if err != nil {
+		return opened{}, err
 	}
-	newest, err := source{editor: e, nodes: c}.fetch(ctx)
-	return c, newest, err
+	base, err := e.baseOf(ctx, c)
+	if err != nil {
+		return opened{}, err
+	}
+	spec, err := specIfEditable(base.Data)
+	if err != nil {
+		return opened{}, err
+	}
+	if !c.consistsOf(spec.Nodes) { // this node has missed a change of the members, and so of the majority
+		c = e.surveyNodes(ctx, spec.Nodes)
+		base, err = e.baseOf(ctx, c)
+	}
+	if err != nil {
+		return opened{}, err
+	}
+
+	o := opened{c, base, e.needingApply(ctx, c, base)}
+	if len(o.withoutNeedingApply(c.reachable())) == 0 {
+		return opened{}, rejected("no reachable node can take the newest settings", applyHint)
+	}
+	return o, nil
+}
+
+// baseOf returns the description from which a change starts.
+func (e *Editor) baseOf(ctx context.Context, c cluster) (*rollout.Fetched, error) {
+	if err := c.check(); err != nil {
+		return nil, err
+	}
+	return source{editor: e, nodes: c}.fetch(ctx)
+}
+
+func (c cluster) consistsOf(nodes []deploy.Node) bool {
+	isMissing := func(wanted deploy.Node) bool {
+		return !slices.ContainsFunc(c, func(n rollout.Node) bool { return n.ID == wanted.ID })
+	}
+	return len(c) == len(nodes) && !slices.ContainsFunc(nodes, isMissing)
 }
 
 func (c cluster) idsOf(matches func(n *rollout.Node) bool) []string {

@@ -19,6 +19,13 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
+const (
+	// metricsUser is the user that a bundle generates for Prometheus.
+	metricsUser = "prometheus"
+	// certifyCommand gives each admin an operator certificate.
+	certifyCommand = "ticketing generate pull DIR && ticketing generate render DIR --ca-keys KEYS --apply"
+)
+
 // draft is a change that exists only in memory.
 type draft struct {
 	options       deploy.Options
@@ -85,6 +92,7 @@ func (d *draft) checkTarget(c edit.Change) error {
 	isClient := slices.Contains(d.spec.Clients, deploy.Client{Name: c.Name})
 	isUser := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == c.Name })
 	rotates := c.Kind == edit.RotateToken || c.Kind == edit.FinishRotation
+	rotatesUser := d.rotatedUser(c) != ""
 	hasCertificates := d.spec.ClientTLS.ClientCertificates
 	command := "Run: ticketing generate pull DIR && ticketing generate " + c.Kind + " DIR " + display.ShellWord(c.Name)
 	switch {
@@ -92,8 +100,14 @@ func (d *draft) checkTarget(c edit.Change) error {
 		return fmt.Errorf("the name %q is already in use", c.Name)
 	case c.Kind == edit.AddUser && c.Name == access.ScreenName:
 		return fmt.Errorf("the name %q is reserved for an appliance's sign-in code", c.Name)
+	case rotatesUser:
 	case rotates && !isClient, c.Kind == edit.RemoveUser && !isUser:
-		return fmt.Errorf("%s doesn't list %.80q, so the console can't change it", deploy.SpecFile, c.Name)
+		name := strings.TrimPrefix(c.Name, edit.UserPrefix)
+		return fmt.Errorf("%s doesn't list %.80q, so the console can't change it", deploy.SpecFile, name)
+	case c.Kind == edit.RemoveUser && d.isLastOperator(c.Name):
+		return rejected(c.Name+" has the only operator certificate, without which nobody could run ticketing apply",
+			"To end a leaked admin token, rotate it instead. To remove the user, first give the other admins "+
+				"certificates: "+certifyCommand)
 	case c.Kind == edit.RemoveClient && isClient && len(d.spec.Clients) == 1:
 		return rejected("a cluster needs at least one client", "Add another client first.")
 	case c.Kind == edit.AddClient && hasCertificates:
@@ -102,6 +116,31 @@ func (d *draft) checkTarget(c edit.Change) error {
 		return rejected("the new "+clientfile.Name+" needs the client's key, which the nodes don't have", command+" --apply")
 	}
 	return nil
+}
+
+// rotatedUser returns the user whose token a change replaces, or "". Without edit.UserPrefix, a client comes first.
+func (d *draft) rotatedUser(c edit.Change) string {
+	name := strings.TrimPrefix(c.Name, edit.UserPrefix)
+	isClient := slices.Contains(d.spec.Clients, deploy.Client{Name: c.Name})
+	isUser := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == name })
+	isMetricsUser := name == metricsUser && (d.spec.Metrics == nil || *d.spec.Metrics)
+	if c.Kind == edit.RotateToken && !isClient && (isUser || isMetricsUser) {
+		return name
+	}
+	return ""
+}
+
+func (d *draft) hasOperatorCertificate(user string) bool {
+	return d.before.File(path.Join("admins", user, "operator.pem")) != nil
+}
+
+// isLastOperator reports whether there are other admins, but only this one has an operator certificate.
+func (d *draft) isLastOperator(user string) bool {
+	isOtherAdmin := func(a deploy.Admin) bool { return a.Name != user && a.Role == "admin" }
+	isOtherOperator := func(a deploy.Admin) bool { return isOtherAdmin(a) && d.hasOperatorCertificate(a.Name) }
+	hasUncertifiedColleagues := slices.ContainsFunc(d.spec.Admins, isOtherAdmin) &&
+		!slices.ContainsFunc(d.spec.Admins, isOtherOperator)
+	return hasUncertifiedColleagues && d.hasOperatorCertificate(user)
 }
 
 // checkNamespaces refuses unknown prefixes. The generator would create a namespace, which can shut out running jobs.
@@ -123,6 +162,9 @@ func (d *draft) render(c edit.Change) (deploy.Change, error) {
 	receiver := deploy.Receiver{
 		Name: c.Name, Format: cmp.Or(c.Format, config.FormatSlack), URL: strings.TrimSpace(c.URL),
 		RoutingKey: strings.TrimSpace(c.RoutingKey), Namespaces: c.Namespaces, To: c.To, From: c.From,
+	}
+	if user := d.rotatedUser(c); user != "" {
+		return deploy.RotateToken(d.before, edit.UserPrefix+user, d.options)
 	}
 	switch c.Kind {
 	case edit.AddClient:
@@ -153,17 +195,21 @@ func (d *draft) render(c edit.Change) (deploy.Change, error) {
 
 // newSecret returns the credential that a change has created, or nil.
 func (d *draft) newSecret(c edit.Change) (*edit.Secret, error) {
-	secretIn := func(b *deploy.Bundle, dir, file string) *edit.Secret {
-		return &edit.Secret{File: file, Text: string(b.File(path.Join(dir, c.Name, file)))}
+	secretIn := func(b *deploy.Bundle, parts ...string) *edit.Secret {
+		file := path.Join(parts...)
+		return &edit.Secret{File: path.Base(file), Text: string(b.File(file))}
 	}
-	switch c.Kind {
-	case edit.AddClient:
-		return secretIn(d.after, "clients", clientfile.Name), nil
-	case edit.AddUser:
-		return secretIn(d.after, "admins", "admin-token"), nil
-	case edit.RotateToken: // only the rotation's last step writes the new token into the client's file
+	user := d.rotatedUser(c)
+	switch {
+	case c.Kind == edit.AddClient:
+		return secretIn(d.after, "clients", c.Name, clientfile.Name), nil
+	case user == metricsUser:
+		return secretIn(d.after, "monitoring", "metrics-token"), nil
+	case c.Kind == edit.AddUser, user != "":
+		return secretIn(d.after, "admins", cmp.Or(user, c.Name), "admin-token"), nil
+	case c.Kind == edit.RotateToken: // only the rotation's last step writes the new token into the client's file
 		finished, err := deploy.FinishToken(d.after, c.Name, d.options)
-		return secretIn(finished.Bundle, "clients", clientfile.Name), err
+		return secretIn(finished.Bundle, "clients", c.Name, clientfile.Name), err
 	}
 	return nil, nil
 }

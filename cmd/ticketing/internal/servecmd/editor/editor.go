@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	finishHint = "Finish the change on the Settings page."
-	applyHint  = "Try again. If the change is urgent, shut that node down and repeat the change, as long as a majority keeps running. " +
-		"To update the node, run: ticketing generate pull DIR && ticketing apply DIR"
+	finishHint  = "Finish the change on the Settings page."
+	applyHint   = "To update the nodes, run: ticketing generate pull DIR && ticketing apply DIR"
+	refusalHint = "Try again. If the change is urgent, shut that node down and repeat the change, " +
+		"as long as a majority keeps running. " + applyHint
 )
 
 // Files is the part of nodeconfig.Manager that an Editor uses.
@@ -40,52 +41,61 @@ type Editor struct {
 
 // Preview implements edit.Editor.
 func (e *Editor) Preview(ctx context.Context, c edit.Change) (edit.Preview, error) {
-	cluster, newest, err := e.open(ctx)
+	cluster, err := e.open(ctx)
 	if err != nil {
 		return edit.Preview{}, err
 	}
-	d, err := e.draft(newest.Data, c)
+	d, err := e.draft(cluster.base.Data, c)
 	if err != nil {
 		return edit.Preview{}, err
 	}
-	kept, err := e.offerToAll(ctx, cluster.reachable(), edit.Offer{Step: edit.Check, Description: d.description})
+	targets := cluster.withoutNeedingApply(cluster.reachable())
+	kept, err := e.offerToAll(ctx, targets, edit.Offer{Step: edit.Check, Description: d.description})
+	nodeWarnings := slices.Concat(kept, cluster.versionWarnings(), cluster.applyWarnings())
 	return edit.Preview{
-		Base: newest.Revision.ID, Summary: d.summary(c),
-		Warnings: append(d.warnings(c), slices.Concat(kept, cluster.versionWarnings())...), Unreachable: cluster.unreachable(),
+		Base: cluster.base.Revision.ID, Summary: d.summary(c),
+		Warnings: append(d.warnings(c), nodeWarnings...), Unreachable: cluster.unreachable(),
 	}, err
 }
 
 // Apply implements edit.Editor.
 func (e *Editor) Apply(ctx context.Context, c edit.Change, base string, by edit.Author) (edit.Result, error) {
-	cluster, newest, err := e.open(ctx)
+	cluster, err := e.open(ctx)
 	if err != nil {
 		return edit.Result{}, err
 	}
-	if newest.Revision.ID != base {
+	if cluster.base.Revision.ID != base {
 		return edit.Result{}, rejected("the settings have changed since your preview", "Review your change again.")
 	}
-	d, err := e.draft(newest.Data, c)
+	d, err := e.draft(cluster.base.Data, c)
 	if err != nil {
 		return edit.Result{}, err
 	}
-	result, err := e.spread(ctx, cluster.reachable(), d.description, by)
+	result, err := e.spread(ctx, cluster.withoutNeedingApply(cluster.reachable()), d.description, by)
 	if err != nil {
 		return edit.Result{}, err
+	}
+	if result.Problem == nil {
+		result.Problem = e.awaitCatchUp(ctx, cluster.needsApply, d.revision)
 	}
 	result.Revision, result.Secret = d.revision.Number, d.secret
-	result.Pending = append(result.Pending, cluster.unreachable()...)
+	result.Pending = append(result.Pending, cluster.leftOut()...)
 	return result, nil
 }
 
 // Finish implements edit.Editor.
 func (e *Editor) Finish(ctx context.Context, by edit.Author) (edit.Result, error) {
-	cluster, newest, err := e.open(ctx)
+	cluster, err := e.open(ctx)
 	if err != nil {
 		return edit.Result{}, err
 	}
-	result, err := e.spread(ctx, cluster.behind(newest.Revision.Number), newest.Data, by)
+	newest := cluster.base
+	result, err := e.spread(ctx, cluster.withoutNeedingApply(cluster.behind(newest.Revision.Number)), newest.Data, by)
+	if result.Problem == nil && len(cluster.needsApply) > 0 {
+		result.Problem = &edit.Problem{Message: "node " + cluster.needsApply[0] + " " + missedApply, Hint: applyHint}
+	}
 	result.Revision = newest.Revision.Number
-	result.Pending = append(result.Pending, cluster.unreachable()...)
+	result.Pending = append(result.Pending, cluster.leftOut()...)
 	return result, err
 }
 
@@ -191,7 +201,7 @@ func nodeProblem(id string, err error) error {
 	if _, answered := errors.AsType[*answer.Problem](err); !answered {
 		return rejected(fmt.Sprintf("node %s didn't answer: %v", id, err), "Try again.")
 	}
-	return rejected(fmt.Sprintf("node %s refuses the change: %v", id, err), applyHint)
+	return rejected(fmt.Sprintf("node %s refuses the change: %v", id, err), refusalHint)
 }
 
 func rejected(message, remedy string) error {

@@ -1,11 +1,13 @@
 package editor
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
@@ -57,6 +59,8 @@ func TestNodesAcceptEveryKindOfChangeEvenAfterMissingSome(t *testing.T) {
 		{edit.Change{Kind: edit.RemoveClient, Name: "web"}, "REVOKE   client token web"},
 		{edit.Change{Kind: edit.RemoveClient, Name: "old"}, `"clients":[]`},
 		{edit.Change{Kind: edit.AddUser, Name: "kim", Role: "viewer", Namespaces: []string{"old/"}}, "kim (role viewer; manages old/)"},
+		{edit.Change{Kind: edit.RotateToken, Name: "ops"}, "[replace  admin token ops (role admin)]"},
+		{edit.Change{Kind: edit.RotateToken, Name: "admins/prometheus"}, "[replace  admin token prometheus (role metrics)]"},
 		{edit.Change{Kind: edit.RemoveUser, Name: "bob"}, "withdrawal of the operator certificate bob"},
 		{edit.Change{Kind: edit.ChangeReceiver, Name: "default", Namespaces: []string{"old/", ""}}, "(slack; jobs in old/, all other keys)"},
 		{edit.Change{Kind: edit.AddReceiver, Name: "url", Format: "email", URL: "smtp://me:s3cret@mx", To: []string{"a@example.com"}}, "to a@"},
@@ -96,7 +100,8 @@ func TestRefusedChanges(t *testing.T) {
 		"at least one client":                {Kind: edit.RemoveClient, Name: "app"},
 		"the CA's key":                       {Kind: edit.AddClient, Name: "web"},
 		"the client's key":                   {Kind: edit.RotateToken, Name: "app"},
-		`doesn't list "ops"`:                 {Kind: edit.RotateToken, Name: "ops"},
+		`doesn't list "ops"`:                 {Kind: edit.FinishRotation, Name: "ops"},
+		`doesn't list "app"`:                 {Kind: edit.RotateToken, Name: "admins/app"},
 		`doesn't list "prometheus"`:          {Kind: edit.RemoveUser, Name: "prometheus"},
 		"no namespace":                       {Kind: edit.AddUser, Name: "kim", Role: "viewer", Namespaces: []string{"new/"}},
 		"invalid name":                       {Kind: edit.AddUser, Name: "../kim", Role: "viewer"},
@@ -140,6 +145,7 @@ func TestANodeRefusesADescriptionThatTouchesAnythingElse(t *testing.T) {
 		"tls/node.pem":              swap("nodes/a/tls/node.pem"),
 		"ops/operator.pem":          swap("admins/ops/operator.pem"),
 		"admin tokens that":         swap("nodes/a/admin-credentials"),
+		"admin tokens":              replace("nodes/a/admin-credentials", "role = 'metrics'", "role = 'metrics'\nexpires = 2100-01-01T00:00:00Z"),
 		"client tokens that":        replace("nodes/a/tokens", "", "hidden s3cret\n"),
 		"unexpected file":           replace("nodes/a/install.sh", "", "true"),
 		"removed nodes":             func(d *description.Description) { d.Removed = []string{"z"} },
@@ -209,4 +215,19 @@ func TestTheLastAdminWithAnOperatorCertificateStays(t *testing.T) {
 	}
 	_, err := nodeA.draft(base, edit.Change{Kind: edit.RemoveUser, Name: "ops"})
 	wantError(t, err, "operator certificate")
+	if p, _ := errors.AsType[*answer.Problem](err); p == nil || !strings.Contains(p.Remedy, "rotate it instead") {
+		t.Errorf("got %+v, want advice that works in the console", p)
+	}
+}
+
+func TestAUserAndAClientOfTheSameNameGetTheirOwnTokens(t *testing.T) {
+	base := described(strings.Replace(testSpec, `{name = "app"}`, `{name = "ops"}`, 1))
+	for name, want := range map[string]string{
+		"ops": "client.json", "admins/ops": "admin-token", "prometheus": "metrics-token",
+	} {
+		secret := must(nodeA.draft(base, edit.Change{Kind: edit.RotateToken, Name: name})).secret
+		if secret.File != want || secret.Text == "" {
+			t.Errorf("%s: got %d bytes in %s, want %s", name, len(secret.Text), secret.File, want)
+		}
+	}
 }

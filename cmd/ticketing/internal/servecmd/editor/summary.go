@@ -82,6 +82,8 @@ func (d *draft) warnings(c edit.Change) []string {
 func (d *draft) accessWarnings(c edit.Change) []string {
 	isAdmin := slices.ContainsFunc(d.spec.Admins, func(a deploy.Admin) bool { return a.Name == c.Name && a.Role == "admin" })
 	switch {
+	case d.rotatedUser(c) != "":
+		return d.userRotationWarnings(d.rotatedUser(c))
 	case c.Kind == edit.RemoveClient:
 		return []string{"Programs that still use this token will lose their locks."}
 	case c.Kind == edit.FinishRotation:
@@ -90,12 +92,26 @@ func (d *draft) accessWarnings(c edit.Change) []string {
 		return []string{"This replaces the new token of the unfinished rotation. Programs that already use it will lose their locks."}
 	case c.Kind == edit.AddUser && c.Role == "admin":
 		return []string{"This admin can use the console right away, and needs an operator certificate only for ticketing apply. " +
-			"Create it with: ticketing generate pull DIR && ticketing generate render DIR --ca-keys KEYS --apply"}
+			"Create it with: " + certifyCommand}
 	case c.Kind == edit.RemoveUser && isAdmin:
 		return []string{"This admin may have kept a bundle or a download, with the client tokens and the receivers' secrets. " +
 			`See "Revoke access when somebody leaves" in the manual.`}
 	}
 	return []string{}
+}
+
+// userRotationWarnings says what a user's new token ends, and what it doesn't.
+func (d *draft) userRotationWarnings(user string) []string {
+	if user == metricsUser {
+		return []string{"Prometheus can't scrape the nodes until it has the new token."}
+	}
+	warnings := []string{"The old token stops working at once, and " + user + " is signed out."}
+	if d.hasOperatorCertificate(user) {
+		warnings = append(warnings, "This doesn't revoke the operator certificate of "+user+
+			", which also gives full access. If its key may have leaked too, run: ticketing generate pull DIR && "+
+			"ticketing generate rotate-token DIR "+edit.UserPrefix+user+" --ca-keys KEYS --apply")
+	}
+	return warnings
 }
 
 func (d *draft) isRotating(client string) bool {
