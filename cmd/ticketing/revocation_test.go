@@ -1,0 +1,221 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+)
+
+const installApp = "generate installer @alice --client app --no-program"
+
+// exits runs a command line, and checks its exit code and its stderr.
+func (c *managedCluster) exits(code int, line string, parts ...string) clitest.Result {
+	c.t.Helper()
+	r := c.run(line)
+	if r.Code != code {
+		c.t.Fatalf("%s: got exit code %d, want %d\n%.2000s\n%s", line, r.Code, code, r.Stdout, r.Stderr)
+	}
+	wantTexts(c.t, r.Stderr, parts...)
+	return r
+}
+
+func wantTexts(t *testing.T, got any, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if text := fmt.Sprintf("%+v", got); !strings.Contains(text, part) {
+			t.Errorf("got %s, want %q", text, part)
+		}
+	}
+}
+
+func (c *managedCluster) mustChange(kind, name string) edit.Result {
+	c.t.Helper()
+	result, err := c.change(edit.Change{Kind: kind, Name: name})
+	if err != nil || result.Problem != nil {
+		c.t.Fatalf("%s %s: %v, %v", kind, name, err, result.Problem)
+	}
+	return result
+}
+
+// wantToken checks whether all running nodes accept a token, or else none.
+func (c *managedCluster) wantToken(token string, want bool) {
+	c.t.Helper()
+	for _, id := range c.running() {
+		if got := slices.Contains(c.accepted(id), tokenHash(token)); got != want {
+			c.t.Errorf("node %s accepts the token: %v, want %v", id, got, want)
+		}
+	}
+}
+
+// setLogURL edits a setting that the console may not change.
+func (c *managedCluster) setLogURL(bundle string) {
+	name := bundle + "/cluster.toml"
+	text, _, _ := strings.Cut(c.read(name), "\n[settings")
+	text += fmt.Sprintf("\n[settings]\nadmin.log_url = 'https://logs.example/%.8s'\n", tokenHash(text))
+	clitest.NoErrors(c.t, os.WriteFile(c.path(name), []byte(text), 0o600))
+}
+
+// missApply lets nodes miss a change that the console may not make.
+func (c *managedCluster) missApply(ids ...string) {
+	c.stop(ids...)
+	c.setLogURL("alice")
+	c.exits(exitcode.Degraded, "generate render @alice --apply")
+	c.start(ids...)
+}
+
+func TestAnOutdatedBundleDoesNotInstallARevokedToken(t *testing.T) {
+	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+		if r := c.exits(0, installApp); r.Stderr != "" {
+			t.Errorf("a current bundle got the warning %s", r.Stderr)
+		}
+		c.mustChange(edit.RotateToken, "app")
+		c.exits(0, "generate pull @alice")
+		c.exits(0, installApp, "installs the old token of app", "rotate-token @alice app --finish")
+		c.mustChange(edit.FinishRotation, "app")
+
+		before := c.snapshot("")
+		for _, line := range []string{
+			installApp, installApp + " --out @script", "generate installer @alice a --no-program",
+			"generate render @alice --apply", "generate add-client @alice web --apply",
+			"generate remove-client @alice unknown --apply",
+		} {
+			r := c.exits(exitcode.Refused, line, "newer than this bundle", "ticketing generate pull @alice\n")
+			if r.Stdout != "" || !maps.Equal(before, c.snapshot("")) {
+				t.Errorf("%s has printed or changed something", line)
+			}
+		}
+		c.exits(0, installApp+" --skip-check")
+		c.exits(exitcode.Refused, "generate add-client @bob web --apply --skip-check", "The change is in @bob")
+
+		c.exits(0, "generate pull @alice")
+		c.exits(0, installApp)
+		c.wantToken(c.read("alice/clients/app/token"), true)
+	})
+}
+
+func TestACheckThatFailsOnlyWarnsWithinThreeSeconds(t *testing.T) {
+	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+		c.stop("b", "c")
+		frozen := &clitest.MemListener{Conns: make(chan net.Conn, 1)}
+		c.network.Nodes["b.example:5226"] = frozen
+		began := time.Now()
+		c.exits(0, installApp, "warning: cannot confirm", "node b at b.example:5226 didn't answer", "node c at")
+		if took := time.Since(began); took >= 3*time.Second {
+			t.Errorf("the warning took %v", took)
+		}
+		(<-frozen.Conns).Close()
+
+		clitest.NoErrors(t, os.Remove(c.path("alice/admins/alice/operator-key.pem")))
+		c.exits(0, installApp, "warning: cannot confirm", "no operator's certificate")
+	})
+}
+
+func TestOtherCommandsDoNotAskTheNodes(t *testing.T) {
+	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+		c.stop(managedIDs...)
+		node := c.network.Node("a")
+		c.exits(0, "generate add-client @alice web")
+		c.exits(0, installApp+" --skip-check")
+		text := strings.Replace(c.read("alice/cluster.toml"), "console_changes = true", "", 1)
+		clitest.NoErrors(t, os.WriteFile(c.path("alice/cluster.toml"), []byte(text), 0o600))
+		c.exits(0, "generate render @alice")
+		c.exits(0, installApp)
+		if calls := node.Calls(); calls != nil {
+			t.Errorf("got the requests %v", calls)
+		}
+	})
+}
+
+func TestANodeThatMissedAnApplyDoesNotBlockARevocation(t *testing.T) {
+	for _, missing := range [][]string{{"c"}, {"a", "c"}} { // the console runs on a
+		t.Run(strings.Join(missing, ""), func(t *testing.T) {
+			withManagedCluster(t, newRealFiles, func(t *testing.T, c *managedCluster) {
+				c.missApply(missing...)
+				revocation := edit.Change{Kind: edit.RemoveClient, Name: "old1"}
+				preview, err := c.console().Preview(t.Context(), revocation)
+				clitest.NoErrors(t, err)
+				wantTexts(t, preview.Warnings, "Node "+missing[0]+" gets only the tokens and users", "ticketing apply")
+
+				wantTexts(t, c.mustChange(revocation.Kind, revocation.Name), fmt.Sprint("Pending:", missing))
+				c.wantToken(c.read("alice/clients/old1/token"), false)
+				if got := c.node(missing[0]).files.Status().Revision.Number; got != 1 {
+					t.Errorf("the console has given the node the files of revision %d", got)
+				}
+				wantTexts(t, c.console().Status(t.Context()), fmt.Sprint("NeedsApply:", missing), "Problem:<nil>")
+				finished, err := c.console().Finish(t.Context(), edit.Author{})
+				clitest.NoErrors(t, err)
+				wantTexts(t, finished.Problem, "ticketing generate pull DIR && ticketing apply DIR")
+
+				c.exits(0, "generate pull @bob")
+				c.exits(0, "apply @bob")
+				wantTexts(t, c.console().Status(t.Context()), "Pending:[] Unreachable:[] NeedsApply:[]")
+			})
+		})
+	}
+}
+
+func TestARevocationIsIncompleteWhileANodeLacksIt(t *testing.T) {
+	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+		c.missApply("c")
+		c.node("c").stop() // its editor still answers, but it no longer catches up
+		result, err := c.change(edit.Change{Kind: edit.RemoveClient, Name: "old1"})
+		clitest.NoErrors(t, err)
+		wantTexts(t, result.Problem, "node c hasn't taken the new tokens", "ticketing apply")
+	})
+}
+
+func TestANodeWithASimultaneousChangeIsNotLeftOut(t *testing.T) {
+	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+		c.stop("a")
+		c.mustChange(edit.RemoveClient, "old1")
+		c.exits(0, "generate pull @bob")
+		c.start("a")
+
+		console := c.node("b").editor
+		console.Call = func(ctx context.Context, id, path string, body, into any) error {
+			if path == edit.OfferPath { // after the survey, bob's change reaches only the first node
+				console.Call = c.call
+				delete(c.network.Nodes, "b.example:5226")
+				delete(c.network.Nodes, "c.example:5226")
+				c.exits(exitcode.Degraded, "generate remove-client @bob old2 --apply")
+			}
+			return c.call(ctx, id, path, body, into)
+		}
+		base, _ := c.node("b").files.Wants()
+		_, err := console.Apply(t.Context(), edit.Change{Kind: edit.AddClient, Name: "web"}, base.ID, edit.Author{})
+		wantTexts(t, err, "node a refuses the change")
+	})
+}
+
+func TestTheConsoleReplacesTheFirstAdminsToken(t *testing.T) {
+	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+		_, err := c.change(edit.Change{Kind: edit.AddUser, Name: "kim", Role: "admin"})
+		clitest.NoErrors(t, err)
+		_, err = c.change(edit.Change{Kind: edit.RemoveUser, Name: "alice"})
+		wantTexts(t, err, "alice has the only operator certificate")
+
+		preview, err := c.console().Preview(t.Context(), edit.Change{Kind: edit.RotateToken, Name: "admins/alice"})
+		clitest.NoErrors(t, err)
+		wantTexts(t, preview, "replace  admin token alice", "doesn't revoke the operator certificate",
+			"ticketing generate pull DIR && ticketing generate rotate-token DIR admins/alice --ca-keys KEYS --apply")
+		leaked := c.read("alice/admins/alice/admin-token")
+		c.wantToken(c.mustChange(edit.RotateToken, "admins/alice").Secret.Text, true)
+		c.wantToken(leaked, false)
+
+		t.Log("her bundle, which has the leaked token, doesn't bring it back")
+		c.exits(exitcode.Refused, "generate add-client @alice web --apply", "generate pull @alice")
+		c.exits(0, "generate pull @alice")
+		c.exits(0, "generate add-client @alice web --apply")
+		c.wantToken(leaked, false)
+	})
+}
