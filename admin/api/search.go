@@ -170,7 +170,7 @@ func literalsOf(q *table.Query) []string {
 	case table.Glob:
 		return []string{grouping.Literal(q.Q)}
 	case table.AnyCase:
-		text := grouping.Literal(q.Q)
+		text := grouping.Literal(grouping.AsInKey(q.Q))
 		return distinct([]string{text, strings.ToLower(text), strings.ToUpper(text)})
 	}
 	return []string{q.Q}

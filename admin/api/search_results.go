@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -31,6 +32,9 @@ var resultKinds = []string{traceResult, jobResult, patternResult, programResult,
 
 // leadingResults is how many results of each kind come before the further ones of any kind.
 const leadingResults = 4
+
+// keptByKeyFor is how many bytes of a name the libraries' KeyFor keeps before its "~" and hash.
+const keptByKeyFor = 95
 
 // fit says how well a name fits a search, the best first.
 type fit int
@@ -107,10 +111,25 @@ func (a *API) findKeys(ctx context.Context, s *resultSet) error {
 	if err := ctx.Err(); err != nil { // the user has typed on
 		return err
 	}
-	if !validKey(s.text) {
-		return nil
+	for _, text := range keySpellings(s.text) {
+		if err := a.findKeysWith(s, text); err != nil {
+			return err
+		}
 	}
-	q := table.Query{Q: s.text, Match: table.AnyCase, Within: s.within}
+	return nil
+}
+
+// keySpellings returns the texts that a key may contain if a program has locked a name, directly or through KeyFor.
+func keySpellings(name string) []string {
+	texts := []string{grouping.AsInKey(name)}
+	if len(name) > keptByKeyFor {
+		texts = append(texts, input.Truncate(texts[0], keptByKeyFor)+"~")
+	}
+	return slices.DeleteFunc(texts, func(text string) bool { return !validKey(text) })
+}
+
+func (a *API) findKeysWith(s *resultSet, text string) error {
+	q := table.Query{Q: text, Match: table.AnyCase, Within: s.within}
 	active, err := a.Table.Page(q, "", table.MaxRows)
 	if err != nil {
 		return err
@@ -202,9 +221,12 @@ func (s *resultSet) fitOf(name string) fit {
 	before, after, found := strings.Cut(strings.ToLower(name), s.lower)
 	previous, _ := utf8.DecodeLastRuneInString(before)
 	isInWord := unicode.IsLetter(previous) || unicode.IsDigit(previous)
+	isKeyForText := strings.HasPrefix(strings.ToLower(name), grouping.AsInKey(s.lower)+"~") && !grouping.IsPattern(name)
 	switch {
 	case name == s.text:
 		return fitsExactly
+	case isKeyForText:
+		return fitsInOtherCase
 	case !found, isInWord:
 		return fitsSomehow
 	case before == "" && after == "":

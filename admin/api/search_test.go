@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -66,6 +67,31 @@ func TestOneSearchFindsEverythingWithTheBestFirst(t *testing.T) {
 			t.Errorf("the last keys are %+v", recent.Keys)
 		}
 		w.wantAnswerDescribed("/search", "?q=r")
+	})
+}
+
+func TestSearchFindsAKeyByTheNameThatKeyForGot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		importer := w.client("importer[1]")
+		names := []string{"Nightly Import 2", "Nightly Import", strings.Repeat("long name ", 11) + "end"}
+		for _, name := range names {
+			w.acquire(importer, client.KeyFor(name), 0)
+		}
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		for _, name := range names {
+			for _, text := range []string{name, strings.ToLower(name)} {
+				var found searchAnswer
+				w.get("/search?q="+url.QueryEscape(text), &found)
+				if len(found.Results) == 0 {
+					t.Fatalf("%q: found nothing", text)
+				}
+				if got := found.Results[0].Name; got != client.KeyFor(name) {
+					t.Errorf("%q: got %s", text, got)
+				}
+			}
+		}
 	})
 }
 

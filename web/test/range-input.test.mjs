@@ -1,44 +1,58 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { parseTyped, typedText } from '../static/js/parts/range-input.js';
+import { readFileSync } from 'node:fs';
+import { parseLinked, parseTyped, typedText } from '../static/js/parts/range-input.js';
+import { parseIncident, parseRange } from '../static/js/parts/range.js';
 
-process.env.TZ = 'Europe/Berlin';
+const table = new URL('../../cmd/ticketing/internal/inspectcmd/testdata/times.json', import.meta.url);
+
+for (const group of JSON.parse(readFileSync(table, 'utf8'))) {
+  test(`the console reads what --since reads, in ${group.zone} at ${group.now}`, () => {
+    process.env.TZ = group.zone;
+    const now = Date.parse(group.now);
+    for (const { text, from, to, refused } of group.cases) {
+      const { params, reason } = parseTyped(text, now);
+      if (refused) {
+        assert.match(reason ?? '', new RegExp(refused, 'i'), text);
+        continue;
+      }
+      assert.equal(reason, undefined, text);
+      const query = new URLSearchParams(params);
+      const range = parseRange(query, now);
+      assert.equal((parseIncident(query) ?? range).from, Date.parse(from), text);
+      if (to) assert.equal(range.to, Date.parse(to), text);
+
+      const again = parseTyped(typedText(range), now).params;
+      assert.ok(Math.abs(again.from - range.from) < 1000 && Math.abs(again.to - range.to) < 1000, text);
+    }
+  });
+}
+
 const now = Date.parse('2031-05-20T21:30:00+02:00');
 const at = (time) => String(Date.parse(`2031-05-${time}+02:00`));
 
-test('a range is read as people write it, in the zone in effect unless it names one', () => {
-  for (const [text, from, to] of [
-    ['21:00 to 21:03', '20T21:00', '20T21:03'],
-    [' 21:00-21:03:30 ', '20T21:00', '20T21:03:30'],
-    ['9:00 PM – 9:03 pm', '20T21:00', '20T21:03'],
-    ['9:00 to 9:03 pm', '20T21:00', '20T21:03'],
-    ['11:00 to 1:00 pm', '20T11:00', '20T13:00'],
-    ['23:50 to 0:10', '19T23:50', '20T00:10'],
-    ['yesterday 9:30 to 10:00', '19T09:30', '19T10:00'],
-    ['19:00 to 19:03 UTC', '20T21:00', '20T21:03'],
-    ['2031-05-18T10:00:00-05:00 to now', '18T17:00', '20T21:30'],
-    ['2031-05-18 10:00:05 UTC', '18T11:55:05', '18T12:05:05'],
-    ['last 2 hours', '20T19:30', '20T21:30'],
-  ]) {
-    const got = parseTyped(text, now);
-    assert.deepEqual([got?.from, got?.to], [at(from), at(to)], text);
-    const again = parseTyped(typedText({ from: Number(got.from), to: Number(got.to) }), now);
-    assert.deepEqual(again, { from: got.from, to: got.to }, text);
-  }
-  assert.deepEqual(parseTyped('1d', now), { since: '24h' });
+test('a date is shown as its day, a time with its surroundings, and a usual length follows the present', () => {
+  process.env.TZ = 'Europe/Berlin';
+  assert.deepEqual(parseTyped('19 May', now).params, { from: at('19T00:00'), to: at('20T00:00') });
+  const { from, to } = parseTyped('12:00', now).params;
+  assert.deepEqual([from, to], [at('20T11:55'), at('20T12:05')]);
+  assert.deepEqual(parseTyped('1w', now).params, { since: '7d' });
 });
 
-test('a text that names no past range is rejected', () => {
-  const texts = [
-    '',
-    'soon',
-    '25:00',
-    '21:00 to',
-    '21:00 to 21:00',
-    '0m',
-    'today 23:00',
-    '2031-13-01 1:00',
-    '1:00+99:00',
-  ];
-  for (const text of texts) assert.equal(parseTyped(text, now), undefined, text);
+test('a link can have its times in any form', () => {
+  process.env.TZ = 'Europe/Berlin';
+  const read = (query) => parseLinked(new URLSearchParams(query), now);
+  const params = { from: at('20T19:30'), to: at('20T21:30') };
+  for (const query of [
+    'from=2031-05-20T17:30:00Z&to=2031-05-20T21:30:00+02:00',
+    `from=${params.from / 1000}&to=${params.to / 1000}`,
+    `from=${params.from}`,
+    'from=now-2h&to=now',
+    'since=2h',
+  ]) {
+    assert.deepEqual(read(query), { params }, query);
+  }
+  assert.deepEqual(read('at=2031-05-20T17:30Z'), { params: { at: params.from } });
+  assert.match(read('from=2030-11-31&to=now').reason, /no day 31/);
+  for (const own of ['', 'since=1h', 'from=1000&to=5000', 'at=1000']) assert.deepEqual(read(own), {}, own);
 });

@@ -2,7 +2,9 @@ import test from 'node:test';
 import assert from 'node:assert/strict';
 import { axisLabels, moment } from '../static/js/format.js';
 import { ticks } from '../static/js/past.js';
-import { parseWallTime, showUTC, wallTime, zoneName } from '../static/js/zone.js';
+import { resolve } from '../static/js/parts/time-resolve.js';
+import { readTime } from '../static/js/parts/time-text.js';
+import { showUTC, wallTime, zoneName } from '../static/js/zone.js';
 
 process.env.TZ = 'Asia/Kathmandu'; // 5:45 ahead of UTC
 
@@ -28,7 +30,6 @@ test('an axis has round times in both zones', () => {
 test('a typed time is read in the zone in which it is shown', () => {
   for (const on of [false, true]) {
     showUTC(on);
-    assert.equal(parseWallTime(wallTime(evening)), evening.getTime());
+    assert.equal(resolve(readTime(wallTime(evening)), later.getTime()), evening.getTime());
   }
-  assert.ok(Number.isNaN(parseWallTime('')));
 });

@@ -1,8 +1,9 @@
 // The console's pages, in the sections of the main navigation.
 import { useState } from '../vendor/hooks.mjs';
 import { html } from './ui.js';
-import { changeParams, currentPage, href, replaceParams, route } from './state.js';
-import { chosenRange, incidentParams, parseIncident } from './parts/range.js';
+import { changeParams, currentPage, href, notify, replaceParams, route } from './state.js';
+import { chosenRange, incidentParams, parseIncident, rangeNames } from './parts/range.js';
+import { parseLinked } from './parts/range-input.js';
 import { ClientPage } from './pages/client.js';
 import { Clients } from './pages/clients.js';
 import { Cluster } from './pages/cluster.js';
@@ -133,6 +134,26 @@ function followOldLink() {
   if (successor) replaceParams(...successor);
 }
 route.subscribe(followOldLink);
+
+/** Moves the range of a link such as /?from=…&to=…#/history behind the #, where the pages look for it. */
+function adoptOuterRange() {
+  const address = new URL(location.href);
+  const outer = [...address.searchParams].filter(([name]) => rangeNames.includes(name));
+  if (outer.length === 0) return;
+  outer.forEach(([name]) => address.searchParams.delete(name));
+  history.replaceState(null, '', address);
+  const hasOwnRange = rangeNames.some((name) => currentPage().query.has(name));
+  if (!hasOwnRange) changeParams(Object.fromEntries(outer));
+}
+adoptOuterRange();
+
+/** Rewrites the times of a handwritten link in the console's own form, or says why it can't. */
+function readLinkedRange() {
+  const { params, reason } = parseLinked(currentPage().query, Date.now());
+  if (reason) notify(`The link’s time range was ignored. ${reason}`, true);
+  if (params || reason) changeParams({ since: '', from: '', to: '', at: '', ...params });
+}
+route.subscribe(readLinkedRange);
 
 /** Gives a link that names only an incident the range around it. */
 function frameIncident() {

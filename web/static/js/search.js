@@ -7,6 +7,7 @@ import { currentPlace } from './navigation.js';
 import { changeParams, currentPage, href, outage, traceLink } from './state.js';
 import { chosenTeam } from './team.js';
 import { useApi } from './parts/data.js';
+import { searchText } from './parts/match.js';
 import { chosenRange, presetFor } from './parts/range.js';
 import { pageRange } from './parts/range-picker.js';
 
@@ -104,7 +105,7 @@ export function SearchBox() {
   const [hasFocus, setFocus] = useState(false);
   const [selected, select] = useState(0);
   const [isSubmitted, setSubmitted] = useState(false); // Enter can come before the results
-  const q = text.trim();
+  const q = searchText(text);
   const { results, status, isPending, hasFailed } = useResults(q);
   const filters = filtersFor(q);
   const choices = [...results.map((found) => choiceOf(found, q)), ...filters];
@@ -148,7 +149,7 @@ export function SearchBox() {
   );
   const keepFocus = (/** @type {Event} */ event) => event.preventDefault();
   return html`<div class="search" role="search">
-    <input id="search" type="search" role="combobox" ref=${field} value=${text} maxlength="128" spellcheck=${false}
+    <input id="search" type="search" role="combobox" ref=${field} value=${text} maxlength="1000" spellcheck=${false}
       autocomplete="off" autocapitalize="off" aria-label="Search" placeholder="Search keys, programs, jobs or a trace ID"
       aria-expanded=${isOpen} aria-controls="results" aria-activedescendant=${isOpen ? `result-${selected}` : undefined}
       onInput=${(/** @type {Typed} */ event) => edit(event.currentTarget.value)} onKeyDown=${type}

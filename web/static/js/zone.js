@@ -48,11 +48,6 @@ export function wallTime(at) {
   return shifted.toJSON()?.slice(0, 19) ?? '';
 }
 
-/** Reverses wallTime. Returns Unix milliseconds, or NaN for an invalid text. @param {string} text */
-export function parseWallTime(text) {
-  return Date.parse(utc.value ? `${text}Z` : text);
-}
-
 /**
  * Returns the time at which the zone's clock shows a number of seconds after the midnight before a time.
  * @param {number} at Unix milliseconds

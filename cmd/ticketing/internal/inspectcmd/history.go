@@ -55,6 +55,7 @@ func newHistory(p *cli.Program) *cobra.Command {
 		if _, _, err := when.resolve(time.Now()); err != nil {
 			return cli.UsageFault(cmd, err)
 		}
+		when.warn(p.Stderr)
 		h, err := openHistory(ctx, c.Remote, historyFilter(c.Args, client), &when)
 		if err != nil {
 			return err

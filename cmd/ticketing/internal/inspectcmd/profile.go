@@ -35,6 +35,7 @@ func newProfile(p *cli.Program) *cobra.Command {
 		if err != nil {
 			return cli.UsageFault(cmd, err)
 		}
+		when.warn(p.Stderr)
 		query := url.Values{"from": {unixMillis(from)}, "to": {unixMillis(to)}}
 		if when.endsNow() {
 			query = url.Values{"since": {to.Sub(from).String()}}

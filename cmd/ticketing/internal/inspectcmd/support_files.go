@@ -247,7 +247,7 @@ func (s *supportSource) events(ctx context.Context, to io.Writer) error {
 	if err != nil {
 		return err
 	}
-	lastDay := timeRange{since: pastTime{text: "24h", ago: 24 * time.Hour}}
+	lastDay := timeRange{since: pastTime{times: []writtenTime{{ago: 24 * time.Hour}}}}
 	h, err := openHistory(ctx, r, url.Values{"local": {"1"}}, &lastDay) // all nodes have the history
 	if err != nil {
 		return err

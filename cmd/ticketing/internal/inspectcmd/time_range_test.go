@@ -1,10 +1,13 @@
 package inspectcmd
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -44,7 +47,8 @@ func TestTimeRanges(t *testing.T) {
 		{"31d", "", "at most 30d ago"},
 		{"15", "", "add a unit"},
 		{"12:60", "", "such as 12:00"},
-		{"2030-02-30", "", "such as 12:00"},
+		{"2030-02-30", "", "no day 30"},
+		{"9:00 to 9:10", "9:20", "two ends"},
 		{"", "-5m", "such as 12:00"},
 		{"@x", "", "such as 12:00"},
 	} {
@@ -59,18 +63,69 @@ func TestTimeRanges(t *testing.T) {
 	}
 }
 
-func TestAPrintedTimeCanBePasted(t *testing.T) {
-	want := time.Date(2027, 1, 1, 20, 25, 5, 0, time.UTC)
-	for name, minutes := range map[string]int{"CET": 60, "-03": -180, "+0545": 345} {
-		local := time.FixedZone(name, minutes*60)
-		for _, zone := range []*time.Location{local, time.UTC} {
-			text := want.In(zone).Format(time.DateTime + " MST")
-			if got := parseDate(text, local); !got.Equal(want) {
-				t.Errorf("%s in %s: got %s", text, name, got)
+// The console's tests read the same table. A case without "to" is a single time. The console refuses a case with
+// "command_warns", while the command warns and goes on.
+func TestTheTableOfTimes(t *testing.T) {
+	var groups []struct {
+		Zone  string
+		Now   time.Time
+		Cases []struct {
+			Text, Refused string
+			From, To      time.Time
+			Warns         bool `json:"command_warns"`
+		}
+	}
+	data, err := os.ReadFile("testdata/times.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(data, &groups); err != nil {
+		t.Fatal(err)
+	}
+	for _, group := range groups {
+		zone, err := time.LoadLocation(group.Zone)
+		if err != nil {
+			t.Fatal(err)
+		}
+		now := group.Now.In(zone)
+		for _, c := range group.Cases {
+			var r timeRange
+			var from, to time.Time
+			var warning strings.Builder
+			err := r.since.Set(c.Text)
+			if err == nil {
+				from, to, err = r.resolve(now)
+			}
+			r.warn(&warning)
+			if c.To.IsZero() || c.To.After(now) {
+				c.To = now
+			}
+			isRight := err == nil && warning.Len() == 0 && from.Equal(c.From) && to.Equal(c.To)
+			if c.Warns {
+				isRight = err == nil && strings.Contains(warning.String(), c.Refused)
+			} else if c.Refused != "" {
+				isRight = err != nil && strings.Contains(err.Error(), c.Refused)
+			}
+			if !isRight {
+				t.Errorf("%q in %s: got %v to %v, %v %s", c.Text, zone, from, to, err, &warning)
 			}
 		}
-		if got := parseDate("2027-01-01 20:25:05 IST", local); !got.IsZero() {
-			t.Errorf("an unknown zone was guessed: %s", got)
+	}
+}
+
+func TestAPrintedTimeCanBePasted(t *testing.T) {
+	want := time.Date(2027, 1, 1, 20, 25, 5, 0, time.UTC)
+	layouts := []string{
+		time.DateTime, time.DateTime + " MST", time.TimeOnly, "15:04:05.000", time.RFC3339, time.RFC3339Nano,
+		"2006-01-02T15:04:05", "2006-01-02T15:04:05.000Z07:00", time.RFC1123, time.RFC1123Z, time.UnixDate,
+	}
+	for name, minutes := range map[string]int{"CET": 60, "-03": -180, "+0545": 345, "ChST": 600, "UTC": 0} {
+		local := want.In(time.FixedZone(name, minutes*60))
+		for _, layout := range layouts {
+			text := local.Format(layout)
+			if got, _, err := rangeOf(text, "", local.Add(time.Hour)); err != nil || !got.Equal(want) {
+				t.Errorf("%s in %s: got %s, %v", text, name, got, err)
+			}
 		}
 	}
 }

@@ -1,12 +1,28 @@
 // The console's rule for matching a search. No side effects.
 
 /**
- * Whether one of some texts contains a search text, in any case. A star matches any text.
+ * Whether one of some texts contains a search text, in any case. A star matches any text, and spaces also match
+ * the underscores that key_for puts in their place.
  * @param {string} q @param {(string | undefined)[]} texts
  */
 export function matches(q, ...texts) {
-  const parts = q.trim().toLowerCase().split('*');
-  return texts.some((text = '') => containsInOrder(text.toLowerCase(), parts));
+  const lower = q.trim().toLowerCase();
+  const spellings = [lower, lower.replaceAll(' ', '_')].map((spelling) => spelling.split('*'));
+  return texts.some((text = '') => spellings.some((parts) => containsInOrder(text.toLowerCase(), parts)));
+}
+
+/** The first quoted part of a text. A quote within a word, as in "isn't", doesn't count. */
+const quoted = /(?:^|[\s=(])(?:"((?:\\.|[^"])+)"|'((?:\\.|[^'])+)'|`([^`]+)`|[“‘]([^”’]+)[”’])(?=$|[\s.,:;)])/;
+
+/** The longest search that the server accepts, in bytes. */
+const longestSearch = 128;
+
+/** Returns what to search for. In a text pasted from a message, that is the quoted name. @param {string} typed */
+export function searchText(typed) {
+  const inQuotes = quoted.exec(typed)?.slice(1).find(Boolean);
+  const text = (inQuotes?.replace(/\\(["'\\])/g, '$1') ?? typed).trim();
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(longestSearch));
+  return text.slice(0, read);
 }
 
 /** @param {string} text @param {string[]} parts */

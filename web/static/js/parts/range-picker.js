@@ -47,7 +47,7 @@ function RangeDialog({ range, onClose }) {
   const [edited, setEdited] = useState(/** @type {string | null} */ (null));
   const [isRejected, setRejected] = useState(false);
   const text = edited ?? (range.since ? '' : typedText(range));
-  const typed = parseTyped(text, Date.now());
+  const { params: typed, reason } = parseTyped(text, Date.now());
 
   /** @param {Record<string, string>} params */
   const choose = (params) => {
@@ -62,14 +62,14 @@ function RangeDialog({ range, onClose }) {
   };
   const reading = typed
     ? `This shows ${rangeText(parseRange(new URLSearchParams(typed), Date.now()), Date.now())}.`
-    : 'Enter a past time or range, such as “yesterday 9:30” or “2h”.';
+    : reason;
   const buttons = Object.entries(presets).map(
     ([since, { label }]) =>
       html`<button type="button" aria-pressed=${since === range.since} onClick=${() => choose({ since })}>Last ${label}</button>`,
   );
   return html`<${Dialog} title="Time range" onClose=${onClose} closedby="any">
     <form onSubmit=${submit}>
-      <input name="range" aria-label="Time or range" placeholder="21:00 to 21:03" autocomplete="off" maxlength="80" value=${text}
+      <input name="range" aria-label="Time or range" placeholder="21:00 to 21:03" autocomplete="off" maxlength="120" value=${text}
         onFocus=${(/** @type {Typed} */ event) => event.currentTarget.select()}
         onInput=${(/** @type {Typed} */ event) => setEdited(event.currentTarget.value)} />
       <button type="submit" class="primary">Show</button>
