@@ -23,7 +23,7 @@ help: ## list the targets
 run: build ## start a server that only this machine can reach, with its data in .data
 	TICKETING_DATA_DIR=$${TICKETING_DATA_DIR-.data} TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve
 
-demo: build devcluster ## start three nodes and an example shop that uses them, and print a link to the console
+demo: build devcluster ## start three nodes and an example shop that uses them, and print the console's address and admin token
 	@exec bin/devcluster -demo -program $(BIN) $(ARGS)
 
 cluster: build devcluster ## start a cluster of three nodes on this machine; ARGS=-fresh deletes its data first

@@ -42,7 +42,6 @@ type cluster struct {
 	spec         deploy.Spec
 	group        *group
 	env          []string  // of the nodes and commands; nil is this program's own
-	serveFlags   []string  // further flags of all nodes
 	log          io.Writer // receives the nodes' logs
 
 	running map[string]*process // by node
@@ -150,7 +149,7 @@ func (c *cluster) startMissing(ctx context.Context) error {
 
 // start starts a node, which shuts down when ctx ends.
 func (c *cluster) start(ctx context.Context, id string) error {
-	cmd := c.command(ctx, c.program, append([]string{"serve", "--config", c.configOf(id)}, c.serveFlags...)...)
+	cmd := c.command(ctx, c.program, "serve", "--config", c.configOf(id))
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	read, write := io.Pipe()
 	cmd.Stdout, cmd.Stderr = write, write

@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/devcluster/internal/shop"
+	"github.com/ticketing-io/ticketing/deploy"
 )
 
 const (
@@ -48,6 +50,7 @@ type demo struct {
 func runDemo(ctx context.Context, o options, in io.Reader, out io.Writer) (err error) {
 	spec := newSpec("shop", "shop", o.port)
 	spec.Settings = demoSettings()
+	spec.ConsoleChanges = true
 	err = checkPorts(spec.Nodes, demoPortAdvice)
 	if err != nil {
 		return err
@@ -64,7 +67,6 @@ func runDemo(ctx context.Context, o options, in io.Reader, out io.Writer) (err e
 	d.spec = spec
 	// The visitor's variables could point the nodes at real data. The local sockets go where they are deleted with the rest.
 	d.env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "RUNTIME_DIRECTORY=" + dir}
-	d.serveFlags = []string{"--admin-credentials-file="} // only a node without credentials has sign-in links
 
 	ctx, quit := context.WithCancel(ctx)
 	defer quit()
@@ -108,10 +110,6 @@ func (d *demo) play(ctx context.Context, keys <-chan rune) error {
 		return err
 	}
 	d.console = state.follower()
-	link, err := d.link(ctx)
-	if err != nil {
-		return err
-	}
 
 	business, err := shop.Open(ctx, shop.Config{
 		Addrs: d.addrs(), TokenFile: d.path("clients", "shop", "token"), Program: d.program, Dir: d.path("scripts"),
@@ -121,18 +119,19 @@ func (d *demo) play(ctx context.Context, keys <-chan rune) error {
 		return err
 	}
 	defer business.Close()
-	d.welcome(link)
+	d.welcome()
 	return d.serve(ctx, keys)
 }
 
 // startNodes starts the nodes that aren't running. They live until their group ends, so the shop can release its locks first.
 func (d *demo) startNodes() error { return d.startMissing(context.Background()) }
 
-func (d *demo) welcome(link string) {
+func (d *demo) welcome() {
 	d.printf(`
   A small shop now runs on a cluster of three nodes. Sign in to its console:
 
-    %s
+    Address      %s
+    Admin token  %s
 
   Within two minutes, you can find out:
 
@@ -143,10 +142,11 @@ func (d *demo) welcome(link string) {
     Why were clients rejected?           Overview, after the flash sale
     What did the last deploy break?      Requests, then order:*
     What happens when the leader dies?   History, after you press k
+    How do I add a client or a user?     Settings
 
-  Press %s to kill the leader, %s for a new sign-in link, or %s to quit.
+  Press %s to kill the leader, %s to see the admin token again, or %s to quit.
 
-`, d.bold(link), shop.FrozenOrder, d.bold("k"), d.bold("l"), d.bold("q"))
+`, d.bold(d.address()), d.bold(d.adminToken()), shop.FrozenOrder, d.bold("k"), d.bold("l"), d.bold("q"))
 }
 
 // serve obeys the visitor's keys and restarts killed nodes, until ctx ends or a node fails.
@@ -185,19 +185,20 @@ func (d *demo) obey(ctx context.Context, key rune) error {
 	case 'k':
 		return d.killLeader(ctx)
 	case 'l':
-		link, err := d.link(ctx)
-		if err != nil {
-			return err
-		}
-		d.event("This link works once: %s", d.bold(link))
+		d.event("Sign in at %s with the admin token %s", d.bold(d.address()), d.bold(d.adminToken()))
 	}
 	return nil
 }
 
-// link returns a new one-time sign-in link.
-func (d *demo) link(ctx context.Context) (string, error) {
-	out, err := d.admin(ctx, d.console, "admin", "link")
-	return strings.TrimSpace(string(out)), err
+// address returns the URL of the visitor's console.
+func (d *demo) address() string {
+	i := slices.IndexFunc(d.spec.Nodes, func(n deploy.Node) bool { return n.ID == d.console })
+	return "http://" + loopback(d.spec.Nodes[i].AdminPort) + "/"
+}
+
+// adminToken returns the visitor's admin token. A one-time link wouldn't do, because it can't change the settings.
+func (d *demo) adminToken() string {
+	return strings.TrimSpace(string(d.bundle.File("admins/admin/admin-token")))
 }
 
 // killLeader kills the leader, and waits for the next one. It never takes the cluster's majority, or the visitor's console.

@@ -112,8 +112,8 @@ func TestDemoLeavesNothingBehind(t *testing.T) {
 func TestDemoNeverKillsTheConsole(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t)
-	link := strings.TrimSpace(d.AwaitStdout("/signin?"))
-	base, _, _ := strings.Cut(link, "/signin")
+	base := strings.TrimSuffix(strings.Fields(d.AwaitStdout("  Address  "))[1], "/")
+	token := strings.Fields(d.AwaitStdout("  Admin token  "))[2]
 	var console string
 	for _, n := range newSpec("shop", "shop", d.port).Nodes {
 		if base == "http://"+loopback(n.AdminPort) {
@@ -133,7 +133,14 @@ func TestDemoNeverKillsTheConsole(t *testing.T) {
 			t.Fatalf("%s: %s", url, answer.Status)
 		}
 	}
-	visit(link)
+	signIn, _ := http.NewRequest(http.MethodPost, base+"/api/v1/session", strings.NewReader(`{"token": "`+token+`"}`))
+	signIn.Header = http.Header{"Content-Type": {"application/json"}, "Origin": {base}}
+	answer, err := browser.Do(signIn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer.Body.Close()
+	visit(base + "/api/v1/session")
 
 	configs, _ := filepath.Glob(filepath.Join(d.temporary, "*", "nodes", console, "ticketing.toml")) // the pattern is valid
 	testenv.AwaitNoError(t, testenv.Patience, func() error {
@@ -147,7 +154,7 @@ func TestDemoNeverKillsTheConsole(t *testing.T) {
 	}
 	d.AwaitStdout("is the new leader")
 	d.AwaitStdout("A node is still down") // the second k would have taken the majority
-	d.AwaitStdout("This link works once: " + base + "/signin?")
+	d.AwaitStdout("Sign in at " + base + "/ with the admin token " + token)
 	visit(base + "/api/v1/session")
 
 	io.WriteString(d.keyboard, "q")

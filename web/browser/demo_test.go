@@ -15,11 +15,12 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// demo is a running "make demo", with a browser that has followed its link.
+// demo is a running "make demo", with a browser that has signed in.
 type demo struct {
 	*tab
 	process  *testcluster.Process
 	keyboard io.Writer
+	token    string // the admin token that it has printed
 }
 
 func startDemo(t *testing.T) *demo {
@@ -33,11 +34,10 @@ func startDemo(t *testing.T) *demo {
 		t.Fatal(err)
 	}
 	d := &demo{process: testcluster.Run(t, cmd), keyboard: keyboard}
-	link := d.awaitOutput(t, `http://\S+/signin\?\S+`, 1)
-	d.tab = openTab(t)
+	welcome := d.awaitOutput(t, `Address +(http://\S+)/\s+Admin token +(\S+)\n`, 1)
+	d.tab, d.token = openTab(t), welcome[2]
 	d.expects("503", "502", "WebSocket", "Failed to load resource") // during a failover
-	d.open(link[0])
-	d.await("document.querySelector('.frame[data-feed=open]')")
+	d.signIn(&testcluster.Node{AdminURL: welcome[1]}, d.token)
 	return d
 }
 
@@ -92,7 +92,7 @@ func (d *demo) openCheckoutTrace() {
 	d.await("document.querySelector('.waterfall')")
 }
 
-// A visitor who follows the demo's link finds each of its scenes in the console, and stays signed in when the leader is killed.
+// A visitor who signs in to the demo finds each of its scenes in the console, and stays signed in when the leader is killed.
 func TestDemoShowsEachScene(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t)
@@ -127,6 +127,9 @@ func TestDemoShowsEachScene(t *testing.T) {
 	d.visit("/", explainsRejections)
 	// A killed leader loses its last two seconds, and the next sale is ten minutes away, so this one must be over.
 	d.visit("/history?q=flash-sale", says("main tbody tr", `held flash-sale for|flash-sale had a queue`))
+
+	t.Log("the admin token can change the settings")
+	openSettings(d.tab, d.token, timeout).addClient(t.TempDir())
 
 	t.Log("the leader dies")
 	io.WriteString(d.keyboard, "k")
