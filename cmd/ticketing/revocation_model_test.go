@@ -65,7 +65,9 @@ func (m *modelFiles) use(files map[string][]byte, isDryRun bool) error {
 		return nil
 	}
 	m.state.Revision, m.state.Description = sent, files[description.File]
-	m.state.Credentials = revision.Credentials{Revision: sent, Tokens: files["tokens"], Users: files["admin-credentials"]}
+	m.state.Credentials = revision.Credentials{
+		Revision: sent, Tokens: files["tokens"], Users: files["admin-credentials"],
+	}
 	return m.save()
 }
 
@@ -74,11 +76,14 @@ func (m *modelFiles) Apply(_ context.Context, r api.BundleRequest, _ []*x509.Cer
 }
 
 // ApplyFromConsole shares the editor's result between the nodes that have the same description.
-func (m *modelFiles) ApplyFromConsole(_ context.Context, step edit.Step, render nodeconfig.Render) (api.BundlePlan, error) {
+func (m *modelFiles) ApplyFromConsole(
+	_ context.Context, step edit.Step, render nodeconfig.Render,
+) (api.BundlePlan, error) {
 	type renderFunc = func() (map[string][]byte, error)
 	own, _ := m.Description() // it never fails
 	key := fmt.Sprint(tokenHash(string(own)), step == edit.Check)
-	shared, _ := m.cluster.renders.LoadOrStore(key, sync.OnceValues(func() (map[string][]byte, error) { return render(own) }))
+	once := sync.OnceValues(func() (map[string][]byte, error) { return render(own) })
+	shared, _ := m.cluster.renders.LoadOrStore(key, once)
 	files, err := shared.(renderFunc)()
 	if err != nil {
 		return api.BundlePlan{}, nodeconfig.Rejected(err.Error())

@@ -222,7 +222,8 @@ func TestALeakedAdminTokenIsReplacedAlthoughANodeMissedAnApply(t *testing.T) {
 	c.nodes[2].Kill()
 	spec := filepath.Join(own, "cluster.toml")
 	writeFile(t, spec, readSecret(t, spec)+"\n[settings.admin]\nlog_url = 'https://logs.example.com/'\n")
-	if out, _ := exec.Command(program, "generate", "render", own, "--apply").CombinedOutput(); !strings.Contains(string(out), "updated node b") {
+	out, _ := exec.Command(program, "generate", "render", own, "--apply").CombinedOutput() // it fails for node c
+	if !strings.Contains(string(out), "updated node b") {
 		t.Fatalf("got %s", out)
 	}
 	c.nodes[2].Start()
