@@ -3,10 +3,12 @@ package access
 import (
 	"context"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/openid"
 )
 
 // freshTime is how long after authenticating an admin may create or download credentials.
-const freshTime = 5 * time.Minute
+const freshTime = openid.MaxAge
 
 // FreshFor returns how much longer the user of a request counts as having just authenticated, or 0. A request with an admin token
 // always counts. Certificates, the local socket, forwarded requests, one-time codes and silent sign-ins never do.

@@ -57,7 +57,7 @@ func TestOnlyAnAuthenticationAtTheProviderIsFresh(t *testing.T) {
 		if err := json.Unmarshal(started.Body.Bytes(), &form); err != nil {
 			t.Fatal(err)
 		}
-		asksAgain := strings.Contains(form.URL, "max_age=0") && strings.Contains(form.URL, "prompt=login")
+		asksAgain := strings.Contains(form.URL, "max_age=300") && strings.Contains(form.URL, "prompt=login")
 		_, cookie := w.finish(trip{started.Result().Cookies()[0], p.Authorize(form.URL, claims{"sub": "root", "auth_time": test.authTime})})
 		isFresh := w.freshFor(withCookie(cookie)) > 0
 		if isFresh != test.want || asksAgain != (test.prompt == "login") {

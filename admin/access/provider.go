@@ -155,7 +155,8 @@ const (
 
 type outcomeForm struct {
 	Outcome string    `json:"outcome"`
-	Sent    *sentForm `json:"sent,omitempty"` // with outcomeNoGrant
+	Sent    *sentForm `json:"sent,omitempty"`  // with outcomeNoGrant
+	Fresh   bool      `json:"fresh,omitempty"` // see FreshFor
 }
 
 // finishSignIn checks the provider's answer, and starts a session if a grant matches.
@@ -196,14 +197,15 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 		answer.JSON(w, outcomeForm{Outcome: outcomeNoGrant, Sent: sentFormOf(who.Issuer, &sent)})
 		return
 	}
-	if err := a.beginSession(w, r, &session{user: user, person: who, freshUntil: freshUntil(sent.Authenticated)}); err != nil {
+	s := &session{user: user, person: who, freshUntil: freshUntil(sent.Authenticated)}
+	if err := a.beginSession(w, r, s); err != nil {
 		a.refuseSignIn(w, r, &answer.Problem{
 			Status: http.StatusConflict, Code: answer.Rejected, Message: "sign-in failed: " + err.Error(), Hint: providerHint,
 		})
 		return
 	}
 	log.Info("signed in to the console", "role", user.Role.String())
-	answer.JSON(w, outcomeForm{Outcome: outcomeSignedIn})
+	answer.JSON(w, outcomeForm{Outcome: outcomeSignedIn, Fresh: s.freshFor() > 0})
 }
 
 // refusalCode matches what is shown of a refusal without an attempt. Anybody can write such an answer into a link,

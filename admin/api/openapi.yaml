@@ -3773,6 +3773,9 @@ components:
         sent:
           $ref: "#/components/schemas/Claims"
           description: "what the provider sent about the user, if the outcome is `no_grant`"
+        fresh:
+          type: boolean
+          description: "true if the prompt was `login`, and the provider has proved a sign-in from the last five minutes"
     Claims:
       type: object
       description: "what the identity provider sent about a user"

@@ -2,6 +2,7 @@ package openid
 
 import (
 	"context"
+	"maps"
 	"net"
 	"net/http"
 	"testing"
@@ -45,5 +46,13 @@ func TestGoogleVouchesOnlyForAddressesThatItHosts(t *testing.T) {
 		if user.EmailVerified != test.want {
 			t.Errorf("%+v: got %v", test, user.EmailVerified)
 		}
+	}
+}
+
+func TestGoogleIsAskedOnlyWhatItDocuments(t *testing.T) {
+	got := New(Config{Issuer: googleIssuer}).parametersOf(Login)
+	want := map[string]string{"prompt": "select_account", "claims": `{"id_token":{"auth_time":{"essential":true}}}`}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,6 +21,9 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
+
+// MaxAge is how long an authentication at the provider counts as recent.
+const MaxAge = 5 * time.Minute
 
 const (
 	// stepTime is the time for all calls to the provider that start or finish one sign-in.
@@ -98,20 +102,34 @@ func (c *Client) Start(ctx context.Context, a Attempt) (string, error) {
 	}
 
 	options := []oauth2.AuthCodeOption{oidc.Nonce(a.nonce()), oauth2.S256ChallengeOption(a.verifier())}
-	prompt := a.prompt()
-	asksAgain := prompt == AnotherAccount || prompt == Login
-	switch {
-	case prompt == Silent:
-		options = append(options, oauth2.SetAuthURLParam("prompt", "none"))
-	case asksAgain && c.config.Issuer == googleIssuer: // Google doesn't document the value login
-		options = append(options, oauth2.SetAuthURLParam("prompt", "select_account"))
-	case asksAgain:
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
-	}
-	if prompt == Login { // this obliges the provider to send auth_time
-		options = append(options, oauth2.SetAuthURLParam("max_age", "0"))
+	for name, value := range c.parametersOf(a.prompt()) {
+		options = append(options, oauth2.SetAuthURLParam(name, value))
 	}
 	return c.oauth(p, a).AuthCodeURL(a.State(), options...), nil
+}
+
+// parametersOf returns the parameters that ask the provider for a prompt.
+//
+// Google can't be asked to authenticate a user again, and documents neither max_age nor prompt=login. It reports the
+// last authentication only as a requested claim, and only to applications that have turned that on.
+//
+// For the others, prompt=login forces the authentication, and max_age obliges them to send auth_time. max_age can't be
+// 0, because Microsoft Entra's ID token expires at auth_time + max_age.
+func (c *Client) parametersOf(prompt Prompt) map[string]string {
+	isGoogle := c.config.Issuer == googleIssuer
+	switch {
+	case prompt == Silent:
+		return map[string]string{"prompt": "none"}
+	case prompt == AnotherAccount && isGoogle:
+		return map[string]string{"prompt": "select_account"}
+	case prompt == AnotherAccount:
+		return map[string]string{"prompt": "login"}
+	case prompt == Login && isGoogle:
+		return map[string]string{"prompt": "select_account", "claims": `{"id_token":{"auth_time":{"essential":true}}}`}
+	case prompt == Login:
+		return map[string]string{"prompt": "login", "max_age": strconv.Itoa(int(MaxAge.Seconds()))}
+	}
+	return nil
 }
 
 func (c *Client) oauth(p *provider, a Attempt) *oauth2.Config {

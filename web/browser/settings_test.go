@@ -253,6 +253,20 @@ scopes = ["profile", "email"]
 grant = [{email = "alice@example.com", role = "admin"}]
 `
 
+// askForNoNewSignIn makes the provider act like one that ignores prompt and max_age.
+const askForNoNewSignIn = `{
+	const send = fetch;
+	window.fetch = async (url, init) => {
+		const response = await send(url, init);
+		if (!url.includes('/provider/start')) return response;
+		const address = new URL((await response.json()).url);
+		address.searchParams.delete('prompt');
+		address.searchParams.delete('max_age');
+		return Response.json({url: address});
+	};
+	true;
+}`
+
 func TestAChangeNeedsAnotherSignInAtTheProvider(t *testing.T) {
 	t.Parallel()
 	issuer := fmt.Sprint("https://localhost:", testenv.FreePort(t))
@@ -271,7 +285,14 @@ func TestAChangeNeedsAnotherSignInAtTheProvider(t *testing.T) {
 	b.logIn("u-17")
 	b.reachText("single sign-on, by email")
 
+	t.Log("if the provider proves nothing, the page says so and offers the admin token")
+	b.do(evaluate(askForNoNewSignIn))
 	b.button("Add client…")
+	b.button("Sign in again")
+	b.reachText("didn’t confirm a recent sign-in")
+	b.button("Add client…")
+	b.await("/enter an admin token/.test(document.querySelector('dialog .wrong')?.innerText)")
+
 	b.button("Sign in again")
 	b.enterPassword("u-17")
 	b.reachConsole(console + "#/settings")

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { postSlow, Problem } from '../api.js';
 import { ActionDialog } from '../dialog.js';
-import { goToProvider, progress } from '../signin/provider.js';
+import { goToProvider, loginFailure, progress } from '../signin/provider.js';
 import { notify, session } from '../state.js';
 
 /** Offers a new sign-in to a user of the identity provider. That leaves the page, so forms offer it before any input. */
@@ -11,7 +11,8 @@ export function ProviderPrompt() {
   if (!session.value?.identity) return null;
   const { leaving, problem } = progress.value;
   return html`<div class="note">
-    <p>Changes need a sign-in from the last five minutes. If you still see this after signing in, use an admin token.</p>
+    <p>Changes need a sign-in from the last five minutes, or an admin token.</p>
+    ${loginFailure.value && html`<p class="wrong">${loginFailure.value}</p>`}
     <button type="button" disabled=${leaving} onClick=${() => goToProvider('login')}>Sign in again</button>
     ${problem && html`<p class="wrong" role="alert">${problem.message}.</p>`}
   </div>`;

@@ -8,6 +8,7 @@ export const automaticSpan = 300000;
  * What a tab remembers while it is at the provider.
  * @typedef {object} Trip
  * @property {string} page the fragment to return to
+ * @property {string} [prompt] what the provider was asked to show
  * @property {boolean} unfinished the last sign-in has not succeeded
  * @property {number[]} automatic the times of the recent automatic sign-ins
  */

@@ -1,13 +1,16 @@
 // The sign-in through an identity provider: the way there, and the way back to the page that the user wanted.
 import { signal } from '../../vendor/signals.mjs';
 import { post, Problem } from '../api.js';
-import { loadSession, route, session } from '../state.js';
+import { loadSession, notify, route, session } from '../state.js';
 import { maySignInAutomatically, recentAutomatic } from './automatic.js';
 
 /** @typedef {import('./automatic.js').Trip} Trip */
 
 /** Why the last sign-in has not succeeded, or that the browser is on its way to the provider. */
 export const progress = signal(/** @type {{leaving?: boolean, problem?: Problem, sent?: Api.Claims}} */ ({}));
+
+/** Why signing in again has not allowed changes, or ''. Unlike progress, it outlasts the loading of the session. */
+export const loginFailure = signal('');
 
 // The Back button can show this page again as it was left.
 addEventListener('pageshow', (event) => {
@@ -90,7 +93,7 @@ export async function goToProvider(prompt) {
       await loadSession();
       if (session.value) return;
     }
-    changeTrip({ page: route.value === '/signin' ? '' : location.hash, unfinished: true });
+    changeTrip({ page: route.value === '/signin' ? '' : location.hash, unfinished: true, prompt });
     location.assign(url);
   } catch (problem) {
     if (!(problem instanceof Problem)) throw problem;
@@ -118,13 +121,23 @@ export async function returnFromProvider() {
   const answer = location.hash.slice(callback.length);
   showPage(readTrip()?.page ?? '');
   try {
-    const { outcome, sent } = /** @type {Api.SignInOutcome} */ (await post('/session/provider/finish', { answer }));
+    const finished = await post('/session/provider/finish', { answer });
+    const { outcome, sent, fresh } = /** @type {Api.SignInOutcome} */ (finished);
     progress.value = { sent };
     if (outcome !== 'signed_in') return;
     changeTrip({ unfinished: false });
     choose('on');
+    if (!fresh) reportFailedLogin('Your identity provider didn’t confirm a recent sign-in');
   } catch (problem) {
     if (!(problem instanceof Problem)) throw problem;
     progress.value = { problem };
+    reportFailedLogin(`Signing in again didn’t work (${problem.message})`);
   }
+}
+
+/** Tells a user who went to the provider in order to make a change why that didn't help. @param {string} reason */
+function reportFailedLogin(reason) {
+  if (readTrip()?.prompt !== 'login') return;
+  loginFailure.value = `${reason}. To confirm a change, enter an admin token in its last step.`;
+  notify(loginFailure.value, true);
 }
