@@ -19,6 +19,8 @@ type providedCertificate struct {
 	ca, caField   string // PEM text, and its key in cluster.toml. Without a CA, clients use their system's.
 	// The bundle's clients connect to hosts. Only the admin knows whether anything uses aliases.
 	hosts, aliases []string
+	// hasFallback means that the node serves its own certificate for the names that this one lacks.
+	hasFallback bool
 }
 
 // provided returns the provided certificate of node i. A node has at most one.
@@ -30,6 +32,7 @@ func (b *Bundle) provided(s *Spec, i int) (p providedCertificate, ok bool) {
 		p = providedCertificate{file: dir + serverCert, keyFile: dir + serverKey, ca: s.ClientTLS.CA, caField: "client_tls.ca"}
 	case s.ConsoleTLS != nil && b.isForeign(dir+adminCert):
 		p = providedCertificate{file: dir + adminCert, keyFile: dir + adminKey, ca: s.ConsoleTLS.CA, caField: consoleCAField}
+		p.hasFallback = s.ClientTLS.Mode == TLSGenerated
 	default:
 		return p, false
 	}
@@ -57,9 +60,17 @@ func (b *Bundle) isForeign(file string) bool {
 
 // check returns why clients will reject the certificate, and why some of them may. It leaves the certificate's own dates to the caller.
 func (p *providedCertificate) check(series *certs.Series, now time.Time) (faults Faults, doubts []Note) {
+	if err := series.CheckOrder(); err != nil {
+		return Faults{{p.file, err.Error()}}, nil
+	}
 	cert := series.At(now)
-	if missing := missingNames(cert, p.hosts); missing != "" {
-		faults = append(faults, Fault{p.file, "not valid for host " + missing + ": have it issued again with that in its subjectAltName"})
+	switch missing := missingNames(cert, p.hosts); {
+	case missing == "":
+	case p.suffices(cert):
+		doubts = append(doubts, Note{p.file, "doesn't cover " + missing + ", where the console serves the node's own certificate instead. " +
+			"That needs version 0.9.0 or later"})
+	default:
+		faults = append(faults, Fault{p.file, lacksHost(missing)})
 	}
 	if missing := missingNames(cert, p.aliases); missing != "" {
 		doubts = append(doubts, Note{p.file, "not valid for " + missing + ", which " + SpecFile + " also lists for this node"})
@@ -76,6 +87,31 @@ func (p *providedCertificate) check(series *certs.Series, now time.Time) (faults
 		faults = append(faults, Fault{p.file, err.Error()})
 	}
 	return faults, doubts
+}
+
+// suffices reports whether a certificate is of use although it lacks the node's hosts.
+func (p *providedCertificate) suffices(cert *x509.Certificate) bool {
+	return p.hasFallback && len(cert.DNSNames) > 0
+}
+
+func lacksHost(missing string) string {
+	return "not valid for host " + missing + ": have it issued again with that in its subjectAltName"
+}
+
+// needsFallback returns Contents.NeedsFallback.
+func (b *Bundle) needsFallback(s *Spec) map[string]string {
+	faults := map[string]string{}
+	for i, n := range s.Nodes {
+		p, _ := b.provided(s, i)
+		series, err := certs.Parse(b.text(p.file))
+		if err != nil || !p.suffices(series.Leaves[0]) {
+			continue
+		}
+		if missing := missingNames(series.Leaves[0], p.hosts); missing != "" {
+			faults[n.ID] = p.file + ": " + lacksHost(missing)
+		}
+	}
+	return faults
 }
 
 // checkChain returns an error unless the file's certificates lead to a trusted CA.
@@ -143,7 +179,10 @@ func (m *maker) noteUnusableCertificates() {
 		if err != nil {
 			continue // writing the manifest fails
 		}
-		faults, _ := p.check(series, m.now)
+		faults, doubts := p.check(series, m.now)
 		m.out.Notes = append(m.out.Notes, faults...)
+		if p.hasFallback {
+			m.out.Notes = append(m.out.Notes, doubts...)
+		}
 	}
 }

@@ -151,3 +151,38 @@ func TestExpiredCertificatesDoNotBlockARevocationWithoutCAKeys(t *testing.T) {
 		t.Errorf("got %v", b.Notes)
 	}
 }
+
+func TestAConsoleCertificateNeedsOnlyItsDNSNames(t *testing.T) {
+	ca := newCompany(t)
+	for mode, fault := range map[string]string{TLSGenerated: "", TLSOff: "not valid for host 10.0.0.1"} {
+		s := specOf("a", TargetAppliance)
+		s.Nodes[0].Hosts = []string{"10.0.0.1"}
+		s.ClientTLS, s.ConsoleTLS = ClientTLS{Mode: mode, AllowPlaintext: mode == TLSOff}, &ConsoleTLS{CA: string(ca.root)}
+		wildcard := leaf{hosts: []string{"*.example.com"}}
+		b := render(t, s, Options{Keep: ca.provide(t, render(t, s, Options{}), adminCert, wildcard, ca.intermediate)})
+
+		if r := verify(t, writeBundle(t, b), testTime); !hasOnly(r.Faults, fault) {
+			t.Errorf("%s: verify: got %v", mode, r.Faults)
+		}
+		if faults, _ := b.CheckCertificates("a", []string{adminCert}, testTime); !hasOnly(faults, fault) {
+			t.Errorf("%s: as a change: got %v", mode, faults)
+		}
+		contents, err := b.Contents()
+		if err != nil || strings.Contains(contents.NeedsFallback["a"], "not valid for host 10.0.0.1") != (fault == "") {
+			t.Errorf("%s: for older nodes: got %v and the error %v", mode, contents.NeedsFallback, err)
+		}
+	}
+}
+
+func TestARenderNamesAChainInTheWrongOrder(t *testing.T) {
+	ca, s := newCompany(t), specOf("a", TargetSystemd)
+	s.ConsoleTLS = &ConsoleTLS{CA: string(ca.root)}
+	const file = "nodes/a/" + adminCert
+	b := ca.provide(t, render(t, s, Options{}), adminCert, leaf{hosts: s.Nodes[0].Hosts}, nil)
+	for _, start := range [][]byte{ca.intermediate, ca.root, slices.Concat(ca.root, ca.intermediate)} {
+		notes := fmt.Sprint(render(t, s, Options{Keep: b.with(file, slices.Concat(start, b.File(file)))}).Notes)
+		if !strings.Contains(notes, "wrong order") || strings.Contains(notes, "issued again") {
+			t.Errorf("got %s", notes)
+		}
+	}
+}

@@ -200,6 +200,10 @@ func (v *verifier) handshakes() {
 		}
 		if server, err := c.AdminTLS(); err == nil && server != nil {
 			server.Time = func() time.Time { return v.Now }
+			if own, _ := c.ListenerTLS(); own != nil {
+				own.Time = server.Time
+				server = &tls.Config{GetConfigForClient: certs.NewChoice(server, own, node.host()).ConfigFor}
+			}
 			for _, name := range v.b.below("admins") {
 				if ca := v.b.text(adminDir(name) + "/ca.pem"); ca != nil {
 					check(dir+adminCert, "console user "+name, server, v.client(node.host(), ca, nil), true)

@@ -77,6 +77,9 @@ type Bundle struct {
 	Founders map[string]string `json:"founders,omitempty"`
 	// LostData means that the node is empty, although it or another founder has served before.
 	LostData bool `json:"lost_data,omitempty"`
+	// ConsoleFallback means that the console serves the node's own certificate for names that a company's lacks. Versions
+	// before 0.9.0 don't.
+	ConsoleFallback bool `json:"console_fallback,omitempty"`
 }
 
 // FirstStart is the wait of an empty node that may have served before.

@@ -3446,6 +3446,9 @@ components:
           description: >-
             true if the node's data directory is empty, although this node or another member in `founders` has served
             before
+        console_fallback:
+          type: boolean
+          description: "true if the console serves the node's own certificate for names that a company's certificate lacks"
     BundlePlan:
       type: object
       additionalProperties: false

@@ -88,6 +88,19 @@ func checkSuccessor(previous, next *x509.Certificate) error {
 	return nil
 }
 
+// CheckOrder returns an error if a file starts with the CA of a later certificate. Unlike KeyPair, it needs no key.
+func (s *Series) CheckOrder() error {
+	first := s.Leaves[0]
+	belongsBefore := func(c *x509.Certificate) bool {
+		isIssuedByFirst := !c.Equal(first) && c.CheckSignatureFrom(first) == nil
+		return first.IsCA && !c.IsCA || isIssuedByFirst
+	}
+	if slices.ContainsFunc(s.Chain, belongsBefore) {
+		return errChainOrder
+	}
+	return nil
+}
+
 // Start returns when the first certificate becomes valid.
 func (s *Series) Start() time.Time { return s.Leaves[0].NotBefore }
 

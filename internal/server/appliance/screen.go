@@ -10,8 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 // Status is what the screen shows. Empty fields are left out.
@@ -104,6 +106,15 @@ func Addresses() ([]string, error) {
 		}
 	}
 	return append(v4, v6...), nil
+}
+
+// ConsoleCertificate returns the file whose certificate a browser gets at the URL on the screen.
+func ConsoleCertificate(cfg *config.Config, addresses []string) string {
+	choice, _ := nodeconfig.ConsoleCertificates(cfg, !IsTrial()) // nil after an error, which the server reports
+	if choice != nil && len(addresses) > 0 && choice.UsesOwn("", addresses[0]) {
+		return cfg.TLS.Cert
+	}
+	return cfg.Admin.Cert
 }
 
 // Fingerprint returns the SHA-256 fingerprint of the first certificate in a PEM file, as browsers show it.

@@ -51,8 +51,9 @@ type console struct {
 	api          *api.API
 	hub          *feed.Hub
 	forward      *forward.Forwarder
-	admin        *admin.Server // nil without an address
-	tls          atomic.Pointer[tls.Config]
+	admin        *admin.Server                // nil without an address
+	tls          atomic.Pointer[certs.Choice] // nil without TLS
+	fromBundle   bool
 	running      sync.WaitGroup
 	watching     context.Context // of copyHistory, logCertificates and keepSocket
 	stopWatching context.CancelFunc
@@ -63,9 +64,13 @@ type console struct {
 // locks matter more, and commands can still manage the server.
 func startConsole(ctx context.Context, i *Instance) (c *console, link string, err error) {
 	cfg := &i.Node
-	tlsConfig, err := cfg.AdminTLS()
+	choice, err := nodeconfig.ConsoleCertificates(cfg, i.FromBundle)
 	if err != nil {
 		return nil, "", err
+	}
+	var tlsConfig *tls.Config
+	if choice != nil {
+		tlsConfig = choice.Preferred
 	}
 	credentials, err := nodeconfig.Credentials(cfg)
 	if err != nil {
@@ -85,7 +90,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	default:
 		i.Logger.Warn("cannot serve the console, metrics and health checks", "error", err)
 	}
-	c = &console{log: i.Logger, addr: addr, events: i.events}
+	c = &console{log: i.Logger, addr: addr, events: i.events, fromBundle: i.FromBundle}
 	c.logManages(cfg, credentials)
 	c.openAudit(cfg, i.Env)
 	local := loopback.Is(addr)
@@ -95,7 +100,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	}
 	c.access = access.New(access.Config{
 		Credentials: credentials, Local: local, TLS: tlsConfig != nil, Suffix: cookieSuffix(cfg, addr),
-		Hosts: consoleHosts(cfg, tlsConfig), Base: base, Logger: i.Logger,
+		Hosts: consoleHosts(cfg, choice), Base: base, Logger: i.Logger,
 		Provider: provider, Cluster: otherNodes{node: i.node, console: c},
 	})
 	c.build(i)
@@ -105,7 +110,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	}
 	c.admin = admin.New(admin.Config{
 		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Caveat: i.expiredCaveat, Access: c.access, API: c.forward.Handler(c.handler()),
-		Support: support.Handler(i.config.Load), Files: web.Files(), Local: local, TLS: c.reloadable(tlsConfig), Logger: i.Logger,
+		Support: support.Handler(i.config.Load), Files: web.Files(), Local: local, TLS: c.reloadable(choice), Logger: i.Logger,
 		Delay: i.delayUser, Manual: manual.Handler(), Votes: i.votes,
 	})
 	c.running.Go(func() {
@@ -278,21 +283,21 @@ func (c *console) serveCommands(ctx context.Context, i *Instance, addr string) {
 }
 
 // reloadable returns a TLS configuration that reload can replace.
-func (c *console) reloadable(conf *tls.Config) *tls.Config {
-	if conf == nil {
+func (c *console) reloadable(choice *certs.Choice) *tls.Config {
+	if choice == nil {
 		return nil
 	}
-	c.tls.Store(conf)
+	c.tls.Store(choice)
 	return &tls.Config{
-		MinVersion:         conf.MinVersion,
-		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.tls.Load(), nil },
+		MinVersion:         choice.Preferred.MinVersion,
+		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) { return c.tls.Load().ConfigFor(hello) },
 	}
 }
 
 // reload replaces the certificate, the host names, the credentials and the identity provider. After an error, the old
 // ones stay in effect.
 func (c *console) reload(cfg *config.Config, network *outbound.Network) error {
-	conf, err := cfg.AdminTLS()
+	choice, err := nodeconfig.ConsoleCertificates(cfg, c.fromBundle)
 	if err != nil {
 		return err
 	}
@@ -309,8 +314,8 @@ func (c *console) reload(cfg *config.Config, network *outbound.Network) error {
 		c.access.SetCredentials(credentials)
 	}
 	c.access.SetProvider(provider)
-	if conf != nil && c.tls.Load() != nil {
-		c.tls.Store(conf)
+	if choice != nil && c.tls.Load() != nil {
+		c.tls.Store(choice)
 	}
 	c.access.SetHosts(consoleHosts(cfg, c.tls.Load()))
 	return nil
@@ -348,8 +353,8 @@ func cookieSuffix(cfg *config.Config, addr string) string {
 }
 
 // consoleHosts returns the host names that the console accepts: the configured ones and those of its
-// certificate.
-func consoleHosts(cfg *config.Config, conf *tls.Config) []string {
+// certificates.
+func consoleHosts(cfg *config.Config, choice *certs.Choice) []string {
 	hosts := append([]string(nil), cfg.Admin.AllowedHosts...)
 	if host, _, err := net.SplitHostPort(cfg.Admin.Listen); err == nil && host != "" {
 		hosts = append(hosts, host)
@@ -357,8 +362,12 @@ func consoleHosts(cfg *config.Config, conf *tls.Config) []string {
 	if public, err := url.Parse(cfg.Admin.PublicURL); err == nil && public.Hostname() != "" {
 		hosts = append(hosts, public.Hostname())
 	}
-	if conf != nil {
-		hosts = append(hosts, certs.Served(conf).DNSNames...)
+	if choice == nil {
+		return hosts
+	}
+	hosts = append(hosts, certs.Served(choice.Preferred).DNSNames...)
+	if choice.Own != nil {
+		hosts = append(hosts, certs.Served(choice.Own).DNSNames...)
 	}
 	return hosts
 }

@@ -70,6 +70,8 @@ type Config struct {
 	EarlierLife func() string
 	HasServed   func() bool
 	Marker      replica.Notes
+
+	FromBundle bool // the node's files were generated
 }
 
 // Files is the part of nodeconfig.Manager that an Instance uses.

@@ -232,6 +232,7 @@ func (m *Manager) Status() api.Bundle {
 	}
 	if !l.Revision.IsZero() {
 		status.Revision, status.Copy = &l.Revision, l.copyState()
+		status.ConsoleFallback = true // see ConsoleCertificates
 	}
 	if l.HasTaken() {
 		taken := l.CredentialRevision()

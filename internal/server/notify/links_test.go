@@ -68,6 +68,11 @@ func TestAnIncidentLinksToEachNode(t *testing.T) {
 		}
 	})
 
+	cfg.Admin.Cert = "admin.pem"
+	if got := fmt.Sprint(otherConsoles(&cfg)); got != "[{b https://b.example:5280}]" {
+		t.Errorf("with TLS: got %s", got)
+	}
+
 	cfg.Admin.PublicURL = "https://locks.example"
 	if got := OriginOf(&cfg).Others; got != nil {
 		t.Errorf("behind one address: got %v", got)

@@ -56,10 +56,13 @@ func otherConsoles(cfg *config.Config) (others []NodeConsole) {
 	if cfg.Admin.PublicURL != "" || loopback.Is(cfg.Admin.Listen) {
 		return nil
 	}
-	conf, _ := cfg.AdminTLS() // the configuration is valid
+	scheme := "http://"
+	if cfg.Admin.Cert != "" {
+		scheme = "https://"
+	}
 	for _, m := range cfg.Cluster.Members {
 		if m.ID != cfg.Cluster.NodeID && m.Admin != "" {
-			others = append(others, NodeConsole{m.ID, admin.BaseURL(m.Admin, conf)})
+			others = append(others, NodeConsole{m.ID, scheme + m.Admin})
 		}
 	}
 	return others

@@ -119,7 +119,7 @@ func serverStatus(cmd *cobra.Command, p *cli.Program) appliance.Status {
 		return s
 	}
 	_, s.AdminPort, _ = net.SplitHostPort(cfg.Admin.Listen)
-	s.Fingerprint, _ = appliance.Fingerprint(cfg.Admin.Cert)
+	s.Fingerprint, _ = appliance.Fingerprint(appliance.ConsoleCertificate(&cfg, s.Addresses))
 	r, err := (&admincli.Flags{}).Connect(cmd, p)
 	if err != nil {
 		s.Problems = []string{err.Error()}

@@ -134,6 +134,7 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 	}
 	return contents, rollout.Bundle{
 		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed, AddNodeFlags: addNodeFlags(b, contents.Target),
+		NeedsFallback: contents.NeedsFallback,
 		CheckCertificates: func(id string, files []string) ([]string, []string) {
 			faults, warnings := b.CheckCertificates(id, files, certs.Now())
 			return textsOf(faults), textsOf(warnings)

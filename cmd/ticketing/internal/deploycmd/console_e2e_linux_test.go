@@ -3,6 +3,7 @@
 package deploycmd
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -67,4 +68,41 @@ func TestConsoleGetsACompanyCertificate(t *testing.T) {
 	h.run("scp " + released.Program(t, released.V0_7) + " root@a.example.com:/usr/local/bin/ticketing")
 	h.run("ssh root@a.example.com systemctl start ticketing")
 	h.await("n=a; "+list+"root.pem && echo listed", "listed")
+}
+
+func TestConsoleCertificateWithoutTheNodesAddress(t *testing.T) {
+	t.Parallel()
+	need.Tool(t, "openssl")
+	need.Tool(t, "curl")
+	h := newHosts(t, "a.example.com")
+	h.installProgram()
+	address := strings.TrimSpace(h.run("getent ahostsv4 a.example.com | awk '{print $1; exit}'"))
+	h.run("ticketing generate init locks --host " + address + " --target systemd")
+	h.run("ticketing generate add-client locks leaked; cp locks/monitoring/ca.pem own.pem")
+	h.run("scp /usr/local/bin/ticketing root@a.example.com:/usr/local/bin/ticketing")
+	h.run("ticketing generate installer locks a --no-program | ssh root@a.example.com sh")
+	get := func(host, ca string) string {
+		return "curl -fsS --noproxy '*' --cacert " + ca + " https://" + host + ":5280/readyz && echo served"
+	}
+	restartWith := func(program string) {
+		h.run("ssh root@a.example.com systemctl stop ticketing")
+		h.run("scp " + program + " root@a.example.com:/usr/local/bin/ticketing")
+		h.run("ssh root@a.example.com systemctl start ticketing")
+		h.await(get(address, "own.pem"), "served")
+	}
+	h.await(get(address, "own.pem"), "served")
+
+	t.Log("0.8.0 would serve it at the address too, so apply refuses")
+	restartWith(released.Program(t, released.V0_8))
+	h.run(issueConsoleCertificate)
+	h.run("cat console.pem issuing.pem > locks/nodes/a/tls/admin.pem; cp console.key locks/nodes/a/tls/admin-key.pem")
+	h.exits(exitcode.Refused, "ticketing generate render locks --apply", "not valid for host "+address, "upgrade node a")
+
+	t.Log("a newer node chooses by the name, also after a restart")
+	restartWith("/usr/local/bin/ticketing")
+	h.exits(0, "ticketing apply locks")
+	h.run(get("a.example.com", "root.pem") + " && " + get(address, "own.pem"))
+	restartWith("/usr/local/bin/ticketing")
+	h.run(get("a.example.com", "root.pem"))
+	h.exits(0, "ticketing generate verify locks")
 }

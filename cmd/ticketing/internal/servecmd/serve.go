@@ -153,6 +153,7 @@ func (s *serving) start(ctx context.Context) error {
 		s.log = newLogger(s.stderr)
 		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
 		c.Node, c.Outbound, c.Logger, c.Marker = l.Config, l.Outbound, s.log, l.Marker()
+		c.FromBundle = !l.Revision.IsZero()
 		c.NewEditor = func(call edit.Call) edit.Editor {
 			return &editor.Editor{Self: l.Config.Cluster.NodeID, Version: s.version, Files: s.files, Call: call}
 		}

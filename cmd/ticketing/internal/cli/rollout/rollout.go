@@ -28,6 +28,8 @@ type Bundle struct {
 	Unverified bool
 	// CheckCertificates returns why clients will reject the certificates among some of a node's files, and why they may.
 	CheckCertificates func(id string, files []string) (faults, warnings []string)
+	// NeedsFallback has, by node ID, why a node before 0.9.0 can't use its console certificate.
+	NeedsFallback map[string]string
 	// Install returns how to give a node its files without apply, for advice. Upgrade also starts the new program.
 	Install, Upgrade func(config.Member) string
 	// Replace is Install for a node that has the files of another bundle.
