@@ -16,6 +16,7 @@ type addedFile struct {
 	setting string
 	named   string // the value of the setting; may be empty
 	secret  bool
+	isCA    bool
 	valid   func(text []byte) bool
 
 	used     bool // the nodes use it if the bundle has it
@@ -63,6 +64,11 @@ func (m *maker) addFiles() error {
 func (m *maker) addFile(f *addedFile) error {
 	if m.keep.lookup(f.name) == nil {
 		return m.reportMissing(f)
+	}
+	if f.isCA {
+		if err := m.checkCAFile(f.name); err != nil {
+			return err
+		}
 	}
 	if !f.valid(m.keep.text(f.name)) {
 		return errors.New(f.invalid)

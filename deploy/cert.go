@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/rand"
 	"crypto/sha256"
@@ -173,12 +174,12 @@ func parseCertificates(data []byte) (list []*x509.Certificate, err error) {
 		}
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, err
+			return nil, cmp.Or(certs.CheckComplete(data), err)
 		}
 		list = append(list, cert)
 	}
 	if list == nil {
-		return nil, errors.New("no PEM certificate found")
+		return nil, cmp.Or(certs.CheckComplete(data), errors.New("no PEM certificate found"))
 	}
 	return list, nil
 }

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -122,11 +124,22 @@ func (b *Bundle) checkSameReceivers(nodes []Node, shared any) error {
 func (r *Receiver) table() map[string]any {
 	table := map[string]any{"name": r.Name, "format": r.Format}
 	setList(table, "namespaces", r.Namespaces)
-	setList(table, "to", r.To)
-	if r.From != "" {
-		table["from"] = r.From
+	setList(table, "to", splitRecipients(r.To))
+	if from := input.Trim(r.From); from != "" {
+		table["from"] = from
 	}
 	return table
+}
+
+// splitRecipients returns one entry for each address, because mail programs copy them as one text with semicolons or commas.
+func splitRecipients(entries []string) (addresses []string) {
+	isSeparator := func(r rune) bool { return r == ';' || r == ',' }
+	for _, part := range strings.FieldsFunc(strings.Join(entries, ","), isSeparator) {
+		if address := input.Trim(part); address != "" {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
 }
 
 // tableWithSecrets adds the secrets to a bundle, and returns a table that names their files.
@@ -154,7 +167,8 @@ func (r *Receiver) checkSecrets() error {
 	case isPager && !config.ValidRoutingKey(r.RoutingKey):
 		return errors.New("missing or invalid key: enter the integration key of the PagerDuty service")
 	case isEmail && !config.ValidMailURL(r.URL):
-		return errors.New("missing or invalid URL: enter one like smtps://USER:PASSWORD@HOST, and percent-encode special characters")
+		return errors.New("missing or invalid URL: enter one like smtp://localhost:25 for a relay, or smtps://USER:PASSWORD@HOST " +
+			"for port 465, and percent-encode special characters in the password")
 	case !isEmail && !usesDefaultURL && !config.ValidWebhookURL(r.URL):
 		return errors.New("missing or invalid URL: enter one that starts with https:// or http://")
 	}

@@ -73,7 +73,7 @@ func (s Spec) checkAfter(before *Spec) (notes []Note, err error) {
 	if faults := s.checkCounts(); faults != nil {
 		return nil, faults
 	}
-	c := checker{s: s.withDefaults(), tolerated: before.networkConflicts()}
+	c := checker{s: s.withDefaults(), tolerated: before.networkConflicts(), before: before}
 	c.all()
 	if c.faults != nil {
 		return c.notes, c.faults
@@ -88,6 +88,8 @@ type checker struct {
 	notes  []Note
 
 	tolerated Faults // network conflicts that are only notes
+
+	before *Spec // mistakes that it has too are only notes, if a release has accepted them
 }
 
 func (c *checker) fault(field, format string, args ...any) {
@@ -176,7 +178,7 @@ func (c *checker) clientTLS() {
 	if t.CA != "" && !c.s.ownCertificates() {
 		c.fault("client_tls.ca", "only the mode %s uses your own CA: remove it, or change client_tls.mode", TLSOwn)
 	} else if t.CA != "" {
-		c.caText("client_tls.ca", t.CA)
+		c.caText(clientCAField, t.CA)
 	}
 	if t.Mode == TLSOff && t.ClientCertificates {
 		c.fault("client_tls.client_certificates", "client certificates require TLS")
@@ -189,15 +191,6 @@ func (c *checker) clientTLS() {
 		return
 	}
 	c.note("client_tls.mode", "clients connect without TLS: anyone on the network can read, take and release locks")
-}
-
-// caText checks a field that contains CA certificates.
-func (c *checker) caText(field, text string) {
-	if _, err := parseCertificates([]byte(text)); err != nil {
-		c.fault(field, "%v: paste the certificate's text from -----BEGIN CERTIFICATE----- on, without indentation", err)
-	} else if strings.Contains(text, "PRIVATE KEY") {
-		c.fault(field, "contains a private key: remove it, and treat the key as compromised")
-	}
 }
 
 // count checks the number of nodes.

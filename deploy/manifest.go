@@ -119,7 +119,7 @@ func (m *maker) manifest(version string) error {
 		if !strings.HasSuffix(f.Path, ".pem") || f.Secret() {
 			continue
 		}
-		certs, err := parseCertificates(f.Data)
+		certs, err := parseCertificates(m.out.text(f.Path))
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
 		}

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"crypto/x509"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,13 +40,8 @@ func oidcFiles(set map[string]any) []addedFile {
 	secret.valid = func(text []byte) bool { return config.ValidClientSecret(string(text)) }
 
 	ca := file(oidcCAFile, oidcSection+".ca", "only the CA certificate of the provider", "the nodes trust the CAs of their system")
-	ca.valid = isOnlyCA
+	ca.valid, ca.isCA = isOnlyCA, true
 	return []addedFile{secret, ca}
-}
-
-// isOnlyCA reports whether a file has a certificate, and no private key.
-func isOnlyCA(text []byte) bool {
-	return x509.NewCertPool().AppendCertsFromPEM(text) && !strings.Contains(string(text), "PRIVATE KEY")
 }
 
 // withOIDCFiles returns the settings of a node, in which the provider's files follow those that the bundle has.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -30,6 +31,16 @@ type Outbound struct {
 
 func (o *Outbound) isEmpty() bool {
 	return o == nil || o.Proxy == "" && o.CA == "" && len(o.NoProxy) == 0
+}
+
+// withEncodedUser returns the section with the backslash of a Windows user, as in DOMAIN\user, encoded for a URL.
+func (o *Outbound) withEncodedUser() *Outbound {
+	if o == nil {
+		return nil
+	}
+	encoded, login := *o, outbound.Login(o.Proxy)
+	encoded.Proxy = strings.Replace(o.Proxy, login, strings.ReplaceAll(login, `\`, "%5C"), 1)
+	return &encoded
 }
 
 func (o *Outbound) hasProxyUser() bool {
@@ -82,7 +93,7 @@ func (c *checker) outbound() {
 		return
 	}
 	if o.CA != "" {
-		c.caText("outbound.ca", o.CA)
+		c.caText(outboundCAField, o.CA)
 	}
 	if o.Proxy != "" {
 		c.proxy(o.Proxy)
@@ -95,23 +106,40 @@ func (c *checker) outbound() {
 		return
 	}
 	for i, entry := range o.NoProxy {
-		if !validNoProxy(entry) {
-			const text = "invalid entry %q: use one domain, address or subnet, such as corp.example.com or 10.0.0.0/8"
-			c.fault(fmt.Sprintf("outbound.no_proxy[%d]", i), text, entry)
-		}
+		c.noProxy(fmt.Sprintf("outbound.no_proxy[%d]", i), entry)
+	}
+}
+
+func (c *checker) noProxy(field, entry string) {
+	const invalid = "invalid entry %q: use one domain, address or subnet, such as corp.example.com or 10.0.0.0/8"
+	const ranged = "%q is a range of addresses, which matches nothing: use subnets such as 10.0.0.0/24, or list each address"
+	wasAccepted := c.before.Outbound != nil && slices.Contains(c.before.Outbound.NoProxy, entry) && validNoProxy(entry)
+	switch {
+	case isAddressRange(entry) && wasAccepted:
+		c.note(field, ranged, entry)
+	case isAddressRange(entry):
+		c.fault(field, ranged, entry)
+	case strings.ContainsAny(entry, ",;"):
+		c.fault(field, invalid+`, and put each in quotes of its own, as in ["a", "b"]`, entry)
+	case !validNoProxy(entry):
+		c.fault(field, invalid, entry)
 	}
 }
 
 func (c *checker) proxy(address string) {
-	u, err := outbound.ParseProxy(address)
-	if err != nil {
-		c.fault("outbound.proxy", "%v", err)
+	if hasPassword := strings.Contains(outbound.Login(address), ":"); hasPassword {
+		c.fault("outbound.proxy", "invalid proxy: the URL contains a password, but this file is not secret: "+
+			"keep only USER@ in the URL, and write the password into the bundle's file %s", proxyPasswordFile)
 		return
 	}
-	if _, hasPassword := u.User.Password(); hasPassword {
-		c.fault("outbound.proxy", "the URL contains a password, but this file is not secret: "+
-			"keep only USER@ in the URL, and write the password into the bundle's file %s", proxyPasswordFile)
+	if _, err := outbound.ParseProxy(address); err != nil {
+		c.fault("outbound.proxy", "%v", err)
 	}
+}
+
+// isAddressRange reports whether a valid host name is meant as addresses, such as 10.0.0.1-10.0.0.9 or 10.0.0.1-9.
+func isAddressRange(host string) bool {
+	return strings.Contains(host, ".") && strings.Contains(host, "-") && strings.Trim(host, "0123456789.-") == ""
 }
 
 func validNoProxy(entry string) bool {

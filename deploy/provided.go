@@ -21,6 +21,8 @@ type providedCertificate struct {
 	hosts, aliases []string
 	// hasFallback means that the node serves its own certificate for the names that this one lacks.
 	hasFallback bool
+	// skipped is why a part of the file is unreadable, or nil.
+	skipped error
 }
 
 // provided returns the provided certificate of node i. A node has at most one.
@@ -29,13 +31,14 @@ func (b *Bundle) provided(s *Spec, i int) (p providedCertificate, ok bool) {
 	dir := nodeDir(n.ID) + "/"
 	switch {
 	case s.ownCertificates() && b.lookup(dir+serverCert) != nil:
-		p = providedCertificate{file: dir + serverCert, keyFile: dir + serverKey, ca: s.ClientTLS.CA, caField: "client_tls.ca"}
+		p = providedCertificate{file: dir + serverCert, keyFile: dir + serverKey, ca: s.ClientTLS.CA, caField: clientCAField}
 	case s.ConsoleTLS != nil && b.isForeign(dir+adminCert):
 		p = providedCertificate{file: dir + adminCert, keyFile: dir + adminKey, ca: s.ConsoleTLS.CA, caField: consoleCAField}
 		p.hasFallback = s.ClientTLS.Mode == TLSGenerated
 	default:
 		return p, false
 	}
+	p.skipped = certs.CheckComplete(b.text(p.file))
 
 	for j, name := range s.names(i) {
 		isAlias := j > 0 && j < len(n.Hosts)+len(n.SANs)
@@ -129,7 +132,11 @@ func (p *providedCertificate) checkChain(series *certs.Series, now time.Time) er
 	}
 
 	_, err := cert.Verify(trusted)
-	if errors.As(err, new(x509.UnknownAuthorityError)) {
+	isUnknown := errors.As(err, new(x509.UnknownAuthorityError))
+	if isUnknown && p.skipped != nil {
+		return fmt.Errorf("its chain is incomplete, because %w", p.skipped)
+	}
+	if isUnknown {
 		return fmt.Errorf("%w: append the intermediate certificates to the file, or put the root CA into %s", err, p.caField)
 	}
 	return err

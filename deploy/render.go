@@ -67,6 +67,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 		fill(&s.Image, ReleasedImage+":"+version) // cluster.toml keeps it, so that only a change there upgrades the nodes
 	}
 	before, manifestErr := parseManifest(o.Keep.File(manifestFile))
+	s = s.withTidyCAs(&before.Cluster)
 	notes, err := s.checkAfter(&before.Cluster)
 	if err != nil {
 		return nil, err
@@ -109,6 +110,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.noteRevivedOperators()
 	m.noteUnusableCertificates()
 	m.noteNewConsoleCA()
+	m.noteUntidyCAs()
 	err = m.manifest(version)
 	m.saveEdits()
 	m.saveRemovedSecrets()
@@ -272,12 +274,13 @@ func (m *maker) spec() error {
 	}
 	m.out.put(SpecFile, modeOpen, data)
 
-	f := m.editOf(SpecFile)
-	if f == nil {
-		return nil
+	if f := m.editOf(SpecFile); f != nil {
+		if text, ok := editSpecText(f.Data, m.s); ok && !bytes.Equal(text, data) {
+			m.putEdit(SpecFile, modeOpen, data, text)
+		}
 	}
-	if text, ok := editSpecText(f.Data, m.s); ok && !bytes.Equal(text, data) {
-		m.putEdit(SpecFile, modeOpen, data, text)
+	if text := m.out.File(SpecFile); len(text) > MaxSpec { // no command could read the bundle
+		return tooLarge("the rendered "+SpecFile+" would be", text)
 	}
 	return nil
 }

@@ -170,7 +170,7 @@ const ReleasedImage = "ghcr.io/ticketing-io/ticketing"
 func ParseSpec(data []byte) (Spec, error) {
 	var s anySpec
 	if len(data) > MaxSpec {
-		return Spec{}, Faults{{"", fmt.Sprintf("the file is larger than %d bytes: is it a %s?", MaxSpec, SpecFile)}}
+		return Spec{}, tooLarge("the file is", data)
 	}
 	data, err := input.Decode(data)
 	if err != nil {
@@ -207,19 +207,31 @@ func ParseSpec(data []byte) (Spec, error) {
 	return s.current().withDefaults().withInitial(initial), nil
 }
 
+// tooLarge returns the fault for a text past MaxSpec. subject is the start of its sentence.
+func tooLarge(subject string, text []byte) Faults {
+	advice := "check that it is a " + SpecFile + ", and shorten it"
+	if n := bytes.Count(text, []byte("BEGIN CERTIFICATE")); n > 1 {
+		advice = fmt.Sprintf("it has %d certificates, but needs only your company's, and none of the system's public CAs", n)
+	}
+	return Faults{{"", fmt.Sprintf("%s larger than %d bytes: %s", subject, MaxSpec, advice)}}
+}
+
 // wrongType matches the TOML library's error for a value of the wrong type, and the Go type that it needs.
 var wrongType = lazy.MustCompile(`^cannot decode TOML .* of type \*?(\S+)`)
 
 // decodeText returns the text of an error in cluster.toml, without the names of Go types.
 func decodeText(err *toml.DecodeError) string {
 	text := strings.TrimPrefix(err.Error(), "toml: ")
+	if strings.Contains(text, "escape") || strings.Contains(text, "non-hex") {
+		return text + `; put a text with a backslash in single quotes, as in 'DOMAIN\user'`
+	}
 	match := wrongType.FindStringSubmatch(text)
 	if match == nil {
 		return text
 	}
 	switch needed := match[1]; {
 	case needed == "[]string":
-		return `the value must be a list: put it in brackets, as in ["a"] or ["a", "b"]`
+		return `the value must be a list: put it in brackets, with each entry in quotes of its own, as in ["a"] or ["a", "b"]`
 	case needed == "string":
 		return "the value must be one text in quotes"
 	case needed == "bool":
@@ -273,6 +285,7 @@ func (s Spec) withDefaults() Spec {
 	if s.Outbound.isEmpty() {
 		s.Outbound = nil
 	}
+	s.Outbound = s.Outbound.withEncodedUser()
 	s.Nodes = append([]Node(nil), s.Nodes...)
 	for i := range s.Nodes {
 		n := &s.Nodes[i]

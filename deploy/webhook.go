@@ -83,7 +83,7 @@ func mailURLFile(setting, name string) addedFile {
 
 func mailCAFile(setting, name string) addedFile {
 	f := urlFile(setting, name)
-	f.valid = isOnlyCA
+	f.valid, f.isCA = isOnlyCA, true
 	f.invalid = fmt.Sprintf("invalid content in the bundle's file %s: write only the CA certificate of the mail server into it", name)
 	return f
 }

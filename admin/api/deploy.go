@@ -80,7 +80,9 @@ func readSpec(w http.ResponseWriter, r *http.Request) (body specRequest, err err
 	if _, big := errors.AsType[*http.MaxBytesError](err); big {
 		return body, &answer.Problem{
 			Status: http.StatusRequestEntityTooLarge, Code: answer.TooLarge,
-			Message: fmt.Sprintf("request body is too large: the limit is %d bytes", maxSpec), Hint: "Write a cluster.toml and use \"ticketing generate render\".",
+			Message: fmt.Sprintf("request body is too large: the limit is %d bytes", maxSpec),
+			Hint: "Enter only your company's CA certificates, and none of the system's public CAs. " +
+				"For a large cluster, write a cluster.toml and use \"ticketing generate render\".",
 		}
 	}
 	if err != nil {

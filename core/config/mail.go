@@ -45,6 +45,17 @@ func isMailAddress(text string) bool {
 	return err == nil && parsed.Address == text && len(text) <= maxMailAddress && !strings.ContainsFunc(text, isSpecial)
 }
 
+// addressAdvice says how to correct an invalid address, without quoting it.
+func addressAdvice(text, example string) string {
+	switch {
+	case isMailAddress(input.Trim(text)):
+		return "remove the space around it"
+	case strings.ContainsAny(text, ";,"):
+		return "it contains a semicolon or comma, but each address needs quotes of its own"
+	}
+	return "use one such as " + example + ", in ASCII and without a name"
+}
+
 // mailReceiver checks the settings that only FormatEmail has.
 func (c *checker) mailReceiver(at string, r *Receiver) {
 	if r.Format != FormatEmail {
@@ -62,11 +73,11 @@ func (c *checker) mailReceiver(at string, r *Receiver) {
 	for i, address := range r.To {
 		if !isMailAddress(address) {
 			r.To[i] = "" // it may be the URL, and "ticketing support" lists the settings of an invalid file too
-			c.fault(at+".to", "address %d is invalid: use one such as ops@example.com, in ASCII and without a name", i+1)
+			c.fault(at+".to", "address %d is invalid: %s", i+1, addressAdvice(address, "ops@example.com"))
 		}
 	}
 	if r.From != "" && !isMailAddress(r.From) {
+		c.fault(at+".from", "invalid address: %s", addressAdvice(r.From, "ticketing@example.com"))
 		r.From = ""
-		c.fault(at+".from", "invalid address: use one such as ticketing@example.com, in ASCII and without a name")
 	}
 }

@@ -71,6 +71,8 @@ func TestInvalidReceiversAreNamedWithoutTheirSecrets(t *testing.T) {
 		{mail + `to=["Ops <ops@example.com>"]`, "address 1 is invalid"},
 		{mail + `to=["a@example.com", "a@example.com\r\nBcc: b@example.com"]`, "address 2 is invalid"},
 		{mail + `to=["smtp://me:s3cret@mail.example"]`, "address 1 is invalid"},
+		{mail + `to=["a@example.com, b@example.com"]`, "semicolon or comma"},
+		{mail + `to=["a@example.com"];from="a@example.com "`, "remove the space"},
 		{mail + `to=["a@example.com"];from="root"`, "from: invalid address"},
 		{mail + `to=["a@example.com"];ca_file="key"`, "no PEM certificate"},
 		{`§name="a";format="email";to=["a@example.com"];url_file="url"`, "such as smtp://localhost"},

@@ -96,8 +96,19 @@ func (c *checker) readPair(section, certFile, keyFile string) *tls.Config {
 
 func (c *checker) readCA(key, file string) *x509.CertPool {
 	pool := x509.NewCertPool()
-	if data, ok := c.readFile(key, file); ok && !pool.AppendCertsFromPEM(input.CleanPEM(data)) {
+	data, ok := c.readFile(key, file)
+	if !ok {
+		return pool
+	}
+	text := input.CleanPEM(data)
+	hasCertificate := pool.AppendCertsFromPEM(text)
+	switch skipped := certs.CheckComplete(text); {
+	case !hasCertificate && skipped != nil:
+		c.fault(key, "no PEM certificate in file %q: %v", file, skipped)
+	case !hasCertificate:
 		c.fault(key, "no PEM certificate in file %q", file)
+	case skipped != nil: // the other certificates may be all that is needed
+		c.warn(key, "a part of file %q is ignored: %v", file, skipped)
 	}
 	return pool
 }

@@ -111,6 +111,7 @@ func isSecure(u *url.URL) bool {
 func newWebClient(c *Config) *http.Client {
 	transport := &http.Transport{
 		Proxy:                  c.Proxy,
+		OnProxyConnectResponse: checkTunnel,
 		TLSClientConfig:        &tls.Config{RootCAs: c.CA, MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:    callTime,
 		DisableKeepAlives:      true,
@@ -121,6 +122,15 @@ func newWebClient(c *Config) *http.Client {
 		Timeout:       callTime,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
+}
+
+// checkTunnel keeps a proxy's refusal from reading like the provider's. Go's own error is a bare status text.
+func checkTunnel(_ context.Context, _ *url.URL, _ *http.Request, response *http.Response) error {
+	if response.StatusCode == http.StatusOK {
+		return nil
+	}
+	return fmt.Errorf("the proxy refused the connection with HTTP status %d: "+
+		"check its login, or add the provider to no_proxy", response.StatusCode)
 }
 
 // limitedTransport requires TLS, and limits the size of responses.

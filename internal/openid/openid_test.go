@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"reflect"
 	"strings"
@@ -268,4 +269,12 @@ func FuzzParseAttempt(f *testing.F) {
 			t.Errorf("%q: got %v, %v after encoding", text, again, err)
 		}
 	})
+}
+
+func TestAProxysRefusalPointsToNoProxy(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	defer proxy.Close()
+	c := openid.Config{Issuer: "https://sso.invalid", Proxy: func(*http.Request) (*url.URL, error) { return url.Parse(proxy.URL) }}
+	_, err := openid.New(c).Start(t.Context(), openid.NewAttempt(redirectURL, openid.IfNeeded))
+	wantError(t, err, "no_proxy")
 }

@@ -1,6 +1,6 @@
 // Package input reads files and values that people have edited or typed by hand. It silently corrects a flaw if there is only one
 // thing that the person could have meant. If the input is ambiguous, it leaves the input unchanged and provides a hint for the
-// error message. The Rust library follows the same rules in input.rs.
+// error message. The Rust library has similar rules in input.rs.
 //
 // The client library imports this package, so it uses only the standard library and package certs.
 package input
@@ -93,16 +93,30 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	return certs.KeyPair(cert, key)
 }
 
-// CleanPEM removes blank lines and the white space around each line. Package pem skips an indented
-// block without an error.
+// CleanPEM removes blank lines and the white space around each line, and ends the line after each block. Package pem
+// silently skips an indented block, and both blocks where files were joined without a line break.
 func CleanPEM(text []byte) []byte {
 	clean := make([]byte, 0, len(text)+1)
 	for line := range bytes.Lines(text) {
-		if line = bytes.TrimFunc(line, invisible); len(line) > 0 {
-			clean = append(append(clean, line...), '\n')
+		line = bytes.TrimFunc(line, invisible)
+		for len(line) > 0 {
+			end := lineEnd(line)
+			clean = append(append(clean, line[:end]...), '\n')
+			line = bytes.TrimFunc(line[end:], invisible)
 		}
 	}
 	return clean
+}
+
+// lineEnd returns the length of a block's last line if a text starts with one, and otherwise that of the text.
+func lineEnd(text []byte) int {
+	const start, dashes = "-----END ", "-----"
+	rest, isLast := bytes.CutPrefix(text, []byte(start))
+	label, _, isClosed := bytes.Cut(rest, []byte(dashes))
+	if !isLast || !isClosed {
+		return len(text)
+	}
+	return len(start) + len(label) + len(dashes)
 }
 
 const byteOrderMark = "\ufeff"

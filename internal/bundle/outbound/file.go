@@ -5,6 +5,7 @@ package outbound
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/url"
 	"strconv"
 	"strings"
@@ -30,7 +31,21 @@ func (s Settings) Encode() []byte {
 	return append(data, '\n')
 }
 
-var errProxy = errors.New("invalid proxy: use a URL such as http://proxy.example.com:3128; PAC files aren't supported")
+var (
+	errProxy = errors.New("invalid proxy: use a URL such as http://proxy.example.com:3128")
+	errPath  = fmt.Errorf("%w; PAC files aren't supported", errProxy)
+	errLogin = errors.New(`invalid proxy: percent-encode special characters before the @, as in DOMAIN%5Cuser for DOMAIN\user`)
+)
+
+// Login returns what precedes the host in a proxy's URL: a user, and perhaps a colon and a password. Unlike package url, it
+// allows any characters there.
+func Login(text string) string {
+	scheme, rest, hasScheme := strings.Cut(text, "://")
+	if !hasScheme || strings.Contains(scheme, ":") {
+		rest = text
+	}
+	return rest[:max(0, strings.LastIndex(rest, "@"))]
+}
 
 // ParseProxy parses a proxy's URL, which may lack "http://". Its error doesn't quote the text, which may contain a password.
 func ParseProxy(text string) (*url.URL, error) {
@@ -38,14 +53,23 @@ func ParseProxy(text string) (*url.URL, error) {
 	if !strings.Contains(text, "://") {
 		text = "http://" + text
 	}
+	if login := Login(text); login != "" {
+		u, err := url.Parse("http://" + login + "@host")
+		if err != nil || u.Host != "host" {
+			return nil, errLogin
+		}
+	}
 	u, err := url.Parse(strings.TrimSuffix(text, "/"))
 	if err != nil {
 		return nil, errProxy
 	}
+	if u.Path != "" {
+		return nil, errPath
+	}
 	port, err := strconv.ParseUint(u.Port(), 10, 16)
 	hasValidPort := u.Port() == "" || err == nil && port > 0
 	isHTTP := u.Scheme == "http" || u.Scheme == "https"
-	isOnlyHost := u.Hostname() != "" && u.Path+u.RawQuery+u.Fragment == ""
+	isOnlyHost := u.Hostname() != "" && u.RawQuery+u.Fragment == ""
 	if !isHTTP || !isOnlyHost || !hasValidPort {
 		return nil, errProxy
 	}

@@ -6,6 +6,7 @@ import (
 	"html"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -36,6 +37,7 @@ type Answer struct {
 	// RetryAfter is the pause that the receiver asks for, or 0.
 	RetryAfter time.Duration
 
+	viaProxy bool     // a proxy may have caused the status, or the lack of one
 	step     mailStep // at which a mail has failed
 	partial  bool     // some of its recipients got it nevertheless
 	deferred []string // the recipients for which the mail server has asked for a retry
@@ -46,12 +48,18 @@ func (a Answer) putsOff() bool {
 	return a.RetryAfter > 0 && (a.Status == http.StatusTooManyRequests || a.Status == http.StatusServiceUnavailable)
 }
 
+// proxyRefusals are the statuses with which a proxy refuses a destination, or reports that it can't reach it.
+var proxyRefusals = []int{0, http.StatusForbidden, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+
 // Advice says what to do about an answer that is not a success. format is the receiver's.
 func (a Answer) Advice(format string) string {
 	const reload = " on all nodes, and reload them."
 	switch {
 	case format == config.FormatEmail:
 		return a.mailAdvice()
+	case a.viaProxy && a.RetryAfter == 0 && slices.Contains(proxyRefusals, a.Status):
+		return "The request goes through a proxy, which may refuse or fail to reach the receiver. For a receiver in your own network, " +
+			"add its host to outbound.no_proxy in cluster.toml, or to NO_PROXY without a bundle. Otherwise: " + Answer{Status: a.Status}.Advice(format)
 	case a.Status == 0:
 		return "Check that the receiver is up and that the server can reach it. Look at DNS, firewalls and its certificate. " +
 			"A company's CA or proxy belongs under [outbound] in cluster.toml."

@@ -46,7 +46,8 @@ func post(ctx context.Context, transport http.RoundTripper, t config.Target, bod
 		req.Header.Set("Content-Type", "application/json")
 	}
 	req.Close = true
-	hidden := append(secretsOf(t), proxySecrets(transport, req)...)
+	proxy := proxyOf(transport, req)
+	hidden := append(secretsOf(t), proxySecrets(proxy)...)
 
 	// Following a redirect could turn the POST into a GET that succeeds.
 	client := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
@@ -55,12 +56,13 @@ func post(ctx context.Context, transport http.RoundTripper, t config.Target, bod
 		err = withoutHost(e.Err, req.URL.Hostname())
 	}
 	if err != nil {
-		return Answer{}, errors.New(shorten(hidden.hide(plainText(err.Error())), maxError))
+		return Answer{viaProxy: proxy != nil}, errors.New(shorten(hidden.hide(plainText(err.Error())), maxError))
 	}
 	defer res.Body.Close()
 
 	text, _ := io.ReadAll(io.LimitReader(res.Body, maxAnswer)) // the status decides, even if the body breaks off
 	answer := Answer{Status: res.StatusCode, Body: hidden.hide(plainText(string(text)))}
+	answer.viaProxy = proxy != nil && req.URL.Scheme == "http" // an answer within TLS is the receiver's
 	if res.StatusCode/100 != 2 {
 		answer.RetryAfter = retryAfter(res.Header, time.Now())
 		return answer, fmt.Errorf("HTTP status %d", res.StatusCode)
@@ -68,13 +70,18 @@ func post(ctx context.Context, transport http.RoundTripper, t config.Target, bod
 	return answer, nil
 }
 
-// proxySecrets returns the login for a request's proxy, whose error page may repeat it.
-func proxySecrets(transport http.RoundTripper, req *http.Request) secrets {
+// proxyOf returns the proxy for a request, or nil.
+func proxyOf(transport http.RoundTripper, req *http.Request) *url.URL {
 	network, isCompany := transport.(companyNetwork)
 	if !isCompany {
 		return nil
 	}
 	proxy, _ := network.Proxy(req) // the request fails with the same error
+	return proxy
+}
+
+// proxySecrets returns the login for a proxy, whose error page may repeat it.
+func proxySecrets(proxy *url.URL) secrets {
 	if proxy == nil || proxy.User == nil {
 		return nil
 	}

@@ -83,3 +83,18 @@ func TestAMailServerCanHaveACertificateFromTheCompanysCA(t *testing.T) {
 		}
 	}
 }
+
+func TestAProxysRefusalPointsToNoProxy(t *testing.T) {
+	forbidding := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	defer forbidding.Close()
+	for address, usesProxy := range map[string]bool{"http://alerts.invalid": true, "https://alerts.invalid": true, forbidding.URL: false} {
+		target := config.Target{Receiver: config.Receiver{Format: config.FormatAlertmanager}, URL: address}
+		got := tryThrough(t, outbound.Settings{Proxy: forbidding.URL}, target)
+		blamesSecret := strings.HasPrefix(got.Advice, "The URL's secret")
+		if strings.Contains(got.Advice, "outbound.no_proxy") != usesProxy || blamesSecret == usesProxy {
+			t.Errorf("%s: got %+v", address, got)
+		}
+	}
+}

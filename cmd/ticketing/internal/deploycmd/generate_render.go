@@ -60,7 +60,7 @@ func readSpec(name string) (specSource, error) {
 		source.bundle = dir
 	}
 
-	data, err := input.ReadBytes(source.file, deploy.MaxSpec)
+	data, err := input.ReadBytes(source.file, input.MaxPEM) // ParseSpec explains its own limit, which a list of CAs can exceed
 	if err != nil {
 		return source, err
 	}

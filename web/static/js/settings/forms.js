@@ -41,7 +41,7 @@ const secrets = {
   teams: { member: 'url', label: 'Workflow URL' },
   pagerduty: { member: 'routing_key', label: 'Integration key' },
   alertmanager: { member: 'url', label: 'URL', placeholder: 'https://HOST:9093' },
-  email: { member: 'url', label: 'Mail server URL', placeholder: 'smtps://USER:PASSWORD@HOST' },
+  email: { member: 'url', label: 'Mail server URL', placeholder: 'smtp://HOST:25 or smtps://USER:PASSWORD@HOST' },
 };
 
 /** @param {Props} props */
