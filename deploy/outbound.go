@@ -120,7 +120,7 @@ func (c *checker) noProxy(field, entry string) {
 	case isAddressRange(entry):
 		c.fault(field, ranged, entry)
 	case strings.ContainsAny(entry, ",;"):
-		c.fault(field, invalid+`, and put each in quotes of its own, as in ["a", "b"]`, entry)
+		c.fault(field, invalid+`, and list each separately, as in ["a", "b"]`, entry)
 	case !validNoProxy(entry):
 		c.fault(field, invalid, entry)
 	}

@@ -109,7 +109,7 @@ func TestMistakesThatABundleAlreadyHasDoNotBlockARevocation(t *testing.T) {
 func TestARenderNeverWritesASpecThatIsTooLargeToRead(t *testing.T) {
 	s := specOf("a")
 	root := string(newCompany(t).root)
-	s.Outbound = &Outbound{CA: strings.Repeat(root, 2)}
+	s.Outbound = &Outbound{CA: strings.Repeat(root, 100)}
 	text, _ := s.Format()
 	s.Outbound.CA += strings.Repeat("x", MaxSpec-len(text))
 	text, _ = s.Format()
@@ -138,7 +138,7 @@ func TestPastedProxySettingsWorkOrAreExplained(t *testing.T) {
 		`proxy = "http://CORP/me@proxy:3128"`:     "percent-encode",
 		`proxy = "socks5://proxy"`:                "use a URL such as",
 		`no_proxy = "a, b"`:                       "in quotes of its own",
-		`no_proxy = ["a,b"]`:                      "in quotes of its own",
+		`no_proxy = ["a,b"]`:                      "list each separately",
 		`no_proxy = ["10.0.0.1-10.0.0.9"]`:        "range of addresses",
 		`no_proxy = ["10.0.0.1-9"]`:               "range of addresses",
 		`no_proxy = ["10-0-0-1.example.com"]`:     `"10-0-0-1.example.com"`,

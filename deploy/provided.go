@@ -70,8 +70,8 @@ func (p *providedCertificate) check(series *certs.Series, now time.Time) (faults
 	switch missing := missingNames(cert, p.hosts); {
 	case missing == "":
 	case p.suffices(cert):
-		doubts = append(doubts, Note{p.file, "doesn't cover " + missing + ", where the console serves the node's own certificate instead. " +
-			"That needs version 0.9.0 or later"})
+		doubts = append(doubts, Note{p.file, "doesn't cover " + missing + ", where the console serves the node's own " +
+			"certificate instead. That needs version 0.9.0 or later"})
 	default:
 		faults = append(faults, Fault{p.file, lacksHost(missing)})
 	}

@@ -280,7 +280,7 @@ func (m *maker) spec() error {
 		}
 	}
 	if text := m.out.File(SpecFile); len(text) > MaxSpec { // no command could read the bundle
-		return tooLarge("the rendered "+SpecFile+" would be", text)
+		return tooLarge("the rendered "+SpecFile+" would be", text, "shorten it")
 	}
 	return nil
 }

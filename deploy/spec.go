@@ -170,7 +170,7 @@ const ReleasedImage = "ghcr.io/ticketing-io/ticketing"
 func ParseSpec(data []byte) (Spec, error) {
 	var s anySpec
 	if len(data) > MaxSpec {
-		return Spec{}, tooLarge("the file is", data)
+		return Spec{}, tooLarge("the file is", data, "is it a "+SpecFile+"?")
 	}
 	data, err := input.Decode(data)
 	if err != nil {
@@ -207,10 +207,12 @@ func ParseSpec(data []byte) (Spec, error) {
 	return s.current().withDefaults().withInitial(initial), nil
 }
 
-// tooLarge returns the fault for a text past MaxSpec. subject is the start of its sentence.
-func tooLarge(subject string, text []byte) Faults {
-	advice := "check that it is a " + SpecFile + ", and shorten it"
-	if n := bytes.Count(text, []byte("BEGIN CERTIFICATE")); n > 1 {
+// tooLarge returns the fault for a text past MaxSpec. subject starts its sentence, and advice ends it unless most of
+// the text is certificates.
+func tooLarge(subject string, text []byte, advice string) Faults {
+	certificates := onlyCertificates(input.CleanPEM(text))
+	if len(certificates) > len(text)/2 {
+		n := bytes.Count(certificates, []byte("-----BEGIN "))
 		advice = fmt.Sprintf("it has %d certificates, but needs only your company's, and none of the system's public CAs", n)
 	}
 	return Faults{{"", fmt.Sprintf("%s larger than %d bytes: %s", subject, MaxSpec, advice)}}

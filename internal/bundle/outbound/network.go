@@ -95,7 +95,8 @@ func checkTunnel(_ context.Context, _ *url.URL, _ *http.Request, response *http.
 	case http.StatusProxyAuthRequired:
 		return errors.New("the proxy needs a valid login: check the user in its URL, and the bundle's file proxy-password")
 	}
-	return fmt.Errorf("the proxy refused the connection with HTTP status %d: a host in your own network may belong in no_proxy", response.StatusCode)
+	return fmt.Errorf("the proxy refused the connection with HTTP status %d: "+
+		"a host in your own network may belong in no_proxy", response.StatusCode)
 }
 
 // Current holds the Network of a running server, which a reload replaces.

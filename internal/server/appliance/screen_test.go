@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 type brokenScreen struct{}
@@ -81,5 +82,21 @@ func TestSetup(t *testing.T) {
 	}
 	if sum, err := Fingerprint(cfg.Admin.Cert); err != nil || !cfg.Durable() || strings.Count(sum, ":") != 31 {
 		t.Errorf("got fingerprint %q, %v", sum, err)
+	}
+}
+
+func TestTheScreenNamesTheCertificateThatItsURLServes(t *testing.T) {
+	company, own := t.TempDir(), t.TempDir()
+	if err := errors.Join(Setup(company, time.Now()), Setup(own, time.Now())); err != nil {
+		t.Fatal(err)
+	}
+	cfg := config.Default()
+	cfg.Admin.Cert, cfg.Admin.Key = filepath.Join(company, "console.pem"), filepath.Join(company, "console-key.pem")
+	cfg.TLS.Cert, cfg.TLS.Key = filepath.Join(own, "console.pem"), filepath.Join(own, "console-key.pem")
+	if got := ConsoleCertificate(&cfg, []string{"192.0.2.1"}); got != cfg.TLS.Cert {
+		t.Errorf("got %s, which lacks the address", got)
+	}
+	if choice, err := nodeconfig.ConsoleCertificates(&cfg, false); err != nil || choice.UsesOwn("", "192.0.2.1") {
+		t.Errorf("without a bundle, the console must keep its certificate; the error is %v", err)
 	}
 }

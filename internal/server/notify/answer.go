@@ -49,17 +49,29 @@ func (a Answer) putsOff() bool {
 }
 
 // proxyRefusals are the statuses with which a proxy refuses a destination, or reports that it can't reach it.
-var proxyRefusals = []int{0, http.StatusForbidden, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+var proxyRefusals = []int{http.StatusForbidden, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
 
 // Advice says what to do about an answer that is not a success. format is the receiver's.
 func (a Answer) Advice(format string) string {
+	const bypass = "To reach a receiver in your own network directly, " +
+		"add its host to outbound.no_proxy in cluster.toml, or to NO_PROXY without a bundle."
+	advice := a.receiverAdvice(format)
+	mayBeFromProxy := a.viaProxy && a.RetryAfter == 0 && slices.Contains(proxyRefusals, a.Status)
+	switch {
+	case mayBeFromProxy:
+		return "This answer may come from the outbound proxy. " + bypass + " If it comes from the receiver: " + advice
+	case a.viaProxy && a.Status == 0:
+		return advice + " This request went to a proxy. " + bypass
+	}
+	return advice
+}
+
+// receiverAdvice is Advice for a receiver that the server reaches directly.
+func (a Answer) receiverAdvice(format string) string {
 	const reload = " on all nodes, and reload them."
 	switch {
 	case format == config.FormatEmail:
 		return a.mailAdvice()
-	case a.viaProxy && a.RetryAfter == 0 && slices.Contains(proxyRefusals, a.Status):
-		return "The request goes through a proxy, which may refuse or fail to reach the receiver. For a receiver in your own network, " +
-			"add its host to outbound.no_proxy in cluster.toml, or to NO_PROXY without a bundle. Otherwise: " + Answer{Status: a.Status}.Advice(format)
 	case a.Status == 0:
 		return "Check that the receiver is up and that the server can reach it. Look at DNS, firewalls and its certificate. " +
 			"A company's CA or proxy belongs under [outbound] in cluster.toml."

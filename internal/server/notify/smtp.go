@@ -301,7 +301,7 @@ func (a Answer) mailAdvice() string {
 	case a.Status/100 == 4:
 		return "Wait: the mail server reports a temporary error. If that continues, check its log."
 	case a.step == stepConnect:
-		return "Check that the mail server is up and that Ticketing can reach it. " +
+		return "Check that the mail server is up and that Ticketing can reach it without a proxy. " +
 			"Port 465 needs smtps://, and ports 25 and 587 need smtp://."
 	case a.step == stepTLS:
 		return "Check that the mail server has TLS on this port, and that its certificate has the URL's host name. " +
