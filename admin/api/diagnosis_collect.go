@@ -4,17 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // collectServer reads what the health depends on. It counts the lock table and looks for backups only if a problem will name them.
@@ -121,72 +116,6 @@ func (a *API) collectPresent(stats *Stats, s *diagnosis.Server, h diagnosis.Heal
 		})
 	}
 	return p
-}
-
-// collectPast reads the records of a time range.
-func (a *API) collectPast(within scope.Scope, from, to, now time.Time) *diagnosis.Past {
-	store := a.Memory.History
-	p := &diagnosis.Past{
-		From:        a.recordedSince(from),
-		To:          min(to.UnixMilli(), now.UnixMilli()),
-		Now:         now.UnixMilli(),
-		Nodes:       a.nodeIDs(),
-		LockQuotas:  map[string]int{},
-		Slots:       a.optional().measurements.Slots(),
-		Leaderships: store.Terms(),
-		Requests:    a.requestsWithJobs(requests.Query{From: from, To: to, Within: within, Trim: true}),
-		Jobs:        map[string]*jobs.Status{},
-		IncidentsOf: a.incidentsOf,
-		TurnedAway:  a.turnedAway,
-		SkipsOf:     store.Skips,
-		TimelineOf:  store.Timeline,
-		EarlierRuns: func(j *lock.Job) []lock.Run { return runs.Earlier(a.Runs, j) },
-	}
-	if a.checkServing() == nil {
-		p.HoldersOf = a.holdingsOf
-	}
-	if p.From > p.To { // nothing is known about the range
-		p.From = min(from.UnixMilli(), p.To)
-	}
-	for _, n := range a.allNamespaces() {
-		p.Namespaces = append(p.Namespaces, n.Prefix)
-		p.LockQuotas[n.Prefix] = n.Locks.collected().Limit
-	}
-	for _, j := range a.jobStatuses() {
-		if within.Contains(j.Key) {
-			p.Jobs[j.Key] = j
-		}
-	}
-	lost, others := p.HistoryQueries(history.ActivityQuery{Within: within, Holders: a.holdingsOf})
-	p.Lost = store.Unusual(lost)
-	if p.Lost.More > 0 {
-		p.EarlierOverlaps = a.overlapsIn(within, lost.From, lost.To)
-	}
-	p.Others = store.Unusual(others)
-	p.Holds, p.HoldsSince = store.Holds(within.Contains, p.From-diagnosis.HoldsLead.Milliseconds(), p.To, diagnosis.MaxReviewedHolds)
-	p.Outages = store.Outages(1000 * p.From)
-	p.HistoryBegan, _ = store.Reach()
-	return p
-}
-
-// maxOverlapSearches limits the calls of history.Store.Overlaps for one review. The review marks their whole range as a gap anyway.
-const maxOverlapSearches = 4
-
-// overlapsIn returns the locks with a possible overlap that ended between two Unix times in µs, the newest first.
-func (a *API) overlapsIn(within scope.Scope, from, to int64) (list []history.Event) {
-	searched, now := from, time.Now().UnixMicro() // the request that reveals an overlap can come much later
-	for i := 0; i < maxOverlapSearches && searched < now; i++ {
-		var found []history.Event
-		found, searched = a.Memory.History.Overlaps(searched, now, a.holdingsOf)
-		for _, e := range found {
-			e.At = 1000 * (e.Late.At - e.Late.By) // when the lock ended, as in other events
-			if within.Contains(e.Key) && from <= e.At && e.At <= to {
-				list = append(list, e)
-			}
-		}
-	}
-	slices.Reverse(list)
-	return list
 }
 
 func (a *API) incidentsOf(key string) []*jobs.Incident {

@@ -106,16 +106,3 @@ func (a *API) currentHolds(q *history.Query, now int64) (list []*history.Event) 
 	slices.SortFunc(list, func(a, b *history.Event) int { return cmp.Or(cmp.Compare(a.Held, b.Held), cmp.Compare(a.Key, b.Key)) })
 	return list
 }
-
-// turnedAwayMax is how many journal records turnedAway reads.
-const turnedAwayMax = 1000
-
-// turnedAway counts a key's timeouts, including those of standbys, between two Unix times in ms. A series of failed tries counts once.
-func (a *API) turnedAway(key string, from, to int64) (n int) {
-	a.Memory.History.Scan(history.Query{Key: key, Since: 1000 * from, Until: 1000 * to, Limit: turnedAwayMax}, func(e *history.Event) {
-		if e.Kind == events.Timeout || e.Kind == events.FailedTries {
-			n++
-		}
-	})
-	return n
-}

@@ -3,12 +3,14 @@ package api
 import (
 	"cmp"
 
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/inventory"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -43,17 +45,19 @@ type optionalParts struct {
 	inventory    func() inventory.Inventory
 	requests     *requests.Store
 	measurements *recent.Store
+	judge        *diagnosis.Judge
 }
 
 // optional resolves the parts at the first call. New would be too early, because a program may complete Config afterwards.
 func (a *API) optional() *optionalParts {
 	if a.parts.Load() == nil {
-		a.parts.CompareAndSwap(nil, new(optionalPartsOf(&a.Config)))
+		a.parts.CompareAndSwap(nil, new(a.optionalParts()))
 	}
 	return a.parts.Load()
 }
 
-func optionalPartsOf(c *Config) optionalParts {
+func (a *API) optionalParts() optionalParts {
+	c := &a.Config
 	p := optionalParts{deadlocks: emptyList[service.Deadlock], cuts: emptyList[replica.Cut], strangers: emptyList[replica.Stranger]}
 	p.jobRecords, _ = c.Locks.(jobRecords)
 	p.jobBoard, _ = c.Locks.(jobBoard)
@@ -89,12 +93,15 @@ func optionalPartsOf(c *Config) optionalParts {
 		p.inventory = n.Inventory
 	}
 
+	var judged *problems.Store
 	if tables := c.Memory.Tables; tables != nil {
 		p.requests, _ = (*tables)[requests.Name].(*requests.Store)
 		p.measurements, _ = (*tables)[recent.TableName].(*recent.Store)
+		judged, _ = (*tables)[problems.Name].(*problems.Store)
 	}
 	p.requests = cmp.Or(p.requests, requests.New())
 	p.measurements = cmp.Or(p.measurements, new(recent.Store))
+	p.judge = a.newJudge(&p, cmp.Or(judged, problems.NewStore(problems.MaxEpisodes)))
 	return p
 }
 

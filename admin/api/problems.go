@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,9 +13,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
-
-// latestRange is the range whose review says what is still going on. It is also the default, so most callers need only one review.
-const latestRange = time.Hour
 
 // problemList is the answer to GET /problems.
 type problemList struct {
@@ -33,6 +29,7 @@ type problemList struct {
 type problemRow struct {
 	recent.Row
 	Concern  *concern    `json:"concern,omitempty"`
+	HasPage  bool        `json:"has_page,omitempty"`
 	OutputOf *recent.Run `json:"output_of,omitempty"`
 }
 
@@ -59,12 +56,19 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	if v.Has("to") {
 		q.start, q.end = from, to
 	}
-	list, err := a.problemList(r.Context(), q, subject)
+	counted, err := a.reviewed.get(r.Context(), q, a.review)
 	if err != nil {
 		return err
 	}
-	if !withRequests {
-		list.Requests = nil
+	l, now := a.listing(r.Context(), from, to, within), a.attentionOf(within)
+	rows := slices.DeleteFunc(l.Problems(now), func(p diagnosis.Problem) bool { return !subject.Selects(&p) })
+	list := problemList{
+		From: l.From, To: l.To, Now: l.Now, Complete: now.Causes != nil, OnlyJobs: counted.onlyJobs,
+		Rows: convertAll(rows, encodeProblem), Gaps: subject.Gaps(l.Gaps),
+	}
+	if withRequests {
+		list.Requests = new(*counted.requests)
+		a.addChanges(list.Requests, requests.Query{From: from, To: to, Within: within})
 	}
 	a.addRestricted(list.Rows, a.permitOf(r, access.Operator))
 	answer.JSON(w, list)
@@ -76,7 +80,7 @@ func (a *API) addRestricted(rows []problemRow, p permit) {
 	for i := range rows {
 		row := &rows[i]
 		if !p.limited() {
-			row.NameAdmins()
+			row.Summary, row.Detail = row.WithAdmins(row.Summary), row.WithAdmins(row.Detail)
 		}
 		if kept, _ := a.Runs.Find(row.Run.Key, row.Run.Token); len(kept.Output) > 0 && p.allows(kept.Key) {
 			row.OutputOf = &row.Run
@@ -95,27 +99,6 @@ func problemSubject(v url.Values) (diagnosis.Subject, error) {
 	return s, nil
 }
 
-func (a *API) problemList(ctx context.Context, q reviewQuery, subject diagnosis.Subject) (*problemList, error) {
-	asked, err := a.reviewed.get(ctx, q, a.review)
-	if err != nil {
-		return nil, err
-	}
-	latest, err := a.reviewed.get(ctx, reviewQuery{within: q.within, length: latestRange}, a.review)
-	if err != nil {
-		return nil, err
-	}
-	now := a.attentionOf(q.within)
-	rows := diagnosis.ProblemsOf(now, &asked.Report, &latest.Report)
-	rows = slices.DeleteFunc(rows, func(p diagnosis.Problem) bool { return !subject.Selects(&p) })
-	for i := range rows {
-		rows[i].Summary = subject.Summary(&rows[i])
-	}
-	return &problemList{
-		From: asked.From, To: asked.To, Now: time.Now().UnixMilli(), Complete: now.Causes != nil, OnlyJobs: asked.onlyJobs,
-		Rows: convertAll(rows, encodeProblem), Gaps: subject.Gaps(asked.Gaps), Requests: asked.requests,
-	}, nil
-}
-
 func (a *API) attentionOf(within scope.Scope) *diagnosis.Attention {
 	stats := a.Stats()
 	server := a.collectShownServer(&stats, a.Node.Members())
@@ -128,20 +111,7 @@ func (a *API) recent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	found, err := a.reviewed.get(r.Context(), reviewQuery{within: within, length: recent.Window}, a.review)
-	if err != nil {
-		return err
-	}
-	answer.JSON(w, diagnosis.RecentOf(found.Report))
-	return nil
-}
-
-func (a *API) review(q reviewQuery) *review {
 	now := time.Now()
-	from, to := q.start, q.end
-	if to.IsZero() {
-		from, to = now.Add(-q.length), now
-	}
-	past := a.collectPast(q.within, from, to, now)
-	return &review{Report: diagnosis.ReviewOf(past), requests: past.Requests, onlyJobs: past.HasOnlyJobs()}
+	answer.JSON(w, a.listing(r.Context(), now.Add(-recent.Window), now, within).Recent())
+	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
@@ -24,8 +25,17 @@ func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) 
 	if q.Trim, err = boolParameter(v, "trim"); err != nil {
 		return err
 	}
-	answer.JSON(w, a.requestsWithJobs(q))
+	a.optional().judge.Refresh(r.Context())
+	report := a.requestsWithJobs(q)
+	a.addChanges(report, q)
+	answer.JSON(w, report)
 	return nil
+}
+
+// addChanges adds what was judged to have happened in a report's time.
+func (a *API) addChanges(report *requests.Report, q requests.Query) {
+	asked := problems.Span{From: q.From.UnixMilli(), To: q.To.UnixMilli()}
+	report.SetChanges(a.optional().judge.Changes(asked, q.Within, time.Now().UnixMilli()), q)
 }
 
 // requestsWithJobs returns a report that also says which of each program's patterns are jobs.

@@ -1,22 +1,24 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 const (
 	// A review is reused for reviewRest times as long as it took, so that open consoles can't slow a leader down.
 	reviewRest = 100
-	// maxReviewAge limits that for a review that must show new problems soon, and maxLongReviewAge for all others.
+	// maxReviewAge limits that for a review that ends now and covers at most latestRange, and maxLongReviewAge for all others.
 	maxReviewAge     = 20 * time.Second
 	maxLongReviewAge = 2 * time.Minute
+	latestRange      = time.Hour
 	// maxReviews is how many reviews are kept for reuse.
 	maxReviews = 16
 )
@@ -28,11 +30,25 @@ type reviewQuery struct {
 	start, end time.Time // zero for a range that ends now
 }
 
-// review is what the records say about a time range. It never changes, so callers can share it.
+// review has the request counts of a time range. It never changes, so callers can share it.
 type review struct {
-	recent.Report
 	requests *requests.Report
-	onlyJobs bool
+	onlyJobs bool // there are jobs, and nothing else seems to acquire locks
+}
+
+func (a *API) review(q reviewQuery) *review {
+	from, to := q.start, q.end
+	if to.IsZero() {
+		to = time.Now()
+		from = to.Add(-q.length)
+	}
+	report := a.requestsWithJobs(requests.Query{From: from, To: to, Within: q.within, Trim: true})
+	usesOtherKey := func(row requests.Row) bool {
+		key := cmp.Or(row.Current.Hold.Key, row.Current.Wait.Key, row.Previous.Hold.Key)
+		return key != "" && !a.isJob(key)
+	}
+	isInScope := func(j *jobs.Status) bool { return q.within.Contains(j.Key) }
+	return &review{report, slices.ContainsFunc(a.jobStatuses(), isInScope) && !slices.ContainsFunc(report.Rows, usesOtherKey)}
 }
 
 // reviewCache shares reviews between callers, and computes one at a time.

@@ -28,9 +28,7 @@ func (h *Hold) Length() int64 { return h.To - h.From }
 // Holds returns the holds of some keys that reach into a range of Unix times in ms, the earliest end first. It examines only the last
 // limit holds. since is the time before which that limit or the journal's size has cut the list off, or 0.
 func (s *Store) Holds(isWanted func(key string) bool, from, to int64, limit int) (list []*Hold, since int64) {
-	if gaps := s.journalGaps(journal.OfHolds); len(gaps) > 0 && gaps[0].isFirst {
-		since = gaps[0].To / 1000
-	}
+	since = s.HoldsSince() / 1000
 	examined := 0
 	for r := range s.journal.Newest(journal.Filter{Span: journal.Span{From: 1000 * from, To: 1000*to + 999}, Where: isHold}) {
 		if examined == limit {

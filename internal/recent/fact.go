@@ -32,9 +32,6 @@ const (
 	UnreachableFrom = "unreachable from " // why a node was down, before the ID of the node that noticed it
 )
 
-// SlowCommits is the title of the facts about slow commits.
-const SlowCommits = "Slow commits"
-
 // Report has the facts of a time range. It is also the answer to GET /recent.
 type Report struct {
 	From  int64  `json:"from_ms"` // later than asked if the records begin later
@@ -54,10 +51,8 @@ type Fact struct {
 	Link     Link   `json:"link"`
 	Brief    `json:"-"`
 
-	// Aftermath is the end of Summary that compares a failed run with the job's other starts. It begins with a space.
-	Aftermath string `json:"-"`
-	// Was and Is are the old and the new value of a changed setting.
-	Was, Is string `json:"-"`
+	SlowsCommits bool `json:"-"` // it delayed every request
+	IsRepeated   bool `json:"-"` // its sentences describe only the last occurrences
 }
 
 // Link leads to the page that explains a fact.
@@ -108,14 +103,21 @@ func (f *Fact) Add(o Occurrence) {
 	f.Cover(o.From, o.To)
 }
 
-// AddToSecond is like Add, but joins the occurrence with the previous one if both end in the same second.
-func (f *Fact) AddToSecond(o Occurrence) {
-	if n := len(f.Occurrences); n > 0 && f.Occurrences[n-1].To/1000 == o.To/1000 {
-		o.From = min(o.From, f.Occurrences[n-1].From)
-		o.Count += f.Occurrences[n-1].Count
-		f.Occurrences = f.Occurrences[:n-1]
+// Join adds the occurrences, keys and programs of another fact about the same thing. It keeps its own sentences.
+func (f *Fact) Join(other *Fact) {
+	for _, o := range other.Occurrences {
+		f.Add(o)
 	}
-	f.Add(o)
+	f.AddNames(other)
+}
+
+// AddNames adds another fact's keys and programs, so that this one appears on their pages too.
+func (f *Fact) AddNames(other *Fact) {
+	isIn := func(names []string) func(string) bool {
+		return func(name string) bool { return slices.Contains(names, name) }
+	}
+	f.Keys = slices.Concat(f.Keys, slices.DeleteFunc(slices.Clone(other.Keys), isIn(f.Keys)))
+	f.Programs = slices.Concat(f.Programs, slices.DeleteFunc(slices.Clone(other.Programs), isIn(f.Programs)))
 }
 
 // LinkTo sets Link to a page at the fact's time, and adds that page to Links. params are as in NewLink.

@@ -154,6 +154,7 @@ func slowDisk(all, slow, slowCommits Slots) Fact {
 	switch {
 	case len(meanwhile) > 0:
 		f.Detail += " " + commitText(meanwhile, all)
+		f.SlowsCommits = true
 	case !wasLeader:
 		f.Detail += " It was a follower, which delays locks only if the majority needs it."
 	}
@@ -168,7 +169,8 @@ func commitText(slow, all Slots) string {
 func slowReplication(all, slow Slots) Fact {
 	last := slow[len(slow)-1]
 	f := slow.fact("commits", "Commits were slow on "+nodeName(last.Node))
-	f.Name(SlowCommits, last.Node, "")
+	f.Name("Slow commits", last.Node, "")
+	f.SlowsCommits = true
 	f.Summary = "A commit took " + commits.figures(slow, all) + "."
 	f.Detail = commitText(slow, all) + " No slow disk was recorded, so check the CPU load"
 	if last.Node != "" {

@@ -1,6 +1,7 @@
 package recent
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,8 +28,7 @@ type Brief struct {
 	// Place identifies the row together with Title. Unlike Where, it stays the same when a second key of a pattern is affected.
 	Place       string       `json:"-"`
 	Occurrences []Occurrence `json:"-"`
-	// Described is the count that Summary states, or 0. A row whose own count differs says why.
-	Described int64 `json:"-"`
+	Identity    string       `json:"-"` // replaces Title and Place as the ID
 
 	// Not every user may see these, so the texts leave them out.
 	Admins []string `json:"-"` // who AnAdmin in Summary stands for
@@ -41,17 +41,21 @@ type Run struct {
 	Token uint64 `json:"token,string"`
 }
 
+// LastTime comes before a sentence that describes only the last of several occurrences.
+const LastTime = "The last time: "
+
 // AnAdmin stands for Brief.Admins in a summary.
 const AnAdmin = "An admin"
 
-// NameAdmins puts the admins' names into the summary.
-func (b *Brief) NameAdmins() {
+// WithAdmins puts the admins' names into a text.
+func (b *Brief) WithAdmins(text string) string {
 	switch {
 	case len(b.Admins) == 1:
-		b.Summary = strings.Replace(b.Summary, AnAdmin, "The admin "+b.Admins[0], 1)
+		return strings.Replace(text, AnAdmin, "The admin "+b.Admins[0], 1)
 	case len(b.Admins) > 1:
-		b.Summary = strings.Replace(b.Summary, AnAdmin, "The admins "+List(b.Admins), 1)
+		return strings.Replace(text, AnAdmin, "The admins "+List(b.Admins), 1)
 	}
+	return text
 }
 
 // Row is one kind of problem in one place.
@@ -79,7 +83,7 @@ func (o Occurrence) Evidence(text, page string, params ...string) Link {
 }
 
 // ID identifies the fact's row in every range.
-func (b *Brief) ID() string { return b.Title + "/" + b.Place }
+func (b *Brief) ID() string { return cmp.Or(b.Identity, b.Title+"/"+b.Place) }
 
 // HappenedIn reports whether an occurrence reaches into a range.
 func (b *Brief) HappenedIn(from, to int64) bool {
@@ -89,6 +93,12 @@ func (b *Brief) HappenedIn(from, to int64) bool {
 // Row returns the fact's row in the list for a range. Only the occurrences in that range are counted.
 func (f *Fact) Row(from, to int64) Row {
 	r := Row{ID: f.ID(), Kind: f.Kind, Severe: f.Severe, Brief: f.Brief, Detail: f.Detail, From: f.From, To: f.To}
+	if f.IsRepeated {
+		r.Summary = LastTime + r.Summary
+	}
+	if f.Detail == f.Summary {
+		r.Detail = ""
+	}
 	for _, o := range f.Occurrences {
 		if !o.Overlaps(from, to) {
 			continue
@@ -99,33 +109,7 @@ func (f *Fact) Row(from, to int64) Row {
 		r.Count += o.Count
 		o.draw(r.Chart, from, to)
 	}
-	switch {
-	case f.Described == 0, r.Count == 0:
-	case r.Count < f.Described:
-		r.Summary = withRemark(r.Summary, fmt.Sprintf("%d of them in this range", r.Count))
-	case r.Count > f.Described:
-		r.Summary = withRemark(r.Summary, fmt.Sprintf("%d in all, counting other times or programs", r.Count))
-	}
-	r.Detail = withoutRepeats(f.Detail, f.Summary)
 	return r
-}
-
-// withRemark adds a remark in parentheses to a text's first sentence.
-func withRemark(text, remark string) string {
-	first, rest, _ := strings.Cut(text+" ", ". ")
-	return strings.TrimSpace(first + " (" + remark + "). " + rest)
-}
-
-// withoutRepeats drops the lines of a detail whose sentences are all in the summary. It ignores a label before a colon.
-func withoutRepeats(detail, summary string) string {
-	isNew := func(sentence string) bool { return !strings.Contains(summary, sentence) }
-	lines := slices.DeleteFunc(strings.Split(detail, "\n"), func(line string) bool {
-		if _, text, hasLabel := strings.Cut(line, ": "); hasLabel {
-			line = text
-		}
-		return !slices.ContainsFunc(strings.Split(line, ". "), isNew)
-	})
-	return strings.Join(lines, "\n")
 }
 
 // draw spreads the occurrence over the parts of a range's chart, in hundredths of its count.

@@ -1,19 +1,20 @@
 package requests
 
+import "github.com/ticketing-io/ticketing/internal/rollouts"
+
 // Report is the answer to GET /contention/requests. admin/api/openapi.yaml describes its fields.
 type Report struct {
 	Period
-	KnownSince int64        `json:"known_since"`
-	Merged     []Span       `json:"merged"` // in which some requests have lost their pattern, program or client
-	Previous   Period       `json:"previous"`
-	Total      Figures      `json:"total"`
-	Programs   []ProgramRow `json:"programs"`
-	Rows       []Row        `json:"rows"`
-	Changes    []Change     `json:"changes"`
-	Unlisted   Span         `json:"-"` // the time of the problems for which Changes has no room
-	Rollouts   []Rollout    `json:"rollouts"`
-	Step       int64        `json:"step_ms"`
-	Series     []Point      `json:"series"`
+	KnownSince int64              `json:"known_since"`
+	Merged     []Span             `json:"merged"` // in which some requests have lost their pattern, program or client
+	Previous   Period             `json:"previous"`
+	Total      Figures            `json:"total"`
+	Programs   []ProgramRow       `json:"programs"`
+	Rows       []Row              `json:"rows"`
+	Changes    []Change           `json:"changes"` // the API sets them
+	Rollouts   []rollouts.Rollout `json:"rollouts"`
+	Step       int64              `json:"step_ms"`
+	Series     []Point            `json:"series"`
 
 	// Only for a selected pattern or program.
 	Pattern  string    `json:"pattern,omitempty"`
@@ -103,8 +104,7 @@ type Blocker struct {
 	Timeouts    int64  `json:"timeouts"`
 }
 
-// Change is a time in which one figure of a program and pattern was far from what it had been before. The kind "commit" is about
-// the whole server.
+// Change is an episode of package problems, as far as the request counts show it. The kind "commit" is about the whole server.
 type Change struct {
 	Span
 	Selected  bool   `json:"selected,omitempty"`
@@ -119,23 +119,10 @@ type Change struct {
 	Harmful      bool  `json:"harmful"`
 	Fell         bool  `json:"fell,omitempty"`
 	Sustained    bool  `json:"sustained,omitempty"`     // timeouts that aren't compared with an earlier time
-	WholeProgram bool  `json:"whole_program,omitempty"` // Pattern is then what the affected keys have in common
+	WholeProgram bool  `json:"whole_program,omitempty"` // only from servers up to 0.8.0
 	Rollout      int64 `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
 
-	Single        bool   `json:"-"` // Text is about one long hold or wait
-	Mild          bool   `json:"-"` // commits were slower, but not enough to explain failures
-	OnlyTries     bool   `json:"-"` // all failures were failed tries
-	OnlyRejected  bool   `json:"-"` // all failures were rejections
-	OthersAsUsual bool   `json:"-"` // the program had other clients than Client, and their durations didn't change
-	Traffic       string `json:"-"` // a sentence if the request rate is known not to have risen
-	Holds         string `json:"-"` // a sentence if more requests came with normal holds
-
-	// Steps divide Count into steps of Step ms, beginning at From.
-	Steps []int64 `json:"-"`
-	Step  int64   `json:"-"`
-
 	// Each is set only if it explains most of the change. Holder is a client, or else a program.
-	// The figures in Text are those of the whole program, even if Client is set.
 	Key    string `json:"key,omitempty"`
 	Client string `json:"client,omitempty"`
 	Holder string `json:"holder,omitempty"`

@@ -8,15 +8,18 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/rollouts"
 )
 
 const (
 	// maxRows limits a Report's rows and clients, and maxDetails its keys and blockers.
 	maxRows    = 200
 	maxDetails = 20
+	// maxChanges limits its changes.
+	maxChanges = 60
 	// maxSumRows limits a table while a report is summed.
 	maxSumRows = 4096
-	// leadSteps is how many steps before a range show what is usual: 15 minutes of the finest.
+	// leadSteps is how many steps before a range show its rollouts and patterns: 15 minutes of the finest.
 	leadSteps = 90
 )
 
@@ -39,14 +42,13 @@ type reading struct {
 	around          window    // the window and the steps around it
 	context         []*bucket // of around
 
-	weights   map[labels]int64 // of each pattern and program in context
 	wildcards grouping.Wildcards
 	filter    grouping.Filter
 	standIn   string // the pattern that has counted the selected key
 }
 
 func (s *Store) newReading(q Query) *reading {
-	r := &reading{Query: q, now: s.collect(true), weights: map[labels]int64{}}
+	r := &reading{Query: q, now: s.collect(true)}
 	asked := Span{max(q.From.UnixMilli(), r.now-levels[hours].kept), q.To.UnixMilli()}
 	r.knownSince = s.knownSince(r.now)
 	if q.Trim && r.knownSince <= asked.To {
@@ -81,31 +83,20 @@ func (s *Store) Wildcards(from, to time.Time) grouping.Wildcards {
 // It also groups the names that no single leader saw enough of.
 func (r *reading) learnWildcards() {
 	var learner grouping.Learner
-	stored := map[labels]int64{}
 	for _, b := range r.context {
 		b.each(clientsTable, func(l labels, s *sums) {
 			if !r.Within.Contains(l[namespaceLabel]) {
 				return
 			}
-			stored[l.first(programLabel+1)] += s.weight()
 			g := l.group()
 			learner.See(g, s.Requests)
 			if g.IsLearnedFrom(s.times.hold.maxKey) {
 				learner.Adopt(g)
 			}
 		})
-		if len(stored) > maxSumRows {
-			for _, l := range heaviestFirst(stored)[maxSumRows/2:] {
-				delete(stored, l)
-			}
-		}
 	}
 	learner.Learn()
 	r.wildcards = learner.Wildcards
-	for l, weight := range stored {
-		l[patternLabel] = r.wildcards.Apply(l.group())
-		r.weights[l] += weight
-	}
 }
 
 // resolvePattern finds the rows that may have some of the selected keys.
@@ -177,14 +168,33 @@ func (r *reading) selectsPattern(l labels) bool {
 	return r.filter.Selects(l[patternLabel])
 }
 
-// concerns reports whether a change may be about some of the selected requests.
-func (r *reading) concerns(c *Change, selected []ProgramRow) bool {
-	isSelected := func(p ProgramRow) bool {
-		isCovered := func(pattern string) bool { return grouping.Match(c.Pattern, pattern) }
-		return p.Program == c.Program && slices.ContainsFunc(p.Patterns, isCovered)
+// rollouts returns the rollouts of the selected programs in the window.
+func (r *reading) rollouts() []rollouts.Rollout {
+	var finder rollouts.Finder
+	isSelected := map[string]bool{}
+	for _, b := range r.context {
+		r.each(b, clientsTable, func(l labels, _ *sums) {
+			program := l[programLabel]
+			finder.See(program, l[clientLabel], b.From, b.To)
+			isSelected[program] = isSelected[program] || r.selects(l)
+		})
 	}
-	isOfServer := c.Program == ""
-	return isOfServer || r.selects(labels{patternLabel: c.Pattern, programLabel: c.Program}) || slices.ContainsFunc(selected, isSelected)
+	return slices.DeleteFunc(finder.Rollouts(), func(o rollouts.Rollout) bool { return !r.has(o.At) || !isSelected[o.Program] })
+}
+
+// SetChanges adds the changes to the report for a query, and marks those that may be about the selected requests.
+func (r *Report) SetChanges(changes []Change, q Query) {
+	r.Changes = changes[:min(len(changes), maxChanges)]
+	if q.Pattern == "" && q.Program == "" {
+		return
+	}
+	for i := range r.Changes {
+		c := &r.Changes[i]
+		isCovered := func(row Row) bool { return row.Selected && grouping.Match(c.Pattern, row.Pattern) }
+		hasPattern := q.Pattern == "" || grouping.Match(q.Pattern, c.Pattern) || slices.ContainsFunc(r.Rows, isCovered)
+		isOfServer := c.Program == ""
+		c.Selected = isOfServer || hasPattern && (q.Program == "" || q.Program == c.Program)
+	}
 }
 
 // sum adds up those rows of a table for which keep is true.
@@ -217,7 +227,7 @@ func (s *Store) Report(q Query) *Report {
 		Period: r.period(), Pattern: cmp.Or(r.standIn, r.Pattern), KnownSince: r.knownSince, Step: r.step,
 		Wider: []string{}, Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
-	s.addChanges(report, r)
+	report.Changes, report.Rollouts = []Change{}, r.rollouts()
 	before := s.windowBefore(r.window)
 	earlier := s.read(before)
 	var chosen comparison
@@ -252,9 +262,6 @@ func (s *Store) Report(q Query) *Report {
 func (r *reading) addDetails(report *Report, chosen comparison, earlier []*bucket) {
 	report.Clients, report.Keys, report.Blockers = chosen.clients(), r.keys(chosen.current), r.blockers()
 	report.Wider = slices.DeleteFunc(r.filter.Wider(), func(pattern string) bool { return pattern == report.Pattern })
-	for i := range report.Changes {
-		report.Changes[i].Selected = r.concerns(&report.Changes[i], report.Programs)
-	}
 	for i := range report.Rows {
 		report.Rows[i].Selected = true
 	}

@@ -40,12 +40,6 @@ func (l labels) group() grouping.Group {
 // isRest reports whether a row collects what has no row of its own. Its counts can change although the traffic doesn't.
 func (l labels) isRest() bool { return l[programLabel] == "" || l.group().IsRest() }
 
-// mayHold reports whether a row for which isRest is true may have counted requests that belong to another row.
-func (l labels) mayHold(row labels) bool {
-	fitsProgram := l[programLabel] == "" || l[programLabel] == row[programLabel]
-	return fitsProgram && (l[patternLabel] == "" || grouping.Match(l[patternLabel], row[patternLabel]))
-}
-
 // table sums rows by their labels.
 type table map[labels]*sums
 

@@ -10,10 +10,11 @@ import (
 	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/internal/problems"
 )
 
 // longQueueWait is how long a waiter that is not a standby waits before its queue needs attention.
-const longQueueWait = 10 * time.Second
+const longQueueWait = problems.LongWait * time.Millisecond
 
 // age formats a time that grows while people read it.
 func age(d time.Duration) string {

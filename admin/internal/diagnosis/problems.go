@@ -3,101 +3,272 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
+	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/limits"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // Problem is a row of the list of problems.
 type Problem struct {
 	recent.Row
-	Concern *Concern // nil unless it is an item of the attention
+	Concern *Concern          // nil unless it is an item of the attention
+	Judged  *problems.Problem // nil unless the engine has found it
+
+	slowsCommits bool
 }
 
-// ProblemsOf returns the list for the range of a review: the current problems, the earlier ones, and then the harmless changes.
-// latest is the review of the last hour. It adds what is still going on, and the brief changes that a long range averages away.
-func ProblemsOf(now *Attention, asked, latest *recent.Report) []Problem {
-	facts := withLatest(asked, latest)
-	list := []Problem{}
-	for i := range now.Items {
-		c := &now.Items[i]
-		f := c.fact(latest.To)
-		at := slices.IndexFunc(facts, func(past recent.Fact) bool { return continues(&f, &past) })
-		if at >= 0 {
-			addPast(&f, &facts[at])
-			facts = slices.Delete(facts, at, at+1)
+// entry is a row that can still be joined with others.
+type entry struct {
+	recent.Fact
+	judged  *problems.Problem
+	concern *Concern
+}
+
+// Listing has what is known about a time range, for the keys of a scope.
+type Listing struct {
+	recent.Report // its facts are the detectors'
+	Now           int64
+
+	judged    []*problems.Problem // the gravest first
+	keptSince int64
+}
+
+// Listing returns the stored problems of a range. It adds the detectors' latest facts, because those must be known on
+// a node that doesn't serve, and so doesn't judge.
+func (j *Judge) Listing(asked problems.Span, within scope.Scope, now int64) *Listing {
+	episodes := j.episodesIn(within)
+	coverage, recorded := j.Store.Coverage(), problems.Span{From: j.recordedSince(now), To: now}
+	known := recorded.From
+	if len(coverage.Judged) > 0 {
+		known = min(known, coverage.Judged[0].From)
+	}
+	l := &Listing{Now: now, keptSince: j.History.HoldsSince() / 1000}
+	l.From, l.To, l.Gaps = max(asked.From, known), min(asked.To, now), []recent.Gap{}
+	if l.From > l.To {
+		l.From = min(asked.From, l.To)
+		l.addGaps("The records begin later.", asked)
+	}
+	asked = problems.Span{From: l.From, To: l.To}
+
+	unjudged := filtered(coverage.Unjudged(asked), func(s problems.Span) bool { return s.Length() > settling && s.To > known })
+	l.addGaps("Only the server's own faults are known, because no leader has judged this time yet.", unjudged...)
+	l.addGaps("Some records or problems of this time were dropped, because there were too many.", coverage.Partial...)
+
+	latest := j.Past(now-problems.Revisable, now)
+	if len(unjudged) > 0 {
+		latest = j.Past(min(unjudged[0].From, latest.From), now)
+	}
+	measured := max(l.From, now-recent.Kept.Milliseconds())
+	l.Gaps = append(l.Gaps, latest.Slots.Until(l.To).Gaps(latest.Nodes, measured, l.To)...)
+	l.Facts = problems.FactsOf(episodes, asked)
+	for _, f := range reviewOf(latest).Facts {
+		if isInScope(f.Keys, within) && (f.Current && !f.Neutral || f.HappenedIn(l.From, l.To)) {
+			l.addLatest(f)
 		}
-		list = append(list, Problem{f.Row(asked.From, asked.To), c})
 	}
 
-	facts = joinNodeFacts(facts)
-	slices.SortStableFunc(facts, func(x, y recent.Fact) int { return cmp.Or(rankOf(&x)-rankOf(&y), cmp.Compare(y.To, x.To)) })
-	for i := range facts {
-		list = append(list, Problem{Row: facts[i].Row(asked.From, asked.To)})
+	isCurrent := func(e *problems.Episode) bool { return e.IsCurrent(now) && !e.IsHarmless() }
+	for _, p := range problems.Group(episodes) {
+		if part := p.In(asked, isCurrent); part != nil {
+			l.judged = append(l.judged, part)
+		}
+	}
+	return l
+}
+
+func (l *Listing) addGaps(text string, spans ...problems.Span) {
+	for _, s := range spans {
+		if s = s.Shared(problems.Span{From: l.From, To: l.To}); s.Length() >= 0 {
+			l.Gaps = append(l.Gaps, recent.Gap{From: s.From, To: s.To, Text: text})
+		}
+	}
+}
+
+// addLatest adds a detector's fact, or what it knows beyond its stored form.
+func (l *Listing) addLatest(f recent.Fact) {
+	at := slices.IndexFunc(l.Facts, func(stored recent.Fact) bool { return stored.ID() == f.ID() })
+	switch {
+	case at < 0:
+		l.Facts = append(l.Facts, f)
+	case f.From <= l.Facts[at].From:
+		l.Facts[at] = f
+	default:
+		l.Facts[at].Current = f.Current
+	}
+}
+
+// Recent returns the answer to GET /recent. It has a fact for each symptom, and no harmless changes.
+func (l *Listing) Recent() recent.Report {
+	r := l.Report
+	r.Facts = slices.Clone(l.Facts)
+	for _, p := range l.judged {
+		for _, part := range p.Parts {
+			f := part.Fact()
+			f.Detail = strings.TrimSpace(f.Summary + " " + f.Detail)
+			r.Facts = append(r.Facts, f)
+		}
+	}
+	r.Facts = append([]recent.Fact{}, filtered(r.Facts, func(f recent.Fact) bool { return !f.Neutral })...)
+	slices.SortFunc(r.Facts, func(x, y recent.Fact) int {
+		return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Headline, y.Headline))
+	})
+	return r
+}
+
+// Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
+func (l *Listing) Problems(now *Attention) []Problem {
+	var entries []*entry
+	for _, f := range joinNodeFacts(slices.Clone(l.Facts)) {
+		entries = append(entries, &entry{Fact: f})
+	}
+	slices.SortFunc(entries, func(x, y *entry) int { return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.ID(), y.ID())) })
+	detected := entries
+	for _, p := range l.judged {
+		e := &entry{Fact: p.Fact(l.Now), judged: p}
+		if at := slices.IndexFunc(detected, e.isEffectOf); at >= 0 {
+			detected[at].addEffect(e)
+			continue
+		}
+		if l.LacksHolds(e.To) {
+			e.Detail = strings.TrimSpace(e.Detail + "\nThe holds of that time are no longer kept, so the links show less.")
+		}
+		entries = append(entries, e)
+	}
+
+	var current []*entry
+	for i := range now.Items {
+		e := &entry{Fact: now.Items[i].fact(l.Now), concern: &now.Items[i]}
+		entries = slices.DeleteFunc(entries, func(past *entry) bool { return e.absorb(past, l.Now) })
+		current = append(current, e)
+	}
+	entries = append(current, entries...)
+	slices.SortStableFunc(entries, func(x, y *entry) int { return x.rank() - y.rank() })
+
+	list := []Problem{}
+	for _, e := range entries {
+		list = append(list, Problem{e.Row(l.From, l.To), e.concern, e.judged, e.SlowsCommits})
 	}
 	return list
 }
 
-// withLatest returns the facts of both reviews. Only the latest one decides what is current.
-func withLatest(asked, latest *recent.Report) []recent.Fact {
-	facts := slices.Clone(asked.Facts)
-	places := map[string]int{}
-	for i := range facts {
-		facts[i].Current = false
-		places[facts[i].ID()] = i
+// Find returns the row of the judged problem to which an ID belongs. Its chart covers only its own time.
+func (l *Listing) Find(id string) (found Problem, isFound bool) {
+	at := slices.IndexFunc(l.judged, func(p *problems.Problem) bool { return p.Has(id) })
+	if at < 0 {
+		return Problem{}, false
 	}
-	coversLatest := asked.From < latest.From
-	for _, f := range latest.Facts {
-		at, isListed := places[f.ID()]
-		isCurrentProblem := f.Current && !f.Neutral
-		wasAveragedAway := coversLatest && f.Kind == "requests" && f.HappenedIn(asked.From, asked.To)
-		switch {
-		case isListed && f.Current: // an earlier incident can have had another cause, so it adds only its times
-			f.Occurrences = facts[at].Occurrences
-			f.Cover(facts[at].From, facts[at].To)
-			facts[at] = f
-		case isListed:
-		case isCurrentProblem, wasAveragedAway:
-			facts = append(facts, f)
-		}
-	}
-	return facts
+	f := l.judged[at].Fact(l.Now)
+	return Problem{Row: f.Row(f.From, f.To), Judged: l.judged[at]}, true
 }
 
-func rankOf(f *recent.Fact) int {
+// LacksHolds reports whether the journal has dropped the holds of a time.
+func (l *Listing) LacksHolds(at int64) bool { return at < l.keptSince }
+
+// Changes returns the episodes of a range for the request report.
+func (j *Judge) Changes(asked problems.Span, within scope.Scope, now int64) []requests.Change {
+	return problems.ChangesOf(filtered(j.episodesIn(within), func(e *problems.Episode) bool { return e.Overlaps(asked) }), now)
+}
+
+func (j *Judge) episodesIn(within scope.Scope) []*problems.Episode {
+	return filtered(j.Store.Episodes(), func(e *problems.Episode) bool { return isInScope(e.Keys, within) })
+}
+
+// isInScope is true for what concerns the whole server.
+func isInScope(keys []string, within scope.Scope) bool {
+	return len(keys) == 0 || slices.ContainsFunc(keys, within.Contains)
+}
+
+func (e *entry) rank() int {
 	switch {
-	case f.Title == titleSlowerCommits, f.Title == titleNoHolder: // the neutral facts that most likely did harm
+	case e.Neutral:
 		return 3
-	case f.Neutral && f.Kind == "requests": // what somebody did explains more than a figure that moved
-		return 5
-	case f.Neutral:
-		return 4
-	case f.Current:
+	case e.Current:
 		return 0
-	case f.Severe:
+	case e.Severe:
 		return 1
 	}
 	return 2
 }
 
-// continues reports whether a current problem is of the same kind and in the same place as an earlier one.
-func continues(current, past *recent.Fact) bool {
-	isSameKind := current.Title == past.Title || current.Kind == "nodes" && past.Kind == "node"
-	isSamePlace := current.Where == past.Where || current.Where == past.Place
-	isFinishedRestart := past.Kind == "node" && past.Neutral && !past.Current
-	return isSameKind && isSamePlace && !isFinishedRestart
+// faultKindOf returns the kind of cause that a detector's fact is for the clients' harm, or "".
+func faultKindOf(f *recent.Fact) problems.CauseKind {
+	switch {
+	case f.Kind == "outage", f.Kind == "stall":
+		return problems.Outage
+	case f.Kind == "deadlock":
+		return problems.Deadlock
+	case f.SlowsCommits:
+		return problems.SlowCommits
+	}
+	return ""
 }
 
-func addPast(current, past *recent.Fact) {
-	if isSameIncident := past.To+sameStart >= current.From; isSameIncident {
-		current.Summary += past.Aftermath
+// isEffectOf reports whether a problem is only the waiting that a detector's fact has caused. Lost locks keep their row.
+func (e *entry) isEffectOf(detected *entry) bool {
+	main := e.judged.Main()
+	hasCause := main.Cause.Kind != "" && main.Cause.Kind == faultKindOf(&detected.Fact)
+	return hasCause && main.Symptom.IsWaiting() && detected.HappenedIn(main.From-sameTime, main.To)
+}
+
+func (e *entry) addEffect(effect *entry) {
+	for _, part := range effect.judged.Parts {
+		if harm := part.Harm(); harm != "" {
+			e.Detail += "\n" + part.Fact().Where + ": " + harm
+		}
 	}
-	current.Cover(past.From, past.To)
-	current.Occurrences, current.Unit, current.AtLeast = past.Occurrences, past.Unit, past.AtLeast
-	current.Programs = union(current.Programs, past.Programs)
-	current.Detail = "Earlier: " + past.Detail
-	if past.Unit == unitIncident { // the current summary covers only the open one
-		current.Summary += " Earlier: " + past.Summary
+	e.AddNames(&effect.Fact)
+	e.Current = e.Current || effect.Current
+}
+
+// absorb joins an earlier row to that of a concern if they are one problem, and reports whether it did.
+func (e *entry) absorb(past *entry, now int64) bool {
+	if !e.continues(past, now) {
+		return false
 	}
-	current.Run = past.Run
-	current.AddLinks(past.Links)
+	isExplainedBetter := past.judged != nil && (e.Kind == "queue" || e.Kind == "warning")
+	switch {
+	case e.judged != nil, past.judged == nil && len(e.Occurrences) > 0 && e.concern.Incident == nil:
+		e.Detail += "\n" + past.Summary
+	case isExplainedBetter: // the warning about rejections outlasts them
+		past.Current = past.Current || e.Kind == "queue"
+		past.Kind = e.Kind
+		past.AddLinks(e.Links)
+		e.Fact, e.judged = past.Fact, past.judged
+	default:
+		e.Cover(past.From, past.To)
+		e.Occurrences, e.Unit, e.AtLeast, e.Run = past.Occurrences, past.Unit, past.AtLeast, past.Run
+		e.Detail, e.Admins = strings.TrimSpace(past.Summary+"\n"+past.Row(0, 0).Detail), past.Admins
+		e.Identity, e.judged = past.Identity, past.judged
+		e.AddLinks(past.Links)
+	}
+	e.AddNames(&past.Fact)
+	return true
+}
+
+// continues reports whether a concern is the present state of an earlier row.
+func (e *entry) continues(past *entry, now int64) bool {
+	sharesKey := slices.ContainsFunc(e.Keys, func(key string) bool { return hasKey(past.Keys, key) })
+	if past.judged == nil {
+		isSameNode := e.Kind == "nodes" && past.Kind == "node" && e.Where == past.Where && (past.Current || !past.Neutral)
+		return isSameNode || e.Kind == past.Kind && (e.Kind == "outage" || e.Kind == "deadlock" && sharesKey)
+	}
+	main := past.judged.Main()
+	switch e.Kind {
+	case "queue":
+		return past.Current && !past.Neutral && sharesKey && e.judged == nil
+	case "deadlock":
+		return past.Current && main.Cause.Kind == problems.Deadlock && sharesKey
+	case "job", "line", "machine", "machines":
+		isOfIncident := e.concern.Incident != nil && past.To >= e.concern.Incident.Since.UnixMilli()
+		isOfGroup := e.concern.Key == "" && main.Symptom.IsOfJob() && (past.Where == e.Where || main.Cause.Host() == e.Where)
+		return !past.Neutral && !past.Severe && isOfIncident && (sharesKey || isOfGroup)
+	case "quota":
+		return past.Current && main.Symptom == problems.Rejected && main.Namespace == e.Where
+	}
+	isBehindWarning := main.Symptom == problems.Rejected && past.To >= now-limits.Window.Milliseconds()
+	return e.concern.Lines[0].isAboutLimit() && isBehindWarning && e.judged == nil
 }

@@ -99,6 +99,14 @@ func (c *Concern) titleOfKind() string {
 	return ""
 }
 
+// jobTitle returns the title of the row for a job's state.
+func jobTitle(state string) string {
+	if state == jobs.Failing.Words() {
+		return "Job failed"
+	}
+	return "Job " + state
+}
+
 // capitalized is only for our own words, never for a name.
 func capitalized(text string) string {
 	_, size := utf8.DecodeRuneInString(text)

@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/recent"
-	"github.com/ticketing-io/ticketing/internal/requests"
 )
+
+// sameTime is how far apart two measurements of one moment can be, in ms.
+const sameTime = 30_000
 
 // joinNodeFacts gives one incident one row. An interruption includes the nodes that stood still or were down only at that time,
 // and a node that was down includes its own stalls.
@@ -34,7 +36,7 @@ func isPartOf(part, whole *recent.Fact) bool {
 	isOwnStall := part.Kind == "stall" && part.Where == whole.Where
 	isAtOtherTime := func(o recent.Occurrence) bool {
 		return !slices.ContainsFunc(whole.Occurrences, func(w recent.Occurrence) bool {
-			return liesWithin(requests.Span{From: o.From, To: o.To}, requests.Span{From: w.From, To: w.To})
+			return o.From >= w.From-sameTime && o.To <= w.To+sameTime
 		})
 	}
 	return (isOfInterruption || isOwnStall) && !part.Current && !slices.ContainsFunc(part.Occurrences, isAtOtherTime)

@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/grouping"
@@ -22,17 +21,16 @@ type Subject struct {
 	Program string // or a client
 }
 
-// Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program. Slow commits that
-// show in the request counts affect every program and key.
+// Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program. Slow commits
+// affect every program and key.
 func (s Subject) Selects(p *Problem) bool {
 	isOfNodes := p.Kind == "outage" || p.Kind == "node" || p.Kind == "nodes"
-	isOfCommits := p.Kind == "requests" && (p.Title == recent.SlowCommits || p.Title == titleSlowerCommits)
-	if s.Program != "" && isOfNodes || s.Area != AreaJobs && isOfCommits {
+	if s.Program != "" && isOfNodes || s.Area != AreaJobs && p.slowsCommits {
 		return true
 	}
 	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
-	isInArea := s.Area == "" || s.Area == p.area()
+	isInArea := s.Area == "" || s.Area == p.area() || s.Area == AreaLocks && p.area() == AreaServer && len(p.Keys) > 0
 	return isInArea && hasPattern && hasProgram
 }
 
@@ -42,18 +40,10 @@ func (s Subject) Gaps(all []recent.Gap) []recent.Gap {
 	return slices.DeleteFunc(slices.Clone(all), func(g recent.Gap) bool { return g.OfNodes && !includesNodes })
 }
 
-// Summary returns a problem's summary. For a program, it warns if the figures also cover others.
-func (s Subject) Summary(p *Problem) string {
-	if s.Program == "" || len(p.Programs) < 2 {
-		return p.Summary
-	}
-	return fmt.Sprintf("Across %d programs, not only this one: %s", len(p.Programs), p.Summary)
-}
-
 // hasKey reports whether any of some keys or patterns matches a wanted one, or is matched by it.
 func hasKey(keys []string, wanted string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool {
-		return grouping.Match(wanted, key) || key != anyKey && grouping.Match(key, wanted)
+		return grouping.Match(wanted, key) || key != "*" && grouping.Match(key, wanted)
 	})
 }
 
@@ -63,6 +53,8 @@ func (p *Problem) area() string {
 		return AreaJobs
 	case "deadlock", "queue", "quota":
 		return AreaLocks
+	case "outage", "disk", "commits":
+		return AreaServer
 	}
 	if len(p.Keys) > 0 {
 		return AreaLocks

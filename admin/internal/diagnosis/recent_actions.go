@@ -11,14 +11,14 @@ import (
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // actionSlack is how long after its effect an action can be recorded.
 const actionSlack = 15 * time.Second
 
-// actionWords has the actions that clients can notice. Pauses and forced releases have their own facts.
+// actionWords has the actions that clients can notice. Pauses have their own facts, and forced releases are problems.
 var actionWords = map[string]struct{ title, did string }{
 	"stop":               {"Stopped by an admin", "asked the holder to stop"},
 	"end-cooldown":       {"Cooldown ended", "ended the cooldown early"},
@@ -122,7 +122,7 @@ func (v *review) actionFact(title, did string, list []action) recent.Fact {
 	addAdmins(&f, list)
 	f.Keys = slices.DeleteFunc(namesIn(list, func(a action) string { return a.key }), func(key string) bool { return key == "" })
 	if len(f.Keys) > 0 {
-		f.Where = firstOf(f.Keys)
+		f.Where = problems.FirstOf(f.Keys)
 	}
 	switch {
 	case len(f.Keys) > 1:
@@ -131,7 +131,7 @@ func (v *review) actionFact(title, did string, list []action) recent.Fact {
 	case v.past.Jobs[f.Keys[0]] != nil:
 		f.LinkTo("Show the job", "job", "key", f.Keys[0])
 	default:
-		f.LinkTo(showHolders, "key", "key", f.Keys[0])
+		f.LinkTo("Show who held the key", "key", "key", f.Keys[0])
 	}
 	f.LinkTo("Show the history", "history", "kind", string(history.TopicAction))
 	return f
@@ -153,12 +153,8 @@ func (v *review) pauseFact(all []action) recent.Fact {
 		list = all
 	}
 	var longest int64
-	skipped := 0
 	for _, a := range list {
 		longest = max(longest, a.To-a.From)
-		if j := v.past.Jobs[a.key]; j != nil && !j.OnlyWatched && j.Plan.Since.Milliseconds() <= a.From {
-			skipped += jobs.TimesDue(j.Job, a.From, a.To, maxCountedTicks)
-		}
 	}
 	keys := namesIn(list, func(a action) string { return a.key })
 	did := fmt.Sprintf("paused %s for %s", recent.List(keys), spokenMillis(longest))
@@ -168,22 +164,11 @@ func (v *review) pauseFact(all []action) recent.Fact {
 	case len(list) > 1:
 		did = fmt.Sprintf("paused %s for up to %s", recent.List(keys), spokenMillis(longest))
 	}
-	f := v.actionFact("Job paused", did+soSkipped(skipped), all)
+	f := v.actionFact("Job paused", did, all)
 	f.Kind, f.Unit, f.Current = "job", "", goesOn
 	f.Detail = "A paused job doesn't trigger alerts."
 	if len(f.Keys) > 1 && v.past.Jobs[keys[0]] != nil {
 		f.LinkTo("Show the job", "job", "key", keys[0])
 	}
 	return f
-}
-
-// actionsBehind returns the actions that caused some forced releases.
-func (v *review) actionsBehind(released []*history.Event) []action {
-	return filtered(v.actions, func(a action) bool {
-		return slices.ContainsFunc(released, func(e *history.Event) bool {
-			hasKey := a.Action == "release-all" || a.Action == "force-release" && a.key == e.Key
-			delay := time.UnixMilli(a.From).Sub(time.UnixMicro(e.At))
-			return e.Kind == events.Forced && hasKey && -time.Second < delay && delay < actionSlack
-		})
-	})
 }

@@ -2,16 +2,16 @@ package diagnosis
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
-	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
 // cycleStep matches a step in a cycleText, which is all that the history keeps of a cycle.
@@ -33,38 +33,41 @@ func stepsOf(e *history.Event) (steps []*history.Event) {
 	return steps
 }
 
-// addDeadlocks adds a fact for each set of programs whose deadlocks have ended. The attention has the current ones.
+// addDeadlocks adds a fact for each pattern and set of programs whose deadlocks have ended. The attention has the
+// current ones.
 func (v *review) addDeadlocks() {
-	ended := slices.DeleteFunc(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return e.Ongoing })
-	v.deadlocked = map[string][]recent.Occurrence{}
-	for _, e := range ended {
-		for _, step := range stepsOf(e) {
-			v.deadlocked[step.Key] = append(v.deadlocked[step.Key], timeOf(e))
-		}
+	ended := filtered(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return !e.Ongoing })
+	placeOf := func(e *history.Event) string {
+		return v.patternOf(e) + " " + strings.Join(namesIn(stepsOf(e), programOf), " ")
 	}
-	programsOf := func(e *history.Event) string { return strings.Join(namesIn(stepsOf(e), programOf), " ") }
-	for programs, list := range byPlace(ended, programsOf) {
-		last := list[0]
-		f := factAt("deadlock", v.patternOf(last), list)
-		if slices.ContainsFunc(v.Facts, func(other recent.Fact) bool { return other.Kind == f.Kind && other.Place == f.Place }) {
-			f.Place += " " + programs
+	var facts []recent.Fact
+	for place, list := range groupBy(ended, placeOf) {
+		f, last := factOf("deadlock", list), list[0]
+		f.Name(titleDeadlock, place, "time")
+		f.Where, f.Who = last.Key, problems.FirstOf(namesIn(stepsOf(last), programOf))
+		if len(namesIn(list, keyOf)) > 1 {
+			f.Where = v.patternOf(last)
 		}
-		f.Title, f.Unit = titleDeadlock, "time"
 		f.Summary = v.cycleStory(last)
 		f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), strings.TrimPrefix(last.Text, "deadlock: "))
-		for _, e := range list[:min(len(list), maxFactNames)] {
+		for _, e := range list[:min(len(list), maxPlaces)] {
 			steps := stepsOf(e)
 			f.Keys, f.Programs = union(f.Keys, namesIn(steps, keyOf)), union(f.Programs, namesIn(steps, programOf))
 		}
-		for _, step := range stepsOf(last) {
-			if h := longestHold(v.holdsOfKey(step.Key), timeOf(last).From, timeOf(last).To); h != nil && h.Source != "" {
-				f.Detail += "\n" + v.holdStory(h)
-			}
-		}
-		f.Summary += v.rolloutStory(&f)
-		v.addEvents(f, last)
+		f.LinkTo("Show the history", "history", "kind", string(history.TopicDeadlock), "id", last.ID())
+		facts = append(facts, f)
 	}
+	v.addNewest(facts)
+}
+
+func keyOf(e *history.Event) string { return e.Key }
+
+func programOf(e *history.Event) string { return grouping.ProgramOf(holderOf(e)) }
+
+func (v *review) patternOf(e *history.Event) string {
+	namespace, _ := scope.NamespaceOf(v.past.Namespaces, e.Key)
+	return grouping.Pattern(e.Key, namespace)
 }
 
 // cycleStory says how long a deadlock lasted, and which program held which pattern.
@@ -78,46 +81,4 @@ func (v *review) cycleStory(e *history.Event) string {
 		return text + "."
 	}
 	return text + ": " + recent.List(sides) + "."
-}
-
-// rolloutStory names a fact's programs that were rolled out just before it. It returns a sentence with a space before it, or "".
-func (v *review) rolloutStory(f *recent.Fact) string {
-	var programs []string
-	for _, o := range v.past.Requests.Rollouts {
-		cameJustBefore := f.From-settledTime.Milliseconds() <= o.At && o.At <= f.From
-		if cameJustBefore && slices.Contains(f.Programs, o.Program) {
-			programs = union(programs, []string{o.Program})
-		}
-	}
-	if programs == nil {
-		return ""
-	}
-	return " It began after a rollout of " + recent.List(programs) + "."
-}
-
-// addFailures adds failed requests to the deadlock that caused them. The summary has room for one change per program.
-func addFailures(deadlock *recent.Fact, c requests.Change) {
-	if lead := " In " + c.Program + ", "; !strings.Contains(deadlock.Summary, lead) {
-		deadlock.Summary += lead + c.Text
-	}
-	deadlock.Detail += "\n" + programLine([]requests.Change{c})
-}
-
-// deadlockBehind returns the fact about the deadlocks that caused a change, or nil.
-func (v *review) deadlockBehind(c requests.Change) *recent.Fact {
-	for i := range v.Facts {
-		f := &v.Facts[i]
-		hasItsKeys := hasKey(f.Keys, c.Pattern) && (c.Pattern != anyKey || slices.Contains(f.Programs, c.Program))
-		hasItsHolder := c.Holder == "" || slices.Contains(f.Programs, grouping.Program(c.Holder))
-		hasItsTime := liesWithin(c.Span, requests.Span{From: f.From - c.Step, To: f.To + c.Step}) && f.HappenedIn(c.From-c.Step, c.To)
-		if f.Kind == "deadlock" && hasItsKeys && hasItsHolder && hasItsTime {
-			return f
-		}
-	}
-	return nil
-}
-
-// wasInDeadlock reports whether a key was part of an ended deadlock at some time.
-func (v *review) wasInDeadlock(key string, during recent.Occurrence) bool {
-	return slices.ContainsFunc(v.deadlocked[key], func(o recent.Occurrence) bool { return o.Overlaps(during.From, during.To) })
 }

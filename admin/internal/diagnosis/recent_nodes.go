@@ -22,8 +22,6 @@ const (
 	longStall = 2 * time.Second
 	// noticeTime is how long a leader that has resumed may need to notice that it was replaced.
 	noticeTime = 2 * time.Second
-	// busyHolds is how many holds in some time make it remarkable that there are none in an equally long time.
-	busyHolds = 8
 )
 
 // handOverActions can end a leadership.
@@ -125,18 +123,6 @@ func (v *review) endOfService(t history.Term) int64 {
 	return t.Until
 }
 
-// hadFailoverIn reports whether another node became the leader in a range, without an admin's action.
-func (v *review) hadFailoverIn(from, to int64) bool {
-	terms := v.past.Leaderships
-	for i := 1; i < len(terms); i++ {
-		last, began := terms[i-1], terms[i].From/1000
-		if from <= began && began <= to && terms[i].Node != last.Node && !v.wasPlanned(last) {
-			return true
-		}
-	}
-	return false
-}
-
 // missingMajority returns the nodes that were unreachable in the middle of an interruption, or nil if a majority was left.
 func (v *review) missingMajority(o recent.Occurrence) (down []string) {
 	middle := (o.From + o.To) / 2
@@ -186,18 +172,6 @@ func interruptionsStory(all []string) string {
 		return "Each time, " + text
 	}
 	return capitalized(text)
-}
-
-// leaderChangeNear returns a sentence with a space before it if the leader changed at about the time of an event, or else "".
-func (v *review) leaderChangeNear(e *history.Event) string {
-	terms := v.past.Leaderships
-	for i := 1; i < len(terms); i++ {
-		distance := time.Duration(terms[i].From-e.At) * time.Microsecond
-		if terms[i].Node != terms[i-1].Node && distance.Abs() <= maxHandOver {
-			return " The cluster's leader changed at that time."
-		}
-	}
-	return ""
 }
 
 // wasPlanned reports whether an admin has ended a leadership.
@@ -268,7 +242,6 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		if a.isPlanned {
 			f.Title, f.Neutral = "Node down as planned", true
 		}
-		f.Summary += v.silentProgramsStory(timeOf(longest))
 		if wasStopped(last, slots) {
 			f.Detail += " It had been stopped on purpose."
 		}
@@ -282,29 +255,6 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
 		v.Facts = append(v.Facts, f)
 	}
-}
-
-// silentProgramsStory names the programs whose holds stopped while a node was down, and then resumed, although other programs kept
-// working. It returns a sentence with a space before it, or "".
-func (v *review) silentProgramsStory(down recent.Occurrence) string {
-	from, to := down.From+maxHandOver.Milliseconds(), down.To-maxHandOver.Milliseconds()
-	length := to - from
-	if length < changeSlack.Milliseconds() || to > v.To || len(endedIn(v.holds, from, to)) == 0 {
-		return ""
-	}
-	var silent []string
-	for program, holds := range v.holdsOfProgram {
-		wasBusy := len(endedIn(holds, down.From-length, down.From)) >= busyHolds
-		resumed := len(endedIn(holds, to, down.To+length)) > 0
-		if wasBusy && resumed && len(endedIn(holds, from, to)) == 0 {
-			silent = append(silent, program)
-		}
-	}
-	if silent == nil {
-		return ""
-	}
-	slices.Sort(silent)
-	return " Holds by " + recent.List(silent) + " stopped for that time, while other programs kept working."
 }
 
 // wasStopped reports whether a node was down because an admin had drained it or shut it down.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -12,118 +11,28 @@ import (
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
-// missingRunFacts reports the scheduled times without a run that no pause, long run or incident explains.
-func (v *review) missingRunFacts(p *jobPast) []recent.Fact {
-	var times []recent.Occurrence
-	total, skipStory := 0, ""
-	knownSince := max(v.From-HoldsLead.Milliseconds(), v.past.HoldsSince)
-	for i := 1; i < len(p.runs); i++ {
-		o := recent.Occurrence{From: p.runs[i-1].to, To: p.runs[i].from}
-		mayLackRecords := o.From < knownSince || o.To > v.To || p.mayLackRunsBetween(p.runs[i-1], p.runs[i])
-		if mayLackRecords || !p.hadSchedule(p.runs[i-1]) {
-			continue
-		}
-		missing := p.timesDue(o.From, o.To) - 1
-		wasPaused := slices.ContainsFunc(v.pauses[p.Key], func(a action) bool { return a.Overlaps(o.From, o.To) })
-		if missing <= 0 || wasPaused || v.hadIncident(p.Key, o.From, o.To, jobs.Late, jobs.Missed, jobs.Overdue) {
-			continue
-		}
-		if skipped := v.firstSkipAfter(p, p.runs[i]); skipped != 0 {
-			const text = " The next run counted for the following period, so a start %s after it was skipped as already done."
-			skipStory = fmt.Sprintf(text, spokenMillis(skipped-o.To))
-			o.To = skipped
-		}
-		if o.To >= v.From {
-			o.Count = int64(missing)
-			times = append(times, o)
-			total += missing
+// addSchedules adds the changes to the jobs' schedules.
+func (v *review) addSchedules() {
+	var facts []recent.Fact
+	for _, j := range v.past.Jobs {
+		if j.Retired || len(j.Replaced) > 0 {
+			facts = append(facts, v.scheduleFacts(j)...)
 		}
 	}
-	if total == 0 {
-		return nil
-	}
-	f := jobFact(p.Status, "Runs missing", times...)
-	f.Unit, f.Summary = "run", "No run is recorded for "+recent.Count(total, "scheduled time")+"."+skipStory
-	f.Detail = v.gapStory(p, lastOf(times))
-	return []recent.Fact{f}
+	v.addNewest(facts)
 }
 
-// gapStory says what surrounded a time without runs: who else held the key, and where the job ran before and after.
-func (v *review) gapStory(p *jobPast, gap recent.Occurrence) string {
-	var lines []string
-	if h := longestHold(p.otherHolds, gap.From, gap.To); h != nil {
-		lines = append(lines, v.holdStory(h))
-	}
-	if earlier := endedIn(v.holdsOfKey(p.Key), 0, gap.From+earlyStart); len(earlier) > 0 {
-		if h := lastOf(earlier); h.Cooldown > 0 && h.To+h.Cooldown > gap.From+earlyStart {
-			lines = append(lines, v.holdStory(h))
-		}
-	}
-	next := slices.IndexFunc(p.runs, func(r run) bool { return r.from > gap.From && r.from <= v.To })
-	if next > 0 && !p.mayLackRunsBetween(p.runs[next-1], p.runs[next]) {
-		before, after := p.runs[next-1], p.runs[next]
-		lines = append(lines, fmt.Sprintf("The run before was on %s, and took %s. The next one started %s after it, on %s.",
-			before.host(), spokenMillis(before.length()), spokenMillis(after.from-before.from), after.host()))
-	}
-	return strings.Join(lines, "\n")
-}
+// placeOfJob is the same for the jobs of one crontab entry on all hosts.
+func placeOfJob(j *jobs.Status) string { return cmp.Or(j.Line, j.Key) }
 
-// delayFacts reports the runs that had to wait long for their lock.
-func (v *review) delayFacts(p *jobPast) []recent.Fact {
-	var waits []recent.Occurrence
-	for _, h := range endedIn(v.holdsOfKey(p.Key), v.From, v.past.Now) {
-		if h.Waited >= longRunMargin.Milliseconds() && !slices.Contains(p.otherHolds, h) {
-			waits = append(waits, recent.Occurrence{From: h.From - h.Waited, To: h.From, Count: 1})
-		}
-	}
-	if len(waits) == 0 {
-		return nil
-	}
-	f := jobFact(p.Status, "Run delayed", waits...)
-	longest := slices.MaxFunc(waits, func(x, y recent.Occurrence) int { return cmp.Compare(x.To-x.From, y.To-y.From) })
-	f.Unit, f.Summary = "run", "The job waited up to "+spokenMillis(longest.To-longest.From)+" for its lock."
-	if h := longestHold(v.holdsOfKey(p.Key), longest.From, longest.To-earlyStart); h != nil {
-		f.Detail = v.holdStory(h)
-	}
-	return []recent.Fact{f}
-}
-
-// discoveryTime is how long after the records began a first run isn't a change, because every job is new to a new server.
-const discoveryTime = 5 * time.Minute
-
-// newJobFacts reports a job's first run.
-func (v *review) newJobFacts(p *jobPast) []recent.Fact {
-	if facts := v.newKeyFacts(p); facts != nil {
-		return facts
-	}
-	first, isKnown := v.firstRun(p)
-	if !isKnown || first.from < v.past.HistoryBegan/1000+discoveryTime.Milliseconds() {
-		return nil
-	}
-	f := jobFact(p.Status, "New job", recent.Occurrence{From: first.from, To: first.from})
-	f.Who, f.Detail = first.host(), p.hostsStory([]run{first})
-	f.Summary = "This was the job's first recorded run."
-	for _, plan := range plansOf(p.Job) {
-		if plan.ID != 0 && plan.Since.Milliseconds() <= first.from+earlyStart {
-			f.Summary += fmt.Sprintf(" Its schedule was %q, in the time zone %s.", plan.Text, plan.Zone)
-			break
-		}
-	}
-	return []recent.Fact{f}
-}
-
-// firstRun returns a job's first run, which may still be going on. It isn't known if earlier runs may have been dropped.
-func (v *review) firstRun(p *jobPast) (first run, isKnown bool) {
-	first = runOf(new(jobs.OldestRun(p.Job)))
-	if len(p.runs) > 0 {
-		first = p.runs[0]
-	}
-	created := p.Created.Milliseconds()
-	recordHasAll := len(p.Runs) <= lock.MaxRuns/2 // a record that was full can shrink a little
-	journalHasAll := !first.watched && created >= max(v.From-HoldsLead.Milliseconds(), v.past.HoldsSince)
-	createdTheJob := first.from < created+earlyStart
-	isOfThisJob := first.watched || first.from > created-earlyStart // a forgotten job can have had the same key
-	return first, first.token != 0 && isOfThisJob && (recordHasAll || journalHasAll || createdTheJob)
+// jobFact returns a neutral fact about a job.
+func jobFact(j *jobs.Status, title string, at recent.Occurrence) recent.Fact {
+	f := recent.Fact{Kind: "job"}
+	f.Add(at)
+	f.Name(title, placeOfJob(j), "")
+	f.Where, f.Keys, f.Neutral = j.Key, []string{j.Key}, true
+	f.LinkTo("Show the job", "job", "key", j.Key)
+	return f
 }
 
 // scheduleFacts reports when a job got another schedule, or lost its last crontab entry.

@@ -214,6 +214,7 @@ func (c *console) build(i *Instance) {
 	c.copyHistory(ctx, n, memory)
 	c.running.Go(func() { i.vitals.meter.Run(ctx, &i.vitals.store, n.State().ID, n.Clients().OpenConnections) })
 	c.running.Go(func() { i.vitals.collect(ctx, n, c.forward) })
+	c.running.Go(func() { c.api.Judge(ctx) })
 	c.running.Go(func() { logCertificates(ctx, c.log, i.certificates) })
 }
 

@@ -29,6 +29,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/requests"
 	"github.com/ticketing-io/ticketing/internal/server/catchup"
 	"github.com/ticketing-io/ticketing/internal/server/support"
@@ -105,6 +106,7 @@ type Instance struct {
 	backups   *backups.Log // nil without a data directory
 	profile   profiler
 	requests  *requests.Store
+	problems  *problems.Store
 	files     []*statefile.File // of the history and the tables; none without a data directory
 	events    *events.Recorder
 	console   *console
@@ -139,6 +141,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.network = network
 	i.incidents = incidents.New()
 	i.requests = requests.New()
+	i.problems = problems.NewStore(problems.MaxEpisodes)
 	i.config.Store(&c.Node)
 	i.sightings.Configure(c.Node.ClientTokens)
 	i.space.Store(new(diskspace.Reading))

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
@@ -36,6 +37,7 @@ func (i *Instance) tables() []keptTable {
 		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
 		{statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 3 * requests.MaxMemory}, i.requests},
 		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},
+		{statefile.Spec{Name: problems.Name, Format: problems.Format, Limit: problems.MaxFile}, i.problems},
 	}
 }
 

@@ -35,6 +35,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
 	"github.com/ticketing-io/ticketing/internal/requests"
 	"github.com/ticketing-io/ticketing/internal/server/recorder"
@@ -110,7 +111,7 @@ func (s *server) startAPI(t *testing.T, jobBoard *board.Board, profile *contenti
 	journal, _, _ := s.history.Journal()
 	tables := share.ByName[statefile.Table]{
 		"journal": journal, "runs": s.runs, "profile": &s.profile, "incidents": s.incidents,
-		requests.Name: s.requests, recent.TableName: &s.vitals,
+		requests.Name: s.requests, recent.TableName: &s.vitals, problems.Name: problems.NewStore(problems.MaxEpisodes),
 	}
 	type locksWithBoard struct {
 		*service.Service
@@ -125,7 +126,12 @@ func (s *server) startAPI(t *testing.T, jobBoard *board.Board, profile *contenti
 		Settings: func() []api.Setting { return nil },
 	})
 	a.Routes(s.mux)
+	ctx, cancel := context.WithCancel(context.Background())
+	var judging sync.WaitGroup
+	judging.Go(func() { a.Judge(ctx) })
 	return func() {
+		cancel()
+		judging.Wait()
 		a.Stop()
 		lines.Close()
 		keys.Close()

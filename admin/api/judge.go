@@ -1,0 +1,55 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/problems"
+)
+
+// maxOldestHolds is how many of the oldest current holds a judgment examines.
+const maxOldestHolds = 200
+
+// Judge finds problems as they happen, until the context ends. Without it, each reader of the list has to.
+func (a *API) Judge(ctx context.Context) { a.optional().judge.Run(ctx) }
+
+func (a *API) newJudge(p *optionalParts, store *problems.Store) *diagnosis.Judge {
+	return &diagnosis.Judge{Store: store, Sources: diagnosis.Sources{
+		History: a.Memory.History, Past: a.collectPast, Wildcards: p.requests.Wildcards, Holdings: a.holdingsOf,
+		Serves: func() bool { return a.checkServing() == nil },
+		Oldest: func() []service.Key { return a.Locks.LongestHeld(maxOldestHolds) },
+		Grants: func(key string) []service.Key { return a.grantsOf(new(a.Locks.Key(key)), 0) },
+		Waits:  func() []service.LongWait { return a.longestWaits(maxExamined, mayNeedAttention) },
+	}}
+}
+
+// listing returns the problems of a range, including those of the last seconds.
+func (a *API) listing(ctx context.Context, from, to time.Time, within scope.Scope) *diagnosis.Listing {
+	judge := a.optional().judge
+	judge.Refresh(ctx)
+	return judge.Listing(problems.Span{From: from.UnixMilli(), To: to.UnixMilli()}, within, time.Now().UnixMilli())
+}
+
+// collectPast reads what the detectors need of a range of Unix times in ms.
+func (a *API) collectPast(from, to int64) *diagnosis.Past {
+	store := a.Memory.History
+	p := &diagnosis.Past{
+		From: min(a.recordedSince(time.UnixMilli(from)), to), To: to, Now: time.Now().UnixMilli(),
+		Nodes: a.nodeIDs(), Slots: a.optional().measurements.Slots(), Leaderships: store.Terms(),
+		Jobs: map[string]*jobs.Status{}, IncidentsOf: a.incidentsOf,
+	}
+	for _, n := range a.allNamespaces() {
+		p.Namespaces = append(p.Namespaces, n.Prefix)
+	}
+	for _, j := range a.jobStatuses() {
+		p.Jobs[j.Key] = j
+	}
+	p.Events = store.Unusual(p.HistoryQuery()).Events
+	p.Outages = store.Outages(1000 * p.From)
+	p.HistoryBegan, _ = store.Reach()
+	return p
+}

@@ -1,0 +1,66 @@
+package history
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
+)
+
+// Evidence is what the log and the gaps say about a range. Its times are Unix times in µs.
+type Evidence struct {
+	// Events has the waits with their tallies, the rejections, the failed runs and the lost locks, the newest first.
+	// Unlike a query, it doesn't join a client's retries, so each request counts.
+	Events       []Event
+	Omitted      []Gap // the minutes in which more happened than the log takes
+	DroppedUntil int64 // when the log has last dropped an event, or 0
+	JournalGaps  []Gap
+}
+
+// Evidence returns the events that ended between two Unix times in µs, for the diagnosis.
+func (s *Store) Evidence(from, to int64) (found Evidence) {
+	s.mu.Lock()
+	log, minutes := s.log.clone(), s.all.sums()
+	found.DroppedUntil = slices.Max(s.log.lost[:])
+	s.mu.Unlock()
+
+	topics := []Topic{TopicWait, TopicRejection, TopicFailure, TopicLost}
+	for _, e := range log {
+		if from <= e.ended() && e.ended() <= to && e.Key != "" && slices.Contains(topics, e.Topic()) {
+			found.Events = append(found.Events, *e)
+		}
+	}
+	slices.SortFunc(found.Events, func(x, y Event) int { return cmp.Compare(y.At, x.At) })
+	found.Events = lastAttempts(found.Events)
+	for _, m := range minutes {
+		if m.Omitted > 0 && overlapsMinute(m.Minute, from, to) {
+			found.Omitted = append(found.Omitted, Gap{From: startOf(m.Minute), To: startOf(m.Minute+1) - 1})
+		}
+	}
+	found.JournalGaps = gapsIn(s.journalGaps(journal.OfHolds), from, to)
+	return found
+}
+
+// Records iterates over the holds and failed tries that began by one Unix time in µs, and ended since an earlier one.
+// A record is valid until the next one.
+func (s *Store) Records(endedSince, beganBy int64) iter.Seq[*journal.Record] {
+	return func(yield func(*journal.Record) bool) {
+		span := journal.Span{From: endedSince, To: beganBy}
+		for _, f := range []journal.Filter{{Span: span, Where: isHold}, {Series: journal.OfTries, Span: span}} {
+			for r := range s.journal.Oldest(f) {
+				if !yield(r) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// HoldsSince returns the Unix time in µs before which the journal has dropped its holds, or 0.
+func (s *Store) HoldsSince() int64 {
+	if gaps := s.journalGaps(journal.OfHolds); len(gaps) > 0 && gaps[0].isFirst {
+		return gaps[0].To
+	}
+	return 0
+}

@@ -1,0 +1,359 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/journal"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/problems"
+)
+
+const (
+	// recordDelay is how long a record may take to reach the journal, in ms.
+	recordDelay = 3000
+	// renamePause is how often the learned patterns are read again, in ms.
+	renamePause = 60_000
+	// maxAwaitedKeys is for how many keys the current holders are looked up, and maxOpenHolds how many are kept.
+	maxAwaitedKeys = 100
+	maxOpenHolds   = 2000
+	// maxOverlaps limits the possible overlaps of one judgment.
+	maxOverlaps = 2000
+)
+
+// evidence turns the stores into the inputs of successive judgments. It reads each part of the journal only once or
+// twice, and everything else each time.
+type evidence struct {
+	*Sources
+	window   problems.Window
+	overlaps []history.Event
+	missing  []problems.Span // the times that the journal lacked when they were read
+	readTo   int64
+
+	past      *Past
+	wildcards grouping.Wildcards
+	renamedAt int64
+}
+
+// judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
+func (e *evidence) judge(at, now int64) *problems.Verdict {
+	in := &problems.Input{Now: at}
+	recent := problems.Span{From: at - problems.Revisable, To: at}
+	e.past = e.Past(recent.From, at)
+	v := reviewOf(e.past)
+	logged := e.History.Evidence(1000*(at-problems.Lookback), 1000*at+999)
+
+	e.learnPatterns(at)
+	unread := e.readJournal(in, logged.JournalGaps)
+	e.window.Fill(in)
+	for i := range logged.Events {
+		e.addEvent(in, &logged.Events[i], v)
+	}
+	e.addOverlaps(in)
+	e.addJobs(in, v)
+	if at == now {
+		e.addPresent(in)
+	}
+	in.Faults = v.faults()
+	dropped := problems.Span{To: logged.DroppedUntil / 1000}
+	in.Incomplete = slices.Concat(in.Incomplete, e.missing, spansOf(logged.Omitted), []problems.Span{dropped})
+
+	found, omitted := problems.Judge(in)
+	for i := range v.Facts {
+		found = append(found, problems.EpisodeOf(&v.Facts[i]))
+	}
+	verdict := &problems.Verdict{Episodes: found, Final: recent, Incomplete: in.Incomplete}
+	verdict.Final.From = max(recent.From, e.window.Since+stride) // it takes that long to know what is usual
+	recent.From = max(recent.From, e.past.HistoryBegan/1000)
+	verdict.Judged, verdict.Partial = []problems.Span{recent}, omitted
+	for _, s := range append(e.withoutOutages(e.missing), dropped) {
+		if lacking := s.Shared(unread).Shared(recent); lacking.Length() > recordDelay {
+			verdict.Partial = append(verdict.Partial, lacking)
+		}
+	}
+	return verdict
+}
+
+func spansOf(gaps []history.Gap) (spans []problems.Span) {
+	for _, g := range gaps {
+		spans = append(spans, problems.Span{From: g.From / 1000, To: g.To / 1000})
+	}
+	return spans
+}
+
+// withoutOutages leaves out the gaps between two leaders, in which nothing could be recorded.
+func (e *evidence) withoutOutages(gaps []problems.Span) []problems.Span {
+	return filtered(gaps, func(s problems.Span) bool {
+		return !slices.ContainsFunc(e.past.Leaderships, func(t history.Term) bool {
+			return max(s.To-t.From/1000, t.From/1000-s.To) <= recordDelay
+		})
+	})
+}
+
+// learnPatterns applies what the request counts have learned to all samples, so that no call seems to change its pattern.
+func (e *evidence) learnPatterns(at int64) {
+	if at-e.renamedAt < renamePause {
+		return
+	}
+	e.renamedAt = at
+	e.wildcards = e.Wildcards(time.UnixMilli(at-problems.Revisable), time.UnixMilli(at))
+	e.window.Rename(e.setPattern)
+}
+
+func (e *evidence) setPattern(c *problems.Call) {
+	c.Namespace, _ = scope.NamespaceOf(e.past.Namespaces, c.Key)
+	if j := e.past.Jobs[c.Key]; j != nil {
+		c.Pattern = placeOfJob(j)
+		return
+	}
+	owner := grouping.Owner{Namespace: c.Namespace, Program: c.Program}
+	c.Pattern = e.wildcards.Apply(grouping.Group{Owner: owner, Pattern: grouping.Pattern(c.Key, c.Namespace)})
+}
+
+// callOf returns a call whose times are Unix times in ms.
+func (e *evidence) callOf(key string, who lock.Holder, token uint64, from, to int64) problems.Call {
+	c := problems.Call{Span: problems.Span{From: min(from, to), To: to}, Key: key, Token: token, Weight: 1}
+	c.Client = grouping.Client(who)
+	c.Process, c.Program = cmp.Or(who.Name, c.Client), grouping.Program(c.Client)
+	e.setPattern(&c)
+	return c
+}
+
+func holderOf(e *history.Event) lock.Holder { return lock.Holder{Name: e.Client, Addr: e.Address} }
+
+// readJournal adds the new records to the window, and returns the time that it has read for the first time.
+func (e *evidence) readJournal(in *problems.Input, gaps []history.Gap) (unread problems.Span) {
+	oldest := in.Now - problems.Lookback
+	from := max(e.readTo-recordDelay, oldest) / problems.Step * problems.Step
+	unread, e.readTo = problems.Span{From: e.readTo, To: in.Now}, in.Now
+	e.window.Drop(from)
+	for r := range e.History.Records(1000*from, 1000*in.Now+999) {
+		h := e.holdOf(r)
+		switch {
+		case h.To <= in.Now:
+			e.window.Add(&h, r.Kind == journal.Tries)
+		case r.Kind.IsHold() && len(in.Holds) < maxOpenHolds:
+			h.To, h.IsOpen, h.Ending = in.Now, true, problems.Released
+			in.Holds = append(in.Holds, new(h))
+		}
+	}
+
+	e.missing = filtered(e.missing, func(s problems.Span) bool { return s.To >= oldest })
+	for _, s := range spansOf(gaps) {
+		if lacking := s.Shared(unread); lacking.Length() > 0 && s.From < in.Now-recordDelay {
+			e.missing = append(e.missing, lacking)
+		}
+	}
+
+	isKept := func(o history.Event) bool { return oldest <= o.At/1000 && o.At/1000 < from }
+	found, until := e.History.Overlaps(1000*from-1, 1000*in.Now+999, e.Holdings)
+	e.overlaps = append(filtered(e.overlaps, isKept), found...)
+	e.overlaps = e.overlaps[max(0, len(e.overlaps)-maxOverlaps):]
+	if until/1000 < in.Now {
+		e.missing = append(e.missing, problems.Span{From: until / 1000, To: in.Now})
+	}
+	return unread
+}
+
+func (e *evidence) holdOf(r *journal.Record) problems.Hold {
+	who := lock.Holder{Name: r.Name}
+	if r.Name == "" {
+		who.Addr = r.Address()
+	}
+	h := problems.Hold{
+		Call: e.callOf(r.Key, who, r.Token, r.From/1000, r.To/1000), IsRun: r.Outcome != "" || e.past.Jobs[r.Key] != nil,
+		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Slots: int64(r.Slots), Renewals: int64(r.Renewals),
+	}
+	h.Source = r.Source
+	switch {
+	case r.Kind == journal.Tries:
+		h.From, h.Weight = h.To, float64(r.Count)
+	case r.Kind == journal.Expired:
+		h.Ending = problems.Expired
+	case r.Kind == journal.Forced:
+		h.Ending = problems.Forced
+	case r.Has(journal.GaveUp):
+		h.Ending = problems.GivenUp
+	case r.Errored, r.Outcome != "" && r.Outcome != lock.Succeeded.String():
+		h.Ending = problems.Errored
+	}
+	return h
+}
+
+// addEvent adds the harm that an event of the history shows.
+func (e *evidence) addEvent(in *problems.Input, event *history.Event, v *review) {
+	at := event.At / 1000
+	h := &problems.Harm{Call: e.callOf(event.Key, holderOf(event), event.Token, at-event.Waited, at)}
+	details := event.Details.For(event.Kind)
+	switch event.Topic() {
+	case history.TopicWait:
+		e.addWaits(in, h, event)
+		return
+	case history.TopicRejection:
+		h.Symptom, h.Known = problems.Rejected, problems.RefusalOf(event.Text)
+	case history.TopicFailure:
+		wasStopped := event.Stopped || details.Outcome == lock.Interrupted.String()
+		if !wasStopped {
+			h.Symptom, h.From = problems.FailedRun, at-event.Held
+			h.Known = &problems.Cause{
+				Kind: problems.Exit, Reason: details.Outcome, Code: int64(cmp.Or(details.ExitCode, details.Signal)),
+				Is: float64(event.Held), Token: event.Token,
+			}
+		}
+	case history.TopicLost:
+		if event.Kind == events.Forced {
+			h.Symptom, h.Known = problems.Revoked, v.actionBehind(event)
+		} else if h.From = at; slices.ContainsFunc(e.missing, h.Overlaps) {
+			in.Holds = append(in.Holds, lostHold(h.Call, event))
+		}
+	}
+	if h.Known != nil {
+		in.Harms = append(in.Harms, h)
+	}
+}
+
+// lostHold stands in for a record that the journal has dropped.
+func lostHold(c problems.Call, event *history.Event) *problems.Hold {
+	c.From -= event.Held
+	h := &problems.Hold{Call: c, Ending: problems.Expired, Lease: event.Lease, Renewals: int64(event.Renewals)}
+	if event.GaveUp() {
+		h.Ending = problems.GivenUp
+	}
+	return h
+}
+
+// addWaits adds a wait, or those that the history has only counted.
+func (e *evidence) addWaits(in *problems.Input, h *problems.Harm, event *history.Event) {
+	h.Known = causeOfWait(event.Cause)
+	h.Known.WaitLimit = event.Details.For(event.Kind).WaitLimit
+	if t := event.Tally; t != nil {
+		h.Span, h.Client, h.Program = problems.Span{From: t.Ended/1000 - t.Longest, To: t.Ended / 1000}, "", ""
+		addWait(in, *h, problems.Timeout, t.Timeouts)
+		addWait(in, *h, problems.Wait, t.Waiters-t.Timeouts)
+		return
+	}
+	switch {
+	case event.Standby && event.Kind == events.Granted && e.past.Jobs[event.Key] != nil: // a run that had queued
+		h.Symptom, h.MayBeRoutine = problems.Wait, true
+		in.Harms = append(in.Harms, h)
+	case event.Standby:
+	case event.Kind == events.Timeout:
+		addWait(in, *h, problems.Timeout, 1)
+	case event.Kind == events.Granted:
+		addWait(in, *h, problems.Wait, 1)
+	default:
+		addWait(in, *h, problems.Cancelled, 1)
+	}
+}
+
+// shortLimit separates a wait of a second from the short ones that request handlers use instead of a try, in ms.
+// It leaves room for the time that a client needs to connect.
+const shortLimit = 900
+
+func addWait(in *problems.Input, h problems.Harm, symptom problems.Symptom, count int) {
+	h.Symptom, h.Weight, h.MayBeRoutine = symptom, float64(count), h.Length() < problems.LongWait
+	if symptom == problems.Timeout {
+		h.MayBeRoutine = h.Length() < shortLimit
+	}
+	if count > 0 {
+		in.Harms = append(in.Harms, &h)
+	}
+}
+
+// causeOfWait has a kind only if the holds can't show the cause.
+func causeOfWait(c *events.Cause) *problems.Cause {
+	known := new(problems.Cause)
+	if c == nil {
+		return known
+	}
+	known.Writer = events.Program(c.Writer)
+	switch c.Kind {
+	case events.CauseNoLeader:
+		known.Kind = problems.Outage
+	case events.CauseCommit:
+		known.Kind = problems.SlowCommits
+	case events.CausePause:
+		known.Kind = problems.Paused
+	}
+	return known
+}
+
+func (e *evidence) addOverlaps(in *problems.Input) {
+	for i := range e.overlaps {
+		o := &e.overlaps[i]
+		other := grouping.Client(lock.Holder{Name: o.Late.Overlap.Client, Addr: o.Late.Overlap.Address})
+		in.Harms = append(in.Harms, &problems.Harm{
+			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At/1000),
+			Symptom: problems.Overlap, Known: &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other},
+		})
+	}
+}
+
+// addPresent adds the waits and holds that haven't ended, because a leaked lock never reaches the journal.
+func (e *evidence) addPresent(in *problems.Input) {
+	for _, w := range e.Waits() {
+		if w.Waited >= events.SlowWait {
+			h := problems.Harm{Call: e.callOf(w.Key, w.Holder, 0, in.Now-w.Waited.Milliseconds(), in.Now)}
+			h.IsOpen, h.Known = true, causeOfWait(events.CauseOf(&w.Cause))
+			addWait(in, h, problems.Wait, 1)
+		}
+	}
+
+	grants := e.Oldest()
+	isAwaited := map[string]bool{}
+	for _, h := range slices.SortedFunc(slices.Values(in.Harms), func(a, b *problems.Harm) int { return cmp.Compare(b.To, a.To) }) {
+		if h.Symptom.IsWaiting() && !isAwaited[h.Key] && len(isAwaited) < maxAwaitedKeys && len(grants) < maxOpenHolds {
+			isAwaited[h.Key] = true
+			grants = append(grants, e.Grants(h.Key)...)
+		}
+	}
+	isAdded := map[uint64]bool{}
+	for _, g := range grants {
+		if g.Held && !isAdded[g.Token] {
+			isAdded[g.Token] = true
+			in.Holds = append(in.Holds, e.openHold(&g, in.Now))
+		}
+	}
+}
+
+func (e *evidence) openHold(g *service.Key, now int64) *problems.Hold {
+	h := &problems.Hold{Call: e.callOf(g.Key, g.Holder, g.Token, now-g.HeldFor.Milliseconds(), now), Slots: int64(g.Slots)}
+	h.IsOpen, h.Source, h.IsRun = true, g.Source, e.past.Jobs[g.Key] != nil
+	return h
+}
+
+// faults returns the times in which the server or a deadlock kept clients waiting.
+func (v *review) faults() (list []problems.Fault) {
+	for _, f := range v.Facts {
+		for _, o := range f.Occurrences {
+			fault := problems.Fault{Span: problems.Span{From: o.From, To: o.To}, Kind: faultKindOf(&f)}
+			if fault.Kind == problems.Outage || fault.Kind == problems.SlowCommits {
+				list = append(list, fault)
+			}
+		}
+	}
+	for _, e := range v.eventsOf(events.Deadlock) {
+		during := problems.Span{From: timeOf(e).From, To: timeOf(e).To}
+		list = append(list, problems.Fault{Span: during, Kind: problems.Deadlock, Keys: namesIn(stepsOf(e), keyOf)})
+	}
+	return list
+}
+
+// actionBehind returns who has forced a release, and why.
+func (v *review) actionBehind(released *history.Event) *problems.Cause {
+	cause := &problems.Cause{Kind: problems.ByAdmin}
+	for _, a := range v.actions {
+		hasKey := a.Action == "release-all" || a.Action == "force-release" && a.key == released.Key
+		delay := time.UnixMilli(a.From).Sub(time.UnixMicro(released.At))
+		if hasKey && -time.Second < delay && delay < actionSlack {
+			cause.Admin, cause.Reason = a.User, a.Reason
+		}
+	}
+	return cause
+}

@@ -1,0 +1,139 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/problems"
+)
+
+const (
+	// earlyStart is how long before its scheduled time a host may start a run, in ms.
+	earlyStart = 2000
+	// maxCountedTicks limits the scheduled times that are counted between two runs.
+	maxCountedTicks = 10_000
+	// maxRecordedRuns limits the runs that one judgment takes from the jobs' records.
+	maxRecordedRuns = 20_000
+)
+
+// addJobs adds what only the jobs' records and incidents know.
+func (e *evidence) addJobs(in *problems.Input, v *review) {
+	limit := len(in.Holds) + maxRecordedRuns
+	for _, j := range e.past.Jobs {
+		e.addIncidents(in, j)
+		if j.Heard.Milliseconds() < in.Now-problems.Lookback {
+			continue
+		}
+		runs := slices.Concat(j.Runs, j.Current())
+		slices.SortStableFunc(runs, func(a, b lock.Run) int { return cmp.Compare(a.Start, b.Start) })
+		for i := range runs {
+			r := &runs[i]
+			lacksRecord := r.Watch != 0 || r.End.Milliseconds() < in.Now-problems.Lookback
+			if r.Ending == lock.Succeeded && lacksRecord && r.End.Milliseconds() <= in.Now && len(in.Holds) < limit {
+				in.Holds = append(in.Holds, &problems.Hold{Call: e.callOfRun(j, r, in.Now), IsRun: true})
+			}
+			if r.Ending == lock.Missed {
+				e.addMissed(in, j, r, v)
+			}
+			if i > 0 && r.Start.Milliseconds() >= in.Now-problems.Lookback {
+				e.addGap(in, j, &runs[i-1], r, v)
+				e.addUnlockedOverlap(in, j, runs[:i], r)
+			}
+		}
+	}
+}
+
+func (e *evidence) callOfRun(j *jobs.Status, r *lock.Run, now int64) problems.Call {
+	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, r.Start.Milliseconds(), cmp.Or(r.End.Milliseconds(), now))
+}
+
+// lastClientOf returns the client of a job's last run.
+func lastClientOf(j *jobs.Status) lock.Holder {
+	return lock.Holder{Name: cmp.Or(j.Running.Holder, j.LastSuccess.Holder, j.LastFailure.Holder)}
+}
+
+// addMissed adds a period in which the job was started, but didn't run.
+func (e *evidence) addMissed(in *problems.Input, j *jobs.Status, r *lock.Run, v *review) {
+	h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, r.Start.Milliseconds(), r.End.Milliseconds())}
+	h.Symptom = problems.MissedRun
+	if r.Paused {
+		h.Known = cmp.Or(v.pauseDuring(j.Key, h.Span), &problems.Cause{Kind: problems.Paused})
+	}
+	in.Harms = append(in.Harms, h)
+}
+
+// addGap adds the scheduled times between two entries of a job's record, for which no start has reached the server.
+func (e *evidence) addGap(in *problems.Input, j *jobs.Status, before, after *lock.Run, v *review) {
+	from, to := before.Start.Milliseconds(), after.Start.Milliseconds()
+	isNextPeriod := before.PeriodEnd != 0 && after.For != 0 && after.For <= before.PeriodEnd
+	if isNextPeriod || j.Plan.Since.Milliseconds() > from+earlyStart {
+		return
+	}
+	missing := jobs.TimesDue(j.Job, from+earlyStart, to+earlyStart, maxCountedTicks) - 1
+	if missing <= 0 {
+		return
+	}
+	h := &problems.Harm{Call: e.callOf(j.Key, lock.Holder{Name: after.Holder}, 0, max(from, before.PeriodEnd.Milliseconds()), to)}
+	if after.Ending == lock.Missed {
+		h.Call = e.callOf(j.Key, lastClientOf(j), 0, h.From, to)
+	}
+	h.Symptom, h.Weight, h.Known = problems.MissedRun, float64(missing), v.pauseDuring(j.Key, h.Span)
+	wasFree := before.End != 0 && before.End.Milliseconds() <= h.From
+	if h.Known == nil && wasFree {
+		h.Known = &problems.Cause{Kind: problems.NotStarted}
+	}
+	in.Harms = append(in.Harms, h)
+}
+
+func (v *review) pauseDuring(key string, s problems.Span) *problems.Cause {
+	for _, a := range slices.Backward(v.pauses[key]) {
+		if a.Overlaps(s.From, s.To) {
+			return &problems.Cause{Kind: problems.Paused, Admin: a.User, Reason: a.Reason}
+		}
+	}
+	return nil
+}
+
+// addUnlockedOverlap adds a run that began during an earlier one, which is possible if one of them had no lock.
+func (e *evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlier []lock.Run, r *lock.Run) {
+	for i := range slices.Backward(earlier) {
+		other := &earlier[i]
+		bothRan := other.Token != 0 && r.Token != 0
+		hasKnownEnd := other.Ending != lock.Lost && other.Ending != lock.Finished
+		goesOn := other.End == 0 || other.End.Milliseconds() > r.Start.Milliseconds()+earlyStart
+		if bothRan && hasKnownEnd && goesOn && (other.Watch != 0 || r.Watch != 0) {
+			h := &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.RanAtOnce}
+			h.To, h.Known = h.From, &problems.Cause{Kind: problems.NoLock, OtherClient: e.callOfRun(j, other, in.Now).Client}
+			in.Harms = append(in.Harms, h)
+			return
+		}
+	}
+}
+
+// addIncidents adds the job's incidents that its runs may not show. An open one lasts until now.
+func (e *evidence) addIncidents(in *problems.Input, j *jobs.Status) {
+	for _, incident := range e.past.IncidentsOf(j.Key) {
+		end := cmp.Or(incident.End.Milliseconds(), e.past.Now)
+		if end < in.Now-problems.Revisable {
+			return
+		}
+		hasOtherRow := incident.Cause == jobs.Failing || isChangeBack(j.Job, incident)
+		if hasOtherRow || incident.Start.Milliseconds() > in.Now {
+			continue
+		}
+		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, incident.Began().UnixMilli(), min(end, in.Now))}
+		h.Symptom, h.IsOpen = problems.JobAlert, incident.End == 0 || end > in.Now
+		h.Known = &problems.Cause{Kind: problems.Incident, Reason: string(incident.Cause)}
+		switch {
+		case incident.Cause == jobs.Late:
+			h.Known.Kind = problems.NotStarted
+		case incident.Cause == jobs.Slow:
+			h.Known.Is, h.Known.Was = float64(h.Length()), float64(j.UsualDuration().Milliseconds())
+		case incident.Cause == jobs.Conflict && j.Drifted.Drift != 0 && j.Drifted.At >= incident.Start-actionSlack:
+			h.Known.Kind = problems.Drift
+		}
+		in.Harms = append(in.Harms, h)
+	}
+}

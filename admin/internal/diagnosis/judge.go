@@ -1,0 +1,131 @@
+package diagnosis
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/wakeup"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/problems"
+)
+
+// The durations of a Judge, in ms.
+const (
+	// settling is how long a new leader may need to load and copy the records of the earlier ones.
+	settling = 30_000
+	// A judgment for a reader waits for restFactor times as long as the last one took, so that viewers cost little.
+	restFactor = 200
+	// Time that no leader has judged is taken in pieces, and each piece in strides.
+	piece  = 60 * 60_000
+	stride = 5 * 60_000
+)
+
+// Sources are what a Judge reads.
+type Sources struct {
+	History   *history.Store
+	Serves    func() bool
+	Past      func(from, to int64) *Past
+	Wildcards func(from, to time.Time) grouping.Wildcards
+
+	// These describe the present. Each returns a limited list.
+	Oldest   func() []service.Key
+	Grants   func(key string) []service.Key
+	Holdings func(key string) []history.Holding
+	Waits    func() []service.LongWait
+}
+
+// Judge finds problems while its node serves, and records them in a store. It is safe for concurrent use.
+type Judge struct {
+	Sources
+	Store *problems.Store
+
+	mu        sync.Mutex
+	isRunning bool
+	live      *evidence // nil while the node doesn't serve
+	since     int64     // when live began
+	restsTill time.Time
+}
+
+// Run judges once per step until the context ends. It also catches up on the time that no leader has judged.
+func (j *Judge) Run(ctx context.Context) {
+	j.mu.Lock()
+	j.isRunning = true
+	j.mu.Unlock()
+	ticker := wakeup.NewTicker(problems.Step * time.Millisecond)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		j.mu.Lock()
+		j.judgePresent()
+		hasSettled := j.live != nil && time.Now().UnixMilli()-j.since > settling
+		j.mu.Unlock()
+		if hasSettled {
+			j.judgeEarlierPiece(ctx)
+		}
+	}
+}
+
+// Refresh judges the last seconds for a reader, unless that has just been done. Without Run, it judges all time.
+func (j *Judge) Refresh(ctx context.Context) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if time.Now().Before(j.restsTill) {
+		return
+	}
+	j.judgePresent()
+	for hasMore := !j.isRunning && j.live != nil; hasMore; {
+		hasMore = j.judgeEarlierPiece(ctx)
+	}
+}
+
+func (j *Judge) judgePresent() {
+	began := time.Now()
+	now := began.UnixMilli()
+	if !j.Serves() {
+		j.live = nil
+		return
+	}
+	hadBreak := j.live == nil || now < j.live.readTo || now-j.live.readTo > stride
+	if hadBreak {
+		j.since = now
+	}
+	if hadBreak || j.live.readTo-j.since < settling {
+		j.live = &evidence{Sources: &j.Sources}
+	}
+	v := j.live.judge(now, now)
+	v.Final.From = max(v.Final.From, j.since) // an earlier leader may have known more
+	j.Store.Record(v)
+	j.restsTill = began.Add(restFactor * time.Since(began))
+}
+
+// judgeEarlierPiece judges the last piece of time that has records but no judgment, and reports whether there was one.
+func (j *Judge) judgeEarlierPiece(ctx context.Context) (wasFound bool) {
+	now := time.Now().UnixMilli()
+	gaps := j.Store.Coverage().Unjudged(problems.Span{From: j.recordedSince(now), To: now - problems.Revisable})
+	if len(gaps) == 0 {
+		return false
+	}
+	gap := lastOf(gaps)
+	from := max(gap.From, gap.To-piece)
+	e := evidence{Sources: &j.Sources}
+	for at := from + stride; at < gap.To+2*stride && ctx.Err() == nil; at += stride {
+		v := e.judge(at, now)
+		v.Final.From = max(v.Final.From, from)
+		v.Final.To = min(v.Final.To, gap.To)
+		j.Store.Record(v)
+	}
+	return ctx.Err() == nil
+}
+
+// recordedSince returns the earliest time that can still be judged.
+func (j *Judge) recordedSince(now int64) int64 {
+	began, _ := j.History.Reach()
+	return max(began/1000, now-problems.Kept+piece)
+}

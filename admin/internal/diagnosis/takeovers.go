@@ -1,0 +1,81 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+const (
+	// maxEventsOfFailure is how many events around a failed run are searched for other starts.
+	maxEventsOfFailure = 2000
+	// sameStart is how far apart two starts can be and still mean the same scheduled time, in ms.
+	sameStart = 20_000
+)
+
+// TakeoverDeadline returns the Unix time in ms until which a start counts as an attempt to take over from a failed run.
+func TakeoverDeadline(failure *history.Event) int64 {
+	return failure.At/1000 + failure.Cooldown + sameStart
+}
+
+// OtherStartsStory says why a job's other starts didn't take over from a failed run. Each sentence has a space before it.
+func OtherStartsStory(failure *history.Event, timelineOf func(history.Query) history.Timeline) string {
+	if failure.Kind == events.Watched {
+		return ""
+	}
+	from, to := failure.At-1000*failure.Held, 1000*TakeoverDeadline(failure)
+	around := timelineOf(history.Query{Key: failure.Key, Since: from, Until: to, Limit: maxEventsOfFailure})
+	if around.More != 0 {
+		return " There are too many events around this run to tell whether other starts gave up."
+	}
+	starts := otherStarts(failure, around.Events)
+	if len(starts) == 0 {
+		return ""
+	}
+	hostOfStart := func(e history.Event) string { return lock.Holder{Name: e.Client, Addr: e.Address}.Host() }
+	first := lastOf(starts)
+	text := " Another start on " + hostOfStart(first) + " " + fateOf(&first) + "."
+	if later := starts[:len(starts)-1]; len(later) > 0 {
+		text += " Further starts on " + recent.List(namesIn(later, hostOfStart)) + " didn't run either."
+	}
+	if failure.Cooldown > 0 {
+		text += " The failed run left a cooldown of " + spokenMillis(failure.Cooldown) + "."
+	}
+	return text
+}
+
+// otherStarts returns the starts that ended without the lock between a failed run's start and its TakeoverDeadline or the next run.
+func otherStarts(failure *history.Event, list []history.Event) []history.Event {
+	from, to := failure.At/1000-failure.Held, TakeoverDeadline(failure)
+	for _, e := range list {
+		isLaterRun := e.Kind == events.Granted && e.Token > failure.Token
+		if isLaterRun {
+			to = min(to, e.At/1000)
+		}
+	}
+	return slices.DeleteFunc(list, func(e history.Event) bool { return fateOf(&e) == "" || e.At/1000 < from || e.At/1000 >= to })
+}
+
+// fateOf says how a start ended without the lock. It returns "" for other events.
+func fateOf(e *history.Event) string {
+	switch e.Kind {
+	case events.Timeout:
+		text := "timed out after waiting " + spokenMillis(e.Waited)
+		if e.Cause != nil {
+			text += ", because " + e.Cause.Text()
+		}
+		return text
+	case events.FailedTries:
+		return "didn't wait for the lock, and was skipped"
+	case events.Skipped:
+		return "was skipped as already done"
+	case events.Paused:
+		return "was skipped because the job was paused"
+	case events.Busy, events.Rejected:
+		return "was rejected"
+	}
+	return ""
+}

@@ -1,0 +1,87 @@
+package problems
+
+import (
+	"cmp"
+
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// rejectionTexts explains the rejections by a limit or a rule. The others are part of a leader change, or an admin's
+// action.
+var rejectionTexts = map[string]string{
+	service.RefusedAcquires.String():    "too many acquires were in progress",
+	service.RefusedKeys.String():        "too many keys were in use",
+	service.RefusedWaiters.String():     "the server had too many waiters",
+	service.RefusedKeyWaiters.String():  "a key had too many waiters",
+	service.RefusedCrowded.String():     "too few connections were free",
+	service.RefusedGracePeriod.String(): "the grace period after a restore wasn't over",
+	service.RefusedDenied.String():      "the namespace doesn't allow the client token",
+	service.RefusedLockQuota.String():   "the namespace's lock quota was reached",
+	service.RefusedWaiterQuota.String(): "the namespace's waiter quota was reached",
+	service.RefusedZone.String():        "the host's time zone differed from the job's",
+	service.RefusedClock.String():       "the server's clock disagreed with the host's, or with the job's record",
+	service.RefusedJobs.String():        "all job records were in use",
+	service.RefusedInMemory.String():    "scheduled jobs need a server that was started with --data-dir",
+	service.RefusedSchedule.String():    "the job's schedule or time zone was invalid",
+	service.RefusedLevel.String():       "the cluster's feature level was too low",
+}
+
+// RefusalOf returns the cause of a rejection with some reason, or nil if such rejections are no problem of their own.
+func RefusalOf(reason string) *Cause {
+	switch {
+	case rejectionTexts[reason] == "":
+		return nil
+	case reason == service.RefusedLockQuota.String():
+		return &Cause{Kind: Quota, Reason: reason}
+	}
+	return &Cause{Kind: Refusal, Reason: reason}
+}
+
+func rejectionText(reason string) string {
+	return cmp.Or(rejectionTexts[reason], "a limit was reached")
+}
+
+var adviceByCause = map[CauseKind]string{
+	Outage:      "Look at the nodes of that time under Cluster. A longer lease or wait limit outlasts a short failover.",
+	SlowCommits: "Check the disks and the CPU load of the nodes.",
+	Deadlock:    "Make all programs acquire their keys in the same order.",
+	LongHold:    "Find out what the holder was doing. A maximum hold time ends a hold that hangs.",
+	Blocker:     "Let the holder work in smaller steps, give it keys of its own, or run it at another time.",
+	ShortLimit:  "Check the unit of the wait limit, or raise it.",
+	Cooldown:    "Check the minimum hold time of the program that released the lock.",
+	Paused:      "Resume the job if the pause is no longer needed.",
+	Quota:       "Let that program hold fewer locks at once, or raise the namespace's quota.",
+	NoRenewal:   "Check whether the holder crashed, was paused, or reached its maximum hold time.",
+	GaveUp:      "Check the holder's connection and CPU limit, and its maximum hold time.",
+	ByAdmin:     "Stop a holder's process before you release its lock by force.",
+	NoLock:      "Run the job without --watch-only, so that its runs exclude each other.",
+	KeyChanged:  "To rename a key, let one version acquire both keys, or stop the old version first.",
+	KeyDropped:  "Check that the new version still acquires this lock, if it still does the work.",
+	Spelling:    "Keys are case-sensitive. Use one spelling in all programs.",
+	LateStart:   "Check that host's clock. With a schedule or a minimum hold time, a late start doesn't run the task again.",
+	Exit:        "Read the run's output.",
+	NotStarted:  "Check the host and its scheduler.",
+	Drift:       "Make the crontab entry and --schedule agree.",
+}
+
+var adviceByMeasure = map[Measure]string{
+	HoldTime:   "Find out what changed in the work under the lock, and check that the lock covers all of it.",
+	Rate:       "Spread the requests over more keys, or let fewer clients ask at once.",
+	ErrorShare: "Read the program's logs of that time.",
+	SlotCount:  "Check whether the program meant to request the lock in that way.",
+}
+
+// Advice returns what to do about the problem, or "".
+func (p *Problem) Advice() string {
+	e := p.Main()
+	advice := cmp.Or(adviceByCause[e.Cause.Kind], adviceByMeasure[e.Cause.Measure])
+	switch {
+	case e.IsHarmless():
+		return ""
+	case e.Symptom == Overlap:
+		return "Check the data that both clients wrote, unless your database checks fencing tokens. " + advice
+	case e.Cause.EndsWithWaits:
+		return "Check whether the holder calls the waiting program while it has the lock."
+	}
+	return advice
+}

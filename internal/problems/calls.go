@@ -1,0 +1,171 @@
+package problems
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+)
+
+// caller is a Call, a Hold or a Harm.
+type caller interface{ call() *Call }
+
+func (c *Call) call() *Call { return c }
+
+// A dimension is a way to divide calls.
+type dimension func(*Call) string
+
+func byKey(c *Call) string     { return c.Key }
+func byPattern(c *Call) string { return c.Pattern }
+func byClient(c *Call) string  { return c.Client }
+func byProgram(c *Call) string { return c.Program }
+func bySource(c *Call) string  { return c.Source }
+
+func where[T any](list []T, isWanted func(T) bool) (wanted []T) {
+	for _, element := range list {
+		if isWanted(element) {
+			wanted = append(wanted, element)
+		}
+	}
+	return wanted
+}
+
+func having[T caller](list []T, d dimension, value string) []T {
+	return where(list, func(c T) bool { return d(c.call()) == value })
+}
+
+func endedIn[T caller](list []T, s Span) []T {
+	return where(list, func(c T) bool { return s.has(c.call().To) })
+}
+
+func groupBy[T caller](list []T, d dimension) map[string][]T {
+	groups := map[string][]T{}
+	for _, c := range list {
+		value := d(c.call())
+		groups[value] = append(groups[value], c)
+	}
+	return groups
+}
+
+func callsOf[T caller](list []T) []*Call {
+	calls := make([]*Call, len(list))
+	for i, c := range list {
+		calls[i] = c.call()
+	}
+	return calls
+}
+
+func byEnd[T caller](a, b T) int { return cmp.Compare(a.call().To, b.call().To) }
+
+func lastOf[T any](list []T) T { return list[len(list)-1] }
+
+func weightOf[T caller](list []T) (sum float64) {
+	for _, c := range list {
+		sum += c.call().Weight
+	}
+	return sum
+}
+
+// spanOf needs at least one call.
+func spanOf[T caller](list []T) Span {
+	whole := list[0].call().Span
+	for _, c := range list {
+		whole = whole.covering(c.call().Span)
+	}
+	return whole
+}
+
+// shareOf returns the part of some calls for which a test is true, or 0 without calls.
+func shareOf[T caller](list []T, isTrue func(T) bool) float64 {
+	if len(list) == 0 {
+		return 0
+	}
+	return weightOf(where(list, isTrue)) / weightOf(list)
+}
+
+func shareHaving[T caller](list []T, d dimension, value string) float64 {
+	return shareOf(list, func(c T) bool { return d(c.call()) == value })
+}
+
+// ranked returns the values of a dimension, the heaviest first.
+func ranked[T caller](list []T, d dimension) []string {
+	weights := map[string]float64{}
+	for _, c := range list {
+		weights[d(c.call())] += c.call().Weight
+	}
+	delete(weights, "")
+	return slices.SortedFunc(maps.Keys(weights), func(a, b string) int {
+		return cmp.Or(cmp.Compare(weights[b], weights[a]), cmp.Compare(a, b))
+	})
+}
+
+// namesIn returns the first names of ranked.
+func namesIn[T caller](list []T, d dimension) []string {
+	names := ranked(list, d)
+	return slices.Clone(names[:min(len(names), maxNames)])
+}
+
+// mainValue returns the value that has at least some share of the calls, or "".
+func mainValue[T caller](list []T, d dimension, share float64) string {
+	values := ranked(list, d)
+	if len(values) == 0 || shareHaving(list, d, values[0]) < share {
+		return ""
+	}
+	return values[0]
+}
+
+// meanLength returns 0 without calls.
+func meanLength[T caller](list []T) float64 {
+	var sum float64
+	for _, c := range list {
+		sum += c.call().Weight * float64(c.call().Length())
+	}
+	return math.Round(sum / cmp.Or(weightOf(list), 1))
+}
+
+// median returns 0 without holds.
+func median(list []*Hold, valueOf func(*Hold) int64) int64 {
+	sorted := slices.SortedFunc(slices.Values(list), func(a, b *Hold) int { return cmp.Compare(valueOf(a), valueOf(b)) })
+	left := weightOf(list) / 2
+	for _, h := range sorted {
+		left -= h.Weight
+		if left <= 0 {
+			return valueOf(h)
+		}
+	}
+	return 0
+}
+
+// united sorts spans, and joins those with at most a pause between them.
+func united(spans []Span, pause int64) (list []Span) {
+	byStart := func(a, b Span) int { return cmp.Compare(a.From, b.From) }
+	for _, s := range slices.SortedFunc(slices.Values(spans), byStart) {
+		last := len(list) - 1
+		if last >= 0 && s.From <= list[last].To+pause {
+			list[last].To = max(list[last].To, s.To)
+			continue
+		}
+		list = append(list, s)
+	}
+	return list
+}
+
+// clustersOf returns the times in which some calls occurred with at most a pause between them.
+func clustersOf[T caller](list []T, pause int64) []Span {
+	spans := make([]Span, len(list))
+	for i, c := range list {
+		spans[i] = c.call().Span
+	}
+	return united(spans, pause)
+}
+
+// union appends the names that a list lacks, up to maxNames.
+func union(names []string, more ...string) []string {
+	names = slices.Clone(names)
+	for _, name := range more {
+		if name != "" && len(names) < maxNames && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

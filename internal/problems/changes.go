@@ -1,0 +1,186 @@
+package problems
+
+import (
+	"math"
+	"slices"
+)
+
+const (
+	// unlimited is the number of slots of a shared lock.
+	unlimited = math.MaxUint32
+	// Two values of a setting are the same if they differ by less than settingFactor.
+	settingFactor = 1.5
+
+	// A hold is longer or shorter than usual if they differ by holdFactor, and by holdMargin. For a run, it is runMargin.
+	holdFactor = 3
+	holdMargin = 100
+	runMargin  = 5 * second
+	// A hold is empty if it is at most emptyHold, which is about a round trip.
+	emptyHold = 20
+	// changedShare is by how much the share of such holds must rise, and lasting is for how long.
+	changedShare = 0.25
+	lasting      = 3 * Step
+
+	// A rate has changed if it differs by rateFactor from each of at least usualMinutes, for two whole minutes.
+	rateFactor   = 2.5
+	usualMinutes = 5
+)
+
+func lengthOf(h *Hold) int64   { return h.Length() }
+func leaseOf(h *Hold) int64    { return h.Lease }
+func cooldownOf(h *Hold) int64 { return h.Cooldown }
+func slotsOf(h *Hold) int64    { return max(1, h.Slots) }
+
+// settings has what a client chooses for a hold. A value of 0 isn't known.
+var settings = map[Measure]func(*Hold) int64{LeaseTime: leaseOf, CoolTime: cooldownOf, SlotCount: slotsOf}
+
+func differ(a, b int64) bool { return float64(max(a, b)) >= settingFactor*float64(min(a, b)) }
+
+// changedSetting reports whether some holds have a setting that their program hardly used before.
+func (c *comparison) changedSetting(who Culprit, holds []*Hold, m Measure) (cause Cause, isFound bool) {
+	valueOf := settings[m]
+	_, _, usual := c.holdsOf(&who, holds[0].Pattern)
+	usual = where(usual, func(h *Hold) bool { return valueOf(h) > 0 })
+	is := median(holds, valueOf)
+	isFound = is > 0 && shareOf(usual, func(h *Hold) bool { return differ(valueOf(h), is) }) >= nearlyAll
+	return Cause{Kind: Shift, Culprit: who, Measure: m, Is: float64(is), Was: float64(median(usual, valueOf))}, isFound
+}
+
+// changes returns how the use of one pattern has changed.
+func (j *judgment) changes(holds []*Hold) (found []*Episode) {
+	for _, own := range groupBy(holds, byProgram) {
+		found = append(found, j.holdChanges(where(own, (*Hold).isPlain))...)
+		for m, valueOf := range settings {
+			known := where(own, func(h *Hold) bool { return valueOf(h) > 0 && !h.IsOpen && h.Ending != Errored })
+			found = append(found, j.settingChanges(known, m)...)
+		}
+	}
+	found = append(found, j.rateChanges(j.requests(holds[0].Pattern))...)
+
+	isDuringFault := func(e *Episode) bool { // a slow server changes every figure
+		return slices.ContainsFunc(j.Faults, func(f Fault) bool { return len(f.Keys) == 0 && f.Overlaps(e.Span) })
+	}
+	return slices.DeleteFunc(found, func(e *Episode) bool { return e.Symptom != SettingChanged && isDuringFault(e) })
+}
+
+// usualValue returns the median of the first third of some holds, or 0 if they are too few.
+func usualValue(holds []*Hold, valueOf func(*Hold) int64) int64 {
+	if len(holds) <= leastBaseline {
+		return 0
+	}
+	return median(holds[:max(sustained, len(holds)/3)], valueOf)
+}
+
+// shifts returns an episode for each time in which one program's holds had a property unusually often.
+// A job runs rarely, so each of its runs counts.
+func (j *judgment) shifts(symptom Symptom, holds []*Hold, hasProperty func(*Hold) bool) (found []*Episode) {
+	marked := where(holds, hasProperty)
+	var times []Span
+	switch {
+	case len(marked) == 0:
+	case marked[0].IsRun && len(marked) < len(holds)/2:
+		times = clustersOf(marked, FailedRun.pause())
+	default:
+		times = j.rises(callsOf(marked), callsOf(holds), changedShare)
+		times = where(united(times, symptom.pause()), func(s Span) bool { return s.Length() >= lasting })
+	}
+	for _, s := range times {
+		calls := callsOf(endedIn(marked, s))
+		e := j.episodeOf(symptom, calls)
+		c := comparison{j, e.Span, times}
+		e.Cause = Cause{Kind: Shift, Culprit: c.culpritOf(calls), Token: lastOf(calls).Token}
+		found = append(found, e)
+	}
+	return found
+}
+
+// holdChanges returns when one program's holds were longer or shorter. If a new version releases its locks at once,
+// they no longer protect its work.
+func (j *judgment) holdChanges(holds []*Hold) []*Episode {
+	usual := usualValue(holds, lengthOf)
+	if len(holds) <= leastBaseline {
+		return nil
+	}
+	margin := int64(holdMargin)
+	if holds[0].IsRun {
+		margin = runMargin
+	}
+	exceeds := func(a, b int64) bool { return a >= max(holdFactor*b, b+margin) }
+	isEmpty := func(h *Hold) bool { return h.Length() <= emptyHold && usual >= holdFactor*emptyHold }
+	isLonger := func(h *Hold) bool { return exceeds(h.Length(), usual) }
+	isShorter := func(h *Hold) bool { return isEmpty(h) || h.IsRun && exceeds(usual, h.Length()) }
+
+	var found []*Episode
+	for _, hasProperty := range []func(*Hold) bool{isLonger, isShorter} {
+		for _, e := range j.shifts(HoldsChanged, holds, hasProperty) {
+			e.Cause.Measure, e.Cause.Was = HoldTime, float64(usual)
+			e.Cause.Is = float64(median(where(endedIn(holds, e.Span), hasProperty), lengthOf))
+			if e.Cause.Is <= emptyHold && e.Cause.Rollout != 0 {
+				e.Symptom = Unprotected
+			}
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+// settingChanges returns when one program's holds had another value of a setting.
+func (j *judgment) settingChanges(holds []*Hold, m Measure) []*Episode {
+	valueOf := settings[m]
+	usual := usualValue(holds, valueOf)
+	isChanged := func(h *Hold) bool { return usual > 0 && differ(valueOf(h), usual) }
+	found := j.shifts(SettingChanged, holds, isChanged)
+	for _, e := range found {
+		is := median(where(endedIn(holds, e.Span), isChanged), valueOf)
+		e.Cause.Measure, e.Cause.Is, e.Cause.Was = m, float64(is), float64(usual)
+	}
+	return found
+}
+
+// rateChanges returns the first time in which a pattern had far more or far fewer requests than in any minute before.
+func (j *judgment) rateChanges(requests []*Call) []*Episode {
+	requests = endedIn(requests, Span{j.Now - Lookback, j.Now})
+	if weightOf(requests) < grownFactor*leastRequests {
+		return nil
+	}
+	first := requests[0].To/minute + 1
+	counts := make([]float64, max(0, j.Now/minute-first)) // of whole minutes
+	for _, r := range endedIn(requests, Span{first * minute, j.Now/minute*minute - 1}) {
+		counts[r.To/minute-first] += r.Weight
+	}
+	for start := usualMinutes + 1; start < len(counts); start++ {
+		usual := counts[:start-1] // the change can have begun in the last minute before it
+		lowest, highest := slices.Min(usual), slices.Max(usual)
+		isUsual := func(n float64) bool {
+			hasRisen := n >= max(rateFactor*highest, leastRequests)
+			hasFallen := rateFactor*n <= lowest && lowest >= leastRequests
+			return !hasRisen && !hasFallen
+		}
+		minutes := slices.IndexFunc(append(slices.Clone(counts[start:]), lowest), isUsual)
+		s := Span{(first + int64(start)) * minute, (first+int64(start+minutes))*minute - 1}
+		if minutes >= 2 && !s.overlapsAny(j.Incomplete) {
+			return []*Episode{j.rateChange(requests, s, Span{first * minute, s.From - minute - 1})}
+		}
+	}
+	return nil
+}
+
+func (j *judgment) rateChange(requests []*Call, s, earlier Span) *Episode {
+	during, before := endedIn(requests, s), endedIn(requests, earlier)
+	cause := Cause{Kind: Shift, Measure: Rate}
+	cause.Is, cause.Was = perMinute(weightOf(during), s.Length()+1), perMinute(weightOf(before), earlier.Length()+1)
+	busier := during
+	if cause.Is < cause.Was {
+		busier = before
+	}
+	cause.Program = mainValue(busier, byProgram, most)
+	e := &Episode{
+		Symptom: RateChanged, Span: s, Namespace: busier[0].Namespace, Pattern: busier[0].Pattern, Cause: cause,
+		Keys: namesIn(busier, byKey), Programs: namesIn(busier, byProgram),
+		Counts: []Count{{Span: s, N: int64(math.Round(weightOf(during)))}},
+	}
+	if j.Now-s.To <= minute {
+		e.CurrentUntil = s.To + minute + 2*Step
+	}
+	return e
+}

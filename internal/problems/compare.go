@@ -1,0 +1,144 @@
+package problems
+
+import (
+	"cmp"
+	"slices"
+)
+
+const (
+	// A value explains harm if it has most of it. A client or a call site must have clearlyMost, and its share must
+	// exceed that of its usual calls by standingOut, so that a busy pod isn't blamed for being busy.
+	most        = 0.6
+	clearlyMost = 0.75
+	standingOut = 0.2
+	// nearlyAll is the share of the harm from which a version, a client or a behavior explains it in any case.
+	nearlyAll = 0.9
+	// rolloutEffect is how long after a rollout harm can begin because of it.
+	rolloutEffect = 5 * minute
+	// grownFactor is how many times its usual value a figure must have to explain harm.
+	grownFactor = 2
+)
+
+// comparison explains the harm of one span by comparing it with a baseline.
+type comparison struct {
+	*judgment
+	Span
+	troubled []Span // no part of the baseline
+}
+
+// during returns the holds of a pattern that reach into the span.
+func (c *comparison) during(pattern string) []*Hold {
+	return where(c.holds[pattern], func(h *Hold) bool { return h.Overlaps(c.Span) })
+}
+
+// baseline returns the holds of a pattern from before the span, without those of earlier problems.
+func (c *comparison) baseline(pattern string) []*Hold {
+	return where(c.holds[pattern], func(h *Hold) bool { return h.To < c.From && !h.overlapsAny(c.troubled) })
+}
+
+// culpritOf returns the values that explain some calls, whose weights are their blame.
+func (c *comparison) culpritOf(blamed []*Call) Culprit {
+	found := Culprit{Key: mainValue(blamed, byKey, clearlyMost), Program: mainValue(blamed, byProgram, most)}
+	if found.Program == "" {
+		return found
+	}
+	blamed = having(blamed, byProgram, found.Program)
+	pattern := mainValue(blamed, byPattern, 0)
+	usual := having(c.baseline(pattern), byProgram, found.Program)
+	meanwhile := having(c.during(pattern), byProgram, found.Program)
+	explaining := func(d dimension) string {
+		value := mainValue(blamed, d, clearlyMost)
+		share := shareHaving(blamed, d, value)
+		expected := shareHaving(meanwhile, d, value)
+		if len(usual) > 0 {
+			expected = min(expected, shareHaving(usual, d, value))
+		}
+		if share < nearlyAll && share < expected+standingOut {
+			return ""
+		}
+		return value
+	}
+	found.Client, found.Source = explaining(byClient), explaining(bySource)
+	found.Rollout = c.rolloutOf(found.Program, blamed)
+	return found
+}
+
+// rolloutOf returns the time of the program's rollout whose new clients made nearly all of some calls, or 0.
+func (c *comparison) rolloutOf(program string, calls []*Call) int64 {
+	for _, r := range slices.Backward(c.Rollouts) {
+		cameJustBefore := Span{c.From - rolloutEffect, c.From + Step}.has(r.At)
+		isNew := func(call *Call) bool { return c.FirstSeen[call.Client] >= r.At }
+		if r.Program == program && cameJustBefore && shareOf(calls, isNew) >= nearlyAll {
+			return r.At
+		}
+	}
+	return 0
+}
+
+// holdsOf divides a pattern's holds during the span into the culprit's and those of its program's other clients.
+// It also returns the program's baseline.
+func (c *comparison) holdsOf(who *Culprit, pattern string) (own, others, usual []*Hold) {
+	isOfProgram := func(h *Hold) bool { return who.Program == "" || h.Program == who.Program }
+	for _, h := range where(c.during(pattern), isOfProgram) {
+		isOtherClient := who.Client != "" && h.Client != who.Client
+		isOldVersion := who.Rollout != 0 && c.FirstSeen[h.Client] < who.Rollout
+		if isOtherClient || isOldVersion {
+			others = append(others, h)
+		} else {
+			own = append(own, h)
+		}
+	}
+	return own, others, where(c.baseline(pattern), isOfProgram)
+}
+
+// compare sets a cause's figures to a measure of its culprit's holds, of its twins' and of the baseline's.
+func (c *comparison) compare(cause *Cause, pattern string, m Measure, valueOf func([]*Hold) float64) {
+	own, others, usual := c.holdsOf(&cause.Culprit, pattern)
+	cause.Measure, cause.Is, cause.Others, cause.Was = m, valueOf(own), valueOf(others), valueOf(usual)
+}
+
+// growth returns how many times its usual value the cause's figure is, or 0 if nothing is usual.
+func (c *Cause) growth() float64 {
+	usual := cmp.Or(c.Was, c.Others)
+	if usual == 0 {
+		return 0
+	}
+	return c.Is / usual
+}
+
+// faultBehind returns the kind of fault that coincides with most of some harms, or "".
+func (c *comparison) faultBehind(harms []*Harm) CauseKind {
+	for _, kind := range []CauseKind{Deadlock, Outage, SlowCommits} {
+		faults := where(c.Faults, func(f Fault) bool { return f.Kind == kind })
+		isAffected := func(h *Harm) bool {
+			isRecorded := h.Known != nil && h.Known.Kind == kind
+			return isRecorded || slices.ContainsFunc(faults, func(f Fault) bool { return f.affects(&h.Call) })
+		}
+		if shareOf(harms, isAffected) >= most {
+			return kind
+		}
+	}
+	return ""
+}
+
+// mainRecord returns what the server has recorded about the last harm of the most frequent kind, and that kind's share.
+func mainRecord(harms []*Harm) (record Cause, share float64) {
+	weights, total := map[CauseKind]float64{}, weightOf(harms)
+	for _, h := range harms {
+		if h.Known == nil {
+			continue
+		}
+		weights[h.Known.Kind] += h.Weight
+		if part := weights[h.Known.Kind] / total; part >= share {
+			record, share = *h.Known, part
+		}
+	}
+	return record, share
+}
+
+// recordedCause completes what the server has recorded with the values that the harmed calls have in common.
+func (c *comparison) recordedCause(harms []*Harm) Cause {
+	cause, _ := mainRecord(harms)
+	cause.Culprit = c.culpritOf(callsOf(harms))
+	return cause
+}

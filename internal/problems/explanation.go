@@ -1,0 +1,101 @@
+package problems
+
+import "slices"
+
+// Explanation is what a problem's page shows beyond its row. admin/api/openapi.yaml describes its fields.
+type Explanation struct {
+	Harm       string      `json:"harm"`
+	Cause      string      `json:"cause"`
+	Advice     string      `json:"advice,omitempty"`
+	Culprit    Culprit     `json:"culprit"`
+	Comparison *Comparison `json:"comparison,omitempty"`
+	Chain      []Link      `json:"chain,omitempty"`
+	Pattern    string      `json:"pattern"`
+	Last       Span        `json:"last"`
+	Times      []Span      `json:"times"`
+	Counts     []Count     `json:"counts"`
+	Clients    []string    `json:"clients,omitempty"`
+	Effects    []Effect    `json:"effects,omitempty"`
+}
+
+// Comparison has the figures that support a cause.
+type Comparison struct {
+	Title string `json:"title"`
+	Bars  []Bar  `json:"bars"`
+}
+
+// Bar is one figure of a Comparison.
+type Bar struct {
+	Label    string  `json:"label"`
+	Value    float64 `json:"value"`
+	Text     string  `json:"text"`
+	IsBlamed bool    `json:"blamed,omitempty"`
+}
+
+// Effect is a lesser symptom of a problem.
+type Effect struct {
+	Title string `json:"title"`
+	Where string `json:"where"`
+	Text  string `json:"text"`
+}
+
+var measureTitles = map[Measure]string{
+	HoldTime: "Hold time", Rate: "Requests", ErrorShare: "Holds that ended in an error", LeaseTime: "Lease", CoolTime: "Cooldown",
+}
+
+// Explanation describes the whole problem.
+func (p *Problem) Explanation() Explanation {
+	main, e := p.Parts[0], p.Main()
+	x := Explanation{
+		Harm: main.Harm(), Cause: main.Cause(), Advice: p.Advice(), Culprit: e.Cause.Culprit, Chain: e.Cause.Chain,
+		Comparison: e.Cause.comparison(), Pattern: e.Pattern, Last: e.Span, Effects: p.effects(),
+	}
+	for _, one := range slices.Backward(main) {
+		x.Times, x.Counts = append(x.Times, one.Span), append(x.Counts, one.Counts...)
+		x.Clients = union(x.Clients, one.Clients...)
+	}
+	x.Times = united(x.Times, 0)
+	return x
+}
+
+// effects describes the lesser symptoms. It gives their cause only if that isn't the problem's.
+func (p *Problem) effects() (list []Effect) {
+	for _, part := range p.Parts[1:] {
+		effect := Effect{part.title(), FirstOf(part.places()), part.Harm()}
+		if part[0].causeID() != p.Main().causeID() {
+			effect.Text += " " + part.Cause()
+		}
+		if !part[0].IsHarmless() {
+			list = append(list, effect)
+		}
+	}
+	return list
+}
+
+func (c *Cause) comparison() *Comparison {
+	if measureTitles[c.Measure] == "" || c.Was == 0 && c.Others == 0 && c.Measure != ErrorShare {
+		return nil
+	}
+	bar := func(label string, value float64) Bar {
+		return Bar{Label: label, Value: value, Text: c.Measure.Text(value)}
+	}
+	blamed := bar(c.who(), c.Is)
+	switch {
+	case c.Measure == Rate:
+		blamed.Label = "During the problem"
+	case c.Rollout != 0 && c.Client == "":
+		blamed.Label = "The new version"
+	}
+	blamed.IsBlamed = true
+	bars := []Bar{blamed}
+	if c.Others > 0 {
+		bars = append(bars, bar("Its other clients meanwhile", c.Others))
+	}
+	if c.Was > 0 {
+		bars = append(bars, bar("Before the problem", c.Was))
+	}
+	if len(bars) == 1 {
+		return nil
+	}
+	return &Comparison{measureTitles[c.Measure], bars}
+}

@@ -1,0 +1,194 @@
+package problems
+
+import (
+	"cmp"
+	"slices"
+)
+
+// margin is how far apart two episodes can be and still happen at the same time.
+const margin = 30 * second
+
+// Problem is harm with one cause, or a harmless change. It is one row of the list.
+type Problem struct {
+	ID string
+	// Parts has the episodes of each symptom, the gravest first. The others are the effects of the first.
+	Parts []Part
+}
+
+// Part has episodes of one symptom, the last one first.
+type Part []*Episode
+
+// causeID is what the causes of repeats have in common.
+type causeID struct {
+	namespace string
+	kind      CauseKind
+	who       string
+}
+
+func (e *Episode) causeID() causeID {
+	c := &e.Cause
+	id := causeID{e.Namespace, c.Kind, c.Program}
+	switch {
+	case e.IsHarmless():
+		id.who += string(c.Measure)
+		if c.Is < c.Was {
+			id.who += "-"
+		}
+	case c.Kind == LongHold, c.Kind == Blocker, c.Kind == Shift && c.Measure == HoldTime: // more or less of the same
+		id.kind = Blocker
+	case c.Kind == NotStarted:
+		id.who = c.Host()
+	case c.Kind == Refusal, c.Kind == Quota, c.Kind == Paused, c.Kind == ByAdmin, c.Kind == Incident:
+		id.who = c.Reason
+	}
+	return id
+}
+
+// Group joins episodes, which have the gravest first, to problems. It leaves out the detectors' facts.
+func Group(episodes []*Episode) (list []*Problem) {
+	type member struct {
+		*Episode
+		problem *Problem
+	}
+	ofPattern, ofCause, ofProgram := map[string][]member{}, map[causeID][]member{}, map[string][]member{}
+	for _, e := range episodes {
+		if e.Symptom == OfServer {
+			continue
+		}
+		m := member{Episode: e}
+		candidates := [][]member{ofPattern[e.Pattern], ofCause[e.causeID()], ofProgram[e.Cause.Program]}
+		for _, others := range candidates {
+			at := slices.IndexFunc(others, func(other member) bool { return e.belongsWith(other.Episode) })
+			if at >= 0 && m.problem == nil {
+				m.problem = others[at].problem
+			}
+		}
+		if m.problem == nil {
+			m.problem = new(Problem)
+			list = append(list, m.problem)
+		}
+		m.problem.add(e)
+		ofPattern[e.Pattern], ofCause[e.causeID()] = append(ofPattern[e.Pattern], m), append(ofCause[e.causeID()], m)
+		ofProgram[e.Cause.Program] = append(ofProgram[e.Cause.Program], m)
+	}
+	for _, p := range list {
+		p.ID = slices.MinFunc(slices.Concat(p.Parts...), func(a, b *Episode) int {
+			return cmp.Or(cmp.Compare(a.From, b.From), byGravity(a, b))
+		}).ID
+	}
+	return list
+}
+
+// belongsWith reports whether an episode repeats one that is at least as grave, shares its cause, or is its effect.
+func (e *Episode) belongsWith(graver *Episode) bool {
+	if e.Namespace != graver.Namespace {
+		return false
+	}
+	isSamePattern := e.Pattern == graver.Pattern
+	if e.Symptom == graver.Symptom && isSamePattern && e.causeID() == graver.causeID() {
+		return true
+	}
+	shared := e.Shared(graver.widened(margin)).Length()
+	if shared < 0 {
+		return false
+	}
+	isSameCulprit := e.Cause.Program != "" && e.Cause.Program == graver.Cause.Program
+	isSameCause := e.Cause.Kind != "" && e.causeID() == graver.causeID()
+	switch {
+	case e.IsHarmless():
+		return isSameCause || isSameCulprit && !graver.IsHarmless() || isSamePattern && 2*shared >= e.Length()
+	case e.Symptom == graver.Symptom && !isSamePattern:
+		return isSameCause && e.Cause.Kind != Exit // two jobs fail for reasons of their own
+	}
+	return isSamePattern && (isSameCulprit || 2*shared >= e.Length()) || isSameCause
+}
+
+func (p *Problem) add(e *Episode) {
+	at := slices.IndexFunc(p.Parts, func(part Part) bool { return part[0].Symptom == e.Symptom })
+	if at < 0 {
+		p.Parts = append(p.Parts, Part{e})
+		return
+	}
+	p.Parts[at] = append(p.Parts[at], e)
+}
+
+// Has reports whether an episode with some ID is a part of the problem, so that an older link still finds it.
+func (p *Problem) Has(id string) bool {
+	return slices.ContainsFunc(slices.Concat(p.Parts...), func(e *Episode) bool { return e.ID == id })
+}
+
+// Span returns the problem's whole time.
+func (p *Problem) Span() Span {
+	whole := p.Parts[0][0].Span
+	for _, e := range slices.Concat(p.Parts...) {
+		whole = whole.covering(e.Span)
+	}
+	return whole
+}
+
+// In returns what happened in a span, or nil. With isCurrent, it includes the episodes for which that is true.
+// Each episode is cut to the minutes that reach into the span.
+func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
+	result := &Problem{ID: p.ID}
+	for _, e := range slices.Concat(p.Parts...) {
+		counts := where(e.Counts, func(c Count) bool { return c.Overlaps(asked) })
+		switch {
+		case len(counts) == len(e.Counts), len(counts) == 0 && isCurrent(e):
+			result.add(e)
+		case len(counts) > 0:
+			cut := *e
+			cut.Counts, cut.Span = counts, counts[0].Span
+			for _, c := range counts {
+				cut.Span = cut.covering(c.Span)
+			}
+			result.add(&cut)
+		}
+	}
+	if result.Parts == nil {
+		return nil
+	}
+	return result
+}
+
+// IsCurrent reports whether a part of the problem is still happening.
+func (p *Problem) IsCurrent(now int64) bool {
+	return slices.ContainsFunc(slices.Concat(p.Parts...), func(e *Episode) bool {
+		return e.IsCurrent(now) && (!e.IsHarmless() || p.IsHarmless())
+	})
+}
+
+// IsCurrent reports whether the episode is still happening.
+func (e *Episode) IsCurrent(now int64) bool { return now < e.CurrentUntil }
+
+// IsHarmless reports whether the problem is only a change.
+func (p *Problem) IsHarmless() bool { return p.Parts[0][0].IsHarmless() }
+
+// Main returns the last episode of the gravest symptom. Its cause is the problem's.
+func (p *Problem) Main() *Episode { return p.Parts[0][0] }
+
+// total adds up the episodes' counts.
+func (p Part) total() (sum Count, atLeast bool) {
+	sum.Span = p[0].Span
+	for _, e := range p {
+		sum.Span, atLeast = sum.covering(e.Span), atLeast || e.AtLeast
+		for _, c := range e.Counts {
+			sum.N, sum.Of = sum.N+c.N, sum.Of+c.Of
+		}
+	}
+	return sum, atLeast
+}
+
+// places returns the key or the pattern of each episode.
+func (p Part) places() (names []string) {
+	for _, e := range p {
+		isSameKey := func(other *Episode) bool { return other.Pattern != e.Pattern || other.place() == e.place() }
+		name := e.Pattern
+		if len(where(p, isSameKey)) == len(p) {
+			name = e.place()
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

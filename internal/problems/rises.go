@@ -1,0 +1,89 @@
+package problems
+
+import "math"
+
+const (
+	// A share has risen if its odds are riseFactor times those of the baseline, and it is leastRise higher.
+	riseFactor = 4
+	leastRise  = 0.05
+	// certainty is the log-likelihood ratio that rules out chance, beyond the logarithm of the number of calls.
+	// That second part grows because more calls give chance more opportunities.
+	certainty = 5
+	// leastBaseline is how many calls it takes to know what is usual.
+	leastBaseline = 5
+)
+
+// tally counts the calls of some time, and those among them that have a property.
+type tally struct{ marked, all float64 }
+
+func (t tally) plus(other tally) tally { return tally{t.marked + other.marked, t.all + other.all} }
+func (t tally) share() float64         { return min(1, t.marked/t.all) }
+
+// likelihood returns the log-likelihood of the tally under its own share.
+func (t tally) likelihood() float64 {
+	p := t.share()
+	if p == 0 || p == 1 {
+		return 0
+	}
+	return t.all * (p*math.Log(p) + (1-p)*math.Log(1-p))
+}
+
+// evidenceOfRise returns how unlikely it is that a higher share is chance, or 0 if it isn't clearly higher.
+func evidenceOfRise(before, during tally, least float64) float64 {
+	if during.all == 0 || during.marked < sustained {
+		return 0
+	}
+	was, is := before.share(), during.share()
+	if is < was+least || is*(1-was) < riseFactor*was*(1-is) {
+		return 0
+	}
+	return before.likelihood() + during.likelihood() - before.plus(during).likelihood()
+}
+
+// rises returns the times in which the marked calls were a much larger share of all calls than before.
+// It is the only test for "unusual": errors, failed tries, waits, hold times and settings all use it.
+func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
+	first := (j.Now - Lookback) / Step
+	steps := make([]tally, Lookback/Step+1)
+	window := Span{j.Now - Lookback, j.Now}
+	for _, c := range endedIn(marked, window) {
+		steps[c.To/Step-first].marked += c.Weight
+	}
+	for _, c := range endedIn(all, window) {
+		steps[c.To/Step-first].all += c.Weight
+	}
+
+	for {
+		from, to, isFound := strongestRise(steps, least)
+		if !isFound {
+			return times
+		}
+		whole := Span{(first + int64(from)) * Step, (first+int64(to)+1)*Step - 1}
+		times = append(times, spanOf(endedIn(marked, whole)))
+		clear(steps[from : to+1]) // so it is no part of a later baseline
+	}
+}
+
+// strongestRise returns the run of steps that differs most from all steps before it.
+func strongestRise(steps []tally, least float64) (from, to int, isFound bool) {
+	var total, before tally
+	for _, s := range steps {
+		total = total.plus(s)
+	}
+	best := certainty + math.Log(max(1, total.all))
+	for start, s := range steps {
+		var during tally
+		canStart := s.marked > 0 && before.all >= leastBaseline
+		for end := start; canStart && end < len(steps); end++ {
+			during = during.plus(steps[end])
+			if steps[end].marked == 0 {
+				continue
+			}
+			if evidence := evidenceOfRise(before, during, least); evidence > best {
+				best, from, to, isFound = evidence, start, end, true
+			}
+		}
+		before = before.plus(s)
+	}
+	return from, to, isFound
+}

@@ -1,0 +1,259 @@
+package problems
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// Kept is how long a Store keeps an episode.
+	Kept = 30 * 24 * hour
+	// MaxEpisodes is the usual limit of a Store.
+	MaxEpisodes = 2000
+	// protected is for how long after its end an episode is safe from graver ones, so that a full store shows the present.
+	protected = hour
+	// maxCounts limits an episode's counts. Beyond it, the oldest ones are joined.
+	maxCounts = 120
+	// maxSpans limits each list of a Coverage.
+	maxSpans = 200
+)
+
+// Store has the episodes of the last 30 days. It is a statefile.Table, and safe for concurrent use.
+type Store struct {
+	limit int
+
+	mu       sync.Mutex
+	episodes map[string]storedEpisode
+	coverage Coverage
+	stamp    int64
+	covered  int64 // the stamp of coverage
+}
+
+type storedEpisode struct {
+	*Episode
+	stamp int64
+}
+
+// Coverage says for which times the episodes are known. Its lists never change.
+type Coverage struct {
+	Judged  []Span `json:"judged,omitempty"`
+	Partial []Span `json:"partial,omitempty"` // in which records or episodes were dropped
+}
+
+// NewStore returns an empty Store for some number of episodes.
+func NewStore(limit int) *Store { return &Store{limit: limit, episodes: map[string]storedEpisode{}} }
+
+// Verdict is the result of one judgment.
+type Verdict struct {
+	Episodes []*Episode
+	Coverage
+	// Final is the time whose episodes the judgment knows better than any earlier one did.
+	Final      Span
+	Incomplete []Span // as in the Input
+}
+
+// Record stores a judgment. An earlier episode that lies in its final time is replaced, or withdrawn if it wasn't
+// found again. Any other one is only extended, because its evidence may be gone.
+func (s *Store) Record(v *Verdict) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	earlier := map[topic][]*Episode{}
+	for _, e := range s.episodes {
+		if !e.Withdrawn && e.To >= v.Final.To-Lookback {
+			earlier[e.topic()] = append(earlier[e.topic()], e.Episode)
+		}
+	}
+
+	next := map[string]*Episode{}
+	isMatched := map[string]bool{}
+	for _, found := range v.Episodes {
+		same := where(earlier[found.topic()], func(e *Episode) bool { return e.Overlaps(found.Span) })
+		slices.SortFunc(same, func(a, b *Episode) int { return cmp.Or(cmp.Compare(a.From, b.From), byGravity(a, b)) })
+		e := new(*found)
+		e.ID = found.firstID()
+		for _, old := range slices.Backward(same) {
+			isMatched[old.ID], e.ID = true, old.ID
+			if !v.replaces(old) {
+				e = continued(old, e, v.Final.has(old.From) || e.From < old.From)
+			}
+		}
+		if other := next[e.ID]; other != nil {
+			e = continued(other, e, false)
+		}
+		next[e.ID] = e
+	}
+
+	for _, list := range earlier {
+		for _, old := range list {
+			if next[old.ID] == nil && (isMatched[old.ID] || v.replaces(old)) {
+				next[old.ID] = &Episode{ID: old.ID, Withdrawn: true, Symptom: old.Symptom, Span: old.Span}
+			}
+		}
+	}
+	for _, e := range next {
+		s.putIfChanged(e)
+	}
+	s.cover(v.Coverage)
+	s.trim()
+}
+
+func (v *Verdict) replaces(old *Episode) bool {
+	return v.Final.has(old.From) && v.Final.has(old.To) && !old.overlapsAny(v.Incomplete)
+}
+
+// continued returns an old episode together with what a later judgment has found of it. If that judgment lacks the
+// baseline, its cause counts only if it adds something.
+func continued(old, found *Episode, hasBaseline bool) *Episode {
+	e := *found
+	e.ID, e.Span = old.ID, old.covering(found.Span)
+	e.CurrentUntil, e.Longest = max(old.CurrentUntil, found.CurrentUntil), max(old.Longest, found.Longest)
+	e.Keys, e.Clients = union(old.Keys, found.Keys...), union(old.Clients, found.Clients...)
+	e.Programs = union(old.Programs, found.Programs...)
+	e.Counts, e.AtLeast = mergedCounts(old.Counts, found.Counts), old.AtLeast
+	if found.To > old.To {
+		e.AtLeast = old.AtLeast || found.AtLeast
+	}
+
+	was, is := &old.Cause, &found.Cause
+	hasNewCulprit := is.Kind != "" && is.Program != "" && is.Program != was.Program
+	isSameHold := is.Kind == LongHold && is.Token == was.Token
+	switch {
+	case hasBaseline:
+	case found.To <= old.To:
+		e.Cause, e.Fact = old.Cause, old.Fact
+	case isSameHold:
+		e.Cause = old.Cause
+		e.Cause.Is = is.Is
+	case !hasNewCulprit && !found.Symptom.IsOfJob():
+		e.Cause = old.Cause
+	}
+	return &e
+}
+
+// mergedCounts returns the higher count for each minute, because a judgment can lack harms but never invents one.
+func mergedCounts(a, b []Count) (merged []Count) {
+	all := slices.Concat(a, b)
+	slices.SortStableFunc(all, func(x, y Count) int { return cmp.Compare(x.To, y.To) })
+	for _, c := range all {
+		last := len(merged) - 1
+		isSameMinute := last >= 0 && merged[last].To/minute == c.To/minute
+		isExtended := last >= 0 && merged[last].From == c.From && merged[last].N <= c.N && c.Length() >= minute
+		if isSameMinute || isExtended && merged[last].N == 0 {
+			merged[last] = Count{merged[last].covering(c.Span), max(merged[last].N, c.N), max(merged[last].Of, c.Of)}
+			continue
+		}
+		merged = append(merged, c)
+	}
+	for len(merged) > maxCounts {
+		merged = withShortestPairJoined(merged)
+	}
+	return merged
+}
+
+// withShortestPairJoined adds up two neighbors in the older half, which no judgment will count again.
+func withShortestPairJoined(counts []Count) []Count {
+	length := func(i int) int64 { return counts[i+1].To - counts[i].From }
+	at := 0
+	for i := range len(counts) / 2 {
+		if length(i) < length(at) {
+			at = i
+		}
+	}
+	a, b := counts[at], counts[at+1]
+	return slices.Replace(counts, at, at+2, Count{a.covering(b.Span), a.N + b.N, a.Of + b.Of})
+}
+
+func (s *Store) putIfChanged(e *Episode) {
+	old := s.episodes[e.ID]
+	if old.Episode != nil {
+		e.Version = old.Version
+	}
+	if !reflect.DeepEqual(old.Episode, e) {
+		e.Version = max(e.Version+1, time.Now().UnixMilli())
+		s.episodes[e.ID] = storedEpisode{e, s.nextStamp()}
+	}
+}
+
+func (s *Store) nextStamp() int64 {
+	s.stamp = max(s.stamp+1, time.Now().UnixMicro())
+	return s.stamp
+}
+
+func (s *Store) cover(more Coverage) {
+	oldest := time.Now().UnixMilli() - Kept
+	join := func(a, b []Span) []Span {
+		return where(united(slices.Concat(a, b), 0), func(s Span) bool { return s.To >= oldest })
+	}
+	c := Coverage{join(s.coverage.Judged, more.Judged), join(s.coverage.Partial, more.Partial)}
+	c.Judged = c.Judged[max(0, len(c.Judged)-maxSpans):]
+	for pause := int64(minute); len(c.Partial) > maxSpans; pause *= 2 {
+		c.Partial = united(c.Partial, pause)
+	}
+	if !slices.Equal(c.Judged, s.coverage.Judged) || !slices.Equal(c.Partial, s.coverage.Partial) {
+		s.coverage, s.covered = c, s.nextStamp()
+	}
+}
+
+// trim drops the episodes that are too old, and then the least grave ones. Each node does that by itself.
+func (s *Store) trim() {
+	now := time.Now().UnixMilli()
+	maps.DeleteFunc(s.episodes, func(_ string, e storedEpisode) bool { return e.To < now-Kept })
+	if len(s.episodes) <= s.limit {
+		return
+	}
+	class := func(e storedEpisode) int {
+		switch {
+		case e.Withdrawn:
+			return 2
+		case e.To < now-protected || e.IsHarmless():
+			return 1
+		}
+		return 0
+	}
+	all := slices.SortedFunc(maps.Values(s.episodes), func(a, b storedEpisode) int {
+		return cmp.Or(class(a)-class(b), byGravity(a.Episode, b.Episode))
+	})
+	var dropped Coverage
+	for _, e := range all[s.limit:] {
+		delete(s.episodes, e.ID)
+		if !e.Withdrawn && !e.IsHarmless() {
+			dropped.Partial = append(dropped.Partial, e.Span)
+		}
+	}
+	s.cover(dropped)
+}
+
+// Episodes returns all episodes, the gravest first.
+func (s *Store) Episodes() (list []*Episode) {
+	s.mu.Lock()
+	for _, e := range s.episodes {
+		if !e.Withdrawn {
+			list = append(list, e.Episode)
+		}
+	}
+	s.mu.Unlock()
+	slices.SortFunc(list, byGravity)
+	return list
+}
+
+// Coverage returns for which times the episodes are known.
+func (s *Store) Coverage() Coverage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.coverage
+}
+
+// Unjudged returns the parts of a span that no leader has judged, the oldest first.
+func (c Coverage) Unjudged(whole Span) (gaps []Span) {
+	for _, s := range append(slices.Clone(c.Judged), Span{whole.To, whole.To}) {
+		if gap := (Span{whole.From, min(s.From, whole.To)}); gap.Length() > 0 {
+			gaps = append(gaps, gap)
+		}
+		whole.From = max(whole.From, s.To)
+	}
+	return gaps
+}
