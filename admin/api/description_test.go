@@ -116,6 +116,14 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 		if path == "/contention/requests" {
 			request += "?pattern=k"
 		}
+		if path == "/problem" {
+			var list problemList
+			hasPage := func(r problemRow) bool { return r.HasPage }
+			for !slices.ContainsFunc(list.Rows, hasPage) { // the failed runs are on their way to the history
+				w.get("/problems", &list)
+			}
+			request += "?id=" + list.Rows[slices.IndexFunc(list.Rows, hasPage)].ID
+		}
 		if strings.HasPrefix(path, "/run") {
 			request += run
 		}

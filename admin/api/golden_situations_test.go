@@ -290,9 +290,13 @@ var situations = map[string]func(s *situation){
 	},
 	"past-requests": func(s *situation) {
 		s.pass(time.Second / 2) // so no request coincides with a collection
-		s.service.Acquire(s.client("syncd"), service.Acquire{Key: "cart:1", Lease: time.Hour})
-		s.pass(19 * time.Minute)
 		web := s.client("web")
+		for range 19 {
+			s.acquire(web, "cart:1", 0)
+			s.release(web, "cart:1")
+			s.pass(time.Minute)
+		}
+		s.service.Acquire(s.client("syncd"), service.Acquire{Key: "cart:1", Lease: time.Hour})
 		for range 60 {
 			s.acquire(web, "cart:1", 0)
 			s.pass(time.Second)

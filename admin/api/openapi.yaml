@@ -1222,6 +1222,32 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/ProblemList"}
         default: {$ref: "#/components/responses/Problem"}
+  /problem:
+    get:
+      summary: "Explain one problem, with all its repeats"
+      x-role: viewer
+      x-node: leader
+      parameters:
+        - name: id
+          in: query
+          required: true
+          schema:
+            type: string
+          description: "of a row of /problems that has has_page"
+        - name: local
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: "set to 1 to read this node's own state instead of forwarding the request to the leader"
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ProblemPage"}
+        default: {$ref: "#/components/responses/Problem"}
   /recent:
     get:
       summary: "List what went wrong in the last 15 minutes"
@@ -5533,7 +5559,7 @@ components:
           type: string
           description: "the first new client"
     RequestChange:
-      description: "a time in which a figure was far from its earlier value. `commit` has no pattern or program"
+      description: "a problem or a harmless change, as far as the request counts show it. `commit` has no pattern or program"
       type: object
       additionalProperties: false
       required: [from, to, ongoing, kind, namespace, pattern, program, text, count]
@@ -5556,14 +5582,14 @@ components:
           description: "how many locks or requests it is about"
         harmful:
           type: boolean
-          description: "requests failed, locks expired or were released at once, or a program was slowed down for long"
+          description: "requests failed, locks expired or were released at once, or requests waited long"
         fell: {type: boolean}
         sustained:
           type: boolean
           description: "timeouts after waits of a second or more kept occurring, whatever was usual before"
         whole_program:
           type: boolean
-          description: "the figures are the program's totals, and `pattern` is what the affected keys have in common"
+          description: "only from servers up to 0.8.0: the figures are the program's totals"
         rollout:
           type: integer
           description: "the time of the program's rollout with which the change began"
@@ -6226,7 +6252,7 @@ components:
           items: {type: string}
     ProblemList:
       type: object
-      description: "the list on Overview. Callers share the part about the past, so to_ms can be a little before now_ms"
+      description: "the list on Overview"
       additionalProperties: false
       required: [from_ms, to_ms, now_ms, complete, rows, gaps]
       properties:
@@ -6243,7 +6269,7 @@ components:
           description: "there are jobs, and nothing else seems to acquire locks"
         rows:
           type: array
-          description: "the current problems whatever the range, then the earlier ones, then the neutral changes"
+          description: "the current problems whatever the range, then the earlier ones with the gravest first, then the neutral changes"
           items: {$ref: "#/components/schemas/ProblemRow"}
         gaps:
           type: array
@@ -6251,7 +6277,7 @@ components:
         requests: {$ref: "#/components/schemas/Requests"}
     ProblemRow:
       type: object
-      description: "one kind of problem in one place; the texts are for people, and can change"
+      description: "one problem with its repeats; the texts are for people, and can change"
       additionalProperties: false
       required: [id, kind, title, where, summary]
       properties:
@@ -6260,7 +6286,7 @@ components:
           description: "stays the same while the row's figures change"
         kind:
           type: string
-          description: "as in a Fact or a Concern, or `usage` or `action` for a neutral row"
+          description: "as in a Fact or a Concern, or `action` for a neutral row"
         title: {type: string}
         where:
           type: string
@@ -6272,6 +6298,9 @@ components:
         detail:
           type: string
           description: "whole sentences, in one or more lines"
+        has_page:
+          type: boolean
+          description: "/problem explains it"
         output_of:
           type: object
           description: "the parameters of /run/output for a run that explains the row; only for those who may read it"
@@ -6316,6 +6345,101 @@ components:
           description: "the first leads to the best evidence"
           items: {$ref: "#/components/schemas/FactLink"}
         concern: {$ref: "#/components/schemas/Concern"}
+    ProblemPage:
+      type: object
+      description: "the texts are for people, and can change"
+      additionalProperties: false
+      required: [row, now_ms, harm, cause, culprit, pattern, last, times, counts]
+      properties:
+        row: {$ref: "#/components/schemas/ProblemRow"}
+        now_ms: {type: integer}
+        holds_gone:
+          type: boolean
+          description: "the history no longer has the holds of that time"
+        harm:
+          type: string
+          description: "empty for a harmless change"
+        cause: {type: string}
+        advice: {type: string}
+        culprit:
+          type: object
+          description: "the values that explain most of the harm"
+          additionalProperties: false
+          properties:
+            program: {type: string}
+            client: {type: string}
+            source: {type: string}
+            key: {type: string}
+            rollout:
+              type: integer
+              description: "the Unix time in ms of the rollout with which it began"
+        comparison:
+          type: object
+          description: "the figures that support the cause"
+          additionalProperties: false
+          required: [title, bars]
+          properties:
+            title: {type: string}
+            bars:
+              type: array
+              items:
+                type: object
+                additionalProperties: false
+                required: [label, value, text]
+                properties:
+                  label: {type: string}
+                  value: {type: number}
+                  text: {type: string}
+                  blamed: {type: boolean}
+        chain:
+          type: array
+          description: "the holders between the victims and the culprit, which were waiting themselves"
+          items:
+            type: object
+            additionalProperties: false
+            required: [holder, program, waits_for]
+            properties:
+              holder: {type: string}
+              program: {type: string}
+              waits_for: {type: string}
+        pattern: {type: string}
+        last: {$ref: "#/components/schemas/ProblemTime"}
+        times:
+          type: array
+          items: {$ref: "#/components/schemas/ProblemTime"}
+        counts:
+          type: array
+          description: "by minute, or coarser for the older parts of a long problem"
+          items: {$ref: "#/components/schemas/ProblemTime"}
+        clients:
+          type: array
+          description: "the most affected ones"
+          items: {type: string}
+        effects:
+          type: array
+          description: "the lesser symptoms"
+          items:
+            type: object
+            additionalProperties: false
+            required: [title, where, text]
+            properties:
+              title: {type: string}
+              where: {type: string}
+              text: {type: string}
+    ProblemTime:
+      type: object
+      description: "a range of Unix times in ms"
+      additionalProperties: false
+      required: [from, to]
+      properties:
+        from: {type: integer}
+        to: {type: integer}
+        "n":
+          type: integer
+          description: "how often the harm occurred"
+        of:
+          type: integer
+          description: "how many holds ended, for errors"
     Recent:
       type: object
       description: "what went wrong between two Unix times; it affects neither the health nor notifications"
@@ -6341,7 +6465,7 @@ components:
       properties:
         kind:
           type: string
-          description: "such as expired, overlap, requests, outage, node, disk or clients; later versions can add kinds"
+          description: "such as expired, overlap, requests, usage, outage, node, disk or clients; later versions can add kinds"
         severe:
           type: boolean
           description: "work may have overlapped, or no locks were granted"

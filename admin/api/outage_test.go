@@ -28,7 +28,7 @@ var trueInAnOutage = []string{
 }
 
 // aboutThePast lists the routes that answer in an outage with local=1.
-var aboutThePast = []string{"/problems", "/recent", "/timeline", "/holds", "/activity", "/contention", "/contention/requests", "/run/output"}
+var aboutThePast = []string{"/problems", "/problem", "/recent", "/timeline", "/holds", "/activity", "/contention", "/contention/requests", "/run/output"}
 
 var (
 	fullDisk = node.State{Role: node.Single, Durable: true, Reason: errDisk.Error()}

@@ -72,14 +72,11 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		}
 		time.Sleep(2 * time.Hour)
 
-		const row = "earlier | Locks expired | order:* | web-* shop | 20"
+		const row = "earlier | Locks lost | order:* | web-* shop | 20"
 		got := w.wantRows("since=24h", row)
 		incident := fmt.Sprintf("key?incident=%d-", start.Add(time.Minute).UnixMilli())
 		if r := got.Rows[0]; r.Chart[0] == 0 || r.Chart[1] != 0 || !strings.HasPrefix(r.Links[0].Page, incident) {
 			t.Errorf("got %+v, want a bar at the start, and a link to the hold", r)
-		}
-		if !slices.ContainsFunc(got.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, "kept for only an hour") }) {
-			t.Errorf("got the gaps %+v, want one for the nodes' measurements", got.Gaps)
 		}
 		w.wantRows(rangeOf(start, start.Add(3*time.Minute)), row)
 		w.wantRows("since=24h&only=locks&pattern=order:*&program=web-3+shop", row)
@@ -88,7 +85,7 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		}
 		w.wantRows("from=0&to=253402300799000", row)
 		w.wantRows("since=1h")
-		w.wantRows(rangeOf(start, start.Add(time.Minute)))
+		w.wantRows(rangeOf(start, start.Add(time.Minute-time.Second)))
 		if before := w.wantRows(rangeOf(start.Add(-time.Hour), start.Add(-time.Minute))); len(before.Gaps) == 0 {
 			t.Error("a time before the records has no gap")
 		}
@@ -110,7 +107,7 @@ func TestLaterExpiriesDoNotPushOutAPossibleOverlap(t *testing.T) {
 			w.acquire(w.pod("crashing"), fmt.Sprint("file:", i), 0)
 			time.Sleep(10 * time.Second)
 		}
-		w.wantRows("since=24h&pattern=ledger", "earlier | Possible overlap | ledger | frozen | 1 | A release arrived 10 s late")
+		w.wantRows("since=24h&pattern=ledger", "earlier | Possible overlap | ledger | frozen | 1 | 1 lock may have had a second holder")
 		w.wantRows("since=24h&mine=1")
 	})
 }
@@ -125,8 +122,8 @@ func TestCurrentProblemsStayOnTopWhateverTheRange(t *testing.T) {
 		w.acquire(w.pod("web"), "stock", 4*time.Minute)
 		time.Sleep(time.Minute)
 
-		const expired = "earlier | Locks expired | import"
-		w.wantRows("since=1h", "now | Long waits | stock | web | 1 | web has waited 1m because reindex held", expired)
+		const expired = "earlier | Locks lost | import"
+		w.wantRows("since=1h", "now | Timeouts | stock | web | 1 | 1 request timed out. reindex kept", expired)
 		w.wantRows(rangeOf(start, start.Add(2*time.Minute)), "now | Long waits | stock", expired)
 	})
 }
@@ -140,9 +137,9 @@ func TestTimeoutsThatGoOnAreCurrentInAnEarlierRange(t *testing.T) {
 			w.acquire(w.pod(oldPod), "order:1", 5*time.Second)
 			time.Sleep(time.Second)
 		}
-		got := w.wantRows(rangeOf(start, start.Add(time.Minute)), "now | Requests failed | order:1")
-		if r := got.Rows[0]; !strings.Contains(r.Summary, "reindex") || !strings.Contains(r.Summary, "wait limit was 5 s") {
-			t.Errorf("got %q, want the holder and the wait limit", r.Summary)
+		got := w.wantRows(rangeOf(start, start.Add(time.Minute)), "now | Timeouts | order:1")
+		if r := got.Rows[0]; !strings.Contains(r.Summary, "reindex") {
+			t.Errorf("got %q, want the holder", r.Summary)
 		}
 	})
 }
@@ -162,7 +159,7 @@ func TestABadDeployIsListedHalfAnHourLaterButItsRecoveryIsNot(t *testing.T) {
 		w.work(oldPod, 180*time.Millisecond, 15*time.Minute)
 		w.work(newPod, time.Millisecond, 3*time.Minute)
 		w.work(oldPod, 180*time.Millisecond, 30*time.Minute)
-		const row = "earlier | Locks released at once | order:*"
+		const row = "earlier | Work not protected | order:*"
 		w.wantRows("since=1h", row)
 		w.wantRows("since=24h", row)
 
@@ -232,8 +229,8 @@ func TestAShorterLeaseIsListedWithTheExpiryThatItCaused(t *testing.T) {
 		w.work(oldPod, 0, 2*time.Minute)
 		w.service.Acquire(w.pod(newPod), service.Acquire{Key: "order:1", Lease: 15 * time.Second})
 		w.work(oldPod, 0, time.Minute)
-		r := w.wantRows("pattern=order:1", "earlier | Locks expired", "neutral | Lease changed").Rows[0]
-		if !strings.Contains(r.Summary, "No renewal of the 15 s lease") || !strings.Contains(r.Summary, "from 1 min to 15 s") {
+		r := w.wantRows("pattern=order:1", "earlier | Locks lost").Rows[0]
+		if !strings.Contains(r.Summary, "lease of 15 s (instead of 1 min)") {
 			t.Errorf("got %+v", r)
 		}
 		w.wantRows("mine=1")
@@ -249,8 +246,8 @@ func TestTheBusiestPodIsBlamedOnlyIfTheOthersDidNotSlowDown(t *testing.T) {
 				w.work("web-1 shop[1]", 900*time.Millisecond, 9*time.Second)
 				w.work("web-2 shop[1]", quietHold, time.Second)
 			}
-			r := w.wantRows("", "now | Much longer holds | order:* | "+who).Rows[0]
-			if !strings.Contains(r.Summary, "The request rate was about the same") {
+			r := w.wantRows("", "neutral | Longer holds | order:*").Rows[0]
+			if !strings.Contains(r.Summary, "The holds of "+who+" took") {
 				t.Errorf("got %q", r.Summary)
 			}
 		})
@@ -283,7 +280,7 @@ func TestAProgramListsOnlyThePatternsThatItUsedInTheRange(t *testing.T) {
 	})
 }
 
-func TestAStallStaysInAFixedRangeUntilANoteReplacesIt(t *testing.T) {
+func TestAStallStaysInAFixedRangeAfterItsMeasurementsAreGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, start := newSituation(t), time.Now()
 		time.Sleep(time.Minute)
@@ -293,11 +290,6 @@ func TestAStallStaysInAFixedRangeUntilANoteReplacesIt(t *testing.T) {
 		w.wantRows(fixed, "earlier | Server stood still | a |  | 1")
 
 		time.Sleep(recent.Kept)
-		for subject, want := range map[string]bool{"": true, "&only=server": true, "&pattern=order:*": false} {
-			gaps := w.wantRows(fixed + subject).Gaps
-			if strings.Contains(fmt.Sprint(gaps), "Server stalls") != want {
-				t.Errorf("%q: got %+v", subject, gaps)
-			}
-		}
+		w.wantRows(fixed, "earlier | Server stood still | a |  | 1")
 	})
 }

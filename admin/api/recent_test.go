@@ -39,7 +39,7 @@ func TestExpiriesAreOneFactFor15Minutes(t *testing.T) {
 			w.acquire(c, fmt.Sprint("order:", i), 0)
 		}
 		time.Sleep(11 * time.Minute)
-		got := w.wantFacts("", "9 locks expired: order:*")
+		got := w.wantFacts("", "order:*. 9 locks ended")
 		w.wantFacts("?mine=1") // the user manages none of the keys
 		if len(got.Gaps) == 0 {
 			t.Error("the node has measured nothing, but the report has no gap")
@@ -47,7 +47,7 @@ func TestExpiriesAreOneFactFor15Minutes(t *testing.T) {
 
 		var linked Activity
 		w.get(strings.Replace(got.Facts[0].Link.Page, "history", "/activity", 1), &linked)
-		if len(linked.Entries) != 1 || linked.Entries[0].At < linked.From || linked.Entries[0].At > linked.To {
+		if len(linked.Entries) != 9 || linked.Entries[0].At < linked.From || linked.Entries[0].At > linked.To {
 			t.Errorf("the link leads to %+v", linked)
 		}
 		var o Overview
@@ -66,11 +66,10 @@ func TestAForcedReleaseLinksToTheAdminsAction(t *testing.T) {
 		w.api.Events.Add(events.Event{Kind: events.Forced, Key: "import/1", Token: 1})
 		w.api.Events.Add(events.Event{Kind: events.Action, Text: "force-release, done: cleanup"})
 		time.Sleep(time.Minute)
-		got := w.wantFacts("", "An admin released 1 lock by force")
+		got := w.wantFacts("", "1 lock ended by force")
 
-		toList := strings.NewReplacer("history", "/activity", "&id=forced-1", "") // the ID only selects the opened entry
 		var linked Activity
-		w.get(toList.Replace(got.Facts[0].Link.Page), &linked)
+		w.get(strings.Replace(got.Facts[0].Link.Page, "history", "/activity", 1), &linked)
 		if len(linked.Entries) != 2 {
 			t.Errorf("got %+v, want the lost lock and the action", linked.Entries)
 		}
@@ -132,8 +131,8 @@ func TestPossibleOverlapIsNotHiddenAmongOtherExpiries(t *testing.T) {
 		time.Sleep(69 * time.Second)
 		w.service.Release(frozen, "order:1", token)
 		time.Sleep(5 * time.Second)
-		got := w.wantFacts("", "20 locks expired: user:*", "10 s after the lease had expired. Meanwhile, successor had the lock")
-		if !got.Facts[1].Severe || got.Facts[0].Severe {
+		got := w.wantFacts("", "10 s, while successor had the lock", "user:*. 20 locks ended", "Locks lost: order:1", "Long waits")
+		if !got.Facts[0].Severe || got.Facts[1].Severe {
 			t.Errorf("got %+v, want only the overlap to be severe", got.Facts)
 		}
 	})
@@ -144,18 +143,22 @@ func TestFailedTriesAreAFactOnlyIfTheyAreNew(t *testing.T) {
 		w := newWorld(t)
 		go w.api.optional().requests.Run(t.Context(), func() bool { return true })
 		holder := w.service.Open(&sink{}, lock.Holder{Name: "syncd"})
-		for _, key := range []string{"poll:1", "cart:1"} {
-			w.service.Acquire(holder, service.Acquire{Key: key, Lease: time.Hour})
-		}
+		w.service.Acquire(holder, service.Acquire{Key: "poll:1", Lease: time.Hour})
 		c, _ := w.session()
 		for second := range 30 * 60 {
 			w.acquire(c, "poll:1", 0)
-			if second/60 == 19 {
+			if second == 19*60 {
+				w.service.Acquire(holder, service.Acquire{Key: "cart:1", Lease: time.Hour})
+			}
+			if second < 20*60 {
 				w.acquire(c, "cart:1", 0)
+			}
+			if second < 19*60 {
+				w.release(c, "cart:1")
 			}
 			time.Sleep(time.Second)
 		}
-		w.wantFacts("", "Requests failed: cart:1")
+		w.wantFacts("", "Tries failed: cart:1")
 		w.wantFacts("?mine=1")
 	})
 }
@@ -171,7 +174,7 @@ func TestLongWaitIsRememberedWithItsCause(t *testing.T) {
 		w.service.Release(slow, "stock", w.service.Key("stock").Token)
 		w.service.Release(c, "stock", w.service.Key("stock").Token)
 		time.Sleep(10 * time.Minute)
-		w.wantFacts("", "web waited 50 s for stock, because reindex held")
+		w.wantFacts("", "waited for 50 s. reindex kept one hold on stock")
 	})
 }
 

@@ -71,6 +71,7 @@ var rights = map[string]right{
 	"GET client":          {role: access.Viewer},
 	"GET clients":         {role: access.Viewer},
 	"GET recent":          {role: access.Viewer},
+	"GET problem":         {role: access.Viewer},
 	"GET problems":        {role: access.Viewer},
 	"GET connections":     {role: access.Viewer},
 	"GET admission":       {role: access.Viewer},

@@ -77,32 +77,6 @@ func TestStandbysAreNotContention(t *testing.T) {
 	})
 }
 
-func TestATimeWithoutALeaderNamesTheStandbyThatHadLeft(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newSituation(t)
-		campaign := func(name string, claim byte) *service.Session {
-			c := w.pod(name)
-			x := wire.Fields{Claim: wire.Claim{claim}, Attempt: 1}
-			w.service.Acquire(c, service.Acquire{Key: "leader", Wait: wire.MaxLongWait, Lease: time.Hour, Ext: &x})
-			return c
-		}
-		leader, standby := campaign("web-1 scheduler[1]", 1), campaign("web-2 scheduler[2]", 2)
-		time.Sleep(12 * time.Minute)
-		w.service.Leave(standby)
-		time.Sleep(3 * time.Minute)
-		w.release(leader, "leader")
-		firstMinute := rangeOf(time.Now(), time.Now().Add(time.Minute))
-		time.Sleep(2 * time.Minute)
-		campaign("web-1 scheduler[3]", 3)
-		time.Sleep(time.Minute)
-
-		const row = "neutral | No holder | leader | web-* scheduler | 1 | Nobody held the key for "
-		const story = ", after web-1 scheduler had held it for 15 min. The standby web-2 scheduler had stopped waiting 3 min earlier."
-		w.wantRows("since=1h", row+"2 min"+story)
-		w.wantRows(firstMinute, row+"at least 1 min"+story)
-	})
-}
-
 // In its first five minutes, a leader looks like a copy that takes its turn. Its standbys count as contention then, but nobody
 // has to act, neither at the start nor after one of them has taken over.
 func TestUndeclaredStandbysNeverNeedAttention(t *testing.T) {

@@ -76,7 +76,7 @@ func (p *Problem) Advice() string {
 	e := p.Main()
 	advice := cmp.Or(adviceByCause[e.Cause.Kind], adviceByMeasure[e.Cause.Measure])
 	switch {
-	case e.IsHarmless():
+	case e.IsHarmless(), e.Cause.Kind == "" && e.Symptom != Overlap:
 		return ""
 	case e.Symptom == Overlap:
 		return "Check the data that both clients wrote, unless your database checks fencing tokens. " + advice

@@ -97,18 +97,15 @@ func (j *judgment) shifts(symptom Symptom, holds []*Hold, hasProperty func(*Hold
 // holdChanges returns when one program's holds were longer or shorter. If a new version releases its locks at once,
 // they no longer protect its work.
 func (j *judgment) holdChanges(holds []*Hold) []*Episode {
-	usual := usualValue(holds, lengthOf)
 	if len(holds) <= leastBaseline {
 		return nil
 	}
-	margin := int64(holdMargin)
+	usual := usualValue(holds, lengthOf)
+	isLonger := func(h *Hold) bool { return exceeds(h.Length(), usual, holdMargin) }
+	isShorter := func(h *Hold) bool { return h.Length() <= emptyHold && usual >= holdFactor*emptyHold }
 	if holds[0].IsRun {
-		margin = runMargin
+		isLonger, isShorter = oddRuns(holds)
 	}
-	exceeds := func(a, b int64) bool { return a >= max(holdFactor*b, b+margin) }
-	isEmpty := func(h *Hold) bool { return h.Length() <= emptyHold && usual >= holdFactor*emptyHold }
-	isLonger := func(h *Hold) bool { return exceeds(h.Length(), usual) }
-	isShorter := func(h *Hold) bool { return isEmpty(h) || h.IsRun && exceeds(usual, h.Length()) }
 
 	var found []*Episode
 	for _, hasProperty := range []func(*Hold) bool{isLonger, isShorter} {
@@ -122,6 +119,22 @@ func (j *judgment) holdChanges(holds []*Hold) []*Episode {
 		}
 	}
 	return found
+}
+
+func exceeds(a, b, margin int64) bool { return a >= max(holdFactor*b, b+margin) }
+
+// oddRuns returns the tests for runs that were far longer or shorter than all ordinary ones before them.
+func oddRuns(runs []*Hold) (isLonger, isShorter func(*Hold) bool) {
+	longer, shorter := map[*Hold]bool{}, map[*Hold]bool{}
+	shortest, longest := runs[0].Length(), runs[0].Length()
+	for i, r := range runs {
+		longer[r] = i >= leastBaseline && exceeds(r.Length(), longest, runMargin)
+		shorter[r] = i >= leastBaseline && exceeds(shortest, r.Length(), runMargin)
+		if !longer[r] && !shorter[r] {
+			shortest, longest = min(shortest, r.Length()), max(longest, r.Length())
+		}
+	}
+	return func(r *Hold) bool { return longer[r] }, func(r *Hold) bool { return shorter[r] }
 }
 
 // settingChanges returns when one program's holds had another value of a setting.
@@ -175,12 +188,12 @@ func (j *judgment) rateChange(requests []*Call, s, earlier Span) *Episode {
 	}
 	cause.Program = mainValue(busier, byProgram, most)
 	e := &Episode{
-		Symptom: RateChanged, Span: s, Namespace: busier[0].Namespace, Pattern: busier[0].Pattern, Cause: cause,
+		Symptom: RateChanged, Span: s, Noticed: s.From, Namespace: busier[0].Namespace, Pattern: busier[0].Pattern, Cause: cause,
 		Keys: namesIn(busier, byKey), Programs: namesIn(busier, byProgram),
 		Counts: []Count{{Span: s, N: int64(math.Round(weightOf(during)))}},
 	}
 	if j.Now-s.To <= minute {
-		e.CurrentUntil = s.To + minute + 2*Step
+		e.CurrentUntil = s.To + minute + Period + Step
 	}
 	return e
 }

@@ -11,7 +11,7 @@ const (
 	most        = 0.6
 	clearlyMost = 0.75
 	standingOut = 0.2
-	// nearlyAll is the share of the harm from which a version, a client or a behavior explains it in any case.
+	// nearlyAll is the share of the harm from which a version or a behavior explains it.
 	nearlyAll = 0.9
 	// rolloutEffect is how long after a rollout harm can begin because of it.
 	rolloutEffect = 5 * minute
@@ -53,7 +53,7 @@ func (c *comparison) culpritOf(blamed []*Call) Culprit {
 		if len(usual) > 0 {
 			expected = min(expected, shareHaving(usual, d, value))
 		}
-		if share < nearlyAll && share < expected+standingOut {
+		if share < 1 && share < expected+standingOut {
 			return ""
 		}
 		return value

@@ -26,7 +26,7 @@ const (
 	OfServer       Symptom = "server"  // a detector's fact
 	FailedRun      Symptom = "failed_run"
 	MissedRun      Symptom = "missed_run"
-	JobAlert       Symptom = "job_alert" // an incident without a failed or missed run
+	JobAlert       Symptom = "job_alert" // a bad state without a failed or missed run
 	Rejected       Symptom = "rejected"
 	Timeout        Symptom = "timeout"
 	Errors         Symptom = "errors"
@@ -74,6 +74,7 @@ type Episode struct {
 
 	Symptom Symptom `json:"symptom"`
 	Span
+	Noticed      int64  `json:"noticed"`                 // when its first harm ended
 	CurrentUntil int64  `json:"current_until,omitempty"` // when the next harm is overdue
 	Namespace    string `json:"namespace,omitempty"`
 	Pattern      string `json:"pattern"`

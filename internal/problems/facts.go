@@ -23,7 +23,7 @@ func EpisodeOf(f *recent.Fact) *Episode {
 		e.Counts[last].Span = e.Counts[last].covering(Span{o.From, o.To})
 		e.Counts[last].N += o.Count
 	}
-	e.Counts = mergedCounts(e.Counts, nil)
+	e.Noticed, e.Counts = e.Counts[0].To, mergedCounts(e.Counts, nil)
 	return e
 }
 

@@ -33,6 +33,13 @@ func failedHolds(holds []*Hold) (harms []*Harm) {
 	return harms
 }
 
+func (h *Hold) lossKind() CauseKind {
+	if h.Ending == GivenUp {
+		return GaveUp
+	}
+	return NoRenewal
+}
+
 // runOutOnPurpose reports whether a program neither renews nor releases some keys, as a rate limiter doesn't.
 func runOutOnPurpose(holds []*Hold) bool {
 	ended := where(holds, func(h *Hold) bool { return !h.IsOpen })
@@ -95,11 +102,7 @@ func (c *comparison) explainLosses(harms []*Harm) Cause {
 	if len(lost) == 0 {
 		return cause
 	}
-	cause.Kind, cause.Lease, cause.Renewals = NoRenewal, lost[0].Lease, lost[0].Renewals
-	if lost[0].Ending == GivenUp {
-		cause.Kind = GaveUp
-	}
-	cause.Kind = cmp.Or(c.faultBehind(harms), cause.Kind)
+	cause.Kind, cause.Lease, cause.Renewals = cmp.Or(c.faultBehind(harms), lost[0].lossKind()), lost[0].Lease, lost[0].Renewals
 	cause.Source = cmp.Or(cause.Source, lost[0].Source)
 	if changed, isFound := c.changedSetting(cause.Culprit, lost, LeaseTime); isFound {
 		cause.Measure, cause.Is, cause.Was = changed.Measure, changed.Is, changed.Was

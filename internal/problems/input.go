@@ -11,8 +11,10 @@ const (
 	minute = 60 * second
 	hour   = 60 * minute
 
-	// Step is the time between two judgments, and the resolution of comparisons.
+	// Step is the resolution of comparisons.
 	Step = 10 * second
+	// Period is the longest time between two judgments.
+	Period = 3 * Step
 	// Revisable is for how long a judgment can change. Holds are recorded when they end, so evidence comes late.
 	Revisable = 15 * minute
 	// Lookback is how much time an Input covers: what is revisable, and as much again to compare it with.

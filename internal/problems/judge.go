@@ -100,6 +100,7 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 
 // timesThatCount returns when the harms of one symptom and pattern were a problem.
 func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span) {
+	harms = where(harms, func(h *Harm) bool { return !j.wasElected(h) })
 	certain := where(harms, func(h *Harm) bool { return !h.MayBeRoutine })
 	for _, s := range clustersOf(certain, symptom.pause()) {
 		if isSubstantial(symptom, endedIn(certain, s)) {
@@ -116,6 +117,16 @@ func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span)
 		times = append(times, found...)
 	}
 	return united(times, symptom.pause())
+}
+
+// wasElected reports whether a wait was that of a candidate in an election: it waited behind its own program, and then
+// kept the lock for a long time itself. The server knows a standby only if it has waited behind a settled leader.
+func (j *judgment) wasElected(w *Harm) bool {
+	isLeader := func(h *Hold) bool { return h.Token == w.Token && h.Length() >= max(minute, w.Length()) && !h.IsRun }
+	isStranger := func(h *Hold) bool { return h.Program != w.Program }
+	holds := j.blocked[w.Key]
+	isLong := w.Symptom == Wait && !w.MayBeRoutine
+	return isLong && slices.ContainsFunc(holds, isLeader) && !slices.ContainsFunc(holds, isStranger)
 }
 
 // isSubstantial excuses only a timeout or two after a short wait.
@@ -136,6 +147,7 @@ func (j *judgment) unusualTimes(harms []*Harm, holds []*Hold) []Span {
 	}
 	times := j.rises(callsOf(harms), all, leastRise)
 	if harms[0].Symptom == Errors {
+		times = where(times, func(s Span) bool { return weightOf(endedIn(harms, s)) > leastFailures/2 })
 		times = append(times, mostlyFailing(harms, holds)...)
 	}
 	return times
@@ -146,7 +158,7 @@ func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
 	e := &Episode{
 		Symptom: symptom, Span: spanOf(calls), Namespace: calls[0].Namespace, Pattern: calls[0].Pattern,
 		Keys: namesIn(calls, byKey), Clients: namesIn(calls, byClient), Programs: namesIn(calls, byProgram),
-		CurrentUntil: j.overdueAt(calls),
+		Noticed: calls[0].To, CurrentUntil: j.overdueAt(calls),
 	}
 	e.AtLeast = e.overlapsAny(j.Incomplete)
 	var sum float64
@@ -170,7 +182,7 @@ func (j *judgment) overdueAt(calls []*Call) int64 {
 	last := lastOf(calls)
 	switch {
 	case slices.ContainsFunc(calls, func(c *Call) bool { return c.IsOpen }):
-		return j.Now + 2*Step
+		return j.Now + Period + Step
 	case last.To-calls[0].To < Step:
 		return 0
 	}

@@ -85,7 +85,10 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 		return false
 	}
 	isSamePattern := e.Pattern == graver.Pattern
-	if e.Symptom == graver.Symptom && isSamePattern && e.causeID() == graver.causeID() {
+	isSameCause := e.causeID() == graver.causeID() && (e.Cause.Kind != "" || e.Symptom == graver.Symptom && isSamePattern)
+	areAlike := e.Symptom.IsWaiting() && graver.Symptom.IsWaiting() || e.Symptom.IsOfJob() && graver.Symptom.IsOfJob()
+	isSameHarm := e.Symptom == graver.Symptom || areAlike
+	if isSameCause && isSameHarm && isSamePattern {
 		return true
 	}
 	shared := e.Shared(graver.widened(margin)).Length()
@@ -93,7 +96,6 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 		return false
 	}
 	isSameCulprit := e.Cause.Program != "" && e.Cause.Program == graver.Cause.Program
-	isSameCause := e.Cause.Kind != "" && e.causeID() == graver.causeID()
 	switch {
 	case e.IsHarmless():
 		return isSameCause || isSameCulprit && !graver.IsHarmless() || isSamePattern && 2*shared >= e.Length()
@@ -150,10 +152,10 @@ func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
 	return result
 }
 
-// IsCurrent reports whether a part of the problem is still happening.
+// IsCurrent reports whether the gravest symptom is still happening, or somebody is still kept waiting.
 func (p *Problem) IsCurrent(now int64) bool {
 	return slices.ContainsFunc(slices.Concat(p.Parts...), func(e *Episode) bool {
-		return e.IsCurrent(now) && (!e.IsHarmless() || p.IsHarmless())
+		return e.IsCurrent(now) && (e.Symptom == p.Main().Symptom || e.Symptom.IsWaiting())
 	})
 }
 

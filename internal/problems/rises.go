@@ -1,23 +1,31 @@
 package problems
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 const (
 	// A share has risen if its odds are riseFactor times those of the baseline, and it is leastRise higher.
 	riseFactor = 4
 	leastRise  = 0.05
+	// The marked calls must also be frequentFactor times as frequent, or only the others have become rarer.
+	frequentFactor = 1.5
 	// certainty is the log-likelihood ratio that rules out chance, beyond the logarithm of the number of calls.
 	// That second part grows because more calls give chance more opportunities.
 	certainty = 5
-	// leastBaseline is how many calls it takes to know what is usual.
+	// leastBaseline is how many calls it takes to know what is usual. It also takes a minute.
 	leastBaseline = 5
 )
 
 // tally counts the calls of some time, and those among them that have a property.
-type tally struct{ marked, all float64 }
+type tally struct{ marked, all, steps float64 }
 
-func (t tally) plus(other tally) tally { return tally{t.marked + other.marked, t.all + other.all} }
-func (t tally) share() float64         { return min(1, t.marked/t.all) }
+func (t tally) plus(other tally) tally {
+	return tally{t.marked + other.marked, t.all + other.all, t.steps + other.steps}
+}
+
+func (t tally) share() float64 { return min(1, t.marked/t.all) }
 
 // likelihood returns the log-likelihood of the tally under its own share.
 func (t tally) likelihood() float64 {
@@ -34,7 +42,9 @@ func evidenceOfRise(before, during tally, least float64) float64 {
 		return 0
 	}
 	was, is := before.share(), during.share()
-	if is < was+least || is*(1-was) < riseFactor*was*(1-is) {
+	isHigher := is >= was+least && is*(1-was) >= riseFactor*was*(1-is)
+	isMoreFrequent := during.marked/during.steps >= frequentFactor*before.marked/before.steps
+	if !isHigher || !isMoreFrequent {
 		return 0
 	}
 	return before.likelihood() + during.likelihood() - before.plus(during).likelihood()
@@ -51,6 +61,11 @@ func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
 	}
 	for _, c := range endedIn(all, window) {
 		steps[c.To/Step-first].all += c.Weight
+	}
+
+	began := slices.IndexFunc(steps, func(s tally) bool { return s.all > 0 })
+	for i := max(0, began); i < len(steps); i++ {
+		steps[i].steps = 1
 	}
 
 	for {
@@ -73,7 +88,7 @@ func strongestRise(steps []tally, least float64) (from, to int, isFound bool) {
 	best := certainty + math.Log(max(1, total.all))
 	for start, s := range steps {
 		var during tally
-		canStart := s.marked > 0 && before.all >= leastBaseline
+		canStart := s.marked > 0 && before.all >= leastBaseline && before.steps*Step >= minute
 		for end := start; canStart && end < len(steps); end++ {
 			during = during.plus(steps[end])
 			if steps[end].marked == 0 {

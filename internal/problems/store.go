@@ -78,7 +78,7 @@ func (s *Store) Record(v *Verdict) {
 		for _, old := range slices.Backward(same) {
 			isMatched[old.ID], e.ID = true, old.ID
 			if !v.replaces(old) {
-				e = continued(old, e, v.Final.has(old.From) || e.From < old.From)
+				e = continued(old, e, v.Final.has(old.Noticed) || e.From < old.From)
 			}
 		}
 		if other := next[e.ID]; other != nil {
@@ -102,18 +102,22 @@ func (s *Store) Record(v *Verdict) {
 }
 
 func (v *Verdict) replaces(old *Episode) bool {
-	return v.Final.has(old.From) && v.Final.has(old.To) && !old.overlapsAny(v.Incomplete)
+	return v.Final.has(old.Noticed) && v.Final.has(old.To) && !old.overlapsAny(v.Incomplete)
 }
 
 // continued returns an old episode together with what a later judgment has found of it. If that judgment lacks the
 // baseline, its cause counts only if it adds something.
 func continued(old, found *Episode, hasBaseline bool) *Episode {
 	e := *found
-	e.ID, e.Span = old.ID, old.covering(found.Span)
+	e.ID, e.Span, e.Noticed = old.ID, old.covering(found.Span), min(old.Noticed, found.Noticed)
 	e.CurrentUntil, e.Longest = max(old.CurrentUntil, found.CurrentUntil), max(old.Longest, found.Longest)
 	e.Keys, e.Clients = union(old.Keys, found.Keys...), union(old.Clients, found.Clients...)
 	e.Programs = union(old.Programs, found.Programs...)
-	e.Counts, e.AtLeast = mergedCounts(old.Counts, found.Counts), old.AtLeast
+	hasGrown := func(c Count) bool { // a state, such as that a node is down, counts once however long it lasts
+		isState := found.Fact != nil || c.N == 0 && c.Of == 0 || found.Symptom == RateChanged
+		return isState && slices.ContainsFunc(found.Counts, func(later Count) bool { return later.From == c.From && later.To > c.To })
+	}
+	e.Counts, e.AtLeast = mergedCounts(slices.DeleteFunc(slices.Clone(old.Counts), hasGrown), found.Counts), old.AtLeast
 	if found.To > old.To {
 		e.AtLeast = old.AtLeast || found.AtLeast
 	}
@@ -141,8 +145,7 @@ func mergedCounts(a, b []Count) (merged []Count) {
 	for _, c := range all {
 		last := len(merged) - 1
 		isSameMinute := last >= 0 && merged[last].To/minute == c.To/minute
-		isExtended := last >= 0 && merged[last].From == c.From && merged[last].N <= c.N && c.Length() >= minute
-		if isSameMinute || isExtended && merged[last].N == 0 {
+		if isSameMinute {
 			merged[last] = Count{merged[last].covering(c.Span), max(merged[last].N, c.N), max(merged[last].Of, c.Of)}
 			continue
 		}

@@ -138,12 +138,13 @@ func placeOf(calls []*Call) string { return cmp.Or(mainValue(calls, byKey, 1), c
 func (j *judgment) usageEpisode(old, theirs []*Call, s Span, kind CauseKind) *Episode {
 	c := comparison{j, s, nil}
 	e := &Episode{
-		Symptom: Unprotected, Span: s, Namespace: old[0].Namespace, Pattern: old[0].Pattern, Counts: []Count{{Span: s}},
-		Keys: namesIn(old, byKey), Clients: namesIn(theirs, byClient), Programs: namesIn(theirs, byProgram),
+		Symptom: Unprotected, Span: s, Noticed: s.From, Namespace: old[0].Namespace, Pattern: old[0].Pattern,
+		Counts: []Count{{Span: s}},
+		Keys:   namesIn(old, byKey), Clients: namesIn(theirs, byClient), Programs: namesIn(theirs, byProgram),
 		Cause: Cause{Kind: kind, Culprit: c.culpritOf(theirs)},
 	}
 	if j.Now-s.To <= lasting {
-		e.CurrentUntil = s.To + lasting + Step
+		e.CurrentUntil = j.Now + Period + Step
 	}
 	return e
 }
@@ -188,7 +189,8 @@ func repeatedHolds(holds []*Hold) (harms []*Harm) {
 	for i := 2; i < len(holds); i++ {
 		h, previous := holds[i], holds[i-1]
 		pause := h.From - previous.From
-		isRepeat := pause < interval/3 && h.Client != previous.Client
+		isTwin := h.Program == previous.Program && h.Client != previous.Client
+		isRepeat := isTwin && previous.To <= h.From && pause < interval/3
 		isRegular := float64(max(pause-interval, interval-pause)) <= regularSpread*float64(interval)
 		switch {
 		case i < leastBaseline && (!isRegular || interval < Step):

@@ -75,6 +75,11 @@ func (j *judgment) headOfChain(blockers blame) (head blame, chain []Link) {
 	return blockers, chain
 }
 
+// isCycle reports whether a chain has returned to one of its links.
+func isCycle(chain []Link) bool {
+	return len(chain) > 1 && slices.Contains(chain[:len(chain)-1], lastOf(chain))
+}
+
 // sampleOf returns about maxExamined harms that are spread over the list.
 func sampleOf(harms []*Harm) (sample []*Harm) {
 	for i := 0; i < len(harms); i += 1 + len(harms)/maxExamined {
@@ -94,6 +99,9 @@ func (c *comparison) explainWaits(harms []*Harm) Cause {
 	}
 	sample := sampleOf(harms)
 	blockers, chain := c.headOfChain(c.blockersOf(sample))
+	if isCycle(chain) {
+		return Cause{Kind: Deadlock}
+	}
 	if cause, isFound := c.cooldownBehind(sample); isFound || len(blockers) == 0 {
 		return cause
 	}
@@ -101,8 +109,9 @@ func (c *comparison) explainWaits(harms []*Harm) Cause {
 	cause := c.explainBlockers(blockers, harms)
 	cause.Chain, cause.WaitLimit = chain, record.WaitLimit
 	cause.EndsWithWaits = len(blockers) >= sustained && shareOf(sample, c.endsItsBlocker) >= nearlyAll
-	if shareOf(harms, func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" }) >= most {
-		cause.Writer = lastOf(where(harms, func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" })).Known.Writer
+	hasWriter := func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" }
+	if shareOf(harms, hasWriter) >= most {
+		cause.Writer = lastOf(where(harms, hasWriter)).Known.Writer
 	}
 	if slots := median(blockers, slotsOf); slots > 1 && slots != unlimited {
 		cause.Slots = slots
@@ -121,6 +130,10 @@ func (c *comparison) explainBlockers(blockers blame, harms []*Harm) Cause {
 	c.compare(&cause, pattern, HoldTime, meanLength)
 
 	worst := slices.MaxFunc(blockers, func(a, b *Hold) int { return cmp.Compare(a.Weight, b.Weight) })
+	if shareOf(blockers, (*Hold).isLost) >= most {
+		lost := lastOf(where(blockers, (*Hold).isLost))
+		return Cause{Kind: lost.lossKind(), Culprit: cause.Culprit, Lease: lost.Lease, Renewals: lost.Renewals}
+	}
 	if worst.Weight >= most*weightOf(blockers) && worst.Length() >= second {
 		cause.Kind, cause.Is, cause.Others, cause.Token = LongHold, float64(worst.Length()), 0, worst.Token
 		cause.Client, cause.Key, cause.Source = worst.Client, worst.Key, worst.Source
@@ -151,10 +164,10 @@ func (c *comparison) explainBlockers(blockers blame, harms []*Harm) Cause {
 func (c *comparison) compareRates(harms []*Harm) Cause {
 	cause := Cause{Kind: Shift, Measure: Rate, Culprit: c.culpritOf(callsOf(harms))}
 	requests := c.requests(harms[0].Pattern)
-	if len(requests) == 0 {
-		return cause
+	earlier := Span{c.From, c.From - 1}
+	for _, seen := range c.FirstSeen {
+		earlier.From = min(earlier.From, seen)
 	}
-	earlier := Span{max(c.Now-Lookback, requests[0].To), c.From - 1}
 	if cause.Key != "" {
 		requests = having(requests, byKey, cause.Key)
 	}

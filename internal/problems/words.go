@@ -23,12 +23,12 @@ var wordings = map[Symptom]wording{
 	Overlap:        {"overlap", "Possible overlap", "lock", "N may have had a second holder"},
 	Unprotected:    {"usage", "Work not protected", "", "Work may have run on two clients at the same time"},
 	RanAtOnce:      {"job", "Runs overlapped", "run", "N overlapped an earlier one"},
-	Repeated:       {"usage", "Task ran twice", "time", "A task ran twice in one interval N"},
+	Repeated:       {"usage", "Task ran twice", "run", "A periodic task had N too many"},
 	Lost:           {"expired", "Locks lost", "lock", "N ended without a release in time"},
 	Revoked:        {"forced", "Released by force", "lock", "N ended by force"},
 	FailedRun:      {"job", "Job failed", "run", "N failed"},
 	MissedRun:      {"job", "Runs missed", "run", "N didn't take place"},
-	JobAlert:       {"job", "Job alert", "incident", "The job had N"},
+	JobAlert:       {"job", "", "time", "The job needed attention N"},
 	Rejected:       {"rejected", "Requests rejected", "attempt", "The server rejected N"},
 	Timeout:        {"requests", "Timeouts", "request", "N timed out"},
 	Errors:         {"errors", "Errors", "hold", "N ended in an error"},
@@ -68,12 +68,14 @@ func (p Part) Harm() string {
 	switch {
 	case w.harm == "":
 		return ""
-	case sum.N == 0 && p[0].Symptom == Wait:
+	case sum.N == 0 && p[0].Symptom == Wait: // none has ended yet
+		return "Requests have waited for up to " + spoken(longest) + "."
+	case sum.N == 1 && p[0].Symptom == Wait && !atLeast:
 		return "A request waited for " + spoken(longest) + "."
 	case sum.N == 0 && p[0].Symptom == MissedRun:
 		count = "a run"
-	case sum.N == 0 && p[0].Symptom == JobAlert:
-		count = "an incident"
+	case sum.N <= 1 && p[0].Symptom == JobAlert:
+		return "The job needed attention."
 	case atLeast:
 		count = "at least " + count
 	case sum.Of > 0 && len(p) == 1:
@@ -98,7 +100,7 @@ func (p Part) Cause() string {
 		text += ", and the queued writer " + e.Cause.Writer + " kept other readers out"
 	}
 	if e.Cause.EndsWithWaits {
-		text += ", and released them just after each timeout, so it may be waiting for its waiter"
+		text += "; each hold ended just after a timeout, so the holder may be waiting for its waiter"
 	}
 	if e.Cause.Slots > 0 {
 		text = fmt.Sprintf("all %d slots were in use, and %s", e.Cause.Slots, text)
@@ -162,12 +164,12 @@ func (e *Episode) causeText(who string) string {
 	case LateStart:
 		return fmt.Sprintf("%s started %s after another host, when the lock was free again", who, spoken(c.Is))
 	case NoRenewal, GaveUp, ByAdmin, NoLock:
-		return c.lossText(who)
+		return c.lossText()
 	case Exit, NotStarted, Incident, Drift:
 		return c.jobText()
 	}
 	if e.Symptom == Overlap {
-		return c.lossText(who)
+		return c.lossText()
 	}
 	if c.Is > 0 {
 		return "nothing stands out, and holds took " + spoken(c.Is) + " on average"
@@ -188,6 +190,8 @@ func (e *Episode) shiftText(who string) string {
 		return fmt.Sprintf("requests rose from %s to %s", was, is)
 	case c.Measure == HoldTime && e.Symptom == Unprotected:
 		return fmt.Sprintf("the locks of %s were released at once, after %s instead of %s", who, is, was)
+	case c.Measure == HoldTime && e.Symptom != HoldsChanged:
+		return fmt.Sprintf("the holds of %s took %s on average instead of %s", who, is, was)
 	case c.Measure == HoldTime:
 		return fmt.Sprintf("the holds of %s took %s instead of %s", who, is, was)
 	case c.Measure == ErrorShare && usual == 0:
@@ -200,8 +204,9 @@ func (e *Episode) shiftText(who string) string {
 	return fmt.Sprintf("%s used a %s of %s instead of %s", who, c.Measure, is, was)
 }
 
-func (c *Cause) lossText(who string) string {
+func (c *Cause) lossText() string {
 	var text string
+	who := cmp.Or(c.Client, c.Program, "the last holder")
 	switch c.Kind {
 	case NoLock:
 		return fmt.Sprintf("%s started a run while one on %s was going on, and at least one of them had no lock",
@@ -213,7 +218,8 @@ func (c *Cause) lossText(who string) string {
 	case NoRenewal:
 		text = who + " didn't renew in time, so its lease" + c.leaseText() + " expired"
 		if c.Renewals > 0 {
-			text = fmt.Sprintf("the renewals stopped after %d, so the lease%s that %s had expired", c.Renewals, c.leaseText(), who)
+			text = fmt.Sprintf("%s renewed its lease%s %s, but then the renewals stopped and it expired",
+				who, c.leaseText(), timesText(c.Renewals))
 		}
 	default:
 		text = who + " lost its lock"
@@ -242,18 +248,20 @@ func (c *Cause) leaseText() string {
 }
 
 func (c *Cause) jobText() string {
-	host := cmp.Or(c.Host(), "its hosts")
+	host := cmp.Or(c.Host(), "several hosts")
 	switch {
 	case c.Kind == NotStarted:
-		return "the job was not started on " + host
+		return "no host started the job, whose latest run was on " + host
 	case c.Kind == Drift:
-		return "the job was started on " + host + " at times that didn't match its --schedule"
+		return "the job was started on " + host + " more often than its --schedule says, so starts were skipped"
 	case c.Kind == Exit && c.Client == "":
 		return "the last run " + c.endingText() + " after " + spoken(c.Is)
 	case c.Kind == Exit:
 		return "on " + host + ", the last run " + c.endingText() + " after " + spoken(c.Is)
 	case c.Reason == string(jobs.Slow):
 		return "a run on " + host + " took " + spoken(c.Is) + insteadOf(c.Was, c.Is)
+	case c.Reason == string(jobs.CutShort):
+		return "its command succeeded, but left child processes behind, which were stopped"
 	case c.Reason == string(jobs.Overdue):
 		return "no success was reported within the job's --overdue limit"
 	case c.Reason == string(jobs.Conflict):
@@ -274,6 +282,13 @@ func (c *Cause) endingText() string {
 		return fmt.Sprintf("ended with exit code %d", c.Code)
 	}
 	return "reported a failure"
+}
+
+func timesText(n int64) string {
+	if n == 1 {
+		return "once"
+	}
+	return recent.Count(int(n), "time")
 }
 
 func hostOf(client string) string { return lock.Holder{Name: client}.Host() }

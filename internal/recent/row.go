@@ -109,6 +109,7 @@ func (f *Fact) Row(from, to int64) Row {
 		r.Count += o.Count
 		o.draw(r.Chart, from, to)
 	}
+	r.AtLeast = r.AtLeast && r.Count > 0
 	return r
 }
 

@@ -108,7 +108,7 @@ func TestPodsAreGroupedAndCommitsAreNotTheirs(t *testing.T) {
 		if want := []Key{{Key: "order:7", Requests: 120, Failed: 60}}; !slices.Equal(r.Keys, want) {
 			t.Errorf("got %+v, want %+v", r.Keys, want)
 		}
-		if r := l.Report(Query{From: start, To: time.Now(), Within: scope.Of([]string{"a/"}, []string{"a/"})}); len(r.Rows)+len(r.Changes) > 0 {
+		if r := l.Report(Query{From: start, To: time.Now(), Within: scope.Of([]string{"a/"}, []string{"a/"})}); len(r.Rows) > 0 {
 			t.Errorf("another namespace has %+v", r)
 		}
 	})
@@ -130,60 +130,6 @@ func TestStandbysJobsAndResendsDoNotFail(t *testing.T) {
 		}
 		if got := l.since(start, "").Total; got != (Figures{Outcomes: Outcomes{Requests: 3, Skipped: 3}}) {
 			t.Errorf("got %+v", got)
-		}
-	})
-}
-
-func TestOnlyIncidentsAreChanges(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l, start, random := newLeader(t), time.Now(), rand.New(rand.NewPCG(1, 2))
-		held := 40 * ms
-		usual := func() {
-			for range random.IntN(10) {
-				l.lock(podA, fmt.Sprint("order:", l.token), time.Duration(random.ExpFloat64()*float64(held)))
-				l.lock(podB, fmt.Sprint("order:", l.token), time.Duration(random.ExpFloat64()*float64(held)))
-				l.fail("poller", "inbox", podA)
-			}
-			if random.IntN(20) == 0 {
-				l.fail(podA, "order:1", podB)
-			}
-			for i := 0; i < 50 && time.Now().Second() == 0; i++ {
-				l.fail("sweeper", "cart:1", podA)
-			}
-		}
-		time.Sleep(2 * time.Minute)
-		during(28*time.Minute, usual)
-		if changes := l.since(start, "").Changes; len(changes) > 0 {
-			t.Errorf("a healthy half hour has %+v", changes)
-		}
-
-		held = 400 * ms
-		during(time.Minute, usual)
-		held, l.commit = 40*ms, 200*ms
-		during(time.Minute, usual)
-		l.commit = 2 * ms
-		during(time.Minute, func() {
-			usual()
-			l.fail(podB, "order:17", "batch-1 export")
-		})
-		l.Expired(&service.LeaseEvent{Key: "order:17", End: service.End{Holder: lock.Holder{Name: "batch-1 export"}, Held: time.Minute}})
-		l.lock(podA, "order:18", time.Minute)
-		during(10*time.Minute, usual)
-
-		var got []string
-		for _, c := range l.recent() {
-			at := func(t int64) time.Duration { return time.UnixMilli(t).Sub(start).Round(time.Minute) }
-			got = append(got, fmt.Sprintf("%v-%v %s %s|%s|%s|%s", at(c.From), at(c.To), c.Kind, c.Pattern, c.Key, c.Client, c.Holder))
-		}
-		want := []string{
-			"33m0s-33m0s expired order:*|order:17|batch-1 export|",
-			"33m0s-33m0s hold order:*|order:18|" + podA + "|",
-			"32m0s-33m0s failed order:*|order:17|" + podB + "|batch-1 export",
-			"31m0s-32m0s commit |||",
-			"30m0s-31m0s hold order:*|||",
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	})
 }
@@ -217,26 +163,6 @@ func TestCountsThatDiedWithALeaderAreAGap(t *testing.T) {
 		time.Sleep(4 * time.Hour)
 		if r := next.Report(Query{From: start, To: start.Add(time.Second)}); r.Total.Granted != 60 || r.Step != minute {
 			t.Errorf("hours later: got %+v", r)
-		}
-	})
-}
-
-func TestWaitsForANewPatternAreAChangeThatAnOutageMayExplain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		old, start := newLeader(t), time.Now()
-		during(2*time.Minute, func() { old.lock(podA, "k", ms) })
-		old.stop()
-		time.Sleep(8 * time.Second)
-		l := newLeader(t)
-		copyAll(t, l.Store, old.Store)
-		for _, key := range []string{"first", "later"} {
-			l.Acquired(&service.AcquireEvent{Key: key, Result: service.AcquireGranted, Token: 1, Waited: 8 * time.Second})
-			during(time.Minute, func() { l.lock(podA, "k", ms) })
-		}
-		const text = "A wait ended after 8 s. The average had been 0 ms."
-		got := l.since(start, "").Changes
-		if len(got) != 2 || got[0].Text != text || got[1].Text != text+" A failover or an outage at that time may be the cause." {
-			t.Errorf("got %+v", got)
 		}
 	})
 }

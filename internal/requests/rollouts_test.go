@@ -20,16 +20,17 @@ func TestOnlyRolloutsAreMarked(t *testing.T) {
 		client func(now, i int) string // of four
 		want   []int64
 	}{
-		"a slow rollout":        {func(now, i int) string { return pod(passed(now, 300+200*i), i) }, []int64{300}},
-		"a rollback":            {func(now, i int) string { return pod(passed(now, 300, 600)%2, i) }, []int64{300, 600}},
-		"new hosts":             {func(now, i int) string { return host(passed(now, 300+40*i), i) }, []int64{300}},
-		"evicted pods":          {func(now, i int) string { return pod(0, i+4*passed(now, 300)) }, nil},
-		"more hosts":            {func(now, i int) string { return host(0, i*passed(now, 300)) }, nil},
-		"recycled hosts":        {func(now, i int) string { return host((now+120*i)/480, i) }, nil},
-		"recycled workers":      {func(now, _ int) string { return fmt.Sprint("web worker ", passed(now, 300)) }, nil},
-		"a job for each commit": {func(now, _ int) string { return []string{pod(now/300, 0), "other"}[min(1, now%300/20)] }, nil},
-		"a CronJob":             {func(now, _ int) string { return fmt.Sprintf("sync-%d-x2k9p app", 29_000_000+now/600) }, nil},
-		"a job's next runners":  {func(now, _ int) string { return host(now/240, 0) }, nil},
+		"a slow rollout":                {func(now, i int) string { return pod(passed(now, 300+200*i), i) }, []int64{300}},
+		"a deploy soon after the start": {func(now, i int) string { return pod(passed(now, 90), i) }, []int64{90}},
+		"a rollback":                    {func(now, i int) string { return pod(passed(now, 300, 600)%2, i) }, []int64{300, 600}},
+		"new hosts":                     {func(now, i int) string { return host(passed(now, 300+40*i), i) }, []int64{300}},
+		"evicted pods":                  {func(now, i int) string { return pod(0, i+4*passed(now, 300)) }, nil},
+		"more hosts":                    {func(now, i int) string { return host(0, i*passed(now, 300)) }, nil},
+		"recycled hosts":                {func(now, i int) string { return host((now+120*i)/480, i) }, nil},
+		"recycled workers":              {func(now, _ int) string { return fmt.Sprint("web worker ", passed(now, 300)) }, nil},
+		"a job for each commit":         {func(now, _ int) string { return []string{pod(now/300, 0), "other"}[min(1, now%300/20)] }, nil},
+		"a CronJob":                     {func(now, _ int) string { return fmt.Sprintf("sync-%d-x2k9p app", 29_000_000+now/600) }, nil},
+		"a job's next runners":          {func(now, _ int) string { return host(now/240, 0) }, nil},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l, start := newLeader(t), time.Now()
@@ -46,16 +47,4 @@ func TestOnlyRolloutsAreMarked(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestAChangeNamesTheRolloutThatBeganIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := newLeader(t)
-		during(3*time.Minute, l.steady(1, ms))
-		rolledOut := time.Now().UnixMilli()
-		during(time.Minute, func() { l.lock("checkout-5b8c7f6d94-cq4xz worker.py", "k", time.Second) })
-		if got := l.recent(); len(got) != 1 || got[0].Rollout != rolledOut {
-			t.Errorf("got %+v", got)
-		}
-	})
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/problems"
 )
@@ -18,8 +17,6 @@ import (
 const (
 	// recordDelay is how long a record may take to reach the journal, in ms.
 	recordDelay = 3000
-	// renamePause is how often the learned patterns are read again, in ms.
-	renamePause = 60_000
 	// maxAwaitedKeys is for how many keys the current holders are looked up, and maxOpenHolds how many are kept.
 	maxAwaitedKeys = 100
 	maxOpenHolds   = 2000
@@ -36,9 +33,8 @@ type evidence struct {
 	missing  []problems.Span // the times that the journal lacked when they were read
 	readTo   int64
 
-	past      *Past
-	wildcards grouping.Wildcards
-	renamedAt int64
+	past *Past
+	patterns
 }
 
 // judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
@@ -52,14 +48,21 @@ func (e *evidence) judge(at, now int64) *problems.Verdict {
 	e.learnPatterns(at)
 	unread := e.readJournal(in, logged.JournalGaps)
 	e.window.Fill(in)
+	isSampled := map[uint64]bool{}
+	for _, h := range in.Holds {
+		if h.Ending > problems.Errored {
+			isSampled[h.Token] = true
+		}
+	}
 	for i := range logged.Events {
-		e.addEvent(in, &logged.Events[i], v)
+		e.addEvent(in, &logged.Events[i], v, isSampled)
 	}
 	e.addOverlaps(in)
 	e.addJobs(in, v)
 	if at == now {
 		e.addPresent(in)
 	}
+	e.alignPatterns(in)
 	in.Faults = v.faults()
 	dropped := problems.Span{To: logged.DroppedUntil / 1000}
 	in.Incomplete = slices.Concat(in.Incomplete, e.missing, spansOf(logged.Omitted), []problems.Span{dropped})
@@ -94,26 +97,6 @@ func (e *evidence) withoutOutages(gaps []problems.Span) []problems.Span {
 			return max(s.To-t.From/1000, t.From/1000-s.To) <= recordDelay
 		})
 	})
-}
-
-// learnPatterns applies what the request counts have learned to all samples, so that no call seems to change its pattern.
-func (e *evidence) learnPatterns(at int64) {
-	if at-e.renamedAt < renamePause {
-		return
-	}
-	e.renamedAt = at
-	e.wildcards = e.Wildcards(time.UnixMilli(at-problems.Revisable), time.UnixMilli(at))
-	e.window.Rename(e.setPattern)
-}
-
-func (e *evidence) setPattern(c *problems.Call) {
-	c.Namespace, _ = scope.NamespaceOf(e.past.Namespaces, c.Key)
-	if j := e.past.Jobs[c.Key]; j != nil {
-		c.Pattern = placeOfJob(j)
-		return
-	}
-	owner := grouping.Owner{Namespace: c.Namespace, Program: c.Program}
-	c.Pattern = e.wildcards.Apply(grouping.Group{Owner: owner, Pattern: grouping.Pattern(c.Key, c.Namespace)})
 }
 
 // callOf returns a call whose times are Unix times in ms.
@@ -186,8 +169,9 @@ func (e *evidence) holdOf(r *journal.Record) problems.Hold {
 	return h
 }
 
-// addEvent adds the harm that an event of the history shows.
-func (e *evidence) addEvent(in *problems.Input, event *history.Event, v *review) {
+// addEvent adds the harm that an event of the history shows. isSampled has the tokens of the lost locks that the
+// window knows.
+func (e *evidence) addEvent(in *problems.Input, event *history.Event, v *review, isSampled map[uint64]bool) {
 	at := event.At / 1000
 	h := &problems.Harm{Call: e.callOf(event.Key, holderOf(event), event.Token, at-event.Waited, at)}
 	details := event.Details.For(event.Kind)
@@ -209,7 +193,7 @@ func (e *evidence) addEvent(in *problems.Input, event *history.Event, v *review)
 	case history.TopicLost:
 		if event.Kind == events.Forced {
 			h.Symptom, h.Known = problems.Revoked, v.actionBehind(event)
-		} else if h.From = at; slices.ContainsFunc(e.missing, h.Overlaps) {
+		} else if h.From = at; slices.ContainsFunc(e.missing, h.Overlaps) && !isSampled[event.Token] {
 			in.Holds = append(in.Holds, lostHold(h.Call, event))
 		}
 	}

@@ -28,11 +28,16 @@ func (e *evidence) addJobs(in *problems.Input, v *review) {
 		}
 		runs := slices.Concat(j.Runs, j.Current())
 		slices.SortStableFunc(runs, func(a, b lock.Run) int { return cmp.Compare(a.Start, b.Start) })
+		e.addSkips(in, j, runs)
 		for i := range runs {
 			r := &runs[i]
 			lacksRecord := r.Watch != 0 || r.End.Milliseconds() < in.Now-problems.Lookback
-			if r.Ending == lock.Succeeded && lacksRecord && r.End.Milliseconds() <= in.Now && len(in.Holds) < limit {
+			if hasSucceeded(*r) && lacksRecord && r.End.Milliseconds() <= in.Now && len(in.Holds) < limit {
 				in.Holds = append(in.Holds, &problems.Hold{Call: e.callOfRun(j, r, in.Now), IsRun: true})
+			}
+			if r.Ending == lock.CutShort && slices.ContainsFunc(runs, hasSucceeded) { // some always leave an agent behind
+				known := &problems.Cause{Kind: problems.Incident, Reason: string(jobs.CutShort)}
+				in.Harms = append(in.Harms, &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.JobAlert, Known: known})
 			}
 			if r.Ending == lock.Missed {
 				e.addMissed(in, j, r, v)
@@ -44,6 +49,8 @@ func (e *evidence) addJobs(in *problems.Input, v *review) {
 		}
 	}
 }
+
+func hasSucceeded(r lock.Run) bool { return r.Ending == lock.Succeeded }
 
 func (e *evidence) callOfRun(j *jobs.Status, r *lock.Run, now int64) problems.Call {
 	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, r.Start.Milliseconds(), cmp.Or(r.End.Milliseconds(), now))
@@ -62,6 +69,32 @@ func (e *evidence) addMissed(in *problems.Input, j *jobs.Status, r *lock.Run, v 
 		h.Known = cmp.Or(v.pauseDuring(j.Key, h.Span), &problems.Cause{Kind: problems.Paused})
 	}
 	in.Harms = append(in.Harms, h)
+}
+
+// addSkips adds the starts that were skipped because the same host had already run the job. Other skips are routine,
+// as when a host loses the race. So is a single one, which may have been a start by hand.
+func (e *evidence) addSkips(in *problems.Input, j *jobs.Status, runs []lock.Run) {
+	if j.Plan.ID == 0 {
+		return
+	}
+	skips, _ := e.History.Skips(j.Key)
+	var harms []*problems.Harm
+	for i := range skips {
+		at, who := skips[i].At/1000, holderOf(&skips[i])
+		earlier := filtered(runs, func(r lock.Run) bool { return r.Token != 0 && r.Start.Milliseconds() <= at })
+		if len(earlier) == 0 {
+			continue
+		}
+		before := lastOf(earlier)
+		isSameHost := lock.Holder{Name: before.Holder}.Host() == who.Host()
+		if isSameHost && at-skips[i].Waited-before.Start.Milliseconds() >= sameStart {
+			known := &problems.Cause{Kind: problems.Drift}
+			harms = append(harms, &problems.Harm{Call: e.callOf(j.Key, who, 0, at, at), Symptom: problems.MissedRun, Known: known})
+		}
+	}
+	if len(harms) > 1 {
+		in.Harms = append(in.Harms, harms...)
+	}
 }
 
 // addGap adds the scheduled times between two entries of a job's record, for which no start has reached the server.

@@ -15,9 +15,10 @@ import (
 // The durations of a Judge, in ms.
 const (
 	// settling is how long a new leader may need to load and copy the records of the earlier ones.
-	settling = 30_000
+	settling = 60_000
 	// A judgment for a reader waits for restFactor times as long as the last one took, so that viewers cost little.
-	restFactor = 200
+	restFactor = 100
+	maxRest    = problems.Step
 	// Time that no leader has judged is taken in pieces, and each piece in strides.
 	piece  = 60 * 60_000
 	stride = 5 * 60_000
@@ -45,16 +46,16 @@ type Judge struct {
 	mu        sync.Mutex
 	isRunning bool
 	live      *evidence // nil while the node doesn't serve
-	since     int64     // when live began
+	since     int64     // since when this node may have served
 	restsTill time.Time
 }
 
-// Run judges once per step until the context ends. It also catches up on the time that no leader has judged.
+// Run judges once per period until the context ends. It also catches up on the time that no leader has judged.
 func (j *Judge) Run(ctx context.Context) {
 	j.mu.Lock()
 	j.isRunning = true
 	j.mu.Unlock()
-	ticker := wakeup.NewTicker(problems.Step * time.Millisecond)
+	ticker := wakeup.NewTicker(problems.Period * time.Millisecond)
 	defer ticker.Stop()
 	for {
 		select {
@@ -94,7 +95,7 @@ func (j *Judge) judgePresent() {
 	}
 	hadBreak := j.live == nil || now < j.live.readTo || now-j.live.readTo > stride
 	if hadBreak {
-		j.since = now
+		j.since = now - problems.Period
 	}
 	if hadBreak || j.live.readTo-j.since < settling {
 		j.live = &evidence{Sources: &j.Sources}
@@ -102,7 +103,7 @@ func (j *Judge) judgePresent() {
 	v := j.live.judge(now, now)
 	v.Final.From = max(v.Final.From, j.since) // an earlier leader may have known more
 	j.Store.Record(v)
-	j.restsTill = began.Add(restFactor * time.Since(began))
+	j.restsTill = began.Add(min(restFactor*time.Since(began), maxRest*time.Millisecond))
 }
 
 // judgeEarlierPiece judges the last piece of time that has records but no judgment, and reports whether there was one.

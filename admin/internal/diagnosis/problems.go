@@ -142,6 +142,10 @@ func (l *Listing) Problems(now *Attention) []Problem {
 	var current []*entry
 	for i := range now.Items {
 		e := &entry{Fact: now.Items[i].fact(l.Now), concern: &now.Items[i]}
+		isListed := func(other *entry) bool { return other.judged != nil && e.continues(other, l.Now) }
+		if e.Kind == "queue" && slices.ContainsFunc(current, isListed) {
+			continue
+		}
 		entries = slices.DeleteFunc(entries, func(past *entry) bool { return e.absorb(past, l.Now) })
 		current = append(current, e)
 	}
@@ -235,7 +239,7 @@ func (e *entry) absorb(past *entry, now int64) bool {
 		e.Detail += "\n" + past.Summary
 	case isExplainedBetter: // the warning about rejections outlasts them
 		past.Current = past.Current || e.Kind == "queue"
-		past.Kind = e.Kind
+		past.Kind, past.Detail = e.Kind, strings.TrimSpace(e.Summary+"\n"+past.Detail)
 		past.AddLinks(e.Links)
 		e.Fact, e.judged = past.Fact, past.judged
 	default:

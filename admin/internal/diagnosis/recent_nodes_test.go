@@ -9,10 +9,34 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/recent"
-	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-func TestAnOutageNamesTheMissingNodesAndHidesItsEffects(t *testing.T) {
+// atSecond returns the Unix time in ms of a second in the hour of newHour.
+func atSecond(second int) int64 { return 1_800_000_000_000 + 1000*int64(second) }
+
+func newHour() *Past { return &Past{From: atSecond(0), To: atSecond(3600), Now: atSecond(3600)} }
+
+func rowsOf(p *Past) []Problem {
+	return (&Listing{Report: reviewOf(p).Report}).Problems(new(Attention))
+}
+
+// wantRows checks that each row begins with its text. A problem begins with "!".
+func wantRows(t *testing.T, p *Past, want ...string) {
+	t.Helper()
+	var got []string
+	for _, r := range rowsOf(p) {
+		line := r.Title + ": " + r.Summary + " " + r.Detail
+		if !r.Neutral {
+			line = "!" + line
+		}
+		got = append(got, line)
+	}
+	if !slices.EqualFunc(got, want, strings.HasPrefix) {
+		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestAnOutageNamesTheMissingNodes(t *testing.T) {
 	micros := func(second int) int64 { return 1000 * atSecond(second) }
 	p := newHour()
 	p.Nodes = []string{"a", "b", "c"}
@@ -21,18 +45,12 @@ func TestAnOutageNamesTheMissingNodesAndHidesItsEffects(t *testing.T) {
 	for _, id := range p.Nodes[1:] {
 		var e history.Event
 		e.Kind, e.Client, e.Text, e.At, e.Held = events.NodeDown, id, "unreachable from a", micros(100), 33_000
-		p.Others.Events = append(p.Others.Events, e)
+		p.Events = append(p.Events, e)
 	}
-	p.Requests.Changes = []requests.Change{
-		{Kind: "wait", Pattern: "door:*", Span: requests.Span{From: atSecond(130), To: atSecond(140)}},
-		{Kind: "hold", Pattern: "cart:*", Span: requests.Span{From: atSecond(130), To: atSecond(900)}},
-	}
-	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.",
-		"Longer holds")
+	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.")
 
-	p.Requests.Changes = nil
-	p.Others.Events[1].At, p.Others.Events[1].Held = micros(60), 100_000
-	if got := ReviewOf(p).Facts; slices.ContainsFunc(got, func(f recent.Fact) bool { return strings.Contains(f.Summary, "on purpose") }) {
+	p.Events[1].At, p.Events[1].Held = micros(60), 100_000
+	if got := reviewOf(p).Facts; slices.ContainsFunc(got, func(f recent.Fact) bool { return strings.Contains(f.Summary, "on purpose") }) {
 		t.Errorf("node c had crashed, but got %+v", got)
 	}
 	p.Slots = recent.Slots{{Node: "c", From: atSecond(50), To: atSecond(60), ShutDown: true}}
@@ -46,14 +64,14 @@ func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 	p.Leaderships = []history.Term{{Node: "b", Until: 1000 * atSecond(103)}, {Node: "a", From: 1000 * atSecond(103), Until: 1000 * p.To}}
 	for _, id := range p.Nodes[1:] {
 		down := history.Event{Kind: events.NodeDown, Client: id, Text: "unreachable from a", At: 1000 * atSecond(101), Held: 1100}
-		p.Others.Events = append(p.Others.Events, down)
+		p.Events = append(p.Events, down)
 		stall := recent.Slot{Node: id, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}
 		p.Slots = append(p.Slots, &stall)
 	}
 	const failover = "!" + titleOutage + ": No locks were granted for 3 s. Nodes b and c were unreachable, so the cluster lost its majority. " +
 		"Nodes b and c stood still for up to 3 s."
 	wantRows(t, p, failover)
-	p.Others.Events[1].Held = 600_000
+	p.Events[1].Held = 600_000
 	wantRows(t, p, failover, "!Node down")
 }
 
@@ -77,19 +95,14 @@ func TestAnInterruptionIncludesOnlyTheStallThatEndedTheLeadership(t *testing.T) 
 	}
 }
 
-func TestAPlannedRestartIsANeutralRowThatNamesTheProgramsThatStopped(t *testing.T) {
+func TestAPlannedRestartIsANeutralRowThatConcernsEachProgram(t *testing.T) {
 	p := newHour()
 	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: 1000 * atSecond(100), Held: 50_000}
-	p.Others.Events = []history.Event{down}
+	p.Events = []history.Event{down}
 	p.Slots = recent.Slots{{Node: "c", From: atSecond(90), To: atSecond(100), ShutDown: true}}
-	p.work("shop[1]", 0, 200, nil)
-	p.work("batch[1]", 0, 100, nil)
-	p.work("gate[1]", 0, 100, nil)
-	p.work("gate[1]", 150, 200, nil)
-	wantRows(t, p, "Node down as planned: For 50 s, it was unreachable from a. Holds by gate stopped for that time")
+	wantRows(t, p, "Node down as planned: For 50 s, it was unreachable from a.")
 
-	report := ReviewOf(p)
-	for _, row := range ProblemsOf(new(Attention), &report, &report) {
+	for _, row := range rowsOf(p) {
 		for s, want := range map[Subject]bool{{Area: AreaServer}: true, {Area: AreaLocks, Program: "gate"}: true, {Area: AreaJobs}: false} {
 			if got := s.Selects(&row); got != want {
 				t.Errorf("%+v: got %v", s, got)
@@ -112,8 +125,8 @@ func TestAnOldAbsenceSaysThatItMayHaveBeenPlanned(t *testing.T) {
 	const summary = "For 50 s, it was unreachable from a."
 	p := newHour()
 	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: 1000 * atSecond(100), Held: 50_000}
-	p.Others.Events = []history.Event{down}
-	if got := ReviewOf(p).Facts[0].Summary; got != summary {
+	p.Events = []history.Event{down}
+	if got := reviewOf(p).Facts[0].Summary; got != summary {
 		t.Errorf("within the hour: got %q", got)
 	}
 	p.Now = atSecond(3700)
@@ -126,7 +139,7 @@ func TestANodeThatIsDownNowDoesNotContinueAnEarlierPlannedRestart(t *testing.T) 
 	planned.Name("Node down as planned", "c", "time")
 	planned.Neutral = true
 	for _, planned.Current = range []bool{false, true} {
-		if got := continues(&current, &planned); got != planned.Current {
+		if got := (&entry{Fact: current}).continues(&entry{Fact: planned}, 0); got != planned.Current {
 			t.Errorf("the restart is still going on: %v, but got %v", planned.Current, got)
 		}
 	}
@@ -142,7 +155,7 @@ func TestARowForSeveralFailoversNamesEachLeader(t *testing.T) {
 	}
 	leadFor("a", "b", "c")
 	wantRows(t, p, "!Unplanned failover: Node b took over from a. Later, node c took over from b.")
-	if got := ReviewOf(p).Facts[0].Where; got != "a, b" {
+	if got := reviewOf(p).Facts[0].Where; got != "a, b" {
 		t.Errorf("the place is %q", got)
 	}
 	leadFor("a", "b", "c", "a", "b")
@@ -165,16 +178,4 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: 1000 * atSecond(second+100)})
 	}
 	wantRows(t, p, "!"+titleOutage+": No locks were granted for 20 s in total.")
-}
-
-func TestOneWaitDuringAFailoverIsNoProblemOfItsKey(t *testing.T) {
-	p := newHour()
-	p.From = atSecond(110)
-	span := requests.Span{From: atSecond(60), To: atSecond(130)}
-	p.Requests.Changes = []requests.Change{{Kind: "wait", Pattern: "dock:*", Span: span, Single: true, Harmful: true}}
-	wantRows(t, p, "!"+titleLongWaits)
-	p.Leaderships = []history.Term{{Node: "a", Until: 1000 * atSecond(100)}, {Node: "b", From: 1000 * atSecond(100), Until: 1000 * p.To}}
-	wantRows(t, p)
-	p.Leaderships[0].Why = recent.ShutDown
-	wantRows(t, p, "!"+titleLongWaits)
 }

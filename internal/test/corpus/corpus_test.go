@@ -176,9 +176,12 @@ func TestEachStoryDoesWhatItDeclares(t *testing.T) {
 	}
 }
 
-func TestTheSeedDecidesNamesAndHarms(t *testing.T) {
+func TestTheSeedDecidesNamesAndTimes(t *testing.T) {
 	w := usual(story{"batch", blockingBatch}).beside().timed(0, time.Minute, 0)
-	truthOf := func(seed uint64) string { return w.play(t, seed).truths[0].String() }
+	truthOf := func(seed uint64) string { // goroutines that start together draw in any order, so counts can differ
+		found := w.play(t, seed).truths[0]
+		return fmt.Sprint(found.staged, found.cause.culprits()[0].host)
+	}
 	first, again, other := truthOf(1), truthOf(1), truthOf(2)
 	if first != again || first == other {
 		t.Errorf("seed 1 gave %q and %q, and seed 2 gave %q", first, again, other)
