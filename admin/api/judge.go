@@ -18,7 +18,7 @@ const maxOldestHolds = 200
 func (a *API) Judge(ctx context.Context) { a.optional().judge.Run(ctx) }
 
 func (a *API) newJudge(p *optionalParts, store *problems.Store) *diagnosis.Judge {
-	return &diagnosis.Judge{Store: store, Sources: diagnosis.Sources{
+	return &diagnosis.Judge{Store: store, Logger: a.Logger, Sources: diagnosis.Sources{
 		History: a.Memory.History, Past: a.collectPast, Wildcards: p.requests.Wildcards, Holdings: a.holdingsOf,
 		Serves: func() bool { return a.checkServing() == nil },
 		Oldest: func() []service.Key { return a.Locks.LongestHeld(maxOldestHolds) },

@@ -33,6 +33,8 @@ func RefusalOf(reason string) *Cause {
 		return nil
 	case reason == service.RefusedLockQuota.String():
 		return &Cause{Kind: Quota, Reason: reason}
+	case reason == service.RefusedWaiters.String(), reason == service.RefusedWaiterQuota.String():
+		return &Cause{Kind: Crowd, Reason: reason}
 	}
 	return &Cause{Kind: Refusal, Reason: reason}
 }
@@ -51,6 +53,7 @@ var adviceByCause = map[CauseKind]string{
 	Cooldown:    "Check the minimum hold time of the program that released the lock.",
 	Paused:      "Resume the job if the pause is no longer needed.",
 	Quota:       "Let that program hold fewer locks at once, or raise the namespace's quota.",
+	Crowd:       "Let that program wait with fewer requests at once, or raise the limit.",
 	NoRenewal:   "Check whether the holder crashed, was paused, or reached its maximum hold time.",
 	GaveUp:      "Check the holder's connection and CPU limit, and its maximum hold time.",
 	ByAdmin:     "Stop a holder's process before you release its lock by force.",

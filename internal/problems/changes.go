@@ -60,7 +60,9 @@ func (j *judgment) changes(holds []*Hold) (found []*Episode) {
 	isDuringFault := func(e *Episode) bool { // a slow server changes every figure
 		return slices.ContainsFunc(j.Faults, func(f Fault) bool { return len(f.Keys) == 0 && f.Overlaps(e.Span) })
 	}
-	return slices.DeleteFunc(found, func(e *Episode) bool { return e.Symptom != SettingChanged && isDuringFault(e) })
+	return slices.DeleteFunc(found, func(e *Episode) bool {
+		return (e.Symptom == HoldsChanged || e.Symptom == RateChanged) && isDuringFault(e)
+	})
 }
 
 // usualValue returns the median of the first third of some holds, or 0 if they are too few.

@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
-	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // maxNames limits each list of names in an Episode.
-const maxNames = 10
+const maxNames = 20
 
 // Symptom is a kind of harm, or of harmless change. The values are stored.
 type Symptom string
@@ -44,7 +43,16 @@ var gravestFirst = []Symptom{
 	Rejected, Timeout, Errors, Cancelled, Wait, FailedTry, SettingChanged, HoldsChanged, RateChanged,
 }
 
-func (s Symptom) rank() int        { return slices.Index(gravestFirst, s) }
+var ranks = func() map[Symptom]int {
+	ranks := map[Symptom]int{}
+	for i, s := range gravestFirst {
+		ranks[s] = i + 1
+	}
+	return ranks
+}()
+
+// rank is 0 for an unknown symptom.
+func (s Symptom) rank() int        { return ranks[s] }
 func (s Symptom) isHarmless() bool { return s.rank() >= SettingChanged.rank() }
 
 // IsOfJob reports whether only a job can have the symptom.
@@ -157,10 +165,12 @@ const (
 	Blocker    CauseKind = "blocker"     // a program that didn't change, or is new; Is, Was
 	Shift      CauseKind = "shift"       // Measure, Is, Was
 	ShortLimit CauseKind = "short_limit" // of the wait; Is, Was
+	Held       CauseKind = "held"        // by OtherClient, according to a job's record
 	Cooldown   CauseKind = "cooldown"    // Is
 	Paused     CauseKind = "paused"      // Admin, Reason
 	Refusal    CauseKind = "refusal"     // Reason is the server's
-	Quota      CauseKind = "quota"       // like Refusal
+	Quota      CauseKind = "quota"       // a Refusal because of the culprit's locks
+	Crowd      CauseKind = "crowd"       // a Refusal because of the culprit's waiters
 
 	NoRenewal CauseKind = "no_renewal" // Lease, Renewals
 	GaveUp    CauseKind = "gave_up"
@@ -172,7 +182,7 @@ const (
 	Spelling   CauseKind = "spelling"   // Key, OtherKey
 	LateStart  CauseKind = "late_start" // Is
 
-	Exit       CauseKind = "exit" // Reason is the run's outcome; Code, Is, Was
+	Exit       CauseKind = "exit" // Reason is the run's outcome; Code, Is, OtherClient
 	NotStarted CauseKind = "not_started"
 	Incident   CauseKind = "incident" // Reason is the job's state; Is, Was
 	Drift      CauseKind = "drift"

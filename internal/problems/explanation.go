@@ -60,12 +60,15 @@ func (p *Problem) Explanation() Explanation {
 
 // effects describes the lesser symptoms. It gives their cause only if that isn't the problem's.
 func (p *Problem) effects() (list []Effect) {
+	main, _ := p.Parts[0].total()
 	for _, part := range p.Parts[1:] {
 		effect := Effect{part.title(), FirstOf(part.places()), part.Harm()}
 		if part[0].causeID() != p.Main().causeID() {
 			effect.Text += " " + part.Cause()
 		}
-		if !part[0].IsHarmless() {
+		sum, _ := part.total()
+		isSameLocks := p.Main().Symptom == Overlap && part[0].Symptom == Lost && sum.N == main.N
+		if !part[0].IsHarmless() && !isSameLocks {
 			list = append(list, effect)
 		}
 	}

@@ -40,6 +40,7 @@ func FactsOf(episodes []*Episode, asked Span) (facts []recent.Fact) {
 			facts = append(facts, e.Fact.Fact())
 		}
 		f := &facts[at]
+		f.Identity, f.Severe = e.Pattern, f.Severe || e.Fact.Severe
 		f.IsRepeated, f.AtLeast = isListed, f.AtLeast || e.AtLeast
 		f.Keys, f.Programs = union(f.Keys, e.Keys...), union(f.Programs, e.Programs...)
 		for _, c := range e.Counts {

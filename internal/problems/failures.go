@@ -6,8 +6,12 @@ import (
 	"slices"
 )
 
-// leastFailures is how many errors in a row, or nearly so, are a problem whatever was usual.
-const leastFailures = 10
+const (
+	// leastFailures is how many errors in a row, or nearly so, are a problem whatever was usual.
+	leastFailures = 10
+	// takeOver is how soon after a failed run another one starts to repeat it.
+	takeOver = 5 * second
+)
 
 // failedHolds returns the harms that one pattern's holds show: errors and lost locks.
 func failedHolds(holds []*Hold) (harms []*Harm) {
@@ -16,6 +20,7 @@ func failedHolds(holds []*Hold) (harms []*Harm) {
 		switch {
 		case h.Ending == Errored && !h.IsRun:
 			harms = append(harms, &Harm{Call: h.Call, Symptom: Errors, MayBeRoutine: true})
+			lastOf(harms).From = h.To
 		case h.isLost():
 			lost = append(lost, h)
 		}
@@ -41,11 +46,17 @@ func (h *Hold) lossKind() CauseKind {
 }
 
 // runOutOnPurpose reports whether a program neither renews nor releases some keys, as a rate limiter doesn't.
+// Unlike in a crash loop, its processes go on acquiring afterward.
 func runOutOnPurpose(holds []*Hold) bool {
 	ended := where(holds, func(h *Hold) bool { return !h.IsOpen })
 	wasAttended := func(h *Hold) bool { return h.Ending != Expired || h.Renewals > 0 || h.IsRun }
-	spansLeases := spanOf(ended).Length() > grownFactor*ended[0].Length() // one crash doesn't
-	return len(ended) >= sustained && spansLeases && !slices.ContainsFunc(ended, wasAttended)
+	firstExpiry := map[string]int64{} // by process
+	wentOn := false
+	for _, h := range ended {
+		firstExpiry[h.Process] = cmp.Or(firstExpiry[h.Process], h.To)
+		wentOn = wentOn || h.From >= firstExpiry[h.Process]
+	}
+	return len(ended) >= sustained && wentOn && !slices.ContainsFunc(ended, wasAttended)
 }
 
 // mostlyFailing returns the times in which nearly all holds ended in errors. They count without a baseline.
@@ -106,6 +117,43 @@ func (c *comparison) explainLosses(harms []*Harm) Cause {
 	cause.Source = cmp.Or(cause.Source, lost[0].Source)
 	if changed, isFound := c.changedSetting(cause.Culprit, lost, LeaseTime); isFound {
 		cause.Measure, cause.Is, cause.Was = changed.Measure, changed.Is, changed.Was
+	}
+	return cause
+}
+
+// explainRejections names the program whose locks or waiters have filled a limit.
+func (c *comparison) explainRejections(harms []*Harm) Cause {
+	cause := c.recordedCause(harms)
+	var filling []*Call
+	switch cause.Kind {
+	case Quota:
+		filling = having(callsOf(c.Holds), func(c *Call) string { return c.Namespace }, harms[0].Namespace)
+	case Crowd:
+		filling = callsOf(where(c.Harms, func(h *Harm) bool { return h.Symptom.IsWaiting() && h.Length() > 0 }))
+	default:
+		return cause
+	}
+	var blamed []*Call
+	for _, call := range filling {
+		if shared := call.Shared(c.Span).Length(); shared >= 0 {
+			blamed = append(blamed, new(*call))
+			lastOf(blamed).Weight *= float64(1 + shared)
+		}
+	}
+	cause.Culprit = c.culpritOf(blamed)
+	if cause.Program == "" {
+		cause.Kind = Refusal
+	}
+	return cause
+}
+
+// explainRuns adds to the last failure who has taken over from it.
+func (c *comparison) explainRuns(harms []*Harm) Cause {
+	cause, last := c.recordedCause(harms), lastOf(harms)
+	for _, h := range c.holds[last.Pattern] {
+		if h.Key == last.Key && h.isPlain() && h.Token > last.Token && h.From <= last.To+takeOver {
+			cause.OtherClient = h.Client
+		}
 	}
 	return cause
 }

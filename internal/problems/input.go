@@ -49,6 +49,7 @@ type Input struct {
 	Faults     []Fault
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]int64 // by client
+	Earlier    []*Episode       // the stored ones that may still go on
 	Incomplete []Span           // in which some records are missing
 }
 

@@ -50,12 +50,14 @@ func Judge(in *Input) (found []*Episode, omitted []Span) {
 }
 
 func newJudgment(in *Input) *judgment {
-	holds := slices.SortedStableFunc(slices.Values(in.Holds), byEnd)
+	holds := slices.Clone(in.Holds)
+	slices.SortFunc(holds, byEnd)
 	j := &judgment{Input: in, holds: groupBy(holds, byPattern), blocked: map[string][]*Hold{}}
 
 	harms := slices.Concat(in.Harms, j.misspelledHolds())
 	for _, list := range j.holds {
-		harms = slices.Concat(harms, failedHolds(list), repeatedHolds(list))
+		harms = append(harms, failedHolds(list)...)
+		harms = append(harms, repeatedHolds(list)...)
 	}
 	harms = endedIn(harms, Span{in.Now - Lookback, in.Now})
 	slices.SortStableFunc(harms, byEnd)
@@ -76,22 +78,30 @@ func newJudgment(in *Input) *judgment {
 
 // harmEpisodes finds and explains the episodes of one pattern.
 func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
-	var harmsOf [][]*Harm
+	type finding struct {
+		Span
+		harms []*Harm
+	}
+	var findings []finding
 	var troubled []Span
 	for _, symptom := range gravestFirst {
 		harms := where(j.harms[pattern], func(h *Harm) bool { return h.Symptom == symptom })
 		for _, s := range j.timesThatCount(symptom, harms) {
+			if symptom == Errors { // their share needs the total, which the samples have only for whole steps
+				s = Span{s.From / Step * Step, (s.To/Step+1)*Step - 1}
+			}
 			troubled = append(troubled, s)
 			if s.To >= j.Now-Revisable {
-				harmsOf = append(harmsOf, endedIn(harms, s))
+				findings = append(findings, finding{s, endedIn(harms, s)})
 			}
 		}
 	}
-	for _, harms := range harmsOf {
-		e := j.episodeOf(harms[0].Symptom, callsOf(harms))
-		e.Cause = j.explain(&comparison{j, e.Span, troubled}, harms)
+	for _, f := range findings {
+		e := j.episodeOf(f.harms[0].Symptom, callsOf(f.harms))
+		e.Cause = j.explain(&comparison{j, e.Span, troubled}, f.harms)
 		if e.Symptom == Errors {
-			e.Counts = withTotals(e.Counts, endedIn(j.holds[pattern], Span{harms[0].To, e.To}))
+			e.Counts = withTotals(e.Counts, endedIn(j.holds[pattern], f.Span))
+			e.Span = e.Counts[0].covering(lastOf(e.Counts).Span)
 		}
 		found = append(found, e)
 	}
@@ -116,7 +126,32 @@ func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span)
 		}
 		times = append(times, found...)
 	}
+	for _, e := range j.Earlier {
+		if len(routine) > 0 && e.Symptom == symptom && e.Pattern == routine[0].Pattern {
+			times = append(times, j.continuation(e, routine)...)
+		}
+	}
 	return united(times, symptom.pause())
+}
+
+// continuation returns for how long an episode has gone on that has outlasted its baseline: as long as its harms stay
+// at least half as frequent.
+func (j *judgment) continuation(e *Episode, harms []*Harm) []Span {
+	const stretch = 2 * minute
+	sum, _ := Part{e}.total()
+	s := Span{e.To / minute * minute, e.To}
+	for e.Length() >= Revisable {
+		next := Span{s.To + 1, min(s.To+stretch, j.Now)}
+		more := endedIn(harms, next)
+		if len(more) == 0 || 2*weightOf(more)/float64(next.Length()+1) < float64(sum.N)/float64(e.Length()) {
+			break
+		}
+		s.To = lastOf(more).To
+	}
+	if s.To == e.To {
+		return nil
+	}
+	return []Span{s}
 }
 
 // wasElected reports whether a wait was that of a candidate in an election: it waited behind its own program, and then
@@ -205,6 +240,8 @@ func (j *judgment) explain(c *comparison, harms []*Harm) Cause {
 		return c.explainErrors(harms)
 	case symptom == Rejected:
 		return c.explainRejections(harms)
+	case symptom == FailedRun:
+		return c.explainRuns(harms)
 	}
 	return c.recordedCause(harms)
 }

@@ -2,6 +2,7 @@ package problems
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 )
 
@@ -38,7 +39,9 @@ func (e *Episode) causeID() causeID {
 		id.kind = Blocker
 	case c.Kind == NotStarted:
 		id.who = c.Host()
-	case c.Kind == Refusal, c.Kind == Quota, c.Kind == Paused, c.Kind == ByAdmin, c.Kind == Incident:
+	case c.Kind == Refusal, c.Kind == Quota, c.Kind == Crowd:
+		id.kind, id.who = Refusal, c.Reason
+	case c.Kind == Paused, c.Kind == ByAdmin, c.Kind == Incident:
 		id.who = c.Reason
 	}
 	return id
@@ -56,11 +59,14 @@ func Group(episodes []*Episode) (list []*Problem) {
 			continue
 		}
 		m := member{Episode: e}
-		candidates := [][]member{ofPattern[e.Pattern], ofCause[e.causeID()], ofProgram[e.Cause.Program]}
-		for _, others := range candidates {
-			at := slices.IndexFunc(others, func(other member) bool { return e.belongsWith(other.Episode) })
-			if at >= 0 && m.problem == nil {
+		belongs := func(other member) bool {
+			mayBelong := other.Pattern == e.Pattern || other.widened(margin).Overlaps(e.Span) // this is quick
+			return mayBelong && e.belongsWith(other.Episode)
+		}
+		for _, others := range [][]member{ofPattern[e.Pattern], ofCause[e.causeID()], ofProgram[e.Cause.Program]} {
+			if at := slices.IndexFunc(others, belongs); at >= 0 {
 				m.problem = others[at].problem
+				break
 			}
 		}
 		if m.problem == nil {
@@ -119,15 +125,6 @@ func (p *Problem) Has(id string) bool {
 	return slices.ContainsFunc(slices.Concat(p.Parts...), func(e *Episode) bool { return e.ID == id })
 }
 
-// Span returns the problem's whole time.
-func (p *Problem) Span() Span {
-	whole := p.Parts[0][0].Span
-	for _, e := range slices.Concat(p.Parts...) {
-		whole = whole.covering(e.Span)
-	}
-	return whole
-}
-
 // In returns what happened in a span, or nil. With isCurrent, it includes the episodes for which that is true.
 // Each episode is cut to the minutes that reach into the span.
 func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
@@ -180,17 +177,21 @@ func (p Part) total() (sum Count, atLeast bool) {
 	return sum, atLeast
 }
 
-// places returns the key or the pattern of each episode.
+// places returns each pattern of the episodes, or its only affected key. The most affected one comes first.
 func (p Part) places() (names []string) {
+	nameOf, harms := map[string]string{}, map[string]int64{}
 	for _, e := range p {
-		isSameKey := func(other *Episode) bool { return other.Pattern != e.Pattern || other.place() == e.place() }
-		name := e.Pattern
-		if len(where(p, isSameKey)) == len(p) {
-			name = e.place()
+		if name, isKnown := nameOf[e.Pattern]; isKnown && name != e.place() {
+			nameOf[e.Pattern] = e.Pattern
+		} else {
+			nameOf[e.Pattern] = e.place()
 		}
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		sum, _ := Part{e}.total()
+		harms[e.Pattern] += sum.N
+	}
+	byHarm := func(a, b string) int { return cmp.Or(cmp.Compare(harms[b], harms[a]), cmp.Compare(a, b)) }
+	for _, pattern := range slices.SortedFunc(maps.Keys(harms), byHarm) {
+		names = append(names, nameOf[pattern])
 	}
 	return names
 }

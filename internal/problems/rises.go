@@ -43,7 +43,8 @@ func evidenceOfRise(before, during tally, least float64) float64 {
 	}
 	was, is := before.share(), during.share()
 	isHigher := is >= was+least && is*(1-was) >= riseFactor*was*(1-is)
-	isMoreFrequent := during.marked/during.steps >= frequentFactor*before.marked/before.steps
+	usualPerStep := (before.marked + math.Sqrt(before.marked)) / before.steps // a short baseline can be low by chance
+	isMoreFrequent := during.marked/during.steps >= frequentFactor*usualPerStep
 	if !isHigher || !isMoreFrequent {
 		return 0
 	}

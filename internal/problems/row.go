@@ -3,7 +3,6 @@ package problems
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -42,23 +41,32 @@ func (p Part) Fact() recent.Fact {
 		f.Keys, f.Programs = union(f.Keys, one.Keys...), union(f.Programs, one.Programs...)
 		clients = union(clients, one.Clients...)
 		for _, c := range one.Counts {
-			f.Add(recent.Occurrence{From: c.From, To: c.To, Count: c.N * int64(min(1, len(w.unit)))})
+			o := recent.Occurrence{From: c.From, To: c.To}
+			if w.unit != "" {
+				o.Count = c.N
+			}
+			f.Add(o)
 		}
 	}
 	f.Who = FirstOf(f.Programs)
-	if len(clients) == 1 {
+	switch {
+	case len(clients) == 1:
 		f.Who = clients[0]
+	case len(f.Programs) == maxNames:
+		f.Who = "many programs"
 	}
 	if len(f.Keys) == maxNames || len(places) > 1 {
-		f.Keys = places[:min(len(places), maxNames)]
+		f.Keys = places[:min(len(places), maxEpisodes)]
 	}
-	f.Programs = union(union(nil, e.Cause.Program), f.Programs...)
+	var causing recent.Fact
+	causing.Programs = union(nil, e.Cause.Program)
 	for _, link := range e.Cause.Chain {
-		f.Programs = union(f.Programs, link.Program)
+		causing.Programs, causing.Keys = union(causing.Programs, link.Program), union(causing.Keys, link.WaitsFor)
 	}
 	if e.Cause.Kind == KeyChanged {
-		f.Keys = union(f.Keys, e.Cause.Key)
+		causing.Keys = []string{e.Cause.Key}
 	}
+	f.AddNames(&causing)
 	f.Admins = union(nil, e.Cause.Admin)
 	if e.Cause.Source != "" {
 		f.Detail = "The lock was acquired in " + e.Cause.Source + "."
@@ -118,7 +126,7 @@ var changeKinds = map[Symptom]string{
 	Wait: "wait", HoldsChanged: "hold", RateChanged: "rate",
 }
 
-// ChangesOf returns the episodes in the form of the request report, the newest first. Their texts have no names.
+// ChangesOf returns the episodes in the form of the request report, in the same order. Their texts have no names.
 func ChangesOf(episodes []*Episode, now int64) []requests.Change {
 	changes := []requests.Change{}
 	for _, e := range episodes {
@@ -127,7 +135,6 @@ func ChangesOf(episodes []*Episode, now int64) []requests.Change {
 			changes = append(changes, c)
 		}
 	}
-	slices.SortStableFunc(changes, func(a, b requests.Change) int { return cmp.Compare(b.From, a.From) })
 	return changes
 }
 
@@ -140,7 +147,10 @@ func (e *Episode) change() requests.Change {
 		}
 		return c
 	}
-	c.Namespace, c.Pattern, c.Program, c.Count = e.Namespace, e.Pattern, FirstOf(e.Programs[:min(1, len(e.Programs))]), sum.N
+	c.Namespace, c.Pattern, c.Count = e.Namespace, e.Pattern, sum.N
+	if len(e.Programs) > 0 {
+		c.Program = e.Programs[0]
+	}
 	c.Text, c.Key = Part{e}.Harm(), e.Cause.Key
 	c.Sustained = e.Symptom == Timeout && e.Cause.WaitLimit >= second
 	if e.Symptom.IsWaiting() && e.Cause.Measure == HoldTime {

@@ -16,6 +16,8 @@ const (
 	MaxEpisodes = 2000
 	// protected is for how long after its end an episode is safe from graver ones, so that a full store shows the present.
 	protected = hour
+	// safeRepeats is how many episodes of one symptom and pattern count by their gravity, so one job can't fill a store.
+	safeRepeats = 50
 	// maxCounts limits an episode's counts. Beyond it, the oldest ones are joined.
 	maxCounts = 120
 	// maxSpans limits each list of a Coverage.
@@ -31,6 +33,10 @@ type Store struct {
 	coverage Coverage
 	stamp    int64
 	covered  int64 // the stamp of coverage
+
+	grouping  sync.Mutex
+	grouped   []*Problem
+	groupedAt int64 // the stamp
 }
 
 type storedEpisode struct {
@@ -123,16 +129,13 @@ func continued(old, found *Episode, hasBaseline bool) *Episode {
 	}
 
 	was, is := &old.Cause, &found.Cause
-	hasNewCulprit := is.Kind != "" && is.Program != "" && is.Program != was.Program
-	isSameHold := is.Kind == LongHold && is.Token == was.Token
+	hasNewCulprit := is.Program != "" && is.Program != was.Program
+	neededBaseline := was.Kind == Shift || was.Kind == ShortLimit || was.Rollout != 0
 	switch {
 	case hasBaseline:
 	case found.To <= old.To:
 		e.Cause, e.Fact = old.Cause, old.Fact
-	case isSameHold:
-		e.Cause = old.Cause
-		e.Cause.Is = is.Is
-	case !hasNewCulprit && !found.Symptom.IsOfJob():
+	case is.Kind == "", neededBaseline && !hasNewCulprit:
 		e.Cause = old.Cause
 	}
 	return &e
@@ -208,18 +211,21 @@ func (s *Store) trim() {
 	if len(s.episodes) <= s.limit {
 		return
 	}
-	class := func(e storedEpisode) int {
+	all := slices.SortedFunc(maps.Values(s.episodes), func(a, b storedEpisode) int { return byGravity(a.Episode, b.Episode) })
+	turn, repeats := map[string]int{}, map[topic]int{} // those with the highest turn go first
+	for _, e := range all {
+		repeats[e.topic()]++
 		switch {
+		case e.Withdrawn && e.Version < now-protected: // by then, the other nodes have it
+			turn[e.ID] = 3
 		case e.Withdrawn:
-			return 2
+		case repeats[e.topic()] > safeRepeats:
+			turn[e.ID] = 2
 		case e.To < now-protected || e.IsHarmless():
-			return 1
+			turn[e.ID] = 1
 		}
-		return 0
 	}
-	all := slices.SortedFunc(maps.Values(s.episodes), func(a, b storedEpisode) int {
-		return cmp.Or(class(a)-class(b), byGravity(a.Episode, b.Episode))
-	})
+	slices.SortStableFunc(all, func(a, b storedEpisode) int { return turn[a.ID] - turn[b.ID] })
 	var dropped Coverage
 	for _, e := range all[s.limit:] {
 		delete(s.episodes, e.ID)
@@ -241,6 +247,16 @@ func (s *Store) Episodes() (list []*Episode) {
 	s.mu.Unlock()
 	slices.SortFunc(list, byGravity)
 	return list
+}
+
+// Problems returns the result of Group for all episodes. Callers share it.
+func (s *Store) Problems() []*Problem {
+	s.grouping.Lock()
+	defer s.grouping.Unlock()
+	if stamp := s.Stamp(); stamp != s.groupedAt {
+		s.grouped, s.groupedAt = Group(s.Episodes()), stamp
+	}
+	return s.grouped
 }
 
 // Coverage returns for which times the episodes are known.

@@ -16,6 +16,8 @@ const (
 	pauseFactor  = 3
 	// maxNewPatterns is how many new patterns of a program are examined. With more, its keys have names in them.
 	maxNewPatterns = 5
+	// maxPatterns is how many patterns a program may have at all to be examined.
+	maxPatterns = 50
 	// alikeFactor is how much the hold times of two patterns can differ if one has replaced the other.
 	alikeFactor = 5
 	// regularSpread is by what share the intervals of a periodic task can differ.
@@ -33,7 +35,7 @@ func (j *judgment) keyChanges() (found []*Episode) {
 	}
 	for program, own := range calls {
 		byPatterns := groupBy(own, byPattern)
-		if len(byPatterns) < 2 {
+		if len(byPatterns) < 2 || len(byPatterns) > maxPatterns {
 			continue
 		}
 		changed := j.replacedKeys(own, byPatterns)

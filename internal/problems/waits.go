@@ -222,20 +222,3 @@ func (j *judgment) endsItsBlocker(w *Harm) bool {
 		return h.From <= w.From && !h.IsOpen && Span{w.To, w.To + endsWithin}.has(h.To)
 	})
 }
-
-// explainRejections names the program that has filled a quota.
-func (c *comparison) explainRejections(harms []*Harm) Cause {
-	cause := c.recordedCause(harms)
-	if cause.Kind != Quota {
-		return cause
-	}
-	var held []*Call
-	for _, h := range c.Holds {
-		if shared := h.Shared(c.Span).Length(); h.Namespace == harms[0].Namespace && shared >= 0 {
-			held = append(held, new(h.Call))
-			lastOf(held).Weight *= float64(1 + shared)
-		}
-	}
-	cause.Culprit = c.culpritOf(held)
-	return cause
-}

@@ -49,6 +49,9 @@ type group struct {
 
 // Add offers a hold that has ended, or a tally of failed tries. It keeps no reference to it.
 func (w *Window) Add(h *Hold, isTry bool) {
+	if h.To < w.Since {
+		return
+	}
 	s := w.step(h.To / Step)
 	if _, isKnown := s.clients[h.Client]; !isKnown && len(s.clients) < maxClients {
 		s.clients[strings.Clone(h.Client)] = h.Program
@@ -79,6 +82,7 @@ func (w *Window) step(number int64) *windowStep {
 		w.steps = map[int64]*windowStep{}
 	}
 	if w.steps[number] == nil {
+		w.trim(number * Step)
 		w.steps[number] = &windowStep{groups: map[alike]*group{}, clients: map[string]string{}}
 	}
 	return w.steps[number]
@@ -102,7 +106,7 @@ func (g *group) add(h *Hold, limit int) {
 	g.weight += h.Weight
 }
 
-// Drop removes the steps that end after a time, so that they can be added again.
+// Drop removes the step that has a time and all later ones, so that they can be added again.
 func (w *Window) Drop(after int64) {
 	maps.DeleteFunc(w.steps, func(number int64, _ *windowStep) bool { return number >= after/Step })
 }
@@ -137,6 +141,9 @@ func (w *Window) Fill(in *Input) {
 		for id, g := range s.groups {
 			g.fill(in, id.isTry)
 		}
+	}
+	if w.Since > 0 {
+		in.Incomplete = append(in.Incomplete, Span{To: w.Since})
 	}
 	in.Rollouts = fleets.Rollouts()
 }

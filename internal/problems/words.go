@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -83,7 +84,7 @@ func (p Part) Harm() string {
 	}
 	text := capitalized(strings.Replace(w.harm, "N", count, 1))
 	if p[0].Symptom == Wait {
-		text += ", and up to " + spoken(longest)
+		text += ", the longest " + spoken(longest)
 	}
 	return text + "."
 }
@@ -143,6 +144,8 @@ func (e *Episode) causeText(who string) string {
 		return fmt.Sprintf("%s kept one hold on %s for %s%s", who, place, spoken(c.Is), insteadOf(c.Was, c.Is))
 	case Blocker:
 		return fmt.Sprintf("%s held %s for %s on average", who, place, spoken(c.Is))
+	case Held:
+		return "the job was started, but " + c.OtherClient + " held its key"
 	case Shift:
 		return e.shiftText(who)
 	case ShortLimit:
@@ -155,6 +158,8 @@ func (e *Episode) causeText(who string) string {
 		return rejectionText(c.Reason)
 	case Quota:
 		return rejectionText(c.Reason) + ", and " + who + " held most of its locks"
+	case Crowd:
+		return fmt.Sprintf("%s, and most of them were %s waiting for %s", rejectionText(c.Reason), who, cmp.Or(c.Key, "locks"))
 	case KeyChanged:
 		return fmt.Sprintf("%s used %s instead of %s, and the two don't exclude each other", who, c.Key, c.OtherKey)
 	case KeyDropped:
@@ -254,10 +259,15 @@ func (c *Cause) jobText() string {
 		return "no host started the job, whose latest run was on " + host
 	case c.Kind == Drift:
 		return "the job was started on " + host + " more often than its --schedule says, so starts were skipped"
-	case c.Kind == Exit && c.Client == "":
-		return "the last run " + c.endingText() + " after " + spoken(c.Is)
 	case c.Kind == Exit:
-		return "on " + host + ", the last run " + c.endingText() + " after " + spoken(c.Is)
+		text := "the last run " + c.endingText() + " after " + spoken(c.Is)
+		if c.Client != "" {
+			text = "on " + host + ", " + text
+		}
+		if c.OtherClient != "" {
+			text += "; " + hostOf(c.OtherClient) + " then ran the job again, and succeeded"
+		}
+		return text
 	case c.Reason == string(jobs.Slow):
 		return "a run on " + host + " took " + spoken(c.Is) + insteadOf(c.Was, c.Is)
 	case c.Reason == string(jobs.CutShort):
@@ -345,4 +355,7 @@ func spoken[T int64 | float64](ms T) string {
 }
 
 // capitalized is only for our own words, never for a name.
-func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+func capitalized(text string) string {
+	_, size := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:size]) + text[size:]
+}

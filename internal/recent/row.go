@@ -42,7 +42,7 @@ type Run struct {
 }
 
 // LastTime comes before a sentence that describes only the last of several occurrences.
-const LastTime = "The last time: "
+const LastTime = "Last time: "
 
 // AnAdmin stands for Brief.Admins in a summary.
 const AnAdmin = "An admin"

@@ -183,18 +183,23 @@ func (r *reading) rollouts() []rollouts.Rollout {
 }
 
 // SetChanges adds the changes to the report for a query, and marks those that may be about the selected requests.
+// They must come with the gravest first, because only the first ones fit. The report has the newest first.
 func (r *Report) SetChanges(changes []Change, q Query) {
-	r.Changes = changes[:min(len(changes), maxChanges)]
-	if q.Pattern == "" && q.Program == "" {
-		return
-	}
-	for i := range r.Changes {
-		c := &r.Changes[i]
+	var selected, others []Change
+	for _, c := range changes {
 		isCovered := func(row Row) bool { return row.Selected && grouping.Match(c.Pattern, row.Pattern) }
 		hasPattern := q.Pattern == "" || grouping.Match(q.Pattern, c.Pattern) || slices.ContainsFunc(r.Rows, isCovered)
-		isOfServer := c.Program == ""
-		c.Selected = isOfServer || hasPattern && (q.Program == "" || q.Program == c.Program)
+		hasProgram := q.Program == "" || q.Program == c.Program
+		hasSelection := q.Pattern != "" || q.Program != ""
+		c.Selected = hasSelection && (c.Kind == "commit" || hasPattern && hasProgram)
+		if c.Selected {
+			selected = append(selected, c)
+		} else {
+			others = append(others, c)
+		}
 	}
+	r.Changes = append([]Change{}, slices.Concat(selected, others)[:min(len(changes), maxChanges)]...)
+	slices.SortStableFunc(r.Changes, func(a, b Change) int { return cmp.Compare(b.From, a.From) })
 }
 
 // sum adds up those rows of a table for which keep is true.

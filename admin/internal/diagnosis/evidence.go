@@ -28,20 +28,22 @@ const (
 // twice, and everything else each time.
 type evidence struct {
 	*Sources
-	window   problems.Window
-	overlaps []history.Event
-	missing  []problems.Span // the times that the journal lacked when they were read
-	readTo   int64
+	window     problems.Window
+	overlaps   []history.Event
+	missing    []problems.Span // the times that the journal lacked when they were read
+	readTo     int64
+	searchedTo int64 // for overlaps, as a Unix time in µs
 
 	past *Past
 	patterns
 }
 
 // judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
-func (e *evidence) judge(at, now int64) *problems.Verdict {
+func (e *evidence) judge(at, now int64, stored []*problems.Episode) *problems.Verdict {
 	in := &problems.Input{Now: at}
 	recent := problems.Span{From: at - problems.Revisable, To: at}
-	e.past = e.Past(recent.From, at)
+	in.Earlier = filtered(stored, func(s *problems.Episode) bool { return s.Overlaps(recent) })
+	e.past = e.Past(at-problems.Lookback, at)
 	v := reviewOf(e.past)
 	logged := e.History.Evidence(1000*(at-problems.Lookback), 1000*at+999)
 
@@ -65,17 +67,20 @@ func (e *evidence) judge(at, now int64) *problems.Verdict {
 	e.alignPatterns(in)
 	in.Faults = v.faults()
 	dropped := problems.Span{To: logged.DroppedUntil / 1000}
-	in.Incomplete = slices.Concat(in.Incomplete, e.missing, spansOf(logged.Omitted), []problems.Span{dropped})
+	unseen := slices.Concat(in.Incomplete, e.withoutOutages(e.missing), []problems.Span{dropped})
+	in.Incomplete = slices.Concat(unseen, e.missing, spansOf(logged.Omitted))
 
 	found, omitted := problems.Judge(in)
 	for i := range v.Facts {
-		found = append(found, problems.EpisodeOf(&v.Facts[i]))
+		if f := &v.Facts[i]; f.To >= recent.From {
+			found = append(found, problems.EpisodeOf(f))
+		}
 	}
-	verdict := &problems.Verdict{Episodes: found, Final: recent, Incomplete: in.Incomplete}
+	verdict := &problems.Verdict{Episodes: found, Final: recent, Incomplete: append(in.Incomplete, omitted...)}
 	verdict.Final.From = max(recent.From, e.window.Since+stride) // it takes that long to know what is usual
 	recent.From = max(recent.From, e.past.HistoryBegan/1000)
 	verdict.Judged, verdict.Partial = []problems.Span{recent}, omitted
-	for _, s := range append(e.withoutOutages(e.missing), dropped) {
+	for _, s := range unseen {
 		if lacking := s.Shared(unread).Shared(recent); lacking.Length() > recordDelay {
 			verdict.Partial = append(verdict.Partial, lacking)
 		}
@@ -134,13 +139,6 @@ func (e *evidence) readJournal(in *problems.Input, gaps []history.Gap) (unread p
 		}
 	}
 
-	isKept := func(o history.Event) bool { return oldest <= o.At/1000 && o.At/1000 < from }
-	found, until := e.History.Overlaps(1000*from-1, 1000*in.Now+999, e.Holdings)
-	e.overlaps = append(filtered(e.overlaps, isKept), found...)
-	e.overlaps = e.overlaps[max(0, len(e.overlaps)-maxOverlaps):]
-	if until/1000 < in.Now {
-		e.missing = append(e.missing, problems.Span{From: until / 1000, To: in.Now})
-	}
 	return unread
 }
 
@@ -268,7 +266,20 @@ func causeOfWait(c *events.Cause) *problems.Cause {
 	return known
 }
 
+// addOverlaps searches the time since its last call. It continues next time if that has too many late requests.
 func (e *evidence) addOverlaps(in *problems.Input) {
+	oldest, end := 1000*(in.Now-problems.Lookback), 1000*in.Now+999
+	from := max(e.searchedTo, oldest)
+	found, until := e.History.Overlaps(from, end, e.Holdings)
+	isKept := func(o history.Event) bool { return oldest <= o.At && o.At <= from }
+	e.overlaps, e.searchedTo = append(filtered(e.overlaps, isKept), found...), min(until, end-1000*recordDelay)
+	if excess := len(e.overlaps) - maxOverlaps; excess > 0 {
+		e.missing = append(e.missing, problems.Span{From: e.overlaps[0].At / 1000, To: e.overlaps[excess].At / 1000})
+		e.overlaps = e.overlaps[excess:]
+	}
+	if until < end {
+		in.Incomplete = append(in.Incomplete, problems.Span{From: until / 1000, To: in.Now})
+	}
 	for i := range e.overlaps {
 		o := &e.overlaps[i]
 		other := grouping.Client(lock.Holder{Name: o.Late.Overlap.Client, Addr: o.Late.Overlap.Address})

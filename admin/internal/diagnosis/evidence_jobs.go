@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/problems"
 )
@@ -23,6 +24,7 @@ func (e *evidence) addJobs(in *problems.Input, v *review) {
 	limit := len(in.Holds) + maxRecordedRuns
 	for _, j := range e.past.Jobs {
 		e.addIncidents(in, j)
+		e.addMissed(in, j, v)
 		if j.Heard.Milliseconds() < in.Now-problems.Lookback {
 			continue
 		}
@@ -38,9 +40,6 @@ func (e *evidence) addJobs(in *problems.Input, v *review) {
 			if r.Ending == lock.CutShort && slices.ContainsFunc(runs, hasSucceeded) { // some always leave an agent behind
 				known := &problems.Cause{Kind: problems.Incident, Reason: string(jobs.CutShort)}
 				in.Harms = append(in.Harms, &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.JobAlert, Known: known})
-			}
-			if r.Ending == lock.Missed {
-				e.addMissed(in, j, r, v)
 			}
 			if i > 0 && r.Start.Milliseconds() >= in.Now-problems.Lookback {
 				e.addGap(in, j, &runs[i-1], r, v)
@@ -61,14 +60,23 @@ func lastClientOf(j *jobs.Status) lock.Holder {
 	return lock.Holder{Name: cmp.Or(j.Running.Holder, j.LastSuccess.Holder, j.LastFailure.Holder)}
 }
 
-// addMissed adds a period in which the job was started, but didn't run.
-func (e *evidence) addMissed(in *problems.Input, j *jobs.Status, r *lock.Run, v *review) {
-	h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, r.Start.Milliseconds(), r.End.Milliseconds())}
-	h.Symptom = problems.MissedRun
-	if r.Paused {
-		h.Known = cmp.Or(v.pauseDuring(j.Key, h.Span), &problems.Cause{Kind: problems.Paused})
+// addMissed adds the periods in which the job was started, but didn't run. Each counts when it has ended.
+func (e *evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
+	for i := range j.Runs {
+		r := &j.Runs[i]
+		if r.Ending != lock.Missed || r.End.Milliseconds() < in.Now-problems.Lookback {
+			continue
+		}
+		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, r.Start.Milliseconds(), r.End.Milliseconds())}
+		h.Symptom = problems.MissedRun
+		switch {
+		case r.Paused:
+			h.Known = cmp.Or(v.pauseDuring(j.Key, h.Span), &problems.Cause{Kind: problems.Paused})
+		case r.Holder != "" && h.Length() > problems.Revisable: // the holds of its start may be gone
+			h.Known = &problems.Cause{Kind: problems.Held, OtherClient: grouping.Client(lock.Holder{Name: r.Holder})}
+		}
+		in.Harms = append(in.Harms, h)
 	}
-	in.Harms = append(in.Harms, h)
 }
 
 // addSkips adds the starts that were skipped because the same host had already run the job. Other skips are routine,

@@ -2,6 +2,8 @@ package diagnosis
 
 import (
 	"context"
+	"log/slog"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -16,9 +18,9 @@ import (
 const (
 	// settling is how long a new leader may need to load and copy the records of the earlier ones.
 	settling = 60_000
-	// A judgment for a reader waits for restFactor times as long as the last one took, so that viewers cost little.
+	// A judgment for a reader or of earlier time waits for restFactor times as long as the last one took.
 	restFactor = 100
-	maxRest    = problems.Step
+	maxRest    = problems.Period
 	// Time that no leader has judged is taken in pieces, and each piece in strides.
 	piece  = 60 * 60_000
 	stride = 5 * 60_000
@@ -41,7 +43,10 @@ type Sources struct {
 // Judge finds problems while its node serves, and records them in a store. It is safe for concurrent use.
 type Judge struct {
 	Sources
-	Store *problems.Store
+	Store  *problems.Store
+	Logger *slog.Logger
+
+	catchesUpAt time.Time // only Run uses it
 
 	mu        sync.Mutex
 	isRunning bool
@@ -63,14 +68,30 @@ func (j *Judge) Run(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
-		j.mu.Lock()
-		j.judgePresent()
-		hasSettled := j.live != nil && time.Now().UnixMilli()-j.since > settling
-		j.mu.Unlock()
-		if hasSettled {
-			j.judgeEarlierPiece(ctx)
-		}
+		j.judgeOnce(ctx)
 	}
+}
+
+// judgeOnce survives a panic, because a fault in the diagnosis must not stop a node that grants locks.
+func (j *Judge) judgeOnce(ctx context.Context) {
+	defer func() {
+		if fault := recover(); fault != nil {
+			j.Logger.Error("cannot judge the problems: please report this", "error", fault, "stack", string(debug.Stack()))
+		}
+	}()
+	hasSettled := j.judgeAsLeader()
+	if began := time.Now(); hasSettled && !began.Before(j.catchesUpAt) {
+		j.judgeEarlierPiece(ctx)
+		j.catchesUpAt = began.Add(restFactor * time.Since(began))
+	}
+}
+
+// judgeAsLeader reports whether the node has served for long enough to know the earlier records.
+func (j *Judge) judgeAsLeader() (hasSettled bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.judgePresent()
+	return j.live != nil && time.Now().UnixMilli()-j.since > settling
 }
 
 // Refresh judges the last seconds for a reader, unless that has just been done. Without Run, it judges all time.
@@ -100,7 +121,7 @@ func (j *Judge) judgePresent() {
 	if hadBreak || j.live.readTo-j.since < settling {
 		j.live = &evidence{Sources: &j.Sources}
 	}
-	v := j.live.judge(now, now)
+	v := j.live.judge(now, now, j.Store.Episodes())
 	v.Final.From = max(v.Final.From, j.since) // an earlier leader may have known more
 	j.Store.Record(v)
 	j.restsTill = began.Add(min(restFactor*time.Since(began), maxRest*time.Millisecond))
@@ -117,7 +138,7 @@ func (j *Judge) judgeEarlierPiece(ctx context.Context) (wasFound bool) {
 	from := max(gap.From, gap.To-piece)
 	e := evidence{Sources: &j.Sources}
 	for at := from + stride; at < gap.To+2*stride && ctx.Err() == nil; at += stride {
-		v := e.judge(at, now)
+		v := e.judge(at, now, j.Store.Episodes())
 		v.Final.From = max(v.Final.From, from)
 		v.Final.To = min(v.Final.To, gap.To)
 		j.Store.Record(v)

@@ -46,7 +46,7 @@ func (j *Judge) Listing(asked problems.Span, within scope.Scope, now int64) *Lis
 	if len(coverage.Judged) > 0 {
 		known = min(known, coverage.Judged[0].From)
 	}
-	l := &Listing{Now: now, keptSince: j.History.HoldsSince() / 1000}
+	l := &Listing{Now: now, keptSince: max(recorded.From, j.History.HoldsSince()/1000)}
 	l.From, l.To, l.Gaps = max(asked.From, known), min(asked.To, now), []recent.Gap{}
 	if l.From > l.To {
 		l.From = min(asked.From, l.To)
@@ -58,7 +58,7 @@ func (j *Judge) Listing(asked problems.Span, within scope.Scope, now int64) *Lis
 	l.addGaps("Only the server's own faults are known, because no leader has judged this time yet.", unjudged...)
 	l.addGaps("Some records or problems of this time were dropped, because there were too many.", coverage.Partial...)
 
-	latest := j.Past(now-problems.Revisable, now)
+	latest := j.Past(now-problems.Lookback, now)
 	if len(unjudged) > 0 {
 		latest = j.Past(min(unjudged[0].From, latest.From), now)
 	}
@@ -72,8 +72,8 @@ func (j *Judge) Listing(asked problems.Span, within scope.Scope, now int64) *Lis
 	}
 
 	isCurrent := func(e *problems.Episode) bool { return e.IsCurrent(now) && !e.IsHarmless() }
-	for _, p := range problems.Group(episodes) {
-		if part := p.In(asked, isCurrent); part != nil {
+	for _, p := range j.Store.Problems() {
+		if part := p.In(asked, isCurrent); part != nil && isInScope(part.Main().Keys, within) {
 			l.judged = append(l.judged, part)
 		}
 	}
@@ -233,20 +233,24 @@ func (e *entry) absorb(past *entry, now int64) bool {
 	if !e.continues(past, now) {
 		return false
 	}
-	isExplainedBetter := past.judged != nil && (e.Kind == "queue" || e.Kind == "warning")
+	isExplainedBetter := past.judged != nil && (e.Kind == "queue" || e.concern.Lines[0].Kind == kindRefusedWork)
 	switch {
 	case e.judged != nil, past.judged == nil && len(e.Occurrences) > 0 && e.concern.Incident == nil:
 		e.Detail += "\n" + past.Summary
-	case isExplainedBetter: // the warning about rejections outlasts them
-		past.Current = past.Current || e.Kind == "queue"
-		past.Kind, past.Detail = e.Kind, strings.TrimSpace(e.Summary+"\n"+past.Detail)
+	case isExplainedBetter: // it keeps its tense, because the warning about rejections outlasts them
+		past.Detail = strings.TrimSpace(e.Summary + "\n" + past.Detail)
+		if e.Kind == "queue" {
+			past.Kind = e.Kind
+		}
 		past.AddLinks(e.Links)
 		e.Fact, e.judged = past.Fact, past.judged
 	default:
 		e.Cover(past.From, past.To)
 		e.Occurrences, e.Unit, e.AtLeast, e.Run = past.Occurrences, past.Unit, past.AtLeast, past.Run
 		e.Detail, e.Admins = strings.TrimSpace(past.Summary+"\n"+past.Row(0, 0).Detail), past.Admins
-		e.Identity, e.judged = past.Identity, past.judged
+		if past.judged != nil {
+			e.Identity, e.judged = past.Identity, past.judged
+		}
 		e.AddLinks(past.Links)
 	}
 	e.AddNames(&past.Fact)

@@ -33,6 +33,7 @@ func (v *review) addInterruptions() {
 		return
 	}
 	f := recent.Fact{Kind: "outage"}
+	f.Identity = titleOutage + "/" // its title depends on which interruptions it has
 	outages := v.past.Outages
 	var changes int
 	var lost time.Duration

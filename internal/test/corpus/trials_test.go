@@ -191,7 +191,9 @@ func massExpiry(s *stage) *truth {
 		app.retire(killed)
 		var held []*grant
 		for range s.between(400, 550) {
-			held = append(held, killed.acquire(keys.pick(), within(5*time.Second)))
+			if g := killed.acquire(keys.pick(), within(5*time.Second)); g != nil { // it can draw a key twice
+				held = append(held, g)
+			}
 		}
 		s.sleep(8 * time.Second)
 		for _, g := range held {

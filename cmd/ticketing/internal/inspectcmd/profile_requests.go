@@ -176,24 +176,17 @@ func printRequestRows(b *strings.Builder, who string, list []requests.Row) {
 		}
 		rows = append(rows, []string{
 			cmp.Or(row.Pattern, "(other keys)"), cmp.Or(row.Client, row.Program, "(other programs)"),
-			fmt.Sprint(f.Requests), fmt.Sprint(f.Failed()), fmt.Sprint(f.Expired), wait, holdText(f.Hold, row.Previous.Hold),
+			fmt.Sprint(f.Requests), fmt.Sprint(f.Failed()), fmt.Sprint(f.Expired), wait, holdText(f.Hold),
 		})
 	}
 	printFirstRows(b, []string{"KEYS", who, "REQUESTS", "FAILED", "EXPIRED", "WAIT P99", "TYPICAL HOLD"}, rows, shownRequestRows)
 }
 
-// holdText returns the typical hold, with that of the previous period if it differs as much as the console requires.
-func holdText(now, before requests.Times) string {
-	const factor, leastMillis = 2, 20
-	if now.Count == 0 {
+func holdText(holds requests.Times) string {
+	if holds.Count == 0 {
 		return "-"
 	}
-	low, high := min(now.P50, before.P50), max(now.P50, before.P50)
-	hasChanged := before.Count > 0 && high >= max(factor*low, low+leastMillis)
-	if hasChanged {
-		return view.Measured(now.P50) + ", was " + view.Measured(before.P50)
-	}
-	return view.Measured(now.P50)
+	return view.Measured(holds.P50)
 }
 
 func printBusiestKeys(b *strings.Builder, keys []requests.Key) {

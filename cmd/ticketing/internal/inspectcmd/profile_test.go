@@ -126,7 +126,7 @@ func TestProfileShowsChangesGapsAndThePreviousPeriod(t *testing.T) {
 		Changes:  []requests.Change{{Pattern: "order:*", Program: row.Program, Text: "It failed.", Key: "order:7", Holder: "export"}},
 	}
 	wantInProfile(t, profileText(nil, r, "order:*"), "Requests are unknown from", "It failed. Key: order:7. Held by export.",
-		`order:* web-* shop\x1b[2J 120 9 0 - 400ms, was 50ms`, "order:7 10 9 0 5ms", "export 9 0")
+		`order:* web-* shop\x1b[2J 120 9 0 - 400ms`, "order:7 10 9 0 5ms", "export 9 0")
 }
 
 func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {

@@ -1,0 +1,222 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+// judgeInto starts the judge with a store, and returns the function that stops it.
+func (w *world) judgeInto(store *problems.Store) (stop func()) {
+	(*w.api.Memory.Tables)[problems.Name] = store
+	w.rewire()
+	ctx, cancel := context.WithCancel(w.t.Context())
+	var judging sync.WaitGroup
+	judging.Go(func() { w.api.Judge(ctx) })
+	synctest.Wait()
+	return func() {
+		cancel()
+		judging.Wait()
+	}
+}
+
+// block lets a batch hold a key for five minutes, in which 100 requests time out.
+func (w *world) block(key string) {
+	batch, web := w.pod("db-1 reindex[1]"), w.pod(oldPod)
+	w.service.Acquire(batch, service.Acquire{Key: key, Lease: time.Hour})
+	for range 100 {
+		w.acquire(web, key, 2*time.Second)
+		time.Sleep(3 * time.Second)
+	}
+	w.release(batch, key)
+}
+
+const blockedRow = "earlier | Timeouts | stock | shop-7d9f8b6c5d-x2k9p app | 100 | 100 requests timed out. " +
+	"db-1 reindex kept one hold on stock for 5 min."
+
+func TestAProblemKeepsItsNumbersAfterItsRecordsAndItsLeaderAreGone(t *testing.T) {
+	var copied []json.RawMessage
+	var before problemRow
+	synctest.Test(t, func(t *testing.T) {
+		w, store := newSituation(t), problems.NewStore(10)
+		stop := w.judgeInto(store)
+		w.block("stock")
+		time.Sleep(5 * time.Minute)
+		before = w.wantRows("since=1h", blockedRow).Rows[0]
+
+		for i := range 40 { // lesser problems, with enough events to fill the history
+			key, holder := fmt.Sprint("queue-", string(rune('a'+i%26)), string(rune('a'+i/26))), w.pod("slow")
+			w.acquire(holder, key, 0)
+			for range 100 {
+				w.acquire(w.pod(fmt.Sprint("worker ", key)), key, time.Minute)
+			}
+			time.Sleep(20 * time.Second)
+			for w.service.Key(key).Held {
+				w.release(holder, key)
+			}
+			time.Sleep(time.Minute)
+		}
+		time.Sleep(time.Hour)
+		stop()
+		if got := w.api.Memory.History.Timeline(history.Query{Key: "stock", Limit: 100}); len(got.Events) > 10 {
+			t.Fatalf("the history still has %d events", len(got.Events))
+		}
+		for rows, next, _ := store.Changes(0); rows != nil; rows, next, _ = store.Changes(next) {
+			copied = append(copied, must(json.Marshal(rows)))
+		}
+	})
+
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(72 * time.Hour)
+		w, store := newSituation(t), problems.NewStore(10)
+		for _, rows := range copied {
+			if err := store.Merge(rows); err != nil {
+				t.Fatal(err)
+			}
+		}
+		defer w.judgeInto(store)()
+		time.Sleep(5 * time.Minute)
+		list := w.wantRows("since=96h&pattern=stock", blockedRow)
+		if after := list.Rows[0]; after.ID != before.ID || after.From != before.From || after.To != before.To {
+			t.Errorf("got %+v, want %+v", after, before)
+		}
+		hasGap := func(text string) bool {
+			return slices.ContainsFunc(list.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, text) })
+		}
+		if !hasGap("too many") || !hasGap("no leader has judged") {
+			t.Errorf("got %+v, want the dropped problems and the three days", list.Gaps)
+		}
+		var page problemPage
+		w.get("/problem?id="+before.ID, &page)
+		if !page.HoldsGone || page.Culprit.Client != "db-1 reindex" || page.Harm != "100 requests timed out." {
+			t.Errorf("got %+v", page)
+		}
+	})
+}
+
+func TestTimeThatNobodyJudgedIsAGapUntilTheLeaderCatchesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		time.Sleep(42 * time.Minute) // so the problem lies in two pieces
+		w.block("stock")
+		time.Sleep(3*time.Hour + 13*time.Minute)
+		defer w.judgeInto(problems.NewStore(10))()
+		if gaps := w.wantRows("since=24h&only=locks").Gaps; len(gaps) != 1 {
+			t.Errorf("got the gaps %+v", gaps)
+		}
+		time.Sleep(5 * time.Minute)
+		if gaps := w.wantRows("since=24h&only=locks", blockedRow).Gaps; len(gaps) != 0 {
+			t.Errorf("got the gaps %+v", gaps)
+		}
+	})
+}
+
+func TestANewLeaderContinuesAProblemAndWithdrawsNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		old, store := newSituation(t), problems.NewStore(10)
+		stop := old.judgeInto(store)
+		old.block("stock")
+		time.Sleep(time.Minute)
+		stop()
+
+		time.Sleep(time.Minute)
+		next := newSituation(t) // it has none of the records
+		defer next.judgeInto(store)()
+		time.Sleep(5 * time.Minute)
+		id := next.wantRows("since=1h", blockedRow).Rows[0].ID
+		next.block("stock")
+		time.Sleep(5 * time.Minute)
+		if got := next.wantRows("since=1h", "earlier | Timeouts | stock | shop-7d9f8b6c5d-x2k9p app | 200").Rows[0]; got.ID != id {
+			t.Errorf("the repeat has changed the ID from %s to %s", id, got.ID)
+		}
+	})
+}
+
+func TestAProblemIsOnThePagesOfItsVictimsAndItsCulprit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.block("stock")
+		time.Sleep(5 * time.Minute)
+		w.wantRows("program=shop-*+app", blockedRow)
+		w.wantRows("program=db-*+reindex", blockedRow)
+		w.wantRows("program=other")
+
+		var report requests.Report
+		w.get("/contention/requests?pattern=stock", &report)
+		want := requests.Change{
+			Span: report.Changes[0].Span, Selected: true, Kind: "failed", Pattern: "stock", Program: "shop-* app", Count: 100,
+			Text: "100 requests timed out.", Harmful: true, Sustained: true, Key: "stock", Holder: "db-1 reindex",
+		}
+		if !slices.Equal(report.Changes, []requests.Change{want}) {
+			t.Errorf("got %+v, want %+v", report.Changes, want)
+		}
+	})
+}
+
+func TestAProblemsPageNamesAnAdminOnlyToOperators(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.acquire(w.pod("planner"), "plan", 0)
+		w.act("force-release", fmt.Sprintf(`{"key":"plan","token":"%d","reason":"stale"}`, w.service.Key("plan").Token))
+		time.Sleep(time.Minute)
+		path := "/problem?id=" + w.wantRows("", "earlier | Released by force").Rows[0].ID
+		for role, maySee := range map[access.Role]bool{access.Operator: true, access.Viewer: false} {
+			got := w.as(role, http.MethodGet, path, "").Body.String()
+			if strings.Contains(got, "The admin ") != maySee || strings.Contains(got, recent.AnAdmin) == maySee {
+				t.Errorf("%v: got %s", role, got)
+			}
+		}
+		if got := w.as(access.Viewer, http.MethodGet, "/problem?id=unknown", ""); got.Code != http.StatusNotFound {
+			t.Errorf("got %d %s", got.Code, got.Body)
+		}
+	})
+}
+
+func TestErrorsThatOutlastTheirBaselineStayCurrentUntilTheyEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		defer w.judgeInto(problems.NewStore(10))()
+		web := w.pod(oldPod)
+		work := func(minutes, failsEvery int) {
+			for i := range 30 * minutes {
+				w.acquire(web, "ledger", 0)
+				w.service.ReleaseWith(web, 1, "ledger", w.service.Key("ledger").Token, &wire.Fields{Errored: i%failsEvery == failsEvery-1})
+				time.Sleep(2 * time.Second)
+			}
+		}
+		work(15, 1000)
+		work(60, 3)
+		w.wantRows("since=24h", "now | Errors | ledger | shop-7d9f8b6c5d-x2k9p app | 600 | 600 of 1800 holds")
+		work(20, 100)
+		w.wantRows("since=24h", "earlier | Errors | ledger | shop-7d9f8b6c5d-x2k9p app | 600")
+	})
+}
+
+func TestACrashLoopIsNoRateLimiter(t *testing.T) {
+	for processes, want := range map[int][]string{1: nil, 10: {"earlier | Locks lost | import | web-1 worker | 10"}} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSituation(t)
+			for i := range 10 {
+				w.acquire(w.pod(fmt.Sprintf("web-1 worker[%d]", 1+i%processes)), "import", 0)
+				time.Sleep(70 * time.Second)
+			}
+			time.Sleep(3 * time.Minute)
+			w.wantRows("", want...)
+		})
+	}
+}

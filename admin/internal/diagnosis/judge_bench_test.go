@@ -1,0 +1,122 @@
+package diagnosis
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/requests"
+)
+
+func sourcesOf(h *history.Store) Sources {
+	return Sources{
+		History: h, Wildcards: requests.New().Wildcards, Holdings: func(string) []history.Holding { return nil },
+		Past: func(from, to int64) *Past {
+			p := &Past{From: from, To: to, Now: to}
+			p.Events = h.Unusual(p.HistoryQuery()).Events
+			return p
+		},
+	}
+}
+
+// addTraffic records one period of 100 pods of ten programs, on 20 patterns. One request in 200 times out, and one
+// hold in 50 ends in an error.
+func addTraffic(h *history.Store, from time.Time, perSecond int, random *rand.Rand) {
+	batch := make([]events.Event, perSecond)
+	for second := range problems.Period / 1000 {
+		for i := range batch {
+			pattern := random.IntN(20)
+			program := string(rune('a' + pattern/2))
+			batch[i] = events.Event{
+				At:   from.Add(time.Duration(second)*time.Second + time.Duration(i)*time.Second/time.Duration(perSecond)),
+				Kind: events.Released, Key: fmt.Sprintf("order%c:%d", 'a'+pattern, random.IntN(1000)), Token: random.Uint64() >> 40,
+				Holder: lock.Holder{Name: fmt.Sprintf("web-%d shop%s[7]", random.IntN(10), program)},
+				Held:   time.Duration(20+random.IntN(100)) * time.Millisecond, PlainLease: 15_000,
+			}
+			switch e := &batch[i]; {
+			case random.IntN(200) == 0:
+				e.Kind, e.Waited, e.Held, e.Token, e.Unusual = events.Timeout, 2*time.Second, 0, 0, true
+			case random.IntN(50) == 0:
+				e.Details = &events.Details{Errored: true}
+			}
+		}
+		h.Add(batch, 0)
+	}
+}
+
+// BenchmarkJudge measures one judgment with a full window and a history of the default size. It reports the share of a
+// core that one judgment per period takes.
+func BenchmarkJudge(b *testing.B) {
+	for _, perSecond := range []int{200, 100_000} {
+		b.Run(fmt.Sprint(perSecond, "-locks-a-second"), func(b *testing.B) {
+			h, store, random := history.New(64<<20), problems.NewStore(problems.MaxEpisodes), rand.New(rand.NewPCG(1, 2))
+			e, at := evidence{Sources: new(sourcesOf(h))}, time.Now().Add(-24*time.Hour)
+			next := func(rate int) (took time.Duration) {
+				addTraffic(h, at, rate, random)
+				at = at.Add(problems.Period * time.Millisecond)
+				began := time.Now()
+				store.Record(e.judge(at.UnixMilli(), 0, store.Episodes()))
+				return time.Since(began)
+			}
+			for range problems.Lookback / problems.Period {
+				next(200)
+			}
+			var judging time.Duration
+			for b.Loop() {
+				judging += next(perSecond)
+			}
+			each := judging.Seconds() / float64(b.N)
+			b.ReportMetric(1000*each, "ms/judgment")
+			b.ReportMetric(100*each/(problems.Period/1000), "%core")
+			with := liveHeap()
+			e.window = problems.Window{}
+			b.ReportMetric((with-liveHeap())/(1<<20), "window-MiB")
+			runtime.KeepAlive(&e)
+		})
+	}
+}
+
+func liveHeap() float64 {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return float64(m.HeapAlloc)
+}
+
+// BenchmarkListing measures the list for 30 days, from a full store that has just changed.
+func BenchmarkListing(b *testing.B) {
+	j := Judge{Sources: sourcesOf(history.New(1 << 20)), Store: problems.NewStore(problems.MaxEpisodes)}
+	now := time.Now().UnixMilli()
+	record := func(i int) {
+		to := now - int64(i%problems.MaxEpisodes)*problems.Kept/problems.MaxEpisodes
+		pattern := grouping.Pattern(fmt.Sprintf("order%c%c:1", 'a'+i%26, 'a'+i/26%10), "")
+		e := &problems.Episode{
+			Symptom: []problems.Symptom{problems.Timeout, problems.Wait, problems.Lost}[i%3], Pattern: pattern, Keys: []string{pattern},
+			Span: problems.Span{From: to - 600_000, To: to}, Longest: int64(i),
+			Cause: problems.Cause{Kind: problems.Blocker, Culprit: problems.Culprit{Program: "batch"}},
+		}
+		for at := e.From; at < e.To; at += 60_000 {
+			e.Counts = append(e.Counts, problems.Count{Span: problems.Span{From: at, To: at + 59_999}, N: 5})
+		}
+		judged := []problems.Span{{From: now - problems.Kept, To: now}}
+		j.Store.Record(&problems.Verdict{Episodes: []*problems.Episode{e}, Coverage: problems.Coverage{Judged: judged}})
+	}
+	changes := 0
+	for ; changes < problems.MaxEpisodes; changes++ {
+		record(changes)
+	}
+	for b.Loop() {
+		changes++
+		record(changes)
+		rows := j.Listing(problems.Span{From: now - problems.Kept, To: now}, scope.Scope{}, now).Problems(new(Attention))
+		b.ReportMetric(float64(len(rows)), "rows")
+	}
+}

@@ -1,0 +1,216 @@
+package problems
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// episode returns one with a harm in each of some minutes before now.
+func episode(s Symptom, pattern string, minutesAgo ...int64) *Episode {
+	var calls []*Call
+	now := time.Now().UnixMilli()
+	for _, m := range minutesAgo {
+		calls = append(calls, &Call{Span: Span{now - m*minute, now - m*minute}, Key: pattern, Pattern: pattern, Weight: 1})
+	}
+	return (&judgment{Input: &Input{Now: now}}).episodeOf(s, calls)
+}
+
+func verdict(found ...*Episode) *Verdict {
+	now := time.Now().UnixMilli()
+	return &Verdict{Episodes: found, Final: Span{now - Revisable, now}}
+}
+
+func summary(s *Store) string {
+	var lines []string
+	for _, e := range s.Episodes() {
+		sum, _ := Part{e}.total()
+		lines = append(lines, fmt.Sprint(e.Symptom, " ", e.Pattern, " ", sum.N))
+	}
+	return strings.Join(lines, ", ")
+}
+
+func wantStored(t *testing.T, s *Store, want string) {
+	t.Helper()
+	if got := summary(s); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func partsOf(s *Store, after int64) (parts []json.RawMessage) {
+	for rows, next, _ := s.Changes(after); rows != nil; rows, next, _ = s.Changes(next) {
+		encoded, _ := json.Marshal(rows)
+		parts = append(parts, encoded)
+	}
+	return parts
+}
+
+func mergeAll(t *testing.T, s *Store, parts []json.RawMessage) {
+	t.Helper()
+	for _, part := range parts {
+		if err := s.Merge(part); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestAYoungEpisodeIsReplacedOrWithdrawnAndKeepsItsID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(10)
+		s.Record(verdict(episode(Timeout, "a", 5, 4, 3), episode(Errors, "b", 2)))
+		id := s.Episodes()[0].ID
+		s.Record(verdict(episode(Timeout, "a", 4, 3)))
+		wantStored(t, s, "timeout a 2")
+		if s.Episodes()[0].ID != id {
+			t.Error("the ID has changed")
+		}
+		stamp := s.Stamp()
+		s.Record(verdict(episode(Timeout, "a", 4, 3)))
+		if s.Stamp() != stamp {
+			t.Error("the same verdict has changed the store")
+		}
+	})
+}
+
+func TestAnEpisodeWhoseEvidenceMayBeGoneIsOnlyExtended(t *testing.T) {
+	for name, weaken := range map[string]func(*Verdict){
+		"it is old, or another leader's": func(v *Verdict) { v.Final.From = v.Final.To - minute },
+		"records are missing":            func(v *Verdict) { v.Incomplete = []Span{v.Final} },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, first := NewStore(10), episode(Timeout, "a", 5, 4, 3)
+			first.Cause = Cause{Kind: Shift, Culprit: Culprit{Program: "shop"}}
+			s.Record(verdict(first, episode(Errors, "b", 2)))
+			v := verdict(episode(Timeout, "a", 3, 2))
+			weaken(v)
+			s.Record(v)
+			wantStored(t, s, "timeout a 4, errors b 1")
+			if isOld := v.Incomplete == nil; isOld && s.Episodes()[0].Cause.Kind != Shift {
+				t.Errorf("%s: the cause is gone", name)
+			}
+		})
+	}
+}
+
+func TestTwoEpisodesThatGrowTogetherCountEachHarmOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(10)
+		s.Record(verdict(episode(Timeout, "a", 9, 8), episode(Timeout, "a", 3, 2)))
+		first := s.Episodes()[1].ID
+		s.Record(verdict(episode(Timeout, "a", 9, 8, 5, 3, 2)))
+		wantStored(t, s, "timeout a 5")
+		if s.Episodes()[0].ID != first {
+			t.Error("the earlier ID must remain")
+		}
+	})
+}
+
+func TestAChronicEpisodeKeepsItsTotalInBoundedCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(10)
+		for range 1000 {
+			s.Record(verdict(episode(Timeout, "a", 20, 19, 18, 17, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0)))
+			time.Sleep(time.Minute)
+		}
+		wantStored(t, s, "timeout a 1020")
+		mergeAll(t, NewStore(10), partsOf(s, 0))
+	})
+}
+
+func TestAFullStoreDropsTheLeastGraveButShowsThePresent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(3)
+		s.Record(verdict(episode(Overlap, "a", 1), episode(Lost, "b", 1), episode(RateChanged, "c", 1), episode(Errors, "d", 1)))
+		wantStored(t, s, "overlap a 1, lost b 1, errors d 1")
+		if got := s.Coverage().Partial; got != nil {
+			t.Errorf("a harmless change has left the gap %v", got)
+		}
+		time.Sleep(2 * time.Hour)
+		s.Record(verdict(episode(Wait, "e", 1)))
+		wantStored(t, s, "overlap a 1, lost b 1, wait e 1")
+		if got := s.Coverage().Partial; len(got) != 1 {
+			t.Errorf("the dropped problem has left the gaps %v", got)
+		}
+		time.Sleep(Kept*time.Millisecond - time.Hour)
+		s.Record(verdict())
+		wantStored(t, s, "wait e 1")
+	})
+}
+
+func TestCopiesMergeInAnyOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leader, random := NewStore(100), rand.New(rand.NewPCG(1, 2))
+		var parts []json.RawMessage
+		for range 200 {
+			time.Sleep(time.Minute)
+			stamp, v := leader.Stamp(), verdict(episode(Timeout, fmt.Sprint(random.IntN(3)), 20-random.Int64N(18), 1))
+			v.Judged = []Span{v.Final}
+			leader.Record(v)
+			parts = append(parts, partsOf(leader, stamp)...)
+		}
+		random.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
+		follower := NewStore(1000)
+		mergeAll(t, follower, slices.Concat(parts, parts))
+		if !reflect.DeepEqual(follower.Episodes(), leader.Episodes()) || !reflect.DeepEqual(follower.Coverage(), leader.Coverage()) {
+			t.Errorf("got %s, want %s", summary(follower), summary(leader))
+		}
+	})
+}
+
+func TestUnjudgedTimesAreThoseBetweenTheJudgedOnes(t *testing.T) {
+	c := Coverage{Judged: []Span{{10, 20}, {30, 40}, {70, 80}}}
+	for asked, want := range map[Span][]Span{
+		{0, 50}: {{0, 10}, {20, 30}, {40, 50}}, {12, 18}: nil, {15, 25}: {{20, 25}}, {90, 95}: {{90, 95}},
+	} {
+		if got := c.Unjudged(asked); !slices.Equal(got, want) {
+			t.Errorf("%v: got %v, want %v", asked, got, want)
+		}
+	}
+}
+
+func TestRowsOfFormat1OpenWhole(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		data, err := os.ReadFile("testdata/rows_v1.json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := NewStore(10)
+		mergeAll(t, s, []json.RawMessage{data})
+		var got, want any
+		if json.Unmarshal(partsOf(s, 0)[0], &got) != nil || json.Unmarshal(data, &want) != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}
+
+// FuzzMerge checks that any row that a store takes can be shown and copied.
+func FuzzMerge(f *testing.F) {
+	data, _ := os.ReadFile("testdata/rows_v1.json")
+	f.Add(data)
+	f.Add([]byte(`[null, {}]`))
+	for _, s := range gravestFirst {
+		f.Add(fmt.Appendf(nil, `[{"episode":{"id":"a","symptom":%q,"to":946684800000,"counts":[{}],"cause":{"kind":"shift"}}}]`, s))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		synctest.Test(t, func(t *testing.T) {
+			s := NewStore(10)
+			if s.Merge(data) != nil {
+				return
+			}
+			for _, p := range Group(s.Episodes()) {
+				p.Fact(0)
+				p.Explanation()
+			}
+			FactsOf(s.Episodes(), Span{To: time.Now().UnixMilli()})
+			ChangesOf(s.Episodes(), 0)
+			mergeAll(t, NewStore(10), partsOf(s, 0))
+		})
+	})
+}

@@ -1,0 +1,50 @@
+package problems
+
+import (
+	"fmt"
+	"math"
+	"testing"
+)
+
+const start = 1_800_000_000_000
+
+func holdAt(to int64, pattern, client string, ending Ending) *Hold {
+	call := Call{Span: Span{to - 50, to}, Key: pattern, Pattern: pattern, Client: client, Program: "shop", Weight: 1}
+	return &Hold{Call: call, Ending: ending}
+}
+
+func TestSamplesAddUpToExactCounts(t *testing.T) {
+	var w Window
+	for i := range int64(120_000) {
+		ending := Released
+		if i > 90_000 && i%3 == 0 {
+			ending = Errored
+		}
+		w.Add(holdAt(start+2*i, "order", fmt.Sprint("web-", i%7), ending), false)
+	}
+	in := Input{Now: start + 4*minute}
+	w.Fill(&in)
+	if len(in.Holds) > 1000 || math.Round(weightOf(in.Holds)) != 120_000 {
+		t.Errorf("%d samples weigh %v", len(in.Holds), weightOf(in.Holds))
+	}
+	found, _ := Judge(&in)
+	if len(found) != 1 || (Part{found[0]}).Harm() != "9999 of 30000 holds ended in an error." {
+		t.Errorf("got %d episodes, the first with %q", len(found), Part{found[0]}.Harm())
+	}
+}
+
+func TestAWindowStaysBoundedAndSaysWhatItLacks(t *testing.T) {
+	var w Window
+	const steps = 100
+	for step := range int64(steps) {
+		for i := range 2 * maxGroups {
+			w.Add(holdAt(start+step*Step, fmt.Sprint("name-", i), "web", Released), false)
+		}
+		w.Add(holdAt(start+step*Step, "ledger", "web", Expired), false)
+	}
+	in := Input{Now: start + steps*Step}
+	w.Fill(&in)
+	if len(in.Holds) > maxSamples || w.Since <= start || len(in.Incomplete) == 0 || len(having(in.Holds, byKey, "ledger")) == 0 {
+		t.Errorf("%d samples since %d, with %d gaps", len(in.Holds), w.Since-start, len(in.Incomplete))
+	}
+}
