@@ -159,6 +159,11 @@ func (p *Problem) IsCurrent(now int64) bool {
 // IsCurrent reports whether the episode is still happening.
 func (e *Episode) IsCurrent(now int64) bool { return now < e.CurrentUntil }
 
+// End returns when the problem's last harm of any kind ended.
+func (p *Problem) End() int64 {
+	return slices.MaxFunc(slices.Concat(p.Parts...), func(a, b *Episode) int { return cmp.Compare(a.To, b.To) }).To
+}
+
 // IsHarmless reports whether the problem is only a change.
 func (p *Problem) IsHarmless() bool { return p.Parts[0][0].IsHarmless() }
 

@@ -271,7 +271,7 @@ func (e *entry) continues(past *entry, now int64) bool {
 	case "deadlock":
 		return past.Current && main.Cause.Kind == problems.Deadlock && sharesKey
 	case "job", "line", "machine", "machines":
-		isOfIncident := e.concern.Incident != nil && past.To >= e.concern.Incident.Since.UnixMilli()
+		isOfIncident := e.concern.Incident != nil && past.judged.End() >= e.concern.Incident.Since.UnixMilli()
 		isOfGroup := e.concern.Key == "" && main.Symptom.IsOfJob() && (past.Where == e.Where || main.Cause.Host() == e.Where)
 		return !past.Neutral && !past.Severe && isOfIncident && (sharesKey || isOfGroup)
 	case "quota":
