@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/internal/judge"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -17,21 +18,22 @@ const maxOldestHolds = 200
 // Judge finds problems as they happen, until the context ends. Without it, each reader of the list has to.
 func (a *API) Judge(ctx context.Context) { a.optional().judge.Run(ctx) }
 
-func (a *API) newJudge(p *optionalParts, store *problems.Store) *diagnosis.Judge {
-	return &diagnosis.Judge{Store: store, Logger: a.Logger, Sources: diagnosis.Sources{
+func (a *API) newJudge(p *optionalParts, store *problems.Store) *judge.Judge {
+	sources := &diagnosis.Sources{
+		Store:   store,
 		History: a.Memory.History, Past: a.collectPast, Wildcards: p.requests.Wildcards, Holdings: a.holdingsOf,
-		Serves: func() bool { return a.checkServing() == nil },
 		Oldest: func() []service.Key { return a.Locks.LongestHeld(maxOldestHolds) },
 		Grants: func(key string) []service.Key { return a.grantsOf(new(a.Locks.Key(key)), 0) },
 		Waits:  func() []service.LongWait { return a.longestWaits(maxExamined, mayNeedAttention) },
-	}}
+	}
+	return &judge.Judge{Sources: sources, Logger: a.Logger, Serves: func() bool { return a.checkServing() == nil }}
 }
 
 // listing returns the problems of a range, including those of the last seconds.
 func (a *API) listing(ctx context.Context, from, to time.Time, within scope.Scope) *diagnosis.Listing {
-	judge := a.optional().judge
-	judge.Refresh(ctx)
-	return judge.Listing(problems.Span{From: from.UnixMilli(), To: to.UnixMilli()}, within, time.Now().UnixMilli())
+	j := a.optional().judge
+	j.Refresh(ctx)
+	return j.Listing(problems.Span{From: from.UnixMilli(), To: to.UnixMilli()}, within, time.Now().UnixMilli())
 }
 
 // collectPast reads what the detectors need of a range of Unix times in ms.

@@ -6361,6 +6361,16 @@ components:
           description: "empty for a harmless change"
         cause: {type: string}
         advice: {type: string}
+        symptom:
+          type: string
+          description: "the gravest one, such as overlap, lost or timeout"
+        measure:
+          type: string
+          description: "what the cause compares, such as hold or rate"
+        keys:
+          type: array
+          description: "the most affected ones"
+          items: {type: string}
         culprit:
           type: object
           description: "the values that explain most of the harm"

@@ -3,7 +3,7 @@ package api
 import (
 	"cmp"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/internal/judge"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/backups"
@@ -45,7 +45,7 @@ type optionalParts struct {
 	inventory    func() inventory.Inventory
 	requests     *requests.Store
 	measurements *recent.Store
-	judge        *diagnosis.Judge
+	judge        *judge.Judge
 }
 
 // optional resolves the parts at the first call. New would be too early, because a program may complete Config afterwards.

@@ -2,7 +2,6 @@ package history
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
@@ -40,21 +39,6 @@ func (s *Store) Evidence(from, to int64) (found Evidence) {
 	}
 	found.JournalGaps = gapsIn(s.journalGaps(journal.OfHolds), from, to)
 	return found
-}
-
-// Records iterates over the holds and failed tries that began by one Unix time in µs, and ended since an earlier one.
-// A record is valid until the next one.
-func (s *Store) Records(endedSince, beganBy int64) iter.Seq[*journal.Record] {
-	return func(yield func(*journal.Record) bool) {
-		span := journal.Span{From: endedSince, To: beganBy}
-		for _, f := range []journal.Filter{{Span: span, Where: isHold}, {Series: journal.OfTries, Span: span}} {
-			for r := range s.journal.Oldest(f) {
-				if !yield(r) {
-					return
-				}
-			}
-		}
-	}
 }
 
 // HoldsSince returns the Unix time in µs before which the journal has dropped its holds, or 0.

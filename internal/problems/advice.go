@@ -61,7 +61,7 @@ var adviceByCause = map[CauseKind]string{
 	KeyChanged:  "To rename a key, let one version acquire both keys, or stop the old version first.",
 	KeyDropped:  "Check that the new version still acquires this lock, if it still does the work.",
 	Spelling:    "Keys are case-sensitive. Use one spelling in all programs.",
-	LateStart:   "Check that host's clock. With a schedule or a minimum hold time, a late start doesn't run the task again.",
+	LateStart:   "Check that host's clock. With a schedule or a minimum hold time, a late start is skipped.",
 	Exit:        "Read the run's output.",
 	NotStarted:  "Check the host and its scheduler.",
 	Drift:       "Make the crontab entry and --schedule agree.",

@@ -19,6 +19,7 @@ func byKey(c *Call) string     { return c.Key }
 func byPattern(c *Call) string { return c.Pattern }
 func byClient(c *Call) string  { return c.Client }
 func byProgram(c *Call) string { return c.Program }
+func byProcess(c *Call) string { return c.Process }
 func bySource(c *Call) string  { return c.Source }
 
 func where[T any](list []T, isWanted func(T) bool) (wanted []T) {

@@ -190,8 +190,8 @@ func (j *judgment) rateChange(requests []*Call, s, earlier Span) *Episode {
 	}
 	cause.Program = mainValue(busier, byProgram, most)
 	e := &Episode{
-		Symptom: RateChanged, Span: s, Noticed: s.From, Namespace: busier[0].Namespace, Pattern: busier[0].Pattern, Cause: cause,
-		Keys: namesIn(busier, byKey), Programs: namesIn(busier, byProgram),
+		Symptom: RateChanged, Span: s, Noticed: s.From, Namespace: busier[0].Namespace, Pattern: busier[0].Pattern,
+		Cause: cause, Keys: namesIn(busier, byKey), Programs: namesIn(busier, byProgram),
 		Counts: []Count{{Span: s, N: int64(math.Round(weightOf(during)))}},
 	}
 	if j.Now-s.To <= minute {

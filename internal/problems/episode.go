@@ -209,7 +209,7 @@ type Cause struct {
 	Measure Measure `json:"measure,omitempty"`
 	Is      float64 `json:"is,omitempty"`     // the culprit's figure
 	Was     float64 `json:"was,omitempty"`    // the baseline's, or 0
-	Others  float64 `json:"others,omitempty"` // that of the program's other clients at the same time, or 0
+	Others  float64 `json:"others,omitempty"` // that of its twins meanwhile, or of a blocker's victims, or 0
 
 	Chain         []Link `json:"chain,omitempty"`  // the holders between the victims and the culprit
 	Writer        string `json:"writer,omitempty"` // that was queued ahead of shared requests

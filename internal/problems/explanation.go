@@ -40,7 +40,8 @@ type Effect struct {
 }
 
 var measureTitles = map[Measure]string{
-	HoldTime: "Hold time", Rate: "Requests", ErrorShare: "Holds that ended in an error", LeaseTime: "Lease", CoolTime: "Cooldown",
+	HoldTime: "Hold time", Rate: "Requests", ErrorShare: "Holds that ended in an error",
+	LeaseTime: "Lease", CoolTime: "Cooldown",
 }
 
 // Explanation describes the whole problem.
@@ -91,7 +92,10 @@ func (c *Cause) comparison() *Comparison {
 	}
 	blamed.IsBlamed = true
 	bars := []Bar{blamed}
-	if c.Others > 0 {
+	switch {
+	case c.Others > 0 && c.isOfBlocker():
+		bars = append(bars, bar("The waiting program", c.Others))
+	case c.Others > 0:
 		bars = append(bars, bar("Its other clients meanwhile", c.Others))
 	}
 	if c.Was > 0 {

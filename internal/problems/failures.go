@@ -113,7 +113,8 @@ func (c *comparison) explainLosses(harms []*Harm) Cause {
 	if len(lost) == 0 {
 		return cause
 	}
-	cause.Kind, cause.Lease, cause.Renewals = cmp.Or(c.faultBehind(harms), lost[0].lossKind()), lost[0].Lease, lost[0].Renewals
+	cause.Kind = cmp.Or(c.faultBehind(harms), lost[0].lossKind())
+	cause.Lease, cause.Renewals = lost[0].Lease, lost[0].Renewals
 	cause.Source = cmp.Or(cause.Source, lost[0].Source)
 	if changed, isFound := c.changedSetting(cause.Culprit, lost, LeaseTime); isFound {
 		cause.Measure, cause.Is, cause.Was = changed.Measure, changed.Is, changed.Was

@@ -64,7 +64,7 @@ func newJudgment(in *Input) *judgment {
 	j.harms = groupBy(harms, byPattern)
 
 	waits := where(harms, func(h *Harm) bool { return h.Symptom.IsWaiting() })
-	j.waits = groupBy(waits, func(c *Call) string { return c.Process })
+	j.waits = groupBy(waits, byProcess)
 	for _, w := range waits {
 		j.blocked[w.Key] = nil
 	}

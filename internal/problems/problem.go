@@ -35,7 +35,7 @@ func (e *Episode) causeID() causeID {
 		if c.Is < c.Was {
 			id.who += "-"
 		}
-	case c.Kind == LongHold, c.Kind == Blocker, c.Kind == Shift && c.Measure == HoldTime: // more or less of the same
+	case c.isOfBlocker(), c.Kind == Shift && c.Measure == HoldTime: // more or less of the same
 		id.kind = Blocker
 	case c.Kind == NotStarted:
 		id.who = c.Host()
@@ -101,14 +101,20 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 	if shared < 0 {
 		return false
 	}
-	isSameCulprit := e.Cause.Program != "" && e.Cause.Program == graver.Cause.Program
+	isWithin := isSamePattern && 2*shared >= e.Length()
+	who, other := &e.Cause.Culprit, &graver.Cause.Culprit
+	isSameProgram := who.Program != "" && who.Program == other.Program
+	isSameClient := who.Client != "" && who.Client == other.Client
+	isSameCulprit := isSameProgram && (isSameClient || who.Rollout != 0 && who.Rollout == other.Rollout)
 	switch {
 	case e.IsHarmless():
-		return isSameCause || isSameCulprit && !graver.IsHarmless() || isSamePattern && 2*shared >= e.Length()
+		return isSameCause || isSameProgram && !graver.IsHarmless() || isWithin
+	case graver.Symptom == Overlap && (e.Symptom == Lost || e.Symptom == Revoked): // each overlap begins with one
+		return isSamePattern || isSameCause
 	case e.Symptom == graver.Symptom && !isSamePattern:
 		return isSameCause && e.Cause.Kind != Exit // two jobs fail for reasons of their own
 	}
-	return isSamePattern && (isSameCulprit || 2*shared >= e.Length()) || isSameCause
+	return isSameCause || isWithin && (isSameCulprit || areAlike || e.Cause.Kind == "")
 }
 
 func (p *Problem) add(e *Episode) {

@@ -121,7 +121,8 @@ func continued(old, found *Episode, hasBaseline bool) *Episode {
 	e.Programs = union(old.Programs, found.Programs...)
 	hasGrown := func(c Count) bool { // a state, such as that a node is down, counts once however long it lasts
 		isState := found.Fact != nil || c.N == 0 && c.Of == 0 || found.Symptom == RateChanged
-		return isState && slices.ContainsFunc(found.Counts, func(later Count) bool { return later.From == c.From && later.To > c.To })
+		isLonger := func(later Count) bool { return later.From == c.From && later.To > c.To }
+		return isState && slices.ContainsFunc(found.Counts, isLonger)
 	}
 	e.Counts, e.AtLeast = mergedCounts(slices.DeleteFunc(slices.Clone(old.Counts), hasGrown), found.Counts), old.AtLeast
 	if found.To > old.To {
@@ -211,7 +212,8 @@ func (s *Store) trim() {
 	if len(s.episodes) <= s.limit {
 		return
 	}
-	all := slices.SortedFunc(maps.Values(s.episodes), func(a, b storedEpisode) int { return byGravity(a.Episode, b.Episode) })
+	all := slices.Collect(maps.Values(s.episodes))
+	slices.SortFunc(all, func(a, b storedEpisode) int { return byGravity(a.Episode, b.Episode) })
 	turn, repeats := map[string]int{}, map[topic]int{} // those with the highest turn go first
 	for _, e := range all {
 		repeats[e.topic()]++

@@ -11,7 +11,7 @@ import (
 
 const (
 	// New clients have dropped a key if they should have used it expectedUses times, and ran for pauseFactor times
-	// its longest pause. If they use a new key instead, sustained uses and one pause suffice.
+	// its longest pause. If they use a new key instead, one pause suffices, and so do sustained runs of a job.
 	expectedUses = 8
 	pauseFactor  = 3
 	// maxNewPatterns is how many new patterns of a program are examined. With more, its keys have names in them.
@@ -49,19 +49,29 @@ func (j *judgment) keyChanges() (found []*Episode) {
 	return found
 }
 
-// replacedKeys finds the patterns that are new to a program, and whose users don't use an older one like it.
+// replacedKeys finds the patterns that are new to a program, and whose processes are new too, and never use an
+// older pattern like it.
 func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found []*Episode) {
 	settled := max(spanOf(all).From, j.Now-Lookback) + minute
 	added := where(slices.Collect(maps.Values(patterns)), func(list []*Call) bool { return spanOf(list).From > settled })
 	if len(added) > maxNewPatterns {
 		return nil
 	}
+	ofProcess := groupBy(all, byProcess)
 	for _, uses := range added {
 		during, users := spanOf(uses), groupBy(uses, byClient)
+		for process := range groupBy(uses, byProcess) {
+			during.From = min(during.From, spanOf(ofProcess[process]).From)
+		}
 		theirs := where(all, func(c *Call) bool { return users[c.Client] != nil && c.From >= during.From })
+		leastUses := float64(expectedUses)
+		if slices.ContainsFunc(j.holds[uses[0].Pattern], func(h *Hold) bool { return h.IsRun }) {
+			leastUses = sustained
+		}
 		for _, pattern := range slices.Sorted(maps.Keys(patterns)) {
 			old := patterns[pattern]
-			if !j.isMissing(old, all, theirs, sustained, 1) || !j.areAlike(pattern, uses[0].Pattern) {
+			isReplaced := during.From > settled && j.isMissing(old, all, theirs, leastUses, 1)
+			if !isReplaced || !j.areAlike(pattern, uses[0].Pattern) {
 				continue
 			}
 			both := Span{during.From, max(during.From, min(during.To, spanOf(old).To))}

@@ -108,6 +108,9 @@ func (c *comparison) explainWaits(harms []*Harm) Cause {
 
 	cause := c.explainBlockers(blockers, harms)
 	cause.Chain, cause.WaitLimit = chain, record.WaitLimit
+	if victims := mainValue(harms, byProgram, 0); cause.isOfBlocker() && victims != cause.Program {
+		cause.Others = meanLength(having(c.holds[harms[0].Pattern], byProgram, victims))
+	}
 	cause.EndsWithWaits = len(blockers) >= sustained && shareOf(sample, c.endsItsBlocker) >= nearlyAll
 	hasWriter := func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" }
 	if shareOf(harms, hasWriter) >= most {
@@ -121,6 +124,8 @@ func (c *comparison) explainWaits(harms []*Harm) Cause {
 	}
 	return cause
 }
+
+func (c *Cause) isOfBlocker() bool { return c.Kind == Blocker || c.Kind == LongHold }
 
 // explainBlockers says what was unusual about the holds that caused some waiting. Waiting grows with the hold time
 // and the number of requests, so it names the factor that grew.
@@ -154,7 +159,7 @@ func (c *comparison) explainBlockers(blockers blame, harms []*Harm) Cause {
 	case requests.growth() >= grownFactor:
 		return requests
 	case isStranger:
-		cause.Kind = Blocker
+		cause.Kind, cause.Others = Blocker, 0
 	}
 	return cause
 }
@@ -216,7 +221,7 @@ func (c *comparison) cooldownBehind(harms []*Harm) (cause Cause, isFound bool) {
 	return cause, true
 }
 
-// endsItsBlocker reports whether a hold ended just after its waiter had given up, as it does if it waits for the waiter.
+// endsItsBlocker reports whether a hold ended just after its waiter had given up, as if it had waited for that waiter.
 func (j *judgment) endsItsBlocker(w *Harm) bool {
 	return w.Symptom == Timeout && w.Length() >= second && slices.ContainsFunc(j.blocked[w.Key], func(h *Hold) bool {
 		return h.From <= w.From && !h.IsOpen && Span{w.To, w.To + endsWithin}.has(h.To)

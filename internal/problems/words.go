@@ -159,7 +159,7 @@ func (e *Episode) causeText(who string) string {
 	case Quota:
 		return rejectionText(c.Reason) + ", and " + who + " held most of its locks"
 	case Crowd:
-		return fmt.Sprintf("%s, and most of them were %s waiting for %s", rejectionText(c.Reason), who, cmp.Or(c.Key, "locks"))
+		return fmt.Sprintf("%s, mostly from %s waiting for %s", rejectionText(c.Reason), who, place)
 	case KeyChanged:
 		return fmt.Sprintf("%s used %s instead of %s, and the two don't exclude each other", who, c.Key, c.OtherKey)
 	case KeyDropped:

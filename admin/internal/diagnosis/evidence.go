@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -20,13 +21,15 @@ const (
 	// maxAwaitedKeys is for how many keys the current holders are looked up, and maxOpenHolds how many are kept.
 	maxAwaitedKeys = 100
 	maxOpenHolds   = 2000
+	// leastBaseline is how much of the window must lie before an episode to revise it, in ms.
+	leastBaseline = 5 * 60_000
 	// maxOverlaps limits the possible overlaps of one judgment.
 	maxOverlaps = 2000
 )
 
-// evidence turns the stores into the inputs of successive judgments. It reads each part of the journal only once or
+// Evidence turns the stores into the inputs of successive judgments. It reads each part of the journal only once or
 // twice, and everything else each time.
-type evidence struct {
+type Evidence struct {
 	*Sources
 	window     problems.Window
 	overlaps   []history.Event
@@ -38,11 +41,11 @@ type evidence struct {
 	patterns
 }
 
-// judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
-func (e *evidence) judge(at, now int64, stored []*problems.Episode) *problems.Verdict {
+// Judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
+func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 	in := &problems.Input{Now: at}
 	recent := problems.Span{From: at - problems.Revisable, To: at}
-	in.Earlier = filtered(stored, func(s *problems.Episode) bool { return s.Overlaps(recent) })
+	in.Earlier = filtered(e.Store.Episodes(), func(s *problems.Episode) bool { return s.Overlaps(recent) })
 	e.past = e.Past(at-problems.Lookback, at)
 	v := reviewOf(e.past)
 	logged := e.History.Evidence(1000*(at-problems.Lookback), 1000*at+999)
@@ -77,7 +80,7 @@ func (e *evidence) judge(at, now int64, stored []*problems.Episode) *problems.Ve
 		}
 	}
 	verdict := &problems.Verdict{Episodes: found, Final: recent, Incomplete: append(in.Incomplete, omitted...)}
-	verdict.Final.From = max(recent.From, e.window.Since+stride) // it takes that long to know what is usual
+	verdict.Final.From = max(recent.From, e.window.Since+leastBaseline)
 	recent.From = max(recent.From, e.past.HistoryBegan/1000)
 	verdict.Judged, verdict.Partial = []problems.Span{recent}, omitted
 	for _, s := range unseen {
@@ -96,7 +99,7 @@ func spansOf(gaps []history.Gap) (spans []problems.Span) {
 }
 
 // withoutOutages leaves out the gaps between two leaders, in which nothing could be recorded.
-func (e *evidence) withoutOutages(gaps []problems.Span) []problems.Span {
+func (e *Evidence) withoutOutages(gaps []problems.Span) []problems.Span {
 	return filtered(gaps, func(s problems.Span) bool {
 		return !slices.ContainsFunc(e.past.Leaderships, func(t history.Term) bool {
 			return max(s.To-t.From/1000, t.From/1000-s.To) <= recordDelay
@@ -105,7 +108,7 @@ func (e *evidence) withoutOutages(gaps []problems.Span) []problems.Span {
 }
 
 // callOf returns a call whose times are Unix times in ms.
-func (e *evidence) callOf(key string, who lock.Holder, token uint64, from, to int64) problems.Call {
+func (e *Evidence) callOf(key string, who lock.Holder, token uint64, from, to int64) problems.Call {
 	c := problems.Call{Span: problems.Span{From: min(from, to), To: to}, Key: key, Token: token, Weight: 1}
 	c.Client = grouping.Client(who)
 	c.Process, c.Program = cmp.Or(who.Name, c.Client), grouping.Program(c.Client)
@@ -116,12 +119,12 @@ func (e *evidence) callOf(key string, who lock.Holder, token uint64, from, to in
 func holderOf(e *history.Event) lock.Holder { return lock.Holder{Name: e.Client, Addr: e.Address} }
 
 // readJournal adds the new records to the window, and returns the time that it has read for the first time.
-func (e *evidence) readJournal(in *problems.Input, gaps []history.Gap) (unread problems.Span) {
+func (e *Evidence) readJournal(in *problems.Input, gaps []history.Gap) (unread problems.Span) {
 	oldest := in.Now - problems.Lookback
 	from := max(e.readTo-recordDelay, oldest) / problems.Step * problems.Step
 	unread, e.readTo = problems.Span{From: e.readTo, To: in.Now}, in.Now
 	e.window.Drop(from)
-	for r := range e.History.Records(1000*from, 1000*in.Now+999) {
+	for r := range e.records(1000*from, 1000*in.Now+999) {
 		h := e.holdOf(r)
 		switch {
 		case h.To <= in.Now:
@@ -142,7 +145,24 @@ func (e *evidence) readJournal(in *problems.Input, gaps []history.Gap) (unread p
 	return unread
 }
 
-func (e *evidence) holdOf(r *journal.Record) problems.Hold {
+// records iterates over the holds and failed tries that began by one Unix time in µs, and ended since an earlier one.
+// A record is valid until the next one.
+func (e *Evidence) records(endedSince, beganBy int64) iter.Seq[*journal.Record] {
+	return func(yield func(*journal.Record) bool) {
+		table, _, _ := e.History.Journal()
+		isHold := func(r *journal.Record) bool { return r.Kind.IsHold() }
+		span := journal.Span{From: endedSince, To: beganBy}
+		for _, f := range []journal.Filter{{Span: span, Where: isHold}, {Series: journal.OfTries, Span: span}} {
+			for r := range table.(*journal.Journal).Oldest(f) {
+				if !yield(r) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 	who := lock.Holder{Name: r.Name}
 	if r.Name == "" {
 		who.Addr = r.Address()
@@ -169,7 +189,7 @@ func (e *evidence) holdOf(r *journal.Record) problems.Hold {
 
 // addEvent adds the harm that an event of the history shows. isSampled has the tokens of the lost locks that the
 // window knows.
-func (e *evidence) addEvent(in *problems.Input, event *history.Event, v *review, isSampled map[uint64]bool) {
+func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review, isSampled map[uint64]bool) {
 	at := event.At / 1000
 	h := &problems.Harm{Call: e.callOf(event.Key, holderOf(event), event.Token, at-event.Waited, at)}
 	details := event.Details.For(event.Kind)
@@ -211,7 +231,7 @@ func lostHold(c problems.Call, event *history.Event) *problems.Hold {
 }
 
 // addWaits adds a wait, or those that the history has only counted.
-func (e *evidence) addWaits(in *problems.Input, h *problems.Harm, event *history.Event) {
+func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history.Event) {
 	h.Known = causeOfWait(event.Cause)
 	h.Known.WaitLimit = event.Details.For(event.Kind).WaitLimit
 	if t := event.Tally; t != nil {
@@ -267,7 +287,7 @@ func causeOfWait(c *events.Cause) *problems.Cause {
 }
 
 // addOverlaps searches the time since its last call. It continues next time if that has too many late requests.
-func (e *evidence) addOverlaps(in *problems.Input) {
+func (e *Evidence) addOverlaps(in *problems.Input) {
 	oldest, end := 1000*(in.Now-problems.Lookback), 1000*in.Now+999
 	from := max(e.searchedTo, oldest)
 	found, until := e.History.Overlaps(from, end, e.Holdings)
@@ -291,7 +311,7 @@ func (e *evidence) addOverlaps(in *problems.Input) {
 }
 
 // addPresent adds the waits and holds that haven't ended, because a leaked lock never reaches the journal.
-func (e *evidence) addPresent(in *problems.Input) {
+func (e *Evidence) addPresent(in *problems.Input) {
 	for _, w := range e.Waits() {
 		if w.Waited >= events.SlowWait {
 			h := problems.Harm{Call: e.callOf(w.Key, w.Holder, 0, in.Now-w.Waited.Milliseconds(), in.Now)}
@@ -302,7 +322,8 @@ func (e *evidence) addPresent(in *problems.Input) {
 
 	grants := e.Oldest()
 	isAwaited := map[string]bool{}
-	for _, h := range slices.SortedFunc(slices.Values(in.Harms), func(a, b *problems.Harm) int { return cmp.Compare(b.To, a.To) }) {
+	latestFirst := func(a, b *problems.Harm) int { return cmp.Compare(b.To, a.To) }
+	for _, h := range slices.SortedFunc(slices.Values(in.Harms), latestFirst) {
 		if h.Symptom.IsWaiting() && !isAwaited[h.Key] && len(isAwaited) < maxAwaitedKeys && len(grants) < maxOpenHolds {
 			isAwaited[h.Key] = true
 			grants = append(grants, e.Grants(h.Key)...)
@@ -317,7 +338,7 @@ func (e *evidence) addPresent(in *problems.Input) {
 	}
 }
 
-func (e *evidence) openHold(g *service.Key, now int64) *problems.Hold {
+func (e *Evidence) openHold(g *service.Key, now int64) *problems.Hold {
 	h := &problems.Hold{Call: e.callOf(g.Key, g.Holder, g.Token, now-g.HeldFor.Milliseconds(), now), Slots: int64(g.Slots)}
 	h.IsOpen, h.Source, h.IsRun = true, g.Source, e.past.Jobs[g.Key] != nil
 	return h

@@ -20,7 +20,7 @@ const (
 )
 
 // addJobs adds what only the jobs' records and incidents know.
-func (e *evidence) addJobs(in *problems.Input, v *review) {
+func (e *Evidence) addJobs(in *problems.Input, v *review) {
 	limit := len(in.Holds) + maxRecordedRuns
 	for _, j := range e.past.Jobs {
 		e.addIncidents(in, j)
@@ -39,7 +39,8 @@ func (e *evidence) addJobs(in *problems.Input, v *review) {
 			}
 			if r.Ending == lock.CutShort && slices.ContainsFunc(runs, hasSucceeded) { // some always leave an agent behind
 				known := &problems.Cause{Kind: problems.Incident, Reason: string(jobs.CutShort)}
-				in.Harms = append(in.Harms, &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.JobAlert, Known: known})
+				h := &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.JobAlert, Known: known}
+				in.Harms = append(in.Harms, h)
 			}
 			if i > 0 && r.Start.Milliseconds() >= in.Now-problems.Lookback {
 				e.addGap(in, j, &runs[i-1], r, v)
@@ -51,7 +52,7 @@ func (e *evidence) addJobs(in *problems.Input, v *review) {
 
 func hasSucceeded(r lock.Run) bool { return r.Ending == lock.Succeeded }
 
-func (e *evidence) callOfRun(j *jobs.Status, r *lock.Run, now int64) problems.Call {
+func (e *Evidence) callOfRun(j *jobs.Status, r *lock.Run, now int64) problems.Call {
 	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, r.Start.Milliseconds(), cmp.Or(r.End.Milliseconds(), now))
 }
 
@@ -61,7 +62,7 @@ func lastClientOf(j *jobs.Status) lock.Holder {
 }
 
 // addMissed adds the periods in which the job was started, but didn't run. Each counts when it has ended.
-func (e *evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
+func (e *Evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
 	for i := range j.Runs {
 		r := &j.Runs[i]
 		if r.Ending != lock.Missed || r.End.Milliseconds() < in.Now-problems.Lookback {
@@ -81,7 +82,7 @@ func (e *evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
 
 // addSkips adds the starts that were skipped because the same host had already run the job. Other skips are routine,
 // as when a host loses the race. So is a single one, which may have been a start by hand.
-func (e *evidence) addSkips(in *problems.Input, j *jobs.Status, runs []lock.Run) {
+func (e *Evidence) addSkips(in *problems.Input, j *jobs.Status, runs []lock.Run) {
 	if j.Plan.ID == 0 {
 		return
 	}
@@ -96,8 +97,8 @@ func (e *evidence) addSkips(in *problems.Input, j *jobs.Status, runs []lock.Run)
 		before := lastOf(earlier)
 		isSameHost := lock.Holder{Name: before.Holder}.Host() == who.Host()
 		if isSameHost && at-skips[i].Waited-before.Start.Milliseconds() >= sameStart {
-			known := &problems.Cause{Kind: problems.Drift}
-			harms = append(harms, &problems.Harm{Call: e.callOf(j.Key, who, 0, at, at), Symptom: problems.MissedRun, Known: known})
+			call, known := e.callOf(j.Key, who, 0, at, at), &problems.Cause{Kind: problems.Drift}
+			harms = append(harms, &problems.Harm{Call: call, Symptom: problems.MissedRun, Known: known})
 		}
 	}
 	if len(harms) > 1 {
@@ -106,7 +107,7 @@ func (e *evidence) addSkips(in *problems.Input, j *jobs.Status, runs []lock.Run)
 }
 
 // addGap adds the scheduled times between two entries of a job's record, for which no start has reached the server.
-func (e *evidence) addGap(in *problems.Input, j *jobs.Status, before, after *lock.Run, v *review) {
+func (e *Evidence) addGap(in *problems.Input, j *jobs.Status, before, after *lock.Run, v *review) {
 	from, to := before.Start.Milliseconds(), after.Start.Milliseconds()
 	isNextPeriod := before.PeriodEnd != 0 && after.For != 0 && after.For <= before.PeriodEnd
 	if isNextPeriod || j.Plan.Since.Milliseconds() > from+earlyStart {
@@ -116,10 +117,7 @@ func (e *evidence) addGap(in *problems.Input, j *jobs.Status, before, after *loc
 	if missing <= 0 {
 		return
 	}
-	h := &problems.Harm{Call: e.callOf(j.Key, lock.Holder{Name: after.Holder}, 0, max(from, before.PeriodEnd.Milliseconds()), to)}
-	if after.Ending == lock.Missed {
-		h.Call = e.callOf(j.Key, lastClientOf(j), 0, h.From, to)
-	}
+	h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, max(from, before.PeriodEnd.Milliseconds()), to)}
 	h.Symptom, h.Weight, h.Known = problems.MissedRun, float64(missing), v.pauseDuring(j.Key, h.Span)
 	wasFree := before.End != 0 && before.End.Milliseconds() <= h.From
 	if h.Known == nil && wasFree {
@@ -138,7 +136,7 @@ func (v *review) pauseDuring(key string, s problems.Span) *problems.Cause {
 }
 
 // addUnlockedOverlap adds a run that began during an earlier one, which is possible if one of them had no lock.
-func (e *evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlier []lock.Run, r *lock.Run) {
+func (e *Evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlier []lock.Run, r *lock.Run) {
 	for i := range slices.Backward(earlier) {
 		other := &earlier[i]
 		bothRan := other.Token != 0 && r.Token != 0
@@ -154,7 +152,7 @@ func (e *evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlie
 }
 
 // addIncidents adds the job's incidents that its runs may not show. An open one lasts until now.
-func (e *evidence) addIncidents(in *problems.Input, j *jobs.Status) {
+func (e *Evidence) addIncidents(in *problems.Input, j *jobs.Status) {
 	for _, incident := range e.past.IncidentsOf(j.Key) {
 		end := cmp.Or(incident.End.Milliseconds(), e.past.Now)
 		if end < in.Now-problems.Revisable {

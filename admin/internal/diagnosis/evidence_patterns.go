@@ -13,12 +13,12 @@ const (
 	// renamePause is how often the learned patterns are read again, in ms.
 	renamePause = 60_000
 	// A program's patterns with one prefix are judged together if there are more than maxAlikePatterns.
-	maxAlikePatterns = 32
+	maxAlikePatterns = 12
 	// maxPrefixes limits the prefixes whose patterns are counted.
 	maxPrefixes = 1024
 )
 
-// patterns is the state of evidence.setPattern.
+// patterns is the state of Evidence.setPattern.
 type patterns struct {
 	wildcards grouping.Wildcards
 	learnedAt int64
@@ -27,7 +27,7 @@ type patterns struct {
 }
 
 // learnPatterns takes over what the request counts have learned.
-func (e *evidence) learnPatterns(at int64) {
+func (e *Evidence) learnPatterns(at int64) {
 	if at-e.learnedAt < renamePause {
 		return
 	}
@@ -37,7 +37,7 @@ func (e *evidence) learnPatterns(at int64) {
 }
 
 // alignPatterns gives all calls of a key the same pattern, so that none seems to move from one to another.
-func (e *evidence) alignPatterns(in *problems.Input) {
+func (e *Evidence) alignPatterns(in *problems.Input) {
 	if !e.isStale {
 		return
 	}
@@ -51,7 +51,7 @@ func (e *evidence) alignPatterns(in *problems.Input) {
 	}
 }
 
-func (e *evidence) setPattern(c *problems.Call) {
+func (e *Evidence) setPattern(c *problems.Call) {
 	c.Namespace, _ = scope.NamespaceOf(e.past.Namespaces, c.Key)
 	if j := e.past.Jobs[c.Key]; j != nil {
 		c.Pattern = placeOfJob(j)

@@ -39,14 +39,14 @@ type Listing struct {
 
 // Listing returns the stored problems of a range. It adds the detectors' latest facts, because those must be known on
 // a node that doesn't serve, and so doesn't judge.
-func (j *Judge) Listing(asked problems.Span, within scope.Scope, now int64) *Listing {
-	episodes := j.episodesIn(within)
-	coverage, recorded := j.Store.Coverage(), problems.Span{From: j.recordedSince(now), To: now}
+func (s *Sources) Listing(asked problems.Span, within scope.Scope, now int64) *Listing {
+	episodes := s.episodesIn(within)
+	coverage, recorded := s.Store.Coverage(), problems.Span{From: s.RecordedSince(now), To: now}
 	known := recorded.From
 	if len(coverage.Judged) > 0 {
 		known = min(known, coverage.Judged[0].From)
 	}
-	l := &Listing{Now: now, keptSince: max(recorded.From, j.History.HoldsSince()/1000)}
+	l := &Listing{Now: now, keptSince: max(recorded.From, s.History.HoldsSince()/1000)}
 	l.From, l.To, l.Gaps = max(asked.From, known), min(asked.To, now), []recent.Gap{}
 	if l.From > l.To {
 		l.From = min(asked.From, l.To)
@@ -54,13 +54,14 @@ func (j *Judge) Listing(asked problems.Span, within scope.Scope, now int64) *Lis
 	}
 	asked = problems.Span{From: l.From, To: l.To}
 
-	unjudged := filtered(coverage.Unjudged(asked), func(s problems.Span) bool { return s.Length() > settling && s.To > known })
+	isOverdue := func(gap problems.Span) bool { return gap.Length() > 2*problems.Period }
+	unjudged := filtered(coverage.Unjudged(asked), isOverdue)
 	l.addGaps("Only the server's own faults are known, because no leader has judged this time yet.", unjudged...)
 	l.addGaps("Some records or problems of this time were dropped, because there were too many.", coverage.Partial...)
 
-	latest := j.Past(now-problems.Lookback, now)
+	latest := s.Past(now-problems.Lookback, now)
 	if len(unjudged) > 0 {
-		latest = j.Past(min(unjudged[0].From, latest.From), now)
+		latest = s.Past(min(unjudged[0].From, latest.From), now)
 	}
 	measured := max(l.From, now-recent.Kept.Milliseconds())
 	l.Gaps = append(l.Gaps, latest.Slots.Until(l.To).Gaps(latest.Nodes, measured, l.To)...)
@@ -72,7 +73,7 @@ func (j *Judge) Listing(asked problems.Span, within scope.Scope, now int64) *Lis
 	}
 
 	isCurrent := func(e *problems.Episode) bool { return e.IsCurrent(now) && !e.IsHarmless() }
-	for _, p := range j.Store.Problems() {
+	for _, p := range s.Store.Problems() {
 		if part := p.In(asked, isCurrent); part != nil && isInScope(part.Main().Keys, within) {
 			l.judged = append(l.judged, part)
 		}
@@ -125,7 +126,7 @@ func (l *Listing) Problems(now *Attention) []Problem {
 	for _, f := range joinNodeFacts(slices.Clone(l.Facts)) {
 		entries = append(entries, &entry{Fact: f})
 	}
-	slices.SortFunc(entries, func(x, y *entry) int { return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.ID(), y.ID())) })
+	slices.SortFunc(entries, latestFirst)
 	detected := entries
 	for _, p := range l.judged {
 		e := &entry{Fact: p.Fact(l.Now), judged: p}
@@ -146,7 +147,11 @@ func (l *Listing) Problems(now *Attention) []Problem {
 		if e.Kind == "queue" && slices.ContainsFunc(current, isListed) {
 			continue
 		}
-		entries = slices.DeleteFunc(entries, func(past *entry) bool { return e.absorb(past, l.Now) })
+		for _, past := range slices.SortedStableFunc(slices.Values(entries), latestFirst) {
+			if e.absorb(past, l.Now) {
+				entries = slices.DeleteFunc(entries, func(other *entry) bool { return other == past })
+			}
+		}
 		current = append(current, e)
 	}
 	entries = append(current, entries...)
@@ -173,17 +178,22 @@ func (l *Listing) Find(id string) (found Problem, isFound bool) {
 func (l *Listing) LacksHolds(at int64) bool { return at < l.keptSince }
 
 // Changes returns the episodes of a range for the request report.
-func (j *Judge) Changes(asked problems.Span, within scope.Scope, now int64) []requests.Change {
-	return problems.ChangesOf(filtered(j.episodesIn(within), func(e *problems.Episode) bool { return e.Overlaps(asked) }), now)
+func (s *Sources) Changes(asked problems.Span, within scope.Scope, now int64) []requests.Change {
+	isInRange := func(e *problems.Episode) bool { return e.Overlaps(asked) }
+	return problems.ChangesOf(filtered(s.episodesIn(within), isInRange), now)
 }
 
-func (j *Judge) episodesIn(within scope.Scope) []*problems.Episode {
-	return filtered(j.Store.Episodes(), func(e *problems.Episode) bool { return isInScope(e.Keys, within) })
+func (s *Sources) episodesIn(within scope.Scope) []*problems.Episode {
+	return filtered(s.Store.Episodes(), func(e *problems.Episode) bool { return isInScope(e.Keys, within) })
 }
 
 // isInScope is true for what concerns the whole server.
 func isInScope(keys []string, within scope.Scope) bool {
 	return len(keys) == 0 || slices.ContainsFunc(keys, within.Contains)
+}
+
+func latestFirst(x, y *entry) int {
+	return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.ID(), y.ID()))
 }
 
 func (e *entry) rank() int {
@@ -211,7 +221,8 @@ func faultKindOf(f *recent.Fact) problems.CauseKind {
 	return ""
 }
 
-// isEffectOf reports whether a problem is only the waiting that a detector's fact has caused. Lost locks keep their row.
+// isEffectOf reports whether a problem is only the waiting that a detector's fact has caused.
+// Lost locks keep their row.
 func (e *entry) isEffectOf(detected *entry) bool {
 	main := e.judged.Main()
 	hasCause := main.Cause.Kind != "" && main.Cause.Kind == faultKindOf(&detected.Fact)
@@ -273,7 +284,8 @@ func (e *entry) continues(past *entry, now int64) bool {
 	case "job", "line", "machine", "machines":
 		isOfIncident := e.concern.Incident != nil && past.judged.End() >= e.concern.Incident.Since.UnixMilli()
 		isOfGroup := e.concern.Key == "" && main.Symptom.IsOfJob() && (past.Where == e.Where || main.Cause.Host() == e.Where)
-		return !past.Neutral && !past.Severe && isOfIncident && (sharesKey || isOfGroup)
+		explainsState := main.Symptom.IsOfJob() || main.Symptom == problems.Lost && e.judged == nil
+		return explainsState && isOfIncident && (sharesKey || isOfGroup)
 	case "quota":
 		return past.Current && main.Symptom == problems.Rejected && main.Namespace == e.Where
 	}

@@ -14,6 +14,7 @@ var messyButHealthy = []story{
 	{"cron-on-two-hosts", cronOnTwoHosts}, {"shard-polling", shardPolling}, {"heavy-tails", heavyTails},
 	{"routine-errors", routineErrors}, {"busy-semaphore", busySemaphore}, {"readers-and-writer", readersAndWriter},
 	{"nested-locks", nestedLocks}, {"rate-limiter", rateLimiter}, {"recycled-workers", recycledWorkers},
+	{"named-articles", namedArticles},
 }
 
 // serve gives a program ordinary requests, each with a key of its own.
@@ -259,6 +260,27 @@ func recycledWorkers(s *stage) *truth {
 			s.sleep(s.about(40 * time.Second))
 		}
 	})
+	return nil
+}
+
+// namedArticles has keys that are each their own pattern. Some are so rare that they come and go, and the pods also
+// acquire a key once when they start.
+func namedArticles(s *stage) *truth {
+	app, prefix, migrations := s.program(2), s.key(), s.key()
+	var articles []string
+	for _, name := range []string{"TEE", "CAP", "MUG"} {
+		for _, variant := range []string{"BLK-M", "BLK-L", "BLK-XL", "NVY-M", "NVY-L", "NVY-XL"} {
+			articles = append(articles, prefix+":"+name+"-"+variant)
+		}
+	}
+	for _, p := range app.pods {
+		s.spawn(func() { p.hold(migrations, within(time.Minute), s.about(300*ms)) })
+	}
+	s.arrivals(0.8, func() {
+		popular := articles[s.between(0, s.between(0, s.between(0, len(articles)-1)))]
+		app.pick().hold(popular, within(5*time.Second), s.typically(100*ms))
+	})
+	s.at(s.begin, app.rollOut)
 	return nil
 }
 

@@ -16,8 +16,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
-func sourcesOf(h *history.Store) Sources {
-	return Sources{
+func sourcesOf(h *history.Store) *Sources {
+	return &Sources{
+		Store:   problems.NewStore(problems.MaxEpisodes),
 		History: h, Wildcards: requests.New().Wildcards, Holdings: func(string) []history.Holding { return nil },
 		Past: func(from, to int64) *Past {
 			p := &Past{From: from, To: to, Now: to}
@@ -57,13 +58,13 @@ func addTraffic(h *history.Store, from time.Time, perSecond int, random *rand.Ra
 func BenchmarkJudge(b *testing.B) {
 	for _, perSecond := range []int{200, 100_000} {
 		b.Run(fmt.Sprint(perSecond, "-locks-a-second"), func(b *testing.B) {
-			h, store, random := history.New(64<<20), problems.NewStore(problems.MaxEpisodes), rand.New(rand.NewPCG(1, 2))
-			e, at := evidence{Sources: new(sourcesOf(h))}, time.Now().Add(-24*time.Hour)
+			h, random := history.New(64<<20), rand.New(rand.NewPCG(1, 2))
+			e, at := Evidence{Sources: sourcesOf(h)}, time.Now().Add(-24*time.Hour)
 			next := func(rate int) (took time.Duration) {
 				addTraffic(h, at, rate, random)
 				at = at.Add(problems.Period * time.Millisecond)
 				began := time.Now()
-				store.Record(e.judge(at.UnixMilli(), 0, store.Episodes()))
+				e.Store.Record(e.Judge(at.UnixMilli(), 0))
 				return time.Since(began)
 			}
 			for range problems.Lookback / problems.Period {
@@ -93,7 +94,7 @@ func liveHeap() float64 {
 
 // BenchmarkListing measures the list for 30 days, from a full store that has just changed.
 func BenchmarkListing(b *testing.B) {
-	j := Judge{Sources: sourcesOf(history.New(1 << 20)), Store: problems.NewStore(problems.MaxEpisodes)}
+	j := sourcesOf(history.New(1 << 20))
 	now := time.Now().UnixMilli()
 	record := func(i int) {
 		to := now - int64(i%problems.MaxEpisodes)*problems.Kept/problems.MaxEpisodes

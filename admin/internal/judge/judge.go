@@ -1,4 +1,6 @@
-package diagnosis
+// Package judge decides when the leader looks for problems, and for which time.
+// internal/problems/DESIGN.md explains it.
+package judge
 
 import (
 	"context"
@@ -7,10 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
-	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/problems"
 )
 
@@ -26,32 +26,19 @@ const (
 	stride = 5 * 60_000
 )
 
-// Sources are what a Judge reads.
-type Sources struct {
-	History   *history.Store
-	Serves    func() bool
-	Past      func(from, to int64) *Past
-	Wildcards func(from, to time.Time) grouping.Wildcards
-
-	// These describe the present. Each returns a limited list.
-	Oldest   func() []service.Key
-	Grants   func(key string) []service.Key
-	Holdings func(key string) []history.Holding
-	Waits    func() []service.LongWait
-}
-
 // Judge finds problems while its node serves, and records them in a store. It is safe for concurrent use.
 type Judge struct {
-	Sources
-	Store  *problems.Store
+	*diagnosis.Sources
+	Serves func() bool
 	Logger *slog.Logger
 
 	catchesUpAt time.Time // only Run uses it
 
 	mu        sync.Mutex
 	isRunning bool
-	live      *evidence // nil while the node doesn't serve
-	since     int64     // since when this node may have served
+	live      *diagnosis.Evidence // nil while the node doesn't serve
+	since     int64               // since when this node may have served
+	judgedAt  int64
 	restsTill time.Time
 }
 
@@ -114,40 +101,36 @@ func (j *Judge) judgePresent() {
 		j.live = nil
 		return
 	}
-	hadBreak := j.live == nil || now < j.live.readTo || now-j.live.readTo > stride
+	hadBreak := j.live == nil || now < j.judgedAt || now-j.judgedAt > stride
 	if hadBreak {
 		j.since = now - problems.Period
 	}
-	if hadBreak || j.live.readTo-j.since < settling {
-		j.live = &evidence{Sources: &j.Sources}
+	mayHaveLackedRecords := j.judgedAt-j.since < settling
+	if hadBreak || mayHaveLackedRecords {
+		j.live = &diagnosis.Evidence{Sources: j.Sources}
 	}
-	v := j.live.judge(now, now, j.Store.Episodes())
+	v := j.live.Judge(now, now)
 	v.Final.From = max(v.Final.From, j.since) // an earlier leader may have known more
 	j.Store.Record(v)
+	j.judgedAt = now
 	j.restsTill = began.Add(min(restFactor*time.Since(began), maxRest*time.Millisecond))
 }
 
 // judgeEarlierPiece judges the last piece of time that has records but no judgment, and reports whether there was one.
 func (j *Judge) judgeEarlierPiece(ctx context.Context) (wasFound bool) {
 	now := time.Now().UnixMilli()
-	gaps := j.Store.Coverage().Unjudged(problems.Span{From: j.recordedSince(now), To: now - problems.Revisable})
+	gaps := j.Store.Coverage().Unjudged(problems.Span{From: j.RecordedSince(now), To: now - problems.Revisable})
 	if len(gaps) == 0 {
 		return false
 	}
-	gap := lastOf(gaps)
+	gap := gaps[len(gaps)-1]
 	from := max(gap.From, gap.To-piece)
-	e := evidence{Sources: &j.Sources}
+	e := diagnosis.Evidence{Sources: j.Sources}
 	for at := from + stride; at < gap.To+2*stride && ctx.Err() == nil; at += stride {
-		v := e.judge(at, now, j.Store.Episodes())
+		v := e.Judge(at, now)
 		v.Final.From = max(v.Final.From, from)
 		v.Final.To = min(v.Final.To, gap.To)
 		j.Store.Record(v)
 	}
 	return ctx.Err() == nil
-}
-
-// recordedSince returns the earliest time that can still be judged.
-func (j *Judge) recordedSince(now int64) int64 {
-	began, _ := j.History.Reach()
-	return max(began/1000, now-problems.Kept+piece)
 }

@@ -1,0 +1,30 @@
+package diagnosis
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/problems"
+)
+
+// Sources are what a judgment and a Listing read.
+type Sources struct {
+	Store     *problems.Store
+	History   *history.Store
+	Past      func(from, to int64) *Past
+	Wildcards func(from, to time.Time) grouping.Wildcards
+
+	// These describe the present. Each returns a limited list.
+	Oldest   func() []service.Key
+	Grants   func(key string) []service.Key
+	Holdings func(key string) []history.Holding
+	Waits    func() []service.LongWait
+}
+
+// RecordedSince returns the earliest Unix time in ms that can still be judged.
+func (s *Sources) RecordedSince(now int64) int64 {
+	began, _ := s.History.Reach()
+	return max(began/1000, now-problems.Kept+problems.Lookback)
+}
