@@ -4,6 +4,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/grouping"
 )
 
 const (
@@ -99,6 +101,7 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 	for _, f := range findings {
 		e := j.episodeOf(f.harms[0].Symptom, callsOf(f.harms))
 		e.Cause = j.explain(&comparison{j, e.Span, troubled}, f.harms)
+		e.AtLeast = e.AtLeast || j.hasNarrowerHarm(e)
 		if e.Symptom == Errors {
 			e.Counts = withTotals(e.Counts, endedIn(j.holds[pattern], f.Span))
 			e.Span = e.Counts[0].covering(lastOf(e.Counts).Span)
@@ -106,6 +109,18 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 		found = append(found, e)
 	}
 	return found
+}
+
+// hasNarrowerHarm reports whether an episode's pattern also matches harmed keys that have another one, as "order:*"
+// matches "order:*:item:*". A reader takes it to cover them.
+func (j *judgment) hasNarrowerHarm(e *Episode) bool {
+	isAlike := func(h *Harm) bool { return h.Symptom == e.Symptom && e.has(h.To) }
+	for pattern, harms := range j.harms {
+		if pattern != e.Pattern && grouping.Match(e.place(), pattern) && slices.ContainsFunc(harms, isAlike) {
+			return true
+		}
+	}
+	return false
 }
 
 // timesThatCount returns when the harms of one symptom and pattern were a problem.

@@ -118,7 +118,9 @@ func (j *judgment) isMissing(ofPattern, ofProgram, theirs []*Call, leastUses flo
 	during := spanOf(theirs)
 	isEarlier := func(c *Call) bool { return c.From < during.From }
 	used, before := where(ofPattern, isEarlier), where(ofProgram, isEarlier)
-	if 2*len(groupBy(used, byClient)) <= len(groupBy(before, byClient)) {
+	isNew := groupBy(theirs, byProcess)
+	older := where(before, func(c *Call) bool { return isNew[c.Process] == nil })
+	if 2*len(groupBy(used, byClient)) <= len(groupBy(older, byClient)) {
 		return false
 	}
 	var longestPause int64

@@ -149,13 +149,14 @@ func (c *comparison) explainBlockers(blockers blame, harms []*Harm) Cause {
 	}
 
 	isStranger := cause.Program != "" && cause.Program != mainValue(harms, byProgram, 0)
-	isNewcomer := isStranger && cause.Was == 0
+	isNewcomer := isStranger && shareHaving(c.baseline(pattern), byProgram, cause.Program) < 1-nearlyAll
 	requests := c.compareRates(harms)
+	hasSlowedDown := cause.growth() >= grownFactor
 	switch {
+	case hasSlowedDown && (cause.growth() >= requests.growth() || cause.Client != ""):
+		cause.Kind, cause.Is = Shift, float64(median(blockers, lengthOf)) // the mean hides them among ordinary holds
 	case isNewcomer:
-		cause.Kind = Blocker
-	case cause.growth() >= max(grownFactor, requests.growth()), cause.growth() >= grownFactor && cause.Client != "":
-		cause.Kind = Shift
+		cause.Kind, cause.Others = Blocker, 0
 	case requests.growth() >= grownFactor:
 		return requests
 	case isStranger:

@@ -196,7 +196,7 @@ func (e *Episode) shiftText(who string) string {
 	case c.Measure == HoldTime && e.Symptom == Unprotected:
 		return fmt.Sprintf("the locks of %s were released at once, after %s instead of %s", who, is, was)
 	case c.Measure == HoldTime && e.Symptom != HoldsChanged:
-		return fmt.Sprintf("the holds of %s took %s on average instead of %s", who, is, was)
+		return fmt.Sprintf("%s kept others waiting with holds of %s instead of %s", who, is, was)
 	case c.Measure == HoldTime:
 		return fmt.Sprintf("the holds of %s took %s instead of %s", who, is, was)
 	case c.Measure == ErrorShare && usual == 0:
