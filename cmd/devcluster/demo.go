@@ -133,14 +133,14 @@ func (d *demo) welcome() {
     Address      %s
     Admin token  %s
 
-  Within two minutes, you can find out:
+  Within three minutes, you can find out:
 
-    Who makes the checkout wait?         Requests
+    Who makes the checkout wait?         Overview
     When does the current lease expire?  Keys, then checkout
-    Was order:%d processed twice?      History, then Expired or forced
-    Which job failed, and why?           Jobs
+    Was order:%d processed twice?      Overview
+    Which job failed, and why?           Overview
     Why were clients rejected?           Overview, after the flash sale
-    What did the last deploy break?      Requests, then order:*
+    What did the last deploy break?      Overview, after two minutes
     What happens when the leader dies?   History, after you press k
     How do I add a client or a user?     Settings
 

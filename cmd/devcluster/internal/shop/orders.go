@@ -17,7 +17,7 @@ const (
 	shipAfter = time.Second
 
 	// The first bad deploy comes after the minute of normal traffic that the console needs for a comparison. The next ones
-	// are rare, because the server takes five similar changes within 75 minutes for a program's normal behavior.
+	// are rare, so that the failed tries don't become the program's normal behavior.
 	firstDeploy    = 90 * time.Second
 	rollbackAfter  = time.Minute
 	deployInterval = 20 * time.Minute
@@ -28,9 +28,8 @@ const (
 	// FrozenOrder is the first order during which a pod freezes. That happens again after every freezeEvery orders.
 	FrozenOrder = 4711
 	freezeEvery = 170
-	// frozenLease is the lease that the frozen pod fails to renew, and thawAfter is how late it then releases the lock, at least.
-	frozenLease = 3 * time.Second
-	thawAfter   = 2 * time.Second
+	// thawAfter is how long after the end of its lease the frozen pod releases the lock, at least.
+	thawAfter = 2 * time.Second
 )
 
 var errDeclined = errors.New("the card was declined")
@@ -115,7 +114,8 @@ func processOrder(ctx context.Context, one, other *client.Broker, order int, wor
 
 // tryStep works on an order for a duration and ends with result, unless the order is locked. Like hold, it leaves errors to the console.
 func tryStep(ctx context.Context, b *client.Broker, key string, d time.Duration, result error) {
-	b.Hold(ctx, []string{key}, client.HoldOptions{Try: true}, func(ctx context.Context, _ []*client.Ticket) error {
+	options := client.HoldOptions{Try: true, Lease: lease, RenewAfter: renewAfter}
+	b.Hold(ctx, []string{key}, options, func(ctx context.Context, _ []*client.Ticket) error {
 		spend(ctx, d)
 		return result
 	})
@@ -124,11 +124,11 @@ func tryStep(ctx context.Context, b *client.Broker, key string, d time.Duration,
 // freeze lets a pod stand still until its lease has expired and another pod has worked on its order. It uses Acquire, because Hold
 // would renew the lease.
 func freeze(ctx context.Context, frozen, other *client.Broker, key string, work time.Duration) {
-	ticket, err := frozen.Acquire(ctx, key, 0, frozenLease, 0)
+	ticket, err := frozen.Acquire(ctx, key, 0, lease, 0)
 	if err != nil {
 		return
 	}
-	spend(ctx, frozenLease+thawAfter/2)
+	spend(ctx, lease+thawAfter/2)
 	hold(ctx, other, key, client.HoldOptions{Wait: patience}, work)
 	spend(ctx, thawAfter/2)
 	ticket.Release(ctx) // fails, and tells the server how late the work has ended
