@@ -63,8 +63,6 @@ func shopRows(age time.Duration) []contention.Row {
 	}
 }
 
-const blameSentence = "document.querySelector('.sentence')?.textContent.replaceAll(/\\s+/g, ' ')"
-
 // namesIn is an expression for the names in the first column of a card's table.
 func namesIn(card string) string {
 	cells := fmt.Sprintf("document.querySelectorAll('%s td:first-child > :first-child')", card)
@@ -77,16 +75,16 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.click("nav a[href='#/requests']")
-	w.await(blameSentence + " === 'batch-1 import caused 100 % of all waiting, by holding catalog.'")
+	w.await(says(".blame tbody tr", `^batch-1 import.*catalog.*100 %`))
 	w.to(fmt.Sprint("/contention?at=", time.Now().Add(-time.Hour).UnixMilli()))
-	w.await(blameSentence + " === 'api-0 checkout caused 71 % of all waiting, by holding stock/* for 480 ms on average.'")
+	w.await(says(".blame tbody tr", `^api-0 checkout.*stock/\*.*71 %`))
 
 	w.awaitText("Nothing is known about this time’s requests") // as after an upgrade
 	w.await(namesIn(".blame") + " === 'api-0 checkout,api-1 <b>restock,api-2 billing,Cooldowns,Other holders'")
 	w.await(says(".blame .standby", `web-2 scheduler was on standby for 2.min.00.s, while web-1 scheduler held`))
 	w.click(".blame a[href*='pattern=mail']")
 	w.await(namesIn(".blame") + " === 'Cooldowns'")
-	w.await(blameSentence + "?.includes('100 % of the waiting for these keys')")
+	w.await(says(".blame tbody tr", `100 %`))
 }
 
 func TestKeyPageLeadsToItsRequests(t *testing.T) {

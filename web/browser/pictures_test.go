@@ -53,7 +53,7 @@ func savePictures(d *demo) {
 	d.savePicture("run")
 
 	d.resize(860)
-	d.visit("/requests?since=15m", "document.querySelector('.request-rows td') && "+says("main", `office-1 stock-recount caused`))
+	d.visit("/requests?since=15m", "document.querySelector('.request-rows td') && "+says(".blame", `office-1 stock-recount`))
 	d.savePicture("contention")
 
 	d.resize(1300)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { afterGap, findingsOf, gapsOf, repeatOf, runsOf, silencesOf, startsOf } from '../static/js/job/findings.js';
+import { afterGap, findingsOf, gapsOf, repeatOf, runsOf, startsOf } from '../static/js/job/findings.js';
 
 const minute = 60000;
 const always = { from: 0, to: Infinity };
@@ -16,17 +16,16 @@ test('a host that loses the race for a run has not skipped one', () => {
   assert.deepEqual(found([...ordinary, tried(1), tried(2)]), []);
 });
 
-test('a hung run is found with the runs that it kept from starting, however many hosts tried', () => {
+test('the runs that a hung run kept from starting are found, however many hosts tried', () => {
   assert.deepEqual(found([...ordinary, run(6, 150000), tried(6), tried(7), tried(7), tried(8)]), [
-    'long 1: succeeded',
     'skipped 2: skipped: b1 sync[7] still held the lock',
   ]);
 });
 
-test('only the failed and short runs of the range are found', () => {
+test('only the failed runs of the range are found', () => {
   const failure = { outcome: 'failed', exit_code: 255 };
   const events = [...ordinary, run(6, 10, failure), run(7, 10, failure), run(8, 10)];
-  assert.deepEqual(found(events), ['failed 2: failed with exit code 255', 'short 1: succeeded']);
+  assert.deepEqual(found(events), ['failed 2: failed with exit code 255']);
   assert.deepEqual(found(events, { from: 0, to: 5.5 * minute }), []);
 });
 
@@ -34,13 +33,6 @@ test('a run in both the record and the history is listed once', () => {
   assert.equal(runsOf(runsOf([], [run(5)]), ordinary).length, 5);
   const series = { start: new Date(minute).toJSON(), period_end: new Date(3 * minute).toJSON(), periods: 2 };
   assert.deepEqual(runsOf([series], [event('paused', minute), event('paused', 2 * minute)]), [series]);
-});
-
-test('a time without runs stands out only for a job that starts steadily', () => {
-  assert.deepEqual(silencesOf(runsOf([], [...ordinary, run(9)])), [
-    { from: 5 * minute + 4000, to: 9 * minute, usual: minute },
-  ]);
-  assert.deepEqual(silencesOf(runsOf([], [run(1), run(2), run(5), run(12), run(14), run(40)])), []);
 });
 
 test('another command under the same key is found with the starts that it displaced', () => {
@@ -68,7 +60,7 @@ test('every skipped start is listed, and hosts that were skipped together share 
   );
 });
 
-test('before its record, a job without a lock may lack runs, which is not a time without any', () => {
+test('before its record, a job without a lock may lack runs', () => {
   const runs = runsOf([], [...ordinary, run(9)]);
   const job = { runs_since: runs.at(-1).start };
   const gaps = [{ from_ms: 0, to_ms: 9 * minute }];
@@ -76,7 +68,6 @@ test('before its record, a job without a lock may lack runs, which is not a time
   assert.deepEqual(gapsOf(job, runs, { gaps: [{ from_ms: 0, to_ms: 20 * minute }] }), gaps);
   assert.deepEqual(gapsOf(job, runs, {}), []);
   assert.deepEqual(gapsOf({ watched: true }, runs, {}), []);
-  assert.deepEqual(silencesOf(runs, gaps), []);
 });
 
 test('a success with an exit code stands out only if others have none', () => {
@@ -100,7 +91,7 @@ test('a repeat follows at once or within the same period, unlike the next schedu
 
 test('a run is called slow only if it exceeds the limit of its job', () => {
   const runs = runsOf([], [...ordinary, run(6, 2 * minute)]);
-  assert.equal(findingsOf(runs, always, 3 * minute)[0].kind, 'long');
+  assert.deepEqual(findingsOf(runs, always, 3 * minute), []);
   assert.equal(findingsOf(runs, always, minute)[0].kind, 'slow');
 });
 

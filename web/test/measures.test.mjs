@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeOf, measures, othersText, waitingMatters } from '../static/js/contention/measures.js';
+import { judgeOf, measures, othersText } from '../static/js/contention/measures.js';
 import { topWithoutOutliers } from '../static/js/contention/scale.js';
 import { percent, perSecond } from '../static/js/format.js';
 
@@ -20,7 +20,7 @@ const row = (now, before) => ({
 
 function highlights(of, clients) {
   const verdicts = measures.map((measure) => ({ id: measure.id, ...judgeOf(measure, report, clients)(of) }));
-  return verdicts.filter((v) => v.isUnusual).map(({ id, comparison = 'is high' }) => `${id} ${comparison}`);
+  return verdicts.filter((v) => v.isUnusual).map(({ id, comparison }) => `${id} ${comparison}`);
 }
 
 test('a steady program has no highlight, even if its tries often fail', () => {
@@ -38,9 +38,8 @@ test('slow commits are highlighted although nobody waited', () => {
   assert.deepEqual(highlights(row({ commit: 120 })), ['commit was 4.0 ms']);
 });
 
-test('timeouts, expiries and long waits need no earlier period', () => {
-  const bad = row({ timeouts: 55, expired: 1, wait: 2000 }, { requests: 0 });
-  assert.deepEqual(highlights(bad), ['failed is high', 'expired is high', 'wait is high']);
+test('without anything to compare with, no figure is highlighted', () => {
+  assert.deepEqual(highlights(row({ timeouts: 55, expired: 1, wait: 2000 }, { requests: 0 })), []);
 });
 
 test('one slow pod stands out among 200 new ones', () => {
@@ -57,10 +56,6 @@ test('new pods are compared with the old ones, even if they are the majority', (
   const pods = [row({}), ...[1, 2, 3].map(() => row({ hold: 2 }, { requests: 0 }))];
   assert.deepEqual(highlights(pods[0], pods), []);
   assert.deepEqual(highlights(pods[1], pods), ['hold usually 50 ms']);
-});
-
-test('a slow holder is not marked for a wait that is shorter than its holds', () => {
-  assert.deepEqual(highlights(row({ hold: 14000, wait: 1900 }, { requests: 0 })), []);
 });
 
 test('a small share is not rounded up to one percent', () => {
@@ -85,17 +80,4 @@ test('requests that ended without their lock are named even if they did not fail
     othersText({ skipped: 8, cancelled: 1 }),
     '8 skipped job starts or standbys that left the queue and 1 cancelled',
   );
-});
-
-test('nobody is blamed for a little waiting', () => {
-  const matters = (ms, waits, longest, timeouts = 0) => {
-    const profile = { from: 0, known_since: 0, to: 600000, waiting: { wait_ms: ms, waits } };
-    return waitingMatters(ms, profile, { requests: 5000, timeouts, wait: { max_ms: longest } });
-  };
-  assert.ok(!matters(612, 2, 410));
-  assert.ok(!matters(30000, 100, 550));
-  assert.ok(matters(30000, 100, 550, 3), 'timeouts');
-  assert.ok(matters(30000, 100, 9000), 'a long wait');
-  assert.ok(matters(30000, 0, 0), 'a wait that goes on');
-  assert.ok(matters(900000, 4000, 550), 'a constant queue');
 });

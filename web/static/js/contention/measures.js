@@ -1,4 +1,4 @@
-// The figures of a table of requests, and which of them are unusual. No side effects.
+// The figures of a table of requests, and which of them differ from the previous period or between clients. No side effects.
 import { count, percent, perSecond, span } from '../format.js';
 
 /** @typedef {{program: string, pattern?: string, current: Api.RequestFigures, previous: Api.RequestFigures}} Counted */
@@ -14,7 +14,6 @@ import { count, percent, perSecond, span } from '../format.js';
  * @property {boolean} [mayFall] a fall matters as much as a rise
  * @property {boolean} [optional] it is shown only if a row has it
  * @property {(figures: Api.RequestFigures) => number} [samples] how many events it rests on; without it, it isn't compared
- * @property {(row: Counted) => boolean} [isHigh] it is unusual even without a change
  * @property {(figures: Api.RequestFigures) => string} [detail]
  * @property {(figures: Api.RequestFigures) => string | undefined} [key] the key that it links to
  */
@@ -23,34 +22,14 @@ import { count, percent, perSecond, span } from '../format.js';
 const factor = 2;
 const leastSamples = 3;
 
-/** From this share of failed requests, and this wait in ms, a figure is high. */
-const highShare = 0.01;
-const highWait = 1000;
-
-/** Nobody is blamed for less waiting than this in total, in ms. */
-const leastWaiting = 5000;
+/** The smallest difference between two shares that matters. */
+const leastShare = 0.01;
 
 /** How many clients a program needs to have a typical one. */
 const leastCopies = 3;
 
 /** @param {Api.RequestFigures} f */
 export const failedOf = (f) => f.failed_tries + f.timeouts + f.rejected;
-
-/** @param {Api.RequestFigures} f */
-export const hasLongWaits = (f) => f.wait.p99_ms >= Math.max(highWait, f.hold.p50_ms);
-
-/**
- * Whether waiting deserves a headline: it added up to several seconds, and requests timed out, waited long or usually queued.
- * @param {number} ms the waiting in question
- * @param {Api.Contention} profile @param {Api.RequestFigures} [total] of ended requests
- */
-export function waitingMatters(ms, { waiting, from, to, known_since: known }, total) {
-  if (ms < leastWaiting) return false;
-  if (!total?.requests) return true;
-  const longest = Math.max(total.wait.max_ms, waiting.wait_ms / Math.max(1, waiting.waits));
-  const usuallyQueued = 2 * ms >= to - Math.max(from, known);
-  return total.timeouts > 0 || longest >= highWait || usuallyQueued;
-}
 
 /** Says how requests have failed. @param {Api.RequestFigures} f */
 export function failuresText({ failed_tries: tries, timeouts, rejected }) {
@@ -72,11 +51,6 @@ export function othersText({ skipped, cancelled }) {
   return parts.filter(Boolean).join(' and ');
 }
 
-/** Failed tries are often intended, so only a change makes them unusual. @param {Counted} row */
-function failsOften({ current }) {
-  return current.timeouts + current.rejected >= Math.max(leastSamples, highShare * current.requests);
-}
-
 /** @typedef {'p50_ms' | 'p99_ms' | 'max_ms'} Statistic */
 
 /** @type {(field: 'wait' | 'commit' | 'hold', part: Statistic) => Pick<Measure, 'of' | 'text' | 'samples'>} */
@@ -91,7 +65,7 @@ const share = (part) => ({
   of: (f) => (f.requests > 0 ? part(f) / f.requests : undefined),
   text: (value) => (value > 0 ? percent(value) : '0'),
   samples: part,
-  least: highShare,
+  least: leastShare,
 });
 
 /** @type {Measure[]} */
@@ -111,7 +85,6 @@ export const measures = [
     name: 'Failed',
     help: 'Failed tries, timeouts and rejections',
     ...share(failedOf),
-    isHigh: failsOften,
     detail: failuresText,
   },
   {
@@ -136,7 +109,6 @@ export const measures = [
     text: count,
     least: 1,
     optional: true,
-    isHigh: ({ current }) => current.expired > 0,
   },
   {
     id: 'wait',
@@ -144,7 +116,6 @@ export const measures = [
     help: '99 % of the requests waited less, not counting the commit. A figure links to the key with the longest wait',
     ...time('wait', 'p99_ms'),
     least: 250,
-    isHigh: ({ current }) => hasLongWaits(current),
     key: (f) => f.wait.key,
   },
   {
@@ -242,6 +213,6 @@ export function judgeOf(measure, { counted_ms: ms, previous }, clients) {
         comparison: `${others.name} ${measure.text(others.value)}`,
         rose: value > others.value,
       };
-    return { value, isUnusual: measure.isHigh?.(row) ?? false };
+    return { value, isUnusual: false };
   };
 }

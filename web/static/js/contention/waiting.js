@@ -1,10 +1,9 @@
 // Who caused the waiting. Unlike the request counts, this includes the waits that haven't ended yet.
 import { useState } from '../../vendor/hooks.mjs';
-import { html, Key, Name } from '../ui.js';
+import { html, Name } from '../ui.js';
 import { keyText } from '../format.js';
 import { longWait } from '../history/words.js';
 import { table } from '../parts/table.js';
-import { hasLongWaits, waitingMatters } from './measures.js';
 import {
   clientLink,
   counted,
@@ -31,17 +30,6 @@ const otherCauses = {
   election: 'Time without a leader',
   handover: 'The server’s commits',
 };
-
-/** @param {Api.TopCause} top @param {string} whole what its share is a part of */
-function sentence(top, whole) {
-  const keys = top.pattern ? html`<b><${Key} of=${top.pattern} link=${false} whole /></b>` : 'many different keys';
-  const caused = html`caused <b>${percent(top.share)}</b> of ${whole}`;
-  if (top.cause !== 'holder') return html`<b>${otherCauses[top.cause]}</b> ${caused}, for ${keys}.`;
-
-  const average = top.mean_hold_ms ? ` for ${span(top.mean_hold_ms)} on average` : '';
-  const holder = top.holder ? html`<b><${Name} of=${top.holder} whole /></b>` : 'Many different programs';
-  return html`${holder} ${caused}, by holding ${keys}${average}.`;
-}
 
 /** @param {Api.ProgramCause} row */
 function causeCell({ cause, holder, clients }) {
@@ -82,42 +70,8 @@ function concerning(causes, { program, clients }) {
   return own.map((row) => ({ ...row, share: whole > 0 ? row.wait_ms / whole : 0 }));
 }
 
-/**
- * Returns the program that caused the most waiting. If it used various keys, prefers a pattern that explains most of it.
- * @param {Api.ProgramCause[]} causes @param {Props} props
- */
-function largestCause(causes, props) {
-  const [ofPattern] = concerning(causes, props);
-  const [ofProgram] = concerning(props.of.programs ?? causes, props);
-  const saysMore = ofPattern && ofProgram && !ofProgram.pattern && 2 * ofPattern.wait_ms > ofProgram.wait_ms;
-  return saysMore ? ofPattern : ofProgram;
-}
-
 /** @param {Api.Contention} profile */
 const countedPeriod = ({ from, to, known_since: known }) => period({ from: Math.max(from, known), to });
-
-/**
- * Some waiting is normal. Without timeouts, a page doesn't lead with a program that waited for itself, as standbys do,
- * and a program's page doesn't lead with short waits.
- * @param {Props & {total?: Api.RequestFigures}} props
- */
-export function TopCause(props) {
-  const { of: profile, program, pattern, clients, total } = props;
-  const top = profile.causes ? largestCause(profile.causes, props) : profile.top;
-  if (!top) return null;
-  const ms = 'wait_ms' in top ? Number(top.wait_ms) : top.share * profile.waiting.wait_ms;
-  if (!waitingMatters(ms, profile, total)) return null;
-
-  const holder = clients.find((row) => row.client === top.holder)?.program ?? top.holder;
-  const isItself = program ? holder === program : clients.length > 0 && clients.every((row) => row.program === holder);
-  const isNormal = total?.timeouts === 0 && (isItself || (program && !hasLongWaits(total)));
-  if (isNormal) return null;
-  const all = pattern ? 'the waiting for these keys' : 'all waiting';
-  return html`<p>
-    <span class="sentence">${sentence(top, program ? 'the waiting on this page' : all)}</span>${' '}
-    <span class="muted">Those waits add up to ${span(ms)}, counted from ${countedPeriod(profile)}.</span>
-  </p>`;
-}
 
 /** Describes the longest standbys, because a client behind a hung copy of its program also counts as one. @param {Props} props */
 function standbyLines({ of: profile, program, clients }) {

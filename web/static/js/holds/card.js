@@ -13,16 +13,7 @@ import { table } from '../parts/table.js';
 import { When } from '../problems/row.js';
 import { clientLines, keyLines } from './parts.js';
 import { gapOf, noneIn, spanText, timesOf } from './times.js';
-import {
-  isUnusual,
-  keptToOneKey,
-  lengthOf,
-  longHolds,
-  peakClient,
-  settingText,
-  settingsOf,
-  usualHold,
-} from './unusual.js';
+import { isUnusual, keptToOneKey, lengthOf, peakClient, settingText, settingsOf } from './unusual.js';
 
 /** @typedef {Pick<Api.HoldTally, 'chart' | 'client' | 'clients'>} Seen */
 /** @typedef {{subject: Content, facts?: Content, seen?: Seen, times?: Content, gap?: Content, tone?: string}} Line */
@@ -83,23 +74,15 @@ function seenOf(spans, { holds }, summary) {
   return { chart, client: spans[0].client, clients: new Set(spans.map((one) => one.client)).size };
 }
 
-/** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
-function longHoldLines(row, summary) {
-  const holds = longHolds(row);
-  if (holds.length === 0) return [];
-  const [longest] = holds;
-  const [most, least] = [longest, holds[holds.length - 1]].map((hold) => duration(lengthOf(hold)));
-  const number = `${holds.length === row.longest.length ? 'at least ' : ''}${holds.length}`;
-  const lengths = holds.length > 1 && `${[...new Set([least, most])].join(' to ')}, `;
-  const title = holds.length === 1 ? `longest hold ${most}` : `${number} long holds`;
-  const on = holds.every(({ key }) => key === longest.key) ? 'on' : 'the longest on';
-  const acquired = holds.every(({ source }) => source === longest.source) ? 'Acquired' : 'The longest was acquired';
-  const where = longest.source ? `${acquired} in ${keyText(longest.source)}. ` : '';
-  const facts = html`${lengths}${on} ${keyLink(longest)}
-    <div class="muted detail">${where}The others averaged ${duration(usualHold(row, holds))}.</div>`;
-  const ends = holds.flatMap((hold) => [hold.from_ms, hold.to_ms]);
-  const times = spanText({ from_ms: Math.min(...ends), to_ms: Math.max(...ends) }, summary);
-  return [{ subject: html`<mark>${title}</mark>`, facts, seen: seenOf(holds, row, summary), times, tone: 'warn' }];
+/** Puts the longest hold beside the average, and links to its time. @param {Api.HoldRow} row */
+function lengthsOf({ holds, held_ms: held, longest: [longest] }) {
+  if (!longest) return null;
+  const link = evidenceLink('/key', { key: longest.key }, longest.from_ms, longest.to_ms);
+  const origin = [longest.client, longest.source].filter(Boolean).join(', acquired in ');
+  const average = holds.count > 1 && `Average ${duration(held / holds.count)}, `;
+  return html`<div class="muted detail">
+    ${average}<a href=${link} title=${keyText(origin)}>${average ? 'longest' : 'Held for'} ${duration(lengthOf(longest))}</a>
+  </div>`;
 }
 
 /** @param {Api.HoldRow} row @param {Api.Holds} summary @returns {Line[]} */
@@ -154,11 +137,10 @@ function settingLine(setting, all, summary) {
 function linesOf(row, summary, subject) {
   const { common, differing } = settingsOf(row);
   const totals = [counted(row.holds.count, 'hold'), ...common.map(settingText)].join(' · ');
-  const facts = html`${totals}${row.holds.clients === 1 && byClients(row.holds)}`;
+  const facts = html`${totals}${lengthsOf(row)}${row.holds.clients === 1 && byClients(row.holds)}`;
   const errors = row.errors.count > 0 ? [errorLine(row.errors, summary)] : [];
   const findings = [
     ...errors,
-    ...longHoldLines(row, summary),
     ...peakLines(row, summary),
     ...differing.map((one) => settingLine(one, differing, summary)),
     ...burstLines(row, summary),
@@ -177,7 +159,7 @@ function linesOf(row, summary, subject) {
 export function HoldsCard({ of: { data: summary, problem }, by, ofKey, brief }) {
   const [expanded, setExpanded] = useState(/** @type {string[]} */ ([]));
   const all = summary?.rows ?? [];
-  const unusual = all.filter((row) => summary && isUnusual(row, summary));
+  const unusual = all.filter(isUnusual);
   const [rows, more] = useFirst([...new Set([...unusual, ...all])], Math.max(firstRows, unusual.length));
   if (problem && !summary) {
     return html`<p class="holds-summary muted">The holds can’t be summarized: ${whyUnanswered(problem)}.</p>`;

@@ -42,19 +42,14 @@ const wholeName = (client) => html`<${ClientLink} of=${{ client }}><${Name} of=$
 
 /**
  * Lists the clients in the order of their first holds, so that old pods stand above new ones.
- * Their first and last holds aren't highlighted, because clients come and go with every rollout.
  * @param {Api.HoldRow} row @param {Api.Holds} summary @param {false | (() => void)} onMore false shows all
  */
 export function clientLines({ by_client: all, holds }, summary, onMore) {
   if (holds.clients < 2) return [];
-  const shown = firstParts(all, summary, onMore ? firstLines : all.length);
+  const shown = firstParts(all, onMore ? firstLines : all.length);
   const lines = shown
     .toSorted((a, b) => a.holds.from_ms - b.holds.from_ms)
-    .map((client) => ({
-      ...figuresOf(client, summary),
-      subject: wholeName(client.holds.client),
-      times: spanText(client.holds, summary),
-    }));
+    .map((client) => ({ ...figuresOf(client, summary), subject: wholeName(client.holds.client) }));
   return group(counted(holds.clients, 'client'), lines, holds.clients, shown.length < all.length && onMore);
 }
 
@@ -62,7 +57,7 @@ export function clientLines({ by_client: all, holds }, summary, onMore) {
 export function keyLines({ by_key: all, keys, more_keys: hasMore, pattern }, summary, onMore) {
   if (all.every(({ holds }) => holds.key === pattern)) return [];
   const limit = keys > firstLines ? firstOfManyKeys : firstLines;
-  const shown = firstParts(all, summary, onMore ? limit : all.length);
+  const shown = firstParts(all, onMore ? limit : all.length);
   const lines = shown.map((key) => ({ ...figuresOf(key, summary), subject: html`<${Key} of=${key.holds.key} />` }));
   const title = `${hasMore ? 'More than ' : ''}${counted(keys, 'key')}`;
   return group(title, lines, keys, shown.length < all.length && onMore);

@@ -1,8 +1,8 @@
-// Says when a program, a client or a key had holds, and when it had none. Unusual times are highlighted.
+// Says when a program, a client or a key had holds, and when it had none.
 import { html } from '../ui.js';
 import { duration } from '../format.js';
 import { time } from '../contention/text.js';
-import { breaksOf, isRecorded, lengthOf } from './unusual.js';
+import { isRecorded, lengthOf } from './unusual.js';
 
 /** @typedef {import('./unusual.js').Activity} Activity */
 
@@ -19,10 +19,7 @@ export const noneIn = (span, summary) => (isRecorded(span, summary) ? 'none' : '
 
 /** @param {Activity} activity @param {Api.Holds} summary */
 export function timesOf(activity, summary) {
-  if (activity.holds.count === 0) return null;
-  const { began, stopped } = breaksOf(activity, summary);
-  const text = spanText(activity.holds, summary);
-  return began || stopped ? html`<mark>${text}</mark>` : text;
+  return activity.holds.count > 0 ? spanText(activity.holds, summary) : null;
 }
 
 /** @param {Activity} activity @param {Api.Holds} summary */
@@ -30,6 +27,5 @@ export function gapOf(activity, summary) {
   const gap = activity.longest_break;
   if (lengthOf(gap) < leastGap) return null;
   const text = `${noneIn(gap, summary)} for ${duration(lengthOf(gap))}`;
-  const length = breaksOf(activity, summary).paused ? html`<mark>${text}</mark>` : text;
-  return html`${length}<div class="muted detail">${spanText(gap, summary)}</div>`;
+  return html`${text}<div class="muted detail">${spanText(gap, summary)}</div>`;
 }

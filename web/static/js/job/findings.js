@@ -1,4 +1,4 @@
-// A job's runs in a time range, and which of them were unusual. No side effects.
+// A job's runs in a time range, grouped by how they ended. The server judges their lengths and the times without any. No side effects.
 import { duration } from '../format.js';
 import { resultOf } from '../outcome.js';
 import { isEnd } from '../past.js';
@@ -6,13 +6,8 @@ import { isEnd } from '../past.js';
 /** @typedef {Api.JobRun & {event?: Api.PastEvent}} Run event: set if only the history knows the run */
 /** @typedef {Run & {clients: string[]}} Start */
 /** @typedef {{from: number, to: number}} Span */
-/** @typedef {'failed' | 'stopped' | 'slow' | 'long' | 'short' | 'skipped' | 'other' | 'exit code'} Kind */
+/** @typedef {'failed' | 'stopped' | 'slow' | 'skipped' | 'other' | 'exit code'} Kind */
 /** @typedef {Span & {kind: Kind, runs: Run[]}} Finding */
-
-/** A run is long or short if it differs from the usual one by this factor, and by this many ms, as in the list of problems. */
-const factor = 3;
-const longMargin = 15000;
-const shortMargin = 2000;
 
 /** How many successful runs it takes to know what is usual. */
 const leastRuns = 4;
@@ -221,16 +216,12 @@ export function usualDuration(runs) {
   return durations.length >= leastRuns ? median(durations) : undefined;
 }
 
-/** @param {Run} run @param {number | undefined} usual @param {number} slowAfter @returns {Finding['kind'] | undefined} */
-function kindOf({ token, outcome, duration_ms: length }, usual, slowAfter) {
+/** @param {Run} run @param {number} slowAfter @returns {Finding['kind'] | undefined} */
+function kindOf({ token, outcome, duration_ms: length }, slowAfter) {
   if (!token) return outcome === 'waiting' ? undefined : 'skipped';
   if (outcome === 'cut_short' || outcome === 'interrupted') return 'stopped';
   if (!['succeeded', 'running', 'finished'].includes(outcome)) return 'failed';
-  /** @type {(a: number, b: number, margin: number) => boolean} */
-  const exceeds = (a, b, margin) => a >= Math.max(factor * b, b + margin);
-  if (length > slowAfter) return 'slow';
-  if (exceeds(length, usual ?? Infinity, longMargin)) return 'long';
-  return outcome === 'succeeded' && exceeds(usual ?? 0, length, shortMargin) ? 'short' : undefined;
+  return length > slowAfter ? 'slow' : undefined;
 }
 
 /**
@@ -238,7 +229,6 @@ function kindOf({ token, outcome, duration_ms: length }, usual, slowAfter) {
  * @param {Run[]} runs @param {Span} range @param {number} [slowAfter] the job's own limit, in ms
  */
 export function findingsOf(runs, range, slowAfter) {
-  const usual = usualDuration(runs);
   /** @type {Map<string, Finding>} */
   const groups = new Map();
   /** @param {Run} run @param {Finding['kind']} kind @param {string} text */
@@ -255,25 +245,8 @@ export function findingsOf(runs, range, slowAfter) {
     const isOtherCommand = run.token && typical && commandOf(run) !== commandOf(typical);
     if (isOtherCommand) add(run, 'other', starterOf(run));
     if (run.outcome === 'succeeded' && run.code && hasPlainSuccess) add(run, 'exit code', run.text);
-    const kind = kindOf(run, usual, slowAfter || Infinity);
+    const kind = kindOf(run, slowAfter || Infinity);
     if (kind) add(run, kind, run.text);
   }
   return [...groups.values()];
-}
-
-/**
- * Returns the times in which a job that starts at a steady interval has no entry at all.
- * @param {Run[]} runs @param {Api.HistoryGap[]} [gaps] @returns {(Span & {usual: number})[]}
- */
-export function silencesOf(runs, gaps = []) {
-  if (runs.length <= leastRuns) return [];
-  const intervals = runs.slice(1).map((run, i) => startOf(run) - startOf(runs[i]));
-  const usual = median(intervals);
-  const steady = intervals.filter((interval) => Math.abs(interval - usual) < usual / 4);
-  if (usual < sameStart / 2 || steady.length < 0.75 * intervals.length) return [];
-  return intervals.flatMap((_, i) => {
-    const [from, to] = [endOf(runs[i]), startOf(runs[i + 1])];
-    const isKnown = gaps.every((gap) => gap.to_ms <= from || gap.from_ms >= to);
-    return isKnown && runs[i].token && to - from > 1.5 * usual ? { from, to, usual } : [];
-  });
 }

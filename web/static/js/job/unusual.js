@@ -11,17 +11,7 @@ import { useApi } from '../parts/data.js';
 import { rangeText } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { runLink, runText, toneOf } from '../runs.js';
-import {
-  afterGap,
-  findingsOf,
-  isIn,
-  repeatOf,
-  silencesOf,
-  starterOf,
-  startOf,
-  usualDuration,
-  usualRun,
-} from './findings.js';
+import { afterGap, findingsOf, repeatOf, starterOf, startOf, usualDuration, usualRun } from './findings.js';
 
 /** @typedef {import('./findings.js').Run} Run */
 /** @typedef {import('./findings.js').Span} Span */
@@ -31,7 +21,6 @@ import {
  * @property {Api.Job} of
  * @property {Run[]} runs
  * @property {Api.PastEvent[]} events
- * @property {Api.HistoryGap[]} gaps
  * @property {string} [shownOutput] the token of the run whose output the page already shows
  */
 
@@ -115,8 +104,6 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events, 
   const headings = {
     stopped: last.outcome === 'cut_short' ? 'left child processes behind, which were stopped' : runText(last),
     slow: `took longer than the job’s current limit (${runText(last)})`,
-    long: `took much longer than usual (${runText(last)})`,
-    short: `ended much sooner than usual (${runText(last)})`,
     other: keyText(`by ${starterOf(last)} instead of the usual ${starterOf(usualRun(all) ?? {})}`),
   };
   const heading = kind === 'failed' || kind === 'skipped' || kind === 'exit code' ? runText(last) : headings[kind];
@@ -145,25 +132,16 @@ function itemsOfActions(entries) {
   });
 }
 
-/** @param {Span & {usual: number}} silence @returns {Item} */
-function itemOfSilence({ from, to, usual }) {
-  const content = html`<b>No run is recorded for ${duration(to - from)}</b>
-    <p>The job usually starts every ${duration(1000 * Math.round(usual / 1000))}.</p>`;
-  return { from, to, label: 'no runs', tone: '', content };
-}
-
 /** @param {Props} props */
 export function UnusualRuns(props) {
-  const { of: job, runs, gaps } = props;
+  const { of: job, runs } = props;
   const range = pageRange();
   const span = { from: range.from, to: range.since ? Infinity : range.to };
-  const inRange = runs.filter((run) => isIn(run, span));
   // A pause can have begun long before the range.
   const actions = useApi('/activity', { key: job.key, kind: 'action', since: '30d' }, interval, job.pause?.until ?? '');
   const all = [
     ...findingsOf(runs, span, job.warn_after_ms).map((finding) => itemOfRuns(finding, props)),
     ...itemsOfActions(actions.data?.entries ?? []),
-    ...silencesOf(inRange, gaps).map(itemOfSilence),
   ].filter(({ from, to }) => from <= span.to && to >= span.from);
   const [items, more] = useFirst(all, firstItems);
   if (all.length === 0) return null;

@@ -74,7 +74,7 @@ function Sections({ of: job, onChanged }) {
   const gaps = gapsOf(job, runs, timeline.data).filter((gap) => gap.to_ms > range.from);
   return html`<div class="grid aside job-page">
     <${Summary} of=${job} />
-    <${UnusualRuns} of=${job} runs=${runs} events=${events} gaps=${gaps} shownOutput=${unresolvedFailure(job)} />
+    <${UnusualRuns} of=${job} runs=${runs} events=${events} shownOutput=${unresolvedFailure(job)} />
     <${Problems} pattern=${job.key} />
     <div class="stack span-8"><${Runs} of=${job} runs=${runs} gaps=${gaps} timeline=${timeline} /><${Incidents} of=${job} /></div>
     <div class="stack span-4"><${Settings} of=${job} onChanged=${onChanged} /><${Machines} of=${job} /></div>

@@ -15,7 +15,7 @@ import { Blockers, BusiestKeys } from '../contention/details.js';
 import { failedOf, othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
 import { commitText, counted, isOneKey, linkTo, patternLink, period, programName } from '../contention/text.js';
-import { TopCause, Waiting } from '../contention/waiting.js';
+import { Waiting } from '../contention/waiting.js';
 
 /** @typedef {{pattern: string, program: string}} Selection */
 
@@ -48,7 +48,6 @@ export function Requests() {
     <div class="stack contention">
       ${(pattern || program) && html`<${Path} pattern=${pattern} program=${program} />`}
       <div class="conclusion">
-        ${causes && html`<${TopCause} ...${causes} total=${report?.total} />`}
         ${report && html`<${Outcomes} of=${report} errors=${errorsIn(holds.data)} /><${Coverage} of=${report} asked=${asked} />`}
       </div>
       ${counts}
