@@ -4,6 +4,8 @@ import "slices"
 
 // Explanation is what a problem's page shows beyond its row. admin/api/openapi.yaml describes its fields.
 type Explanation struct {
+	Symptom    Symptom     `json:"symptom"`
+	Measure    Measure     `json:"measure,omitempty"`
 	Harm       string      `json:"harm"`
 	Cause      string      `json:"cause"`
 	Advice     string      `json:"advice,omitempty"`
@@ -14,6 +16,7 @@ type Explanation struct {
 	Last       Span        `json:"last"`
 	Times      []Span      `json:"times"`
 	Counts     []Count     `json:"counts"`
+	Keys       []string    `json:"keys,omitempty"`
 	Clients    []string    `json:"clients,omitempty"`
 	Effects    []Effect    `json:"effects,omitempty"`
 }
@@ -50,6 +53,10 @@ func (p *Problem) Explanation() Explanation {
 	x := Explanation{
 		Harm: main.Harm(), Cause: main.Cause(), Advice: p.Advice(), Culprit: e.Cause.Culprit, Chain: e.Cause.Chain,
 		Comparison: e.Cause.comparison(), Pattern: e.Pattern, Last: e.Span, Effects: p.effects(),
+		Symptom: e.Symptom, Measure: e.Cause.Measure,
+	}
+	for _, one := range main {
+		x.Keys = union(x.Keys, one.Keys...)
 	}
 	for _, one := range slices.Backward(main) {
 		x.Times, x.Counts = append(x.Times, one.Span), append(x.Counts, one.Counts...)

@@ -107,22 +107,24 @@ func TestDemoShowsEachScene(t *testing.T) {
 	t.Log("who makes the checkout wait, and when the lease expires")
 	d.visit("/key?key=checkout", says("main", `Expires in [\d.]+ s`)+" && "+says("main", `because office-1 stock-recount h\w+ the lock`))
 	d.await(says(".key-lanes", `office-1 stock-recount`) + " && " + says(".key-lanes", `web-\d checkout`))
-	d.visit("/requests", says("main", `office-1 stock-recount caused \d+ % of all waiting, by holding checkout`))
+	d.visit("/", says(problemRows, `checkout.*office-1 stock-recount`))
+	d.visit("/requests?program=office-* stock-recount", says(problemRows, `checkout.*office-1 stock-recount`))
 	d.visit("/history?q=checkout", says("main", `office-1 stock-recount held checkout for \d+ s, and \d waited`))
 	d.openCheckoutTrace()
 	d.await(says("main", `web-\d checkout waited .* because`))
 
 	t.Log("a frozen pod loses an order's lock")
 	d.visit("/history?q=order:", says("main tbody tr", `orders-\S+ worker expired`))
-	d.await(says(".history-summary", `Expired or forced`)) // the demo's welcome names this filter
+	d.visit("/", says("[data-kind=overlap]", `order:.*orders-\S+ worker`))
 
 	t.Log("jobs that succeed, fail and are taken over")
 	d.visit("/jobs", says("[data-job=export-orders]", `succeeded`)+" && "+says("[data-job=send-invoices]", `failing`))
+	d.visit("/", says(problemRows, `send-invoices.*exit code 1`)+" && "+says(problemRows, `backup-database.*exit code 1`))
 	d.visit("/job?key=send-invoices", says(".output", `relation "ledger" does not exist`))
 	d.visit("/job?key=backup-database", says("main tbody", `succeeded.*failed with exit code 1`))
 
 	t.Log("a burst closes admission")
-	explainsRejections := says("[data-kind=rejected]", `The server had too many waiters.*\d+ attempts`)
+	explainsRejections := says("[data-kind=rejected]", `too many waiters.*\d+ attempts`)
 	d.visit("/history?q=flash-sale", says("main tbody tr", `web-1 flash-sale was rejected.*waiters`))
 	d.visit("/", explainsRejections)
 	// A killed leader loses its last two seconds, and the next sale is ten minutes away, so this one must be over.

@@ -39,9 +39,10 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	}
 	<-next
 	awaitAdmission("open")
-	w.await(says("[data-kind=rejected]", `sale.*web-3 checkout.*A key had too many waiters`))
+	w.await(says("[data-kind=rejected]", `sale.*web-3 checkout.*too many waiters`))
 	w.review(t, "admission")
-	w.clickMoving("[data-kind=rejected] .where a")
+	w.clickMoving("[data-kind=rejected] a.what")
+	w.clickMoving(".next-steps a[href^='#/history']")
 	w.awaitText("web-3 checkout was rejected")
 	w.awaitText("The key had reached the limit of waiters for one key.")
 

@@ -75,12 +75,12 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 		})
 	}
 
-	subtest("the console has at most 15 pages in ten sections", func(t *testing.T) {
+	subtest("the console has at most 16 pages in ten sections", func(t *testing.T) {
 		const sections = "import('./js/navigation.js').then(({sections}) => %s)"
 		if n := awaitPromise(w, fmt.Sprintf(sections, "sections.length")); n > 10 {
 			t.Errorf("got %d sections", n)
 		}
-		if n := awaitPromise(w, fmt.Sprintf(sections, "sections.flatMap(({pages}) => pages).length")); n > 15 {
+		if n := awaitPromise(w, fmt.Sprintf(sections, "sections.flatMap(({pages}) => pages).length")); n > 16 {
 			t.Errorf("got %d pages", n)
 		}
 	})

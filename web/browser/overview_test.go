@@ -12,13 +12,16 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
+// problemRows selects the rows of any list of problems.
+const problemRows = ".problem-list [data-row]"
+
 // currentRows selects the current problems, also in a banner.
 const currentRows = ".problem-list li.current:not(.neutral), .concerns > li"
 
 // problemRow returns an expression for the row that contains a text. It opens the rows, so that their explanations count.
 func problemRow(rows, text string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll(%s)].find((row) => {
-		row.querySelector('.what[aria-expanded=false]')?.click();
+		row.querySelector('.line [aria-expanded=false]')?.click();
 		return row.innerText.includes(%s);
 	})`, js(rows), js(text))
 }
@@ -133,14 +136,13 @@ func TestAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
 	w := openTab(t)
 	w.setTheme(themes[0])
 	w.signIn(s, tokens["viewer"])
-	for _, text := range []string{"Admission open", "Wait time", "Locks expired", "file:<b>7"} {
+	for _, text := range []string{"Admission open", "Wait time", "file:<b>7"} {
 		w.awaitOnFirstScreen(text)
 	}
+	w.await("document.querySelector('[data-kind=expired]:first-child:not(.current)')")
 	w.press("j")
 	w.press(enter)
-	w.await("document.querySelector('.explanation')")
-	w.clickMoving("[data-kind=expired]:not(.current) .where a")
-	w.await("location.hash.includes('incident=') && " + says(".key-lanes", "worker-1 import"))
+	w.await("location.hash.startsWith('#/problem?id=') && " + says(".key-lanes", "worker-1 import"))
 }
 
 func TestOverviewShowsTheAgeOfTheLastBackup(t *testing.T) {

@@ -14,6 +14,7 @@ import { Jobs } from './pages/jobs.js';
 import { KeyPage } from './pages/key.js';
 import { Keys } from './pages/keys.js';
 import { Overview } from './pages/overview.js';
+import { ProblemPage } from './pages/problem.js';
 import { Requests } from './pages/requests.js';
 import { RunPage } from './pages/run.js';
 import { Settings } from './pages/settings.js';
@@ -37,7 +38,10 @@ export const sections = [
   {
     name: 'Overview',
     icon: 'M2 9l6-6 6 6M4 8v6h8V8',
-    pages: [{ path: '/', show: Overview, filtered: true, inOutage: true }],
+    pages: [
+      { path: '/', show: Overview, filtered: true, inOutage: true },
+      { path: '/problem', show: ProblemPage, subject: ['id'] },
+    ],
   },
   {
     name: 'Requests',

@@ -40,18 +40,19 @@ const restPerTurn = 0.2;
  * @param {Recording} props.recording
  * @param {Api.Key | null} props.state
  * @param {import('../timeline.js').Loaded} props.timeline the page's list, whose range is that of the page
+ * @param {Content} [props.title]
  */
-export function LanesCard({ recording, state, timeline: { range, paged } }) {
+export function LanesCard({ recording, state, timeline: { range, paged }, title = 'Locks over time' }) {
   const isRecorded = state !== null && recording.opened > 0;
   const listed = useRef(paged.pages.at(0)); // it stays while another list loads
   listed.current = paged.pages.at(0) ?? listed.current;
   return html`<section class="card flush key-lanes">
-    ${isRecorded && html`<${Lanes} recording=${recording} state=${state} range=${range} listed=${listed.current} />`}
+    ${isRecorded && html`<${Lanes} title=${title} recording=${recording} state=${state} range=${range} listed=${listed.current} />`}
   </section>`;
 }
 
-/** @param {{recording: Recording, state: Api.Key, range: Range, listed?: Api.Timeline}} props */
-function Lanes({ recording, state, range, listed }) {
+/** @param {{title: Content, recording: Recording, state: Api.Key, range: Range, listed?: Api.Timeline}} props */
+function Lanes({ title, recording, state, range, listed }) {
   const outages = listed?.outages ?? [];
   const limit = listed?.journal ? storedEvents : undefined; // older servers reject it
   const query = { key: recording.key, limit, sample: '1', ...rangeParams(range) };
@@ -88,7 +89,7 @@ function Lanes({ recording, state, range, listed }) {
     Watch the last minute
   </button>`;
   return html`<header>
-      <h2>Locks over time</h2>
+      <h2>${title}</h2>
       <span class="muted">${scene.isFitted && 'Zoomed in on the recorded holds'}</span>
       ${scene.isFitted || !fits ? zoom : range.since !== '1m' && watch}
     </header>

@@ -1,5 +1,6 @@
 // Marks rollouts on a time chart, and shades the incident that a link points to.
-import { useLayoutEffect, useRef, useState } from '../../vendor/hooks.mjs';
+import { createContext } from '../../vendor/preact.mjs';
+import { useContext, useLayoutEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { keyText, moment } from '../format.js';
 import { currentPage, outage } from '../state.js';
@@ -9,6 +10,9 @@ import { parseIncident, rangeParams } from './range.js';
 import { rolloutGroups } from './rollouts.js';
 
 /** @typedef {{at: number, program: string}} Rollout */
+
+/** The times that the charts inside its provider shade, instead of the address's incident. */
+export const Shaded = createContext(/** @type {{from: number, to: number}[] | null} */ (null));
 
 /** How often rollouts are requested, in ms. */
 const rolloutInterval = 60000;
@@ -39,10 +43,12 @@ export function across({ from, to }, start, end) {
 /** Covers the plot of a chart. @param {{from: number, to: number, rollouts?: Rollout[]}} props */
 export function Marks({ from, to, rollouts = [] }) {
   const incident = parseIncident(currentPage().query);
-  const showsIncident = incident && incident.to >= from && incident.from <= to;
+  const times = useContext(Shaded) ?? (incident ? [incident] : []);
   const markers = rollouts.length > 0 && html`<${Rollouts} from=${from} to=${to} rollouts=${rollouts} />`;
-  const shaded = showsIncident && across({ from, to }, incident.from, incident.to);
-  return html`${shaded && html`<div class="incident-mark" style=${shaded}></div>`}${markers}`;
+  const shades = times
+    .filter((time) => time.to >= from && time.from <= to)
+    .map((time) => html`<div class="incident-mark" style=${across({ from, to }, time.from, time.to)}></div>`);
+  return html`${shades}${markers}`;
 }
 
 /** @param {Rollout} rollout */

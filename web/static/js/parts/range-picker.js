@@ -18,7 +18,8 @@ export function pageRange() {
 /** Shows the current page for another range. The browser's Back button undoes that. @param {Record<string, string>} params */
 export function setPageRange(params) {
   const { path, query } = currentPage();
-  if (path !== '/trace') query.delete('id'); // an open entry would move the range back to itself after a reload
+  const isSubject = path === '/trace' || path === '/problem';
+  if (!isSubject) query.delete('id'); // an open entry would move the range back to itself after a reload
   location.hash = href(path, { ...Object.fromEntries(query), since: '', from: '', to: '', at: '', ...params });
 }
 

@@ -4,6 +4,7 @@ import { useSignal } from '../../vendor/signals.mjs';
 import { html, Badge, Loading } from '../ui.js';
 import { isTrial } from '../appliance-state.js';
 import { Concerns } from '../attention.js';
+import { counted } from '../contention/text.js';
 import { count } from '../format.js';
 import { useApi, whyUnanswered } from '../parts/data.js';
 import { rangeParams } from '../parts/range.js';
@@ -71,11 +72,9 @@ export function ProblemList({ of: { data: list, problem } }) {
       ${beginsLate && html`<span class="muted">The records begin at <${Time} at=${list.from_ms} />.</span>`}
       <a class="more" href=${href('/history')}>Show all events</a>
     </header>
-    ${problems.length > 0 && html`<${Headings} />`}
     <${Rows} of=${current} folded=${incidents.slice(firstRows.incidents)} toggled=${toggled} />
     <${Rows} of=${earlier} folded=${earlier.slice(firstRows.earlier)} toggled=${toggled} />
-    ${changes.length > 0 && html`<h3>Other changes</h3>`}
-    <${Rows} of=${changes} folded=${changes.slice(firstRows.changes)} toggled=${toggled} />
+    ${changes.length > 0 && html`<${Changes} of=${changes} toggled=${toggled} />`}
     <${Gaps} of=${list.gaps} />
   </section>`;
 }
@@ -89,11 +88,12 @@ function AllClear({ gaps }) {
   return html`<span class="all-clear"><${Badge} kind="ok">No problems${found}${where}<//></span>`;
 }
 
-function Headings() {
-  return html`<div class="line headings" aria-hidden="true">
-    <span>What</span><span>Where</span><span>Evidence</span><span>When</span>
-    <span class="amount">Count</span><span class="last">Time</span>
-  </div>`;
+/** @param {{of: Api.ProblemRow[], toggled: Parameters<typeof Row>[0]['toggled']}} props */
+function Changes({ of: changes, toggled }) {
+  return html`<details class="changes">
+    <summary>${counted(changes.length, 'harmless change')}</summary>
+    <${Rows} of=${changes} folded=${changes.slice(firstRows.changes)} toggled=${toggled} />
+  </details>`;
 }
 
 /** @param {{of: Api.ProblemRow[], folded: Api.ProblemRow[], toggled: Parameters<typeof Row>[0]['toggled']}} props */

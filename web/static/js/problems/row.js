@@ -1,4 +1,4 @@
-// One row of the list of problems. It opens to the explanation and the actions.
+// One row of the list of problems. It leads to the problem's page, or else opens to the explanation and the actions.
 import { html, Key, Name } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
 import { counted } from '../contention/text.js';
@@ -19,25 +19,41 @@ export function Row({ of: row, toggled }) {
   const name = `${row.title} ${row.where || row.id}`;
   const startsOpen = Boolean(row.concern) && ['outage', 'nodes'].includes(row.kind);
   const isOpen = toggled.value[name] ?? startsOpen;
-  const toggle = (/** @type {Event & {target: Element}} */ event) => {
-    if (event.target.closest('a')) return;
+  const toggle = () => {
     toggled.value = { ...toggled.value, [name]: !isOpen };
   };
+  const onClick = (/** @type {Event & {target: Element}} */ event) => {
+    if (event.target.closest('a, button')) return;
+    if (row.has_page) location.assign(problemLink(row.id));
+    else toggle();
+  };
+  const title = row.has_page
+    ? html`<a class="what" href=${problemLink(row.id)}>${row.title}</a>`
+    : html`<button type="button" class="what" aria-expanded=${isOpen} onClick=${toggle}>${row.title}</button>`;
+  // What is still going on keeps its actions in the list.
+  const hasActions = row.has_page && row.concern;
+  const opener = html`<button type="button" class="opener" aria-label="Details and actions" aria-expanded=${isOpen}
+    onClick=${toggle}></button>`;
   const amount = row.count && row.unit ? `${row.at_least ? '≥ ' : ''}${counted(row.count, row.unit)}` : '';
   return html`<li data-row data-kind=${row.kind} class="${toneOf(row)} ${row.current ? 'current' : ''}">
-    <div class="line" onClick=${toggle}>
-      <button type="button" class="what" aria-expanded=${isOpen}>${row.title}</button>
-      <${Where} of=${row} />
-      <p class="summary">${prose(row.summary)}</p>
-      <${When} of=${row.chart} />
+    <div class="line" onClick=${onClick}>
+      <div class="subject">${title}<${Where} of=${row} /></div>
+      <p class="summary" title=${keyText(row.summary)}>${prose(row.summary)}</p>
       <span class="amount">${amount}</span>
+      <${When} of=${row.chart} />
       <${Times} of=${row} />
+      ${hasActions && opener}
     </div>
-    ${isOpen && html`<${Explanation} of=${row} />`}
+    ${isOpen && (hasActions || !row.has_page) && html`<${Explanation} of=${row} />`}
   </li>`;
 }
 
-/** The start stands above the end. @param {{of: Api.ProblemRow}} props */
+/** Returns the link to a problem's page. @param {string} id @param {Record<string, string>} [range] */
+export function problemLink(id, range = { since: '' }) {
+  return href('/problem', { id, ...range });
+}
+
+/** @param {{of: Api.ProblemRow}} props */
 function Times({ of: { from_ms: from = 0, to_ms: to = 0, current } }) {
   const hasStart = from > 0 && (current || to - from >= 1000);
   return html`<span class="last">
@@ -59,11 +75,12 @@ function addressOf({ page }, isCurrent) {
   return params.incident || isCurrent ? `#/${page}` : href(path, params);
 }
 
-/** The place leads straight to the best evidence. @param {{of: Api.ProblemRow}} props */
-function Where({ of: { where, who, current, links: [best] = [] } }) {
-  const name = where && html`<${Key} of=${where} whole link=${false} />`;
+/** Without a page, the place leads straight to the best evidence. @param {{of: Api.ProblemRow}} props */
+function Where({ of: { where, who, current, has_page: hasPage, links: [best] = [] } }) {
+  const name = where && html`<${Key} of=${where} link=${false} />`;
+  const isLinked = name && best && !hasPage;
   return html`<div class="where">
-    ${name && best ? html`<a href=${addressOf(best, current)} title=${best.text}>${name}</a>` : name}
+    ${isLinked ? html`<a href=${addressOf(best, current)} title=${best.text}>${name}</a>` : name}
     ${who && who !== where && html`<small><${Name} of=${who} /></small>`}
   </div>`;
 }
@@ -98,7 +115,7 @@ function Explanation({ of: row }) {
 }
 
 /** @param {{of: Api.ProblemRow}} props */
-function Period({ of: { from_ms: from, to_ms: to = 0, current } }) {
+export function Period({ of: { from_ms: from, to_ms: to = 0, current } }) {
   if (!from) return null;
   if (current) return html`First seen at <${Time} at=${from} />`;
   if (to - from < 1000) return html`At <${Time} at=${from} />`;
@@ -106,7 +123,7 @@ function Period({ of: { from_ms: from, to_ms: to = 0, current } }) {
 }
 
 /** Shows the server's sentences, and keeps each number on one line with its unit. @param {string} text */
-function prose(text) {
+export function prose(text) {
   return splitAtQuantities(keyText(text)).map((part, i) =>
     i % 2 ? html`<span class="quantity">${part}</span>` : part,
   );

@@ -1,0 +1,152 @@
+// The page of one problem: its harm, its cause and the evidence, and then what to do. The server writes the sentences.
+import { html, Badge, Empty, Key, Name, Title } from '../ui.js';
+import { Actions, Cause } from '../attention.js';
+import { clientLink, counted, linkTo, patternLink, programName } from '../contention/text.js';
+import { keyText } from '../format.js';
+import { useKeys } from '../keyboard.js';
+import { OutputText } from '../output.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
+import { Facts } from '../parts/facts.js';
+import { Shaded } from '../parts/marks.js';
+import { chosenRange, fixedParams } from '../parts/range.js';
+import { pageRange } from '../parts/range-picker.js';
+import { ProblemChart } from '../problems/chart.js';
+import { Comparison } from '../problems/comparison.js';
+import { chartRange, lanesRange, timelineKeys } from '../problems/evidence.js';
+import { KeyTimeline } from '../problems/key-timeline.js';
+import { Period, problemLink, prose } from '../problems/row.js';
+import { back, currentPage, evidenceLink } from '../state.js';
+
+/** @typedef {{of: Api.ProblemPage}} Props */
+
+/** How often the problem is requested, in ms. */
+const interval = 5000;
+
+export function ProblemPage() {
+  const id = currentPage().query.get('id') ?? '';
+  const polled = useApi('/problem', { id }, interval);
+  useNoFeed();
+  useKeys({ Escape: () => back('/') });
+
+  const isUnknown = polled.problem?.status === 404 || polled.problem?.status === 400;
+  if (isUnknown) return html`<${Title} title="Problem" question="" /><${Unknown} />`;
+  return html`${polled.data ? html`<${Heading} of=${polled.data} />` : html`<${Title} title="Problem" question="" />`}
+    ${answered(polled, (page) => html`<${Sections} of=${page} />`)}`;
+}
+
+function Unknown() {
+  return html`<section class="card unknown-problem">
+    <${Empty} title="No stored problem has this link">
+      <p>Problems are kept for up to 30 days. Later evidence can also withdraw a problem in its first 15 minutes.</p>
+      <a href="#/?since=30d">Show the problems of the last 30 days</a>
+    <//>
+  </section>`;
+}
+
+/** @param {Props} props */
+function Heading({ of: { row, times } }) {
+  const head = html`${row.title}: <span class="name"><${Key} of=${row.where} whole link=${false} /></span>`;
+  const tone = row.severe ? 'bad' : 'warn';
+  const state = row.current
+    ? html`<${Badge} kind=${row.neutral ? '' : tone}>still happening<//>`
+    : html`<${Badge}>over<//>`;
+  const when = html`${state} <${Period} of=${row} />${times.length > 1 && `, ${counted(times.length, 'time')}`}`;
+  return html`<${Title} title="${row.title}: ${keyText(row.where)}" head=${head} question=${when} />`;
+}
+
+/** The page has the problem's own time, until the user zooms in or out. @param {Props} props */
+function Sections({ of: page }) {
+  const { row, times, comparison, holds_gone: holdsGone } = page;
+  const isZoomed = Object.keys(chosenRange(currentPage().query)).length > 0;
+  const range = isZoomed ? pageRange() : chartRange(times);
+  const hasEarlierTimes = times.some((time) => time.to < range.from);
+  const whole = fixedParams(row.from_ms ?? range.from, Math.max(range.to, page.last.to));
+  const zoom = isZoomed
+    ? html`<a class="more" href=${problemLink(row.id)}>Back to the problem’s time</a>`
+    : hasEarlierTimes && html`<a class="more" href=${problemLink(row.id, whole)}>Show the earlier times too</a>`;
+
+  const chart = html`<div class="figures">
+    <${ProblemChart} of=${page} range=${range}>${zoom}<//>
+    ${comparison && html`<${Comparison} of=${comparison} />`}
+  </div>`;
+  const timelines = (holdsGone ? [] : timelineKeys(page)).map(
+    (key) => html`<${KeyTimeline} key=${key} of=${key} range=${isZoomed ? range : lanesRange(page.last)} />`,
+  );
+  const leadsWithTimeline = page.symptom === 'overlap' || Boolean(page.chain);
+  return html`<div class="problem-page ${isZoomed ? '' : 'own-time'}">
+    <${Verdict} of=${page} />
+    <${Shaded.Provider} value=${times}>${leadsWithTimeline ? [timelines, chart] : [chart, timelines]}<//>
+    <div class="pair"><${NextSteps} of=${page} /><${Involved} of=${page} /></div>
+    ${page.effects && html`<${Effects} of=${page.effects} />`}
+  </div>`;
+}
+
+/** @param {Props} props */
+function Verdict({ of: { row, harm, cause, holds_gone: holdsGone } }) {
+  return html`<section class="card verdict ${row.severe ? 'severe' : ''} ${row.neutral ? 'neutral' : ''}">
+    <p class="harm">${harm ? prose(harm) : 'This change did no harm.'}</p>
+    <p class="why">${prose(cause)}</p>
+    ${row.output_of && html`<${OutputText} query=${row.output_of} />`}
+    ${holdsGone && html`<p class="muted gone">The holds of that time are no longer kept, so the links show less.</p>`}
+  </section>`;
+}
+
+/** @param {Props} props */
+function NextSteps({ of: { row, advice, last, keys = [], pattern, culprit } }) {
+  const rows = useApi('/problems', row.current ? { since: '1h' } : null, interval).data?.rows;
+  const concern = rows?.find(({ id }) => id === row.id)?.concern;
+  /** @type {Record<string, string>} */
+  const subject = keys.length === 1 ? { key: keys[0] } : { q: pattern };
+  const links = (row.links ?? []).map(({ text, page }) => [text, `#/${page}`]);
+  const hasHistory = links.some(([, address]) => address.startsWith('#/history'));
+  if (!hasHistory) links.push(['Show the history', evidenceLink('/history', subject, last.from, last.to)]);
+  links.push(['Show the traces', evidenceLink('/traces', subject, last.from, last.to)]);
+  const logsOf = culprit.client ?? culprit.program;
+  const [from, to] = [last.from, last.to].map((time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`);
+  return html`<section class="card next-steps">
+    <header><h2>What to do</h2></header>
+    ${advice && html`<p>${prose(advice)}</p>`}
+    ${concern && html`<${Cause} of=${concern} />`}
+    ${logsOf && html`<p class="muted">Read the logs of <${Name} of=${logsOf} whole /> from ${from} to ${to}.</p>`}
+    <div class="acts">
+      ${concern && html`<${Actions} of=${concern} />`}
+      ${links.map(([text, address]) => html`<a class="button" href=${address}>${text}</a>`)}
+    </div>
+  </section>`;
+}
+
+/** @param {Props} props */
+function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern, last } }) {
+  /** @param {Content[]} items */
+  const list = (items) => items.length > 0 && html`<ul>${items.map((item) => html`<li>${item}</li>`)}</ul>`;
+  /** @param {string} key */
+  const keyThen = (key) =>
+    html`<a href=${evidenceLink('/key', { key }, last.from, last.to)}><${Key} of=${key} link=${false} /></a>`;
+  const { program, client, source } = culprit;
+  const waits = chain.map(
+    (link) => html`<${Name} of=${link.holder} whole /> waited for <${Key} of=${link.waits_for} whole link=${false} />`,
+  );
+  const facts = [
+    [
+      'Caused by',
+      client ? clientLink(client) : program && html`<a href=${linkTo({ program })}>${programName(program)}</a>`,
+    ],
+    ['Acquired in', source && html`<code>${keyText(source)}</code>`],
+    ['Chain of waits', list(waits)],
+    ['Pattern', !keys.includes(pattern) && patternLink({ pattern, namespace: '' })],
+    ['Affected keys', list(keys.map(keyThen))],
+    ['Affected clients', list(clients.map(clientLink))],
+  ];
+  return html`<section class="card involved"><header><h2>Keys and clients</h2></header><${Facts} of=${facts} /></section>`;
+}
+
+/** @param {{of: NonNullable<Api.ProblemPage['effects']>}} props */
+function Effects({ of: effects }) {
+  return html`<section class="card effects">
+    <header><h2>Other effects</h2></header>
+    ${effects.map(
+      ({ title, where, text }) =>
+        html`<p><b>${title}</b> (<${Key} of=${where} whole link=${false} />): ${prose(text)}</p>`,
+    )}
+  </section>`;
+}

@@ -1,0 +1,73 @@
+// Chooses the times, the keys and the bars that a problem's page draws. No side effects.
+
+/** @typedef {{from: number, to: number}} Span */
+/** @typedef {Span & {value: number}} Bar */
+
+const minute = 60000;
+
+/** The chart shows the repeats that ended at most this long before the last one began, in ms. */
+const chartedRepeats = 60 * minute;
+
+/** The least time before a problem that the chart and a key's timeline show, in ms. */
+const leastMargins = { chart: 2 * minute, lanes: 15000 };
+
+/**
+ * Returns a range with ordinary time on both sides. It grows in steps, so a lasting problem rarely loads it again.
+ * @param {Span} span @param {number} leastMargin @returns {import('../parts/range.js').Range}
+ */
+function around({ from, to }, leastMargin) {
+  const doublings = Math.ceil(Math.log2(Math.max(1, (to - from) / leastMargin)));
+  const size = leastMargin * 2 ** doublings;
+  const margin = Math.max(leastMargin, size / 2);
+  return { since: '', at: 0, from: from - margin, to: from + size + margin / 2 };
+}
+
+/** @param {Span[]} times the oldest first */
+export function chartRange(times) {
+  const last = times[times.length - 1];
+  const first = times.find((time) => time.to >= last.from - chartedRepeats) ?? last;
+  return around({ from: first.from, to: last.to }, leastMargins.chart);
+}
+
+/** @param {Span} time */
+export const lanesRange = (time) => around(time, leastMargins.lanes);
+
+/**
+ * Returns the keys whose timelines show the cause: those along a chain of waits, or else the one that it is about.
+ * @param {Pick<Api.ProblemPage, 'symptom' | 'culprit' | 'chain' | 'keys' | 'row'>} page
+ */
+export function timelineKeys({ symptom, culprit, chain, keys = [], row }) {
+  if (row.kind === 'job') return [];
+  const victim = keys.at(0);
+  const isAboutOneHold = ['overlap', 'lost', 'revoked'].includes(symptom);
+  const candidates = chain
+    ? [victim, ...chain.map((link) => link.waits_for), culprit.key]
+    : [culprit.key ?? (isAboutOneHold ? victim : undefined)];
+  return [...new Set(candidates.flatMap((key) => (key && !key.includes('*') ? key : [])))];
+}
+
+/**
+ * Adds up the counts that end in the same minute. Each bar covers only the part of its minute that had harm.
+ * @param {Api.ProblemTime[]} counts @returns {Bar[]}
+ */
+export function harmBars(counts) {
+  /** @type {Map<number, Bar>} */
+  const bars = new Map();
+  for (const { from, to, n = 0 } of counts) {
+    const start = to - (to % minute);
+    const bar = bars.get(start) ?? { from: to, to, value: 0 };
+    bars.set(start, {
+      from: Math.max(start, Math.min(bar.from, from)),
+      to: Math.max(bar.to, to),
+      value: bar.value + n,
+    });
+  }
+  return [...bars.values()].filter((bar) => bar.value > 0);
+}
+
+/** Returns the top of a value axis: 1, 2, 4, 6 or 8 times a power of ten. @param {number} most */
+export function axisTop(most) {
+  if (most <= 0) return 1;
+  const power = 10 ** Math.floor(Math.log10(most));
+  return power * ([1, 2, 4, 6, 8].find((digit) => digit * power >= most) ?? 10);
+}
