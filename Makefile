@@ -15,7 +15,7 @@ BIN ?= bin/ticketing
 # Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 
-.PHONY: help run demo cluster devcluster build dist dist-test crons-test releases-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
+.PHONY: help run demo cluster devcluster build packages dist dist-test crons-test releases-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -34,6 +34,9 @@ devcluster:
 
 build: ## compile the program to bin/ticketing
 	CGO_ENABLED=0 GOGC=400 go build $(BUILD_FLAGS) -o $(BIN) ./cmd/ticketing
+
+packages: ## build the Linux packages and the container image for this machine's architecture in build/dist
+	cd deploy/packaging && go run . ../../build/dist packages
 
 dist: ## build a release in build/dist: programs, packages, container image, npm package, checksums
 	cd deploy/packaging && go run . ../../build/dist

@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -38,20 +40,21 @@ func (r *release) program(arch string) string { return r.programFor(platform{"li
 func (r *release) noticesFile() string { return r.file("-notices.txt") }
 
 func main() {
-	onlyImage := len(os.Args) == 3 && os.Args[2] == "image"
-	if len(os.Args) != 2 && !onlyImage {
-		fmt.Fprintln(os.Stderr, "usage: packaging DIRECTORY [image]")
+	part := strings.Join(os.Args[min(2, len(os.Args)):], " ")
+	if len(os.Args) < 2 || !slices.Contains([]string{"", "image", "packages"}, part) {
+		fmt.Fprintln(os.Stderr, "usage: packaging DIRECTORY [image | packages]")
 		os.Exit(2)
 	}
-	err := build(os.Args[1], onlyImage)
+	err := build(os.Args[1], part)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "packaging:", err)
 		os.Exit(1)
 	}
 }
 
-// build writes a release to a directory, which it replaces. With onlyImage, it writes the program and the image for amd64.
-func build(out string, onlyImage bool) error {
+// build writes a release to a directory, which it replaces. The part "image" is only the program and the image for
+// amd64, and "packages" is the program, the packages and the image for this machine's architecture.
+func build(out, part string) error {
 	version, err := os.ReadFile(filepath.Join(source, "cmd/ticketing/VERSION"))
 	if err != nil {
 		return err
@@ -70,9 +73,16 @@ func build(out string, onlyImage bool) error {
 	}
 	r := &release{strings.TrimSpace(string(version)), date, out, work}
 	steps := []func() error{r.programs, r.notices, r.documents, r.packages, r.image, r.nodeLibrary, r.materials, r.checksums}
-	if onlyImage {
+	switch part {
+	case "image":
 		architectures, workstations = []string{"amd64"}, nil
 		steps = []func() error{r.programs, r.notices, r.image}
+	case "packages":
+		if !slices.Contains(architectures, runtime.GOARCH) {
+			return fmt.Errorf("there are no packages for %s: use make dist for other machines", runtime.GOARCH)
+		}
+		architectures, workstations = []string{runtime.GOARCH}, nil
+		steps = []func() error{r.programs, r.notices, r.documents, r.packages, r.image}
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
