@@ -41,12 +41,12 @@ func (j *judgment) blockersOf(waits []*Harm) (blockers blame) {
 	return blockers
 }
 
-// ownWait returns the wait in which a hold's process spent most of the hold, or nil.
+// ownWait returns the wait of a hold's process that began and ended at about the same times as the hold, or nil.
 // The history doesn't record which locks a waiter held, so the times must tell.
 func (j *judgment) ownWait(h *Hold) *Harm {
 	for _, w := range j.waits[h.Process] {
-		liesWithin := w.Key != h.Key && h.has(w.From) && h.has(w.To)
-		if liesWithin && float64(w.Length()) >= clearlyMost*float64(h.Length()) {
+		coincides := float64(w.Shared(h.Span).Length()) >= clearlyMost*float64(w.covering(h.Span).Length())
+		if w.Key != h.Key && coincides && w.Length() >= second {
 			return w
 		}
 	}

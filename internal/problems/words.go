@@ -239,7 +239,7 @@ func (c *Cause) lossText() string {
 	if c.LateBy <= 1 {
 		return text + "; its code may still have been running when " + other + " got the lock"
 	}
-	return fmt.Sprintf("%s; it went on for %s, while %s had the lock", text, spoken(c.LateBy), other)
+	return fmt.Sprintf("%s; it went on for %s, and meanwhile %s had the lock", text, spoken(c.LateBy), other)
 }
 
 func (c *Cause) leaseText() string {
@@ -256,7 +256,7 @@ func (c *Cause) jobText() string {
 	host := cmp.Or(c.Host(), "several hosts")
 	switch {
 	case c.Kind == NotStarted:
-		return "no host started the job, whose latest run was on " + host
+		return "no host started the job, which had last run on " + host
 	case c.Kind == Drift:
 		return "the job was started on " + host + " more often than its --schedule says, so starts were skipped"
 	case c.Kind == Exit:

@@ -117,7 +117,11 @@ func (e *Evidence) addGap(in *problems.Input, j *jobs.Status, before, after *loc
 	if missing <= 0 {
 		return
 	}
-	h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, max(from, before.PeriodEnd.Milliseconds()), to)}
+	who := lastClientOf(j)
+	if before.Token != 0 {
+		who.Name = before.Holder
+	}
+	h := &problems.Harm{Call: e.callOf(j.Key, who, 0, max(from, before.PeriodEnd.Milliseconds()), to)}
 	h.Symptom, h.Weight, h.Known = problems.MissedRun, float64(missing), v.pauseDuring(j.Key, h.Span)
 	wasFree := before.End != 0 && before.End.Milliseconds() <= h.From
 	if h.Known == nil && wasFree {

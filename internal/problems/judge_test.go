@@ -1,0 +1,125 @@
+package problems
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// scene builds an Input. Its times are seconds after start, and a client's name is also that of its program.
+type scene struct{ Input }
+
+func callOf(client, key string, from, to float64) Call {
+	span := Span{start + int64(1000*from), start + int64(1000*to)}
+	return Call{Span: span, Key: key, Pattern: "bin:*", Process: client, Client: client, Program: client, Weight: 1}
+}
+
+func (s *scene) hold(client, key string, from, to float64) *Hold {
+	s.Holds = append(s.Holds, &Hold{Call: callOf(client, key, from, to)})
+	lastOf(s.Holds).Token = uint64(len(s.Holds))
+	return lastOf(s.Holds)
+}
+
+func (s *scene) harm(symptom Symptom, client, key string, from, to float64) *Harm {
+	s.Harms = append(s.Harms, &Harm{Call: callOf(client, key, from, to), Symptom: symptom})
+	return lastOf(s.Harms)
+}
+
+func (s *scene) wantRows(t *testing.T, now int64, want ...string) {
+	t.Helper()
+	s.Now = start + 1000*now
+	found, _ := Judge(&s.Input)
+	var got []string
+	for _, p := range Group(found) {
+		got = append(got, p.Fact(s.Now).Summary)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAChainIsFollowedOnlyIfTheHoldersWaitCoincidesWithItsHold(t *testing.T) {
+	const chain = "3 requests timed out. planner held the lock while it waited for bin:2, " +
+		"and stocktake kept one hold on bin:2 for 1 min 40 s."
+	for waitBegan, want := range map[float64]string{
+		100.01: chain,
+		99.95:  chain,                                                             // it asked for both keys in one call
+		50:     "3 requests timed out. planner kept one hold on bin:1 for 1 min.", // another thread was already waiting
+	} {
+		var s scene
+		s.hold("stocktake", "bin:2", 60, 160)
+		s.hold("planner", "bin:1", 100, 160.3)
+		s.harm(Wait, "planner", "bin:2", waitBegan, 160)
+		for at := 110.0; at < 140; at += 10 {
+			s.harm(Timeout, "picker", "bin:1", at, at+5)
+		}
+		s.wantRows(t, 200, want)
+	}
+}
+
+func TestOnlyRepeatedOrLongTimeoutsCount(t *testing.T) {
+	for _, test := range []struct {
+		count  int
+		waited float64
+		want   []string
+	}{
+		{2, 9, nil},
+		{3, 1, []string{"3 requests timed out. The records don't show why."}},
+		{1, 10, []string{"1 request timed out. The records don't show why."}},
+	} {
+		var s scene
+		for i := range test.count {
+			s.harm(Timeout, "web", "bin:1", float64(20*i), float64(20*i)+test.waited)
+		}
+		s.wantRows(t, 100, test.want...)
+	}
+}
+
+func TestTwoCausesOnOnePatternAreTwoRows(t *testing.T) {
+	var s scene
+	s.hold("batch", "bin:1", 0, 60)
+	for at := 10.0; at < 40; at += 10 {
+		s.harm(Timeout, "web", "bin:1", at, at+5)
+	}
+	lost := s.hold("web", "bin:2", 15, 30)
+	lost.Ending, lost.Lease = Expired, 15*second
+	s.wantRows(t, 100,
+		"1 lock ended without a release in time. web didn't renew in time, so its lease of 15 s expired.",
+		"3 requests timed out. batch kept one hold on bin:1 for 1 min.")
+}
+
+func TestACountIsALowerBoundIfItMayLackHarms(t *testing.T) {
+	for name, change := range map[string]func(*scene){
+		"records are missing": func(s *scene) { s.Incomplete = []Span{{start + 20*second, start + 21*second}} },
+		"its pattern also matches other harmed keys": func(s *scene) {
+			s.harm(Timeout, "web", "bin:1:item", 20, 21).Pattern = "bin:*:item"
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var s scene
+			for i := range 3 {
+				s.harm(Timeout, "web", fmt.Sprint("bin:", i), float64(20*i), float64(20*i+2))
+			}
+			change(&s)
+			s.wantRows(t, 100, "At least 3 requests timed out. The records don't show why.")
+		})
+	}
+}
+
+func TestAFullQueueNamesWhoseWaitersFilledIt(t *testing.T) {
+	var s scene
+	for range 30 {
+		s.harm(Wait, "sale", "bin:1", 10, 14).MayBeRoutine = true
+	}
+	s.harm(Rejected, "payments", "bin:2", 12, 12).Known = RefusalOf("waiters")
+	s.wantRows(t, 100, "The server rejected 1 attempt. The server had too many waiters, mostly from sale waiting for bin:1.")
+}
+
+func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {
+	var s scene
+	lost := s.hold("web", "bin:2", 15, 30)
+	lost.Ending, lost.Lease = Expired, 15*second
+	s.Faults = []Fault{{Span: Span{start + 16*second, start + 28*second}, Kind: Outage}}
+	s.wantRows(t, 100,
+		"1 lock ended without a release in time. The server granted no locks at that time, because of an outage or a failover.")
+}
