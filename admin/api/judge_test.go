@@ -35,6 +35,23 @@ func (w *world) judgeInto(store *problems.Store) (stop func()) {
 	}
 }
 
+func rowsOf(store *problems.Store) (parts []json.RawMessage) {
+	for rows, next, _ := store.Changes(0); rows != nil; rows, next, _ = store.Changes(next) {
+		parts = append(parts, must(json.Marshal(rows)))
+	}
+	return parts
+}
+
+func storeWith(t *testing.T, parts []json.RawMessage) *problems.Store {
+	store := problems.NewStore(10)
+	for _, rows := range parts {
+		if err := store.Merge(rows); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return store
+}
+
 // block lets a batch hold a key for five minutes, in which 100 requests time out.
 func (w *world) block(key string) {
 	batch, web := w.pod("db-1 reindex[1]"), w.pod(oldPod)
@@ -76,20 +93,13 @@ func TestAProblemKeepsItsNumbersAfterItsRecordsAndItsLeaderAreGone(t *testing.T)
 		if got := w.api.Memory.History.Timeline(history.Query{Key: "stock", Limit: 100}); len(got.Events) > 10 {
 			t.Fatalf("the history still has %d events", len(got.Events))
 		}
-		for rows, next, _ := store.Changes(0); rows != nil; rows, next, _ = store.Changes(next) {
-			copied = append(copied, must(json.Marshal(rows)))
-		}
+		copied = rowsOf(store)
 	})
 
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(72 * time.Hour)
-		w, store := newSituation(t), problems.NewStore(10)
-		for _, rows := range copied {
-			if err := store.Merge(rows); err != nil {
-				t.Fatal(err)
-			}
-		}
-		defer w.judgeInto(store)()
+		w := newSituation(t)
+		defer w.judgeInto(storeWith(t, copied))()
 		time.Sleep(5 * time.Minute)
 		list := w.wantRows("since=96h&pattern=stock", blockedRow)
 		if after := list.Rows[0]; after.ID != before.ID || after.From != before.From || after.To != before.To {
@@ -136,7 +146,7 @@ func TestANewLeaderContinuesAProblemAndWithdrawsNone(t *testing.T) {
 
 		time.Sleep(time.Minute)
 		next := newSituation(t) // it has none of the records
-		defer next.judgeInto(store)()
+		defer next.judgeInto(storeWith(t, rowsOf(store)))()
 		time.Sleep(5 * time.Minute)
 		id := next.wantRows("since=1h", blockedRow).Rows[0].ID
 		next.block("stock")

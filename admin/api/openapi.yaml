@@ -6503,7 +6503,7 @@ components:
         text: {type: string}
         partial:
           type: boolean
-          description: "only the checks that the text names were left out, as is usual on a busy server"
+          description: "from servers of 0.8.0: only the checks that the text names were left out"
     InFlight:
       type: object
       patternProperties:

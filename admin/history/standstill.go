@@ -65,3 +65,9 @@ func (s *Store) withRealStarts(current []Holding) []Holding {
 	}
 	return list
 }
+
+// RealStart returns when a current grant began, as a Unix time in µs. Its age lacks the times in which no node served.
+func (s *Store) RealStart(token uint64, age time.Duration) int64 {
+	current := Holding{Holder: Holder{Token: token}, Granted: time.Now().Add(-age).UnixMicro()}
+	return s.withRealStarts([]Holding{current})[0].Granted
+}

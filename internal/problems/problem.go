@@ -37,6 +37,8 @@ func (e *Episode) causeID() causeID {
 		}
 	case c.isOfBlocker(), c.Kind == Shift && c.Measure == HoldTime: // more or less of the same
 		id.kind = Blocker
+	case c.Kind == Outage, c.Kind == SlowCommits:
+		id.who = ""
 	case c.Kind == NotStarted:
 		id.who = c.Host()
 	case c.Kind == Refusal, c.Kind == Quota, c.Kind == Crowd:

@@ -42,6 +42,7 @@ type Store struct {
 type storedEpisode struct {
 	*Episode
 	stamp int64
+	isOwn bool // this process has found it, so it has seen all its evidence
 }
 
 // Coverage says for which times the episodes are known. Its lists never change.
@@ -62,8 +63,8 @@ type Verdict struct {
 	Incomplete []Span // as in the Input
 }
 
-// Record stores a judgment. An earlier episode that lies in its final time is replaced, or withdrawn if it wasn't
-// found again. Any other one is only extended, because its evidence may be gone.
+// Record stores a judgment. One of this process's episodes that lies in its final time is replaced, or withdrawn if
+// it wasn't found again. Any other one is only extended, because its evidence may be gone.
 func (s *Store) Record(v *Verdict) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,8 +84,8 @@ func (s *Store) Record(v *Verdict) {
 		e.ID = found.firstID()
 		for _, old := range slices.Backward(same) {
 			isMatched[old.ID], e.ID = true, old.ID
-			if !v.replaces(old) {
-				e = continued(old, e, v.Final.has(old.Noticed) || e.From < old.From)
+			if !s.isReplaced(old, v) {
+				e = continued(old, e, s.isRevisable(old, v) || e.From < old.From)
 			}
 		}
 		if other := next[e.ID]; other != nil {
@@ -95,7 +96,7 @@ func (s *Store) Record(v *Verdict) {
 
 	for _, list := range earlier {
 		for _, old := range list {
-			if next[old.ID] == nil && (isMatched[old.ID] || v.replaces(old)) {
+			if next[old.ID] == nil && (isMatched[old.ID] || s.isReplaced(old, v)) {
 				next[old.ID] = &Episode{ID: old.ID, Withdrawn: true, Symptom: old.Symptom, Span: old.Span}
 			}
 		}
@@ -107,8 +108,12 @@ func (s *Store) Record(v *Verdict) {
 	s.trim()
 }
 
-func (v *Verdict) replaces(old *Episode) bool {
-	return v.Final.has(old.Noticed) && v.Final.has(old.To) && !old.overlapsAny(v.Incomplete)
+func (s *Store) isRevisable(old *Episode, v *Verdict) bool {
+	return s.episodes[old.ID].isOwn && v.Final.has(old.Noticed)
+}
+
+func (s *Store) isReplaced(old *Episode, v *Verdict) bool {
+	return s.isRevisable(old, v) && v.Final.has(old.To) && !old.overlapsAny(v.Incomplete)
 }
 
 // continued returns an old episode together with what a later judgment has found of it. If that judgment lacks the
@@ -181,7 +186,7 @@ func (s *Store) putIfChanged(e *Episode) {
 	}
 	if !reflect.DeepEqual(old.Episode, e) {
 		e.Version = max(e.Version+1, time.Now().UnixMilli())
-		s.episodes[e.ID] = storedEpisode{e, s.nextStamp()}
+		s.episodes[e.ID] = storedEpisode{e, s.nextStamp(), old.Episode == nil || old.isOwn}
 	}
 }
 

@@ -81,8 +81,8 @@ func TestAYoungEpisodeIsReplacedOrWithdrawnAndKeepsItsID(t *testing.T) {
 
 func TestAnEpisodeWhoseEvidenceMayBeGoneIsOnlyExtended(t *testing.T) {
 	for name, weaken := range map[string]func(*Verdict){
-		"it is old, or another leader's": func(v *Verdict) { v.Final.From = v.Final.To - minute },
-		"records are missing":            func(v *Verdict) { v.Incomplete = []Span{v.Final} },
+		"it is old":           func(v *Verdict) { v.Final.From = v.Final.To - minute },
+		"records are missing": func(v *Verdict) { v.Incomplete = []Span{v.Final} },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, first := NewStore(10), episode(Timeout, "a", 5, 4, 3)

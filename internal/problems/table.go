@@ -81,7 +81,7 @@ func (s *Store) Merge(rows json.RawMessage) error {
 		old := s.episodes[r.Episode.ID]
 		isNewer := old.Episode == nil || old.Version < r.Episode.Version
 		if isNewer && r.Episode.Symptom.rank() > 0 {
-			s.episodes[r.Episode.ID] = storedEpisode{r.Episode, s.nextStamp()}
+			s.episodes[r.Episode.ID] = storedEpisode{Episode: r.Episode, stamp: s.nextStamp()}
 		}
 	}
 	s.trim()

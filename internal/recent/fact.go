@@ -77,7 +77,7 @@ type Gap struct {
 	From int64  `json:"from_ms"`
 	To   int64  `json:"to_ms"`
 	Text string `json:"text"`
-	// Partial means that only the checks that Text names were left out, as is usual on a busy server.
+	// Partial means that only the checks that Text names were left out. Only servers of 0.8.0 send it.
 	Partial bool `json:"partial,omitempty"`
 	// OfNodes means that only the nodes' own measurements are missing.
 	OfNodes bool `json:"-"`

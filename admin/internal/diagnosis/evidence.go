@@ -339,7 +339,8 @@ func (e *Evidence) addPresent(in *problems.Input) {
 }
 
 func (e *Evidence) openHold(g *service.Key, now int64) *problems.Hold {
-	h := &problems.Hold{Call: e.callOf(g.Key, g.Holder, g.Token, now-g.HeldFor.Milliseconds(), now), Slots: int64(g.Slots)}
+	from := e.History.RealStart(g.Token, g.HeldFor) / 1000
+	h := &problems.Hold{Call: e.callOf(g.Key, g.Holder, g.Token, from, now), Slots: int64(g.Slots)}
 	h.IsOpen, h.Source, h.IsRun = true, g.Source, e.past.Jobs[g.Key] != nil
 	return h
 }

@@ -17,7 +17,7 @@ import (
 // The durations of a Judge, in ms.
 const (
 	// settling is how long a new leader may need to load and copy the records of the earlier ones.
-	settling = 60_000
+	settling = 30_000
 	// A judgment for a reader or of earlier time waits for restFactor times as long as the last one took.
 	restFactor = 100
 	maxRest    = problems.Period
@@ -37,7 +37,7 @@ type Judge struct {
 	mu        sync.Mutex
 	isRunning bool
 	live      *diagnosis.Evidence // nil while the node doesn't serve
-	since     int64               // since when this node may have served
+	since     int64               // when live began
 	judgedAt  int64
 	restsTill time.Time
 }
@@ -103,15 +103,13 @@ func (j *Judge) judgePresent() {
 	}
 	hadBreak := j.live == nil || now < j.judgedAt || now-j.judgedAt > stride
 	if hadBreak {
-		j.since = now - problems.Period
+		j.since = now
 	}
 	mayHaveLackedRecords := j.judgedAt-j.since < settling
 	if hadBreak || mayHaveLackedRecords {
 		j.live = &diagnosis.Evidence{Sources: j.Sources}
 	}
-	v := j.live.Judge(now, now)
-	v.Final.From = max(v.Final.From, j.since) // an earlier leader may have known more
-	j.Store.Record(v)
+	j.Store.Record(j.live.Judge(now, now))
 	j.judgedAt = now
 	j.restsTill = began.Add(min(restFactor*time.Since(began), maxRest*time.Millisecond))
 }
