@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 )
 
 // Evidence is what the log and the gaps say about a range. Its times are Unix times in µs.
 type Evidence struct {
-	// Events has the waits with their tallies, the rejections, the failed runs and the lost locks, the newest first.
-	// Unlike a query, it doesn't join a client's retries, so each request counts.
+	// Events has the waits with their tallies, the rejections, the failed runs, the lost locks, and the unusual or stale
+	// releases and renewals. The newest comes first. Unlike a query, it doesn't join a client's retries.
 	Events       []Event
 	Omitted      []Gap // the minutes in which more happened than the log takes
 	DroppedUntil int64 // when the log has last dropped an event, or 0
@@ -26,7 +27,9 @@ func (s *Store) Evidence(from, to int64) (found Evidence) {
 
 	topics := []Topic{TopicWait, TopicRejection, TopicFailure, TopicLost}
 	for _, e := range log {
-		if from <= e.ended() && e.ended() <= to && e.Key != "" && slices.Contains(topics, e.Topic()) {
+		isOfEndedGrant := e.Kind == events.Released || e.Kind == events.NotCurrent
+		isWanted := e.Key != "" && (isOfEndedGrant || slices.Contains(topics, e.Topic()))
+		if isWanted && from <= e.ended() && e.ended() <= to {
 			found.Events = append(found.Events, *e)
 		}
 	}

@@ -57,14 +57,15 @@ var adviceByCause = map[CauseKind]string{
 	NoRenewal:   "Check whether the holder crashed, was paused, or reached its maximum hold time.",
 	GaveUp:      "Check the holder's connection and CPU limit, and its maximum hold time.",
 	ByAdmin:     "Stop a holder's process before you release its lock by force.",
+	ByClient:    "Check the data of that time, and stop that client from releasing locks that are still in use.",
 	NoLock:      "Run the job without --watch-only, so that its runs exclude each other.",
 	KeyChanged:  "To rename a key, let one version acquire both keys, or stop the old version first.",
 	KeyDropped:  "Check that the new version still acquires this lock, if it still does the work.",
 	Spelling:    "Keys are case-sensitive. Use one spelling in all programs.",
-	LateStart:   "Check that host's clock. With a schedule or a minimum hold time, a late start is skipped.",
+	LateStart:   "Check that host's clock. A job with a schedule skips a late start, unless it has --again.",
 	Exit:        "Read the run's output.",
 	NotStarted:  "Check the host and its scheduler.",
-	Drift:       "Make the crontab entry and --schedule agree.",
+	Drift:       "Check that the job's starts and their scheduled times match its schedule.",
 }
 
 var adviceByMeasure = map[Measure]string{

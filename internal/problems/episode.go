@@ -21,7 +21,7 @@ const (
 	RanAtOnce      Symptom = "ran_at_once" // two runs of a job, of which one had no lock
 	Repeated       Symptom = "repeated"    // a task ran twice
 	Lost           Symptom = "lost"
-	Revoked        Symptom = "revoked" // by an admin
+	Revoked        Symptom = "revoked" // by an admin, or by another client
 	OfServer       Symptom = "server"  // a detector's fact
 	FailedRun      Symptom = "failed_run"
 	MissedRun      Symptom = "missed_run"
@@ -174,7 +174,8 @@ const (
 
 	NoRenewal CauseKind = "no_renewal" // Lease, Renewals
 	GaveUp    CauseKind = "gave_up"
-	ByAdmin   CauseKind = "admin" // Admin, Reason
+	ByAdmin   CauseKind = "admin"  // Admin, Reason
+	ByClient  CauseKind = "client" // OtherClient
 	NoLock    CauseKind = "no_lock"
 
 	KeyChanged CauseKind = "key_changed" // Key is the new one, OtherKey the old one

@@ -1,6 +1,9 @@
 package problems
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Explanation is what a problem's page shows beyond its row. admin/api/openapi.yaml describes its fields.
 type Explanation struct {
@@ -66,17 +69,20 @@ func (p *Problem) Explanation() Explanation {
 	return x
 }
 
-// effects describes the lesser symptoms. It gives their cause only if that isn't the problem's.
+// effects describes the lesser symptoms and the changed settings.
+// It gives their cause only if that isn't the problem's.
 func (p *Problem) effects() (list []Effect) {
 	main, _ := p.Parts[0].total()
 	for _, part := range p.Parts[1:] {
 		effect := Effect{part.title(), FirstOf(part.places()), part.Harm()}
 		if part[0].causeID() != p.Main().causeID() {
-			effect.Text += " " + part.Cause()
+			effect.Text = strings.TrimSpace(effect.Text + " " + part.Cause())
 		}
 		sum, _ := part.total()
 		isSameLocks := p.Main().Symptom == Overlap && part[0].Symptom == Lost && sum.N == main.N
-		if !part[0].IsHarmless() && !isSameLocks {
+		isContext := part[0].Symptom == SettingChanged && part[0].Cause.Measure != p.Main().Cause.Measure
+		isItsAlert := part[0].Symptom == JobAlert
+		if isContext || !part[0].IsHarmless() && !isSameLocks && !isItsAlert {
 			list = append(list, effect)
 		}
 	}

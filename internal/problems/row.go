@@ -63,6 +63,9 @@ func (p Part) Fact() recent.Fact {
 	for _, link := range e.Cause.Chain {
 		causing.Programs, causing.Keys = union(causing.Programs, link.Program), union(causing.Keys, link.WaitsFor)
 	}
+	if e.Cause.Kind == ByClient {
+		causing.Programs = []string{grouping.Program(e.Cause.OtherClient)}
+	}
 	if e.Cause.Kind == KeyChanged {
 		causing.Keys = []string{e.Cause.Key}
 	}

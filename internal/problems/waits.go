@@ -134,6 +134,11 @@ func (c *comparison) explainBlockers(blockers blame, harms []*Harm) Cause {
 	pattern := mainValue(blockers, byPattern, 0)
 	c.compare(&cause, pattern, HoldTime, meanLength)
 
+	if hadSlowTwins := cause.Was > 0 && cause.Others >= grownFactor*cause.Was; hadSlowTwins {
+		cause.Client = ""
+		c.compare(&cause, pattern, HoldTime, meanLength)
+	}
+
 	worst := slices.MaxFunc(blockers, func(a, b *Hold) int { return cmp.Compare(a.Weight, b.Weight) })
 	if shareOf(blockers, (*Hold).isLost) >= most {
 		lost := lastOf(where(blockers, (*Hold).isLost))

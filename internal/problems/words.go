@@ -160,6 +160,8 @@ func (e *Episode) causeText(who string) string {
 		return rejectionText(c.Reason) + ", and " + who + " held most of its locks"
 	case Crowd:
 		return fmt.Sprintf("%s, mostly from %s waiting for %s", rejectionText(c.Reason), who, place)
+	case ByClient:
+		return fmt.Sprintf("the client %s released the lock while %s was still using it", c.OtherClient, who)
 	case KeyChanged:
 		return fmt.Sprintf("%s used %s instead of %s, and the two don't exclude each other", who, c.Key, c.OtherKey)
 	case KeyDropped:
@@ -258,7 +260,7 @@ func (c *Cause) jobText() string {
 	case c.Kind == NotStarted:
 		return "no host started the job, which had last run on " + host
 	case c.Kind == Drift:
-		return "the job was started on " + host + " more often than its --schedule says, so starts were skipped"
+		return "the job was started on " + host + ", but skipped as already done"
 	case c.Kind == Exit:
 		text := "the last run " + c.endingText() + " after " + spoken(c.Is)
 		if c.Client != "" {

@@ -62,6 +62,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 	for i := range logged.Events {
 		e.addEvent(in, &logged.Events[i], v, isSampled)
 	}
+	e.addForeignReleases(in, logged.Events)
 	e.addOverlaps(in)
 	e.addJobs(in, v)
 	if at == now {
@@ -217,6 +218,26 @@ func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review,
 	}
 	if h.Known != nil {
 		in.Harms = append(in.Harms, h)
+	}
+}
+
+// addForeignReleases adds the locks that another client released while their holders still used them. Without such a
+// sign of life, one program has only handed its lock to another.
+func (e *Evidence) addForeignReleases(in *problems.Input, newestFirst []history.Event) {
+	stale := map[uint64]*history.Event{}
+	for i := range newestFirst {
+		event := &newestFirst[i]
+		by, late := event.Details.For(event.Kind).ReleasedBy, stale[event.Token]
+		switch {
+		case event.Kind == events.NotCurrent:
+			stale[event.Token] = event
+		case by != events.Client{} && late != nil && late.Client == event.Client:
+			other := grouping.Client(lock.Holder{Name: by.Client, Addr: by.Address})
+			in.Harms = append(in.Harms, &problems.Harm{
+				Call:    e.callOf(event.Key, holderOf(event), event.Token, event.At/1000, late.At/1000),
+				Symptom: problems.Revoked, Known: &problems.Cause{Kind: problems.ByClient, OtherClient: other},
+			})
+		}
 	}
 }
 

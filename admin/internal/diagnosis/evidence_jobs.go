@@ -30,7 +30,8 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 		}
 		runs := slices.Concat(j.Runs, j.Current())
 		slices.SortStableFunc(runs, func(a, b lock.Run) int { return cmp.Compare(a.Start, b.Start) })
-		e.addSkips(in, j, runs)
+		skips := e.skipsOf(j, runs)
+		in.Harms = append(in.Harms, skips...)
 		for i := range runs {
 			r := &runs[i]
 			lacksRecord := r.Watch != 0 || r.End.Milliseconds() < in.Now-problems.Lookback
@@ -43,7 +44,7 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 				in.Harms = append(in.Harms, h)
 			}
 			if i > 0 && r.Start.Milliseconds() >= in.Now-problems.Lookback {
-				e.addGap(in, j, &runs[i-1], r, v)
+				e.addGap(in, j, &runs[i-1], r, skips, v)
 				e.addUnlockedOverlap(in, j, runs[:i], r)
 			}
 		}
@@ -80,14 +81,13 @@ func (e *Evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
 	}
 }
 
-// addSkips adds the starts that were skipped because the same host had already run the job. Other skips are routine,
-// as when a host loses the race. So is a single one, which may have been a start by hand.
-func (e *Evidence) addSkips(in *problems.Input, j *jobs.Status, runs []lock.Run) {
+// skipsOf returns the starts that were skipped because the same host had already run the job. Other skips are routine,
+// as when a host loses the race.
+func (e *Evidence) skipsOf(j *jobs.Status, runs []lock.Run) (harms []*problems.Harm) {
 	if j.Plan.ID == 0 {
-		return
+		return nil
 	}
 	skips, _ := e.History.Skips(j.Key)
-	var harms []*problems.Harm
 	for i := range skips {
 		at, who := skips[i].At/1000, holderOf(&skips[i])
 		earlier := filtered(runs, func(r lock.Run) bool { return r.Token != 0 && r.Start.Milliseconds() <= at })
@@ -101,20 +101,22 @@ func (e *Evidence) addSkips(in *problems.Input, j *jobs.Status, runs []lock.Run)
 			harms = append(harms, &problems.Harm{Call: call, Symptom: problems.MissedRun, Known: known})
 		}
 	}
-	if len(harms) > 1 {
-		in.Harms = append(in.Harms, harms...)
+	if len(harms) == 1 { // it may have been a start by hand
+		return nil
 	}
+	return harms
 }
 
 // addGap adds the scheduled times between two entries of a job's record, for which no start has reached the server.
-func (e *Evidence) addGap(in *problems.Input, j *jobs.Status, before, after *lock.Run, v *review) {
+func (e *Evidence) addGap(in *problems.Input, j *jobs.Status, before, after *lock.Run, skips []*problems.Harm, v *review) {
 	from, to := before.Start.Milliseconds(), after.Start.Milliseconds()
 	isNextPeriod := before.PeriodEnd != 0 && after.For != 0 && after.For <= before.PeriodEnd
 	if isNextPeriod || j.Plan.Since.Milliseconds() > from+earlyStart {
 		return
 	}
 	missing := jobs.TimesDue(j.Job, from+earlyStart, to+earlyStart, maxCountedTicks) - 1
-	if missing <= 0 {
+	isSkip := func(h *problems.Harm) bool { return from < h.To && h.To < to }
+	if missing <= 0 || slices.ContainsFunc(skips, isSkip) {
 		return
 	}
 	who := lastClientOf(j)

@@ -18,7 +18,7 @@ func statedAs(name, words string) mechanism {
 	return mechanism{name, regexp.MustCompile("(?i)" + words)}
 }
 
-// What holders and waiters did.
+// These describe the holders and the waiters.
 var (
 	longerHolds = statedAs("longer holds", `longer (holds?|runs?)|`+
 		`(holds?|runs?)( time)? (rose|grew|took longer|got slower)|`+
@@ -53,12 +53,13 @@ var (
 	ranTwice = statedAs("a second run", `twice|extra run|ran again|second run|duplicate`)
 )
 
-// What was changed.
+// These describe a changed version or setting.
 var (
 	rollout       = statedAs("a rollout", `rollout|rolled out|deploy|new (clients|pods|hosts|version)|replicaset`)
 	waitLimit     = statedAs("the wait limit", `wait limit|gave up after|(shorter|lower) (wait|timeout)`)
 	cooldown      = statedAs("a cooldown", `cooldown|cooling|minimum`)
 	becameSingle  = statedAs("an exclusive lock", `exclusive`)
+	otherSlots    = statedAs("other slots", `\d+ slots|\bshared\b`)
 	quota         = statedAs("a quota", `quota`)
 	pause         = statedAs("a pause", `pause`)
 	wrongSchedule = statedAs("a wrong schedule", `match its --schedule|more often than|`+
