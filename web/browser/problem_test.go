@@ -17,8 +17,9 @@ const withoutEvidence = `(() => {
 		if (!response.ok || !isProblem && !url.includes('/contention/requests')) return response;
 		const body = await response.json();
 		const bars = [{ label: 'New', value: 900, text: '900 ms', blamed: true }, { label: 'Old', value: 90, text: '90 ms' }];
+		const culprit = { program: 'import', rollout: body.last?.from };
 		const changes = isProblem
-			? { holds_gone: true, culprit: { program: 'import', rollout: body.last.from }, comparison: { title: 'Hold time', bars } }
+			? { holds_gone: true, culprit, comparison: { title: 'Hold time', bars } }
 			: { counted_ms: 0, series: [], rollouts: [] };
 		return Response.json({ ...body, ...changes }, { headers: response.headers });
 	};
@@ -47,7 +48,8 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.clickMoving(".contention " + row + " .summary")
 
 	t.Log("the first screen has the harm, the cause and the shaded chart")
-	w.await(`/^#\/problem\?id=\w+$/.test(location.hash) && ` + says(".harm", `3 requests`) + " && " + says(".why", culprit))
+	w.await(`/^#\/problem\?id=\w+$/.test(location.hash)`)
+	w.await(says(".harm", `3 requests`) + " && " + says(".why", culprit))
 	w.await("document.querySelector('.problem-chart .warn i') && document.querySelector('.problem-chart .incident-mark')")
 	w.await("document.querySelector('.problem-chart').getBoundingClientRect().bottom < innerHeight")
 	w.await(inLane(culprit, "path.hold") + " && " + inLane(victim, "path.refused") + " && " + says(".involved", victim))
@@ -62,7 +64,8 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	t.Log("without the holds and the request counts, the page has what was stored")
 	w.await(withoutEvidence)
 	w.clickMoving(".problem-chart .more")
-	w.await("document.querySelector('.verdict .gone') && !document.querySelector('.key-lanes') && " + says(".comparison", `900 ms.*90 ms`))
+	w.await("document.querySelector('.verdict .gone') && !document.querySelector('.key-lanes')")
+	w.await(says(".comparison", `900 ms.*90 ms`))
 	w.await("document.querySelector('.problem-chart .warn i') && document.querySelector('.problem-chart .rollout-mark')")
 	w.awaitText("request counts of this time are not known")
 	w.accessible(t, loadAxe(t), themes[0])

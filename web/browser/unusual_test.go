@@ -55,4 +55,8 @@ func TestOneSearchShowsWhatWasUnusual(t *testing.T) {
 	for _, text := range []string{"failed with exit code 255", "host key changed", "warehouse resize"} {
 		w.awaitOnFirstScreen(text)
 	}
+
+	t.Log("Overview folds the pause away, because it did no harm")
+	w.to("/")
+	w.await(says(".overview details.changes:not([open]) [data-row]", "customs"))
 }

@@ -1,4 +1,4 @@
-// The figures of a table of requests, and which of them differ from the previous period or between clients. No side effects.
+// The figures of a table of requests, and which differ from the last period or between clients. No side effects.
 import { count, percent, perSecond, span } from '../format.js';
 
 /** @typedef {{program: string, pattern?: string, current: Api.RequestFigures, previous: Api.RequestFigures}} Counted */

@@ -80,8 +80,9 @@ function lengthsOf({ holds, held_ms: held, longest: [longest] }) {
   const link = evidenceLink('/key', { key: longest.key }, longest.from_ms, longest.to_ms);
   const origin = [longest.client, longest.source].filter(Boolean).join(', acquired in ');
   const average = holds.count > 1 && `Average ${duration(held / holds.count)}, `;
+  const label = average ? 'longest' : 'Held for';
   return html`<div class="muted detail">
-    ${average}<a href=${link} title=${keyText(origin)}>${average ? 'longest' : 'Held for'} ${duration(lengthOf(longest))}</a>
+    ${average}<a href=${link} title=${keyText(origin)}>${label} ${duration(lengthOf(longest))}</a>
   </div>`;
 }
 

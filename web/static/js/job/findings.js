@@ -1,4 +1,4 @@
-// A job's runs in a time range, grouped by how they ended. The server judges their lengths and the times without any. No side effects.
+// A job's runs in a time range, grouped by how they ended. No side effects.
 import { duration } from '../format.js';
 import { resultOf } from '../outcome.js';
 import { isEnd } from '../past.js';

@@ -47,7 +47,11 @@ export function LanesCard({ recording, state, timeline: { range, paged }, title 
   const listed = useRef(paged.pages.at(0)); // it stays while another list loads
   listed.current = paged.pages.at(0) ?? listed.current;
   return html`<section class="card flush key-lanes">
-    ${isRecorded && html`<${Lanes} title=${title} recording=${recording} state=${state} range=${range} listed=${listed.current} />`}
+    ${
+      isRecorded &&
+      html`<${Lanes} title=${title} recording=${recording} state=${state} range=${range}
+      listed=${listed.current} />`
+    }
   </section>`;
 }
 

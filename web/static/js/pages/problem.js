@@ -127,17 +127,18 @@ function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern,
     (link) => html`<${Name} of=${link.holder} whole /> waited for <${Key} of=${link.waits_for} whole link=${false} />`,
   );
   const facts = [
-    [
-      'Caused by',
-      client ? clientLink(client) : program && html`<a href=${linkTo({ program })}>${programName(program)}</a>`,
-    ],
+    ['Main program', program && html`<a href=${linkTo({ program })}>${programName(program)}</a>`],
+    ['Main client', client && clientLink(client)],
     ['Acquired in', source && html`<code>${keyText(source)}</code>`],
     ['Chain of waits', list(waits)],
     ['Pattern', !keys.includes(pattern) && patternLink({ pattern, namespace: '' })],
-    ['Affected keys', list(keys.map(keyThen))],
-    ['Affected clients', list(clients.map(clientLink))],
+    ['Most affected keys', list(keys.map(keyThen))],
+    ['Most affected clients', list(clients.map(clientLink))],
   ];
-  return html`<section class="card involved"><header><h2>Keys and clients</h2></header><${Facts} of=${facts} /></section>`;
+  return html`<section class="card involved">
+    <header><h2>Keys and clients</h2></header>
+    <${Facts} of=${facts} />
+  </section>`;
 }
 
 /** @param {{of: NonNullable<Api.ProblemPage['effects']>}} props */

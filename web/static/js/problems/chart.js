@@ -1,4 +1,4 @@
-// A problem's harm over time, above the figure that explains it. The harm is stored with the problem, so it outlasts the rest.
+// A problem's harm over time, above the figure that explains it. Only the harm is stored with the problem.
 import { html } from '../ui.js';
 import { time } from '../contention/text.js';
 import { count, perSecond, span } from '../format.js';
@@ -37,7 +37,8 @@ export function ProblemChart({ of: page, range, children }) {
 
   const start = Math.max(range.from, Math.min(report?.from ?? 0, row.from_ms ?? 0));
   const chart = { from: start, to: Math.max(start + 1000, Math.min(range.to, now)) };
-  const figures = [harmFigure(page, report?.gaps), report && (isOfHolds ? holdFigure(report, culprit) : rateFigure(report))];
+  const explaining = report && (isOfHolds ? holdFigure(report, culprit) : rateFigure(report));
+  const figures = [harmFigure(page, report?.gaps), explaining];
   const timeAt = (/** @type {number} */ part) => chart.from + part * (chart.to - chart.from);
   return html`<section class="card problem-chart">
     <header><h2>Over time</h2><span class="muted">The problem is shaded. Drag to zoom in.</span>${children}</header>
@@ -59,7 +60,8 @@ function rolloutsOf({ rollout: at, program = '' }, counted = []) {
 function harmFigure({ row, counts }, unknown) {
   const bars = harmBars(counts);
   if (!row.unit || bars.length === 0) return null;
-  return { name: `${row.title}, per minute`, bars, unknown, text: count, tone: row.severe ? 'bad' : 'warn' };
+  const tone = row.severe ? 'bad' : 'warn';
+  return { name: `${row.title}: ${row.unit}s per minute`, bars, unknown, text: count, tone };
 }
 
 /** @param {Api.Requests} report @param {(point: Api.RequestPoint) => number} valueOf */
@@ -67,8 +69,9 @@ function barsOf({ series, from, step_ms: step }, valueOf) {
   return series.map((point, i) => ({ from: from + i * step, to: from + (i + 1) * step, value: valueOf(point) }));
 }
 
-/** @param {Api.Requests} report @param {Api.ProblemPage['culprit']} culprit @returns {Figure} */
+/** @param {Api.Requests} report @param {Api.ProblemPage['culprit']} culprit @returns {Figure | null} */
 function holdFigure(report, { program }) {
+  if (report.total.hold.count === 0) return null; // a hold is counted when it ends
   const name = program ? `Mean hold of ${program}` : 'Mean hold';
   return { name, bars: barsOf(report, (point) => point.hold_ms), text: span, unknown: report.gaps };
 }
