@@ -36,7 +36,7 @@ export const lanesRange = (time) => around(time, leastMargins.lanes);
  * Returns the keys whose timelines show the cause: those along a chain of waits, or else the one that it is about.
  * @param {Pick<Api.ProblemPage, 'symptom' | 'culprit' | 'chain' | 'keys' | 'row'>} page
  */
-export function timelineKeys({ symptom, culprit, chain, keys = [], row }) {
+export function timelineKeys({ symptom = '', culprit, chain, keys = [], row }) {
   if (row.kind === 'job') return [];
   const victim = keys.at(0);
   const isAboutOneHold = ['overlap', 'lost', 'revoked'].includes(symptom);
