@@ -111,7 +111,11 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	}
 	w.click(".selection a")
 	w.awaitText("2 of them in web-* shop")
+	w.await(says(".conclusion", `got the lock\. 2 tries found the lock taken, 2 of them`))
+	w.await(says(".over-time .figure", `^Found takenup to [\d.]+/s[\d.]+/s0$`) + " && " + says(".figure", `^Timed outnone$`))
 	w.to("/")
+	w.await(says(".vitals .card", `^Timed out or rejected0 %.*2 tries found the lock taken1 %0.5 %0`))
+	w.await(says(".strip .badge", `server healthy`))
 	w.await(`document.querySelector('.overview .note a[href^="#/requests?"][href*="program=web-"]')?.textContent === '2 failed tries'`)
 	w.to("/requests")
 	w.awaitText("2 of them in web-* shop")

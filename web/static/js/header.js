@@ -25,7 +25,9 @@ function serverState() {
 
   const health = overview.value?.data.health;
   if (!health) return { tone: '', text: 'connecting' };
-  return health.warnings && health.state === 'healthy' ? states.degraded : states[health.state];
+  const { tone, text } = health.warnings && health.state === 'healthy' ? states.degraded : states[health.state];
+  // It names its subject, because the badge beside it can count the incidents of jobs.
+  return { tone, text: `${thisNode.value?.clustered ? 'cluster' : 'server'} ${text}` };
 }
 
 /** Counts what is wrong with jobs by its causes. Open incidents come first, because a pager has them. */

@@ -3,7 +3,9 @@ import { html } from '../ui.js';
 import { count, perSecond } from '../format.js';
 import { href } from '../state.js';
 import { fixedParams } from '../parts/range.js';
+import { scales } from '../parts/scale.js';
 import { Scrub } from '../parts/scrub.js';
+import { ValueAxis } from '../parts/value-axis.js';
 import { topWithoutOutliers } from './scale.js';
 import { counted, period, span, time } from './text.js';
 
@@ -13,42 +15,53 @@ const namedSpans = 3;
 /**
  * @typedef {object} Figure
  * @property {string} name
- * @property {(point: Api.RequestPoint) => number} of
+ * @property {(point: Api.RequestPoint) => number} of NaN if the leader's version doesn't count it
  * @property {(value: number) => string} text
+ * @property {(most: number) => import('../parts/scale.js').Scale} scaleFor
  * @property {number} least the least height of its chart, so that noise stays flat
  * @property {string} [tone]
  * @property {boolean} [hasOutliers] such as the one long hold of an elected leader
  */
 
+/** @type {(part: (point: Api.RequestPoint) => number) => Omit<Figure, 'name'>} */
+const rate = (part) => ({
+  of: (point) => (1000 * part(point)) / Math.max(2000, point.counted_ms),
+  text: perSecond,
+  scaleFor: scales.perSecond,
+  least: 0,
+});
+const mean = { text: span, scaleFor: scales.duration, least: 20 };
+
 /** @type {Figure[]} */
 const figures = [
-  { name: 'Requests', of: (p) => (1000 * p.requests) / Math.max(2000, p.counted_ms), text: perSecond, least: 0 },
-  {
-    name: 'Failed',
-    of: (p) => (1000 * p.failed) / Math.max(2000, p.counted_ms),
-    text: perSecond,
-    least: 0,
-    tone: 'warn',
-  },
-  { name: 'Expired locks', of: (p) => p.expired, text: count, least: 0, tone: 'bad' },
-  { name: 'Mean wait', of: (p) => p.wait_ms, text: span, least: 20 },
-  { name: 'Mean hold', of: (p) => p.hold_ms, text: span, least: 20, hasOutliers: true },
-  { name: 'Mean commit', of: (p) => p.commit_ms, text: span, least: 20 },
+  { name: 'Requests', ...rate((p) => p.requests) },
+  { name: 'Found taken', ...rate((p) => p.failed_tries ?? NaN) },
+  { name: 'Timed out', ...rate((p) => p.timeouts ?? NaN), tone: 'warn' },
+  { name: 'Rejected', ...rate((p) => p.failed - (p.failed_tries ?? NaN) - (p.timeouts ?? NaN)), tone: 'warn' },
+  { name: 'Expired locks', of: (p) => p.expired, text: count, scaleFor: scales.count, least: 0, tone: 'bad' },
+  { name: 'Mean wait', of: (p) => p.wait_ms, ...mean },
+  { name: 'Mean hold', of: (p) => p.hold_ms, ...mean, hasOutliers: true },
+  { name: 'Mean commit', of: (p) => p.commit_ms, ...mean },
 ];
 
 /** @param {{figure: Figure, of: Api.Requests}} props */
 function Strip({ figure, of: { series, from, to, step_ms: step } }) {
   const values = series.map(figure.of);
   const most = Math.max(0, ...values);
-  const top = Math.max(figure.hasOutliers ? topWithoutOutliers(values) : most, figure.least);
+  const scale = figure.scaleFor(Math.max(figure.hasOutliers ? topWithoutOutliers(values) : most, figure.least));
+  const { top } = scale;
   const width = series.length > 100 ? 1 : 1 - series.length / 400;
   const bars = values.map((value, i) => {
     if (value > top) return `M${i} 1V.3h${width}V1zM${i} .2V0h${width}V.2z`; // a break shows that the bar is cut off
     return value > 0 ? `M${i} 1v-${Math.max(0.05, value / top)}h${width}V1z` : '';
   });
-  return html`<div class="figure ${figure.tone ?? ''}">
-    <div><b>${figure.name}</b><span class="muted">${most > 0 ? `up to ${figure.text(most)}` : 'none'}</span></div>
-    <svg viewBox="0 0 ${(to - from) / step} 1" preserveAspectRatio="none" aria-hidden="true"><path d=${bars.join('')} /></svg>
+  const peak = most > 0 ? `up to ${figure.text(most)}` : 'none';
+  return html`<div class="figure ${figure.tone ?? ''} ${most > 0 ? '' : 'flat'}">
+    <div class="name"><b>${figure.name}</b><span class="muted">${Number.isNaN(most) ? 'not known' : peak}</span></div>
+    <div class="plot">
+      <svg viewBox="0 0 ${(to - from) / step} 1" preserveAspectRatio="none" aria-hidden="true"><path d=${bars.join('')} /></svg>
+      ${most > 0 && html`<${ValueAxis} of=${scale} brief />`}
+    </div>
   </div>`;
 }
 

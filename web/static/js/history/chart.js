@@ -1,9 +1,11 @@
 // The charts of a time range: History's entries, and the waits of a timeline.
 import { html } from '../ui.js';
-import { axisLabels, count, duration } from '../format.js';
+import { axisLabels, duration } from '../format.js';
 import { ticks } from '../past.js';
 import { across } from '../parts/marks.js';
+import { scales } from '../parts/scale.js';
 import { Scrub } from '../parts/scrub.js';
+import { ValueAxis } from '../parts/value-axis.js';
 import { entryOf, startOf } from './entry.js';
 import { describe, topics } from './words.js';
 
@@ -25,8 +27,8 @@ const mostTicks = 5;
  * @property {import('../parts/marks.js').Rollout[]} [rollouts]
  */
 
-/** @param {{of: Ground, label: string, scale: string, children: Content}} props scale: what the bars mean */
-function Frame({ of: ground, label, scale, children }) {
+/** @param {{of: Ground, label: string, legend: string, scale?: import('../parts/scale.js').Scale, children: Content}} props */
+function Frame({ of: ground, label, legend, scale, children }) {
   const { from, to, known, until = to, outages, at, rollouts } = ground;
   const unknown = [
     [from, known],
@@ -40,7 +42,7 @@ function Frame({ of: ground, label, scale, children }) {
 
   return html`<div class="history-chart">
     <p class="muted scale">
-      <span>${scale}</span>
+      <span>${legend}</span>
       ${outages.length > 0 && html`<span><b class="outage"></b>outage</span>`}
       ${unknown.length > 0 && html`<span><b class="unknown"></b>not known or not loaded</span>`}
     </p>
@@ -51,6 +53,7 @@ function Frame({ of: ground, label, scale, children }) {
         ${at >= from && at <= to && html`<b class="at" style=${across(ground, at, at)}></b>`}
         ${children}
       </div>
+      ${scale && html`<${ValueAxis} of=${scale} />`}
     </${Scrub}>
     <div class="axis muted" aria-hidden="true">${labels}</div>
   </div>`;
@@ -64,13 +67,13 @@ function sum(bucket, tone) {
 
 /** When did something happen? @param {{of: Ground, buckets: Api.Activity['buckets']}} props */
 export function EventChart({ of: ground, buckets }) {
-  const highest = Math.max(1, ...buckets.map((bucket) => sum(bucket)));
+  const scale = scales.count(Math.max(0, ...buckets.map((bucket) => sum(bucket))));
   const bars = buckets.map((bucket) => {
     const parts = tones.filter((tone) => sum(bucket, tone) > 0);
-    const height = (/** @type {string} */ tone) => `${(100 * sum(bucket, tone)) / highest}%`;
+    const height = (/** @type {string} */ tone) => `${(100 * sum(bucket, tone)) / scale.top}%`;
     return html`<span>${parts.map((tone) => html`<i class=${tone} style=${{ height: height(tone) }}></i>`)}</span>`;
   });
-  return html`<${Frame} of=${ground} label="Events" scale="Up to ${count(highest)} per bar. Click or drag to zoom.">${bars}<//>`;
+  return html`<${Frame} of=${ground} label="Events" legend="Events per bar. Click or drag to zoom." scale=${scale}>${bars}<//>`;
 }
 
 /**
@@ -82,11 +85,12 @@ export function WaitChart({ of: whole, title, waits, chosen, onOpen }) {
   const ground = firstKnown > whole.from && firstKnown < whole.to ? { ...whole, from: firstKnown } : whole;
   const longestFirst = [...waits].sort((a, b) => b.waited_ms - a.waited_ms); // so that no bar hides a smaller one
   const longest = longestFirst[0]?.waited_ms ?? 0;
+  const scale = scales.duration(longest);
   const bars = longestFirst.map((event) => {
     const place = across(ground, startOf(event), event.at_ms);
     return html`<a key=${event.id} data-mark class="wait ${event.id === chosen ? 'chosen' : ''}" onClick=${() => onOpen(event)}
-      style=${{ ...place, height: `${(100 * event.waited_ms) / longest}%` }} title=${describe(entryOf(event))[0]}></a>`;
+      style=${{ ...place, height: `${(100 * event.waited_ms) / scale.top}%` }} title=${describe(entryOf(event))[0]}></a>`;
   });
-  const scale = longest > 0 ? `${title}, up to ${duration(longest)}` : title;
-  return html`<${Frame} of=${ground} label=${title} scale=${scale}>${bars}<//>`;
+  const legend = longest > 0 ? `${title}, up to ${duration(longest)}` : title;
+  return html`<${Frame} of=${ground} label=${title} legend=${legend} scale=${longest > 0 ? scale : undefined}>${bars}<//>`;
 }

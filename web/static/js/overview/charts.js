@@ -1,11 +1,12 @@
 // The four charts at the top of Overview.
 import { html } from '../ui.js';
-import { span } from '../contention/text.js';
-import { count, duration, percent, perSecond } from '../format.js';
+import { span, takenText } from '../contention/text.js';
+import { count, percent, perSecond } from '../format.js';
 import { waiterCounts } from '../locks.js';
 import { useApi } from '../parts/data.js';
 import { presets } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
+import { scales } from '../parts/scale.js';
 import { Trend } from '../parts/trend.js';
 import { href, overview } from '../state.js';
 import { chosenTeam } from '../team.js';
@@ -41,19 +42,19 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     series.slice(i * joined, (i + 1) * joined),
   );
   /** @typedef {Api.Requests['series']} Points */
-  /** @type {(points: Points, name: 'requests' | 'failed' | 'counted_ms') => number} */
-  const sum = (points, name) => points.reduce((all, point) => all + point[name], 0);
+  /** @type {(points: Points, name: 'requests' | 'failed' | 'failed_tries' | 'counted_ms') => number} */
+  const sum = (points, name) => points.reduce((all, point) => all + (point[name] ?? 0), 0);
   const chart = (/** @type {(points: Points) => number} */ value) => ({
     link: href('/requests'),
     start,
     step: joined * step,
     values: groups.map((points) => (sum(points, 'counted_ms') > 0 ? value(points) : null)),
   });
-  const rateOf = (/** @type {'requests' | 'failed'} */ name) =>
-    chart((points) => (1000 * sum(points, name)) / Math.max(step / 2, sum(points, 'counted_ms')));
+  const refusedShare = (/** @type {Points} */ points) =>
+    (sum(points, 'failed') - sum(points, 'failed_tries')) / Math.max(1, sum(points, 'requests'));
+  const highestWait = (/** @type {Points} */ points) => Math.max(0, ...points.map((point) => point.wait_ms));
+  const countsTries = series.every((point) => 'failed_tries' in point); // an older leader adds them to the rest
 
-  const failed = sum(series, 'failed');
-  const others = total.skipped + total.cancelled;
   const commit = html`<a class="commit" href=${href('/cluster')}>
     plus commit: ${span(total.commit.p99_ms)} p99
   </a>`;
@@ -63,23 +64,28 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
       figure: perSecond((1000 * total.requests) / counted),
       note: `${count(total.requests)} in total`,
       text: perSecond,
-      ...rateOf('requests'),
+      scaleFor: scales.perSecond,
+      ...chart((points) => (1000 * sum(points, 'requests')) / Math.max(step / 2, sum(points, 'counted_ms'))),
     },
     {
-      name: 'Failed',
-      figure: percent(failed / Math.max(1, total.requests)),
-      note: others > 0 ? `(${count(failed)} failed, ${count(others)} skipped or left)` : `(${count(failed)} failed)`,
-      text: perSecond,
+      name: countsTries ? 'Timed out or rejected' : 'Failed',
+      figure: percent(refusedShare(series)),
+      note: html`${count(total.timeouts)} timed out, ${count(total.rejected)} rejected
+        ${total.failed_tries > 0 && html`<span class="tries">${takenText(total.failed_tries)}</span>`}`,
+      text: percent,
+      scaleFor: scales.share,
+      least: 0.01,
       tone: 'warn',
-      ...rateOf('failed'),
+      ...chart(refusedShare),
     },
     {
-      name: 'Wait time',
-      figure: span(total.wait.p99_ms),
-      note: html`p99, longest ${duration(total.wait.max_ms)}${total.commit.max_ms > 0 && commit}`,
-      text: (/** @type {number} */ ms) => `${span(ms)} mean`,
+      name: 'Mean wait',
+      figure: span(highestWait(series)),
+      note: html`at the peak; p99 ${span(total.wait.p99_ms)}${total.commit.max_ms > 0 && commit}`,
+      text: span,
+      scaleFor: scales.duration,
       least: 10,
-      ...chart((points) => Math.max(...points.map((point) => point.wait_ms))),
+      ...chart(highestWait),
     },
   ];
   return counted > 0 ? figures : figures.map((figure) => ({ ...figure, figure: '–', note: 'not known' }));
@@ -106,6 +112,7 @@ function waiterFigure({ data, at }, { from_ms: from, to_ms: to }, offset) {
     figure: waiters === undefined ? '–' : count(waiters),
     note,
     text: count,
+    scaleFor: scales.count,
     least: 4,
     start: start + first * step,
     step,

@@ -12,9 +12,18 @@ import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
 import { busiestKeys } from '../contention/busiest.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
-import { failedOf, othersText } from '../contention/measures.js';
+import { othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
-import { commitText, counted, isOneKey, linkTo, patternLink, period, programName } from '../contention/text.js';
+import {
+  commitText,
+  counted,
+  isOneKey,
+  linkTo,
+  patternLink,
+  period,
+  programName,
+  takenText,
+} from '../contention/text.js';
 import { Waiting } from '../contention/waiting.js';
 
 /** @typedef {{pattern: string, program: string}} Selection */
@@ -80,29 +89,44 @@ function Path({ pattern, program }) {
   </nav>`;
 }
 
+/**
+ * Names the program that had most of some outcome, and the holder that caused most of it.
+ * @param {Api.Requests} report
+ * @param {(figures: {failed_tries: number, timeouts: number, rejected?: number}) => number} part counts the outcome
+ */
+function sourcesOf(report, part) {
+  const all = part(report.total);
+  const programs = programsOf(report);
+  const main = programs.length > 1 && programs.find((row) => row.program && 2 * part(row.current) > all);
+  const where = main && html`, ${count(part(main.current))} of them in <b>${programName(main.program)}</b>`;
+  const blocker = report.blockers.find((row) => row.holder && 2 * part(row) > all);
+  const why = blocker?.holder && html`, mostly because <b>${programName(blocker.holder)}</b> held the lock`;
+  return html`${where}${why}`;
+}
+
 /** @param {{of: Api.Requests, errors: number}} props errors: the holds that ended with one */
 function Outcomes({ of: report, errors }) {
   const { total } = report;
   if (total.requests + total.expired === 0) return null;
 
   const hasGaps = report.gaps.some((gap) => gap.to > report.known_since);
-  const failed = failedOf(total);
-  const programs = programsOf(report);
-  const main = programs.length > 1 && programs.find((row) => row.program && 2 * failedOf(row.current) > failed);
-  const where = main && html`, ${count(failedOf(main.current))} of them in <b>${programName(main.program)}</b>`;
-  const blocker = report.blockers.find((row) => row.holder && 2 * (row.failed_tries + row.timeouts) > failed);
-  const why = blocker?.holder && html`, mostly because <b>${programName(blocker.holder)}</b> held the lock`;
   const requests = counted(total.requests, 'request');
-  const failures = html`<b>${count(failed)}</b> of ${requests} failed (${percent(failed / total.requests)})${where}${why}.`;
+  const refused = total.timeouts + total.rejected;
+  const kinds = [total.timeouts > 0 && 'timed out', total.rejected > 0 && `${refused === 1 ? 'was' : 'were'} rejected`];
+  const refusals = html`<b>${count(refused)}</b> of ${requests} ${kinds.filter(Boolean).join(' or ')}${' '}
+    (${percent(refused / total.requests)})${sourcesOf(report, (f) => f.timeouts + (f.rejected ?? 0))}.`;
+  const tries = html` ${takenText(total.failed_tries)}${sourcesOf(report, (f) => f.failed_tries)}.`;
   const range = pageRange();
   const isWider = !range.since && (report.from < range.from || report.to > range.to);
   const others = othersText(total);
-  const grants = others
-    ? `${count(total.granted)} of ${requests} got the lock.`
-    : `${requests}, and none was denied its lock.`;
+  const grants =
+    others || total.failed_tries > 0
+      ? `${count(total.granted)} of ${requests} got the lock.`
+      : `${requests}, and none was denied its lock.`;
   return html`<p>
     ${errors > 0 && html`<b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code. `}
-    ${failed > 0 ? failures : grants}
+    ${refused > 0 ? refusals : grants}
+    ${total.failed_tries > 0 && tries}
     ${others && ` Others ended without the lock: ${others}.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
     ${total.wait.max_ms > 0 && ` The longest finished wait took ${span(total.wait.max_ms)}, not counting standbys or the commit.`}
