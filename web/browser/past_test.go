@@ -79,6 +79,7 @@ func TestReasonForWait(t *testing.T) {
 	w.await(ofOne)
 	w.click(".chosen-entry .links a[href^='#/key?']")
 	w.await("location.hash.startsWith('#/key?') && document.querySelector('.lanes .incident-mark') && " + ofOne)
+	w.clickMoving(".timeline .data > footer button")
 	w.await("document.querySelector('.lanes path.wait') && document.querySelectorAll('.entries .piled').length === 18")
 	w.review(t, "key-wait")
 	w.setTheme(themes[0])

@@ -6,6 +6,7 @@ import { modeOf } from './outcome.js';
 import { isEnd, rowsOf } from './past.js';
 import { changeParams, currentPage, href } from './state.js';
 import { PatternLink } from './contention/pattern-link.js';
+import { useFirst } from './contention/text.js';
 import { WaitChart } from './history/chart.js';
 import { rememberClicked } from './history/chosen.js';
 import { entryOf } from './history/entry.js';
@@ -34,6 +35,9 @@ import { Time } from './parts/time.js';
 
 /** How often a timeline that reaches the present is requested, in ms. */
 const interval = 3000;
+
+/** How many rows a timeline shows at first. */
+const firstRows = 10;
 
 /** Returns the link that explains the wait before a grant. @param {string} key @param {string} token */
 export function whyLink(key, token) {
@@ -81,15 +85,19 @@ function boundsOf({ range, paged }) {
 export function TimelineList({ of: timeline, held = [], tools, children }) {
   const { subject, range, isCurrent, paged, events } = timeline;
   const key = 'key' in subject ? subject.key : '';
+  const { query } = currentPage();
+  const begun = paged.frozen || query.has('result') ? [] : held.filter((grant) => grant.at_ms <= range.to);
+  const all = rowsOf(events, begun);
+  const chosen = all.findIndex(({ first, last }) => [first.id, last.id].includes(query.get('id') ?? ''));
+  const [rows, more] = useFirst(all, Math.max(firstRows, chosen + 1));
 
   const content = answered(paged.polled, () => {
     const [data] = paged.pages;
     const { now, known, from } = boundsOf(timeline);
-    const begun =
-      paged.frozen || currentPage().query.has('result') ? [] : held.filter((grant) => grant.at_ms <= range.to);
-    const rows = rowsOf(events, begun);
     const newest = html`<button type="button" class="small" onClick=${paged.showNewest}>Update</button>`;
     const nothing = known >= range.to ? 'Nothing is known about this time' : 'Nothing is listed for this time';
+    const showsEnd = !more || !paged.next; // older pages are offered once the list is unfolded
+    const failuresKnown = now - data.failures_complete_since_ms;
     const errors = errorsIn(timeline.holds.data);
     const hasForced = events.some(({ kind }) => kind === 'forced');
     return html`${children}
@@ -98,7 +106,8 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
       <${Omitted} count=${data.omitted} />
       <${Missing} of=${data} from=${from} />
       ${rows.length === 0 ? html`<${Empty} title=${nothing} />` : html`<${Rows} of=${rows} ofClient=${!key} />`}
-      <${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${now - data.failures_complete_since_ms} />`;
+      ${more}
+      ${showsEnd && html`<${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${failuresKnown} />`}`;
   });
   const links = html`<${PatternLink} of=${key} />
     <a href=${href('/traces', { key })}>Traces</a>

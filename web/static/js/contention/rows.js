@@ -10,7 +10,7 @@ import { linkTo, period, useFirst } from './text.js';
 /** @typedef {import('./measures.js').Counted} Counted */
 
 /** How many rows the table shows at first. */
-const firstRows = 20;
+const firstRows = 10;
 
 const longerHoldsNote = 'A hold includes the network’s round trip, so a slow network also makes it longer.';
 

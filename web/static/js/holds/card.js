@@ -154,10 +154,10 @@ function linesOf(row, summary, subject) {
 }
 
 /**
- * @param {{of: ReturnType<typeof useHolds>, by: 'pattern' | 'program', ofKey?: boolean, brief?: boolean}} props
- * by: what names a row; ofKey: the page is about one key; brief: without a line for each client and key
+ * @param {{of: ReturnType<typeof useHolds>, by: 'pattern' | 'program', ofKey?: boolean}} props
+ * by: what names a row; ofKey: the page is about one key
  */
-export function HoldsCard({ of: { data: summary, problem }, by, ofKey, brief }) {
+export function HoldsCard({ of: { data: summary, problem }, by, ofKey }) {
   const [expanded, setExpanded] = useState(/** @type {string[]} */ ([]));
   const all = summary?.rows ?? [];
   const unusual = all.filter(isUnusual);
@@ -174,7 +174,6 @@ export function HoldsCard({ of: { data: summary, problem }, by, ofKey, brief }) 
     return html`<a href=${linkTo({ program })}>${programName(program)}</a>${hasPatterns && html`<div>${keys}</div>`}`;
   };
   const partsOf = (/** @type {Api.HoldRow} */ row) => {
-    if (brief) return [];
     const id = JSON.stringify([row.program, row.pattern]);
     const onMore = !expanded.includes(id) && (() => setExpanded([...expanded, id]));
     return [...(ofKey ? [] : keyLines(row, summary, onMore)), ...clientLines(row, summary, onMore)];

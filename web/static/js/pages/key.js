@@ -12,7 +12,6 @@ import { mayOperate } from '../team.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { pastEvent } from '../history/entry.js';
 import { HoldsCard } from '../holds/card.js';
-import { showsMoreThanChart } from '../holds/unusual.js';
 import { LanesCard } from '../lanes/card.js';
 import { useRecording } from '../lanes/record.js';
 import { rangeText } from '../parts/range.js';
@@ -67,8 +66,6 @@ export function KeyPage() {
   const timeline = useTimeline({ key }, range);
   const recording = useRecording(key, answer, timeline.paged.polled);
   const listed = html`<span class="muted">${rangeText(range, Date.now())}</span>`;
-  const leadsWithUsage = showsMoreThanChart(timeline.holds.data);
-  const usage = html`<${HoldsCard} of=${timeline.holds} by="program" ofKey brief=${leadsWithUsage} />`;
   const hasOneHolder = data?.row.held && !data.row.holders;
   const mayRelease = hasOneHolder && mayOperate(key);
   const mayEndCooldown = data && Boolean(data.row.cooldown_ms) && mayOperate(key);
@@ -84,15 +81,16 @@ export function KeyPage() {
     </${Title}>
     ${goneTrace && html`<p class="banner">The server no longer has this trace, so this page shows the lock at that time.</p>`}
     ${id && html`<${Chosen} key=${id} id=${id} lockKey=${key} />`}
-    <div class="leading"><${RelatedKeys} of=${key} />${leadsWithUsage && usage}</div>
-    <${LanesCard} recording=${recording} state=${data} timeline=${timeline} />
-    <div class="leading"><${Problems} pattern=${key} />${!leadsWithUsage && usage}</div>
-    <div class="grid aside">
-      <div class="stack span-4">${content}</div>
-      <div class="stack span-8">
+    <div class="leading"><${RelatedKeys} of=${key} /></div>
+    <div class="key-page">
+      <${LanesCard} recording=${recording} state=${data} timeline=${timeline} />
+      <div class="stack present">${content}</div>
+      <div class="stack past">
+        <${Problems} pattern=${key} />
+        <${HoldsCard} of=${timeline.holds} by="program" ofKey />
         <${TimelineList} of=${timeline} held=${data ? holding(data, at) : []} tools=${listed} />
+        ${data && html`<${RawJson} of=${data} />`}
       </div>
-      ${data && html`<${RawJson} of=${data} />`}
     </div>
     ${dialog}`;
 }

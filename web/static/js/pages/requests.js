@@ -169,9 +169,9 @@ function Counts({ of: report, holds, pattern, program, q }) {
   const programs = html`<${Programs} of=${report} pattern=${pattern} q=${q} />`;
   const charts = html`<${Charts} of=${report} />`;
   if (programsOf(report).length === 0)
-    return report.wider?.length ? html`${problems}${usage}` : html`${problems}${usage}${programs}${charts}`;
-  if (!pattern && !program) return html`${programs}${charts}${problems}`;
-  return html`${problems}${usage}${charts}
+    return report.wider?.length ? html`${problems}${usage}` : html`${charts}${problems}${usage}${programs}`;
+  if (!pattern && !program) return html`${charts}${programs}${problems}`;
+  return html`${charts}${problems}${usage}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
     <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />
     <div class="pair"><${BusiestKeys} of=${busiestKeys(report.keys, holds.data)} /><${Blockers} of=${report.blockers} /></div>`;
