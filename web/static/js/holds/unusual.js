@@ -66,12 +66,6 @@ export function isUnusual(row) {
   return row.errors.count > 0 || settingsOf(row).differing.length > 0;
 }
 
-/** Whether holds ended with errors, or had different slots or modes. @param {Api.Holds | null} summary */
-export function showsMoreThanChart(summary) {
-  const slots = summary?.rows.flatMap((row) => row.settings).filter(({ name }) => name === 'slots');
-  return errorsIn(summary) > 0 || new Set(slots?.map(settingText)).size > 1;
-}
-
 /** Counts the holds that ended with an error. @param {Api.Holds | null} summary */
 export function errorsIn(summary) {
   return summary?.rows.reduce((sum, row) => sum + row.errors.count, 0) ?? 0;
