@@ -111,6 +111,8 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 	switch {
 	case e.IsHarmless():
 		return isSameCause || isSameProgram && !graver.IsHarmless() || isWithin
+	case isSamePattern && e.Symptom == JobAlert && graver.Symptom.IsOfJob(): // an alert outlasts what it is about
+		return true
 	case graver.Symptom == Overlap && (e.Symptom == Lost || e.Symptom == Revoked): // each overlap begins with one
 		return isSamePattern || isSameCause
 	case e.Symptom == graver.Symptom && !isSamePattern:
