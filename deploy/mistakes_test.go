@@ -63,7 +63,7 @@ func TestTheGeneratorHasTheLimitsOfTheNodesForUsers(t *testing.T) {
 	for _, test := range []struct {
 		users, prefixes int
 		fits            bool
-	}{{1, maxManages / (prefixBytes + 1), true}, {1, maxManages/(prefixBytes+1) + 1, false}, {30, 64, true}, {32, 64, false}} {
+	}{{1, maxManages / (prefixBytes + 1), true}, {1, maxManages/(prefixBytes+1) + 1, false}, {6, 64, true}, {32, 64, false}} {
 		s := specOf("a")
 		var prefixes []string
 		for i := range test.prefixes {

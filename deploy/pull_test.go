@@ -3,6 +3,7 @@ package deploy
 import (
 	"bytes"
 	"crypto/rand"
+	"encoding/base64"
 	"fmt"
 	"os"
 	"path"
@@ -321,7 +322,7 @@ func TestAnOversizedDescriptionDoesNotBlockARevocation(t *testing.T) {
 	b := render(t, specOf("a"), Options{})
 	noise := make([]byte, description.MaxBytes)
 	rand.Read(noise)
-	b = b.with(oidcCAFile, slices.Concat(b.File(caFile(ServiceCA, "")), encodeBlock("NOISE", noise)))
+	b = b.with(oidcCAFile, slices.Concat(b.File(caFile(ServiceCA, "")), []byte(base64.StdEncoding.EncodeToString(noise))))
 	b = bundleOf(t)(RemoveClient(b, "web", nextDay))
 	if b.File(describedAt) != nil || !strings.Contains(fmt.Sprint(b.Notes), "nobody can pull") {
 		t.Errorf("got the notes %v", b.Notes)

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/requests"
 )
 
@@ -21,6 +22,7 @@ func withFiles(t *testing.T, dir string) *Instance {
 	i := &Instance{
 		Config:  Config{Node: cfg, Logger: slog.New(slog.DiscardHandler)},
 		history: history.New(1 << 20), runs: runs.New(1 << 20), incidents: incidents.New(), requests: requests.New(),
+		problems: problems.NewStore(problems.MaxEpisodes),
 	}
 	i.config.Store(&i.Node)
 	i.openFiles(t.Context(), dir)
