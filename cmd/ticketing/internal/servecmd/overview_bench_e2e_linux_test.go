@@ -152,7 +152,7 @@ func (s *viewedServer) lockRate(consoles int) float64 {
 	return float64(s.locks.Load()-before) / time.Since(began).Seconds()
 }
 
-// BenchmarkOverview measures on a server with a full history how long the first Overview of 24 hours takes, and how much ten
+// BenchmarkOverview measures on a server with a full history how long the first Overview of a day and a month takes, and how much ten
 // open consoles slow locking. Run it with -benchtime 1x.
 func BenchmarkOverview(b *testing.B) {
 	const consoles, comparisons = 10, 5
@@ -161,6 +161,7 @@ func BenchmarkOverview(b *testing.B) {
 	s.fillRequests()
 	s.startAndLoad()
 	b.ReportMetric(s.timeToOpen("24h").Seconds(), "s-to-open-24h")
+	b.ReportMetric(s.timeToOpen("30d").Seconds(), "s-to-open-30d")
 
 	s.startLocking()
 	s.lockRate(0) // to warm up
