@@ -92,7 +92,7 @@ func (b *Bundle) fixedParts() (fixedParts, error) {
 			parts.addSettings(b, f.Path, table)
 		default:
 			hasOwner := strings.HasPrefix(f.Path, clientDir("")) || strings.HasPrefix(f.Path, adminDir(""))
-			parts[f.Path] = fixedPart{sum(bytes.TrimSpace(f.Data)), hasOwner}
+			parts[f.Path] = fixedPart{sum(bytes.TrimSpace(b.text(f.Path))), hasOwner}
 		}
 	}
 	return parts, nil

@@ -6,10 +6,12 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/bundle/collector"
@@ -119,11 +121,14 @@ func (m *maker) manifest(version string) error {
 		if !strings.HasSuffix(f.Path, ".pem") || f.Secret() {
 			continue
 		}
-		certs, err := parseCertificates(m.out.text(f.Path))
+		list, err := parseCertificates(m.out.text(f.Path))
+		if path.Base(f.Path) == oidcCAFile { // checkCAFile has dealt with the blocks that the nodes skip
+			list, err = certs.Authorities(m.out.text(f.Path)), nil
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
 		}
-		for _, cert := range certs {
+		for _, cert := range list {
 			doc.Certificates = append(doc.Certificates, manifestCert{f.Path, cert.Subject.CommonName, pin(cert), cert.NotAfter.UTC()})
 		}
 	}

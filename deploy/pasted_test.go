@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
 
@@ -181,5 +182,23 @@ func TestADamagedIntermediateIsNotReportedAsMissing(t *testing.T) {
 	b := render(t, s, Options{Keep: ca.provide(t, render(t, s, Options{}), adminCert, leaf{hosts: s.Nodes[0].Hosts}, chain)})
 	if !hasOnly(b.Notes, "block 2 lacks its last line") {
 		t.Errorf("got %v", b.Notes)
+	}
+}
+
+func TestAnUntidyCAFileOfAProviderBlocksNoRevocation(t *testing.T) {
+	t.Parallel()
+	b := render(t, specOf("a"), Options{})
+	tidy := b.File(caFile(ServiceCA, ""))
+	joined := slices.Concat(bytes.TrimSpace(tidy), b.File(caFile(ClusterCA, "")))
+	before, errBefore := b.with(oidcCAFile, joined).fixedParts()
+	after, errAfter := b.with(oidcCAFile, input.CleanPEM(joined)).fixedParts()
+	if errBefore != nil || errAfter != nil || before[oidcCAFile] != after[oidcCAFile] {
+		t.Errorf("tidying the file counts as a change: %v, %v", errBefore, errAfter)
+	}
+
+	unreadable := bytes.ReplaceAll(encodeBlock("CERTIFICATE", []byte("not one")), []byte("\n"), []byte("\n  "))
+	m := maker{out: b.with(oidcCAFile, slices.Concat(tidy, []byte("  "), unreadable))}
+	if err := m.manifest("test"); err != nil {
+		t.Errorf("a block that the nodes skip fails the manifest: %v", err)
 	}
 }

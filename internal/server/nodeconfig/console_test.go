@@ -18,7 +18,7 @@ func (m *machine) fromConsole(step edit.Step, f files) error {
 func TestNodeChecksTheEffectOfAChangeFromTheConsole(t *testing.T) {
 	m := running(t)
 	wantText(t, m.fromConsole(edit.Commit, m.first.revoke("old").set(`log_level = "debug"`)), "would also change log_level")
-	wantText(t, m.fromConsole(edit.Commit, m.first.add("tls/cluster-ca.pem", "\n")), "would also change tls/cluster-ca.pem")
+	wantText(t, m.fromConsole(edit.Commit, m.first.add("tls/cluster-ca.pem", "# changed\n")), "would also change tls/cluster-ca.pem")
 
 	second := m.first.revoke("old")
 	if err := m.fromConsole(edit.Commit, second); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // planOf returns what changes between two configurations, apart from what needs a restart or install.sh.
@@ -54,11 +55,21 @@ func changedFiles(old, next *Loaded) []string {
 	maps.Copy(all, next.contents)
 	names := []string{}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if !bytes.Equal(old.contents[name], next.contents[name]) {
+		if !bytes.Equal(old.tidied(name), next.tidied(name)) {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// tidied returns a file's content. It tidies a PEM file as a description does, or each change from the console
+// would seem to change that file too.
+func (l *Loaded) tidied(name string) []byte {
+	text, err := input.Decode(l.contents[name])
+	if err != nil || !strings.HasSuffix(name, ".pem") {
+		return l.contents[name]
+	}
+	return input.CleanPEM(text)
 }
 
 func changedSettings(old, next *Loaded) []api.SettingChange {
@@ -111,7 +122,7 @@ func (l *Loaded) values() map[string]string {
 type secret struct {
 	api.BundleCredential
 	id     string // is the same for the same secret
-	rights any    // comparable
+	rights any    // tidied
 }
 
 func (s secret) sameSecret(other secret) bool { return s.Kind == other.Kind && s.id == other.id }

@@ -74,7 +74,8 @@ func (o opened) leftOut() []string { return slices.Concat(o.needsApply, o.unreac
 
 func (o opened) applyWarnings() (warnings []string) {
 	for _, id := range o.needsApply {
-		const text = "Node %s gets only the tokens and users for now, because it %s. %s"
+		const text = "Node %s gets only the tokens and users for now, because it %s. " +
+			"If it reads them from files of its own, nothing is revoked there. %s"
 		warnings = append(warnings, fmt.Sprintf(text, id, missedApply, applyHint))
 	}
 	return warnings
