@@ -66,8 +66,8 @@ func TestNoSequenceOfThreeStepsRevivesARevokedToken(t *testing.T) {
 		e := &explorer{managedCluster: c}
 		start := e.observe(&situation{}, "start")
 		e.explore(start, length)
-		if e.sequences != sequences || e.refusals == 0 {
-			t.Errorf("got %d sequences with %d refusals", e.sequences, e.refusals)
+		if e.sequences != sequences {
+			t.Errorf("got %d sequences", e.sequences)
 		}
 
 		// It takes three steps to miss an apply, so these sequences show what follows.
@@ -75,6 +75,9 @@ func TestNoSequenceOfThreeStepsRevivesARevokedToken(t *testing.T) {
 			start = e.take(start, step).next
 		}
 		e.explore(start, 1)
+		if e.refusals == 0 {
+			t.Error("no step was refused, so no advice was followed")
+		}
 	})
 }
 
