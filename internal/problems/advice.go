@@ -26,7 +26,7 @@ var rejectionTexts = map[string]string{
 	service.RefusedLevel.String():       "the cluster's feature level was too low",
 }
 
-// RefusalOf returns the cause of a rejection with some reason, or nil if such rejections are no problem of their own.
+// RefusalOf returns the cause of a rejection with some reason, or nil if such rejections do not count as a problem.
 func RefusalOf(reason string) *Cause {
 	switch {
 	case rejectionTexts[reason] == "":

@@ -76,7 +76,7 @@ func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
 		}
 		whole := Span{(first + int64(from)) * Step, (first+int64(to)+1)*Step - 1}
 		times = append(times, spanOf(endedIn(marked, whole)))
-		clear(steps[from : to+1]) // so it is no part of a later baseline
+		clear(steps[from : to+1]) // keep it out of later baselines
 	}
 }
 

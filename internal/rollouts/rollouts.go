@@ -148,7 +148,7 @@ func (f *fleet) replacements() (firsts []*instance) {
 	for first := 0; first < len(f.instances); {
 		end := first + 1
 		pause := int64(rolloutPause)
-		if first == 0 { // the program's start is no rollout, so it must not hide one
+		if first == 0 { // the program's start is not a rollout, so it must not hide one
 			pause = minLifetime
 		}
 		for end < len(f.instances) && f.instances[end].From-f.instances[end-1].From <= pause {

@@ -212,7 +212,11 @@ func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review,
 	case history.TopicLost:
 		if event.Kind == events.Forced {
 			h.Symptom, h.Known = problems.Revoked, v.actionBehind(event)
-		} else if h.From = at; slices.ContainsFunc(e.missing, h.Overlaps) && !isSampled[event.Token] {
+			break
+		}
+		h.From = at
+		isOnlyEvidence := slices.ContainsFunc(e.missing, h.Overlaps) && !isSampled[event.Token]
+		if isOnlyEvidence {
 			in.Holds = append(in.Holds, lostHold(h.Call, event))
 		}
 	}

@@ -83,7 +83,8 @@ func (s *Sources) Listing(asked problems.Span, within scope.Scope, now int64) *L
 
 func (l *Listing) addGaps(text string, spans ...problems.Span) {
 	for _, s := range spans {
-		if s = s.Shared(problems.Span{From: l.From, To: l.To}); s.Length() >= 0 {
+		s = s.Shared(problems.Span{From: l.From, To: l.To})
+		if s.Length() >= 0 {
 			l.Gaps = append(l.Gaps, recent.Gap{From: s.From, To: s.To, Text: text})
 		}
 	}

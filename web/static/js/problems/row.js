@@ -30,7 +30,7 @@ export function Row({ of: row, toggled }) {
   const title = row.has_page
     ? html`<a class="what" href=${problemLink(row.id)}>${row.title}</a>`
     : html`<button type="button" class="what" aria-expanded=${isOpen} onClick=${toggle}>${row.title}</button>`;
-  // What is still going on keeps its actions in the list.
+  // An ongoing problem shows its actions in the list.
   const hasActions = row.has_page && row.concern;
   const opener = html`<button type="button" class="opener" aria-label="Details and actions" aria-expanded=${isOpen}
     onClick=${toggle}></button>`;
