@@ -80,6 +80,9 @@ type Bundle struct {
 	// ConsoleFallback means that the console serves the node's own certificate for names that a company's lacks. Versions
 	// before 0.9.0 don't.
 	ConsoleFallback bool `json:"console_fallback,omitempty"`
+	// UnusedFiles are the bundle's files of tokens and users that the node's settings don't name. No revocation in them
+	// takes effect there. Versions before 0.9.0 don't report them.
+	UnusedFiles []string `json:"unused_files,omitempty"`
 }
 
 // FirstStart is the wait of an empty node that may have served before.

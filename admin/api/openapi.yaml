@@ -2664,6 +2664,10 @@ paths:
                     description: >-
                       the pending nodes that have missed a change that only `ticketing apply` can make. Until then,
                       they get only the tokens, users and access rules
+                  warnings:
+                    type: array
+                    items: {$ref: "#/components/schemas/ConsoleChangeProblem"}
+                    description: "one for each reachable node that may still accept revoked tokens"
                   needs_copy:
                     type: boolean
                     description: "nobody has pulled or downloaded the console's last change"
@@ -3475,6 +3479,12 @@ components:
         console_fallback:
           type: boolean
           description: "true if the console serves the node's own certificate for names that a company's certificate lacks"
+        unused_files:
+          type: array
+          items: {type: string}
+          description: >-
+            the bundle's files `tokens` and `admin-credentials`, if the node's settings don't name them. No revocation
+            in such a file takes effect on the node
     BundlePlan:
       type: object
       additionalProperties: false

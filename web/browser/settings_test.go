@@ -246,6 +246,22 @@ func TestALeakedAdminTokenIsReplacedAlthoughANodeMissedAnApply(t *testing.T) {
 	openSettings(b, token, timeout).shows("ticketing apply BUNDLE")
 }
 
+func TestOverviewWarnsAboutANodeThatReadsItsOwnTokens(t *testing.T) {
+	t.Parallel()
+	c := newEditable(t, "", "a")
+	own := writeFile(t, filepath.Join(t.TempDir(), "tokens"), readSecret(t, c.bundle, "nodes/a/tokens"))
+	c.nodes[0].Flags = []string{"--client-tokens-file", own}
+	c.start(t)
+
+	const warning = "may accept revoked tokens"
+	token := readSecret(t, c.bundle, "admins/ops/admin-token")
+	b := openTab(t)
+	b.do(security.SetIgnoreCertificateErrors(true))
+	b.signIn(c.nodes[0], token)
+	b.await("document.querySelector('.overview .reminder.bad')?.innerText.includes('" + warning + "')")
+	openSettings(b, token, timeout).shows(warning)
+}
+
 const editableProvider = `[settings.admin.oidc]
 issuer = %q
 client_id = "ticketing"

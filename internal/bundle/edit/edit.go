@@ -88,6 +88,8 @@ type Status struct {
 	NeedsCopy   bool     `json:"needs_copy"`
 	Forked      bool     `json:"forked"`
 	Problem     *Problem `json:"problem,omitempty"`
+	// Warnings name the reachable nodes that may still accept revoked tokens. They don't prevent a change.
+	Warnings []Problem `json:"warnings,omitempty"`
 }
 
 // Preview says what a change would do. It contains no secret.

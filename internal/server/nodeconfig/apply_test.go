@@ -244,6 +244,8 @@ func TestOwnFileOfTokensIsReported(t *testing.T) {
 	m.reload()
 	wantText(t, m.apply(m.first.revoke("old")).Kept, "tokens (not used, so nothing is revoked")
 	m.wantClients("by-hand")
+	wantText(t, m.Status().UnusedFiles, "[tokens]")
+	wantText(t, m.logged.String(), "doesn't use a file of the bundle")
 
 	m.editHere(SettingsFile, "'own'", "'tokens'")
 	m.reload()

@@ -161,7 +161,7 @@ func (l *Loaded) loadMerged() (err error) {
 	}
 	l.mergeLists()
 	err = l.load(sources)
-	l.noteOwnLists()
+	l.noteUnusedLists()
 
 	if l.Received() && !l.Config.Cluster.AllowApply {
 		l.warn("the files from ticketing apply stay in effect until install.sh runs, but versions before 0.3.0 ignore them")

@@ -186,6 +186,10 @@ func (m *Manager) settle(l *Loaded) {
 	if why := l.Unconfirmed(); why != "" {
 		m.log.Error("this node may accept credentials that were revoked; run ticketing apply with the newest bundle", "reason", why)
 	}
+	for _, name := range l.unusedLists() {
+		m.log.Warn("this node doesn't use a file of the bundle, so it may accept tokens that were revoked there",
+			"file", name, "instead", l.listPaths()[name])
+	}
 	for _, why := range l.refusals {
 		m.log.Error("refused a mounted Secret; the previous credentials or certificates stay in effect", "error", why)
 	}
@@ -233,6 +237,7 @@ func (m *Manager) Status() api.Bundle {
 	if !l.Revision.IsZero() {
 		status.Revision, status.Copy = &l.Revision, l.copyState()
 		status.ConsoleFallback = true // see ConsoleCertificates
+		status.UnusedFiles = l.unusedLists()
 	}
 	if l.HasTaken() {
 		taken := l.CredentialRevision()

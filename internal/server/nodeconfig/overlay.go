@@ -200,13 +200,27 @@ func (l *Loaded) mergeLists() {
 	}
 }
 
-// noteOwnLists adds to Kept the lists that the machine reads from files of its own, which no bundle can change.
-func (l *Loaded) noteOwnLists() {
-	paths := map[string]string{tokensFile: l.Config.ClientTokensFile, credentialsFile: l.Config.Admin.CredentialsFile}
+// listPaths returns the files that the settings name for tokensFile and credentialsFile.
+func (l *Loaded) listPaths() map[string]string {
+	return map[string]string{tokensFile: l.Config.ClientTokensFile, credentialsFile: l.Config.Admin.CredentialsFile}
+}
+
+// unusedLists returns the lists that the machine reads from files of its own, which no bundle can change.
+func (l *Loaded) unusedLists() []string {
+	var names []string
 	for _, name := range []string{tokensFile, credentialsFile} {
-		if absolute(paths[name]) != absolute(l.installation.path(name)) {
-			l.Kept = append(l.Kept, fmt.Sprintf("%s (not used, so nothing is revoked: the node reads %q)", name, paths[name]))
+		if absolute(l.listPaths()[name]) != absolute(l.installation.path(name)) {
+			names = append(names, name)
 		}
+	}
+	return names
+}
+
+// noteUnusedLists adds the unusedLists to Kept.
+func (l *Loaded) noteUnusedLists() {
+	for _, name := range l.unusedLists() {
+		const text = "%s (not used, so nothing is revoked: the node reads %q)"
+		l.Kept = append(l.Kept, fmt.Sprintf(text, name, l.listPaths()[name]))
 	}
 }
 

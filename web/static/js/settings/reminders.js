@@ -5,7 +5,7 @@ import { hasRole, href, thisNode } from '../state.js';
 import { nodesText } from './words.js';
 
 /** @typedef {Api.Routes['/settings/changes']} Status */
-/** @typedef {{says: string, hint: string, action?: 'finish' | 'copy', bad?: boolean}} Reminder */
+/** @typedef {{says: string, hint: string, action?: 'finish' | 'copy', bad?: boolean, urgent?: boolean}} Reminder */
 
 /** How often Overview asks for the status, in ms. Each request asks all nodes. */
 const overviewInterval = 30000;
@@ -14,10 +14,11 @@ const applyCommand = 'ticketing generate pull BUNDLE && ticketing apply BUNDLE';
 /** @param {Status} status @returns {Reminder[]} */
 function remindersOf(status) {
   const { enabled, problem, forked, pending, unreachable, revision } = status;
-  const { needs_copy: needsCopy, needs_apply: needsApply = [] } = status;
+  const { needs_copy: needsCopy, needs_apply: needsApply = [], warnings = [] } = status;
   if (!enabled) return [];
   /** @type {Reminder[]} */
   const list = problem ? [{ says: `${problem.message}.`, hint: problem.hint, bad: true }] : [];
+  for (const { message, hint } of warnings) list.push({ says: `${message}.`, hint, bad: true, urgent: true });
   if (forked) return list;
 
   const behind = pending.filter((id) => !unreachable.includes(id) && !needsApply.includes(id));
@@ -72,6 +73,6 @@ export function SettingsReminders() {
   const status = useApi('/settings/changes', mayHaveAny ? {} : null, overviewInterval).data;
   if (!status) return null;
   return remindersOf(status)
-    .filter(({ action }) => action || status.forked)
+    .filter(({ action, urgent }) => action || urgent || status.forked)
     .map((reminder) => banner(reminder, html`<a class="button" href=${href('/settings')}>Open Settings</a>`));
 }

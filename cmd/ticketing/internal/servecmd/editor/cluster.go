@@ -35,22 +35,31 @@ func (e *Editor) Status(ctx context.Context) edit.Status {
 	status := edit.Status{
 		Enabled: !isOff, Revision: c.newest(), Pending: append(c.behind(c.newest()), c.unreachable()...),
 		Unreachable: c.unreachable(), NeedsCopy: c.needsCopy(), Forked: c.checkFork() != nil,
+		Problem: problemOf(cmp.Or(err, c.check())), Warnings: c.revocationProblems(),
 	}
-	if p, ok := errors.AsType[*answer.Problem](cmp.Or(err, c.check())); ok {
-		status.Problem = &edit.Problem{Message: p.Message, Hint: p.Remedy}
-		return status
-	}
-	if len(c.behind(c.newest())) == 0 {
+	mayNeedApply := status.Problem == nil && len(c.behind(c.newest())) > 0
+	if !mayNeedApply {
 		return status
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, surveyTime)
 	defer cancel()
 	newest, err := source{editor: e, nodes: c}.fetch(ctx)
-	if err == nil { // otherwise, the page offers Finish, which explains the error
-		status.NeedsApply = e.needingApply(ctx, c, newest)
+	if err != nil {
+		status.Problem = problemOf(err)
+		return status
 	}
+	status.NeedsApply = e.needingApply(ctx, c, newest)
 	return status
+}
+
+// problemOf returns the texts of an *answer.Problem, or else nil.
+func problemOf(err error) *edit.Problem {
+	p, ok := errors.AsType[*answer.Problem](err)
+	if !ok {
+		return nil
+	}
+	return &edit.Problem{Message: p.Message, Hint: p.Remedy}
 }
 
 // survey asks all nodes for their states. It fails if editing is off.

@@ -91,12 +91,15 @@ func (e *Editor) Finish(ctx context.Context, by edit.Author) (edit.Result, error
 	}
 	newest := cluster.base
 	result, err := e.spread(ctx, cluster.withoutNeedingApply(cluster.behind(newest.Revision.Number)), newest.Data, by)
-	if result.Problem == nil && len(cluster.needsApply) > 0 {
-		result.Problem = &edit.Problem{Message: "node " + cluster.needsApply[0] + " " + missedApply, Hint: applyHint}
+	if err != nil {
+		return edit.Result{}, err
+	}
+	if result.Problem == nil {
+		result.Problem = cmp.Or(e.awaitCatchUp(ctx, cluster.needsApply, newest.Revision), cluster.applyProblem())
 	}
 	result.Revision = newest.Revision.Number
 	result.Pending = append(result.Pending, cluster.leftOut()...)
-	return result, err
+	return result, nil
 }
 
 // Download implements edit.Editor. It doesn't need a majority, because a copy matters most when nodes are being lost.
