@@ -38,6 +38,7 @@ type Fetch struct {
 	// but it lists the nodes to ask next.
 	Members []config.Member
 	// Prefer is the ID of the node that wins if the nodes have conflicting copies of the bundle. Without it, that is an error.
+	// It also overrules a revision of which the reachable nodes have only the credentials.
 	Prefer string
 	// Known is the result for other Members, or nil.
 	Known *Fetched
@@ -69,8 +70,12 @@ func (f Fetch) Run(ctx context.Context) (*Fetched, error) {
 		if knowsTaken {
 			hasLater = revision.Follows(own, fetched.Revision)
 		}
+		hasFiles := func(other Node) bool { return other.Revision().Descends(own) }
+		mayBeLost := hasLater && !slices.ContainsFunc(nodes, hasFiles)
 		switch {
-		case hasLater:
+		case mayBeLost && f.Prefer == "":
+			return nil, n.lostDescriptionProblem(fetched)
+		case hasLater && !mayBeLost:
 			return nil, n.newerCredentialsProblem(fetched)
 		case conflicts && f.Prefer == "":
 			return nil, n.conflictProblem(fetched)
@@ -183,6 +188,15 @@ func (n *Node) newerCredentialsProblem(f *Fetched) *Problem {
 		Node: n.ID, Message: fmt.Sprintf(message, n.ID, n.State.TakenRevision, f.Revision.Number),
 		Hint: "It could bring back revoked credentials. Start the nodes that are down, or ask the admin who made that change to apply it again.",
 	}
+}
+
+// lostDescriptionProblem is newerCredentialsProblem if no reachable node has the files of those credentials.
+func (n *Node) lostDescriptionProblem(f *Fetched) *Problem {
+	p := n.newerCredentialsProblem(f)
+	p.Hint += "\nIf those nodes are lost, update your bundle in one of these ways, and then run ticketing apply DIR.\n" +
+		"With a download of that revision: ticketing generate pull DIR --from FILE\n" +
+		"Otherwise, run this, and repeat the changes that it would undo: ticketing generate pull DIR --prefer " + n.ID
+	return p
 }
 
 func (n *Node) conflictProblem(f *Fetched) *Problem {

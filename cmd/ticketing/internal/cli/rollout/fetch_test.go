@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -101,6 +102,30 @@ func TestEitherSideWinsAForkInTakenCredentials(t *testing.T) {
 		}
 		if f.Revision.ID != want.winner.ID || len(f.Overruled) != 1 || string(f.Overruled[0]) != string(want.loser.Encode()) {
 			t.Errorf("preferring %s gives %s, and overrules %s", prefer, f.Revision, f.Overruled)
+		}
+	}
+}
+
+func TestPreferringANodeOverrulesLaterCredentialsOnlyIfTheirFilesAreLost(t *testing.T) {
+	first := revision.First()
+	second := first.Next()
+	behind := describingNode{has: first, describes: first, taken: 2, credentials: &second}
+	down := describingNode{err: errors.New("down")}
+	f, err := Fetch{Source: describingPair{behind, down}, Members: pairMembers, Prefer: "a"}.Run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !reflect.DeepEqual(f.Overruled, [][]byte{second.Encode()}) {
+		t.Errorf("it overrules %s", f.Overruled)
+	}
+
+	for name, nodes := range map[string]describingPair{
+		"b has the files":           {behind, {has: second}},
+		"a reports only the number": {{has: first, describes: first, taken: 2}, down},
+	} {
+		_, err := Fetch{Source: nodes, Members: pairMembers, Prefer: "a"}.Run(t.Context())
+		if !strings.Contains(fmt.Sprint(err), "node a has the credentials of revision 2") {
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }
