@@ -50,46 +50,33 @@ admin = [{name = "alice", role = "admin"}, {name = "oncall", role = "viewer"}]
 
 var managedIDs = []string{"a", "b", "c"}
 
-// managedCluster has two bundles, alice and bob, and three nodes. The commands, the nodes' editors and their
-// catch-up are real. The connections are in memory, and there is neither a lock table nor Raft.
+// managedCluster has two bundles, alice and bob, and three nodes. The commands, the nodes' files, their editors and
+// their catch-up are real. The connections are in memory, and there is neither a lock table nor Raft.
 type managedCluster struct {
 	t        *testing.T
 	network  *clitest.FakeCluster
 	dir      string
 	operator []*x509.Certificate
-	newFiles filesFunc
-	renders  sync.Map // for modelFiles, during one change in the console
 
 	mu    sync.Mutex
 	nodes map[string]*managedNode // those that run
 }
 
-// nodeFiles is the part of a node that keeps its configuration.
-type nodeFiles interface {
-	editor.Files
-	catchup.Files
-	Apply(context.Context, api.BundleRequest, []*x509.Certificate) (api.BundlePlan, error)
-	accepted() (clientTokens []string, users []access.Credential)
-}
-
-// filesFunc is newRealFiles or newModelFiles.
-type filesFunc func(c *managedCluster, id string) nodeFiles
-
-// realFiles is a nodeconfig.Manager, and stands in for its server.
-type realFiles struct {
+// nodeFiles is a nodeconfig.Manager, and stands in for its server.
+type nodeFiles struct {
 	*nodeconfig.Manager
 	t       *testing.T
 	sources config.Sources
 }
 
-func newRealFiles(c *managedCluster, id string) nodeFiles {
+func newNodeFiles(c *managedCluster, id string) nodeFiles {
 	dir := c.path("nodes/" + id)
 	if _, err := os.Stat(dir); err != nil {
 		clitest.NoErrors(c.t, os.CopyFS(dir, os.DirFS(c.path("alice/nodes/"+id))))
 	}
 	clitest.NoErrors(c.t, os.MkdirAll(dir+"/data", 0o700))
 	sources := config.Sources{File: dir + "/ticketing.toml"}
-	f := realFiles{nodeconfig.NewManager(sources, nil), c.t, sources}
+	f := nodeFiles{nodeconfig.NewManager(sources, nil), c.t, sources}
 	start := func(*nodeconfig.Loaded) (nodeconfig.Server, *slog.Logger, error) { return f, noLog, nil }
 	clitest.NoErrors(c.t, f.Start(start))
 	return f
@@ -97,11 +84,11 @@ func newRealFiles(c *managedCluster, id string) nodeFiles {
 
 var noLog = slog.New(slog.DiscardHandler)
 
-func (realFiles) Reload(config.Config, *outbound.Network) error { return nil }
-func (realFiles) SetReloadFailed(bool)                          {}
-func (realFiles) PublishFacts()                                 {}
+func (nodeFiles) Reload(config.Config, *outbound.Network) error { return nil }
+func (nodeFiles) SetReloadFailed(bool)                          {}
+func (nodeFiles) PublishFacts()                                 {}
 
-func (f realFiles) accepted() (clientTokens []string, users []access.Credential) {
+func (f nodeFiles) accepted() (clientTokens []string, users []access.Credential) {
 	l, err := nodeconfig.Load(f.sources)
 	clitest.NoErrors(f.t, err)
 	for _, token := range l.Config.ClientTokens {
@@ -120,10 +107,10 @@ type managedNode struct {
 }
 
 // withManagedCluster runs a test in fake time.
-func withManagedCluster(t *testing.T, newFiles filesFunc, test func(t *testing.T, c *managedCluster)) {
+func withManagedCluster(t *testing.T, test func(t *testing.T, c *managedCluster)) {
 	t.Parallel()
 	clitest.WithCluster(t, deploycmd.Commands, func(t *testing.T, network *clitest.FakeCluster) {
-		c := &managedCluster{t: t, network: network, dir: t.TempDir(), newFiles: newFiles}
+		c := &managedCluster{t: t, network: network, dir: t.TempDir()}
 		c.nodes = map[string]*managedNode{}
 		spec, errSpec := deploy.ParseSpec([]byte(managedSpec))
 		b, errRender := deploy.Render(spec, deploy.Options{})
@@ -167,7 +154,7 @@ func (c *managedCluster) running() []string {
 // start returns when the nodes have finished their first round of the catch-up.
 func (c *managedCluster) start(ids ...string) {
 	for _, id := range ids {
-		n := &managedNode{cluster: c, id: id, files: c.newFiles(c, id)}
+		n := &managedNode{cluster: c, id: id, files: newNodeFiles(c, id)}
 		n.editor = &editor.Editor{Self: id, Files: n.files, Call: c.call}
 		n.catchUp = catchup.New(catchup.Config{Self: id, Files: n.files, Changed: func() {}, Logger: noLog})
 
@@ -276,7 +263,6 @@ func (c *managedCluster) console() *editor.Editor { return c.node(c.running()[0]
 
 // change makes a change in the console, without a preview.
 func (c *managedCluster) change(change edit.Change) (edit.Result, error) {
-	c.renders.Clear()
 	base, _ := c.node("b").files.Wants()
 	return c.console().Apply(c.t.Context(), change, base.ID, edit.Author{})
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"maps"
-	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -51,18 +50,13 @@ type explorer struct {
 	sequences, refusals int
 }
 
-// With NODES=real, this test uses the nodes' real files, and takes several times as long.
 func TestNoSequenceOfThreeStepsRevivesARevokedToken(t *testing.T) {
-	newFiles := newModelFiles
-	if os.Getenv("NODES") == "real" {
-		newFiles = newRealFiles
-	}
 	length, sequences := 3, 6*6*6
 	info, hasInfo := debug.ReadBuildInfo()
 	if hasInfo && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		length, sequences = 1, 6
 	}
-	withManagedCluster(t, newFiles, func(t *testing.T, c *managedCluster) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		e := &explorer{managedCluster: c}
 		start := e.observe(&situation{}, "start")
 		e.explore(start, length)

@@ -16,7 +16,10 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 )
 
-const installApp = "generate installer @alice --client app --no-program"
+const (
+	installApp = "generate installer @alice --client app --no-program"
+	consoleOn  = "console_changes = true\n"
+)
 
 // exits runs a command line, and checks its exit code and its stderr.
 func (c *managedCluster) exits(code int, line string, parts ...string) clitest.Result {
@@ -65,6 +68,37 @@ func (c *managedCluster) setLogURL(bundle string) {
 	clitest.NoErrors(c.t, os.WriteFile(c.path(name), []byte(text), 0o600))
 }
 
+// replace edits a file. An empty old text is the file's start.
+func (c *managedCluster) replace(name, old, text string) {
+	c.t.Helper()
+	wantTexts(c.t, c.read(name), old)
+	edited := strings.Replace(c.read(name), old, text, 1)
+	clitest.NoErrors(c.t, os.WriteFile(c.path(name), []byte(edited), 0o600))
+}
+
+// wantWarning checks that the status on every node has one warning with a text, or none if the text is empty.
+func (c *managedCluster) wantWarning(text string) {
+	c.t.Helper()
+	for _, id := range c.running() {
+		warnings := c.node(id).editor.Status(c.t.Context()).Warnings
+		wantTexts(c.t, warnings, text)
+		if len(warnings) != min(len(text), 1) {
+			c.t.Errorf("node %s has the warnings %v", id, warnings)
+		}
+	}
+}
+
+// wantIncomplete checks that a revocation, finishing it, and the status all report a problem.
+func (c *managedCluster) wantIncomplete(client, problem string) {
+	c.t.Helper()
+	changed, errChange := c.change(edit.Change{Kind: edit.RemoveClient, Name: client})
+	finished, errFinish := c.console().Finish(c.t.Context(), edit.Author{})
+	clitest.NoErrors(c.t, errChange, errFinish)
+	wantTexts(c.t, changed.Problem, problem)
+	wantTexts(c.t, finished.Problem, problem)
+	c.wantWarning(problem)
+}
+
 // missApply lets nodes miss a change that the console may not make.
 func (c *managedCluster) missApply(ids ...string) {
 	c.stop(ids...)
@@ -74,7 +108,7 @@ func (c *managedCluster) missApply(ids ...string) {
 }
 
 func TestAnOutdatedBundleDoesNotInstallARevokedToken(t *testing.T) {
-	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		if r := c.exits(0, installApp); r.Stderr != "" {
 			t.Errorf("a current bundle got the warning %s", r.Stderr)
 		}
@@ -103,8 +137,49 @@ func TestAnOutdatedBundleDoesNotInstallARevokedToken(t *testing.T) {
 	})
 }
 
+func TestABundleFromBeforeConsoleChangesDoesNotInstallARevokedToken(t *testing.T) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		c.replace("alice/cluster.toml", consoleOn, "")
+		c.exits(0, "generate render @alice --apply")
+		if r := c.exits(0, installApp); r.Stderr != "" {
+			t.Errorf("a current bundle got the warning %s", r.Stderr)
+		}
+		c.exits(0, "generate pull @bob")
+		c.replace("bob/cluster.toml", "", consoleOn)
+		c.exits(0, "generate render @bob --apply")
+		c.mustChange(edit.RotateToken, "app")
+
+		t.Log("a script keeps working as long as the token does")
+		r := c.exits(0, installApp, "warning: this bundle is outdated", "generate pull @alice\n")
+		if strings.Contains(r.Stderr, "Cannot check") {
+			t.Errorf("got %s", r.Stderr)
+		}
+
+		c.mustChange(edit.FinishRotation, "app")
+		c.stop("a")
+		frozen := &clitest.MemListener{Conns: make(chan net.Conn, 1)}
+		c.network.Nodes["a.example:5226"] = frozen
+		before := c.snapshot("")
+		r = c.exits(exitcode.Refused, installApp, "doesn't accept this client's token", "generate pull @alice\n")
+		hasEffect := r.Stdout != "" || !maps.Equal(before, c.snapshot(""))
+		if hasEffect {
+			t.Error("the command has printed or changed something")
+		}
+		(<-frozen.Conns).Close()
+		c.start("a")
+
+		t.Log("nodes that can't tell only cause a warning")
+		for _, id := range managedIDs {
+			clitest.NoErrors(t, os.RemoveAll(c.path("nodes/"+id+"/data/.descriptions")))
+		}
+		c.exits(0, installApp, "Cannot check whether the client's token was revoked")
+		c.stop(managedIDs...)
+		c.exits(0, installApp, "warning: cannot confirm")
+	})
+}
+
 func TestACheckThatFailsOnlyWarnsWithinThreeSeconds(t *testing.T) {
-	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		c.stop("b", "c")
 		frozen := &clitest.MemListener{Conns: make(chan net.Conn, 1)}
 		c.network.Nodes["b.example:5226"] = frozen
@@ -121,15 +196,18 @@ func TestACheckThatFailsOnlyWarnsWithinThreeSeconds(t *testing.T) {
 }
 
 func TestOtherCommandsDoNotAskTheNodes(t *testing.T) {
-	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		c.stop(managedIDs...)
 		node := c.network.Node("a")
 		c.exits(0, "generate add-client @alice web")
 		c.exits(0, installApp+" --skip-check")
-		text := strings.Replace(c.read("alice/cluster.toml"), "console_changes = true", "", 1)
-		clitest.NoErrors(t, os.WriteFile(c.path("alice/cluster.toml"), []byte(text), 0o600))
+		c.replace("alice/cluster.toml", consoleOn, "")
 		c.exits(0, "generate render @alice")
-		c.exits(0, installApp)
+		c.exits(0, installApp+" --skip-check")
+		c.exits(0, "generate init @systemd --target systemd --host a.example")
+		c.exits(0, "generate installer @systemd a --no-program")
+		c.exits(0, "generate init @compose --target compose --host a.example")
+		c.exits(0, "generate installer @compose --client app --no-program")
 		if calls := node.Calls(); calls != nil {
 			t.Errorf("got the requests %v", calls)
 		}
@@ -139,7 +217,7 @@ func TestOtherCommandsDoNotAskTheNodes(t *testing.T) {
 func TestANodeThatMissedAnApplyDoesNotBlockARevocation(t *testing.T) {
 	for _, missing := range [][]string{{"c"}, {"a", "c"}} { // the console runs on a
 		t.Run(strings.Join(missing, ""), func(t *testing.T) {
-			withManagedCluster(t, newRealFiles, func(t *testing.T, c *managedCluster) {
+			withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 				c.missApply(missing...)
 				revocation := edit.Change{Kind: edit.RemoveClient, Name: "old1"}
 				preview, err := c.console().Preview(t.Context(), revocation)
@@ -165,17 +243,85 @@ func TestANodeThatMissedAnApplyDoesNotBlockARevocation(t *testing.T) {
 }
 
 func TestARevocationIsIncompleteWhileANodeLacksIt(t *testing.T) {
-	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		const invalid = "not a token\n"
 		c.missApply("c")
-		c.node("c").stop() // its editor still answers, but it no longer catches up
-		result, err := c.change(edit.Change{Kind: edit.RemoveClient, Name: "old1"})
-		clitest.NoErrors(t, err)
-		wantTexts(t, result.Problem, "node c hasn't taken the new tokens", "ticketing apply")
+		c.wantWarning("")
+		c.replace("nodes/c/tokens", "", invalid)
+		c.wantIncomplete("old1", "node c hasn't taken the new tokens")
+
+		c.replace("nodes/c/tokens", invalid, "")
+		time.Sleep(5 * time.Second)
+		c.wantWarning("")
+		c.wantToken(c.read("alice/clients/old1/token"), false)
 	})
 }
 
+func TestANodeThatReadsItsOwnFileReportsIt(t *testing.T) {
+	for _, file := range []string{"tokens", "admin-credentials"} {
+		t.Run(file, func(t *testing.T) {
+			withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+				problem := "node c may accept revoked tokens, because it doesn't use the bundle's " + file
+				c.exits(0, "generate add-client @alice web --apply") // from now on, the node can tell its own edits
+				clitest.NoErrors(t, os.WriteFile(c.path("nodes/c/own"), []byte(c.read("nodes/c/"+file)), 0o600))
+				c.replace("nodes/c/ticketing.toml", "'"+file+"'", "'own'")
+				c.missApply("c")
+				preview, err := c.console().Preview(t.Context(), edit.Change{Kind: edit.RemoveClient, Name: "old1"})
+				clitest.NoErrors(t, err)
+				wantTexts(t, preview.Warnings, problem)
+				c.wantIncomplete("old1", problem)
+
+				t.Log("an apply doesn't help, but undoing the edit does")
+				c.exits(0, "generate pull @alice")
+				c.exits(0, "apply @alice")
+				c.wantWarning(problem)
+				c.stop("c")
+				c.wantWarning("")
+				c.replace("nodes/c/ticketing.toml", "'own'", "'"+file+"'")
+				c.start("c")
+				c.wantWarning("")
+				c.wantToken(c.read("bob/clients/old1/token"), false)
+			})
+		})
+	}
+}
+
+func TestTheAdviceWorksAfterTheNewestDescriptionIsLost(t *testing.T) {
+	const withDownload, without = "generate pull DIR --from FILE", "generate pull DIR --prefer a"
+	for name, advice := range map[string]string{"download": withDownload, "no download": without} {
+		t.Run(name, func(t *testing.T) {
+			withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+				leaked := c.read("alice/clients/old1/token")
+				c.missApply("a", "c")
+				c.mustChange(edit.RemoveClient, "old1")
+				download, _, err := c.console().Download(t.Context())
+				clitest.NoErrors(t, err, os.WriteFile(c.path("download"), download, 0o600))
+				c.stop("b")
+
+				wantTexts(t, c.console().Status(t.Context()).Problem, advice)
+				c.exits(exitcode.Refused, "generate remove-client @alice old2 --apply", "generate pull @alice")
+				c.exits(exitcode.Error, "generate pull @alice", advice)
+
+				r := c.run(strings.NewReplacer("DIR", "@alice", "FILE", "@download").Replace(advice))
+				c.wantToken(leaked, false)
+				if advice == without {
+					wantTexts(t, r.Stdout+r.Stderr, "add      client token old1", "may have been revoked")
+					c.exits(0, "generate remove-client @alice old1")
+				}
+				c.exits(exitcode.Degraded, "apply @alice")
+				c.wantToken(leaked, false)
+
+				t.Log("the console works again, even if the node returns after all")
+				c.start("b")
+				c.mustChange(edit.RemoveClient, "old2")
+				c.wantToken(leaked, false)
+			})
+		})
+	}
+}
+
 func TestANodeWithASimultaneousChangeIsNotLeftOut(t *testing.T) {
-	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		c.stop("a")
 		c.mustChange(edit.RemoveClient, "old1")
 		c.exits(0, "generate pull @bob")
@@ -198,7 +344,7 @@ func TestANodeWithASimultaneousChangeIsNotLeftOut(t *testing.T) {
 }
 
 func TestTheConsoleReplacesTheFirstAdminsToken(t *testing.T) {
-	withManagedCluster(t, newModelFiles, func(t *testing.T, c *managedCluster) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		_, err := c.change(edit.Change{Kind: edit.AddUser, Name: "kim", Role: "admin"})
 		clitest.NoErrors(t, err)
 		_, err = c.change(edit.Change{Kind: edit.RemoveUser, Name: "alice"})

@@ -68,7 +68,7 @@ cp -a changing outdated
 "$program" generate rotate-token changing web
 "$program" generate rotate-ca changing service
 PATH=$(dirname "$program"):$PATH DESTDIR=$work/machine changing/nodes/a/install.sh
-"$program" generate installer changing --client web --no-program | DESTDIR=$work/machine sh
+"$program" generate installer changing --client web --no-program --skip-check | DESTDIR=$work/machine sh
 "$program" admin credential add olga --role operator --expires 90d --file credentials --json >credential.json
 
 cd "$here"

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,13 +17,21 @@ import (
 	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // checkTime is how long the nodes have to report their revisions, so that a warning appears within three seconds.
 const checkTime = 2500 * time.Millisecond
 
+// checkReason is the reason in the audit log if a check reads the description.
+const checkReason = "check whether a client's token was revoked"
+
 // bundleCheck asks the nodes whether a bundle is outdated, before a command uses it.
-type bundleCheck struct{ skip bool }
+type bundleCheck struct {
+	skip bool
+	// client, if set, limits the refusal to a bundle in which this client's token is a revoked one.
+	client string
+}
 
 func (c *bundleCheck) register(cmd *cobra.Command) {
 	const usage = "don't ask the nodes whether the bundle is outdated; use this after a compromise"
@@ -38,16 +48,30 @@ func (c bundleCheck) run(ctx context.Context, p *cli.Program, dir string, b *dep
 		return nil
 	}
 
-	nodes, err := surveyBundle(ctx, p, dir, contents)
+	quiet := *p
+	quiet.Stderr = io.Discard // the choice of an operator deserves a note only for a change
+	cluster, err := new(operatorFlags).connect(ctx, &quiet, dir, contents, checkReason)
 	if err != nil {
 		warnUnchecked(p, dir, []error{err})
 		return nil
 	}
+	defer cluster.close()
+
+	nodes := surveyBundle(ctx, cluster)
 	var doubts []error
 	for _, n := range nodes {
 		message, meaning := n.Outdates(own)
-		if message != "" {
+		switch {
+		case message == "":
+		case c.client == "":
 			return outdatedFault(dir, "node "+n.ID+" "+message, meaning)
+		default:
+			isRevoked, err := isTokenRevoked(ctx, cluster, nodes, b.File("clients/"+c.client+"/"+clientfile.Name))
+			if isRevoked {
+				return outdatedFault(dir, "node "+n.ID+" "+message, "The cluster doesn't accept this client's token.")
+			}
+			warnOutdated(p, dir, err)
+			return nil
 		}
 		if doubt := doubtOf(&n, own); doubt != nil {
 			doubts = append(doubts, doubt)
@@ -60,17 +84,38 @@ func (c bundleCheck) run(ctx context.Context, p *cli.Program, dir string, b *dep
 }
 
 // surveyBundle asks all nodes of a bundle for their states, within checkTime.
-func surveyBundle(ctx context.Context, p *cli.Program, dir string, contents *deploy.Contents) ([]rollout.Node, error) {
+func surveyBundle(ctx context.Context, cluster *bundleCluster) []rollout.Node {
 	ctx, cancel := context.WithTimeout(ctx, checkTime)
 	defer cancel()
-	quiet := *p
-	quiet.Stderr = io.Discard // the choice of an operator deserves a note only for requests that are audited
-	cluster, err := new(operatorFlags).connect(ctx, &quiet, dir, contents, "")
+	return rollout.Survey(ctx, cluster.State, cluster.bundle.Members)
+}
+
+// isTokenRevoked reports whether the newest description lacks the token of a client file. It asks the nodes that have
+// answered the survey, within checkTime.
+func isTokenRevoked(ctx context.Context, source rollout.Source, nodes []rollout.Node, clientFile []byte) (bool, error) {
+	client, err := clientfile.Parse(clientFile)
 	if err != nil {
-		return nil, err
+		return false, errors.New("the bundle has no valid file for this client")
 	}
-	defer cluster.close()
-	return rollout.Survey(ctx, cluster.State, contents.Members), nil
+	fetch := rollout.Fetch{Source: source}
+	for _, n := range nodes {
+		if n.Err == nil {
+			fetch.Members = append(fetch.Members, n.Member)
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
+	newest, err := fetch.Run(ctx)
+	if err != nil {
+		return false, err
+	}
+	described, err := describedContents(newest.Data)
+	if err != nil {
+		return false, err
+	}
+	tokens := described.Files[described.Members[0].ID]["tokens"]
+	return !slices.Contains(strings.Fields(string(tokens)), client.Token), nil
 }
 
 // doubtOf returns why a node can't confirm that a bundle with a revision is up to date, or nil.
@@ -95,6 +140,16 @@ func outdatedFault(dir, message, meaning string) error {
 		programName(), display.ShellWord(dir))
 	todo += "If a node was compromised, don't pull: add --skip-check instead."
 	return cli.NewFault(exitcode.Refused, errors.New(message), "Nothing was changed. "+meaning, todo)
+}
+
+// warnOutdated warns about an outdated bundle. doubt says why its token may be a revoked one, or is nil.
+func warnOutdated(p *cli.Program, dir string, doubt error) {
+	fmt.Fprintf(p.Stderr, "warning: this bundle is outdated. To update it, run: %s generate pull %s\n",
+		programName(), display.ShellWord(dir))
+	if doubt != nil {
+		reason := cli.Indented(cli.Printable(doubt.Error()))
+		fmt.Fprintf(p.Stderr, "  Cannot check whether the client's token was revoked: %s\n", reason)
+	}
 }
 
 func warnUnchecked(p *cli.Program, dir string, reasons []error) {

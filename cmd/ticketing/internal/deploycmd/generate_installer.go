@@ -72,10 +72,10 @@ func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string,
 	if err != nil {
 		return nil, err
 	}
+	if err := f.checkBundle(ctx, p, dir, b, s); err != nil {
+		return nil, err
+	}
 	if s.ConsoleChanges {
-		if err := f.check.run(ctx, p, dir, b); err != nil {
-			return nil, err
-		}
 		warnOfRotation(p, dir, b, f.client)
 	}
 	if b.AcceptsEarlierPrograms() {
@@ -102,6 +102,22 @@ func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string,
 		return nil, fmt.Errorf("%s %w: name a build for Linux with --program, or use --no-program", name, err)
 	}
 	return script, err
+}
+
+// checkBundle returns an error if the bundle is too outdated for the installer. A bundle without console_changes may be
+// from before that was turned on. Scripts rely on such bundles, so only a client's revoked token is refused.
+// A node's installer does its own check on the node.
+func (f *installerFlags) checkBundle(
+	ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle, s deploy.Spec,
+) error {
+	if s.ConsoleChanges {
+		return f.check.run(ctx, p, dir, b)
+	}
+	staysOffline := f.client == "" || s.Target == deploy.TargetCompose // which can't have console_changes
+	if staysOffline {
+		return nil
+	}
+	return bundleCheck{skip: f.check.skip, client: f.client}.run(ctx, p, dir, b)
 }
 
 // warnOfRotation warns if a client has two tokens. The console hands out the new one at once, but the bundle's
