@@ -1234,6 +1234,12 @@ paths:
           schema:
             type: string
           description: "of a row of /problems that has has_page"
+        - name: until
+          in: query
+          required: false
+          schema:
+            type: integer
+          description: "a Unix time in ms, after which repeats are left out"
         - name: local
           in: query
           required: false
@@ -5538,6 +5544,9 @@ components:
         key: {type: string}
         requests: {type: integer}
         failed: {type: integer}
+        failed_tries:
+          type: integer
+          description: "a part of failed"
         expired: {type: integer}
         wait_ms: {type: number}
     RequestBlocker:
@@ -6363,6 +6372,9 @@ components:
       properties:
         row: {$ref: "#/components/schemas/ProblemRow"}
         now_ms: {type: integer}
+        log_url:
+          type: string
+          description: "admin.log_url, filled in for the culprit and the last occurrence"
         holds_gone:
           type: boolean
           description: "the history no longer has the holds of that time"

@@ -93,6 +93,8 @@ type Key struct {
 	Failed   int64   `json:"failed"`
 	Expired  int64   `json:"expired"`
 	Wait     float64 `json:"wait_ms"`
+
+	FailedTries int64 `json:"failed_tries"` // a part of Failed
 }
 
 // Blocker is what has made requests fail.

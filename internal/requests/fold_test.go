@@ -137,7 +137,7 @@ func TestAKeyOfSeveralProgramsIsStoredOnce(t *testing.T) {
 		l.fail("web", "order:1", podA)
 		l.fail("batch", "order:1", podA)
 		r := l.Report(Query{From: start, To: start, Program: "web"})
-		if want := []Key{{Key: "order:1", Requests: 2, Failed: 2}}; !slices.Equal(r.Keys, want) {
+		if want := []Key{{Key: "order:1", Requests: 2, Failed: 2, FailedTries: 2}}; !slices.Equal(r.Keys, want) {
 			t.Errorf("got %+v", r.Keys)
 		}
 		l.buckets[0][0].each(keysTable, func(row labels, _ *sums) {

@@ -318,7 +318,7 @@ func (r *reading) keys(selected table) []Key {
 	for _, l := range sum.ranked() {
 		s := sum[l]
 		if l[keyLabel] != "" && len(keys) < maxDetails {
-			keys = append(keys, Key{l[keyLabel], s.Requests, s.Failed(), s.Expired, millis(s.waited)})
+			keys = append(keys, Key{l[keyLabel], s.Requests, s.Failed(), s.Expired, millis(s.waited), s.FailedTries})
 		}
 	}
 	return keys

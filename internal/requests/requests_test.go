@@ -105,7 +105,7 @@ func TestPodsAreGroupedAndCommitsAreNotTheirs(t *testing.T) {
 		if want := []Blocker{{"holder", podB, "order:7", 60, 0}}; !slices.Equal(r.Blockers, want) {
 			t.Errorf("got %+v, want %+v", r.Blockers, want)
 		}
-		if want := []Key{{Key: "order:7", Requests: 120, Failed: 60}}; !slices.Equal(r.Keys, want) {
+		if want := []Key{{Key: "order:7", Requests: 120, Failed: 60, FailedTries: 60}}; !slices.Equal(r.Keys, want) {
 			t.Errorf("got %+v, want %+v", r.Keys, want)
 		}
 		if r := l.Report(Query{From: start, To: time.Now(), Within: scope.Of([]string{"a/"}, []string{"a/"})}); len(r.Rows) > 0 {

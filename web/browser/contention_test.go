@@ -110,17 +110,16 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 		}
 	}
 	w.click(".selection a")
-	w.awaitText("2 of them in web-* shop")
-	w.await(says(".conclusion", `got the lock\. 2 tries found the lock taken, 2 of them`))
+	w.await(says(".conclusion", `got the lock\. 2 tries found the lock taken`))
 	w.await(says(".over-time .figure", `^Found takenup to [\d.]+/s[\d.]+/s0$`) + " && " + says(".figure", `^Timed outnone$`))
 	w.to("/")
 	w.await(says(".vitals .card", `^Timed out or rejected0 %.*2 tries found the lock taken1 %0.5 %0`))
 	w.await(says(".strip .badge", `server healthy`))
-	w.await(`document.querySelector('.overview .note a[href^="#/requests?"][href*="program=web-"]')?.textContent === '2 failed tries'`)
+	w.await(`document.querySelector('.overview .note a[href^="#/requests?"][href*="program=web-"]')?.textContent === '2 requests'`)
 	w.to("/requests")
-	w.awaitText("2 of them in web-* shop")
-	w.button("Failed")
-	w.await("location.hash.includes('sort=failed') && " + namesIn(".request-rows") + ".startsWith('web-* shop2 clients')")
+	w.await(says(".request-rows th button", `Found taken`))
+	w.button("Found taken")
+	w.await("location.hash.includes('sort=taken') && " + namesIn(".request-rows") + ".startsWith('web-* shop2 clients')")
 	w.clickMoving(".request-rows a[href*='program=web-']")
 	w.await("[...document.querySelectorAll('[data-rows=Clients] .client')].map((name) => name.textContent).join() === " +
 		"'web-7d9f8b6c5d-qj7wb shop,web-7d9f8b6c5d-x2k9p shop'")

@@ -28,6 +28,12 @@ test('a steady program has no highlight, even if its tries often fail', () => {
   assert.deepEqual(highlights(row({ failed_tries: 200 }, { requests: 0 })), []);
 });
 
+test('tries, timeouts and rejections each have a column of their own', () => {
+  const counted = figures({ requests: 100, failed_tries: 50, timeouts: 20, rejected: 10 });
+  const shareOf = (heading) => measures.find(({ name }) => name === heading).of(counted);
+  assert.deepEqual(['Found taken', 'Timed out', 'Rejected'].map(shareOf), [0.5, 0.2, 0.1]);
+});
+
 test('holds and rates are highlighted in both directions', () => {
   assert.deepEqual(highlights(row({ hold: 500 })), ['hold was 50 ms']);
   assert.deepEqual(highlights(row({ hold: 2 })), ['hold was 50 ms']);

@@ -58,11 +58,15 @@ func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
 
 func outcomesText(r *requests.Report) string {
 	total := &r.Total
-	text := fmt.Sprintf("%d of %s failed", total.Failed(), cli.Plural(int(total.Requests), "request"))
-	if total.Failed() > 0 {
-		text += fmt.Sprintf(" (%s, %s, %d rejected)", triesText(uint64(total.FailedTries)), cli.Plural(int(total.Timeouts), "timeout"), total.Rejected)
+	failed := total.Timeouts + total.Rejected
+	text := fmt.Sprintf("%d of %s failed", failed, cli.Plural(int(total.Requests), "request"))
+	if failed > 0 {
+		text += fmt.Sprintf(" (%s, %d rejected)", cli.Plural(int(total.Timeouts), "timeout"), total.Rejected)
 	}
 	text += ", and " + cli.Plural(int(total.Expired), "lock") + " expired."
+	if total.FailedTries > 0 {
+		text += " " + cli.Plural(int(total.FailedTries), "request") + " found the lock taken and didn't wait."
+	}
 	if others := total.Skipped + total.Cancelled; others > 0 {
 		text += fmt.Sprintf(" Another %d ended without the lock (%d skipped, %d cancelled).", others, total.Skipped, total.Cancelled)
 	}
@@ -176,10 +180,12 @@ func printRequestRows(b *strings.Builder, who string, list []requests.Row) {
 		}
 		rows = append(rows, []string{
 			cmp.Or(row.Pattern, "(other keys)"), cmp.Or(row.Client, row.Program, "(other programs)"),
-			fmt.Sprint(f.Requests), fmt.Sprint(f.Failed()), fmt.Sprint(f.Expired), wait, holdText(f.Hold),
+			fmt.Sprint(f.Requests), fmt.Sprint(f.FailedTries), fmt.Sprint(f.Timeouts + f.Rejected),
+			fmt.Sprint(f.Expired), wait, holdText(f.Hold),
 		})
 	}
-	printFirstRows(b, []string{"KEYS", who, "REQUESTS", "FAILED", "EXPIRED", "WAIT P99", "TYPICAL HOLD"}, rows, shownRequestRows)
+	headings := []string{"KEYS", who, "REQUESTS", "FOUND TAKEN", "FAILED", "EXPIRED", "WAIT P99", "TYPICAL HOLD"}
+	printFirstRows(b, headings, rows, shownRequestRows)
 }
 
 func holdText(holds requests.Times) string {
@@ -192,9 +198,13 @@ func holdText(holds requests.Times) string {
 func printBusiestKeys(b *strings.Builder, keys []requests.Key) {
 	var rows [][]string
 	for _, k := range keys {
-		rows = append(rows, []string{k.Key, fmt.Sprint(k.Requests), fmt.Sprint(k.Failed), fmt.Sprint(k.Expired), view.Measured(k.Wait)})
+		rows = append(rows, []string{
+			k.Key, fmt.Sprint(k.Requests), fmt.Sprint(k.FailedTries), fmt.Sprint(k.Failed - k.FailedTries),
+			fmt.Sprint(k.Expired), view.Measured(k.Wait),
+		})
 	}
-	printFirstRows(b, []string{"BUSIEST KEYS (AT LEAST)", "REQUESTS", "FAILED", "EXPIRED", "WAITING"}, rows, shownCauses)
+	headings := []string{"BUSIEST KEYS (AT LEAST)", "REQUESTS", "FOUND TAKEN", "FAILED", "EXPIRED", "WAITING"}
+	printFirstRows(b, headings, rows, shownCauses)
 }
 
 func printBlockers(b *strings.Builder, blockers []requests.Blocker) {
@@ -206,5 +216,5 @@ func printBlockers(b *strings.Builder, blockers []requests.Blocker) {
 		}
 		rows = append(rows, []string{name, fmt.Sprint(blocker.FailedTries), fmt.Sprint(blocker.Timeouts), cmp.Or(blocker.Key, "-")})
 	}
-	printFirstRows(b, []string{"WHO MADE REQUESTS FAIL", "FAILED TRIES", "TIMEOUTS", "MOSTLY ON"}, rows, shownCauses)
+	printFirstRows(b, []string{"WHO MADE REQUESTS FAIL", "FOUND TAKEN", "TIMEOUTS", "MOSTLY ON"}, rows, shownCauses)
 }

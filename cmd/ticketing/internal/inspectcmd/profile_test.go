@@ -121,12 +121,20 @@ func TestProfileShowsChangesGapsAndThePreviousPeriod(t *testing.T) {
 	row.Previous.Hold = requests.Times{Count: 60, P50: 50}
 	r := &requests.Report{
 		Period: requests.Period{Counted: 60_000, Gaps: []requests.Span{{To: 2000}}}, Previous: requests.Period{Counted: 60_000},
-		Pattern: "order:*", Rows: []requests.Row{row}, Clients: []requests.Row{row}, Keys: []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, Wait: 5}},
+		Pattern: "order:*", Rows: []requests.Row{row}, Clients: []requests.Row{row},
+		Keys:     []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, FailedTries: 7, Wait: 5}},
 		Blockers: []requests.Blocker{{Cause: "holder", Holder: "export", FailedTries: 9}},
 		Changes:  []requests.Change{{Pattern: "order:*", Program: row.Program, Text: "It failed.", Key: "order:7", Holder: "export"}},
 	}
 	wantInProfile(t, profileText(nil, r, "order:*"), "Requests are unknown from", "It failed. Key: order:7. Held by export.",
-		`order:* web-* shop\x1b[2J 120 9 0 - 400ms`, "order:7 10 9 0 5ms", "export 9 0")
+		`order:* web-* shop\x1b[2J 120 9 0 0 - 400ms`, "order:7 10 7 2 0 5ms", "export 9 0")
+}
+
+func TestProfileCountsTriesApartFromFailures(t *testing.T) {
+	r := &requests.Report{Period: requests.Period{Counted: 60_000}}
+	r.Total.Outcomes = requests.Outcomes{Requests: 120, FailedTries: 9, Timeouts: 2, Rejected: 1}
+	text := profileText(nil, r, "")
+	wantInProfile(t, text, "3 of 120 requests failed (2 timeouts, 1 rejected)", "9 requests found")
 }
 
 func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {

@@ -14,6 +14,9 @@ const obstacles = {
   commit: 'The server’s commits',
 };
 
+/** A leader before 0.9.0 doesn't count a key's tries apart. @param {Api.RequestKey} row */
+const takenOf = (row) => row.failed_tries ?? 0;
+
 /** @param {{of: Api.RequestKey[]}} props */
 export function BusiestKeys({ of }) {
   const [rows, more] = useFirst(of, firstRows);
@@ -23,7 +26,8 @@ export function BusiestKeys({ of }) {
     columns: [
       { name: 'Key', kind: 'key', cell: (row) => html`<${Key} of=${row.key} />` },
       { name: 'Requests', kind: 'num', cell: (row) => count(row.requests) },
-      { name: 'Failed', kind: 'num', cell: (row) => count(row.failed) },
+      of.some(takenOf) && { name: 'Found taken', kind: 'num', cell: (row) => count(takenOf(row)) },
+      { name: 'Failed', kind: 'num', help: 'Timeouts and rejections', cell: (row) => count(row.failed - takenOf(row)) },
       of.some((row) => row.expired > 0) && { name: 'Expired', kind: 'num', cell: (row) => count(row.expired) },
     ],
   });
@@ -48,8 +52,8 @@ export function Blockers({ of }) {
     rows,
     columns: [
       { name: 'Holder', kind: 'key', cell: blockerCell },
-      { name: 'Failed tries', kind: 'num', cell: (row) => count(row.failed_tries) },
-      { name: 'Timeouts', kind: 'num', cell: (row) => count(row.timeouts) },
+      { name: 'Found taken', kind: 'num', cell: (row) => count(row.failed_tries) },
+      { name: 'Timed out', kind: 'num', cell: (row) => count(row.timeouts) },
     ],
   });
   return html`<section class="card flush blockers">

@@ -14,7 +14,7 @@ import { count, percent, perSecond, span } from '../format.js';
  * @property {boolean} [mayFall] a fall matters as much as a rise
  * @property {boolean} [optional] it is shown only if a row has it
  * @property {(figures: Api.RequestFigures) => number} [samples] how many events it rests on; without it, it isn't compared
- * @property {(figures: Api.RequestFigures) => string} [detail]
+ * @property {(figures: Api.RequestFigures) => number} [detail] the number of requests behind a share
  * @property {(figures: Api.RequestFigures) => string | undefined} [key] the key that it links to
  */
 
@@ -27,19 +27,6 @@ const leastShare = 0.01;
 
 /** How many clients a program needs to have a typical one. */
 const leastCopies = 3;
-
-/** @param {Api.RequestFigures} f */
-export const failedOf = (f) => f.failed_tries + f.timeouts + f.rejected;
-
-/** Says how requests have failed. @param {Api.RequestFigures} f */
-export function failuresText({ failed_tries: tries, timeouts, rejected }) {
-  const parts = [
-    tries > 0 && `${count(tries)} failed ${tries === 1 ? 'try' : 'tries'}`,
-    timeouts > 0 && `${count(timeouts)} ${timeouts === 1 ? 'timeout' : 'timeouts'}`,
-    rejected > 0 && `${count(rejected)} rejected`,
-  ];
-  return parts.filter(Boolean).join(', ');
-}
 
 /** Describes the requests that neither failed nor got their lock, or returns ''. @param {Api.RequestFigures} f */
 export function othersText({ skipped, cancelled }) {
@@ -81,11 +68,27 @@ export const measures = [
     mayFall: true,
   },
   {
+    id: 'taken',
+    name: 'Found taken',
+    help: 'Tries that gave up at once because the lock was held, which programs often intend',
+    ...share((f) => f.failed_tries),
+    detail: (f) => f.failed_tries,
+    optional: true,
+  },
+  {
     id: 'failed',
-    name: 'Failed',
-    help: 'Failed tries, timeouts and rejections',
-    ...share(failedOf),
-    detail: failuresText,
+    name: 'Timed out',
+    help: 'Requests that waited, but reached their time limit',
+    ...share((f) => f.timeouts),
+    detail: (f) => f.timeouts,
+  },
+  {
+    id: 'rejected',
+    name: 'Rejected',
+    help: 'Requests that a limit or a rule of the server turned away',
+    ...share((f) => f.rejected),
+    detail: (f) => f.rejected,
+    optional: true,
   },
   {
     id: 'skipped',

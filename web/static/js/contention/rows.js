@@ -5,7 +5,7 @@ import { href } from '../state.js';
 import { pageOrder } from '../parts/order.js';
 import { table } from '../parts/table.js';
 import { judgeOf, measures } from './measures.js';
-import { linkTo, period, useFirst } from './text.js';
+import { counted, linkTo, period, useFirst } from './text.js';
 
 /** @typedef {import('./measures.js').Counted} Counted */
 
@@ -14,7 +14,7 @@ const firstRows = 10;
 
 const longerHoldsNote = 'A hold includes the network’s round trip, so a slow network also makes it longer.';
 
-const briefMeasures = ['requests', 'failed', 'skipped', 'expired', 'wait', 'commit', 'hold'];
+const briefMeasures = ['requests', 'taken', 'failed', 'rejected', 'expired', 'wait', 'hold'];
 
 /**
  * @param {import('./measures.js').Measure} measure @param {Counted} row @param {import('./measures.js').Verdict} verdict
@@ -24,9 +24,10 @@ function figureCell({ name, text, key, detail }, { current }, { value, isUnusual
   const figure = value === undefined ? '–' : text(value);
   const linked = value && key?.(current);
   const shown = linked ? html`<a href=${href('/key', { key: linked })} title=${keyText(linked)}>${figure}</a>` : figure;
-  const details = (detail?.(current).split(', ') ?? []).filter(Boolean);
-  const links = details.map((words) => (page ? html`<a href=${page}>${words}</a>` : words));
-  const notes = [comparison, ...links].filter(Boolean);
+  const requests = detail?.(current) ?? 0;
+  const amount = requests > 0 && counted(requests, 'request');
+  const link = amount && page && html`<a href=${page}>${amount}</a>`;
+  const notes = [comparison, link || amount].filter(Boolean);
   return html`<div class="muted detail label">${name}</div>
     ${isUnusual ? html`<mark>${shown}</mark>` : html`<span class=${value ? '' : 'muted'}>${shown}</span>`}
     ${notes.map((note) => html`<div class="muted detail note">${note}</div>`)}`;

@@ -1,6 +1,6 @@
 // Requests: how each program's lock requests went, and who made whom wait.
 import { html, Empty, Key, Title } from '../ui.js';
-import { count, percent, span } from '../format.js';
+import { count, percent } from '../format.js';
 import { currentPage, href } from '../state.js';
 import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -14,16 +14,7 @@ import { busiestKeys } from '../contention/busiest.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
 import { othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
-import {
-  commitText,
-  counted,
-  isOneKey,
-  linkTo,
-  patternLink,
-  period,
-  programName,
-  takenText,
-} from '../contention/text.js';
+import { counted, isOneKey, linkTo, patternLink, period, programName, takenText } from '../contention/text.js';
 import { Waiting } from '../contention/waiting.js';
 
 /** @typedef {{pattern: string, program: string}} Selection */
@@ -89,21 +80,6 @@ function Path({ pattern, program }) {
   </nav>`;
 }
 
-/**
- * Names the program that had most of some outcome, and the holder that caused most of it.
- * @param {Api.Requests} report
- * @param {(figures: {failed_tries: number, timeouts: number, rejected?: number}) => number} part counts the outcome
- */
-function sourcesOf(report, part) {
-  const all = part(report.total);
-  const programs = programsOf(report);
-  const main = programs.length > 1 && programs.find((row) => row.program && 2 * part(row.current) > all);
-  const where = main && html`, ${count(part(main.current))} of them in <b>${programName(main.program)}</b>`;
-  const blocker = report.blockers.find((row) => row.holder && 2 * part(row) > all);
-  const why = blocker?.holder && html`, mostly because <b>${programName(blocker.holder)}</b> held the lock`;
-  return html`${where}${why}`;
-}
-
 /** @param {{of: Api.Requests, errors: number}} props errors: the holds that ended with one */
 function Outcomes({ of: report, errors }) {
   const { total } = report;
@@ -114,8 +90,7 @@ function Outcomes({ of: report, errors }) {
   const refused = total.timeouts + total.rejected;
   const kinds = [total.timeouts > 0 && 'timed out', total.rejected > 0 && `${refused === 1 ? 'was' : 'were'} rejected`];
   const refusals = html`<b>${count(refused)}</b> of ${requests} ${kinds.filter(Boolean).join(' or ')}${' '}
-    (${percent(refused / total.requests)})${sourcesOf(report, (f) => f.timeouts + (f.rejected ?? 0))}.`;
-  const tries = html` ${takenText(total.failed_tries)}${sourcesOf(report, (f) => f.failed_tries)}.`;
+    (${percent(refused / total.requests)}).`;
   const range = pageRange();
   const isWider = !range.since && (report.from < range.from || report.to > range.to);
   const others = othersText(total);
@@ -126,11 +101,9 @@ function Outcomes({ of: report, errors }) {
   return html`<p>
     ${errors > 0 && html`<b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code. `}
     ${refused > 0 ? refusals : grants}
-    ${total.failed_tries > 0 && tries}
+    ${total.failed_tries > 0 && ` ${takenText(total.failed_tries)}.`}
     ${others && ` Others ended without the lock: ${others}.`}
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
-    ${total.wait.max_ms > 0 && ` The longest finished wait took ${span(total.wait.max_ms)}, not counting standbys or the commit.`}
-    ${total.commit.max_ms > 0 && ` ${commitText(total.commit)}`}
     ${isWider && html` <span class="muted">Requests are counted from ${period(report)}.</span>`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
   </p>`;
