@@ -60,7 +60,7 @@ func encodeConcern(c diagnosis.Concern) concern {
 }
 
 func encodeProblem(p diagnosis.Problem) problemRow {
-	row := problemRow{Row: p.Row, HasPage: p.Judged != nil}
+	row := problemRow{Row: p.Row, HasPage: p.HasPage}
 	if p.Concern != nil {
 		row.Concern = new(encodeConcern(*p.Concern))
 	}

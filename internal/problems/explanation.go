@@ -65,7 +65,7 @@ func (p *Problem) Explanation() Explanation {
 		x.Times, x.Counts = append(x.Times, one.Span), append(x.Counts, one.Counts...)
 		x.Clients = union(x.Clients, one.Clients...)
 	}
-	x.Times = united(x.Times, 0)
+	x.Times = united(x.Times, margin)
 	return x
 }
 

@@ -3,12 +3,13 @@ package problems
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
 // The server's faults, deadlocks and admins' actions have detectors of their own, which write their own sentences.
-// This file lets a Store keep their facts.
+// This file lets a Store keep their facts, and a page explain them.
 
 // EpisodeOf returns the stored form of a detector's fact.
 func EpisodeOf(f *recent.Fact) *Episode {
@@ -48,4 +49,26 @@ func FactsOf(episodes []*Episode, asked Span) (facts []recent.Fact) {
 		}
 	}
 	return facts
+}
+
+// ExplanationOf describes a detector's fact, which is a cause of some kind or of none. The first line of its detail
+// says what the detector found, and each further line is an effect.
+func ExplanationOf(f *recent.Fact, kind CauseKind) Explanation {
+	lines := strings.Split(f.Detail, "\n")
+	x := Explanation{
+		Symptom: OfServer, Harm: f.Headline + ".", Cause: cmp.Or(lines[0], f.Summary), Advice: adviceByCause[kind],
+		Keys: union(nil, f.Keys...), Counts: EpisodeOf(f).Counts,
+	}
+	if f.IsRepeated {
+		x.Cause = recent.LastTime + x.Cause
+	}
+	for _, line := range lines[1:] {
+		x.Effects = append(x.Effects, Effect{Text: line})
+	}
+	for _, o := range f.Occurrences {
+		x.Times = append(x.Times, Span{o.From, o.To})
+	}
+	x.Times = united(x.Times, margin)
+	x.Last = x.Times[len(x.Times)-1]
+	return x
 }

@@ -225,8 +225,8 @@ func (c *Cause) lossText() string {
 	case NoRenewal:
 		text = who + " didn't renew in time, so its lease" + c.leaseText() + " expired"
 		if c.Renewals > 0 {
-			text = fmt.Sprintf("%s renewed its lease%s %s, but then the renewals stopped and it expired",
-				who, c.leaseText(), timesText(c.Renewals))
+			text = fmt.Sprintf("%s renewed %s, but then the renewals stopped and its lease%s expired",
+				who, timesText(c.Renewals), c.leaseText())
 		}
 	default:
 		text = who + " lost its lock"

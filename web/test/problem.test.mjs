@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { axisTop, chartRange, harmBars, timelineKeys } from '../static/js/problems/evidence.js';
+import { chartRange, harmBars, timelineKeys } from '../static/js/problems/evidence.js';
 
 const minute = 60000;
 const minutes = (from, to) => ({ from: from * minute, to: to * minute });
@@ -36,6 +36,14 @@ test('a chain of waits has a timeline for each of its keys, but none for a patte
   assert.deepEqual(timelineKeys({ ...page, culprit: {}, symptom: 'overlap' }), ['bin:1']);
 });
 
-test('a value axis ends at a round number', () => {
-  assert.deepEqual([0, 1, 3, 49, 1500, 8100].map(axisTop), [1, 1, 4, 60, 2000, 10000]);
+test('a renamed key is drawn beside the old one, and a deadlock has the keys of its cycle', () => {
+  const renamed = { row: {}, symptom: 'unprotected', keys: ['old'], culprit: { key: 'new' } };
+  assert.deepEqual(timelineKeys(renamed), ['old', 'new']);
+  assert.deepEqual(timelineKeys({ row: { kind: 'deadlock' }, keys: ['a', 'b'], culprit: {} }), ['a', 'b']);
+});
+
+test('the harm of several minutes is not drawn as that of one', () => {
+  const values = (n) => harmBars([{ ...minutes(10.5, 13.5), n }]).map((bar) => bar.value);
+  assert.deepEqual(values(3), [1, 1, 1]);
+  assert.deepEqual(values(60), [20, 20, 20]);
 });

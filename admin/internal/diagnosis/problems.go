@@ -17,6 +17,7 @@ type Problem struct {
 	recent.Row
 	Concern *Concern          // nil unless it is an item of the attention
 	Judged  *problems.Problem // nil unless the engine has found it
+	HasPage bool              // Find explains it
 
 	slowsCommits bool
 }
@@ -121,8 +122,8 @@ func (l *Listing) Recent() recent.Report {
 	return r
 }
 
-// Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
-func (l *Listing) Problems(now *Attention) []Problem {
+// entries returns the rows of the stored problems.
+func (l *Listing) entries() []*entry {
 	var entries []*entry
 	for _, f := range joinNodeFacts(slices.Clone(l.Facts)) {
 		entries = append(entries, &entry{Fact: f})
@@ -140,7 +141,12 @@ func (l *Listing) Problems(now *Attention) []Problem {
 		}
 		entries = append(entries, e)
 	}
+	return entries
+}
 
+// Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
+func (l *Listing) Problems(now *Attention) []Problem {
+	entries := l.entries()
 	var current []*entry
 	for i := range now.Items {
 		e := &entry{Fact: now.Items[i].fact(l.Now), concern: &now.Items[i]}
@@ -160,19 +166,43 @@ func (l *Listing) Problems(now *Attention) []Problem {
 
 	list := []Problem{}
 	for _, e := range entries {
-		list = append(list, Problem{e.Row(l.From, l.To), e.concern, e.judged, e.SlowsCommits})
+		list = append(list, Problem{e.Row(l.From, l.To), e.concern, e.judged, e.hasPage(), e.SlowsCommits})
 	}
 	return list
 }
 
-// Find returns the row of the judged problem to which an ID belongs. Its chart covers only its own time.
-func (l *Listing) Find(id string) (found Problem, isFound bool) {
-	at := slices.IndexFunc(l.judged, func(p *problems.Problem) bool { return p.Has(id) })
-	if at < 0 {
-		return Problem{}, false
+// DropLaterRepeats removes the current episodes that began after the range, which a listing otherwise includes.
+func (l *Listing) DropLaterRepeats() {
+	var judged []*problems.Problem
+	for _, p := range l.judged {
+		part := p.In(problems.Span{From: l.From, To: l.To}, func(*problems.Episode) bool { return false })
+		if part != nil {
+			judged = append(judged, part)
+		}
 	}
-	f := l.judged[at].Fact(l.Now)
-	return Problem{Row: f.Row(f.From, f.To), Judged: l.judged[at]}, true
+	l.judged = judged
+}
+
+// Find returns the row and the explanation of the stored problem to which an ID belongs. The row's chart covers only
+// its own time.
+func (l *Listing) Find(id string) (found Problem, x problems.Explanation, isFound bool) {
+	for _, p := range l.judged {
+		if p.Has(id) {
+			f := p.Fact(l.Now)
+			return Problem{Row: f.Row(f.From, f.To), Judged: p, HasPage: true}, p.Explanation(), true
+		}
+	}
+	entries := l.entries()
+	for _, f := range l.Facts { // an outage may have absorbed a node's row since somebody copied its link
+		entries = append(entries, &entry{Fact: f})
+	}
+	for _, e := range entries {
+		if e.ID() == id && e.hasPage() {
+			found = Problem{Row: e.Row(e.From, e.To), HasPage: true}
+			return found, problems.ExplanationOf(&e.Fact, faultKindOf(&e.Fact)), true
+		}
+	}
+	return found, x, false
 }
 
 // LacksHolds reports whether the journal has dropped the holds of a time.
@@ -195,6 +225,12 @@ func isInScope(keys []string, within scope.Scope) bool {
 
 func latestFirst(x, y *entry) int {
 	return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.ID(), y.ID()))
+}
+
+// hasPage is false for a state that isn't stored, such as an expiring certificate, and for an admin's routine action.
+func (e *entry) hasPage() bool {
+	isStoredFault := e.concern == nil && !e.Neutral
+	return e.judged != nil || isStoredFault
 }
 
 func (e *entry) rank() int {
@@ -283,10 +319,13 @@ func (e *entry) continues(past *entry, now int64) bool {
 	case "deadlock":
 		return past.Current && main.Cause.Kind == problems.Deadlock && sharesKey
 	case "job", "line", "machine", "machines":
-		isOfIncident := e.concern.Incident != nil && past.judged.End() >= e.concern.Incident.Since.UnixMilli()
+		isOfState := e.Title == past.Title && e.judged == nil // the latest row comes first
+		if e.concern.Incident != nil {
+			isOfState = past.judged.End() >= e.concern.Incident.Since.UnixMilli()
+		}
 		isOfGroup := e.concern.Key == "" && main.Symptom.IsOfJob() && (past.Where == e.Where || main.Cause.Host() == e.Where)
 		explainsState := main.Symptom.IsOfJob() || main.Symptom == problems.Lost && e.judged == nil
-		return explainsState && isOfIncident && (sharesKey || isOfGroup)
+		return explainsState && isOfState && (sharesKey || isOfGroup)
 	case "quota":
 		return past.Current && main.Symptom == problems.Rejected && main.Namespace == e.Where
 	}

@@ -41,8 +41,10 @@ const restPerTurn = 0.2;
  * @param {Api.Key | null} props.state
  * @param {import('../timeline.js').Loaded} props.timeline the page's list, whose range is that of the page
  * @param {Content} [props.title]
+ * @param {boolean} [props.startsFitted] whether it first zooms in on the holds
  */
-export function LanesCard({ recording, state, timeline: { range, paged }, title = 'Locks over time' }) {
+export function LanesCard({ recording, state, timeline, title = 'Locks over time', startsFitted = true }) {
+  const { range, paged } = timeline;
   const isRecorded = state !== null && recording.opened > 0;
   const listed = useRef(paged.pages.at(0)); // it stays while another list loads
   listed.current = paged.pages.at(0) ?? listed.current;
@@ -50,18 +52,21 @@ export function LanesCard({ recording, state, timeline: { range, paged }, title 
     ${
       isRecorded &&
       html`<${Lanes} title=${title} recording=${recording} state=${state} range=${range}
-      listed=${listed.current} />`
+      listed=${listed.current} startsFitted=${startsFitted} />`
     }
   </section>`;
 }
 
-/** @param {{title: Content, recording: Recording, state: Api.Key, range: Range, listed?: Api.Timeline}} props */
-function Lanes({ title, recording, state, range, listed }) {
+/**
+ * @param {{title: Content, recording: Recording, state: Api.Key, range: Range, listed?: Api.Timeline,
+ *   startsFitted: boolean}} props
+ */
+function Lanes({ title, recording, state, range, listed, startsFitted }) {
   const outages = listed?.outages ?? [];
   const limit = listed?.journal ? storedEvents : undefined; // older servers reject it
   const query = { key: recording.key, limit, sample: '1', ...rangeParams(range) };
   const rollouts = useRollouts(range, recording.key);
-  const [fits, setFits] = useState(true);
+  const [fits, setFits] = useState(startsFitted);
   const reachesPresent = range.since !== '' || range.to > serverTime();
   const round = useRef(Math.floor(performance.now() / storedInterval));
   const { data: stored } = useApi('/timeline', listed ? query : null, 0, `${feedState.value} ${round.current}`);

@@ -15,16 +15,20 @@ import { Comparison } from '../problems/comparison.js';
 import { chartRange, lanesRange, timelineKeys } from '../problems/evidence.js';
 import { KeyTimeline } from '../problems/key-timeline.js';
 import { Period, problemLink, prose } from '../problems/row.js';
-import { back, currentPage, evidenceLink } from '../state.js';
+import { back, currentPage, evidenceLink, outage } from '../state.js';
 
 /** @typedef {{of: Api.ProblemPage}} Props */
 
 /** How often the problem is requested, in ms. */
 const interval = 5000;
 
+function linkedProblem() {
+  const { query } = currentPage();
+  return { id: query.get('id') ?? '', until: query.get('until') ?? '' };
+}
+
 export function ProblemPage() {
-  const id = currentPage().query.get('id') ?? '';
-  const polled = useApi('/problem', { id }, interval);
+  const polled = useApi('/problem', { ...linkedProblem(), local: outage.value ? '1' : '' }, interval);
   useNoFeed();
   useKeys({ Escape: () => back('/') });
 
@@ -45,13 +49,14 @@ function Unknown() {
 
 /** @param {Props} props */
 function Heading({ of: { row, times } }) {
-  const head = html`${row.title}: <span class="name"><${Key} of=${row.where} whole link=${false} /></span>`;
+  const place = row.where && html`: <span class="name"><${Key} of=${row.where} whole link=${false} /></span>`;
+  const title = [row.title, keyText(row.where)].filter(Boolean).join(': ');
   const tone = row.severe ? 'bad' : 'warn';
   const state = row.current
     ? html`<${Badge} kind=${row.neutral ? '' : tone}>still happening<//>`
     : html`<${Badge}>over<//>`;
   const when = html`${state} <${Period} of=${row} />${times.length > 1 && `, ${counted(times.length, 'time')}`}`;
-  return html`<${Title} title="${row.title}: ${keyText(row.where)}" head=${head} question=${when} />`;
+  return html`<${Title} title=${title} head=${html`${row.title}${place}`} question=${when} />`;
 }
 
 /** The page has the problem's own time, until the user zooms in or out. @param {Props} props */
@@ -60,22 +65,29 @@ function Sections({ of: page }) {
   const isZoomed = Object.keys(chosenRange(currentPage().query)).length > 0;
   const range = isZoomed ? pageRange() : chartRange(times);
   const hasEarlierTimes = times.some((time) => time.to < range.from);
-  const whole = fixedParams(row.from_ms ?? range.from, Math.max(range.to, page.last.to));
+  const allTimes = fixedParams(row.from_ms ?? range.from, Math.max(range.to, page.last.to));
+  const whole = problemLink(linkedProblem(), allTimes);
   const zoom = isZoomed
-    ? html`<a class="more" href=${problemLink(row.id)}>Back to the problem’s time</a>`
-    : hasEarlierTimes && html`<a class="more" href=${problemLink(row.id, whole)}>Show the earlier times too</a>`;
+    ? html`<a class="more" href=${problemLink(linkedProblem())}>Back to the problem’s time</a>`
+    : hasEarlierTimes && html`<a class="more" href=${whole}>Show the earlier times too</a>`;
 
-  const chart = html`<div class="figures">
-    <${ProblemChart} of=${page} range=${range}>${zoom}<//>
-    ${comparison && html`<${Comparison} of=${comparison} />`}
-  </div>`;
-  const timelines = (holdsGone ? [] : timelineKeys(page)).map(
-    (key) => html`<${KeyTimeline} key=${key} of=${key} range=${isZoomed ? range : lanesRange(page.last)} />`,
+  const chart = html`<${ProblemChart} of=${page} range=${range}>${zoom}<//>`;
+  const keys = holdsGone ? [] : timelineKeys(page);
+  const lanes = isZoomed ? range : lanesRange(page.last);
+  const timelines = keys.map(
+    (key) => html`<${KeyTimeline} key=${key} of=${key} range=${lanes} sharesAxis=${keys.length > 1} />`,
   );
-  const leadsWithTimeline = page.symptom === 'overlap' || Boolean(page.chain);
+  const leadsWithTimeline = keys.length > 1 || (keys.length === 1 && page.symptom === 'overlap');
+  const [first, second] = leadsWithTimeline ? [timelines, chart] : [chart, timelines];
   return html`<div class="problem-page ${isZoomed ? '' : 'own-time'}">
     <${Verdict} of=${page} />
-    <${Shaded.Provider} value=${times}>${leadsWithTimeline ? [timelines, chart] : [chart, timelines]}<//>
+    <${Shaded.Provider} value=${times}>
+      <div class="figures">
+        <div class="first">${first}</div>
+        ${comparison && html`<${Comparison} of=${comparison} />`}
+      </div>
+      ${second}
+    <//>
     <div class="pair"><${NextSteps} of=${page} /><${Involved} of=${page} /></div>
     ${page.effects && html`<${Effects} of=${page.effects} />`}
   </div>`;
@@ -92,7 +104,7 @@ function Verdict({ of: { row, harm, cause, holds_gone: holdsGone } }) {
 }
 
 /** @param {Props} props */
-function NextSteps({ of: { row, advice, last, keys = [], pattern, culprit } }) {
+function NextSteps({ of: { row, advice, last, keys = [], pattern, culprit, log_url: logs } }) {
   const rows = useApi('/problems', row.current ? { since: '1h' } : null, interval).data?.rows;
   const concern = rows?.find(({ id }) => id === row.id)?.concern;
   /** @type {Record<string, string>} */
@@ -106,11 +118,12 @@ function NextSteps({ of: { row, advice, last, keys = [], pattern, culprit } }) {
   return html`<section class="card next-steps">
     <header><h2>What to do</h2></header>
     ${advice && html`<p>${prose(advice)}</p>`}
-    ${concern && html`<${Cause} of=${concern} />`}
+    ${concern && html`<div><b>Right now</b><${Cause} of=${concern} /></div>`}
     ${logsOf && html`<p class="muted">Read the logs of <${Name} of=${logsOf} whole /> from ${from} to ${to}.</p>`}
     <div class="acts">
       ${concern && html`<${Actions} of=${concern} />`}
       ${links.map(([text, address]) => html`<a class="button" href=${address}>${text}</a>`)}
+      ${logs && html`<a class="button" href=${logs} target="_blank" rel="noopener noreferrer">Open the logs</a>`}
     </div>
   </section>`;
 }
@@ -121,7 +134,7 @@ function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern,
   const list = (items) => items.length > 0 && html`<ul>${items.map((item) => html`<li>${item}</li>`)}</ul>`;
   /** @param {string} key */
   const keyThen = (key) =>
-    html`<a href=${evidenceLink('/key', { key }, last.from, last.to)}><${Key} of=${key} link=${false} /></a>`;
+    html`<a href=${evidenceLink('/key', { key }, last.from, last.to)}><${Key} of=${key} whole link=${false} /></a>`;
   const { program, client, source } = culprit;
   const waits = chain.map(
     (link) => html`<${Name} of=${link.holder} whole /> waited for <${Key} of=${link.waits_for} whole link=${false} />`,
@@ -131,10 +144,11 @@ function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern,
     ['Main client', client && clientLink(client)],
     ['Acquired in', source && html`<code>${keyText(source)}</code>`],
     ['Chain of waits', list(waits)],
-    ['Pattern', !keys.includes(pattern) && patternLink({ pattern, namespace: '' })],
+    ['Pattern', pattern && !keys.includes(pattern) && patternLink({ pattern, namespace: '' })],
     ['Most affected keys', list(keys.map(keyThen))],
     ['Most affected clients', list(clients.map(clientLink))],
   ];
+  if (!facts.some(([, value]) => value)) return null;
   return html`<section class="card involved">
     <header><h2>Keys and clients</h2></header>
     <${Facts} of=${facts} />
@@ -143,11 +157,12 @@ function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern,
 
 /** @param {{of: NonNullable<Api.ProblemPage['effects']>}} props */
 function Effects({ of: effects }) {
+  const paragraphs = effects.map(({ title, where, text }) => {
+    const label = title && html`<b>${title}</b> (<${Key} of=${where} whole link=${false} />): `;
+    return html`<p>${label}${prose(text)}</p>`;
+  });
   return html`<section class="card effects">
     <header><h2>Other effects</h2></header>
-    ${effects.map(
-      ({ title, where, text }) =>
-        html`<p><b>${title}</b> (<${Key} of=${where} whole link=${false} />): ${prose(text)}</p>`,
-    )}
+    ${paragraphs}
   </section>`;
 }

@@ -1,25 +1,29 @@
 // A problem's harm over time, above the figure that explains it. Only the harm is stored with the problem.
 import { html } from '../ui.js';
 import { time } from '../contention/text.js';
-import { count, perSecond, span } from '../format.js';
+import { keyText } from '../format.js';
 import { useApi } from '../parts/data.js';
 import { across } from '../parts/marks.js';
 import { rangeParams } from '../parts/range.js';
+import { scales } from '../parts/scale.js';
 import { Scrub } from '../parts/scrub.js';
-import { axisTop, harmBars } from './evidence.js';
+import { harmBars } from './evidence.js';
 
 /** @typedef {import('./evidence.js').Span} Span */
 /**
  * @typedef {object} Figure
  * @property {string} name
  * @property {import('./evidence.js').Bar[]} bars
- * @property {(value: number) => string} text
+ * @property {(most: number) => import('../parts/scale.js').Scale} scaleFor
  * @property {Span[]} [unknown]
  * @property {string} [tone]
  */
 
 /** How often the requests of a range that reaches the present are requested, in ms. */
 const interval = 5000;
+
+/** The kinds of problems that show in the commit time. */
+const commitKinds = ['disk', 'commits', 'stall'];
 
 /** A counted rollout is the problem's own one if their times differ by less than this, in ms. */
 const sameRollout = 60000;
@@ -30,7 +34,7 @@ export function ProblemChart({ of: page, range, children }) {
   const isOfHolds = page.measure === 'hold' || row.kind === 'job';
   const subject = isOfHolds
     ? { pattern: page.chain?.at(-1)?.waits_for ?? page.pattern, program: culprit.program }
-    : { pattern: page.pattern };
+    : { pattern: (page.symptom === 'rejected' && culprit.key) || page.pattern };
   const query = { ...rangeParams(range), ...subject, trim: '1' };
   const { data, problem } = useApi('/contention/requests', query, range.to > now - interval ? interval : 0);
   const report = data?.counted_ms ? data : null;
@@ -38,7 +42,8 @@ export function ProblemChart({ of: page, range, children }) {
   const start = Math.max(range.from, Math.min(report?.from ?? 0, row.from_ms ?? 0));
   const chart = { from: start, to: Math.max(start + 1000, Math.min(range.to, now)) };
   const explaining = report && (isOfHolds ? holdFigure(report, culprit) : rateFigure(report));
-  const figures = [harmFigure(page, report?.gaps), explaining];
+  const commits = report && commitKinds.includes(row.kind) ? commitFigure(report) : null;
+  const figures = [harmFigure(page, report?.gaps), commits, explaining];
   const timeAt = (/** @type {number} */ part) => chart.from + part * (chart.to - chart.from);
   return html`<section class="card problem-chart">
     <header><h2>Over time</h2><span class="muted">The problem is shaded. Drag to zoom in.</span>${children}</header>
@@ -61,7 +66,7 @@ function harmFigure({ row, counts }, unknown) {
   const bars = harmBars(counts);
   if (!row.unit || bars.length === 0) return null;
   const tone = row.severe ? 'bad' : 'warn';
-  return { name: `${row.title}: ${row.unit}s per minute`, bars, unknown, text: count, tone };
+  return { name: `${row.title}, per minute`, bars, unknown, scaleFor: scales.count, tone };
 }
 
 /** @param {Api.Requests} report @param {(point: Api.RequestPoint) => number} valueOf */
@@ -73,28 +78,39 @@ function barsOf({ series, from, step_ms: step }, valueOf) {
 function holdFigure(report, { program }) {
   if (report.total.hold.count === 0) return null; // a hold is counted when it ends
   const name = program ? `Mean hold of ${program}` : 'Mean hold';
-  return { name, bars: barsOf(report, (point) => point.hold_ms), text: span, unknown: report.gaps };
+  return { name, bars: barsOf(report, (point) => point.hold_ms), scaleFor: scales.duration, unknown: report.gaps };
 }
 
 /** @param {Api.Requests} report @returns {Figure} */
 function rateFigure(report) {
   const rate = (/** @type {Api.RequestPoint} */ point) => (1000 * point.requests) / Math.max(2000, point.counted_ms);
-  return { name: 'All requests for these keys', bars: barsOf(report, rate), text: perSecond, unknown: report.gaps };
+  const name = report.pattern ? `All requests for ${keyText(report.pattern)}` : 'All requests';
+  return { name, bars: barsOf(report, rate), scaleFor: scales.perSecond, unknown: report.gaps };
+}
+
+/** @param {Api.Requests} report @returns {Figure} */
+function commitFigure(report) {
+  return {
+    name: 'Mean commit',
+    bars: barsOf(report, (point) => point.commit_ms),
+    scaleFor: scales.duration,
+    unknown: report.gaps,
+  };
 }
 
 /** @param {{of: Figure, chart: Span}} props */
-function Plot({ of: { name, bars, text, unknown = [], tone = '' }, chart }) {
+function Plot({ of: { name, bars, scaleFor, unknown = [], tone = '' }, chart }) {
   const isVisible = (/** @type {Span} */ { from, to }) => to >= chart.from && from <= chart.to;
   const shown = bars.filter((bar) => bar.value > 0 && isVisible(bar));
-  const most = Math.max(0, ...shown.map((bar) => bar.value));
-  const top = axisTop(most);
+  const most = shown.reduce((high, bar) => Math.max(high, bar.value), 0);
+  const { top, label } = scaleFor(most);
   const drawn = shown.map(
     ({ from, to, value }) => html`<i style=${{ ...across(chart, from, to), height: `${(100 * value) / top}%` }} />`,
   );
   const gaps = unknown.filter(isVisible).map(({ from, to }) => html`<b style=${across(chart, from, to)} />`);
   return html`<figure class=${tone}>
     <figcaption>${name}</figcaption>
-    <div class="axis" aria-hidden="true"><span>${text(top)}</span><span>0</span></div>
-    <div class="plot" role="img" aria-label="${name}: up to ${text(most)}">${gaps}${drawn}</div>
+    <div class="axis" aria-hidden="true"><span>${label(top)}</span><span>0</span></div>
+    <div class="plot" role="img" aria-label="${name}: up to ${label(most)}">${gaps}${drawn}</div>
   </figure>`;
 }

@@ -8,6 +8,9 @@ const minute = 60000;
 /** The chart shows the repeats that ended at most this long before the last one began, in ms. */
 const chartedRepeats = 60 * minute;
 
+/** How many keys of a deadlock get a timeline. */
+const deadlockKeys = 3;
+
 /** The least time before a problem that the chart and a key's timeline show, in ms. */
 const leastMargins = { chart: 2 * minute, lanes: 15000 };
 
@@ -33,17 +36,29 @@ export function chartRange(times) {
 export const lanesRange = (time) => around(time, leastMargins.lanes);
 
 /**
- * Returns the keys whose timelines show the cause: those along a chain of waits, or else the one that it is about.
+ * Returns the keys whose timelines show the cause, such as those along a chain of waits, or an old key and a new one.
  * @param {Pick<Api.ProblemPage, 'symptom' | 'culprit' | 'chain' | 'keys' | 'row'>} page
  */
-export function timelineKeys({ symptom = '', culprit, chain, keys = [], row }) {
+export function timelineKeys({ symptom = '', culprit, chain = [], keys = [], row }) {
   if (row.kind === 'job') return [];
+  if (row.kind === 'deadlock') return keys.slice(0, deadlockKeys);
   const victim = keys.at(0);
   const isAboutOneHold = ['overlap', 'lost', 'revoked'].includes(symptom);
-  const candidates = chain
+  const hasSeveralKeys = chain.length > 0 || symptom === 'unprotected';
+  const candidates = hasSeveralKeys
     ? [victim, ...chain.map((link) => link.waits_for), culprit.key]
     : [culprit.key ?? (isAboutOneHold ? victim : undefined)];
   return [...new Set(candidates.flatMap((key) => (key && !key.includes('*') ? key : [])))];
+}
+
+/**
+ * Divides a count of several minutes, such as an hour of missed runs, into equal parts with at least one harm each.
+ * @param {Api.ProblemTime} count @returns {Api.ProblemTime[]}
+ */
+function spread({ from, to, n = 0 }) {
+  const parts = Math.max(1, Math.min(n, Math.round((to - from) / minute)));
+  const step = (to - from) / parts;
+  return Array.from({ length: parts }, (_, i) => ({ from: from + i * step, to: from + (i + 1) * step, n: n / parts }));
 }
 
 /**
@@ -53,7 +68,7 @@ export function timelineKeys({ symptom = '', culprit, chain, keys = [], row }) {
 export function harmBars(counts) {
   /** @type {Map<number, Bar>} */
   const bars = new Map();
-  for (const { from, to, n = 0 } of counts) {
+  for (const { from, to, n = 0 } of counts.flatMap(spread)) {
     const start = to - (to % minute);
     const bar = bars.get(start) ?? { from: to, to, value: 0 };
     bars.set(start, {
@@ -63,11 +78,4 @@ export function harmBars(counts) {
     });
   }
   return [...bars.values()].filter((bar) => bar.value > 0);
-}
-
-/** Returns the top of a value axis: 1, 2, 4, 6 or 8 times a power of ten. @param {number} most */
-export function axisTop(most) {
-  if (most <= 0) return 1;
-  const power = 10 ** Math.floor(Math.log10(most));
-  return power * ([1, 2, 4, 6, 8].find((digit) => digit * power >= most) ?? 10);
 }

@@ -11,13 +11,14 @@ import { rangeParams } from '../parts/range.js';
 /** How often the key is requested while the range reaches the present, in ms. */
 const interval = 3000;
 
-/** @param {{of: string, range: import('../parts/range.js').Range}} props */
-export function KeyTimeline({ of: key, range }) {
+/** @param {{of: string, range: import('../parts/range.js').Range, sharesAxis: boolean}} props */
+export function KeyTimeline({ of: key, range, sharesAxis }) {
   const every = range.since || range.to > serverTime() ? interval : 0;
   const state = useApi('/key', { key }, every).data;
   const paged = usePaged('/timeline', { key, group: '1', ...rangeParams(range) }, every);
   const recording = useMemo(() => new Recording(key), [key]);
   useMemo(() => state && recording.addState(state, state.now_ms ?? serverTime()), [state]);
   const title = html`Locks of <${Key} of=${key} whole link=${false} />`;
-  return html`<${LanesCard} title=${title} recording=${recording} state=${state} timeline=${{ range, paged }} />`;
+  return html`<${LanesCard} title=${title} recording=${recording} state=${state} timeline=${{ range, paged }}
+    startsFitted=${!sharesAxis} />`;
 }

@@ -22,13 +22,14 @@ export function Row({ of: row, toggled }) {
   const toggle = () => {
     toggled.value = { ...toggled.value, [name]: !isOpen };
   };
+  const page = problemLink({ id: row.id, until: row.current ? '' : String(row.to_ms) });
   const onClick = (/** @type {Event & {target: Element}} */ event) => {
     if (event.target.closest('a, button')) return;
-    if (row.has_page) location.assign(problemLink(row.id));
+    if (row.has_page) location.assign(page);
     else toggle();
   };
   const title = row.has_page
-    ? html`<a class="what" href=${problemLink(row.id)}>${row.title}</a>`
+    ? html`<a class="what" href=${page}>${row.title}</a>`
     : html`<button type="button" class="what" aria-expanded=${isOpen} onClick=${toggle}>${row.title}</button>`;
   // An ongoing problem shows its actions in the list.
   const hasActions = row.has_page && row.concern;
@@ -48,9 +49,12 @@ export function Row({ of: row, toggled }) {
   </li>`;
 }
 
-/** Returns the link to a problem's page. @param {string} id @param {Record<string, string>} [range] */
-export function problemLink(id, range = { since: '' }) {
-  return href('/problem', { id, ...range });
+/**
+ * Returns the link to a problem's page. With until, it keeps showing the same occurrence when the problem comes back.
+ * @param {{id: string, until: string}} problem @param {Record<string, string>} [range]
+ */
+export function problemLink(problem, range = { since: '' }) {
+  return href('/problem', { ...problem, ...range });
 }
 
 /** @param {{of: Api.ProblemRow}} props */

@@ -1,0 +1,116 @@
+package api
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/recent"
+)
+
+// pageOf follows the link of a row that is over.
+func (w *world) pageOf(row problemRow) (page problemPage) {
+	w.t.Helper()
+	if !row.HasPage {
+		w.t.Fatalf("this row has no page: %s", row.line())
+	}
+	w.get(fmt.Sprintf("/problem?id=%s&until=%d", url.QueryEscape(row.ID), row.To), &page)
+	return page
+}
+
+func TestTheLinkToAnOutageOutlastsTheNextOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		defer w.judgeInto(problems.NewStore(10))()
+		serve := func(node string, after time.Duration, minutes int) {
+			time.Sleep(after)
+			from := time.Now().UnixMicro()
+			for range minutes {
+				time.Sleep(time.Minute)
+				w.api.Memory.History.Served(history.Term{Node: node, From: from, Until: time.Now().UnixMicro()})
+			}
+		}
+		serve("a", 0, 1)
+		serve("b", 3*time.Second, 120)
+		first := w.wantRows("since=24h", "earlier | Unplanned failover | a").Rows[0]
+		serve("c", 9*time.Second, 5)
+
+		page := w.pageOf(first)
+		isExplained := page.Harm == "The leader changed unexpectedly." && page.Advice != ""
+		if !isExplained || !strings.Contains(page.Cause, "b took over. No locks were granted for 3 s") {
+			t.Errorf("got %+v", page)
+		}
+		page = w.pageOf(w.wantRows("since=1h", "earlier | Unplanned failover | b").Rows[0])
+		if len(page.Times) != 2 || page.Last.Length() != 9000 || !strings.HasPrefix(page.Cause, recent.LastTime) {
+			t.Errorf("got %+v, want both failovers", page)
+		}
+	})
+}
+
+func TestTheLinkToAStallOutlastsItsRow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, start := newSituation(t), time.Now()
+		time.Sleep(time.Minute)
+		end := time.Now().UnixMilli()
+		w.vitals.Add(recent.Slot{Node: "a", From: start.UnixMilli(), To: end, Stall: 3 * time.Second, Resumed: end})
+		w.api.Memory.History.Served(history.Term{Node: "a", From: start.UnixMicro(), Until: 1000 * end})
+		time.Sleep(5 * time.Minute)
+		stall := w.wantRows("", "earlier | Server stood still").Rows[0]
+		w.api.Memory.History.Served(history.Term{Node: "b", From: 1000 * end, Until: time.Now().UnixMicro()})
+		time.Sleep(time.Minute)
+
+		failover := w.pageOf(w.wantRows("", "earlier | Unplanned failover").Rows[0])
+		if len(failover.Effects) != 1 || !strings.Contains(failover.Effects[0].Text, "didn't run for up to 3 s") {
+			t.Errorf("got %+v, want the stall", failover.Effects)
+		}
+		if page := w.pageOf(stall); page.Row.Title != stall.Title {
+			t.Errorf("got %+v", page)
+		}
+	})
+}
+
+func TestALinkKeepsItsNumbersAndLogsWhileTheProblemIsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.api.LogURL = func() string { return "https://logs.example.com/{host}/{key}?to={end_ms}" }
+		defer w.judgeInto(problems.NewStore(10))()
+		w.block("stock")
+		time.Sleep(10 * time.Minute)
+		row := w.wantRows("", blockedRow).Rows[0]
+		w.block("stock")
+		time.Sleep(time.Second)
+		w.wantRows("", "now | Timeouts")
+
+		page := w.pageOf(row)
+		logs := fmt.Sprint("https://logs.example.com/db-1/stock?to=", row.To+5000)
+		if page.Row.line() != blockedRow || page.LogURL != logs {
+			t.Errorf("got %s and %s", page.Row.line(), page.LogURL)
+		}
+		for _, until := range []string{"noon", "0"} {
+			got := w.as(access.Viewer, http.MethodGet, "/problem?id=1&until="+until, "")
+			if got.Code != http.StatusBadRequest {
+				t.Errorf("%s: got %d %s", until, got.Code, got.Body)
+			}
+		}
+	})
+}
+
+func TestAFailingJobIsOneRowBeforeItsIncidentOpens(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.failWith("backup", "disk full")
+		time.Sleep(10 * time.Minute)
+		w.withoutIncidents()
+		row := w.wantRows("", "now | Job failed | backup").Rows[0]
+		if row.Concern == nil || row.Concern.Incident != nil || !row.HasPage || row.Count != 1 {
+			t.Errorf("got %+v", row)
+		}
+	})
+}
