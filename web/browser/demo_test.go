@@ -130,6 +130,15 @@ func TestDemoShowsEachScene(t *testing.T) {
 	// A killed leader loses its last two seconds, and the next sale is ten minutes away, so this one must be over.
 	d.visit("/history?q=flash-sale", says("main tbody tr", `held flash-sale for|flash-sale had a queue`))
 
+	t.Log("no page is longer than three screens")
+	d.setTheme(themes[0])
+	for path, shown := range map[string]string{
+		"/": ".request-rows", "/history": ".history-list", "/traces": ".traces", "/requests": ".blame",
+		"/key?key=checkout": ".holds-summary",
+	} {
+		d.visit(path, says(shown+" td", `.`)+" && document.documentElement.scrollHeight <= 3 * innerHeight")
+	}
+
 	t.Log("the admin token can change the settings")
 	openSettings(d.tab, d.token, timeout).addClient(t.TempDir())
 
@@ -139,6 +148,12 @@ func TestDemoShowsEachScene(t *testing.T) {
 	d.visit("/history?q="+killed, says("main tbody tr", killed+` stopped serving without notice, and n\d took over`))
 	d.awaitOutput(t, `All three nodes are healthy again`, 1)
 	d.visit("/cluster", says("main", `tolerates 1 failure`))
+
+	t.Log("the failover has a page")
+	const failover = "[data-kind=outage] a.what"
+	d.visit("/", says(failover, `.`))
+	d.clickMoving(failover)
+	d.await(says(".why", `took over`) + " && document.querySelector('.problem-chart .incident-mark')")
 
 	t.Log("the new leader still explains the rejections")
 	d.visit("/", explainsRejections)

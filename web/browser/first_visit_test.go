@@ -42,6 +42,8 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	w.await(says("[data-kind=rejected]", `sale.*web-3 checkout.*too many waiters`))
 	w.review(t, "admission")
 	w.clickMoving("[data-kind=rejected] a.what")
+	w.await(says(".strip .badge", `recent rejections`) + " && " + says(".harm", `rejected`))
+	w.await("!document.querySelector('.banner')")
 	w.clickMoving(".next-steps a[href^='#/history']")
 	w.awaitText("web-3 checkout was rejected")
 	w.awaitText("The key had reached the limit of waiters for one key.")

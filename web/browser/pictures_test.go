@@ -27,6 +27,13 @@ func savePictures(d *demo) {
 	d.await(heldUp + " >= 4 && " + says("main", `Renewed\s*[3-9] times`))
 	d.savePicture("key")
 
+	d.resize(760)
+	const overlap = "[data-kind=overlap] a.what"
+	d.visit("/", says(overlap, `.`))
+	d.clickMoving(overlap)
+	d.await(says(".key-lanes", `possible overlap`) + " && " + says(".problem-chart", `All requests`))
+	d.savePicture("problem")
+
 	d.resize(600)
 	d.openCheckoutTrace()
 	d.savePicture("trace")
@@ -56,9 +63,8 @@ func savePictures(d *demo) {
 	d.visit("/requests?since=15m", "document.querySelector('.request-rows td') && "+says(".blame", `office-1 stock-recount`))
 	d.savePicture("contention")
 
-	d.resize(1300)
-	isHeldUp := says("main", `checkout has waited \d+ ?s because`) + " && " + says(".locks tbody tr", `stock-recount`)
-	d.visit("/", shownOn("overview")+" && "+isHeldUp)
+	d.resize(705)
+	d.visit("/", shownOn("overview")+" && "+says(problemRows, `began with a rollout`))
 	d.savePicture("overview")
 	d.setTheme(themes[0])
 }

@@ -3,6 +3,7 @@ import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, Badge, Name } from './ui.js';
 import { incidentSummary } from './attention.js';
 import { clock, count, duration } from './format.js';
+import { hasOnlyPastRejections } from './health.js';
 import { href, lastUpdate, outage, overview, serverProblem, stale, thisNode } from './state.js';
 import { chosenTeam } from './team.js';
 import { SearchBox } from './search.js';
@@ -25,6 +26,7 @@ function serverState() {
 
   const health = overview.value?.data.health;
   if (!health) return { tone: '', text: 'connecting' };
+  if (hasOnlyPastRejections(health)) return { tone: 'warn', text: 'recent rejections' };
   const { tone, text } = health.warnings && health.state === 'healthy' ? states.degraded : states[health.state];
   // It names its subject, because the badge beside it can count the incidents of jobs.
   return { tone, text: `${thisNode.value?.clustered ? 'cluster' : 'server'} ${text}` };

@@ -27,6 +27,15 @@ const limitKinds = ['limit_reached', 'refused_work'];
 
 const phone = matchMedia('(max-width: 760px)');
 
+/**
+ * Reports whether the only fault is that a limit rejected work in the last minutes. That may be long over, so it gets
+ * a badge and a row on Overview, but no banner.
+ * @param {Api.Health} health
+ */
+export function hasOnlyPastRejections({ state, problems, warnings }) {
+  return state === 'degraded' && !warnings && problems.every(({ kind }) => kind === 'refused_work');
+}
+
 export function BusyNotice() {
   if (refusedRequests.value === 0) return null;
   return html`<div class="banner bad" role="alert">
@@ -48,8 +57,9 @@ export function Notices() {
   // The deadlocks are also the last problems.
   const { deadlocks = [], warnings = [], advisories = [] } = health;
   const problems = [...health.problems.slice(0, health.problems.length - deadlocks.length), ...warnings];
+  const needsAttention = problems.length > 0 && !hasOnlyPastRejections(health);
   return [
-    problems.length > 0 &&
+    needsAttention &&
       html`<${Problems} key=${health.state} list=${problems} unavailable=${health.state === 'unavailable'} />`,
     advisories.length > 0 && html`<${Advisories} list=${advisories} />`,
     deadlocks.length > 0 && html`<${Deadlocks} list=${deadlocks} attention=${attention} />`,

@@ -224,7 +224,7 @@ function subjectCell({ first, last, overlapped }, ofClient) {
     ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}
     ${last.renewals > 0 && html`<div class="muted detail">renewed ${times(last.renewals)}</div>`}
     ${first.wait_limit_ms && html`<div class="muted detail">${limitText(first)}</div>`}
-    ${last.last_heard && html`<div class="muted detail">${keyText(last.last_heard)}</div>`}
+    ${!last.late && last.last_heard && html`<div class="muted detail">${keyText(last.last_heard)}</div>`}
     <${Lateness} of=${last.late} />
     ${lateHolder && html`<div class="detail overlapped">may have overlapped with ${lateHolder}</div>`}
     ${first.pile_up_id && html`<div class="piled detail">waited ${piledFor}in a queue</div>`}

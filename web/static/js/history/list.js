@@ -36,8 +36,8 @@ export function runLink({ event, run }) {
   return run ? href('/run', { key: event.key, token: event.token }) : '';
 }
 
-/** The sentence of an entry, with its details. @param {{of: Entry}} props */
-export function Story({ of: entry }) {
+/** The sentence of an entry, with its details. @param {{of: Entry, brief?: boolean}} props brief: for a list */
+export function Story({ of: entry, brief }) {
   const [sentence, detail] = describe(entry);
   const { outage, kind, late } = entry.event;
   const repeatsLoss = kind === 'not_current' && !late?.maybe_delayed; // after an outage, the loss may have no entry
@@ -47,7 +47,8 @@ export function Story({ of: entry }) {
     html`<a href=${href('/history', { id: outage.id ?? '' })}>
       The cause may be the outage of ${duration(outage.to_ms - outage.from_ms)} at <${Time} at=${outage.from_ms} />
     </a>`;
-  const below = cause || joined([detail, entry.seq && factsText(entry.event)]);
+  const showsOnlyLateness = brief && late;
+  const below = cause || joined([!showsOnlyLateness && detail, entry.seq && factsText(entry.event)]);
   return html`<div class="story">${sentence}</div>${below && html`<div class="muted detail">${below}</div>`}
     <${Lateness} of=${late} quiet=${repeatsLoss} />`;
 }
@@ -79,7 +80,7 @@ function timeCell(entry) {
 /** @param {Entry} entry */
 function storyCell(entry) {
   const victims = victimsText(entry.event);
-  return html`<${Story} of=${entry} />${victims && html`<div class="detail">${victims}</div>`}`;
+  return html`<${Story} of=${entry} brief />${victims && html`<div class="detail">${victims}</div>`}`;
 }
 
 /** The next step from an entry. @param {Entry} entry */

@@ -1,6 +1,7 @@
 // The list of History: what the server has stored, with the audit logs for those who may read them.
 import { html } from '../ui.js';
-import { hasRole, href } from '../state.js';
+import { currentPage, hasRole, href } from '../state.js';
+import { useFirst } from '../contention/text.js';
 import { useApi } from '../parts/data.js';
 import { rangeParams, rangeText } from '../parts/range.js';
 import { setPageRange } from '../parts/range-picker.js';
@@ -17,6 +18,9 @@ import { triesText } from './words.js';
 
 /** How many lines of the audit logs are requested. An action has two. */
 const auditLines = 200;
+
+/** How many entries the list shows at first. */
+const firstRows = 30;
 
 /**
  * Polls the audit logs of all nodes, if the user may read them.
@@ -64,6 +68,11 @@ export function Stored({ entries, of: activity, paged, logs, range }) {
   const omitted = hasWaits ? activity.omitted : (activity.omitted_failures ?? 0);
   const isComplete = known <= from && omitted === 0 && !activity.gaps && !activity.failed_tries;
   const nothing = isComplete ? 'Nothing unusual happened' : 'Nothing unusual is recorded';
+  const { query } = currentPage();
+  const chosen = entries.findIndex(({ event }) => event.id === query.get('id'));
+  const [rows, more] = useFirst(entries, Math.max(firstRows, chosen + 1));
+  const showsEnd = !more || !paged.next; // older pages are offered once the list is unfolded
+  const failuresKnown = activity.failures_complete_since_ms;
   const widen = () => setPageRange({ since: '30d' });
   const empty = html`<${NoEntries} title=${known >= to ? 'Nothing is known about this time' : nothing}>
     <p>Outages, deadlocks, failed runs, long waits and admins’ actions of ${rangeText(range, Date.now())} appear here.</p>
@@ -73,9 +82,9 @@ export function Stored({ entries, of: activity, paged, logs, range }) {
     ${logs && html`<${AuditGaps} of=${logs} from=${from} ofActions=${ofActions} />`}
     <${Omitted} count=${omitted} scope=${kind || prefix || q ? scope : ''} />
     ${activity.failed_tries && html`<${FailedTries} count=${activity.failed_tries} lockKey=${key} range=${range} />`}
-    ${entries.length === 0 ? empty : html`<${List} entries=${entries} />`}
+    ${entries.length === 0 ? empty : html`<${List} entries=${rows} />`}${more}
     <${Gaps} of=${activity.gaps} from=${from} what="A node stopped without notice, so events" />
-    <${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${activity.failures_complete_since_ms} />
+    ${showsEnd && html`<${ListEnd} paged=${paged} from=${from} known=${known} failuresKnown=${failuresKnown} />`}
     ${ofActions && html`<${AuditNote} file=${logs?.data?.file} />`}`;
 }
 

@@ -12,11 +12,15 @@ import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { TraceResult } from '../parts/trace-result.js';
 import { grantResults } from '../trace-facts.js';
+import { useFirst } from '../contention/text.js';
 import { Follow, NoEntries, pageFilters, passesFilters, ResultChoice, Scope } from '../history/filters.js';
 import { openRow } from '../history/list.js';
 
 /** How many traces a response has at most. */
 const mostTraces = 100;
+
+/** How many traces the list shows at first. */
+const firstRows = 30;
 
 /** How often the page asks while it follows, in ms. */
 const followInterval = 2000;
@@ -109,6 +113,7 @@ function List(props) {
   if (!isInUse) shown.current = props;
 
   const { traces, received } = shown.current;
+  const [listed, more] = useFirst(traces, firstRows);
   const longest = Math.max(1, ...traces.filter((trace) => !trace.standby).map((trace) => trace.duration_ms));
   /** @param {Api.TraceRow} trace */
   const time = ({ id, span, key, token, ago_ms: ago }) =>
@@ -128,7 +133,7 @@ function List(props) {
     html`<a href=${evidenceLink('/key', { key }, received - ago - ms, received - ago)}><${Key} of=${key} link=${false} /></a>`;
   const rows = table({
     label: 'Traces',
-    rows: traces,
+    rows: listed,
     rowKey: ({ id, span }) => `${id} ${span}`,
     empty: html`<${NoEntries} title="No trace of this time is kept" noun="trace">
       <p>The server traces each acquire that takes longer than trace.slow_threshold, and a sample of the others.</p>
@@ -148,5 +153,6 @@ function List(props) {
   });
   return html`<div onClick=${openRow} onPointerMove=${() => setPointedAt(true)} onPointerLeave=${() => setPointedAt(false)}>
     ${rows}
-  </div>`;
+  </div>
+  ${more}`;
 }
