@@ -13,7 +13,8 @@ import (
 )
 
 // providerModel returns the times in a provider's ID token, for a user who has authenticated an hour before a request.
-// The models follow the providers' documentation, source code and bug reports. None was compared with a real provider.
+// The models follow the providers' documentation, source code and bug reports. Only keycloak was compared with a real
+// provider, of version 26.4.7.
 type providerModel func(request url.Values, now int64) claims
 
 const anHour = 3600

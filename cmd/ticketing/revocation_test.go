@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 )
 
@@ -155,6 +157,8 @@ func TestABundleFromBeforeConsoleChangesDoesNotInstallARevokedToken(t *testing.T
 			t.Errorf("got %s", r.Stderr)
 		}
 
+		c.exits(exitcode.Error, "generate installer @alice --client unknown --no-program", `no client "unknown"`)
+
 		c.mustChange(edit.FinishRotation, "app")
 		c.stop("a")
 		frozen := &clitest.MemListener{Conns: make(chan net.Conn, 1)}
@@ -169,6 +173,10 @@ func TestABundleFromBeforeConsoleChangesDoesNotInstallARevokedToken(t *testing.T
 		c.start("a")
 
 		t.Log("nodes that can't tell only cause a warning")
+		newest, _ := c.node("b").files.Wants()
+		empty, err := description.Description{Revision: newest}.Encode()
+		clitest.NoErrors(t, err, os.WriteFile(c.path("nodes/a/data/.descriptions/"+newest.ID), empty, 0o600))
+		c.exits(0, installApp, "Cannot check whether the client's token was revoked")
 		for _, id := range managedIDs {
 			clitest.NoErrors(t, os.RemoveAll(c.path("nodes/"+id+"/data/.descriptions")))
 		}
@@ -318,6 +326,50 @@ func TestTheAdviceWorksAfterTheNewestDescriptionIsLost(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFinishUpdatesANodeThatWasDownAndNeedsAMajority(t *testing.T) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		c.stop("c")
+		c.mustChange(edit.RemoveClient, "old1")
+		c.stop("b")
+		_, err := c.console().Finish(t.Context(), edit.Author{})
+		wantTexts(t, err, "needs a majority")
+
+		c.start("b", "c")
+		finished, err := c.console().Finish(t.Context(), edit.Author{})
+		clitest.NoErrors(t, err)
+		wantTexts(t, finished, "Revision:2 Pending:[] Problem:<nil>")
+		wantTexts(t, c.console().Status(t.Context()), "Pending:[]")
+	})
+}
+
+func TestANodeThatMissedTurningEditingOffMakesNoChange(t *testing.T) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		c.replace("alice/cluster.toml", consoleOn, "")
+		c.missApply("a")
+		before := c.snapshot("")
+		_, err := c.change(edit.Change{Kind: edit.AddClient, Name: "web"})
+		isRefused := err != nil && maps.Equal(before, c.snapshot(""))
+		if !isRefused {
+			t.Errorf("the console has made the change, with the error %v", err)
+		}
+	})
+}
+
+func TestANodeOfAnOlderVersionDoesNotBlockARevocation(t *testing.T) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		c.console().Call = func(ctx context.Context, id, path string, body, into any) error {
+			err := c.call(ctx, id, path, body, into)
+			state, isState := into.(*api.Bundle)
+			isOlder := isState && id == "c"
+			if isOlder {
+				state.Copy = "" // as before 0.8.0
+			}
+			return err
+		}
+		wantTexts(t, c.mustChange(edit.RemoveClient, "old1"), "Pending:[c]")
+	})
 }
 
 func TestANodeWithASimultaneousChangeIsNotLeftOut(t *testing.T) {

@@ -129,3 +129,28 @@ func TestPreferringANodeOverrulesLaterCredentialsOnlyIfTheirFilesAreLost(t *test
 		}
 	}
 }
+
+func TestFetchWithUnusualNodes(t *testing.T) {
+	first := revision.First()
+	second, fork := first.Next(), first.Next()
+	current := describingNode{has: second, describes: second}
+	emptied := describingNode{has: second, describes: second, unconfirmed: "lost"}
+	for _, test := range []struct {
+		name         string
+		nodes        describingPair
+		prefer, want string
+	}{
+		{"an unknown preference", describingPair{current, current}, "c", `no node "c"`},
+		{"an older version has caught up", describingPair{current, {has: first, taken: 2}}, "", "got 2 []"},
+		{"only the overruled node is sure", describingPair{emptied, {has: fork}}, "a", "no node can confirm"},
+	} {
+		f, err := Fetch{Source: test.nodes, Members: pairMembers, Prefer: test.prefer}.Run(t.Context())
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("got %d %v", f.Revision.Number, f.Warnings)
+		}
+		if !strings.Contains(got, test.want) {
+			t.Errorf("%s: %s, want %q", test.name, got, test.want)
+		}
+	}
+}
