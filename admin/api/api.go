@@ -239,7 +239,7 @@ func (a *API) routes() []route {
 		get("/node", a.node).with(needsNothing).unlimited(),
 		get("/overview", a.overview).with(needsNothing).unlimited(),
 		get("/problems", a.problems, "since", "from", "to", "mine", "requests", "only", "pattern", "program").with(needsHistory),
-		get("/problem", a.oneProblem, "id", "until").with(needsHistory),
+		get("/problem", a.oneProblem, "id", "from", "to").with(needsHistory),
 		get("/recent", a.recent, "mine").with(needsHistory),
 		get("/history", a.history, "span").with(needsNothing),
 		get("/keys", a.keys, "q", "match", "held", "cooling", "contended", "expiring_ms", "sort", "order", "limit", "after", "mine"),

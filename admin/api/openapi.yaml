@@ -1234,12 +1234,18 @@ paths:
           schema:
             type: string
           description: "of a row of /problems that has has_page"
-        - name: until
+        - name: from
           in: query
           required: false
           schema:
             type: integer
-          description: "a Unix time in ms, after which repeats are left out"
+          description: "a Unix time in ms; repeats that ended earlier are left out"
+        - name: to
+          in: query
+          required: false
+          schema:
+            type: integer
+          description: "required with from; repeats that began later are left out"
         - name: local
           in: query
           required: false

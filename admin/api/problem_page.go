@@ -3,14 +3,12 @@ package api
 import (
 	"cmp"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
-	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/problems"
 )
 
@@ -24,32 +22,30 @@ type problemPage struct {
 }
 
 func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
-	id := r.URL.Query().Get("id")
-	if id == "" {
+	v, now := r.URL.Query(), time.Now()
+	if v.Get("id") == "" {
 		return badRequest("id must be that of a row of /problems")
 	}
-	now := time.Now()
-	until := now
-	if text := r.URL.Query().Get("until"); text != "" {
-		millis, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || millis <= 0 {
-			return badRequest("until must be a Unix time in milliseconds")
+	during := problems.Span{From: now.UnixMilli() - problems.Kept, To: now.UnixMilli()}
+	if v.Has("from") || v.Has("to") {
+		from, to, err := contentionRange(v, now)
+		if err != nil {
+			return err
 		}
-		until = time.UnixMilli(millis)
+		during = problems.Span{From: from.UnixMilli(), To: to.UnixMilli()}
 	}
-	l := a.listing(r.Context(), now.Add(-problems.Kept*time.Millisecond), until, scope.Scope{})
-	if until.Before(now) {
-		l.DropLaterRepeats()
-	}
-	p, explanation, isFound := l.Find(id)
-	if !isFound {
+	judge := a.optional().judge
+	judge.Refresh(r.Context())
+	p := judge.Page(v.Get("id"), during, now.UnixMilli())
+	if p == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no stored problem has this ID",
 			Hint: "Problems are kept for 30 days. In its first 15 minutes, later evidence can also withdraw one.",
 		}
 	}
-	page := problemPage{Now: l.Now, HoldsGone: l.LacksHolds(p.To), Explanation: explanation, LogURL: a.logURLOf(&p)}
-	rows := []problemRow{encodeProblem(p)}
+	page := problemPage{Now: now.UnixMilli(), HoldsGone: p.LacksHolds, Explanation: p.Explanation}
+	page.LogURL = a.logURLOf(p.Judged, page.Last)
+	rows := []problemRow{encodeProblem(p.Problem)}
 	permit := a.permitOf(r, access.Operator)
 	a.addRestricted(rows, permit)
 	if !permit.limited() {
@@ -60,15 +56,19 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// logURLOf links to the culprit's logs from the problem's last occurrence. It returns "" if admin.log_url needs a value
-// that the problem lacks.
-func (a *API) logURLOf(p *diagnosis.Problem) string {
-	if a.LogURL == nil || p.Judged == nil {
+// logURLOf links to the culprit's logs of some time.
+// It returns "" if admin.log_url needs a value that the problem lacks.
+func (a *API) logURLOf(p *problems.Problem, during problems.Span) string {
+	if a.LogURL == nil || p == nil {
 		return ""
 	}
-	e := p.Judged.Main()
+	e := p.Main()
+	key := e.Cause.Key
+	if key == "" || grouping.IsPattern(key) {
+		key = cmp.Or(e.Keys...)
+	}
 	return logurl.Fill(a.LogURL(), logurl.Run{
-		Key: cmp.Or(e.Cause.Key, cmp.Or(e.Keys...)), Client: e.Cause.Client, Host: e.Cause.Host(),
-		Start: time.UnixMilli(e.From), End: time.UnixMilli(e.To),
+		Key: key, Client: e.Cause.Client, Host: e.Cause.Host(),
+		Start: time.UnixMilli(during.From), End: time.UnixMilli(during.To),
 	})
 }

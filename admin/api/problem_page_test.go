@@ -10,18 +10,20 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
-// pageOf follows the link of a row that is over.
+// pageOf follows the link of a row.
 func (w *world) pageOf(row problemRow) (page problemPage) {
 	w.t.Helper()
 	if !row.HasPage {
 		w.t.Fatalf("this row has no page: %s", row.line())
 	}
-	w.get(fmt.Sprintf("/problem?id=%s&until=%d", url.QueryEscape(row.ID), row.To), &page)
+	w.get(fmt.Sprintf("/problem?id=%s&from=%d&to=%d", url.QueryEscape(row.ID), row.From, row.To+1), &page)
 	return page
 }
 
@@ -48,6 +50,10 @@ func TestTheLinkToAnOutageOutlastsTheNextOne(t *testing.T) {
 			t.Errorf("got %+v", page)
 		}
 		page = w.pageOf(w.wantRows("since=1h", "earlier | Unplanned failover | b").Rows[0])
+		if len(page.Times) != 1 || page.Last.Length() != 9000 {
+			t.Errorf("got %+v, want only the second failover", page)
+		}
+		w.get("/problem?id="+url.QueryEscape(first.ID), &page)
 		if len(page.Times) != 2 || page.Last.Length() != 9000 || !strings.HasPrefix(page.Cause, recent.LastTime) {
 			t.Errorf("got %+v, want both failovers", page)
 		}
@@ -88,16 +94,39 @@ func TestALinkKeepsItsNumbersAndLogsWhileTheProblemIsBack(t *testing.T) {
 		time.Sleep(time.Second)
 		w.wantRows("", "now | Timeouts")
 
-		page := w.pageOf(row)
+		copiedEarly := row
+		copiedEarly.To = row.From + 10_000
+		page := w.pageOf(copiedEarly)
 		logs := fmt.Sprint("https://logs.example.com/db-1/stock?to=", row.To+5000)
 		if page.Row.line() != blockedRow || page.LogURL != logs {
 			t.Errorf("got %s and %s", page.Row.line(), page.LogURL)
 		}
-		for _, until := range []string{"noon", "0"} {
-			got := w.as(access.Viewer, http.MethodGet, "/problem?id=1&until="+until, "")
+		for _, times := range []string{"from=1", "to=1", "from=1&to=noon"} {
+			got := w.as(access.Viewer, http.MethodGet, "/problem?id=1&"+times, "")
 			if got.Code != http.StatusBadRequest {
-				t.Errorf("%s: got %d %s", until, got.Code, got.Body)
+				t.Errorf("%s: got %d %s", times, got.Code, got.Body)
 			}
+		}
+	})
+}
+
+func TestTheLinkToANodesAbsenceStaysOverWhileItIsDownAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		defer w.judgeInto(problems.NewStore(10))()
+		record := func(kind events.Kind, lasting time.Duration) {
+			w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: "c"}, Text: "not responding"})
+			time.Sleep(lasting)
+		}
+		time.Sleep(time.Minute)
+		record(events.NodeDown, time.Minute)
+		record(events.NodeUp, 2*time.Hour)
+		row := w.wantRows("since=24h", "earlier | Node down | c").Rows[0]
+		record(events.NodeDown, time.Minute)
+		w.wantRows("since=24h", "now | Node down | c")
+
+		if got := w.pageOf(row).Row.line(); got != row.line() {
+			t.Errorf("got %s, want %s", got, row.line())
 		}
 	})
 }

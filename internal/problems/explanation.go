@@ -55,7 +55,7 @@ func (p *Problem) Explanation() Explanation {
 	main, e := p.Parts[0], p.Main()
 	x := Explanation{
 		Harm: main.Harm(), Cause: main.Cause(), Advice: p.Advice(), Culprit: e.Cause.Culprit, Chain: e.Cause.Chain,
-		Comparison: e.Cause.comparison(), Pattern: e.Pattern, Last: e.Span, Effects: p.effects(),
+		Comparison: e.Cause.comparison(), Pattern: e.Pattern, Effects: p.effects(),
 		Symptom: e.Symptom, Measure: e.Cause.Measure,
 	}
 	for _, one := range main {
@@ -66,6 +66,7 @@ func (p *Problem) Explanation() Explanation {
 		x.Clients = union(x.Clients, one.Clients...)
 	}
 	x.Times = united(x.Times, margin)
+	x.Last = lastOf(x.Times)
 	return x
 }
 

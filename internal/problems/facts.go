@@ -51,8 +51,8 @@ func FactsOf(episodes []*Episode, asked Span) (facts []recent.Fact) {
 	return facts
 }
 
-// ExplanationOf describes a detector's fact, which is a cause of some kind or of none. The first line of its detail
-// says what the detector found, and each further line is an effect.
+// ExplanationOf describes a detector's fact. The first line of its detail says what the detector found, and each
+// further line what else happened. kind selects the advice, and may be empty.
 func ExplanationOf(f *recent.Fact, kind CauseKind) Explanation {
 	lines := strings.Split(f.Detail, "\n")
 	x := Explanation{
@@ -69,6 +69,6 @@ func ExplanationOf(f *recent.Fact, kind CauseKind) Explanation {
 		x.Times = append(x.Times, Span{o.From, o.To})
 	}
 	x.Times = united(x.Times, margin)
-	x.Last = x.Times[len(x.Times)-1]
+	x.Last = lastOf(x.Times)
 	return x
 }

@@ -159,6 +159,20 @@ func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
 	return result
 }
 
+// During returns the whole episodes that happened at the same time as a span, or nil.
+func (p *Problem) During(asked Span) *Problem {
+	result := &Problem{ID: p.ID}
+	for _, e := range slices.Concat(p.Parts...) {
+		if e.Overlaps(asked.widened(margin)) {
+			result.add(e)
+		}
+	}
+	if result.Parts == nil {
+		return nil
+	}
+	return result
+}
+
 // IsCurrent reports whether the gravest symptom is still happening, or somebody is still kept waiting.
 func (p *Problem) IsCurrent(now int64) bool {
 	return slices.ContainsFunc(slices.Concat(p.Parts...), func(e *Episode) bool {

@@ -73,7 +73,7 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(s, tokens["admin"])
 	w.setTheme(themes[0])
-	w.await("document.querySelector('.job-alerts')?.textContent === '3 incidents open'") // after a restore, that takes 15 s
+	w.await("document.querySelector('.job-alerts')?.textContent === '3 job incidents'") // after a restore, that takes 15 s
 
 	causes := []string{`job "db/backup" is failing`, `"sync-config" fails on 490 of 500 hosts`, "host web-317 is silent: 20 jobs are late"}
 	for _, text := range []string{"db/backup", causes[1], "web-317 is silent"} {

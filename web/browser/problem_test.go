@@ -48,7 +48,7 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.clickMoving(".contention " + row + " .summary")
 
 	t.Log("the first screen has the harm, the cause and the shaded chart")
-	w.await(`/^#\/problem\?id=\w+$/.test(location.hash)`)
+	w.await(`/^#\/problem\?id=\w+&during=\d+-\d+$/.test(location.hash)`)
 	w.await(says(".harm", `3 requests`) + " && " + says(".why", culprit))
 	w.await("document.querySelector('.problem-chart .warn i') && document.querySelector('.problem-chart .incident-mark')")
 	w.await("document.querySelector('.problem-chart').getBoundingClientRect().bottom < innerHeight")

@@ -17,7 +17,7 @@ type Problem struct {
 	recent.Row
 	Concern *Concern          // nil unless it is an item of the attention
 	Judged  *problems.Problem // nil unless the engine has found it
-	HasPage bool              // Find explains it
+	HasPage bool              // Sources.Page explains it
 
 	slowsCommits bool
 }
@@ -41,6 +41,11 @@ type Listing struct {
 // Listing returns the stored problems of a range. It adds the detectors' latest facts, because those must be known on
 // a node that doesn't serve, and so doesn't judge.
 func (s *Sources) Listing(asked problems.Span, within scope.Scope, now int64) *Listing {
+	return s.listing(asked, within, now, true)
+}
+
+// listing includes the current problems that lie outside the range only if withCurrent is set.
+func (s *Sources) listing(asked problems.Span, within scope.Scope, now int64, withCurrent bool) *Listing {
 	episodes := s.episodesIn(within)
 	coverage, recorded := s.Store.Coverage(), problems.Span{From: s.RecordedSince(now), To: now}
 	known := recorded.From
@@ -68,12 +73,13 @@ func (s *Sources) Listing(asked problems.Span, within scope.Scope, now int64) *L
 	l.Gaps = append(l.Gaps, latest.Slots.Until(l.To).Gaps(latest.Nodes, measured, l.To)...)
 	l.Facts = problems.FactsOf(episodes, asked)
 	for _, f := range reviewOf(latest).Facts {
-		if isInScope(f.Keys, within) && (f.Current && !f.Neutral || f.HappenedIn(l.From, l.To)) {
+		isWanted := withCurrent && f.Current && !f.Neutral || f.HappenedIn(l.From, l.To)
+		if isWanted && isInScope(f.Keys, within) {
 			l.addLatest(f)
 		}
 	}
 
-	isCurrent := func(e *problems.Episode) bool { return e.IsCurrent(now) && !e.IsHarmless() }
+	isCurrent := func(e *problems.Episode) bool { return withCurrent && e.IsCurrent(now) && !e.IsHarmless() }
 	for _, p := range s.Store.Problems() {
 		if part := p.In(asked, isCurrent); part != nil && isInScope(part.Main().Keys, within) {
 			l.judged = append(l.judged, part)
@@ -169,40 +175,6 @@ func (l *Listing) Problems(now *Attention) []Problem {
 		list = append(list, Problem{e.Row(l.From, l.To), e.concern, e.judged, e.hasPage(), e.SlowsCommits})
 	}
 	return list
-}
-
-// DropLaterRepeats removes the current episodes that began after the range, which a listing otherwise includes.
-func (l *Listing) DropLaterRepeats() {
-	var judged []*problems.Problem
-	for _, p := range l.judged {
-		part := p.In(problems.Span{From: l.From, To: l.To}, func(*problems.Episode) bool { return false })
-		if part != nil {
-			judged = append(judged, part)
-		}
-	}
-	l.judged = judged
-}
-
-// Find returns the row and the explanation of the stored problem to which an ID belongs. The row's chart covers only
-// its own time.
-func (l *Listing) Find(id string) (found Problem, x problems.Explanation, isFound bool) {
-	for _, p := range l.judged {
-		if p.Has(id) {
-			f := p.Fact(l.Now)
-			return Problem{Row: f.Row(f.From, f.To), Judged: p, HasPage: true}, p.Explanation(), true
-		}
-	}
-	entries := l.entries()
-	for _, f := range l.Facts { // an outage may have absorbed a node's row since somebody copied its link
-		entries = append(entries, &entry{Fact: f})
-	}
-	for _, e := range entries {
-		if e.ID() == id && e.hasPage() {
-			found = Problem{Row: e.Row(e.From, e.To), HasPage: true}
-			return found, problems.ExplanationOf(&e.Fact, faultKindOf(&e.Fact)), true
-		}
-	}
-	return found, x, false
 }
 
 // LacksHolds reports whether the journal has dropped the holds of a time.

@@ -39,8 +39,8 @@ function jobAlerts() {
   const jobs = team ? team.alerts : overview.value?.data.health.jobs;
   const causes = attention?.causes;
   if (attention && causes?.incidents) {
-    const short = causes.incidents === 1 ? '1 incident' : `${count(causes.incidents)} incidents`;
-    return { tone: 'bad', short, rest: ' open', message: incidentSummary(attention) };
+    const short = causes.incidents === 1 ? '1 job incident' : `${count(causes.incidents)} job incidents`;
+    return { tone: 'bad', short, rest: '', message: incidentSummary(attention) };
   }
   if (!jobs) return undefined;
   if (causes?.others) {

@@ -27,13 +27,19 @@ const limitKinds = ['limit_reached', 'refused_work'];
 
 const phone = matchMedia('(max-width: 760px)');
 
+/** The limits that a burst of requests reaches. The others, such as that of the connections, tend to stay full. */
+const burstLimits = ['limit/acquires', 'limit/keys', 'limit/waiters', 'limit/key_waiters'];
+
+/** @param {Api.Notice} notice */
+const isPastRejection = ({ kind, name = '' }) => kind === 'refused_work' && burstLimits.includes(name);
+
 /**
- * Reports whether the only fault is that a limit rejected work in the last minutes. That may be long over, so it gets
+ * Reports whether the only fault is that a burst was rejected in the last minutes. That may be long over, so it gets
  * a badge and a row on Overview, but no banner.
  * @param {Api.Health} health
  */
 export function hasOnlyPastRejections({ state, problems, warnings }) {
-  return state === 'degraded' && !warnings && problems.every(({ kind }) => kind === 'refused_work');
+  return state === 'degraded' && !warnings && problems.every(isPastRejection);
 }
 
 export function BusyNotice() {

@@ -195,15 +195,22 @@ func holdText(holds requests.Times) string {
 	return view.Measured(holds.P50)
 }
 
+// printBusiestKeys has a column for tries only if it knows of any, because a server before 0.9.0 adds them to the rest.
 func printBusiestKeys(b *strings.Builder, keys []requests.Key) {
+	hasTries := slices.ContainsFunc(keys, func(k requests.Key) bool { return k.FailedTries > 0 })
+	headings := []string{"BUSIEST KEYS (AT LEAST)", "REQUESTS", "NOT GRANTED", "EXPIRED", "WAITING"}
+	if hasTries {
+		headings = slices.Replace(headings, 2, 3, "FOUND TAKEN", "FAILED")
+	}
 	var rows [][]string
 	for _, k := range keys {
-		rows = append(rows, []string{
-			k.Key, fmt.Sprint(k.Requests), fmt.Sprint(k.FailedTries), fmt.Sprint(k.Failed - k.FailedTries),
-			fmt.Sprint(k.Expired), view.Measured(k.Wait),
-		})
+		row := []string{k.Key, fmt.Sprint(k.Requests)}
+		if hasTries {
+			row = append(row, fmt.Sprint(k.FailedTries))
+		}
+		row = append(row, fmt.Sprint(k.Failed-k.FailedTries), fmt.Sprint(k.Expired), view.Measured(k.Wait))
+		rows = append(rows, row)
 	}
-	headings := []string{"BUSIEST KEYS (AT LEAST)", "REQUESTS", "FOUND TAKEN", "FAILED", "EXPIRED", "WAITING"}
 	printFirstRows(b, headings, rows, shownCauses)
 }
 
@@ -216,5 +223,5 @@ func printBlockers(b *strings.Builder, blockers []requests.Blocker) {
 		}
 		rows = append(rows, []string{name, fmt.Sprint(blocker.FailedTries), fmt.Sprint(blocker.Timeouts), cmp.Or(blocker.Key, "-")})
 	}
-	printFirstRows(b, []string{"WHO MADE REQUESTS FAIL", "FOUND TAKEN", "TIMEOUTS", "MOSTLY ON"}, rows, shownCauses)
+	printFirstRows(b, []string{"WHO WAS IN THE WAY", "FOUND TAKEN", "TIMEOUTS", "MOSTLY ON"}, rows, shownCauses)
 }

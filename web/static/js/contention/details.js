@@ -20,14 +20,15 @@ const takenOf = (row) => row.failed_tries ?? 0;
 /** @param {{of: Api.RequestKey[]}} props */
 export function BusiestKeys({ of }) {
   const [rows, more] = useFirst(of, firstRows);
+  const hasTries = of.some(takenOf);
   const keys = table({
     label: 'Busiest keys',
     rows,
     columns: [
       { name: 'Key', kind: 'key', cell: (row) => html`<${Key} of=${row.key} />` },
       { name: 'Requests', kind: 'num', cell: (row) => count(row.requests) },
-      of.some(takenOf) && { name: 'Found taken', kind: 'num', cell: (row) => count(takenOf(row)) },
-      { name: 'Failed', kind: 'num', help: 'Timeouts and rejections', cell: (row) => count(row.failed - takenOf(row)) },
+      hasTries && { name: 'Found taken', kind: 'num', cell: (row) => count(takenOf(row)) },
+      { name: hasTries ? 'Failed' : 'Not granted', kind: 'num', cell: (row) => count(row.failed - takenOf(row)) },
       of.some((row) => row.expired > 0) && { name: 'Expired', kind: 'num', cell: (row) => count(row.expired) },
     ],
   });
@@ -48,7 +49,7 @@ function blockerCell({ cause, holder, key }) {
 export function Blockers({ of }) {
   const [rows, more] = useFirst(of, firstRows);
   const blockers = table({
-    label: 'Who made requests fail',
+    label: 'Who was in the way',
     rows,
     columns: [
       { name: 'Holder', kind: 'key', cell: blockerCell },
@@ -57,7 +58,7 @@ export function Blockers({ of }) {
     ],
   });
   return html`<section class="card flush blockers">
-    <header><h2>Who made requests fail</h2>${rows.length === 0 && html`<span class="muted">None was recorded.</span>`}</header>
+    <header><h2>Who was in the way</h2>${rows.length === 0 && html`<span class="muted">None was recorded.</span>`}</header>
     ${rows.length > 0 && blockers}${more}
   </section>`;
 }

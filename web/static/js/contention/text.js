@@ -1,5 +1,5 @@
 // The words and links of the Requests page.
-import { useState } from '../../vendor/hooks.mjs';
+import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html, ClientLink, Key, Name } from '../ui.js';
 import { count, moment, span } from '../format.js';
 import { currentPage, href } from '../state.js';
@@ -76,8 +76,10 @@ export function clientLink(client) {
  */
 export function useFirst(all, limit) {
   const [showsAll, setShowsAll] = useState(false);
-  if (showsAll || all.length <= limit + spareRows) return [all, null];
+  const most = useRef(limit); // rows that were shown stay, because one of them may have the focus
+  most.current = Math.max(most.current, limit);
+  if (showsAll || all.length <= most.current + spareRows) return [all, null];
   const showAll = () => setShowsAll(true);
   const button = html`<button type="button" class="small" onClick=${showAll}>Show all ${count(all.length)}</button>`;
-  return [all.slice(0, limit), html`<footer>${button}</footer>`];
+  return [all.slice(0, most.current), html`<footer>${button}</footer>`];
 }

@@ -22,13 +22,20 @@ import { back, currentPage, evidenceLink, outage } from '../state.js';
 /** How often the problem is requested, in ms. */
 const interval = 5000;
 
+/** How many keys the summary of an overlap names. */
+const firstKeys = 5;
+
+const retriesNote = 'Libraries retry, so other pages count a request as rejected only if it never got its lock.';
+
 function linkedProblem() {
   const { query } = currentPage();
-  return { id: query.get('id') ?? '', until: query.get('until') ?? '' };
+  return { id: query.get('id') ?? '', during: query.get('during') ?? '' };
 }
 
 export function ProblemPage() {
-  const polled = useApi('/problem', { ...linkedProblem(), local: outage.value ? '1' : '' }, interval);
+  const { id, during } = linkedProblem();
+  const [from, to] = during.split('-');
+  const polled = useApi('/problem', { id, from, to, local: outage.value ? '1' : '' }, interval);
   useNoFeed();
   useKeys({ Escape: () => back('/') });
 
@@ -51,12 +58,15 @@ function Unknown() {
 function Heading({ of: { row, times } }) {
   const place = row.where && html`: <span class="name"><${Key} of=${row.where} whole link=${false} /></span>`;
   const title = [row.title, keyText(row.where)].filter(Boolean).join(': ');
+  const { id, during } = linkedProblem();
   const tone = row.severe ? 'bad' : 'warn';
   const state = row.current
     ? html`<${Badge} kind=${row.neutral ? '' : tone}>still happening<//>`
     : html`<${Badge}>over<//>`;
   const when = html`${state} <${Period} of=${row} />${times.length > 1 && `, ${counted(times.length, 'time')}`}`;
-  return html`<${Title} title=${title} head=${html`${row.title}${place}`} question=${when} />`;
+  return html`<${Title} title=${title} head=${html`${row.title}${place}`} question=${when}>
+    ${during && html`<a href=${problemLink({ id, during: '' })}>Show all repeats in 30 days</a>`}
+  <//>`;
 }
 
 /** The page has the problem's own time, until the user zooms in or out. @param {Props} props */
@@ -94,10 +104,16 @@ function Sections({ of: page }) {
 }
 
 /** @param {Props} props */
-function Verdict({ of: { row, harm, cause, holds_gone: holdsGone } }) {
+function Verdict({ of: { row, harm, cause, symptom, keys = [], holds_gone: holdsGone } }) {
+  const namesKeys = symptom === 'overlap' && keys.length > 1; // somebody has to check the data behind each
+  const names = keys
+    .slice(0, firstKeys)
+    .map((key, i) => html`${i > 0 && ', '}<${Key} of=${key} whole link=${false} />`);
   return html`<section class="card verdict ${row.severe ? 'severe' : ''} ${row.neutral ? 'neutral' : ''}">
     <p class="harm">${harm ? prose(harm) : 'This change did no harm.'}</p>
     <p class="why">${prose(cause)}</p>
+    ${namesKeys && html`<p class="muted">This affected ${names}${keys.length > firstKeys && ' and more'}.</p>`}
+    ${symptom === 'rejected' && html`<p class="muted">${retriesNote}</p>`}
     ${row.output_of && html`<${OutputText} query=${row.output_of} />`}
     ${holdsGone && html`<p class="muted gone">The holds of that time are no longer kept, so the links show less.</p>`}
   </section>`;
@@ -129,12 +145,12 @@ function NextSteps({ of: { row, advice, last, keys = [], pattern, culprit, log_u
 }
 
 /** @param {Props} props */
-function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern, last } }) {
+function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern, times, last } }) {
   /** @param {Content[]} items */
   const list = (items) => items.length > 0 && html`<ul>${items.map((item) => html`<li>${item}</li>`)}</ul>`;
   /** @param {string} key */
   const keyThen = (key) =>
-    html`<a href=${evidenceLink('/key', { key }, last.from, last.to)}><${Key} of=${key} whole link=${false} /></a>`;
+    html`<a href=${evidenceLink('/key', { key }, times[0].from, last.to)}><${Key} of=${key} whole link=${false} /></a>`;
   const { program, client, source } = culprit;
   const waits = chain.map(
     (link) => html`<${Name} of=${link.holder} whole /> waited for <${Key} of=${link.waits_for} whole link=${false} />`,
@@ -162,7 +178,7 @@ function Effects({ of: effects }) {
     return html`<p>${label}${prose(text)}</p>`;
   });
   return html`<section class="card effects">
-    <header><h2>Other effects</h2></header>
+    <header><h2>At the same time</h2></header>
     ${paragraphs}
   </section>`;
 }

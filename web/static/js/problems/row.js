@@ -22,7 +22,7 @@ export function Row({ of: row, toggled }) {
   const toggle = () => {
     toggled.value = { ...toggled.value, [name]: !isOpen };
   };
-  const page = problemLink({ id: row.id, until: row.current ? '' : String(row.to_ms) });
+  const page = problemLink({ id: row.id, during: `${row.from_ms}-${(row.to_ms ?? 0) + 1}` });
   const onClick = (/** @type {Event & {target: Element}} */ event) => {
     if (event.target.closest('a, button')) return;
     if (row.has_page) location.assign(page);
@@ -50,8 +50,8 @@ export function Row({ of: row, toggled }) {
 }
 
 /**
- * Returns the link to a problem's page. With until, it keeps showing the same occurrence when the problem comes back.
- * @param {{id: string, until: string}} problem @param {Record<string, string>} [range]
+ * Returns the link to a problem's page. With during, it keeps showing the same occurrence when the problem comes back.
+ * @param {{id: string, during: string}} problem @param {Record<string, string>} [range]
  */
 export function problemLink(problem, range = { since: '' }) {
   return href('/problem', { ...problem, ...range });
