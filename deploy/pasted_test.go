@@ -62,6 +62,7 @@ func TestNoPastedCertificateIsLostSilently(t *testing.T) {
 			{"cut off", a + b + withoutLastLine(c), "block 3 lacks its last line"},
 			{"no first line", a + strings.SplitN(b, "\n", 2)[1] + c, "block 2 lacks its first line"},
 			{"one line", a + strings.ReplaceAll(b, "\n", " ") + "\n" + c, "block 2 is damaged"},
+			{"other dashes", a + strings.ReplaceAll(b, "-----", "—") + c, "block 2 is damaged"},
 			{"PKCS #7", a + string(encodeBlock("PKCS7", []byte(emptyPKCS7))), "openssl pkcs7"},
 			{"PKCS #7 from Windows", string(encodeBlock(certs.Block, []byte(emptyPKCS7))), "openssl pkcs7"},
 			{"with trust settings", a + strings.ReplaceAll(b, "CERTIFICATE", "TRUSTED CERTIFICATE"), "openssl x509"},
@@ -73,6 +74,15 @@ func TestNoPastedCertificateIsLostSilently(t *testing.T) {
 				t.Errorf("%s in %s: got the error %v and:\n%s", test.name, place, err, trusted)
 			}
 		}
+	}
+}
+
+func TestACompleteCAGetsNoNote(t *testing.T) {
+	s := specOf("a")
+	s.Outbound = &Outbound{CA: string(newCompany(t).root)}
+	again := render(t, s, Options{Keep: render(t, s, Options{})})
+	if strings.Contains(fmt.Sprint(again.Notes), "ignored") {
+		t.Errorf("got %v", again.Notes)
 	}
 }
 

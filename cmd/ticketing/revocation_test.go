@@ -259,7 +259,7 @@ func TestARevocationIsIncompleteWhileANodeLacksIt(t *testing.T) {
 		c.wantIncomplete("old1", "node c hasn't taken the new tokens")
 
 		c.replace("nodes/c/tokens", invalid, "")
-		time.Sleep(5 * time.Second)
+		c.node("c").catchUp.Recheck(t.Context())
 		c.wantWarning("")
 		c.wantToken(c.read("alice/clients/old1/token"), false)
 	})

@@ -54,6 +54,7 @@ func TestWrongTokensAreRejected(t *testing.T) {
 		"different provider":       {"iss": strings.TrimSuffix(p.Issuer, "/")},
 		"expected audience":        {"aud": "another"},
 		"issued to another client": {"aud": []string{"another", openidtest.ClientID}, "azp": "another"},
+		"another client":           {"azp": "another"},
 		"to another client":        {"aud": []string{"another", openidtest.ClientID}},
 		"nonce belongs to another": {"nonce": "of an earlier sign-in"},
 		"its nonce":                {"nonce": nil},
@@ -111,6 +112,13 @@ func TestOnlyASilentAttemptHidesARefusal(t *testing.T) {
 			wantError(t, err, want)
 		}
 	}
+}
+
+func TestASilentAttemptReportsOtherRefusals(t *testing.T) {
+	p := openidtest.Start(t)
+	a := openid.NewAttempt(redirectURL, openid.Silent)
+	_, err := openid.New(p.Config()).Finish(t.Context(), a, url.Values{"state": {a.State()}, "error": {"server_error"}})
+	wantError(t, err, "the provider refused: server_error")
 }
 
 func TestOktaVerifiesAnAddressOnlyInTheUsersInformation(t *testing.T) {
