@@ -193,7 +193,7 @@ func (n *Node) newerCredentialsProblem(f *Fetched) *Problem {
 // lostDescriptionProblem is newerCredentialsProblem if no reachable node has the files of those credentials.
 func (n *Node) lostDescriptionProblem(f *Fetched) *Problem {
 	p := n.newerCredentialsProblem(f)
-	p.Hint += "\nIf those nodes are lost, update your bundle in one of these ways, and then run ticketing apply DIR.\n" +
+	p.Hint += "\nIf those nodes are lost, update your bundle in one of these ways, and run ticketing apply DIR.\n" +
 		"With a download of that revision: ticketing generate pull DIR --from FILE\n" +
 		"Otherwise, run this, and repeat the changes that it would undo: ticketing generate pull DIR --prefer " + n.ID
 	return p
