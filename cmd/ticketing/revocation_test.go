@@ -176,11 +176,11 @@ func TestABundleFromBeforeConsoleChangesDoesNotInstallARevokedToken(t *testing.T
 		newest, _ := c.node("b").files.Wants()
 		empty, err := description.Description{Revision: newest}.Encode()
 		clitest.NoErrors(t, err, os.WriteFile(c.path("nodes/a/data/.descriptions/"+newest.ID), empty, 0o600))
-		c.exits(0, installApp, "Cannot check whether the client's token was revoked")
+		c.exits(0, installApp, "cannot check whether the client's token was revoked")
 		for _, id := range managedIDs {
 			clitest.NoErrors(t, os.RemoveAll(c.path("nodes/"+id+"/data/.descriptions")))
 		}
-		c.exits(0, installApp, "Cannot check whether the client's token was revoked")
+		c.exits(0, installApp, "cannot check whether the client's token was revoked")
 		c.stop(managedIDs...)
 		c.exits(0, installApp, "warning: cannot confirm")
 	})
@@ -269,7 +269,7 @@ func TestANodeThatReadsItsOwnFileReportsIt(t *testing.T) {
 	for _, file := range []string{"tokens", "admin-credentials"} {
 		t.Run(file, func(t *testing.T) {
 			withManagedCluster(t, func(t *testing.T, c *managedCluster) {
-				problem := "node c may accept revoked tokens, because it doesn't use the bundle's " + file
+				problem := "node c may accept revoked tokens, because it doesn't use the bundle's file " + file
 				c.exits(0, "generate add-client @alice web --apply") // from now on, the node can tell its own edits
 				clitest.NoErrors(t, os.WriteFile(c.path("nodes/c/own"), []byte(c.read("nodes/c/"+file)), 0o600))
 				c.replace("nodes/c/ticketing.toml", "'"+file+"'", "'own'")

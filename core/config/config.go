@@ -90,7 +90,7 @@ type Admin struct {
 	AuditFile       string   `toml:"audit_file" value:"FILE" help:"file in which admin actions are logged; defaults to audit.jsonl in the data directory; a server without a data directory uses a directory such as ~/.local/state/ticketing"`
 	HistoryMemory   int      `toml:"history_memory" value:"MIB" help:"memory in MiB for the history of past locks that the console shows, 8 to 1024"`
 	OutputMemory    int      `toml:"output_memory" value:"MIB" help:"memory in MiB for past job runs and the output that they saved with --keep-output, 4 to 256"`
-	LogURL          string   `toml:"log_url" value:"URL" reload:"true" help:"URL template that the console uses to link from a job run to your own log system; the server fills in {key}, {token}, {client}, {host}, {trace_id}, {start}, {end}, {start_ms} and {end_ms}"`
+	LogURL          string   `toml:"log_url" value:"URL" reload:"true" help:"URL template that the console uses to link from a job run or a problem to your own log system; the server fills in {key}, {token}, {client}, {host}, {trace_id}, {start}, {end}, {start_ms} and {end_ms}"`
 	Cert            string   `toml:"cert" value:"FILE" reload:"true" help:"PEM file with the TLS certificate and chain for the console and the admin API"`
 	Key             string   `toml:"key" value:"FILE" reload:"true" help:"PEM file with the private key for admin.cert"`
 

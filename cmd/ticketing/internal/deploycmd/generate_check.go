@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -48,8 +47,9 @@ func (c bundleCheck) run(ctx context.Context, p *cli.Program, dir string, b *dep
 		return nil
 	}
 
+	var operatorNote strings.Builder // the choice of an operator matters only for a request that is audited
 	quiet := *p
-	quiet.Stderr = io.Discard // the choice of an operator deserves a note only for a change
+	quiet.Stderr = &operatorNote
 	cluster, err := new(operatorFlags).connect(ctx, &quiet, dir, contents, checkReason)
 	if err != nil {
 		warnUnchecked(p, dir, []error{err})
@@ -66,11 +66,16 @@ func (c bundleCheck) run(ctx context.Context, p *cli.Program, dir string, b *dep
 		case c.client == "":
 			return outdatedFault(dir, "node "+n.ID+" "+message, meaning)
 		default:
+			warnOutdated(p, dir)
+			fmt.Fprint(p.Stderr, operatorNote.String())
 			isRevoked, err := isTokenRevoked(ctx, cluster, nodes, b.File("clients/"+c.client+"/"+clientfile.Name))
 			if isRevoked {
 				return outdatedFault(dir, "node "+n.ID+" "+message, "The cluster doesn't accept this client's token.")
 			}
-			warnOutdated(p, dir, err)
+			if err != nil {
+				reason := cli.Indented(cli.Printable(err.Error()))
+				fmt.Fprintf(p.Stderr, "warning: cannot check whether the client's token was revoked: %s\n", reason)
+			}
 			return nil
 		}
 		if doubt := doubtOf(&n, own); doubt != nil {
@@ -142,14 +147,9 @@ func outdatedFault(dir, message, meaning string) error {
 	return cli.NewFault(exitcode.Refused, errors.New(message), "Nothing was changed. "+meaning, todo)
 }
 
-// warnOutdated warns about an outdated bundle. doubt says why its token may be a revoked one, or is nil.
-func warnOutdated(p *cli.Program, dir string, doubt error) {
+func warnOutdated(p *cli.Program, dir string) {
 	fmt.Fprintf(p.Stderr, "warning: this bundle is outdated. To update it, run: %s generate pull %s\n",
 		programName(), display.ShellWord(dir))
-	if doubt != nil {
-		reason := cli.Indented(cli.Printable(doubt.Error()))
-		fmt.Fprintf(p.Stderr, "  Cannot check whether the client's token was revoked: %s\n", reason)
-	}
 }
 
 func warnUnchecked(p *cli.Program, dir string, reasons []error) {

@@ -25,7 +25,7 @@ const interval = 5000;
 /** How many keys the summary of an overlap names. */
 const firstKeys = 5;
 
-const retriesNote = 'Libraries retry, so other pages count a request as rejected only if it never got its lock.';
+const retriesNote = 'This count includes the libraries’ own retries, which the page Requests leaves out.';
 
 function linkedProblem() {
   const { query } = currentPage();

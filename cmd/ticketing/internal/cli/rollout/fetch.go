@@ -195,7 +195,7 @@ func (n *Node) lostDescriptionProblem(f *Fetched) *Problem {
 	p := n.newerCredentialsProblem(f)
 	p.Hint += "\nIf those nodes are lost, update your bundle in one of these ways, and run ticketing apply DIR.\n" +
 		"With a download of that revision: ticketing generate pull DIR --from FILE\n" +
-		"Otherwise, run this, and repeat the changes that it would undo: ticketing generate pull DIR --prefer " + n.ID
+		"Otherwise, run this, and repeat every revocation that it lacks: ticketing generate pull DIR --prefer " + n.ID
 	return p
 }
 

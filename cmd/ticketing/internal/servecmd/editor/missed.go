@@ -91,11 +91,11 @@ func notTakenProblem(id string) *edit.Problem {
 }
 
 func unusedFilesProblem(id string, files []string) *edit.Problem {
-	const text = "node %s may accept revoked tokens, because it doesn't use the bundle's %s"
+	const text = "node %s may accept revoked tokens, because it doesn't use the bundle's file %s"
 	return &edit.Problem{
-		Message: fmt.Sprintf(text, id, strings.Join(files, " and ")),
+		Message: fmt.Sprintf(text, id, strings.Join(files, " or ")),
 		Hint: "On that node, undo the change of client_tokens_file or admin.credentials_file, " +
-			"or remove revoked tokens from its own files. Then reload it.",
+			"and reload it. Until then, remove each revoked token from its own files too.",
 	}
 }
 
