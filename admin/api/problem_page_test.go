@@ -63,6 +63,7 @@ func TestTheLinkToAnOutageOutlastsTheNextOne(t *testing.T) {
 func TestTheLinkToAStallOutlastsItsRow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, start := newSituation(t), time.Now()
+		w.api.LogURL = func() string { return "https://logs.example.com/{host}" }
 		time.Sleep(time.Minute)
 		end := time.Now().UnixMilli()
 		w.vitals.Add(recent.Slot{Node: "a", From: start.UnixMilli(), To: end, Stall: 3 * time.Second, Resumed: end})
@@ -76,7 +77,7 @@ func TestTheLinkToAStallOutlastsItsRow(t *testing.T) {
 		if len(failover.Effects) != 1 || !strings.Contains(failover.Effects[0].Text, "didn't run for up to 3 s") {
 			t.Errorf("got %+v, want the stall", failover.Effects)
 		}
-		if page := w.pageOf(stall); page.Row.Title != stall.Title {
+		if page := w.pageOf(stall); page.Row.Title != stall.Title || page.LogURL != "" {
 			t.Errorf("got %+v", page)
 		}
 	})
@@ -127,6 +128,23 @@ func TestTheLinkToANodesAbsenceStaysOverWhileItIsDownAgain(t *testing.T) {
 
 		if got := w.pageOf(row).Row.line(); got != row.line() {
 			t.Errorf("got %s, want %s", got, row.line())
+		}
+	})
+}
+
+func TestAPageFollowsItsProblemEvenIfTheLinkHasOtherTimes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.api.LogURL = func() string { return "https://logs.example.com/{key}" }
+		w.failWith("backup", "disk full")
+		time.Sleep(time.Minute)
+		row := w.wantRows("", "now | Job failed").Rows[0]
+		w.failWith("backup", "disk full")
+		time.Sleep(time.Minute)
+
+		row.From, row.To = 1, 2
+		if page := w.pageOf(row); page.Harm != "2 runs failed." || page.LogURL != "https://logs.example.com/backup" {
+			t.Errorf("got %+v", page)
 		}
 	})
 }

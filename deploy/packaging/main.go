@@ -79,7 +79,7 @@ func build(out, part string) error {
 		steps = []func() error{r.programs, r.notices, r.image}
 	case "packages":
 		if !slices.Contains(architectures, runtime.GOARCH) {
-			return fmt.Errorf("there are no packages for %s: use make dist for other machines", runtime.GOARCH)
+			return fmt.Errorf("cannot build packages for %s: use make dist for other machines", runtime.GOARCH)
 		}
 		architectures, workstations = []string{runtime.GOARCH}, nil
 		steps = []func() error{r.programs, r.notices, r.documents, r.packages, r.image}

@@ -143,7 +143,7 @@ func TestTheWaitTimeLeadsToTheCommitsOfTheChosenRange(t *testing.T) {
 	acquire(t, connect(t, s.Addr), "stock/42", time.Minute)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
-	w.awaitText("Commit, p99")
+	w.awaitText("plus commit")
 	w.clickMoving(".vitals .commit")
 	w.await(says(".cluster .over-time", `Commits were slowest from .* with a mean of \d`))
 	w.to(fmt.Sprint("/cluster?at=", time.Now().Add(-time.Hour).UnixMilli()))

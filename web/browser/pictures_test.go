@@ -20,14 +20,14 @@ func savePictures(d *demo) {
 	d.savePicture("deploy")
 
 	// The key's page shows the first stock recount and half of the second. That is shortly before the flash sale and its warning.
-	d.resize(900)
+	d.resize(785)
 	d.to("/key?key=checkout")
 	const heldUp = `[...document.querySelectorAll('.queue li')].filter((li) => li.textContent.includes('stock-recount')).length`
 	d.await(says("main", `stock-recount held checkout for`))
 	d.await(heldUp + " >= 4 && " + says("main", `Renewed\s*[3-9] times`))
 	d.savePicture("key")
 
-	d.resize(760)
+	d.resize(824)
 	const overlap = "[data-kind=overlap] a.what"
 	d.visit("/", says(overlap, `.`))
 	d.clickMoving(overlap)
@@ -80,11 +80,10 @@ func (d *demo) resize(height int64) {
 	d.setTheme(theme{width: pictureWidth, height: height})
 }
 
-// savePicture saves a screenshot for the manual. It first folds the banner about the flash sale, as a visitor would.
+// savePicture saves a screenshot for the manual.
 func (d *demo) savePicture(name string) {
 	d.t.Helper()
-	d.do(evaluate("document.querySelector('.banner.problems[open] summary')?.click(); scrollTo(0, 0)"))
-	d.await("!document.querySelector('.banner.problems[open]')")
+	d.do(evaluate("scrollTo(0, 0)"))
 	d.do(input.DispatchMouseEvent(input.MouseMoved, 0, 0)) // so that no row is highlighted
 	if strings.Contains(d.text(), "ticketing-demo-") {
 		d.t.Errorf("the picture %s would show the demo's directory", name)

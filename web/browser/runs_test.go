@@ -139,7 +139,7 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 	}
 	signIn("viewer")
 	w.awaitText("you need the operator role")
-	w.await("/^1 (job problem|incident)$/.test(document.querySelector('.strip .job-alerts')?.innerText)")
+	w.await("/^1 job (problem|incident)$/.test(document.querySelector('.strip .job-alerts')?.innerText)")
 	if eval[bool](w, "/ledger|Pause…/.test(document.body.innerText)") {
 		t.Error("a viewer sees the output or an action")
 	}
@@ -234,6 +234,6 @@ func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
 
 	// The old link now leads on to the run that did the work.
 	w.to(stoppedRun)
-	w.click(".last-success a")
+	w.clickMoving(".last-success a")
 	w.await("document.querySelector('.job-verdict')?.innerText.includes('succeeded') && !document.querySelector('.last-success')")
 }

@@ -49,7 +49,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w := openTab(t)
 	w.signIn(follower, bob)
 	const onlyOwn = "!/billing.eu.(ledger|invoices)/.test(document.querySelector('main').textContent)"
-	w.await("/^1 (job problem|incident)/.test(document.querySelector('.job-alerts')?.textContent)")
+	w.await("/^1 job (problem|incident)/.test(document.querySelector('.job-alerts')?.textContent)")
 	w.awaitText("biling/old/")
 	w.inspect("team-overview", loadAxe(t))
 	for page, own := range map[string]string{"/": "ledger", "/jobs": "invoices", "/keys": "ledger", "/history": "invoices"} {

@@ -58,7 +58,9 @@ export function Blockers({ of }) {
     ],
   });
   return html`<section class="card flush blockers">
-    <header><h2>Who was in the way</h2>${rows.length === 0 && html`<span class="muted">None was recorded.</span>`}</header>
+    <header>
+      <h2>Who was in the way</h2>${rows.length === 0 && html`<span class="muted">Nobody was recorded.</span>`}
+    </header>
     ${rows.length > 0 && blockers}${more}
   </section>`;
 }
