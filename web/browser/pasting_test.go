@@ -30,7 +30,7 @@ func TestTheSearchAndTheRangeTakeWhatPeoplePaste(t *testing.T) {
 	w.open(s.AdminURL + "/?from=2026-03-01T08:15:00Z&to=2026-03-01T10:15:00+01:00#/history")
 	w.await("location.search === '' && location.hash === " + js(hash))
 	w.to("/history?from=2026-02-30&to=now")
-	w.awaitText("There is no day 30 in month 2.")
+	w.awaitText("2026-02-30 is not a valid date.")
 
 	w.click(".range .current")
 	w.fill("input[name=range]", "2026-03-01 03:15:00-05:00 to 04:15"+enter)

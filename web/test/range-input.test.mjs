@@ -53,6 +53,6 @@ test('a link can have its times in any form', () => {
     assert.deepEqual(read(query), { params }, query);
   }
   assert.deepEqual(read('at=2031-05-20T17:30Z'), { params: { at: params.from } });
-  assert.match(read('from=2030-11-31&to=now').reason, /no day 31/);
+  assert.match(read('from=2030-11-31&to=now').reason, /2030-11-31 is not a valid date/);
   for (const own of ['', 'since=1h', 'from=1000&to=5000', 'at=1000']) assert.deepEqual(read(own), {}, own);
 });

@@ -47,7 +47,7 @@ func TestTimeRanges(t *testing.T) {
 		{"31d", "", "at most 30d ago"},
 		{"15", "", "add a unit"},
 		{"12:60", "", "such as 12:00"},
-		{"2030-02-30", "", "no day 30"},
+		{"2030-02-30", "", "2030-02-30 is not a valid date"},
 		{"9:00 to 9:10", "9:20", "two ends"},
 		{"", "-5m", "such as 12:00"},
 		{"@x", "", "such as 12:00"},
@@ -132,6 +132,7 @@ func TestAPrintedTimeCanBePasted(t *testing.T) {
 
 func FuzzTimeRange(f *testing.F) {
 	f.Add("12:00", "5m")
+	f.Add("Tue 7 May, 9:00 to 9:03 pm CET", "")
 	f.Add("2030-05-07T12:00:00+01:00", "@1904500000")
 	f.Fuzz(func(t *testing.T, since, until string) {
 		now := time.Date(2030, 5, 9, 12, 5, 0, 0, time.Local)

@@ -1,7 +1,6 @@
 package inspectcmd
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -10,10 +9,13 @@ import (
 // longestNight is the length up to which a range such as "23:50 to 0:10" passes midnight although it hasn't ended yet.
 const longestNight = 12 * time.Hour
 
+// halfYear is how many days a date without a year can be away from today.
+const halfYear = 183
+
 // abbreviations are those that have one meaning in the time zone database, with their hours east of UTC.
 func abbreviations() map[string]float64 {
 	return map[string]float64{
-		"Z": 0, "UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "BST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "MSK": 3,
+		"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "BST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "MSK": 3,
 		"WAT": 1, "CAT": 2, "SAST": 2, "EAT": 3, "IDT": 3, "PKT": 5, "WIB": 7, "WITA": 8, "WIT": 9, "HKT": 8, "JST": 9,
 		"KST": 9, "AWST": 8, "ACST": 9.5, "ACDT": 10.5, "AEST": 10, "AEDT": 11, "NZST": 12, "NZDT": 13, "HST": -10,
 		"AKST": -9, "AKDT": -8, "PDT": -7, "MST": -7, "MDT": -6, "EST": -5, "EDT": -4, "AST": -4, "ADT": -3,
@@ -23,8 +25,11 @@ func abbreviations() map[string]float64 {
 
 // zone returns the zone that the text names, or else that of now.
 func (w *writtenTime) zone(now time.Time) (*time.Location, error) {
-	if w.offset != nil || w.zoneName == "" {
-		return cmp.Or(w.offset, now.Location()), nil
+	if w.offset != nil {
+		return time.FixedZone("", *w.offset), nil
+	}
+	if w.zoneName == "" {
+		return now.Location(), nil
 	}
 	if strings.Contains(w.zoneName, "/") {
 		zone, err := time.LoadLocation(w.zoneName)
@@ -47,7 +52,8 @@ func (w *writtenTime) zone(now time.Time) (*time.Location, error) {
 }
 
 // resolve returns the time in the zone of now. What the text leaves out makes it the last such time up to now. For the
-// end of a range, it is the first such time after start, which is otherwise zero. resolve may set w.doubt.
+// end of a range, it is the first such time after start, which is otherwise zero. A date without a year is the one
+// nearest to now. resolve may set w.doubt.
 func (w *writtenTime) resolve(now, start time.Time) (time.Time, error) {
 	if w.isRelative() {
 		return now.Add(-w.ago), nil
@@ -105,8 +111,9 @@ func (w *writtenTime) date(now, start time.Time, zone *time.Location) (time.Time
 	case w.year != 0:
 		day = time.Date(w.year, time.Month(w.month), w.day, 0, 0, 0, 0, time.UTC)
 	case w.month != 0:
-		for i := 0; i < 366 && !hasMonthAndDay(); i++ {
-			day = day.AddDate(0, 0, step)
+		day = today.AddDate(0, 0, -halfYear)
+		for i := 0; i < 2*halfYear && !hasMonthAndDay(); i++ {
+			day = day.AddDate(0, 0, 1)
 		}
 	default:
 		for !hasWeekday() {
@@ -114,12 +121,19 @@ func (w *writtenTime) date(now, start time.Time, zone *time.Location) (time.Time
 		}
 	}
 	if w.month != 0 && !hasMonthAndDay() {
-		return day, fmt.Errorf("there is no day %d in month %d", w.day, w.month)
+		return day, fmt.Errorf("%s is not a valid date", w.dateText())
 	}
 	if !hasWeekday() {
 		return day, fmt.Errorf("the weekday is wrong: %s is a %s", day.Format(time.DateOnly), day.Weekday())
 	}
 	return day, nil
+}
+
+func (w *writtenTime) dateText() string {
+	if w.year == 0 {
+		return fmt.Sprintf("%d %s", w.day, time.Month(w.month))
+	}
+	return fmt.Sprintf("%d-%02d-%02d", w.year, w.month, w.day)
 }
 
 // needsNextDay reports whether a time of day means next instead of t: the day before now's, or the day after start's.

@@ -38,7 +38,7 @@ var (
 	unixTime    = lazy.MustCompile(`^(?:(\d{13})|(\d{10})|@0*(\d{1,11}))$`)
 	compactTime = lazy.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`)
 	localDate   = lazy.MustCompile(`^\d\d?[/.-]\d\d?[/.-]\d\d|^\d\d?/\d\d?\b`)
-	agoWords    = lazy.MustCompile(`(?i)^(?:(?:the )?(?:last|past) |now ?- ?)| ago$`)
+	agoWords    = lazy.MustCompile(`(?i)^(?:(?:the )?(?:last|past) |now ?- ?|\+)| ago$`)
 	oneUnit     = lazy.MustCompile(`(?i)^(?:an? )?(minute|hour|day|week)$`)
 	monthsUnit  = lazy.MustCompile(`^\d+ ?M$`)
 
@@ -51,8 +51,8 @@ var (
 	dayWordPart  = lazy.MustCompile(`(?i)^(?:today|yesterday)\b`)
 	yearPart     = lazy.MustCompile(`^\d{4}\b`)
 	clockPart    = lazy.MustCompile(`(?i)^(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?: ?([ap])m\b)?| ?([ap])m\b)`)
-	offsetPart   = lazy.MustCompile(`(?i)^(?:utc|gmt)?([+-])(\d\d?)(?::?(\d\d))?\b`)
-	zonePart     = lazy.MustCompile(`^(?:[A-Za-z]+(?:/[\w+-]+)+|[A-Z]{3,5}\b|(?i:z|utc|gmt|[a-z]{1,3}[sde]t)\b)`)
+	offsetPart   = lazy.MustCompile(`(?i)^(?:z|(?:utc|gmt)?([+-])(\d\d?)(?::?(\d\d))?)\b`)
+	zonePart     = lazy.MustCompile(`^(?:[A-Za-z]+(?:/[\w+-]+)+|[A-Z]{3,5}\b|(?i:utc|gmt|[a-z]{1,3}[sde]t)\b)`)
 )
 
 // writtenTime is what a text says about a time. Without a part of a date or a time of day, it is a duration before now.
@@ -66,7 +66,7 @@ type writtenTime struct {
 	hour, minute, second, nanos int
 	half                        string // "a" or "p" on a 12-hour clock
 
-	offset   *time.Location
+	offset   *int // in seconds east of UTC
 	zoneName string
 	doubt    error // why the text may not mean what it is read as
 }
@@ -182,7 +182,7 @@ func (w *writtenTime) readPart(text string) (string, error) {
 	if m := clockPart.FindStringSubmatch(text); m != nil && !w.hasClock {
 		return m[0], w.setClock(m)
 	}
-	if m := offsetPart.FindStringSubmatch(text); m != nil && !w.hasZone() {
+	if m := offsetPart.FindStringSubmatch(text); m != nil && w.zoneName == "" {
 		return m[0], w.setOffset(m)
 	}
 	if m := zonePart.FindString(text); m != "" && w.zoneName == "" {
@@ -197,7 +197,7 @@ func (w *writtenTime) readDate(text string) string {
 	if w.month != 0 || w.dayWord != "" {
 		return ""
 	}
-	if m := datePart.FindStringSubmatch(text); m != nil && number(m[2]) != 0 {
+	if m := datePart.FindStringSubmatch(text); m != nil && number(m[1]) != 0 && number(m[2]) != 0 {
 		w.year, w.month, w.day = number(m[1]), number(m[2]), number(m[3])
 		return m[0]
 	}
@@ -220,7 +220,7 @@ func (w *writtenTime) setClock(m []string) error {
 	w.nanos = number((m[4] + "000000000")[:9])
 	contradictsHalf := w.half == "a" && w.hour > 12
 	if w.hour > 23 || w.minute > 59 || w.second > 59 || contradictsHalf {
-		return fmt.Errorf("there is no time of day %s: use one such as 12:00", m[0])
+		return fmt.Errorf("%s is not a valid time: use one such as 12:00", m[0])
 	}
 	if w.half != "" {
 		w.hour %= 12
@@ -231,7 +231,7 @@ func (w *writtenTime) setClock(m []string) error {
 	return nil
 }
 
-// setOffset takes a match of offsetPart.
+// setOffset takes a match of offsetPart. An offset may be repeated, because it is also some zones' abbreviation.
 func (w *writtenTime) setOffset(m []string) error {
 	hours, minutes := number(m[2]), number(m[3])
 	impossible := fmt.Errorf(`no time zone has the offset %s: write "to" for a range`, m[0])
@@ -242,10 +242,13 @@ func (w *writtenTime) setOffset(m []string) error {
 	if m[1] == "-" {
 		east = -east
 	}
+	if w.offset != nil && *w.offset != east*60 {
+		return errPastTime
+	}
 	if east < -12*60 || east > 14*60 || minutes%15 != 0 {
 		w.doubt = impossible
 	}
-	w.offset = time.FixedZone("", east*60)
+	w.offset = new(east * 60)
 	return nil
 }
 

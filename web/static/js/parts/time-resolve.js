@@ -11,10 +11,13 @@ const day = 24 * hour;
 /** The length up to which a range such as "23:50 to 0:10" passes midnight although it hasn't ended yet. */
 const longestNight = 12 * hour;
 
+/** How many days a date without a year can be away from today. */
+const halfYear = 183;
+
 /** The abbreviations that have one meaning in the time zone database, with their hours east of UTC. */
 // prettier-ignore
 const abbreviations = new Map(Object.entries({
-  Z: 0, UTC: 0, GMT: 0, WET: 0, WEST: 1, BST: 1, CET: 1, CEST: 2, EET: 2, EEST: 3, MSK: 3,
+  UTC: 0, GMT: 0, WET: 0, WEST: 1, BST: 1, CET: 1, CEST: 2, EET: 2, EEST: 3, MSK: 3,
   WAT: 1, CAT: 2, SAST: 2, EAT: 3, IDT: 3, PKT: 5, WIB: 7, WITA: 8, WIT: 9, HKT: 8, JST: 9,
   KST: 9, AWST: 8, ACST: 9.5, ACDT: 10.5, AEST: 10, AEDT: 11, NZST: 12, NZDT: 13, HST: -10,
   AKST: -9, AKDT: -8, PDT: -7, MST: -7, MDT: -6, EST: -5, EDT: -4, AST: -4, ADT: -3,
@@ -23,6 +26,14 @@ const abbreviations = new Map(Object.entries({
 
 /** The locales in which a browser calls its own zone CST, CDT, PST or IST. */
 const namingLocales = ['en-US', 'en-IN', 'en-IE'];
+
+/** The abbreviations that the commands print in a zone, but no browser knows, with their hours east of UTC. */
+// prettier-ignore
+const localAbbreviations = new Map(Object.entries({
+  'Asia/Shanghai CST': 8, 'Asia/Taipei CST': 8, 'Asia/Macau CST': 8, 'Asia/Manila PST': 8, 'Asia/Jerusalem IST': 2,
+  'America/Havana CST': -5, 'America/Havana CDT': -4, 'America/Adak HDT': -9, 'Pacific/Guam CHST': 10,
+  'Pacific/Saipan CHST': 10, 'Pacific/Pago_Pago SST': -11,
+}));
 
 /** @param {Intl.DateTimeFormat} format @param {number} at */
 function nameAt(format, at) {
@@ -39,7 +50,10 @@ function zoneNamed(timeZone) {
   }
 }
 
-/** Returns the offset that an abbreviation has in the browser's zone, if any. @param {string} name @param {number} now */
+/**
+ * Returns the offset that an abbreviation has in the browser's zone, if any.
+ * @param {string} name @param {number} now
+ */
 function ownOffset(name, now) {
   const formats = namingLocales.map((locale) => new Intl.DateTimeFormat(locale, { timeZoneName: 'short' }));
   const seasons = [now, now - 122 * day, now - 244 * day];
@@ -47,12 +61,16 @@ function ownOffset(name, now) {
   return at === undefined ? undefined : zoneNamed(localZone())(at);
 }
 
-/** Returns the zone that a text names, or else the console's. @param {Written} written @param {number} now @returns {Zone} */
+/**
+ * Returns the zone that a text names, or else the console's.
+ * @param {Written} written @param {number} now @returns {Zone}
+ */
 function zoneOf({ offset, zoneName: named }, now) {
   if (offset !== undefined) return () => offset;
   if (!named || named.includes('/')) return zoneNamed(named ?? zoneName());
   const name = named.toUpperCase();
-  const east = ownOffset(name, now) ?? (abbreviations.get(name) ?? NaN) * hour;
+  const hours = localAbbreviations.get(`${localZone()} ${name}`) ?? abbreviations.get(name) ?? NaN;
+  const east = ownOffset(name, now) ?? hours * hour;
   if (Number.isNaN(east)) {
     throw new TimeError(`The time zone ${name} is ambiguous or unknown. Write an offset, such as +01:00.`);
   }
@@ -61,7 +79,7 @@ function zoneOf({ offset, zoneName: named }, now) {
 
 /**
  * Returns the Unix time in ms, or throws a TimeError. What the text leaves out makes it the last such time up to now.
- * For the end of a range, it is the first such time after the start.
+ * For the end of a range, it is the first such time after the start. A date without a year is the one nearest to now.
  * @param {Written} written @param {number} now @param {number} [start]
  */
 export function resolve(written, now, start) {
@@ -80,23 +98,30 @@ export function resolve(written, now, start) {
 
 /**
  * Returns the day that a text means. Days are given as their midnight in UTC.
- * @param {Written} written @param {number} today @param {number} near where the search begins @param {number} step
+ * @param {Written} written @param {number} today @param {number} near where a weekday is sought @param {number} step
  */
 function dateOf({ year, month, day: dayOfMonth, dayWord, weekday }, today, near, step) {
   const hasMonthAndDay = (/** @type {Date} */ at) => at.getUTCMonth() + 1 === month && at.getUTCDate() === dayOfMonth;
   const hasWeekday = (/** @type {Date} */ at) => weekday === undefined || at.getUTCDay() === weekday;
-  let days = Array.from({ length: 367 }, (_, i) => near + i * step);
+  let days = Array.from({ length: 7 }, (_, i) => near + i * step);
+  if (month) days = Array.from({ length: 2 * halfYear + 1 }, (_, i) => today + (i - halfYear) * day);
   if (dayWord) days = [dayWord === 'today' ? today : today - day];
   if (year !== undefined) days = [Date.UTC(year, (month ?? 1) - 1, dayOfMonth)];
 
   const dates = days.map((at) => new Date(at));
   const date = month ? dates.find(hasMonthAndDay) : (dates.find(hasWeekday) ?? dates[0]);
-  if (!date) throw new TimeError(`There is no day ${dayOfMonth} in month ${month}.`);
+  if (!date) throw new TimeError(`${dateText(year, month ?? 1, dayOfMonth ?? 1)} is not a valid date.`);
   if (!hasWeekday(date)) {
     const name = date.toLocaleDateString('en', { weekday: 'long', timeZone: 'UTC' });
     throw new TimeError(`The weekday is wrong: ${date.toJSON().slice(0, 10)} is a ${name}.`);
   }
   return date.getTime();
+}
+
+/** @param {number | undefined} year @param {number} month @param {number} dayOfMonth */
+function dateText(year, month, dayOfMonth) {
+  if (year !== undefined) return [year, month, dayOfMonth].map((n) => String(n).padStart(2, '0')).join('-');
+  return `${dayOfMonth} ${new Date(2000, month - 1).toLocaleDateString('en', { month: 'long' })}`;
 }
 
 /**

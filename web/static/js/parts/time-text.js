@@ -58,9 +58,9 @@ const parts = [
   [/^(?:today|yesterday)\b/i, (m) => ({ dayWord: m[0].toLowerCase() })],
   [/^\d{4}\b/, (m) => ({ year: Number(m[0]) })],
   [/^(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?: ?([ap])m\b)?| ?([ap])m\b)/i, readClock],
-  [/^(?:utc|gmt)?([+-])(\d\d?)(?::?(\d\d))?\b/i, readOffset],
+  [/^(?:z|(?:utc|gmt)?([+-])(\d\d?)(?::?(\d\d))?)\b/i, readOffset],
   [/^(?:[A-Za-z]+(?:\/[\w+-]+)+|[A-Z]{3,5}\b)/, (m) => ({ zoneName: m[0] })],
-  [/^(?:z|utc|gmt|[a-z]{1,3}[sde]t)\b/i, (m) => ({ zoneName: m[0] })],
+  [/^(?:utc|gmt|[a-z]{1,3}[sde]t)\b/i, (m) => ({ zoneName: m[0] })],
 ];
 
 /** @param {Written} written */
@@ -111,7 +111,7 @@ export function readTime(text) {
   if (/^(now|0)$/i.test(text)) return { ago: 0 };
 
   const length = text
-    .replace(/^(?:(?:the )?(?:last|past) |now ?- ?)| ago$/gi, '')
+    .replace(/^(?:(?:the )?(?:last|past) |now ?- ?|\+)| ago$/gi, '')
     .replace(/^(?:an? )?(minute|hour|day|week)$/i, '1 $1');
   const ago = readDuration(length);
   if (ago >= 0) return { ago };
@@ -127,7 +127,7 @@ export function readTime(text) {
 /** Returns the ms of a text such as 1h30m or "2 hours", or NaN. @param {string} text */
 function readDuration(text) {
   const term = /([\d.]+) ?(\p{L}+) ?/gu;
-  if (text === '' || text.replace(/^\+(?=.)/, '').replace(term, '') !== '') return NaN;
+  if (text === '' || text.replace(term, '') !== '') return NaN;
   const lengthOf = (/** @type {string} */ unit) => units.find(([names]) => names.test(unit))?.[1] ?? NaN;
   return [...text.matchAll(term)].reduce((sum, [, number, unit]) => sum + Number(number) * lengthOf(unit), 0);
 }
@@ -141,16 +141,17 @@ function readDateAndClock(text) {
     const match = pattern?.exec(rest);
     if (!match || !read) throw new TimeError(unreadable);
     const part = read(match);
-    const isRepeated = Object.keys(part).some((name) => name in written);
+    const confirmsOffset = 'offset' in part && part.offset === written.offset; // some zones have no other abbreviation
+    const isRepeated = !confirmsOffset && Object.keys(part).some((name) => name in written);
     const followsZoneName = 'offset' in part && 'zoneName' in written;
     if (isRepeated || followsZoneName) throw new TimeError(unreadable);
     Object.assign(written, part);
     rest = rest.slice(match[0].length);
   }
   const isEmpty = !hasDate(written) && written.clock === undefined;
-  const isYearAlone = 'year' in written && !written.month;
+  const lacksDatePart = 'year' in written && !(written.year && written.month);
   const hasTwoDates = 'dayWord' in written && 'month' in written;
-  if (isEmpty || isYearAlone || hasTwoDates) throw new TimeError(unreadable);
+  if (isEmpty || lacksDatePart || hasTwoDates) throw new TimeError(unreadable);
   return written;
 }
 
@@ -159,13 +160,13 @@ function readClock([text, hours, minutes = '0', seconds = '0', fraction = '', ha
   const half = (halfAfterMinutes ?? halfAfterHours ?? '').toLowerCase();
   const [h, m, s] = [hours, minutes, seconds].map(Number);
   const contradictsHalf = half === 'a' && h > 12;
-  if (h > 23 || m > 59 || s > 59 || contradictsHalf) throw new TimeError(`There is no time of day ${text}.`);
+  if (h > 23 || m > 59 || s > 59 || contradictsHalf) throw new TimeError(`${text} is not a valid time.`);
   const hourOfDay = half ? (h % 12) + (half === 'p' ? 12 : 0) : h;
   return { half, clock: hourOfDay * hour + m * minute + s * 1000 + Number(fraction.padEnd(3, '0').slice(0, 3)) };
 }
 
 /** @param {string[]} match @returns {Written} */
-function readOffset([text, sign, hours, minutes = '0']) {
+function readOffset([text, sign = '+', hours = '0', minutes = '0']) {
   const offset = Number(`${sign}1`) * (Number(hours) * hour + Number(minutes) * minute);
   const exists = offset >= -12 * hour && offset <= 14 * hour && [0, 15, 30, 45].includes(Number(minutes));
   if (!exists) throw new TimeError(`No time zone has the offset ${text}. Write “to” for a range.`);
