@@ -40,7 +40,7 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 	if p == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no stored problem has this ID",
-			Hint: "Problems are kept for 30 days. In its first 15 minutes, later evidence can also withdraw one.",
+			Hint: "Problems are kept for up to 30 days. Later evidence can also withdraw one in its first 15 minutes.",
 		}
 	}
 	page := problemPage{Now: now.UnixMilli(), HoldsGone: p.LacksHolds, Explanation: p.Explanation}

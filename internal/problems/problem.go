@@ -93,7 +93,8 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 		return false
 	}
 	isSamePattern := e.Pattern == graver.Pattern
-	isSameCause := e.causeID() == graver.causeID() && (e.Cause.Kind != "" || e.Symptom == graver.Symptom && isSamePattern)
+	isCauseComparable := e.Cause.Kind != "" || e.Symptom == graver.Symptom && isSamePattern
+	isSameCause := e.causeID() == graver.causeID() && isCauseComparable
 	areAlike := e.Symptom.IsWaiting() && graver.Symptom.IsWaiting() || e.Symptom.IsOfJob() && graver.Symptom.IsOfJob()
 	isSameHarm := e.Symptom == graver.Symptom || areAlike
 	if isSameCause && isSameHarm && isSamePattern {
@@ -130,11 +131,6 @@ func (p *Problem) add(e *Episode) {
 	p.Parts[at] = append(p.Parts[at], e)
 }
 
-// Has reports whether an episode with some ID is a part of the problem, so that an older link still finds it.
-func (p *Problem) Has(id string) bool {
-	return slices.ContainsFunc(slices.Concat(p.Parts...), func(e *Episode) bool { return e.ID == id })
-}
-
 // In returns what happened in a span, or nil. With isCurrent, it includes the episodes for which that is true.
 // Each episode is cut to the minutes that reach into the span.
 func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
@@ -159,8 +155,17 @@ func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
 	return result
 }
 
-// During returns the whole episodes that happened at the same time as a span, or nil.
+// During returns the whole episodes that happened at the same time as a span, or nil. It follows the gravest of them
+// to its end, so it includes the harm that this led to after the span.
 func (p *Problem) During(asked Span) *Problem {
+	first := p.overlapping(asked)
+	if first == nil {
+		return nil
+	}
+	return p.overlapping(Span{asked.From, max(asked.To, first.Main().To)})
+}
+
+func (p *Problem) overlapping(asked Span) *Problem {
 	result := &Problem{ID: p.ID}
 	for _, e := range slices.Concat(p.Parts...) {
 		if e.Overlaps(asked.widened(margin)) {

@@ -14,9 +14,11 @@ const (
 	Kept = 30 * 24 * hour
 	// MaxEpisodes is the usual limit of a Store.
 	MaxEpisodes = 2000
-	// protected is for how long after its end an episode is safe from graver ones, so that a full store shows the present.
+	// protected is for how long after its end an episode is safe from graver ones, so that a full store shows the
+	// present.
 	protected = hour
-	// safeRepeats is how many episodes of one symptom and pattern count by their gravity, so one job can't fill a store.
+	// safeRepeats is how many episodes of one symptom and pattern count by their gravity, so that one job can't fill
+	// a store.
 	safeRepeats = 50
 	// maxCounts limits an episode's counts. Beyond it, the oldest ones are joined.
 	maxCounts = 120
@@ -97,7 +99,7 @@ func (s *Store) Record(v *Verdict) {
 	for _, list := range earlier {
 		for _, old := range list {
 			if next[old.ID] == nil && (isMatched[old.ID] || s.isReplaced(old, v)) {
-				next[old.ID] = &Episode{ID: old.ID, Withdrawn: true, Symptom: old.Symptom, Span: old.Span}
+				next[old.ID] = old.withdrawn()
 			}
 		}
 	}
@@ -106,6 +108,14 @@ func (s *Store) Record(v *Verdict) {
 	}
 	s.cover(v.Coverage)
 	s.trim()
+}
+
+// withdrawn returns what remains of an episode that no longer counts. Find needs it to follow an older link.
+func (e *Episode) withdrawn() *Episode {
+	return &Episode{
+		ID: e.ID, Withdrawn: true, Symptom: e.Symptom, Span: e.Span,
+		Namespace: e.Namespace, Pattern: e.Pattern, Keys: e.Keys, Cause: e.Cause,
+	}
 }
 
 func (s *Store) isRevisable(old *Episode, v *Verdict) bool {
@@ -221,7 +231,9 @@ func (s *Store) trim() {
 	slices.SortFunc(all, func(a, b storedEpisode) int { return byGravity(a.Episode, b.Episode) })
 	turn, repeats := map[string]int{}, map[topic]int{} // those with the highest turn go first
 	for _, e := range all {
-		repeats[e.topic()]++
+		if !e.Withdrawn {
+			repeats[e.topic()]++
+		}
 		switch {
 		case e.Withdrawn && e.Version < now-protected: // by then, the other nodes have it
 			turn[e.ID] = 3
@@ -264,6 +276,38 @@ func (s *Store) Problems() []*Problem {
 		s.grouped, s.groupedAt = Group(s.Episodes()), stamp
 	}
 	return s.grouped
+}
+
+// Find returns the problem to which an episode belongs, or nil. If the episode was withdrawn, that is the problem
+// which took it over, or else what remains of its own problem in a span.
+func (s *Store) Find(id string, during Span) *Problem {
+	list := s.Problems()
+	s.mu.Lock()
+	linked := s.episodes[id].Episode
+	s.mu.Unlock()
+	if linked == nil {
+		return nil
+	}
+	isLinked := func(e *Episode) bool { return e.ID == id }
+	remains := func(e *Episode) bool {
+		isLesserChange := e.IsHarmless() && !linked.IsHarmless()
+		return !isLesserChange && e.Overlaps(during) && linked.belongsWith(e)
+	}
+	for _, matches := range []func(*Episode) bool{isLinked, linked.isRevisedAs, remains} {
+		for _, p := range list {
+			if slices.ContainsFunc(slices.Concat(p.Parts...), matches) {
+				return p
+			}
+		}
+	}
+	return nil
+}
+
+// isRevisedAs reports whether another episode counts the same harm, possibly under a pattern that was learned later.
+func (e *Episode) isRevisedAs(other *Episode) bool {
+	sharesKey := slices.ContainsFunc(e.Keys, func(key string) bool { return slices.Contains(other.Keys, key) })
+	isSamePlace := e.Namespace == other.Namespace && (e.Pattern == other.Pattern || sharesKey)
+	return isSamePlace && e.Symptom == other.Symptom && e.Overlaps(other.Span)
 }
 
 // Coverage returns for which times the episodes are known.

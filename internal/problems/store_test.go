@@ -18,7 +18,8 @@ func episode(s Symptom, pattern string, minutesAgo ...int64) *Episode {
 	var calls []*Call
 	now := time.Now().UnixMilli()
 	for _, m := range minutesAgo {
-		calls = append(calls, &Call{Span: Span{now - m*minute, now - m*minute}, Key: pattern, Pattern: pattern, Weight: 1})
+		at := now - m*minute
+		calls = append(calls, &Call{Span: Span{at, at}, Key: pattern, Pattern: pattern, Weight: 1})
 	}
 	return (&judgment{Input: &Input{Now: now}}).episodeOf(s, calls)
 }
@@ -112,11 +113,57 @@ func TestTwoEpisodesThatGrowTogetherCountEachHarmOnce(t *testing.T) {
 	})
 }
 
+func TestALinkFollowsItsProblemThroughRevisions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		timeouts, early := episode(Timeout, "a", 5, 4), episode(Timeout, "a", 12)
+		learned, elsewhere := new(*timeouts), new(*timeouts)
+		learned.Pattern, elsewhere.Namespace = "*", "billing/"
+		for name, c := range map[string]struct {
+			before, after []*Episode // the link is to the first one
+			want          Symptom
+		}{
+			"merged":        {[]*Episode{timeouts, early}, []*Episode{episode(Timeout, "a", 12, 8, 5, 4)}, Timeout},
+			"new pattern":   {[]*Episode{timeouts}, []*Episode{episode(Overlap, "b", 5, 4), learned}, Timeout},
+			"other symptom": {[]*Episode{episode(Wait, "a", 5, 4)}, []*Episode{timeouts}, Timeout},
+			"harm remains":  {[]*Episode{episode(RateChanged, "a", 5, 4), timeouts}, []*Episode{timeouts}, Timeout},
+			"withdrawn":     {[]*Episode{timeouts}, nil, ""},
+			"other key":     {[]*Episode{timeouts}, []*Episode{episode(Timeout, "b", 5, 4)}, ""},
+			"other time":    {[]*Episode{timeouts, early}, []*Episode{early}, ""},
+			"other team":    {[]*Episode{timeouts}, []*Episode{elsewhere}, ""},
+			"only a change": {[]*Episode{timeouts}, []*Episode{episode(RateChanged, "a", 5, 4)}, ""},
+		} {
+			leader, follower := NewStore(10), NewStore(10)
+			leader.Record(verdict(c.before...))
+			leader.Record(verdict(c.after...))
+			mergeAll(t, follower, partsOf(leader, 0))
+			var got Symptom
+			if p := follower.Find(c.before[0].firstID(), c.before[0].Span); p != nil {
+				got = p.Main().Symptom
+			}
+			if got != c.want {
+				t.Errorf("%s: got %q, want %q", name, got, c.want)
+			}
+		}
+	})
+}
+
+func TestALinkToAChangeShowsTheHarmThatFollowedButNoLaterRepeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, change := NewStore(10), episode(RateChanged, "a", 12, 11, 10, 9, 8)
+		s.Record(verdict(change, episode(Timeout, "a", 11, 10, 9, 8), episode(Timeout, "a", 2)))
+		copied := Span{change.From, change.From + second}
+		if got := s.Find(change.firstID(), copied).During(copied).Explanation().Harm; got != "4 requests timed out." {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
 func TestAChronicEpisodeKeepsItsTotalInBoundedCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewStore(10)
 		for range 1000 {
-			s.Record(verdict(episode(Timeout, "a", 20, 19, 18, 17, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0)))
+			s.Record(verdict(episode(Timeout, "a", 20, 19, 18, 17, 16, 15, 14, 13, 12, 11,
+				10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0)))
 			time.Sleep(time.Minute)
 		}
 		wantStored(t, s, "timeout a 1020")
@@ -127,7 +174,8 @@ func TestAChronicEpisodeKeepsItsTotalInBoundedCounts(t *testing.T) {
 func TestAFullStoreDropsTheLeastGraveButShowsThePresent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewStore(3)
-		s.Record(verdict(episode(Overlap, "a", 1), episode(Lost, "b", 1), episode(RateChanged, "c", 1), episode(Errors, "d", 1)))
+		s.Record(verdict(episode(Overlap, "a", 1), episode(Lost, "b", 1),
+			episode(RateChanged, "c", 1), episode(Errors, "d", 1)))
 		wantStored(t, s, "overlap a 1, lost b 1, errors d 1")
 		if got := s.Coverage().Partial; got != nil {
 			t.Errorf("a harmless change has left the gap %v", got)
@@ -158,7 +206,8 @@ func TestCopiesMergeInAnyOrder(t *testing.T) {
 		random.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
 		follower := NewStore(1000)
 		mergeAll(t, follower, slices.Concat(parts, parts))
-		if !reflect.DeepEqual(follower.Episodes(), leader.Episodes()) || !reflect.DeepEqual(follower.Coverage(), leader.Coverage()) {
+		if !reflect.DeepEqual(follower.Episodes(), leader.Episodes()) ||
+			!reflect.DeepEqual(follower.Coverage(), leader.Coverage()) {
 			t.Errorf("got %s, want %s", summary(follower), summary(leader))
 		}
 	})
@@ -184,7 +233,8 @@ func TestRowsOfFormat1OpenWhole(t *testing.T) {
 		s := NewStore(10)
 		mergeAll(t, s, []json.RawMessage{data})
 		var got, want any
-		if json.Unmarshal(partsOf(s, 0)[0], &got) != nil || json.Unmarshal(data, &want) != nil || !reflect.DeepEqual(got, want) {
+		if json.Unmarshal(partsOf(s, 0)[0], &got) != nil || json.Unmarshal(data, &want) != nil ||
+			!reflect.DeepEqual(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	})
@@ -196,7 +246,8 @@ func FuzzMerge(f *testing.F) {
 	f.Add(data)
 	f.Add([]byte(`[null, {}]`))
 	for _, s := range gravestFirst {
-		f.Add(fmt.Appendf(nil, `[{"episode":{"id":"a","symptom":%q,"to":946684800000,"counts":[{}],"cause":{"kind":"shift"}}}]`, s))
+		f.Add(fmt.Appendf(nil,
+			`[{"episode":{"id":"a","symptom":%q,"to":946684800000,"counts":[{}],"cause":{"kind":"shift"}}}]`, s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		synctest.Test(t, func(t *testing.T) {

@@ -52,7 +52,7 @@ func (s *Sources) listing(asked problems.Span, within scope.Scope, now int64, wi
 	if len(coverage.Judged) > 0 {
 		known = min(known, coverage.Judged[0].From)
 	}
-	l := &Listing{Now: now, keptSince: max(recorded.From, s.History.HoldsSince()/1000)}
+	l := &Listing{Now: now, keptSince: s.holdsSince(now)}
 	l.From, l.To, l.Gaps = max(asked.From, known), min(asked.To, now), []recent.Gap{}
 	if l.From > l.To {
 		l.From = min(asked.From, l.To)
@@ -142,7 +142,7 @@ func (l *Listing) entries() []*entry {
 			detected[at].addEffect(e)
 			continue
 		}
-		if l.LacksHolds(e.To) {
+		if e.To < l.keptSince {
 			e.Detail = strings.TrimSpace(e.Detail + "\nThe holds of that time are no longer kept, so the links show less.")
 		}
 		entries = append(entries, e)
@@ -177,8 +177,10 @@ func (l *Listing) Problems(now *Attention) []Problem {
 	return list
 }
 
-// LacksHolds reports whether the journal has dropped the holds of a time.
-func (l *Listing) LacksHolds(at int64) bool { return at < l.keptSince }
+// holdsSince returns the time before which the journal has no holds.
+func (s *Sources) holdsSince(now int64) int64 {
+	return max(s.RecordedSince(now), s.History.HoldsSince()/1000)
+}
 
 // Changes returns the episodes of a range for the request report.
 func (s *Sources) Changes(asked problems.Span, within scope.Scope, now int64) []requests.Change {
