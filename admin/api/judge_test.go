@@ -151,7 +151,8 @@ func TestANewLeaderContinuesAProblemAndWithdrawsNone(t *testing.T) {
 		id := next.wantRows("since=1h", blockedRow).Rows[0].ID
 		next.block("stock")
 		time.Sleep(5 * time.Minute)
-		if got := next.wantRows("since=1h", "earlier | Timeouts | stock | shop-7d9f8b6c5d-x2k9p app | 200").Rows[0]; got.ID != id {
+		got := next.wantRows("since=1h", "earlier | Timeouts | stock | shop-7d9f8b6c5d-x2k9p app | 200").Rows[0]
+		if got.ID != id {
 			t.Errorf("the repeat has changed the ID from %s to %s", id, got.ID)
 		}
 	})
@@ -169,8 +170,9 @@ func TestAProblemIsOnThePagesOfItsVictimsAndItsCulprit(t *testing.T) {
 		var report requests.Report
 		w.get("/contention/requests?pattern=stock", &report)
 		want := requests.Change{
-			Span: report.Changes[0].Span, Selected: true, Kind: "failed", Pattern: "stock", Program: "shop-* app", Count: 100,
-			Text: "100 requests timed out.", Harmful: true, Sustained: true, Key: "stock", Holder: "db-1 reindex",
+			Span: report.Changes[0].Span, Selected: true, Kind: "failed", Pattern: "stock", Program: "shop-* app",
+			Count: 100,
+			Text:  "100 requests timed out.", Harmful: true, Sustained: true, Key: "stock", Holder: "db-1 reindex",
 		}
 		if !slices.Equal(report.Changes, []requests.Change{want}) {
 			t.Errorf("got %+v, want %+v", report.Changes, want)
@@ -205,7 +207,8 @@ func TestErrorsThatOutlastTheirBaselineStayCurrentUntilTheyEnd(t *testing.T) {
 		work := func(minutes, failsEvery int) {
 			for i := range 30 * minutes {
 				w.acquire(web, "ledger", 0)
-				w.service.ReleaseWith(web, 1, "ledger", w.service.Key("ledger").Token, &wire.Fields{Errored: i%failsEvery == failsEvery-1})
+				fields := &wire.Fields{Errored: i%failsEvery == failsEvery-1}
+				w.service.ReleaseWith(web, 1, "ledger", w.service.Key("ledger").Token, fields)
 				time.Sleep(2 * time.Second)
 			}
 		}

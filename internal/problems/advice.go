@@ -44,7 +44,8 @@ func rejectionText(reason string) string {
 }
 
 var adviceByCause = map[CauseKind]string{
-	Outage:      "Look at the nodes of that time under Cluster. A longer lease or wait limit outlasts a short failover.",
+	Outage: "Look at the nodes of that time under Cluster. " +
+		"A longer lease or wait limit outlasts a short failover.",
 	SlowCommits: "Check the disks and the CPU load of the nodes.",
 	Deadlock:    "Make all programs acquire their keys in the same order.",
 	LongHold:    "Find out what the holder was doing. A maximum hold time ends a hold that hangs.",

@@ -126,7 +126,8 @@ func meanLength[T caller](list []T) float64 {
 
 // median returns 0 without holds.
 func median(list []*Hold, valueOf func(*Hold) int64) int64 {
-	sorted := slices.SortedFunc(slices.Values(list), func(a, b *Hold) int { return cmp.Compare(valueOf(a), valueOf(b)) })
+	byValue := func(a, b *Hold) int { return cmp.Compare(valueOf(a), valueOf(b)) }
+	sorted := slices.SortedFunc(slices.Values(list), byValue)
 	left := weightOf(list) / 2
 	for _, h := range sorted {
 		left -= h.Weight

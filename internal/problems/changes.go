@@ -11,7 +11,8 @@ const (
 	// Two values of a setting are the same if they differ by less than settingFactor.
 	settingFactor = 1.5
 
-	// A hold is longer or shorter than usual if they differ by holdFactor, and by holdMargin. For a run, it is runMargin.
+	// A hold is longer or shorter than usual if they differ by holdFactor, and by holdMargin. For a run,
+	// it is runMargin.
 	holdFactor = 3
 	holdMargin = 100
 	runMargin  = 5 * second

@@ -119,7 +119,8 @@ func (e *Episode) rank() int {
 }
 
 func byGravity(a, b *Episode) int {
-	return cmp.Or(a.rank()-b.rank(), cmp.Compare(b.To, a.To), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Pattern, b.Pattern))
+	return cmp.Or(a.rank()-b.rank(), cmp.Compare(b.To, a.To),
+		cmp.Compare(a.ID, b.ID), cmp.Compare(a.Pattern, b.Pattern))
 }
 
 // place returns the only affected key, or else the pattern.

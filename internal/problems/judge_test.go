@@ -112,7 +112,8 @@ func TestAFullQueueNamesWhoseWaitersFilledIt(t *testing.T) {
 		s.harm(Wait, "sale", "bin:1", 10, 14).MayBeRoutine = true
 	}
 	s.harm(Rejected, "payments", "bin:2", 12, 12).Known = RefusalOf("waiters")
-	s.wantRows(t, 100, "The server rejected 1 attempt. The server had too many waiters, mostly from sale waiting for bin:1.")
+	s.wantRows(t, 100,
+		"The server rejected 1 attempt. The server had too many waiters, mostly from sale waiting for bin:1.")
 }
 
 func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {
@@ -121,5 +122,6 @@ func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {
 	lost.Ending, lost.Lease = Expired, 15*second
 	s.Faults = []Fault{{Span: Span{start + 16*second, start + 28*second}, Kind: Outage}}
 	s.wantRows(t, 100,
-		"1 lock ended without a release in time. The server granted no locks at that time, because of an outage or a failover.")
+		"1 lock ended without a release in time. "+
+			"The server granted no locks at that time, because of an outage or a failover.")
 }

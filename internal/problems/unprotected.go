@@ -53,7 +53,8 @@ func (j *judgment) keyChanges() (found []*Episode) {
 // older pattern like it.
 func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found []*Episode) {
 	settled := max(spanOf(all).From, j.Now-Lookback) + minute
-	added := where(slices.Collect(maps.Values(patterns)), func(list []*Call) bool { return spanOf(list).From > settled })
+	isAdded := func(list []*Call) bool { return spanOf(list).From > settled }
+	added := where(slices.Collect(maps.Values(patterns)), isAdded)
 	if len(added) > maxNewPatterns {
 		return nil
 	}

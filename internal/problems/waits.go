@@ -120,7 +120,9 @@ func (c *comparison) explainWaits(harms []*Harm) Cause {
 		cause.Slots = slots
 	}
 	if cause.Kind == "" && record.WaitLimit > 0 && float64(record.WaitLimit) < cause.Is {
-		cause = Cause{Kind: ShortLimit, Culprit: c.culpritOf(callsOf(harms)), WaitLimit: record.WaitLimit, Was: cause.Is}
+		cause = Cause{
+			Kind: ShortLimit, Culprit: c.culpritOf(callsOf(harms)), WaitLimit: record.WaitLimit, Was: cause.Is,
+		}
 	}
 	return cause
 }
@@ -213,7 +215,9 @@ func perMinute(n float64, length int64) float64 {
 func (c *comparison) cooldownBehind(harms []*Harm) (cause Cause, isFound bool) {
 	var cooling []*Hold
 	for _, w := range harms {
-		isCooling := func(h *Hold) bool { return h.Cooldown > 0 && Span{h.To, h.To + h.Cooldown}.has(w.To-w.Length()/2) }
+		isCooling := func(h *Hold) bool {
+			return h.Cooldown > 0 && Span{h.To, h.To + h.Cooldown}.has(w.To-w.Length()/2)
+		}
 		if at := slices.IndexFunc(c.blocked[w.Key], isCooling); at >= 0 {
 			cooling = append(cooling, c.blocked[w.Key][at])
 		}

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// Of the calls that are alike in one Step, a Window keeps up to keptAlike, and keptRare of those that matter singly.
+	// Of the calls that are alike in one Step, a Window keeps up to keptAlike, and keptRare of those
+	// that matter singly.
 	keptAlike = 16
 	keptRare  = 64
 	// maxGroups limits the groups of calls that are alike in one Step, and maxClients the clients.

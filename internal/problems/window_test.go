@@ -44,7 +44,8 @@ func TestAWindowStaysBoundedAndSaysWhatItLacks(t *testing.T) {
 	}
 	in := Input{Now: start + steps*Step}
 	w.Fill(&in)
-	if len(in.Holds) > maxSamples || w.Since <= start || len(in.Incomplete) == 0 || len(having(in.Holds, byKey, "ledger")) == 0 {
+	if len(in.Holds) > maxSamples || w.Since <= start || len(in.Incomplete) == 0 ||
+		len(having(in.Holds, byKey, "ledger")) == 0 {
 		t.Errorf("%d samples since %d, with %d gaps", len(in.Holds), w.Since-start, len(in.Incomplete))
 	}
 }

@@ -149,7 +149,8 @@ func (e *Episode) causeText(who string) string {
 	case Shift:
 		return e.shiftText(who)
 	case ShortLimit:
-		return fmt.Sprintf("%s had a wait limit of only %s, and a hold takes %s", who, spoken(c.WaitLimit), spoken(c.Was))
+		return fmt.Sprintf("%s had a wait limit of only %s, and a hold takes %s",
+			who, spoken(c.WaitLimit), spoken(c.Was))
 	case Cooldown:
 		return fmt.Sprintf("%s left a cooldown of %s%s", who, spoken(c.Is), insteadOf(c.Was, c.Is))
 	case Paused:
@@ -167,7 +168,8 @@ func (e *Episode) causeText(who string) string {
 	case KeyDropped:
 		return fmt.Sprintf("%s stopped requesting %s, but went on with its other keys", who, c.Key)
 	case Spelling:
-		return fmt.Sprintf("%s held %s while %s held %s, which is a different key", who, c.Reason, c.OtherClient, c.OtherKey)
+		return fmt.Sprintf("%s held %s while %s held %s, which is a different key",
+			who, c.Reason, c.OtherClient, c.OtherKey)
 	case LateStart:
 		return fmt.Sprintf("%s started %s after another host, when the lock was free again", who, spoken(c.Is))
 	case NoRenewal, GaveUp, ByAdmin, NoLock:

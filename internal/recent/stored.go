@@ -22,19 +22,20 @@ type Stored struct {
 // Stored returns what is kept of a fact.
 func (f *Fact) Stored() *Stored {
 	return &Stored{
-		Kind: f.Kind, Severe: f.Severe, Neutral: f.Neutral, SlowsCommits: f.SlowsCommits, Title: f.Title, Place: f.Place,
-		Where: f.Where, Who: f.Who, Unit: f.Unit, Headline: f.Headline, Summary: f.Summary, Detail: f.Detail,
-		Link: f.Link, Links: f.Links, Admins: f.Admins,
+		Kind: f.Kind, Severe: f.Severe, Neutral: f.Neutral, SlowsCommits: f.SlowsCommits,
+		Title: f.Title, Place: f.Place, Where: f.Where, Who: f.Who, Unit: f.Unit,
+		Headline: f.Headline, Summary: f.Summary, Detail: f.Detail, Link: f.Link, Links: f.Links, Admins: f.Admins,
 	}
 }
 
 // Fact undoes Fact.Stored.
 func (s *Stored) Fact() Fact {
 	return Fact{
-		Kind: s.Kind, Severe: s.Severe, SlowsCommits: s.SlowsCommits, Headline: s.Headline, Detail: s.Detail, Link: s.Link,
+		Kind: s.Kind, Severe: s.Severe, SlowsCommits: s.SlowsCommits,
+		Headline: s.Headline, Detail: s.Detail, Link: s.Link,
 		Brief: Brief{
-			Title: s.Title, Place: s.Place, Where: s.Where, Who: s.Who, Unit: s.Unit, Summary: s.Summary, Neutral: s.Neutral,
-			Links: s.Links[:len(s.Links):len(s.Links)], Admins: s.Admins,
+			Title: s.Title, Place: s.Place, Where: s.Where, Who: s.Who, Unit: s.Unit,
+			Summary: s.Summary, Neutral: s.Neutral, Links: s.Links[:len(s.Links):len(s.Links)], Admins: s.Admins,
 		},
 	}
 }

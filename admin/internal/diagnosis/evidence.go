@@ -169,7 +169,8 @@ func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 		who.Addr = r.Address()
 	}
 	h := problems.Hold{
-		Call: e.callOf(r.Key, who, r.Token, r.From/1000, r.To/1000), IsRun: r.Outcome != "" || e.past.Jobs[r.Key] != nil,
+		Call:  e.callOf(r.Key, who, r.Token, r.From/1000, r.To/1000),
+		IsRun: r.Outcome != "" || e.past.Jobs[r.Key] != nil,
 		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Slots: int64(r.Slots), Renewals: int64(r.Renewals),
 	}
 	h.Source = r.Source

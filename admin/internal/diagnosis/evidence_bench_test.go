@@ -37,8 +37,10 @@ func addTraffic(h *history.Store, from time.Time, perSecond int, random *rand.Ra
 			pattern := random.IntN(20)
 			program := string(rune('a' + pattern/2))
 			batch[i] = events.Event{
-				At:   from.Add(time.Duration(second)*time.Second + time.Duration(i)*time.Second/time.Duration(perSecond)),
-				Kind: events.Released, Key: fmt.Sprintf("order%c:%d", 'a'+pattern, random.IntN(1000)), Token: random.Uint64() >> 40,
+				At: from.Add(time.Duration(second)*time.Second +
+					time.Duration(i)*time.Second/time.Duration(perSecond)),
+				Kind: events.Released, Key: fmt.Sprintf("order%c:%d", 'a'+pattern, random.IntN(1000)),
+				Token:  random.Uint64() >> 40,
 				Holder: lock.Holder{Name: fmt.Sprintf("web-%d shop%s[7]", random.IntN(10), program)},
 				Held:   time.Duration(20+random.IntN(100)) * time.Millisecond, PlainLease: 15_000,
 			}
@@ -100,7 +102,8 @@ func BenchmarkListing(b *testing.B) {
 		to := now - int64(i%problems.MaxEpisodes)*problems.Kept/problems.MaxEpisodes
 		pattern := grouping.Pattern(fmt.Sprintf("order%c%c:1", 'a'+i%26, 'a'+i/26%10), "")
 		e := &problems.Episode{
-			Symptom: []problems.Symptom{problems.Timeout, problems.Wait, problems.Lost}[i%3], Pattern: pattern, Keys: []string{pattern},
+			Symptom: []problems.Symptom{problems.Timeout, problems.Wait, problems.Lost}[i%3],
+			Pattern: pattern, Keys: []string{pattern},
 			Span: problems.Span{From: to - 600_000, To: to}, Longest: int64(i),
 			Cause: problems.Cause{Kind: problems.Blocker, Culprit: problems.Culprit{Program: "batch"}},
 		}
@@ -117,7 +120,8 @@ func BenchmarkListing(b *testing.B) {
 	for b.Loop() {
 		changes++
 		record(changes)
-		rows := j.Listing(problems.Span{From: now - problems.Kept, To: now}, scope.Scope{}, now).Problems(new(Attention))
+		month := problems.Span{From: now - problems.Kept, To: now}
+		rows := j.Listing(month, scope.Scope{}, now).Problems(new(Attention))
 		b.ReportMetric(float64(len(rows)), "rows")
 	}
 }

@@ -38,7 +38,8 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 			if hasSucceeded(*r) && lacksRecord && r.End.Milliseconds() <= in.Now && len(in.Holds) < limit {
 				in.Holds = append(in.Holds, &problems.Hold{Call: e.callOfRun(j, r, in.Now), IsRun: true})
 			}
-			if r.Ending == lock.CutShort && slices.ContainsFunc(runs, hasSucceeded) { // some always leave an agent behind
+			// Some jobs always leave an agent behind.
+			if r.Ending == lock.CutShort && slices.ContainsFunc(runs, hasSucceeded) {
 				known := &problems.Cause{Kind: problems.Incident, Reason: string(jobs.CutShort)}
 				h := &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.JobAlert, Known: known}
 				in.Harms = append(in.Harms, h)
@@ -54,7 +55,8 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 func hasSucceeded(r lock.Run) bool { return r.Ending == lock.Succeeded }
 
 func (e *Evidence) callOfRun(j *jobs.Status, r *lock.Run, now int64) problems.Call {
-	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, r.Start.Milliseconds(), cmp.Or(r.End.Milliseconds(), now))
+	end := cmp.Or(r.End.Milliseconds(), now)
+	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, r.Start.Milliseconds(), end)
 }
 
 // lastClientOf returns the client of a job's last run.
@@ -108,7 +110,9 @@ func (e *Evidence) skipsOf(j *jobs.Status, runs []lock.Run) (harms []*problems.H
 }
 
 // addGap adds the scheduled times between two entries of a job's record, for which no start has reached the server.
-func (e *Evidence) addGap(in *problems.Input, j *jobs.Status, before, after *lock.Run, skips []*problems.Harm, v *review) {
+func (e *Evidence) addGap(
+	in *problems.Input, j *jobs.Status, before, after *lock.Run, skips []*problems.Harm, v *review,
+) {
 	from, to := before.Start.Milliseconds(), after.Start.Milliseconds()
 	isNextPeriod := before.PeriodEnd != 0 && after.For != 0 && after.For <= before.PeriodEnd
 	if isNextPeriod || j.Plan.Since.Milliseconds() > from+earlyStart {
@@ -150,7 +154,8 @@ func (e *Evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlie
 		goesOn := other.End == 0 || other.End.Milliseconds() > r.Start.Milliseconds()+earlyStart
 		if bothRan && hasKnownEnd && goesOn && (other.Watch != 0 || r.Watch != 0) {
 			h := &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.RanAtOnce}
-			h.To, h.Known = h.From, &problems.Cause{Kind: problems.NoLock, OtherClient: e.callOfRun(j, other, in.Now).Client}
+			h.To = h.From
+			h.Known = &problems.Cause{Kind: problems.NoLock, OtherClient: e.callOfRun(j, other, in.Now).Client}
 			in.Harms = append(in.Harms, h)
 			return
 		}

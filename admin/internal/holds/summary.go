@@ -197,12 +197,13 @@ func (r *Row) addHold(u *use, d *events.Details, e *history.Event) {
 	}
 }
 
-// SameCooldown reports whether two cooldowns may come from the same setting. What remains of a minimum hold differs each time.
-func SameCooldown(a, b int64) bool { return max(a, b) < 2*min(a, b) }
+// sameCooldown reports whether two cooldowns may come from the same setting. What remains of a minimum hold differs
+// each time.
+func sameCooldown(a, b int64) bool { return max(a, b) < 2*min(a, b) }
 
 func (v value) matches(other value) bool {
 	areCooldowns := v.Name == "cooldown" && other.Name == v.Name
-	return v == other || areCooldowns && SameCooldown(v.Number, other.Number)
+	return v == other || areCooldowns && sameCooldown(v.Number, other.Number)
 }
 
 func (r *Row) clientNamed(name string) *Client {

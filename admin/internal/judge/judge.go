@@ -63,7 +63,8 @@ func (j *Judge) Run(ctx context.Context) {
 func (j *Judge) judgeOnce(ctx context.Context) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			j.Logger.Error("cannot judge the problems: please report this", "error", fault, "stack", string(debug.Stack()))
+			j.Logger.Error("cannot judge the problems: please report this",
+				"error", fault, "stack", string(debug.Stack()))
 		}
 	}()
 	hasSettled := j.judgeAsLeader()
