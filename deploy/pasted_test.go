@@ -23,7 +23,7 @@ func withoutLastLine(text string) string {
 	return strings.TrimSuffix(text, "-----END CERTIFICATE-----\n")
 }
 
-// caPlaces are the places for CA certificates. Each has a function that renders a text, and returns what its users trust.
+// caPlaces are the places for CA certificates. Each one's function renders a text, and returns what is trusted.
 func caPlaces(t *testing.T) map[string]func(text string) ([]byte, error) {
 	s := specOf("a")
 	first := render(t, s, Options{})
@@ -41,7 +41,9 @@ func caPlaces(t *testing.T) map[string]func(text string) ([]byte, error) {
 	return map[string]func(string) ([]byte, error){
 		outboundCAField: inSpec("nodes/a/"+outbound.File, func(s *Spec, ca string) { s.Outbound = &Outbound{CA: ca} }),
 		consoleCAField:  inSpec("monitoring/ca.pem", func(s *Spec, ca string) { s.ConsoleTLS = &ConsoleTLS{CA: ca} }),
-		clientCAField:   inSpec("clients/web/ca.pem", func(s *Spec, ca string) { s.ClientTLS = ClientTLS{Mode: TLSOwn, CA: ca} }),
+		clientCAField: inSpec("clients/web/ca.pem", func(s *Spec, ca string) {
+			s.ClientTLS = ClientTLS{Mode: TLSOwn, CA: ca}
+		}),
 		oidcCAFile: func(text string) ([]byte, error) {
 			b, err := Render(s, Options{Keep: first.with(oidcCAFile, []byte(text)), Now: testTime})
 			return onlyCertificates(b.text(oidcCAFile)), err
@@ -189,7 +191,8 @@ func TestADamagedIntermediateIsNotReportedAsMissing(t *testing.T) {
 	ca, s := newCompany(t), specOf("a", TargetSystemd)
 	s.ConsoleTLS = &ConsoleTLS{CA: string(ca.root)}
 	chain := []byte(withoutLastLine(string(ca.intermediate)))
-	b := render(t, s, Options{Keep: ca.provide(t, render(t, s, Options{}), adminCert, leaf{hosts: s.Nodes[0].Hosts}, chain)})
+	provided := ca.provide(t, render(t, s, Options{}), adminCert, leaf{hosts: s.Nodes[0].Hosts}, chain)
+	b := render(t, s, Options{Keep: provided})
 	if !hasOnly(b.Notes, "block 2 lacks its last line") {
 		t.Errorf("got %v", b.Notes)
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
-// This file keeps the CA certificates that admins paste from getting lost. A new text is tidied, and refused if a part of it
-// is still unreadable. A text that the bundle already has stays as it is and causes a note, so it can't block a revocation.
+// This file keeps the CA certificates that admins paste from getting lost. A new text is tidied, and refused if a part
+// of it is still unreadable. A text that the bundle already has stays as it is and causes a note, so it can't block a
+// revocation.
 
 const clientCAField, outboundCAField = "client_tls.ca", "outbound.ca"
 
@@ -27,8 +28,8 @@ func (s *Spec) caTexts() map[string]string {
 	return texts
 }
 
-// withTidyCAs returns the Spec with its new CA texts tidied. The result goes into cluster.toml, so that all versions of the
-// generator find the same certificates there.
+// withTidyCAs returns the Spec with its new CA texts tidied. The result goes into cluster.toml, so that all versions
+// of the generator find the same certificates there.
 func (s Spec) withTidyCAs(before *Spec) Spec {
 	tidy := func(field string, text *string) {
 		if *text != before.caTexts()[field] && isUntidy(*text) {

@@ -51,6 +51,8 @@ func TestSigningInAgainWorksOrSaysThatItProvesNothing(t *testing.T) {
 	const fresh, stale = `{"outcome":"signed_in","fresh":true}`, `{"outcome":"signed_in"}`
 	p := openidtest.Start(t)
 	w := nodeOf(t, p, Config{})
+	expired := func(_ url.Values, now int64) claims { return claims{"auth_time": now, "exp": now - 1} }
+	googleWithAge := func(_ url.Values, now int64) claims { return claims{"auth_time": now - anHour} }
 	for _, test := range []struct {
 		name  string
 		model providerModel
@@ -60,11 +62,12 @@ func TestSigningInAgainWorksOrSaysThatItProvesNothing(t *testing.T) {
 		{"Okta's classic engine", oktaClassic, fresh},
 		{"Entra", entra, fresh},
 		{"Entra with a slow second factor", func(r url.Values, now int64) claims { return entra(r, now-120) }, fresh},
-		{"an expired token", func(_ url.Values, now int64) claims { return claims{"auth_time": now, "exp": now - 1} }, "expired"},
+		{"an expired token", expired, "expired"},
 		{"Google", func(url.Values, int64) claims { return claims{} }, stale},
-		{"Google with session age claims", func(_ url.Values, now int64) claims { return claims{"auth_time": now - anHour} }, stale},
+		{"Google with session age claims", googleWithAge, stale},
 	} {
-		started := w.ask("POST", "/api/v1/session/provider/start", fmt.Sprintf(`{"console":%q,"prompt":"login"}`, consoleURL))
+		body := fmt.Sprintf(`{"console":%q,"prompt":"login"}`, consoleURL)
+		started := w.ask("POST", "/api/v1/session/provider/start", body)
 		var form struct{ URL string }
 		if err := json.Unmarshal(started.Body.Bytes(), &form); err != nil {
 			t.Fatal(err)

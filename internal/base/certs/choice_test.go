@@ -49,7 +49,8 @@ func TestTheOwnCertificateStandsInForWhatACompanysLacks(t *testing.T) {
 
 func TestTheConsoleDoesNotInheritTheDemandForClientCertificates(t *testing.T) {
 	own := &tls.Config{ClientAuth: tls.RequireAndVerifyClientCert}
-	if c := NewChoice(configFor(), own, ""); c.Own.ClientAuth != tls.NoClientCert || own.ClientAuth == tls.NoClientCert {
+	c := NewChoice(configFor(), own, "")
+	if c.Own.ClientAuth != tls.NoClientCert || own.ClientAuth == tls.NoClientCert {
 		t.Errorf("got %v for the console, and %v for clients", c.Own.ClientAuth, own.ClientAuth)
 	}
 }

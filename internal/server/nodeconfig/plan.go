@@ -122,7 +122,7 @@ func (l *Loaded) values() map[string]string {
 type secret struct {
 	api.BundleCredential
 	id     string // is the same for the same secret
-	rights any    // tidied
+	rights any    // comparable
 }
 
 func (s secret) sameSecret(other secret) bool { return s.Kind == other.Kind && s.id == other.id }
