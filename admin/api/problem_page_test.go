@@ -102,10 +102,10 @@ func TestALinkKeepsItsNumbersAndLogsWhileTheProblemIsBack(t *testing.T) {
 		if page.Row.line() != blockedRow || page.LogURL != logs {
 			t.Errorf("got %s and %s", page.Row.line(), page.LogURL)
 		}
-		for _, times := range []string{"from=1", "to=1", "from=1&to=noon"} {
-			got := w.as(access.Viewer, http.MethodGet, "/problem?id=1&"+times, "")
+		for _, query := range []string{"id=", "id=1&from=1", "id=1&to=1", "id=1&from=1&to=noon"} {
+			got := w.as(access.Viewer, http.MethodGet, "/problem?"+query, "")
 			if got.Code != http.StatusBadRequest {
-				t.Errorf("%s: got %d %s", times, got.Code, got.Body)
+				t.Errorf("%s: got %d %s", query, got.Code, got.Body)
 			}
 		}
 	})
@@ -160,4 +160,17 @@ func TestAFailingJobIsOneRowBeforeItsIncidentOpens(t *testing.T) {
 			t.Errorf("got %+v", row)
 		}
 	})
+}
+
+func TestTheLinkToTheLogsNamesAKeyAndNeverAPattern(t *testing.T) {
+	var a API
+	a.LogURL = func() string { return "https://logs.example.com/{key}" }
+	for blamed, want := range map[string]string{"stock": "stock", "bin-*": "bin-1", "": "bin-1"} {
+		e := &problems.Episode{Keys: []string{"bin-1", "bin-2"}}
+		e.Cause.Key = blamed
+		got := a.logURLOf(&problems.Problem{Parts: []problems.Part{{e}}}, problems.Span{})
+		if got != "https://logs.example.com/"+want {
+			t.Errorf("%q: got %s", blamed, got)
+		}
+	}
 }

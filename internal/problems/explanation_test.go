@@ -13,7 +13,8 @@ func TestTheComparisonPutsTheCulpritBesideWhatIsUsual(t *testing.T) {
 	for want, cause := range map[string]Cause{
 		"The new version 2 s, Before the problem 40 ms": {Kind: Shift, Culprit: Culprit{Rollout: 1}, Was: 40},
 		"web-1 2 s, Its other clients meanwhile 50 ms":  {Kind: Shift, Culprit: pod, Others: 50},
-		"web-* 2 s, The waiting program 50 ms":          {Kind: Blocker, Culprit: program, Others: 50},
+		"web-* 2 s, The waiters' own holds 50 ms":       {Kind: Blocker, Culprit: program, Others: 50},
+		"web-* 2 s, Before the problem 40 ms":           {Kind: Blocker, Culprit: program, Was: 40},
 	} {
 		cause.Measure, cause.Is = HoldTime, 2000
 		var bars []string
@@ -27,6 +28,15 @@ func TestTheComparisonPutsTheCulpritBesideWhatIsUsual(t *testing.T) {
 	alone := Cause{Kind: Shift, Measure: ErrorShare, Is: 1}
 	if got := alone.comparison(); got != nil {
 		t.Errorf("got %+v, although there is nothing to compare with", got)
+	}
+}
+
+func TestTheAdviceSaysWhetherHoldsAreTooShortOrTooLong(t *testing.T) {
+	for symptom, want := range map[Symptom]string{Unprotected: "until all of its work", FailedTry: "what changed"} {
+		p := Problem{Parts: []Part{{{Symptom: symptom, Cause: Cause{Kind: Shift, Measure: HoldTime}}}}}
+		if got := p.Advice(); !strings.Contains(got, want) {
+			t.Errorf("%v: got %q, want %q", symptom, got, want)
+		}
 	}
 }
 

@@ -158,6 +158,21 @@ func TestALinkToAChangeShowsTheHarmThatFollowedButNoLaterRepeat(t *testing.T) {
 	})
 }
 
+func TestUnexplainedRepeatsAreOneProblemOfWhichARangeCountsItsOwnMinutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, now := NewStore(10), time.Now().UnixMilli()
+		s.Record(verdict(episode(Timeout, "a", 12), episode(Timeout, "a", 5, 4, 3)))
+		list := s.Problems()
+		if len(list) != 1 {
+			t.Fatalf("got %d problems", len(list))
+		}
+		part := list[0].In(Span{now - 4*minute, now}, func(*Episode) bool { return false })
+		if got := part.Explanation().Harm; got != "2 requests timed out." {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
 func TestAChronicEpisodeKeepsItsTotalInBoundedCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewStore(10)

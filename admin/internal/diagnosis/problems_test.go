@@ -1,9 +1,11 @@
 package diagnosis
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/problems"
 	"github.com/ticketing-io/ticketing/internal/recent"
 )
 
@@ -51,5 +53,59 @@ func TestAKeySelectsTheProblemsOfItsPattern(t *testing.T) {
 		if got := (Subject{Pattern: "order:1"}).Selects(&p); got != want {
 			t.Errorf("%s: got %v", pattern, got)
 		}
+	}
+}
+
+func TestTheServersFaultsAreListedForThoseWhomTheyCanAffect(t *testing.T) {
+	outage, slow := &Problem{Row: recent.Row{Kind: "outage"}}, &Problem{slowsCommits: true}
+	if !(Subject{Program: "shop"}).Selects(outage) {
+		t.Error("a program's list lacks the outage")
+	}
+	if !(Subject{Pattern: "stock"}).Selects(slow) || (Subject{Area: AreaJobs}).Selects(slow) {
+		t.Error("slow commits must be listed for a key, but not among the jobs")
+	}
+}
+
+// listingWith returns the first hour's listing with a problem that happened once, after ten minutes.
+func listingWith(symptom problems.Symptom, cause problems.CauseKind) *Listing {
+	at := problems.Span{From: 600_000, To: 600_000}
+	e := &problems.Episode{Symptom: symptom, Span: at, Pattern: "stock", Counts: []problems.Count{{Span: at, N: 3}}}
+	e.Cause.Kind = cause
+	return &Listing{Report: recent.Report{To: 3_600_000}, Now: at.To, judged: problems.Group([]*problems.Episode{e})}
+}
+
+func TestAnOutageTakesOverOnlyTheTimeoutsOfItsOwnTime(t *testing.T) {
+	for at, want := range map[int64]int{600_000: 1, 1000: 2} {
+		l := listingWith(problems.Timeout, problems.Outage)
+		l.Facts = []recent.Fact{pastFact("outage", at, recent.Brief{Title: "No leader"})}
+		if got := l.Problems(new(Attention)); len(got) != want {
+			t.Errorf("at %d: got %+v", at, got)
+		}
+	}
+}
+
+func TestOnlyAWarningAboutALimitTakesOverRejections(t *testing.T) {
+	for kind, want := range map[string]int{kindLimitReached: 1, KindCertificateEnding: 2} {
+		now := Attention{Items: []Concern{{Lines: []Notice{{Kind: kind, Message: "look"}}}}}
+		if got := listingWith(problems.Rejected, problems.Refusal).Problems(&now); len(got) != want {
+			t.Errorf("%s: got %+v", kind, got)
+		}
+	}
+}
+
+func TestARowSaysWhenItsHoldsAreGone(t *testing.T) {
+	for keptSince, want := range map[int64]bool{600_000: false, 600_001: true} {
+		l := listingWith(problems.Timeout, "")
+		l.keptSince = keptSince
+		if got := l.Problems(new(Attention))[0].Detail; strings.Contains(got, "no longer kept") != want {
+			t.Errorf("since %d: got %q", keptSince, got)
+		}
+	}
+}
+
+func TestAStallNamesItsNode(t *testing.T) {
+	stall := pastFact("stall", 50, recent.Brief{Where: "a"})
+	if got := stallStory([]recent.Fact{stall}); !strings.HasPrefix(got, " Node a stood still") {
+		t.Errorf("got %q", got)
 	}
 }
