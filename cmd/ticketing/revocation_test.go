@@ -126,6 +126,7 @@ func TestAnOutdatedBundleDoesNotInstallARevokedToken(t *testing.T) {
 			"generate remove-client @alice unknown --apply",
 		} {
 			r := c.exits(exitcode.Refused, line, "newer than this bundle", "ticketing generate pull @alice\n")
+			wantTexts(t, r.Stderr, `"If a node is compromised"`) // --skip-check alone doesn't get past the nodes
 			if r.Stdout != "" || !maps.Equal(before, c.snapshot("")) {
 				t.Errorf("%s has printed or changed something", line)
 			}
@@ -153,7 +154,7 @@ func TestABundleFromBeforeConsoleChangesDoesNotInstallARevokedToken(t *testing.T
 
 		t.Log("a script keeps working as long as the token does")
 		r := c.exits(0, installApp, "warning: this bundle is outdated", "generate pull @alice\n")
-		if strings.Contains(r.Stderr, "Cannot check") {
+		if strings.Contains(r.Stderr, "cannot check") {
 			t.Errorf("got %s", r.Stderr)
 		}
 
@@ -231,6 +232,9 @@ func TestANodeThatMissedAnApplyDoesNotBlockARevocation(t *testing.T) {
 				preview, err := c.console().Preview(t.Context(), revocation)
 				clitest.NoErrors(t, err)
 				wantTexts(t, preview.Warnings, "Node "+missing[0]+" gets only the tokens and users", "ticketing apply")
+				if strings.Contains(fmt.Sprint(preview.Warnings), "may accept revoked tokens") {
+					t.Errorf("got the warnings %v", preview.Warnings)
+				}
 
 				wantTexts(t, c.mustChange(revocation.Kind, revocation.Name), fmt.Sprint("Pending:", missing))
 				c.wantToken(c.read("alice/clients/old1/token"), false)

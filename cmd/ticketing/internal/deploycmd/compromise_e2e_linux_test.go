@@ -17,7 +17,7 @@ func TestTheStepsAfterACompromiseSkipTheCheck(t *testing.T) {
 	h.run("cp -a locks unwanted; ticketing generate add-client unwanted extra --apply")
 
 	h.run("ssh root@c systemctl stop ticketing; ticketing generate remove-node locks c")
-	h.exits(exitcode.Refused, "ticketing generate installer locks a", "don't pull: add --skip-check")
+	h.exits(exitcode.Refused, "ticketing generate installer locks a", "don't pull", "If a node is compromised")
 	reinstall := stepCommands(t, "docs/operate/security.md", "If a node is compromised")[0]
 	for _, id := range []string{"a", "b"} {
 		h.run(strings.NewReplacer("locks a", "locks "+id+" --no-program", "a.example.com", id).Replace(reinstall))

@@ -143,7 +143,7 @@ func doubtOf(n *rollout.Node, bundle revision.Revision) error {
 func outdatedFault(dir, message, meaning string) error {
 	todo := fmt.Sprintf("Update the bundle, and then repeat your change: %s generate pull %s\n",
 		programName(), display.ShellWord(dir))
-	todo += "If a node was compromised, don't pull: add --skip-check instead."
+	todo += `After an attack on a node, don't pull. See "If a node is compromised" in the manual.`
 	return cli.NewFault(exitcode.Refused, errors.New(message), "Nothing was changed. "+meaning, todo)
 }
 
