@@ -130,6 +130,16 @@ func TestAPrintedTimeCanBePasted(t *testing.T) {
 	}
 }
 
+func TestOnlyASingleDurationEndsNow(t *testing.T) {
+	for text, want := range map[string]bool{"30m": true, "30m to 27m": false, "12:00": false} {
+		var r timeRange
+		err := r.since.Set(text)
+		if err != nil || r.endsNow() != want {
+			t.Errorf("%q: got %v, %v", text, r.endsNow(), err)
+		}
+	}
+}
+
 func FuzzTimeRange(f *testing.F) {
 	f.Add("12:00", "5m")
 	f.Add("Tue 7 May, 9:00 to 9:03 pm CET", "")
