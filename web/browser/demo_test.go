@@ -127,6 +127,7 @@ func TestDemoShowsEachScene(t *testing.T) {
 	explainsRejections := says("[data-kind=rejected]", `too many waiters.*\d+ attempts`)
 	d.visit("/history?q=flash-sale", says("main tbody tr", `web-1 flash-sale was rejected.*waiters`))
 	d.visit("/", explainsRejections)
+	d.visit("/traces?result=busy", "document.querySelector('.trace-chart .failure') && "+says(".why", `rejected`))
 	// A killed leader loses its last two seconds, and the next sale is ten minutes away, so this one must be over.
 	d.visit("/history?q=flash-sale", says("main tbody tr", `held flash-sale for|flash-sale had a queue`))
 

@@ -70,6 +70,9 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 		w.await("document.querySelector('h1')?.textContent === " + js(page.title))
 	}
 
+	t.Log("the traces begin with a chart of their durations")
+	w.await("document.querySelector('.trace-chart .plot i') && " + says(".trace-chart .value-axis", `\d\sm?s`))
+
 	t.Log("a trace leaves its attributes to the raw JSON")
 	w.button("Slowest")
 	w.await("/web-2 checkout|web-1 checkout/.test(document.querySelector('.traces tbody tr')?.textContent)")

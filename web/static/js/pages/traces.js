@@ -11,6 +11,7 @@ import { pageRange } from '../parts/range-picker.js';
 import { table } from '../parts/table.js';
 import { Time } from '../parts/time.js';
 import { TraceResult } from '../parts/trace-result.js';
+import { TraceChart } from '../trace-chart.js';
 import { grantResults } from '../trace-facts.js';
 import { useFirst } from '../contention/text.js';
 import { Follow, NoEntries, pageFilters, passesFilters, ResultChoice, Scope } from '../history/filters.js';
@@ -79,6 +80,7 @@ export function Traces() {
       <${Follow} following=${following} onClick=${toggleFollow} />
     </div>
     ${isSimplified && html`<p class="banner">The leader runs an older version, which ignores the time range and the order.</p>`}
+    <${TraceChart} of=${traces} received=${arrival(polled.at)} range=${range} />
     <section class="card flush traces">${list}</section>`;
 }
 
@@ -92,6 +94,13 @@ function conclusion(traces) {
       `The slowest request took ${duration(Math.max(...acquires.map((trace) => trace.duration_ms)))}.`,
   ];
   return sentences.filter(Boolean).join(' ') || 'Where a sample of the requests spent its time';
+}
+
+/** @param {Api.TraceRow} trace */
+function reasonOf({ wait_cause_text: cause, name = '', outcome }) {
+  if (cause) return keyText(cause);
+  if (['busy', 'rejected'].includes(outcome)) return 'the server rejected the request';
+  return grantResults[name]?.means ?? '';
 }
 
 /** @param {Api.TraceRow} trace */
@@ -127,8 +136,6 @@ function List(props) {
     <span>${ms < 1 ? '< 1 ms' : duration(ms)}</span>
   </div>`;
   /** @param {Api.TraceRow} trace */
-  const cause = (trace) => keyText(trace.wait_cause_text ?? grantResults[trace.name ?? '']?.means ?? '');
-  /** @param {Api.TraceRow} trace */
   const keyThen = ({ key, ago_ms: ago, duration_ms: ms }) =>
     html`<a href=${evidenceLink('/key', { key }, received - ago - ms, received - ago)}><${Key} of=${key} link=${false} /></a>`;
   const rows = table({
@@ -147,7 +154,7 @@ function List(props) {
       },
       { name: 'Client', kind: 'name', from: 'tablet', cell: (trace) => html`<${Who} of=${trace} brief />` },
       { name: 'Result', from: 'desktop', cell: result },
-      { name: 'Reason', class: 'why', from: 'desktop', cell: cause },
+      { name: 'Reason', class: 'why', from: 'desktop', cell: reasonOf },
       { name: 'Duration', kind: 'num', cell: took },
     ],
   });
