@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chartRange, harmBars, timelineKeys } from '../static/js/problems/evidence.js';
+import { chartRange, harmBars, shadedTimes, timelineKeys } from '../static/js/problems/evidence.js';
 
 const minute = 60000;
 const minutes = (from, to) => ({ from: from * minute, to: to * minute });
@@ -26,6 +26,18 @@ test('the harm of several patterns is added up by minute, and a long wait counts
     { ...minutes(10.25, 10.75), value: 5 },
     { ...minutes(12, 12.5), value: 1 },
   ]);
+});
+
+test('harm in every minute is drawn without gaps', () => {
+  const counts = [10, 11, 12].map((start) => ({ ...minutes(start + 0.25, start + 0.5), n: 2 }));
+  const spans = harmBars(counts).map(({ from, to }) => ({ from, to }));
+  assert.deepEqual(spans, [minutes(10.25, 11), minutes(11, 12), minutes(12, 12.5)]);
+});
+
+test('a problem is shaded until now only while it is still happening', () => {
+  const page = { times: [minutes(1, 2), minutes(5, 6)], now_ms: 7 * minute };
+  assert.deepEqual(shadedTimes({ ...page, row: { current: true } }), [minutes(1, 2), minutes(5, 7)]);
+  assert.deepEqual(shadedTimes({ ...page, row: {} }), page.times);
 });
 
 test('a chain of waits has a timeline for each of its keys, but none for a pattern', () => {

@@ -12,7 +12,7 @@ import { chosenRange, fixedParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { ProblemChart } from '../problems/chart.js';
 import { Comparison } from '../problems/comparison.js';
-import { chartRange, lanesRange, timelineKeys } from '../problems/evidence.js';
+import { chartRange, lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
 import { KeyTimeline } from '../problems/key-timeline.js';
 import { Period, problemLink, prose } from '../problems/row.js';
 import { back, currentPage, evidenceLink, outage } from '../state.js';
@@ -25,7 +25,7 @@ const interval = 5000;
 /** How many keys the summary of an overlap names. */
 const firstKeys = 5;
 
-const retriesNote = 'This count includes the libraries’ own retries, which the page Requests leaves out.';
+const retriesNote = 'A library retries a rejected request, so there can be more attempts than requests.';
 
 function linkedProblem() {
   const { query } = currentPage();
@@ -36,13 +36,25 @@ export function ProblemPage() {
   const { id, during } = linkedProblem();
   const [from, to] = during.split('-');
   const polled = useApi('/problem', { id, from, to, local: outage.value ? '1' : '' }, interval);
+  const page = useWithAlert(polled.data);
   useNoFeed();
   useKeys({ Escape: () => back('/') });
 
   const isUnknown = polled.problem?.status === 404 || polled.problem?.status === 400;
   if (isUnknown) return html`<${Title} title="Problem" question="" /><${Unknown} />`;
-  return html`${polled.data ? html`<${Heading} of=${polled.data} />` : html`<${Title} title="Problem" question="" />`}
-    ${answered(polled, (page) => html`<${Sections} of=${page} />`)}`;
+  return html`${page ? html`<${Heading} of=${page} />` : html`<${Title} title="Problem" question="" />`}
+    ${answered(polled, () => html`<${Sections} of=${page} />`)}`;
+}
+
+/**
+ * Adds what only the list knows about a current problem: its alert and its severity.
+ * @param {Api.ProblemPage | null} page
+ */
+function useWithAlert(page) {
+  const rows = useApi('/problems', page?.row.current ? { since: '1h' } : null, interval).data?.rows;
+  const listed = rows?.find(({ id }) => id === page?.row.id);
+  if (!page?.row.current || !listed) return page;
+  return { ...page, row: { ...page.row, concern: listed.concern, severe: listed.severe } };
 }
 
 function Unknown() {
@@ -91,7 +103,7 @@ function Sections({ of: page }) {
   const [first, second] = leadsWithTimeline ? [timelines, chart] : [chart, timelines];
   return html`<div class="problem-page ${isZoomed ? '' : 'own-time'}">
     <${Verdict} of=${page} />
-    <${Shaded.Provider} value=${times}>
+    <${Shaded.Provider} value=${shadedTimes(page)}>
       <div class="figures">
         <div class="first">${first}</div>
         ${comparison && html`<${Comparison} of=${comparison} />`}
@@ -121,8 +133,7 @@ function Verdict({ of: { row, harm, cause, symptom, keys = [], holds_gone: holds
 
 /** @param {Props} props */
 function NextSteps({ of: { row, advice, last, keys = [], pattern, culprit, log_url: logs } }) {
-  const rows = useApi('/problems', row.current ? { since: '1h' } : null, interval).data?.rows;
-  const concern = rows?.find(({ id }) => id === row.id)?.concern;
+  const { concern } = row;
   /** @type {Record<string, string>} */
   const subject = keys.length === 1 ? { key: keys[0] } : { q: pattern };
   const links = (row.links ?? []).map(({ text, page }) => [text, `#/${page}`]);

@@ -32,6 +32,15 @@ export function chartRange(times) {
   return around({ from: first.from, to: last.to }, leastMargins.chart);
 }
 
+/**
+ * Returns the times of a problem. One that is still happening lasts until now, although it is judged with a delay.
+ * @param {Pick<Api.ProblemPage, 'times' | 'row' | 'now_ms'>} page @returns {Span[]}
+ */
+export function shadedTimes({ times, row, now_ms: now }) {
+  if (!row.current) return times;
+  return [...times.slice(0, -1), { from: times[times.length - 1].from, to: now }];
+}
+
 /** @param {Span} time */
 export const lanesRange = (time) => around(time, leastMargins.lanes);
 
@@ -62,7 +71,8 @@ function spread({ from, to, n = 0 }) {
 }
 
 /**
- * Adds up the counts that end in the same minute. Each bar covers only the part of its minute that had harm.
+ * Adds up the counts that end in the same minute. The bars of consecutive minutes touch, so that steady harm has no
+ * gaps. The first and the last of them begin and end with the harm.
  * @param {Api.ProblemTime[]} counts @returns {Bar[]}
  */
 export function harmBars(counts) {
@@ -77,5 +87,11 @@ export function harmBars(counts) {
       value: bar.value + n,
     });
   }
-  return [...bars.values()].filter((bar) => bar.value > 0);
+  const hasHarm = (/** @type {number} */ start) => Boolean(bars.get(start)?.value);
+  const harmful = [...bars].filter(([start]) => hasHarm(start));
+  return harmful.map(([start, { from, to, value }]) => ({
+    from: hasHarm(start - minute) ? start : from,
+    to: hasHarm(start + minute) ? start + minute : to,
+    value,
+  }));
 }
