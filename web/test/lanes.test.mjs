@@ -375,3 +375,14 @@ test('a standby that left is told apart from a cancelled request', () => {
   assert.deepEqual(tilesOf({ acquire: event('cancelled', 1000) }), ['Cancelled']);
   assert.deepEqual(tilesOf({ acquire: event('cancelled', 5001) }), [], 'after the range');
 });
+
+test('a try that finds the lock taken is not a timeout', () => {
+  const titlesOf = (fields) => {
+    const recording = opened(1000);
+    recording.addLive(event('timeout', 5000, fields));
+    return troublesOf(recording.all(), Infinity).map(({ title }) => title);
+  };
+  assert.deepEqual(titlesOf({ waited_ms: 0 }), []);
+  assert.deepEqual(titlesOf({ waited_ms: 20, wait_limit_ms: 20 }), ['Timeouts']);
+  assert.deepEqual(titlesOf({ waited_ms: 3000 }), ['Timeouts']);
+});

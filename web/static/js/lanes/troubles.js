@@ -11,6 +11,15 @@ const metCooldown = ({ acquire }) => acquire.cooldown_after || acquire.cause?.ki
 /** @param {Turn} turn */
 const stoodBy = ({ acquire }) => acquire.kind === 'timeout' && acquire.standby;
 
+/** A server that sends no wait limits has waited at least this long before a timeout, in ms. */
+const shortestTimeout = 100;
+
+/** The feed reports a try as a timeout too, but only the history counts tries. @param {Turn} turn */
+function timedOut({ acquire }) {
+  const hasWaited = Boolean(acquire.wait_limit_ms) || acquire.waited_ms >= shortestTimeout;
+  return acquire.kind === 'timeout' && !acquire.standby && hasWaited;
+}
+
 /** @param {Turn} turn */
 const left = ({ acquire }) => acquire.kind === 'cancelled' || acquire.kind === 'disconnected';
 
@@ -22,7 +31,7 @@ const troubles = [
   ['Released by force', 'bad', ({ end }) => end?.kind === 'forced'],
   ['Released by another client', '', ({ end }) => end && wasReleasedByOther(end)],
   ['Ended with an error', 'warn', ({ end }) => end?.errored],
-  ['Timeouts', 'warn', ({ acquire }) => acquire.kind === 'timeout' && !acquire.standby],
+  ['Timeouts', 'warn', timedOut],
   ['Rejections', 'warn', ({ acquire }) => ['busy', 'rejected', 'exhausted', 'unknown'].includes(acquire.kind)],
   ['Failed tries', '', ({ acquire }) => acquire.tries],
   ['Timeouts in a cooldown', '', (turn) => stoodBy(turn) && metCooldown(turn)],
