@@ -137,7 +137,7 @@ func (d *demo) welcome() {
 
     Who makes the checkout wait?         Overview
     When does the current lease expire?  Keys, then checkout
-    Was order:%d processed twice?      Overview
+    Was an order processed twice?        Overview
     Which job failed, and why?           Overview
     Why were clients rejected?           Overview, after the flash sale
     What did the last deploy break?      Overview, after two minutes
@@ -146,7 +146,7 @@ func (d *demo) welcome() {
 
   Press %s to kill the leader, %s to see the admin token again, or %s to quit.
 
-`, d.bold(d.address()), d.bold(d.adminToken()), shop.FrozenOrder, d.bold("k"), d.bold("l"), d.bold("q"))
+`, d.bold(d.address()), d.bold(d.adminToken()), d.bold("k"), d.bold("l"), d.bold("q"))
 }
 
 // serve obeys the visitor's keys and restarts killed nodes, until ctx ends or a node fails.

@@ -54,7 +54,7 @@ var adviceByCause = map[CauseKind]string{
 	Cooldown:    "Check the minimum hold time of the program that released the lock.",
 	Paused:      "Resume the job if the pause is no longer needed.",
 	Quota:       "Let that program hold fewer locks at once, or raise the namespace's quota.",
-	Crowd:       "Let that program wait with fewer requests at once, or raise the limit.",
+	Crowd:       "Let that program wait with fewer requests at once, or raise the limit that Settings shows.",
 	NoRenewal:   "Check whether the holder crashed, was paused, or reached its maximum hold time.",
 	GaveUp:      "Check the holder's connection and CPU limit, and its maximum hold time.",
 	ByAdmin:     "Stop a holder's process before you release its lock by force.",
@@ -70,7 +70,7 @@ var adviceByCause = map[CauseKind]string{
 }
 
 var adviceByMeasure = map[Measure]string{
-	HoldTime:   "Find out what changed in the work under the lock, and check that the lock covers all of it.",
+	HoldTime:   "Find out what changed in the work under the lock.",
 	Rate:       "Spread the requests over more keys, or let fewer clients ask at once.",
 	ErrorShare: "Read the program's logs of that time.",
 	SlotCount:  "Check whether the program meant to request the lock in that way.",
@@ -85,6 +85,8 @@ func (p *Problem) Advice() string {
 		return ""
 	case e.Symptom == Overlap:
 		return "Check the data that both clients wrote, unless your database checks fencing tokens. " + advice
+	case e.Symptom == Unprotected && e.Cause.Measure == HoldTime:
+		return "Check that the program holds the lock until all of its work is done."
 	case e.Cause.EndsWithWaits:
 		return "Check whether the holder calls the waiting program while it has the lock."
 	}

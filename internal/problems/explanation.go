@@ -108,7 +108,7 @@ func (c *Cause) comparison() *Comparison {
 	bars := []Bar{blamed}
 	switch {
 	case c.Others > 0 && c.isOfBlocker():
-		bars = append(bars, bar("The waiting program", c.Others))
+		bars = append(bars, bar("The waiters' own holds", c.Others))
 	case c.Others > 0:
 		bars = append(bars, bar("Its other clients meanwhile", c.Others))
 	}

@@ -199,8 +199,6 @@ func (e *Episode) shiftText(who string) string {
 		return fmt.Sprintf("requests rose from %s to %s", was, is)
 	case c.Measure == HoldTime && e.Symptom == Unprotected:
 		return fmt.Sprintf("the locks of %s were released at once, after %s instead of %s", who, is, was)
-	case c.Measure == HoldTime && e.Symptom != HoldsChanged:
-		return fmt.Sprintf("%s kept others waiting with holds of %s instead of %s", who, is, was)
 	case c.Measure == HoldTime:
 		return fmt.Sprintf("the holds of %s took %s instead of %s", who, is, was)
 	case c.Measure == ErrorShare && usual == 0:
@@ -243,7 +241,7 @@ func (c *Cause) lossText() string {
 	if c.LateBy <= 1 {
 		return text + "; its code may still have been running when " + other + " got the lock"
 	}
-	return fmt.Sprintf("%s; it went on for %s, and meanwhile %s had the lock", text, spoken(c.LateBy), other)
+	return fmt.Sprintf("%s; its code ran for another %s, while %s had the lock", text, spoken(c.LateBy), other)
 }
 
 func (c *Cause) leaseText() string {

@@ -82,18 +82,20 @@ func (v *review) addInterruptions() {
 
 	f.Title, f.Unit, f.Where = titleOutage, "time", strings.Join(leaders, ", ")
 	f.Summary = interruptionsStory(stories)
-	f.Detail = f.Summary
+	var harm string
 	if lost > 0 {
 		total := recent.Spoken(lost)
 		if count > 1 {
 			total += " in total"
 		}
-		f.Severe, f.Summary = true, "No locks were granted for "+total+"."
-		f.Detail += " " + f.Summary
+		harm = "No locks were granted for " + total + "."
+		f.Severe = true
+		f.Summary += " " + harm
 	}
+	f.Detail = f.Summary
 	f.Headline = "The server stopped granting locks" + recent.Repeatedly(count)
 	if changes == count && missing == nil {
-		f.Title, f.Summary = "Unplanned failover", f.Detail
+		f.Title = "Unplanned failover"
 		f.Headline = "The leader changed unexpectedly" + recent.Repeatedly(count)
 	}
 	if missing != nil {
@@ -102,7 +104,7 @@ func (v *review) addInterruptions() {
 			cause = "the last time, " + cause
 		}
 		f.Where = strings.Join(missing, ", ")
-		f.Summary += " " + capitalized(cause) + v.plannedStopsStory(lastOf(f.Occurrences))
+		f.Summary = cmp.Or(harm, f.Summary) + " " + capitalized(cause) + v.plannedStopsStory(lastOf(f.Occurrences))
 		f.Detail = f.Summary + " " + interruptionsStory(stories)
 	}
 	if hadCrash {

@@ -174,8 +174,8 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 	p.Leaderships = []history.Term{{Until: 1000 * atSecond(100)}}
 	for _, second := range []int{100, 200} {
 		from, to := 1000*atSecond(second), 1000*atSecond(second+10)
-		p.Outages = append(p.Outages, history.Outage{From: from, To: to})
+		p.Outages = append(p.Outages, history.Outage{From: from, To: to, Text: "the server stopped"})
 		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: 1000 * atSecond(second+100)})
 	}
-	wantRows(t, p, "!"+titleOutage+": No locks were granted for 20 s in total.")
+	wantRows(t, p, "!"+titleOutage+": Each time, the server stopped. No locks were granted for 20 s in total.")
 }

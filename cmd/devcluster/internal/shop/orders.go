@@ -25,8 +25,8 @@ const (
 	// The billing of every declineEvery-th order ends with an error.
 	declineEvery = 15
 
-	// FrozenOrder is the first order during which a pod freezes. That happens again after every freezeEvery orders.
-	FrozenOrder = 4711
+	// frozenOrder is the first order during which a pod freezes. That happens again after every freezeEvery orders.
+	frozenOrder = 4711
 	freezeEvery = 170
 	// thawAfter is how long after the end of its lease the frozen pod releases the lock, at least.
 	thawAfter = 2 * time.Second
@@ -97,7 +97,7 @@ func (s *Shop) processOrders(ctx context.Context, v version, first, end int) err
 // processOrder lets one pod bill an order, and the other ship it.
 func processOrder(ctx context.Context, one, other *client.Broker, order int, work func() time.Duration) {
 	key := fmt.Sprint("order:", order)
-	if (order-FrozenOrder)%freezeEvery == 0 {
+	if (order-frozenOrder)%freezeEvery == 0 {
 		freeze(ctx, one, other, key, work())
 		return
 	}
