@@ -22,6 +22,8 @@ const (
 	alikeFactor = 5
 	// regularSpread is by what share the intervals of a periodic task can differ.
 	regularSpread = 0.25
+	// handOver is how soon after a release the next waiter has the lock, in ms.
+	handOver = 250
 )
 
 // keyChanges returns the keys that a program's new clients no longer use.
@@ -194,7 +196,8 @@ func (j *judgment) misspelledHolds() (harms []*Harm) {
 	return harms
 }
 
-// repeatedHolds returns the extra holds of a key that one of several hosts gets once per interval.
+// repeatedHolds returns the extra holds of a key that one of several hosts gets once per interval. A client that had
+// queued for the lock may have work of its own, unless it runs a job.
 func repeatedHolds(holds []*Hold) (harms []*Harm) {
 	isOtherKey := func(h *Hold) bool { return h.Key != holds[0].Key }
 	if len(holds) <= leastBaseline || slices.ContainsFunc(holds, isOtherKey) {
@@ -205,7 +208,9 @@ func repeatedHolds(holds []*Hold) (harms []*Harm) {
 		h, previous := holds[i], holds[i-1]
 		pause := h.From - previous.From
 		isTwin := h.Program == previous.Program && h.Client != previous.Client
-		isRepeat := isTwin && previous.To <= h.From && pause < interval/3
+		free := h.From - previous.To
+		doesSameWork := free > handOver || h.IsRun && free >= 0
+		isRepeat := isTwin && doesSameWork && pause < interval/3
 		isRegular := float64(max(pause-interval, interval-pause)) <= regularSpread*float64(interval)
 		switch {
 		case i < leastBaseline && (!isRegular || interval < Step):
