@@ -44,7 +44,9 @@ function remindersOf(status) {
   if (needsCopy) {
     list.push({
       says: 'The latest settings exist only on the nodes.',
-      hint: 'If all disks are lost, your old bundle undoes every change and revocation. Download a copy, or run ticketing generate pull.',
+      hint:
+        'If all disks are lost, your old bundle undoes every change and revocation. ' +
+        'Download a copy, or run ticketing generate pull.',
       action: 'copy',
     });
   }
