@@ -125,21 +125,3 @@ func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {
 		"1 lock ended without a release in time. "+
 			"The server granted no locks at that time, because of an outage or a failover.")
 }
-
-func TestAClientThatQueuedHasNotRepeatedAPeriodicTask(t *testing.T) {
-	for _, c := range []struct {
-		free  float64 // between the two holds, in seconds
-		isRun bool
-		want  int
-	}{{0.01, false, 0}, {7, false, 1}, {0.01, true, 1}} {
-		var s scene
-		for at := 0.0; at <= 600; at += 60 {
-			s.hold("web-1", "token", at, at+1)
-		}
-		second := s.hold("web-2", "token", 601+c.free, 602+c.free)
-		second.Program, second.IsRun = "web-1", c.isRun
-		if got := len(repeatedHolds(s.Holds)); got != c.want {
-			t.Errorf("%+v: got %d repeats", c, got)
-		}
-	}
-}

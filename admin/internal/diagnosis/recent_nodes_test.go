@@ -179,3 +179,28 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 	}
 	wantRows(t, p, "!"+titleOutage+": Each time, the server stopped. No locks were granted for 20 s in total.")
 }
+
+func TestANodeThatWasCutOffReportsNoOtherAsDown(t *testing.T) {
+	down := func(id, from string) history.Event {
+		text := recent.UnreachableFrom + from
+		return history.Event{Kind: events.NodeDown, Client: id, Text: text, At: 1000 * atSecond(100), Held: 60_000}
+	}
+	p := newHour()
+	p.Nodes = []string{"a", "b", "c"}
+	p.Events = []history.Event{down("c", "a"), down("b", "c")}
+	for name, c := range map[string]struct {
+		terms []history.Term
+		want  bool
+	}{
+		"a kept serving": {[]history.Term{{Node: "a", Until: 1000 * p.To}}, false},
+		"c led later": {[]history.Term{
+			{Node: "a", Until: 1000 * atSecond(900)}, {Node: "c", From: 1000 * atSecond(900), Until: 1000 * p.To},
+		}, false},
+		"c itself served": {[]history.Term{{Node: "c", From: 1000 * atSecond(110), Until: 1000 * p.To}}, true},
+	} {
+		p.Leaderships = c.terms
+		if got := reviewOf(p).isCredible(&p.Events[1]); got != c.want {
+			t.Errorf("%s: the report about b is credible: %t", name, got)
+		}
+	}
+}
