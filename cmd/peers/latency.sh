@@ -54,7 +54,7 @@ compare() {
 
 case_nearby() {
   ((round > 1)) || start_clusters
-  compare arrivals -name nearby -rate 200 -time 1s
+  compare arrivals -name nearby -rate 200 -time 5s # long enough that one stall doesn't decide the p99
 }
 
 case_distant() {
