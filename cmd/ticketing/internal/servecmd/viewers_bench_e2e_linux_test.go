@@ -5,11 +5,13 @@ package servecmd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -40,7 +42,8 @@ const (
 )
 
 // wideQueries has the queries that make a route read the most. The benchmark adds the longest range and the highest
-// limit, and requests each other route without further parameters. VIEWER stands for the number of the viewer.
+// limit, and requests each other route without further parameters. VIEWER stands for the number of the viewer,
+// and PROBLEM for the ID of a problem.
 var wideQueries = map[string][]string{
 	"/activity":            {"", "group=1&search=*"},
 	"/client":              {"name=127.0.0.1&all_nodes=1", "name=10.0.0.7"},
@@ -53,6 +56,7 @@ var wideQueries = map[string][]string{
 	"/jobs":                {"", "group=line&search=*"},
 	"/key":                 {"key=" + strings.Repeat("0", 128)},
 	"/keys":                {"sort=waiters&expiring_ms=2499VIEWER"},
+	"/problem":             {"id=PROBLEM"},
 	"/problems":            {"requests=1"},
 	"/release-preview":     {"client=127.0.0.1&cooldowns=1"},
 	"/run":                 {"key=" + keyWithOutput + "&token=1&other_starts=1"},
@@ -129,6 +133,28 @@ func (s *viewedServer) readingRoutes() map[string][]string {
 	return routes
 }
 
+// problemWithPage returns the ID of the first listed problem that has a page.
+func (s *viewedServer) problemWithPage(b *testing.B) string {
+	var list struct {
+		Rows []struct {
+			ID      string `json:"id"`
+			HasPage bool   `json:"has_page"`
+		} `json:"rows"`
+	}
+	var text strings.Builder
+	_, err := s.read(b.Context(), "/problems?since=29d", &text)
+	if err = cmp.Or(err, json.Unmarshal([]byte(text.String()), &list)); err != nil {
+		b.Fatal(err)
+	}
+	for _, row := range list.Rows {
+		if row.HasPage {
+			return row.ID
+		}
+	}
+	b.Fatalf("no problem has a page: %.2000s", text.String())
+	return ""
+}
+
 // read copies the answer to a request, and returns its status.
 func (s *viewedServer) read(ctx context.Context, path string, to io.Writer) (status int, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.AdminURL+"/api/v1"+path, nil)
@@ -170,6 +196,9 @@ func (s *viewedServer) measureViewers(b *testing.B, view func(viewer int)) {
 }
 
 func (s *viewedServer) measureRoute(b *testing.B, route, query string) {
+	if strings.Contains(query, "PROBLEM") {
+		query = strings.ReplaceAll(query, "PROBLEM", url.QueryEscape(s.problemWithPage(b)))
+	}
 	var busy, cutOff atomic.Int64
 	s.measureViewers(b, func(viewer int) {
 		path := route + "?" + strings.ReplaceAll(query, "VIEWER", fmt.Sprintf("%02d", viewer+1))
