@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures every figure of docs/reference/performance.md in one run, and prints Markdown under the headings of that page. The machine
+# Measures most figures of docs/reference/performance.md in one run, and prints Markdown under the headings of that page. The machine
 # must be quiet. If a part fails, the others still run. See README.md.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
