@@ -281,6 +281,7 @@ func TestAVerySlowLeaderHandsOverToMediocreDisksInOneShortElection(t *testing.T)
 		if next == nil || next.Replica().Status().Term != term+1 || !slow.Replica().Status().SlowDiskHandOver {
 			t.Fatalf("the slow leader of term %d now has %+v", term, slow.Replica().Status())
 		}
+		lockOnce() // may get lost on the connection to the old leader
 		lockOnce() // finds the new leader
 		if took := lockOnce(); took > 3*followerSync {
 			t.Errorf("an acquire still takes %v", took)
