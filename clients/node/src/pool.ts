@@ -11,7 +11,7 @@ const MAX_LATE_DIAL_TIME = 2 * SECOND; // for the host to accept a connection th
 // A handshake costs far more CPU time than a request. Beyond the first few, a turn of the event loop starts only one.
 // So a process that is short of CPU time starts them slowly, and keeps serving the connections that it has.
 const PROMPT_HANDSHAKES = 2;
-const RENEWAL_HANDSHAKES = 2; // that renewals may start for themselves, however many others are under way
+const RENEWAL_HANDSHAKES = 32; // that renewals may start for themselves, however many others are under way
 
 // Slow handshakes mean that this process or the server is overloaded. More of them would only delay all requests.
 const SLOW_HANDSHAKE = 500;
