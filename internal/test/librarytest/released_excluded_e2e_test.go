@@ -28,8 +28,5 @@ var neverRun = []excludedTest{
 // excludedTests lists, for each release, the tests that today's libraries need not pass: those that use private names which have
 // changed, and those of a behavior that was changed on purpose. Any other failure is a break of compatibility.
 var excludedTests = map[string][]excludedTest{
-	released.V0_8: {
-		{"clients/python/tests/test_crowds.py", "test_a_task_whose_turn_comes_sends_without_a_thread", "It expects a held lock to keep its thread."},
-		{"clients/python/tests/test_short.py", "test_a_keeper_that_fails_has_a_successor_and_the_claim_one_thread", "It delays a private call that has moved."},
-	},
+	released.V0_9: {},
 }

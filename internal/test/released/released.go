@@ -29,10 +29,11 @@ const (
 	V0_6    = "05853055"
 	V0_7    = "a3fa30f8"
 	V0_8    = "22365ad0"
+	V0_9    = "f7f39a67"
 )
 
 // Latest is the newest release. Its library tests run against today's libraries, and exported names that it lacks count as new.
-const Latest = V0_8
+const Latest = V0_9
 
 // All has every release, the oldest first.
 var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8}
