@@ -115,6 +115,7 @@ class Renewer:
 
     def __init__(self, process: _Process, client: Hashable) -> None:
         self._process, self._client = process, client
+        self._mutex = threading.RLock()  # its own, because renewers that share one wait for the GIL in a queue
         self._members: set[Renewal] = set()
         self._has_ended = False
         self._is_connecting = False
@@ -132,7 +133,7 @@ class Renewer:
         return len(self._members)
 
     def add(self, renewal: Renewal) -> None:
-        with self._process.mutex:
+        with self._mutex:
             self._members.add(renewal)
             self._schedule(renewal)
             if self._scheduled[0][2] is renewal:
@@ -140,7 +141,7 @@ class Renewer:
 
     def remove(self, renewal: Renewal) -> None:
         """Stop a renewal. This can be repeated after a signal has interrupted it."""
-        with self._process.mutex:
+        with self._process.mutex, self._mutex:
             renewal.breaker.trip()
             if renewal.connector:
                 renewal.connector.expect_end()
@@ -156,7 +157,7 @@ class Renewer:
             self._alarm.put(None)
 
     def _schedule(self, renewal: Renewal) -> None:
-        with self._process.mutex:
+        with self._mutex:
             heapq.heappush(self._scheduled, (renewal.send_at, next(self._order), renewal))
 
     def _start(self) -> None:
@@ -184,7 +185,7 @@ class Renewer:
 
     def _note_due(self) -> None:
         clock = now()
-        with self._process.mutex:
+        with self._mutex:
             while self._scheduled and self._scheduled[0][0] <= clock:
                 _, order, renewal = heapq.heappop(self._scheduled)
                 heapq.heappush(self._due, (clock + renewal.lease.left(renewal.key), order, renewal))
@@ -254,18 +255,18 @@ class Renewer:
         return True
 
     def _take_connecting_turn(self, is_starved: bool) -> bool:
-        with self._process.mutex:
-            connecting = sum(renewer._is_connecting for renewer in self._process.renewers.get(self._client, []))
-            if self._is_connecting or (is_starved and connecting >= MAX_CONNECTORS):
-                return False
-            self._is_connecting = True
-            return True
+        """A race between renewers costs at most a connection each."""
+        connecting = sum(renewer._is_connecting for renewer in self._process.renewers.get(self._client, []))
+        if self._is_connecting or (is_starved and connecting >= MAX_CONNECTORS):
+            return False
+        self._is_connecting = True
+        return True
 
     def _connect(self, renewal: Renewal) -> None:
         try:
             _guarded(renewal, renewal.connect)
         finally:
-            with self._process.mutex:
+            with self._mutex:
                 if renewal.breaker.tripped:  # the renewer may be gone
                     renewal.request.close()
                 renewal.connector, self._is_connecting = None, False

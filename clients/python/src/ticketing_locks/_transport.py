@@ -404,7 +404,7 @@ class Request:
         except (OSError, HTTPException, NotHTTP) as error:
             connection.close()
             return self._judge(node, _failure(error))
-        attempt = _Attempt(node, connection, sent, route, body, sent + timeout)
+        attempt = _Attempt(node, connection, sent, route, body, now() + timeout)  # the write may have waited
         self._pending.append(attempt)
         return attempt
 
