@@ -28,6 +28,9 @@ type LateRequest struct {
 
 	GaveUp bool          // the grant was still current, so After is 0
 	Idle   time.Duration // the work had ended at least this long before the request arrived; 0 if that is unknown
+
+	Loss     wire.Loss     // as in a ReleaseEvent; a renewal has none
+	LossTime time.Duration // as in a ReleaseEvent
 }
 
 // InTime reports whether the holder's work is known to have ended before the lease did.
@@ -91,6 +94,7 @@ func (r *reporter) lateRequest(request *tokenRequest, result *lock.Result) *Late
 	if request.ext != nil {
 		late.Trace, late.TraceState = request.ext.trace, request.ext.traceState
 		late.Idle = r.lateGrants.certainIdle(request.ext.idle, &grant, now)
+		late.Loss, late.LossTime = request.ext.loss, request.ext.lossTime
 	}
 	return late
 }
@@ -115,5 +119,6 @@ func givenUp(e *ReleaseEvent) *LateRequest {
 	return &LateRequest{
 		Key: e.Key, Token: e.Token, Owner: e.Owner, Holder: e.Holder, Job: e.Job, Namespace: e.Namespace, Lease: e.Lease, Held: e.Held,
 		At: e.At, First: true, Trace: e.Trace, TraceState: e.TraceState, GaveUp: true,
+		Loss: e.Loss, LossTime: e.LossTime,
 	}
 }

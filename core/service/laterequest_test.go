@@ -204,3 +204,37 @@ func TestALockThatWasGivenUpIsLostOnceAndNotAnError(t *testing.T) {
 		}
 	})
 }
+
+func TestObserversLearnOnlyAKnownReasonForALockThatWasGivenUp(t *testing.T) {
+	for _, c := range []struct {
+		gaveUp     bool
+		sent, want wire.Loss
+		wantTime   time.Duration
+	}{
+		{true, wire.LossMaximum, wire.LossMaximum, time.Hour},
+		{true, wire.LossStalled, wire.LossStalled, time.Hour},
+		{true, wire.LossStalled + 1, 0, 0},
+		{true, 0, 0, 0},
+		{false, wire.LossNoAnswer, 0, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var rec recorder
+			w := newWorld(t, DefaultLimits(), &rec)
+			holder := w.named("shop")
+			holder.acquire(1, "current", 0, time.Minute)
+			holder.acquire(2, "expired", 0, time.Second)
+			w.sleep(2 * time.Second)
+			x := &wire.Fields{GaveUp: c.gaveUp, Loss: c.sent, LossTime: time.Hour}
+			w.s.ReleaseWith(holder.session, 3, "current", 1, x)
+			w.s.ReleaseWith(holder.session, 4, "expired", 2, x)
+			for _, e := range []ReleaseEvent{rec.releases[0], rec.releases[1]} {
+				if e.Loss != c.want || e.LossTime != c.wantTime {
+					t.Errorf("%+v: the event has %v for %v", c, e.Loss, e.LossTime)
+				}
+				if c.gaveUp && (e.Late.Loss != c.want || e.Late.LossTime != c.wantTime) {
+					t.Errorf("%+v: the late request is %+v", c, e.Late)
+				}
+			}
+		})
+	}
+}

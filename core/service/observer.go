@@ -216,6 +216,9 @@ type ReleaseEvent struct {
 	Unrenewed time.Duration // since its last renewal, or its start
 	Idle      time.Duration // how long ago the holder's work had ended, as the release says; 0 if it doesn't
 
+	Loss     wire.Loss     // with GaveUp: why the holder lost the lock; 0 unless the release has a known reason
+	LossTime time.Duration // with Loss: for how long that cause had lasted; 0 if the release doesn't say
+
 	Late *LateRequest // nil unless the grant is known to have expired, or its holder has given it up
 }
 

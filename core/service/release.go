@@ -44,7 +44,8 @@ type tokenTerms struct {
 
 	// These are as in the wire.Fields of a release.
 	errored, gaveUp bool
-	idle            time.Duration
+	idle, lossTime  time.Duration
+	loss            wire.Loss // 0 or a known reason
 }
 
 // undelivered returns the release of a grant that never reached its client.
@@ -80,6 +81,10 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
 	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
 	ext.errored, ext.gaveUp, ext.idle = x.Errored, x.GaveUp, x.Idle
+	explainsLoss := x.GaveUp && x.Loss.String() != ""
+	if explainsLoss {
+		ext.loss, ext.lossTime = x.Loss, x.LossTime
+	}
 	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
 		ext.cooldown = 0
 	}

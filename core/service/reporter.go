@@ -167,6 +167,7 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 		e.Trace, e.Report = request.ext.trace, request.ext.report
 		e.TraceState, e.Output = request.ext.traceState, request.ext.output
 		e.GaveUp, e.Idle = request.ext.gaveUp, request.ext.idle
+		e.Loss, e.LossTime = request.ext.loss, request.ext.lossTime
 		e.Errored = request.ext.errored && !e.GaveUp // the loss has most likely caused the error
 	}
 	if e.Current && e.Renewals > 0 { // only a renewal brings a source

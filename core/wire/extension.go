@@ -152,6 +152,9 @@ type Fields struct {
 	Errored bool
 	// GaveUp says in a release that the client had counted the lock as lost before the work ended.
 	GaveUp bool
+	// Loss says in a release with GaveUp why the lock was lost, and LossTime for how long that cause had lasted.
+	Loss     Loss
+	LossTime time.Duration
 	// Idle says in a release how long ago the work ended. It is 0 if the work may still be running, or the client doesn't say.
 	Idle time.Duration
 	// Source says in a renewal which file and line acquired the lock, such as "orders.py:42". It can have any bytes.

@@ -55,13 +55,15 @@ type extensionVector struct {
 		Run, Unattended, Needless, Watched uint64
 		BehindRun                          uint64 `json:"behind_run"`
 
-		GaveUp uint64 `json:"gave_up"`
-		Idle   time.Duration
+		GaveUp   uint64 `json:"gave_up"`
+		Idle     time.Duration
+		Loss     Loss
+		LossTime time.Duration `json:"loss_time"`
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss", "loss_reason"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -112,6 +114,7 @@ func (v *extensionVector) body() body {
 	hex.Decode(b.Span[:], []byte(f.Span))
 	b.Traced = f.Traced == 1
 	b.GaveUp, b.Idle = f.GaveUp == 1, f.Idle*ms
+	b.Loss, b.LossTime = f.Loss, f.LossTime*ms
 	b.Label, b.Caveat = f.Label, f.Caveat
 	b.Source, b.Errored = f.Source, f.Errored == 1
 	return b

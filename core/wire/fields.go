@@ -113,6 +113,8 @@ var fields = [...]field{
 	{178, "errored", "R", 1},
 	{179, "gave_up", "R", 1},
 	{180, "idle", "R", math.MaxInt64},
+	{181, "loss", "R", math.MaxUint64}, // a later client's reason must not fail its release
+	{182, "loss_time", "R", math.MaxInt64},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -272,6 +274,10 @@ func (b *body) value(tag byte) any {
 		return &b.GaveUp
 	case 180:
 		return &b.Idle
+	case 181:
+		return (*uint64)(&b.Loss)
+	case 182:
+		return &b.LossTime
 	}
 	panic("wire: a field has no value")
 }
