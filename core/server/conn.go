@@ -55,6 +55,7 @@ type conn struct {
 	reason       CloseReason      // why; the first reason is kept
 	lastFrame    wire.Reply       // sent before the close, unless it is noReply
 	closed       bool             // no write may start; queued replies are undelivered
+	cancelTLS    func()           // ends the TLS handshake's wait for its turn; may be nil
 	closeTimer   *time.Timer      // closes the connection if ending it takes too long; may be nil
 
 	activity   activity
@@ -289,6 +290,9 @@ func (c *conn) markEndingLocked(reason CloseReason, last wire.Reply) {
 	if !c.ending {
 		c.ending, c.reason, c.lastFrame = true, reason, last
 		c.cond.Broadcast()
+		if c.cancelTLS != nil {
+			c.cancelTLS()
+		}
 	}
 }
 

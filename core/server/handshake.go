@@ -1,9 +1,10 @@
 package server
 
 import (
-	"crypto/tls"
+	"context"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/internal/sockopt"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
@@ -74,9 +75,12 @@ func (c *conn) sendChallenge(nonce wire.Nonce) error {
 
 // handshakeTLS negotiates TLS and stores the subject of the client's certificate.
 func (c *conn) handshakeTLS() error {
-	t := tls.Server(c.stream, c.server.tls)
+	ctx, cancel := c.untilEnding()
+	defer cancel()
+	hasLeft := func() bool { return sockopt.HasLeft(sockopt.SocketOf(c.socket.Conn)) }
+	t, err := c.server.handshake(ctx, c.socket, c.server.tls, hasLeft)
 	c.stream = t
-	if err := t.Handshake(); err != nil {
+	if err != nil {
 		return c.server.explainTLS(err)
 	}
 	if certs := t.ConnectionState().PeerCertificates; len(certs) > 0 {
@@ -86,6 +90,18 @@ func (c *conn) handshakeTLS() error {
 		c.mu.Unlock()
 	}
 	return nil
+}
+
+// untilEnding returns a context that ends when the connection must end. Only the TLS handshake calls it.
+func (c *conn) untilEnding() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.Background())
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.cancelTLS = cancel
+	if c.ending {
+		cancel()
+	}
+	return ctx, cancel
 }
 
 // maxSubject is how many bytes of a client certificate's subject are kept for display.

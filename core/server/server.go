@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/internal/handshakes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
@@ -54,6 +55,9 @@ type Config struct {
 	// Adopt may replace a new connection. A node uses it to move connections to its own poller,
 	// which must run until Shutdown has returned. It is optional.
 	Adopt func(net.Conn) net.Conn
+	// Handshake negotiates TLS with a client. A node uses it to share one limit on handshakes with its HTTP API.
+	// By default, the server has a limit of its own.
+	Handshake func(ctx context.Context, nc net.Conn, c *tls.Config, hasLeft func() bool) (*tls.Conn, error)
 	// Refused is called with the name of a limit each time that refuses a connection or a waiter. It is optional,
 	// and must not block.
 	Refused func(limit string)
@@ -74,6 +78,7 @@ type Server struct {
 	tokens   atomic.Pointer[tokenSet] // set with mu held
 	answered atomic.Uint64            // number of reads after which the reader sent replies
 
+	handshake  handshakes.Func
 	explainTLS func(error) error
 	refused    func(limit string)
 	gate       Gate                    // may be nil
@@ -104,6 +109,7 @@ func New(service Service, cfg Config) *Server {
 		service: service, max: cfg.MaxConnections, durable: cfg.Durable, tls: cfg.TLS,
 		log: cfg.Logger, observer: cfg.Observer, explainTLS: cfg.ExplainTLS, gate: cfg.Gate, refused: cfg.Refused,
 		adopt:     cfg.Adopt,
+		handshake: cfg.Handshake,
 		created:   time.Now(),
 		lobby:     lobby{wake: make(chan struct{}, 1)},
 		absent:    make(absentHolders),
@@ -120,6 +126,9 @@ func New(service Service, cfg Config) *Server {
 	}
 	if s.observer == nil {
 		s.observer = noopObserver{}
+	}
+	if s.handshake == nil {
+		s.handshake = handshakes.New().Handshake
 	}
 	if s.explainTLS == nil {
 		s.explainTLS = func(err error) error { return err }
