@@ -66,7 +66,7 @@ paths:
   /v1/renew:
     post:
       operationId: renew
-      summary: Extend a lease. A renewal never makes a lock expire sooner.
+      summary: Extend the lease of one lock, or of many. A renewal never makes a lock expire sooner.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
         - {$ref: "#/components/parameters/KeepAlive"}
@@ -77,15 +77,21 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: "#/components/schemas/Renew"}
+            schema:
+              oneOf:
+                - {$ref: "#/components/schemas/Renew"}
+                - {$ref: "#/components/schemas/RenewMany"}
       responses:
         "200":
-          description: The lease is renewed.
+          description: "The lease is renewed. If the request had `locks`, you must check the result for each of them."
           headers:
             Ticketing-Identity: {$ref: "#/components/headers/Identity"}
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Renewed"}
+              schema:
+                oneOf:
+                  - {$ref: "#/components/schemas/Renewed"}
+                  - {$ref: "#/components/schemas/RenewResults"}
         "410": {$ref: "#/components/responses/NotCurrent"}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -100,6 +106,8 @@ paths:
         - {$ref: "#/components/parameters/TraceState"}
         - {$ref: "#/components/parameters/Errored"}
         - {$ref: "#/components/parameters/GaveUp"}
+        - {$ref: "#/components/parameters/Loss"}
+        - {$ref: "#/components/parameters/LossTime"}
         - {$ref: "#/components/parameters/Idle"}
       requestBody:
         required: true
@@ -237,6 +245,20 @@ components:
       description: >-
         `true` says that the client had counted the lock as lost before the work ended. The server then records a lost lock, even
         if the release succeeds. An invalid value is ignored.
+      schema: {type: string}
+    Loss:
+      name: Ticketing-Loss
+      in: header
+      description: >-
+        With `Ticketing-Gave-Up`, why the lock was lost: the hold reached its `maximum`, the client's renewals got `no_answer`, or
+        its process was `stalled`. Leave it out if you can't tell. Other values are ignored.
+      schema: {type: string}
+    LossTime:
+      name: Ticketing-Loss-Ms
+      in: header
+      description: >-
+        With `Ticketing-Loss`, a time in milliseconds, at least 1: how long the lock was held, how long the client tried to
+        renew it, or how long the process stood still. An invalid value is ignored.
       schema: {type: string}
     Idle:
       name: Ticketing-Idle-Ms
@@ -495,6 +517,40 @@ components:
         token: {$ref: "#/components/schemas/Token"}
         lease: {$ref: "#/components/schemas/Lease"}
         name: {$ref: "#/components/schemas/Name"}
+    RenewMany:
+      type: object
+      description: >-
+        Renews many locks with one request of up to 512 KiB. A server before version 0.10.0 rejects it with `invalid` or `too_large`.
+      additionalProperties: false
+      required: [locks]
+      properties:
+        locks:
+          type: array
+          minItems: 1
+          maxItems: 1000
+          items:
+            description: "An entry that isn't a valid `RenewEntry` gets the result `invalid`, and doesn't affect the others."
+            anyOf:
+              - {$ref: "#/components/schemas/RenewEntry"}
+              - {}
+        name: {$ref: "#/components/schemas/Name"}
+    RenewEntry:
+      type: object
+      additionalProperties: false
+      required: [key, token]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        token: {$ref: "#/components/schemas/Token"}
+        lease: {$ref: "#/components/schemas/Lease"}
+        source:
+          type: string
+          description: "Replaces the header `Ticketing-Source`, but isn't percent-encoded. An invalid value is ignored."
+        traceparent:
+          type: string
+          description: "Replaces the header `traceparent`. An invalid value is ignored."
+        tracestate:
+          type: string
+          description: "Replaces the header `tracestate`. An invalid value is ignored."
     Release:
       type: object
       additionalProperties: false
@@ -587,6 +643,19 @@ components:
         reason:
           type: string
           description: "The admin's reason, if `stop` is true."
+    RenewResults:
+      type: object
+      required: [results]
+      properties:
+        results:
+          type: array
+          description: >-
+            For each entry of `locks`, in the same order, the body that a single renewal would have received. If no entry could
+            be decided for lack of a leader, the whole request fails with status 503 instead.
+          items:
+            oneOf:
+              - {$ref: "#/components/schemas/Renewed"}
+              - {$ref: "#/components/schemas/Problem"}
     Released:
       type: object
       required: [released]
@@ -654,7 +723,8 @@ components:
             - `level` (422): The request needs a feature that stays off until an admin finalizes the upgrade.
             - `unsupported` (422): The server, or its cluster's leader, runs a version that is too old for the request.
             - `not_found` (404), `method` (405): The path or the HTTP method is wrong.
-            - `too_large` (413), `media_type` (415): The body is too large, or its content type isn't JSON.
+            - `too_large` (413), `media_type` (415): The body is too large or has too many `locks`, or its content type
+              isn't JSON.
         message: {type: string}
         reason:
           type: string

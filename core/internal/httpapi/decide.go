@@ -42,6 +42,8 @@ type call struct {
 	Source     string        // the header Ticketing-Source, decoded
 	Errored    bool          // the header Ticketing-Errored
 	GaveUp     bool          // the header Ticketing-Gave-Up
+	Loss       wire.Loss     // the header Ticketing-Loss
+	LossTime   time.Duration // the header Ticketing-Loss-Ms
 	Idle       time.Duration // the header Ticketing-Idle-Ms
 }
 
@@ -64,6 +66,9 @@ func (t *task) parse(arrived time.Time) error {
 
 // decide answers a task with this node's service.
 func (s *Server) decide(ctx context.Context, t *task) reply {
+	if t.request.isBatch() {
+		return s.decideBatch(ctx, t)
+	}
 	refusal, ok := s.checkIdentity(ctx, &t.call)
 	if !ok {
 		return refusal
@@ -131,7 +136,7 @@ func (s *Server) conclude(t *task, e *exchange, a service.Answer) reply {
 func (s *Server) prepare(c *call, r *request) {
 	r.Trace, r.release = traceOf(c.Trace), releaseIDOf(r)
 	r.Source, r.Errored = c.Source, c.Errored
-	r.GaveUp = c.GaveUp
+	r.GaveUp, r.Loss, r.LossTime = c.GaveUp, c.Loss, c.LossTime
 	if c.Idle > 0 {
 		r.Idle = c.Idle + c.Delay
 	}

@@ -42,7 +42,8 @@ func (f *fastConn) begin() {
 
 // decidesPromptly reports whether this node's own service can start on a task now.
 func (s *Server) decidesPromptly(t *task) bool {
-	isOwn := t.request.op != wire.OpObserve && s.leader().Self && !s.turnsAway(&t.request)
+	needsWorker := t.request.op == wire.OpObserve || t.request.isBatch()
+	isOwn := !needsWorker && s.leader().Self && !s.turnsAway(&t.request)
 	if !isOwn {
 		return false
 	}

@@ -36,6 +36,13 @@ func (l *slowLog) commit() {
 	}
 }
 
+// commitOne commits the entry in flight. Like a replica, it gives callers a moment before the next entry.
+func (l *slowLog) commitOne() {
+	l.service.Applied(l.inFlight.Swap(nil))
+	synctest.Wait()
+	l.service.Next()
+}
+
 // startLeader starts a node with a slowLog. It serves on ln, or on pipes if that is nil.
 func startLeader(t *testing.T, c Config, ln net.Listener) (*testNode, *slowLog) {
 	log := &slowLog{Proposer: local.New(1)}

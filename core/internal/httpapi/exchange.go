@@ -40,11 +40,17 @@ func (s *Server) openExchange(t *task, r *request, fast *fastConn) *exchange {
 	if r.poll > 0 {
 		e.queued = make(chan struct{})
 	}
-	e.session = s.Service.Open(e, lock.Holder{Name: t.from.name, Addr: input.Truncate(t.Addr, lock.MaxHolderAddr)})
-	if r.name != "" {
-		s.Service.Identify(e.session, r.name)
-	}
+	e.session = s.openSession(e, t, r.name)
 	return e
+}
+
+// openSession starts a session of a task's client. name is what the client calls itself, or "".
+func (s *Server) openSession(sink service.Sink, t *task, name string) *service.Session {
+	session := s.Service.Open(sink, lock.Holder{Name: t.from.name, Addr: input.Truncate(t.Addr, lock.MaxHolderAddr)})
+	if name != "" {
+		s.Service.Identify(session, name)
+	}
+	return session
 }
 
 // submit passes the request to the service. It can block until the session ends, but calls WillBlock first.

@@ -34,7 +34,7 @@ type incoming struct {
 	ctx        context.Context // ends when the client has left
 	conn       *conn
 	hasArrived bool // with its whole body, so readBody doesn't wait
-	// readBody returns the body, or an *http.MaxBytesError if that is longer than limit.
+	// readBody returns the body, or an *http.MaxBytesError if that is longer than limit, or errNoMemory.
 	readBody func(limit int64) ([]byte, error)
 }
 
@@ -81,13 +81,21 @@ func (t *task) receive(in *incoming) bool {
 		t.Source = sourceOf(in.get(sourceLocation))
 	}
 	if in.has(idleMillis) {
-		t.Idle = idleOf(in.get(idleMillis))
+		t.Idle = durationOf(in.get(idleMillis))
 	}
-	t.Trace = in.get(traceParent)
-	if state := in.get(traceState); len(state) <= wire.MaxTraceState { // the tracer ignores an invalid one
-		t.TraceState = strings.Clone(state) // a trace must not keep the rest of the head, with its client token
+	if in.has(lossReason) {
+		t.Loss, t.LossTime = lossOf(in.get(lossReason)), durationOf(in.get(lossMillis))
 	}
+	t.setTrace(in.get(traceParent), in.get(traceState))
 	return true
+}
+
+// setTrace sets the W3C trace context of a call.
+func (c *call) setTrace(parent, state string) {
+	c.Trace = parent
+	if len(state) <= wire.MaxTraceState { // the tracer ignores an invalid one
+		c.TraceState = strings.Clone(state) // a trace must not keep the rest of the request, with its client token
+	}
 }
 
 // answer checks the request of a task, and has the leader decide it.
@@ -120,12 +128,16 @@ func (s *Server) admit(in *incoming, t *task) (refusal reply, ok bool) {
 	body, err := in.readBody(o.bodyLimit())
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
 		return failure(codeTooLarge, fmt.Sprintf("the body is longer than %d bytes", o.bodyLimit())), false
+	} else if errors.Is(err, errNoMemory) {
+		return noMemory.reply(), false
 	} else if err != nil {
 		return failure(wire.CodeInvalid, "the body is incomplete"), false
 	}
 	t.Body = jsonbody.Decode(body)
 	err = t.parse(time.Now())
-	if err != nil {
+	if errors.Is(err, errTooManyEntries) {
+		return failure(codeTooLarge, err.Error()), false
+	} else if err != nil {
 		return failure(wire.CodeInvalid, err.Error()), false
 	}
 

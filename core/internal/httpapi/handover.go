@@ -3,9 +3,9 @@ package httpapi
 import (
 	"bufio"
 	"context"
-	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/server"
@@ -109,11 +109,15 @@ func (c *handedOver) CloseWrite() error { return closeWrite(c.Conn) }
 
 // serveHTTP answers a request that package http has read.
 func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
+	memory := s.batches.memory.open()
+	defer memory.close()
 	r := s.serve(&incoming{
 		head: headOf(req), ctx: req.Context(), conn: connOfRequest(req),
-		readBody: func(limit int64) ([]byte, error) { return io.ReadAll(http.MaxBytesReader(w, req.Body, limit)) },
+		readBody: func(limit int64) ([]byte, error) { return memory.readAll(http.MaxBytesReader(w, req.Body, limit)) },
 	})
 	r.eachHeader(w.Header().Set)
+	// Without a length, package http would send a long body in chunks.
+	w.Header().Set("Content-Length", strconv.Itoa(len(r.Body)))
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // else the write fails too
 	w.WriteHeader(r.Status)
 	_, _ = w.Write(r.Body) // as if the answer were lost on its way

@@ -68,6 +68,7 @@ type world struct {
 	frozen   atomic.Bool                   // no node answers a new stream
 	acquires sync.Map                      // the last service.AcquireEvent by key
 	releases sync.Map                      // the last service.ReleaseEvent by key
+	renewals sync.Map                      // the last service.RenewEvent by key
 }
 
 func (w *world) AcquireDecided(e *service.AcquireEvent) func() {
@@ -75,7 +76,7 @@ func (w *world) AcquireDecided(e *service.AcquireEvent) func() {
 	return nil
 }
 func (w *world) ReleaseDecided(e *service.ReleaseEvent) { w.releases.Store(e.Key, *e) }
-func (*world) LeaseRenewed(*service.RenewEvent)         {}
+func (w *world) LeaseRenewed(e *service.RenewEvent)     { w.renewals.Store(e.Key, *e) }
 func (*world) LeaseEnded(*service.LeaseEvent)           {}
 func (*world) GateChanged(service.Gate, bool)           {}
 
@@ -87,6 +88,32 @@ type testNode struct {
 	draining   atomic.Bool
 	refusals   limits.Record
 	reports    reports
+	answers    answers
+}
+
+// answers is an Observer that counts the answers by operation, code and whether they were forwarded.
+type answers struct {
+	noObserver
+	mu     sync.Mutex
+	counts map[string]int
+}
+
+func (a *answers) HTTPAnswered(operation, code string, forwarded bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.counts == nil {
+		a.counts = map[string]int{}
+	}
+	a.counts[fmt.Sprint(operation, " ", code, " ", forwarded)]++
+}
+
+// take returns the counts since its last call.
+func (a *answers) take() map[string]int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	counts := a.counts
+	a.counts = nil
+	return counts
 }
 
 func (n *testNode) Ready() error {
@@ -140,7 +167,7 @@ func at(t *testing.T, id string, test func(*testing.T, *testNode)) {
 			n := &testNode{world: w, id: id, port: newPipes(), link: newPipes()}
 			n.api = New(Config{
 				Service: w.service, Node: n, Cluster: n, Tokens: testTokens, MaxConnections: testConnections,
-				Logger: slog.New(slog.DiscardHandler), Refused: n.refusals.Note, Report: n.reports.Closed,
+				Logger: slog.New(slog.DiscardHandler), Refused: n.refusals.Note, Report: n.reports.Closed, Observer: &n.answers,
 			})
 			n.api.Serve(n.port, func(err error) { t.Error(err) })
 			n.api.ServeNodes(n.link)

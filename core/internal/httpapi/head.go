@@ -18,6 +18,8 @@ const (
 	sourceLocation
 	errored
 	gaveUp
+	lossReason
+	lossMillis
 	idleMillis
 	headerCount
 )
@@ -26,7 +28,8 @@ var headerNames = [headerCount]string{
 	authorization: "Authorization", contentType: "Content-Type", traceParent: "Traceparent", traceState: "Tracestate",
 	origin: "Origin", fetchSite: "Sec-Fetch-Site", clusterRequired: "Ticketing-Cluster", followed: identityHeader,
 	keepAlive: "Ticketing-Keep-Alive", sourceLocation: "Ticketing-Source", errored: "Ticketing-Errored",
-	gaveUp: "Ticketing-Gave-Up", idleMillis: "Ticketing-Idle-Ms",
+	gaveUp: "Ticketing-Gave-Up", lossReason: "Ticketing-Loss", lossMillis: "Ticketing-Loss-Ms",
+	idleMillis: "Ticketing-Idle-Ms",
 }
 
 // head is all that the handler knows of a request's first line and headers, whichever parser has read them.

@@ -8,7 +8,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/safedecode/safedecodetest"
 )
 
-// The API needs no pass of package safedecode: a body is small, and no field takes a nested value.
+// The API needs no pass of package safedecode: a body is small or limited to a list of flat entries, and no other field
+// takes a nested value.
 func TestNestedValuesAreRefused(t *testing.T) {
 	long := safedecodetest.Case{Name: "a long list", Text: "[" + strings.Repeat("1,", maxBody/2-32) + "1]"}
 	acquire := operations["acquire"]
@@ -21,4 +22,12 @@ func TestNestedValuesAreRefused(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestLongListOfEntriesIsRefusedWithLittleMemory(t *testing.T) {
+	text := `{"locks":[` + strings.Repeat("1,", maxBatchBody/2-32) + "1]}"
+	safedecodetest.Refused(t, safedecodetest.Case{Name: "a long list", Text: text, Error: "split them"}, 2<<20, func(text []byte) error {
+		_, err := parsed(operations["renew"], text, time.Time{})
+		return err
+	})
 }

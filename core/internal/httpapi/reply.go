@@ -71,7 +71,8 @@ type reply struct {
 	Body   []byte
 	Stamp  []byte // as in Body
 
-	Identity lock.Identity // zero for none
+	Identity lock.Identity  // zero for none
+	Codes    map[string]int // how many results of a batch have each code; otherwise nil
 
 	// These are not sent between nodes.
 	forwarded bool   // it is the result of asking another node
@@ -177,6 +178,10 @@ func success(body any) reply {
 		if body.isPlain() {
 			return reply{Status: http.StatusOK, Code: codeOK, Body: body.encodePlain()}
 		}
+	case renewal:
+		if body.stopInfo == (stopInfo{}) {
+			return reply{Status: http.StatusOK, Code: codeOK, Body: body.encodePlain()}
+		}
 	}
 	return reply{Status: http.StatusOK, Code: codeOK, Body: encode(body)}
 }
@@ -223,6 +228,13 @@ func (g *grant) encodePlain() []byte {
 type renewal struct {
 	Valid int64 `json:"valid_ms"`
 	stopInfo
+}
+
+// encodePlain returns the same as encode for a renewal without a stop, but without reflection.
+func (r *renewal) encodePlain() []byte {
+	const usualLength = 24
+	b := append(make([]byte, 0, usualLength), `{"valid_ms":`...)
+	return append(strconv.AppendInt(b, r.Valid, 10), "}\n"...)
 }
 
 type release struct {

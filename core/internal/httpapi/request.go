@@ -46,6 +46,7 @@ type request struct {
 	key, name string
 	token     uint64
 	wire.Fields
+	locks   []value // the entries of a batch, still unchecked; nil for other requests
 	poll    time.Duration
 	release releaseID // set by prepare
 	// untilPeriodEnd means that the end of the period ends the wait.
@@ -56,8 +57,11 @@ type request struct {
 
 // bodyLimit returns the longest body in bytes.
 func (o *operation) bodyLimit() int64 {
-	if o.op == wire.OpRelease {
+	switch o.op {
+	case wire.OpRelease:
 		return maxReleaseBody
+	case wire.OpRenew:
+		return maxBatchBody
 	}
 	return maxBody
 }
@@ -84,10 +88,11 @@ type draft struct {
 	shared                    bool
 	oncePer, zone             string
 	scheduled, started, clock time.Time
+	traceParent               string
 }
 
 // plainFields are the fields that no rule of the protocol limits further than decode does.
-var plainFields = []string{"key", "token", "claim", "lease", "wait", "name", "poll", "waited", "stoppable"}
+var plainFields = []string{"key", "token", "claim", "lease", "wait", "name", "poll", "waited", "stoppable", "locks"}
 
 // parse fills a zero request from a body that arrived at the given time. Its errors never contain a claim.
 func (o *operation) parse(r *request, body []byte, arrived time.Time) error {
@@ -96,7 +101,14 @@ func (o *operation) parse(r *request, body []byte, arrived time.Time) error {
 	if o.op == wire.OpRelease {
 		body = withValidOutput(body)
 	}
-	if err := o.decode(body, d); err != nil {
+	if err := jsonbody.Check(body); err != nil {
+		return fmt.Errorf("the body must be one JSON object: %w", err)
+	}
+	object, form := value(body), o
+	if o.op == wire.OpRenew && object.has("locks") {
+		form = batchForm
+	}
+	if err := form.decode(object, d); err != nil {
 		return err
 	}
 	if o.op == wire.OpAcquire || o.op == wire.OpRenew {
@@ -126,18 +138,15 @@ func (r *request) check() error {
 }
 
 // decode is stricter than json.Unmarshal, which accepts names in another case, repeated names and null.
-func (o *operation) decode(body []byte, d *draft) error {
-	if err := jsonbody.Check(body); err != nil {
-		return fmt.Errorf("the body must be one JSON object: %w", err)
-	}
+func (o *operation) decode(object value, d *draft) error {
 	seen := make([]string, 0, 8)
-	for name, raw := range value(body).fields {
+	for name, raw := range object.fields {
 		switch {
 		case !slices.Contains(o.required, name) && !slices.Contains(o.optional, name):
 			return fmt.Errorf("unknown field %.40q: use %s", name, strings.Join(slices.Concat(o.required, o.optional), ", "))
 		case slices.Contains(seen, name):
 			return fmt.Errorf("repeated field %q", name)
-		case raw == "null":
+		case raw == "null" && !slices.Contains(headerFields, name):
 			return fmt.Errorf("invalid %s: null; set a value, or leave the field out", name)
 		}
 		if err := d.set(name, raw); err != nil {
@@ -223,6 +232,14 @@ func (d *draft) set(name string, v value) (err error) {
 		d.Outcome, err = v.outcome()
 	case "holding":
 		d.Holding, err = v.tokens()
+	case "locks":
+		d.locks, err = v.entries()
+	case "source":
+		d.Source = v.string()
+	case "traceparent":
+		d.traceParent = v.string()
+	case "tracestate":
+		d.TraceState = v.string()
 	}
 	return err
 }
@@ -249,9 +266,20 @@ func sourceOf(header string) string {
 	return source
 }
 
-// idleOf decodes the header Ticketing-Idle-Ms. It returns 0 for an invalid one.
-func idleOf(header string) time.Duration {
-	ms, err := strconv.ParseUint(header, 10, 32)
+// lossOf decodes the header Ticketing-Loss. It returns 0 for a reason that this version doesn't know.
+func lossOf(header string) wire.Loss {
+	for loss := wire.Loss(1); loss.String() != ""; loss++ {
+		if loss.String() == header {
+			return loss
+		}
+	}
+	return 0
+}
+
+// durationOf decodes a header with milliseconds. It returns 0 for an invalid one.
+func durationOf(header string) time.Duration {
+	const bits = 40 // more than 30 years, and far from an overflow
+	ms, err := strconv.ParseUint(header, 10, bits)
 	if err != nil {
 		return 0
 	}

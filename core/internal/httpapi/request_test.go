@@ -125,6 +125,18 @@ func FuzzGrantIsEncodedLikePackageJSONDoes(f *testing.F) {
 	})
 }
 
+func FuzzRenewalIsEncodedLikePackageJSONDoes(f *testing.F) {
+	f.Add(int64(15000), false)
+	f.Add(int64(1), true)
+	f.Fuzz(func(t *testing.T, valid int64, stop bool) {
+		r := renewal{valid, stopInfo{Stop: stop}}
+		got, want := string(success(r).Body), string(encode(r))
+		if got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	})
+}
+
 func FuzzParse(f *testing.F) {
 	for body := range mistakes {
 		f.Add(body)
@@ -139,6 +151,7 @@ func FuzzParse(f *testing.F) {
 	f.Add(`{"key": "k", "token": "7", "outcome": "failed", "exit": 3}`)
 	f.Add(`{"key": "k", "stoppable": true, "skip_paused": true, "warn_after": "1h", "alert_after": 3}`)
 	f.Add(`{"key": "k", "token": "7", "output": "\u0000\ud800` + "\xff" + `"}`)
+	f.Add(`{"name": "n", "locks": [{"key": "k", "token": "7"}]}`)
 	f.Add("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 	f.Fuzz(func(t *testing.T, text string) {
 		if trace := traceOf(text); trace != (wire.Trace{}) && [16]byte(trace[:]) == [16]byte{} {
@@ -146,6 +159,9 @@ func FuzzParse(f *testing.F) {
 		}
 		for name, o := range operations {
 			r, err := parsed(o, jsonbody.Decode([]byte(text)), noon)
+			if r.isBatch() { // FuzzBatch has the rules for those
+				continue
+			}
 			if err == nil && (!wire.ValidKey(r.key) || r.name != "" && !wire.ValidName(r.name) || r.open() < 0 || r.open() > maxOpenWait || r.Lease%time.Millisecond != 0) {
 				t.Errorf("%s accepted %+v", name, r)
 			}
@@ -178,6 +194,26 @@ func FuzzFieldsAgreeWithPackageJSON(f *testing.F) {
 	})
 }
 
+func FuzzListAgreesWithPackageJSON(f *testing.F) {
+	f.Add("[ ]")
+	f.Add(`[1, "a:,]\\", {"b": [2, {}]} ,[],null]`)
+	f.Add(`{"a": 1}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		if !json.Valid([]byte(text)) || !utf8.ValidString(text) {
+			return
+		}
+		const most = 5
+		var want []json.RawMessage
+		err := json.Unmarshal([]byte(text), &want)
+		isShortList := err == nil && want != nil && len(want) <= most
+		got, ok := value(text).trimmed().list(most)
+		isSame := slices.EqualFunc(got, want, func(a value, b json.RawMessage) bool { return string(a) == string(b) })
+		if ok != isShortList || ok && !isSame {
+			t.Errorf("got %q, %v; want %q", got, ok, want)
+		}
+	})
+}
+
 func TestOpenAPIFileListsEveryFieldAndCode(t *testing.T) {
 	spec, _ := os.ReadFile("../../../docs/openapi.yaml")
 	var api struct {
@@ -198,9 +234,13 @@ func TestOpenAPIFileListsEveryFieldAndCode(t *testing.T) {
 			t.Errorf("openapi.yaml lacks the code %s", entry)
 		}
 	}
+	forms := map[string]*operation{"RenewMany": batchForm, "RenewEntry": entryForm}
 	names := map[string]string{"acquire": "Acquire", "renew": "Renew", "release": "Release", "cancel": "Cancel", "holders": "Observe"}
 	for name, o := range operations {
-		schema, fields := schemas[names[name]], slices.Concat(o.required, o.optional)
+		forms[names[name]] = o
+	}
+	for name, o := range forms {
+		schema, fields := schemas[name], slices.Concat(o.required, o.optional)
 		if slices.Sort(fields); !slices.Equal(slices.Sorted(maps.Keys(schema.Properties)), fields) || !slices.Equal(schema.Required, o.required) {
 			t.Errorf("%s: openapi.yaml has %v, want %v", name, schema, o)
 		}

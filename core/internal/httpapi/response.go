@@ -35,12 +35,23 @@ func (s *Server) responseTo(in *incoming, name string, a reply) response {
 	if a.Code == codeUnauthorized {
 		s.tokenRejected(in)
 	}
-	code := a.Code
+	if a.Codes == nil {
+		s.count(in, name, a.Code, a.forwarded)
+	}
+	for code, entries := range a.Codes {
+		for range entries {
+			s.count(in, name, code, a.forwarded)
+		}
+	}
+	return r
+}
+
+// count counts the answer to a request, or to one entry of a batch.
+func (s *Server) count(in *incoming, name, code string, forwarded bool) {
 	if code == codeUnknown && in.ctx.Err() != nil {
 		code = codeDisconnected
 	}
-	s.Observer.HTTPAnswered(name, code, a.forwarded)
-	return r
+	s.Observer.HTTPAnswered(name, code, forwarded)
 }
 
 // eachHeader calls set for each header, except those that package http adds by itself.

@@ -161,9 +161,17 @@ func (s *Server) askLeader(ctx context.Context, t *task) reply {
 	case leader.Self:
 		return s.decide(ctx, t)
 	case leader.ID != "":
-		a := s.uplinkTo(leader).forward(ctx, t.call)
+		a := s.forward(ctx, t, s.uplinkTo(leader))
 		a.forwarded = true
 		return a
 	}
 	return s.outOfService().stamped(t.Stamp)
+}
+
+// forward returns the reply of another node that leads.
+func (s *Server) forward(ctx context.Context, t *task, u *uplink) reply {
+	if t.request.isBatch() {
+		return s.forwardBatch(ctx, t, u)
+	}
+	return u.forward(ctx, t.call)
 }

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/internal/handshakes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/server"
@@ -72,6 +73,8 @@ type Config struct {
 	Report func(server.ClosedConnection)
 	// Adopt may replace a new connection, as in server.Config. It is optional.
 	Adopt func(net.Conn) net.Conn
+	// Handshake negotiates TLS with a client, as in server.Config. It is optional.
+	Handshake handshakes.Func
 	// Refused is called with the name of a limit each time that refuses a connection or a waiter. It is optional.
 	Refused func(limit string)
 }
@@ -86,6 +89,7 @@ type Server struct {
 	places   places
 	releases releases
 	router   router
+	batches  batches
 
 	identities latest[lock.Identity]
 
@@ -112,6 +116,9 @@ func New(c Config) *Server {
 	if c.Refused == nil {
 		c.Refused = func(string) {}
 	}
+	if c.Handshake == nil {
+		c.Handshake = handshakes.New().Handshake
+	}
 	if c.Adopt == nil {
 		c.Adopt = func(nc net.Conn) net.Conn { return nc }
 	}
@@ -124,6 +131,7 @@ func New(c Config) *Server {
 		ReadTimeout: readTime, WriteTimeout: readTime, IdleTimeout: idleTime, MaxHeaderBytes: maxHeader,
 		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // Report logs failed handshakes
 	}
+	s.batches.window.size = batchRenewals
 	s.identities.toText = lock.Identity.String
 	s.SetTokens(c.Tokens)
 	s.releases.start = time.Now()

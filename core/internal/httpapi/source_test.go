@@ -36,6 +36,31 @@ func TestSourceAndErrorMarkReachTheLeaderButNoClient(t *testing.T) {
 	})
 }
 
+func TestAReleaseTellsTheLeaderWhyItsLockWasLost(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		for i, c := range []struct {
+			loss, millis string
+			want         wire.Loss
+			wantTime     time.Duration
+		}{
+			{"maximum", "8640000000", wire.LossMaximum, 100 * 24 * time.Hour},
+			{"no_answer", "1", wire.LossNoAnswer, time.Millisecond},
+			{"stalled", "-1", wire.LossStalled, 0},
+			{"eclipse", "", 0, 0},
+		} {
+			n.claim(i, longLease).want(200)
+			body := fmt.Sprintf(`{"key": "k", "token": "%d", "name": "web-3"}`, i+1)
+			n.post("release", body, "Ticketing-Gave-Up", "true", "Ticketing-Loss", c.loss, "Ticketing-Loss-Ms", c.millis).want(200)
+			last, _ := n.releases.Load("k")
+			got := last.(service.ReleaseEvent).Late
+			if got.Loss != c.want || got.LossTime != c.wantTime {
+				t.Errorf("case %d: got %+v", i, got)
+			}
+			n.post("release", body, "Ticketing-Gave-Up", "true").want(200, "released=true") // a retry
+		}
+	})
+}
+
 func TestAReleaseTellsTheLeaderThatItsLockWasGivenUp(t *testing.T) {
 	anywhere(t, func(t *testing.T, n *testNode) {
 		for i, c := range []struct {

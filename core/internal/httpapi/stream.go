@@ -18,7 +18,8 @@ import (
 
 // A follower sends all its calls over one stream, and the leader replies in any order. Both use package gob.
 const (
-	// maxForwarded limits the unanswered calls of a stream. A node has at most one for each connection.
+	// maxForwarded limits the unanswered calls of a stream. A node has at most one for each connection, and
+	// splitRenewals more.
 	maxForwarded = 2 * wire.MaxConnections
 	// sendQueue is how many messages wait for a stream before their senders do.
 	sendQueue = 256
@@ -35,22 +36,25 @@ const (
 var errLeaderChanged = errors.New("it is no longer the leader")
 
 // transmit writes messages until a write fails or ctx ends. Those that are ready together share one write.
-func transmit[T any](ctx context.Context, conn net.Conn, queue <-chan T) error {
+// A write has at most one message from bulk, so that the others never wait behind many of those. bulk may be nil.
+func transmit[T any](ctx context.Context, conn net.Conn, queue, bulk <-chan T) error {
 	w := bufio.NewWriter(conn)
 	enc := gob.NewEncoder(w)
 	for {
+		var first T
 		select {
 		case <-ctx.Done():
 			return nil
-		case m := <-queue:
-			runtime.Gosched() // one commit wakes many senders
-			err := errors.Join(conn.SetWriteDeadline(time.Now().Add(wire.WriteTimeout)), enc.Encode(m))
-			for n := len(queue); n > 0 && err == nil; n-- {
-				err = enc.Encode(<-queue)
-			}
-			if err = errors.Join(err, w.Flush()); err != nil {
-				return err
-			}
+		case first = <-queue:
+		case first = <-bulk:
+		}
+		runtime.Gosched() // one commit wakes many senders
+		err := errors.Join(conn.SetWriteDeadline(time.Now().Add(wire.WriteTimeout)), enc.Encode(first))
+		for n := len(queue); n > 0 && err == nil; n-- {
+			err = enc.Encode(<-queue)
+		}
+		if err = errors.Join(err, w.Flush()); err != nil {
+			return err
 		}
 	}
 }
@@ -86,6 +90,8 @@ type uplink struct {
 	ctx       context.Context // ends with the stream
 	connected chan struct{}
 	queue     chan *call
+	bulk      chan *call // for calls with a longer body than maxReleaseBody
+	split     window     // for the entries of batches that the leader can't take whole
 	lastID    atomic.Uint64
 	calls     unanswered[chan reply]
 }
@@ -93,6 +99,7 @@ type uplink struct {
 func (s *Server) newUplink(leader Leader) *uplink {
 	ctx, end := context.WithCancelCause(s.running)
 	u := &uplink{leader: leader, started: time.Now(), ctx: ctx, connected: make(chan struct{}), queue: make(chan *call, sendQueue)}
+	u.bulk, u.split.size = make(chan *call), splitRenewals
 	s.background(func() {
 		s.awaitOtherLeader(ctx, leader)
 		pause(ctx, deposedTime)
@@ -106,7 +113,7 @@ func (s *Server) newUplink(leader Leader) *uplink {
 		}
 		context.AfterFunc(ctx, func() { conn.Close() })
 		close(u.connected)
-		s.background(func() { end(transmit(ctx, conn, u.queue)) })
+		s.background(func() { end(transmit(ctx, conn, u.queue, u.bulk)) })
 		end(u.receive(conn))
 	})
 	return u
@@ -153,8 +160,12 @@ func (u *uplink) forward(ctx context.Context, c call) reply {
 
 // ask sends a message and waits for the answer, until ctx or the stream ends. The queue is full if the leader is frozen.
 func (u *uplink) ask(ctx context.Context, c *call, answer <-chan reply) (a reply, answered bool) {
+	queue := u.queue
+	if len(c.Body) > maxReleaseBody {
+		queue = u.bulk
+	}
 	select {
-	case u.queue <- c:
+	case queue <- c:
 	case <-ctx.Done():
 	case <-u.ctx.Done():
 	}
@@ -185,7 +196,7 @@ func (s *Server) serveNode(conn net.Conn) {
 	defer end(nil)
 	context.AfterFunc(stream, func() { conn.Close() })
 	queue := make(chan *reply, sendQueue)
-	s.background(func() { end(transmit(stream, conn, queue)) })
+	s.background(func() { end(transmit(stream, conn, queue, nil)) })
 	var calls unanswered[context.CancelFunc]
 	idle := s.startWorkers()
 	defer close(idle)

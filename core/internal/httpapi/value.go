@@ -29,9 +29,10 @@ var outcomes = []string{"succeeded", "failed", "signalled", "timed_out", "cut_sh
 // value is the valid JSON of one field. The errors of its methods say what to send instead.
 type value string
 
-// fields iterates over an object, repeated names included. A json.Decoder would slow each request.
+// fields iterates over an object, repeated names included, or over a list, whose items have the name "".
+// A json.Decoder would slow each request.
 func (v value) fields(yield func(string, value) bool) {
-	depth, start, colon, quoted := 0, 0, 0, false
+	depth, start, name, quoted := 0, 0, "", false
 	for i := 0; i < len(v); i++ {
 		switch c := v[i]; {
 		case c == '\\':
@@ -40,9 +41,10 @@ func (v value) fields(yield func(string, value) bool) {
 			quoted = !quoted
 		case quoted:
 		case depth == 1 && c == ':':
-			colon = i
-		case depth == 1 && (c == ',' || c == '}'):
-			if colon == 0 || !yield(v[start:colon].trimmed().string(), v[colon+1:i].trimmed()) {
+			name, start = v[start:i].trimmed().string(), i+1
+		case depth == 1 && (c == ',' || c == '}' || c == ']'):
+			item := v[start:i].trimmed()
+			if item == "" || !yield(name, item) {
 				return
 			}
 			start = i + 1
@@ -54,6 +56,30 @@ func (v value) fields(yield func(string, value) bool) {
 			depth--
 		}
 	}
+}
+
+// has reports whether an object has a field.
+func (v value) has(field string) bool {
+	for name := range v.fields {
+		if name == field {
+			return true
+		}
+	}
+	return false
+}
+
+// list returns the items of a list. It returns false for other types, and if there are more than most items.
+func (v value) list(most int) (items []value, ok bool) {
+	if v[0] != '[' {
+		return nil, false
+	}
+	for _, item := range v.fields {
+		if len(items) == most {
+			return nil, false
+		}
+		items = append(items, item)
+	}
+	return items, true
 }
 
 func (v value) trimmed() value { return value(strings.TrimSpace(string(v))) }
@@ -162,12 +188,12 @@ func (v value) outcome() (uint64, error) {
 }
 
 func (v value) tokens() (tokens wire.Tokens, _ error) {
-	var list []json.RawMessage
-	if json.Unmarshal([]byte(v), &list) != nil || len(list) > wire.MaxHolding {
+	list, ok := v.list(wire.MaxHolding)
+	if !ok {
 		return "", fmt.Errorf("use a list of up to %d tokens", wire.MaxHolding)
 	}
 	for _, item := range list {
-		token, err := value(item).decimal(1)
+		token, err := item.decimal(1)
 		if err != nil {
 			return "", err
 		}

@@ -1,0 +1,194 @@
+package httpapi
+
+import (
+	"encoding/gob"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// withSlowCommits runs a test at a leader that holds the key k, and commits only when the test says so.
+func withSlowCommits(t *testing.T, test func(n *testNode, log *slowLog)) {
+	synctest.Test(t, func(t *testing.T) {
+		n, log := startLeader(t, Config{}, nil)
+		time.Sleep(service.Regroup)
+		p := n.claim(1, longLease)
+		log.commit()
+		p.want(200)
+		test(n, log)
+
+		synctest.Wait()
+		b := &n.api.batches
+		if b.window.used != 0 || b.window.waiting.Len() != 0 || b.memory.used.Load() != 0 {
+			t.Errorf("batches still use %d slots and %d bytes", b.window.used, b.memory.used.Load())
+		}
+	})
+}
+
+// commitsUntil returns how many commits it takes until all requests are answered.
+func (l *slowLog) commitsUntil(requests ...*pending) (commits int) {
+	for _, p := range requests {
+		for ; !isClosed(p.done); commits++ {
+			l.commitOne()
+		}
+	}
+	return commits
+}
+
+func TestEntriesOfABatchShareCommits(t *testing.T) {
+	withSlowCommits(t, func(n *testNode, log *slowLog) {
+		for _, entries := range []int{2, min(batchRenewals, maxBatchEntries), maxBatchEntries} {
+			p := n.post("renew", copiesOf(firstEntry, entries))
+			most := 1 + (entries+batchRenewals-1)/batchRenewals // like a single renewal, it can just miss a commit
+			if commits := log.commitsUntil(p); commits > most {
+				t.Errorf("%d entries took %d commits", entries, commits)
+			}
+			p.wantCodes(map[string]int{codeOK: entries})
+		}
+	})
+}
+
+func TestFullBatchesDelayNeitherSingleRenewalsNorSmallBatches(t *testing.T) {
+	withSlowCommits(t, func(n *testNode, log *slowLog) {
+		var full []*pending
+		for range 5 {
+			full = append(full, n.post("renew", copiesOf(firstEntry, maxBatchEntries)))
+		}
+		log.commitOne()
+		single, small := n.post("renew", firstEntry), n.post("renew", copiesOf(firstEntry, 50))
+		st := n.service.Stats()
+		if st.Renewals != batchRenewals+1 {
+			t.Errorf("the service has %d renewals", st.Renewals)
+		}
+		if commits := log.commitsUntil(single, small); commits > 2 {
+			t.Errorf("they took %d commits", commits)
+		}
+		single.want(200)
+		small.wantCodes(map[string]int{codeOK: 50})
+
+		log.commitsUntil(full...)
+		for _, p := range full {
+			p.wantCodes(map[string]int{codeOK: maxBatchEntries})
+		}
+	})
+}
+
+func TestAbandonedBatchesStopAndStayWithinTheWindow(t *testing.T) {
+	withSlowCommits(t, func(n *testNode, log *slowLog) {
+		full := copiesOf(firstEntry, maxBatchEntries)
+		for range 3 {
+			n.post("renew", full).hangUp()
+			synctest.Wait()
+		}
+		if got := n.service.Stats().Renewals; got != batchRenewals {
+			t.Errorf("the service has %d renewals", got)
+		}
+		log.commitOne()
+		log.commitOne()
+		if got := n.service.Stats().Renewals; got > max(batchRenewals-maxBatchEntries, 0) {
+			t.Errorf("the service got %d further renewals", got)
+		}
+		log.commit()
+	})
+}
+
+func TestBatchKeepsItsDecidedResultsIfTheLeaderFails(t *testing.T) {
+	for name, test := range map[string]struct {
+		fail  func(*service.Service)
+		takes time.Duration
+	}{
+		"deposed":      {func(s *service.Service) { s.Follow("") }, 0},
+		"lost entry":   {(*service.Service).Lost, 0},
+		"hanging disk": {func(*service.Service) {}, answerTime},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withSlowCommits(t, func(n *testNode, log *slowLog) {
+				start := time.Now()
+				begun := n.post("renew", copiesOf(firstEntry, maxBatchEntries))
+				log.commitOne()
+				undecided := n.post("renew", batchOf(firstEntry, "{}"))
+				test.fail(n.service)
+				begun.wantCodes(map[string]int{codeOK: 1, codeUnknown: maxBatchEntries - 1})
+				if took := time.Since(start); took != test.takes {
+					t.Errorf("answered after %v", took)
+				}
+				undecided.want(503, "code=unknown")
+			})
+		})
+	}
+}
+
+func TestBatchEndsAtItsDeadlineWhileTheServiceMakesItWait(t *testing.T) {
+	withSlowCommits(t, func(n *testNode, _ *slowLog) {
+		other := n.service.Open(silentSink{}, lock.Holder{})
+		defer n.service.Leave(other)
+		for range wire.MaxReleasesInFlight {
+			n.service.Release(other, "other", 1)
+		}
+		start := time.Now()
+		n.post("renew", batchOf(firstEntry)).want(503, "code=unknown")
+		if took := time.Since(start); took != answerTime {
+			t.Errorf("answered after %v", took)
+		}
+	})
+}
+
+type silentSink struct{}
+
+func (silentSink) Deliver(service.Answer)        {}
+func (silentSink) End(service.EndReason, string) {}
+func (silentSink) Flush()                        {}
+func (silentSink) Leader(string)                 {}
+
+func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		n.claim(1, longLease).want(200)
+		manyEntries, longBody := copiesOf("{}", maxBatchEntries), firstEntry+strings.Repeat(" ", freeMemory)
+		others := n.api.batches.memory.open()
+		if !others.add(freeMemory + batchMemory) {
+			t.Fatal("the pool is too small")
+		}
+		n.post("renew", manyEntries).want(429, "code=busy", "reason=batch_memory")
+		n.post("renew", longBody).want(429, "code=busy", "reason=batch_memory")
+		n.post("renew", copiesOf(firstEntry, 100)).wantCodes(map[string]int{codeOK: 100})
+		n.post("release", `{"key": "k", "token": "1", "output": "`+strings.Repeat(`\u0000`, wire.MaxOutput)+`"}`).want(200)
+
+		others.close()
+		n.post("renew", manyEntries).want(200)
+		if used := n.api.batches.memory.used.Load(); used != 0 {
+			t.Errorf("%d bytes are still counted", used)
+		}
+	})
+}
+
+func TestSingleRenewalOvertakesLargeBatchesOnASlowStream(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		link := newPipes()
+		n.nodes["a"].link = link
+		for range 5 {
+			n.post("renew", batchOf(firstEntry)+strings.Repeat(" ", maxBatchBody/2))
+		}
+		conn, _ := link.Accept()
+		defer conn.Close()
+		synctest.Wait()
+		n.post("renew", firstEntry)
+
+		var bodies []string
+		for dec := gob.NewDecoder(conn); len(bodies) < 6; {
+			var c call
+			if err := dec.Decode(&c); err != nil {
+				t.Fatal(err)
+			}
+			bodies = append(bodies, string(c.Body))
+		}
+		if place := slices.Index(bodies, firstEntry); place > 2 { // one batch was being written, and one may share its write
+			t.Errorf("%d batches came first", place)
+		}
+	})
+}

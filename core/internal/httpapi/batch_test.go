@@ -1,0 +1,304 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/gob"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net"
+	"reflect"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	firstEntry = `{"key": "k", "token": "1"}`
+	someTrace  = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
+)
+
+func batchOf(entries ...string) string { return `{"locks": [` + strings.Join(entries, ", ") + `]}` }
+
+// copiesOf returns a batch that has the same entry n times.
+func copiesOf(entry string, n int) string { return batchOf(strings.Repeat(entry+",", n-1) + entry) }
+
+// wantCodes waits for the results of a batch, and compares how many have each code.
+func (p *pending) wantCodes(want map[string]int) {
+	p.t.Helper()
+	got := map[string]int{}
+	for _, result := range p.want(200)["results"].([]any) {
+		code, failed := result.(map[string]any)["code"].(string)
+		if !failed {
+			code = codeOK
+		}
+		got[code]++
+	}
+	if !maps.Equal(got, want) {
+		p.t.Fatalf("got the results %v, want %v", got, want)
+	}
+}
+
+// oldLeader answers the streams of followers like version 0.9.0, which doesn't know batches.
+type oldLeader struct {
+	api     *Server
+	hold    chan struct{} // each renewal waits until it is closed
+	waiting atomic.Int64
+}
+
+// makeOld replaces the node's side of new streams.
+func (n *testNode) makeOld() *oldLeader {
+	l := &oldLeader{api: n.api, hold: make(chan struct{})}
+	link := newPipes()
+	n.link = link
+	n.t.Cleanup(func() { link.Close() })
+	go func() {
+		for conn, err := link.Accept(); err == nil; conn, err = link.Accept() {
+			go l.serve(n.t.Context(), conn)
+		}
+	}()
+	return l
+}
+
+func (l *oldLeader) serve(ctx context.Context, conn net.Conn) {
+	replies := make(chan *reply)
+	go transmit(ctx, conn, replies, nil)
+	for dec := gob.NewDecoder(conn); ; {
+		c := new(call)
+		if dec.Decode(c) != nil {
+			return
+		}
+		go func() {
+			a := l.answer(ctx, c)
+			a.ID = c.ID
+			select {
+			case replies <- &a:
+			case <-ctx.Done():
+			}
+		}()
+	}
+}
+
+func (l *oldLeader) answer(ctx context.Context, c *call) reply {
+	if strings.Contains(string(c.Body), `"locks"`) {
+		return failure(wire.CodeUnsupported, `the leader may run an older version: unknown field "locks"`)
+	}
+	if c.Operation == "renew" {
+		l.waiting.Add(1)
+		defer l.waiting.Add(-1)
+		select {
+		case <-l.hold:
+		case <-ctx.Done():
+		}
+	}
+	return l.api.identified(l.api.answerNode(ctx, c))
+}
+
+// underAnyLeader is anywhere, and also runs the test at the follower of an oldLeader.
+func underAnyLeader(t *testing.T, test func(*testing.T, *testNode)) {
+	anywhere(t, test)
+	t.Run("old leader", func(t *testing.T) {
+		at(t, "b", func(t *testing.T, n *testNode) {
+			close(n.nodes["a"].makeOld().hold)
+			test(t, n)
+		})
+	})
+}
+
+func TestEachEntryGetsTheAnswerAndTheMetricsOfASingleRenewal(t *testing.T) {
+	underAnyLeader(t, func(t *testing.T, n *testNode) {
+		for _, key := range []string{"k", "stopped", "released", "web/k"} {
+			n.post("acquire", fmt.Sprintf(`{"key": %q, "stoppable": true}`, key)).want(200)
+		}
+		n.post("release", `{"key": "released", "token": "3"}`).want(200)
+		n.operate(func(done func(error)) { n.service.Stop("stopped", 2, "ana", "it hangs", 0, done) })
+		n.beginLife(testIdentity)
+		n.service.SetNamespaces([]service.Namespace{{Prefix: "web/", Clients: []string{"web"}}})
+		entries := []string{
+			`{"key": "k", "token": 1}`,
+			`{"key": "k", "token": "1", "lease": "1m30.5s"}`,
+			`{"key": "stopped", "token": "2"}`,
+			`{"key": "released", "token": "3"}`,
+			`{"key": "web/k", "token": "4"}`,
+			`{"key": "k", "token": "99"}`,
+			`{"key": "k", "token": "1", "lease": null}`,
+			`{"key": "k"}`,
+			firstEntry,
+		}
+
+		n.answers.take()
+		var want []any
+		var single *pending
+		for _, entry := range entries {
+			single = n.post("renew", entry)
+			want = append(want, single.body)
+		}
+		wantCounts := n.answers.take()
+		batch := n.post("renew", batchOf(entries...))
+		got := batch.want(200)["results"]
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("got  %v\nwant %v", got, want)
+		}
+		for _, name := range []string{identityHeader, "Ticketing-Forwarded"} {
+			if batch.header.Get(name) != single.header.Get(name) {
+				t.Errorf("got the headers %v, want %v", batch.header, single.header)
+			}
+		}
+
+		forwarded := n.id != "a" // also the invalid entries, because only the leader reads them
+		invalid := wantCounts["renew invalid false"]
+		delete(wantCounts, "renew invalid false")
+		wantCounts[fmt.Sprint("renew invalid ", forwarded)] = invalid
+		counts := n.answers.take()
+		if !maps.Equal(counts, wantCounts) || len(counts) != 4 {
+			t.Errorf("counted %v, want %v", counts, wantCounts)
+		}
+	})
+}
+
+func TestEachEntryHasItsOwnLeaseSourceAndTrace(t *testing.T) {
+	underAnyLeader(t, func(t *testing.T, n *testNode) {
+		cases := []struct{ fields, source, trace, state string }{
+			{`"source": "100%.py:1", "traceparent": "` + someTrace + `", "tracestate": "a=b"`, "100%.py:1", someTrace, "a=b"},
+			{`"source": null, "traceparent": 7, "tracestate": "a=b"`, "", "", ""},
+			{`"traceparent": "` + someTrace + `", "tracestate": "` + strings.Repeat("a", 513) + `"`, "", someTrace, ""},
+		}
+		var entries []string
+		for i, c := range cases {
+			n.post("acquire", fmt.Sprintf(`{"key": "%d", "lease": "1s"}`, i)).want(200)
+			entries = append(entries, fmt.Sprintf(`{"key": "%d", "token": "%d", "lease": "%dm", %s}`, i, i+1, i+1, c.fields))
+		}
+		body := strings.Replace(batchOf(entries...), "{", `{"name": "web-3", `, 1)
+		ignored := []string{"Ticketing-Source", "header.py:1", "Traceparent", someTrace, "Tracestate", "c=d"}
+		n.post("renew", body, ignored...).wantCodes(map[string]int{codeOK: len(cases)})
+		for i, c := range cases {
+			got := n.service.Key(fmt.Sprint(i)).Source
+			if got != c.source {
+				t.Errorf("entry %d: got the source %q", i, got)
+			}
+		}
+
+		time.Sleep(time.Hour) // only the event of a late renewal has its trace
+		n.post("renew", body, ignored...).wantCodes(map[string]int{codeNotCurrent: len(cases)})
+		for i, c := range cases {
+			last, _ := n.renewals.Load(fmt.Sprint(i))
+			got := last.(service.RenewEvent)
+			hasTerms := got.Holder.Name == "web-3" && got.Late.Lease == time.Duration(i+1)*time.Minute
+			hasTrace := got.Late.Trace == traceOf(c.trace) && got.Late.TraceState == c.state
+			if !hasTerms || !hasTrace {
+				t.Errorf("entry %d: got %+v, %+v", i, got, got.Late)
+			}
+		}
+	})
+}
+
+func TestBatchIsRefusedAsAWholeOnlyForWhatConcernsAllEntries(t *testing.T) {
+	underAnyLeader(t, func(t *testing.T, n *testNode) {
+		n.claim(1, longLease).want(200)
+		full := copiesOf(firstEntry, maxBatchEntries)
+		longest := full + strings.Repeat(" ", maxBatchBody-len(full))
+		p := n.post("renew", longest)
+		p.wantCodes(map[string]int{codeOK: maxBatchEntries})
+		if p.header.Get("Content-Length") == "" {
+			t.Error("the response came in chunks")
+		}
+		n.post("renew", batchOf("7", "[]", `{"key": "k", "token": "1", "name": "n"}`)).wantCodes(map[string]int{"invalid": 3})
+
+		n.post("renew", longest+" ").want(413, "code=too_large")
+		n.post("renew", copiesOf("{}", maxBatchEntries+1)).want(413, "code=too_large")
+		for _, body := range []string{batchOf(), `{"locks": {}}`, `{"locks": null}`, `{"key": "k", "locks": [{}]}`, full[:99]} {
+			n.post("renew", body).want(400, "code=invalid")
+		}
+		n.post("release", batchOf(firstEntry)).want(400, "code=invalid")
+		n.nodes["a"].api.SetTokens(testTokens[1:])
+		n.post("renew", batchOf("{}", firstEntry)).want(401, "code=unauthorized")
+		n.elect("", 0)
+		n.post("renew", batchOf(firstEntry), asWeb...).want(503, "code=no_leader")
+	})
+}
+
+func TestDrainingNodeStillRenewsBatches(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		n.claim(1, longLease).want(200)
+		n.draining.Store(true)
+		n.service.Drain()
+		n.api.EndWaits()
+		n.post("renew", copiesOf(firstEntry, 2)).wantCodes(map[string]int{codeOK: 2})
+	})
+}
+
+func TestConnectionServesOtherRequestsAfterALargeBatch(t *testing.T) {
+	at(t, "a", func(t *testing.T, n *testNode) {
+		n.claim(1, longLease).want(200)
+		l := n.connect()
+		for _, body := range []string{copiesOf(firstEntry, 2), copiesOf(firstEntry, 500), firstEntry, copiesOf(firstEntry, 2)} {
+			l.send(rawPost("renew", body))
+			_, answer := l.want(200)
+			if strings.Count(answer, "valid_ms") != strings.Count(body, "token") {
+				t.Errorf("got %s", answer)
+			}
+		}
+	})
+}
+
+func TestFollowerSendsAnOldLeaderOnlySoManyEntriesAtOnce(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		leader := n.nodes["a"].makeOld()
+		n.claim(1, longLease).want(200)
+		full := copiesOf(firstEntry, maxBatchEntries)
+		n.post("renew", copiesOf("{}", maxBatchEntries)).wantCodes(map[string]int{"invalid": maxBatchEntries})
+		batches := []*pending{n.post("renew", full), n.post("renew", full)}
+		if got := leader.waiting.Load(); got != splitRenewals {
+			t.Errorf("the leader has %d renewals", got)
+		}
+		close(leader.hold)
+		for _, p := range batches {
+			p.wantCodes(map[string]int{codeOK: maxBatchEntries})
+		}
+	})
+}
+
+func TestBatchFailsAsAWholeIfAnOldLeaderDecidesNoEntry(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		n.nodes["a"].makeOld()
+		p := n.post("renew", copiesOf(firstEntry, maxBatchEntries))
+		n.setLeader("c")
+		p.want(503, "code=unknown")
+	})
+}
+
+func FuzzBatch(f *testing.F) {
+	f.Add(`{"name": "n", "locks": [{"key": "k", "token": "7", "lease": "1ms", "source": "a\n", "tracestate": "a=b"}, 1, {}]}`)
+	f.Add(`{"lock\u0073": [{"key": "<\u2028>", "token": "18446744073709551615", "traceparent": "` + someTrace + `"}]}`)
+	f.Add(`{"locks": [{"key": "k", "token": "7", "source": {"a": [null]}}, {"locks": []}]}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		batch := &task{call: call{Body: []byte(text)}, operation: operations["renew"]}
+		err := batch.parse(noon)
+		if err != nil || !batch.request.isBatch() {
+			return
+		}
+		rs := newResults(len(batch.request.locks))
+		for _, entry := range batch.request.locks {
+			var r request
+			_, err := batch.parseEntry(entry, &r)
+			if err != nil {
+				rs.add(failure(wire.CodeInvalid, err.Error()))
+				continue
+			}
+			single, err := parsed(batch.operation, singleBody(&r), noon)
+			if err != nil || r.check() != nil || !reflect.DeepEqual(single, r) {
+				t.Fatalf("the entry %+v became the single renewal %+v: %v, %v", r, single, err, r.check())
+			}
+			rs.add(success(renewal{Valid: 1}))
+		}
+		var answer struct{ Results []map[string]any }
+		err = json.Unmarshal(rs.reply().Body, &answer)
+		if err != nil || len(answer.Results) != len(batch.request.locks) {
+			t.Errorf("answered %s: %v", rs.reply().Body, err)
+		}
+	})
+}
