@@ -87,6 +87,23 @@ func (r result) String() string {
 	return text
 }
 
+// disk replaces each sync of one node by a pause, so that clusters side by side don't wait for the same real disk.
+type disk struct{ pause atomic.Int64 }
+
+func (d *disk) sync(int) syscall.Errno {
+	time.Sleep(time.Duration(d.pause.Load()))
+	return 0
+}
+
+// startOnDisk starts a node whose syncs take no time at first.
+func startOnDisk(b *testing.B, n *testcluster.Node) *disk {
+	d := new(disk)
+	if err := ReplaceSyncs(b, d.sync, func() { n.Start() }); err != nil {
+		b.Fatal(err)
+	}
+	return d
+}
+
 // run measures the case on a new cluster.
 func (s scenario) run(b *testing.B, row int, p program) (r result) {
 	c := testcluster.New(b, testcluster.Options{Bare: true, Prebuilt: p.path, ProductionTimers: true})

@@ -1,61 +1,57 @@
-//go:build e2e
-
 package slowdisks
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
-// pollMilliseconds is how often an unused disk checks whether the benchmark has ended.
+// pollMilliseconds is how often serve checks whether the test has ended, while no sync arrives.
 const pollMilliseconds = 1000
-
-// disk replaces each fsync and fdatasync of one node by a pause, so that clusters side by side don't wait for the same real disk.
-// It uses seccomp notifications, which unlike strace delay no other system call.
-type disk struct{ pause atomic.Int64 }
 
 // notification is the kernel's seccomp_notif.
 type notification struct {
 	id uint64
-	_  [72]byte
+	_  [24]byte
+	fd uint64 // the first argument
+	_  [40]byte
 }
 
-// success is the kernel's seccomp_notif_resp for a call that returns 0.
-type success struct {
-	id uint64
-	_  [16]byte
+// response is the kernel's seccomp_notif_resp.
+type response struct {
+	id    uint64
+	_     [8]byte
+	error int32 // the negative errno, or 0
+	_     [4]byte
 }
 
-// startOnDisk starts a node whose syncs take no time at first.
-func startOnDisk(b *testing.B, n *testcluster.Node) *disk {
-	var listener int
+// ReplaceSyncs calls run on a thread of its own, and returns when run does. Until the test ends, each fsync and
+// fdatasync of that thread, and of the processes that it starts, calls replacement in a new goroutine instead. That
+// gets the caller's descriptor, and returns the error for the caller, or 0.
+//
+// It uses seccomp notifications, which unlike strace delay no other system call.
+func ReplaceSyncs(tb testing.TB, replacement func(fd int) unix.Errno, run func()) error {
+	var serving, running sync.WaitGroup
+	tb.Cleanup(serving.Wait)
 	var err error
-	var work sync.WaitGroup
-	work.Go(func() {
+	running.Go(func() {
 		runtime.LockOSThread() // never unlocked, so that no other goroutine gets the filter
+		var listener int
 		listener, err = interceptSyncs()
-		if err == nil {
-			n.Start()
+		if err != nil {
+			return
 		}
+		serving.Go(func() { serve(tb.Context(), listener, replacement) })
+		run()
 	})
-	work.Wait()
-	if err != nil {
-		b.Fatal(err)
-	}
-	d := new(disk)
-	work.Go(func() { d.serve(b, listener) })
-	b.Cleanup(work.Wait)
-	return d
+	running.Wait()
+	return err
 }
 
 // interceptSyncs returns a descriptor that receives the syncs of this thread, and of the processes that it starts.
@@ -79,12 +75,12 @@ func interceptSyncs() (listener int, err error) {
 	return int(fd), nil
 }
 
-// serve answers the syncs until the node or the benchmark ends.
-func (d *disk) serve(b *testing.B, listener int) {
+// serve answers the syncs until their thread and its processes have ended, or ctx has.
+func serve(ctx context.Context, listener int, replacement func(fd int) unix.Errno) {
 	defer unix.Close(listener)
 	var syncs sync.WaitGroup
 	defer syncs.Wait()
-	for b.Context().Err() == nil {
+	for ctx.Err() == nil {
 		events := []unix.PollFd{{Fd: int32(listener), Events: unix.POLLIN}}
 		ready, err := unix.Poll(events, pollMilliseconds)
 		if ready == 0 || errors.Is(err, unix.EINTR) {
@@ -102,14 +98,14 @@ func (d *disk) serve(b *testing.B, listener int) {
 			continue
 		}
 		syncs.Go(func() {
-			time.Sleep(time.Duration(d.pause.Load()))
-			answer(listener, &success{id: call.id})
+			result := replacement(int(call.fd))
+			answer(listener, &response{id: call.id, error: -int32(result)})
 		})
 	}
 }
 
-// answer lets a sync return, unless its node has ended.
-func answer(listener int, result *success) {
+// answer lets a sync return, unless its caller has ended.
+func answer(listener int, result *response) {
 	for errno := unix.EINTR; errno == unix.EINTR; {
 		_, _, errno = unix.Syscall(unix.SYS_IOCTL, uintptr(listener), unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(result)))
 	}
