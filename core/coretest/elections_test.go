@@ -13,7 +13,7 @@ const (
 	// slowestSync is the slowest disk with which a majority must elect a leader.
 	slowestSync = 2 * time.Second
 	// voteSyncs is how many syncs a vote costs each node.
-	voteSyncs = 9
+	voteSyncs = 6
 	// stopTime is how long a stopping leader may wait for the others.
 	stopTime = 10 * time.Second
 )

@@ -82,7 +82,7 @@ func TestLateSnapshotLosesNoGrant(t *testing.T) {
 // The voter last voted for a node that has missed a grant since. It crashes at each write of its next vote in
 // turn. That node then asks for a vote in the same term.
 func TestCrashDuringAVoteLosesNoGrant(t *testing.T) {
-	const voteWrites = 3 // the current term, and the two parts of the vote
+	const voteWrites = 3 // without the workaround: the current term, and the two parts of the vote
 	const attempts = 4   // raft's timers are random, and one attempt can miss the bug
 	for _, writes := range slices.Repeat([]int{1, 2, voteWrites}, attempts) {
 		inCluster(t, 3, func(t *testing.T, c *Cluster) {

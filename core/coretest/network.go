@@ -19,7 +19,7 @@ const (
 	latency = 200 * time.Microsecond
 	// rpcTimeout is how long a call waits for its answer. A snapshot may take twice as long.
 	rpcTimeout = 2 * time.Second
-	// voteTimeout is that of the real transport, because a vote takes nine syncs.
+	// voteTimeout is that of the real transport, because a vote takes six syncs.
 	voteTimeout = 5 * time.Second
 )
 

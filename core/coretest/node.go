@@ -146,7 +146,8 @@ func (n *Node) openStores(run int) (*replica.Stores, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &replica.Stores{Log: &LogStore{disk: d, run: run}, Stable: &StableStore{d, run}, Snapshots: &SnapshotStore{d, run}, Close: closed}
+	stable := votingStore{&StableStore{d, run}}
+	s := &replica.Stores{Log: &LogStore{disk: d, run: run}, Stable: stable, Snapshots: &SnapshotStore{d, run}, Close: closed}
 	s.Repair, s.Unsynced = d.repair(run)
 	if s.Repair != nil {
 		n.cluster.Network.events.count("starts with a torn tail")

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ticketing-io/ticketing/core/replica/internal/raftfix"
 )
 
 // stableRetry is the pause between attempts to write raft's term and vote. Raft is blocked until that
@@ -112,6 +114,11 @@ func (s stableStore) SetUint64(key []byte, value uint64) error {
 		return s.enterTerm(value, func() error { return s.retry(write) })
 	}
 	return s.retry(write)
+}
+
+// SetVote implements raftfix.VoteSetter.
+func (s stableStore) SetVote(term uint64, candidate []byte) error {
+	return s.retry(func() error { return raftfix.SetVote(s.StableStore, term, candidate) })
 }
 
 func (s stableStore) retry(write func() error) error {

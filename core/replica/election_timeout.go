@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// voteWrites is how often a node writes for one vote: the term, the candidate, and the term of the vote.
-	voteWrites = 3
+	// voteWrites is how often a node writes for one vote: first the term, and then the vote itself.
+	voteWrites = 2
 	// syncsPerVoteWrite is how many syncs each of those writes takes.
 	syncsPerVoteWrite = 3
-	// voteTimeout is how long a candidate repeats its request to one voter. A vote takes 18 seconds at two seconds per sync.
+	// voteTimeout is how long a candidate repeats its request to one voter. A vote takes 12 seconds at two seconds per sync.
 	voteTimeout = 30 * time.Second
 	// maxElectionTimeout has room for the candidate's own vote, and then for those of the others.
 	maxElectionTimeout = 2 * voteTimeout
@@ -41,7 +41,7 @@ var errLeaving = errors.New("this node is stopping, so it doesn't campaign")
 type pace struct {
 	mu           sync.Mutex
 	preVotes     int           // granted within the last voteStart
-	writingSince time.Time     // zero unless the node is writing the term or a part of the vote
+	writingSince time.Time     // zero unless the node is writing the term or the vote
 	write        time.Duration // of the last such write
 	answer       time.Duration // of the last vote request that was answered
 	round        voteRound     // zero during a pre-vote
@@ -119,7 +119,7 @@ func (ri *raftInstance) updatePace(change func(*pace)) {
 	}
 }
 
-// timeWrite calls write, which stores the term or a part of the vote, and measures it.
+// timeWrite calls write, which stores the term or the vote, and measures it.
 func (ri *raftInstance) timeWrite(write func() error) error {
 	start := time.Now()
 	ri.updatePace(func(p *pace) { p.writingSince = start })

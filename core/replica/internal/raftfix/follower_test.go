@@ -143,7 +143,9 @@ func TestHalfWrittenVoteElectsNoStaleCandidate(t *testing.T) {
 		}
 		n.mustAppend(start, position{5, 3}, 5)
 		n.store.failVote.Store(2)
-		n.votes("b", 4, position{5, 3})
+		if n.votes("b", 4, position{5, 3}) {
+			t.Error("the node gives a vote that it has not stored")
+		}
 		must(t, n.restart())
 		if n.votes("c", 4, start) {
 			t.Error("the node votes for a candidate that lacks committed entries")

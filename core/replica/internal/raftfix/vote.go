@@ -11,9 +11,25 @@ const (
 	voteCandidateKey = "LastVoteCand"
 )
 
-// voteStore waits for both parts of a vote, and writes the candidate first. A new candidate with an old
-// term is harmless: raft has already stored its current term, and rejects requests of older ones. Only
-// raft's main loop writes votes.
+// VoteSetter is a stable store that can store a whole vote in one call.
+type VoteSetter interface {
+	SetVote(term uint64, candidate []byte) error
+}
+
+// SetVote stores a vote. Unless the store is a VoteSetter, that takes two writes, and the candidate comes first. A new
+// candidate with an old term is harmless: raft has already stored its current term, and rejects requests of older ones.
+func SetVote(s raft.StableStore, term uint64, candidate []byte) error {
+	if setter, ok := s.(VoteSetter); ok {
+		return setter.SetVote(term, candidate)
+	}
+	if err := s.Set([]byte(voteCandidateKey), candidate); err != nil {
+		return err
+	}
+	return s.SetUint64([]byte(voteTermKey), term)
+}
+
+// voteStore waits for both parts of a vote, and stores them together. Raft does nothing between the two calls, and
+// only its main loop makes them.
 type voteStore struct {
 	raft.StableStore
 	term      uint64 // not written yet, or 0
@@ -44,8 +60,5 @@ func (s *voteStore) writeIfComplete() error {
 		return nil
 	}
 	s.term, s.candidate = 0, nil
-	if err := s.StableStore.Set([]byte(voteCandidateKey), candidate); err != nil {
-		return err
-	}
-	return s.StableStore.SetUint64([]byte(voteTermKey), term)
+	return SetVote(s.StableStore, term, candidate)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// Log is raft's log store and stable store. raft-wal verifies nothing when it reads an entry, so Log
+// Log is raft's log store. raft-wal verifies nothing when it reads an entry, so Log
 // keeps a checksum of each in memory. Writes of entries must not overlap, and none may follow a failed one.
 type Log struct {
 	*wal.WAL

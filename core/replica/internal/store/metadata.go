@@ -11,8 +11,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/types"
+	"go.etcd.io/bbolt"
 )
 
 // The keys under which raft stores its term and its vote.
@@ -22,8 +24,21 @@ const (
 	candidateKey = "LastVoteCand"
 )
 
+// Stable is raft's stable store, which holds the term and the vote.
+type Stable struct {
+	raft.StableStore
+	meta *metadata
+}
+
+// SetVote stores both parts of a vote in one transaction.
+func (s Stable) SetVote(term uint64, candidate []byte) error {
+	vote := map[string][]byte{voteTermKey: le.AppendUint64(nil, term), candidateKey: slices.Clone(candidate)}
+	return s.meta.set(metadb.StableBucket, vote)
+}
+
 // metadata is raft-wal's database with the list of segments, the term and the vote. It answers reads from
-// memory, and verifies the file before each write.
+// memory, and verifies the file before each write. It uses bbolt directly, because raft-wal can store only one
+// value in a transaction.
 type metadata struct {
 	path   string
 	place  *Place
@@ -31,9 +46,9 @@ type metadata struct {
 	marked bool // when it was opened, the mark described it: no older version has used the log since
 
 	mu      sync.Mutex
-	bolt    metadb.BoltMetaDB
-	content database
-	failed  bool // the last write has failed, and bolt is closed
+	bolt    *bbolt.DB
+	content database // changes only when a write has succeeded
+	failed  bool     // the last transaction has failed, and bolt is closed
 }
 
 // openMetadata verifies and opens the database. It creates one only in a directory that was never used.
@@ -45,8 +60,9 @@ func openMetadata(dir string, mark *markFile, hasSnapshots bool) (*metadata, err
 	}
 	used := hasSnapshots || len(segments) > 0
 	if _, err := os.Stat(m.path); errors.Is(err, fs.ErrNotExist) && !used && mark.get().Transaction == 0 {
-		_, err := m.bolt.Load(dir)
-		if err := errors.Join(err, m.bolt.Close()); err != nil {
+		var created metadb.BoltMetaDB
+		_, err := created.Load(dir)
+		if err := errors.Join(err, created.Close()); err != nil {
 			return nil, err
 		}
 	}
@@ -72,9 +88,11 @@ func (m *metadata) openBolt(file []byte) error {
 	if err := rewriteFile(m.path, file); err != nil {
 		return err
 	}
-	if _, err := m.bolt.Load(filepath.Dir(m.path)); err != nil {
-		return errors.Join(err, m.bolt.Close())
+	bolt, err := bbolt.Open(m.path, 0o600, nil)
+	if err != nil {
+		return fmt.Errorf("open %s: %w", m.path, err)
 	}
+	m.bolt = bolt
 	return nil
 }
 
@@ -144,13 +162,13 @@ func (db database) digest() uint32 {
 }
 
 // describe enters the content into a mark.
-func (m *metadata) describe(mark *mark) {
-	digest := m.content.digest()
-	mark.Transaction, mark.Digest, mark.NextDigest = m.content.transaction, digest, digest
+func (db database) describe(mark *mark) {
+	digest := db.digest()
+	mark.Transaction, mark.Digest, mark.NextDigest = db.transaction, digest, digest
 }
 
-// set calls write, which must store the value in one transaction, and updates the mark.
-func (m *metadata) set(key string, value []byte, write func() error) error {
+// set stores values of a bucket in one transaction, and updates the mark. It keeps the slices.
+func (m *metadata) set(bucket string, values map[string][]byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	// Segments come and go only after a write here. So this also protects those of a log that has taken the place.
@@ -167,22 +185,42 @@ func (m *metadata) set(key string, value []byte, write func() error) error {
 		}
 	}
 	next := database{transaction: now.transaction + 1, values: maps.Clone(now.values)}
-	next.values[key] = slices.Clone(value)
+	maps.Copy(next.values, values)
 	// If a power cut leaves the file ahead of the mark, the next start suspects an older version. For an
 	// empty last segment, that means a loss. A term or a vote does no such harm, and elections need each sync.
 	announce := m.mark.write
-	if key == metadb.MetaKey {
+	if bucket == metadb.MetaBucket {
 		announce = m.mark.commit
 	}
 	if err := announce(func(mark *mark) { mark.NextDigest = next.digest() }); err != nil {
 		return err
 	}
-	if err := write(); err != nil {
+	if err := m.transact(bucket, values); err != nil {
 		m.failed = true
 		return errors.Join(err, m.bolt.Close())
 	}
-	m.content = next
-	return m.mark.commit(m.describe)
+	return m.adopt(next)
+}
+
+// transact writes one transaction, for which bbolt syncs the file twice.
+func (m *metadata) transact(bucket string, values map[string][]byte) error {
+	return m.bolt.Update(func(tx *bbolt.Tx) error {
+		for key, value := range values {
+			if err := tx.Bucket([]byte(bucket)).Put([]byte(key), value); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// adopt records the file's durable content in the mark, and only then lets reads return it.
+func (m *metadata) adopt(db database) error {
+	if err := m.mark.commit(db.describe); err != nil {
+		return err
+	}
+	m.content = db
+	return nil
 }
 
 // resume opens the database after a failed write, whose transaction may be readable but not on disk.
@@ -191,8 +229,8 @@ func (m *metadata) resume(file []byte, now database) error {
 	if err := m.openBolt(file); err != nil {
 		return err
 	}
-	m.content, m.failed = now, false
-	return m.mark.commit(m.describe)
+	m.failed = false
+	return m.adopt(now)
 }
 
 func (m *metadata) get(key string) []byte {
@@ -215,7 +253,7 @@ func (m *metadata) CommitState(state types.PersistentState) error {
 	if err != nil {
 		return err
 	}
-	return m.set(metadb.MetaKey, value, func() error { return m.bolt.CommitState(state) })
+	return m.set(metadb.MetaBucket, map[string][]byte{metadb.MetaKey: value})
 }
 
 // GetStable returns the term or a part of the vote.
@@ -226,12 +264,13 @@ func (m *metadata) SetStable(key, value []byte) error {
 	if !keysOf[metadb.StableBucket][string(key)] {
 		return fmt.Errorf("unknown key %q", key)
 	}
-	return m.set(string(key), value, func() error { return m.bolt.SetStable(key, value) })
+	return m.set(metadb.StableBucket, map[string][]byte{string(key): slices.Clone(value)})
 }
 
 // Close closes the database.
 func (m *metadata) Close() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.failed = false // or a late write would open it again
 	return m.bolt.Close()
 }

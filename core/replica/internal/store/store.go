@@ -64,6 +64,7 @@ type Options struct {
 // Store is an open data directory.
 type Store struct {
 	Log       *Log
+	Stable    Stable
 	Snapshots *Snapshots
 	mark      *markFile
 }
@@ -110,9 +111,10 @@ func open(o Options, rebuilding bool) (_ *Store, err error) {
 	if len(snapshots) > 0 {
 		files.snapshot = snapshots[0].Index
 	}
-	if s.Log, err = files.open(meta.describe); err != nil {
+	if s.Log, err = files.open(meta.content.describe); err != nil {
 		return nil, err
 	}
+	s.Stable = Stable{s.Log, meta}
 	if s.Snapshots, err = openSnapshots(o, snapshots, s.Log, mark); err != nil {
 		return nil, errors.Join(err, s.Log.Close())
 	}

@@ -51,7 +51,7 @@ func filled(t testing.TB) (*Store, string) {
 	appendEntries(s.Log, 44)
 	addSnapshot(s.Snapshots, 10)
 	addSnapshot(s.Snapshots, 30)
-	check(s.Log.DeleteRange(1, 20), s.Log.Set([]byte(candidateKey), []byte("a:1")), s.Log.SetUint64([]byte(voteTermKey), 3))
+	check(s.Log.DeleteRange(1, 20), s.Stable.SetVote(3, []byte("a:1")))
 	return s, dir
 }
 

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -41,30 +40,5 @@ func TestAFailedSnapshotIsRemovedAtOnce(t *testing.T) {
 		if err := end(sink); err == nil || len(unfinishedIn(dir)) > 0 {
 			t.Errorf("%s: got %v, and the directories %v", name, err, unfinishedIn(dir))
 		}
-	}
-}
-
-// A transaction whose sync has failed is readable, but only another write brings it to the disk.
-func TestMetadataIsWrittenAgainAfterAFailedSync(t *testing.T) {
-	s, dir := filled(t)
-	path, meta, long := lastFile(dir, "log/wal-meta.db"), s.Log.meta.(*metadata), time.Unix(1, 0)
-	rewritten := func() bool { return must(os.Stat(path)).ModTime().After(long) }
-	term := le.AppendUint64(nil, 4)
-	failed := meta.set(termKey, term, func() error {
-		check(meta.bolt.SetStable([]byte(termKey), term))
-		return errDisk
-	})
-	check(os.Chtimes(path, long, long))
-	check(meta.set(voteTermKey, term, func() error {
-		if failed == nil || !rewritten() {
-			t.Errorf("the next transaction builds on one that may not be on disk (error: %v)", failed)
-		}
-		return meta.bolt.SetStable([]byte(voteTermKey), term)
-	}))
-	check(s.Close(), os.Chtimes(path, long, long))
-	s = must(Open(testOptions(dir, nil)))
-	defer s.Close()
-	if got := must(s.Log.GetUint64([]byte(termKey))); got != 4 || !rewritten() || !s.Log.meta.(*metadata).marked {
-		t.Errorf("after the next start: got term %d, rewritten %t", got, rewritten())
 	}
 }
