@@ -144,3 +144,66 @@ func TestTheTelemetrySaysWhatHappenedToALostLock(t *testing.T) {
 		}
 	})
 }
+
+// reportedAfter returns the log, and the errors and attributes of the spans, after a client has used the service.
+func reportedAfter(t *testing.T, use func(*service.Service, *service.Session)) (logged, traced string) {
+	var log strings.Builder
+	set := unsampled(t, slog.New(slog.NewTextHandler(&log, nil)))
+	use(startService(t, set.Service()))
+	if err := set.Shutdown(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for _, recorded := range set.Traces().Recent() {
+		root := recorded.Spans[0]
+		traced += fmt.Sprintf("%s (%s):", root.Name, root.Error)
+		for _, a := range root.Attributes {
+			if name, found := strings.CutPrefix(string(a.Key), "ticketing.loss_"); found {
+				traced += " " + name + "=" + a.Value.String()
+			}
+		}
+		traced += ";"
+	}
+	return log.String(), traced
+}
+
+func TestTheReasonForALossIsLoggedOnceAndTracedWithTheLoss(t *testing.T) {
+	const (
+		explained = "a holder has reported why it lost its lock"
+		fields    = "reason=stalled reason_lasted=4.5s"
+		inSpan    = "): reason=stalled reason_s=4.5;"
+	)
+	for name, c := range map[string]struct {
+		isJob, hasExpired, renewsFirst bool
+		line, span                     string
+	}{
+		"given up":           {line: "lock lost: its holder gave it up", span: "its process stood still" + inSpan},
+		"expired":            {hasExpired: true, line: "lock lost: its holder's request", span: "the lock" + inSpan},
+		"renewed too late":   {hasExpired: true, renewsFirst: true, line: explained, span: "the lock):;"},
+		"a run was given up": {isJob: true, line: "job run failed", span: "run (the run failed" + inSpan},
+		"a run has expired":  {isJob: true, hasExpired: true, line: explained, span: "run expired):;"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			logged, traced := reportedAfter(t, func(s *service.Service, client *service.Session) {
+				terms := wire.Fields{Claim: wire.Claim{1}, Attempt: 1, Options: wire.Options{Job: c.isJob}}
+				s.Acquire(client, service.Acquire{Key: "k", Lease: time.Second, Ext: &terms})
+				if c.hasExpired {
+					<-time.After(5 * time.Second)
+				}
+				if c.renewsFirst {
+					s.Renew(client, "k", 1, time.Second)
+				}
+				x := wire.Fields{GaveUp: true, Loss: wire.LossStalled, LossTime: 4500 * time.Millisecond}
+				x.Outcome = wire.OutcomeFailed
+				s.ReleaseWith(client, 2, "k", 1, &x)
+			})
+			_, rest, _ := strings.Cut(logged, c.line)
+			line, _, _ := strings.Cut(rest, "\n")
+			if !strings.Contains(line, fields) || strings.Count(logged, "reason") != 2 {
+				t.Errorf("%s: want the reason only in the line %q, got\n%s", name, c.line, logged)
+			}
+			if !strings.Contains(traced, c.span) {
+				t.Errorf("%s: want %q in %q", name, c.span, traced)
+			}
+		})
+	}
+}

@@ -191,6 +191,12 @@ func (t *Telemetry) reportLoss(late *service.LateRequest) {
 	if late.LostLock() {
 		id := t.tracer.Lost(late)
 		t.losses.Lost(late, trace.Text(id))
+		return
+	}
+	// A late renewal, or the end of a job's run, can reveal a loss before the release brings its reason.
+	explainsEarlierLoss := late != nil && late.Loss != 0 && !late.GaveUp
+	if explainsEarlierLoss {
+		t.losses.Explained(late)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Losses logs expired leases and lost locks. Each kind has burst lines in a round, and then only their number, so a
@@ -16,8 +17,8 @@ type Losses struct {
 	log     *slog.Logger
 	keyName func(key string) string
 
-	mu                     sync.Mutex
-	expired, lost, givenUp lossList
+	mu                                sync.Mutex
+	expired, lost, givenUp, explained lossList
 }
 
 // lossList has the lines of one kind for the next round.
@@ -34,6 +35,24 @@ type loss struct {
 	request     string // the one that came too late; "" for an expiry
 	lateBy      time.Duration
 	inTime      bool // see service.LateRequest.InTime
+	reason      lossReason
+}
+
+// lossReason is why a holder has lost its lock, as its release says.
+type lossReason struct {
+	loss   wire.Loss
+	lasted time.Duration
+}
+
+// appendTo appends the fields of the reason, if there is one.
+func (r lossReason) appendTo(fields []any) []any {
+	if r.loss != 0 {
+		fields = append(fields, "reason", r.loss.String())
+	}
+	if r.lasted != 0 {
+		fields = append(fields, "reason_lasted", r.lasted)
+	}
+	return fields
 }
 
 // NewLosses starts a Losses, which logs each key as keyName returns it. The caller must call Close.
@@ -52,7 +71,8 @@ func (l *Losses) Expired(e *service.LeaseEvent, trace string) {
 
 // Lost is like Expired, for a lost lock.
 func (l *Losses) Lost(e *service.LateRequest, trace string) {
-	line := loss{key: e.Key, trace: trace, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held}
+	line := lossOf(e)
+	line.trace = trace
 	if e.GaveUp {
 		l.add(&l.givenUp, line)
 		return
@@ -62,6 +82,14 @@ func (l *Losses) Lost(e *service.LateRequest, trace string) {
 		line.request = "renew"
 	}
 	l.add(&l.lost, line)
+}
+
+// Explained is like Lost, for a release that gives the reason for a loss that an earlier line has reported without it.
+func (l *Losses) Explained(e *service.LateRequest) { l.add(&l.explained, lossOf(e)) }
+
+func lossOf(e *service.LateRequest) loss {
+	reason := lossReason{e.Loss, e.LossTime}
+	return loss{key: e.Key, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held, reason: reason}
 }
 
 func (l *Losses) add(list *lossList, line loss) {
@@ -77,12 +105,13 @@ func (l *Losses) add(list *lossList, line loss) {
 
 func (l *Losses) write() {
 	l.mu.Lock()
-	expired, lost, givenUp := l.expired, l.lost, l.givenUp
-	l.expired, l.lost, l.givenUp = lossList{}, lossList{}, lossList{}
+	expired, lost, givenUp, explained := l.expired, l.lost, l.givenUp, l.explained
+	l.expired, l.lost, l.givenUp, l.explained = lossList{}, lossList{}, lossList{}, lossList{}
 	l.mu.Unlock()
 	l.writeList(expired, "lease expired before the lock was released", "further leases expired")
 	l.writeList(lost, "lock lost: its holder's request arrived after the lease had expired", "further locks were lost")
 	l.writeList(givenUp, "lock lost: its holder gave it up after failed renewals, or at its maximum", "further locks were given up")
+	l.writeList(explained, "a holder has reported why it lost its lock", "further holders have reported their reasons")
 }
 
 func (l *Losses) writeList(list lossList, message, summary string) {
@@ -97,6 +126,7 @@ func (l *Losses) writeList(list lossList, message, summary string) {
 		if line.inTime {
 			fields = append(fields, "work_ended_in_time", true)
 		}
+		fields = line.reason.appendTo(fields)
 		if line.trace != "" {
 			fields = append(fields, TraceID, line.trace)
 		}

@@ -23,6 +23,7 @@ type Runs struct {
 type failedRun struct {
 	lock.Run
 	key, trace string
+	reason     lossReason
 }
 
 // NewRuns starts a Runs. The caller must call Close.
@@ -43,7 +44,11 @@ func (r *Runs) Ended(e *service.RunEvent, trace string) {
 		r.others++
 		return
 	}
-	r.pending = append(r.pending, failedRun{e.Run, e.Key, trace})
+	line := failedRun{Run: e.Run, key: e.Key, trace: trace}
+	if e.Release != nil {
+		line.reason = lossReason{e.Release.Loss, e.Release.LossTime}
+	}
+	r.pending = append(r.pending, line)
 	r.request()
 }
 
@@ -71,6 +76,7 @@ func (f *failedRun) attributes() []any {
 	}
 	list = append(list, "client", f.Holder, "run", f.Token, "watched", f.Watch != 0)
 	list = append(list, "ended", time.Unix(0, int64(f.End)).UTC(), "duration", (f.End - f.Start).Round(time.Millisecond))
+	list = f.reason.appendTo(list)
 	if f.trace != "" {
 		list = append(list, "trace_id", f.trace)
 	}

@@ -1,10 +1,14 @@
 package trace
 
 import (
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // lossRate is how many lost locks are recorded per second, and how many expiries that nothing else has sampled.
@@ -49,11 +53,38 @@ func (t *Tracer) lostTrace(q *request) *Trace {
 	span.Attributes = append(t.common(q.key, late.Owner, late.Token, late.Holder, q.reason),
 		errorTypeAttr.String(lock.Lost.String()), lateAttr.Float64(late.After.Seconds()), lateRequestAttr.String(operation),
 		leaseAttr.Float64(late.Lease.Seconds()), heldAttr.Float64(late.Held.Seconds()))
+	span.Attributes = lossReason{late.Loss, late.LossTime}.appendTo(span.Attributes)
 	return &Trace{ID: q.id.trace, Key: t.key(q.key), Spans: []Span{span}, hasLocalParent: !q.anchor.isCaller}
+}
+
+// lossReason is why a holder has lost its lock, as its release says.
+type lossReason struct {
+	loss   wire.Loss
+	lasted time.Duration
+}
+
+// appendTo appends the attributes of the reason, if there is one.
+func (r lossReason) appendTo(list []attribute.KeyValue) []attribute.KeyValue {
+	if r.loss != 0 {
+		list = append(list, lossAttr.String(r.loss.String()))
+	}
+	if r.lasted != 0 {
+		list = append(list, lossTimeAttr.Float64(r.lasted.Seconds()))
+	}
+	return list
+}
+
+// givenUpTexts describes why a holder has given up a lock that the server still had.
+var givenUpTexts = map[wire.Loss]string{
+	wire.LossMaximum:  "the holder reached its maximum",
+	wire.LossNoAnswer: "the holder could not renew the lock in time, because no server answered",
+	wire.LossStalled:  "the holder could not renew the lock in time, because its process stood still",
 }
 
 func lossText(late *service.LateRequest) string {
 	switch {
+	case late.GaveUp && late.Loss != 0:
+		return givenUpTexts[late.Loss]
 	case late.GaveUp:
 		return "the holder could not renew the lock in time, or reached its maximum"
 	case late.InTime():

@@ -56,7 +56,7 @@ func (t *Tracer) RunEnded(e *service.RunEvent) trace.TraceID {
 	spans, known, span := grantSpans{}, false, e.Span
 	switch {
 	case e.Release != nil:
-		q.end = e.Release.End
+		q.end, q.loss = e.Release.End, lossReason{e.Release.Loss, e.Release.LossTime}
 		spans, known = t.spansOf(e.Run.Token)
 	case e.Expiry != nil:
 		q.end = e.Expiry.End
@@ -135,5 +135,6 @@ func (t *Tracer) runTrace(q *request) *Trace {
 		span.Attributes = append(span.Attributes, processExitAttr.Int64(signalExit+int64(run.Code)))
 	}
 	span.Attributes = appendReport(span.Attributes, run.Report)
+	span.Attributes = q.loss.appendTo(span.Attributes)
 	return &Trace{ID: q.id.trace, Key: t.key(q.key), Outcome: outcome, Spans: []Span{span}}
 }

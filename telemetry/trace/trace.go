@@ -69,6 +69,8 @@ const (
 	holdOutcomeAttr = attribute.Key("ticketing.hold.outcome")
 	lateAttr        = attribute.Key("ticketing.late_s")
 	lateRequestAttr = attribute.Key("ticketing.late_request")
+	lossAttr        = attribute.Key("ticketing.loss_reason")
+	lossTimeAttr    = attribute.Key("ticketing.loss_reason_s")
 	slotsAttr       = attribute.Key("ticketing.slots")
 	workAttr        = attribute.Key("ticketing.work.outcome")
 	exitCodeAttr    = attribute.Key("ticketing.work.exit_code")

@@ -131,7 +131,8 @@ type request struct {
 	namespace *service.Namespace
 	end       service.End
 	report    lock.Report
-	run       *lock.Run // nil for a grant
+	run       *lock.Run  // nil for a grant
+	loss      lossReason // of a run whose holder has given its lock up
 
 	endsHold bool
 	late     *service.LateRequest // only for a lost lock
