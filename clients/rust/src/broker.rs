@@ -57,6 +57,8 @@ pub(crate) struct Broker {
     pub runtime: Handle,
     /// Renewals are grouped by the time since then.
     started: Instant,
+    /// When a server last confirmed the renewal of a lock, or else the start.
+    renewed_at: Mutex<Instant>,
     owner: AtomicU64,
     pub acquires: Arc<Places>,
     pub releases: Arc<Semaphore>,
@@ -84,6 +86,7 @@ impl TicketBroker {
             renewals: Arc::new(Semaphore::new(MAX_CHANGES)),
             observers: Arc::new(Semaphore::new(MAX_OBSERVERS)),
             held: Mutex::default(),
+            renewed_at: Mutex::new(Instant::now()),
             later: Arc::new(Semaphore::new(MAX_BACKGROUND)),
             cancels: Arc::new(Semaphore::new(2 * max_pending + MAX_BACKGROUND)),
             background: watch::Sender::new(0),
@@ -109,6 +112,10 @@ impl TicketBroker {
 
     pub(crate) fn held(&self) -> MutexGuard<'_, HashMap<Token, Lock>> {
         self.0.held.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn renewed_at(&self) -> MutexGuard<'_, Instant> {
+        self.0.renewed_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the owner of an acquire, or the ID of another request.

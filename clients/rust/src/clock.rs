@@ -27,8 +27,16 @@ impl Moment {
 
     /// The time from now until this moment, or 0.
     pub fn remaining(self) -> Duration {
-        let now = Self::now();
+        self.remaining_at(Self::now())
+    }
+
+    pub fn remaining_at(self, now: Self) -> Duration {
         self.timer.saturating_duration_since(now.timer).min(self.awake.saturating_sub(now.awake))
+    }
+
+    /// The time from an earlier moment until this one, including any sleep.
+    pub fn since(self, earlier: Self) -> Duration {
+        self.timer.saturating_duration_since(earlier.timer).max(self.awake.saturating_sub(earlier.awake))
     }
 }
 

@@ -545,6 +545,11 @@ impl Cluster {
         Error::new(kind, describe(&nodes))
     }
 
+    /// Reports whether the last connection to a node has failed because of the client token or the settings.
+    pub fn is_refused(&self) -> bool {
+        self.nodes().iter().any(|node| node.rejects_token() || node.mismatches > 0)
+    }
+
     /// Reports whether a session serves, and no other cluster keeps acquires from it.
     pub fn is_ready(&self) -> bool {
         let serving = self.serving.borrow();

@@ -14,6 +14,7 @@ use crate::{
     kept::{Kept, first_of, first_stopped},
     key::check_key,
     limit::Limit,
+    loss::Loss,
     parent,
     requests::Action,
     session::Session,
@@ -245,10 +246,11 @@ impl Hold {
         };
         let cooldown = if outcome == Outcome::Succeeded { self.terms.cooldown } else { Duration::ZERO };
         let is_lost = result.as_ref().is_err_and(|err| err.kind() == ErrorKind::Lost);
-        for Kept { ticket, .. } in &mut kept {
+        for Kept { ticket, renewals } in &mut kept {
             let gave_up = is_lost && ticket.is_given_up(self.margin());
+            let loss = if gave_up { renewals.why_lost() } else { Loss::default() };
             ticket.plan_release(cooldown, outcome, &output);
-            ticket.note_end(WorkEnd { errored, gave_up, returned: returned_at });
+            ticket.note_end(WorkEnd { errored, gave_up, loss, returned: returned_at });
         }
         let released = self.release(kept).await;
         match (result, released) {

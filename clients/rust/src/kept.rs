@@ -1,16 +1,27 @@
 //! The locks that a hold has, and their renewals.
 
-use std::{future::poll_fn, task::Poll, time::Duration};
+use std::{
+    convert::Infallible,
+    future::poll_fn,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    task::Poll,
+    time::Duration,
+};
 
 use tokio::{
     task::AbortHandle,
     time::{Instant, sleep, sleep_until},
 };
 
-use crate::{Error, Lock, Ticket, TicketBroker};
+use crate::{
+    Error, Lock, Ticket, TicketBroker,
+    loss::{Delay, Loss},
+};
 
 /// Renewals within this time are sent together.
 const GROUP: Duration = Duration::from_millis(100);
+/// How often an unanswered renewal checks that the process still runs, in the time between two renewals.
+const CHECKS_PER_INTERVAL: u32 = 10;
 
 /// A lock that is renewed until this is dropped.
 pub(crate) struct Kept {
@@ -18,41 +29,94 @@ pub(crate) struct Kept {
     pub renewals: Renewals,
 }
 
-pub(crate) struct Renewals(AbortHandle);
+pub(crate) struct Renewals {
+    task: AbortHandle,
+    renewer: Arc<Renewer>,
+}
+
+impl Renewals {
+    /// Returns why the lock is lost. Call it only after the loss.
+    pub fn why_lost(&self) -> Loss {
+        self.renewer.conclude()
+    }
+}
 
 impl Drop for Renewals {
     fn drop(&mut self) {
-        self.0.abort();
+        self.task.abort();
     }
 }
 
 impl Kept {
     pub fn new(broker: &TicketBroker, ticket: Ticket, lease: u8) -> Self {
         ticket.keep();
-        let renewals = tokio::spawn(renew(broker.clone(), (*ticket).clone(), lease));
-        Self { ticket, renewals: Renewals(renewals.abort_handle()) }
+        let (broker, lock) = (broker.clone(), (*ticket).clone());
+        let interval = Duration::from_secs(lease.into()) / 3;
+        // The first renewal comes at a random time, so that locks that were acquired together aren't
+        // renewed together for ever.
+        let start = lock.end().timer - 3 * interval;
+        let first = start + interval.mul_f64(0.3 + 0.7 * fastrand::f64());
+        let delay = Mutex::new(Delay::new(&lock, 2 * interval, first));
+        let renewer = Arc::new(Renewer { broker, lock, lease, interval, delay });
+        let task = tokio::spawn(renewer.clone().renew(first)).abort_handle();
+        Self { ticket, renewals: Renewals { task, renewer } }
     }
 }
 
 /// Renews a lock after each third of its lease, so that two renewals can fail before it is lost.
-async fn renew(broker: TicketBroker, lock: Lock, lease: u8) {
-    let interval = Duration::from_secs(lease.into()) / 3;
-    let group = GROUP.min(interval / 10);
-    // The first renewal comes at a random time, so that locks that were acquired together aren't
-    // renewed together for ever.
-    let start = lock.end().timer - 3 * interval;
-    let mut at = start + interval.mul_f64(0.3 + 0.7 * fastrand::f64());
-    loop {
-        sleep_until(broker.grouped(at, group)).await;
-        let renewed = tokio::select! {
-            renewed = broker.renew_lock(&lock, lease) => renewed,
-            never = broker.cluster().suspect_silence(interval) => match never {},
-        };
-        at = match renewed {
-            Ok(start) => start.timer + interval.mul_f64(0.9 + 0.1 * fastrand::f64()),
-            Err(_) if lock.remaining().is_zero() => return,
-            Err(_) => Instant::now() + group,
-        };
+struct Renewer {
+    broker: TicketBroker,
+    lock: Lock,
+    lease: u8,
+    interval: Duration,
+    delay: Mutex<Delay>,
+}
+
+impl Renewer {
+    async fn renew(self: Arc<Self>, mut at: Instant) {
+        let Self { broker, lock, lease, interval, .. } = &*self;
+        let group = GROUP.min(*interval / 10);
+        loop {
+            sleep_until(broker.grouped(at, group)).await;
+            let renewed = tokio::select! { biased;
+                never = self.watch_attempt() => match never {},
+                renewed = broker.renew_lock(lock, *lease) => renewed,
+                never = broker.cluster().suspect_silence(*interval) => match never {},
+            };
+            match renewed {
+                Ok(start) => {
+                    at = start.timer + interval.mul_f64(0.9 + 0.1 * fastrand::f64());
+                    *self.delay() = Delay::new(lock, 2 * *interval, at);
+                }
+                Err(_) if lock.remaining().is_zero() => break,
+                Err(_) => {
+                    self.delay().note_refusal();
+                    at = Instant::now() + group;
+                }
+            }
+        }
+        self.conclude(); // now, because work that blocks its thread may return much later
+    }
+
+    /// Keeps track of whether the process runs while a renewal is unanswered. Never returns.
+    async fn watch_attempt(&self) -> Infallible {
+        let pause = self.interval / CHECKS_PER_INTERVAL;
+        loop {
+            self.delay().note_trying(pause);
+            sleep(pause).await;
+            if self.broker.cluster().is_refused() {
+                self.delay().note_refusal();
+            }
+        }
+    }
+
+    fn conclude(&self) -> Loss {
+        let renewed_at = *self.broker.renewed_at();
+        self.delay().conclude(&self.lock, renewed_at)
+    }
+
+    fn delay(&self) -> MutexGuard<'_, Delay> {
+        self.delay.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

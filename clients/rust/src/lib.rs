@@ -31,6 +31,7 @@ mod key;
 mod limit;
 mod lock;
 mod log;
+mod loss;
 mod observe;
 mod parent;
 mod patience;

@@ -94,6 +94,9 @@ impl TicketBroker {
         if let Ok(Confirmed { stop: Some(stop), .. }) = &answer {
             lock.ask_to_stop(stop.clone());
         }
+        if answer.is_ok() {
+            *self.renewed_at() = Instant::now();
+        }
         let result = answer.map(|confirmed| confirmed.sent);
         match &result {
             Ok(start) if !lock.extend(start.after(Duration::from_secs(lease.into()))) => {

@@ -14,6 +14,7 @@ mod input;
 mod jobs;
 mod keys;
 mod lab;
+mod losses;
 mod mismatch;
 mod mistakes;
 mod observers;
@@ -60,6 +61,7 @@ fn modules_import_only_those_before_them() {
         "claim",
         "places",
         "patience",
+        "loss",
         "work_end",
         "requests",
         "encode",

@@ -5,6 +5,7 @@ use tokio::time::Instant;
 use crate::{
     Error, ErrorKind, Lock, TicketBroker, Token,
     broker::{LATER_TIME, RELEASE_TIME, check_lease},
+    loss::Loss,
     requests::{Action, Grant},
     wire::extension::Outcome,
     work_end::WorkEnd,
@@ -73,6 +74,7 @@ impl Ticket {
         WorkEnd {
             errored: std::thread::panicking(),
             gave_up: self.is_given_up(Duration::ZERO),
+            loss: Loss::default(), // the program renews a ticket, or not, as it likes
             returned: Some(Instant::now()),
         }
     }

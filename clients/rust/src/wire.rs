@@ -271,7 +271,7 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule", "pause", "identity", "source", "loss"]
+        ["extension", "options", "schedule", "pause", "identity", "source", "loss", "loss_reason"]
             .map(|name| vectors(name).as_array().unwrap().clone())
             .concat()
     }
@@ -342,6 +342,8 @@ mod tests {
             errored: number("errored"),
             gave_up: number("gave_up"),
             idle: number("idle"),
+            loss: number("loss"),
+            loss_time: number("loss_time"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::loss::Loss;
+
 /// A release that is this late says when the work ended.
 const MIN_IDLE: Duration = Duration::from_millis(100);
 
@@ -12,6 +14,8 @@ pub(crate) struct WorkEnd {
     pub errored: bool,
     /// The lock was lost before the work ended.
     pub gave_up: bool,
+    /// Why it was given up.
+    pub loss: Loss,
     /// When the work returned. A future that was dropped has no such time, because a task that it awaited may still run.
     pub returned: Option<Instant>,
 }

@@ -148,6 +148,8 @@ pub(crate) struct Frame<'a> {
     pub errored: u64,
     pub gave_up: u64,
     pub idle: u64,
+    pub loss: u64,
+    pub loss_time: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -227,6 +229,8 @@ impl<'a> Frame<'a> {
         field(out, 178, number(self.errored));
         field(out, 179, number(self.gave_up));
         field(out, 180, number(self.idle));
+        field(out, 181, number(self.loss));
+        field(out, 182, number(self.loss_time));
         let length = (out.len() - start - 3) as u16;
         if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
             out[start] = b'Y';
@@ -329,6 +333,8 @@ impl<'a> Frame<'a> {
                 178 => self.errored = number()?,
                 179 => self.gave_up = number()?,
                 180 => self.idle = number()?,
+                181 => self.loss = number()?,
+                182 => self.loss_time = number()?,
                 _ => {}
             }
         }
