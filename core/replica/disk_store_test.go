@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -30,6 +31,7 @@ func TestAnElectionCostsEachNodeTwoWrites(t *testing.T) {
 		before := map[int]uint64{leader: s.transactions(leader), next: s.transactions(next)}
 		s.must(s.nodes[leader].TransferLeadership(s.t.Context(), s.options[next].NodeID))
 		time.Sleep(time.Second)
+		synctest.Wait()
 		for i := range before {
 			if got := s.transactions(i) - before[i]; got != voteWrites {
 				s.t.Errorf("node %s: got %d writes, want %d", s.options[i].NodeID, got, voteWrites)
@@ -71,6 +73,7 @@ func TestNoLeaderIsElectedUntilTheVotesAreStored(t *testing.T) {
 		old.end(t)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)
+			synctest.Wait()
 			if rest[0].Status().Role == Leader || rest[1].Status().Role == Leader {
 				t.Error("a vote that was not stored has elected a leader")
 				break
