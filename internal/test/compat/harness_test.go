@@ -40,6 +40,9 @@ var frozen = map[string]string{
 	"../released/testdata/a8a341c8/Client.java": "321bdf3a7bdca155608e304ef15fac06253d695516d0894242099220697ae526",
 	"../released/testdata/a8a341c8/client.cjs":  "c98217142e49bd09f2be8eb9b1ecc62f01b356f12fca118e7f8c4ed7f91b8d3e",
 	"../released/testdata/a8a341c8/client.py":   "37b7d023a2dd8bb84a204a11627ee2a6e765274fffa68efb7a3642eef1fa49d3",
+	"../released/testdata/f7f39a67/Client.java": "7672a9e6a5b7a27f0f2e3af5bf9bde08a93d58be79552e6f9d27180c4e1ff0a0",
+	"../released/testdata/f7f39a67/client.cjs":  "a84823b57469e3fd76b816c24d10407fcc14c5e2977ed92eca2f38f25e38cce8",
+	"../released/testdata/f7f39a67/client.py":   "c814709ab1a552c58784f66e8d1a8d93e9f602f6e3dccaa1402d5974130a50e0",
 
 	"testdata/05853055/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
 	"testdata/05853055/names.txt":     "41af8440327448e0c09935428f621610f1f272f1c8466b58ce5a02bc46b4868c",
@@ -79,6 +82,11 @@ var frozen = map[string]string{
 	"testdata/a8a341c8/node.txt":      "2f0650aeb3b2bdafda14a43f781d345f583f3d8b42a673c469574931acc0def6",
 	"testdata/a8a341c8/python.txt":    "d0b3bb1870c0faa393e8746203a0d3e280a8ceafee9159e7968290de3595a520",
 	"testdata/a8a341c8/stored.tar.gz": "003f871ed41f4cbeee6ae1729f7e945ff989a9ac98d648fa3197632027518dbd",
+	"testdata/f7f39a67/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
+	"testdata/f7f39a67/names.txt":     "9afe42e38e2fcbaffc708f69b9e3cd0fbad060b8cd2c82da680910c2d7ed654c",
+	"testdata/f7f39a67/node.txt":      "516621cbce5f9d101e3408b43a0eb235ffd9151c81e47c91aa6ee7aabac3a326",
+	"testdata/f7f39a67/python.txt":    "ec974a419e3ce40b17961e76bc9c99031decc5056c3ab7922b1e6e5d60908375",
+	"testdata/f7f39a67/stored.tar.gz": "5fb6be8d00523b8930b72cd496d1aef70d9c64e1308fb1c5c6c319d748d019c4",
 }
 
 func TestFilesOfReleasesAreUnchanged(t *testing.T) {

@@ -27,7 +27,7 @@ func TestAFullHistoryAndRunningJobsSurviveAnUpgradeAndARollback(t *testing.T) {
 	if os.Getenv("RELEASES") != "all" {
 		t.Skip("is slow, so only make releases-test runs it")
 	}
-	old, current := released.Program(t, released.V0_8), testenv.Program(t)
+	old, current := released.Program(t, released.Latest), testenv.Program(t)
 	firstDir := t.TempDir()
 	all, full := newCluster(t, firstDir), writeFullHistory(t)
 	all[0].DataDir = firstDir

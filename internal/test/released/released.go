@@ -36,7 +36,7 @@ const (
 const Latest = V0_9
 
 // All has every release, the oldest first.
-var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8}
+var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9}
 
 // ToRun returns the releases that a test should compile and run, starting with first. So that the tests don't get slower with each
 // release, those are only first and the last two, unless RELEASES is "all".
@@ -122,6 +122,17 @@ var Recordings = []Recording{
 	{V0_8 + "-level9", 9},
 	{V0_8 + "-level10", 10},
 	{V0_8 + "-level11", 11},
+	{V0_9 + "-level1", 1},
+	{V0_9 + "-level2", 2},
+	{V0_9 + "-level3", 3},
+	{V0_9 + "-level4", 4},
+	{V0_9 + "-level5", 5},
+	{V0_9 + "-level6", 6},
+	{V0_9 + "-level7", 7},
+	{V0_9 + "-level8", 8},
+	{V0_9 + "-level9", 9},
+	{V0_9 + "-level10", 10},
+	{V0_9 + "-level11", 11},
 }
 
 // Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
@@ -266,6 +277,18 @@ var sums = map[string]string{
 	V0_8 + "-level9":  "6231f3002b28495718200860aa5d5f344cec1cb07f9680284a15bb0333f27663",
 	V0_8 + "-level10": "737cb834cdfe333e942fd83d15244a911ad8b4831c5761daee511fce32c57e52",
 	V0_8 + "-level11": "2e7ce409e56b6db08b133ed274b25dfd6b841ced2190bc81e662d54f3dcc134e",
+
+	V0_9 + "-level1":  "dbf4847734623f5dbe605ddb51d0057cf6265c3aa525bd881aba9ce5047e9d53",
+	V0_9 + "-level2":  "0fd7d7219bc76600eaa6facd16da4569777448af3ebf48304b2ca85d19554bbb",
+	V0_9 + "-level3":  "fed6b7105fd801de5e8d2c039d759b5050d9b08ba2614459c647b63d592fe991",
+	V0_9 + "-level4":  "642cfa7c3b1d448289422487e9d683bdce9f43bfd7f78cbf842b7553a080e189",
+	V0_9 + "-level5":  "35c6374d83fccd948cc45392a61e7fa5f98526465ec61173925ebcedcdd0010f",
+	V0_9 + "-level6":  "4ec44aadfb6f8380a0e3e34dd70776c8a17e95f2749b835103a3010ce8799e80",
+	V0_9 + "-level7":  "dd8d1afbafed4a25c229e694a10b3791f0b800a10087420987593cc70dedbde6",
+	V0_9 + "-level8":  "cc805cf6d0700334c764e4f2b0713485a76031564a775f65d4d524c08a0eef02",
+	V0_9 + "-level9":  "eecf584e85ccd3e5174f963938cf9b1249ececdbc03ad0359bdf88bc28532278",
+	V0_9 + "-level10": "20ac2ac0d9351721b5b088869ad8e1a6d53f64740741c1b556b9d318f8311b82",
+	V0_9 + "-level11": "70ad0b8857530d058206262dbee5d149276fe9fbcecb24ba571c3681f1accd20",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

@@ -13,7 +13,7 @@
 #            indexes. The leader's log ends with a grant of "uncommitted" that no other node has.
 #   backup   a backup of that cluster
 #   held     its exclusive locks, as lines "KEY TOKEN". The function use_level says what else it has.
-#   single   data directory of a single server, with single.held; not for 98929e1
+#   single   data directory of a single server, with single.held; not for 98929e1. Since f7f39a67, it has .problems.
 #   applied  configuration and data directory of a node after "ticketing apply"; only at the newest level, since 6972cd6
 #   sent     the same after an apply of the files that it had already; since a8a341c8, like the next two
 #   taken    the same for a node that has missed this apply, and has taken the credentials from the others
@@ -512,6 +512,7 @@ if [[ ! $old ]]; then
   fill_journal
   give_up
   queue_behind_writer
+  timeout 120 sh -c 'until zgrep -q "symptom.:.revoked" single/.problems; do sleep 1; done' # the forced release is judged
 fi
 ((level < 4)) || timeout 120 sh -c 'until zgrep -q "incident.:{[^}]*failing" single/.incidents; do sleep 1; done' # its incident is open
 sleep 20 # until the history and the profile are saved

@@ -1,0 +1,30 @@
+"""Extends handles, which exists since commit f7f39a67, and keeps several through a renewal. Never edit it."""
+
+import contextlib
+import time
+
+import ticketing_locks as tl
+
+
+def await_renewal(handle: tl.Handle) -> None:
+    while True:
+        before = handle.remaining
+        time.sleep(0.05)
+        handle.check()
+        if handle.remaining > before:
+            return
+
+
+locks = tl.Locks(name="python")
+keys = ["python-1", "python-2", "python-3"]
+
+with contextlib.ExitStack() as stack:
+    handles = [stack.enter_context(locks.acquire(key, maximum=60, wait=30)) for key in keys]
+    for handle in handles:
+        assert handle.extend(None)
+    await_renewal(handles[-1])
+
+for key, handle in zip(keys, handles, strict=True):
+    assert not handle.extend(60)
+    assert not locks.holders(key)
+print("ok")
