@@ -107,7 +107,7 @@ func (s *Server) renewEntries(ctx context.Context, t *task) []entryState {
 // Deliver implements service.Sink.
 func (b *batchSession) Deliver(a service.Answer) {
 	e := &b.entries[a.Owner]
-	e.outcome, e.fields = a.Outcome, taken(a).Ext
+	e.outcome, e.fields = a.Outcome, a.Ext
 	b.share.free()
 	b.answered <- struct{}{}
 }

@@ -35,7 +35,8 @@ func (s *Server) forwardBatch(ctx context.Context, t *task, u *uplink) reply {
 	return rs.reply()
 }
 
-// forwardEntries returns a reply for each entry of a batch. It is zero if ctx or the stream ended before the entry was sent.
+// forwardEntries returns a reply for each entry of a batch. It is zero if ctx or the stream ended before the entry
+// was sent.
 func (u *uplink) forwardEntries(ctx context.Context, t *task) []reply {
 	replies := make([]reply, len(t.request.locks))
 	share := u.split.join(len(replies))

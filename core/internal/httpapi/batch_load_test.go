@@ -1,12 +1,15 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/gob"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -39,6 +42,15 @@ func (l *slowLog) commitsUntil(requests ...*pending) (commits int) {
 		}
 	}
 	return commits
+}
+
+// batchTask returns the task of a batch that has just arrived.
+func batchTask(t *testing.T, entries int) *task {
+	batch := &task{call: call{Body: []byte(copiesOf(firstEntry, entries))}, operation: operations["renew"]}
+	if err := batch.parse(time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	return batch
 }
 
 func TestEntriesOfABatchShareCommits(t *testing.T) {
@@ -89,12 +101,30 @@ func TestAbandonedBatchesStopAndStayWithinTheWindow(t *testing.T) {
 		if got := n.service.Stats().Renewals; got != batchRenewals {
 			t.Errorf("the service has %d renewals", got)
 		}
+		live := n.post("renew", batchOf(firstEntry))
 		log.commitOne()
-		log.commitOne()
-		if got := n.service.Stats().Renewals; got > max(batchRenewals-maxBatchEntries, 0) {
+		if got := n.service.Stats().Renewals; got != batchRenewals {
+			t.Errorf("the free slot didn't go to the batch whose client waits: the service has %d renewals", got)
+		}
+		log.commitsUntil(live)
+		if got := n.service.Stats().Renewals; got != 0 {
 			t.Errorf("the service got %d further renewals", got)
 		}
-		log.commit()
+	})
+}
+
+func TestBatchOfAClientThatHasLeftTakesNoSlotOfTheFollower(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		batch := batchTask(t, 2)
+		left, leave := context.WithCancel(t.Context())
+		leave()
+		u := n.api.uplinkTo(n.Leader())
+		for range 20 { // a select chooses at random
+			replies := u.forwardEntries(left, batch)
+			if replies[0].Status != 0 || u.split.used != 0 {
+				t.Fatalf("got %s, and %d slots are in use", replies[0].Body, u.split.used)
+			}
+		}
 	})
 }
 
@@ -154,15 +184,35 @@ func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
 		if !others.add(freeMemory + batchMemory) {
 			t.Fatal("the pool is too small")
 		}
+		others.add(1) // a refused request counts until it has its answer
 		n.post("renew", manyEntries).want(429, "code=busy", "reason=batch_memory")
 		n.post("renew", longBody).want(429, "code=busy", "reason=batch_memory")
 		n.post("renew", copiesOf(firstEntry, 100)).wantCodes(map[string]int{codeOK: 100})
-		n.post("release", `{"key": "k", "token": "1", "output": "`+strings.Repeat(`\u0000`, wire.MaxOutput)+`"}`).want(200)
+		output := strings.Repeat(`\u0000`, wire.MaxOutput)
+		n.post("release", `{"key": "k", "token": "1", "output": "`+output+`"}`).want(200)
 
 		others.close()
 		n.post("renew", manyEntries).want(200)
 		if used := n.api.batches.memory.used.Load(); used != 0 {
 			t.Errorf("%d bytes are still counted", used)
+		}
+	})
+}
+
+func TestFollowerDoesNotSplitABatchThatItsLeaderHasNoMemoryFor(t *testing.T) {
+	at(t, "b", func(t *testing.T, n *testNode) {
+		n.nodes["a"].api.batches.memory.open().add(freeMemory + batchMemory)
+		n.post("renew", copiesOf(firstEntry, maxBatchEntries)).want(429, "reason=batch_memory")
+	})
+}
+
+func TestServiceKeepsNothingOfAnAnsweredBatch(t *testing.T) {
+	at(t, "a", func(t *testing.T, n *testNode) {
+		entries := weak.Make(&n.api.renewEntries(t.Context(), batchTask(t, 1))[0])
+		n.post("renew", firstEntry).want(410) // the service remembers its last entry
+		runtime.GC()
+		if entries.Value() != nil {
+			t.Error("the batch's session is still open")
 		}
 	})
 }
@@ -187,7 +237,8 @@ func TestSingleRenewalOvertakesLargeBatchesOnASlowStream(t *testing.T) {
 			}
 			bodies = append(bodies, string(c.Body))
 		}
-		if place := slices.Index(bodies, firstEntry); place > 2 { // one batch was being written, and one may share its write
+		place := slices.Index(bodies, firstEntry)
+		if place > 2 { // one batch was being written, and one may share its write
 			t.Errorf("%d batches came first", place)
 		}
 	})

@@ -162,15 +162,17 @@ func TestEachEntryGetsTheAnswerAndTheMetricsOfASingleRenewal(t *testing.T) {
 
 func TestEachEntryHasItsOwnLeaseSourceAndTrace(t *testing.T) {
 	underAnyLeader(t, func(t *testing.T, n *testNode) {
+		const traced = `"traceparent": "` + someTrace + `", `
 		cases := []struct{ fields, source, trace, state string }{
-			{`"source": "100%.py:1", "traceparent": "` + someTrace + `", "tracestate": "a=b"`, "100%.py:1", someTrace, "a=b"},
+			{traced + `"tracestate": "a=b", "source": "100%.py:1"`, "100%.py:1", someTrace, "a=b"},
 			{`"source": null, "traceparent": 7, "tracestate": "a=b"`, "", "", ""},
-			{`"traceparent": "` + someTrace + `", "tracestate": "` + strings.Repeat("a", 513) + `"`, "", someTrace, ""},
+			{traced + `"tracestate": "` + strings.Repeat("a", 513) + `"`, "", someTrace, ""},
 		}
 		var entries []string
 		for i, c := range cases {
 			n.post("acquire", fmt.Sprintf(`{"key": "%d", "lease": "1s"}`, i)).want(200)
-			entries = append(entries, fmt.Sprintf(`{"key": "%d", "token": "%d", "lease": "%dm", %s}`, i, i+1, i+1, c.fields))
+			entry := fmt.Sprintf(`{"key": "%d", "token": "%d", "lease": "%dm", %s}`, i, i+1, i+1, c.fields)
+			entries = append(entries, entry)
 		}
 		body := strings.Replace(batchOf(entries...), "{", `{"name": "web-3", `, 1)
 		ignored := []string{"Ticketing-Source", "header.py:1", "Traceparent", someTrace, "Tracestate", "c=d"}
@@ -206,11 +208,13 @@ func TestBatchIsRefusedAsAWholeOnlyForWhatConcernsAllEntries(t *testing.T) {
 		if p.header.Get("Content-Length") == "" {
 			t.Error("the response came in chunks")
 		}
-		n.post("renew", batchOf("7", "[]", `{"key": "k", "token": "1", "name": "n"}`)).wantCodes(map[string]int{"invalid": 3})
+		invalidEntries := batchOf("7", "[]", `{"key": "k", "token": "1", "name": "n"}`)
+		n.post("renew", invalidEntries).wantCodes(map[string]int{"invalid": 3})
 
 		n.post("renew", longest+" ").want(413, "code=too_large")
 		n.post("renew", copiesOf("{}", maxBatchEntries+1)).want(413, "code=too_large")
-		for _, body := range []string{batchOf(), `{"locks": {}}`, `{"locks": null}`, `{"key": "k", "locks": [{}]}`, full[:99]} {
+		malformed := []string{batchOf(), `{"locks": {}}`, `{"locks": null}`, `{"key": "k", "locks": [{}]}`, full[:99]}
+		for _, body := range malformed {
 			n.post("renew", body).want(400, "code=invalid")
 		}
 		n.post("release", batchOf(firstEntry)).want(400, "code=invalid")
@@ -235,7 +239,8 @@ func TestConnectionServesOtherRequestsAfterALargeBatch(t *testing.T) {
 	at(t, "a", func(t *testing.T, n *testNode) {
 		n.claim(1, longLease).want(200)
 		l := n.connect()
-		for _, body := range []string{copiesOf(firstEntry, 2), copiesOf(firstEntry, 500), firstEntry, copiesOf(firstEntry, 2)} {
+		small, large := copiesOf(firstEntry, 2), copiesOf(firstEntry, 500)
+		for _, body := range []string{small, large, firstEntry, small} {
 			l.send(rawPost("renew", body))
 			_, answer := l.want(200)
 			if strings.Count(answer, "valid_ms") != strings.Count(body, "token") {
@@ -272,7 +277,7 @@ func TestBatchFailsAsAWholeIfAnOldLeaderDecidesNoEntry(t *testing.T) {
 }
 
 func FuzzBatch(f *testing.F) {
-	f.Add(`{"name": "n", "locks": [{"key": "k", "token": "7", "lease": "1ms", "source": "a\n", "tracestate": "a=b"}, 1, {}]}`)
+	f.Add(`{"name": "n", "locks": [{"key": "k", "token": "7", "lease": "1ms", "source": "a\n"}, 1, {}]}`)
 	f.Add(`{"lock\u0073": [{"key": "<\u2028>", "token": "18446744073709551615", "traceparent": "` + someTrace + `"}]}`)
 	f.Add(`{"locks": [{"key": "k", "token": "7", "source": {"a": [null]}}, {"locks": []}]}`)
 	f.Fuzz(func(t *testing.T, text string) {

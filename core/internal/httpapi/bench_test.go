@@ -13,9 +13,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
-// BenchmarkPair measures an acquire and a release without replication and without a network. Its client
-// allocates almost nothing.
-func BenchmarkPair(b *testing.B) {
+// benchmark runs at a leader and at a follower, without replication and without a network. Its client allocates almost nothing.
+func benchmark(b *testing.B, run func(*testing.B, *rawClient)) {
 	for name, id := range map[string]string{"leader": "a", "follower": "b"} {
 		b.Run(name, func(b *testing.B) {
 			w := &world{nodes: map[string]*testNode{}}
@@ -32,12 +31,36 @@ func BenchmarkPair(b *testing.B) {
 			}
 			conn, _ := w.nodes[id].port.dial(b.Context(), "", "")
 			defer conn.Close()
-			c := rawClient{conn: conn, in: bufio.NewReader(conn)}
 			b.ReportAllocs()
-			for token := 1; b.Loop(); token++ {
-				c.post(b, "acquire", `{"key":"k","name":"web-3","claim":"0123456789abcdef%016x","lease":"30s","wait":"10s"}`, token)
-				c.post(b, "release", `{"key":"k","name":"web-3","token":"%d"}`, token)
-			}
+			run(b, &rawClient{conn: conn, in: bufio.NewReader(conn)})
+		})
+	}
+}
+
+// BenchmarkPair measures an acquire and a release.
+func BenchmarkPair(b *testing.B) {
+	benchmark(b, func(b *testing.B, c *rawClient) {
+		for token := 1; b.Loop(); token++ {
+			c.post(b, "acquire", `{"key":"k","name":"web-3","claim":"0123456789abcdef%016x","lease":"30s","wait":"10s"}`, token)
+			c.post(b, "release", `{"key":"k","name":"web-3","token":"%d"}`, token)
+		}
+	})
+}
+
+// BenchmarkRenew measures a single renewal, and a full batch.
+func BenchmarkRenew(b *testing.B) {
+	const entry = `{"key":"k","token":"%[1]d","lease":"250s","source":"orders.py:42"}`
+	for name, body := range map[string]string{
+		"single": `{"key":"k","token":"%d","lease":"250s"}`,
+		"batch":  copiesOf(entry, maxBatchEntries),
+	} {
+		b.Run(name, func(b *testing.B) {
+			benchmark(b, func(b *testing.B, c *rawClient) {
+				c.post(b, "acquire", `{"key":"k","lease":"%ds"}`, 250)
+				for b.Loop() {
+					c.post(b, "renew", body, 1)
+				}
+			})
 		})
 	}
 }
@@ -57,5 +80,7 @@ func (c *rawClient) post(b *testing.B, operation, format string, token int) {
 	if err != nil || !bytes.Contains(answer, []byte("200 OK")) {
 		b.Fatalf("got %s, %v", answer, err)
 	}
-	c.in.Discard(1) // the end of the line
+	for _, err = c.in.ReadSlice('\n'); err == bufio.ErrBufferFull; { // the rest of the body
+		_, err = c.in.ReadSlice('\n')
+	}
 }

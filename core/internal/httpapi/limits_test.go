@@ -8,8 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/safedecode/safedecodetest"
 )
 
-// The API needs no pass of package safedecode: a body is small or limited to a list of flat entries, and no other field
-// takes a nested value.
+// The API needs no pass of package safedecode: no field takes a nested value, except the limited list of a batch.
 func TestNestedValuesAreRefused(t *testing.T) {
 	long := safedecodetest.Case{Name: "a long list", Text: "[" + strings.Repeat("1,", maxBody/2-32) + "1]"}
 	acquire := operations["acquire"]

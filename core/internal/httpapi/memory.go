@@ -50,7 +50,8 @@ func (a *account) add(bytes int) (hasRoom bool) {
 
 func (a *account) close() { a.pool.used.Add(-a.counted()) }
 
-// readAll reads a body, or fails with errNoMemory. Bytes count as they arrive, so announcing a long body reserves nothing.
+// readAll reads a body, or fails with errNoMemory. Bytes count as they arrive, so announcing a long body
+// reserves nothing.
 func (a *account) readAll(body io.Reader) ([]byte, error) { return io.ReadAll(countedReader{body, a}) }
 
 type countedReader struct {

@@ -81,15 +81,11 @@ func (s *share) free() {
 	s.giveBack(1)
 }
 
-// withdraw returns the slots that weren't taken, and asks for no more.
+// withdraw asks for no more slots.
 func (s *share) withdraw() {
 	s.window.mu.Lock()
 	defer s.window.mu.Unlock()
 	s.window.waiting.Remove(s.place) // a list ignores an element that it no longer has
-	for len(s.offered) > 0 {
-		<-s.offered
-		s.giveBack(1)
-	}
 }
 
 // leave returns all slots. No call of free may follow.
