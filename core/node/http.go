@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/internal/handshakes"
 	"github.com/ticketing-io/ticketing/core/internal/httpapi"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -26,11 +27,11 @@ func (n *Node) listenHTTP(ctx context.Context, addr string) (err error) {
 type HTTPObserver = httpapi.Observer
 
 // startHTTP starts the HTTP API. A cluster node without a port for it still answers what the others forward.
-func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, adopt func(net.Conn) net.Conn) {
+func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, adopt func(net.Conn) net.Conn, handshake handshakes.Func) {
 	c := httpapi.Config{
 		Service: n.service, Node: n, Durable: n.cluster != nil, Tokens: tokens(cfg), TLS: n.reloadable(listenerTLS),
 		MaxConnections: cfg.HTTP.MaxConnections, Logger: n.log, Gate: o.Credentials, Refused: n.refusals.Note, Adopt: adopt,
-		Report: n.reportHTTP,
+		Report: n.reportHTTP, Handshake: handshake,
 	}
 	c.Observer, _ = o.Server.(HTTPObserver)
 	if cfg.Clustered() {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/internal/handshakes"
 	"github.com/ticketing-io/ticketing/core/internal/httpapi"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -142,6 +143,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 	if n.cluster != nil && n.cluster.poller != nil {
 		adopt = n.cluster.poller.Adopt
 	}
+	handshake := handshakes.New().Handshake // one limit for both ports
 	n.server = server.New(n.service, server.Config{
 		MaxConnections: cfg.MaxConnections,
 		Tokens:         tokens(cfg),
@@ -151,10 +153,11 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		Durable:        cfg.Durable(),
 		Gate:           o.Credentials,
 		Adopt:          adopt,
+		Handshake:      handshake,
 		Refused:        n.refusals.Note,
 		ExplainTLS:     n.explainTLS,
 	})
-	n.startHTTP(cfg, o, listenerTLS, adopt)
+	n.startHTTP(cfg, o, listenerTLS, adopt, handshake)
 	if n.cluster != nil {
 		listener.Close()
 		n.cluster.start(n.service)

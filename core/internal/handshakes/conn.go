@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"time"
 )
 
 // ErrClientLeft means that the server skipped a handshake, because its client had already closed the connection.
@@ -38,8 +39,8 @@ type handshake struct {
 	ctx        context.Context
 	limit      *Limit
 	hasLeft    func() bool
-	hasTurn    bool
-	isAnswered bool // the server has written something
+	turnBegan  time.Time // zero without a turn
+	isAnswered bool      // the server has written something
 }
 
 func (c *conn) Read(b []byte) (int, error) {
@@ -77,7 +78,7 @@ func (h *handshake) beginTurn() error {
 	if err != nil {
 		return err
 	}
-	h.hasTurn = true
+	h.turnBegan = time.Now()
 
 	// Once the server has answered, the rest is cheap, and may be an alert that says why the client has left.
 	if !h.isAnswered && h.hasLeft() {
@@ -87,8 +88,8 @@ func (h *handshake) beginTurn() error {
 }
 
 func (h *handshake) endTurn() {
-	if h.hasTurn {
-		h.hasTurn = false
-		h.limit.give()
+	if !h.turnBegan.IsZero() {
+		h.limit.end(time.Since(h.turnBegan))
+		h.turnBegan = time.Time{}
 	}
 }

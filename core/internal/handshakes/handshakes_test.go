@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/internal/testca"
 )
@@ -127,6 +128,27 @@ func TestOnlyAsManyHandshakesComputeAsThereAreTurns(t *testing.T) {
 			p.expectResult(v, nil)
 		}
 	})
+}
+
+func TestLongTurnStaysUnusedForAsLongAgain(t *testing.T) {
+	rests := map[time.Duration]time.Duration{
+		longTurn - 1: 0, longTurn: longTurn, 5 * longTurn: 5 * longTurn, time.Hour: maxRest,
+	}
+	for lasted, rest := range rests {
+		runPort(t, 1, func(p *port) {
+			p.connect("stalled")
+			p.connect("next")
+			time.Sleep(lasted)
+			p.finishOne()
+			if rest > 0 {
+				time.Sleep(rest - 1)
+				p.expectBegan("stalled")
+				time.Sleep(1)
+			}
+			p.expectBegan("stalled", "next")
+			close(p.goOn)
+		})
+	}
 }
 
 func TestAnsweredHandshakeGoesBeforeNewerOnes(t *testing.T) {

@@ -7,6 +7,14 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"time"
+)
+
+const (
+	// longTurn is far more than a handshake computes, so it shows that the process had to wait for the CPU.
+	longTurn = 20 * time.Millisecond
+	// maxRest is half of the time that the libraries allow for their first handshake.
+	maxRest = 250 * time.Millisecond
 )
 
 // Limit hands out turns to compute. Both ports for clients share one.
@@ -27,7 +35,7 @@ func New() *Limit { return WithTurns(max(1, runtime.GOMAXPROCS(0)-1)) }
 // WithTurns returns a Limit that lets this many handshakes compute at once.
 func WithTurns(turns int) *Limit { return &Limit{free: turns} }
 
-// take waits for a turn. It returns the cause of ctx if that ends first. Otherwise, the caller must call give.
+// take waits for a turn. It returns the cause of ctx if that ends first. Otherwise, the caller must call end.
 func (l *Limit) take(ctx context.Context, isAnswered bool) error {
 	l.mu.Lock()
 	if l.free > 0 {
@@ -60,7 +68,16 @@ func (l *Limit) take(ctx context.Context, isAnswered bool) error {
 	return context.Cause(ctx)
 }
 
-// give ends a turn.
+// end ends a turn that has lasted this long. A long turn stays unused for as long again. Under a CPU limit, even a
+// single turn would otherwise use up the quota of every period, and the process would mostly stand still.
+func (l *Limit) end(lasted time.Duration) {
+	if lasted < longTurn {
+		l.give()
+		return
+	}
+	time.AfterFunc(min(lasted, maxRest), l.give)
+}
+
 func (l *Limit) give() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -2,9 +2,11 @@ package httpapi
 
 import (
 	"container/list"
+	"context"
 	"crypto/tls"
 	"errors"
 	"net"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -30,6 +32,8 @@ type conn struct {
 	bearer         bearer               // belongs to the request in progress
 	received, sent atomic.Uint64
 	broken         atomic.Value // the server.CloseReason of the first read or write that showed the end
+	untilClosed    context.Context
+	noteClosed     context.CancelCauseFunc
 
 	// isFast is set while a fastConn serves the connection. A read may then return in the goroutine that polls, and
 	// a write never waits: it leaves in unsent what the system doesn't accept.
@@ -45,13 +49,26 @@ type conn struct {
 func newConn(nc net.Conn) *conn {
 	c := &conn{Conn: rawsocket.Conn(nc), accepted: nc, address: nc.RemoteAddr().String()}
 	c.direct, _ = c.Conn.(rawsocket.TryWriter)
-	switch nc := nc.(type) {
-	case *rawsocket.Polled:
-		c.polled, c.socket = nc, nc
-	case *net.TCPConn:
-		c.socket, _ = nc.SyscallConn() // it fails only for the zero value
-	}
+	c.polled, _ = nc.(*rawsocket.Polled)
+	c.socket = sockopt.SocketOf(nc)
+	c.untilClosed, c.noteClosed = context.WithCancelCause(context.Background())
 	return c
+}
+
+// Close also ends the TLS handshake's wait for its turn.
+func (c *conn) Close() error {
+	c.noteClosed(net.ErrClosed)
+	return c.Conn.Close()
+}
+
+// negotiateTLS takes at most readTime. It returns the TLS connection even after an error.
+func (s *Server) negotiateTLS(c *conn) (*tls.Conn, error) {
+	deadline := time.Now().Add(readTime)
+	ctx, cancel := context.WithDeadlineCause(c.untilClosed, deadline, os.ErrDeadlineExceeded)
+	defer cancel()
+	c.SetDeadline(deadline)
+	defer c.SetDeadline(time.Time{})
+	return s.Handshake(ctx, c, s.TLS, func() bool { return sockopt.HasLeft(c.socket) })
 }
 
 // startReader runs the reader of the connection in the background.

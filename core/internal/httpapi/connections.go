@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/internal/handshakes"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
@@ -52,7 +53,7 @@ func connOf(nc net.Conn) *conn {
 		nc = rest.Conn
 	}
 	if t, ok := nc.(*tls.Conn); ok {
-		nc = t.NetConn()
+		nc = handshakes.Below(t)
 	}
 	return nc.(*conn)
 }

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"crypto/tls"
 	"net"
 	"net/http"
 	"runtime/debug"
@@ -58,14 +57,11 @@ type fastConn struct {
 func (s *Server) serveFast(c *conn) (rest net.Conn) {
 	f := &fastConn{server: s, conn: c, stream: c, turn: make(chan struct{}, 1), work: make(chan func(*fastConn), 1)}
 	if s.TLS != nil {
-		secure := tls.Server(c, s.TLS)
-		c.SetDeadline(time.Now().Add(readTime))
-		err := secure.Handshake()
+		secure, err := s.negotiateTLS(c)
 		if err != nil {
 			s.conns.handshakeFailed(c, err)
 			return secure // package http gets the same error, and tells a client without TLS
 		}
-		c.SetDeadline(time.Time{})
 		f.stream, c.tls = secure, new(secure.ConnectionState())
 	}
 
