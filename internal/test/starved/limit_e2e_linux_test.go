@@ -20,31 +20,58 @@ const (
 	period = 100 * time.Millisecond
 )
 
-// limited returns the start of a command line that runs the rest with a CPU limit, together with its children. The
-// group has the highest weight, so that it gets its share on a busy machine too. With 0 cores, there is no limit.
+// limited returns the start of a command line that runs the rest with a CPU limit, together with its children. With 0
+// cores, there is no limit.
 func limited(b *testing.B, cores float64) []string {
 	if cores == 0 {
 		return nil
 	}
-	quota := strconv.Itoa(int(cores * float64(period.Microseconds())))
-	parent := groups
-	settings := map[string]string{"cpu.max": fmt.Sprint(quota, " ", period.Microseconds()), "cpu.weight": "10000"}
+	g := newGroup(b)
+	g.limit(cores)
+	return g.wrapper()
+}
+
+// group is a control group. It has the highest weight, so that it gets its share on a busy machine too.
+type group struct {
+	b          *testing.B
+	dir        string
+	isVersion1 bool
+}
+
+// newGroup returns a group without a limit.
+func newGroup(b *testing.B) group {
 	_, err := os.Stat(groups + "/cpu/cpu.cfs_quota_us")
-	isVersion1 := err == nil
-	if isVersion1 {
-		parent = groups + "/cpu"
-		settings = map[string]string{"cpu.cfs_quota_us": quota, "cpu.shares": "102400"}
+	g := group{b: b, isVersion1: err == nil}
+	parent, setting, weight := groups, "cpu.weight", "10000"
+	if g.isVersion1 {
+		parent, setting, weight = groups+"/cpu", "cpu.shares", "102400"
 	}
 
-	group, err := os.MkdirTemp(parent, "ticketing-starved-")
+	g.dir, err = os.MkdirTemp(parent, "ticketing-starved-")
 	if err != nil {
 		b.Fatal("the CPU limit needs root: ", err)
 	}
-	b.Cleanup(func() { testenv.AwaitNoError(b, testenv.Patience, func() error { return os.Remove(group) }) })
-	for name, value := range settings {
-		check(b, os.WriteFile(filepath.Join(group, name), []byte(value), 0))
+	b.Cleanup(func() { testenv.AwaitNoError(b, testenv.Patience, func() error { return os.Remove(g.dir) }) })
+	g.set(setting, weight)
+	return g
+}
+
+func (g group) set(name, value string) {
+	check(g.b, os.WriteFile(filepath.Join(g.dir, name), []byte(value), 0))
+}
+
+func (g group) limit(cores float64) {
+	quota := strconv.Itoa(int(cores * float64(period.Microseconds())))
+	if g.isVersion1 {
+		g.set("cpu.cfs_quota_us", quota)
+	} else {
+		g.set("cpu.max", fmt.Sprint(quota, " ", period.Microseconds()))
 	}
-	return []string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group}
+}
+
+// wrapper returns the start of a command line that runs the rest in the group.
+func (g group) wrapper() []string {
+	return []string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, g.dir}
 }
 
 // usage is what a process occupies.
