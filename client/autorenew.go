@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"container/heap"
 	"fmt"
 	"math/rand/v2"
@@ -31,6 +32,7 @@ type autoRenewal struct {
 	index    int
 
 	rejected *fault // the answer to the last renewal if it was F, or nil
+	delay    renewalDelay
 }
 
 // renewalInterval returns the time between two renewals of a lease, for the option RenewAfter.
@@ -81,6 +83,7 @@ func (b *Broker) renewDue(now time.Duration) {
 		k := b.upcoming[0]
 		b.upcoming.remove(k)
 		k.at = time.Duration(k.ticket.endMono.Load())
+		k.delay.triedAt = cmp.Or(k.delay.triedAt, now)
 		b.urgent.add(k)
 	}
 	for len(b.urgent) > 0 && b.renewals.used < b.renewals.limit {

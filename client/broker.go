@@ -95,6 +95,11 @@ type Broker struct {
 	nextLeaseCheck time.Duration // when expireTickets runs next
 	sweeping       bool
 
+	// These explain a lost lock.
+	pulse     pulse
+	renewedAt time.Duration // when a server last confirmed the renewal of a ticket
+	refusedAt time.Duration // when a connection last failed because of the client token or the configuration
+
 	// Collected while mu is held, done by unlock.
 	finished     chain
 	cancelFuncs  []func()
@@ -147,6 +152,7 @@ func newBroker(cfg Config) (*Broker, error) {
 		drained:     make(chan struct{}),
 		closeDone:   make(chan struct{}),
 		nextSweep:   never,
+		pulse:       pulse{wakesIn: never},
 	}
 	b.servers = strings.Join(slices.Sorted(slices.Values(cfg.Addrs)), " ")
 	if ownDial { // an address may lead anywhere

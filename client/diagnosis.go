@@ -6,11 +6,10 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // The client tells the server some things that only help admins: which code acquired a lock, that its work ended with an
-// error, that the lock was given up, and how long ago the work ended.
+// error, that the lock was given up and why, and how long ago the work ended.
 
 // notableIdle is the time after the end of the work from which a release reports that time.
 const notableIdle = 100 * time.Millisecond
@@ -50,14 +49,11 @@ func (t *Ticket) endWork(now time.Duration) {
 		return
 	}
 	leaseIsOver := time.Duration(t.endMono.Load()) <= now
-	if leaseIsOver || clienthook.IsGivenUp(t) {
+	if leaseIsOver {
 		t.giveUp()
 	}
 	t.workEnded = now
 }
-
-// giveUp notes that the lock counts as lost, unless its work has already ended.
-func (t *Ticket) giveUp() { t.gaveUp = t.gaveUp || t.workEnded == 0 }
 
 // tellsOfLoss reports whether c, which is being sent, releases a lock that was given up, or comes long after the work.
 func (c *call) tellsOfLoss() bool {
@@ -82,6 +78,7 @@ func (c *call) addDiagnosis(x *wire.Fields) {
 	x.Errored = c.errored
 	if c.tellsOfLoss() {
 		x.GaveUp, x.Idle = c.released.gaveUp, c.released.idle(c.sentAt.mono)
+		x.Loss, x.LossTime = c.released.loss.reason, c.released.loss.lasted
 	}
 	if !c.renewsTicket() {
 		return

@@ -74,7 +74,11 @@ func TestALostLockIsReleasedWhenItsWorkEnds(t *testing.T) {
 			p.wantNoRequests()
 			h.finish <- errors.New("secret")
 			x := p.release("k", 7).Ext
-			if *x != (wire.Fields{Errored: true, GaveUp: true, Idle: time.Millisecond}) || !errors.Is(h.join().err, ErrLost) {
+			want := wire.Fields{Errored: true, GaveUp: true, Idle: time.Millisecond}
+			if name == "renewed too late" {
+				want.Loss, want.LossTime = wire.LossStalled, x.LossTime
+			}
+			if *x != want || !errors.Is(h.join().err, ErrLost) {
 				l.Errorf("%s: got %+v and %v", name, x, h.err)
 			}
 		})

@@ -8,6 +8,8 @@ import (
 	"math"
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // NoMaximum as LockOptions.Maximum renews a handle until it is released, however long that takes.
@@ -45,6 +47,8 @@ type Handle struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
+	acquiredAt time.Duration // on the broker's clock
+
 	mu           sync.Mutex    // decides whether a loss, an extension or the release comes first
 	began        time.Duration // when maximum began to count, on the broker's clock
 	maximum      time.Duration
@@ -78,7 +82,8 @@ func (b *Broker) Lock(ctx context.Context, keys []string, options LockOptions) (
 		return nil, err
 	}
 
-	handle := &Handle{holder: h, locks: inOrder(locks, keys), began: b.clock.mono(), maximum: options.Maximum}
+	now := b.clock.mono()
+	handle := &Handle{holder: h, locks: inOrder(locks, keys), acquiredAt: now, began: now, maximum: options.Maximum}
 	handle.ctx, handle.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	handle.watch()
 	return handle, nil
@@ -188,7 +193,8 @@ func (h *Handle) watch() {
 // checkMaximum ends the handle if it has reached its maximum. Callers hold h.mu.
 func (h *Handle) checkMaximum() {
 	held := h.holder.b.clock.mono() - h.began
-	if held >= h.maximum {
+	if held >= h.maximum && h.ctx.Err() == nil {
+		h.holder.b.giveUpAtMaximum(h.locks, h.began-h.acquiredAt+h.maximum)
 		h.end(&lostError{key: h.locks[0].key, cause: fmt.Errorf("%w of %s", errMaximum, h.maximum)})
 	}
 }
@@ -229,19 +235,27 @@ func (h *Handle) conclude(err error) {
 	b.endHold()
 }
 
+// giveUpAtMaximum notes that the locks of a handle are lost after they were held for this long.
+func (b *Broker) giveUpAtMaximum(locks []*Ticket, held time.Duration) {
+	now := b.clock.now()
+	b.mu.Lock()
+	defer b.unlock()
+	b.noteRunning(now) // a standstill that has outlasted the lease is the better reason
+	for _, t := range locks {
+		t.giveUpFor(loss{wire.LossMaximum, held})
+	}
+}
+
 // letLapse ends the tickets of a lost handle. It doesn't release their locks, because the work may still be running.
-func (b *Broker) letLapse(locks []*Ticket, loss error) {
+func (b *Broker) letLapse(locks []*Ticket, cause error) {
 	b.mu.Lock()
 	defer b.unlock()
 	for _, t := range locks {
 		if t.currentState() != ticketHeld {
 			continue
 		}
-		if errors.Is(loss, errMaximum) { // any other loss has marked the ticket that it concerns
-			t.giveUp()
-		}
 		t.state.Store(uint32(ticketLapsing))
-		b.endContext(t, fmt.Errorf("%w: %w", ErrNotCurrent, loss))
+		b.endContext(t, fmt.Errorf("%w: %w", ErrNotCurrent, cause))
 		b.endTicket(t)
 	}
 }

@@ -140,7 +140,7 @@ func (h *holder) markUnused(locks []*Ticket) {
 	defer h.b.unlock()
 	for _, t := range locks {
 		midLease := time.Duration(t.endMono.Load()) - h.lease/2
-		t.gaveUp, t.workEnded = false, min(h.b.clock.mono(), midLease)
+		t.gaveUp, t.loss, t.workEnded = false, loss{}, min(h.b.clock.mono(), midLease)
 	}
 }
 

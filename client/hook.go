@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"log/slog"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
@@ -17,8 +19,21 @@ type (
 // setHooks creates the hook of b, and the one that its tickets copy.
 func (b *Broker) setHooks() {
 	b.brokerHook = clienthook.NewBrokerHook(b.queryForCommand, b.termsOf, linker{b})
+	var logger *slog.Logger
 	if b.hasLogger {
-		b.hookOfTickets = clienthook.NewTicketHook(b.cfg.Logger)
+		logger = b.cfg.Logger
+	}
+	b.hookOfTickets = clienthook.NewTicketHook(logger, giveUpForCommand)
+}
+
+// giveUpForCommand implements clienthook.GiveUp.
+func giveUpForCommand(ticket clienthook.Ticket, workEnded time.Time) {
+	t := ticket.(*Ticket)
+	t.b.mu.Lock()
+	defer t.b.unlock()
+	t.giveUp()
+	if !workEnded.IsZero() {
+		t.endWork(max(workEnded.Sub(t.b.clock.start), 1)) // 0 would mean that it still runs
 	}
 }
 

@@ -156,6 +156,10 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	sl.err = err
 	sl.countMismatch(err, ready)
 	sl.rejected = !ready && errors.Is(err, ErrAuthFailed)
+	wasRefused := errors.Is(err, ErrAuthFailed) || sl.mismatches > 0
+	if wasRefused {
+		b.refusedAt = now
+	}
 	if sl.rejected || errors.Is(err, errNotACluster) {
 		pause = backoffLongest
 	}

@@ -95,6 +95,10 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 		return &fault{kind: ErrNotCurrent, detail: "renewed too late; the lock is being released"}
 	}
 	t.extend(c.sentAt, c.lease)
+	b.renewedAt = now.mono
+	if k := t.renewal; k != nil {
+		k.delay = renewalDelay{}
+	}
 	if b.untrack(t) {
 		b.track(t, now)
 	}
@@ -103,7 +107,11 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 
 // markLost ends a ticket whose lock is lost. withData says that the server has lost its data.
 func (b *Broker) markLost(t *Ticket, withData bool) {
-	t.giveUp()
+	if t.left(b.clock.recent()) > 0 { // a server has ended it early
+		t.giveUpFor(loss{})
+	} else {
+		t.giveUp()
+	}
 	t.dataLost.Store(withData)
 	t.owesRelease = !withData && b.serving.mayDiagnose()
 	b.untrack(t)

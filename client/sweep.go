@@ -34,11 +34,17 @@ func (b *Broker) runSweeper() {
 		}
 		now := b.clock.now()
 		b.mu.Lock()
+		b.noteRunning(now)
+		awaitsRenewal := b.renewals.used > 0 // before the sweep, whose own renewals are usually answered at once
 		if now.mono >= b.nextSweep {
 			b.sweep(now)
 		}
 		b.expireTickets(now)
 		next := b.nextSweep
+		if awaitsRenewal {
+			next = min(next, now.mono+pulseInterval)
+		}
+		b.pulse.wakesIn = max(next-b.pulse.ranAt.mono, 0)
 		b.unlock()
 		timer.Reset(max(next-b.clock.mono(), minSweepInterval))
 	}

@@ -74,6 +74,7 @@ type Ticket struct {
 	inHold      bool          // Hold or Lock has acquired it
 	owesRelease bool          // it is lost, and the server has yet to learn when its work ends
 	gaveUp      bool          // it counted as lost before its work ended
+	loss        loss          // with gaveUp: why
 	cutOff      bool          // its work has returned, but may have left a call running
 	workEnded   time.Duration // on the monotonic clock; 0 while the work may be running
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -73,23 +74,24 @@ type Ticket interface {
 
 // TicketHook has what package fence and "ticketing run" need from one ticket.
 type TicketHook struct {
-	logger  *slog.Logger
-	givenUp bool
+	logger *slog.Logger
+	giveUp func(t Ticket, workEnded time.Time)
 }
 
-// NewTicketHook returns a hook with the logger that the program has configured, which may be nil.
-func NewTicketHook(logger *slog.Logger) TicketHook { return TicketHook{logger: logger} }
+// NewTicketHook returns a hook with the logger that the program has configured, which may be nil, and with the
+// implementation of GiveUp.
+func NewTicketHook(logger *slog.Logger, giveUp func(t Ticket, workEnded time.Time)) TicketHook {
+	return TicketHook{logger: logger, giveUp: giveUp}
+}
 
 func (h *TicketHook) hook() *TicketHook { return h }
 
 // Logger returns the logger of a ticket's broker, or else slog's default.
 func Logger(t Ticket) *slog.Logger { return cmp.Or(t.hook().logger, slog.Default()) }
 
-// GiveUp makes the release of a ticket report a lost lock, although its lease isn't over. The same goroutine must release it.
-func GiveUp(t Ticket) { t.hook().givenUp = true }
-
-// IsGivenUp reports whether GiveUp was called.
-func IsGivenUp(t Ticket) bool { return t.hook().givenUp }
+// GiveUp makes the release of a ticket report a lost lock, although its lease may not be over. The first call fixes the
+// reason. workEnded is when the work had ended at the latest, or zero if it may still be running.
+func GiveUp(t Ticket, workEnded time.Time) { t.hook().giveUp(t, workEnded) }
 
 // Start is what "ticketing run" and its Hold tell each other. Unattended, Label and Answer need a schedule.
 type Start struct {

@@ -64,6 +64,21 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 	}
 }
 
+func TestRunTellsAServerThatWasFrozenWhyItGaveUp(t *testing.T) {
+	t.Parallel()
+	s := clitest.StartServer(t)
+	r := startRun(t, s, "k", "--lease", "8s", "--", "sh", "-c",
+		`trap 'echo got TERM' TERM; echo token=$TICKETING_FENCE; while :; do sleep 0.05; done`)
+	r.announced("token")
+	s.Signal(unix.SIGSTOP)
+	r.AwaitStdout("got TERM")
+	s.Signal(unix.SIGCONT)
+	if code := r.Wait(); code != exitcode.RunLost {
+		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
+	}
+	s.AwaitLog(`"reason":"no_answer"`)
+}
+
 func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {
 	t.Parallel()
 	s, admin := clitest.ConsoleServer(t)
@@ -188,6 +203,10 @@ func TestGuardStopsTheCommandOfAStoppedRun(t *testing.T) {
 	r.Signal(unix.SIGCONT)
 	if code := r.Wait(); code != exitcode.RunLost {
 		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
+	}
+	s.AwaitLog(`"reason":"stalled"`)
+	if history := clitest.Run(t, s.OperatorEnv(), "history", "k", "--json").Stdout; !strings.Contains(history, `"in_time"`) {
+		t.Errorf("the release doesn't say that the command had ended in time: %s", history)
 	}
 }
 

@@ -69,6 +69,9 @@ func (j *Job) Run() (End, error) {
 	s := &supervisor{attempt: j.begin(), guard: g, tty: tty}
 	s.family = family{guard: g.pid, inherited: inherited, outputs: out.names, alone: g.hasEnded}
 	s.supervise()
+	if s.end.Gone && s.end.Cause != Exited {
+		s.noteEmpty()
+	}
 	if out.capture != nil {
 		s.flushOutput(out.capture, func() bool { return s.term != nil || s.script != nil || j.Remaining() == 0 })
 	}
@@ -203,6 +206,12 @@ func bootTime() time.Duration {
 		panic("cannot read CLOCK_BOOTTIME") // Linux has had it since 2.6.39
 	}
 	return now
+}
+
+// timeOf converts a past time by bootTime. If this process is stopped meanwhile, the result is too late, never too early.
+func timeOf(at time.Duration) time.Time {
+	ago := bootTime() - at
+	return time.Now().Add(-ago)
 }
 
 // exitStatus returns the exit code that a shell would report.

@@ -65,6 +65,7 @@ type Job struct {
 	KeepOutput     int                  // how many of the last bytes of the output End gets; 0 leaves the streams alone
 	Stop           <-chan struct{}      // closed when an operator asks the job to stop
 	Lost           <-chan struct{}      // closed when Remaining may have dropped to 0
+	GiveUp         func()               // called when the job is stopped for its lease, which a renewal may yet extend
 	Notify         func(message string) // explains why the job waits
 	Signals        <-chan os.Signal     // forwarded to the command
 	Stuck          func(left []int)     // called once when processes can't be killed
@@ -92,6 +93,9 @@ type End struct {
 	Gone    bool  // no process of the command is running
 	Late    bool  // some processes were still running after the lock was lost
 	Left    []int // PIDs that are known to be running
+
+	// GoneAt is when the processes of a stopped job had all ended, at the latest. It is long ago if run was suspended.
+	GoneAt time.Time
 
 	// GoodExit means that the command exited with 0 or one of Job.SuccessCodes, and that run has not replaced that code.
 	GoodExit bool
