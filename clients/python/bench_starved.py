@@ -1,6 +1,8 @@
 """Holds many locks for internal/test/starved, which describes the commands. The argument is "threads" or "asyncio"."""
 
 import asyncio
+import ctypes
+import itertools
 import os
 import sys
 import threading
@@ -9,11 +11,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ticketing_locks import Error, Handle, Locks
 
+IS_ASYNC = sys.argv[1] == "asyncio"
 THREADS = 200
 CHECK_INTERVAL = 0.5  # seconds
+WORK_STEP = 0.005  # seconds
 HOUR = 3600
 
 locks = Locks()
+loop = asyncio.new_event_loop()
+numbers = itertools.count()
 held: list[Handle] = []
 least_left: list[float] = []  # the result of each check since the last answer
 
@@ -28,24 +34,46 @@ def keep_checking() -> None:
         check()
 
 
-def call(command: str, number: int) -> bool:
+def compute(seconds: float) -> None:
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        pass
+
+
+async def compute_in_steps() -> None:
+    while True:
+        compute(WORK_STEP)
+        await asyncio.sleep(0)
+
+
+def keep_blocking(milliseconds: int) -> None:
+    sleep_with_gil = ctypes.PyDLL(None).usleep
+    while True:
+        sleep_with_gil(milliseconds * 1000)
+
+
+def new_key() -> str:
+    return f"order:{os.getpid()}:{next(numbers)}"
+
+
+def call(command: str) -> bool:
     """Report whether the call has succeeded."""
     try:
-        if command == "hold":
-            held.append(locks.acquire(f"shard:{number}", maximum=HOUR))
+        if command in ("hold", "gather"):
+            held.append(locks.acquire(new_key(), maximum=HOUR))
             return True
-        with locks.hold(f"order:{number}", wait=0) if command == "try" else locks.hold(f"order:{number}"):
+        with locks.hold(new_key(), wait=0) if command == "try" else locks.hold(new_key()):
             return True
     except Error:
         return False
 
 
-async def call_async(command: str, number: int) -> bool:
+async def call_async(command: str) -> bool:
     try:
-        if command == "hold":
-            held.append(await locks.acquire_async(f"shard:{number}", maximum=HOUR))
+        if command in ("hold", "gather"):
+            held.append(await locks.acquire_async(new_key(), maximum=HOUR))
             return True
-        async with locks.hold(f"order:{number}", wait=0) if command == "try" else locks.hold(f"order:{number}"):
+        async with locks.hold(new_key(), wait=0) if command == "try" else locks.hold(new_key()):
             return True
     except Error:
         return False
@@ -53,26 +81,44 @@ async def call_async(command: str, number: int) -> bool:
 
 def in_threads(command: str, count: int) -> list[bool]:
     if command == "hold":
-        return [call(command, number) for number in range(count)]
+        return [call(command) for _ in range(count)]
     with ThreadPoolExecutor(THREADS) as pool:
-        return list(pool.map(lambda number: call(command, number), range(count)))
+        return list(pool.map(call, [command] * count))
 
 
 async def in_tasks(command: str, count: int) -> list[bool]:
     if command == "hold":
-        return [await call_async(command, number) for number in range(count)]
-    return await asyncio.gather(*(call_async(command, number) for number in range(count)))
+        return [await call_async(command) for _ in range(count)]
+    return await asyncio.gather(*(call_async(command) for _ in range(count)))
+
+
+def start_worker() -> None:
+    if IS_ASYNC:
+        asyncio.run_coroutine_threadsafe(compute_in_steps(), loop)
+    else:
+        threading.Thread(target=compute, args=[HOUR], daemon=True).start()
+
+
+def run(command: str, count: int) -> list[bool]:
+    """Return whether each call has succeeded."""
+    if command == "work":
+        for _ in range(count):
+            start_worker()
+        return []
+    if command == "block":
+        threading.Thread(target=keep_blocking, args=[count], daemon=True).start()
+        return []
+    if IS_ASYNC:
+        return asyncio.run_coroutine_threadsafe(in_tasks(command, count), loop).result()
+    return in_threads(command, count)
 
 
 def main() -> None:
     threading.Thread(target=keep_checking, daemon=True).start()
-    loop = asyncio.new_event_loop()
+    threading.Thread(target=loop.run_forever, daemon=True).start()
     for line in sys.stdin:
         command, count = line.split()
-        if sys.argv[1] == "asyncio":
-            results = loop.run_until_complete(in_tasks(command, int(count)))
-        else:
-            results = in_threads(command, int(count))
+        results = run(command, int(count))
         check()
         lost = sum(handle.lost for handle in held)
         print(results.count(False), lost, int(min(least_left) * 1000), flush=True)

@@ -10,6 +10,7 @@ import threading
 import time
 import uuid
 from contextlib import closing, contextmanager, suppress
+from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -169,7 +170,9 @@ class Relay(BaseHTTPRequestHandler):
         op, body = self.path.rpartition("/")[2], self.rfile.read(int(self.headers["Content-Length"]))
         self.server.requests.append((op, json.loads(body or "{}"), self.headers))
         headers = {name: self.headers[name] for name in ("Content-Type", "Authorization") if name in self.headers}
-        self.answer(op, lambda: forward(self.server.target, f"/v1/{op}", body, headers))
+        send = partial(forward, self.server.target, f"/v1/{op}", body, headers)
+        send.body = json.loads(body or "{}")
+        self.answer(op, send)
 
     def do_GET(self):
         self.server.probes.append(self.headers)
@@ -196,6 +199,8 @@ class Relay(BaseHTTPRequestHandler):
 
 class Proxy(ThreadingHTTPServer):
     """A fault gets a function that forwards the request. It returns the status and body, or None to hang up."""
+
+    request_queue_size = 128
 
     def __init__(self, target):
         super().__init__(("127.0.0.1", 0), Relay)

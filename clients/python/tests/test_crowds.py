@@ -8,10 +8,10 @@ from contextlib import ExitStack
 from typing import Any
 
 import pytest
-from conftest import TIMEOUT, Proxy, eventually, fails, refuse
+from conftest import TIMEOUT, Proxy, eventually, fails
 
 import ticketing_locks as tl
-from ticketing_locks import _claim, _driver, _lease, _outage, _tenure, _turns
+from ticketing_locks import _claim, _driver, _lease, _tenure, _turns
 
 
 @pytest.fixture(autouse=True)
@@ -223,23 +223,3 @@ def test_a_task_that_waits_for_a_held_key_makes_room_in_its_loop(
 
 def test_a_try_behind_waiters_for_its_key_is_held(locks: tl.Locks, key: str, crowd: ThreadPoolExecutor) -> None:
     fails(tl.Held, locks.hold(key, wait=0))
-
-
-def test_an_outage_behind_a_proxy_piles_up_no_connections(proxy: Proxy, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_outage, "LONG_OUTAGE", 0)
-    monkeypatch.setattr(_outage, "TURN_INTERVAL", 0)
-    proxy.always["holders"] = refuse(503, "no_leader")  # unlike a server, the proxy leaves each connection open
-    transport = proxy.locks._transport()
-    with transport.request("holders") as request:
-        for _ in range(3):
-            assert request.send({}).code == "no_leader"
-    assert not any(node.has_idle() for node in transport._nodes.values())
-
-
-def test_an_answer_of_a_leader_ends_the_outage(proxy: Proxy, key: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_outage, "LONG_OUTAGE", 0)
-    monkeypatch.setattr(_outage, "TURN_INTERVAL", TIMEOUT)
-    failures = [refuse(503, "no_leader")] * 2
-    proxy.always["acquire"] = lambda send: failures.pop()(send) if failures else send()
-    proxy.locks.hold(key)(list)()
-    assert ["Ticketing-Keep-Alive" in headers for _, _, headers in proxy.requests] == [False, False, True, False]

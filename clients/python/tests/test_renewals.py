@@ -1,20 +1,32 @@
-"""The work of renewing is bounded, however many locks a client holds and however late the answers are."""
+"""One renewer keeps all locks of a client, with a number of requests that doesn't grow with the locks."""
 
-import asyncio
-import math
+import json
+import logging
 import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AsyncExitStack, ExitStack
-from pathlib import Path
+from contextlib import ExitStack, suppress
 from typing import Any
 
 import pytest
-from conftest import TIMEOUT, Proxy, eventually, has_no_threads, refuse, run_python, serve
+from conftest import TIMEOUT, Proxy, eventually, post, refuse, run_python
 
 import ticketing_locks as tl
-from ticketing_locks import _driver, _http, _renewer, _threads, _transport, _turns
+from ticketing_locks import (
+    _answer,
+    _batching,
+    _driver,
+    _http,
+    _lease,
+    _renewal,
+    _renewer,
+    _threads,
+    _transport,
+    _turns,
+    _values,
+)
+from ticketing_locks.testing import FakeServer
 
 LEASE = 250
 DUE = 30  # seconds after which such a lease needs a renewal
@@ -25,8 +37,12 @@ Hold = Callable[[tl.Locks, int], list[tl.Handle]]
 
 @pytest.fixture(autouse=True)
 def prompt_threads(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The renewers notice at once that the test has advanced the clock."""
+    """The renewer gets each lock at once, and notices at once that the test has advanced the clock."""
+    monkeypatch.setattr(_driver, "MAX_UNATTENDED", 0.05)
     monkeypatch.setattr(_renewer, "TICK", 0.05)
+    monkeypatch.setattr(
+        _transport, "wait_readable", lambda open, timeout: _http.wait_readable(open, min(timeout, 0.05))
+    )
 
 
 @pytest.fixture
@@ -36,7 +52,11 @@ def hold(proxy: Proxy, key: str) -> Iterator[Hold]:
 
         def acquire(locks: tl.Locks, count: int) -> list[tl.Handle]:
             keys = [f"{key}/{number}" for number in range(count)]
-            return [cleanup.enter_context(locks.acquire(name, maximum=None, lease=LEASE)) for name in keys]
+            handles = [locks.acquire(name, maximum=None, lease=LEASE) for name in keys]
+            for handle in handles:
+                cleanup.callback(release, handle)
+            eventually(lambda: count_members() >= count)
+            return handles
 
         yield acquire
 
@@ -50,132 +70,334 @@ def thaw(proxy: Proxy) -> Iterator[threading.Event]:
     event.set()
 
 
-def count_threads() -> int:
-    return sum(thread.name.startswith("ticketing") for thread in threading.enumerate())
+def release(handle: tl.Handle) -> None:
+    with suppress(tl.LockLost):
+        handle.release()
+
+
+def count_members() -> int:
+    return sum(len(renewer._members) for renewer in _renewer._process.get().renewers.copy().values())
+
+
+def count_renewers() -> int:
+    return sum(thread.name == "ticketing renewer" for thread in threading.enumerate())
+
+
+def sent_keys(proxy: Proxy) -> list[list[str]]:
+    """Return the keys of each request."""
+    return [[entry["key"] for entry in body.get("locks", [body])] for body in proxy.sent("renew")]
+
+
+def sizes(proxy: Proxy) -> list[int]:
+    return [len(keys) for keys in sent_keys(proxy)]
+
+
+def for_batches(fault: Callable[[Any], Any]) -> Callable[[Any], Any]:
+    return lambda send: fault(send) if "locks" in send.body else send()
 
 
 def are_renewed(locks: list[Any]) -> bool:
     return all(lock.remaining > LEASE * 0.95 - DUE for lock in locks)
 
 
-def test_a_thousand_locks_are_renewed_by_a_few_threads(tmp_path: Path, suspend: Suspend) -> None:
-    async def main(locks: tl.Locks) -> None:
-        async with AsyncExitStack() as stack:
-            held: list[tl.Lock] = []
-            for number in range(500):
-                held.append(stack.enter_context(locks.acquire(f"handle:{number}", maximum=None, lease=LEASE)))
-                held.append(await stack.enter_async_context(locks.hold(f"block:{number}", lease=LEASE)))
-            suspend(DUE)
-            counts: list[int] = []
-            eventually(lambda: counts.append(count_threads()) or are_renewed(held))
-            assert max(counts) <= 3 * _renewer.MAX_RENEWERS  # with the keeper, connectors, and those that are ending
-
-    with serve(tmp_path) as address:
-        asyncio.run(main(tl.Locks(address)))
-    eventually(has_no_threads)
-
-
-def test_late_answers_bring_more_connections_up_to_a_limit(
-    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize("count", [1, 2, 20])
+def test_the_number_of_requests_does_not_grow_with_the_locks(
+    proxy: Proxy, hold: Hold, suspend: Suspend, count: int
 ) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 3)
-    monkeypatch.setattr(_transport, "MAX_DOUBLINGS", 0)
-    handles = hold(proxy.locks, 20)
-    suspend(DUE)
-    eventually(lambda: len(proxy.sent("renew")) == 3)
-    for repeats in range(1, 4):  # all attempts time out, but only the oldest renewal is repeated
-        suspend(_transport.ANSWER_TIMEOUT)
-        eventually(lambda repeats=repeats: len(proxy.sent("renew")) >= 3 + repeats)
-    keys = [body["key"] for body in proxy.sent("renew")]
-    assert sorted(map(keys.count, set(keys)))[:-1] == [1, 1]
-    thaw.set()
-    eventually(lambda: are_renewed(handles))
+    handles = hold(proxy.locks, count)
+    for _ in range(2):
+        suspend(DUE)
+        eventually(lambda: are_renewed(handles))
+    assert sizes(proxy) == [count, count]
+    assert ("locks" in proxy.sent("renew")[0]) == (count > 1)
+    assert count_renewers() == 1
 
 
-def test_a_renewal_is_repeated_if_the_node_froze_just_after_it_answered_an_earlier_one(
-    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(("state", "requests"), [("", 1), ("a=" + "b" * 500, 2)])
+def test_a_thousand_renewals_need_one_request_unless_they_exceed_its_size(
+    proxy: Proxy, key: str, suspend: Suspend, state: str, requests: int
 ) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 3)
-    handles = hold(proxy.locks, 10)
-    proxy.once["renew"] = lambda send: eventually(lambda: len(proxy.sent("renew")) >= 2) and send()
-    suspend(DUE)
-    eventually(lambda: len(proxy.sent("renew")) >= 1 + _renewer.MAX_OPEN)
-    del proxy.always["renew"]  # the open attempts stay unanswered
-    suspend(_transport.ANSWER_TIMEOUT)
-    eventually(lambda: are_renewed(handles))
-    thaw.set()
+    renewals = []
+    for number in range(1000):
+        name, lease = f"{key}/{number}", _lease.Lease(LEASE)
+        lease.extend(name, _values.now() + LEASE)
+        renewals.append(_renewal.Renewal(name, 1, lease, {}, {"tracestate": state}, print))
+    with ExitStack() as cleanup:
+        for renewal in renewals:
+            cleanup.callback(_renewer.start_renewing(proxy.locks._real, "web-1", None, renewal).remove, renewal)
+        suspend(DUE)
+        eventually(lambda: all(renewal.is_over() for renewal in renewals))  # the server knows none of these grants
+    assert len(sizes(proxy)) == requests and sum(sizes(proxy)) == 1000
 
 
-def test_a_slow_server_gets_the_waiting_renewals_before_any_repeat(
-    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 2)
-    monkeypatch.setattr(_driver, "MAX_UNATTENDED", 0)
-    handles = hold(proxy.locks, 10)
-    eventually(lambda: all(handle._tenure._claims[0]._renewing for handle in handles))
-    suspend(DUE)
-    eventually(lambda: len(proxy.sent("renew")) == 2)
-    proxy.locks._real.starved_until = math.inf
-    monkeypatch.setattr(_renewer, "MAX_CONNECTORS", 0)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 10)
-    suspend(_transport.ANSWER_TIMEOUT)
-    eventually(lambda: sum("no answer" in handle._lease.obstacle for handle in handles) == 2)
-    monkeypatch.setattr(_renewer, "MAX_CONNECTORS", 1)
-    eventually(lambda: len(proxy.sent("renew")) >= 10)
-    assert len({body["key"] for body in proxy.sent("renew")[:10]}) == 10
-    thaw.set()
+def test_a_lock_that_is_nearly_due_falls_into_step(proxy: Proxy, key: str, hold: Hold, suspend: Suspend) -> None:
+    (first,) = hold(proxy.locks, 1)
+    suspend(10)
+    with proxy.locks.acquire(key, maximum=None, lease=LEASE) as second:
+        eventually(lambda: count_members() == 2)
+        suspend(16)
+        eventually(lambda: proxy.sent("renew"))
+        assert sent_keys(proxy) == [[first.key, second.key]]
 
 
-def test_the_most_urgent_renewal_goes_first(
-    proxy: Proxy, key: str, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 1)
-    monkeypatch.setattr(_driver, "MAX_UNATTENDED", 0)
-    handles = hold(proxy.locks, 3)
-    with proxy.locks.acquire(key, maximum=None, lease=100) as short:  # it is due later, but ends sooner
-        eventually(lambda: short._tenure._claims[0]._renewing)
+def test_each_entry_has_its_own_lease_source_and_trace(proxy: Proxy, key: str, suspend: Suspend) -> None:
+    traces = [f"00-{digit * 32}-{'b' * 16}-01" for digit in "12"]
+    locks = tl.Locks(proxy.address, name="web-1", traceparent=iter(traces).__next__)
+    with locks.hold(f"{key}/long", lease=LEASE), locks.hold(f"{key}/short", lease=100):
+        eventually(lambda: count_members() == 2)
         suspend(DUE)
         eventually(lambda: proxy.sent("renew"))
+    _, body, headers = next(request for request in proxy.requests if request[0] == "renew")
+    assert body["name"] == "web-1" and "traceparent" not in headers and "Ticketing-Source" not in headers
+    assert [(entry["lease"], entry["traceparent"]) for entry in body["locks"]] == [
+        ("100000ms", traces[1]),  # the most urgent comes first
+        ("250000ms", traces[0]),
+    ]
+    assert all(entry["source"].startswith("test_renewals.py:") for entry in body["locks"])
+
+
+@pytest.mark.parametrize(("limit", "value"), [("MAX_ENTRIES", 4), ("MAX_BYTES", 1000)])
+def test_a_batch_is_split_at_either_limit(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, limit: str, value: int
+) -> None:
+    monkeypatch.setattr(_batching, limit, value)
+    handles = hold(proxy.locks, 12)
+    suspend(DUE)
+    eventually(lambda: are_renewed(handles))
+    assert sum(sizes(proxy)) == 12 and 1 < len(sizes(proxy)) <= 3
+    assert max(sizes(proxy)) <= _batching.MAX_ENTRIES
+    assert all(len(json.dumps(body.get("locks"))) <= _batching.MAX_BYTES for body in proxy.sent("renew"))
+
+
+def test_a_request_that_exceeds_the_send_buffer_arrives_whole(proxy: Proxy) -> None:
+    proxy.always["renew"] = refuse(413, "too_large")
+    with proxy.locks._real.request("renew") as request:
+        assert request.send({"key": "a" * (8 << 20)}).code == "too_large"
+    assert len(proxy.sent("renew")[0]["key"]) == 8 << 20
+
+
+def test_one_refusal_affects_no_other_lock(server: str, proxy: Proxy, hold: Hold, suspend: Suspend) -> None:
+    def keep_first_busy(send: Any) -> Any:
+        results = json.loads(send()[1])["results"]
+        return 200, json.dumps({"results": [{"code": "busy", "message": "later"}, *results[1:]]}).encode()
+
+    busy, freed, *others = hold(proxy.locks, 4)
+    post(server, "release", key=freed.key, token=str(freed.token))
+    proxy.once["renew"] = keep_first_busy
+    suspend(DUE)
+    eventually(lambda: are_renewed([busy, *others]))
+    assert freed.lost
+    assert sent_keys(proxy)[1:] == [[busy.key]]
+
+
+def test_an_overdue_batch_is_resent_without_ended_locks_and_its_answer_counts_only_for_its_own(
+    proxy: Proxy, key: str, hold: Hold, thaw: threading.Event, suspend: Suspend
+) -> None:
+    ended, *handles = hold(proxy.locks, 3)
+    suspend(11)
+    with proxy.locks.acquire(key, maximum=None, lease=LEASE) as late:
+        eventually(lambda: count_members() == 4)
+        may_answer = threading.Event()
+        proxy.once["renew"] = lambda send: may_answer.wait(TIMEOUT) and send()
+        late._tenure._claims[0]._renewing[1].put_off(20)
+        suspend(15)
+        eventually(lambda: proxy.sent("renew"))
+        ended.release()
+        suspend(_transport.ANSWER_TIMEOUT)
+        eventually(lambda: len(proxy.sent("renew")) == 2)
+        keys = [handle.key for handle in handles]
+        assert sent_keys(proxy) == [[ended.key, *keys], [*keys, late.key]]
+
+        end = late._lease._first_end
+        may_answer.set()
+        eventually(lambda: len(proxy.sent("renew")) == 3)
+        assert late.key in sent_keys(proxy)[2] and late._lease._first_end == end
+        assert are_renewed(handles)
+        assert all(handle.remaining <= LEASE * 0.95 - _transport.ANSWER_TIMEOUT for handle in handles)
         thaw.set()
-        eventually(lambda: are_renewed(handles))
-    assert key in [body["key"] for body in proxy.sent("renew")[:2]]
 
 
 def test_one_timeout_moves_all_renewals_from_a_frozen_node(
-    server: str, proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+    server: str, proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend
 ) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 2)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 2)
     with Proxy(server) as healthy:
         healthy.always["ready"] = lambda send: (503, b"{}")
         handles = hold(tl.Locks([proxy.address, healthy.address]), 20)
         healthy.always.clear()
         proxy.always["ready"] = lambda send: thaw.wait(TIMEOUT) and send()
         suspend(DUE)
-        eventually(lambda: len(proxy.sent("renew")) == 4)
+        eventually(lambda: proxy.sent("renew"))
         suspend(_transport.ANSWER_TIMEOUT)
         eventually(lambda: are_renewed(handles))
-        assert len(proxy.sent("renew")) == 4
+        assert sizes(proxy) == sizes(healthy) == [20]
         thaw.set()
         for handle in handles:
             handle.release()
 
 
-def test_a_key_that_is_refused_delays_no_other(
-    proxy: Proxy, key: str, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+REFUSALS = {
+    "an old node": refuse(400, "invalid"),
+    "an old node's limit": refuse(413, "too_large"),
+    "a proxy's page": lambda send: (403, b"<html>"),
+    "too few results": lambda send: (200, b'{"results": [{"valid_ms": 250000}]}'),
+    "a single result": lambda send: (200, b'{"valid_ms": 250000}'),
+    "a reset": lambda send: None,
+    "a proxy's failure": lambda send: (502, b"<html>"),
+}
+
+
+@pytest.mark.parametrize("refusal", REFUSALS)
+def test_a_refused_batch_is_sent_singly_and_tried_again_after_a_minute(
+    proxy: Proxy, hold: Hold, suspend: Suspend, refusal: str
 ) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 1)
-    first, *others = hold(proxy.locks, 3)
-    busy = refuse(429, "busy")
-    proxy.always["renew"] = lambda send: busy(send) if proxy.sent("renew")[-1]["key"] == first.key else send()
+    handles = hold(proxy.locks, 5)
+    proxy.always["renew"] = for_batches(REFUSALS[refusal])
     suspend(DUE)
-    eventually(lambda: are_renewed(others))
-    assert not are_renewed([first])
+    eventually(lambda: are_renewed(handles))
+    assert sizes(proxy).count(1) >= 5 and sum(size > 1 for size in sizes(proxy)) <= 2
+
+    proxy.always.clear()  # as if a balancer led to an upgraded node now
+    for seconds, size in ((DUE, 1), (_batching.SINGLES_FOR, 5)):
+        eventually(lambda: count_renewers() == 1)
+        proxy.requests.clear()
+        suspend(seconds)
+        eventually(lambda: are_renewed(handles))
+        assert set(sizes(proxy)) == {size}
+
+
+def test_batches_that_a_proxy_swallows_cost_no_lock(
+    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend
+) -> None:
+    def time_out(send: Any) -> None:
+        suspend(LEASE / 5)
+        thaw.wait(TIMEOUT)
+
+    handles = hold(proxy.locks, 5)
+    proxy.always["renew"] = for_batches(time_out)
+    suspend(DUE)
+    eventually(lambda: are_renewed(handles))
+
+
+@pytest.mark.parametrize("failure", [refuse(503, "no_leader"), refuse(429, "busy"), refuse(401, "unauthorized")])
+def test_what_a_single_renewal_would_get_too_does_not_end_the_batches(
+    proxy: Proxy, hold: Hold, suspend: Suspend, failure: Any
+) -> None:
+    handles = hold(proxy.locks, 5)
+    proxy.always["renew"] = lambda send: failure(send) if len(proxy.sent("renew")) <= 3 else send()
+    suspend(DUE)
+    eventually(lambda: are_renewed(handles))
+    assert sizes(proxy) == [5] * 4
+
+
+def test_single_renewals_use_more_connections_up_to_a_limit(
+    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_renewer, "MAX_SENDERS", 4)
+    handles = hold(proxy.locks, 20)
+    proxy.once["renew"] = refuse(400, "invalid")
+    suspend(DUE)
+    eventually(lambda: len(proxy.sent("renew")) >= 1 + 4)
+    assert count_renewers() == 4
+    thaw.set()
+    eventually(lambda: are_renewed(handles))
+    assert sum("renew" in operations for operations in proxy.connections) == 4
+
+
+def test_while_no_node_serves_single_renewals_are_sent_one_at_a_time(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_batching, "MAX_ENTRIES", 1)
+    handles = hold(proxy.locks, 20)
+    proxy.always["renew"] = refuse(503, "no_leader")
+    suspend(DUE)
+    eventually(lambda: all("no_leader" in handle._lease.obstacle for handle in handles) and count_renewers() == 1)
+    eventually(lambda: sent_keys(proxy)[-4:] == [[handles[0].key]] * 4)
+    assert count_renewers() == 1
+    proxy.always.clear()
+    eventually(lambda: are_renewed(handles))
+
+
+def test_a_stranger_can_end_the_locks_of_a_batch_but_not_prolong_them(
+    server: str, proxy: Proxy, hold: Hold, suspend: Suspend
+) -> None:
+    proxy.headers["Ticketing-Identity"] = f"{'a' * 16}-{'1' * 16}-1"
+    handles = hold(proxy.locks, 2)
+    proxy.headers["Ticketing-Identity"] = f"{'b' * 16}-{'2' * 16}-1"
+    suspend(DUE)
+    eventually(lambda: len(proxy.sent("renew")) >= 2)
+    assert not any(are_renewed([handle]) for handle in handles)
+
+    for handle in handles:
+        post(server, "release", key=handle.key, token=str(handle.token))
+    eventually(lambda: all(handle.lost for handle in handles))
+    assert all(_answer.LOST_DATA in handle._lease.loss() for handle in handles)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [b"", b"[]", b'{"results": 7}', b'{"results": "ab"}', b'{"results": [1, 2]}', b'{"results": [{}, {}]}']
+    + [b'{"results": [{"valid_ms": 1}, %s]}' % last for last in (b'{"valid_ms": "1"}', b'{"code": "ok"}', b"null")],
+)
+def test_a_malformed_answer_extends_nothing(body: bytes) -> None:
+    response = _http._parse(b"HTTP/1.0 200 OK\r\n\r\n" + body, closed=True)
+    answer = _answer.parse_batch(response, 0, 2)
+    assert answer.code == _answer.NO_BATCHES and not answer.parts
+
+
+def test_the_fake_renews_many_locks(suspend: Suspend) -> None:
+    with FakeServer():
+        locks = tl.Locks("127.0.0.1:1")
+        handles = [locks.acquire(f"key/{number}", maximum=None, lease=LEASE) for number in range(3)]
+        eventually(lambda: count_members() == 3)
+        assert len(_renewer._process.get().renewers) == 1
+        suspend(DUE)
+        eventually(lambda: are_renewed(handles))
+        for handle in handles:
+            handle.release()
+
+
+def test_a_log_handler_that_blocks_delays_no_renewal(proxy: Proxy, hold: Hold, suspend: Suspend) -> None:
+    class Blocking(logging.Handler):
+        def emit(self, record: logging.LogRecord) -> None:
+            messages.append(record.getMessage())
+            may_log.wait(2 * TIMEOUT)
+
+    def ask_to_stop(send: Any) -> Any:
+        return 200, json.dumps(json.loads(send()[1]) | {"stop": True, "by": "ana"}).encode()
+
+    messages: list[str] = []
+    may_log, handler, logger = threading.Event(), Blocking(), logging.getLogger("ticketing_locks")
+    handles = hold(proxy.locks, 1)
+    proxy.once["renew"] = ask_to_stop
+    with ExitStack() as cleanup:
+        logger.addHandler(handler)
+        cleanup.callback(logger.removeHandler, handler)
+        cleanup.callback(may_log.set)
+        suspend(DUE)
+        eventually(lambda: messages)
+        suspend(DUE)
+        eventually(lambda: are_renewed(handles))
+    assert "asks the work to stop" in messages[0]
+
+
+def test_a_name_lookup_that_hangs_costs_no_lock(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def hang_once(*arguments: Any) -> Any:
+        monkeypatch.setattr(_http, "_look_up", look_up)
+        may_answer.wait(2 * TIMEOUT)
+        return look_up(*arguments)
+
+    may_answer, look_up = threading.Event(), _http._look_up
+    proxy.headers["Connection"] = "close"
+    handles = hold(proxy.locks, 2)
+    monkeypatch.setattr(_http, "_look_up", hang_once)
+    with ExitStack() as cleanup:
+        cleanup.callback(may_answer.set)
+        suspend(DUE)
+        eventually(lambda: _http._look_up is look_up)
+        suspend(LEASE / 4)
+        eventually(lambda: are_renewed(handles))
 
 
 def test_a_renewal_is_sent_while_the_handshakes_of_acquires_hang(
@@ -202,98 +424,18 @@ def test_a_renewal_is_sent_while_the_handshakes_of_acquires_hang(
         eventually(lambda: are_renewed(handles))
 
 
-def test_acquires_leave_the_connection_of_many_locks_alone(
-    proxy: Proxy, key: str, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+def test_no_acquire_takes_the_renewers_connection_but_the_last_release_does(
+    proxy: Proxy, key: str, hold: Hold, suspend: Suspend
 ) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_driver, "MAX_UNATTENDED", 0)
-    handles = hold(proxy.locks, 2)
-    eventually(lambda: all(handle._tenure._claims[0]._renewing for handle in handles))
+    (handle,) = hold(proxy.locks, 1)
     suspend(DUE)
-    eventually(lambda: are_renewed(handles))
-    proxy.locks.hold(key)(list)()
-    last_operations = [operations[-1] for operations in proxy.connections if "renew" in operations]
-    assert set(last_operations) == {"renew"}
-
-
-@pytest.mark.parametrize(("starved_until", "expected"), [(math.inf, _renewer.MAX_CONNECTORS), (-math.inf, 10)])
-def test_only_a_starved_client_opens_few_connections_at_a_time(
-    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, starved_until: float, expected: int
-) -> None:
-    def dial(*arguments: Any) -> Any:
-        hanging.append(arguments)
-        may_connect.wait(TIMEOUT)
-        return real_dial(*arguments)
-
-    def take_turn(renewer: _renewer.Renewer, is_starved: bool) -> bool:
-        has_turn = real_take_turn(renewer, is_starved)
-        asked.add(renewer)
-        return has_turn
-
-    hanging: list[object] = []
-    asked: set[_renewer.Renewer] = set()
-    may_connect, real_dial, real_take_turn = threading.Event(), _http._dial, _renewer.Renewer._take_connecting_turn
+    eventually(lambda: are_renewed([handle]))
+    (connection,) = [operations for operations in proxy.connections if "renew" in operations]
     proxy.headers["Connection"] = "close"
-    handles = hold(proxy.locks, 10)
-    proxy.locks._real.starved_until = starved_until
-    monkeypatch.setattr(_transport.Request, "note_starvation", lambda request: None)
-    monkeypatch.setattr(_http, "_dial", dial)
-    monkeypatch.setattr(_renewer.Renewer, "_take_connecting_turn", take_turn)
-    with ExitStack() as cleanup:
-        cleanup.callback(may_connect.set)
-        suspend(DUE)
-        eventually(lambda: len(asked) == 10 and len(hanging) >= expected)
-        assert len(hanging) == expected
-    eventually(lambda: are_renewed(handles))
-
-
-def test_acquires_take_turns_while_renewals_lack_cpu_time(
-    proxy: Proxy, key: str, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def take_slowly(renewal: _renewer.Renewal, answer: _transport.Answer) -> None:
-        take(renewal, answer)
-        suspend(_renewer.BEHIND)
-
-    take, may_answer = _renewer.Renewal.take, threading.Event()
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_renewer.Renewal, "take", take_slowly)
-    monkeypatch.setattr(_transport, "STARVED_FOR", 10 * TIMEOUT)
-    monkeypatch.setattr(_turns, "MAX_STARVED", 1)
-    handles = hold(proxy.locks, 10)
-    assert not proxy.locks._real.is_starved()
-    suspend(DUE)
-    eventually(lambda: are_renewed(handles))
-    assert proxy.locks._real.is_starved()
-
-    proxy.requests.clear()
-    proxy.always["acquire"] = lambda send: may_answer.wait(TIMEOUT) and send()
-    with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
-        cleanup.callback(may_answer.set)
-        calls = [pool.submit(proxy.locks.hold(f"{key}/burst/{number}")(list)) for number in range(4)]
-        eventually(lambda: len(_turns._lines.get().lines.get(proxy.locks._real.config, ())) == 4)
-        eventually(lambda: proxy.sent("acquire"))
-        assert len({body["key"] for body in proxy.sent("acquire")}) == 1
-    assert [call.result() for call in calls] == [[]] * 4
-    assert not _turns._lines.get().lines
-
-
-def test_a_slow_server_does_not_count_as_a_lack_of_cpu_time(
-    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(_renewer, "MAX_RENEWERS", 1)
-    monkeypatch.setattr(_renewer, "MAX_OPEN", 2)
-    monkeypatch.setattr(_renewer, "BEHIND", 2 * TIMEOUT)
-    monkeypatch.setattr(_transport, "STARVED_FOR", 10 * TIMEOUT)
-    hold(proxy.locks, 5)
-    suspend(DUE)
-    eventually(lambda: len(proxy.sent("renew")) == 2)
-    (renewer,) = [one for some in _renewer._process.get().renewers.values() for one in some]
-    for _ in range(30):  # each step is too short for a pause of the process
-        before = renewer._kept_up_at
-        suspend(5)
-        eventually(lambda before=before: renewer._kept_up_at >= before + 5)
-    assert not proxy.locks._real.is_starved()
-    thaw.set()
+    proxy.locks.hold(key)(list)()
+    assert connection[-1] == "renew"
+    handle.release()
+    assert connection[-1] == "release"
 
 
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
@@ -301,14 +443,14 @@ def test_a_renewer_that_fails_has_a_successor(
     proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail_once(*arguments: Any) -> Any:
-        monkeypatch.setattr(_renewer, "wait_ready", _http.wait_ready)
+        monkeypatch.setattr(_transport, "wait_readable", _http.wait_readable)
         raise SystemExit  # from a signal handler, which gevent runs in any greenlet
 
     handles = hold(proxy.locks, 1)
-    monkeypatch.setattr(_renewer, "wait_ready", fail_once)
+    monkeypatch.setattr(_transport, "wait_readable", fail_once)
     suspend(DUE)
     eventually(lambda: are_renewed(handles))
-    assert _renewer.wait_ready is _http.wait_ready
+    assert _transport.wait_readable is _http.wait_readable
 
 
 def test_the_thread_that_acquired_a_handle_is_gone_before_the_program_can_fork(
@@ -330,7 +472,7 @@ def test_the_thread_that_acquired_a_handle_is_gone_before_the_program_can_fork(
 def test_a_held_lock_is_renewed_and_released_when_no_more_threads_can_start(proxy: Proxy, key: str) -> None:
     code = """if True:
         import atexit, sys, time, ticketing_locks as tl
-        tl._renewer.MAX_INTERVAL = 0.05
+        tl._lease.MAX_INTERVAL = 0.05
         handle = tl.Locks().acquire(sys.argv[1], maximum=None, lease=250)
 
         def await_renewal():
@@ -359,7 +501,7 @@ def test_a_held_lock_is_renewed_and_released_when_no_more_threads_can_start(prox
 def test_a_lock_is_renewed_when_no_thread_can_start_after_its_grant(proxy: Proxy, key: str, use: str) -> None:
     code = f"""if True:
         import sys, threading, time, ticketing_locks as tl
-        tl._renewer.MAX_INTERVAL, tl._driver.MAX_UNATTENDED, tl._tenure.RELEASE_WAIT = 0.05, 0.1, 60
+        tl._lease.MAX_INTERVAL, tl._driver.MAX_UNATTENDED, tl._tenure.RELEASE_WAIT = 0.05, 0.1, 60
         start, is_held = tl._threads.Thread.start, threading.Event()
 
         def start_until_held(thread):

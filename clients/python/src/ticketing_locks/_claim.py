@@ -11,18 +11,21 @@ from datetime import datetime, timezone
 from functools import partial
 from typing import Any
 
+from ._answer import NODE_FAILURES, TEMPORARY, Answer
 from ._driver import Driver, latest_start
 from ._errors import AlreadyDone, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
 from ._lease import Lease, Stop
 from ._lock import Grant
+from ._log import warn
 from ._next_tick import WaitLimit
 from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
-from ._renewer import Renewal, Renewer, renewal_time, start_renewing
-from ._source import Source, source_headers
+from ._renewal import STUCK_PART, Renewal, Sender
+from ._renewer import Renewer, start_renewing
+from ._source import Source
 from ._trace import Headers
-from ._transport import ANSWER_TIMEOUT, NODE_FAILURES, TEMPORARY, Answer, Breaker, Request, Transport
+from ._transport import ANSWER_TIMEOUT, Breaker, Request, Transport
 from ._turns import Line
 from ._values import DAY, millis, now, parse_time
 
@@ -54,6 +57,8 @@ TRY_ADVICE = (
 )
 
 NOT_SENT = "the request was never sent, because too many of this client's calls were already in progress"
+
+LATE_LOOK_PART = 1 / 12  # of the lease; the keeper looks this often at a claim whose renewal is late
 
 MAX_HOLDING = 16
 MAX_NAMED_HOLDERS = 3
@@ -88,6 +93,7 @@ class Claim(Driver):
 
     def __init__(self, caller: Caller, lease: Lease, key: str, holding: list[int]) -> None:
         super().__init__(key, lease)
+        lease.pulse = self._keeper.pulse
         self.grant: Grant | None = None
         self.accepted = False  # the work starts, so the claim must never be cancelled
         self.was_queued = False  # a server has answered that the claim must wait
@@ -106,14 +112,14 @@ class Claim(Driver):
         self._warn_at = caller.began + FIRST_WARNING
         self._stuck_at = math.inf
         self._key_line = Line((self._transport.config, key))
-        self._start_line = Line(self._transport.config, self._transport.is_starved)
+        self._start_line = Line(self._transport.config)
         self._loop_line: Line | None = None  # once the claim has joined it
         self._is_in_start_line = False
-        self._resumes_at_turn = False  # the keeper then hands the claim back to its caller
+        self._resumes_at_turn = False  # the keeper then hands the claim back to its task
         self._acquiring = self._transport.request("acquire", self._breaker, caller.trace)
         self._body = self._acquire_fields(holding)
         self._renewing: tuple[Renewer, Renewal] | None = None
-        self._keepers_renewal: Renewal | None = None  # it remembers timeouts, so that a slow server gets more time
+        self._keepers_renewal: tuple[Sender, Renewal] | None = None  # if there is no renewer
         self._releasing: Request | None = None
 
     @property
@@ -170,10 +176,6 @@ class Claim(Driver):
         if self.grant:  # a thread has acquired it since the caller last looked
             return True
         has_turn = self._key_line.join(self.hand_over)
-        must_take_turns = not (self._caller.loop or self._is_later_key) and self._transport.is_starved()
-        if has_turn and must_take_turns:
-            self._is_in_start_line = True
-            has_turn = self._start_line.join(self.hand_over)
         if not has_turn:
             return False
         hold = self._set_times(self._body)
@@ -230,13 +232,26 @@ class Claim(Driver):
         super().take_over()
         lacks_renewer = self._lacks_thread and not (self._renewing or self._has_thread)
         if self.grant and lacks_renewer:
-            self._keepers_renewal = self._keepers_renewal or self._new_renewal(self.grant)
-            self._keepers_renewal.send_if_due()
+            self._renew_in_keeper(self.grant)
+
+    def _renew_in_keeper(self, grant: Grant) -> None:
+        if not self._keepers_renewal:
+            self._keepers_renewal = Sender(self._transport, self._caller.name), self._new_renewal(grant)
+        sender, renewal = self._keepers_renewal
+        if renewal.is_over() or now() < renewal.send_at:
+            return
+        self._keeper.pulse.beat(math.inf)  # waiting for a server is no standstill
+        with sender.request:
+            sender.send([renewal])
+        self._transport.unreserve()
 
     def _keep_holding(self) -> bool:
         if not (self.grant and self._lease.needs_renewals(self.key)):
             return False
-        if not self._renewing:
+        if self._renewing:
+            renewer, renewal = self._renewing
+            renewer.replace_if_stuck(renewal)
+        else:
             self._start_renewals(self.grant)
         self.due = self._next_look()
         return self._lease.needs_renewals(self.key)  # again, in case the line above has overwritten an earlier time
@@ -261,16 +276,11 @@ class Claim(Driver):
 
         limit = self._give_up_after() + LATE_TURN
         has_turn = self._stand_in_loop_line(limit)
-        is_task = self._caller.loop is not None
-        may_resume = has_turn and is_task and self._resumes_at_turn
-        if is_task:
-            self._resumes_at_turn = not has_turn
+        may_resume = has_turn and self._resumes_at_turn
+        self._resumes_at_turn = not has_turn
         if has_turn and not may_resume:
             self._is_in_start_line = True
             has_turn = self._stand_in_or_jump(self._start_line, limit)
-        if not is_task:
-            may_resume = has_turn and self._resumes_at_turn and self._transport.is_starved()
-            self._resumes_at_turn = not has_turn
         self._is_crowded |= not has_turn
         self._caller.is_in_burst |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit
@@ -324,7 +334,7 @@ class Claim(Driver):
             self._expect_thread_end()
         self.grant = grant
         if is_holding:
-            self._rest(until=renewal_time(lease, self.key))
+            self._rest(until=lease.renewal_time(self.key))
             return
 
         self._keeper.remove(self)  # this thread does all that is left
@@ -381,6 +391,7 @@ class Claim(Driver):
         lease, options, body = self._lease, self._options, self._body
         late_failures = 0
         while not lease.over():
+            request.wait_end = self._caller.began + self._give_up_after()
             answer = self._ask(request, body)
             if answer.code not in NODE_FAILURES:
                 self._start_line.leave(self.hand_over)
@@ -417,7 +428,8 @@ class Claim(Driver):
             late_failures += self._waited() >= give_up_after
             # If the leader was silent, the others need time for an election, so the attempts fill the grace.
             uses_grace = request.silences > 0 and now() < self._caller.gives_up_at < math.inf
-            has_tried_enough = late_failures > request.round and not uses_grace
+            has_tried_all = late_failures > (0 if request.has_heard_all else request.round)
+            has_tried_enough = has_tried_all and not uses_grace
             ends_in_conflict = late_failures > 0 and answer.is_conflict
             if has_tried_enough or ends_in_conflict:
                 raise answer.give_up(self.key)
@@ -467,6 +479,8 @@ class Claim(Driver):
         """Send one attempt, and note its stamp in the body."""
         hold = self._set_times(body)
         answer = request.send(body, hold=hold, limit=self._attempt_limit())
+        if request.was_held_back:
+            return answer
         self._learn(answer)
         if "stamp" in answer.body:
             body["stamp"] = answer.body["stamp"]
@@ -553,15 +567,11 @@ class Claim(Driver):
     # Renew.
 
     def _new_renewal(self, grant: Grant) -> Renewal:
-        breaker, headers = Breaker(), self._caller.trace | source_headers(self._caller.source)
-        request = self._transport.request("renew", breaker, headers)
-        body = {**self._common, "token": str(grant.token), "lease": millis(self._lease.length)}
-        return Renewal(self.key, self._lease, request, breaker, body, self._note_stop)
+        return Renewal(self.key, grant.token, self._lease, self._caller.source, self._caller.trace, self._note_stop)
 
     def _start_renewals(self, grant: Grant) -> None:
         renewal = self._new_renewal(grant)
-        client = (self._transport.config, self._keeper)  # greenlets need a renewer in their keeper's thread
-        self._renewing = start_renewing(client, renewal), renewal
+        self._renewing = start_renewing(self._transport, self._caller.name, self._keeper, renewal), renewal
         self._lease.listeners.append(self._note_change)
 
     def _stop_renewals(self) -> None:
@@ -574,13 +584,14 @@ class Claim(Driver):
         self._renewing = None
 
     def _next_look(self) -> float:
-        """Return when the claim needs a thread, unless a renewal succeeds or the caller releases the key by then."""
+        """Return when the claim needs the keeper, unless a renewal succeeds or the caller releases the key by then."""
         lease = self._lease
         if lease.ended:
             return latest_start(lease)
         if not lease.needs_renewals(self.key):
             return 0
-        return now() + lease.left(None if lease.is_handle else self.key)
+        late_at = max(lease.renewal_time(self.key) + lease.length * STUCK_PART, now() + lease.length * LATE_LOOK_PART)
+        return min(late_at, now() + lease.left(None if lease.is_handle else self.key))
 
     def _note_change(self) -> None:
         due = self._next_look()
@@ -593,7 +604,7 @@ class Claim(Driver):
         stop = Stop(self.key, str(answer.body.get("by", "")), str(answer.body.get("reason", "")))
         is_news = self._lease.ask_to_stop(stop)
         if is_news:
-            log.warning("lock %r: %r asks the work to stop: %r", self.key, stop.by, stop.reason)
+            warn("lock %r: %r asks the work to stop: %r", self.key, stop.by, stop.reason)
 
     # Release.
 
@@ -650,7 +661,7 @@ class Claim(Driver):
                     log.warning("lock %r: releasing without the output: %s", self.key, answer.message)
                 elif answer.code not in TEMPORARY or now() >= deadline:
                     break
-                unanswered |= answer.code == "unknown"
+                unanswered |= answer.code == "unknown" and not request.was_held_back
                 self._lease.obstacle = answer.message
                 time.sleep(request.pause(1))
         if op == "release" and answer.code == "not_current" and not answer.body.get("lost"):
@@ -676,6 +687,9 @@ def _release_headers(lease: Lease, key: str) -> Headers:
         headers["Ticketing-Errored"] = "true"
     if gave_up:
         headers["Ticketing-Gave-Up"] = "true"
+    if gave_up and lease.cause:
+        headers["Ticketing-Loss"] = lease.cause.name
+        headers["Ticketing-Loss-Ms"] = str(max(1, round(lease.cause.seconds * 1000)))
     if lease.returned_at is not None:
         idle = time.monotonic() - lease.returned_at
         if gave_up or idle >= MIN_IDLE:
@@ -692,7 +706,7 @@ def _rejects_new_field(answer: Answer, body: dict[str, Any]) -> bool:
 def _may_reject_output(answer: Answer, request: Request) -> bool:
     """A server before 0.3.0 rejects it, and a proxy's filter can do so in any way. The key must still become free."""
     if answer.code == "unknown":  # usual during a fail-over
-        return request.failures > request.round
+        return request.failures > request.round and not request.was_held_back
     return answer.code not in ("ok", "not_current", "unreachable", "no_leader", "busy")
 
 

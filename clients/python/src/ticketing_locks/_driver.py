@@ -9,11 +9,12 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Generator
 from functools import partial
 
+from ._answer import Answer
 from ._http import Connection, wait_ready
 from ._keeper import TICK, current_keeper
 from ._lease import Lease
 from ._threads import Thread
-from ._transport import Answer, Request
+from ._transport import Request
 from ._values import now
 
 log = logging.getLogger("ticketing_locks")

@@ -15,7 +15,7 @@ import time
 import weakref
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from http.client import HTTPException, HTTPResponse, IncompleteRead
 from typing import cast
 from urllib.parse import SplitResult
@@ -54,6 +54,14 @@ class NotHTTP(Exception):
     """The port speaks another protocol."""
 
 
+class SlowHandshake(TimeoutError):
+    """The TLS handshake has timed out. Its connection is still open, so that `shake_hands` can continue it."""
+
+    def __init__(self, connection: "Connection") -> None:
+        super().__init__("the TLS handshake timed out")
+        self.connection = connection
+
+
 @dataclass(frozen=True, slots=True)
 class Head:
     status: int
@@ -85,18 +93,34 @@ class Connection:
             if context:
                 name = tls.server_name or url.hostname
                 sock = context.wrap_socket(sock, server_hostname=name, do_handshake_on_connect=False)
-                _shake_hands(sock, timeout, process)
         except BaseException:
             sock.close()
             raise
         _sockets.add(sock)
-        self.socket = sock
+        self.socket, self._process = sock, process
+        self._is_secure = secure
+        self.write_timeout = timeout  # for a request that doesn't fit into the send buffer
         self.is_watched = False  # a caller waits for its descriptor, which must not get another meaning meanwhile
         self.is_spare = False  # it was opened in the background, and no call has used it yet
+        self.is_trial = False  # it was opened because the URL's other connections lead to no leader
         base, host = url.path.replace("%", "%%"), url.netloc.replace("%", "%%")
         self._head = f"%s {base}%s HTTP/1.1\r\nHost: {host}\r\nContent-Length: %d\r\n"
         self._received = b""
+        self._early: Response | None = None  # it arrived although the request couldn't be written
         self._is_closed = False
+        self.shake_hands(timeout)
+
+    def shake_hands(self, timeout: float) -> None:
+        """Complete the TLS handshake. Any error but SlowHandshake closes the connection."""
+        if not self._is_secure:
+            return
+        try:
+            is_complete = _shake_hands(cast(ssl.SSLSocket, self.socket), timeout, self._process)
+        except BaseException:
+            self.socket.close()
+            raise
+        if not is_complete:
+            raise SlowHandshake(self)
 
     def close(self) -> None:
         self._is_closed = True
@@ -125,15 +149,29 @@ class Connection:
         data = (self._head % (method, path, len(body))).encode() + headers + b"\r\n" + body
         self._received = b""
         try:
-            sent = self.socket.send(data)
-            if sent < len(data):
-                self.socket.sendall(data[sent:])  # it fits the empty send buffer
+            sent = self._send_some(data)
+            while sent < len(data):
+                sent += self._send_some(memoryview(data)[sent:])
         except OSError:
-            self.receive()  # raises the TLS alert, if that says why the server has closed the connection
-            raise
+            early = self.receive()  # raises the TLS alert, if that says why the server has closed the connection
+            if not early:
+                raise
+            self._early = Response(replace(early.head, reusable=False), early.body)
+
+    def _send_some(self, data: bytes | memoryview) -> int:
+        try:
+            return self.socket.send(data)
+        except _NOT_READY:
+            with waiting():
+                is_ready = wait_ready([self.socket], self.write_timeout, to_write=True)
+        if not is_ready:
+            raise TimeoutError(f"the request was not read within {self.write_timeout:.1f} s")
+        return 0
 
     def receive(self) -> Response | None:
         """Read what has arrived, and return the response if it is complete."""
+        if self._early:
+            return self._early
         while len(self._received) <= MAX_ANSWER:
             try:
                 data = self.socket.recv(1 << 14)
@@ -155,9 +193,18 @@ class Connection:
         deadline = now() + timeout
         while not (response := self.receive()):
             if now() >= deadline:
-                raise TimeoutError(f"no answer within {timeout} s")
+                raise TimeoutError(f"no answer within {timeout:.1f} s")
             wait_readable([self], max(0, deadline - now()))
         return response
+
+
+def connect_once(url: SplitResult, tls: Tls, timeout: float, rotation: int = 0) -> Connection:
+    """Open a connection whose handshake nobody will continue after a timeout."""
+    try:
+        return Connection(url, tls, timeout, rotation)
+    except SlowHandshake as error:
+        error.connection.close()
+        raise
 
 
 def header_lines(headers: Mapping[str, str]) -> bytes:
@@ -193,18 +240,18 @@ def _check_process(process: int) -> None:
         raise ConnectionError("the connection belongs to the parent process")
 
 
-def _shake_hands(sock: ssl.SSLSocket, timeout: float, process: int) -> None:
-    """Wait outside the ssl module, so that other threads can tell a silent server from work in OpenSSL."""
+def _shake_hands(sock: ssl.SSLSocket, timeout: float, process: int) -> bool:
+    """Report False after a timeout. It waits outside the ssl module, so that others can tell silence from work."""
     deadline = now() + timeout
     while True:
         _check_process(process)
         is_late = now() >= deadline  # read before the socket, so that a pause of this process is not a timeout
         try:
             sock.do_handshake()
-            return
+            return True
         except (ssl.SSLWantReadError, ssl.SSLWantWriteError) as error:
             if is_late:
-                raise TimeoutError("the TLS handshake timed out") from None
+                return False
             with waiting():
                 wait_ready([sock], max(0, deadline - now()), to_write=isinstance(error, ssl.SSLWantWriteError))
 

@@ -116,6 +116,8 @@ class Route:
     message: str = ""
     is_detour: bool = False  # the followed identity serves nowhere, but another one does
     is_conflict: bool = False  # two clusters have served only briefly, so a call waits while it has time
+    is_outage: bool = False  # no node serves, and the request has waited for the probes instead
+    has_heard_all: bool = False  # in an outage, no probe has stayed silent
 
 
 class Choice:

@@ -13,12 +13,14 @@ from dataclasses import dataclass
 from functools import partial
 
 from ._errors import Stopped
+from ._loss import Cause, Pulse, explain_expiry
 from ._outcome import INTERRUPTED, Ending
 from ._values import DAY, now
 
 log = logging.getLogger("ticketing_locks")
 
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
+MAX_INTERVAL = 25  # seconds between two renewals of a key; it keeps the connection in the pool
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
 PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
 AT_MAXIMUM = "the handle has reached its maximum: release it sooner, extend it, or pass a greater maximum"
@@ -64,12 +66,16 @@ class Lease:
         self.ending = INTERRUPTED  # how the work ended
         self.obstacle = ""  # why the last request failed
         self.lost_key = ""
+        self.cause: Cause | None = None  # of the loss, if the library knows it
+        self.pulse: Pulse | None = None  # of its claims' keeper
         self.given_up: tuple[str, ...] = ()  # the keys that were lost when the work ended
         self.returned_at: float | None = None  # by time.monotonic; None while any part of the work may still run
         self.stop: Stop | None = None  # it ends neither the lock nor its renewals
         self.stop_seen = False  # the work knows of the stop, so it may be incomplete although it returns
         self.watchers: list[object] = []  # callbacks that must get their turn before the release
         self._ends: dict[str, float] = {}  # of the granted keys
+        self._unanswered_since: dict[str, float] = {}  # the keys whose latest renewals have found no service
+        self._granted_at = math.inf
         self._maximum_at = math.inf  # of a handle
         self._first_end = math.inf  # the earliest of these times
         self._loss = ""
@@ -99,6 +105,21 @@ class Lease:
         """Return the seconds that one key has left, or the hold as a whole."""
         return (self._ends[key] if key else self._first_end) - now()
 
+    def renewal_interval(self) -> float:
+        return min(self.length * (1 / 3 - MARGIN), MAX_INTERVAL)
+
+    def renewal_time(self, key: str) -> float:
+        """Return when a key is due for its next renewal."""
+        return self._ends[key] - self.length * (1 - MARGIN) + self.renewal_interval()
+
+    def note_failure(self, key: str, message: str, unanswered_since: float) -> None:
+        """Note that a renewal has failed. The time is infinite if a server has refused it."""
+        self.obstacle = message
+        if unanswered_since == math.inf:
+            self._unanswered_since.pop(key, None)
+        else:
+            self._unanswered_since.setdefault(key, unanswered_since)
+
     def loss(self) -> str:
         """Return why the lock was lost, or "". A lost lock stays lost."""
         if self._pid != os.getpid():
@@ -109,10 +130,15 @@ class Lease:
 
     def _note_expiry(self) -> None:
         with self._mutex:
-            if self.left() <= 0:
-                key = min(self._ends, key=self._ends.__getitem__)
-                expiry = f"the lease was not renewed in time: {self.obstacle or PAUSED}"
-                self.lose(key, AT_MAXIMUM if self._maximum_at <= self._ends[key] else expiry)
+            if self._loss or self.left() > 0:
+                return
+            key = min(self._ends, key=self._ends.__getitem__)
+            if self._maximum_at <= self._ends[key]:
+                self.lose(key, AT_MAXIMUM, Cause("maximum", self._maximum_at - self._granted_at))
+                return
+            since = self._unanswered_since.get(key, math.inf)
+            cause = explain_expiry(self.pulse, self.renewal_time(key), self._ends[key], since) if self.pulse else None
+            self.lose(key, f"the lease was not renewed in time: {self.obstacle or PAUSED}", cause)
 
     def become_handle(self, maximum: float) -> None:
         """Start counting toward a handle's maximum."""
@@ -171,24 +197,31 @@ class Lease:
         return self.stop if self.stop_seen else None
 
     def extend(self, key: str, valid_until: float) -> None:
+        """Use a grant or a renewal. Answers can arrive in any order, so the latest end counts."""
         with self._mutex:
-            clock = now()
+            clock, end = now(), valid_until - self.length * MARGIN
             if self._first_end <= clock:
                 self._note_expiry()
-            if self._ends.get(key, math.inf) > clock:
-                self._ends[key], self.obstacle = valid_until - self.length * MARGIN, ""
-                self._first_end = min(self._maximum_at, *self._ends.values())
+            if key not in self._ends:
+                self._ends[key], self._granted_at = end, min(self._granted_at, clock)
+            elif self._ends[key] > clock:
+                self._ends[key] = max(self._ends[key], end)
+                self._unanswered_since.pop(key, None)
+            else:
+                return
+            self.obstacle, self._first_end = "", min(self._maximum_at, *self._ends.values())
 
-    def lose(self, key: str, reason: str) -> None:
+    def lose(self, key: str, reason: str, cause: Cause | None = None) -> None:
         with self._mutex:
             if not self._loss and not self.ended:
-                self.lost_key, self._loss = key, reason
+                self.lost_key, self.cause, self._loss = key, cause, reason
                 self.notify()
 
     def revoke(self, key: str, reason: str) -> None:
-        """Lose a key, and end its renewals."""
+        """Lose a key, and end its renewals. If the lease has run out before, that stays the reason."""
         with self._mutex:
             self._revoked += (key,)
+            self._note_expiry()
             self.lose(key, reason)
 
     def needs_renewals(self, key: str) -> bool:

@@ -14,10 +14,9 @@ from http.client import HTTPException
 from urllib.parse import SplitResult
 
 from ._config import Credentials, FromClientFile, Version
-from ._http import Connection, NotHTTP, header_lines
+from ._http import NotHTTP, connect_once, header_lines
 from ._identity import NO_IDENTITY, Identity, InUse, Newcomer
-from ._nodes import Node
-from ._ready import probe_node
+from ._ready import ask_ready
 from ._scout import Scout
 from ._threads import Thread, waiting
 from ._values import now
@@ -106,7 +105,8 @@ class Vetting:
     def _check(self, progress: _Progress, url: SplitResult) -> str:
         """Start to use a URL if it belongs to the cluster in use. Otherwise, return why not."""
         version = progress.version
-        sighting = probe_node(Node(url), version.credentials.tls, CHECK_TIMEOUT, 0)
+        with closing(connect_once(url, version.credentials.tls, CHECK_TIMEOUT)) as connection:
+            sighting = ask_ready(connection, CHECK_TIMEOUT).sighting
         if sighting is None:
             return "it is not ready"
         identity = sighting.identity
@@ -141,7 +141,7 @@ def _is_single(url: SplitResult, credentials: Credentials) -> bool:
     headers = {"Content-Type": "application/json", "Ticketing-Cluster": "required", "Connection": "close"}
     if credentials.token:
         headers["Authorization"] = f"Bearer {credentials.token}"
-    with closing(Connection(url, credentials.tls, CHECK_TIMEOUT, 0)) as connection:
+    with closing(connect_once(url, credentials.tls, CHECK_TIMEOUT)) as connection:
         connection.send("POST", "/v1/holders", header_lines(headers), b"{}")
         response = connection.await_response(CHECK_TIMEOUT)
     body = json.loads(response.body)

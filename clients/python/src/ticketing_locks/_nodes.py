@@ -4,12 +4,10 @@ import math
 import os
 import weakref
 from contextlib import suppress
-from enum import Enum, auto
 from urllib.parse import SplitResult, urlsplit
 
 from ._http import Connection
 from ._identity import Identity
-from ._outage import Outage
 from ._threads import PerProcess
 from ._values import now
 
@@ -22,14 +20,6 @@ MAX_IDLE = 1024  # while a keeper stays, which closes them later
 MAX_UNATTENDED = 8  # otherwise
 
 
-class Reuse(Enum):
-    """Whether a request takes an idle connection."""
-
-    USUAL = auto()  # unless it is a retry or a probe
-    ALWAYS = auto()  # in a long outage; it also asks the server to leave the connection open
-    NEVER = auto()  # it has the turn in a long outage
-
-
 class Node:
     """It has no mutex, which a fork could leave locked. Threads share its lists only through atomic calls."""
 
@@ -38,7 +28,7 @@ class Node:
         self.failed = -math.inf
         self.failures = 0  # a host name can have several addresses, and each failure moves on to the next
         self.not_leader = -math.inf  # when it last forwarded a request or failed
-        self.outage = Outage()
+        self.probe_timeout = 0.0  # the least that the next probe gets
         self._identity: Identity | None = None  # see expect
         self._listed_in = 0  # the process whose Pools have this node
         self._idle: list[tuple[Connection, float, int]] = []  # with time and process ID; the oldest first
@@ -47,11 +37,14 @@ class Node:
     def has_idle(self) -> bool:
         return bool(self._idle)
 
+    def has_any(self) -> bool:
+        return bool(self._idle or self._reserved)
+
     def has_spare(self) -> bool:
         """Report whether `take_idle` would return a connection that was opened in the background."""
         return any(connection.is_spare for connection, _, _ in self._idle[-1:])
 
-    def take_idle(self, clock: float, is_renewal: bool = False) -> Connection | None:
+    def take_idle(self, clock: float, is_renewal: bool = False, max_age: float = MAX_IDLE_TIME) -> Connection | None:
         """Return the connection that was used last, so that the surplus of a burst expires."""
         while True:
             idle = self._reserved if is_renewal and self._reserved else self._idle
@@ -60,7 +53,7 @@ class Node:
             except IndexError:
                 return None
             age = clock - since
-            is_usable = pid == os.getpid() and age < MAX_IDLE_TIME
+            is_usable = pid == os.getpid() and age < max_age
             if is_usable and (age < JUST_USED or connection.is_open()):
                 connection.is_spare = False
                 return connection
@@ -69,7 +62,7 @@ class Node:
     def keep(self, connection: Connection, since: float, is_reserved: bool = False) -> None:
         idle = self._reserved if is_reserved else self._idle
         count, pid = len(idle), os.getpid()
-        if count >= MAX_UNATTENDED and count >= self._idle_limit():
+        if count >= MAX_UNATTENDED and not is_reserved and count >= pools.get().limit:
             connection.close()
             return
         if self._listed_in != pid:
@@ -77,40 +70,51 @@ class Node:
             self._listed_in = pid
         idle.append((connection, since, pid))
 
+    def keep_answered(self, connection: Connection, since: float, serves: bool, is_reserved: bool = False) -> None:
+        """Like `keep`. A trial connection replaces the others if it has found service, and is closed otherwise."""
+        if connection.is_trial:
+            if not serves:
+                connection.close()
+                return
+            connection.is_trial = False
+            self.close_idle(0, math.inf)
+        self.keep(connection, since, is_reserved)
+
+    def unreserve(self) -> None:
+        """Let any request use the renewer's connections."""
+        with suppress(IndexError):
+            while True:
+                connection, since, pid = self._reserved.pop(0)
+                if pid == os.getpid():
+                    self.keep(connection, since)
+
     def expect(self, identity: Identity) -> None:
         """Close the idle connections if they were kept for another identity, before the client had chosen one."""
         earlier, self._identity = self._identity, identity
         if earlier not in (None, identity):
             self.close_idle(0, math.inf)
 
-    def _idle_limit(self) -> int:
-        return MAX_IDLE if self.outage.is_long() else pools.get().limit
-
-    def plan_reuse(self, url_count: int) -> Reuse:
-        """Decide which connection the next request gets."""
-        has_turn = self.outage.take_turn(url_count)
-        if has_turn:
-            self.failures += 1
-            return Reuse.NEVER
-        return Reuse.ALWAYS if self.outage.is_long() else Reuse.USUAL
-
-    def keeps_connections_after(self, code: object) -> bool:
-        return code == "no_leader" and self.outage.is_long()
-
-    def fail(self, since: float, code: str = "") -> None:
-        """Note a failure. Connections that have answered since it began stay, so overload adds few handshakes."""
+    def avoid(self) -> None:
         self.failed = self.not_leader = now()
-        if self.keeps_connections_after(code):
-            return
+
+    def fail(self, since: float, is_renewal: bool = False) -> None:
+        """Note a failure. Connections that have answered since it began stay, so overload adds few handshakes."""
+        self.avoid()
         self.failures += 1
-        self.close_idle(MAX_IDLE, since)  # a load balancer may lead a new connection to a better node
+        _close(self._idle, MAX_IDLE, since)  # a load balancer may lead a new connection to a better node
+        if is_renewal:
+            _close(self._reserved, MAX_IDLE, since)
 
     def close_idle(self, keep: int, used_before: float) -> None:
-        """Close the connections whose last use was before a time, and the oldest beyond a number."""
-        for idle in (self._idle, self._reserved):
-            with suppress(IndexError):
-                while len(idle) > keep or idle[0][1] <= used_before:
-                    idle.pop(0)[0].close()
+        """Close the connections whose last use was before a time, and the oldest unreserved ones beyond a number."""
+        _close(self._idle, keep, used_before)
+        _close(self._reserved, MAX_IDLE, used_before)
+
+
+def _close(idle: list[tuple[Connection, float, int]], keep: int, used_before: float) -> None:
+    with suppress(IndexError):
+        while len(idle) > keep or idle[0][1] <= used_before:
+            idle.pop(0)[0].close()
 
 
 class Nodes(dict[str, Node]):

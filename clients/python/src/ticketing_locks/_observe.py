@@ -10,9 +10,10 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from ._answer import TEMPORARY, Answer
 from ._errors import Rejected, Unavailable
 from ._threads import Thread
-from ._transport import ANSWER_TIMEOUT, TEMPORARY, Answer, Breaker, Request, Transport
+from ._transport import ANSWER_TIMEOUT, Breaker, Request, Transport
 from ._values import millis, now
 
 MAX_POLL = 5  # seconds; an observer notices a silent server after this time
@@ -47,6 +48,7 @@ def parse_observation(fields: dict[str, Any]) -> Observation:
 def look(transport: Transport, key: str) -> Observation:
     deadline = now() + ANSWER_TIMEOUT
     with transport.request("holders") as request:
+        request.wait_end = deadline
         while True:
             answer = request.send({"key": key})
             if answer.code == "ok":
@@ -110,7 +112,8 @@ class Observer:
                     continue
 
                 _check_curable(key, request, answer)
-                if request.failures >= request.round and not state.cut_off:
+                has_tried_all = request.failures >= request.round or request.was_held_back
+                if has_tried_all and not state.cut_off:
                     state = dataclasses.replace(state, cut_off=Unavailable(key, answer.message, answer.code))
                     yield state
                 crowded = answer.body.get("reason") == "crowded"

@@ -1,6 +1,5 @@
-"""Asks the addresses for their identities, and lets all threads of a client share one Choice."""
+"""Asks the addresses whether they serve, and with which identity. All threads of a client share its probes."""
 
-import logging
 import math
 import queue
 import threading
@@ -8,24 +7,23 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
-from http.client import HTTPException
 from urllib.parse import SplitResult
 
 from ._config import Config
-from ._http import NotHTTP
 from ._identity import NO_IDENTITY, Choice, Identity, Route, Sighting
+from ._log import warn
 from ._nodes import Nodes
-from ._ready import probe_node
+from ._outage import Outage
+from ._probe import probe_node
 from ._threads import PerProcess, Thread
 from ._values import now
-
-log = logging.getLogger("ticketing_locks")
 
 # In seconds.
 MIN_STRAGGLE, MAX_STRAGGLE = 0.05, 0.25  # how long a round goes on after its first serving answer
 MAX_ROUND = 2  # for a round without a serving answer
 ASK_AGAIN = 0.1  # during such a round, because an election may end
 PROBE_TIMEOUT = 5  # for the connection, and again for the answer
+BALANCER_TIMEOUT = 0.5  # replaces it at a single URL in an outage, where a new connection may reach another node
 REFRESH = 60  # between searches for a leader that didn't serve during the last round
 
 # Only the followed cluster may get these operations.
@@ -61,6 +59,8 @@ class Scout:
         self._addresses: list[str] = []  # the same as texts
         self._urls: dict[str, SplitResult] = {}  # also those that a client file has dropped
         self._choice = Choice([])
+        self.outage = Outage()
+        self._failed_at: dict[str, float] = {}  # when a probe of each address last found no service
         self._needs_round = False
         self._refresh_at = now() + REFRESH
         self._rotations = Counter[str]()  # a host name can have several IP addresses
@@ -78,11 +78,12 @@ class Scout:
     def known_route(self, op: str) -> Route | None:
         """Return where a request may go, or None if the addresses must be asked first."""
         steady = self._choice.steady
-        if steady and not self._needs_round and self._listed == self._config.source.urls:
+        is_calm = not (self._needs_round or self.outage.is_on)
+        if steady and is_calm and self._listed == self._config.source.urls:
             return steady
         self._update()
         is_due = self._needs_round and op in EXCLUSIVE
-        if is_due:
+        if is_due or self._must_wait(op):
             return None
         route = self._current_route(op)
         return route if route.addresses and not route.is_detour else None
@@ -93,12 +94,20 @@ class Scout:
         if known:
             return known
 
-        probes = self._round(min(limit, MAX_ROUND), is_cancelled)
+        # Only these operations can be cancelled, and any number of releases may wait here, so those don't poll.
+        probes, has_heard_all = self._round(min(limit, MAX_ROUND), is_cancelled if op in EXCLUSIVE else None)
         if is_cancelled():
             return Route(code="unreachable", message="the request was cancelled")
         self._end_round(probes)
         self._update()
-        return self._current_route(op)
+        if not self._must_wait(op):
+            return self._current_route(op)
+        netloc, failure = self.outage.reason
+        message = f"{op} at {netloc}: {failure.message}"
+        return Route(code=failure.code, message=message, is_outage=True, has_heard_all=has_heard_all)
+
+    def _must_wait(self, op: str) -> bool:
+        return self.outage.is_on and op != "renew"
 
     def confirms(self, address: str, sighting: Sighting, clock: float) -> bool:
         """Report whether an answer is from the only identity that serves. It then counts, and needs no `admits`."""
@@ -144,7 +153,8 @@ class Scout:
     def find_followed(self) -> list[SplitResult]:
         """Ask all addresses, and return those at which the followed identity serves."""
         self._update()
-        self._end_round(self._round(MAX_ROUND, lambda: False))
+        probes, _ = self._round(MAX_ROUND, None)
+        self._end_round(probes)
         with _process.get().mutex:
             return [self._urls[address] for address in self._choice.own()]
 
@@ -156,37 +166,49 @@ class Scout:
                 self._urls.update({url.geturl(): url for url in listed})
                 self._addresses = [url.geturl() for url in listed]
                 self._listed, self._needs_round = listed, self._is_list
+                self.outage.set_addresses(self._addresses)
             self._choice.set_addresses(self._addresses)  # each time, because a dropped URL can still answer
 
     def _log_warnings(self) -> None:
         with _process.get().mutex:
             warnings = self._choice.take_warnings()
-        for warning in warnings:  # a slow handler must not delay the renewals of other threads
-            log.warning("%s", warning)
+        for warning in warnings:  # outside the mutex, because a handler can be slow
+            warn("%s", warning)
 
     def _current_route(self, op: str) -> Route:
         with _process.get().mutex:
             return self._choice.for_acquire(now()) if op in EXCLUSIVE else self._choice.for_holder()
 
-    def _round(self, limit: float, is_cancelled: Callable[[], bool]) -> list[_Probe]:
-        """Ask all addresses, and wait for those that answer about as fast as the first one that serves."""
+    def _round(self, limit: float, is_cancelled: Callable[[], bool] | None) -> tuple[list[_Probe], bool]:
+        """Ask all addresses, and wait for those that answer about as fast as the first one that serves.
+
+        Return the latest probes, and whether each address has had a result.
+        """
         began = now()
         changes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        probes = [self._ask(address, changes) for address in self._addresses]
+        first_probes = probes = [self._ask(address, changes) for address in self._addresses]
         again_at = began + ASK_AGAIN
-        while not all(probe.done for probe in probes) and not is_cancelled():
-            first = min(probe.served_at for probe in probes)
-            end = min(first + min(max(first - began, MIN_STRAGGLE), MAX_STRAGGLE), began + limit)
-            if now() >= end:
-                break
-            if first == math.inf and now() >= again_at:
-                probes = [self._ask(probe.address, changes) if _has_failed(probe) else probe for probe in probes]
-                again_at = now() + ASK_AGAIN
-            with suppress(queue.Empty):
-                changes.get(timeout=max(0, min(end - now(), ASK_AGAIN)))
-        for probe in probes:  # one whose name lookup hangs would collect the listeners of all later rounds
-            probe.listeners.discard(changes)
-        return probes
+        self.outage.listeners.add(changes)
+        try:
+            while not (is_cancelled and is_cancelled()):
+                outage_end = self.outage.ended_at if self.outage.ended_at > began else math.inf
+                first = min(outage_end, *(probe.served_at for probe in probes))
+                awaited = first_probes if first == math.inf else probes
+                end = min(first + min(max(first - began, MIN_STRAGGLE), MAX_STRAGGLE), began + limit)
+                if all(probe.done for probe in awaited) or now() >= end:
+                    break
+                may_ask_again = self.outage.is_on or now() >= again_at  # in an outage, each probe paces itself
+                if first == math.inf and may_ask_again:
+                    probes = [self._ask(probe.address, changes) if _has_failed(probe) else probe for probe in probes]
+                    again_at = now() + ASK_AGAIN
+                must_poll = is_cancelled or not self.outage.is_on
+                with suppress(queue.Empty):
+                    changes.get(timeout=max(0, min(end - now(), ASK_AGAIN if must_poll else math.inf)))
+        finally:
+            self.outage.listeners.discard(changes)
+            for probe in probes:  # one whose name lookup hangs would collect the listeners of all later rounds
+                probe.listeners.discard(changes)
+        return probes, all(probe.done for probe in first_probes)
 
     def _end_round(self, probes: list[_Probe]) -> None:
         """A silent address doesn't count. One that is known to be slow counts until its probe fails."""
@@ -211,6 +233,7 @@ class Scout:
                 Thread("probe", lambda: self._run(process, new), is_brief=True).start()
             return probe
         except RuntimeError:  # the interpreter exits, or has too many threads
+            self.outage.end()  # no probe could end it
             self._finish(process, new, None)
             return new
         except BaseException:  # from a signal handler; a probe without a thread would hide its address for good
@@ -220,18 +243,30 @@ class Scout:
     def _run(self, process: _Process, probe: _Probe) -> None:
         sighting = None
         try:
-            with suppress(OSError, HTTPException, NotHTTP, ValueError, RecursionError):
-                node = self._nodes[probe.address]
-                tls = self._config.source.credentials(node.url).tls
-                reuse = node.plan_reuse(len(self._addresses))
-                rotation = self._rotations[probe.address]
-                sighting = probe_node(node, tls, PROBE_TIMEOUT, rotation, reuse, self._wants_connection)
+            is_wanted = self._await_turn(process, probe)
+            if is_wanted:
+                sighting = self._probe(probe.address)
         finally:
             self._finish(process, probe, sighting)
 
-    def _wants_connection(self, identity: Identity) -> bool:
-        """Report whether requests may use the connection of a probe. A single address can be a load balancer."""
-        return self._is_list and self.followed in (identity, NO_IDENTITY)
+    def _await_turn(self, process: _Process, probe: _Probe) -> bool:
+        """In an outage, pause after the address's last probe. Withdraw this one if no call waits for it any more."""
+        if not self.outage.is_on:
+            return True
+        self.outage.sleep(until=self._failed_at.get(probe.address, -math.inf) + self.outage.pause())
+        with process.mutex:
+            probe.is_late = False
+            if not probe.listeners:
+                process.probes.pop((self, probe.address), None)
+            return bool(probe.listeners)
+
+    def _probe(self, address: str) -> Sighting | None:
+        node = self._nodes[address]
+        timeout = BALANCER_TIMEOUT if self.outage.is_on and not self._is_list else PROBE_TIMEOUT
+        with suppress(ValueError):  # a host name or a certificate file is invalid
+            tls = self._config.source.credentials(node.url).tls
+            return probe_node(node, tls, self.outage, timeout, self._rotations[address], self.followed)
+        return None
 
     def _finish(self, process: _Process, probe: _Probe, sighting: Sighting | None) -> None:
         with process.mutex:
@@ -242,6 +277,7 @@ class Scout:
                 self._rotations[probe.address] += 1
             if sighting is None:
                 self._choice.forget(probe.address)
+                self._failed_at[probe.address] = now()
             else:
                 self._choice.see(probe.address, sighting, now())
                 probe.served_at = now()

@@ -44,9 +44,11 @@ def _package_of(module: str) -> str:
 
 
 def source_headers(source: Source) -> Headers:
-    """Return a header such as "locking.py:4 from orders.py:42", without the outer calls that don't fit."""
-    if not source:
-        return {}
+    return {"Ticketing-Source": quote(source_text(source), safe=":")} if source else {}
+
+
+def source_text(source: Source) -> bytes:
+    """Return a text such as "locking.py:4 from orders.py:42", without the outer calls that don't fit."""
     calls = [f"{os.path.basename(path)}:{line}".encode(errors="replace") for path, line in source.items()]
     text = calls[0][-MAX_SOURCE:]
     for call in calls[1:]:
@@ -54,4 +56,4 @@ def source_headers(source: Source) -> Headers:
         if len(longer) > MAX_SOURCE:
             break
         text = longer
-    return {"Ticketing-Source": quote(text, safe=":")}
+    return text

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timezone
 
+from ._answer import Answer
 from ._claim import HANDLE_TRY_TIMEOUT, NOT_SENT, TRY_TIMEOUT, Caller, Claim
 from ._errors import Held, LockLost, Nested, PeriodOver, Stopped, Unavailable, Unconfirmed
 from ._exit import is_exiting, outlives_main_thread
@@ -20,7 +21,7 @@ from ._pools import spare_thread
 from ._source import Source
 from ._threads import must_settle, settle, settle_async
 from ._trace import Headers
-from ._transport import Answer, Transport
+from ._transport import Transport
 from ._values import now
 
 log = logging.getLogger("ticketing_locks")
@@ -90,8 +91,6 @@ class Tenure:
                 with spare_thread(self.keys[0]):
                     for is_over, timeout in self._parts(condition):
                         self._wait(is_over, timeout)
-                        if not condition():
-                            self._claims[-1].resume()
         assert self.lock
         return self.lock
 

@@ -50,9 +50,12 @@ _ending: PerProcess[set["Thread"]] = PerProcess(set)
 class Thread(threading.Thread):
     """A daemon thread. Callers of `settle` wait for it from `expect_end` on, at the latest when its function ends."""
 
-    def __init__(self, name: str, function: Callable[[], object], *, is_brief: bool = False) -> None:
+    def __init__(
+        self, name: str, function: Callable[[], object], *, is_brief: bool = False, renews: bool = False
+    ) -> None:
         super().__init__(name=f"ticketing {name}", target=function, daemon=True)
         self.waits_since = math.inf  # for a server
+        self.renews = renews  # so it must run no code of the application
         self._is_brief = is_brief
         self._process = os.getpid()
         self._starter = threading.get_native_id()

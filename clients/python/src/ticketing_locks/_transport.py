@@ -4,31 +4,40 @@ import functools
 import json
 import math
 import random
-import re
 import socket
-import ssl
 import threading
 import weakref
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from http.client import HTTPException
 from typing import Any
 from urllib.parse import SplitResult, urlsplit
 
+from ._answer import (
+    NODE_FAILURES,
+    REFUSALS,
+    TEMPORARY,
+    Answer,
+    connection_failure,
+    parse_answer,
+    parse_batch,
+    request_failure,
+)
 from ._backlog import Backlog
 from ._config import Config, FromClientFile
-from ._errors import Error, Rejected, Unavailable
-from ._http import Connection, Head, NotHTTP, Response, header_lines, wait_readable
+from ._http import Connection, Head, NotHTTP, Response, connect_once, header_lines, wait_readable
 from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
 from ._lateness import Lateness
 from ._lease import Lease
 from ._newcomers import Vetting
-from ._nodes import Node, Nodes, Reuse
-from ._outage import KEEP_ALIVE
+from ._nodes import Node, Nodes
+from ._outage import KEEP_ALIVE, MIN_ROUND
+from ._reuse import find_connection, take_trial_turn
 from ._scout import EXCLUSIVE, Scout
-from ._spare import prepare_spare
+from ._spare import continue_in_background, prepare_spare
 from ._threads import PerProcess
+from ._tls import Tls
 from ._trace import Headers
 from ._values import now
 
@@ -39,50 +48,19 @@ TAKE_BACK_TIMEOUT = 1  # for cancelling a claim at a server that this client doe
 MAX_LATENCY = 1  # the most that one slow answer counts for in Transport.latency
 JUST_RELOADED = 0.002  # files that were read this recently count as unchanged
 RENEWAL_RELOAD = 0.1  # the same after a renewal, of which there can be hundreds in a second
-STARVED_FOR = 5  # after renewals have lacked CPU time; about one round of them
 AVOID_FAILED = 60  # for how long other nodes are preferred
 
 MAX_PENDING = 4  # unanswered attempts of one request
 MAX_DOUBLINGS = 10  # of a timeout
 MAX_HEADER_SETS = 4  # that a client keeps encoded
-MIN_ROUND = 3  # attempts that count as trying every node; one address can be a load balancer
 
-# The codes after which another node may succeed. "unreachable", "certificate" and "protocol" are this library's.
-REFUSALS = ("unauthorized", "certificate", "protocol")
-NODE_FAILURES = ("unreachable", "no_leader", "unknown", "other_cluster", *REFUSALS)
-TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
 # Only a leader gives these answers, so one without an identity proves that its cluster has none.
 DECISIONS = ("ok", "waiting", "held", "done", "period_over", "not_current", "other_cluster")
 
 # A running node answers this at once with "100 Continue", however slow its disk is.
 EXPECT_CONTINUE = b"Expect: 100-continue\r\n"
 
-LOST_DATA = "the server has lost its data, or was restored or replaced, and no longer knows this grant"
-
-X509_EXPIRED = 10  # OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED
-RENEW = """its operator must renew it ("ticketing generate renew"), or this machine's clock is wrong"""
-
-# The field that proves a success. A proxy's page can have status 200 too.
-PROOF = {"acquire": "token", "renew": "valid_ms", "release": "released", "cancel": "released", "holders": "count"}
-
 _encode = json.JSONEncoder(check_circular=False).encode
-_decode = json.JSONDecoder().raw_decode
-
-
-@dataclass(slots=True)
-class Answer:
-    code: str  # "ok" for a success
-    message: str
-    body: dict[str, Any] = field(default_factory=dict)
-    valid_until: float = 0
-    is_conflict: bool = False  # as in Route
-
-    def give_up(self, key: str) -> Error:
-        """Return the error of a call whose time has run out after this temporary answer."""
-        if self.is_conflict:
-            return Rejected(key, self.message, "not_cluster")
-        return Unavailable(key, self.message, self.code)
-
 
 # What counts for an attempt if a signal interrupts the caller that writes or reads it.
 INTERRUPTED = Answer("unknown", "the caller was interrupted")
@@ -105,12 +83,16 @@ class Transport:
         self.lateness = Lateness()
         self.old_server_until = 0.0  # until then, acquires leave out the fields that a server has rejected
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
-        self.starved_until = -math.inf
         self._refreshed_at = -math.inf
         self._nodes = Nodes({url.geturl(): Node(url) for url in config.urls})
         self.scout = Scout(config, self._nodes)
         self._vetting = Vetting(config.source, self.scout) if isinstance(config.source, FromClientFile) else None
         weakref.finalize(self.scout, _close_idle, self._nodes)  # a late probe keeps the scout, and adds a connection
+
+    @property
+    def client(self) -> Hashable:
+        """What the transports that can share a renewer have in common."""
+        return self
 
     def request(self, op: str, breaker: "Breaker | None" = None, headers: Headers | None = None) -> "Request":
         return Request(self, op, breaker or Breaker(), headers)
@@ -130,9 +112,10 @@ class Transport:
             self._refreshed_at = clock
             self.reload(False, 0)
 
-    def is_starved(self) -> bool:
-        """Report whether acquires must leave CPU time to the renewals."""
-        return self.starved_until > -math.inf and now() < self.starved_until  # saves each acquire a look at the clock
+    def unreserve(self) -> None:
+        """Let any request use the renewer's connections."""
+        for node in self._nodes.copy().values():
+            node.unreserve()
 
     def backlog(self) -> Backlog:
         return _backlogs.get().setdefault(self, Backlog())
@@ -196,25 +179,28 @@ class Request:
     stay open: the first answer counts. Only an acquire closes them, because it may accept only its latest grant.
 
     A caller that must not block can make the first attempt with `post` and `peek`. The next `send` takes that attempt
-    over in whatever state it is, and returns its answer. The renewer never calls `send`: it starts each attempt with
-    `post` or `prepare`, and ends it with `collect`.
+    over in whatever state it is, and returns its answer.
+
+    In an outage, only renewals are sent. Any other attempt waits for the client's probes instead.
     """
 
     def __init__(self, transport: Transport, op: str, breaker: Breaker, headers: Headers | None) -> None:
         self.failures = 0  # since the last answer that was not temporary
         self.took_back = False  # a cancel of the claim was sent to a server that this client didn't follow
-        self.reserves_connection = False  # after an answer, only renewals may use it
+        self.was_held_back = False  # the latest attempt has only waited for the probes
+        self.has_heard_all = False  # since the last attempt that was sent, the probes of all URLs have failed
+        self.wait_end = math.inf  # once it has heard all, an attempt waits for the probes only until then
         self.fresh_headers: Callable[[], Headers] | None = None  # called just before each attempt is written
         self._transport, self._config = transport, transport.config
+        self._outage = transport.scout.outage
         self._op, self._breaker, self._own_headers = op, breaker, headers
         self._url: SplitResult | None = None  # of the last attempt
         self._token = ""
-        self._keeps_alive = False  # the last attempt
         self.silences = 0
         self.new_silences = 0  # since the last prompt answer
         self._hold = 0.0  # how long the server may keep the latest attempt
         self.began = 0.0  # the latest attempt
-        self._timed_out = False
+        self.has_timed_out = False  # the latest attempt
         self._was_late = False  # the previous attempt
         self._patience = 0.0  # replaces the latest attempt's timeout once its node has confirmed it; 0 doesn't ask
         self._latest: list[Answer] = []  # the last failures, one for each address
@@ -236,7 +222,7 @@ class Request:
         self._close_pending(keep=0)
 
     def post(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> None:
-        """Send an attempt if that needs no wait: the node is known, and has an idle connection."""
+        """Send the first attempt if that needs no wait: the node is known, and has an idle connection."""
         transport, clock = self._transport, now()
         if self._op == "acquire":  # a release follows soon after
             transport.refresh(clock, JUST_RELOADED)
@@ -244,15 +230,11 @@ class Request:
         if not route:
             return
         node = transport.best_node(route.addresses)
-        may_need_new = self.failures > 0 and node.outage.is_long()  # only _attempt takes the turn for a new connection
-        connection = None if may_need_new else node.take_idle(clock, self._op == "renew")
+        connection = node.take_idle(clock)
         if not connection:
             return
-        if self.failures:
-            self._close_pending(keep=MAX_PENDING - 1)
         self._url, self._token = node.url, self._config.source.credentials(node.url).token
-        self._keeps_alive = node.outage.is_long()
-        self.began, self._hold, self._timed_out, self.posted = clock, hold, False, INTERRUPTED
+        self.began, self._hold, self.has_timed_out, self.posted = clock, hold, False, INTERRUPTED
         self.posted = self._write(node, connection, route, body, clock, hold + self._timeout(limit))
 
     def peek(self) -> Answer | None:
@@ -270,52 +252,31 @@ class Request:
         attempt = self.posted
         return attempt if isinstance(attempt, _Attempt) and not attempt.response else None
 
-    def prepare(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> None:
-        """Like `post`, but wait for a node and a connection if necessary."""
-        self.began, self._hold, self._timed_out = now(), hold, False
-        self._patience = min(self._slow_timeout(), limit)
-        self.posted = self._attempt(body, hold, self._timeout(limit), limit)
-
     def send(self, body: dict[str, Any], *, hold: float = 0, limit: float = ANSWER_TIMEOUT) -> Answer:
         """Make one attempt. The server may take `hold` seconds, and the answer may be up to `limit` late."""
         if not self.posted:
-            self.prepare(body, hold=hold, limit=limit)
+            self.began, self._hold, self.has_timed_out = now(), hold, False
+            self._patience = min(self._slow_timeout(), limit)
+            self.posted = self._attempt(body, hold, self._timeout(limit), limit)
         attempt, self.posted = self.posted, None
         assert attempt
         answer = attempt if isinstance(attempt, Answer) else self._await(attempt)
         self._conclude(answer)
         return answer
 
-    def sockets(self) -> list[socket.socket]:
-        """Return the sockets of the unanswered attempts."""
-        return [attempt.connection.socket for attempt in self._pending]
+    def is_pending(self) -> bool:
+        return bool(self._pending)
 
-    def deadline(self) -> float:
-        """Return when `collect` has an answer even if the sockets stay silent."""
-        if isinstance(self.posted, _Attempt):
-            return self.posted.deadline
-        return -math.inf if self.posted else math.inf
-
-    def collect(self) -> Answer | None:
-        """Return what `send` would return by now, without waiting. Earlier attempts count even between two attempts."""
-        attempt = self.posted
-        if isinstance(attempt, _Attempt):
-            late = now() >= attempt.deadline
-            answer = self._earlier_answer(but=attempt) or self._read(attempt)
-            if late and not answer:
-                answer = self._time_out(attempt)
-        else:
-            answer = attempt or self._earlier_answer()
-        if answer:
-            self.posted = None
-            self._conclude(answer)
-        return answer
+    def listen(self, timeout: float) -> Answer | None:
+        """Wait for a final answer to an attempt that has timed out."""
+        wait_readable([attempt.connection for attempt in self._pending], timeout)
+        return self._earlier_answer()
 
     def _conclude(self, answer: Answer) -> None:
         """Note how the latest attempt has ended."""
-        self.silences += self._timed_out
-        self.new_silences += self._timed_out
-        self._was_late = self._timed_out or now() - self.began >= self._hold + FIRST_TIMEOUT
+        self.silences += self.has_timed_out
+        self.new_silences += self.has_timed_out
+        self._was_late = self.has_timed_out or now() - self.began >= self._hold + FIRST_TIMEOUT
 
         if answer.code in TEMPORARY:
             self.failures += 1
@@ -330,16 +291,12 @@ class Request:
         if answer.code == "ok" and self._op == "renew" and self._config.client_file:
             self._transport.refresh(now(), RENEWAL_RELOAD)  # so that a holder checks new URLs while its cluster serves
 
-    def is_starved(self) -> bool:
-        return self._transport.is_starved()
-
-    def note_starvation(self) -> None:
-        self._transport.starved_until = now() + STARVED_FOR
-
     def pause(self, longest: float) -> float:
-        """Return the time before the next attempt. It is 0 after a timeout, and until each node had its turn."""
+        """Return the time before the next attempt. It is 0 after any wait, and until each node had its turn."""
+        if self.has_timed_out or self.was_held_back:
+            return 0
         rounds, rest = divmod(self.failures, len(self._config.urls))
-        return 0 if rest or self._timed_out else min(0.05 * rounds, longest) * random.uniform(0.5, 1)
+        return 0 if rest else min(0.05 * rounds, longest) * random.uniform(0.5, 1)
 
     def refusal(self) -> Answer | None:
         """Return the last answer if every node that can be reached refuses this client. No retry cures that."""
@@ -368,42 +325,69 @@ class Request:
 
     def _attempt(self, body: dict[str, Any], hold: float, timeout: float, limit: float) -> _Attempt | Answer:
         """Return the attempt that was sent, or the answer if none could be."""
-        self._close_pending(keep=MAX_PENDING - 1)
         if self._op != "renew" or self.failures:  # reading a file delays a renewal while the GIL is scarce
             self._transport.reload(self.failures > 0, limit)
-        route = self._transport.scout.route(self._op, limit, lambda: self._breaker.tripped)
+        route = self._find_route(limit)
         if not route.addresses:
-            refusal = Answer(route.code, f"{self._op}: {route.message}", is_conflict=route.is_conflict)
-            return self._earlier_answer() or refusal
+            message = route.message if route.is_outage else f"{self._op}: {route.message}"
+            return self._earlier_answer() or Answer(route.code, message, is_conflict=route.is_conflict)
         node = self._transport.best_node(route.addresses)
+        slow = self._slow_attempt(node)
+        if slow:
+            slow.deadline = now() + timeout
+            return slow
+
+        self._close_pending(keep=MAX_PENDING - 1)
         credentials = self._config.source.credentials(node.url)
         self._url, self._token = node.url, credentials.token
-        reuse = node.plan_reuse(len(self._config.urls))
-        self._keeps_alive = reuse is Reuse.ALWAYS
-        seeks_other_node = reuse is Reuse.NEVER or (reuse is Reuse.USUAL and self.failures > 0)
-        needs_new = seeks_other_node and not node.has_spare()
         try:
-            idle = None if needs_new else node.take_idle(now(), self._op == "renew")
-            connection = idle or Connection(node.url, credentials.tls, max(timeout, FIRST_TIMEOUT), node.failures)
+            connection, is_new = self._connect(node, credentials.tls, max(timeout, FIRST_TIMEOUT))
         except OSError as error:
-            self._timed_out = isinstance(error, TimeoutError)
-            if self._timed_out:
-                prepare_spare(node, credentials.tls)
-            unreachable = Answer("unreachable", f"{error}: check that the server runs and has http.listen set")
-            return self._earlier_answer() or self._judge(node, _tls_refusal(error) or unreachable)
-        if self._breaker.tripped and not idle:  # for example, the name lookup took longer than the call
+            self.has_timed_out = isinstance(error, TimeoutError)
+            continue_in_background(node, credentials.tls, error)
+            return self._earlier_answer() or self._judge(node, connection_failure(error))
+        if self._breaker.tripped and is_new:  # for example, the name lookup took longer than the call
             prepare_spare(node, credentials.tls, connection)
             return Answer("unreachable", f"{self._op}: the request was cancelled")
         return self._write(node, connection, route, body, now(), hold + timeout)
 
+    def _find_route(self, limit: float) -> Route:
+        if self.has_heard_all and now() < self.wait_end:
+            limit = min(limit, self.wait_end - now())
+        route = self._transport.scout.route(self._op, limit, lambda: self._breaker.tripped)
+        self.began, self.was_held_back = now(), route.is_outage
+        self.has_heard_all = route.is_outage and (route.has_heard_all or self.has_heard_all)
+        return route
+
+    def _slow_attempt(self, node: Node) -> _Attempt | None:
+        """Return an open attempt that is awaited again, because another one would only cost its node a handshake."""
+        if not (self._outage.is_on and self._outage.is_list):
+            return None
+        slow = next((attempt for attempt in self._pending if attempt.node is node), None)
+        if not slow:
+            return None
+        has_turn = self._outage.take_turn()
+        return None if has_turn else slow
+
+    def _connect(self, node: Node, tls: Tls, timeout: float) -> tuple[Connection, bool]:
+        """Return a connection, and whether it is new."""
+        is_retry = self.failures > 0
+        is_trial = take_trial_turn(node, self._outage) if is_retry else False
+        idle = None if is_trial else find_connection(node, self._outage, timeout, is_retry, self._op == "renew")
+        connection = idle or Connection(node.url, tls, timeout, node.failures)
+        connection.is_trial = is_trial
+        return connection, not idle
+
     def _write(
         self, node: Node, connection: Connection, route: Route, body: dict[str, Any], sent: float, timeout: float
     ) -> _Attempt | Answer:
+        connection.write_timeout = timeout
         try:
             connection.send("POST", f"/v1/{self._op}", self._headers(), _encode(body).encode())
         except (OSError, HTTPException, NotHTTP) as error:
             connection.close()
-            return self._judge(node, _failure(error))
+            self.has_timed_out = isinstance(error, TimeoutError)
+            return self._judge(node, request_failure(error))
         attempt = _Attempt(node, connection, sent, route, body, now() + timeout)  # the write may have waited
         self._pending.append(attempt)
         return attempt
@@ -411,7 +395,7 @@ class Request:
     def _headers(self) -> bytes:
         followed = self._transport.scout.followed if self._op in EXCLUSIVE else NO_IDENTITY
         common = self._transport.headers(self._token, len(self._config.source.urls) > 1, followed)
-        if self._keeps_alive:
+        if self._outage.keeps_connections:
             common += KEEP_ALIVE
         if self._patience:
             common += EXPECT_CONTINUE
@@ -440,7 +424,7 @@ class Request:
                 return self._time_out(latest)
 
     def _time_out(self, latest: _Attempt) -> Answer:
-        self._timed_out = True
+        self.has_timed_out = True
         return self._judge(latest.node, Answer("unknown", f"no answer within {now() - latest.sent:.1f} s"))
 
     def _earlier_answer(self, but: _Attempt | None = None) -> Answer | None:
@@ -457,33 +441,42 @@ class Request:
             if not response:
                 return None
             head, clock = response.head, now()
-            answer, sighting = _parse(self._op, response, attempt.sent), parse_sighting(head.identity, head.age)
-            node.outage.note(answer.code)
+            batch = attempt.body.get("locks")
+            answer = (
+                parse_batch(response, attempt.sent, len(batch))
+                if batch
+                else parse_answer(self._op, response, attempt.sent)
+            )
+            sighting = parse_sighting(head.identity, head.age)
             is_usual = answer.code == "ok" and scout.confirms(node.address, sighting, clock)
             if not is_usual:
                 may_need_cancel = sighting.identity != scout.followed
                 if may_need_cancel and not may_wait:
                     return None
                 answer = self._check_identity(attempt, head, sighting, answer)
-            awaits_leader = self._keeps_alive and node.keeps_connections_after(answer.code)
-            stays_at_node = answer.code not in NODE_FAILURES or awaits_leader
+            serves = answer.code not in NODE_FAILURES
+            stays_at_node = serves or self._awaits_leader(answer)
             reusable = head.reusable and stays_at_node and not self._breaker.tripped
             node.not_leader = clock if head.forwarded else -math.inf
             if head.forwarded:
                 scout.refresh()
         except (OSError, HTTPException, NotHTTP) as error:
-            answer = _failure(error)
+            answer = request_failure(error)
 
         self._pending.remove(attempt)
         if reusable and not attempt.connection.is_watched:
-            node.keep(attempt.connection, clock, self.reserves_connection)
+            node.keep_answered(attempt.connection, clock, serves, is_reserved=self._op == "renew")
         else:
             attempt.connection.close()
         if answer.code == "ok" and self._op in ("renew", "release"):
             self._transport.latency = min(clock - attempt.sent, MAX_LATENCY)
         if answer.code not in NODE_FAILURES:
             self._transport.lateness.note(clock - attempt.sent - self._hold, clock)
+        answer.asked = attempt.body
         return self._judge(node, answer)
+
+    def _awaits_leader(self, answer: Answer) -> bool:
+        return answer.lacks_leader and self._outage.keeps_connections
 
     def _check_identity(self, attempt: _Attempt, head: Head, sighting: Sighting, answer: Answer) -> Answer:
         """Return the answer if it counts, and otherwise "other_cluster"."""
@@ -497,8 +490,8 @@ class Request:
             problem = f"the server has the identity {identity}, but this client follows {scout.followed}"
             return Answer("other_cluster", problem)
 
-        is_lost = answer.code == "not_current" and (answer.body.get("lost") or identity != scout.followed)
-        return Answer(answer.code, LOST_DATA, answer.body | {"lost": True}) if is_lost else answer
+        answer.note_lost_data(is_stranger=identity != scout.followed)
+        return answer
 
     def _take_back(self, attempt: _Attempt, head: Head) -> None:
         """Cancel a claim at a server that has ignored the followed identity. If this fails, the lease ends it."""
@@ -507,7 +500,7 @@ class Request:
         with suppress(OSError, HTTPException, NotHTTP):
             if not head.reusable:  # otherwise the same connection leads past a load balancer to the same server
                 attempt.connection.close()
-                attempt.connection = Connection(url, self._config.source.credentials(url).tls, TAKE_BACK_TIMEOUT, 0)
+                attempt.connection = connect_once(url, self._config.source.credentials(url).tls, TAKE_BACK_TIMEOUT)
             attempt.connection.send("POST", "/v1/cancel", self._headers(), body)
             attempt.connection.await_response(TAKE_BACK_TIMEOUT)
 
@@ -515,14 +508,25 @@ class Request:
         """Note what an answer says about its node, and name the node in the message."""
         if answer.code not in NODE_FAILURES:
             node.failed = -math.inf
+            self._outage.end()
         elif not self._breaker.tripped:
-            node.fail(self.began if self._timed_out else math.inf, answer.code)
-            if answer.code != "other_cluster":
-                self._transport.scout.lose(node.address)
+            self._note_failure(node, answer)
         if answer.code == "unauthorized":
             answer.message = self._config.source.explain_rejection(self._token)
         answer.message = f"{self._op} at {node.url.netloc}: {answer.message}"
+        for part in answer.parts:
+            if part.code != "ok":
+                part.message = f"{self._op} at {node.url.netloc}: {part.message}"
         return answer
+
+    def _note_failure(self, node: Node, answer: Answer) -> None:
+        if self._awaits_leader(answer):
+            node.avoid()
+        else:
+            node.fail(self.began if self.has_timed_out else math.inf, is_renewal=self._op == "renew")
+        if answer.code != "other_cluster":
+            self._transport.scout.lose(node.address)
+        self._outage.note(node.address, node.url.netloc, self.began, answer)
 
     def _close_pending(self, keep: int) -> None:
         while len(self._pending) > keep:
@@ -542,46 +546,3 @@ def _common_headers(token: str, needs_cluster: bool, followed: Identity) -> byte
     if followed != NO_IDENTITY:
         headers["Ticketing-Identity"] = str(followed)
     return header_lines(headers)
-
-
-def _failure(error: Exception) -> Answer:
-    if isinstance(error, NotHTTP):
-        return Answer("protocol", "the answer is not HTTP: use the address of http.listen, not the lock port")
-    return _tls_refusal(error) or Answer("unknown", str(error) or type(error).__name__)
-
-
-def _tls_refusal(error: Exception) -> Answer | None:
-    """Return the answer for a TLS error that the configuration causes."""
-    if isinstance(error, ssl.SSLCertVerificationError):
-        if error.verify_code == X509_EXPIRED:
-            return Answer("certificate", f"the server's certificate or its CA has expired: {RENEW}")
-        advice = "check the host name, and the CA in the client file or TICKETING_CA"
-        return Answer("certificate", f"{error.verify_message}: {advice}")
-    reason = str(getattr(error, "reason", ""))
-    if "ALERT_CERTIFICATE_EXPIRED" in reason:
-        return Answer(
-            "certificate", "the server rejected the client certificate as expired: ask its operator for a new one"
-        )
-    if re.search("ALERT_.*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|ACCESS_DENIED)", reason):
-        advice = "check the client file, or TICKETING_CLIENT_CERT and TICKETING_CLIENT_KEY"
-        return Answer("certificate", f"the server requires a valid client certificate ({reason}): {advice}")
-    if re.search("WRONG_VERSION_NUMBER|UNKNOWN_PROTOCOL|UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION", reason):
-        return Answer("protocol", f"the server doesn't speak this TLS ({reason}): check the port, or use http://")
-    return None
-
-
-def _parse(op: str, response: Response, sent: float) -> Answer:
-    status = response.head.status
-    try:
-        body = _decode(response.body.decode().lstrip())[0]
-        if status == 200 and body[PROOF[op]] is not None:
-            return Answer("ok", "ok", body, sent + body.get("valid_ms", 0) / 1000)
-        if status >= 400 and body["code"] != "ok" and (status < 500 or body["code"] in NODE_FAILURES):
-            return Answer(str(body["code"]), str(body["message"]), body)
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
-        pass
-    if status == 400 and b"HTTPS" in response.body:
-        return Answer("protocol", "the server requires TLS: use https://")
-    # An answer that was cut off has one of the API's statuses. With 417, a proxy rejects only EXPECT_CONTINUE.
-    code = "unknown" if status in (200, 408, 409, 410, 417, 429) or status >= 500 else "protocol"
-    return Answer(code, f"status {status} without an answer of the lock API: check the URL and any proxy")

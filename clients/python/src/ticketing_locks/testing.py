@@ -4,17 +4,19 @@ import itertools
 import math
 import threading
 import time
+from collections.abc import Hashable
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
 from . import _client
+from ._answer import Answer
 from ._config import Config
 from ._input import parse_duration
 from ._lease import Lease, Stop
 from ._options import MAX_SLOTS
 from ._trace import Headers
-from ._transport import Answer, Breaker, Request, Transport
+from ._transport import Breaker, Request, Transport
 from ._values import DAY, Duration, checked_key, now, seconds
 
 __all__ = ["FakeServer"]
@@ -161,6 +163,8 @@ class FakeServer:
         self._changed.notify_all()
 
     def _answer(self, op: str, body: dict[str, Any], lease: Lease | None) -> Answer:
+        if op == "renew":
+            return _renew(body)
         with self._changed:
             state = self._key(body["key"])
             if op == "acquire":
@@ -170,9 +174,7 @@ class FakeServer:
             if op == "cancel":
                 self._set_grants(body["key"], [grant for grant in state.grants if grant.claim != body["claim"]])
                 return Answer("ok", "ok")
-            if op == "release":
-                return self._release(state, body)
-            return Answer("ok", "ok", valid_until=now() + _seconds(body, "lease"))  # a renewal never fails
+            return self._release(state, body)
 
     def _acquire(self, state: _Key, body: dict[str, Any], lease: Lease | None) -> Answer:
         slots = MAX_SLOTS if body.get("shared") else body.get("slots", 1)
@@ -222,6 +224,13 @@ class FakeServer:
         return Answer("ok", "ok", {"version": state.version, "count": len(holders), "holders": holders})
 
 
+def _renew(body: dict[str, Any]) -> Answer:
+    """Answer a lone renewal or a batch. A renewal never fails."""
+    if "locks" in body:
+        return Answer("ok", "ok", parts=tuple(map(_renew, body["locks"])))
+    return Answer("ok", "ok", valid_until=now() + _seconds(body, "lease"))
+
+
 def _seconds(body: dict[str, Any], name: str) -> float:
     return parse_duration(name, body.get(name, "0s"))
 
@@ -231,6 +240,10 @@ class _FakeTransport(Transport):
         super().__init__(config)
         self.server = server
         self.lease: Lease | None = None  # each call has its own transport
+
+    @property
+    def client(self) -> Hashable:
+        return self.config, self.server
 
     def request(self, op: str, breaker: Breaker | None = None, headers: Headers | None = None) -> Request:
         return _FakeRequest(self, op, breaker or Breaker(), headers)

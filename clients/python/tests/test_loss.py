@@ -1,0 +1,105 @@
+"""The release after a loss says why the lock was lost, if the library can tell."""
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from conftest import Proxy, eventually, refuse
+
+import ticketing_locks as tl
+from ticketing_locks import _keeper, _loss, _renewer
+
+Suspend = Callable[[float], None]
+LEASE = 250
+
+
+@pytest.fixture(autouse=True)
+def new_pulse(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Earlier tests have advanced the clock, so their standstills lie in the future."""
+    monkeypatch.setattr(_keeper.current_keeper(), "pulse", _loss.Pulse())
+
+
+def reported(proxy: Proxy) -> set[tuple[str | None, int]]:
+    """Return the reason and the whole seconds of each release."""
+    releases = [headers for op, _, headers in proxy.requests if op == "release"]
+    assert {headers["Ticketing-Gave-Up"] for headers in releases} == {"true"}
+    return {(headers["Ticketing-Loss"], int(headers.get("Ticketing-Loss-Ms", 0)) // 1000) for headers in releases}
+
+
+def release_lost(handle: tl.Handle) -> None:
+    eventually(lambda: handle.lost)
+    with pytest.raises(tl.LockLost):
+        handle.release()
+
+
+def test_a_handle_reports_its_maximum_with_each_retry(proxy: Proxy, key: str, suspend: Suspend) -> None:
+    handle = proxy.locks.acquire(key, maximum=20, lease=LEASE)
+    suspend(100)
+    proxy.once["release"] = refuse(503, "no_leader")
+    release_lost(handle)
+    eventually(lambda: len(proxy.sent("release")) == 2)
+    ((name, seconds),) = reported(proxy)
+    assert name == "maximum" and 20 <= seconds < 100
+
+
+def test_a_process_that_stood_still_says_for_how_long(proxy: Proxy, key: str, suspend: Suspend) -> None:
+    with pytest.raises(tl.LockLost), proxy.locks.hold(key, lease=LEASE):
+        suspend(1000)
+    eventually(lambda: proxy.sent("release"))
+    ((name, seconds),) = reported(proxy)
+    assert name == "stalled" and 999 <= seconds < 1100
+
+
+@pytest.mark.parametrize(
+    ("failure", "expected"),
+    [(refuse(503, "no_leader"), "no_answer"), (lambda send: None, "no_answer"), (refuse(401, "unauthorized"), None)],
+)
+def test_a_running_process_reports_only_the_lack_of_an_answer(
+    proxy: Proxy, key: str, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, failure: Any, expected: str | None
+) -> None:
+    monkeypatch.setattr(_loss, "MIN_STANDSTILL", 10 * LEASE)  # so the clock's jumps count as running time
+    monkeypatch.setattr(_renewer, "TICK", 0.05)
+    proxy.always["renew"] = failure
+    handle = proxy.locks.acquire(key, maximum=None, lease=LEASE)
+    suspend(30)
+    eventually(lambda: handle._lease.obstacle)
+    suspend(LEASE)
+    release_lost(handle)
+    eventually(lambda: proxy.sent("release"))
+    ((name, seconds),) = reported(proxy)
+    assert name == expected and (LEASE / 2 < seconds < LEASE - 30 if expected else seconds == 0)
+
+
+def test_a_lock_that_the_server_has_ended_has_no_reason(proxy: Proxy, key: str, suspend: Suspend) -> None:
+    proxy.always["renew"] = refuse(410, "not_current")
+    handle = proxy.locks.acquire(key, maximum=None, lease=LEASE)
+    suspend(30)
+    eventually(lambda: handle.lost)
+    suspend(1000)
+    release_lost(handle)
+    eventually(lambda: proxy.sent("release"))
+    assert reported(proxy) == {(None, 0)}
+
+
+@pytest.mark.parametrize(
+    ("gaps", "unanswered_since", "expected"),
+    [
+        ([(9, 16), (16, 17)], 99, _loss.Cause("stalled", 7)),
+        ([(10, 12), (13, 16), (17, 19)], 12, _loss.Cause("stalled", 3)),
+        ([(12, 14)], 10.5, _loss.Cause("no_answer", 9.5)),
+        ([(0, 11), (19, 100)], 11, _loss.Cause("no_answer", 9)),
+        ([(10, 14)], 16, None),
+        ([(15, 19)], 12, None),
+        ([], 99, None),
+    ],
+)
+def test_the_reason_is_what_took_most_of_the_time(
+    monkeypatch: pytest.MonkeyPatch, gaps: list[tuple[int, int]], unanswered_since: float, expected: _loss.Cause | None
+) -> None:
+    pulse = _loss.Pulse()
+    for start, end in gaps:
+        monkeypatch.setattr(_loss, "now", lambda start=start: start)
+        pulse.restart()
+        monkeypatch.setattr(_loss, "now", lambda end=end: end)
+        pulse.beat(1000)
+    assert _loss.explain_expiry(pulse, due=10, end=20, unanswered_since=unanswered_since) == expected
