@@ -164,6 +164,17 @@ func TestOlderVersionsCanUseTheDirectory(t *testing.T) {
 	}
 }
 
+// What an older version has written has no checksum, so it can only be checked for plausibility.
+func TestAVoteInALaterTermThanTheCurrentOneIsDamage(t *testing.T) {
+	s, dir := filled(t)
+	check(s.Close())
+	old := must(wal.Open(LogDir(dir), wal.WithSegmentSize(testSegment)))
+	check(old.SetUint64([]byte(voteTermKey), 4), old.Close())
+	if _, err := Open(testOptions(dir, nil)); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestDamageIsFoundWhileTheStoreIsOpen(t *testing.T) {
 	s, dir := filled(t)
 	defer s.Close()

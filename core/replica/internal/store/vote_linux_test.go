@@ -165,7 +165,11 @@ func TestAVoteWhoseSyncFailsCountsOnlyAfterAnotherAttempt(t *testing.T) {
 		if now, later := voteIn(s.Stable), voteAfterStart(t, dir, disk.durable); now != newVote || later != newVote {
 			t.Errorf("sync %d fails: the next attempt leaves %q, and %q after a power cut", disk.failAt, now, later)
 		}
-		check(s.Close())
+		recovered := &watchedDisk{dir: dir}
+		check(recovered.watch(t, func() error { return castVote(s) }), s.Close())
+		if !slices.Equal(recovered.synced, writeSyncs) {
+			t.Errorf("sync %d fails: a later write still syncs %v", disk.failAt, recovered.synced)
+		}
 	}
 }
 
