@@ -6,10 +6,10 @@ import io.ticketing.Locks;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -22,10 +22,14 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class Starved {
     private static final int THREADS = 200;
     private static final long CHECK_MILLIS = 500;
+    private static final long PID = ProcessHandle.current().pid();
+    private static final long PACE_NANOS = TimeUnit.SECONDS.toNanos(1) / 60;
+    private static final Duration PACED_WAIT = Duration.ofMillis(200);
 
     private final Locks locks = Locks.fromEnvironment();
     private final Queue<Lock> held = new ConcurrentLinkedQueue<>();
     private final AtomicLong least = new AtomicLong(Long.MAX_VALUE);
+    private final AtomicLong lastNumber = new AtomicLong();
 
     private Starved() {
     }
@@ -45,14 +49,28 @@ public final class Starved {
 
     /** Returns how many calls have failed. */
     private int run(String command, int count) throws InterruptedException {
-        List<Callable<Boolean>> calls = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            int number = i;
-            calls.add(() -> call(command, number));
+        if (command.equals("work")) {
+            for (int i = 0; i < count; i++) {
+                new Thread(Starved::work).start();
+            }
+            return 0;
         }
-        ExecutorService callers = Executors.newFixedThreadPool(command.equals("hold") ? 1 : THREADS);
+
+        ExecutorService callers = switch (command) {
+            case "hold" -> Executors.newSingleThreadExecutor();
+            case "pace" -> Executors.newCachedThreadPool();
+            default -> Executors.newFixedThreadPool(THREADS);
+        };
+        long interval = command.equals("pace") ? PACE_NANOS : 0;
+        long began = System.nanoTime();
+        List<Future<Boolean>> results = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            TimeUnit.NANOSECONDS.sleep(began + i * interval - System.nanoTime());
+            results.add(callers.submit(() -> call(command)));
+        }
+
         int failed = 0;
-        for (Future<Boolean> result : callers.invokeAll(calls)) {
+        for (Future<Boolean> result : results) {
             try {
                 failed += result.get() ? 0 : 1;
             } catch (ExecutionException e) {
@@ -63,12 +81,21 @@ public final class Starved {
         return failed;
     }
 
-    private boolean call(String command, int number) throws InterruptedException {
-        if (command.equals("hold")) {
-            return held.add(locks.hold("shard:" + number));
+    private boolean call(String command) throws InterruptedException {
+        LockRequest request = locks.request("order:" + PID + ":" + lastNumber.incrementAndGet());
+        return switch (command) {
+            case "hold", "gather" -> held.add(request.hold());
+            case "try" -> request.tryRun(lock -> { });
+            case "pace" -> request.tryRun(PACED_WAIT, lock -> { });
+            default -> request.run(lock -> { });
+        };
+    }
+
+    /** Computes until the program ends. */
+    private static void work() {
+        while (true) {
+            Math.random();
         }
-        LockRequest request = locks.request("order:" + number);
-        return command.equals("try") ? request.tryRun(lock -> { }) : request.run(lock -> { });
     }
 
     private void check() {

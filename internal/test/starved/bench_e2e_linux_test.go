@@ -21,14 +21,16 @@ const (
 	busyProcesses = 64
 )
 
-// BenchmarkStarved lets each library hold its locks through a burst of other acquires and through two failovers.
-// It prints a table, and fails if a lock is lost.
+// BenchmarkStarved lets each library hold its locks beside busy application code, through a burst of other acquires and
+// through two failovers. It prints a table, and fails if a lock is lost.
 func BenchmarkStarved(b *testing.B) {
 	locks := setting(b, "LOCKS", "1000", strconv.Atoi)
+	workers := setting(b, "WORKERS", "4", strconv.Atoi)
+	burst := setting(b, "BURST", strconv.Itoa(burstSize), strconv.Atoi)
 	printHeading()
 	for _, library := range libraries {
 		b.Run(library.name, func(b *testing.B) {
-			command := library.build(b)
+			command := library.build(b, librarySource(b))
 			c, env := startCluster(b, setting(b, "ROUND_TRIP", "0s", time.ParseDuration))
 			p := startProgram(b, env, slices.Concat(limited(b, cores(b)), command))
 			report := func(event string, r result) {
@@ -43,7 +45,8 @@ func BenchmarkStarved(b *testing.B) {
 			if acquired.failed > 0 {
 				b.Errorf("%d locks weren't acquired", acquired.failed)
 			}
-			report(fmt.Sprint("a burst of ", burstSize), p.do("burst", burstSize))
+			p.do("work", workers)
+			report(fmt.Sprint("a burst of ", burst), p.do("burst", burst))
 			for _, failover := range failovers {
 				report(failover.name, p.after(func() { failover.run(c) }, "report", 0))
 			}
@@ -58,7 +61,8 @@ func BenchmarkTries(b *testing.B) {
 	printHeading()
 	for _, library := range libraries {
 		b.Run(library.name, func(b *testing.B) {
-			command := slices.Concat(limited(b, setting(b, "CORES", "0", parseFloat)), library.build(b))
+			limit := limited(b, setting(b, "CORES", "0", parseFloat))
+			command := slices.Concat(limit, library.build(b, librarySource(b)))
 			_, env := startCluster(b, setting(b, "ROUND_TRIP", "20ms", time.ParseDuration))
 			for _, count := range []int{200, burstSize} {
 				p := startProgram(b, env, command)

@@ -18,7 +18,13 @@ import (
 // startCluster starts three nodes with TLS and the default timers. It also returns the environment of a client at this
 // distance.
 func startCluster(b *testing.B, roundTrip time.Duration) (*testcluster.Cluster, []string) {
-	c := testcluster.New(b, testcluster.Options{TLS: true, ProductionTimers: true, Prebuilt: os.Getenv("PROGRAM")})
+	return startServers(b, roundTrip, testcluster.Options{Prebuilt: os.Getenv("PROGRAM")})
+}
+
+// startServers is startCluster with further options.
+func startServers(b *testing.B, roundTrip time.Duration, options testcluster.Options) (*testcluster.Cluster, []string) {
+	options.TLS, options.ProductionTimers = true, true
+	c := testcluster.New(b, options)
 	var addrs, urls []string
 	for _, n := range c.Nodes {
 		url := n.URL

@@ -7,9 +7,13 @@
 //
 //   - LOCKS is the number of locks that a program holds (1000).
 //   - CORES is its CPU limit (0.25). With 0, it has none.
+//   - WORKERS is the number of its threads or tasks that compute in BenchmarkStarved (4). With 0, it is idle.
+//   - BURST is the number of acquires in that benchmark's burst (2000).
+//   - RUNS is how often BenchmarkBusy runs each program (5).
+//   - STEPS are the rising numbers of locks in BenchmarkOlderServer ("2000 4000 8000").
 //   - ROUND_TRIP is the network delay between the program and the nodes, such as 20ms.
 //   - LIBRARY is a commit whose libraries replace today's, except for Go and Rust.
-//   - PROGRAM is a server that is already built.
+//   - PROGRAM is a server that is already built. For BenchmarkOlderServer, it must be version 0.9.0.
 //
 // Each library has a small program for them. It finds the cluster through TICKETING_CLIENT_FILE, uses the default
 // options, and reads one command per line:
@@ -17,8 +21,16 @@
 //   - "hold N" acquires N locks one after the other, and keeps them.
 //   - "burst N" acquires and releases N other keys, in 200 threads or in N tasks.
 //   - "try N" is the same, but doesn't wait for the locks.
+//   - "work N" starts N threads or tasks that compute from then on. A task yields every 5 milliseconds.
 //   - "report 0" does nothing.
 //
-// It answers each command with three numbers: how many of its calls have failed, how many of the kept locks are lost,
-// and the fewest milliseconds that one of them has had left since the last answer. It checks that twice a second.
+// Some programs have further commands:
+//
+//   - "gather N" is like hold, but acquires the locks concurrently, as a burst does (Java, Python and Node).
+//   - "block N" keeps the GIL or blocks the event loop from then on, in steps of N milliseconds (Python and Node).
+//     The steps sleep, so they need no CPU time.
+//   - "pace N" acquires and releases N keys, 60 per second, and waits up to 200 milliseconds for each (Java).
+//
+// A program answers each command with three numbers: how many of its calls have failed, how many of the kept locks are
+// lost, and the fewest milliseconds that one of them has had left since the last answer. It checks that twice a second.
 package starved

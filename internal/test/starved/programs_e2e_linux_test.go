@@ -18,16 +18,19 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// libraries build their programs, and return the command lines.
+// A builder builds a library's program, and returns its command line. The library is the one in the tree at source,
+// except that Go and Rust always use today's.
+type builder func(b *testing.B, source string) []string
+
 var libraries = []struct {
 	name  string
-	build func(*testing.B) []string
+	build builder
 }{
-	{"go", func(b *testing.B) []string { return []string{testenv.GoProgram(b, "internal/test/starved/holder")} }},
+	{"go", buildGo},
 	{"rust", buildRust},
 	{"java", buildJava},
-	{"python", func(b *testing.B) []string { return python(b, "threads") }},
-	{"asyncio", func(b *testing.B) []string { return python(b, "asyncio") }},
+	{"python", python("threads")},
+	{"asyncio", python("asyncio")},
 	{"node", buildNode},
 }
 
@@ -40,42 +43,48 @@ func librarySource(b *testing.B) string {
 	return released.Source(b, commit)
 }
 
-func buildRust(b *testing.B) []string {
+func buildGo(b *testing.B, _ string) []string {
+	return []string{testenv.GoProgram(b, "internal/test/starved/holder")}
+}
+
+func buildRust(b *testing.B, _ string) []string {
 	crate := filepath.Join(testenv.Root(b), "clients/rust")
 	testenv.Run(b, crate, nil, need.Tool(b, "cargo"), "build", "--quiet", "--release", "--locked", "--bin=starved",
 		"--manifest-path=bench/Cargo.toml", "--target-dir=target")
 	return []string{crate + "/target/release/starved"}
 }
 
-func buildJava(b *testing.B) []string {
-	library, classes := testenv.JavaLibrary(b, librarySource(b)), b.TempDir()
+func buildJava(b *testing.B, source string) []string {
+	library, classes := testenv.JavaLibrary(b, source), b.TempDir()
 	path := fmt.Sprintf("%s:%s/classes:%[2]s/lib/*", classes, library)
-	source := filepath.Join(testenv.Root(b), "clients/java/bench/Starved.java")
-	testenv.Run(b, "", nil, need.Tool(b, "javac"), "-proc:none", "-cp", path, "-d", classes, source)
+	program := filepath.Join(testenv.Root(b), "clients/java/bench/Starved.java")
+	testenv.Run(b, "", nil, need.Tool(b, "javac"), "-proc:none", "-cp", path, "-d", classes, program)
 	// The JVM chooses this count by itself if the limit is that of its container.
 	return []string{"java", "-XX:ActiveProcessorCount=1", "-cp", path, "Starved"}
 }
 
-func python(b *testing.B, style string) []string {
-	program := filepath.Join(testenv.Root(b), "clients/python/bench_starved.py")
-	return []string{"env", "PYTHONPATH=" + librarySource(b) + "/clients/python/src", need.Tool(b, "python3"), program, style}
+func python(style string) builder {
+	return func(b *testing.B, source string) []string {
+		program := filepath.Join(testenv.Root(b), "clients/python/bench_starved.py")
+		return []string{"env", "PYTHONPATH=" + source + "/clients/python/src", need.Tool(b, "python3"), program, style}
+	}
 }
 
-func buildNode(b *testing.B) []string {
+func buildNode(b *testing.B, source string) []string {
 	program := filepath.Join(testenv.Root(b), "clients/node/bench/starved.mjs")
-	return []string{need.Tool(b, "node"), program, testenv.NodeLibraryOf(b, librarySource(b)) + "/dist/esm/index.js"}
+	return []string{need.Tool(b, "node"), program, testenv.NodeLibraryOf(b, source) + "/dist/esm/index.js"}
 }
 
 const (
-	// commandTimeout is how long a program may take for a command.
-	commandTimeout = 3 * time.Minute
+	// commandTimeout is how long a program may take for a command. Beside busy threads, Python needs minutes for a burst.
+	commandTimeout = 10 * time.Minute
 	usageInterval  = 250 * time.Millisecond
 )
 
 // program is a running program of a library.
 type program struct {
 	b        *testing.B
-	pid      int
+	process  *testcluster.Process
 	commands io.Writer
 	output   *os.File
 	answers  *bufio.Reader
@@ -99,7 +108,7 @@ func startProgram(b *testing.B, env, command []string) *program {
 	b.Cleanup(func() { output.Close() })
 	cmd.Env, cmd.Stdout = env, programsEnd
 	process := testcluster.Run(b, cmd)
-	return &program{b: b, pid: process.PID(), commands: commands, output: output, answers: bufio.NewReader(output)}
+	return &program{b: b, process: process, commands: commands, output: output, answers: bufio.NewReader(output)}
 }
 
 // do sends a command, and waits for the answer.
@@ -110,18 +119,28 @@ func (p *program) do(command string, count int) result {
 // after is like do, but its result includes an event that comes first.
 func (p *program) after(event func(), command string, count int) (r result) {
 	began := time.Now()
-	peak := watchUsage(p.pid)
+	peak := watchUsage(p.process.PID())
 	defer func() { r.peak = peak() }()
 	event()
 
+	p.send(command, count)
+	r = p.receive()
+	r.took = time.Since(began)
+	return r
+}
+
+func (p *program) send(command string, count int) {
 	_, err := fmt.Fprintln(p.commands, command, count)
 	check(p.b, err)
+}
+
+// receive waits for the next answer. Its result has only what the program reports.
+func (p *program) receive() (r result) {
 	check(p.b, p.output.SetReadDeadline(time.Now().Add(commandTimeout)))
 	var milliseconds int64
-	_, err = fmt.Fscanln(p.answers, &r.failed, &r.lost, &milliseconds)
+	_, err := fmt.Fscanln(p.answers, &r.failed, &r.lost, &milliseconds)
 	check(p.b, err)
 	r.leastLeft = time.Duration(min(milliseconds, lease.Milliseconds())) * time.Millisecond
-	r.took = time.Since(began)
 	return r
 }
 

@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"log"
 	"math"
@@ -43,12 +44,24 @@ func main() {
 		if err != nil {
 			return
 		}
-		if command == "hold" {
+		switch command {
+		case "hold":
 			p.hold(count)
-		} else {
+		case "work":
+			for range count {
+				go work()
+			}
+		default:
 			p.burst(count, client.HoldOptions{Try: command == "try"})
 		}
 		p.answer()
+	}
+}
+
+// work computes until the program ends.
+func work() {
+	for {
+		sha256.Sum256(nil)
 	}
 }
 
@@ -67,11 +80,11 @@ func (p *program) hold(count int) {
 }
 
 func (p *program) burst(count int, options client.HoldOptions) {
-	work := func(context.Context, []*client.Ticket) error { return nil }
+	nothing := func(context.Context, []*client.Ticket) error { return nil }
 	var calls sync.WaitGroup
 	for n := range count {
 		calls.Go(func() {
-			err := p.broker.Hold(context.Background(), []string{fmt.Sprint("order:", n)}, options, work)
+			err := p.broker.Hold(context.Background(), []string{fmt.Sprint("order:", n)}, options, nothing)
 			if err != nil {
 				p.failed.Add(1)
 			}

@@ -1,8 +1,9 @@
 //! Holds many locks for internal/test/starved, which describes the commands.
 
 use std::{
-    future, io,
+    future, hint, io,
     sync::{Arc, Mutex},
+    thread,
     time::Duration,
 };
 
@@ -55,6 +56,13 @@ async fn burst(broker: &TicketBroker, count: usize, is_try: bool) -> usize {
     calls.join_all().await.iter().filter(|result| result.is_err()).count()
 }
 
+/// Computes until the program ends.
+fn work() {
+    loop {
+        hint::black_box(());
+    }
+}
+
 async fn keep_checking(held: Arc<Mutex<Held>>) {
     loop {
         time::sleep(CHECK_INTERVAL).await;
@@ -73,6 +81,12 @@ async fn main() -> Result<(), Error> {
         let (command, count) = line.split_once(' ').ok_or("invalid command: use NAME COUNT")?;
         let failed = match command {
             "hold" => hold(&broker, &held, count.parse()?).await,
+            "work" => {
+                for _ in 0..count.parse()? {
+                    thread::spawn(work);
+                }
+                0
+            }
             _ => burst(&broker, count.parse()?, command == "try").await,
         };
         let mut held = held.lock().unwrap();
