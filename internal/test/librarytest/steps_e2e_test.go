@@ -4,6 +4,7 @@ package librarytest
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -56,6 +57,7 @@ var runnerSteps = map[string]runnerStep{
 	"server holders": until((*play).holdersOf),
 	"server waiters": until((*play).waitersOf),
 	"server loss":    until((*play).lossOf),
+	"server reason":  until((*play).reasonOf),
 	"server program": (*play).programOf,
 	"server record":  (*play).record,
 
@@ -201,6 +203,26 @@ func (p *play) lossOf(key string) string {
 			return "gave-up returned"
 		case e.Late.InTime:
 			return "in-time"
+		}
+	}
+	return "none"
+}
+
+// reasonOf returns why the key's holder has lost it, according to the trace of that loss.
+func (p *play) reasonOf(key string) string {
+	var list struct{ Traces []struct{ ID, Span string } }
+	check(p.t, json.Unmarshal([]byte(p.askAsOperator("traces?outcome=lost&key="+url.QueryEscape(key), nil).body), &list))
+	if len(list.Traces) == 0 {
+		return "untraced"
+	}
+	var trace struct {
+		Spans []struct{ Attributes map[string]string }
+	}
+	lost := list.Traces[0]
+	check(p.t, json.Unmarshal([]byte(p.askAsOperator("traces/"+lost.ID+"?span="+lost.Span, nil).body), &trace))
+	for _, span := range trace.Spans {
+		if reason := span.Attributes["ticketing.loss_reason"]; reason != "" {
+			return reason
 		}
 	}
 	return "none"
