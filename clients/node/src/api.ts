@@ -31,18 +31,23 @@ export interface Body {
   lost?: boolean;
   known_ms?: number;
   version?: string;
+  results?: unknown;
   count?: number;
   holders?: { token: string; name: string; note: string }[];
 }
 
 export interface Answer {
-  /** "ok", a code of the API, or one of "unreachable", "certificate" and "protocol". */
+  /** "ok", a code of the API, or one of "unreachable", "certificate", "protocol" and BATCH_REFUSED. */
   code: string;
   message: string;
   body: Body;
   /** A time before the request was sent. */
   sent: number;
   cause?: Error;
+  /** The result for each entry of a batch. The other fields then repeat the one that says most about the node. */
+  results?: Map<Fields, Answer>;
+  /** The attempt wasn't sent, because no node serves. The other fields say why. */
+  isUnsent?: boolean;
   /** The attempt has timed out but is still open, and `onAnswer` will get its result. */
   isPending?: boolean;
   /** A server that the client doesn't follow has taken the acquire, and got a cancel of its claim. */
@@ -57,21 +62,37 @@ export function failure(code: string, message: string, cause?: Error): Answer {
 
 /** The codes with which a node refuses this client. */
 export const REFUSALS = ['unauthorized', 'certificate', 'protocol'];
+/** The codes of a node that doesn't serve. */
+export const UNSERVED = ['unreachable', 'no_leader', 'unknown'];
 /** The codes after which another node may succeed. */
-export const NODE_FAILURES = ['unreachable', 'no_leader', 'unknown', 'other_cluster', ...REFUSALS];
+export const NODE_FAILURES = [...UNSERVED, 'other_cluster', ...REFUSALS];
 const TEMPORARY = ['busy', 'superseded', ...NODE_FAILURES];
+
+/** The library's code for a batch that an older node or a proxy doesn't accept. Single renewals may work there. */
+export const BATCH_REFUSED = 'batch_refused';
+
+/** The failures in a row that count as trying every node behind one URL, which can be a load balancer. */
+export const MIN_ROUND = 3;
 
 export const isTemporary = (answer: Answer) => TEMPORARY.includes(answer.code);
 
 /** Reports whether only the followed cluster may get an operation. The others are those of a holder. */
 export const isExclusive = (operation: Operation) => operation === 'acquire' || operation === 'holders';
 
-export interface Attempt {
-  operation: Operation;
-  fields: Fields;
+/** What all attempts of a request send besides their fields. */
+export interface Content {
   headers?: Headers;
   /** Returns further headers, just before the request is written. */
   freshHeaders?: () => Headers;
+  /** Returns the locks of a batch renewal, just before the request is written. */
+  entries?: () => Fields[];
+}
+
+export interface Attempt extends Content {
+  operation: Operation;
+  fields: Fields;
+  /** The same object for all attempts of one request. */
+  request?: { readonly began: number };
   /** Closes the connection. */
   signal?: Signal;
   /** How long the server may wait before it answers. */
@@ -93,4 +114,6 @@ export interface Servers {
   readonly lateness?: Lateness;
   /** Makes one attempt. It never rejects. */
   send(attempt: Attempt): Promise<Answer>;
+  /** Pauses after an unsent attempt, until the time is up or a node serves again. */
+  awaitService?(time: number, signal: Signal): Promise<void>;
 }

@@ -2,18 +2,18 @@
 
 import { randomUUID } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
-import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, type Headers, NODE_FAILURES, failure, isTemporary } from './api';
 import type { Client } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
-import { RejectedError, StoppedError, UnavailableError, messageOf } from './errors';
+import { RejectedError, StoppedError, UnavailableError } from './errors';
 import type { Lease } from './lease';
 import type { Place } from './line';
+import { HeldKey, type Loss, type Renewal } from './renewal';
 import { Request } from './request';
 import { variable } from './settings';
 import type { Source } from './source';
 import { type Terms, duration } from './terms';
-import { DAY, HOUR, MINUTE, SECOND, TICK, after, now, sleep, within } from './time';
+import { DAY, HOUR, MINUTE, SECOND, after, now, within } from './time';
 
 const FIRST_POLL = 250; // the first answer shows that the node works, and brings the stamp that keeps the place
 const CROWDED_POLL = 10; // replaces it in a burst, so that a call for a held key soon makes room for the next one
@@ -29,7 +29,6 @@ const PERIOD_MARGIN = SECOND; // a wait ends this long before its period, so tha
 const MIN_PERIOD_WAIT = 2 * SECOND; // for finding a server at the very end of a period
 const FIRST_OUTAGE_WARNING = 2 * SECOND;
 const FIRST_WAIT_WARNING = 10 * SECOND;
-const RENEW_PAUSE = 250;
 const DELIVERY = 5 * MINUTE; // for a release or cancel, because leases don't expire while no node serves
 const MIN_IDLE = 100; // a release that is this late says when the work ended
 const MAX_HOLDING = 16;
@@ -41,10 +40,6 @@ const TRY_ADVICE =
 const UNSENT =
   "not sent, because this client's earlier calls are still unanswered: " +
   'check the servers, make fewer calls at once, or use a longer wait';
-
-const RENEWAL_UNSENT =
-  "the renewal had to wait for this client's earlier ones: " +
-  'check the servers and the CPU limit of this process, hold fewer locks, or use a longer lease';
 
 /** The failures of a cluster that is alive, and may soon have a new leader. */
 const FAILOVER = ['no_leader', 'unknown'];
@@ -85,6 +80,8 @@ export class Claim {
   #id = randomUUID();
   #stamp?: string;
   #token?: string;
+  #grantedAt = 0;
+  #renewal?: Renewal; // the latest
   #hasErrored = false; // the work has thrown
   #gaveUp = false; // the key was lost before the work ended
   #returnedAt?: number; // by performance.now; unset while any part of the work may still run
@@ -111,7 +108,7 @@ export class Claim {
     const { client, trace } = this.call;
     this.#beganAfterWait = this.#waited() >= this.call.terms.wait;
     const place = client.join(this.key);
-    const request = new Request(client.servers, 'acquire', this.lease.signal, trace);
+    const request = new Request(client.servers, 'acquire', this.lease.signal, { headers: trace });
     const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#undecided()));
     try {
       if (place.turn) {
@@ -124,8 +121,9 @@ export class Claim {
       }
       const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
       this.#token = grant.body.token;
+      this.#grantedAt = now();
       this.#count(grant);
-      this.#renewLater();
+      void this.#renew();
       return grant.body;
     } finally {
       cancelTimer();
@@ -269,8 +267,10 @@ export class Claim {
     this.#stamp = body.stamp ?? this.#stamp;
     const assumedEnd = this.#periodEnd;
     if (body.period_end) this.#periodEnd = Date.parse(body.period_end);
-    this.#mayHold ||= ['ok', 'waiting', 'unknown', 'superseded'].includes(code);
-    this.#isUnanswered ||= code === 'unknown';
+    if (!answer.isUnsent) {
+      this.#mayHold ||= ['ok', 'waiting', 'unknown', 'superseded'].includes(code);
+      this.#isUnanswered ||= code === 'unknown';
+    }
 
     // That cancel may still be on its way, and would end a later grant of the same claim.
     if (answer.isTakenBack) {
@@ -347,74 +347,18 @@ export class Claim {
     this.lease.askToStop(new StoppedError(this.key, 'stopped', message));
   }
 
-  /** Most holds end before their first renewal, so they need only a timer. */
-  #renewLater(): void {
-    const start = () => void this.#renew().catch((error) => this.lease.lose(this.key, messageOf(error)));
-    const cancelTimer = after(Math.min(this.#untilRenewal(), TICK), start);
-    onAbort(this.lease.ended, cancelTimer);
-  }
-
-  #untilRenewal(): number {
-    return this.lease.left(this.key) - (this.lease.length * 2) / 3;
-  }
-
-  #isHeld(): boolean {
-    return !this.lease.ended.aborted && this.lease.left(this.key) > 0;
-  }
-
   /** Renews until the work ends, also after a stop or the loss of another key. */
   async #renew(): Promise<void> {
     const { lease, key } = this;
-    while (this.#isHeld()) {
-      const untilDue = this.#untilRenewal();
-      if (untilDue > 0) {
-        await sleep(Math.min(untilDue, TICK), lease.ended);
-        continue;
-      }
-
-      const answer = await this.#renewInTurn();
-      if (!answer) return;
-      if (answer.code === 'not_current') return lease.lose(key, answer.message);
-      if (answer.code === 'ok') {
-        this.#count(answer);
-      } else {
-        lease.obstacle = answer.message;
-        await sleep(RENEW_PAUSE, lease.ended);
-      }
+    const { client, trace, source } = this.call;
+    const held = new HeldKey(lease, key, this.#token, trace, source);
+    while (!lease.ended.aborted && lease.left(key) > 0) {
+      this.#renewal = client.renewer.add(held);
+      const decision = await this.#renewal.decision;
+      if (!decision) return;
+      if (decision.code === 'not_current') return lease.lose(key, decision.message);
+      this.#count(decision);
     }
-  }
-
-  /** Returns nothing if the lock ends before its turn. */
-  async #renewInTurn(): Promise<Answer | undefined> {
-    const place = this.call.client.renewalsFor(this.lease.length).join();
-    try {
-      if (place.turn) {
-        this.lease.obstacle ||= RENEWAL_UNSENT;
-        await within(Infinity, place.turn, this.lease.ended);
-      }
-      return this.#isHeld() ? await this.#sendRenewal() : undefined;
-    } finally {
-      place.leave();
-    }
-  }
-
-  /** Repeats a renewal until a server decides, or the lock ends. */
-  async #sendRenewal(): Promise<Answer> {
-    const { lease, key } = this;
-    const { servers, name } = this.call.client;
-    const fields = { key, name, token: this.#token, lease: duration(lease.length) };
-    const headers = { ...this.call.trace, ...(await this.call.source.headers()) };
-    const request = new Request(servers, 'renew', lease.ended, headers);
-    const send = () => request.send(fields, 0, Math.max(lease.left(key) / 4, 100)); // leaves time for other nodes
-    let answer = await send();
-    while (isTemporary(answer) && this.#isHeld()) {
-      lease.obstacle = answer.message;
-      await request.pause(RENEW_PAUSE);
-      answer = await send();
-    }
-    request.close();
-    if (answer.code === 'ok') this.call.client.renewalsFor(lease.length).note(now() - answer.sent, lease.length);
-    return answer;
   }
 
   /** Repeats a release or cancel until a server decides. Its pauses don't keep the process alive. */
@@ -422,13 +366,15 @@ export class Claim {
     const { client, trace } = this.call;
     const fields = { key: this.key, name: client.name, ...own };
     const headers = this.#hasErrored ? { ...trace, 'Ticketing-Errored': 'true' } : trace;
-    const request = new Request(client.servers, operation, undefined, headers, () => this.#endHeaders());
+    const freshHeaders = () => this.#endHeaders();
+    const request = new Request(client.servers, operation, undefined, { headers, freshHeaders });
     let firstSent: number | undefined; // of the first attempt that may have arrived
     let answer: Answer;
     for (;;) {
       const began = now();
       answer = await request.send(fields);
-      if (answer.code === 'unknown' || !isTemporary(answer)) firstSent ??= began;
+      const mayHaveArrived = !answer.isUnsent && (answer.code === 'unknown' || !isTemporary(answer));
+      if (mayHaveArrived) firstSent ??= began;
       if (!isTemporary(answer) || now() >= deadline) break;
       this.lease.obstacle = answer.message;
       await request.pause(SECOND);
@@ -445,12 +391,17 @@ export class Claim {
 
   /** Says how and when the work ended. The time is rounded down, because too much would hide an overlap. */
   #endHeaders(): Headers {
-    const headers: Headers = {};
-    if (this.#gaveUp) headers['Ticketing-Gave-Up'] = 'true';
+    const headers = this.#gaveUp ? lossHeaders(this.#loss()) : {};
     if (this.#returnedAt === undefined) return headers;
     const idle = Math.floor(performance.now() - this.#returnedAt);
     if (this.#gaveUp || idle >= MIN_IDLE) headers['Ticketing-Idle-Ms'] = String(Math.max(1, idle));
     return headers;
+  }
+
+  #loss(): Loss | undefined {
+    const { maximumReachedAt } = this.lease;
+    if (maximumReachedAt === undefined) return this.#renewal?.loss;
+    return { reason: 'maximum', time: maximumReachedAt - this.#grantedAt };
   }
 
   /** Tells a loss from a lock that is "gone": it ended after the work, by a copy of this release or by expiry. */
@@ -460,6 +411,12 @@ export class Claim {
     if (mayBeByCopy && !this.lease.loss()) this.#warn('release not confirmed: the leader changed; the lock is free');
     return { ...answer, code: 'gone' };
   }
+}
+
+function lossHeaders(loss: Loss | undefined): Headers {
+  const gaveUp = { 'Ticketing-Gave-Up': 'true' };
+  if (!loss) return gaveUp;
+  return { 'Ticketing-Loss': loss.reason, 'Ticketing-Loss-Ms': String(Math.max(1, Math.round(loss.time))), ...gaveUp };
 }
 
 function validUntil({ sent, body }: Answer): number {

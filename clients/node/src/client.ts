@@ -1,7 +1,7 @@
 import type { Headers, Servers } from './api';
 import type { Lease } from './lease';
 import { Line, type Place } from './line';
-import { Renewals } from './renewals';
+import { Renewer } from './renewer';
 
 const MAX_WAITERS = 64; // for one key; each needs a connection, so the others wait in this process
 const MAX_CANCELS = 10_000; // that are not delivered yet
@@ -13,7 +13,7 @@ const MAX_TRACE_STATE = 512;
 export class Client {
   /** The leases of the calls in progress. */
   readonly leases = new Set<Lease>();
-  readonly #renewals = new Map<number, Renewals>();
+  readonly renewer: Renewer;
   readonly #lines = new Map<string, Line>();
 
   constructor(
@@ -22,20 +22,14 @@ export class Client {
     readonly poll: number,
     readonly warn: (message: string) => void,
     readonly logError: (message: string) => void,
-  ) {}
-
-  /** Leases of about the same length share a line, so that a short one never waits behind long ones. */
-  renewalsFor(lease: number): Renewals {
-    const magnitude = Math.floor(Math.log2(lease));
-    const renewals = this.#renewals.get(magnitude) ?? new Renewals();
-    this.#renewals.set(magnitude, renewals);
-    return renewals;
+  ) {
+    this.renewer = new Renewer(servers, name);
   }
 
   /** Joins the waiters for a key. */
   join(key: string): Place {
     const forget = () => this.#lines.delete(key);
-    const line = this.#lines.get(key) ?? new Line(() => MAX_WAITERS, forget);
+    const line = this.#lines.get(key) ?? new Line(MAX_WAITERS, forget);
     this.#lines.set(key, line);
     return line.join();
   }

@@ -3,15 +3,18 @@
 import type { Signal } from './abort';
 import type { Answer, Attempt, Fields, Headers, Operation, Servers } from './api';
 import { NODE_FAILURES, failure, isExclusive } from './api';
-import type { Endpoint, Reply } from './endpoint';
+import type { Endpoint } from './endpoint';
 import { Choice, type Identity, NONE, type Route, type Sighting, originOf } from './identity';
 import { Lateness } from './lateness';
+import { Outage } from './outage';
+import type { Reply } from './reply';
 import { CLUSTER_REQUIRED, Roster } from './roster';
 import type { Settings } from './settings';
 import { MINUTE, SECOND, now, within } from './time';
 
 const ANSWER_TIMEOUT = 10 * SECOND; // a working server answers within this time
 const PROBE_TIMEOUT = 2 * SECOND; // a node that is silent for this long doesn't serve
+const BALANCER_TIMEOUT = SECOND; // replaces it for a single URL in an outage, where the next probe may find another node
 const MIN_STRAGGLE = 50; // how long a round goes on after its first serving answer
 const MAX_STRAGGLE = 250;
 const MAX_SLOW_GAP = 500; // a node is slow, and not frozen, if its last decision is this recent
@@ -26,6 +29,7 @@ export class Cluster implements Servers {
   readonly lateness = new Lateness();
   readonly #choice: Choice;
   readonly #roster: Roster;
+  readonly #outage: Outage;
   readonly #probes = new Map<Endpoint, Promise<Sighting | undefined>>(); // those under way
   #urls: string[] = [];
   #needsRound = true;
@@ -34,6 +38,10 @@ export class Cluster implements Servers {
   constructor(settings: Settings, warn: (message: string) => void) {
     this.#choice = new Choice(warn);
     this.#roster = new Roster(settings, this, warn);
+    this.#outage = new Outage(
+      () => this.#roster.endpoints,
+      (endpoint) => void this.#probe(endpoint),
+    );
   }
 
   get followed(): Identity {
@@ -53,6 +61,12 @@ export class Cluster implements Servers {
     const { operation, timeout, signal, onAnswer } = attempt;
     if (attempt.isRepeat) await this.#roster.updateUrgently(signal);
     else this.#roster.update();
+    const began = now();
+    if (operation !== 'renew' && this.#outage.isOn) {
+      const unsent = await this.#outage.explain(attempt.request?.began ?? began, timeout, signal);
+      if (unsent) return unsent;
+    }
+
     let route = this.#route(operation);
     const isRoundDue = this.#needsRound && isExclusive(operation) && this.urls.length > 1;
     if (isRoundDue || route.refusal || route.isDetour) {
@@ -66,27 +80,50 @@ export class Cluster implements Servers {
     let sent = Infinity;
     const answered = this.#ask(endpoint, route, attempt, () => (sent = now()));
     let answer = await within(timeout, answered);
-    while (!answer && isOnlyBehind(endpoint, sent, timeout)) answer = await within(slowGap(timeout), answered);
+    while (!answer) {
+      const extra = extraTime(endpoint, sent, timeout);
+      if (extra <= 0) break;
+      answer = await within(extra, answered);
+    }
     if (answer) return answer;
     void answered.then(onAnswer);
-    const overdue = { ...failure('unknown', `no answer within ${Math.round(timeout)} ms`), isOverdue: true };
-    return { ...this.#note(attempt, endpoint, overdue), isPending: true };
+    const lacksConnection = operation === 'renew' && sent === Infinity;
+    const code = lacksConnection ? 'unreachable' : 'unknown';
+    const overdue = { ...failure(code, `no answer within ${Math.round(timeout)} ms`), isOverdue: true };
+    return { ...this.#note(attempt, endpoint, overdue, began), isPending: true };
+  }
+
+  awaitService(time: number, signal: Signal): Promise<void> {
+    return this.#outage.pause(time, signal);
   }
 
   async #ask(endpoint: Endpoint, route: Route, attempt: Attempt, onSent?: () => void): Promise<Answer> {
-    const { operation, fields, signal, poll, slowTimeout, freshHeaders } = attempt;
+    const { operation, fields, signal, poll, slowTimeout, freshHeaders, entries, request } = attempt;
+    const began = now();
     const headers: Headers = Object.assign({}, attempt.headers, this.urls.length > 1 && CLUSTER_REQUIRED);
     if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
     const openFor = operation === 'renew' ? Infinity : ANSWER_TIMEOUT; // the end of the lock closes a renewal
     const timeout = attempt.onAnswer ? openFor : attempt.timeout;
     const { token } = this.#roster;
 
-    const exchange = { operation, fields, headers, freshHeaders, signal, poll, timeout, slowTimeout, onSent };
+    const exchange = {
+      operation,
+      fields,
+      headers,
+      freshHeaders,
+      entries,
+      request,
+      signal,
+      poll,
+      timeout,
+      slowTimeout,
+      onSent,
+    };
     const received = await endpoint.send(exchange);
     let reply = this.#checkIdentity(attempt, endpoint, route, received);
     if (reply.isTakenBack) await within(Infinity, takeBack(endpoint, fields), signal);
     if (reply.code === 'unauthorized') reply = await this.#checkToken(reply, token, signal);
-    return this.#note(attempt, endpoint, reply);
+    return this.#note(attempt, endpoint, reply, began);
   }
 
   #route(operation: Operation): Route {
@@ -133,11 +170,13 @@ export class Cluster implements Servers {
   #probe(endpoint: Endpoint): Promise<Sighting | undefined> {
     const ask = async () => {
       const began = now();
-      const sighting = await endpoint.identify(PROBE_TIMEOUT);
+      const reply = await this.#askReady(endpoint);
+      const sighting = reply.code === 'ok' ? { identity: reply.identity ?? NONE, age: reply.age } : undefined;
       if (sighting) this.lateness.noteRoundTrip(now() - began);
       this.#probes.delete(endpoint);
       if (sighting) this.#see(endpoint, sighting);
       else this.#choice.forget(endpoint.url);
+      this.#outage.note(endpoint, { ...reply, message: `ready at ${endpoint.url}: ${reply.message}` }, began);
       return sighting;
     };
     const probe = this.#probes.get(endpoint) ?? ask();
@@ -145,11 +184,19 @@ export class Cluster implements Servers {
     return probe;
   }
 
+  /** In an outage, each timeout doubles the wait for an answer, because giving up on it costs a connection. */
+  #askReady(endpoint: Endpoint): Promise<Reply> {
+    if (!this.#outage.isOn) return endpoint.identify(PROBE_TIMEOUT);
+    const timeout = this.urls.length > 1 ? PROBE_TIMEOUT : BALANCER_TIMEOUT;
+    const answerTime = Math.min(timeout * 2 ** this.#outage.timeoutsAt(endpoint), ANSWER_TIMEOUT);
+    return endpoint.identify(timeout, answerTime - timeout);
+  }
+
   #see(endpoint: Endpoint, sighting: Sighting): void {
     const isInUse = this.urls.includes(endpoint.url); // a dropped URL can still answer
     if (isInUse) this.#choice.see(endpoint.url, sighting, now());
     const isForeign = this.followed !== NONE && sighting.identity !== this.followed;
-    if (isForeign) endpoint.leaveNode('other_cluster'); // a load balancer may know the followed cluster too
+    if (isForeign) endpoint.leaveNode(failure('other_cluster', '')); // a load balancer may know the followed cluster too
   }
 
   /** Returns the reply if it counts, and otherwise "other_cluster". */
@@ -162,8 +209,9 @@ export class Cluster implements Servers {
     this.#choice.settle(this.urls, now());
 
     if (identity === this.followed || this.#countsForHolder(attempt, route, reply)) {
-      const isDataLost = code === 'not_current' && (reply.body.lost || identity !== this.followed);
-      return isDataLost ? { ...reply, message: LOST_DATA, body: { lost: true } } : reply;
+      const isForeign = identity !== this.followed;
+      reply.results?.forEach((result, entry, results) => results.set(entry, explainLostData(result, isForeign)));
+      return explainLostData(reply, isForeign);
     }
 
     // An older server ignores the followed identity.
@@ -189,26 +237,30 @@ export class Cluster implements Servers {
   }
 
   /** Notes what a reply says about its node, and names the node in the message. */
-  #note({ operation, signal, timeout, poll = 0 }: Attempt, endpoint: Endpoint, reply: Reply): Answer {
+  #note({ operation, signal, timeout, poll = 0 }: Attempt, endpoint: Endpoint, reply: Reply, began: number): Answer {
     const recently = slowGap(timeout);
     const isOnlySlow = reply.isOverdue && now() - endpoint.succeeded < recently;
+    for (const result of [reply, ...(reply.results?.values() ?? [])]) {
+      result.message = `${operation} at ${endpoint.url}: ${result.message}`;
+    }
     if (!NODE_FAILURES.includes(reply.code)) {
       endpoint.succeeded = now();
       endpoint.decidedUpTo = Math.max(endpoint.decidedUpTo, Math.min(reply.sent + poll, endpoint.succeeded));
       this.lateness.note(endpoint.succeeded - reply.sent, poll);
       endpoint.failed = -Infinity;
       endpoint.notLeader = reply.isForwarded ? now() : -Infinity;
+      this.#outage.note(endpoint, reply, began);
     } else if (isOnlySlow) {
       // The node decides other requests. Leaving it would cost an overloaded process a handshake for each of them.
       if (!signal?.aborted) endpoint.closeIdle(recently);
     } else if (!signal?.aborted) {
       endpoint.failed = endpoint.notLeader = now();
-      endpoint.leaveNode(reply.code);
+      endpoint.leaveNode(reply, now() - began);
       if (reply.code !== 'other_cluster') this.#choice.forget(endpoint.url);
       this.#needsRound = true;
+      this.#outage.note(endpoint, reply, began);
     }
     if (reply.isForwarded && now() >= this.#lastRound + REFRESH) this.#needsRound = true;
-    reply.message = `${operation} at ${endpoint.url}: ${reply.message}`;
     return reply;
   }
 }
@@ -218,12 +270,19 @@ function slowGap(timeout: number): number {
 }
 
 /**
- * Reports whether a node is still deciding requests that were sent before an attempt, or at about the same time.
- * A repeat would then only wait behind that attempt, and cost a connection.
+ * Returns how much longer an attempt's answer is awaited before it is repeated. Its timeout counts from the write, and
+ * is put off while the node is still deciding earlier requests, because a repeat would only wait behind them.
  */
-function isOnlyBehind({ succeeded, decidedUpTo }: Endpoint, sent: number, timeout: number): boolean {
+function extraTime({ succeeded, decidedUpTo }: Endpoint, sent: number, timeout: number): number {
   const gap = slowGap(timeout);
-  return now() - succeeded < gap && decidedUpTo < sent + gap;
+  const isOnlyBehind = now() - succeeded < gap && decidedUpTo < sent + gap;
+  if (isOnlyBehind) return gap;
+  return sent === Infinity ? 0 : sent + timeout - now();
+}
+
+function explainLostData<T extends Answer>(answer: T, isForeign: boolean): T {
+  const isDataLost = answer.code === 'not_current' && (answer.body.lost || isForeign);
+  return isDataLost ? { ...answer, message: LOST_DATA, body: { lost: true } } : answer;
 }
 
 /** Cancels a claim at a server that the client doesn't follow. If that fails, the lease ends the grant. */

@@ -38,6 +38,7 @@ export class Connection {
   #received = '';
   #onResult?: (result: Response | Error) => void;
   #isLookingUp: boolean;
+  #hasDialLimit = false;
   #isClosed = false;
 
   constructor(url: URL, options: tls.ConnectionOptions, owner: Owner, rotation: number) {
@@ -77,8 +78,10 @@ export class Connection {
    * The time starts after the name lookup, which Node can't cancel anyway.
    */
   limitDial(time: number): void {
+    if (this.#hasDialLimit) return;
+    this.#hasDialLimit = true;
     const closeIfDialing = () => {
-      if (this.#socket.connecting) this.close();
+      if (this.#socket.connecting) this.close(new Error('the host does not accept the connection'));
     };
     const startTimer = () => after(time, closeIfDialing);
     if (this.#isLookingUp) this.#socket.once('lookup', startTimer);

@@ -16,6 +16,8 @@ export class Lease {
   readonly ended = new Aborter();
   /** Why the last request failed, or "". */
   obstacle = '';
+  /** When a handle reached its maximum, if that is why the lock was lost. */
+  maximumReachedAt?: number;
   /** Called once, when the lock is lost. */
   onLoss = (loss: LockLostError) => this.warn(loss.message);
   readonly #ends = new Map<string, number>();
@@ -39,10 +41,15 @@ export class Lease {
     return this.#ends.has(key);
   }
 
+  /** Returns when a key's lease ends, or that of the key that ends first. */
+  endOf(key?: string): number {
+    const end = key === undefined ? Math.min(...this.#ends.values()) : this.#ends.get(key);
+    return end ?? Infinity;
+  }
+
   /** Returns the time that a key has left, or the key that ends first. */
   left(key?: string): number {
-    const end = key === undefined ? Math.min(...this.#ends.values()) : this.#ends.get(key);
-    return (end ?? Infinity) - now();
+    return this.endOf(key) - now();
   }
 
   /** Returns how long the work may go on without another renewal. */
@@ -59,7 +66,7 @@ export class Lease {
   /** Reads the clock, and returns the loss if there is one. */
   loss(): LockLostError | undefined {
     for (const key of this.#ends.keys()) {
-      if (this.#untilMaximum() <= 0) this.lose(key, MAXIMUM_REACHED);
+      if (this.#untilMaximum() <= 0) this.#reachMaximum(key);
       if (this.left(key) > 0) continue;
       const reason = this.obstacle || 'this process was paused, or its event loop was blocked';
       this.lose(key, `the lease was not renewed in time: ${reason}`);
@@ -107,6 +114,14 @@ export class Lease {
     this.#cancelTimer();
     this.ended.abort();
     this.#work.abort(() => new LockLostError(key, 'released', message));
+  }
+
+  /** After a long standstill, the lease may have run out before the maximum. */
+  #reachMaximum(key: string): void {
+    if (this.#loss || this.ended.aborted) return;
+    const reachedAt = now() + this.#untilMaximum();
+    if (reachedAt <= this.endOf()) this.maximumReachedAt = reachedAt;
+    this.lose(key, MAXIMUM_REACHED);
   }
 
   #watch(): void {

@@ -11,9 +11,9 @@ export class Line {
   readonly #admitted = new Set<() => void>();
   readonly #waiting = new Set<() => void>();
 
-  /** `turns` returns how many may have their turn at once. `onEmpty` is called when the last one has left. */
+  /** `turns` says how many may have their turn at once. `onEmpty` is called when the last one has left. */
   constructor(
-    private readonly turns: () => number,
+    private readonly turns: number,
     private readonly onEmpty?: () => void,
   ) {}
 
@@ -23,7 +23,7 @@ export class Line {
 
   join(): Place {
     let admit = () => {};
-    const mustWait = this.#waiting.size > 0 || this.#admitted.size >= this.turns();
+    const mustWait = this.#waiting.size > 0 || this.#admitted.size >= this.turns;
     const turn = mustWait ? new Promise<void>((resolve) => (admit = resolve)) : undefined;
     (mustWait ? this.#waiting : this.#admitted).add(admit);
 
@@ -38,7 +38,7 @@ export class Line {
     if (this.size === 0) this.onEmpty?.();
 
     for (const next of this.#waiting) {
-      if (this.#admitted.size >= this.turns()) return;
+      if (this.#admitted.size >= this.turns) return;
       this.#waiting.delete(next);
       this.#admitted.add(next);
       next();

@@ -11,16 +11,21 @@ const MAX_LATE_DIAL_TIME = 2 * SECOND; // for the host to accept a connection th
 // A handshake costs far more CPU time than a request. Beyond the first few, a turn of the event loop starts only one.
 // So a process that is short of CPU time starts them slowly, and keeps serving the connections that it has.
 const PROMPT_HANDSHAKES = 2;
-const RENEWAL_HANDSHAKES = 32; // that renewals may start for themselves, however many others are under way
 
 // Slow handshakes mean that this process or the server is overloaded. More of them would only delay all requests.
 const SLOW_HANDSHAKE = 500;
 const MAX_SLOW_HANDSHAKES = 8; // at once
 
+interface Idle {
+  connection: Connection;
+  since: number;
+}
+
 interface Handshake {
   connection: Connection;
   began: number;
-  isForRenewal: boolean;
+  /** How many handshakes had timed out in a row when it began. */
+  earlierTimeouts: number;
   cancelTimer(): void;
 }
 
@@ -33,35 +38,50 @@ export type Priority = 'renewal' | 'urgent' | 'usual';
 /**
  * The connections to one URL. A request that finds none idle starts a handshake, and takes the first connection that
  * gets free. So a handshake belongs to no request, and also finishes if its request was served or has given up.
+ *
+ * A connection that has carried a renewal is reserved for renewals, so a burst of acquires can't take it.
  */
 export class Pool implements Owner {
   /** When a request in the line last got its connection. */
   lastServed = -Infinity;
-  readonly #idle: { connection: Connection; since: number }[] = []; // the oldest first
+  readonly #idle: Idle[] = []; // the oldest first
+  readonly #idleReserved: Idle[] = []; // the same
+  readonly #reserved = new WeakSet<Connection>();
   readonly #line: Record<Priority, Set<Taker>> = { renewal: new Set(), urgent: new Set(), usual: new Set() };
   /** The handshakes on which the line relies, the oldest first. */
   readonly #awaited = new Map<Connection, Handshake>();
   /** Those that have outlasted a request. No later one relies on them, because they may lead to a frozen node. */
   readonly #late = new Map<Connection, Handshake>();
+  #timeouts = 0; // of handshakes, in a row
   #isSweepDue = false;
   #hasStartedInTurn = false; // a handshake, in this turn of the event loop
   #rotation = 0; // of the latest handshake
   #nextRotation = 0;
 
+  /** `round` says after how many timeouts in a row the handshakes get more time. */
   constructor(
     private readonly url: URL,
     private readonly tls: ConnectionOptions,
+    private readonly round: number,
   ) {}
 
   /** Returns the connection that was used last, so that those which are not needed expire. */
-  takeIdle(): Connection | undefined {
-    this.closeIdle(MAX_IDLE_TIME); // the timer is late after the process was suspended
-    return this.#idle.pop()?.connection;
+  takeIdle(isForRenewal: boolean): Connection | undefined {
+    this.closeAllIdle(MAX_IDLE_TIME); // the timer is late after the process was suspended
+    const idle = isForRenewal && this.#idleReserved.length > 0 ? this.#idleReserved : this.#idle;
+    return idle.pop()?.connection;
   }
 
-  /** Joins the line for a connection. */
+  /** Sets whether only renewals may use a connection. Call it while the connection is in use. */
+  reserve(connection: Connection, isReserved: boolean): void {
+    if (isReserved) this.#reserved.add(connection);
+    else this.#reserved.delete(connection);
+  }
+
+  /** Joins the line for a connection. A renewal doesn't wait for the limits on other requests' handshakes. */
   join(taker: Taker, priority: Priority): void {
     this.#line[priority].add(taker);
+    if (priority === 'renewal' && this.#shortage() > 0) this.#startHandshake();
     this.#open();
   }
 
@@ -71,8 +91,13 @@ export class Pool implements Owner {
     const [oldest] = this.#awaited.values();
     const isSpare = this.#shortage() < 0;
     if (!oldest || !(isSpare || hasSlow(this.#awaited))) return;
+    if (now() - oldest.began < this.#patienceWith(oldest)) {
+      for (const connection of this.#awaited.keys()) connection.limitDial(MAX_LATE_DIAL_TIME);
+      return;
+    }
 
-    const { connection } = oldest;
+    const { connection, earlierTimeouts } = oldest;
+    if (hasSlow(this.#awaited)) this.#timeouts = Math.max(this.#timeouts, earlierTimeouts + 1);
     this.#awaited.delete(connection);
     this.#late.set(connection, oldest);
     connection.limitDial(MAX_LATE_DIAL_TIME);
@@ -81,10 +106,16 @@ export class Pool implements Owner {
     if (this.#awaited.size === 0 && this.#shortage() > 0) this.#startHandshake();
   }
 
-  /** Closes the connections that have been idle for at least this long. */
+  /** Closes the connections that have been idle for at least this long, except the reserved ones. */
   closeIdle(time: number): void {
+    closeOlder(this.#idle, now() - time);
+  }
+
+  /** Also closes the reserved ones. */
+  closeAllIdle(time: number): void {
     const limit = now() - time;
-    while ((this.#idle[0]?.since ?? Infinity) <= limit) this.#idle.shift()?.connection.close();
+    closeOlder(this.#idle, limit);
+    closeOlder(this.#idleReserved, limit);
   }
 
   /** Makes new connections begin with the host name's next address. Failures without a handshake between count once. */
@@ -93,13 +124,16 @@ export class Pool implements Owner {
   }
 
   onFree(connection: Connection): void {
+    if (this.#awaited.has(connection) || this.#late.has(connection)) this.#timeouts = 0;
     this.#endHandshake(connection);
-    const taker = this.#next();
+    const idle = this.#idleFor(connection);
+    const mayServeLine = idle === this.#idle || this.#line.renewal.size > 0;
+    const taker = mayServeLine ? this.#next() : undefined;
     if (taker) {
       this.lastServed = now();
       taker(connection);
-    } else if (this.#idle.length < MAX_IDLE) {
-      this.#idle.push({ connection, since: now() });
+    } else if (idle.length < MAX_IDLE) {
+      idle.push({ connection, since: now() });
       this.#sweepLater();
     } else {
       connection.close();
@@ -108,14 +142,25 @@ export class Pool implements Owner {
   }
 
   onClose(connection: Connection, error: Error): void {
-    const position = this.#idle.findIndex((idle) => idle.connection === connection);
-    if (position >= 0) this.#idle.splice(position, 1);
+    const idle = this.#idleFor(connection);
+    const position = idle.findIndex((one) => one.connection === connection);
+    if (position >= 0) idle.splice(position, 1);
 
     const wasAwaited = this.#awaited.has(connection);
     this.#endHandshake(connection);
     if (!wasAwaited) return;
     if (this.#shortage() > 0) this.#next()?.(error);
     this.#open();
+  }
+
+  #idleFor(connection: Connection): Idle[] {
+    return this.#reserved.has(connection) ? this.#idleReserved : this.#idle;
+  }
+
+  /** Returns for how long later requests rely on a handshake, although earlier ones have given up on it. */
+  #patienceWith({ earlierTimeouts }: Handshake): number {
+    const doublings = earlierTimeouts - this.round + 1;
+    return doublings > 0 ? SECOND * 2 ** doublings : 0;
   }
 
   /** Returns how many requests in the line have no handshake to rely on. */
@@ -138,15 +183,10 @@ export class Pool implements Owner {
   }
 
   #mayStart(): boolean {
-    if (this.#awaited.size < PROMPT_HANDSHAKES || this.#lacksRenewalHandshake()) return true;
+    if (this.#awaited.size < PROMPT_HANDSHAKES) return true;
     if (this.#hasStartedInTurn) return false;
     const isSlow = hasSlow(this.#awaited) || hasSlow(this.#late);
     return this.#awaited.size < (isSlow ? MAX_SLOW_HANDSHAKES : MAX_HANDSHAKES);
-  }
-
-  #lacksRenewalHandshake(): boolean {
-    const wanted = Math.min(this.#line.renewal.size, RENEWAL_HANDSHAKES);
-    return wanted > 0 && [...this.#awaited.values()].filter(({ isForRenewal }) => isForRenewal).length < wanted;
   }
 
   #openInNextTurn(): void {
@@ -168,8 +208,7 @@ export class Pool implements Owner {
       const connection = new Connection(this.url, this.tls, this, this.#rotation);
       const giveUp = () => connection.close(new Error(`no connection within ${MAX_HANDSHAKE_TIME} ms`));
       const cancelTimer = after(MAX_HANDSHAKE_TIME, giveUp);
-      const isForRenewal = this.#line.renewal.size > 0;
-      this.#awaited.set(connection, { connection, began: now(), isForRenewal, cancelTimer });
+      this.#awaited.set(connection, { connection, began: now(), earlierTimeouts: this.#timeouts, cancelTimer });
     } catch (error) {
       this.#next()?.(error as Error);
     }
@@ -183,15 +222,19 @@ export class Pool implements Owner {
   }
 
   #sweepLater(): void {
-    const [oldest] = this.#idle;
-    if (this.#isSweepDue || !oldest) return;
+    const oldest = Math.min(this.#idle[0]?.since ?? Infinity, this.#idleReserved[0]?.since ?? Infinity);
+    if (this.#isSweepDue || oldest === Infinity) return;
     this.#isSweepDue = true;
-    after(oldest.since + MAX_IDLE_TIME - now(), () => {
+    after(oldest + MAX_IDLE_TIME - now(), () => {
       this.#isSweepDue = false;
-      this.closeIdle(MAX_IDLE_TIME);
+      this.closeAllIdle(MAX_IDLE_TIME);
       this.#sweepLater();
     });
   }
+}
+
+function closeOlder(idle: Idle[], limit: number): void {
+  while ((idle[0]?.since ?? Infinity) <= limit) idle.shift()?.connection.close();
 }
 
 /** Reports whether the oldest of some handshakes is slow. */

@@ -1,5 +1,5 @@
 import { Aborter, type Signal, onAbort } from './abort';
-import { type Answer, type Fields, type Headers, type Operation, REFUSALS, type Servers } from './api';
+import { type Answer, type Content, type Fields, MIN_ROUND, type Operation, REFUSALS, type Servers } from './api';
 import { isExclusive, isTemporary } from './api';
 import { RejectedError } from './errors';
 import { SECOND, now, sleep } from './time';
@@ -7,8 +7,7 @@ import { SECOND, now, sleep } from './time';
 const FIRST_TIMEOUT = SECOND; // an answer that is this late gets another attempt
 const MAX_TIMEOUT = 10 * SECOND;
 const MAX_OPEN = 8; // unanswered attempts of one request
-const MIN_ROUND = 3; // attempts that count as trying every node; one URL can be a load balancer
-const PAUSE_STEP = 50; // the pause grows by this after each round
+export const PAUSE_STEP = 50; // the pause grows by this after each round
 const CROWDED_PAUSE = 2 * SECOND; // after the server had no room for a waiter
 
 /**
@@ -20,6 +19,7 @@ const CROWDED_PAUSE = 2 * SECOND; // after the server had no room for a waiter
 export class Request {
   /** The temporary answers since the last other one. */
   failures = 0;
+  readonly began = now();
   readonly #closer = new Aborter();
   readonly #ignoreSignal: () => void;
   readonly #open = new Set<Aborter>(); // closes each unanswered attempt, the oldest first
@@ -33,8 +33,7 @@ export class Request {
     private readonly servers: Servers,
     private readonly operation: Operation,
     signal?: Signal,
-    private readonly headers?: Headers,
-    private readonly freshHeaders?: () => Headers,
+    private readonly content: Content = {},
   ) {
     this.#ignoreSignal = onAbort(signal, () => this.close());
     if (signal?.aborted) this.close();
@@ -48,7 +47,8 @@ export class Request {
   /** Makes one attempt. The server may wait for `poll`, and the answer may be up to `limit` late. */
   async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT): Promise<Answer> {
     if (this.#final) return this.#final;
-    const { operation, headers, freshHeaders } = this;
+    const { operation } = this;
+    const { headers, freshHeaders, entries } = this.content;
     const began = now();
     const timeout = Math.min(this.#timeout(), limit);
     const slowTimeout = Math.min(this.#slowTimeout(), limit);
@@ -60,6 +60,8 @@ export class Request {
       fields,
       headers,
       freshHeaders,
+      entries,
+      request: this,
       poll,
       timeout,
       slowTimeout,
@@ -76,11 +78,7 @@ export class Request {
     if (!staysOpen) this.#open.delete(signal);
 
     const hasFailed = isTemporary(answer);
-    const hasTimedOut = hasFailed && now() - began >= timeout;
-    if (hasTimedOut) this.#timeouts++;
-    this.#wasLate = hasTimedOut || now() - began >= poll + FIRST_TIMEOUT;
-    const isPrompt = !hasFailed && !this.#wasLate;
-    if (isPrompt && operation === 'acquire') this.#timeouts = 0;
+    if (!answer.isUnsent) this.#noteTime(now() - began, hasFailed, timeout, poll);
     this.failures = hasFailed ? this.failures + 1 : 0;
     this.#latest = hasFailed ? [...this.#latest, answer].slice(-this.servers.urls.length) : [];
     return answer;
@@ -90,8 +88,11 @@ export class Request {
   async pause(longest: number): Promise<void> {
     const rounds = this.failures / this.servers.urls.length;
     const usual = Number.isInteger(rounds) ? Math.min(PAUSE_STEP * rounds, SECOND) : 0;
-    const pause = this.#latest.at(-1)?.body.reason === 'crowded' ? CROWDED_PAUSE : usual;
-    await sleep(Math.min(pause * (0.5 + Math.random() / 2), longest), this.#closer);
+    const latest = this.#latest.at(-1);
+    const pause = latest?.body.reason === 'crowded' ? CROWDED_PAUSE : usual;
+    const time = Math.min(pause * (0.5 + Math.random() / 2), longest);
+    if (latest?.isUnsent) await this.servers.awaitService?.(time, this.#closer);
+    else await sleep(time, this.#closer);
   }
 
   /** Throws if no repeat can help: the failure is final, or each node that can be reached refuses this client. */
@@ -107,6 +108,14 @@ export class Request {
     this.#ignoreSignal();
     this.#closer.abort();
     for (const attempt of this.#open) attempt.abort();
+  }
+
+  #noteTime(elapsed: number, hasFailed: boolean, timeout: number, poll: number): void {
+    const hasTimedOut = hasFailed && elapsed >= timeout;
+    if (hasTimedOut) this.#timeouts++;
+    this.#wasLate = hasTimedOut || elapsed >= poll + FIRST_TIMEOUT;
+    const isPrompt = !hasFailed && !this.#wasLate;
+    if (isPrompt && this.operation === 'acquire') this.#timeouts = 0;
   }
 
   /** Returns how long a node may stay silent beyond the poll. */

@@ -3,6 +3,7 @@
 import type { Signal } from './abort';
 import { Endpoint } from './endpoint';
 import { type Identity, NONE, objection, originOf } from './identity';
+import { SharedTurn } from './reconnects';
 import type { Settings, Version } from './settings';
 import { SECOND, now, within } from './time';
 
@@ -37,6 +38,7 @@ export class Roster {
   endpoints: Endpoint[];
   /** Those of the endpoints. The array is replaced whenever they are. */
   urls: string[];
+  readonly #turn = new SharedTurn();
   #inUse: Version;
   #checks: Checks;
   #reloaded = -Infinity;
@@ -48,7 +50,7 @@ export class Roster {
   ) {
     this.#inUse = settings.newest;
     this.#checks = new Checks(settings.newest);
-    this.endpoints = this.#inUse.urls.map((url) => new Endpoint(url, this.#inUse));
+    this.endpoints = this.#inUse.urls.map((url) => new Endpoint(url, this.#inUse, this.#turn));
     this.urls = this.#inUse.urls;
   }
 
@@ -97,7 +99,8 @@ export class Roster {
   #use(version: Version, checked: string[]): void {
     const kept = version === this.#inUse ? this.endpoints : [];
     const urls = version.urls.filter((url) => checked.includes(url));
-    this.endpoints = urls.map((url) => kept.find((endpoint) => endpoint.url === url) ?? new Endpoint(url, version));
+    const keptFor = (url: string) => kept.find((endpoint) => endpoint.url === url);
+    this.endpoints = urls.map((url) => keptFor(url) ?? new Endpoint(url, version, this.#turn));
     this.urls = urls;
     this.#inUse = version;
   }
@@ -122,9 +125,8 @@ export class Roster {
   async #check(checks: Checks, url: string): Promise<string> {
     const { version } = checks;
     const endpoint = new Endpoint(url, version);
-    const sighting = await endpoint.identify(CHECK_TIMEOUT);
-    if (!sighting) return 'it is not ready';
-    const shown = sighting.identity;
+    const { code, identity: shown = NONE } = await endpoint.identify(CHECK_TIMEOUT);
+    if (code !== 'ok') return 'it is not ready';
 
     // Only a server that can pass gets the token.
     const hasSameCa = version.ca !== '' && version.ca === this.#inUse.ca;

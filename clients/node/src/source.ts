@@ -4,7 +4,6 @@
 // theirs only at the first renewal. V8 then lists the functions that await the call.
 
 import { unescape } from 'node:querystring';
-import type { Headers } from './api';
 import { SECOND, now } from './time';
 
 const MAX_SOURCE = 96; // bytes
@@ -47,14 +46,12 @@ export class Source {
     });
   }
 
-  /** Returns the header for a renewal, or none if the line is unknown. */
-  async headers(): Promise<Headers> {
+  /** Returns the text for a renewal, or "" if the line is unknown. */
+  async location(): Promise<string> {
     this.#wake?.(true);
     await Promise.resolve(); // the woken call goes first
     const location = describe(this.#frames().filter(isCaller));
-    if (!location) return {};
-    const wellFormed = Buffer.from(location).subarray(-MAX_SOURCE).toString();
-    return { 'Ticketing-Source': encodeURIComponent(wellFormed) };
+    return Buffer.from(location).subarray(-MAX_SOURCE).toString(); // also replaces unpaired surrogates
   }
 
   #frames(): string[] {

@@ -42,13 +42,19 @@ export function keepAlive<T>(promise: Promise<T>): Promise<T> {
   return promise.finally(() => clearInterval(timer));
 }
 
-/** Calls back after a time, and returns a function that cancels that. Data that has arrived by then is read first. */
-export function after(time: number, callback: () => void): () => void {
+/** Calls back after a time, and returns a function that cancels that. */
+export function timer(time: number, callback: () => void): () => void {
   if (time > 2 ** 31 - 1) return () => {}; // Node would call back at once
+  const timeout = setTimeout(callback, Math.max(1, time)).unref();
+  return () => clearTimeout(timeout);
+}
+
+/** Works like `timer`, but data that has arrived in time is read first. */
+export function after(time: number, callback: () => void): () => void {
   let immediate: NodeJS.Immediate | undefined;
-  const timer = setTimeout(() => (immediate = setImmediate(callback)), Math.max(1, time)).unref();
+  const cancelTimer = timer(time, () => (immediate = setImmediate(callback)));
   return () => {
-    clearTimeout(timer);
+    cancelTimer();
     clearImmediate(immediate);
   };
 }

@@ -1,4 +1,4 @@
-// What the release of a lost lock says about the work.
+// What the release of a lost lock says about the work, and about the loss.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Locks, SERVERS } from '../dist/locks.js';
 import { now } from '../dist/time.js';
+import { LEASE, LEASE_END, NEVER, NOT_CURRENT, NO_LEADER, Network, RENEWAL_DUE } from './network.mjs';
 
 /** Loses a lock, ends its work with a function, and reports whether the release says that the work has returned. */
 async function countsAsReturned(end) {
@@ -40,3 +41,58 @@ test('work that has stopped by itself has returned', async () => {
   const ends = [() => {}, (lock) => lock.check(), () => wrap('the disk is full')];
   for (const end of ends) assert.equal(await countsAsReturned(end), true, String(end));
 });
+
+/** Acquires a handle, lets a function lose it, and returns the reason and the time in both attempts of its release. */
+async function reportedLoss(t, lose, options) {
+  const network = new Network(t);
+  const [handle] = await network.acquire(1, options);
+  await lose(network);
+  network.answerTime = () => 0;
+  network.reply = () => (network.sent('release').length === 1 ? NO_LEADER : undefined);
+  await assert.rejects(network.run(handle.release()), { code: 'lost' });
+  await network.pass(2000);
+  const reportOf = ({ headers }) => [headers['Ticketing-Loss'], Number(headers['Ticketing-Loss-Ms'] ?? 0)];
+  const [first, second] = network.sent('release').map(reportOf);
+  assert.deepEqual(second, first);
+  return first;
+}
+
+function replyForLong(reply) {
+  return (network) => {
+    network.reply = () => reply;
+    return network.pass(2 * LEASE);
+  };
+}
+
+const block = (time) => (network) => void (network.clock += time);
+const FIRST_TICK = 1000; // a standstill is measured from then
+const NO_REASON = [undefined, 0];
+
+for (const [situation, lose, expected, options] of [
+  ['the maximum', (network) => network.pass(LEASE), ['maximum', 6000], { maximum: 6000 }],
+  ['a standstill that began before the maximum', block(20_000), ['maximum', 6000], { maximum: 6000 }],
+  ['a standstill', block(20_000), ['stalled', 20_000 - FIRST_TICK]],
+  ['a standstill, and then the maximum', block(20_000), ['stalled', 20_000 - FIRST_TICK], { maximum: 18_000 }],
+  ['no leader', replyForLong(NO_LEADER), ['no_answer', LEASE_END - RENEWAL_DUE]],
+  ['a forced release', replyForLong({ status: 410, body: NOT_CURRENT }), NO_REASON],
+  ['a rejected client token', replyForLong({ status: 401, body: { code: 'unauthorized' } }), NO_REASON],
+]) {
+  test(`the release after ${situation} reports ${expected[0] ?? 'no reason'}`, async (t) => {
+    assert.deepEqual(await reportedLoss(t, lose, options), expected);
+  });
+}
+
+for (const [standstill, reason] of [
+  [3000, 'no_answer'],
+  [7000, 'stalled'],
+]) {
+  test(`silence with a standstill of ${standstill} ms counts as ${reason}`, async (t) => {
+    const [reported] = await reportedLoss(t, async (network) => {
+      network.answerTime = () => NEVER;
+      await network.pass(RENEWAL_DUE + 1000);
+      network.clock += standstill;
+      await network.pass(LEASE);
+    });
+    assert.equal(reported, reason);
+  });
+}

@@ -1,125 +1,122 @@
-// A client with many locks bounds the work of its renewals, and keeps the locks. The sockets and the time are fake.
+// One request renews all of a client's locks. The sockets and the time are fake.
 
 import assert from 'node:assert/strict';
-import { EventEmitter } from 'node:events';
-import net from 'node:net';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Locks } from 'ticketing-locks';
+import { FakeLocks } from 'ticketing-locks/testing';
+import { LEASE, LEASE_END, NEVER, NOT_CURRENT, Network, RENEWAL_DUE, RESET, STEP, confirm } from './network.mjs';
 
-const NEVER = 1e9;
-const STEP = 50;
-const LEASE = 15_000;
 const LONG_LEASE = 240_000;
-const RENEWAL_DUE = 4250; // after the grant
+const SINGLY_FOR = 60_000;
+const OLD_NODE = { status: 400, body: { code: 'invalid', message: 'unknown field "locks"' } };
+const IDENTITY = 'Ticketing-Identity: 000000000000000a-000000000000000b-1';
+const OTHER_IDENTITY = 'Ticketing-Identity: 000000000000000c-000000000000000d-1';
 
-class Network {
-  #timers = new Set();
-  clock = 0;
-  sockets = [];
-  requests = [];
-  errors = [];
-  /** Returns how long a new connection needs. */
-  handshakeTime = () => 0;
-  /** Returns how long the answer to a request needs. */
-  answerTime = () => 0;
+const keysOf = (requests) => new Set(requests.flatMap(({ keys }) => keys));
+const isBatch = ({ locks }) => locks !== undefined;
+const isSingle = (request) => !isBatch(request);
+const forBatches = (reply) => (request) => (isBatch(request) ? reply : undefined);
+const eachEntry = (result) => (request) => request.locks && { body: { results: request.locks.map(result) } };
 
-  constructor(t, urls = 'http://a.invalid') {
-    // Node's own mocks are too slow for this many timers and calls.
-    for (const [object, name, fake] of [
-      [performance, 'now', () => this.clock],
-      [Date, 'now', () => this.clock],
-      [globalThis, 'setTimeout', (callback, time) => this.#setTimeout(callback, time)],
-      [globalThis, 'clearTimeout', (timer) => this.#timers.delete(timer)],
-      [net, 'connect', (options) => this.#connect(options)],
-    ]) {
-      const real = object[name];
-      object[name] = fake;
-      t.after(() => (object[name] = real));
-    }
-    this.locks = new Locks({ urls, logger: { warn() {}, error: (text) => this.errors.push(text) } });
+test('1,000 locks need as few requests as 10, and one connection', async (t) => {
+  for (const count of [10, 1000]) {
+    await t.test(`${count} locks`, async (t) => {
+      const network = new Network(t);
+      await network.acquire(count);
+      await network.pass(3 * RENEWAL_DUE + STEP);
+      const sizes = network.renewals.map(({ locks }) => locks.length);
+      assert.deepEqual([sizes, network.sockets.length], [[count, count, count], 1]);
+    });
   }
-
-  get renewals() {
-    return this.requests.filter(({ operation }) => operation === 'renew');
-  }
-
-  #setTimeout(callback, time) {
-    const timer = { due: this.clock + time, callback, unref: () => timer };
-    this.#timers.add(timer);
-    return timer;
-  }
-
-  #connect({ host }) {
-    const later = (time, callback) => (time > 0 ? setTimeout(callback, time) : queueMicrotask(callback));
-    const socket = Object.assign(new EventEmitter(), { unref() {}, setNoDelay() {}, destroy() {} });
-    socket.write = (text) => {
-      const { key, lease } = JSON.parse(text.split('\r\n\r\n')[1] || '{}');
-      const request = { operation: /v1\/(\w+)/.exec(text)[1], key, host, sent: this.clock };
-      this.requests.push(request);
-      const body = JSON.stringify({ token: '1', valid_ms: parseInt(lease, 10), released: true, ready: true });
-      const response = Buffer.from(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
-      later(this.answerTime(request), () => socket.emit('data', response));
-    };
-    this.sockets.push(socket);
-    later(this.handshakeTime(), () => socket.emit('connect'));
-    return socket;
-  }
-
-  /** Acquires handles one after the other, with a pause after each tenth. Without one, all are due together. */
-  async acquire(count, pause = 0) {
-    const handles = [];
-    while (handles.length < count) {
-      handles.push(await this.locks.acquire(`k${handles.length}`, { maximum: Infinity }));
-      if (handles.length % 10 === 0) await this.pass(pause);
-    }
-    return handles;
-  }
-
-  /** Starts holds for free keys. They keep the process alive until `finish` has let them succeed. */
-  burst(count) {
-    let left = count;
-    for (let i = 0; i < count; i++) void this.locks.hold(`other${i}`, () => {}).then(() => left--);
-    const finish = async () => {
-      this.handshakeTime = this.answerTime = () => 0;
-      while (left > 0) await this.pass(STEP);
-    };
-    return { finish };
-  }
-
-  async pass(time) {
-    for (const end = this.clock + time; this.clock < end;) {
-      this.clock += STEP;
-      for (const timer of this.#timers) {
-        if (timer.due > this.clock) continue;
-        this.#timers.delete(timer);
-        timer.callback();
-      }
-      await nextTurn();
-      await nextTurn();
-    }
-  }
-}
-
-const keysOf = (requests) => new Set(requests.map(({ key }) => key));
-
-test('the renewals of 1,000 locks take turns on 64 connections', async (t) => {
-  const network = new Network(t);
-  await network.acquire(1000);
-  network.answerTime = () => STEP;
-  await network.pass(RENEWAL_DUE + 1500);
-  assert.deepEqual([network.renewals.length, keysOf(network.renewals).size], [1000, 1000]);
-  assert.ok(network.sockets.length <= 64, `${network.sockets.length} connections`);
 });
 
-test('a silent server gets the renewals of only 64 locks, and the others say why they are lost', async (t) => {
+test('locks that were acquired at different times fall into step', async (t) => {
   const network = new Network(t);
-  await network.acquire(300);
+  await network.acquire(200, { pause: 250 });
+  await network.pass(2 * RENEWAL_DUE);
+  network.requests = [];
+  await network.pass(RENEWAL_DUE);
+  assert.deepEqual([network.renewals.length, keysOf(network.renewals).size], [1, 200]);
+});
+
+test('a batch stays within 1,000 entries and 512 KiB', async (t) => {
+  const network = new Network(t);
+  await network.acquire(1001);
+  await network.pass(RENEWAL_DUE - 2000);
+  await network.acquire(999, { prefix: '\x01'.repeat(120) }); // JSON needs six bytes for each
+  await network.pass(2 * RENEWAL_DUE);
+  assert.equal(keysOf(network.renewals).size, 2000);
+  for (const { keys, headers } of network.renewals) {
+    assert.ok(keys.length <= 1000 && headers['Content-Length'] <= 512 * 1024);
+  }
+});
+
+test('a lone renewal has its source in a header, and a batch in each entry', async (t) => {
+  const network = new Network(t);
+  await network.acquire(1);
+  await network.pass(RENEWAL_DUE);
+  await network.acquire(1, { prefix: 'second', lease: 16_000 });
+  await network.pass(RENEWAL_DUE);
+  const [lone, batch] = network.renewals;
+  assert.deepEqual([lone.key, lone.name, lone.token, lone.lease], ['k0', 'test', '1', '15000ms']);
+  assert.equal(batch.name, 'test');
+  const source = decodeURIComponent(lone.headers['Ticketing-Source']);
+  assert.match(source, /^network\.mjs:\d+/);
+  assert.deepEqual(batch.locks[0], { key: 'k0', token: '1', lease: '15000ms', source });
+  assert.equal(batch.locks[1].lease, '16000ms');
+});
+
+test('each lock gets its own result, and only a failed one is sent again', async (t) => {
+  const network = new Network(t);
+  const [kept, lost, stopped, retried] = await network.acquire(4);
+  const results = { k1: NOT_CURRENT, k2: { valid_ms: LEASE, stop: true }, k3: { code: 'unknown', message: '?' } };
+  network.reply = eachEntry((entry) => results[entry.key] ?? confirm(entry));
+  await network.pass(RENEWAL_DUE + 2 * STEP);
+  assert.deepEqual(network.renewals.at(-1).keys, ['k3']);
+  assert.deepEqual([lost.remaining, lost.signal.reason.code, stopped.signal.reason.code], [0, 'lost', 'stopped']);
+  for (const handle of [kept, stopped, retried]) assert.ok(handle.remaining >= LEASE_END - 2 * STEP);
+});
+
+test("a listener runs in its lock's own context, after the other locks are extended", async (t) => {
+  const network = new Network(t);
+  const context = new AsyncLocalStorage();
+  t.after(() => context.disable());
+  await context.run('first', () => network.acquire(1, { prefix: 'first' }));
+  const [lost, kept] = await context.run('second', () => network.acquire(2));
+  let seen;
+  lost.signal.addEventListener('abort', () => (seen = [context.getStore(), kept.remaining]));
+  network.reply = eachEntry((entry) => (entry.key === 'k0' ? NOT_CURRENT : confirm(entry)));
+  await network.pass(RENEWAL_DUE);
+  assert.deepEqual(seen, ['second', LEASE_END]);
+});
+
+test("an overdue batch is resent without its ended locks, and the first one's answer still counts", async (t) => {
+  const network = new Network(t);
+  const [released, kept] = await network.acquire(3);
+  const delays = [1500];
+  network.answerTime = ({ operation }) => (operation === 'renew' ? (delays.shift() ?? NEVER) : 0);
+  await network.pass(RENEWAL_DUE + STEP);
+  await released.release();
+  await network.pass(1500);
+  const [first, second] = network.renewals;
+  assert.deepEqual([first.keys.length, second.keys], [3, ['k1', 'k2']]);
+  assert.notEqual(first.socket, second.socket);
+  assert.deepEqual([released.remaining, kept.remaining], [0, first.sent + LEASE_END - network.clock]);
+});
+
+test("a batch's shortest lease sets its timeout, which counts from the write", async (t) => {
+  const network = new Network(t);
+  await network.acquire(1);
+  await network.pass(RENEWAL_DUE - 1000);
+  await network.acquire(1, { prefix: 'short', lease: 3000 });
+  network.sockets[0].emit('close');
+  network.handshakeTime = () => (network.sockets.length === 2 ? 400 : 0);
   network.answerTime = () => NEVER;
-  await network.pass(LEASE);
-  assert.equal(keysOf(network.renewals).size, 64);
-  assert.equal(network.errors.length, 300);
-  assert.equal(network.errors.filter((text) => text.includes('had to wait')).length, 300 - 64);
+  await network.pass(2000);
+  const [first, second] = network.renewals;
+  assert.deepEqual(first.keys, ['short0', 'k0']);
+  assert.ok(second.sent - first.sent >= 500 && second.sent - first.sent <= 500 + STEP);
 });
 
 test('one timeout moves all renewals away from a frozen node', async (t) => {
@@ -127,13 +124,23 @@ test('one timeout moves all renewals away from a frozen node', async (t) => {
   await network.acquire(300);
   const frozen = network.requests.at(-1).host;
   network.answerTime = ({ host }) => (host === frozen ? NEVER : 0);
-  await network.pass(RENEWAL_DUE + 1000 + 4 * STEP);
+  await network.pass(RENEWAL_DUE + 1000 + 2 * STEP);
   assert.equal(keysOf(network.renewals.filter(({ host }) => host !== frozen)).size, 300);
+});
+
+test("another cluster's answer to a batch extends no lock", async (t) => {
+  const network = new Network(t);
+  network.reply = () => ({ header: IDENTITY, body: { token: '1', valid_ms: LEASE } });
+  await network.acquire(2);
+  network.reply = (request) => ({ header: OTHER_IDENTITY, ...eachEntry(confirm)(request) });
+  await network.pass(LEASE_END);
+  assert.equal(network.errors.length, 2);
+  assert.match(network.errors[0], /but this client follows/);
 });
 
 test('1,000 locks keep a third of their lease when each answer suddenly takes 2 s', async (t) => {
   const network = new Network(t);
-  const handles = await network.acquire(1000, STEP);
+  const handles = await network.acquire(1000, { pause: STEP });
   network.answerTime = () => 2000;
   while (network.clock < 20_000) {
     await network.pass(500);
@@ -142,37 +149,142 @@ test('1,000 locks keep a third of their lease when each answer suddenly takes 2 
   }
 });
 
-test("a short lease doesn't wait behind many long ones", async (t) => {
+for (const [server, reply] of [['a new server'], ['an old server', OLD_NODE]]) {
+  test(`100 locks survive synchronous steps of a second with ${server}`, async (t) => {
+    const network = new Network(t);
+    await network.acquire(100);
+    network.reply = forBatches(reply);
+    network.answerTime = () => 1; // so each takes a step
+    network.handshakeTime = () => 1001; // two steps
+    await network.pass(2 * LEASE, 1000);
+    assert.deepEqual(network.errors, []);
+  });
+}
+
+for (const [name, reply] of Object.entries({
+  'an old node': OLD_NODE,
+  "a proxy's page": { status: 403, body: 'Forbidden' },
+  'too few results': { body: { results: [{ valid_ms: LEASE }] } },
+})) {
+  test(`after ${name}, the locks go singly at once over 64 connections`, async (t) => {
+    const network = new Network(t);
+    await network.acquire(300);
+    network.reply = forBatches(reply);
+    network.answerTime = () => STEP;
+    await network.pass(RENEWAL_DUE + 7 * STEP);
+    const singles = network.renewals.filter(isSingle);
+    assert.deepEqual([singles.length, keysOf(singles).size, network.sockets.length], [300, 300, 64]);
+  });
+}
+
+test('a minute after a refusal, the client tries a batch again', async (t) => {
   const network = new Network(t);
-  for (let i = 0; i < 400; i++) await network.locks.acquire(`long${i}`, { lease: LONG_LEASE, maximum: Infinity });
-  network.clock += LONG_LEASE / 3; // so all are due before the short one
-  const [short] = await network.acquire(1);
-  network.answerTime = () => 1000;
-  const due = network.clock + RENEWAL_DUE;
-  await network.pass(RENEWAL_DUE + 2 * STEP);
-  const renewal = network.renewals.find(({ key }) => key === short.key);
-  assert.ok(renewal?.sent <= due + 2 * STEP);
-  assert.ok(keysOf(network.renewals).size < 400, 'the long leases must still be waiting');
+  await network.acquire(3);
+  network.reply = forBatches(OLD_NODE);
+  await network.pass(RENEWAL_DUE);
+  network.reply = () => undefined;
+  network.requests = [];
+  await network.pass(SINGLY_FOR - 250, 250);
+  assert.ok(network.renewals.every(isSingle));
+  network.requests = [];
+  await network.pass(2 * RENEWAL_DUE, 250);
+  assert.deepEqual(network.renewals.map(isBatch), [true, true]);
 });
 
-test("a late renewal isn't repeated while the node is still answering earlier ones", async (t) => {
+for (const [name, reply, time] of [
+  ['resets', RESET, 0],
+  ['answers 502 to', { status: 502, body: 'Bad Gateway' }, 0],
+  ['swallows', undefined, NEVER],
+]) {
+  test(`a proxy that ${name} batches costs no lock`, async (t) => {
+    const network = new Network(t);
+    await network.acquire(100);
+    network.reply = forBatches(reply);
+    network.answerTime = (request) => (isBatch(request) ? time : 0);
+    await network.pass(2 * LEASE);
+    assert.deepEqual(network.errors, []);
+  });
+}
+
+test('neither silence nor a rejected client makes the locks go singly', async (t) => {
+  const network = new Network(t);
+  await network.acquire(100);
+  network.answerTime = () => NEVER;
+  await network.pass(RENEWAL_DUE + 3500);
+  network.answerTime = () => 0;
+  network.reply = () => ({ status: 401, body: { code: 'unauthorized', message: 'wrong token' } });
+  await network.pass(2500);
+  network.reply = () => undefined;
+  await network.pass(LEASE);
+  assert.deepEqual([network.errors, keysOf(network.renewals.filter(isSingle)).size], [[], 1]);
+});
+
+test('a silent old server gets the renewals of only 64 locks, and the others say why they are lost', async (t) => {
+  const network = new Network(t);
+  await network.acquire(300);
+  network.reply = forBatches(OLD_NODE);
+  network.answerTime = (request) => (isBatch(request) ? 0 : NEVER);
+  await network.pass(LEASE);
+  assert.equal(keysOf(network.renewals.filter(isSingle)).size, 64);
+  assert.equal(network.errors.length, 300);
+  assert.equal(network.errors.filter((text) => text.includes('had to wait')).length, 300 - 64);
+});
+
+test("with an old server, a short lease doesn't wait behind many long ones", async (t) => {
+  const network = new Network(t);
+  await network.acquire(600, { prefix: 'long', lease: LONG_LEASE });
+  network.reply = forBatches(OLD_NODE);
+  network.clock += LONG_LEASE / 3; // so all are due before the short one
+  await network.acquire(1);
+  network.answerTime = () => 900;
+  await network.pass(RENEWAL_DUE + 900);
+  const singles = keysOf(network.renewals.filter(isSingle));
+  assert.ok(singles.has('k0'));
+  assert.ok(singles.size < 600, 'the long leases must still be waiting');
+});
+
+test("a single renewal isn't repeated while the node is still answering earlier ones", async (t) => {
   const network = new Network(t);
   await network.acquire(40);
+  network.reply = forBatches(OLD_NODE);
   network.answerTime = () => network.renewals.length * STEP;
   await network.pass(RENEWAL_DUE + 3000);
-  assert.equal(network.renewals.length, 40);
+  assert.equal(network.renewals.filter(isSingle).length, 40);
 });
 
-test('a renewal is repeated after a second if later ones are answered, as behind a load balancer', async (t) => {
+test('a single renewal is repeated after a second if later ones are answered, as behind a balancer', async (t) => {
   const network = new Network(t);
+  network.reply = forBatches(OLD_NODE);
   network.answerTime = ({ operation, key }) => (operation === 'renew' && key === 'k0' ? NEVER : 0);
-  await network.acquire(400, STEP);
+  await network.acquire(400, { pause: STEP });
   await network.pass(RENEWAL_DUE);
   const [first, second] = network.renewals.filter(({ key }) => key === 'k0');
   assert.ok(second.sent - first.sent <= 1000 + 2 * STEP);
 });
 
-test("a renewal gets its own connection while the acquires' handshakes hang", async (t) => {
+test('the fake keeps many locks, however much time passes', async (t) => {
+  const network = new Network(t);
+  network.locks = new FakeLocks();
+  const handles = await network.acquire(10);
+  await network.pass(4 * LEASE, 1000);
+  assert.ok(handles.every(({ remaining }) => remaining > 0));
+  await Promise.all(handles.map((handle) => handle.release()));
+});
+
+test("no acquire takes the renewer's connection", async (t) => {
+  const network = new Network(t);
+  await network.acquire(2);
+  await network.pass(2 * RENEWAL_DUE - 500);
+  network.handshakeTime = () => NEVER;
+  const burst = network.burst(64);
+  await network.pass(500);
+  const onFirst = network.requests.filter(({ socket }) => socket === network.sockets[0]);
+  const operations = onFirst.map(({ operation }) => operation);
+  await burst.finish();
+  assert.deepEqual(operations, ['acquire', 'acquire', 'renew', 'renew']);
+});
+
+test("a first renewal gets its own connection while the acquires' handshakes hang", async (t) => {
   const network = new Network(t);
   await network.acquire(1);
   await network.pass(RENEWAL_DUE - 800);
@@ -183,8 +295,9 @@ test("a renewal gets its own connection while the acquires' handshakes hang", as
 
   network.handshakeTime = () => 0;
   await network.pass(100 + STEP);
-  assert.equal(network.renewals.length, 1);
+  const renewals = network.renewals.length;
   await burst.finish();
+  assert.equal(renewals, 1);
 });
 
 test('a burst starts two handshakes at once, and then one in each turn of the event loop', async (t) => {

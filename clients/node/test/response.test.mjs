@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseBatch } from '../dist/reply.js';
 import { NotHttpError, parseResponse } from '../dist/response.js';
 
 const crlf = (text) => text.replaceAll('\n', '\r\n');
@@ -84,6 +85,23 @@ test('fuzz: a damaged response is rejected, or has one end however it arrives', 
       if (whole?.isReusable) assert.equal(parseResponse(data.slice(0, -1), false), undefined);
     } catch (error) {
       assert.ok(error instanceof NotHttpError, `${JSON.stringify(data)}: ${error.stack}`);
+    }
+  }
+});
+
+test('whatever a batch gets, only a result with valid_ms in a complete list confirms its entry', () => {
+  const confirmation = { valid_ms: 1 };
+  const values = [confirmation, null, 7, 'ok', [], {}, { code: 'ok' }, { code: 7 }, { code: 'busy', valid_ms: 1 }];
+  const lists = values.flatMap((first) => [first, [first], ...values.map((second) => [first, second])]);
+  const entries = [{ key: 'a' }, { key: 'b' }];
+  for (const status of [200, 204, 302, 400, 410, 503]) {
+    for (const results of lists) {
+      const text = JSON.stringify({ results, ...confirmation });
+      const reply = parseBatch(entries, { status, headers: new Map(), text }, 0);
+      const isComplete = status === 200 && Array.isArray(results) && results.length === entries.length;
+      const expected = entries.map((_, i) => isComplete && results[i] === confirmation);
+      const confirmed = entries.map((entry) => reply.results?.get(entry).code === 'ok');
+      assert.deepEqual([confirmed, reply.code === 'ok'], [expected, expected.includes(true)], `${status} ${text}`);
     }
   }
 });

@@ -20,8 +20,8 @@ function assertAbout(time, expected) {
 class Network {
   clock = 0;
   /** Each attempt of an operation gets the next delay, and the last delay repeats. */
-  delays = { acquire: [0], renew: [0], release: [0], cancel: [0] };
-  sent = { acquire: [], renew: [], release: [], cancel: [] };
+  delays = { acquire: [0], renew: [0], release: [0], cancel: [0], ready: [0] };
+  sent = { acquire: [], renew: [], release: [], cancel: [], ready: [] };
   requests = [];
   open = new Set();
   mostOpen = 0;
@@ -45,8 +45,8 @@ class Network {
     };
     const send = (request, callback) => {
       const [, operation] = /v1\/(\w+)/.exec(request);
-      const { lease } = JSON.parse(request.split('\r\n\r\n')[1]);
-      const text = JSON.stringify({ token: '1', valid_ms: parseInt(lease), released: true });
+      const { lease } = JSON.parse(request.split('\r\n\r\n')[1] || '{}');
+      const text = JSON.stringify({ token: '1', valid_ms: parseInt(lease), released: true, ready: true });
       onResult = callback;
       this.open.add(onResult);
       this.mostOpen = Math.max(this.mostOpen, this.open.size);

@@ -1,0 +1,88 @@
+// A held key, and its next renewal.
+
+import { Aborter } from './abort';
+import type { Answer, Fields, Headers } from './api';
+import type { Lease } from './lease';
+import type { Source } from './source';
+import { duration } from './terms';
+import { now } from './time';
+
+const DUE_WITH = 2 / 3; // the part of a lease that is left when its renewal is due
+
+/** Why a lock was lost, as its release reports it. */
+export interface Loss {
+  reason: 'maximum' | 'no_answer' | 'stalled';
+  time: number;
+}
+
+/** What the renewals of one held key tell the server. */
+export class HeldKey {
+  /** Its entry in a batch. It is complete after `describe`. */
+  entry: Fields = {};
+  /** The size of the entry in bytes, or 0 before `describe`. */
+  size = 0;
+  #location = '';
+
+  constructor(
+    readonly lease: Lease,
+    readonly key: string,
+    private readonly token: string | undefined,
+    private readonly trace: Headers,
+    private readonly source: Source,
+  ) {}
+
+  get fields(): Fields {
+    return { key: this.key, token: this.token, lease: duration(this.lease.length) };
+  }
+
+  /** The headers of a lone renewal. */
+  get headers(): Headers {
+    return this.#location ? { ...this.trace, 'Ticketing-Source': encodeURIComponent(this.#location) } : this.trace;
+  }
+
+  /** Looks up the source. That is slow, so it waits for the first renewal, which most holds never reach. */
+  async describe(): Promise<void> {
+    this.#location = await this.source.location();
+    this.entry = { ...this.fields, source: this.#location || undefined, ...this.trace };
+    this.size = Buffer.byteLength(JSON.stringify(this.entry));
+  }
+}
+
+/** The next renewal of a key. It is open until a server confirms or refuses it, or the lock ends. */
+export class Renewal {
+  /** When the lease runs out without it. */
+  readonly end: number;
+  readonly due: number;
+  readonly closed = new Aborter();
+  /** Resolves when it closes, to the server's decision if there is one. */
+  readonly decision: Promise<Answer | undefined>;
+  /** When the renewer should take it up, or Infinity while it is queued or under way. */
+  sendAt: number;
+  /** When the renewer first took it up. */
+  triedSince = Infinity;
+  /** The requests that have ended without deciding it. */
+  failures = 0;
+  isConfirmed = false;
+  /** Why the lease ran out, if it did and the renewer knows the reason. */
+  loss?: Loss;
+  #resolve: (decision?: Answer) => void = () => {};
+
+  constructor(readonly held: HeldKey) {
+    this.end = held.lease.endOf(held.key);
+    this.due = this.end - held.lease.length * DUE_WITH;
+    this.sendAt = this.due;
+    this.decision = new Promise((resolve) => (this.#resolve = resolve));
+  }
+
+  get isOpen(): boolean {
+    return !this.closed.aborted && now() < this.end;
+  }
+
+  /** Only the first call counts. */
+  close(decision?: Answer): void {
+    if (this.closed.aborted) return;
+    this.isConfirmed = decision?.code === 'ok';
+    this.#resolve(decision);
+    this.closed.abort();
+  }
+}

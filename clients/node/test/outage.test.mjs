@@ -1,0 +1,132 @@
+// While no node serves, a client's calls share one probe. The sockets and the time are fake.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NEVER, NO_LEADER, Network, ONE_URL, RENEWAL_DUE, STEP, THREE_URLS } from './network.mjs';
+
+const WINDOW = 10_000;
+
+const isProbe = ({ operation }) => operation === 'ready';
+
+/** Returns a warm client's network, in which a call has just failed because no node has a leader. */
+async function inOutage(t, urls) {
+  const network = new Network(t, urls);
+  await network.run(network.locks.hold('warm', () => {}));
+  network.reply = () => NO_LEADER;
+  await assert.rejects(network.run(network.locks.hold('k', { wait: 1 }, assert.fail)), { code: 'no_leader' });
+  network.requests = [];
+  network.sockets = [];
+  return network;
+}
+
+for (const [urls, mostConnections] of [
+  [ONE_URL, WINDOW / 500],
+  [THREE_URLS, WINDOW / 2000],
+]) {
+  test(`with ${urls.length > 1 ? 'several URLs' : 'one URL'}, 200 calls cost no more than one`, async (t) => {
+    const costs = [];
+    for (const calls of [1, 200]) {
+      await t.test(`calls: ${calls}`, async (t) => {
+        const network = await inOutage(t, urls);
+        const burst = network.burst(calls);
+        await network.pass(WINDOW);
+        const [requests, sockets] = [[...network.requests], [...network.sockets]];
+        await burst.finish();
+        costs.push([requests.length, sockets.length]);
+        assert.ok(requests.every(isProbe));
+        assert.ok(requests.length <= 25 * urls.length, `${requests.length} probes`);
+        assert.ok(sockets.length <= mostConnections, `${sockets.length} connections`);
+        assert.equal(new Set(sockets.map(({ host }) => host)).size, urls.length, 'each URL can be a balancer');
+      });
+    }
+    assert.deepEqual(costs[1], costs[0]);
+  });
+}
+
+test('the first lock after a failover comes within the shortest pause, on a kept connection', async (t) => {
+  const network = new Network(t, THREE_URLS);
+  await network.run(network.locks.hold('warm', () => {}));
+  network.reply = () => (network.clock < 1500 ? NO_LEADER : undefined);
+  const grantedAt = await network.run(network.locks.hold('k', () => network.clock));
+  assert.ok(grantedAt <= 1500 + 100 + STEP, `granted at ${grantedAt}`);
+  assert.equal(network.sockets.length, 3);
+});
+
+test('a call that was never sent fails with the reason, needs no cancel, and ends the probe', async (t) => {
+  const network = await inOutage(t, THREE_URLS);
+  const call = network.locks.hold('k', { wait: 200 }, assert.fail);
+  await assert.rejects(network.run(call), { name: 'UnavailableError', code: 'no_leader', message: /no leader/ });
+  assert.ok(network.requests.every(isProbe));
+  network.requests = [];
+  await network.pass(WINDOW);
+  assert.deepEqual(network.requests, []);
+});
+
+test("a new call doesn't fail on what an earlier probe has found", async (t) => {
+  const network = await inOutage(t, THREE_URLS);
+  network.reply = ({ host }) => (host === 'c.invalid' ? undefined : NO_LEADER);
+  network.answerTime = ({ host }) => (host === 'c.invalid' ? 400 : 0);
+  const { value } = await network.run(network.locks.observe('k').next());
+  assert.deepEqual(value, { holders: [], count: 0 });
+});
+
+test('a release waits for the probe, and a renewal does not', async (t) => {
+  const network = new Network(t, THREE_URLS);
+  const [released] = await network.acquire(2);
+  network.reply = () => NO_LEADER;
+  await network.pass(RENEWAL_DUE + 500);
+  network.requests = [];
+  const release = released.release();
+  await network.pass(3000);
+  const [releases, renewals] = [network.sent('release'), network.renewals];
+  network.reply = () => undefined;
+  await network.run(release);
+  assert.deepEqual([releases.length, network.sent('release').length], [0, 1]);
+  const gaps = renewals.slice(1).map(({ sent }, i) => sent - renewals[i].sent);
+  assert.ok(gaps.length > 0 && Math.max(...gaps) <= 250);
+});
+
+test('a rejected client token ends the calls, also after an outage', async (t) => {
+  const network = await inOutage(t, THREE_URLS);
+  network.reply = (request) => (isProbe(request) ? undefined : { status: 401, body: { code: 'unauthorized' } });
+  await assert.rejects(network.run(network.locks.hold('k', assert.fail)), { name: 'RejectedError' });
+});
+
+test('calls that time out together at a single URL are no outage', async (t) => {
+  const network = new Network(t);
+  network.answerTime = ({ sent }) => (sent < 1000 ? NEVER : 0);
+  const calls = Array.from({ length: 5 }, (_, i) => network.locks.hold(`k${i}`, () => {}));
+  await network.run(Promise.all(calls));
+  assert.deepEqual(network.sent('ready'), []);
+});
+
+test('a probe finds another node behind one of several URLs', async (t) => {
+  const network = await inOutage(t, THREE_URLS);
+  const { clock } = network;
+  network.reply = ({ socket }) => (socket.host === 'c.invalid' && socket.opened > clock ? undefined : NO_LEADER);
+  assert.equal(await network.run(network.locks.hold('k', { wait: WINDOW }, () => 'held')), 'held');
+});
+
+for (const [user, start] of Object.entries({
+  probe: (network) => network.burst(1),
+  renewer: (network) => network.acquire(2, { lease: 60_000 }),
+})) {
+  test(`the ${user} gives each handshake more time than the last`, async (t) => {
+    const network = new Network(t, THREE_URLS);
+    await network.run(network.locks.hold('warm', () => {}));
+    const starting = start(network);
+    if (user === 'renewer') await starting;
+    network.handshakeTime = () => NEVER;
+    for (const socket of network.sockets.splice(0)) socket.emit('close');
+    await network.pass(user === 'renewer' ? 47_000 : 30_000);
+    const times = network.sockets.filter(({ host }) => host === 'a.invalid').map(({ opened }) => opened);
+    await starting.finish?.();
+    assert.ok(times.length >= 3 && times.length <= 7, `handshakes at ${times}`);
+  });
+}
+
+test('a client gets through to starved nodes, whose handshakes and answers take 3 s', async (t) => {
+  const network = new Network(t, THREE_URLS);
+  network.handshakeTime = network.answerTime = () => 3000;
+  assert.equal(await network.run(network.locks.hold('k', { wait: 60_000 }, () => 'held')), 'held');
+});
