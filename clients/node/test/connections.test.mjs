@@ -268,10 +268,11 @@ test('only the warning of a stalled try says how to limit it', async (t) => {
   assert.doesNotMatch(ofWait, /to fail sooner/);
 });
 
-test('100 calls end on time while the server is silent, and their cancels share 64 connections', async (t) => {
+test('100 calls end on time while the server answers only probes, and their cancels share 64 connections', async (t) => {
   let wake;
   const awake = new Promise((resolve) => (wake = resolve));
-  const { locks, requests } = await scripted(t, (fields) => awake.then(() => succeed(fields)));
+  const answer = (fields) => (fields.operation === 'ready' ? succeed(fields) : awake.then(() => succeed(fields)));
+  const { locks, requests } = await scripted(t, answer);
   const claimsOf = (wanted) => new Set(requests.filter((r) => r.operation === wanted).map(({ claim }) => claim));
 
   const began = performance.now();
