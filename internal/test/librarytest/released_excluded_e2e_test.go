@@ -28,5 +28,11 @@ var neverRun = []excludedTest{
 // excludedTests lists, for each release, the tests that today's libraries need not pass: those that use private names which have
 // changed, and those of a behavior that was changed on purpose. Any other failure is a break of compatibility.
 var excludedTests = map[string][]excludedTest{
-	released.V0_9: {},
+	released.V0_9: {
+		{"clients/java/src/test/java/io/ticketing/BurstTest.java", "", "It tests the private throttle, whose lower limit for a starved process is gone."},
+		{"clients/java/src/test/java/io/ticketing/OutageTest.java", "", "It tests a private class, whose rules are now in Redials."},
+		{"clients/java/src/test/java/io/ticketing/RenewalsTest.java", "", "It tests the private pool of renewal threads, which the one renewer has replaced."},
+		{"clients/java/src/test/java/io/ticketing/SlowNodesTest.java", "", "It builds renewals from private classes."},
+		{"clients/java/src/test/java/io/ticketing/SourceTest.java", "schedulerLockNamesTheAnnotatedMethod", "The job's two keys now share a batch, which has no header for the source."},
+	},
 }

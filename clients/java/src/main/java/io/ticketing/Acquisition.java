@@ -229,7 +229,7 @@ final class Acquisition {
     private void awaitFreshLease(Hold hold, String key) throws InterruptedException {
         Grant grant = hold.grant(key);
         Deadline end = Deadline.after(Deadline.min(limits.left(), untilYield()).dividedBy(2));
-        while (grant.isStale() && hold.mayWork() && !end.passed()) {
+        while (grant.lease.isStale() && hold.mayWork() && !end.passed()) {
             leaveThrottle();
             hold.awaitEnd(Deadline.min(end.left(), RENEWAL_CHECK));
             checkInTime(key, "the grant came too late", null);
@@ -313,10 +313,12 @@ final class Acquisition {
 
     private Attempt sendThrottled(Claim claim, Duration poll, Deadline yieldEnd) throws InterruptedException {
         if (!isInsideThrottle) {
+            // Inside the throttle, this wait would keep the other calls from learning of the outage.
+            claim.attempts.awaitProbe(Deadline.min(limits.forThrottle(), yieldEnd.left()));
             isInsideThrottle = locks.throttle.enter(Deadline.min(limits.forThrottle(), yieldEnd.left()));
         }
         if (!isInsideThrottle) {
-            return new Attempt(Throttle.notSent(), true);
+            return new Attempt(locks.throttle.notSent(), true);
         }
         Attempt attempt = send(claim, locks.throttle.limitPoll(poll), yieldEnd);
         if (!attempt.answer().is(Answer.OK)) {

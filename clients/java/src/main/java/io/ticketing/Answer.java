@@ -1,11 +1,14 @@
 package io.ticketing;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -29,9 +32,15 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     static final String OTHER_CLUSTER = "other_cluster";
     /** The addresses lead to servers that don't share their locks. */
     static final String NOT_CLUSTER = "not_cluster";
+    /** A node or a proxy has refused a batch of renewals, and may still accept single ones. */
+    static final String BATCH_REFUSED = "batch_refused";
 
     /** The flag of an answer that a follower has passed on from the leader. */
     static final String FORWARDED = "forwarded";
+    /** The flag of a probe's result that stands in for a request, which was not sent. */
+    static final String UNSENT = "unsent";
+    /** The flag of a proxy's or another program's response that reports no failure of a server. */
+    static final String TURNED_AWAY = "turned_away";
 
     /** The flag of an answer that stands for a {@link Route#isConflict() conflict}. */
     private static final String IN_CONFLICT = "in_conflict";
@@ -39,6 +48,9 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             Set.of(UNREACHABLE, UNKNOWN, OTHER_CLUSTER, "no_leader", "busy", "superseded");
     private static final Set<String> DECISIONS =
             Set.of(OK, OTHER_CLUSTER, "waiting", "held", "done", "period_over", "not_current");
+    /** With these codes and statuses, a single renewal would have failed like a batch. */
+    private static final Set<String> NOT_ABOUT_BATCHES = Set.of("unauthorized", NOT_CLUSTER, "busy");
+    private static final Set<Integer> OVERLOAD_STATUSES = Set.of(408, 429);
 
     /** Where a result comes from. */
     enum Kind {
@@ -70,8 +82,27 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
         return failure(Kind.FAILURE, UNKNOWN, cause.toString(), cause);
     }
 
-    /** Reads a response. Anything that is not of the API, such as the page of a proxy, is an unknown result. */
+    static Answer batchRefused() {
+        return failure(Kind.FAILURE, BATCH_REFUSED, "the batch of renewals was refused", null);
+    }
+
+    /**
+     * Reads a response. Anything that is not of the API, such as the page of a proxy, is an unknown result. A batch has
+     * the code of its best result, so that it steers the client as a single renewal would.
+     */
     static Answer parse(String operation, int status, String text, Deadline sent) {
+        Answer answer = parseBody(operation, status, text, sent);
+        if (!operation.equals(Endpoint.RENEW_BATCH)) {
+            return answer;
+        }
+        if (status == 200) {
+            return answer.is(OK) ? answer.withCodeOfBestResult() : batchRefused();
+        }
+        boolean isAboutBatches = !NOT_ABOUT_BATCHES.contains(answer.code) && !OVERLOAD_STATUSES.contains(status);
+        return status / 100 == 4 && isAboutBatches ? batchRefused() : answer;
+    }
+
+    private static Answer parseBody(String operation, int status, String text, Deadline sent) {
         try {
             if (!(JsonParser.parseString(text) instanceof JsonObject body)) {
                 return foreign(status);
@@ -100,10 +131,43 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
         return switch (operation) {
             case "acquire" -> millis("valid_ms").isPresent() && Text.isDigits(text("token").orElse(""), 20);
             case "renew" -> millis("valid_ms").isPresent();
+            case Endpoint.RENEW_BATCH -> hasResults();
             case "holders" -> text("version").isPresent() && body.has("holders") && body.get("holders").isJsonArray();
             case Endpoint.READY -> flag("ready");
             default -> text("released").isPresent();
         };
+    }
+
+    /** Reports whether the body has the results of a batch. */
+    boolean hasResults() {
+        return body.get("results") instanceof JsonArray results && !results.isEmpty();
+    }
+
+    /** Returns the results of a batch as the answers that single renewals would have got. */
+    List<Answer> results() {
+        List<Answer> results = new ArrayList<>();
+        for (JsonElement element : body.getAsJsonArray("results")) {
+            Answer result = element instanceof JsonObject fields ? result(fields) : foreign(200);
+            results.add(isLost() ? result.withFlag("lost") : result);
+        }
+        return results;
+    }
+
+    private Answer result(JsonObject fields) {
+        Answer success = new Answer(kind, OK, "", fields, sent, null, identity, age);
+        String error = success.text("code").orElse(OK);
+        if (error.equals(OK)) {
+            return success.isComplete("renew") ? success : foreign(200);
+        }
+        return new Answer(kind, error, success.text("message").orElse(error), fields, sent, null, identity, age);
+    }
+
+    private Answer withCodeOfBestResult() {
+        List<Answer> results = results();
+        Answer best = results.stream().filter(result -> result.is(OK)).findFirst()
+                .or(() -> results.stream().filter(Answer::isDecision).findFirst())
+                .orElse(results.get(0));
+        return new Answer(kind, best.code, best.message, body, sent, null, identity, age);
     }
 
     /** Returns a string, number or boolean of the body as text. A second name selects a field of an object. */
@@ -142,6 +206,12 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
 
     boolean isTemporary() {
         return TEMPORARY.contains(code);
+    }
+
+    /** Reports whether the request has found no node that serves: silence, no connection, or no leader. */
+    boolean isNodeFailure() {
+        boolean hasFailed = is(UNKNOWN) || is(UNREACHABLE) || is("no_leader");
+        return hasFailed && kind != Kind.MISMATCH && !flag(TURNED_AWAY);
     }
 
     /** Reports whether only a leader gives this answer. If it has no identity, its cluster has none. */

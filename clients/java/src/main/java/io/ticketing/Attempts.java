@@ -3,6 +3,7 @@ package io.ticketing;
 import com.google.gson.JsonObject;
 import io.ticketing.Answer.Kind;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -11,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A frozen node looks like a slow one. So the first attempt gets little time, which leaves room for the next address
  * or a new connection. Each silent attempt doubles that time, and late answers to other requests raise it, so that a
- * slow server gets through too.
+ * slow server gets through too. In an {@link Outage}, the probe's results take the place of the attempts.
  */
 final class Attempts {
     /** How long after its poll a working server answers at the latest. */
@@ -19,12 +20,13 @@ final class Attempts {
     /** The longest pause of a request that must get through before a lease ends. */
     static final Duration URGENT = Duration.ofMillis(100);
     static final Duration NORMAL = Duration.ofSeconds(1);
+    static final Duration FIRST_SILENCE = Duration.ofSeconds(1);
+    static final Duration FIRST_PAUSE = Duration.ofMillis(10);
 
-    private static final Duration FIRST_SILENCE = Duration.ofSeconds(1);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
     private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(250);
 
     private final Transport transport;
+    private final Outage outage;
     private final Duration longestPause;
     private Duration silence = FIRST_SILENCE;
     private Duration pause = FIRST_PAUSE;
@@ -39,6 +41,23 @@ final class Attempts {
     Attempts(Transport transport, Duration longestPause) {
         this.transport = transport;
         this.longestPause = longestPause;
+        outage = transport.scout.outage;
+    }
+
+    /** Returns the most that one attempt may take of the time that is left, so that other nodes get a turn. */
+    static Duration shareOf(Duration left) {
+        return Deadline.min(left, left.dividedBy(3).plus(SHORTEST_TIMEOUT));
+    }
+
+    /** Returns the time for the attempt that follows a silent one. */
+    static Duration doubled(Duration silence) {
+        return Deadline.min(silence.plus(silence), LONGEST_SILENCE);
+    }
+
+    /** Returns a random time between half of a pause and all of it, so that clients don't retry in step. */
+    static Duration withJitter(Duration pause) {
+        long nanos = pause.toNanos();
+        return Duration.ofNanos(ThreadLocalRandom.current().nextLong(nanos / 2, nanos + 1));
     }
 
     /** Sends an attempt that the server may keep for the time of a poll. It takes no longer than the limit. */
@@ -57,9 +76,16 @@ final class Attempts {
             Duration limit) throws InterruptedException {
         Deadline end = Deadline.after(limit);
         transport.followFile(hasFailed, limit.dividedBy(4));
-        Route route = transport.scout.route(operation, limit.dividedBy(2));
-        Duration usual = Deadline.min(transport.lateness().multipliedBy(2), LONGEST_SILENCE);
-        Duration timeout = Deadline.min(poll.plus(Deadline.max(silence, usual)), end.left());
+        awaitProbe(end.left());
+        Optional<Answer> obstacle = outage.reason();
+        if (obstacle.isPresent()) {
+            hasFailed = true;
+            hadSilence |= obstacle.get().kind() == Kind.SILENCE;
+            return copies.decision().orElse(obstacle.get().withFlag(Answer.UNSENT));
+        }
+
+        Route route = transport.scout.route(operation, Deadline.min(limit.dividedBy(2), end.left()));
+        Duration timeout = Deadline.min(poll.plus(transport.patience(silence)), end.left());
         Deadline before = Deadline.now();
         boolean earlierUnknown = hadUnknown;
         hadUnknown = true; // stays so after an interrupt
@@ -75,7 +101,7 @@ final class Attempts {
 
         if (answer.kind() == Kind.SILENCE) {
             hadSilence = true;
-            silence = Deadline.min(silence.multipliedBy(2), LONGEST_SILENCE);
+            silence = doubled(silence);
         } else if (answer.kind() == Kind.MISMATCH) {
             mismatches++;
         } else if (answer.kind() == Kind.SERVER) {
@@ -88,11 +114,18 @@ final class Attempts {
         return answer;
     }
 
+    /** Waits for a probe if the call has just met an outage, so that it doesn't fail on what was known before. */
+    void awaitProbe(Duration limit) throws InterruptedException {
+        if (outage.isOn() && !hasFailed) {
+            outage.awaitProbe(limit);
+            hasFailed = outage.isOn();
+        }
+    }
+
     /** Adds a copy of a request that the server answers at once. It leaves a part of the time for others. */
-    Answer hedge(Exchanges copies, String operation, JsonObject body, Diagnosis diagnosis, Duration left)
+    private Answer hedge(Exchanges copies, String operation, JsonObject body, Diagnosis diagnosis, Duration left)
             throws InterruptedException {
-        Duration share = Deadline.min(left, left.dividedBy(3).plus(SHORTEST_TIMEOUT));
-        Answer answer = send(copies, operation, body, diagnosis, Duration.ZERO, share);
+        Answer answer = send(copies, operation, body, diagnosis, Duration.ZERO, shareOf(left));
         copies.resume();
         return answer;
     }
@@ -126,11 +159,15 @@ final class Attempts {
         return last.isTemporary() && hasUsableAddress;
     }
 
-    /** Sleeps before the next attempt, for a random time so that clients don't retry in step. */
+    /** Sleeps before the next attempt. In an outage, it wakes up as soon as a node serves. */
     void pause(Duration limit) throws InterruptedException {
-        long nanos = Deadline.min(pause, limit).toNanos();
+        if (outage.isOn()) {
+            outage.awaitEnd(Deadline.min(NORMAL, limit));
+            return;
+        }
+        Duration time = withJitter(Deadline.min(pause, limit));
         pause = Deadline.min(pause.multipliedBy(2), longestPause);
-        TimeUnit.NANOSECONDS.sleep(ThreadLocalRandom.current().nextLong(nanos / 2, nanos + 1));
+        TimeUnit.NANOSECONDS.sleep(time.toNanos());
     }
 
     /** Reports whether an attempt was abandoned. A frozen node can still deliver it. */

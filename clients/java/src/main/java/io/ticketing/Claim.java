@@ -109,7 +109,8 @@ final class Claim {
         mayHold = true; // stays so after an interrupt
         Answer answer = attempts.send("acquire", body, new Diagnosis(trace), Deadline.min(wait, poll), limit);
         mayHold = switch (answer.code()) {
-            case Answer.OK, Answer.UNKNOWN, "waiting", "superseded" -> true;
+            case Answer.OK, "waiting", "superseded" -> true;
+            case Answer.UNKNOWN -> earlierMayHold || !answer.flag(Answer.UNSENT);
             case "held", "done", "period_over" -> attempts.hadSilence(); // an abandoned attempt can still arrive
             default -> earlierMayHold;
         };
@@ -120,7 +121,7 @@ final class Claim {
         answer.text("stamp").ifPresent(stamp -> body.addProperty("stamp", stamp));
         body.addProperty("waited", Durations.millis(Deadline.min(began.elapsed(), MAX_WAIT)));
 
-        if (answer.is(Answer.OK) && terms.usable(answer.leaseEnd()).isZero()) {
+        if (answer.is(Answer.OK) && terms.usableEnd(answer.leaseEnd()).leaseLeft().isZero()) {
             return Answer.unknown("the grant arrived too late; use a longer lease");
         }
         return answer;

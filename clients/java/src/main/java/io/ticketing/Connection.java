@@ -57,7 +57,7 @@ sealed class Connection implements AutoCloseable permits TlsConnection {
                 channel.write(bytes);
             }
         } catch (IOException e) { // the peer may have said why it closed, such as for a missing certificate
-            Transport.LOG.log(Level.TRACE, "write failed", e);
+            Transport.logLater(Level.TRACE, "write failed", e);
         }
     }
 
@@ -112,7 +112,7 @@ sealed class Connection implements AutoCloseable permits TlsConnection {
         try {
             channel.close();
         } catch (IOException e) {
-            Transport.LOG.log(Level.TRACE, "close failed", e);
+            Transport.logLater(Level.TRACE, "close failed", e);
         }
     }
 }

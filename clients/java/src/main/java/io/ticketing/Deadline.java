@@ -46,6 +46,10 @@ record Deadline(long nanos, long wallMillis) {
         return nanos - other.nanos < 0;
     }
 
+    static Deadline earlier(Deadline a, Deadline b) {
+        return a.isBefore(b) ? a : b;
+    }
+
     static Duration min(Duration a, Duration b) {
         return a.compareTo(b) < 0 ? a : b;
     }

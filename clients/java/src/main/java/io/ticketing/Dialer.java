@@ -29,6 +29,10 @@ import javax.net.ssl.SSLParameters;
  * then prefers the one that has gone longest without a failure.
  */
 final class Dialer {
+    /** The time for a connection and its handshake. It doubles after a timeout, because a starved node needs longer. */
+    static final Duration FIRST_CONNECT_TIME = Duration.ofSeconds(3);
+    static final Duration LONGEST_CONNECT_TIME = Duration.ofSeconds(10);
+
     private static final Pattern IP_ADDRESS = Pattern.compile("[\\d.]+|.*:.*");
     /** The least time for one of several IP addresses to accept a connection. */
     private static final Duration SHORTEST_DIAL = Duration.ofMillis(250);
@@ -42,9 +46,23 @@ final class Dialer {
     private final List<InetAddress> failed = new ArrayList<>();
     /** The IP address of the latest dial, or null. */
     private volatile InetAddress latest;
+    private volatile Duration connectTime = FIRST_CONNECT_TIME;
 
     Dialer(Address address) {
         this.address = address;
+    }
+
+    Duration connectTime() {
+        return connectTime;
+    }
+
+    /** Takes note that a handshake has not ended within this time. */
+    void noteTimeout(Duration time) {
+        connectTime = Deadline.min(time.plus(time), LONGEST_CONNECT_TIME);
+    }
+
+    void noteHandshake() {
+        connectTime = FIRST_CONNECT_TIME;
     }
 
     /** Returns the IP addresses of the host. It throws a {@link SocketTimeoutException} at the deadline. */

@@ -8,8 +8,9 @@ import java.util.function.BiConsumer;
  * @param errored the work has thrown
  * @param gaveUp the key was lost before the work ended
  * @param returned a moment after the work's end, or null if any part of it may still run
+ * @param cause why the key was lost, or null if it wasn't or the client can't tell
  */
-record Ending(boolean errored, boolean gaveUp, Deadline returned) {
+record Ending(boolean errored, boolean gaveUp, Deadline returned, LossCause cause) {
     /** A release that is this late says when the work ended. */
     private static final long MIN_IDLE_MILLIS = 100;
 
@@ -20,6 +21,10 @@ record Ending(boolean errored, boolean gaveUp, Deadline returned) {
         }
         if (gaveUp) {
             add.accept("Ticketing-Gave-Up", "true");
+        }
+        if (cause != null) {
+            add.accept("Ticketing-Loss", cause.name());
+            add.accept("Ticketing-Loss-Ms", Long.toString(Math.max(1, cause.millis())));
         }
         if (returned == null) {
             return;

@@ -4,6 +4,12 @@ package io.ticketing;
 interface Endpoint {
     /** The operation that asks a node whether it serves. It has no body, and needs no token. */
     String READY = "ready";
+    /** The operation that renews several locks. It has the path of "renew". */
+    String RENEW_BATCH = "renew_batch";
+
+    static boolean isRenewal(String operation) {
+        return operation.equals("renew") || operation.equals(RENEW_BATCH);
+    }
 
     /**
      * Prepares a request. The diagnosis may be null. The server rejects the request unless it has the required
@@ -11,12 +17,23 @@ interface Endpoint {
      */
     Exchange exchange(String operation, String json, Diagnosis diagnosis, Identity required);
 
-    /** Makes later requests use new connections, unless that has happened since a failed request was sent. */
+    /**
+     * Makes later requests use new connections, unless that has happened since a failed request was sent. It spares the
+     * renewals' connections.
+     */
     default void dropConnections(Deadline failedSince) {
     }
 
-    /** Reports whether new connections would only add to the load after a failure, as in a burst or a long outage. */
-    default boolean keepsConnections(Answer failure, Deadline sent) {
+    /** Closes the idle connections that are reserved for renewals. */
+    default void dropRenewalConnections() {
+    }
+
+    /** Ends the reservation of those connections. */
+    default void shareRenewalConnections() {
+    }
+
+    /** Reports whether a request has had to wait for a connection since a moment, as in a burst. */
+    default boolean hadShortage(Deadline since) {
         return false;
     }
 }

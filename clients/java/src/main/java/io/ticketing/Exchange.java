@@ -1,5 +1,6 @@
 package io.ticketing;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
@@ -12,6 +13,11 @@ interface Exchange extends AutoCloseable {
     /** Reports whether it is certain that no byte of the request has been sent so far. */
     default boolean isUnsent() {
         return false;
+    }
+
+    /** Returns the time since the request was written, or nothing before that. Any thread may call it. */
+    default Optional<Duration> sinceWrite() {
+        return Optional.of(Deadline.FOREVER);
     }
 
     /** Abandons the request if it has no answer. */
@@ -33,6 +39,11 @@ interface Exchange extends AutoCloseable {
             }
 
             @Override
+            public Optional<Duration> sinceWrite() {
+                return inner.sinceWrite();
+            }
+
+            @Override
             public void close() {
                 inner.close();
             }
@@ -41,6 +52,11 @@ interface Exchange extends AutoCloseable {
 
     /** Runs code in a thread of its own, because only an interrupt can end it. */
     static Exchange inThread(Callable<Answer> code) {
-        return new ThreadExchange(code);
+        return new ThreadExchange(code, () -> Optional.of(Deadline.FOREVER));
+    }
+
+    /** Returns this exchange in a thread of its own, for steps that can block beyond a deadline. */
+    default Exchange inOwnThread() {
+        return new ThreadExchange(() -> Exchanges.once(this, Deadline.FOREVER), this::sinceWrite);
     }
 }

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -15,7 +14,8 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Copies of one request that are under way at the same time. A copy that timed out stays open until the close, and its
- * late decision counts for the next one. So a short timeout finds a way around a frozen node, and spares a slow one.
+ * late success counts for the next one. So a short timeout finds a way around a frozen node, and spares a slow one.
+ * Only a success decides, because one copy of a release can make another one fail.
  *
  * <p>The first copy runs in the caller's thread, where an interrupt closes it. Later ones have a thread each.
  */
@@ -23,8 +23,9 @@ final class Exchanges implements AutoCloseable {
     /** The limit of unanswered copies. */
     static final int MAX_OPEN = 4;
 
-    /** The codes that decide the request, whichever copy gets them. */
-    private final Set<String> decisive;
+    /** After a pause of the process, a timeout has passed, but the answer may be there. */
+    private static final Duration LAST_LOOK = Duration.ofMillis(5);
+
     private final Deque<Future<?>> open = new ArrayDeque<>();
     private final CompletableFuture<Answer> decision = new CompletableFuture<>();
     /** The result of the latest copy. */
@@ -32,20 +33,6 @@ final class Exchanges implements AutoCloseable {
     private boolean hasBegun;
     /** The first copy from its timeout until {@link #resume}, or null. */
     private Exchange suspended;
-
-    /** Only a success decides, because one copy of a release can make another one fail. */
-    Exchanges() {
-        this(Set.of(Answer.OK));
-    }
-
-    private Exchanges(Set<String> decisive) {
-        this.decisive = decisive;
-    }
-
-    /** Returns the copies of a renewal, any of which can also show that the lock has ended. */
-    static Exchanges ofRenewal() {
-        return new Exchanges(Set.of(Answer.OK, "not_current"));
-    }
 
     /** Returns the answer to a request without further copies, or silence. */
     static Answer once(Exchange exchange, Duration timeout) throws InterruptedException {
@@ -122,7 +109,7 @@ final class Exchanges implements AutoCloseable {
 
     private Answer run(Exchange exchange, CompletableFuture<Answer> result) throws InterruptedException {
         Answer answer = await(exchange, Deadline.after(Deadline.FOREVER)).orElseThrow();
-        if (decisive.contains(answer.code())) {
+        if (answer.is(Answer.OK)) {
             decision.complete(answer);
             latest.complete(answer);
         }
@@ -130,7 +117,8 @@ final class Exchanges implements AutoCloseable {
         return answer;
     }
 
-    private static Optional<Answer> await(Exchange exchange, Deadline end) throws InterruptedException {
+    /** Like {@link Exchange#await}, but an unchecked exception becomes an unknown result. */
+    static Optional<Answer> await(Exchange exchange, Deadline end) throws InterruptedException {
         try {
             return exchange.await(end);
         } catch (RuntimeException e) {
@@ -138,7 +126,27 @@ final class Exchanges implements AutoCloseable {
         }
     }
 
-    private static Answer silence(Duration timeout) {
+    /**
+     * Gives a request one time to be written, and another for its answer, so that a slow handshake doesn't make a
+     * healthy node look frozen. Returns nothing if either is over.
+     */
+    static Optional<Answer> awaitFromWrite(Exchange exchange, Duration writeTime, Duration answerTime)
+            throws InterruptedException {
+        Deadline writeEnd = Deadline.after(writeTime);
+        do {
+            Optional<Answer> answer = await(exchange, Deadline.earlier(writeEnd, Deadline.after(answerTime)));
+            if (answer.isPresent()) {
+                return answer;
+            }
+            Optional<Duration> sinceWrite = exchange.sinceWrite();
+            if (sinceWrite.isPresent()) {
+                return await(exchange, Deadline.after(Deadline.max(answerTime.minus(sinceWrite.get()), LAST_LOOK)));
+            }
+        } while (!writeEnd.passed());
+        return Optional.empty();
+    }
+
+    static Answer silence(Duration timeout) {
         String message = "no answer within " + Durations.show(Duration.ofMillis(timeout.toMillis()));
         return Answer.failure(Kind.SILENCE, Answer.UNKNOWN, message, null);
     }

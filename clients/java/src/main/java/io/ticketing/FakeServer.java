@@ -1,6 +1,7 @@
 package io.ticketing;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.time.Duration;
@@ -97,11 +98,15 @@ final class FakeServer implements Endpoint {
 
     private synchronized Answer answer(String operation, String json) throws InterruptedException {
         Deadline sent = Deadline.now();
+        if (operation.equals(READY)) {
+            return Answer.parse(operation, 200, "{\"ready\": true}", sent);
+        }
         Request request = new Request(JsonParser.parseString(json).getAsJsonObject());
         Key key = key(request.text("key"));
         JsonObject body = switch (operation) {
             case "acquire" -> acquire(key, request, sent);
             case "renew" -> renew(key, request);
+            case RENEW_BATCH -> renewBatch(request);
             case "release" -> release(key, request);
             case "cancel" -> cancel(key, request);
             default -> holders(key, request);
@@ -219,6 +224,17 @@ final class FakeServer implements Endpoint {
         }
         JsonObject body = new JsonObject();
         body.addProperty("valid_ms", request.time("lease").toMillis());
+        return body;
+    }
+
+    private JsonObject renewBatch(Request batch) {
+        JsonArray results = new JsonArray();
+        for (JsonElement entry : batch.fields().getAsJsonArray("locks")) {
+            Request request = new Request(entry.getAsJsonObject());
+            results.add(renew(key(request.text("key")), request));
+        }
+        JsonObject body = new JsonObject();
+        body.add("results", results);
         return body;
     }
 

@@ -17,6 +17,7 @@ final class FollowedFile {
     /** Also has the URLs that were dropped, for requests that are under way. */
     private final Map<Address, Access> byAddress = new HashMap<>();
     private final Map<Address, Endpoint> endpointOf = new HashMap<>();
+    private final Redials redials = new Redials(this::urlCount, System::nanoTime);
     /** The last valid version. */
     private Version newest;
     /** The version whose credentials count. */
@@ -108,7 +109,7 @@ final class FollowedFile {
         listed = checked.stream().filter(version.urls()::containsKey).distinct().toList();
         for (Address address : listed) {
             byAddress.put(address, version.urls().get(address));
-            endpointOf.computeIfAbsent(address, key -> new HttpEndpoint(key, () -> access(key), false, this::urlCount));
+            endpointOf.computeIfAbsent(address, key -> new HttpEndpoint(key, () -> access(key), false, redials));
         }
         endpoints = listed.stream().map(endpointOf::get).toList();
     }

@@ -5,43 +5,31 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The lease on one key. The monitor of its {@link Hold} guards the fields that change. */
+/** One key of a {@link Hold}, from its grant to its release. */
 final class Grant {
     /** How long a release goes on in the background, because leases don't expire while no node serves. */
     private static final Duration BACKGROUND_TIME = Duration.ofMinutes(5);
 
+    final Hold hold;
     final Claim claim;
     /** The server's answer to the acquire. */
     final Answer answer;
+    final Lease lease;
 
     private final Transport transport;
-    private final Terms terms;
     private final long token;
-    private volatile Deadline leaseEnd;
-    private volatile Deadline nextRenewal;
-    private Answer failedRenewal;
-    private volatile boolean isStale;
     private volatile boolean hasThrown;
     private volatile boolean gaveUp;
+    private volatile LossCause lossCause;
     private volatile Deadline returned;
 
-    Grant(Transport transport, Terms terms, Claim claim, Answer answer) {
-        this.transport = transport;
-        this.terms = terms;
+    Grant(Hold hold, Claim claim, Answer answer) {
+        this.hold = hold;
         this.claim = claim;
         this.answer = answer;
+        transport = hold.locks.transport;
         token = answer.token();
-        count(answer);
-        Duration expected = Deadline.min(terms.lease(), terms.maximum());
-        isStale = usable().compareTo(expected.dividedBy(2)) < 0;
-        if (isStale) {
-            renewNow();
-        }
-    }
-
-    /** Reports whether the grant arrived with less than half of its lease, and has not been renewed yet. */
-    boolean isStale() {
-        return isStale;
+        lease = new Lease(hold.terms, answer);
     }
 
     String key() {
@@ -52,39 +40,9 @@ final class Grant {
         return token;
     }
 
-    /** Returns the time for which the holder may rely on the lease. */
-    Duration usable() {
-        return terms.usable(leaseEnd);
-    }
-
-    Duration untilRenewal() {
-        return nextRenewal.leaseLeft();
-    }
-
-    void renewNow() {
-        nextRenewal = Deadline.now();
-    }
-
-    void renewAfter(Duration pause) {
-        nextRenewal = Deadline.after(pause);
-    }
-
-    /** Takes the answer to the acquire or to a renewal into account. */
-    void count(Answer latest) {
-        if (latest.is(Answer.OK)) {
-            leaseEnd = latest.leaseEnd();
-            // Two thirds of the lease are left for the next renewal, also if this answer took long.
-            Duration whole = Deadline.min(usable().plus(latest.sent().elapsed()), terms.lease());
-            nextRenewal = Deadline.after(usable().minus(whole.multipliedBy(2).dividedBy(3)));
-            failedRenewal = null;
-            isStale = false;
-        } else if (failedRenewal == null || !latest.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
-            failedRenewal = latest;
-        }
-    }
-
-    String whyExpired() {
-        return "the lease was not renewed in time" + (failedRenewal == null ? "" : ": " + failedRenewal);
+    /** Returns the time until the hold ends, as far as this grant shows. It doesn't need the hold's monitor. */
+    Duration timeLeft() {
+        return Deadline.min(lease.usable(), hold.untilMaximum());
     }
 
     /** Makes the release say that the work has thrown. */
@@ -97,8 +55,9 @@ final class Grant {
         returned = Deadline.now();
     }
 
-    /** Makes the release say that the key was lost before the work ended. */
-    void giveUp() {
+    /** Makes the release say that the key was lost before the work ended. The cause may be null. */
+    void giveUp(LossCause cause) {
+        lossCause = cause;
         gaveUp = true;
     }
 
@@ -121,7 +80,7 @@ final class Grant {
             body.addProperty("cooldown", Durations.millis(cooldown));
         }
         TraceContext trace = Optional.ofNullable(Tracing.current()).orElse(claim.trace);
-        Ending ending = new Ending(hasThrown && outcome != Outcome.SUCCEEDED, gaveUp, returned);
+        Ending ending = new Ending(hasThrown && outcome != Outcome.SUCCEEDED, gaveUp, returned, lossCause);
         Diagnosis diagnosis = new Diagnosis(trace, "", ending);
         Attempts attempts = transport.attempts(Attempts.URGENT);
         Answer result = deliver(attempts, body, output, diagnosis, deadline);
@@ -174,7 +133,7 @@ final class Grant {
                 .map(known -> elapsed.compareTo(known) >= 0)
                 .orElse(attempts.hadUnknown());
         if (!mayBeOwnRelease) {
-            boolean expiredAfterWork = leaseEnd.leaseLeft().isZero();
+            boolean expiredAfterWork = lease.hasEndedAtServer();
             return expiredAfterWork ? Answer.unknown("the lease expired during the release") : gone;
         }
         return Answer.unknown("the lock has ended, probably by this release, but the answer was lost");

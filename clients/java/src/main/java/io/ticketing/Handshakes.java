@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Limits how many connections to one URL are opened at once, because with little CPU time, many simultaneous handshakes
- * would all time out. Further requests wait for a free connection, or for their turn to open one. Urgent requests, on
- * which held locks depend, go first.
+ * would all time out. Further requests wait for a free connection, or for their turn to open one. Renewals go first,
+ * and then the urgent requests, which free keys.
  */
 final class Handshakes {
     /** The limit for each lane. */
@@ -21,21 +21,28 @@ final class Handshakes {
     /** A waiting request also looks this often without a signal, which a late or expired handshake doesn't give. */
     private static final Duration LOOK_TIME = Duration.ofMillis(500);
 
-    final Lane urgent = new Lane();
-    final Lane patient = new Lane();
+    final Lane renewing = new Lane(null);
+    final Lane urgent = new Lane(renewing);
+    final Lane patient = new Lane(urgent);
 
     private volatile Deadline lastShortage = Deadline.now();
 
     /** The requests of one priority. */
     final class Lane {
+        /** The lane that goes before this one, or null. */
+        private final Lane ahead;
         /** When each open handshake stops counting. The lane's monitor guards it. */
         private final List<Deadline> expiries = new ArrayList<>();
         private final Semaphore signals = new Semaphore(0);
         private final AtomicInteger waiting = new AtomicInteger();
 
+        Lane(Lane ahead) {
+            this.ahead = ahead;
+        }
+
         /** Reports whether a request must leave the idle connections to more urgent ones. */
         boolean mustGiveWay() {
-            return this == patient && urgent.waiting.get() > 0;
+            return ahead != null && (ahead.waiting.get() > 0 || ahead.mustGiveWay());
         }
 
         /** Reports whether the caller may open a connection. That counts until {@link #end} or the expiry. */
@@ -75,7 +82,10 @@ final class Handshakes {
 
     /** Lets the next waiting request search again. */
     void wakeOne() {
-        Lane lane = urgent.waiting.get() > 0 ? urgent : patient;
+        Lane lane = patient;
+        while (lane.mustGiveWay()) {
+            lane = lane.ahead;
+        }
         if (lane.signals.availablePermits() < lane.waiting.get()) {
             lane.signals.release();
         }

@@ -1,6 +1,5 @@
 package io.ticketing;
 
-import com.google.gson.JsonObject;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,8 +12,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The grants of one acquire, which are renewed and end together. Its monitor guards all state. No application can reach
- * it, so none can stop the renewals by holding that monitor.
+ * The grants of one acquire, which are renewed and end together. Its monitor guards all state. The application's
+ * listeners run under it, so the renewer and the keeper's checks never take it.
  */
 final class Hold {
     /** How often the leases are checked against the wall clock. Timers don't count while the machine sleeps. */
@@ -28,37 +27,39 @@ final class Hold {
     final Locks locks;
     final Terms terms;
     final Owner owner;
+    final Source source;
 
-    private final Source source;
     private final List<Grant> grants = new CopyOnWriteArrayList<>();
-    private final List<Keeper> keepers = new ArrayList<>();
     private final List<Runnable> lossListeners = new ArrayList<>();
     private final List<Runnable> endListeners = new ArrayList<>();
     /** Opens when the work must end. Before Java 24, a wait on the monitor would pin a virtual thread's carrier. */
     private final CountDownLatch ended = new CountDownLatch(1);
+    /** When the work began, or null before that. */
+    private Deadline began;
     private volatile Deadline maximum = Deadline.after(Deadline.FOREVER);
     /** Why the lock is lost, or null. It never comes back. */
     private volatile Loss loss;
     /** An operator's request, or null. It ends the work, but neither the lock nor its renewals. */
-    private Stop stop;
+    private volatile Stop stop;
     /** The work has ended, so a request to stop comes too late. */
     private boolean isWorkOver;
     private volatile boolean closed;
     /** The failure of the work, for the release. It is null without keepOutput. */
     private volatile String output;
 
-    private record Loss(String key, String reason, boolean isTimeout) {
+    /** The cause is null if the client can't tell the server more than that knows. */
+    private record Loss(String key, String reason, boolean isTimeout, LossCause cause) {
         /** Returns the loss of a grant that the server no longer has. */
         static Loss revoked(String key, boolean hasLostData) {
             String reason = hasLostData
                     ? "the server has lost its data, or was restored or replaced, and no longer knows this grant"
                     : "the server has ended the lock";
-            return new Loss(key, reason, false);
+            return new Loss(key, reason, false, null);
         }
 
         /** Reports whether a grant itself is lost, and not only another one of the hold. */
         boolean includes(Grant grant) {
-            return isTimeout || key.equals(grant.key()) || grant.usable().isZero();
+            return isTimeout || key.equals(grant.key()) || grant.lease.usable().isZero();
         }
 
         TicketingException exception(Throwable cause) {
@@ -81,12 +82,11 @@ final class Hold {
 
     /** Starts to renew another key. */
     synchronized void add(Claim claim, Answer answer) {
-        Grant grant = new Grant(locks.transport, terms, claim, answer);
+        Grant grant = new Grant(this, claim, answer);
         grants.add(grant);
         ALL.add(this);
         noteStop(grant, answer);
-        keepers.add(new Keeper(this, grant));
-        wakeIfSoon(grant.untilRenewal());
+        locks.keeper.add(grant);
     }
 
     /** Starts to count the maximum. Returns false if a key is lost already, and throws after a stop. */
@@ -97,8 +97,9 @@ final class Hold {
         if (!isHeld()) {
             return false;
         }
-        maximum = Deadline.after(terms.maximum());
-        wakeIfSoon(terms.maximum());
+        began = Deadline.now();
+        maximum = began.plus(terms.maximum());
+        locks.keeper.checkWithin(terms.maximum());
         return true;
     }
 
@@ -116,14 +117,25 @@ final class Hold {
             return false;
         }
         for (Grant grant : grants) {
-            if (grant.usable().isZero()) {
-                lose(new Loss(grant.key(), grant.whyExpired(), false));
+            if (grant.lease.usable().isZero()) {
+                lose(lossOf(grant));
+                return false;
             }
         }
         if (maximum.passed()) {
-            lose(new Loss(terms.keys().get(0), "its maximum time is over", true));
+            long held = TimeUnit.NANOSECONDS.toMillis(maximum.nanos() - began.nanos());
+            lose(new Loss(terms.keys().get(0), "its maximum time is over", true, new LossCause("maximum", held)));
         }
         return loss == null;
+    }
+
+    private Loss lossOf(Grant grant) {
+        Lease lease = grant.lease;
+        Optional<Answer> revocation = lease.revocation();
+        if (revocation.isPresent()) {
+            return Loss.revoked(grant.key(), revocation.get().isLost());
+        }
+        return new Loss(grant.key(), lease.whyExpired(), false, lease.causeOfExpiry(locks.keeper.stalls));
     }
 
     synchronized boolean mayWork() {
@@ -164,7 +176,7 @@ final class Hold {
         if (!isHeld()) {
             return Duration.ZERO;
         }
-        return grants.stream().map(Grant::usable).reduce(maximum.left(), Deadline::min);
+        return grants.stream().map(grant -> grant.lease.usable()).reduce(maximum.left(), Deadline::min);
     }
 
     /** Returns the exception that says why the work must end. The cause may be null. */
@@ -206,8 +218,8 @@ final class Hold {
             return false;
         }
         maximum = Deadline.after(time);
-        grants.forEach(Grant::renewNow);
-        wake();
+        grants.forEach(grant -> grant.lease.renewNow());
+        locks.keeper.checkWithin(Duration.ZERO);
         return true;
     }
 
@@ -228,7 +240,9 @@ final class Hold {
         }
         closed = true;
         ended.countDown();
-        keepers.forEach(Keeper::cancel);
+        if (loss == null) { // otherwise, the keeper still has to report it
+            grants.forEach(locks.keeper::remove);
+        }
         ALL.remove(this);
         notifyListeners();
         return true;
@@ -246,7 +260,7 @@ final class Hold {
             grants.forEach(Grant::noteReturned);
         }
         if (lost != null) {
-            grants.stream().filter(lost::includes).forEach(Grant::giveUp);
+            grants.stream().filter(lost::includes).forEach(grant -> grant.giveUp(lost.cause()));
             // A lease stands still while a cluster has no leader, so the server may still have the lock.
             Deadline deadline = Deadline.after(RELEASE_TIME);
             Outcome failure = lost.isTimeout() ? Outcome.TIMED_OUT : Outcome.FAILED;
@@ -290,9 +304,14 @@ final class Hold {
         }
     }
 
-    /** Returns the time until the hold ends, as far as one grant shows. It needs no monitor, so it may be outdated. */
-    Duration timeLeft(Grant grant) {
-        return closed || loss != null ? Duration.ZERO : Deadline.min(grant.usable(), maximum.left());
+    /** Returns zero if the hold has ended. It needs no monitor, so it may be outdated. */
+    Duration untilMaximum() {
+        return closed || loss != null ? Duration.ZERO : maximum.left();
+    }
+
+    /** Returns the lease that a renewal asks for. It needs no monitor. */
+    String nextLease() {
+        return terms.leaseWithin(maximum.left());
     }
 
     /** Logs the loss of a grant, if the hold has ended by one. After the maximum, it also releases the key. */
@@ -302,67 +321,23 @@ final class Hold {
             Transport.warnLater("hold \"" + lost.key() + "\": lock lost: " + lost.reason());
         }
         if (lost != null && lost.isTimeout()) {
-            grant.giveUp();
+            grant.giveUp(lost.cause());
             grant.release(Outcome.TIMED_OUT, null, Duration.ZERO, Deadline.after(RELEASE_TIME));
         }
     }
 
     synchronized void endRenewals(Grant grant) {
         ALL.remove(this);
-        lose(new Loss(grant.key(), "its renewals have stopped", false));
+        isHeld(); // notices why the lease has ended
+        lose(new Loss(grant.key(), "its renewals have stopped", false, null));
         notifyListeners();
     }
 
-    /** Each keeper looks at the state within CHECK_TIME anyway. */
-    private void wakeIfSoon(Duration untilEvent) {
-        if (untilEvent.compareTo(CHECK_TIME) < 0) {
-            wake();
+    /** Passes a renewal's request to stop to another thread, because it runs the listeners. */
+    void noteStopLater(Grant grant, Answer answer) {
+        if (stop == null && answer.flag("stop")) {
+            Transport.THREADS.execute(() -> noteStop(grant, answer));
         }
-    }
-
-    /** Makes the keepers look at the state now. */
-    private void wake() {
-        keepers.forEach(Keeper::wake);
-    }
-
-    /** See {@link Renewals.Renewal#run}. */
-    Duration renew(Grant grant) throws InterruptedException {
-        try (Exchanges copies = Exchanges.ofRenewal()) {
-            return renew(grant, copies);
-        }
-    }
-
-    /** Repeats a renewal until it is decided. A rejected one is queued again, because the token file can change. */
-    private Duration renew(Grant grant, Exchanges copies) throws InterruptedException {
-        Attempts attempts = locks.transport.attempts(Attempts.URGENT);
-        Diagnosis diagnosis = new Diagnosis(grant.claim.trace, source.header(), null);
-        while (isHeld()) {
-            JsonObject renewal = grant.request();
-            synchronized (this) {
-                renewal.addProperty("lease", terms.leaseWithin(maximum.left()));
-            }
-            Answer answer = attempts.hedge(copies, "renew", renewal, diagnosis, remaining());
-            synchronized (this) {
-                if (answer.is("not_current")) {
-                    lose(Loss.revoked(grant.key(), answer.isLost())); // the keeper or the close calls the listeners
-                    break;
-                }
-                if (isHeld()) { // a late success doesn't bring a lock back
-                    grant.count(answer);
-                    noteStop(grant, answer);
-                }
-                boolean isRejected = !answer.is(Answer.OK) && !answer.isTemporary();
-                if (isRejected) { // it may concern only this key, so the others must get the thread
-                    grant.renewAfter(Attempts.URGENT);
-                    break;
-                }
-            }
-            if (answer.is(Answer.OK)) {
-                return answer.sent().elapsed();
-            }
-            attempts.pause(remaining());
-        }
-        return Duration.ZERO;
     }
 
     private void noteStop(Grant grant, Answer answer) {
@@ -379,7 +354,7 @@ final class Hold {
         if (!closed && loss == null) {
             loss = reason;
             ended.countDown();
-            wake();
+            locks.keeper.checkWithin(Duration.ZERO);
         }
     }
 

@@ -19,7 +19,6 @@ import javax.net.ssl.SSLContext;
  * from there. The connection returns to its pool only after a whole response, so no answer can reach another request.
  */
 final class HttpCall implements AutoCloseable {
-    private static final Duration CONNECT_TIME = Duration.ofSeconds(3);
     /** An urgent call stays open beside its retry, so a frozen node must not keep the lane full for longer. */
     private static final Duration URGENT_COUNT_TIME = Duration.ofSeconds(1);
     private static final int USUAL_ANSWER_BYTES = 512;
@@ -29,18 +28,20 @@ final class HttpCall implements AutoCloseable {
     private final SSLContext tls;
     private final Function<String, byte[]> requestForHost;
     private final ByteArrayOutputStream received = new ByteArrayOutputStream(USUAL_ANSWER_BYTES);
-    private boolean mayReuse = true;
+    /** The pool from which the call takes a connection if its own has none, or null. */
+    private Pool lender;
     private Handshakes.Lane lane;
     private Duration countTime = URGENT_COUNT_TIME;
     /** Until when the lane counts a handshake of this call, or null. */
     private Deadline countedUntil;
     private List<InetAddress> ips;
+    private Duration connectTime;
     private Deadline connectEnd;
     /** The connection until the end of its handshake, or null. */
     private Connection opening;
     /** The connection from then until the response, or null. */
     private Pool.Member member;
-    private Deadline sent;
+    private volatile Deadline sent;
     private boolean hasTimedOut;
 
     /** The context is null without TLS. The function returns the bytes of the request for the name of a host. */
@@ -52,9 +53,10 @@ final class HttpCall implements AutoCloseable {
         lane = dialer.handshakes.urgent;
     }
 
-    /** Makes this call open a connection of its own. */
-    void skipIdleConnections() {
-        mayReuse = false;
+    /** Makes this call go before all others. It may take a connection from the other pool, which can be null. */
+    void goFirst(Pool other) {
+        lane = dialer.handshakes.renewing;
+        lender = other;
     }
 
     /** Makes this call wait behind the urgent ones if connections are scarce. See {@link Handshakes}. */
@@ -81,7 +83,10 @@ final class HttpCall implements AutoCloseable {
             hasTimedOut = true;
             boolean isUnreachable = sent == null && connectEnd != null && connectEnd.passed();
             if (isUnreachable) {
-                throw new ConnectException("no connection within " + Durations.show(CONNECT_TIME));
+                if (opening != null) { // a host that doesn't even accept the connection is down, and not slow
+                    dialer.noteTimeout(connectTime);
+                }
+                throw new ConnectException("no connection within " + Durations.show(connectTime));
             }
             return Optional.empty();
         } catch (IOException e) {
@@ -109,7 +114,10 @@ final class HttpCall implements AutoCloseable {
         if (lane.mustGiveWay()) {
             return false;
         }
-        member = mayReuse ? pool.take(tls) : null;
+        member = pool.take(tls);
+        if (member == null && lender != null) {
+            member = lender.take(tls);
+        }
         if (member != null) {
             return true;
         }
@@ -129,9 +137,10 @@ final class HttpCall implements AutoCloseable {
     private void connect(Deadline end) throws IOException, InterruptedException {
         if (ips == null) {
             ips = dialer.resolve(end);
-            connectEnd = Deadline.after(CONNECT_TIME);
+            connectTime = dialer.connectTime();
+            connectEnd = Deadline.after(connectTime);
         }
-        Deadline first = end.isBefore(connectEnd) ? end : connectEnd;
+        Deadline first = Deadline.earlier(end, connectEnd);
         if (opening == null) {
             opening = dialer.openAny(ips, tls, first);
         }
@@ -143,6 +152,7 @@ final class HttpCall implements AutoCloseable {
             throw e;
         }
         endHandshake();
+        dialer.noteHandshake();
         member = new Pool.Member(opening, tls, Deadline.now());
         opening = null;
     }

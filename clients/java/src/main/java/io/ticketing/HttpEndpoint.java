@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 
@@ -32,27 +31,27 @@ final class HttpEndpoint implements Endpoint {
     private final Address address;
     private final Supplier<Access> source;
     private final boolean sourceMayBlock;
-    /** The number of the client's URLs. A single server must reject a client that has several. */
-    private final IntSupplier urlCount;
+    private final Redials redials;
     private final Dialer dialer;
     private final Pool pool = new Pool(Pool.IDLE_TIME);
-    private final Outage outage = new Outage(System::nanoTime);
+    /** The connections that renewals have used. No other request takes them, so a burst can't delay a renewal. */
+    private final Pool renewalPool = new Pool(Pool.IDLE_TIME);
     /** A server has answered here. A later refusal then comes from a proxy whose routes are changing. */
     private volatile boolean hasWorked;
 
     HttpEndpoint(Address address, Supplier<Access> source, BooleanSupplier needsCluster) {
-        this(address, source, false, () -> needsCluster.getAsBoolean() ? 2 : 1);
+        this(address, source, false, new Redials(() -> needsCluster.getAsBoolean() ? 2 : 1, System::nanoTime));
     }
 
     /**
-     * The suppliers are asked for each request. If the source may block, as a file can, each request gets a thread.
+     * The source is asked for each request. If it may block, as a file can, each request gets a thread.
      * Otherwise, it could block a caller or the renewals beyond their deadlines.
      */
-    HttpEndpoint(Address address, Supplier<Access> source, boolean sourceMayBlock, IntSupplier urlCount) {
+    HttpEndpoint(Address address, Supplier<Access> source, boolean sourceMayBlock, Redials redials) {
         this.address = address;
         this.source = source;
         this.sourceMayBlock = sourceMayBlock;
-        this.urlCount = urlCount;
+        this.redials = redials;
         dialer = new Dialer(address);
     }
 
@@ -66,7 +65,7 @@ final class HttpEndpoint implements Endpoint {
         byte[] body = operation.equals(READY) ? new byte[0] : json.getBytes(UTF_8);
         Exchange direct = new Request(operation, body, diagnosis, required);
         boolean mayBlock = sourceMayBlock || body.length > MAX_DIRECT_BYTES;
-        return mayBlock ? Exchange.inThread(() -> Exchanges.once(direct, Deadline.FOREVER)) : direct;
+        return mayBlock ? direct.inOwnThread() : direct;
     }
 
     @Override
@@ -78,11 +77,18 @@ final class HttpEndpoint implements Endpoint {
     }
 
     @Override
-    public boolean keepsConnections(Answer failure, Deadline sent) {
-        if (failure.kind() == Kind.SILENCE) { // after a shortage, none is left over from before the failure
-            return dialer.handshakes.hadShortage(sent);
-        }
-        return failure.is("no_leader") && outage.isLong();
+    public void dropRenewalConnections() {
+        renewalPool.clear();
+    }
+
+    @Override
+    public void shareRenewalConnections() {
+        renewalPool.moveTo(pool);
+    }
+
+    @Override
+    public boolean hadShortage(Deadline since) {
+        return dialer.handshakes.hadShortage(since);
     }
 
     /** An exchange in the thread of its caller. */
@@ -91,15 +97,18 @@ final class HttpEndpoint implements Endpoint {
         private final byte[] body;
         private final Diagnosis diagnosis;
         private final Identity required;
+        private final Pool ownPool;
         private Access access;
-        private Outage.Plan plan;
-        private HttpCall call;
+        /** The connections are replaced if the answer is "no_leader". */
+        private boolean mayRedial;
+        private volatile HttpCall call;
 
         Request(String operation, byte[] body, Diagnosis diagnosis, Identity required) {
             this.operation = operation;
             this.body = body;
             this.diagnosis = diagnosis;
             this.required = required;
+            ownPool = Endpoint.isRenewal(operation) ? renewalPool : pool;
         }
 
         @Override
@@ -124,12 +133,16 @@ final class HttpEndpoint implements Endpoint {
             return call == null || call.sent() == null;
         }
 
+        @Override
+        public Optional<Duration> sinceWrite() {
+            return Optional.ofNullable(call).map(HttpCall::sent).map(Deadline::elapsed);
+        }
+
         private void prepareCall() {
-            call = new HttpCall(dialer, pool, access.tls(), this::encode);
-            plan = outage.plan(urlCount.getAsInt());
-            if (plan == Outage.Plan.DIAL) {
-                dialer.moveOn();
-                call.skipIdleConnections();
+            call = new HttpCall(dialer, ownPool, access.tls(), this::encode);
+            mayRedial = redials.takeTurn(ownPool);
+            if (ownPool == renewalPool) { // the other connections would lead to the same node without a leader
+                call.goFirst(redials.lacksLeader(renewalPool) ? null : pool);
             }
             if (CAN_WAIT.contains(operation)) {
                 call.giveWay();
@@ -138,11 +151,12 @@ final class HttpEndpoint implements Endpoint {
 
         private byte[] encode(String host) {
             boolean isProbe = operation.equals(READY);
+            String resource = operation.equals(RENEW_BATCH) ? "renew" : operation;
             StringBuilder head = new StringBuilder(USUAL_HEAD_BYTES).append(isProbe ? "GET " : "POST ");
-            head.append(address.path()).append("/v1/").append(operation).append(" HTTP/1.1\r\n");
+            head.append(address.path()).append("/v1/").append(resource).append(" HTTP/1.1\r\n");
             addHeader(head, "Host", host + address.portSuffix());
             addHeader(head, "User-Agent", "ticketing-java");
-            if (plan == Outage.Plan.KEEP) {
+            if (redials.hasSeveralUrls() || !mayRedial) {
                 addHeader(head, "Ticketing-Keep-Alive", "true");
             }
             if (!isProbe) {
@@ -156,7 +170,7 @@ final class HttpEndpoint implements Endpoint {
         private void addApiHeaders(StringBuilder head) {
             addHeader(head, "Content-Type", "application/json");
             addHeader(head, "Content-Length", Integer.toString(body.length));
-            if (urlCount.getAsInt() > 1) {
+            if (redials.hasSeveralUrls()) { // a single server must reject such a client
                 addHeader(head, "Ticketing-Cluster", "required");
             }
             if (!required.isNone()) {
@@ -174,7 +188,13 @@ final class HttpEndpoint implements Endpoint {
             Identity identity = Identity.parse(response.header(Identity.HEADER));
             Duration age = Identity.parseAge(response.header(Identity.AGE_HEADER));
             Answer answer = read(operation, response.status(), response.body(), call.sent());
-            outage.note(answer.is("no_leader"));
+            if (answer.kind() != Kind.SERVER && response.status() < 500) {
+                answer = answer.withFlag(Answer.TURNED_AWAY);
+            }
+            redials.note(ownPool, answer.is("no_leader"));
+            if (mayRedial && answer.is("no_leader")) {
+                redial();
+            }
             Answer announced = answer.withIdentity(identity, age);
             if (!response.header("Ticketing-Forwarded").isEmpty()) {
                 announced = announced.withFlag(Answer.FORWARDED);
@@ -185,6 +205,15 @@ final class HttpEndpoint implements Endpoint {
             }
             String message = "the client token is wrong or revoked" + access.hint();
             return access.listed() ? announced.withMessage(message) : mismatch(message, null);
+        }
+
+        private void redial() {
+            if (ownPool == renewalPool) {
+                renewalPool.clear();
+                dialer.moveOn();
+            } else {
+                dropConnections(call.sent());
+            }
         }
 
         @Override
@@ -208,7 +237,7 @@ final class HttpEndpoint implements Endpoint {
             hasWorked = true;
             return answer;
         }
-        if (!REFUSALS.contains(status)) {
+        if (!REFUSALS.contains(status) || answer.is(Answer.BATCH_REFUSED)) {
             return answer;
         }
         if (!address.tls() && text.contains("HTTPS")) {

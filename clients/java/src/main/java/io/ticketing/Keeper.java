@@ -1,107 +1,121 @@
 package io.ticketing;
 
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 
 /**
- * Watches the time for one grant, without a thread of its own. It queues each renewal when that is due, and signals the
- * end of the lease however long the renewals take. Its checks run in the {@link Timer}'s thread, so they never take the
- * hold's monitor, under which the application's listeners run.
+ * Watches the time for all grants of a client, without a thread of its own. It calls the {@link Renewer} when a renewal
+ * is due, and signals the end of a lease however long the renewals take. Its checks run in the {@link Timer}'s thread,
+ * so they never take a hold's monitor, under which the application's listeners run.
  */
 final class Keeper {
-    /** A check that comes this late shows a stall. A container's CPU limit causes longer pauses than this. */
-    private static final Duration STALL_DELAY = Duration.ofMillis(40);
+    final Stalls stalls = new Stalls(System::currentTimeMillis);
+    final Renewer renewer;
 
-    private final Hold hold;
-    private final Grant grant;
-    private volatile Future<?> alarm = CompletableFuture.completedFuture(null);
-    /** A renewal is queued or under way. */
-    private volatile boolean isRenewing;
-    /** A thread signals the end of the hold, or has done so. */
-    private volatile boolean isEnding;
+    private final Set<Grant> grants = ConcurrentHashMap.newKeySet();
+    /** The monitor guards it. */
+    private Future<?> alarm = CompletableFuture.completedFuture(null);
+    /** When the next check begins, or null if none is planned. The monitor guards its changes. */
+    private volatile Deadline nextCheck;
 
-    /** The first check comes after a tick, so a short hold causes no work. */
-    Keeper(Hold hold, Grant grant) {
-        this.hold = hold;
-        this.grant = grant;
-        checkAfter(Timer.TICK);
+    Keeper(Transport transport) {
+        renewer = new Renewer(transport, this::checkWithin);
     }
 
-    /** Checks now, because the hold or one of its times has changed. */
-    void wake() {
-        Timer.after(Duration.ZERO, this::check);
+    void add(Grant grant) {
+        grants.add(grant);
+        checkWithin(grant.lease.untilRenewal());
     }
 
-    /** Has no effect on a check that {@link #wake} has asked for. */
-    void cancel() {
+    void remove(Grant grant) {
+        grants.remove(grant);
+        if (grants.isEmpty()) {
+            renewer.rest();
+        }
+    }
+
+    /** Makes sure of a check within a time. One is usually planned already, so a short hold causes no work. */
+    void checkWithin(Duration time) {
+        Deadline due = Deadline.after(Deadline.min(time, Hold.CHECK_TIME));
+        if (!isPlannedBy(due)) {
+            plan(due);
+        }
+    }
+
+    private boolean isPlannedBy(Deadline due) {
+        Deadline planned = nextCheck;
+        return planned != null && !due.isBefore(planned);
+    }
+
+    private synchronized void plan(Deadline due) {
+        if (isPlannedBy(due)) {
+            return;
+        }
         alarm.cancel(false);
+        alarm = Timer.after(due.left(), this::check);
+        nextCheck = due;
+        stalls.expect(due.wallMillis());
     }
 
-    private void checkAfter(Duration delay) {
-        Deadline due = Deadline.after(delay);
-        alarm = Timer.after(delay, () -> {
-            boolean isLate = due.elapsed().compareTo(STALL_DELAY) > 0;
-            if (isLate) {
-                hold.locks.throttle.noteLateCheck(due, Deadline.now());
-            }
-            check();
-        });
+    /** Returns false if there is nothing to watch. */
+    private synchronized boolean beginCheck() {
+        alarm.cancel(false);
+        nextCheck = null;
+        boolean hasGrants = !grants.isEmpty();
+        stalls.expect(hasGrants ? System.currentTimeMillis() : Stalls.NEVER);
+        return hasGrants;
     }
 
     private void check() {
-        cancel();
-        if (isEnding) {
+        boolean hasGrants = beginCheck();
+        if (!hasGrants) {
             return;
         }
-        Duration left = hold.timeLeft(grant);
-        if (left.isZero()) {
-            startEnding();
-            return;
+        Duration untilEvent = Hold.CHECK_TIME;
+        try {
+            boolean isAnyDue = grants.stream().anyMatch(grant -> grant.lease.untilRenewal().isZero());
+            if (isAnyDue) {
+                renewer.add(grants);
+            }
+            renewer.dispatch();
+            for (Grant grant : grants) {
+                untilEvent = Deadline.min(untilEvent, watch(grant));
+            }
+        } finally { // all locks of the client depend on the next check
+            checkWithin(untilEvent);
         }
-
-        boolean isDue = !isRenewing && grant.untilRenewal().isZero();
-        if (isDue) {
-            isRenewing = true;
-            hold.locks.renewals.add(Deadline.after(grant.usable()), this::renew);
-        }
-        Duration untilEvent = isRenewing ? left : Deadline.min(left, grant.untilRenewal());
-        checkAfter(Deadline.min(untilEvent, Hold.CHECK_TIME));
     }
 
-    private Duration renew() throws InterruptedException {
-        try {
-            boolean isOver = hold.timeLeft(grant).isZero(); // a listener may then have the hold's monitor
-            return isOver ? Duration.ZERO : hold.renew(grant);
-        } catch (RuntimeException | Error e) {
-            hold.endRenewals(grant);
-            throw e;
-        } finally {
-            isRenewing = false;
-            boolean isDueSoon = grant.untilRenewal().compareTo(Hold.CHECK_TIME) < 0;
-            if (isDueSoon && !hold.timeLeft(grant).isZero()) {
-                wake();
-            }
+    /** Returns the time until the grant needs the next check. */
+    private Duration watch(Grant grant) {
+        Duration left = grant.timeLeft();
+        if (left.isZero()) {
+            remove(grant);
+            startEnding(grant);
+            return Deadline.FOREVER;
         }
+        return Deadline.min(left, grant.lease.untilRenewal());
     }
 
     /** Each end has a thread, so that a slow listener can't delay the signal of another loss. */
-    private void startEnding() {
-        isEnding = true;
+    private void startEnding(Grant grant) {
         try {
-            Transport.THREADS.execute(this::end);
+            Transport.THREADS.execute(() -> end(grant));
         } catch (OutOfMemoryError e) { // the system has no thread, and the holder must learn of the loss all the same
-            hold.endRenewals(grant);
+            grant.hold.endRenewals(grant);
         }
     }
 
-    private void end() {
-        if (hold.isHeld()) { // it was renewed or extended at the last moment
-            isEnding = false;
-            wake();
+    private void end(Grant grant) {
+        if (grant.hold.isHeld()) { // it was extended at the last moment, and the renewer may have forgotten it
+            grant.lease.endRenewal(Duration.ZERO);
+            add(grant);
             return;
         }
-        hold.endRenewals(grant);
-        hold.reportLoss(grant);
+        grant.hold.endRenewals(grant);
+        grant.hold.reportLoss(grant);
     }
 }

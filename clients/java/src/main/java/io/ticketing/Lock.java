@@ -114,7 +114,7 @@ public final class Lock implements AutoCloseable {
 
     /**
      * Runs an action when the lock is lost or an admin stops the work, or at once if that has already happened. The
-     * action must not block, because that can delay the renewals of other locks. It never runs after {@link #close},
+     * action must not block, because the lock's other methods wait for it. It never runs after {@link #close},
      * so it is safe to write {@code lock.onLost(Thread.currentThread()::interrupt)}.
      */
     public void onLost(Runnable action) {
@@ -124,7 +124,7 @@ public final class Lock implements AutoCloseable {
     /**
      * Runs an action when the lock is lost or closed or an admin stops the work, or at once if that has already
      * happened. Use it to stop other threads and child processes. When you close the lock, the action runs before the
-     * release is sent to the server. The action must not block, because that can delay the renewals of other locks.
+     * release is sent to the server. The action must not block, because the lock's other methods wait for it.
      */
     public void onEnd(Runnable action) {
         hold.onEnd(Objects.requireNonNull(action));

@@ -43,13 +43,15 @@ public final class Locks {
     final Set<String> reportedKeys = ConcurrentHashMap.newKeySet();
     final Executor holderLookups = WaitLog.newLookups();
     final Turns turns = new Turns();
-    final Throttle throttle = new Throttle();
-    final Renewals renewals = new Renewals(throttle::isNarrow);
+    final Keeper keeper;
+    final Throttle throttle;
 
     private final Duration retryTime;
 
     private Locks(Transport transport, Builder settings) {
         this.transport = transport;
+        keeper = new Keeper(transport);
+        throttle = new Throttle(keeper.renewer::isBehind);
         retryTime = settings.retryTime;
         poll = settings.poll != null ? settings.poll : settings.defaultPoll();
         firstWarning = settings.firstWarning;
@@ -325,11 +327,12 @@ public final class Locks {
             addresses.forEach(address -> Access.checkSafe(address, tls.isSet(), token != null));
             Supplier<String> secret = token == null ? () -> null : token;
 
+            Redials redials = new Redials(addresses::size, System::nanoTime);
             List<Endpoint> endpoints = new ArrayList<>();
             for (Address address : addresses) {
                 SSLContext context = address.tls() ? tls.contextFor(address) : null;
                 Supplier<Access> source = sourceOf(context, secret);
-                endpoints.add(new HttpEndpoint(address, source, isTokenInFile, addresses::size));
+                endpoints.add(new HttpEndpoint(address, source, isTokenInFile, redials));
             }
             return endpoints;
         }

@@ -56,7 +56,7 @@ final class Pool {
 
     /** Keeps a connection that owes no answer, or closes it. */
     void put(Member member) {
-        boolean isKept = keep(member);
+        boolean isKept = keep(new Idle(member, Deadline.now()));
         if (!isKept) {
             member.connection().close();
         }
@@ -87,6 +87,21 @@ final class Pool {
         return true;
     }
 
+    /** Closes the idle connections, but keeps those that are in use and come back. */
+    void clear() {
+        closeIf(each -> true);
+    }
+
+    /** Passes the idle connections on to another pool. */
+    void moveTo(Pool other) {
+        for (Idle next = newest(); next != null; next = newest()) {
+            boolean isKept = other.keep(next);
+            if (!isKept) {
+                next.member().connection().close();
+            }
+        }
+    }
+
     private synchronized Idle newest() {
         return idle.pollFirst();
     }
@@ -105,12 +120,12 @@ final class Pool {
         return member.established().isBefore(lastDrop);
     }
 
-    private synchronized boolean keep(Member member) {
-        if (isDropped(member) || idle.size() == MAX_IDLE) {
+    private synchronized boolean keep(Idle next) {
+        if (isDropped(next.member()) || idle.size() == MAX_IDLE) {
             return false;
         }
         planSweep();
-        idle.addFirst(new Idle(member, Deadline.now()));
+        idle.addFirst(next);
         return true;
     }
 

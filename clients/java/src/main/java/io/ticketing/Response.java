@@ -18,8 +18,8 @@ import java.util.Optional;
  * @param keepsAlive whether the connection may carry another request
  */
 record Response(int status, Map<String, String> headers, String body, boolean keepsAlive) {
-    /** Has room for 64 holders whose names and notes are escaped completely, and for the headers of proxies. */
-    static final int MAX_BYTES = 320 << 10;
+    /** Has room for a full batch of renewals that are all asked to stop, and for the headers of proxies. */
+    static final int MAX_BYTES = 1 << 20;
 
     /**
      * Parses all that has arrived since a request, with one character for each byte. Returns nothing if more must come.

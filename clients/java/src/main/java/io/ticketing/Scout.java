@@ -22,13 +22,14 @@ final class Scout {
     static final Duration MAX_STRAGGLE = Duration.ofMillis(250);
     /** The time of a round without a serving answer. */
     private static final Duration MAX_ROUND = Duration.ofSeconds(2);
-    /** During such a round, failed probes are repeated this often, because an election may end. */
-    private static final Duration ASK_AGAIN = Duration.ofMillis(100);
+    /** The time for a probe's answer. Its connection has the time that the {@link Dialer} allows. */
     private static final Duration PROBE_TIME = Duration.ofSeconds(5);
     /** A new connection lets a load balancer choose another node. It costs a handshake, so it is kept this long. */
     private static final Duration KEEP_CONNECTIONS = Duration.ofSeconds(2);
     /** The time between two searches for a leader that didn't serve during the last round. */
     static final Duration REFRESH = Duration.ofMinutes(1);
+
+    final Outage outage = new Outage(this::findFollowed);
 
     private final Supplier<List<Endpoint>> source;
     /** Also has those that a client file has dropped, for requests that are under way. */
@@ -45,10 +46,13 @@ final class Scout {
     private boolean isList;
     private boolean needsRound;
     private long lastRefresh;
+    /** The time for an outage's probe of a single URL, where only a new connection gets around a frozen node. */
+    private Duration balancerTime = Attempts.FIRST_SILENCE;
 
-    /** One GET /v1/ready. No caller owns it, so an interrupt ends only the wait for it. It ends within PROBE_TIME. */
+    /** One GET /v1/ready. No caller owns it, so an interrupt ends only the wait for it. */
     private static final class Probe {
         private final String address;
+        private final Deadline began = Deadline.now();
         private boolean isDone;
         /** A round has ended without it. */
         private boolean isLate;
@@ -114,7 +118,7 @@ final class Scout {
 
         // A stranger can end a lock if the followed cluster serves nowhere, but it can never prolong one.
         boolean isLastResort = route.isDetour() || !isList;
-        boolean prolongs = operation.equals("renew") && answer.is(Answer.OK);
+        boolean prolongs = Endpoint.isRenewal(operation) && answer.is(Answer.OK);
         return choice.isStranger(identity) && isLastResort && !prolongs;
     }
 
@@ -168,10 +172,13 @@ final class Scout {
         return isExclusive(operation) ? choice.forAcquire(clock.getAsLong()) : choice.forHolder();
     }
 
-    /** Asks all addresses, and waits for those that answer about as fast as the first one that serves. */
+    /**
+     * Asks all addresses, and waits for those that answer about as fast as the first one that serves. Until one does,
+     * it repeats the failed probes, because an election may end.
+     */
     private List<Probe> awaitRound(Duration limit) throws InterruptedException {
         Deadline began = Deadline.now();
-        Deadline again = began.plus(ASK_AGAIN);
+        Deadline again = began.plus(outage.pause());
         List<Probe> round = new ArrayList<>(addresses.stream().map(this::ask).toList());
         while (round.stream().anyMatch(probe -> !probe.isDone)) {
             Optional<Duration> first = round.stream().filter(probe -> probe.served != null)
@@ -184,9 +191,10 @@ final class Scout {
             }
             if (first.isEmpty() && again.passed()) {
                 round.replaceAll(probe -> probe.isDone ? ask(probe.address) : probe);
-                again = Deadline.after(ASK_AGAIN);
+                again = Deadline.after(outage.pause());
             }
-            TimeUnit.NANOSECONDS.timedWait(this, Deadline.min(end.left(), ASK_AGAIN).toNanos());
+            Deadline wakeUp = first.isEmpty() ? Deadline.earlier(end, again) : end;
+            TimeUnit.NANOSECONDS.timedWait(this, wakeUp.left().toNanos());
         }
         return round;
     }
@@ -223,7 +231,7 @@ final class Scout {
         Endpoint endpoint = endpoint(probe.address);
         Answer answer = Answer.unknown("interrupted");
         try {
-            answer = Exchanges.once(endpoint.exchange(Endpoint.READY, "", null, Identity.NONE), PROBE_TIME);
+            answer = askReady(endpoint);
             boolean isOther = answer.is(Answer.OK) && !followed().isNone() && !answer.identity().equals(followed());
             if (isOther || answer.kind() == Answer.Kind.SILENCE) {
                 endpoint.dropConnections(Deadline.after(KEEP_CONNECTIONS.negated()));
@@ -233,6 +241,20 @@ final class Scout {
         } finally {
             finish(probe, answer);
         }
+    }
+
+    private Answer askReady(Endpoint endpoint) throws InterruptedException {
+        Optional<Duration> shortTime = timeAtBalancer();
+        Duration writeTime = shortTime.orElse(Dialer.LONGEST_CONNECT_TIME);
+        Duration answerTime = shortTime.orElse(PROBE_TIME);
+        try (Exchange exchange = endpoint.exchange(Endpoint.READY, "", null, Identity.NONE)) {
+            return Exchanges.awaitFromWrite(exchange, writeTime, answerTime)
+                    .orElseGet(() -> Exchanges.silence(answerTime));
+        }
+    }
+
+    private synchronized Optional<Duration> timeAtBalancer() {
+        return !isList && outage.isOn() ? Optional.of(balancerTime) : Optional.empty();
     }
 
     private synchronized void finish(Probe probe, Answer answer) {
@@ -245,6 +267,16 @@ final class Scout {
             }
         } else {
             choice.forget(probe.address);
+        }
+        if (answer.isNodeFailure()) {
+            Answer named = answer.withMessage(probe.address + ": " + answer.message());
+            outage.noteFailure(addresses, probe.address, named, probe.began);
+        } else { // also a refusal: the calls must get their own, and a proxy may refuse only probes
+            outage.noteAnswer();
+            balancerTime = Attempts.FIRST_SILENCE;
+        }
+        if (answer.kind() == Answer.Kind.SILENCE) {
+            balancerTime = Attempts.doubled(balancerTime);
         }
         probe.isDone = true;
         probes.remove(probe.address);

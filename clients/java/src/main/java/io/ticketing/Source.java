@@ -21,22 +21,27 @@ final class Source {
 
     private final Throwable origin;
     private final Thread thread = Thread.currentThread();
-    private volatile String header = "";
+    private volatile String text = "";
 
     Source(Throwable origin) {
         this.origin = origin;
     }
 
-    /** Returns a percent-encoded text such as "Locking.java:4 from Orders.java:42", or an empty string. */
-    String header() {
-        if (header.isEmpty()) {
+    /** Returns a text such as "Locking.java:4 from Orders.java:42", or an empty string. */
+    String text() {
+        if (text.isEmpty()) {
             try {
-                header = URLEncoder.encode(find(), UTF_8).replace("+", "%20");
+                text = find();
             } catch (SecurityException e) { // a policy that hides other threads' stacks must not stop the renewals
                 return "";
             }
         }
-        return header;
+        return text;
+    }
+
+    /** Returns the text with percent-encoding. */
+    String header() {
+        return URLEncoder.encode(text(), UTF_8).replace("+", "%20");
     }
 
     private String find() {

@@ -33,8 +33,8 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration min
         return Durations.millis(Deadline.min(lease, left.plus(OVERHANG)));
     }
 
-    /** Returns the time for which a holder may rely on a lease. */
-    Duration usable(Deadline leaseEnd) {
-        return leaseEnd.plus(Deadline.min(lease.dividedBy(20), MAX_MARGIN).negated()).leaseLeft();
+    /** Returns until when a holder may rely on a lease. */
+    Deadline usableEnd(Deadline leaseEnd) {
+        return leaseEnd.plus(Deadline.min(lease.dividedBy(20), MAX_MARGIN).negated());
     }
 }

@@ -1,19 +1,23 @@
 package io.ticketing;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /** An exchange whose code blocks until its answer or an interrupt. */
 final class ThreadExchange implements Exchange {
     private final Callable<Answer> code;
+    private final Supplier<Optional<Duration>> sinceWrite;
     private Future<Answer> result;
 
-    ThreadExchange(Callable<Answer> code) {
+    ThreadExchange(Callable<Answer> code, Supplier<Optional<Duration>> sinceWrite) {
         this.code = code;
+        this.sinceWrite = sinceWrite;
     }
 
     @Override
@@ -28,6 +32,11 @@ final class ThreadExchange implements Exchange {
         } catch (ExecutionException e) {
             return Optional.of(Answer.unknown(e.getCause()));
         }
+    }
+
+    @Override
+    public Optional<Duration> sinceWrite() {
+        return sinceWrite.get();
     }
 
     @Override

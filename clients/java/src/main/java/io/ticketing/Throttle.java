@@ -3,6 +3,7 @@ package io.ticketing;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Limits a client's acquires that the server has neither decided nor queued. Without it, a burst would use up
@@ -10,30 +11,17 @@ import java.util.concurrent.TimeUnit;
  */
 final class Throttle {
     static final int MAX_UNANSWERED = 128;
-    /** The limit while the process lacks CPU time, of which each running thread gets an equal share. */
-    static final int MAX_WHILE_STARVED = Math.min(4 * Runtime.getRuntime().availableProcessors(), MAX_UNANSWERED);
 
     private static final Duration CROWDED_POLL = Duration.ofMillis(10);
-    /** How long a stall counts. It spans several checks, because some are on time even in a starved process. */
-    private static final Duration STALL_MEMORY = Duration.ofSeconds(5);
+    /** The time between two acquires while the renewals are behind. Otherwise, a burst would get most of the CPU. */
+    private static final Duration SLOW_INTERVAL = Duration.ofMillis(100);
 
-    private final Permits permits = new Permits();
-    /** When the lower limit ends, or null while the usual one applies. The monitor guards it. */
-    private Deadline starvedUntil;
-    /** When the latest stall was first noticed, or null. The monitor guards it. */
-    private Deadline lastStall;
+    private final Semaphore permits = new Semaphore(MAX_UNANSWERED, true);
+    private final Semaphore slowLane = new Semaphore(1, true);
+    private final BooleanSupplier areRenewalsBehind;
 
-    /** A fair semaphore that can withdraw permits which are in use. */
-    private static final class Permits extends Semaphore {
-        private static final long serialVersionUID = 1;
-
-        Permits() {
-            super(MAX_UNANSWERED, true);
-        }
-
-        void withdraw(int count) {
-            reducePermits(count);
-        }
+    Throttle(BooleanSupplier areRenewalsBehind) {
+        this.areRenewalsBehind = areRenewalsBehind;
     }
 
     /**
@@ -41,12 +29,28 @@ final class Throttle {
      * that wakes up after that time, as in a starved process, passes its turn on.
      */
     boolean enter(Duration time) throws InterruptedException {
+        Deadline end = Deadline.after(time);
+        boolean hasPermit = takePermit(end);
+        if (!hasPermit) {
+            return false;
+        }
+        boolean maySend = false;
+        try {
+            maySend = giveWay(end);
+            return maySend;
+        } finally {
+            if (!maySend) {
+                leave();
+            }
+        }
+    }
+
+    private boolean takePermit(Deadline end) throws InterruptedException {
         boolean hasRoom = permits.tryAcquire(0, TimeUnit.NANOSECONDS); // without a timeout, it would jump the queue
         if (hasRoom) {
             return true;
         }
-        Deadline end = Deadline.after(time);
-        boolean hasTurn = permits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
+        boolean hasTurn = permits.tryAcquire(end.left().toNanos(), TimeUnit.NANOSECONDS);
         if (hasTurn && end.passed()) {
             leave();
             return false;
@@ -54,46 +58,27 @@ final class Throttle {
         return hasTurn;
     }
 
+    /** Lets the callers pass one by one while the renewals are behind. Returns false at the deadline. */
+    private boolean giveWay(Deadline end) throws InterruptedException {
+        if (!areRenewalsBehind.getAsBoolean()) {
+            return true;
+        }
+        boolean hasTurn = slowLane.tryAcquire(end.left().toNanos(), TimeUnit.NANOSECONDS);
+        if (!hasTurn) {
+            return false;
+        }
+        try {
+            if (areRenewalsBehind.getAsBoolean()) {
+                TimeUnit.NANOSECONDS.sleep(Deadline.min(SLOW_INTERVAL, end.left()).toNanos());
+            }
+            return true;
+        } finally {
+            slowLane.release();
+        }
+    }
+
     void leave() {
         permits.release();
-    }
-
-    /**
-     * Lowers the limit at the second stall in a short time. A single one, such as a garbage collection, says little,
-     * however many checks it delays.
-     */
-    synchronized void noteLateCheck(Deadline due, Deadline noticed) {
-        boolean isSameStall = lastStall != null && due.isBefore(lastStall);
-        if (isSameStall) {
-            return;
-        }
-        boolean isStarved = lastStall != null && noticed.isBefore(lastStall.plus(STALL_MEMORY));
-        if (isStarved) {
-            narrow(STALL_MEMORY);
-        }
-        lastStall = noticed;
-    }
-
-    /** Applies {@link #MAX_WHILE_STARVED} for a time from now. Acquires that are under way go on. */
-    synchronized void narrow(Duration time) {
-        if (starvedUntil == null) {
-            permits.withdraw(MAX_UNANSWERED - MAX_WHILE_STARVED);
-            Timer.after(time, this::widenIfDue);
-        }
-        starvedUntil = Deadline.after(time);
-    }
-
-    synchronized boolean isNarrow() {
-        return starvedUntil != null;
-    }
-
-    private synchronized void widenIfDue() {
-        if (starvedUntil.passed()) {
-            starvedUntil = null;
-            permits.release(MAX_UNANSWERED - MAX_WHILE_STARVED);
-        } else {
-            Timer.after(starvedUntil.left(), this::widenIfDue);
-        }
     }
 
     /** Shortens a poll while others wait here, so that an acquire for a held key makes room after one round trip. */
@@ -102,8 +87,11 @@ final class Throttle {
     }
 
     /** Returns the result of an acquire whose time ended here. */
-    static Answer notSent() {
-        return Answer.failure(Answer.Kind.FAILURE, Answer.UNREACHABLE, "no request was sent, because too many"
-                + " other acquires of this client had no answer yet; make fewer calls at once, or wait longer", null);
+    Answer notSent() {
+        String reason = areRenewalsBehind.getAsBoolean()
+                ? "the renewals of this client are late, and its server or proxy refuses to renew locks in batches; "
+                        + "upgrade the server to 0.10.0, or hold fewer locks"
+                : "too many other acquires of this client had no answer yet; make fewer calls at once, or wait longer";
+        return Answer.failure(Answer.Kind.FAILURE, Answer.UNREACHABLE, "no request was sent, because " + reason, null);
     }
 }

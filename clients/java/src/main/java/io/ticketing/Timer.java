@@ -7,10 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /** One thread for the delayed actions of all clients. It ends when none is left. */
 final class Timer {
-    /**
-     * The delay of a pool's sweep and of a hold's first check. The sweep is therefore ahead of each new hold in the
-     * queue, and a hold doesn't wake the thread.
-     */
+    /** The usual delay of the actions that repeat. */
     static final Duration TICK = Duration.ofSeconds(1);
 
     private static final ScheduledThreadPoolExecutor THREAD = new ScheduledThreadPoolExecutor(1, Transport::newThread);

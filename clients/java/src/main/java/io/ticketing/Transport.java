@@ -20,20 +20,22 @@ final class Transport {
     /** The flag of an answer whose claim was cancelled at a server that this client doesn't follow. */
     static final String TAKEN_BACK = "taken_back";
 
-    /** Further warnings are logged by their callers. */
+    /** Further messages are dropped, because their callers must not run a log handler. */
     private static final int MAX_QUEUED_WARNINGS = 16_384;
     private static final ExecutorService WARNINGS = new ThreadPoolExecutor(0, 1, 1, TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(MAX_QUEUED_WARNINGS), Transport::newThread, (warning, pool) -> warning.run());
+            new LinkedBlockingQueue<>(MAX_QUEUED_WARNINGS), Transport::newThread,
+            new ThreadPoolExecutor.DiscardPolicy());
     private static final Duration LATENESS_MEMORY = Duration.ofSeconds(10);
     private static final Duration OLD_SERVER_MEMORY = Duration.ofMinutes(1);
     private static final Duration TAKE_BACK_TIME = Duration.ofSeconds(1);
 
+    /** The name under which admins see this client. */
+    final String name;
     final Scout scout;
     final Cancels cancels = new Cancels();
 
     /** Null without a client file. */
     private final Vetting vetting;
-    private final String name;
     private final Rotation rotation;
     private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
     private volatile boolean hasWorked;
@@ -47,6 +49,14 @@ final class Transport {
     private record Confirmation(String address, Deadline sent) {
         boolean follows(String earlierAddress, Deadline moment) {
             return address.equals(earlierAddress) && moment.isBefore(sent);
+        }
+    }
+
+    /** A request to one address. Its exchange returns only answers that count. */
+    record Call(Route route, String operation, String address, Endpoint endpoint, Deadline began, Exchange exchange) {
+        /** Adds the address to the message of a failure. */
+        Answer named(Answer answer) {
+            return answer.is(Answer.OK) ? answer : answer.withMessage(endpoint + ": " + answer.message());
         }
     }
 
@@ -67,9 +77,16 @@ final class Transport {
         return thread;
     }
 
-    /** Logs from one other thread, so that a slow handler neither delays the renewals nor piles up threads. */
     static void warnLater(String message) {
-        WARNINGS.execute(() -> LOG.log(Level.WARNING, message));
+        logLater(Level.WARNING, message, null);
+    }
+
+    /**
+     * Logs from one other thread, so that a slow handler neither delays the renewals nor piles up threads. The cause
+     * may be null.
+     */
+    static void logLater(Level level, String message, Throwable cause) {
+        WARNINGS.execute(() -> LOG.log(level, message, cause));
     }
 
     /** Looks for changes of the client file. An urgent caller waits a moment for new URLs, within the limit. */
@@ -107,9 +124,14 @@ final class Transport {
     }
 
     /** Returns how late a recent answer was. It grows when the route, the server or this process is slow. */
-    Duration lateness() {
+    private Duration lateness() {
         Lateness recent = lateness;
         return recent.expiry().passed() ? Duration.ZERO : recent.time();
+    }
+
+    /** Returns how long to wait for an answer: at least this silence, and twice the lateness of recent answers. */
+    Duration patience(Duration silence) {
+        return Deadline.max(silence, Attempts.doubled(lateness()));
     }
 
     /** Takes note of the time by which an answer exceeded its poll. A race can lose a value, which does no harm. */
@@ -128,56 +150,90 @@ final class Transport {
         if (route.isRefused()) {
             return copies.decision().orElse(Answer.refusal(route));
         }
+        Call call = prepare(route, operation, body.toString(), diagnosis);
+        Answer answer = copies.add(call.exchange(), timeout);
+        if (answer.flag(TAKEN_BACK)) {
+            takeBack(call.endpoint(), body, call.began().plus(timeout).left());
+        }
+        return learn(call, answer, poll);
+    }
+
+    /** Chooses the address for a request. The route must have one, and the diagnosis may be null. */
+    Call prepare(Route route, String operation, String json, Diagnosis diagnosis) {
         String address = rotation.choose(scout.addresses(), route);
         Endpoint endpoint = scout.endpoint(address);
-        String json = body.toString();
-        Deadline sent = Deadline.now();
+        Deadline began = Deadline.now();
         Identity required = Scout.isExclusive(operation) ? scout.followed() : Identity.NONE;
-        Exchange exchange = endpoint.exchange(operation, json, diagnosis, required);
-        Answer answer = copies.add(exchange.map(raw -> judge(raw, address, route, operation)), timeout);
+        Exchange exchange = endpoint.exchange(operation, json, diagnosis, required)
+                .map(raw -> judge(raw, address, route, operation));
+        return new Call(route, operation, address, endpoint, began, exchange);
+    }
+
+    /** Learns from the answer to a call, or from its silence. It returns a failure with the address in its message. */
+    Answer learn(Call call, Answer answer, Duration poll) {
         if (answer.kind() == Answer.Kind.SERVER) {
             hasWorked = true;
         }
-        boolean isRenewed = operation.equals("renew") && answer.is(Answer.OK);
-        if (isRenewed && !answer.sent().isBefore(sent)) { // an earlier copy's answer may come from another address
-            lastRenewal = new Confirmation(address, answer.sent());
+        if (Endpoint.isRenewal(call.operation()) && answer.is(Answer.OK)) {
+            lastRenewal = new Confirmation(call.address(), answer.sent());
         }
-        if (answer.flag(TAKEN_BACK)) {
-            takeBack(endpoint, body, sent.plus(timeout).left());
+        if (answer.is(Answer.UNKNOWN) || answer.is(Answer.OTHER_CLUSTER)) {
+            dropConnections(call, answer);
         }
 
-        // Idle connections lead to the same dead peer. Behind a load balancer, a new one can reach another node.
-        boolean hasFailed = answer.is(Answer.UNKNOWN) || answer.is("no_leader");
-        boolean needsOtherNode = hasFailed || answer.is(Answer.OTHER_CLUSTER);
-        if (needsOtherNode && !endpoint.keepsConnections(answer, sent)) {
-            endpoint.dropConnections(sent);
-        }
         // A node that has confirmed a renewal sent after this answer was due isn't frozen, and a move would cost a
         // handshake for each thread.
-        boolean wasOvertaken = answer.kind() == Answer.Kind.SILENCE && lastRenewal.follows(address, sent.plus(poll));
+        boolean wasOvertaken =
+                answer.kind() == Answer.Kind.SILENCE && lastRenewal.follows(call.address(), call.began().plus(poll));
+        Answer named = call.named(answer);
         if (!wasOvertaken) {
-            steer(answer, address, route);
+            steer(call, named);
         }
-        return answer.is(Answer.OK) ? answer : answer.withMessage(endpoint + ": " + answer.message());
+        return named;
+    }
+
+    /** Lets other requests have the connections that were reserved for renewals. */
+    void shareRenewalConnections() {
+        scout.addresses().stream().map(scout::endpoint).forEach(Endpoint::shareRenewalConnections);
+    }
+
+    /** Idle connections lead to the same dead peer. Behind a load balancer, a new one can reach another node. */
+    private void dropConnections(Call call, Answer failure) {
+        if (Endpoint.isRenewal(call.operation())) {
+            call.endpoint().dropRenewalConnections();
+        }
+        // After a shortage or the failures that began an outage, none is left over from before.
+        boolean areRecent = scout.outage.isOn() || call.endpoint().hadShortage(call.began());
+        boolean keepsConnections = failure.kind() == Answer.Kind.SILENCE && areRecent;
+        if (!keepsConnections) {
+            call.endpoint().dropConnections(call.began());
+        }
     }
 
     /** Leaves an address that has failed or that only forwards. */
-    private void steer(Answer answer, String address, Route route) {
+    private void steer(Call call, Answer answer) {
+        String address = call.address();
         boolean isLost = answer.is(Answer.UNKNOWN) || answer.is("no_leader") || answer.is(Answer.UNREACHABLE);
         if (isLost) {
             scout.lose(address);
+        }
+        if (answer.isNodeFailure()) {
+            scout.outage.noteFailure(scout.addresses(), address, answer, call.began());
         }
         boolean anotherMayWork = answer.isTemporary() && !answer.is("superseded") || answer.is("unauthorized");
         if (anotherMayWork) {
             rotation.leaveFailed(scout.addresses(), address);
         } else if (answer.flag(Answer.FORWARDED)) {
-            rotation.leaveFollower(scout.addresses(), address, route);
+            rotation.leaveFollower(scout.addresses(), address, call.route());
             scout.refresh();
         }
     }
 
     /** Returns the server's answer if it counts, and otherwise "other_cluster". */
     private Answer judge(Answer answer, String address, Route route, String operation) {
+        if (!answer.isNodeFailure()) {
+            scout.outage.noteAnswer();
+        }
         if (!answer.isDecision()) {
             return answer;
         }

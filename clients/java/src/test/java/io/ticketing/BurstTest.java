@@ -11,11 +11,12 @@ import com.google.gson.JsonObject;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,15 +40,6 @@ class BurstTest {
         for (int i = 0; i < Throttle.MAX_UNANSWERED; i++) {
             assertThat(locks.throttle.enter(ZERO)).isTrue();
         }
-    }
-
-    /** Returns how many callers the throttle lets in. */
-    private int enterAll() throws InterruptedException {
-        int count = 0;
-        while (locks.throttle.enter(ZERO)) {
-            count++;
-        }
-        return count;
     }
 
     @Test
@@ -106,38 +98,14 @@ class BurstTest {
     }
 
     @Test
-    void starvedProcessThatHoldsALockSendsFewAcquiresAtOnce() throws Exception {
-        try (Lock lock = locks.request("k").lease(ofSeconds(240)).hold()) {
-            while (!locks.throttle.isNarrow()) {
-                Timer.after(ZERO, () -> Server.await(Deadline.after(Timer.TICK.plusMillis(100))::passed)).get();
-            }
-            locks.throttle.narrow(Server.TIMEOUT); // outlasts a stalled machine
-            assertThat(enterAll()).isEqualTo(Throttle.MAX_WHILE_STARVED);
-            lock.check();
+    void acquiresPassOneByOneWhileTheRenewalsAreBehind() throws Exception {
+        Throttle throttle = new Throttle(() -> true);
+        Deadline began = Deadline.now();
+        Callable<Boolean> caller = () -> throttle.enter(Server.TIMEOUT);
+        for (Future<Boolean> result : Transport.THREADS.invokeAll(Collections.nCopies(3, caller))) {
+            assertThat(result.get()).isTrue();
         }
-    }
-
-    @Test
-    void onlyASecondStallSoonAfterTheFirstLowersTheLimit() {
-        Deadline start = Deadline.now();
-        BiConsumer<Integer, Integer> lateCheck = (due, noticed) ->
-                locks.throttle.noteLateCheck(start.plus(ofMillis(due)), start.plus(ofMillis(noticed)));
-        lateCheck.accept(0, 100);
-        lateCheck.accept(50, 101); // the same stall
-        lateCheck.accept(6000, 6100); // the first one is forgotten
-        lateCheck.accept(6050, 6150);
-        assertThat(locks.throttle.isNarrow()).isFalse();
-
-        lateCheck.accept(6110, 6210); // counts although the timer has not caught up in between
-        assertThat(locks.throttle.isNarrow()).isTrue();
-    }
-
-    @Test
-    void usualLimitReturnsAfterTheShortage() throws Exception {
-        locks.throttle.narrow(ofMillis(1));
-        locks.throttle.narrow(ofMillis(20));
-        Server.await(() -> !locks.throttle.isNarrow());
-        assertThat(enterAll()).isEqualTo(Throttle.MAX_UNANSWERED);
+        assertThat(began.elapsed()).isGreaterThanOrEqualTo(ofMillis(300));
     }
 
     @Test

@@ -1,5 +1,8 @@
 package io.ticketing;
 
+import static io.ticketing.Checks.fails;
+import static io.ticketing.Endpoint.RENEW_BATCH;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
@@ -7,231 +10,359 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.gson.JsonParser;
+import io.opentelemetry.api.trace.Span;
+import io.opentelemetry.api.trace.SpanContext;
+import io.opentelemetry.api.trace.TraceFlags;
+import io.opentelemetry.api.trace.TraceState;
+import io.opentelemetry.context.Scope;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.function.ThrowingConsumer;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Many locks share a few threads for their renewals, and none of them suffers from that. */
+/** One renewer keeps all locks of a client, with batches where it can. */
 @Timeout(120)
 class RenewalsTest {
-    private static final int MANY = 1000;
     private static final Duration LONG_LEASE = ofSeconds(240);
 
     private final FakeServer server = new FakeServer();
+    private final Node node = new Node(server);
+    private final Locks locks = Locks.builder().build(List.of(node));
     private final CountDownLatch thaw = new CountDownLatch(1);
     private final List<Lock> held = new ArrayList<>();
-    /** The keys for which a renewal was sent. */
-    private final Set<String> renewed = ConcurrentHashMap.newKeySet();
 
     @AfterEach
     void stop() {
-        held.forEach(lock -> lock.hold.abandon());
         thaw.countDown();
+        held.forEach(lock -> lock.hold.abandon());
     }
 
-    /** Returns a client whose renewals are answered by the code that a function returns for their keys. */
-    private Locks client(Function<String, Callable<Answer>> renewal) {
-        Endpoint endpoint = (operation, json, trace, required) -> {
-            if (!operation.equals("renew")) {
-                return server.exchange(operation, json, trace, required);
-            }
-            String key = JsonParser.parseString(json).getAsJsonObject().get("key").getAsString();
-            renewed.add(key);
-            return Exchange.inThread(renewal.apply(key));
-        };
-        return Locks.builder().build(List.of(endpoint));
+    private Lock hold(Locks client, String key) throws InterruptedException {
+        Lock lock = client.request(key).lease(LONG_LEASE).hold().handOff();
+        held.add(lock);
+        return lock;
     }
 
-    private static Answer confirm() {
-        return Answer.parse("renew", 200, "{\"token\": \"1\", \"valid_ms\": 240000}", Deadline.now());
-    }
-
-    private Answer confirmAfterThaw() throws InterruptedException {
-        thaw.await();
-        return confirm();
-    }
-
-    private static Answer reject(String code) {
-        return Answer.parse("renew", 409, "{\"code\": \"" + code + "\"}", Deadline.now());
-    }
-
-    private void hold(Locks locks, int count) throws InterruptedException {
+    private void hold(int count) throws InterruptedException {
         for (int i = 0; i < count; i++) {
-            Lock lock = locks.request("k" + i).lease(LONG_LEASE).hold();
-            lock.handOff(); // spares each later acquire a comparison of stacks
-            held.add(lock);
+            hold(locks, "k" + i);
         }
     }
 
-    private void renewAll() {
-        held.forEach(lock -> lock.extend(ofHours(1)));
-    }
-
-    /** Returns when the keepers have made the checks that are due. */
-    private static void awaitChecks() throws Exception {
-        Timer.after(ZERO, () -> { }).get();
-    }
-
-    @Test
-    void silentServerGetsOnlyAFewOfManyRenewals() throws Exception {
-        hold(client(key -> this::confirmAfterThaw), MANY);
-        renewAll();
-        awaitChecks();
-        Server.await(() -> renewed.size() >= Renewals.USUAL_THREADS);
-        assertThat(renewed).hasSize(Renewals.USUAL_THREADS);
-        long threads = Thread.getAllStackTraces().values().stream().filter(RenewalsTest::worksForAHold).count();
-        assertThat(threads).isLessThan(MANY / 4); // other tests may have left some behind
-
-        thaw.countDown();
-        Server.await(() -> renewed.size() == MANY);
-    }
-
-    private static boolean worksForAHold(StackTraceElement[] stack) {
-        return List.of(stack).stream().anyMatch(frame -> frame.getClassName().equals(Hold.class.getName()));
-    }
-
-    @Test
-    void lossIsSignalledWhileTheRenewalWaitsForItsTurn() throws Exception {
-        Locks locks = client(key -> this::confirmAfterThaw);
-        hold(locks, Renewals.USUAL_THREADS);
-        renewAll();
-        Server.await(() -> renewed.size() == Renewals.USUAL_THREADS);
-
-        var lost = new CountDownLatch(1);
-        locks.request("short").lease(ofSeconds(2)).hold().onLost(lost::countDown);
-        lost.await();
-        assertThat(renewed).doesNotContain("short");
-    }
-
-    @Test
-    void closeRightAfterALossStillCallsTheListeners() throws Throwable {
-        assertCloseCallsListeners(lock -> lock.hold.renew(lock.hold.grant("k")));
-        assertCloseCallsListeners(lock -> lock.extend(ofMillis(1)));
-    }
-
-    /** The timer stands still meanwhile, so the keeper can't call them. */
-    private void assertCloseCallsListeners(ThrowingConsumer<Lock> lose) throws Throwable {
-        Lock lock = client(key -> () -> reject("not_current")).request("k").lease(LONG_LEASE).hold();
-        List<String> calls = new CopyOnWriteArrayList<>();
-        lock.onLost(() -> calls.add("lost"));
-        lock.onEnd(() -> calls.add("ended"));
+    private static void whileTimerStandsStill(Executable action) throws Throwable {
         var resume = new Semaphore(0);
         Timer.after(ZERO, resume::acquireUninterruptibly);
         try {
-            lose.accept(lock);
-            assertThat(lock.awaitEnd(Server.TIMEOUT)).isTrue();
-            assertThatThrownBy(lock::close).isInstanceOf(TicketingException.class);
-            assertThat(calls).containsExactly("lost", "ended");
+            Server.await(resume::hasQueuedThreads);
+            action.execute();
         } finally {
             resume.release();
         }
     }
 
-    @Test
-    void deniedRenewalsLeaveTheThreadsToOtherKeys() throws Exception {
-        assertAllKeysGetTurns("denied");
+    /** Makes all renewals due at once, and returns a moment before that. */
+    private Deadline renewAll() throws Throwable {
+        Deadline before = Deadline.now();
+        whileTimerStandsStill(() -> held.forEach(lock -> lock.extend(ofHours(1))));
+        return before;
     }
 
-    @Test
-    void otherRejectedRenewalsLeaveTheThreadsToOtherKeys() throws Exception {
-        assertAllKeysGetTurns("bad_request");
+    /** Waits until each lock has been renewed since a moment, or has ended. */
+    private void awaitRenewals(Deadline since) {
+        Server.await(() -> held.stream().noneMatch(lock -> lock.hold.grant(lock.key()).lease.awaits(since)));
     }
 
-    private void assertAllKeysGetTurns(String rejection) throws Exception {
-        hold(client(key -> () -> reject(rejection)), 2 * Renewals.USUAL_THREADS);
-        renewAll();
-        Server.await(() -> renewed.size() == held.size());
-        renewed.clear();
-        Server.await(() -> renewed.size() == held.size());
+    private void assertAllAreRenewed() throws Throwable {
+        awaitRenewals(renewAll());
         assertThat(held).allMatch(Lock::isHeld);
     }
 
+    /** Makes the node answer only when the test lets it. */
+    private Answer passAfterThaw(Node.Request request) throws Exception {
+        thaw.await();
+        return request.pass().call();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2,1", "1000,1", "1002,2"})
+    void requestsDontGrowWithTheLocksUpToTheLimit(int count, int requests) throws Throwable {
+        hold(count);
+        locks.transport.noteLateness(Server.TIMEOUT); // a busy machine then causes no resend
+        assertAllAreRenewed();
+        assertThat(node.got(RENEW_BATCH)).hasSize(requests);
+        assertThat(node.got("renew")).isEmpty();
+    }
+
     @Test
-    void slowListenersDelayNeitherRenewalsNorEachOther() throws Exception {
-        hold(client(key -> () -> reject("not_current")), 2 * Renewals.USUAL_THREADS);
+    void loneRenewalIsNoBatch() throws Throwable {
+        hold(1);
+        assertAllAreRenewed();
+        assertThat(node.got(RENEW_BATCH)).isEmpty();
+    }
+
+    @Test
+    void batchesHaveEachLocksTraceAndAreSplitByTheirSize() throws Throwable {
+        TraceState state = TraceState.builder().put("a", "x".repeat(250)).put("b", "y".repeat(250)).build();
+        String trace = "0af7651916cd43dd8448eb211c80319c";
+        Scope scope = Span.wrap(SpanContext.create(trace, "b7ad6b7169203331", TraceFlags.getSampled(), state))
+                .makeCurrent();
+        try (scope) {
+            hold(Batching.MAX_LOCKS);
+        }
+        assertAllAreRenewed();
+        assertThat(node.got(RENEW_BATCH)).hasSizeGreaterThan(1)
+                .allMatch(batch -> batch.json().getBytes(UTF_8).length <= Batching.MAX_BYTES);
+        assertThat(node.got(RENEW_BATCH).get(0).entries().get(0).toString())
+                .contains("\"lease\":\"240000ms\"", "\"source\":", "\"traceparent\":\"00-" + trace, "\"tracestate\":");
+    }
+
+    @Test
+    void realServerDecidesEachLockOfABatch() throws Throwable {
+        Proxy proxy = new Proxy();
+        try {
+            Locks client = Locks.builder().urls(proxy.url()).build();
+            Lock kept = hold(client, UUID.randomUUID().toString());
+            Lock taken = hold(client, UUID.randomUUID().toString());
+            Server.forceRelease(taken.key());
+            awaitRenewals(renewAll());
+            assertThat(proxy.sent("renew").get(0).getAsJsonArray("locks")).hasSize(2);
+            assertThat(fails("lost", taken::close)).hasMessageContaining("the server has ended the lock");
+            kept.close();
+        } finally {
+            proxy.stop();
+        }
+    }
+
+    @Test
+    void onlyTheLocksThatFailedAreSentAgain() throws Throwable {
+        node.faults.put(RENEW_BATCH, request -> request.respond(200,
+                "{\"results\": [{\"valid_ms\": 240000}, {\"code\": \"not_current\"}, {\"code\": \"no_leader\"}]}"));
+        hold(3);
+        locks.transport.noteLateness(Server.TIMEOUT);
+        awaitRenewals(renewAll());
+        assertThat(held).extracting(Lock::isHeld).containsExactly(true, false, true);
+        assertThat(node.got("renew")).flatMap(Node.Request::keys).containsOnly("k2");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            400 | {"code": "invalid"}
+            413 | {"code": "too_large"}
+            403 | <html>
+            200 | {"results": [{"valid_ms": 240000}]}
+            502 | <html>
+            """)
+    void locksGoSinglyIfOnlyBatchesFail(int status, String body) throws Throwable {
+        node.faults.put(RENEW_BATCH, request -> request.respond(status, body));
+        hold(200);
+        assertAllAreRenewed();
+        assertThat(node.got(RENEW_BATCH)).hasSizeLessThan(50);
+        assertThat(node.got("renew")).hasSizeGreaterThanOrEqualTo(held.size());
+    }
+
+    @Test
+    void proxyThatSwallowsBatchesCostsNoLock() throws Throwable {
+        node.faults.put(RENEW_BATCH, Node::freeze);
+        hold(20);
+        assertAllAreRenewed();
+    }
+
+    @Test
+    void oldAndNewNodesBehindOneBalancerCostNoLock() throws Throwable {
+        hold(20);
+        assertAllAreRenewed();
+        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
+        assertAllAreRenewed();
+        node.faults.clear();
+        assertAllAreRenewed();
+    }
+
+    @Test
+    void singleRenewalsAreLimitedAndTheLeaseThatEndsFirstGoesFirst() throws Throwable {
+        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
+        node.faults.put("renew", this::passAfterThaw);
+        hold(4 * Renewer.MAX_REQUESTS);
+        held.add(locks.request("short").lease(ofSeconds(200)).hold());
+        locks.transport.noteLateness(Server.TIMEOUT);
+        Deadline began = renewAll();
+        Server.await(() -> node.got("renew").size() >= Renewer.MAX_REQUESTS);
+        assertThat(node.got("renew")).flatMap(Node.Request::keys).hasSize(Renewer.MAX_REQUESTS).contains("short");
+        thaw.countDown();
+        awaitRenewals(began);
+    }
+
+    @Test
+    void acquiresGiveWayOnlyWhileSingleRenewalsAreBehind() throws Throwable {
+        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
+        node.faults.put("renew", this::passAfterThaw);
+        hold(Renewer.MAX_REQUESTS);
+        locks.transport.noteLateness(Server.TIMEOUT);
+        renewAll();
+        Server.await(() -> node.got("renew").size() >= Renewer.MAX_REQUESTS);
+        assertThat(locks.keeper.renewer.isBehind()).isFalse();
+
+        Lock late = locks.request("late").lease(ofSeconds(6)).hold();
+        Server.await(locks.keeper.renewer::isBehind);
+        assertThat(locks.throttle.notSent().message()).contains("upgrade the server");
+        thaw.countDown();
+        Server.await(() -> !locks.keeper.renewer.isBehind());
+        late.hold.abandon();
+    }
+
+    @Test
+    void overdueBatchIsResentWithoutEndedLocksAndItsAnswerStillCounts() throws Throwable {
+        node.onRenewal(request -> request == node.got(RENEW_BATCH).get(0) ? passAfterThaw(request)
+                : Node.freeze(request));
+        hold(5);
+        Deadline began = renewAll();
+        Server.await(() -> !node.got(RENEW_BATCH).isEmpty());
+        held.remove(4).close();
+        Deadline closed = Deadline.now();
+        Server.await(() -> node.got(RENEW_BATCH).stream().anyMatch(batch -> !batch.keys().contains("k4")));
+
+        thaw.countDown();
+        awaitRenewals(began);
+        assertThat(held).allMatch(Lock::isHeld)
+                .allMatch(lock -> lock.hold.grant(lock.key()).lease.end().isBefore(closed.plus(LONG_LEASE)));
+    }
+
+    @Test
+    void lossIsSignalledWhileTheRenewalHangs() throws Exception {
+        node.onRenewal(Node::freeze);
+        var lost = new CountDownLatch(1);
+        locks.request("short").lease(ofSeconds(2)).hold().onLost(lost::countDown);
+        assertThat(lost.await(Server.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void closeRightAfterALossStillCallsTheListeners() throws Throwable {
+        Lock lock = hold(locks, "k");
+        List<String> calls = new CopyOnWriteArrayList<>();
+        lock.onLost(() -> calls.add("lost"));
+        lock.onEnd(() -> calls.add("ended"));
+        whileTimerStandsStill(() -> {
+            lock.extend(ofMillis(1));
+            assertThat(lock.awaitEnd(Server.TIMEOUT)).isTrue();
+            assertThatThrownBy(lock::close).isInstanceOf(TicketingException.class);
+            assertThat(calls).containsExactly("lost", "ended");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"denied", "bad_request", "unknown"})
+    void keysThatKeepFailingLeaveTurnsToTheOthers(String code) throws Throwable {
+        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
+        node.faults.put("renew", request -> request.keys().contains("k0") ? request.reject(409, code)
+                : request.pass().call());
+        hold(2 * Renewer.MAX_REQUESTS);
+        Deadline began = renewAll();
+        Lock failing = held.remove(0);
+        awaitRenewals(began);
+        Server.await(() -> node.got("renew").stream().filter(each -> each.keys().contains("k0")).count() > 1);
+        assertThat(failing.isHeld()).isTrue();
+        failing.close();
+    }
+
+    @Test
+    void slowListenersDelayNeitherRenewalsNorEachOther() throws Throwable {
+        hold(20);
         var signalled = new CountDownLatch(held.size());
-        held.forEach(lock -> lock.onLost(() -> {
-            signalled.countDown();
-            Server.await(() -> signalled.getCount() == 0);
-        }));
+        for (Lock lock : held) {
+            server.evict(lock.key());
+            lock.onLost(() -> {
+                signalled.countDown();
+                Server.await(() -> thaw.getCount() == 0);
+            });
+        }
         renewAll();
         assertThat(signalled.await(Server.TIMEOUT.toSeconds() / 2, TimeUnit.SECONDS)).isTrue();
+
+        Lock other = hold(locks, "other");
+        Deadline began = Deadline.now();
+        other.extend(ofHours(1));
+        awaitRenewals(began);
+        assertThat(other.isHeld()).isTrue();
     }
 
     @Test
-    void leaseThatEndsFirstIsRenewedFirst() {
-        var renewals = new Renewals(() -> false);
-        var answers = new Semaphore(0);
-        for (int i = 0; i < Renewals.USUAL_THREADS; i++) {
-            renewals.add(Deadline.now(), () -> {
-                answers.acquire();
-                return ZERO;
-            });
-        }
-        Server.await(() -> answers.getQueueLength() == Renewals.USUAL_THREADS);
-        List<Integer> order = new CopyOnWriteArrayList<>();
-        for (int hours : List.of(2, 3, 1)) {
-            renewals.add(Deadline.after(ofHours(hours)), () -> {
-                order.add(hours);
-                return ZERO;
-            });
-        }
+    void lockIsRenewedWhileTheListenerOfItsStopBlocks() throws Throwable {
+        node.onRenewal(request -> request.respond(200, "{\"valid_ms\": 240000, \"stop\": true}"));
+        Lock lock = hold(locks, "k");
+        var signalled = new CountDownLatch(1);
+        lock.onLost(() -> {
+            signalled.countDown();
+            Server.await(() -> thaw.getCount() == 0);
+        });
+        awaitRenewals(renewAll());
+        signalled.await();
 
-        answers.release();
-        Server.await(() -> order.size() == 3);
-        answers.release(Renewals.USUAL_THREADS);
-        assertThat(order).containsExactly(1, 2, 3);
+        Deadline began = Deadline.now();
+        lock.hold.grant("k").lease.renewNow();
+        locks.keeper.checkWithin(ZERO);
+        awaitRenewals(began);
     }
 
     @Test
-    void slowServerGetsMoreRenewalsAtOnceUpToALimit() {
-        for (boolean isStarved : List.of(false, true)) {
-            assertRenewsAtOnce(Renewals.MAX_THREADS, isStarved, ofSeconds(2));
+    void acquiresCannotTakeTheRenewalsConnectionUntilTheLastLockIsGone() throws Throwable {
+        try (Balancer balancer = new Balancer()) {
+            Locks client = Locks.builder().urls(balancer.url()).build();
+            client.transport.noteLateness(Server.TIMEOUT);
+            Lock lock = hold(client, UUID.randomUUID().toString());
+            assertAllAreRenewed();
+            lock.close();
+            assertThat(balancer.accepted).as("a lock alone needs one connection").hasValue(1);
+
+            held.clear();
+            hold(client, UUID.randomUUID().toString());
+            assertAllAreRenewed();
+            client.request(UUID.randomUUID().toString()).run(Lock::check);
+            assertThat(balancer.accepted).hasValue(2);
         }
     }
 
     @Test
-    void starvedProcessAddsNoThreadsWhileAnyAnswerIsFast() {
-        assertRenewsAtOnce(Renewals.USUAL_THREADS, true, ofMillis(5));
-        assertRenewsAtOnce(Renewals.MAX_THREADS, false, ofMillis(5));
+    void releaseSaysWhyTheLockWasLost() throws Exception {
+        Lock limited = locks.request("limited").maximum(ofMillis(50)).hold();
+        Lock evicted = hold(locks, "evicted");
+        server.evict("evicted");
+        evicted.extend(ofHours(1));
+        for (Lock lock : List.of(limited, evicted)) {
+            assertThat(lock.awaitEnd(Server.TIMEOUT)).isTrue();
+            fails("lost", lock::close);
+        }
+        assertThat(releaseHeaders("limited")).containsEntry("Ticketing-Loss", "maximum")
+                .containsEntry("Ticketing-Loss-Ms", "50");
+        assertThat(releaseHeaders("evicted")).containsKey("Ticketing-Gave-Up").doesNotContainKey("Ticketing-Loss");
     }
 
-    /** One of the first answers takes the given time, and the others two seconds. Later renewals get no answer. */
-    private static void assertRenewsAtOnce(int expected, boolean isStarved, Duration fastest) {
-        var renewals = new Renewals(() -> isStarved);
-        var answers = new Semaphore(0);
-        synchronized (renewals) { // all are due at once
-            for (int i = 0; i < Renewals.USUAL_THREADS; i++) {
-                Duration time = i == 0 ? fastest : ofSeconds(2);
-                renewals.add(Deadline.now(), () -> time);
-            }
-            for (int i = 0; i < 2 * Renewals.MAX_THREADS; i++) {
-                renewals.add(Deadline.after(ofHours(1)), () -> {
-                    answers.acquire();
-                    return ZERO;
-                });
-            }
-        }
-        try {
-            Server.await(() -> answers.getQueueLength() >= expected);
-            LockSupport.parkNanos(ofMillis(50).toNanos());
-            assertThat(answers.getQueueLength()).isEqualTo(expected);
-        } finally {
-            answers.release(2 * Renewals.MAX_THREADS);
-        }
+    @Test
+    void applicationThatNoticesTheLossFirstStillReportsTheStall() throws Throwable {
+        whileTimerStandsStill(() -> {
+            Lock lock = locks.request("k").lease(ofSeconds(2)).hold();
+            assertThat(lock.awaitEnd(Server.TIMEOUT)).isTrue();
+            fails("lost", lock::close);
+        });
+        assertThat(releaseHeaders("k")).containsEntry("Ticketing-Loss", "stalled");
+    }
+
+    private Map<String, String> releaseHeaders(String key) {
+        Map<String, String> headers = new HashMap<>();
+        Stream<Node.Request> releases = node.got("release").stream().filter(each -> each.keys().contains(key));
+        releases.forEach(release -> release.diagnosis().forEachHeader(headers::put));
+        return headers;
     }
 }

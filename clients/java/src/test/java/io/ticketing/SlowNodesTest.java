@@ -40,7 +40,12 @@ class SlowNodesTest {
     }
 
     /** Records each timeout, and lets it pass at once. */
-    private record Frozen(List<Duration> timeouts) implements Exchange {
+    private record Frozen(List<Duration> timeouts, Duration age) implements Exchange {
+        @Override
+        public Optional<Duration> sinceWrite() {
+            return Optional.of(age);
+        }
+
         @Override
         public Optional<Answer> await(Deadline end) {
             timeouts.add(end.left());
@@ -53,9 +58,9 @@ class SlowNodesTest {
     }
 
     @Test
-    void firstCopyOfARenewalCountsHoweverManyFollow() throws Exception {
+    void firstCopyOfARequestCountsHoweverManyFollow() throws Exception {
         List<Pending> sent = Stream.generate(Pending::new).limit(2 * Exchanges.MAX_OPEN).toList();
-        try (Exchanges copies = Exchanges.ofRenewal()) {
+        try (Exchanges copies = new Exchanges()) {
             for (Pending copy : sent) {
                 copies.add(copy, ZERO);
                 copies.resume();
@@ -92,20 +97,27 @@ class SlowNodesTest {
     }
 
     @Test
-    void leaseAndNextRenewalCountFromTheSending() {
-        var terms = new Terms(List.of("k"), null, ofSeconds(240), ZERO, Deadline.FOREVER, ZERO, null, false, false);
-        var grant = new Grant(null, terms, null, Answer.parse("acquire", 200, GRANT, Deadline.now()));
-        assertThat(grant.untilRenewal()).isBetween(ofSeconds(60), ofSeconds(80));
-
-        grant.count(Answer.parse("renew", 200, GRANT, Deadline.after(ofSeconds(-90))));
-        assertThat(grant.usable()).isBetween(ofSeconds(120), ofSeconds(150));
-        assertThat(grant.untilRenewal()).isZero();
-    }
-
-    @Test
     void renewalLeavesAFrozenNodeInTimeAlsoAfterLateAnswers() throws Exception {
         assertThat(firstTimeoutOfARenewal(ZERO, ofSeconds(9))).isLessThanOrEqualTo(ofSeconds(1));
         assertThat(firstTimeoutOfARenewal(ofSeconds(5), ofSeconds(9))).isLessThanOrEqualTo(Duration.ofMillis(3250));
+    }
+
+    @Test
+    void timeForAnAnswerCountsFromTheWrite() throws Exception {
+        List<Duration> timeouts = new CopyOnWriteArrayList<>();
+        Exchanges.awaitFromWrite(new Frozen(timeouts, ofHours(1)), ofHours(5), ofHours(5));
+        assertThat(timeouts).hasSize(2).last().matches(time -> time.plusMinutes(1).toHours() == 4);
+    }
+
+    @Test
+    void handshakeGetsTwiceTheTimeAfterATimeoutUntilOneSucceeds() {
+        Dialer dialer = new Dialer(Address.parse("127.0.0.1:1", true));
+        dialer.noteTimeout(dialer.connectTime());
+        assertThat(dialer.connectTime()).isEqualTo(ofSeconds(6));
+        dialer.noteTimeout(dialer.connectTime());
+        assertThat(dialer.connectTime()).isEqualTo(ofSeconds(10));
+        dialer.noteHandshake();
+        assertThat(dialer.connectTime()).isEqualTo(ofSeconds(3));
     }
 
     @Test
@@ -146,7 +158,7 @@ class SlowNodesTest {
     }
 
     private static Answer renew(Transport transport, Duration poll, Duration timeout) throws InterruptedException {
-        try (Exchanges copies = Exchanges.ofRenewal()) {
+        try (Exchanges copies = new Exchanges()) {
             Route all = Route.to(transport.scout.addresses(), false);
             return transport.send(copies, all, "renew", new JsonObject(), null, poll, timeout);
         }
@@ -154,12 +166,16 @@ class SlowNodesTest {
 
     private static Duration firstTimeoutOfARenewal(Duration lateness, Duration leaseLeft) throws InterruptedException {
         List<Duration> timeouts = new CopyOnWriteArrayList<>();
-        Endpoint frozen = (operation, json, trace, required) -> new Frozen(timeouts);
-        Transport transport = Locks.builder().build(List.of(frozen)).transport;
-        transport.noteLateness(lateness);
-        try (Exchanges copies = Exchanges.ofRenewal()) {
-            transport.attempts(Attempts.URGENT).hedge(copies, "renew", new JsonObject(), null, leaseLeft);
+        FakeServer server = new FakeServer();
+        Endpoint frozen = (operation, json, trace, required) -> operation.equals("renew")
+                ? new Frozen(timeouts, ZERO) : server.exchange(operation, json, trace, required);
+        Locks locks = Locks.builder().build(List.of(frozen));
+        Hold hold = locks.request("k").lease(leaseLeft).hold().hold;
+        locks.transport.noteLateness(lateness);
+        try (Renewal renewal = new Renewal(locks.transport, hold.grants(), Attempts.FIRST_SILENCE, false)) {
+            renewal.send(surplus -> { });
         }
+        hold.abandon();
         return timeouts.get(0);
     }
 }

@@ -1,10 +1,14 @@
 package io.ticketing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import cases.UserCode;
+import com.google.gson.JsonObject;
+import com.sun.net.httpserver.Headers;
 import io.ticketing.shedlock.TicketingLockProvider;
 import java.io.IOException;
+import java.net.URLDecoder;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +31,16 @@ class SourceTest {
         Server.url();
         proxy.once.put("renew", (exchange, status, body) -> {
             Proxy.pass(exchange, status, body);
-            source.complete(exchange.getRequestHeaders().getFirst("Ticketing-Source"));
+            source.complete(sourceIn(proxy.sent("renew").get(0), exchange.getRequestHeaders()));
         });
+    }
+
+    /** A job of ShedLock holds two keys, which are renewed in a batch. */
+    private static String sourceIn(JsonObject renewal, Headers headers) {
+        if (renewal.has("locks")) {
+            return renewal.getAsJsonArray("locks").get(0).getAsJsonObject().get("source").getAsString();
+        }
+        return URLDecoder.decode(headers.getFirst("Ticketing-Source"), UTF_8);
     }
 
     @AfterEach
@@ -44,7 +56,7 @@ class SourceTest {
     @Test
     void runnableNamesTheLineThatCreatedIt() {
         UserCode.job(locks.request(UUID.randomUUID().toString()), this::renewNow).run();
-        assertThat(source.join()).startsWith("UserCode.java%3A11%20from%20");
+        assertThat(source.join()).startsWith("UserCode.java:11 from ");
     }
 
     @Test
@@ -55,14 +67,14 @@ class SourceTest {
             spring.refresh();
             spring.getBean(UserCode.class).annotated(this::renewNow);
         }
-        assertThat(source).isCompletedWithValue("UserCode.java%3A17");
+        assertThat(source).isCompletedWithValue("UserCode.java:17");
     }
 
     private static String sourceOf(String... classes) {
         Throwable origin = new Throwable();
         origin.setStackTrace(Stream.of(classes).map(name -> new StackTraceElement(name, "run", name + ".kt", 7))
                 .toArray(StackTraceElement[]::new));
-        return new Source(origin).header().replace("%20", " ").replace("%3A", ":");
+        return new Source(origin).text();
     }
 
     @Test

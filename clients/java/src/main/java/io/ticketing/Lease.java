@@ -1,0 +1,159 @@
+package io.ticketing;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The countdown of one grant, and what its renewals have shown. Its monitor guards all state. No other code runs under
+ * that monitor, so the renewer can take it while a listener blocks the {@link Hold}.
+ */
+final class Lease {
+    private final Terms terms;
+    /** When the request was sent whose answer gave the current times. */
+    private Deadline confirmed;
+    private Deadline serverEnd;
+    /** The holder stops a little before the server does. */
+    private Deadline end;
+    private Deadline due;
+    /** The usual time from one renewal to the next. */
+    private Duration interval;
+    private boolean isStale;
+    /** A renewal is queued, or under way and not overdue. */
+    private boolean isRenewing;
+    /** The end of the pause after a failed renewal, or null. */
+    private Deadline retry;
+    /** The first renewal since the last confirmation, or null. */
+    private Deadline firstAttempt;
+    private Answer failure;
+    private Answer revocation;
+
+    /** The answer is the server's grant. */
+    Lease(Terms terms, Answer answer) {
+        this.terms = terms;
+        confirm(answer);
+        Duration expected = Deadline.min(terms.lease(), terms.maximum());
+        isStale = usable().compareTo(expected.dividedBy(2)) < 0;
+        if (isStale) {
+            renewNow();
+        }
+    }
+
+    /** Reports whether the grant arrived with less than half of its lease, and has not been renewed yet. */
+    synchronized boolean isStale() {
+        return isStale;
+    }
+
+    /** Returns the time for which the holder may rely on the lease. */
+    synchronized Duration usable() {
+        return revocation == null ? end.leaseLeft() : Duration.ZERO;
+    }
+
+    synchronized Deadline end() {
+        return end;
+    }
+
+    synchronized boolean hasEndedAtServer() {
+        return serverEnd.leaseLeft().isZero();
+    }
+
+    /** Returns the answer with which the server has ended the lease early. */
+    synchronized Optional<Answer> revocation() {
+        return Optional.ofNullable(revocation);
+    }
+
+    /** Returns the time until a renewal must be queued. */
+    synchronized Duration untilRenewal() {
+        if (isRenewing) {
+            return Deadline.FOREVER;
+        }
+        return retry == null ? due.leaseLeft() : retry.left();
+    }
+
+    /** Reports whether the renewal is overdue by more than a share of the usual interval. */
+    synchronized boolean isLate(double share) {
+        return due.elapsed().toNanos() > share * interval.toNanos();
+    }
+
+    synchronized void renewNow() {
+        due = Deadline.earlier(due, Deadline.now());
+    }
+
+    /** Begins a renewal if it is due within a share of the usual interval, and reports whether it did. */
+    synchronized boolean beginRenewal(double share) {
+        boolean begins = !isRenewing && due.leaseLeft().toNanos() <= share * interval.toNanos();
+        isRenewing |= begins;
+        return begins;
+    }
+
+    /** Ends what {@link #beginRenewal} began. Unless the lease was confirmed meanwhile, a retry follows the pause. */
+    synchronized void endRenewal(Duration pause) {
+        isRenewing = false;
+        retry = firstAttempt == null ? null : Deadline.after(pause);
+    }
+
+    synchronized void noteAttempt(Deadline now) {
+        if (firstAttempt == null) {
+            firstAttempt = now;
+        }
+    }
+
+    /** Reports whether the answer to an attempt that began at this moment can still matter. */
+    synchronized boolean awaits(Deadline began) {
+        return confirmed.isBefore(began) && !usable().isZero();
+    }
+
+    /** Takes the result of a renewal into account. Nothing brings back a lease that has ended. */
+    synchronized void count(Answer answer, Deadline began) {
+        if (usable().isZero()) {
+            return;
+        }
+        if (answer.is("not_current")) {
+            revocation = answer;
+            return;
+        }
+        if (!awaits(began)) {
+            return;
+        }
+        if (answer.is(Answer.OK)) {
+            confirm(answer);
+        } else if (failure == null || !answer.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
+            failure = answer;
+        }
+    }
+
+    private void confirm(Answer answer) {
+        confirmed = answer.sent();
+        serverEnd = answer.leaseEnd();
+        end = terms.usableEnd(serverEnd);
+        // Two thirds of the lease are left for the next renewal, also if this answer took long.
+        long whole = Math.min(end.nanos() - confirmed.nanos(), terms.lease().toNanos());
+        interval = Duration.ofNanos(Math.max(whole, 0) / 3);
+        due = end.plus(interval.plus(interval).negated());
+        isStale = false;
+        retry = null;
+        firstAttempt = null;
+        failure = null;
+    }
+
+    synchronized String whyExpired() {
+        return "the lease was not renewed in time" + (failure == null ? "" : ": " + failure);
+    }
+
+    /** Returns what has filled most of the time between the due renewal and the end of the lease, or null. */
+    synchronized LossCause causeOfExpiry(Stalls stalls) {
+        long endMillis = end.wallMillis();
+        long half = (endMillis - due.wallMillis()) / 2;
+        Stalls.Sum stalled = stalls.between(due.wallMillis(), endMillis);
+        if (stalled.total() > half) {
+            return new LossCause("stalled", stalled.longest());
+        }
+
+        boolean wasRefused = failure != null && !failure.isNodeFailure();
+        if (firstAttempt == null || wasRefused) {
+            return null;
+        }
+        long tried = endMillis - firstAttempt.wallMillis();
+        long running = tried - stalls.between(firstAttempt.wallMillis(), endMillis).total();
+        return running > half ? new LossCause("no_answer", tried) : null;
+    }
+}
