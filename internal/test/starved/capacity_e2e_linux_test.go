@@ -55,7 +55,8 @@ func keepMoreLocks(programs lineup, steps []int, label string) map[string]int {
 		for version, r := range programs.do("report", 0) {
 			failed := acquired[version].failed
 			leastLeft := min(r.leastLeft, acquired[version].leastLeft)
-			fmt.Printf("| %s | %d | %s | %d | %d | %.1f s |\n", label, locks, version, failed, r.lost, leastLeft.Seconds())
+			fmt.Printf("| %s | %d | %s | %d | %d | %.1f s |\n",
+				label, locks, version, failed, r.lost, leastLeft.Seconds())
 			if failed+r.lost > 0 {
 				programs.end(version)
 			} else {

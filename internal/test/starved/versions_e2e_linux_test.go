@@ -50,7 +50,7 @@ func (l lineup) do(command string, count int) map[string]result {
 	return results
 }
 
-// hold is do for a command whose locks the programs must all acquire.
+// hold lets each program acquire its locks, and ends the benchmark if one of them can't.
 func (l lineup) hold(count int) {
 	for version, r := range l.do("hold", count) {
 		if r.failed > 0 {
