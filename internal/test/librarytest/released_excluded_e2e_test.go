@@ -34,5 +34,8 @@ var excludedTests = map[string][]excludedTest{
 		{"clients/java/src/test/java/io/ticketing/RenewalsTest.java", "", "It tests the private pool of renewal threads, which the one renewer has replaced."},
 		{"clients/java/src/test/java/io/ticketing/SlowNodesTest.java", "", "It builds renewals from private classes."},
 		{"clients/java/src/test/java/io/ticketing/SourceTest.java", "schedulerLockNamesTheAnnotatedMethod", "The job's two keys now share a batch, which has no header for the source."},
+		{"clients/python/tests/test_renewals.py", "", "It tests the private pool of renewers, which the one renewer has replaced."},
+		{"clients/python/tests/test_crowds.py", "test_an_outage_behind_a_proxy_piles_up_no_connections", "It sets a private constant that is gone."},
+		{"clients/python/tests/test_crowds.py", "test_an_answer_of_a_leader_ends_the_outage", "It sets a private constant that is gone."},
 	},
 }
