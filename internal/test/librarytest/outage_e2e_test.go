@@ -3,6 +3,7 @@
 package librarytest
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"net"
@@ -18,21 +19,38 @@ import (
 )
 
 const (
-	outageCalls  = 4 // that wait in each client
-	outageWindow = 4 * time.Second
-	// maxOutageConnections allows two a second in outageWindow, and one more for each of three URLs.
-	maxOutageConnections = 2*4 + 3
+	outageCalls   = 30 // that wait in each client
+	outageSeconds = 4  // for which a client's traffic is counted
+	// maxProbes is for each URL in that time. The pause between probes grows from 50 milliseconds to a second.
+	maxProbes = 8 * outageSeconds
 )
 
-// balancer is a TCP load balancer that sends all new connections to one node, and counts them.
+// maxOutageConnections is for all URLs in outageSeconds, by their number: two a second with one URL, and one in two
+// seconds with several.
+var maxOutageConnections = map[int]int64{1: 2*outageSeconds + 1, 3: outageSeconds/2 + 1}
+
+// balancer is a TCP load balancer that sends all new connections to one node, and counts them and their requests.
 type balancer struct {
-	target atomic.Pointer[testcluster.Node]
-	opened atomic.Int64
+	target                 atomic.Pointer[testcluster.Node]
+	opened, probes, others atomic.Int64
 }
 
 func (b *balancer) forward(conn net.Conn) {
 	b.opened.Add(1)
-	passTo(conn, b.target.Load().HTTP)
+	passTo(countedConn{conn, b}, b.target.Load().HTTP)
+}
+
+// countedConn counts the requests that are read from it. A library writes a request's first line in one piece.
+type countedConn struct {
+	net.Conn
+	balancer *balancer
+}
+
+func (c countedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.balancer.probes.Add(int64(bytes.Count(b[:n], []byte("GET /v1/ready"))))
+	c.balancer.others.Add(int64(bytes.Count(b[:n], []byte("POST /v1/"))))
+	return n, err
 }
 
 // passTo joins a connection to a new one to addr, until either ends.
@@ -48,7 +66,7 @@ func passTo(conn net.Conn, addr string) {
 	io.Copy(conn, node)
 }
 
-func TestHTTPLibrariesOpenFewConnectionsInAnOutageAndStillFindAnotherNode(t *testing.T) {
+func TestWaitingCallsShareOneProbeInAnOutageAndStillFindAnotherNode(t *testing.T) {
 	t.Parallel()
 	// The stranded node has the credentials of the working one, but its own peers never start.
 	c := testcluster.New(t, testcluster.Options{ProductionTimers: true})
@@ -67,7 +85,7 @@ func TestHTTPLibrariesOpenFewConnectionsInAnOutageAndStillFindAnotherNode(t *tes
 			t.Parallel()
 			driver := startLibraryDriver(t, buildLibrary(t, l), append(os.Environ(), c.Env()...))
 			clients := []*strandedClient{strand(t, driver, c, stranded, 1), strand(t, driver, c, stranded, 3)}
-			awaitFewConnections(t, clients)
+			awaitLittleTraffic(t, clients)
 			for _, client := range clients {
 				client.target.Store(working) // the open connections stay with the stranded node
 				for _, call := range client.calls {
@@ -83,12 +101,13 @@ func TestHTTPLibrariesOpenFewConnectionsInAnOutageAndStillFindAnotherNode(t *tes
 // strandedClient is a client of a library whose URLs all lead to one balancer.
 type strandedClient struct {
 	balancer
+	urls  int
 	calls []*actor
 }
 
 // strand starts calls that reach only a node without a leader.
 func strand(t *testing.T, driver *libraryDriver, c *testcluster.Cluster, node *testcluster.Node, urls int) *strandedClient {
-	client := new(strandedClient)
+	client := &strandedClient{urls: urls}
 	client.target.Store(node)
 	file := clientfile.File{Token: c.Token(), Addresses: []string{node.Addr}}
 	for range urls {
@@ -99,23 +118,27 @@ func strand(t *testing.T, driver *libraryDriver, c *testcluster.Cluster, node *t
 		driver.hold(fmt.Sprint(driver.name, "/", urls, "/", i), scenarioLongLease, "client="+path)
 		client.calls = append(client.calls, driver.actor)
 	}
-	testenv.Await(t, "the first retries", func() bool { return client.opened.Load() > outageCalls })
+	testenv.Await(t, "the first probe", func() bool { return client.probes.Load() > 0 })
 	return client
 }
 
-// awaitFewConnections waits for an outageWindow in which each client opens few connections. The first seconds of the
-// outage don't qualify, and neither does a stall of the machine, whose timeouts cost connections.
-func awaitFewConnections(t *testing.T, clients []*strandedClient) {
-	testenv.Await(t, "at most two connections a second", func() bool {
+// awaitLittleTraffic waits for outageSeconds in which each client sends only a few probes, on few new connections. The first
+// seconds of the outage don't qualify, and neither does a stall of the machine, whose timeouts cost connections.
+func awaitLittleTraffic(t *testing.T, clients []*strandedClient) {
+	testenv.Await(t, "only a few probes and connections", func() bool {
 		for _, client := range clients {
 			client.opened.Store(0)
+			client.probes.Store(0)
+			client.others.Store(0)
 		}
-		time.Sleep(outageWindow)
-		var counts []int64
+		time.Sleep(outageSeconds * time.Second)
+		isLittle := true
 		for _, client := range clients {
-			counts = append(counts, client.opened.Load())
+			opened, probes, others := client.opened.Load(), client.probes.Load(), client.others.Load()
+			t.Logf("%d URLs: %d new connections, %d probes, %d other requests", client.urls, opened, probes, others)
+			onlyProbes := others == 0 && probes > 0 && probes <= int64(client.urls*maxProbes)
+			isLittle = isLittle && onlyProbes && opened <= maxOutageConnections[client.urls]
 		}
-		t.Logf("new connections of each client in %v: %d", outageWindow, counts)
-		return slices.Min(counts) > 0 && slices.Max(counts) <= maxOutageConnections
+		return isLittle
 	})
 }

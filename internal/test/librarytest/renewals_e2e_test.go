@@ -1,0 +1,198 @@
+//go:build e2e && unix
+
+package librarytest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+const (
+	manyLocks = 60 // that each client holds
+	manyLease = 12 // seconds
+	// maxRoundRequests is how many requests may renew all of manyLocks once.
+	maxRoundRequests = 3
+	// smallBody is what a strict proxy accepts, in bytes. That is enough for any request about one lock.
+	smallBody = 512
+)
+
+// Each library has three clients at once, because the test spends its time waiting for a lease to pass.
+func TestManyLocksAreRenewedTogetherOrElseSingly(t *testing.T) {
+	t.Parallel()
+	single := testcluster.Start(t, testcluster.Options{Single: true})
+	mixed, upgraded := startHalfUpgraded(t)
+	t.Run("old leader", func(t *testing.T) { renewFullBatch(t, upgraded) })
+
+	for _, l := range loadLanguages(t) {
+		if !slices.Contains(httpLanguages, l.name) {
+			continue
+		}
+		t.Run(l.name, func(t *testing.T) {
+			t.Parallel()
+			driver := startLibraryDriver(t, buildLibrary(t, l), append(os.Environ(), single.Env()...))
+			plain := &renewalProxy{nodes: single.Nodes}
+			strict := &renewalProxy{nodes: single.Nodes, maxBody: smallBody}
+			balanced := &renewalProxy{nodes: []*testcluster.Node{upgraded, mixed.Running(upgraded)[0]}}
+			holds := slices.Concat(
+				plain.holdMany(driver, single, "plain"),
+				strict.holdMany(driver, single, "strict"),
+				balanced.holdMany(driver, mixed, "balanced"),
+			)
+			leaseOver := time.After((manyLease + 1) * time.Second)
+
+			testenv.Await(t, "a few requests that renew all locks", plain.hasRenewedAllTogether)
+			testenv.Await(t, "a batch that the proxy refuses", strict.hasRefusal)
+			testenv.Await(t, "a batch that the old node refuses", balanced.hasRefusal)
+			<-leaseOver
+			for _, driver.actor = range holds {
+				driver.send("return")
+			}
+			for _, driver.actor = range holds {
+				driver.expect("end ok")
+			}
+		})
+	}
+}
+
+// renewFullBatch checks that a follower gets a result for each entry, although its leader doesn't know batches.
+func renewFullBatch(t *testing.T, follower *testcluster.Node) {
+	var grant struct{ Token string }
+	answer := follower.Post("acquire", `{"key": "k", "lease": "250s", "wait": "30s"}`)
+	check(t, json.Unmarshal([]byte(answer.Body), &grant))
+	entries := strings.Repeat(fmt.Sprintf(`{"key": "k", "token": %q, "lease": "4m"},`, grant.Token), 999)
+
+	testenv.Await(t, "a result for each entry", func() bool { // a stall of the machine leaves some undecided
+		body := follower.Post("renew", `{"locks": [%s {"key": "other", "token": "1"}]}`, entries).Body
+		t.Logf("the answer ends with %s", body[max(len(body)-300, 0):])
+		return strings.Count(body, `{"valid_ms":240000}`) == 999 && strings.Count(body, "not_current") == 1
+	})
+}
+
+// startHalfUpgraded returns a cluster of version 0.9.0, which has no batches, and its one upgraded follower.
+func startHalfUpgraded(t *testing.T) (c *testcluster.Cluster, upgraded *testcluster.Node) {
+	c = testcluster.Start(t, testcluster.Options{Program: released.Program(t, released.V0_9)})
+	upgraded = c.Follower()
+	upgraded.Kill()
+	upgraded.Program = testenv.Program(t)
+	upgraded.Start()
+	upgraded.AwaitReady()
+	return c, upgraded
+}
+
+// renewalProxy is an HTTP proxy for one client, which notes its renewals. It sends batches to its nodes in turn, and
+// other requests too.
+type renewalProxy struct {
+	nodes   []*testcluster.Node
+	maxBody int // 0 for no limit
+
+	mu       sync.Mutex
+	turns    [2]int     // of other requests, and of batches
+	batches  [][]string // the keys of each batch
+	refusals int        // of batches
+}
+
+// holdMany acquires manyLocks with a new client, which knows only the proxy.
+func (p *renewalProxy) holdMany(driver *libraryDriver, c *testcluster.Cluster, name string) (holds []*actor) {
+	t := driver.t
+	server := httptest.NewServer(p)
+	t.Cleanup(server.Close)
+	file := clientfile.File{Token: c.Token(), Addresses: []string{p.nodes[0].Addr}, URLs: []string{server.URL}}
+	path := save(t, t.TempDir(), clientfile.Name, string(file.Encode()))
+	for i := range manyLocks {
+		driver.hold(fmt.Sprint(driver.name, "/", name, "/", i), manyLease, "client="+path)
+		holds = append(holds, driver.actor)
+	}
+	for _, driver.actor = range holds {
+		driver.held(0)
+	}
+	return holds
+}
+
+func (p *renewalProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	keys := keysOfBatch(body)
+	if p.maxBody != 0 && len(body) > p.maxBody {
+		p.note(keys, http.StatusRequestEntityTooLarge)
+		http.Error(w, "<h1>Request Entity Too Large</h1>", http.StatusRequestEntityTooLarge)
+		return
+	}
+
+	node := p.nextNode(keys != nil)
+	proxy := httputil.ReverseProxy{
+		Rewrite:  func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", node.HTTP },
+		ErrorLog: log.New(io.Discard, "", 0),
+		ModifyResponse: func(response *http.Response) error {
+			p.note(keys, response.StatusCode)
+			return nil
+		},
+	}
+	proxy.ServeHTTP(w, r)
+}
+
+// keysOfBatch returns nil for the body of another request.
+func keysOfBatch(body []byte) (keys []string) {
+	var batch struct{ Locks []struct{ Key string } }
+	json.Unmarshal(body, &batch)
+	for _, entry := range batch.Locks {
+		keys = append(keys, entry.Key)
+	}
+	return keys
+}
+
+func (p *renewalProxy) nextNode(isBatch bool) *testcluster.Node {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	turn := &p.turns[0]
+	if isBatch {
+		turn = &p.turns[1]
+	}
+	node := p.nodes[*turn%len(p.nodes)]
+	*turn++
+	return node
+}
+
+// note records the status of a batch. It ignores other requests, which have no keys.
+func (p *renewalProxy) note(keys []string, status int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case keys == nil:
+	case status == http.StatusOK:
+		p.batches = append(p.batches, keys)
+	case status == http.StatusBadRequest, status == http.StatusRequestEntityTooLarge:
+		p.refusals++
+	}
+}
+
+func (p *renewalProxy) hasRefusal() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.refusals > 0
+}
+
+// hasRenewedAllTogether reports whether the last maxRoundRequests batches had all locks.
+func (p *renewalProxy) hasRenewedAllTogether() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	keys := slices.Concat(p.batches[max(len(p.batches)-maxRoundRequests, 0):]...)
+	slices.Sort(keys)
+	return len(slices.Compact(keys)) == manyLocks
+}
