@@ -105,7 +105,7 @@ export class Claim {
 
   /** Waits for the grant, and then renews it until the lease has ended. `holding` has the caller's other tokens. */
   async acquire(holding: string[]): Promise<Body> {
-    const { client, trace } = this.call;
+    const { client, trace, source } = this.call;
     this.#beganAfterWait = this.#waited() >= this.call.terms.wait;
     const place = client.join(this.key);
     const request = new Request(client.servers, 'acquire', this.lease.signal, { headers: trace });
@@ -123,7 +123,7 @@ export class Claim {
       this.#token = grant.body.token;
       this.#grantedAt = now();
       this.#count(grant);
-      void this.#renew();
+      this.#renew(new HeldKey(this.lease, this.key, this.#token, trace, source));
       return grant.body;
     } finally {
       cancelTimer();
@@ -348,17 +348,15 @@ export class Claim {
   }
 
   /** Renews until the work ends, also after a stop or the loss of another key. */
-  async #renew(): Promise<void> {
+  #renew(held: HeldKey): void {
     const { lease, key } = this;
-    const { client, trace, source } = this.call;
-    const held = new HeldKey(lease, key, this.#token, trace, source);
-    while (!lease.ended.aborted && lease.left(key) > 0) {
-      this.#renewal = client.renewer.add(held);
-      const decision = await this.#renewal.decision;
-      if (!decision) return;
+    if (lease.ended.aborted || lease.left(key) <= 0) return;
+    this.#renewal = this.call.client.renewer.add(held);
+    void this.#renewal.decision.then((decision) => {
       if (decision.code === 'not_current') return lease.lose(key, decision.message);
       this.#count(decision);
-    }
+      this.#renew(held);
+    });
   }
 
   /** Repeats a release or cancel until a server decides. Its pauses don't keep the process alive. */

@@ -61,9 +61,8 @@ export class Cluster implements Servers {
     const { operation, timeout, signal, onAnswer } = attempt;
     if (attempt.isRepeat) await this.#roster.updateUrgently(signal);
     else this.#roster.update();
-    const began = now();
     if (operation !== 'renew' && this.#outage.isOn) {
-      const unsent = await this.#outage.explain(attempt.request?.began ?? began, timeout, signal);
+      const unsent = await this.#outage.explain(attempt.request?.began ?? now(), timeout, signal);
       if (unsent) return unsent;
     }
 
@@ -76,9 +75,10 @@ export class Cluster implements Servers {
     const endpoint = this.#best(route.urls);
     if (!endpoint) return { ...failure('unreachable', 'no URL is in use'), ...route.refusal };
 
-    if (!onAnswer) return await this.#ask(endpoint, route, attempt);
+    const began = now();
+    if (!onAnswer) return await this.#ask(endpoint, route, attempt, began);
     let sent = Infinity;
-    const answered = this.#ask(endpoint, route, attempt, () => (sent = now()));
+    const answered = this.#ask(endpoint, route, attempt, began, (time) => (sent = time));
     let answer = await within(timeout, answered);
     while (!answer) {
       const extra = extraTime(endpoint, sent, timeout);
@@ -97,9 +97,14 @@ export class Cluster implements Servers {
     return this.#outage.pause(time, signal);
   }
 
-  async #ask(endpoint: Endpoint, route: Route, attempt: Attempt, onSent?: () => void): Promise<Answer> {
+  async #ask(
+    endpoint: Endpoint,
+    route: Route,
+    attempt: Attempt,
+    began: number,
+    onSent?: (time: number) => void,
+  ): Promise<Answer> {
     const { operation, fields, signal, poll, slowTimeout, freshHeaders, entries, request } = attempt;
-    const began = now();
     const headers: Headers = Object.assign({}, attempt.headers, this.urls.length > 1 && CLUSTER_REQUIRED);
     if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
     const openFor = operation === 'renew' ? Infinity : ANSWER_TIMEOUT; // the end of the lock closes a renewal
@@ -240,9 +245,9 @@ export class Cluster implements Servers {
   #note({ operation, signal, timeout, poll = 0 }: Attempt, endpoint: Endpoint, reply: Reply, began: number): Answer {
     const recently = slowGap(timeout);
     const isOnlySlow = reply.isOverdue && now() - endpoint.succeeded < recently;
-    for (const result of [reply, ...(reply.results?.values() ?? [])]) {
-      result.message = `${operation} at ${endpoint.url}: ${result.message}`;
-    }
+    const origin = `${operation} at ${endpoint.url}: `;
+    reply.message = origin + reply.message;
+    reply.results?.forEach((result) => (result.message = origin + result.message));
     if (!NODE_FAILURES.includes(reply.code)) {
       endpoint.succeeded = now();
       endpoint.decidedUpTo = Math.max(endpoint.decidedUpTo, Math.min(reply.sent + poll, endpoint.succeeded));

@@ -14,7 +14,7 @@ const KEEP_ALIVE = 'Ticketing-Keep-Alive: true\r\n';
 interface Exchange extends Omit<Attempt, 'operation'> {
   operation: Path;
   /** Called when the request is written to a connection. */
-  onSent?: () => void;
+  onSent?: (time: number) => void;
 }
 
 /** One URL, with the credentials of one version of the settings. */
@@ -151,7 +151,7 @@ export class Endpoint {
       else giveUp();
     });
     const ignoreSignal = onAbort(signal, giveUp);
-    exchange.onSent?.();
+    exchange.onSent?.(sent);
     const entries = exchange.entries?.();
     connection.send(this.#format(exchange, entries), (result) => {
       cancelTimer();

@@ -65,8 +65,9 @@ export class Lease {
 
   /** Reads the clock, and returns the loss if there is one. */
   loss(): LockLostError | undefined {
+    if (this.#loss || this.ended.aborted) return this.#loss;
     for (const key of this.#ends.keys()) {
-      if (this.#untilMaximum() <= 0) this.#reachMaximum(key);
+      if (this.#untilMaximum() <= 0) return this.#reachMaximum(key);
       if (this.left(key) > 0) continue;
       const reason = this.obstacle || 'this process was paused, or its event loop was blocked';
       this.lose(key, `the lease was not renewed in time: ${reason}`);
@@ -117,11 +118,11 @@ export class Lease {
   }
 
   /** After a long standstill, the lease may have run out before the maximum. */
-  #reachMaximum(key: string): void {
-    if (this.#loss || this.ended.aborted) return;
+  #reachMaximum(key: string): LockLostError | undefined {
     const reachedAt = now() + this.#untilMaximum();
     if (reachedAt <= this.endOf()) this.maximumReachedAt = reachedAt;
     this.lose(key, MAXIMUM_REACHED);
+    return this.#loss;
   }
 
   #watch(): void {

@@ -54,8 +54,8 @@ export class Renewal {
   readonly end: number;
   readonly due: number;
   readonly closed = new Aborter();
-  /** Resolves when it closes, to the server's decision if there is one. */
-  readonly decision: Promise<Answer | undefined>;
+  /** Resolves if a server confirms or refuses it while it is open. */
+  readonly decision: Promise<Answer>;
   /** When the renewer should take it up, or Infinity while it is queued or under way. */
   sendAt: number;
   /** When the renewer first took it up. */
@@ -65,9 +65,12 @@ export class Renewal {
   isConfirmed = false;
   /** Why the lease ran out, if it did and the renewer knows the reason. */
   loss?: Loss;
-  #resolve: (decision?: Answer) => void = () => {};
+  #resolve: (decision: Answer) => void = () => {};
 
-  constructor(readonly held: HeldKey) {
+  constructor(
+    readonly held: HeldKey,
+    private readonly onClose: () => void,
+  ) {
     this.end = held.lease.endOf(held.key);
     this.due = this.end - held.lease.length * DUE_WITH;
     this.sendAt = this.due;
@@ -82,7 +85,8 @@ export class Renewal {
   close(decision?: Answer): void {
     if (this.closed.aborted) return;
     this.isConfirmed = decision?.code === 'ok';
-    this.#resolve(decision);
+    if (decision) this.#resolve(decision);
+    this.onClose();
     this.closed.abort();
   }
 }

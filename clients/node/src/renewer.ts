@@ -43,15 +43,14 @@ export class Renewer {
 
   /** Schedules the next renewal of a key. */
   add(held: HeldKey): Renewal {
-    const renewal = new Renewal(held);
-    this.#open.add(renewal);
     const ignoreEnd = onAbort(held.lease.ended, () => renewal.close());
-    onAbort(renewal.closed, () => {
+    const renewal = new Renewal(held, () => {
       ignoreEnd();
       if (now() >= renewal.end) renewal.loss = this.#explainLoss(renewal);
       this.#open.delete(renewal);
       if (this.#open.size === 0) this.#setTimer(Infinity);
     });
+    this.#open.add(renewal);
     this.#wakeBy(renewal.sendAt);
     return renewal;
   }
