@@ -86,9 +86,10 @@ class Sender:
         self.began = 0.0  # the latest attempt
         self._name = name
 
-    def send(self, renewals: Sequence[Renewal], is_patient: bool = False) -> Answer:
+    def send(self, renewals: Sequence[Renewal], min_limit: float = 0, is_patient: bool = False) -> Answer:
         """Make one attempt, and pass its results to the renewals. A patient one is overdue only at its limit."""
-        limit = max(min(renewal.left() for renewal in renewals) / 4, MIN_LIMIT)  # leaves time for the other nodes
+        least_left = min(renewal.left() for renewal in renewals)
+        limit = max(least_left / 4, MIN_LIMIT, min_limit)  # leaves time for the other nodes
         body = _Body(self._name, renewals)
         self.began, self.request.fresh_headers = now(), body.headers.copy
         try:

@@ -56,7 +56,8 @@ class Renewer:
         self._retry_at = -math.inf  # after a failure, no plan is made before then
         self._times: queue.SimpleQueue[float] = queue.SimpleQueue()  # at which a new plan is needed
         self._senders: dict[Sender, Thread] = {}
-        self._is_failing = False  # the latest attempt has found no node, so only one request is sent at a time
+        self._answered_at = -math.inf
+        self._is_failing = False  # no node has answered since a failed attempt began, so no helper may send
         self._has_ended = False
         self._leading: Sender | None = None  # the sender of the thread that plans
         self._busy_since = math.inf  # when that thread began its current attempt
@@ -141,7 +142,7 @@ class Renewer:
             joining = sorted((renewal for renewal in renewals if renewal.joins_at <= clock), key=Renewal.left)
             self._requests = deque(self._batching.split(joining))
             renewals = list(set(renewals).difference(joining))
-        self._plan_at = min((renewal.send_at for renewal in renewals), default=math.inf)
+        self._plan_at = _first_time(renewals)
 
     # All its threads.
 
@@ -154,25 +155,31 @@ class Renewer:
         if not renewals:
             return
         self._start_helpers()
-        was_batching = self._batching.is_on()
+        is_patient = self._batching.is_last_chance and len(renewals) > 1
         if sender is self._leading:
             self._busy_since = now()
-        answer = sender.send(renewals, is_patient=self._batching.is_last_chance and len(renewals) > 1)
-        self._batching.note(renewals, answer, sender.began, sender.request.has_timed_out)
-        self._is_failing = answer.code in NODE_FAILURES
+            answer = sender.send(renewals, 0, is_patient)
+        else:  # in a backlog, the locks have little time left, but an early timeout would only add to it
+            answer = sender.send(renewals, 2 * self._transport.latency, is_patient)
+        self._note(sender, renewals, answer)
 
-        next_plan = min(renewal.send_at for renewal in renewals)
-        if self._is_failing:
-            self._retry_at = min(next_plan, now() + MAX_PAUSE)
-            self._drop_requests(answer, sender.began)
-        elif self._batching.is_on() != was_batching:
-            next_plan = -math.inf
-        self._times.put(next_plan)
         if sender is self._leading:
             self._busy_since = math.inf
-            return
-        sender.listen(renewals)
-        self._times.put(min(renewal.send_at for renewal in renewals))
+        elif sender.request.is_pending():
+            sender.listen(renewals)
+            self._times.put(_first_time(renewals))
+
+    def _note(self, sender: Sender, renewals: list[Renewal], answer: Answer) -> None:
+        """Decide what follows an attempt."""
+        was_batching = self._batching.is_on()
+        self._batching.note(renewals, answer, sender.began, sender.request.has_timed_out)
+        if answer.code not in NODE_FAILURES:
+            self._is_failing, self._answered_at = False, now()
+        elif self._answered_at < sender.began:
+            self._is_failing, self._retry_at = True, min(_first_time(renewals), now() + MAX_PAUSE)
+            self._drop_requests(answer, sender.began)
+        must_split_again = self._batching.is_on() != was_batching
+        self._times.put(-math.inf if must_split_again else _first_time(renewals))
 
     def _drop_requests(self, failure: Answer, began: float) -> None:
         """Let the requests that wait share a failure. The next plan lines them up again."""
@@ -195,3 +202,7 @@ class Renewer:
             for _ in range(NEW_HELPERS):
                 if self._requests and not self._is_failing and len(self._senders) < MAX_SENDERS:
                     self._start(self._help)
+
+
+def _first_time(renewals: list[Renewal]) -> float:
+    return min((renewal.send_at for renewal in renewals), default=math.inf)
