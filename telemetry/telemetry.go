@@ -196,7 +196,7 @@ func (t *Telemetry) reportLoss(late *service.LateRequest) {
 	// A late renewal, or the end of a job's run, can reveal a loss before the release brings its reason.
 	explainsEarlierLoss := late != nil && late.Loss != 0 && !late.GaveUp
 	if explainsEarlierLoss {
-		t.losses.Explained(late)
+		t.losses.Lost(late, "")
 	}
 }
 

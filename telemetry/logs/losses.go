@@ -69,10 +69,15 @@ func (l *Losses) Expired(e *service.LeaseEvent, trace string) {
 	}
 }
 
-// Lost is like Expired, for a lost lock.
+// Lost is like Expired, for a lost lock. It also takes a release that brings the reason for an earlier loss.
 func (l *Losses) Lost(e *service.LateRequest, trace string) {
-	line := lossOf(e)
-	line.trace = trace
+	line := loss{key: e.Key, trace: trace, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held}
+	line.reason = lossReason{e.Loss, e.LossTime}
+	explainsEarlierLoss := e.Loss != 0 && !e.LostLock()
+	if explainsEarlierLoss {
+		l.add(&l.explained, line)
+		return
+	}
 	if e.GaveUp {
 		l.add(&l.givenUp, line)
 		return
@@ -82,14 +87,6 @@ func (l *Losses) Lost(e *service.LateRequest, trace string) {
 		line.request = "renew"
 	}
 	l.add(&l.lost, line)
-}
-
-// Explained is like Lost, for a release that gives the reason for a loss that an earlier line has reported without it.
-func (l *Losses) Explained(e *service.LateRequest) { l.add(&l.explained, lossOf(e)) }
-
-func lossOf(e *service.LateRequest) loss {
-	reason := lossReason{e.Loss, e.LossTime}
-	return loss{key: e.Key, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held, reason: reason}
 }
 
 func (l *Losses) add(list *lossList, line loss) {
