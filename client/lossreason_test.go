@@ -129,13 +129,31 @@ func TestAReleaseSaysWhyTheLeaseRanOut(t *testing.T) {
 	}
 }
 
-func TestAMachineThatHasSleptStoodStill(t *testing.T) {
+func TestAMachineThatHasSleptStoodStillForEachKeyOfAHold(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, p, sleep := l.openWithSleep()
-		h := l.holdRenewed(b, p)
+		p.state = diagnosingState
+		h := l.holdKeys(b, HoldOptions{Lease: lossLease}, "j", "k")
+		p.send(extended(grant(p.acquire("j"), 6), wire.Fields{}))
+		p.grantClaim(wire.Fields{})
 		sleep(time.Hour)
 		h.finish <- nil // before the sweeper runs again
-		p.wantLoss(wire.LossStalled, time.Hour-time.Second, time.Hour)
+		for range 2 {
+			p.wantLoss(wire.LossStalled, time.Hour-time.Second, time.Hour)
+		}
+	})
+}
+
+func TestNoServerIsBlamedForALockThatTheClientNeverTriedToRenew(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.open()
+		lock := l.holdRenewed(b, p).locks[0]
+		now := b.clock.now()
+		b.mu.Lock()
+		defer b.unlock()
+		if got := lock.whyUnrenewed(instant{now.mono + lossLease, now.boot + lossLease}); got != (loss{}) {
+			l.Errorf("got %+v", got)
+		}
 	})
 }
 

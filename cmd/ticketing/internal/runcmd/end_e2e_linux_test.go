@@ -205,7 +205,8 @@ func TestGuardStopsTheCommandOfAStoppedRun(t *testing.T) {
 		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
 	}
 	s.AwaitLog(`"reason":"stalled"`)
-	if history := clitest.Run(t, s.OperatorEnv(), "history", "k", "--json").Stdout; !strings.Contains(history, `"in_time"`) {
+	history := clitest.Run(t, s.OperatorEnv(), "history", "k", "--json").Stdout
+	if !strings.Contains(history, `"in_time"`) {
 		t.Errorf("the release doesn't say that the command had ended in time: %s", history)
 	}
 }

@@ -208,7 +208,7 @@ func bootTime() time.Duration {
 	return now
 }
 
-// timeOf converts a past time by bootTime. If this process is stopped meanwhile, the result is too late, never too early.
+// timeOf converts a past time by bootTime. If this process is stopped meanwhile, the result is late, never early.
 func timeOf(at time.Duration) time.Time {
 	ago := bootTime() - at
 	return time.Now().Add(-ago)
