@@ -89,6 +89,11 @@ func (b *Broker) renewDue(now time.Duration) {
 	for len(b.urgent) > 0 && b.renewals.used < b.renewals.limit {
 		k := b.urgent[0]
 		b.urgent.remove(k)
+		// After a standstill, a renewal can't save the lock, and would reveal its loss before the release says why.
+		leaseIsOver := time.Duration(k.ticket.endMono.Load()) <= now
+		if leaseIsOver {
+			continue
+		}
 		c := b.calls.Get().(*call)
 		c.op, c.purpose, c.key, c.token, c.lease, c.ticket = wire.OpRenew, forHold, k.ticket.key, k.ticket.token, k.lease, k.ticket
 		c.began, c.deadline = now, k.at

@@ -144,6 +144,15 @@ func TestAMachineThatHasSleptStoodStillForEachKeyOfAHold(t *testing.T) {
 	})
 }
 
+func TestALeaseThatHasRunOutDuringAStandstillIsNotRenewed(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.open()
+		l.holdRenewed(b, p)
+		l.jumpAhead(b, time.Minute)
+		p.wantNoRequests()
+	})
+}
+
 func TestNoServerIsBlamedForALockThatTheClientNeverTriedToRenew(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, _, p := l.open()
