@@ -33,6 +33,7 @@ export class Renewer {
   #requests = 0; // under way
   #singlyUntil = -Infinity;
   #lastAnswer = -Infinity; // when a server last did anything but fail to serve
+  #answerTime = 0; // of the latest request
   #wakeAt = Infinity;
   #cancelTimer = () => {};
 
@@ -77,7 +78,7 @@ export class Renewer {
     for (const renewal of this.#open) {
       if (renewal.end <= time) renewal.close();
     }
-    if (this.#nextSendAt() <= time) this.#enqueue(this.#nearlyDue(time));
+    this.#enqueue(this.#nextSendAt() <= time ? this.#nearlyDue(time) : []);
     this.#wakeBy(this.#nextSendAt());
   }
 
@@ -94,15 +95,17 @@ export class Renewer {
     return [...this.#open].filter(({ sendAt, held }) => sendAt <= time + advanceOf(held));
   }
 
+  /** Those whose answer would come too late go last. Otherwise, an overload would make each one too late in turn. */
   #enqueue(renewals: Renewal[]): void {
     const time = now();
     for (const renewal of renewals) {
       renewal.sendAt = Infinity;
       renewal.triedSince = Math.min(renewal.triedSince, time);
     }
-    this.#queue = [...this.#queue, ...renewals].sort((a, b) => a.end - b.end);
+    const tooLate = ({ end }: Renewal) => Number(end < time + PULSE + 2 * this.#answerTime);
+    this.#queue = [...this.#queue, ...renewals].sort((a, b) => tooLate(a) - tooLate(b) || a.end - b.end);
     this.#startRequests();
-    noteObstacle(this.#queue, UNSENT);
+    if (renewals.length > 0) noteObstacle(this.#queue, UNSENT);
   }
 
   #startRequests(): void {
@@ -195,6 +198,7 @@ export class Renewer {
       this.#retry(renewal);
     }
     this.#lastAnswer = now();
+    this.#answerTime = now() - answer.sent;
   }
 
   #retry(renewal: Renewal): void {
@@ -230,7 +234,9 @@ function isOpen(renewal: Renewal): boolean {
 }
 
 function noteObstacle(renewals: Renewal[], message: string): void {
-  for (const { held } of renewals.filter(isOpen)) held.lease.obstacle = message;
+  for (const { held, closed } of renewals) {
+    if (!closed.aborted) held.lease.obstacle = message;
+  }
 }
 
 /** Returns how many renewals fit into the body of a batch. */

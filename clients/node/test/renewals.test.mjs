@@ -230,6 +230,15 @@ test('a silent old server gets the renewals of only 64 locks, and the others say
   assert.equal(network.errors.filter((text) => text.includes('had to wait')).length, 300 - 64);
 });
 
+test("if an old server is too slow for all locks, it doesn't cost them all", async (t) => {
+  const network = new Network(t);
+  network.reply = forBatches(OLD_NODE);
+  await network.acquire(600, { pause: STEP, lease: 4000 });
+  network.answerTime = () => 500;
+  await network.pass(LEASE);
+  assert.ok(network.errors.length < 400, `${network.errors.length} locks were lost`);
+});
+
 test("with an old server, a short lease doesn't wait behind many long ones", async (t) => {
   const network = new Network(t);
   await network.acquire(600, { prefix: 'long', lease: LONG_LEASE });
