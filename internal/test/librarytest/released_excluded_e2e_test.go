@@ -30,6 +30,7 @@ var neverRun = []excludedTest{
 var excludedTests = map[string][]excludedTest{
 	released.V0_9: {
 		{"clients/java/src/test/java/io/ticketing/BurstTest.java", "", "It tests the private throttle, whose lower limit for a starved process is gone."},
+		{"clients/java/src/test/java/io/ticketing/CostsTest.java", "callersThatGiveUpShareAFewCancels", "Its private endpoint can't answer the probe of an outage."},
 		{"clients/java/src/test/java/io/ticketing/OutageTest.java", "", "It tests a private class, whose rules are now in Redials."},
 		{"clients/java/src/test/java/io/ticketing/RenewalsTest.java", "", "It tests the private pool of renewal threads, which the one renewer has replaced."},
 		{"clients/java/src/test/java/io/ticketing/SlowNodesTest.java", "", "It builds renewals from private classes."},

@@ -72,6 +72,7 @@ final class Keeper {
     private void check() {
         boolean hasGrants = beginCheck();
         if (!hasGrants) {
+            renewer.dispatch(); // empties its queue
             return;
         }
         Duration untilEvent = Hold.CHECK_TIME;

@@ -107,7 +107,6 @@ final class Renewer {
     void rest() {
         if (hasConnections) {
             hasConnections = false;
-            isBehind = false;
             transport.shareRenewalConnections();
         }
     }

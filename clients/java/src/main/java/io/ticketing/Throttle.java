@@ -8,6 +8,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Limits a client's acquires that the server has neither decided nor queued. Without it, a burst would use up
  * the CPU time and the connections that renewals and releases need. Those never pass through here.
+ * While a client has to renew its locks singly and falls behind, it also spaces the acquires out.
  */
 final class Throttle {
     static final int MAX_UNANSWERED = 128;

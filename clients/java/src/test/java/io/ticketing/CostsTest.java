@@ -53,12 +53,19 @@ class CostsTest {
     void callersThatGiveUpShareAFewCancels() throws Exception {
         int callers = 200;
         var thaw = new CountDownLatch(1);
+        Set<String> requested = ConcurrentHashMap.newKeySet();
         Set<String> begun = ConcurrentHashMap.newKeySet();
         Set<String> cancelled = ConcurrentHashMap.newKeySet();
         Endpoint frozen = (operation, json, trace, required) -> Exchange.inThread(() -> {
+            if (operation.equals(Endpoint.READY)) {
+                thaw.await();
+                return Answer.parse(operation, 200, "{\"ready\": true}", Deadline.now());
+            }
             String name = JsonParser.parseString(json).getAsJsonObject().get("key").getAsString();
             if (operation.equals("cancel")) {
                 begun.add(name);
+            } else {
+                requested.add(name);
             }
             thaw.await();
             cancelled.add(name);
@@ -79,6 +86,7 @@ class CostsTest {
         assertThat(begun).hasSizeLessThanOrEqualTo(Cancels.MAX_RUNNING);
 
         thaw.countDown();
-        Server.await(() -> cancelled.size() == callers);
+        assertThat(requested).hasSizeGreaterThan(Cancels.MAX_RUNNING); // the others have met the outage
+        Server.await(() -> cancelled.containsAll(requested));
     }
 }
