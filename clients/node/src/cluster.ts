@@ -14,7 +14,7 @@ import { MINUTE, SECOND, now, within } from './time';
 
 const ANSWER_TIMEOUT = 10 * SECOND; // a working server answers within this time
 const PROBE_TIMEOUT = 2 * SECOND; // a node that is silent for this long doesn't serve
-const BALANCER_TIMEOUT = SECOND; // replaces it for a single URL in an outage, where the next probe may find another node
+const BALANCER_TIMEOUT = SECOND; // replaces it for a single URL in an outage: the next probe may find another node
 const MIN_STRAGGLE = 50; // how long a round goes on after its first serving answer
 const MAX_STRAGGLE = 250;
 const MAX_SLOW_GAP = 500; // a node is slow, and not frozen, if its last decision is this recent
@@ -201,7 +201,7 @@ export class Cluster implements Servers {
     const isInUse = this.urls.includes(endpoint.url); // a dropped URL can still answer
     if (isInUse) this.#choice.see(endpoint.url, sighting, now());
     const isForeign = this.followed !== NONE && sighting.identity !== this.followed;
-    if (isForeign) endpoint.leaveNode(failure('other_cluster', '')); // a load balancer may know the followed cluster too
+    if (isForeign) endpoint.leaveNode(failure('other_cluster', '')); // a balancer may know the followed cluster too
   }
 
   /** Returns the reply if it counts, and otherwise "other_cluster". */

@@ -17,7 +17,7 @@ const PROOF = {
 } as const;
 
 /** The codes and statuses with which a single renewal would have been rejected too. */
-const NOT_ABOUT_BATCH = ['unauthorized', 'not_cluster', 'other_cluster', 'busy', 408, 417, 429];
+const NOT_ABOUT_BATCH = ['unauthorized', 'not_cluster', 'other_cluster', 'busy', 408, 429];
 
 export type Path = keyof typeof PROOF;
 

@@ -268,7 +268,7 @@ test('only the warning of a stalled try says how to limit it', async (t) => {
   assert.doesNotMatch(ofWait, /to fail sooner/);
 });
 
-test('100 calls end on time while the server answers only probes, and their cancels share 64 connections', async (t) => {
+test('100 calls end on time if the server answers only probes, and their cancels share 64 connections', async (t) => {
   let wake;
   const awake = new Promise((resolve) => (wake = resolve));
   const answer = (fields) => (fields.operation === 'ready' ? succeed(fields) : awake.then(() => succeed(fields)));
