@@ -167,6 +167,9 @@ func (db database) describe(mark *mark) {
 	mark.Transaction, mark.Digest, mark.NextDigest = db.transaction, digest, digest
 }
 
+// describe enters the content at the time of the call into a mark.
+func (m *metadata) describe(mark *mark) { m.content.describe(mark) }
+
 // set stores values of a bucket in one transaction, and updates the mark. It keeps the slices.
 func (m *metadata) set(bucket string, values map[string][]byte) error {
 	m.mu.Lock()

@@ -111,7 +111,7 @@ func open(o Options, rebuilding bool) (_ *Store, err error) {
 	if len(snapshots) > 0 {
 		files.snapshot = snapshots[0].Index
 	}
-	if s.Log, err = files.open(meta.content.describe); err != nil {
+	if s.Log, err = files.open(meta.describe); err != nil {
 		return nil, err
 	}
 	s.Stable = Stable{s.Log, meta}
