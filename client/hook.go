@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"log/slog"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
@@ -27,14 +26,11 @@ func (b *Broker) setHooks() {
 }
 
 // giveUpForCommand implements clienthook.GiveUp.
-func giveUpForCommand(ticket clienthook.Ticket, workEnded time.Time) {
+func giveUpForCommand(ticket clienthook.Ticket) {
 	t := ticket.(*Ticket)
 	t.b.mu.Lock()
 	defer t.b.unlock()
 	t.giveUp()
-	if !workEnded.IsZero() {
-		t.endWork(max(workEnded.Sub(t.b.clock.start), 1)) // 0 would mean that it still runs
-	}
 }
 
 // queryForCommand implements clienthook.Query.

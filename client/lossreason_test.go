@@ -236,19 +236,17 @@ func TestAHandleAtItsMaximumSaysHowLongItWasHeld(t *testing.T) {
 	}
 }
 
-func TestACommandFixesTheReasonWhenItGivesUpAndSaysWhenItsWorkEnded(t *testing.T) {
+func TestACommandFixesTheReasonWhenItGivesUp(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, _, p := l.open()
 		h := l.holdRenewed(b, p)
 		r := p.renewal("k", 7)
 		l.sleep(2 * time.Second)
-		clienthook.GiveUp(h.locks[0], time.Time{})
+		clienthook.GiveUp(h.locks[0])
 		p.reply(wire.OpRenew, r)
 		l.sleep(time.Second)
-		clienthook.GiveUp(h.locks[0], time.Now().Add(-700*time.Millisecond))
+		clienthook.GiveUp(h.locks[0])
 		h.finish <- nil
-		if idle := p.wantLoss(wire.LossNoAnswer, 2*time.Second, 2*time.Second).Ext.Idle; idle != 700*time.Millisecond {
-			l.Errorf("the work ended 700ms ago, but the release says %v", idle)
-		}
+		p.wantLoss(wire.LossNoAnswer, 2*time.Second, 2*time.Second)
 	})
 }

@@ -107,7 +107,7 @@ func (l *Losses) write() {
 	l.mu.Unlock()
 	l.writeList(expired, "lease expired before the lock was released", "further leases expired")
 	l.writeList(lost, "lock lost: its holder's request arrived after the lease had expired", "further locks were lost")
-	l.writeList(givenUp, "lock lost: its holder gave it up after failed renewals, or at its maximum", "further locks were given up")
+	l.writeList(givenUp, "lock lost: its holder gave it up", "further locks were given up")
 	l.writeList(explained, "a holder has reported why it lost its lock", "further holders have reported their reasons")
 }
 

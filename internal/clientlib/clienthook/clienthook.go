@@ -11,7 +11,6 @@ import (
 	"errors"
 	"log/slog"
 	"sync/atomic"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -75,12 +74,12 @@ type Ticket interface {
 // TicketHook has what package fence and "ticketing run" need from one ticket.
 type TicketHook struct {
 	logger *slog.Logger
-	giveUp func(t Ticket, workEnded time.Time)
+	giveUp func(Ticket)
 }
 
 // NewTicketHook returns a hook with the logger that the program has configured, which may be nil, and with the
 // implementation of GiveUp.
-func NewTicketHook(logger *slog.Logger, giveUp func(t Ticket, workEnded time.Time)) TicketHook {
+func NewTicketHook(logger *slog.Logger, giveUp func(Ticket)) TicketHook {
 	return TicketHook{logger: logger, giveUp: giveUp}
 }
 
@@ -90,8 +89,8 @@ func (h *TicketHook) hook() *TicketHook { return h }
 func Logger(t Ticket) *slog.Logger { return cmp.Or(t.hook().logger, slog.Default()) }
 
 // GiveUp makes the release of a ticket report a lost lock, although its lease may not be over. The first call fixes the
-// reason. workEnded is when the work had ended at the latest, or zero if it may still be running.
-func GiveUp(t Ticket, workEnded time.Time) { t.hook().giveUp(t, workEnded) }
+// reason.
+func GiveUp(t Ticket) { t.hook().giveUp(t) }
 
 // Start is what "ticketing run" and its Hold tell each other. Unattended, Label and Answer need a schedule.
 type Start struct {

@@ -79,6 +79,21 @@ func TestRunTellsAServerThatWasFrozenWhyItGaveUp(t *testing.T) {
 	s.AwaitLog(`"reason":"no_answer"`)
 }
 
+func TestRunTellsTheServerThatItStoodStill(t *testing.T) {
+	t.Parallel()
+	s := clitest.StartServer(t)
+	r := startRun(t, s, "k", "--lease", "5s", "--", "sh", "-c", "echo token=$TICKETING_FENCE; exec sleep 600")
+	r.announced("token")
+	unix.Kill(r.guard(), unix.SIGSTOP)
+	r.Signal(unix.SIGSTOP)
+	clitest.AcquireToken(t, s.Env(), "k", "--wait", "60s")
+	r.Signal(unix.SIGCONT)
+	if code := r.Wait(); code != exitcode.RunLost {
+		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
+	}
+	s.AwaitLog(`"reason":"stalled"`)
+}
+
 func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {
 	t.Parallel()
 	s, admin := clitest.ConsoleServer(t)
@@ -203,11 +218,6 @@ func TestGuardStopsTheCommandOfAStoppedRun(t *testing.T) {
 	r.Signal(unix.SIGCONT)
 	if code := r.Wait(); code != exitcode.RunLost {
 		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
-	}
-	s.AwaitLog(`"reason":"stalled"`)
-	history := clitest.Run(t, s.OperatorEnv(), "history", "k", "--json").Stdout
-	if !strings.Contains(history, `"in_time"`) {
-		t.Errorf("the release doesn't say that the command had ended in time: %s", history)
 	}
 }
 

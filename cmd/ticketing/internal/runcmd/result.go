@@ -60,15 +60,18 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 // lateReleaseTimeout is how long run tries to release a lock whose lease is over, or almost over.
 const lateReleaseTimeout = time.Second
 
-// releaseLost releases the lock of a command that was stopped because of its lease. The release says when the command
-// ended, because run may have been suspended since then, which would otherwise look like an overlap.
+// releaseLost releases the lock of a command that was stopped because of its lease. If the lease is over and
+// the command ended in time, it sends nothing: run may have been suspended since then, so its release would look like
+// an overlap.
 func releaseLost(lock *client.Ticket, end supervisor.End, plan supervisor.Plan, report client.ReleaseOptions) {
-	clienthook.GiveUp(lock, end.GoneAt)
+	clienthook.GiveUp(lock)
 	renewedSince := lock.Remaining() > plan.Term
+	outlastedLock := end.Started && (end.Late || end.Cause == supervisor.Forgotten)
+	isStillHeld := end.Started && lock.Remaining() > 0
 	switch {
 	case renewedSince:
 		_ = lock.ReleaseWith(context.Background(), report) // run fails anyway
-	case end.Started:
+	case outlastedLock, isStillHeld:
 		ctx, cancel := context.WithTimeout(context.Background(), lateReleaseTimeout)
 		defer cancel()
 		_ = lock.ReleaseWith(ctx, report) // the lock ends anyway

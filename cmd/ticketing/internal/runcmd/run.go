@@ -192,7 +192,7 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	defer endWatch() // after the release, because a write can block
 	j := r.newJob(slices.Concat(withoutClientToken(r.p.Env), r.jobEnviron(lock)))
 	j.Token, j.Remaining, j.Lost, j.Plan = lock.Token(), lock.Remaining, lock.Expired(), plan
-	j.GiveUp = func() { clienthook.GiveUp(lock, time.Time{}) }
+	j.GiveUp = func() { clienthook.GiveUp(lock) }
 	j.WaitChildren, j.WatchKeys = r.flags.WaitChildren, r.flags.IsJob()
 	j.Stop, j.Signals = stopRequested, r.signals
 	j.Stuck = func(left []int) {

@@ -121,7 +121,7 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	if err != nil {
 		return 0, notStarted(err)
 	}
-	report{commandStarted, int64(command)}.send(control)
+	report{commandStarted, command}.send(control)
 	w := &watch{control: control, command: command}
 	w.family = family{group: command, outputs: stringsOf(order.Outputs), alone: func() bool { return true }}
 	lost := make(chan struct{})
@@ -130,13 +130,11 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 		close(lost)
 	}()
 	if w.untilEmpty(changes, interrupts, lost) {
-		report{emptyAt, int64(bootTime())}.send(control)
 		report{event: nothingLeft}.send(control)
 		return w.exit, nil
 	}
 	runEnded := bootTime() < kill.at
 	w.family.end(never)
-	report{emptyAt, int64(bootTime())}.send(control)
 	if runEnded {
 		fmt.Fprintf(stderr, "ticketing run: run was killed while it held %q, so all processes of its command were killed too. Their work may be incomplete.\n", os.Getenv("TICKETING_KEY"))
 	}
@@ -160,7 +158,7 @@ func (w *watch) untilEmpty(changes, interrupts <-chan os.Signal, lost <-chan str
 		case <-lost:
 			return false
 		case sig := <-interrupts:
-			report{guardSignalled, int64(sig.(syscall.Signal))}.send(w.control)
+			report{guardSignalled, int(sig.(syscall.Signal))}.send(w.control)
 		case <-reaping:
 			if w.reap() {
 				return true
@@ -191,7 +189,7 @@ func (w *watch) reap() bool {
 		case pid != w.command:
 		case !status.Stopped():
 			w.command, w.exit, w.searchDue = 0, shellStatus(status), time.After(firstSearchPause)
-			report{commandEnded, int64(status)}.send(w.control)
+			report{commandEnded, int(status)}.send(w.control)
 		case status.StopSignal() == syscall.SIGTSTP:
 			w.family.signalGroup(unix.SIGCONT)
 			report{event: commandResumed}.send(w.control)

@@ -69,9 +69,6 @@ func (j *Job) Run() (End, error) {
 	s := &supervisor{attempt: j.begin(), guard: g, tty: tty}
 	s.family = family{guard: g.pid, inherited: inherited, outputs: out.names, alone: g.hasEnded}
 	s.supervise()
-	if s.end.Gone && s.end.Cause != Exited {
-		s.noteEmpty()
-	}
 	if out.capture != nil {
 		s.flushOutput(out.capture, func() bool { return s.term != nil || s.script != nil || j.Remaining() == 0 })
 	}
@@ -206,12 +203,6 @@ func bootTime() time.Duration {
 		panic("cannot read CLOCK_BOOTTIME") // Linux has had it since 2.6.39
 	}
 	return now
-}
-
-// timeOf converts a past time by bootTime. If this process is stopped meanwhile, the result is late, never early.
-func timeOf(at time.Duration) time.Time {
-	ago := bootTime() - at
-	return time.Now().Add(-ago)
 }
 
 // exitStatus returns the exit code that a shell would report.

@@ -16,13 +16,12 @@ const (
 	guardSignalled                    // the value is the signal
 	onlyDaemonsLeft
 	nothingLeft // the guard exits
-	emptyAt     // the value is the time by which all processes had ended, in nanoseconds by bootTime
 )
 
 // report is a message from the guard to run: one line with two numbers.
 type report struct {
 	event event
-	value int64
+	value int
 }
 
 // send ignores errors. They mean that run has ended, which killTime notices.

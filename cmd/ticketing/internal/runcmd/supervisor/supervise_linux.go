@@ -153,7 +153,7 @@ func (s *supervisor) isEnding() bool { return s.end.Cause != Exited && s.phase =
 func (s *supervisor) onReport(r report) (finished bool) {
 	switch r.event {
 	case commandStarted:
-		s.family.group, s.end.Started = int(r.value), true
+		s.family.group, s.end.Started = r.value, true
 		if s.phase == stopping {
 			s.terminate()
 		}
@@ -169,8 +169,6 @@ func (s *supervisor) onReport(r report) (finished bool) {
 		s.relay.reachedGuard(syscall.Signal(r.value), bootTime())
 	case onlyDaemonsLeft:
 		return s.phase == waiting && s.family.sessions != nil
-	case emptyAt:
-		s.end.GoneAt = timeOf(time.Duration(r.value))
 	case nothingLeft:
 		return true
 	}
@@ -369,28 +367,6 @@ func (s *supervisor) killAll() {
 		}
 		return now >= until || stuckAt == endless && s.interrupted()
 	})
-}
-
-// noteEmpty sets End.GoneAt after the job and its guard have ended. If run was stopped, the guard has ended the job
-// long ago, and its reports are still unread.
-func (s *supervisor) noteEmpty() {
-	if s.end.GoneAt.IsZero() {
-		s.end.GoneAt = time.Now()
-	}
-	limit := time.After(maxSleep)
-	for {
-		select {
-		case r, open := <-s.guard.reports:
-			if !open {
-				return
-			}
-			if r.event == emptyAt {
-				s.onReport(r)
-			}
-		case <-limit:
-			return
-		}
-	}
 }
 
 // interrupted reads the pending signals and reports whether one of them is an interrupt.

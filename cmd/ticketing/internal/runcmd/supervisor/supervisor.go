@@ -94,9 +94,6 @@ type End struct {
 	Late    bool  // some processes were still running after the lock was lost
 	Left    []int // PIDs that are known to be running
 
-	// GoneAt is when the processes of a stopped job had all ended, at the latest. It is long ago if run was suspended.
-	GoneAt time.Time
-
 	// GoodExit means that the command exited with 0 or one of Job.SuccessCodes, and that run has not replaced that code.
 	GoodExit bool
 
