@@ -185,8 +185,8 @@ func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
 			t.Fatal("the pool is too small")
 		}
 		others.add(1) // a refused request counts until it has its answer
-		n.post("renew", manyEntries).want(429, "code=busy", "reason=batch_memory")
-		n.post("renew", longBody).want(429, "code=busy", "reason=batch_memory")
+		n.post("renew", manyEntries).want(413, "code=too_large")
+		n.post("renew", longBody).want(413, "code=too_large")
 		n.post("renew", copiesOf(firstEntry, 100)).wantCodes(map[string]int{codeOK: 100})
 		output := strings.Repeat(`\u0000`, wire.MaxOutput)
 		n.post("release", `{"key": "k", "token": "1", "output": "`+output+`"}`).want(200)
@@ -202,7 +202,7 @@ func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
 func TestFollowerDoesNotSplitABatchThatItsLeaderHasNoMemoryFor(t *testing.T) {
 	at(t, "b", func(t *testing.T, n *testNode) {
 		n.nodes["a"].api.batches.memory.open().add(freeMemory + batchMemory)
-		n.post("renew", copiesOf(firstEntry, maxBatchEntries)).want(429, "reason=batch_memory")
+		n.post("renew", copiesOf(firstEntry, maxBatchEntries)).want(413, "code=too_large")
 	})
 }
 

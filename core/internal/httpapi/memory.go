@@ -18,7 +18,10 @@ const (
 
 var (
 	errNoMemory = errors.New("the memory for batches is used up")
-	noMemory    = busy("batch_memory")
+	// noMemory isn't "busy", because a client must not wait for memory while single renewals would work.
+	noMemory = problem{
+		Code: codeTooLarge, Message: "other batches have used up this node's memory for them: renew these locks singly",
+	}
 )
 
 // memoryPool counts bytes towards batchMemory.
