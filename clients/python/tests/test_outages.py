@@ -60,7 +60,7 @@ def use(locks: tl.Locks, key: str) -> None:
         pass
 
 
-def test_waiting_calls_send_nothing_and_share_one_probe(
+def test_waiting_calls_share_one_probe_instead_of_retrying(
     nodes: list[Proxy], key: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     locks = tl.Locks([node.address for node in nodes])
@@ -74,7 +74,7 @@ def test_waiting_calls_send_nothing_and_share_one_probe(
         calls += [pool.submit(handle.release) for handle in handles]
         eventually(lambda: len(locks._real.scout.outage.listeners) >= len(calls))
         assert count_probes(nodes) <= before + len(nodes)
-        assert not any(node.requests for node in nodes)
+        assert [op for node in nodes for op, _, _ in node.requests] == ["release"] * len(handles)  # first attempts
 
         recover(nodes)
         with locks._real.request("renew") as renewal:  # it doesn't wait for the probe, and its answer ends the outage
@@ -100,11 +100,21 @@ def test_a_new_call_does_not_fail_on_stale_knowledge(nodes: list[Proxy], key: st
         assert not locks._real.scout.outage.is_on
 
 
-def test_a_proxy_that_hides_the_probes_path_does_not_prolong_an_outage(nodes: list[Proxy], key: str) -> None:
+def test_a_drained_server_gets_a_release(nodes: list[Proxy], key: str) -> None:
+    locks = tl.Locks([node.address for node in nodes])
+    with locks.hold(key, cooldown=1, lease=250):  # without a confirmed release, it raises Unconfirmed
+        begin_outage(nodes, locks)
+        for node in nodes:
+            del node.always["release"]
+    assert sum(len(node.sent("release")) for node in nodes) == 1
+
+
+@pytest.mark.parametrize("page", [(200, b"<html>"), (404, b"<html>"), (503, b"<html>"), None])
+def test_a_proxy_that_hides_the_probes_path_does_not_prolong_an_outage(nodes: list[Proxy], key: str, page: Any) -> None:
     locks = begin_outage(nodes)
     recover(nodes)
     for node in nodes:
-        node.always["ready"] = lambda send: (404, b"<html>")
+        node.always["ready"] = lambda send: page
     use(locks, key)
 
 

@@ -8,7 +8,7 @@ from ._http import Connection, NotHTTP
 from ._identity import NO_IDENTITY, Identity, Sighting
 from ._nodes import Node
 from ._outage import Outage
-from ._ready import Readiness, ask_ready
+from ._ready import CANNOT_TELL, Readiness, ask_ready
 from ._reuse import find_connection, take_trial_turn
 from ._spare import SPARE_TIMEOUT, continue_in_background
 from ._tls import Tls
@@ -43,8 +43,10 @@ def _ask(node: Node, tls: Tls, outage: Outage, timeout: float, rotation: int, fo
         undo.callback(connection.close)
         try:
             readiness = ask_ready(connection, timeout, keeps_alive)
-        except (OSError, HTTPException, NotHTTP) as error:
+        except TimeoutError as error:
             return Readiness(request_failure(error))
+        except (OSError, HTTPException, NotHTTP):
+            return Readiness(CANNOT_TELL)
         sighting = readiness.sighting
         is_wanted = followed in (sighting.identity, NO_IDENTITY) if sighting else readiness.answer.lacks_leader
         if not (keeps_alive and is_wanted):

@@ -9,12 +9,12 @@ from ._http import Connection
 from ._identity import Sighting, parse_sighting
 from ._outage import KEEP_ALIVE
 
-NO_BACKEND = (502, 503, 504)  # the statuses of a node without a leader, and of a proxy without a node
+CANNOT_TELL = Answer("protocol", "the probe has no answer of the lock API")  # a proxy may not pass its path on
 
 
 @dataclass(frozen=True)
 class Readiness:
-    answer: Answer  # "protocol" if it tells nothing, for example because a proxy hides this path
+    answer: Answer
     sighting: Sighting | None = None  # if the node serves
     is_reusable: bool = False  # its connection
 
@@ -23,9 +23,10 @@ def ask_ready(connection: Connection, timeout: float, keeps_alive: bool = False)
     connection.send("GET", "/v1/ready", KEEP_ALIVE if keeps_alive else b"")
     response = connection.await_response(timeout)
     head = response.head
-    if head.status in NO_BACKEND:
-        return Readiness(parse_answer("holders", response, 0), None, head.reusable)
+    answer = parse_answer("holders", response, 0)
+    if answer.code == "no_leader":
+        return Readiness(answer, None, head.reusable)
     with suppress(*MALFORMED):
         if head.status == 200 and json.loads(response.body)["ready"] is True:
             return Readiness(Answer("ok", "ok"), parse_sighting(head.identity, head.age), head.reusable)
-    return Readiness(Answer("protocol", f"status {head.status}"), None, head.reusable)
+    return Readiness(CANNOT_TELL, None, head.reusable)

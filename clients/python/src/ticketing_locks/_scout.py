@@ -75,7 +75,7 @@ class Scout:
     def followed(self) -> Identity:
         return self._choice.followed
 
-    def known_route(self, op: str) -> Route | None:
+    def known_route(self, op: str, skips_outage: bool = False) -> Route | None:
         """Return where a request may go, or None if the addresses must be asked first."""
         steady = self._choice.steady
         is_calm = not (self._needs_round or self.outage.is_on)
@@ -83,14 +83,14 @@ class Scout:
             return steady
         self._update()
         is_due = self._needs_round and op in EXCLUSIVE
-        if is_due or self._must_wait(op):
+        if is_due or self._must_wait(skips_outage):
             return None
         route = self._current_route(op)
         return route if route.addresses and not route.is_detour else None
 
-    def route(self, op: str, limit: float, is_cancelled: Callable[[], bool]) -> Route:
+    def route(self, op: str, limit: float, is_cancelled: Callable[[], bool], skips_outage: bool = False) -> Route:
         """Return where a request may go. If the addresses must be asked first, that takes at most `limit`."""
-        known = self.known_route(op)
+        known = self.known_route(op, skips_outage)
         if known:
             return known
 
@@ -100,14 +100,14 @@ class Scout:
             return Route(code="unreachable", message="the request was cancelled")
         self._end_round(probes)
         self._update()
-        if not self._must_wait(op):
+        if not self._must_wait(skips_outage):
             return self._current_route(op)
         netloc, failure = self.outage.reason
         message = f"{op} at {netloc}: {failure.message}"
         return Route(code=failure.code, message=message, is_outage=True, has_heard_all=has_heard_all)
 
-    def _must_wait(self, op: str) -> bool:
-        return self.outage.is_on and op != "renew"
+    def _must_wait(self, skips_outage: bool) -> bool:
+        return self.outage.is_on and not skips_outage
 
     def confirms(self, address: str, sighting: Sighting, clock: float) -> bool:
         """Report whether an answer is from the only identity that serves. It then counts, and needs no `admits`."""

@@ -181,7 +181,7 @@ class Request:
     A caller that must not block can make the first attempt with `post` and `peek`. The next `send` takes that attempt
     over in whatever state it is, and returns its answer.
 
-    In an outage, only renewals are sent. Any other attempt waits for the client's probes instead.
+    In an outage, only renewals and a release's first attempt are sent. Any other waits for the client's probes.
     """
 
     def __init__(self, transport: Transport, op: str, breaker: Breaker, headers: Headers | None) -> None:
@@ -226,7 +226,7 @@ class Request:
         transport, clock = self._transport, now()
         if self._op == "acquire":  # a release follows soon after
             transport.refresh(clock, JUST_RELOADED)
-        route = transport.scout.known_route(self._op)
+        route = transport.scout.known_route(self._op, skips_outage=self._op == "release")
         if not route:
             return
         node = transport.best_node(route.addresses)
@@ -354,7 +354,9 @@ class Request:
     def _find_route(self, limit: float) -> Route:
         if self.has_heard_all and now() < self.wait_end:
             limit = min(limit, self.wait_end - now())
-        route = self._transport.scout.route(self._op, limit, lambda: self._breaker.tripped)
+        # A drained server is not ready, but it accepts releases.
+        skips_outage = self._op == "renew" or (self._op == "release" and not self.failures)
+        route = self._transport.scout.route(self._op, limit, lambda: self._breaker.tripped, skips_outage)
         self.began, self.was_held_back = now(), route.is_outage
         self.has_heard_all = route.is_outage and (route.has_heard_all or self.has_heard_all)
         return route
