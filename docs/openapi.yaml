@@ -520,14 +520,14 @@ components:
     RenewMany:
       type: object
       description: >-
-        Renews many locks with one request of up to 512 KiB. A server before version 0.10.0 rejects it with `invalid` or `too_large`.
+        Renews up to 1,000 locks with one request of up to 512 KiB. A larger request gets the error `too_large`. A server before
+        version 0.10.0 rejects this form with `invalid` or `too_large`.
       additionalProperties: false
       required: [locks]
       properties:
         locks:
           type: array
           minItems: 1
-          maxItems: 1000
           items:
             description: "An entry that isn't a valid `RenewEntry` gets the result `invalid`, and doesn't affect the others."
             anyOf:

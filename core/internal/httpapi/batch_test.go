@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
@@ -185,6 +186,7 @@ func TestEachEntryHasItsOwnLeaseSourceAndTrace(t *testing.T) {
 		}
 
 		time.Sleep(time.Hour) // only the event of a late renewal has its trace
+		synctest.Wait()
 		n.post("renew", body, ignored...).wantCodes(map[string]int{codeNotCurrent: len(cases)})
 		for i, c := range cases {
 			last, _ := n.renewals.Load(fmt.Sprint(i))
