@@ -29,7 +29,8 @@ final class Choice {
     private final Map<String, Long> born = new TreeMap<>();
     private final List<String> warnings = new ArrayList<>();
     private List<String> addresses;
-    private Identity followed = Identity.NONE;
+    /** Any thread may read it. */
+    private volatile Identity followed = Identity.NONE;
     /** When the followed identity last served. */
     private long followedSeen;
     /** The only identity that has served since candidateSince, or null. */

@@ -8,13 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Asks the addresses for their identities, and lets all threads of a client share one {@link Choice}. Its monitor
- * guards all state, and is never held during a request.
+ * guards all changes, and is never held during a request. Plain lookups don't take it, because in a burst with little
+ * CPU time, a renewal can wait seconds for a busy monitor.
  */
 final class Scout {
     /** The bounds of the time for which a round goes on after its first serving answer. */
@@ -33,7 +35,7 @@ final class Scout {
 
     private final Supplier<List<Endpoint>> source;
     /** Also has those that a client file has dropped, for requests that are under way. */
-    private final Map<String, Endpoint> endpoints = new HashMap<>();
+    private final Map<String, Endpoint> endpoints = new ConcurrentHashMap<>();
     private final LongSupplier clock;
     private final Choice choice = new Choice(List.of());
     /** The probes that are under way, so at most one for each address. */
@@ -41,8 +43,8 @@ final class Scout {
     /** The addresses whose last probe served, but too late for its round. */
     private final Set<String> slow = new HashSet<>();
     /** What the source returned last, and the names of these endpoints. */
-    private List<Endpoint> listed = List.of();
-    private List<String> addresses = List.of();
+    private volatile List<Endpoint> listed = List.of();
+    private volatile List<String> addresses = List.of();
     private boolean isList;
     private boolean needsRound;
     private long lastRefresh;
@@ -77,7 +79,7 @@ final class Scout {
         return operation.equals("acquire") || operation.equals("holders");
     }
 
-    synchronized Identity followed() {
+    Identity followed() {
         return choice.followed();
     }
 
@@ -146,22 +148,25 @@ final class Scout {
     }
 
     /** Returns the addresses in the order of the settings. */
-    synchronized List<String> addresses() {
-        update();
+    List<String> addresses() {
+        boolean hasChanged = !source.get().equals(listed);
+        if (hasChanged) {
+            update();
+        }
         return addresses;
     }
 
-    synchronized Endpoint endpoint(String address) {
+    Endpoint endpoint(String address) {
         return endpoints.get(address);
     }
 
     /** Takes over the URLs that a replaced client file has added or dropped. */
-    private void update() {
+    private synchronized void update() {
         List<Endpoint> current = source.get();
         if (!current.equals(listed)) {
-            listed = current;
-            addresses = current.stream().map(Endpoint::toString).toList();
             current.forEach(endpoint -> endpoints.put(endpoint.toString(), endpoint));
+            addresses = current.stream().map(Endpoint::toString).toList();
+            listed = current; // last, because other threads read these without the monitor
             isList = addresses.size() > 1;
             needsRound = isList;
         }
