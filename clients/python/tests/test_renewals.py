@@ -16,6 +16,7 @@ import ticketing_locks as tl
 from ticketing_locks import (
     _answer,
     _batching,
+    _concurrency,
     _driver,
     _http,
     _lease,
@@ -266,16 +267,27 @@ def test_a_refused_batch_is_sent_singly_and_tried_again_after_a_minute(
 
 
 def test_batches_that_a_proxy_swallows_cost_no_lock(
-    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def time_out(send: Any) -> None:
-        suspend(LEASE / 5)
-        thaw.wait(TIMEOUT)
+    def swallow_batch(connection: _http.Connection, method: str, path: str, headers: bytes, body: bytes = b"") -> None:
+        if b'"locks"' in body:
+            silent.add(connection)
+        else:
+            send(connection, method, path, headers, body)
 
-    handles = hold(proxy.locks, 5)
-    proxy.always["renew"] = for_batches(time_out)
+    def wait(connections: list[_http.Connection], timeout: float) -> None:
+        if silent.issuperset(connections):
+            suspend(timeout)
+        else:
+            _http.wait_readable(connections, timeout)
+
+    silent: set[_http.Connection] = set()
+    send, handles = _http.Connection.send, hold(proxy.locks, 5)
+    monkeypatch.setattr(_http.Connection, "send", swallow_batch)
+    monkeypatch.setattr(_transport, "wait_readable", wait)
     suspend(DUE)
     eventually(lambda: are_renewed(handles))
+    assert silent
 
 
 @pytest.mark.parametrize("failure", [refuse(503, "no_leader"), refuse(429, "busy"), refuse(401, "unauthorized")])
@@ -292,7 +304,7 @@ def test_what_a_single_renewal_would_get_too_does_not_end_the_batches(
 def test_single_renewals_use_more_connections_up_to_a_limit(
     proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_renewer, "MAX_SENDERS", 4)
+    monkeypatch.setattr(_concurrency, "MAX_SENDERS", 4)
     handles = hold(proxy.locks, 20)
     proxy.once["renew"] = refuse(400, "invalid")
     suspend(DUE)
@@ -301,6 +313,17 @@ def test_single_renewals_use_more_connections_up_to_a_limit(
     thaw.set()
     eventually(lambda: are_renewed(handles))
     assert sum("renew" in operations for operations in proxy.connections) == 4
+
+
+@pytest.mark.parametrize(
+    ("locks", "fastest", "expected"),
+    [(8000, 0.001, 16), (1000, 0.1, 50), (1000, 1, 64), (8000, 0.1, 250), (10**6, 1, 1024)],
+)
+def test_only_slow_answers_and_many_locks_bring_more_connections(locks: int, fastest: float, expected: int) -> None:
+    concurrency = _concurrency.Concurrency()
+    for duration in [fastest, 5] * _concurrency.SAMPLES:
+        concurrency.note(duration)
+    assert concurrency.wanted(locks, 2, locks) == expected
 
 
 def test_while_no_node_serves_single_renewals_are_sent_one_at_a_time(
@@ -396,7 +419,7 @@ def test_a_name_lookup_that_hangs_costs_no_lock(
         cleanup.callback(may_answer.set)
         suspend(DUE)
         eventually(lambda: _http._look_up is look_up)
-        suspend(LEASE / 4)
+        suspend(LEASE / 3)
         eventually(lambda: are_renewed(handles))
 
 

@@ -21,7 +21,7 @@ from ._next_tick import WaitLimit
 from ._observe import Observation, parse_observation
 from ._options import Options
 from ._outcome import FAILED
-from ._renewal import STUCK_PART, Renewal, Sender
+from ._renewal import Renewal, Sender
 from ._renewer import Renewer, start_renewing
 from ._source import Source
 from ._trace import Headers
@@ -58,7 +58,8 @@ TRY_ADVICE = (
 
 NOT_SENT = "the request was never sent, because too many of this client's calls were already in progress"
 
-LATE_LOOK_PART = 1 / 12  # of the lease; the keeper looks this often at a claim whose renewal is late
+# Parts of the lease. The keeper looks whether the renewer is stuck when a renewal is this late, and then again.
+FIRST_LOOK_PART, NEXT_LOOK_PART = 1 / 3, 1 / 6
 
 MAX_HOLDING = 16
 MAX_NAMED_HOLDERS = 3
@@ -590,7 +591,8 @@ class Claim(Driver):
             return latest_start(lease)
         if not lease.needs_renewals(self.key):
             return 0
-        late_at = max(lease.renewal_time(self.key) + lease.length * STUCK_PART, now() + lease.length * LATE_LOOK_PART)
+        first_look = lease.renewal_time(self.key) + lease.length * FIRST_LOOK_PART
+        late_at = max(first_look, now() + lease.length * NEXT_LOOK_PART)
         return min(late_at, now() + lease.left(None if lease.is_handle else self.key))
 
     def _note_change(self) -> None:

@@ -37,17 +37,15 @@ class Renewal:
         self._schedule()
 
     def _schedule(self) -> None:
+        self.ends_at = now() + self.lease.left(self.key)
         self.send_at = self.lease.renewal_time(self.key)
-        self.joins_at = self.send_at - self.lease.renewal_interval() / 2  # from then on, it goes along with others
+        self.slack = self.lease.renewal_interval()  # a part of it lets the renewal go early, along with others
 
     def put_off(self, seconds: float) -> None:
-        self.send_at = self.joins_at = now() + seconds
+        self.send_at, self.slack = now() + seconds, 0
 
     def is_over(self) -> bool:
         return not self.lease.needs_renewals(self.key)
-
-    def left(self) -> float:
-        return self.lease.left(self.key)
 
     def take(self, answer: Answer, began: float, pause: float) -> None:
         """Use the answer to an attempt, and decide when to send again."""
@@ -88,7 +86,7 @@ class Sender:
 
     def send(self, renewals: Sequence[Renewal], min_limit: float = 0, is_patient: bool = False) -> Answer:
         """Make one attempt, and pass its results to the renewals. A patient one is overdue only at its limit."""
-        least_left = min(renewal.left() for renewal in renewals)
+        least_left = min(renewal.ends_at for renewal in renewals) - now()
         limit = max(least_left / 4, MIN_LIMIT, min_limit)  # leaves time for the other nodes
         body = _Body(self._name, renewals)
         self.began, self.request.fresh_headers = now(), body.headers.copy

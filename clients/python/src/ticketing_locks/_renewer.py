@@ -7,16 +7,20 @@ import threading
 from collections import deque
 from collections.abc import Callable, Hashable
 from contextlib import suppress
+from operator import attrgetter
 
 from ._answer import NODE_FAILURES, Answer
 from ._batching import Batching
+from ._concurrency import Concurrency, most_senders
 from ._lease import TICK
 from ._renewal import MAX_PAUSE, STUCK_PART, Renewal, Sender
 from ._threads import PerProcess, Thread
 from ._transport import Transport
 from ._values import now
 
-MAX_SENDERS = 64  # the renewer and its helpers; each has one connection
+# The part of its interval by which a renewal may go early. Single ones must not fall into step, and all be due at once.
+BATCH_EARLY, SINGLE_EARLY = 1 / 2, 1 / 6
+
 NEW_HELPERS = 2  # that a sender starts at once, so that their number doubles while each start waits for the GIL
 
 
@@ -51,6 +55,7 @@ class Renewer:
         self._process, self._client, self._transport, self._name = process, client, transport, name
         self._members: set[Renewal] = set()
         self._batching = Batching()
+        self._concurrency = Concurrency()
         self._requests: deque[list[Renewal]] = deque()  # to be sent now, the most urgent first
         self._plan_at = -math.inf
         self._retry_at = -math.inf  # after a failure, no plan is made before then
@@ -85,7 +90,7 @@ class Renewer:
     def replace_if_stuck(self, renewal: Renewal) -> None:
         """Let a new thread take over if one attempt, or its name lookup, takes too long for this renewal's lease."""
         is_stuck = now() - self._busy_since >= renewal.lease.length * STUCK_PART
-        if is_stuck and len(self._senders) <= MAX_SENDERS:
+        if is_stuck and len(self._senders) <= most_senders(len(self._members)):
             self._busy_since = math.inf
             with suppress(RuntimeError):  # the interpreter exits, or has too many threads
                 self._start(self._lead)
@@ -134,12 +139,14 @@ class Renewer:
             self._plan()
 
     def _plan(self) -> None:
-        """If any renewal is due, line up all that are nearly due, so that they fall into step."""
+        """If any renewal is due, line up all that are nearly due."""
         clock = now()
-        renewals = [renewal for renewal in self._members.copy() if not renewal.is_over()]
+        renewals = list(self._members.copy())
         is_any_due = any(renewal.send_at <= clock for renewal in renewals)
         if is_any_due:
-            joining = sorted((renewal for renewal in renewals if renewal.joins_at <= clock), key=Renewal.left)
+            early = BATCH_EARLY if self._batching.is_on() else SINGLE_EARLY
+            joining = [renewal for renewal in renewals if renewal.send_at - renewal.slack * early <= clock]
+            joining.sort(key=attrgetter("ends_at"))
             self._requests = deque(self._batching.split(joining))
             renewals = list(set(renewals).difference(joining))
         self._plan_at = _first_time(renewals)
@@ -154,7 +161,7 @@ class Renewer:
         renewals = self._take_request()
         if not renewals:
             return
-        self._start_helpers()
+        self._start_helpers(renewals[0].lease.renewal_interval() / 2)
         is_patient = self._batching.is_last_chance and len(renewals) > 1
         if sender is self._leading:
             self._busy_since = now()
@@ -175,6 +182,7 @@ class Renewer:
         self._batching.note(renewals, answer, sender.began, sender.request.has_timed_out)
         if answer.code not in NODE_FAILURES:
             self._is_failing, self._answered_at = False, now()
+            self._concurrency.note(self._answered_at - sender.began)
         elif self._answered_at < sender.began:
             self._is_failing, self._retry_at = True, min(_first_time(renewals), now() + MAX_PAUSE)
             self._drop_requests(answer, sender.began)
@@ -192,15 +200,16 @@ class Renewer:
             request = self._requests.popleft()
         except IndexError:
             return []
-        renewals = [renewal for renewal in request if not renewal.is_over()]
-        for renewal in renewals:
+        for renewal in request:
             renewal.put_off(renewal.lease.length * STUCK_PART)
-        return renewals
+        return [renewal for renewal in request if not renewal.is_over()]
 
-    def _start_helpers(self) -> None:
+    def _start_helpers(self, seconds: float) -> None:
+        """Start more senders if the requests that wait would take longer than `seconds`."""
+        wanted = self._concurrency.wanted(len(self._requests), seconds, len(self._members))
         with suppress(RuntimeError):  # the interpreter exits, or has too many threads
             for _ in range(NEW_HELPERS):
-                if self._requests and not self._is_failing and len(self._senders) < MAX_SENDERS:
+                if self._requests and not self._is_failing and len(self._senders) < wanted:
                     self._start(self._help)
 
 
