@@ -36,10 +36,30 @@ export function now(): number {
   return elapsed + bootOffset;
 }
 
+let keptAlive = 0; // promises; they share one timer, which saves CPU time in a busy process
+let keepAliveTimer: NodeJS.Timeout | undefined;
+
 /** Keeps the process alive until a promise has settled. */
 export function keepAlive<T>(promise: Promise<T>): Promise<T> {
-  const timer = setInterval(() => {}, HOUR);
-  return promise.finally(() => clearInterval(timer));
+  if (keptAlive === 0) keepAliveTimer = setInterval(() => {}, HOUR);
+  keptAlive++;
+
+  // Unlike `finally`, this needs no further promises.
+  return promise.then(
+    (value) => {
+      endKeepAlive();
+      return value;
+    },
+    (error: unknown) => {
+      endKeepAlive();
+      throw error;
+    },
+  );
+}
+
+function endKeepAlive(): void {
+  keptAlive--;
+  if (keptAlive === 0) clearInterval(keepAliveTimer);
 }
 
 /** Calls back after a time, and returns a function that cancels that. */
