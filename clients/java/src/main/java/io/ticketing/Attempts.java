@@ -76,8 +76,8 @@ final class Attempts {
             Duration limit) throws InterruptedException {
         Deadline end = Deadline.after(limit);
         transport.followFile(hasFailed, limit.dividedBy(4));
-        awaitProbe(end.left());
-        Optional<Answer> obstacle = outage.reason();
+        boolean isFirstRelease = operation.equals("release") && !hasFailed; // a draining server still accepts it
+        Optional<Answer> obstacle = isFirstRelease ? Optional.empty() : findObstacle(end.left());
         if (obstacle.isPresent()) {
             hasFailed = true;
             hadSilence |= obstacle.get().kind() == Kind.SILENCE;
@@ -112,6 +112,12 @@ final class Attempts {
             pause = FIRST_PAUSE;
         }
         return answer;
+    }
+
+    /** Returns why no request is sent, if the client is in an outage. */
+    private Optional<Answer> findObstacle(Duration limit) throws InterruptedException {
+        awaitProbe(limit);
+        return outage.reason();
     }
 
     /** Waits for a probe if the call has just met an outage, so that it doesn't fail on what was known before. */

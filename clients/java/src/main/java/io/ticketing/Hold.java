@@ -117,7 +117,7 @@ final class Hold {
             return false;
         }
         for (Grant grant : grants) {
-            if (grant.lease.usable().isZero()) {
+            if (grant.lease.usable().isZero() && !hasMaximumEndedFirst(grant.lease)) {
                 lose(lossOf(grant));
                 return false;
             }
@@ -127,6 +127,11 @@ final class Hold {
             lose(new Loss(terms.keys().get(0), "its maximum time is over", true, new LossCause("maximum", held)));
         }
         return loss == null;
+    }
+
+    /** After a pause of the process, both can be over. */
+    private boolean hasMaximumEndedFirst(Lease lease) {
+        return maximum.passed() && maximum.isBefore(lease.end()) && lease.revocation().isEmpty();
     }
 
     private Loss lossOf(Grant grant) {

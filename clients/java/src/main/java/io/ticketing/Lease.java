@@ -22,8 +22,8 @@ final class Lease {
     private boolean isRenewing;
     /** The end of the pause after a failed renewal, or null. */
     private Deadline retry;
-    /** The first renewal since the last confirmation, or null. */
-    private Deadline firstAttempt;
+    /** When the first of a series of renewals began that no node has answered, or null. */
+    private Deadline unansweredSince;
     private Answer failure;
     private Answer revocation;
 
@@ -78,9 +78,11 @@ final class Lease {
         due = Deadline.earlier(due, Deadline.now());
     }
 
-    /** Begins a renewal if it is due within a share of the usual interval, and reports whether it did. */
+    /** Begins a renewal if it is a retry or is due within a share of the usual interval, and reports whether it did. */
     synchronized boolean beginRenewal(double share) {
-        boolean begins = !isRenewing && due.leaseLeft().toNanos() <= share * interval.toNanos();
+        boolean isNearlyDue = due.leaseLeft().toNanos() <= share * interval.toNanos();
+        boolean isRetryDue = retry != null && retry.passed();
+        boolean begins = !isRenewing && (isNearlyDue || isRetryDue);
         isRenewing |= begins;
         return begins;
     }
@@ -88,13 +90,7 @@ final class Lease {
     /** Ends what {@link #beginRenewal} began. Unless the lease was confirmed meanwhile, a retry follows the pause. */
     synchronized void endRenewal(Duration pause) {
         isRenewing = false;
-        retry = firstAttempt == null ? null : Deadline.after(pause);
-    }
-
-    synchronized void noteAttempt(Deadline now) {
-        if (firstAttempt == null) {
-            firstAttempt = now;
-        }
+        retry = failure == null ? null : Deadline.after(pause);
     }
 
     /** Reports whether the answer to an attempt that began at this moment can still matter. */
@@ -116,7 +112,14 @@ final class Lease {
         }
         if (answer.is(Answer.OK)) {
             confirm(answer);
-        } else if (failure == null || !answer.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
+            return;
+        }
+        if (!answer.isNodeFailure()) {
+            unansweredSince = null;
+        } else if (unansweredSince == null) {
+            unansweredSince = began;
+        }
+        if (failure == null || !answer.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
             failure = answer;
         }
     }
@@ -131,7 +134,7 @@ final class Lease {
         due = end.plus(interval.plus(interval).negated());
         isStale = false;
         retry = null;
-        firstAttempt = null;
+        unansweredSince = null;
         failure = null;
     }
 
@@ -148,12 +151,11 @@ final class Lease {
             return new LossCause("stalled", stalled.longest());
         }
 
-        boolean wasRefused = failure != null && !failure.isNodeFailure();
-        if (firstAttempt == null || wasRefused) {
+        if (unansweredSince == null) {
             return null;
         }
-        long tried = endMillis - firstAttempt.wallMillis();
-        long running = tried - stalls.between(firstAttempt.wallMillis(), endMillis).total();
+        long tried = endMillis - unansweredSince.wallMillis();
+        long running = tried - stalls.between(unansweredSince.wallMillis(), endMillis).total();
         return running > half ? new LossCause("no_answer", tried) : null;
     }
 }

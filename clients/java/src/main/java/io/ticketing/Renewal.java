@@ -61,7 +61,6 @@ final class Renewal implements AutoCloseable {
 
     /** Sends the request, and returns its answer or silence. The consumer gets the grants that don't fit into it. */
     Answer send(Consumer<List<Grant>> surplus) throws InterruptedException {
-        grants.forEach(grant -> grant.lease.noteAttempt(began));
         Duration share = Attempts.shareOf(shortestLease());
         transport.followFile(isRetry, share.dividedBy(4));
         Route route = transport.scout.route("renew", share.dividedBy(2));
@@ -154,13 +153,10 @@ final class Renewal implements AutoCloseable {
 
     /** Gives each lock its result, and returns the answer, or a refusal if the results don't match the locks. */
     private Answer apply(Answer answer) {
-        if (answer.is(Answer.BATCH_REFUSED)) {
-            return answer;
-        }
         boolean hasResults = isBatch() && answer.hasResults();
         List<Answer> results = hasResults ? answer.results() : Collections.nCopies(grants.size(), answer);
         if (results.size() != grants.size()) {
-            return Answer.batchRefused();
+            return apply(Answer.batchRefused());
         }
         for (int i = 0; i < results.size(); i++) {
             Grant grant = grants.get(i);

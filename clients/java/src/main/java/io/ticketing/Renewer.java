@@ -17,8 +17,10 @@ import java.util.function.Consumer;
  * <p>Its monitor guards all state, and is never held during a request.
  */
 final class Renewer {
-    /** The limit of requests under way. Only single renewals come near it. */
-    static final int MAX_REQUESTS = 64;
+    /** The limit of requests under way. Only single renewals reach it, and it grows for thousands of locks. */
+    static final int USUAL_REQUESTS = 64;
+    static final int LOCKS_PER_REQUEST = 32;
+    static final int MAX_REQUESTS = 1024;
     /** The limit of overdue requests that still listen for their answers. A slow server answers the oldest first. */
     static final int MAX_OVERDUE = 64;
 
@@ -36,6 +38,7 @@ final class Renewer {
     /** Has at most one entry for each grant. */
     private final Queue<Waiting> queue = new PriorityQueue<>();
     private int requests;
+    private int requestLimit = USUAL_REQUESTS;
     /** The time that a request gets for its answer. It doubles with each silence, until a server decides. */
     private Duration silence = Attempts.FIRST_SILENCE;
     /** The longest pause before a retry. It is zero unless the latest request has failed. */
@@ -57,8 +60,14 @@ final class Renewer {
         this.checkWithin = checkWithin;
     }
 
-    /** Queues those of the grants that are due or nearly due. */
+    /** Returns how many requests a client with this many locks may have under way. */
+    static int requestLimit(int locks) {
+        return Math.min(Math.max(USUAL_REQUESTS, locks / LOCKS_PER_REQUEST), MAX_REQUESTS);
+    }
+
+    /** Queues those of the client's grants that are due or nearly due. */
     synchronized void add(Collection<Grant> grants) {
+        requestLimit = requestLimit(grants.size());
         double lead = batching.isOn() ? BATCH_LEAD : SINGLE_LEAD;
         for (Grant grant : grants) {
             boolean hasBegun = grant.lease.beginRenewal(lead);
@@ -80,7 +89,7 @@ final class Renewer {
     }
 
     private void startRequests() {
-        while (!queue.isEmpty() && requests < MAX_REQUESTS) {
+        while (!queue.isEmpty() && requests < requestLimit) {
             Deadline nextStart = lastStart.plus(Duration.ofNanos(pause.toNanos() / 2));
             if (!nextStart.passed()) {
                 checkWithin.accept(nextStart.left());

@@ -273,10 +273,11 @@ final class Scout {
         } else {
             choice.forget(probe.address);
         }
-        if (answer.isNodeFailure()) {
+        boolean isInconclusive = answer.is(Answer.UNKNOWN) && answer.kind() != Answer.Kind.SILENCE;
+        if (answer.isNodeFailure() && !isInconclusive) {
             Answer named = answer.withMessage(probe.address + ": " + answer.message());
             outage.noteFailure(addresses, probe.address, named, probe.began);
-        } else { // also a refusal: the calls must get their own, and a proxy may refuse only probes
+        } else { // the calls must see a refusal for themselves, and a proxy may fail to route only probes
             outage.noteAnswer();
             balancerTime = Attempts.FIRST_SILENCE;
         }

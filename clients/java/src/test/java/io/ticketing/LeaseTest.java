@@ -26,7 +26,6 @@ class LeaseTest {
     }
 
     private void fail(int seconds, int status, String code) {
-        lease.noteAttempt(at(seconds));
         lease.count(Answer.parse("renew", status, "{\"code\": \"" + code + "\"}", at(seconds)), at(seconds));
     }
 
@@ -71,6 +70,13 @@ class LeaseTest {
     }
 
     @Test
+    void retryBeginsAlthoughTheLeaseHadJoinedItsBatchEarly() {
+        fail(1, 503, "no_leader");
+        lease.endRenewal(ZERO);
+        assertThat(lease.beginRenewal(0)).isTrue();
+    }
+
+    @Test
     void attemptsWithoutAnAnswerCountFromTheFirst() {
         fail(80, 503, "no_leader");
         fail(90, 503, "unknown");
@@ -100,8 +106,9 @@ class LeaseTest {
 
     @Test
     void refusedClientIsNoCause() {
-        fail(80, 401, "unauthorized");
-        fail(90, 503, "unknown");
+        fail(80, 503, "no_leader");
+        fail(230, 401, "unauthorized");
+        fail(231, 503, "no_leader");
         assertThat(lease.causeOfExpiry(stalls)).isNull();
     }
 }

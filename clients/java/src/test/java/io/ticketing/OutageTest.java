@@ -13,6 +13,8 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** While no node serves, all calls of a client wait for one probe. */
 @Timeout(120)
@@ -53,7 +55,8 @@ class OutageTest {
         Server.await(() -> count("ready") >= 5 * nodes.size());
 
         assertThat(count("ready")).isLessThanOrEqualTo(nodes.size() * (int) (began.elapsed().toMillis() / 50 + 2));
-        assertThat(Stream.of("acquire", "release", "cancel", "holders").map(this::count)).containsOnly(0);
+        assertThat(Stream.of("acquire", "cancel", "holders").map(this::count)).containsOnly(0);
+        assertThat(count("release")).isLessThanOrEqualTo(2); // the first attempts in the foreground and the background
         nodes.forEach(node -> node.faults.clear());
         for (Future<?> call : calls) {
             call.get();
@@ -85,12 +88,22 @@ class OutageTest {
     }
 
     @Test
-    void proxyThatRefusesProbesDoesNotProlongTheOutage() throws Exception {
+    void firstAttemptOfAReleaseIsSentBecauseADrainingServerAcceptsIt() throws Exception {
+        Lock lock = locks.request("held").lease(ofSeconds(240)).hold();
+        beginOutage();
+        nodes.forEach(node -> node.faults.remove("release"));
+        lock.close(Outcome.SUCCEEDED);
+        assertThat(server.outcomes("held")).containsExactly(Outcome.SUCCEEDED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 404, 503})
+    void proxyThatDoesNotRouteProbesDoesNotProlongTheOutage(int page) throws Exception {
         Proxy proxy = new Proxy();
         try {
             Locks proxied = Locks.builder().urls(proxy.url()).build();
             proxied.holders("k");
-            proxy.always.put("ready", (exchange, status, body) -> Proxy.pass(exchange, 404, "no route"));
+            proxy.always.put("ready", (exchange, status, body) -> Proxy.pass(exchange, page, "no route"));
             proxy.always.put("holders", (exchange, status, body) -> Proxy.pass(exchange, 502, "no backend"));
             Future<Holders> call = Transport.THREADS.submit(() -> proxied.holders("k"));
             Server.await(() -> !proxy.probes.isEmpty());

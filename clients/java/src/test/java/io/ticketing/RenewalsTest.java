@@ -195,24 +195,29 @@ class RenewalsTest {
     void singleRenewalsAreLimitedAndTheLeaseThatEndsFirstGoesFirst() throws Throwable {
         node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
         node.faults.put("renew", this::passAfterThaw);
-        hold(4 * Renewer.MAX_REQUESTS);
+        hold(4 * Renewer.USUAL_REQUESTS);
         held.add(locks.request("short").lease(ofSeconds(200)).hold());
         locks.transport.noteLateness(Server.TIMEOUT);
         Deadline began = renewAll();
-        Server.await(() -> node.got("renew").size() >= Renewer.MAX_REQUESTS);
-        assertThat(node.got("renew")).flatMap(Node.Request::keys).hasSize(Renewer.MAX_REQUESTS).contains("short");
+        Server.await(() -> node.got("renew").size() >= Renewer.USUAL_REQUESTS);
+        assertThat(node.got("renew")).flatMap(Node.Request::keys).hasSize(Renewer.USUAL_REQUESTS).contains("short");
         thaw.countDown();
         awaitRenewals(began);
+    }
+
+    @Test
+    void limitOfSingleRenewalsGrowsForThousandsOfLocks() {
+        assertThat(Stream.of(2000, 8000, 100_000).map(Renewer::requestLimit)).containsExactly(64, 250, 1024);
     }
 
     @Test
     void acquiresGiveWayOnlyWhileSingleRenewalsAreBehind() throws Throwable {
         node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
         node.faults.put("renew", this::passAfterThaw);
-        hold(Renewer.MAX_REQUESTS);
+        hold(Renewer.USUAL_REQUESTS);
         locks.transport.noteLateness(Server.TIMEOUT);
         renewAll();
-        Server.await(() -> node.got("renew").size() >= Renewer.MAX_REQUESTS);
+        Server.await(() -> node.got("renew").size() >= Renewer.USUAL_REQUESTS);
         assertThat(locks.keeper.renewer.isBehind()).isFalse();
 
         Lock late = locks.request("late").lease(ofSeconds(6)).hold();
@@ -268,7 +273,7 @@ class RenewalsTest {
         node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
         node.faults.put("renew", request -> request.keys().contains("k0") ? request.reject(409, code)
                 : request.pass().call());
-        hold(2 * Renewer.MAX_REQUESTS);
+        hold(2 * Renewer.USUAL_REQUESTS);
         Deadline began = renewAll();
         Lock failing = held.remove(0);
         awaitRenewals(began);
@@ -357,6 +362,16 @@ class RenewalsTest {
             fails("lost", lock::close);
         });
         assertThat(releaseHeaders("k")).containsEntry("Ticketing-Loss", "stalled");
+    }
+
+    @Test
+    void maximumThatEndsBeforeTheLeaseIsTheCauseEvenAfterAStall() throws Throwable {
+        whileTimerStandsStill(() -> {
+            Lock lock = locks.request("k").lease(ofSeconds(2)).maximum(ofMillis(50)).hold();
+            Server.await(() -> lock.hold.grant("k").lease.usable().isZero());
+            fails("lost", lock::close);
+        });
+        assertThat(releaseHeaders("k")).containsEntry("Ticketing-Loss", "maximum");
     }
 
     private Map<String, String> releaseHeaders(String key) {
