@@ -114,6 +114,8 @@ export interface Servers {
   readonly lateness?: Lateness;
   /** Makes one attempt. It never rejects. */
   send(attempt: Attempt): Promise<Answer>;
+  /** Lets all requests use the renewer's connections again. */
+  shareConnections?(): void;
   /** Pauses after an unsent attempt, until the time is up or a node serves again. */
   awaitService?(time: number, signal: Signal): Promise<void>;
 }

@@ -61,7 +61,10 @@ export class Cluster implements Servers {
     const { operation, timeout, signal, onAnswer } = attempt;
     if (attempt.isRepeat) await this.#roster.updateUrgently(signal);
     else this.#roster.update();
-    if (operation !== 'renew' && this.#outage.isOn) {
+
+    // A drained server isn't ready, but still accepts releases.
+    const skipsProbe = operation === 'renew' || (operation === 'release' && !attempt.isRepeat);
+    if (!skipsProbe && this.#outage.isOn) {
       const unsent = await this.#outage.explain(attempt.request?.began ?? now(), timeout, signal);
       if (unsent) return unsent;
     }
@@ -91,6 +94,10 @@ export class Cluster implements Servers {
     const code = lacksConnection ? 'unreachable' : 'unknown';
     const overdue = { ...failure(code, `no answer within ${Math.round(timeout)} ms`), isOverdue: true };
     return { ...this.#note(attempt, endpoint, overdue, began), isPending: true };
+  }
+
+  shareConnections(): void {
+    for (const endpoint of this.#roster.endpoints) endpoint.shareConnections();
   }
 
   awaitService(time: number, signal: Signal): Promise<void> {
@@ -181,7 +188,9 @@ export class Cluster implements Servers {
       this.#probes.delete(endpoint);
       if (sighting) this.#see(endpoint, sighting);
       else this.#choice.forget(endpoint.url);
-      this.#outage.note(endpoint, { ...reply, message: `ready at ${endpoint.url}: ${reply.message}` }, began);
+      const isInconclusive = reply.code === 'unknown' && !reply.isOverdue; // a proxy may not pass the probe on
+      if (isInconclusive) this.#outage.end();
+      else this.#outage.note(endpoint, { ...reply, message: `ready at ${endpoint.url}: ${reply.message}` }, began);
       return sighting;
     };
     const probe = this.#probes.get(endpoint) ?? ask();

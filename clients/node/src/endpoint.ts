@@ -54,6 +54,10 @@ export class Endpoint {
     this.#pool.closeIdle(idleFor);
   }
 
+  shareConnections(): void {
+    this.#pool.share();
+  }
+
   /**
    * After a failure that took some time, makes the next request use a new connection, which may lead to another node.
    * A timeout spares the connections that have answered meanwhile, and the renewer's if it can use another URL.

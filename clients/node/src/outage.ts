@@ -52,8 +52,15 @@ export class Outage {
 
   /** Notes the result of a request that began at some time. */
   note(endpoint: Endpoint, reply: Reply, began: number): void {
-    if (UNSERVED.includes(reply.code)) this.#noteFailure(endpoint, reply, began);
-    else if (this.#failures.size > 0) this.#failures.clear();
+    if (!UNSERVED.includes(reply.code)) return this.end();
+    this.#noteFailure(endpoint, reply, began);
+    for (const check of this.#waiters) check();
+  }
+
+  /** Forgets all failures, so that the calls try for themselves. */
+  end(): void {
+    if (this.#failures.size === 0) return;
+    this.#failures.clear();
     for (const check of this.#waiters) check();
   }
 

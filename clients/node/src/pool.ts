@@ -78,6 +78,14 @@ export class Pool implements Owner {
     else this.#reserved.delete(connection);
   }
 
+  /** Ends the reservation of the idle connections. */
+  share(): void {
+    for (const { connection } of this.#idleReserved.splice(0)) {
+      this.#reserved.delete(connection);
+      this.onFree(connection);
+    }
+  }
+
   /** Joins the line for a connection. A renewal doesn't wait for the limits on other requests' handshakes. */
   join(taker: Taker, priority: Priority): void {
     this.#line[priority].add(taker);

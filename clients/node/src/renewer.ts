@@ -10,7 +10,10 @@ import { MINUTE, TICK, now, timer } from './time';
 
 const MAX_BATCH = 1000; // entries
 const MAX_BATCH_BYTES = 511 * 1024; // of the entries; the rest of the server's limit is for the client's name
-const MAX_REQUESTS = 64; // at once
+const USUAL_REQUESTS = 64; // at once
+const LOCKS_PER_REQUEST = 32; // a client with many locks may exceed that, if its server is far away
+const MAX_REQUESTS = 1024;
+const QUEUE_TIME = 1 / 10; // the part of a lease within which the queue should be served
 const NEARLY_DUE = 1 / 6; // of a lease; more than half the time between two renewals, so all locks fall into step
 const SINGLY_FOR = MINUTE; // after a batch was refused
 const SUSPECT_AFTER = 2; // attempts of a batch that were sent, and got no answer of the lock API
@@ -49,7 +52,9 @@ export class Renewer {
       ignoreEnd();
       if (now() >= renewal.end) renewal.loss = this.#explainLoss(renewal);
       this.#open.delete(renewal);
-      if (this.#open.size === 0) this.#setTimer(Infinity);
+      if (this.#open.size > 0) return;
+      this.#setTimer(Infinity);
+      if (held.lease.ended.aborted) this.servers.shareConnections?.();
     });
     this.#open.add(renewal);
     this.#wakeBy(renewal.sendAt);
@@ -108,8 +113,16 @@ export class Renewer {
     if (renewals.length > 0) noteObstacle(this.#queue, UNSENT);
   }
 
+  /** Only the network's delay calls for more connections. A process that is short of CPU time would gain nothing. */
+  #requestLimit(): number {
+    const roundTrip = this.servers.lateness?.unavoidable ?? 0;
+    const lease = this.#queue[0]?.held.lease.length ?? Infinity;
+    const needed = (this.#queue.length * roundTrip) / (lease * QUEUE_TIME);
+    return Math.max(USUAL_REQUESTS, Math.min(needed, this.#open.size / LOCKS_PER_REQUEST, MAX_REQUESTS));
+  }
+
   #startRequests(): void {
-    while (this.#queue.length > 0 && this.#requests < MAX_REQUESTS) {
+    while (this.#queue.length > 0 && this.#requests < this.#requestLimit()) {
       const renewals = this.#queue.splice(0, this.#sendsSingly ? 1 : MAX_BATCH).filter(isOpen);
       if (renewals.length > 0) void this.#run(renewals);
     }

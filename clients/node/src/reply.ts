@@ -57,7 +57,7 @@ export function parseBatch(entries: Fields[], response: Response, sent: number):
   if (!isAnswered) {
     const isAboutBatch = !NOT_ABOUT_BATCH.includes(reply.code) && !NOT_ABOUT_BATCH.includes(status);
     const isRefused = status === 200 || (status >= 400 && status < 500 && isAboutBatch);
-    return isRefused ? failure(BATCH_REFUSED, `status ${status} for a batch`) : reply;
+    return isRefused ? { ...failure(BATCH_REFUSED, `status ${status} for a batch`), sent } : reply;
   }
 
   const results = new Map(entries.map((entry, i) => [entry, resultOf(bodies[i] ?? {}, sent)]));

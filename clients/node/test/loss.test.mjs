@@ -48,7 +48,7 @@ async function reportedLoss(t, lose, options) {
   const [handle] = await network.acquire(1, options);
   await lose(network);
   network.answerTime = () => 0;
-  network.reply = () => (network.sent('release').length === 1 ? NO_LEADER : undefined);
+  network.reply = (request) => (request === network.sent('release')[0] ? NO_LEADER : undefined);
   await assert.rejects(network.run(handle.release()), { code: 'lost' });
   await network.pass(2000);
   const reportOf = ({ headers }) => [headers['Ticketing-Loss'], Number(headers['Ticketing-Loss-Ms'] ?? 0)];

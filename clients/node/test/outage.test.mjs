@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NEVER, NO_LEADER, Network, ONE_URL, RENEWAL_DUE, STEP, THREE_URLS } from './network.mjs';
+import { NEVER, NO_LEADER, Network, ONE_URL, RENEWAL_DUE, RESET, STEP, THREE_URLS } from './network.mjs';
 
 const WINDOW = 10_000;
 
@@ -70,7 +70,7 @@ test("a new call doesn't fail on what an earlier probe has found", async (t) => 
   assert.deepEqual(value, { holders: [], count: 0 });
 });
 
-test('a release waits for the probe, and a renewal does not', async (t) => {
+test("a release's retries wait for the probe, but neither its first attempt nor a renewal does", async (t) => {
   const network = new Network(t, THREE_URLS);
   const [released] = await network.acquire(2);
   network.reply = () => NO_LEADER;
@@ -81,10 +81,18 @@ test('a release waits for the probe, and a renewal does not', async (t) => {
   const [releases, renewals] = [network.sent('release'), network.renewals];
   network.reply = () => undefined;
   await network.run(release);
-  assert.deepEqual([releases.length, network.sent('release').length], [0, 1]);
+  assert.deepEqual([releases.length, network.sent('release').length], [1, 2]);
   const gaps = renewals.slice(1).map(({ sent }, i) => sent - renewals[i].sent);
   assert.ok(gaps.length > 0 && Math.max(...gaps) <= 250);
 });
+
+for (const [name, reply] of Object.entries({ 'a page': { body: 'hello' }, 502: { status: 502 }, 'a reset': RESET })) {
+  test(`an outage ends if a proxy answers the probe with ${name}`, async (t) => {
+    const network = await inOutage(t, ONE_URL);
+    network.reply = (request) => (isProbe(request) ? reply : undefined);
+    assert.equal(await network.run(network.locks.hold('k', { wait: WINDOW }, () => 'held')), 'held');
+  });
+}
 
 test('a rejected client token ends the calls, also after an outage', async (t) => {
   const network = await inOutage(t, THREE_URLS);

@@ -280,6 +280,26 @@ test('the fake keeps many locks, however much time passes', async (t) => {
   await Promise.all(handles.map((handle) => handle.release()));
 });
 
+test("the last lock's release uses the renewer's connection", async (t) => {
+  const network = new Network(t);
+  const [handle] = await network.acquire(1);
+  await network.pass(RENEWAL_DUE);
+  await handle.release();
+  assert.deepEqual([network.renewals.length, network.sockets.length], [1, 1]);
+});
+
+test('a distant old server gets up to one connection for each 32 locks', async (t) => {
+  const network = new Network(t);
+  network.reply = forBatches(OLD_NODE);
+  network.answerTime = () => 100;
+  const acquire = (_, i) => network.locks.acquire(`k${i}`, { maximum: Infinity });
+  await network.run(Promise.all(Array.from({ length: 2560 }, acquire)));
+  network.requests = [];
+  await network.pass(RENEWAL_DUE);
+  const used = new Set(network.renewals.map(({ socket }) => socket)).size;
+  assert.ok(used > 64 && used <= 2560 / 32, `${used} connections`);
+});
+
 test("no acquire takes the renewer's connection", async (t) => {
   const network = new Network(t);
   await network.acquire(2);
