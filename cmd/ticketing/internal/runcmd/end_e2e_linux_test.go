@@ -67,7 +67,7 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 func TestRunTellsAServerThatWasFrozenWhyItGaveUp(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	r := startRun(t, s, "k", "--lease", "8s", "--", "sh", "-c",
+	r := startRun(t, s, "k", "--lease", "20s", "--", "sh", "-c",
 		`trap 'echo got TERM' TERM; echo token=$TICKETING_FENCE; while :; do sleep 0.05; done`)
 	r.announced("token")
 	s.Signal(unix.SIGSTOP)

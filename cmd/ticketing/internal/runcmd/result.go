@@ -57,24 +57,22 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 	return r.ended(held, end.Exit, release)
 }
 
-// lateReleaseTimeout is how long run tries to release a lock whose lease is over, or almost over.
+// lateReleaseTimeout is how long run tries to tell the server that a command has outlasted its lock.
 const lateReleaseTimeout = time.Second
 
-// releaseLost releases the lock of a command that was stopped because of its lease. If the lease is over and
-// the command ended in time, it sends nothing: run may have been suspended since then, so its release would look like
-// an overlap.
+// releaseLost releases the lock of a command that was stopped because of its lease. If the command ended in time and the lease is
+// almost over, it sends nothing: run may have been suspended since then, so its release would look like an overlap.
 func releaseLost(lock *client.Ticket, end supervisor.End, plan supervisor.Plan, report client.ReleaseOptions) {
 	clienthook.GiveUp(lock)
 	renewedSince := lock.Remaining() > plan.Term
 	outlastedLock := end.Started && (end.Late || end.Cause == supervisor.Forgotten)
-	isStillHeld := end.Started && lock.Remaining() > 0
 	switch {
 	case renewedSince:
 		_ = lock.ReleaseWith(context.Background(), report) // run fails anyway
-	case outlastedLock, isStillHeld:
+	case outlastedLock:
 		ctx, cancel := context.WithTimeout(context.Background(), lateReleaseTimeout)
 		defer cancel()
-		_ = lock.ReleaseWith(ctx, report) // the lock ends anyway
+		_ = lock.ReleaseWith(ctx, report) // the lock has ended anyway
 	}
 }
 
