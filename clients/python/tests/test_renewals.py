@@ -315,6 +315,38 @@ def test_single_renewals_use_more_connections_up_to_a_limit(
     assert sum("renew" in operations for operations in proxy.connections) == 4
 
 
+def test_answers_after_a_timeout_count_as_slow_ones(
+    proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    durations: list[float] = []
+    monkeypatch.setattr(_concurrency.Concurrency, "note", lambda _, duration: durations.append(duration))
+    monkeypatch.setattr(_transport, "FIRST_TIMEOUT", TIMEOUT)
+    handles = hold(proxy.locks, 8)
+    proxy.once["renew"] = refuse(400, "invalid")
+    suspend(DUE)
+    eventually(lambda: len(proxy.sent("renew")) == 1 + 8)
+    suspend(LEASE / 4)
+    eventually(lambda: all(handle._lease.obstacle for handle in handles))
+    thaw.set()
+    eventually(lambda: sum(duration >= LEASE / 4 for duration in durations) >= 2)
+
+
+def test_an_answer_ends_the_silence_for_the_locks_that_still_wait(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    may_answer = threading.Event()
+    monkeypatch.setattr(_transport, "FIRST_TIMEOUT", TIMEOUT)
+    handles = hold(proxy.locks, 2)
+    proxy.once["renew"] = refuse(503, "no_leader")
+    old_node = refuse(400, "invalid")
+    proxy.always["renew"] = lambda send: old_node(send) if "locks" in send.body else may_answer.wait(TIMEOUT) and send()
+    suspend(DUE)
+    eventually(lambda: 1 in sizes(proxy))
+    silences = [handle._lease._unanswered_since.copy() for handle in handles]
+    may_answer.set()
+    assert silences == [{}, {}]
+
+
 @pytest.mark.parametrize(
     ("locks", "fastest", "expected"),
     [(8000, 0.001, 16), (1000, 0.1, 50), (1000, 1, 500), (8000, 0.1, 400), (10**6, 1, 1024)],

@@ -116,9 +116,13 @@ class Lease:
         """Note that a renewal has failed. The time is infinite if a server has refused it."""
         self.obstacle = message
         if unanswered_since == math.inf:
-            self._unanswered_since.pop(key, None)
+            self.note_answer(key)
         else:
             self._unanswered_since.setdefault(key, unanswered_since)
+
+    def note_answer(self, key: str) -> None:
+        """Note that a server has answered this client, so a loss isn't due to the silence before."""
+        self._unanswered_since.pop(key, None)
 
     def loss(self) -> str:
         """Return why the lock was lost, or "". A lost lock stays lost."""

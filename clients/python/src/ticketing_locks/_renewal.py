@@ -2,7 +2,7 @@
 
 import json
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from ._answer import NO_BATCHES, NO_SERVICE, NODE_FAILURES, Answer
@@ -71,7 +71,7 @@ class _Body(dict[str, Any]):
     def __init__(self, name: str, renewals: Sequence[Renewal]) -> None:
         is_lone = len(renewals) == 1
         super().__init__(renewals[0].fields if is_lone else {"locks": [one.entry for one in renewals]}, name=name)
-        self.renewals = renewals
+        self.renewals, self.began = renewals, now()
         self.headers = renewals[0].headers if is_lone else {}
 
 
@@ -89,7 +89,7 @@ class Sender:
         least_left = min(renewal.ends_at for renewal in renewals) - now()
         limit = max(least_left / 4, MIN_LIMIT, min_limit)  # leaves time for the other nodes
         body = _Body(self._name, renewals)
-        self.began, self.request.fresh_headers = now(), body.headers.copy
+        self.began, self.request.fresh_headers = body.began, body.headers.copy
         try:
             answer = self.request.send(body, hold=limit if is_patient else 0, limit=limit)
         except Exception as error:  # it must not end the renewals for good
@@ -101,12 +101,17 @@ class Sender:
         self._pass_on(answer, renewals)
         return answer
 
-    def listen(self, renewals: Sequence[Renewal]) -> None:
-        """Wait for the answer to an overdue attempt, as long as any of its renewals has no other."""
+    def listen(self, renewals: Sequence[Renewal]) -> Iterator[Answer]:
+        """Pass on and yield the answers to overdue attempts, as long as any of these renewals has no other."""
         while self.request.is_pending() and any(self._awaits(renewal) for renewal in renewals):
             answer = self.request.listen(MAX_PAUSE)
             if answer:
                 self._pass_on(answer, renewals)
+                yield answer
+
+    def time_of(self, answer: Answer) -> float:
+        """Return how long an answer has taken, which may belong to an earlier attempt."""
+        return now() - (answer.asked.began if isinstance(answer.asked, _Body) else self.began)
 
     def _awaits(self, renewal: Renewal) -> bool:
         return renewal.confirmed_at < self.began and not renewal.is_over()

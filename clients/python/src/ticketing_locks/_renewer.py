@@ -173,7 +173,8 @@ class Renewer:
         if sender is self._leading:
             self._busy_since = math.inf
         elif sender.request.is_pending():
-            sender.listen(renewals)
+            for late_answer in sender.listen(renewals):
+                self._note_answer(sender.time_of(late_answer))
             self._times.put(_first_time(renewals))
 
     def _note(self, sender: Sender, renewals: list[Renewal], answer: Answer) -> None:
@@ -181,13 +182,20 @@ class Renewer:
         was_batching = self._batching.is_on()
         self._batching.note(renewals, answer, sender.began, sender.request.has_timed_out)
         if answer.code not in NODE_FAILURES:
-            self._is_failing, self._answered_at = False, now()
-            self._concurrency.note(self._answered_at - sender.began)
+            self._note_answer(sender.time_of(answer))
         elif self._answered_at < sender.began:
             self._is_failing, self._retry_at = True, min(_first_time(renewals), now() + MAX_PAUSE)
             self._drop_requests(answer, sender.began)
         must_split_again = self._batching.is_on() != was_batching
         self._times.put(-math.inf if must_split_again else _first_time(renewals))
+
+    def _note_answer(self, duration: float) -> None:
+        was_failing = self._is_failing
+        self._is_failing, self._answered_at = False, now()
+        self._concurrency.note(duration)
+        if was_failing:
+            for renewal in self._members.copy():
+                renewal.lease.note_answer(renewal.key)
 
     def _drop_requests(self, failure: Answer, began: float) -> None:
         """Let the requests that wait share a failure. The next plan lines them up again."""

@@ -119,7 +119,8 @@ final class Lease {
         } else if (unansweredSince == null) {
             unansweredSince = began;
         }
-        if (failure == null || !answer.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
+        boolean wasRejected = failure != null && !failure.is(Answer.BATCH_REFUSED);
+        if (!wasRejected || !answer.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
             failure = answer;
         }
     }

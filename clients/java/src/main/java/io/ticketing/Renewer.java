@@ -25,7 +25,7 @@ final class Renewer {
     static final int MAX_OVERDUE = 64;
 
     /** How soon the requests should get through all renewals that are due. */
-    private static final Duration CATCH_UP_TIME = Duration.ofMillis(1500);
+    private static final Duration CATCH_UP_TIME = Duration.ofSeconds(1);
     /** How many recent answers count. The fastest shows how long a request must wait, however many there are. */
     private static final int SAMPLES = 16;
     /** How early a lock joins a batch, as a share of its interval. With more than half, all locks fall into step. */

@@ -35,6 +35,13 @@ class LeaseTest {
     }
 
     @Test
+    void silenceAfterARefusedBatchIsTheReportedFailure() {
+        lease.count(Answer.batchRefused(), at(80));
+        lease.count(Answer.unknown("no answer in time"), at(81));
+        assertThat(lease.whyExpired()).contains("no answer in time");
+    }
+
+    @Test
     void leaseAndNextRenewalCountFromTheSending() {
         assertThat(lease.untilRenewal()).isBetween(ofSeconds(40), ofSeconds(80));
 

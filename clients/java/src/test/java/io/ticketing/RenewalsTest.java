@@ -208,7 +208,7 @@ class RenewalsTest {
     @Test
     void limitOfSingleRenewalsGrowsOnlyIfTheirAnswersAreSlow() {
         assertThat(Renewer.requestLimit(8000, Duration.ofMillis(1))).isEqualTo(64);
-        assertThat(Renewer.requestLimit(7500, Duration.ofMillis(100))).isEqualTo(500);
+        assertThat(Renewer.requestLimit(7500, Duration.ofMillis(100))).isEqualTo(750);
         assertThat(Renewer.requestLimit(1000, ofSeconds(2))).isEqualTo(1024);
     }
 
