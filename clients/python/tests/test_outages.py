@@ -73,6 +73,7 @@ def test_waiting_calls_share_one_probe_instead_of_retrying(
         calls = [pool.submit(use, locks, f"{key}/{number}") for number in range(20)]
         calls += [pool.submit(handle.release) for handle in handles]
         eventually(lambda: len(locks._real.scout.outage.listeners) >= len(calls))
+        eventually(lambda: sum(len(node.requests) for node in nodes) >= len(handles))
         assert count_probes(nodes) <= before + len(nodes)
         assert [op for node in nodes for op, _, _ in node.requests] == ["release"] * len(handles)  # first attempts
 

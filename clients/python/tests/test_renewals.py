@@ -197,7 +197,7 @@ def test_an_overdue_batch_is_resent_without_ended_locks_and_its_answer_counts_on
     ended, *handles = hold(proxy.locks, 3)
     suspend(11)
     with proxy.locks.acquire(key, maximum=None, lease=LEASE) as late:
-        eventually(lambda: count_members() == 4)
+        eventually(lambda: late._tenure._claims[0]._renewing)
         may_answer = threading.Event()
         proxy.once["renew"] = lambda send: may_answer.wait(TIMEOUT) and send()
         late._tenure._claims[0]._renewing[1].put_off(20)

@@ -29,6 +29,7 @@ var neverRun = []excludedTest{
 // changed, and those of a behavior that was changed on purpose. Any other failure is a break of compatibility.
 var excludedTests = map[string][]excludedTest{
 	released.V0_9: {
+		{"client/diagnosis_test.go", "TestALostLockIsReleasedWhenItsWorkEnds", "It compares all fields of a release on a private connection, which now says why the lock was lost."},
 		{"clients/java/src/test/java/io/ticketing/BurstTest.java", "", "It tests the private throttle, whose lower limit for a starved process is gone."},
 		{"clients/java/src/test/java/io/ticketing/CostsTest.java", "callersThatGiveUpShareAFewCancels", "Its private endpoint can't answer the probe of an outage."},
 		{"clients/java/src/test/java/io/ticketing/OutageTest.java", "", "It tests a private class, whose rules are now in Redials."},
