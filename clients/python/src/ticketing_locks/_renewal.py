@@ -47,7 +47,7 @@ class Renewal:
     def is_over(self) -> bool:
         return not self.lease.needs_renewals(self.key)
 
-    def take(self, answer: Answer, began: float, pause: float) -> None:
+    def take(self, answer: Answer, began: float, retry_at: float) -> None:
         """Use the answer to an attempt, and decide when to send again."""
         if answer.code == "ok":
             self.lease.extend(self.key, answer.valid_until)
@@ -58,7 +58,7 @@ class Renewal:
             self.lease.revoke(self.key, answer.message)
         elif self.confirmed_at < began:
             self.note_failure(answer, began)
-            self.put_off(pause)
+            self.send_at, self.slack = retry_at, 0
 
     def note_failure(self, answer: Answer, began: float) -> None:
         if answer.code != NO_BATCHES:
@@ -118,13 +118,14 @@ class Sender:
 
     def _pass_on(self, answer: Answer, latest: Sequence[Renewal]) -> None:
         renewals = answer.asked.renewals if isinstance(answer.asked, _Body) else latest
+        clock = now()  # read once, so that the retries share a batch
         if answer.parts:
             for renewal, part in zip(renewals, answer.parts, strict=True):
-                renewal.take(part, self.began, PART_PAUSE if part.code in NODE_FAILURES else MAX_PAUSE)
+                renewal.take(part, self.began, clock + (PART_PAUSE if part.code in NODE_FAILURES else MAX_PAUSE))
             return
-        pause = self._pause_after(answer)
+        retry_at = clock + self._pause_after(answer)
         for renewal in renewals:
-            renewal.take(answer, self.began, pause)
+            renewal.take(answer, self.began, retry_at)
 
     def _pause_after(self, answer: Answer) -> float:
         if answer.code == NO_BATCHES:
