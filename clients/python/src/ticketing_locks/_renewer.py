@@ -95,7 +95,7 @@ class Renewer:
             with suppress(RuntimeError):  # the interpreter exits, or has too many threads
                 self._start(self._lead)
 
-    def _start(self, work: Callable[[Sender], None]) -> None:
+    def _start(self, work: Callable[[Sender], None], limit: float = math.inf) -> None:
         def run() -> None:
             try:
                 with sender.request:
@@ -105,6 +105,10 @@ class Renewer:
 
         sender = Sender(self._transport, self._name)
         thread = self._senders[sender] = Thread("renewer", run, renews=True)
+        is_surplus = list(self._senders).index(sender) >= limit  # another thread has started one at the same moment
+        if is_surplus:
+            del self._senders[sender]
+            return
         try:
             thread.start()
         except RuntimeError:
@@ -218,7 +222,7 @@ class Renewer:
         with suppress(RuntimeError):  # the interpreter exits, or has too many threads
             for _ in range(NEW_HELPERS):
                 if self._requests and not self._is_failing and len(self._senders) < wanted:
-                    self._start(self._help)
+                    self._start(self._help, wanted)
 
 
 def _first_time(renewals: list[Renewal]) -> float:
