@@ -188,9 +188,10 @@ func TestRunDoesNotStopDaemons(t *testing.T) {
 func TestStoppedGuardDoesNotKeepTheLock(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	r := startRun(t, s, "k", "--lease", "6s", "--", "sh", "-c", "echo ready; sleep 1; exit 3")
-	r.AwaitStdout("ready")
+	r := startRun(t, s, "k", "--lease", "6s", "--", "sh", "-c", `trap 'exit 3' USR1; echo command=$$; while :; do sleep 0.05; done`)
+	command := r.announced("command")
 	unix.Kill(r.guard(), unix.SIGSTOP)
+	unix.Kill(command, unix.SIGUSR1)
 	if code := r.Wait(); code != 3 {
 		t.Errorf("exit code %d, want 3", code)
 	}
