@@ -141,9 +141,9 @@ func TestLongTurnStaysUnusedForAsLongAgain(t *testing.T) {
 			time.Sleep(lasted)
 			p.finishOne()
 			if rest > 0 {
-				time.Sleep(rest - 1)
+				time.Sleep(rest - time.Nanosecond)
 				p.expectBegan("stalled")
-				time.Sleep(1)
+				time.Sleep(time.Nanosecond)
 			}
 			p.expectBegan("stalled", "next")
 			close(p.goOn)

@@ -33,7 +33,7 @@ const (
 )
 
 // fleetSizes are the numbers of clients among which BenchmarkOutage searches.
-const fleetSizes = "25 35 50 70 100 140 200"
+const fleetSizes = "25 50 70 100 140 200 280"
 
 // outages return when their cause has ended.
 var outages = []struct {
