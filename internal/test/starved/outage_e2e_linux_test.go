@@ -23,6 +23,8 @@ const (
 	nodeCores = 0.05
 	// callInterval is how often each client acquires a short lock.
 	callInterval = 5 * time.Second
+	// warmUp lets each client start, renew its lock and make a call, for which it may open different connections.
+	warmUp = 3 * callInterval
 	// recoveryTime is how soon after its cause an outage must end.
 	recoveryTime = 20 * time.Second
 	freezeTime   = 10 * time.Second
@@ -141,7 +143,7 @@ func (t trial) run(b *testing.B, size string) bool {
 	defer c.Kill() // before the groups are removed
 	command := append(newGroup(b).wrapper(), t.fleet...)
 	f := fleet{startProgram(b, c.Env(), append(command, size)), clients}
-	time.Sleep(callInterval + time.Second)
+	time.Sleep(warmUp)
 	leader := c.Leader()
 	for _, g := range nodeGroups {
 		g.limit(nodeCores)
