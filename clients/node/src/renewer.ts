@@ -11,8 +11,8 @@ import { MINUTE, TICK, now, timer } from './time';
 const MAX_BATCH = 1000; // entries
 const MAX_BATCH_BYTES = 511 * 1024; // of the entries; the rest of the server's limit is for the client's name
 const USUAL_REQUESTS = 64; // at once
-const MAX_REQUESTS = 1024; // if the server is slow or far away
-const SAMPLES = 16; // of recent answers
+const LOCKS_PER_REQUEST = 32; // a client with many locks may exceed that, if its server is far away
+const MAX_REQUESTS = 1024;
 const QUEUE_TIME = 1 / 10; // the part of a lease within which the queue should be served
 const NEARLY_DUE = 1 / 6; // of a lease; more than half the time between two renewals, so all locks fall into step
 const SINGLY_FOR = MINUTE; // after a batch was refused
@@ -36,7 +36,7 @@ export class Renewer {
   #requests = 0; // under way
   #singlyUntil = -Infinity;
   #lastAnswer = -Infinity; // when a server last did anything but fail to serve
-  #answerTimes: number[] = []; // of the latest requests
+  #answerTime = 0; // of the latest request
   #wakeAt = Infinity;
   #cancelTimer = () => {};
 
@@ -63,11 +63,6 @@ export class Renewer {
 
   get #sendsSingly(): boolean {
     return now() < this.#singlyUntil;
-  }
-
-  /** The fastest recent answer shows how long a request must wait, without the delays that more of them would add. */
-  get #answerTime(): number {
-    return this.#answerTimes.length > 0 ? Math.min(...this.#answerTimes) : 0;
   }
 
   #wakeBy(time: number): void {
@@ -112,18 +107,18 @@ export class Renewer {
       renewal.sendAt = Infinity;
       renewal.triedSince = Math.min(renewal.triedSince, time);
     }
-    const answeredBy = time + PULSE + 2 * (this.#answerTimes.at(-1) ?? 0);
-    const tooLate = ({ end }: Renewal) => Number(end < answeredBy);
+    const tooLate = ({ end }: Renewal) => Number(end < time + PULSE + 2 * this.#answerTime);
     this.#queue = [...this.#queue, ...renewals].sort((a, b) => tooLate(a) - tooLate(b) || a.end - b.end);
     this.#startRequests();
     if (renewals.length > 0) noteObstacle(this.#queue, UNSENT);
   }
 
-  /** Only slow answers call for more connections. Silence doesn't, because they wouldn't help with a frozen node. */
+  /** Only the network's delay calls for more connections. A process that is short of CPU time would gain nothing. */
   #requestLimit(): number {
+    const roundTrip = this.servers.lateness?.unavoidable ?? 0;
     const lease = this.#queue[0]?.held.lease.length ?? Infinity;
-    const needed = ((this.#queue.length + this.#requests) * this.#answerTime) / (lease * QUEUE_TIME);
-    return Math.min(Math.max(needed, USUAL_REQUESTS), MAX_REQUESTS);
+    const needed = (this.#queue.length * roundTrip) / (lease * QUEUE_TIME);
+    return Math.max(USUAL_REQUESTS, Math.min(needed, this.#open.size / LOCKS_PER_REQUEST, MAX_REQUESTS));
   }
 
   #startRequests(): void {
@@ -216,7 +211,7 @@ export class Renewer {
       this.#retry(renewal);
     }
     this.#lastAnswer = now();
-    this.#answerTimes = [...this.#answerTimes, now() - answer.sent].slice(-SAMPLES);
+    this.#answerTime = now() - answer.sent;
   }
 
   #retry(renewal: Renewal): void {

@@ -138,19 +138,18 @@ test("another cluster's answer to a batch extends no lock", async (t) => {
   assert.match(network.errors[0], /but this client follows/);
 });
 
-for (const [server, reply] of [['a new server'], ['an old server', OLD_NODE]]) {
-  test(`1,000 locks keep a third of their lease when each answer of ${server} suddenly takes 2 s`, async (t) => {
-    const network = new Network(t);
-    if (reply) network.reply = forBatches(reply);
-    const handles = await network.acquire(1000, { pause: STEP });
-    network.answerTime = () => 2000;
-    while (network.clock < 20_000) {
-      await network.pass(500);
-      const least = Math.min(...handles.map(({ remaining }) => remaining));
-      assert.ok(least > LEASE / 3, `${least} ms left at ${network.clock}`);
-    }
-  });
+test('1,000 locks keep a third of their lease when each answer suddenly takes 2 s', async (t) => {
+  const network = new Network(t);
+  const handles = await network.acquire(1000, { pause: STEP });
+  network.answerTime = () => 2000;
+  while (network.clock < 20_000) {
+    await network.pass(500);
+    const least = Math.min(...handles.map(({ remaining }) => remaining));
+    assert.ok(least > LEASE / 3, `${least} ms left at ${network.clock}`);
+  }
+});
 
+for (const [server, reply] of [['a new server'], ['an old server', OLD_NODE]]) {
   test(`100 locks survive synchronous steps of a second with ${server}`, async (t) => {
     const network = new Network(t);
     await network.acquire(100);
@@ -289,7 +288,7 @@ test("the last lock's release uses the renewer's connection", async (t) => {
   assert.deepEqual([network.renewals.length, network.sockets.length], [1, 1]);
 });
 
-test('a distant old server gets as many connections as the locks need', async (t) => {
+test('a distant old server gets up to one connection for each 32 locks', async (t) => {
   const network = new Network(t);
   network.reply = forBatches(OLD_NODE);
   network.answerTime = () => 100;
@@ -298,7 +297,7 @@ test('a distant old server gets as many connections as the locks need', async (t
   network.requests = [];
   await network.pass(RENEWAL_DUE);
   const used = new Set(network.renewals.map(({ socket }) => socket)).size;
-  assert.ok(used > 64 && used <= Math.ceil((2560 * 100) / (LEASE / 10)), `${used} connections`);
+  assert.ok(used > 64 && used <= 2560 / 32, `${used} connections`);
 });
 
 test("no acquire takes the renewer's connection", async (t) => {

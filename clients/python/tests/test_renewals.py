@@ -349,13 +349,13 @@ def test_an_answer_ends_the_silence_for_the_locks_that_still_wait(
 
 @pytest.mark.parametrize(
     ("locks", "fastest", "expected"),
-    [(8000, 0.001, 16), (1000, 0.1, 50), (1000, 1, 500), (8000, 0.1, 400), (10**6, 1, 1024)],
+    [(8000, 0.001, 16), (1000, 0.1, 50), (1000, 1, 64), (8000, 0.1, 250), (10**6, 1, 1024)],
 )
 def test_only_slow_answers_and_many_locks_bring_more_connections(locks: int, fastest: float, expected: int) -> None:
     concurrency = _concurrency.Concurrency()
     for duration in [fastest, 5] * _concurrency.SAMPLES:
         concurrency.note(duration)
-    assert concurrency.wanted(locks, 2) == expected
+    assert concurrency.wanted(locks, 2, locks) == expected
 
 
 def test_while_no_node_serves_single_renewals_are_sent_one_at_a_time(

@@ -4,7 +4,8 @@ import math
 from collections import deque
 
 MIN_SENDERS = 16  # each thread gets its own share of the GIL
-MAX_SENDERS = 1024  # if the server is slow or far away
+USUAL_LIMIT, MAX_SENDERS = 64, 1024
+LOCKS_PER_SENDER = 32  # beyond the usual limit
 SAMPLES = 32  # of recent answers
 
 
@@ -17,7 +18,11 @@ class Concurrency:
     def note(self, duration: float) -> None:
         self._durations.append(duration)
 
-    def wanted(self, backlog: int, seconds: float) -> int:
+    def wanted(self, backlog: int, seconds: float, locks: int) -> int:
         """Return the number of senders that get through a backlog of requests within `seconds`."""
         needed = math.ceil(backlog * min(self._durations.copy()) / seconds)
-        return min(max(needed, MIN_SENDERS), MAX_SENDERS)
+        return min(max(needed, MIN_SENDERS), most_senders(locks))
+
+
+def most_senders(locks: int) -> int:
+    return min(max(USUAL_LIMIT, locks // LOCKS_PER_SENDER), MAX_SENDERS)

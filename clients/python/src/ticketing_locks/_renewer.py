@@ -11,7 +11,7 @@ from operator import attrgetter
 
 from ._answer import NODE_FAILURES, Answer
 from ._batching import Batching
-from ._concurrency import MAX_SENDERS, Concurrency
+from ._concurrency import Concurrency, most_senders
 from ._lease import TICK
 from ._renewal import MAX_PAUSE, STUCK_PART, Renewal, Sender
 from ._threads import PerProcess, Thread
@@ -90,7 +90,7 @@ class Renewer:
     def replace_if_stuck(self, renewal: Renewal) -> None:
         """Let a new thread take over if one attempt, or its name lookup, takes too long for this renewal's lease."""
         is_stuck = now() - self._busy_since >= renewal.lease.length * STUCK_PART
-        if is_stuck and len(self._senders) <= MAX_SENDERS:
+        if is_stuck and len(self._senders) <= most_senders(len(self._members)):
             self._busy_since = math.inf
             with suppress(RuntimeError):  # the interpreter exits, or has too many threads
                 self._start(self._lead)
@@ -218,7 +218,7 @@ class Renewer:
 
     def _start_helpers(self, seconds: float) -> None:
         """Start more senders if the requests that wait would take longer than `seconds`."""
-        wanted = self._concurrency.wanted(len(self._requests), seconds)
+        wanted = self._concurrency.wanted(len(self._requests), seconds, len(self._members))
         with suppress(RuntimeError):  # the interpreter exits, or has too many threads
             for _ in range(NEW_HELPERS):
                 if self._requests and not self._is_failing and len(self._senders) < wanted:

@@ -3,7 +3,6 @@ package io.ticketing;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -18,16 +17,13 @@ import java.util.function.Consumer;
  * <p>Its monitor guards all state, and is never held during a request.
  */
 final class Renewer {
-    /** The limit of requests under way. Only single renewals reach it, and it grows if their answers are slow. */
+    /** The limit of requests under way. Only single renewals reach it, and it grows for thousands of locks. */
     static final int USUAL_REQUESTS = 64;
+    static final int LOCKS_PER_REQUEST = 32;
     static final int MAX_REQUESTS = 1024;
     /** The limit of overdue requests that still listen for their answers. A slow server answers the oldest first. */
     static final int MAX_OVERDUE = 64;
 
-    /** How soon the requests should get through all renewals that are due. */
-    private static final Duration CATCH_UP_TIME = Duration.ofSeconds(1);
-    /** How many recent answers count. The fastest shows how long a request must wait, however many there are. */
-    private static final int SAMPLES = 16;
     /** How early a lock joins a batch, as a share of its interval. With more than half, all locks fall into step. */
     private static final double BATCH_LEAD = 2.0 / 3;
     /** The same for single renewals, where it only saves checks of the {@link Keeper}. */
@@ -42,10 +38,7 @@ final class Renewer {
     /** Has at most one entry for each grant. */
     private final Queue<Waiting> queue = new PriorityQueue<>();
     private int requests;
-    /** The nanoseconds that the latest answers took. A new one replaces the oldest. */
-    private final long[] answerTimes = new long[SAMPLES];
-    private int oldestAnswer;
-    private Duration fastestAnswer = Duration.ZERO;
+    private int requestLimit = USUAL_REQUESTS;
     /** The time that a request gets for its answer. It doubles with each silence, until a server decides. */
     private Duration silence = Attempts.FIRST_SILENCE;
     /** The longest pause before a retry. It is zero unless the latest request has failed. */
@@ -67,14 +60,14 @@ final class Renewer {
         this.checkWithin = checkWithin;
     }
 
-    /** Returns how many requests may be under way while this many renewals are due. */
-    static int requestLimit(int due, Duration answerTime) {
-        long needed = answerTime.multipliedBy(due).dividedBy(CATCH_UP_TIME);
-        return (int) Math.min(Math.max(needed, USUAL_REQUESTS), MAX_REQUESTS);
+    /** Returns how many requests a client with this many locks may have under way. */
+    static int requestLimit(int locks) {
+        return Math.min(Math.max(USUAL_REQUESTS, locks / LOCKS_PER_REQUEST), MAX_REQUESTS);
     }
 
     /** Queues those of the client's grants that are due or nearly due. */
     synchronized void add(Collection<Grant> grants) {
+        requestLimit = requestLimit(grants.size());
         double lead = batching.isOn() ? BATCH_LEAD : SINGLE_LEAD;
         for (Grant grant : grants) {
             boolean hasBegun = grant.lease.beginRenewal(lead);
@@ -96,7 +89,7 @@ final class Renewer {
     }
 
     private void startRequests() {
-        while (!queue.isEmpty() && requests < requestLimit(queue.size() + requests, fastestAnswer)) {
+        while (!queue.isEmpty() && requests < requestLimit) {
             Deadline nextStart = lastStart.plus(Duration.ofNanos(pause.toNanos() / 2));
             if (!nextStart.passed()) {
                 checkWithin.accept(nextStart.left());
@@ -214,15 +207,8 @@ final class Renewer {
             silence = Deadline.max(silence, Attempts.doubled(renewal.silence()));
         } else if (answer.isDecision()) {
             silence = Attempts.FIRST_SILENCE;
-            noteAnswerTime(renewal.began().elapsed());
         }
         Duration longer = Deadline.min(Deadline.max(pause.plus(pause), Attempts.FIRST_PAUSE), Attempts.URGENT);
         pause = answer.isTemporary() ? longer : Duration.ZERO;
-    }
-
-    private void noteAnswerTime(Duration time) {
-        answerTimes[oldestAnswer] = time.toNanos();
-        oldestAnswer = (oldestAnswer + 1) % SAMPLES;
-        fastestAnswer = Duration.ofNanos(Arrays.stream(answerTimes).min().orElseThrow());
     }
 }

@@ -206,10 +206,8 @@ class RenewalsTest {
     }
 
     @Test
-    void limitOfSingleRenewalsGrowsOnlyIfTheirAnswersAreSlow() {
-        assertThat(Renewer.requestLimit(8000, Duration.ofMillis(1))).isEqualTo(64);
-        assertThat(Renewer.requestLimit(7500, Duration.ofMillis(100))).isEqualTo(750);
-        assertThat(Renewer.requestLimit(1000, ofSeconds(2))).isEqualTo(1024);
+    void limitOfSingleRenewalsGrowsForThousandsOfLocks() {
+        assertThat(Stream.of(2000, 8000, 100_000).map(Renewer::requestLimit)).containsExactly(64, 250, 1024);
     }
 
     @Test
