@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/grouping"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // minPeak is how many connections a client must have had to stay in the list after it has left.

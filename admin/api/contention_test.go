@@ -10,8 +10,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/contention"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 func TestContentionNamesTheHolderAndMeasuresTheKey(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // situation is a world that begins as the leader a of the healthy cluster a, b, c.

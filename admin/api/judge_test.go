@@ -16,9 +16,9 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/problems"
-	"github.com/ticketing-io/ticketing/internal/recent"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 // judgeInto starts the judge with a store, and returns the function that stops it.

@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 func TestNodesShowVersionDiskAndCertificate(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/problems"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // pageOf follows the link of a row.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/problems"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 // requestReport answers GET /contention/requests.

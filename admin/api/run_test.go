@@ -14,7 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 // testTrace is the trace of each acquire and of the failed runs of web.

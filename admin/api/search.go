@@ -14,8 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // Search is the answer to GET /search.

@@ -19,7 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // TimelineEvent is a past event. It has the same kinds as live events.

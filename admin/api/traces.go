@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // Traces gives access to the traces in memory.

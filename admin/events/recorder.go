@@ -8,7 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/outcome"
+	"github.com/ticketing-io/ticketing/internal/observe/outcome"
 )
 
 // ringMax is how many events can wait to be passed on. They use 3 MiB and last for 50 ms at 160,000

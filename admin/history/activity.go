@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // Buckets is into how many parts an Activity divides its range.

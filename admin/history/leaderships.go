@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/events"
-	recentfacts "github.com/ticketing-io/ticketing/internal/recent"
+	recentfacts "github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // successionTime is how close to the end of a leadership the next leader's event must be to count as its result, in µs.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // Match says how a query compares its text with keys. All ways but AnyCase are case-sensitive.

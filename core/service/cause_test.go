@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // why describes a cause, such as "holder reindex 22s".

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // profiler tells the ledger of the contention profile who waits and who holds.

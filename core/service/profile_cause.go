@@ -6,7 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // marksKept is for how many interrupted claims a leader remembers the start of the wait.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/bootclock"
-	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // maxRound bounds how many waiters or keys are processed while the lock is held once. One round

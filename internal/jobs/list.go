@@ -10,7 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	names "github.com/ticketing-io/ticketing/internal/grouping"
+	names "github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
-	"github.com/ticketing-io/ticketing/internal/grouping"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
-	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
 )
 
 // longQueueWait is how long a waiter that is not a standby waits before its queue needs attention.

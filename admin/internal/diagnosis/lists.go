@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 func groupBy[T any, K comparable](list []T, nameOf func(T) K) map[K][]T {

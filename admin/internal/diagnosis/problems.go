@@ -7,9 +7,9 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/problems"
-	"github.com/ticketing-io/ticketing/internal/recent"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 // Problem is a row of the list of problems.

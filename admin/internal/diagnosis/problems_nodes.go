@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // sameTime is how far apart two measurements of one moment can be, in ms.

@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
 )
 
 // Page explains one problem. Its row's chart covers only the problem's own time.

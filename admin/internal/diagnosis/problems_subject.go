@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/grouping"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // The areas into which problems fall.

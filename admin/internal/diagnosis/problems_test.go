@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/problems"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // pastFact returns a fact that happened once, at a Unix time in ms.

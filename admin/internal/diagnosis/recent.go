@@ -7,7 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // maxPlaces is in how many places one kind of deadlock, action or change gets a fact.

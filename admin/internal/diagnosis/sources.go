@@ -5,8 +5,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/grouping"
-	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
 )
 
 // Sources are what a judgment and a Listing read.

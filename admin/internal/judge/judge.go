@@ -1,5 +1,5 @@
 // Package judge decides when the leader looks for problems, and for which time.
-// internal/problems/DESIGN.md explains it.
+// internal/observe/problems/DESIGN.md explains it.
 package judge
 
 import (
@@ -11,7 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
-	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
 )
 
 // The durations of a Judge, in ms.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // profiler is the contention profile with the goroutines that collect it and the request counts.

@@ -15,7 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/inventory"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
 

@@ -25,7 +25,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 // shop is a cluster whose nodes record and copy as real ones do. In place of Raft, each has its own lock table.

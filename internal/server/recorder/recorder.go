@@ -14,8 +14,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
-	"github.com/ticketing-io/ticketing/internal/contention"
-	"github.com/ticketing-io/ticketing/internal/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
-	"github.com/ticketing-io/ticketing/internal/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 

@@ -27,7 +27,7 @@ var goLibrary = []string{"client", "core/wire", "internal/clientlib", "internal/
 
 // belowTheLog is what the packages that handle requests may import besides each other. None of it links Raft or connects nodes.
 var belowTheLog = []string{
-	"core/lock", "core/wire", "core/loopback", "core/internal", "internal/contention", "internal/grouping", "internal/calendar", "internal/base",
+	"core/lock", "core/wire", "core/loopback", "core/internal", "internal/observe/contention", "internal/observe/grouping", "internal/calendar", "internal/base",
 }
 
 // narrowed lists the packages that may import less than their place in the tree of docs/internals/architecture.md would allow, with all
@@ -49,7 +49,7 @@ var narrowed = map[string][]string{
 	"core/config": {"core/link", "core/loopback", "core/wire", "internal/base"},
 
 	// These packages read the lock table, and must not depend on the client library or on a running node.
-	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/grouping", "internal/base"},
+	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/observe/grouping", "internal/base"},
 	"internal/backups": {"core/lock", "internal/base"},
 
 	// The manual and the sign-in know nothing about locks.
@@ -269,7 +269,7 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/server", module + "/core/link", false},
 		{"internal/jobs", module + "/client", false},
 		{"core/internal/due", module + "/internal/base/bootclock", false},
-		{"internal/contention", module + "/core/service", false},
+		{"internal/observe/contention", module + "/core/service", false},
 		{"core/lock", module + "/internal/base/bootclock", false},
 		{"internal/base/bootclock", module + "/core/wire", false},
 		{"internal/base/input", module + "/internal/calendar/period", false},

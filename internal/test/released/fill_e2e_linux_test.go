@@ -19,9 +19,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/packed"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
-	"github.com/ticketing-io/ticketing/internal/contention"
 	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/contention"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/internal/recent"
-	"github.com/ticketing-io/ticketing/internal/requests"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 const (

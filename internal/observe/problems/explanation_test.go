@@ -1,0 +1,71 @@
+package problems
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
+)
+
+func TestTheComparisonPutsTheCulpritBesideWhatIsUsual(t *testing.T) {
+	program, pod := Culprit{Program: "web-*"}, Culprit{Client: "web-1", Rollout: 1}
+	for want, cause := range map[string]Cause{
+		"The new version 2 s, Before the problem 40 ms": {Kind: Shift, Culprit: Culprit{Rollout: 1}, Was: 40},
+		"web-1 2 s, Its other clients meanwhile 50 ms":  {Kind: Shift, Culprit: pod, Others: 50},
+		"web-* 2 s, The waiters' own holds 50 ms":       {Kind: Blocker, Culprit: program, Others: 50},
+		"web-* 2 s, Before the problem 40 ms":           {Kind: Blocker, Culprit: program, Was: 40},
+	} {
+		cause.Measure, cause.Is = HoldTime, 2000
+		var bars []string
+		for _, bar := range cause.comparison().Bars {
+			bars = append(bars, bar.Label+" "+bar.Text)
+		}
+		if got := strings.Join(bars, ", "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	alone := Cause{Kind: Shift, Measure: ErrorShare, Is: 1}
+	if got := alone.comparison(); got != nil {
+		t.Errorf("got %+v, although there is nothing to compare with", got)
+	}
+}
+
+func TestTheAdviceSaysWhetherHoldsAreTooShortOrTooLong(t *testing.T) {
+	for symptom, want := range map[Symptom]string{Unprotected: "until all of its work", FailedTry: "what changed"} {
+		p := Problem{Parts: []Part{{{Symptom: symptom, Cause: Cause{Kind: Shift, Measure: HoldTime}}}}}
+		if got := p.Advice(); !strings.Contains(got, want) {
+			t.Errorf("%v: got %q, want %q", symptom, got, want)
+		}
+	}
+}
+
+func TestABurstOnSeveralKeysIsOneTimeWithItsEffects(t *testing.T) {
+	episode := func(symptom Symptom, pattern string, from, to int64, kind CauseKind) *Episode {
+		span := Span{from * second, to * second}
+		counts := []Count{{Span: span, N: 3}}
+		return &Episode{Symptom: symptom, Pattern: pattern, Span: span, Counts: counts, Cause: Cause{Kind: kind}}
+	}
+	p := Problem{Parts: []Part{
+		{episode(Rejected, "cart", 104, 104, Refusal), episode(Rejected, "sale", 100, 101, Refusal)},
+		{episode(Timeout, "sale", 100, 104, Deadlock)},
+	}}
+	x, whole := p.Explanation(), Span{100 * second, 104 * second}
+	if len(x.Times) != 1 || x.Last != whole {
+		t.Errorf("got the times %v, and the last one %v", x.Times, x.Last)
+	}
+	want := []Effect{{"Timeouts", "sale", "3 requests timed out. The clients were in a deadlock."}}
+	if !slices.Equal(x.Effects, want) {
+		t.Errorf("got %v, want %v", x.Effects, want)
+	}
+}
+
+func TestAStoredDeadlockKeepsItsKeys(t *testing.T) {
+	found := recent.Fact{Kind: "deadlock"}
+	found.Keys = []string{"ledger", "orders"}
+	found.Add(recent.Occurrence{From: second, To: 2 * second, Count: 1})
+	stored := FactsOf([]*Episode{EpisodeOf(&found)}, Span{To: minute})
+	if got := ExplanationOf(&stored[0], Deadlock).Keys; !slices.Equal(got, found.Keys) {
+		t.Errorf("got %v", got)
+	}
+}
