@@ -1,6 +1,9 @@
 package api
 
-import "github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+import (
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/internal/listing"
+)
 
 // These functions copy the results of package diagnosis into the released types. With aliases, a release would freeze that package.
 
@@ -59,7 +62,7 @@ func encodeConcern(c diagnosis.Concern) concern {
 	}
 }
 
-func encodeProblem(p diagnosis.Problem) problemRow {
+func encodeProblem(p listing.Problem) problemRow {
 	row := problemRow{Row: p.Row, HasPage: p.HasPage}
 	if p.Concern != nil {
 		row.Concern = new(encodeConcern(*p.Concern))

@@ -129,7 +129,7 @@ func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
 	for part, kinds := range map[string][]string{
 		"health":    kindsInSource(t, constant, rules+"*.go", "../../internal/backups/*.go"),
 		"attention": kindsInSource(t, literal, rules+"attention*.go"),
-		"recent":    kindsInSource(t, literal, rules+"recent*.go", "../../internal/observe/recent/*.go"),
+		"recent":    kindsInSource(t, literal, "../internal/listing/recent*.go", "../../internal/observe/recent/*.go"),
 	} {
 		for _, kind := range kinds {
 			isAlwaysNeutral := kind == "usage" || kind == "action" // only /problems has them

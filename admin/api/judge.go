@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/internal/judge"
+	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -19,7 +19,7 @@ const maxOldestHolds = 200
 func (a *API) Judge(ctx context.Context) { a.optional().judge.Run(ctx) }
 
 func (a *API) newJudge(p *optionalParts, store *problems.Store) *judge.Judge {
-	sources := &diagnosis.Sources{
+	sources := &listing.Sources{
 		Store:   store,
 		History: a.Memory.History, Past: a.collectPast, Wildcards: p.requests.Wildcards, Holdings: a.holdingsOf,
 		Oldest: func() []service.Key { return a.Locks.LongestHeld(maxOldestHolds) },
@@ -30,16 +30,16 @@ func (a *API) newJudge(p *optionalParts, store *problems.Store) *judge.Judge {
 }
 
 // listing returns the problems of a range, including those of the last seconds.
-func (a *API) listing(ctx context.Context, from, to time.Time, within scope.Scope) *diagnosis.Listing {
+func (a *API) listing(ctx context.Context, from, to time.Time, within scope.Scope) *listing.Listing {
 	j := a.optional().judge
 	j.Refresh(ctx)
 	return j.Listing(problems.Span{From: from.UnixMilli(), To: to.UnixMilli()}, within, time.Now().UnixMilli())
 }
 
 // collectPast reads what the detectors need of a range of Unix times in ms.
-func (a *API) collectPast(from, to int64) *diagnosis.Past {
+func (a *API) collectPast(from, to int64) *listing.Past {
 	store := a.Memory.History
-	p := &diagnosis.Past{
+	p := &listing.Past{
 		From: min(a.recordedSince(time.UnixMilli(from)), to), To: to, Now: time.Now().UnixMilli(),
 		Nodes: a.nodeIDs(), Slots: a.optional().measurements.Slots(), Leaderships: store.Terms(),
 		Jobs: map[string]*jobs.Status{}, IncidentsOf: a.incidentsOf,

@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/observe/recent"
 	"github.com/ticketing-io/ticketing/internal/observe/requests"
@@ -61,7 +62,7 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	l, now := a.listing(r.Context(), from, to, within), a.attentionOf(within)
-	rows := slices.DeleteFunc(l.Problems(now), func(p diagnosis.Problem) bool { return !subject.Selects(&p) })
+	rows := slices.DeleteFunc(l.Problems(now), func(p listing.Problem) bool { return !subject.Selects(&p) })
 	list := problemList{
 		From: l.From, To: l.To, Now: l.Now, Complete: now.Causes != nil, OnlyJobs: counted.onlyJobs,
 		Rows: convertAll(rows, encodeProblem), Gaps: subject.Gaps(l.Gaps),
@@ -88,10 +89,10 @@ func (a *API) addRestricted(rows []problemRow, p permit) {
 	}
 }
 
-func problemSubject(v url.Values) (diagnosis.Subject, error) {
-	s := diagnosis.Subject{Area: v.Get("only"), Pattern: v.Get("pattern"), Program: v.Get("program")}
+func problemSubject(v url.Values) (listing.Subject, error) {
+	s := listing.Subject{Area: v.Get("only"), Pattern: v.Get("pattern"), Program: v.Get("program")}
 	switch {
-	case !slices.Contains([]string{"", diagnosis.AreaLocks, diagnosis.AreaJobs, diagnosis.AreaServer}, s.Area):
+	case !slices.Contains([]string{"", listing.AreaLocks, listing.AreaJobs, listing.AreaServer}, s.Area):
 		return s, badRequest("only must be locks, jobs or server")
 	case max(len(s.Pattern), len(s.Program)) > programMax:
 		return s, badRequest("pattern or program is too long")

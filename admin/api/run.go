@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
 	"github.com/ticketing-io/ticketing/internal/jobs"
@@ -116,8 +116,8 @@ func (a *API) otherStartsOf(key string, run *lock.Run, now time.Time) *otherStar
 	if found := timelineOf(history.Query{Key: key, Limit: 1, View: history.View{ID: end.ID()}}).Events; len(found) > 0 {
 		end = &found[0] // only the history has the cooldown
 	}
-	text := diagnosis.OtherStartsStory(end, timelineOf)
-	return &otherStarts{Text: strings.TrimSpace(text), Final: now.UnixMilli() > diagnosis.TakeoverDeadline(end)}
+	text := listing.OtherStartsStory(end, timelineOf)
+	return &otherStarts{Text: strings.TrimSpace(text), Final: now.UnixMilli() > listing.TakeoverDeadline(end)}
 }
 
 // recordedRuns returns all runs of a job's record, also those in progress. Some may be zero, or appear twice.

@@ -137,7 +137,7 @@ func (s *survey) addDeadlocks() {
 // deadlockConcern advises what DeadlockOf does, with actions instead of commands: a stop if a holder allows it, and else a release.
 func (s *survey) deadlockConcern(cycle service.Deadlock) Concern {
 	c := Concern{Kind: "deadlock", Label: "deadlock", Severe: true, Lines: oneLine(explain.Deadlock, "%s", cycleText(cycle))}
-	c.title, c.where = titleDeadlock, cycle[0].Holds
+	c.title, c.where = TitleDeadlock, cycle[0].Holds
 	for _, step := range cycle[:min(len(cycle), deadlockSteps)] {
 		c.addSource(s.Key(step.Holds), step.Token)
 		c.keys = append(c.keys, step.Holds)

@@ -9,8 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
-// kindRefusedWork marks the problem of a limit that has recently refused work.
-const kindRefusedWork = "refused_work"
+// KindRefusedWork marks the problem of a limit that has recently refused work.
+const KindRefusedWork = "refused_work"
 
 // refusalTexts says for each limit what it has done, and what to do.
 var refusalTexts = map[string]struct{ name, effect, hint, topic string }{
@@ -99,8 +99,8 @@ func refusalNotice(limit string, nodes []string, clustered bool) Notice {
 	}
 	text := refusalTexts[limit]
 	message := fmt.Sprintf("%s reached%s in the last %.0f minutes: %s", text.name, where, limits.Window.Minutes(), text.effect)
-	return Notice{Name: noticeName(causeLimit, limit), Kind: kindRefusedWork, Topic: text.topic, Message: message, Hint: text.hint}
+	return Notice{Name: noticeName(causeLimit, limit), Kind: KindRefusedWork, Topic: text.topic, Message: message, Hint: text.hint}
 }
 
-// isAboutLimit reports whether a notice is about the load. That must not stop the restarts that raise a limit.
-func (n Notice) isAboutLimit() bool { return n.Kind == kindLimitReached || n.Kind == kindRefusedWork }
+// IsAboutLimit reports whether a notice is about the load. That must not stop the restarts that raise a limit.
+func (n Notice) IsAboutLimit() bool { return n.Kind == kindLimitReached || n.Kind == KindRefusedWork }

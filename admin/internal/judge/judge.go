@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
 )
@@ -28,7 +28,7 @@ const (
 
 // Judge finds problems while its node serves, and records them in a store. It is safe for concurrent use.
 type Judge struct {
-	*diagnosis.Sources
+	*listing.Sources
 	Serves func() bool
 	Logger *slog.Logger
 
@@ -36,8 +36,8 @@ type Judge struct {
 
 	mu        sync.Mutex
 	isRunning bool
-	live      *diagnosis.Evidence // nil while the node doesn't serve
-	since     int64               // when live began
+	live      *listing.Evidence // nil while the node doesn't serve
+	since     int64             // when live began
 	judgedAt  int64
 	restsTill time.Time
 }
@@ -108,7 +108,7 @@ func (j *Judge) judgePresent() {
 	}
 	mayHaveLackedRecords := j.judgedAt-j.since < settling
 	if hadBreak || mayHaveLackedRecords {
-		j.live = &diagnosis.Evidence{Sources: j.Sources}
+		j.live = &listing.Evidence{Sources: j.Sources}
 	}
 	j.Store.Record(j.live.Judge(now, now))
 	j.judgedAt = now
@@ -124,7 +124,7 @@ func (j *Judge) judgeEarlierPiece(ctx context.Context) (wasFound bool) {
 	}
 	gap := gaps[len(gaps)-1]
 	from := max(gap.From, gap.To-piece)
-	e := diagnosis.Evidence{Sources: j.Sources}
+	e := listing.Evidence{Sources: j.Sources}
 	for at := from + stride; at < gap.To+2*stride && ctx.Err() == nil; at += stride {
 		v := e.Judge(at, now)
 		v.Final.From = max(v.Final.From, from)

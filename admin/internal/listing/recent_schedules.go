@@ -1,9 +1,10 @@
-package diagnosis
+package listing
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -47,7 +48,7 @@ func (v *review) scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
 		}
 		f := jobFact(j, "Schedule changed", moment(plan.Since))
 		f.Where = f.Place
-		f.Place += " " + decimal(plan.ID)
+		f.Place += " " + strconv.FormatUint(plan.ID, 10)
 		f.Summary = summary
 		f.Detail = "This is when the schedule reached the server. It may have been edited earlier."
 		if i > 0 {

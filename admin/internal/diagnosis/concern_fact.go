@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -12,9 +13,9 @@ import (
 
 // The titles that current and past problems share.
 const (
-	titleDeadlock  = "Deadlock"
+	TitleDeadlock  = "Deadlock"
 	titleLongWaits = "Long waits"
-	titleOutage    = "No locks granted"
+	TitleOutage    = "No locks granted"
 )
 
 // noticeTitles has the title for the cause in a notice's name.
@@ -51,8 +52,8 @@ var noticeTitles = map[string]string{
 	backups.KindStopped: "Backups stopped",
 }
 
-// fact returns the concern as a fact that lasts until now, a Unix time in ms.
-func (c *Concern) fact(now int64) recent.Fact {
+// Fact returns the concern as a fact that lasts until now, a Unix time in ms.
+func (c *Concern) Fact(now int64) recent.Fact {
 	first := c.Lines[0]
 	cause, subject, _ := strings.Cut(first.Name, "/")
 	if first.hasCause(causeCertificate, causeCA) { // their subject is the urgency
@@ -64,7 +65,10 @@ func (c *Concern) fact(now int64) recent.Fact {
 	f.Title = cmp.Or(c.title, c.titleOfKind(), noticeTitles[cause], capitalized(c.Label))
 	f.Where, f.Who = cmp.Or(c.where, c.Key, subject), c.who
 	f.Place = c.Kind + "/" + cmp.Or(first.Name, f.Where)
-	f.Keys, f.Programs = union(c.keys, []string{c.Key}), c.programs
+	f.Keys, f.Programs = c.keys, c.programs
+	if c.Key != "" && !slices.Contains(f.Keys, c.Key) {
+		f.Keys = append(slices.Clone(f.Keys), c.Key)
+	}
 	if c.Incident != nil {
 		f.Place = c.Incident.ID + "/" + f.Place
 		f.Add(recent.Occurrence{From: c.Incident.Since.UnixMilli(), To: now})
@@ -86,7 +90,7 @@ func (c *Concern) fact(now int64) recent.Fact {
 func (c *Concern) titleOfKind() string {
 	switch c.Kind {
 	case "outage":
-		return titleOutage
+		return TitleOutage
 	case "queue":
 		return titleLongWaits
 	case "job", "line":

@@ -1,4 +1,4 @@
-package diagnosis
+package listing
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/observe/grouping"
@@ -121,7 +122,7 @@ func BenchmarkListing(b *testing.B) {
 		changes++
 		record(changes)
 		month := problems.Span{From: now - problems.Kept, To: now}
-		rows := j.Listing(month, scope.Scope{}, now).Problems(new(Attention))
+		rows := j.Listing(month, scope.Scope{}, now).Problems(new(diagnosis.Attention))
 		b.ReportMetric(float64(len(rows)), "rows")
 	}
 }

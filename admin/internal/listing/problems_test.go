@@ -1,10 +1,11 @@
-package diagnosis
+package listing
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
 	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
@@ -26,7 +27,7 @@ func TestACurrentProblemContinuesOnlyOneOfItsKindAndPlace(t *testing.T) {
 		"a node like the key": {"queue", "node", recent.Brief{Title: "Down", Where: "a"}, 2},
 		"the node's disk":     {"nodes", "disk", recent.Brief{Title: "Slow disk", Where: "a"}, 2},
 	} {
-		now := Attention{Items: []Concern{{Kind: test.kind, where: "a", Lines: oneLine("", "it is stuck")}}}
+		now := diagnosis.Attention{Items: []diagnosis.Concern{{Kind: test.kind, Key: "a", Lines: oneLine("", "it is stuck")}}}
 		past := recent.Report{To: 200, Facts: []recent.Fact{pastFact(test.pastKind, 50, test.past)}}
 		if got := (&Listing{Report: past, Now: 200}).Problems(&now); len(got) != test.rows {
 			t.Errorf("%s: got %+v", name, got)
@@ -35,10 +36,10 @@ func TestACurrentProblemContinuesOnlyOneOfItsKindAndPlace(t *testing.T) {
 }
 
 func TestEachOpenIncidentHasItsOwnRowSinceItBegan(t *testing.T) {
-	var now Attention
+	var now diagnosis.Attention
 	for _, id := range []string{"a", "b"} {
-		incident := &OpenIncident{ID: id, Since: time.UnixMilli(50)}
-		now.Items = append(now.Items, Concern{Kind: "job", Lines: oneLine("", "jobs fail"), Incident: incident})
+		incident := &diagnosis.OpenIncident{ID: id, Since: time.UnixMilli(50)}
+		now.Items = append(now.Items, diagnosis.Concern{Kind: "job", Lines: oneLine("", "jobs fail"), Incident: incident})
 	}
 	past := recent.Report{To: 200}
 	if got := (&Listing{Report: past, Now: 200}).Problems(&now); got[0].ID == got[1].ID || got[0].From != 50 || got[0].To != 200 {
@@ -78,15 +79,15 @@ func TestAnOutageTakesOverOnlyTheTimeoutsOfItsOwnTime(t *testing.T) {
 	for at, want := range map[int64]int{600_000: 1, 1000: 2} {
 		l := listingWith(problems.Timeout, problems.Outage)
 		l.Facts = []recent.Fact{pastFact("outage", at, recent.Brief{Title: "No leader"})}
-		if got := l.Problems(new(Attention)); len(got) != want {
+		if got := l.Problems(new(diagnosis.Attention)); len(got) != want {
 			t.Errorf("at %d: got %+v", at, got)
 		}
 	}
 }
 
 func TestOnlyAWarningAboutALimitTakesOverRejections(t *testing.T) {
-	for kind, want := range map[string]int{kindLimitReached: 1, KindCertificateEnding: 2} {
-		now := Attention{Items: []Concern{{Lines: []Notice{{Kind: kind, Message: "look"}}}}}
+	for kind, want := range map[string]int{diagnosis.KindRefusedWork: 1, diagnosis.KindCertificateEnding: 2} {
+		now := diagnosis.Attention{Items: []diagnosis.Concern{{Lines: []diagnosis.Notice{{Kind: kind, Message: "look"}}}}}
 		if got := listingWith(problems.Rejected, problems.Refusal).Problems(&now); len(got) != want {
 			t.Errorf("%s: got %+v", kind, got)
 		}
@@ -97,7 +98,7 @@ func TestARowSaysWhenItsHoldsAreGone(t *testing.T) {
 	for keptSince, want := range map[int64]bool{600_000: false, 600_001: true} {
 		l := listingWith(problems.Timeout, "")
 		l.keptSince = keptSince
-		if got := l.Problems(new(Attention))[0].Detail; strings.Contains(got, "no longer kept") != want {
+		if got := l.Problems(new(diagnosis.Attention))[0].Detail; strings.Contains(got, "no longer kept") != want {
 			t.Errorf("since %d: got %q", keptSince, got)
 		}
 	}
@@ -108,4 +109,8 @@ func TestAStallNamesItsNode(t *testing.T) {
 	if got := stallStory([]recent.Fact{stall}); !strings.HasPrefix(got, " Node a stood still") {
 		t.Errorf("got %q", got)
 	}
+}
+
+func oneLine(name, message string) []diagnosis.Notice {
+	return []diagnosis.Notice{{Name: name, Message: message}}
 }

@@ -1,4 +1,4 @@
-package diagnosis
+package listing
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/observe/grouping"
@@ -43,7 +44,7 @@ func (v *review) addDeadlocks() {
 	var facts []recent.Fact
 	for place, list := range groupBy(ended, placeOf) {
 		f, last := factOf("deadlock", list), list[0]
-		f.Name(titleDeadlock, place, "time")
+		f.Name(diagnosis.TitleDeadlock, place, "time")
 		f.Where, f.Who = last.Key, problems.FirstOf(namesIn(stepsOf(last), programOf))
 		if len(namesIn(list, keyOf)) > 1 {
 			f.Where = v.patternOf(last)

@@ -1,4 +1,4 @@
-package diagnosis
+package listing
 
 import (
 	"github.com/ticketing-io/ticketing/internal/base/scope"

@@ -1,10 +1,11 @@
-package diagnosis
+package listing
 
 import (
 	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
@@ -15,9 +16,9 @@ import (
 // Problem is a row of the list of problems.
 type Problem struct {
 	recent.Row
-	Concern *Concern          // nil unless it is an item of the attention
-	Judged  *problems.Problem // nil unless the engine has found it
-	HasPage bool              // Sources.Page explains it
+	Concern *diagnosis.Concern // nil unless it is an item of the attention
+	Judged  *problems.Problem  // nil unless the engine has found it
+	HasPage bool               // Sources.Page explains it
 
 	slowsCommits bool
 }
@@ -26,7 +27,7 @@ type Problem struct {
 type entry struct {
 	recent.Fact
 	judged  *problems.Problem
-	concern *Concern
+	concern *diagnosis.Concern
 }
 
 // Listing has what is known about a time range, for the keys of a scope.
@@ -151,11 +152,11 @@ func (l *Listing) entries() []*entry {
 }
 
 // Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
-func (l *Listing) Problems(now *Attention) []Problem {
+func (l *Listing) Problems(now *diagnosis.Attention) []Problem {
 	entries := l.entries()
 	var current []*entry
 	for i := range now.Items {
-		e := &entry{Fact: now.Items[i].fact(l.Now), concern: &now.Items[i]}
+		e := &entry{Fact: now.Items[i].Fact(l.Now), concern: &now.Items[i]}
 		isListed := func(other *entry) bool { return other.judged != nil && e.continues(other, l.Now) }
 		if e.Kind == "queue" && slices.ContainsFunc(current, isListed) {
 			continue
@@ -255,7 +256,7 @@ func (e *entry) absorb(past *entry, now int64) bool {
 	if !e.continues(past, now) {
 		return false
 	}
-	isExplainedBetter := past.judged != nil && (e.Kind == "queue" || e.concern.Lines[0].Kind == kindRefusedWork)
+	isExplainedBetter := past.judged != nil && (e.Kind == "queue" || e.concern.Lines[0].Kind == diagnosis.KindRefusedWork)
 	switch {
 	case e.judged != nil, past.judged == nil && len(e.Occurrences) > 0 && e.concern.Incident == nil:
 		e.Detail += "\n" + past.Summary
@@ -304,5 +305,5 @@ func (e *entry) continues(past *entry, now int64) bool {
 		return past.Current && main.Symptom == problems.Rejected && main.Namespace == e.Where
 	}
 	isBehindWarning := main.Symptom == problems.Rejected && past.To >= now-limits.Window.Milliseconds()
-	return e.concern.Lines[0].isAboutLimit() && isBehindWarning && e.judged == nil
+	return e.concern.Lines[0].IsAboutLimit() && isBehindWarning && e.judged == nil
 }

@@ -1,4 +1,4 @@
-package diagnosis
+package listing
 
 import (
 	"slices"

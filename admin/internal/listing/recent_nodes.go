@@ -1,4 +1,4 @@
-package diagnosis
+package listing
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
@@ -33,7 +34,7 @@ func (v *review) addInterruptions() {
 		return
 	}
 	f := recent.Fact{Kind: "outage"}
-	f.Identity = titleOutage + "/" // its title depends on which interruptions it has
+	f.Identity = diagnosis.TitleOutage + "/" // its title depends on which interruptions it has
 	outages := v.past.Outages
 	var changes int
 	var lost time.Duration
@@ -80,7 +81,7 @@ func (v *review) addInterruptions() {
 		return
 	}
 
-	f.Title, f.Unit, f.Where = titleOutage, "time", strings.Join(leaders, ", ")
+	f.Title, f.Unit, f.Where = diagnosis.TitleOutage, "time", strings.Join(leaders, ", ")
 	f.Summary = interruptionsStory(stories)
 	var harm string
 	if lost > 0 {

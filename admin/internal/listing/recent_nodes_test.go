@@ -1,4 +1,4 @@
-package diagnosis
+package listing
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
@@ -17,7 +18,7 @@ func atSecond(second int) int64 { return 1_800_000_000_000 + 1000*int64(second) 
 func newHour() *Past { return &Past{From: atSecond(0), To: atSecond(3600), Now: atSecond(3600)} }
 
 func rowsOf(p *Past) []Problem {
-	return (&Listing{Report: reviewOf(p).Report}).Problems(new(Attention))
+	return (&Listing{Report: reviewOf(p).Report}).Problems(new(diagnosis.Attention))
 }
 
 // wantRows checks that each row begins with its text. A problem begins with "!".
@@ -47,14 +48,14 @@ func TestAnOutageNamesTheMissingNodes(t *testing.T) {
 		e.Kind, e.Client, e.Text, e.At, e.Held = events.NodeDown, id, "unreachable from a", micros(100), 33_000
 		p.Events = append(p.Events, e)
 	}
-	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.")
+	wantRows(t, p, "!"+diagnosis.TitleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.")
 
 	p.Events[1].At, p.Events[1].Held = micros(60), 100_000
 	if got := reviewOf(p).Facts; slices.ContainsFunc(got, func(f recent.Fact) bool { return strings.Contains(f.Summary, "on purpose") }) {
 		t.Errorf("node c had crashed, but got %+v", got)
 	}
 	p.Slots = recent.Slots{{Node: "c", From: atSecond(50), To: atSecond(60), ShutDown: true}}
-	wantRows(t, p, "!"+titleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority. "+
+	wantRows(t, p, "!"+diagnosis.TitleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority. "+
 		"Node c had been stopped on purpose 40 s earlier.", "Node down as planned")
 }
 
@@ -68,7 +69,7 @@ func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 		stall := recent.Slot{Node: id, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}
 		p.Slots = append(p.Slots, &stall)
 	}
-	const failover = "!" + titleOutage + ": No locks were granted for 3 s. Nodes b and c were unreachable, so the cluster lost its majority. " +
+	const failover = "!" + diagnosis.TitleOutage + ": No locks were granted for 3 s. Nodes b and c were unreachable, so the cluster lost its majority. " +
 		"Nodes b and c stood still for up to 3 s."
 	wantRows(t, p, failover)
 	p.Events[1].Held = 600_000
@@ -112,7 +113,7 @@ func TestAPlannedRestartIsANeutralRowThatConcernsEachProgram(t *testing.T) {
 }
 
 func TestAServersRestartIsOneRowHoweverShort(t *testing.T) {
-	for back, want := range map[int]string{102: "Planned shutdown", 130: "!" + titleOutage} {
+	for back, want := range map[int]string{102: "Planned shutdown", 130: "!" + diagnosis.TitleOutage} {
 		p := newHour()
 		from, to := 1000*atSecond(100), 1000*atSecond(back)
 		p.Leaderships = []history.Term{{Until: from, Ended: true, Why: recent.ShutDown}, {From: to, Until: 1000 * p.To}}
@@ -177,7 +178,7 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 		p.Outages = append(p.Outages, history.Outage{From: from, To: to, Text: "the server stopped"})
 		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: 1000 * atSecond(second+100)})
 	}
-	wantRows(t, p, "!"+titleOutage+": Each time, the server stopped. No locks were granted for 20 s in total.")
+	wantRows(t, p, "!"+diagnosis.TitleOutage+": Each time, the server stopped. No locks were granted for 20 s in total.")
 }
 
 func TestANodeThatWasCutOffReportsNoOtherAsDown(t *testing.T) {

@@ -1,7 +1,9 @@
-package diagnosis
+package listing
 
 import (
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
@@ -43,4 +45,10 @@ func namesIn[T any](list []T, nameOf func(T) string) []string {
 		counts[nameOf(e)]++
 	}
 	return recent.ByCount(counts)
+}
+
+// capitalized is only for our own words, never for a name.
+func capitalized(text string) string {
+	_, size := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:size]) + text[size:]
 }
