@@ -23,8 +23,6 @@ const (
 	maxOpenHolds   = 2000
 	// leastBaseline is how much of the window must lie before an episode to revise it, in ms.
 	leastBaseline = 5 * 60_000
-	// maxOverlaps limits the possible overlaps of one judgment.
-	maxOverlaps = 2000
 )
 
 // Evidence turns the stores into the inputs of successive judgments. It reads each part of the journal only once or
@@ -163,32 +161,6 @@ func (e *Evidence) records(endedSince, beganBy int64) iter.Seq[*journal.Record] 
 	}
 }
 
-func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
-	who := lock.Holder{Name: r.Name}
-	if r.Name == "" {
-		who.Addr = r.Address()
-	}
-	h := problems.Hold{
-		Call:  e.callOf(r.Key, who, r.Token, r.From/1000, r.To/1000),
-		IsRun: r.Outcome != "" || e.past.Jobs[r.Key] != nil,
-		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Slots: int64(r.Slots), Renewals: int64(r.Renewals),
-	}
-	h.Source = r.Source
-	switch {
-	case r.Kind == journal.Tries:
-		h.From, h.Weight = h.To, float64(r.Count)
-	case r.Kind == journal.Expired:
-		h.Ending = problems.Expired
-	case r.Kind == journal.Forced:
-		h.Ending = problems.Forced
-	case r.Has(journal.GaveUp):
-		h.Ending = problems.GivenUp
-	case r.Errored, r.Outcome != "" && r.Outcome != lock.Succeeded.String():
-		h.Ending = problems.Errored
-	}
-	return h
-}
-
 // addEvent adds the harm that an event of the history shows. isSampled has the tokens of the lost locks that the
 // window knows.
 func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review, isSampled map[uint64]bool) {
@@ -224,36 +196,6 @@ func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review,
 	if h.Known != nil {
 		in.Harms = append(in.Harms, h)
 	}
-}
-
-// addForeignReleases adds the locks that another client released while their holders still used them. Without such a
-// sign of life, one program has only handed its lock to another.
-func (e *Evidence) addForeignReleases(in *problems.Input, newestFirst []history.Event) {
-	stale := map[uint64]*history.Event{}
-	for i := range newestFirst {
-		event := &newestFirst[i]
-		by, late := event.Details.For(event.Kind).ReleasedBy, stale[event.Token]
-		switch {
-		case event.Kind == events.NotCurrent:
-			stale[event.Token] = event
-		case by != events.Client{} && late != nil && late.Client == event.Client:
-			other := grouping.Client(lock.Holder{Name: by.Client, Addr: by.Address})
-			in.Harms = append(in.Harms, &problems.Harm{
-				Call:    e.callOf(event.Key, holderOf(event), event.Token, event.At/1000, late.At/1000),
-				Symptom: problems.Revoked, Known: &problems.Cause{Kind: problems.ByClient, OtherClient: other},
-			})
-		}
-	}
-}
-
-// lostHold stands in for a record that the journal has dropped.
-func lostHold(c problems.Call, event *history.Event) *problems.Hold {
-	c.From -= event.Held
-	h := &problems.Hold{Call: c, Ending: problems.Expired, Lease: event.Lease, Renewals: int64(event.Renewals)}
-	if event.GaveUp() {
-		h.Ending = problems.GivenUp
-	}
-	return h
 }
 
 // addWaits adds a wait, or those that the history has only counted.
@@ -312,30 +254,6 @@ func causeOfWait(c *events.Cause) *problems.Cause {
 	return known
 }
 
-// addOverlaps searches the time since its last call. It continues next time if that has too many late requests.
-func (e *Evidence) addOverlaps(in *problems.Input) {
-	oldest, end := 1000*(in.Now-problems.Lookback), 1000*in.Now+999
-	from := max(e.searchedTo, oldest)
-	found, until := e.History.Overlaps(from, end, e.Holdings)
-	isKept := func(o history.Event) bool { return oldest <= o.At && o.At <= from }
-	e.overlaps, e.searchedTo = append(filtered(e.overlaps, isKept), found...), min(until, end-1000*recordDelay)
-	if excess := len(e.overlaps) - maxOverlaps; excess > 0 {
-		e.missing = append(e.missing, problems.Span{From: e.overlaps[0].At / 1000, To: e.overlaps[excess].At / 1000})
-		e.overlaps = e.overlaps[excess:]
-	}
-	if until < end {
-		in.Incomplete = append(in.Incomplete, problems.Span{From: until / 1000, To: in.Now})
-	}
-	for i := range e.overlaps {
-		o := &e.overlaps[i]
-		other := grouping.Client(lock.Holder{Name: o.Late.Overlap.Client, Addr: o.Late.Overlap.Address})
-		in.Harms = append(in.Harms, &problems.Harm{
-			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At/1000),
-			Symptom: problems.Overlap, Known: &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other},
-		})
-	}
-}
-
 // addPresent adds the waits and holds that haven't ended, because a leaked lock never reaches the journal.
 func (e *Evidence) addPresent(in *problems.Input) {
 	for _, w := range e.Waits() {
@@ -386,17 +304,4 @@ func (v *review) faults() (list []problems.Fault) {
 		list = append(list, problems.Fault{Span: during, Kind: problems.Deadlock, Keys: namesIn(stepsOf(e), keyOf)})
 	}
 	return list
-}
-
-// actionBehind returns who has forced a release, and why.
-func (v *review) actionBehind(released *history.Event) *problems.Cause {
-	cause := &problems.Cause{Kind: problems.ByAdmin}
-	for _, a := range v.actions {
-		hasKey := a.Action == "release-all" || a.Action == "force-release" && a.key == released.Key
-		delay := time.UnixMilli(a.From).Sub(time.UnixMicro(released.At))
-		if hasKey && -time.Second < delay && delay < actionSlack {
-			cause.Admin, cause.Reason = a.User, a.Reason
-		}
-	}
-	return cause
 }
