@@ -1,7 +1,6 @@
 package listing
 
 import (
-	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"

@@ -1,0 +1,102 @@
+package listing
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
+)
+
+// addWaits adds a wait, or those that the history has only counted.
+func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history.Event) {
+	h.Known = causeOfWait(event.Cause)
+	h.Known.WaitLimit = event.Details.For(event.Kind).WaitLimit
+	if t := event.Tally; t != nil {
+		h.Span, h.Client, h.Program = problems.Span{From: t.Ended/1000 - t.Longest, To: t.Ended / 1000}, "", ""
+		addWait(in, *h, problems.Timeout, t.Timeouts)
+		addWait(in, *h, problems.Wait, t.Waiters-t.Timeouts)
+		return
+	}
+	switch {
+	case event.Standby && event.Kind == events.Granted && e.past.Jobs[event.Key] != nil: // a run that had queued
+		h.Symptom, h.MayBeRoutine = problems.Wait, true
+		in.Harms = append(in.Harms, h)
+	case event.Standby:
+	case event.Kind == events.Timeout:
+		addWait(in, *h, problems.Timeout, 1)
+	case event.Kind == events.Granted:
+		addWait(in, *h, problems.Wait, 1)
+	default:
+		addWait(in, *h, problems.Cancelled, 1)
+	}
+}
+
+// shortLimit separates a wait of a second from the short ones that request handlers use instead of a try, in ms.
+// It leaves room for the time that a client needs to connect.
+const shortLimit = 900
+
+func addWait(in *problems.Input, h problems.Harm, symptom problems.Symptom, count int) {
+	h.Symptom, h.Weight, h.MayBeRoutine = symptom, float64(count), h.Length() < problems.LongWait
+	if symptom == problems.Timeout {
+		h.MayBeRoutine = h.Length() < shortLimit
+	}
+	if count > 0 {
+		in.Harms = append(in.Harms, &h)
+	}
+}
+
+// causeOfWait has a kind only if the holds can't show the cause.
+func causeOfWait(c *events.Cause) *problems.Cause {
+	known := new(problems.Cause)
+	if c == nil {
+		return known
+	}
+	known.Writer = events.Program(c.Writer)
+	switch c.Kind {
+	case events.CauseNoLeader:
+		known.Kind = problems.Outage
+	case events.CauseCommit:
+		known.Kind = problems.SlowCommits
+	case events.CausePause:
+		known.Kind = problems.Paused
+	}
+	return known
+}
+
+// addPresent adds the waits and holds that haven't ended, because a leaked lock never reaches the journal.
+func (e *Evidence) addPresent(in *problems.Input) {
+	for _, w := range e.Waits() {
+		if w.Waited >= events.SlowWait {
+			h := problems.Harm{Call: e.callOf(w.Key, w.Holder, 0, in.Now-w.Waited.Milliseconds(), in.Now)}
+			h.IsOpen, h.Known = true, causeOfWait(events.CauseOf(&w.Cause))
+			addWait(in, h, problems.Wait, 1)
+		}
+	}
+
+	grants := e.Oldest()
+	isAwaited := map[string]bool{}
+	latestFirst := func(a, b *problems.Harm) int { return cmp.Compare(b.To, a.To) }
+	for _, h := range slices.SortedFunc(slices.Values(in.Harms), latestFirst) {
+		if h.Symptom.IsWaiting() && !isAwaited[h.Key] && len(isAwaited) < maxAwaitedKeys && len(grants) < maxOpenHolds {
+			isAwaited[h.Key] = true
+			grants = append(grants, e.Grants(h.Key)...)
+		}
+	}
+	isAdded := map[uint64]bool{}
+	for _, g := range grants {
+		if g.Held && !isAdded[g.Token] {
+			isAdded[g.Token] = true
+			in.Holds = append(in.Holds, e.openHold(&g, in.Now))
+		}
+	}
+}
+
+func (e *Evidence) openHold(g *service.Key, now int64) *problems.Hold {
+	from := e.History.RealStart(g.Token, g.HeldFor) / 1000
+	h := &problems.Hold{Call: e.callOf(g.Key, g.Holder, g.Token, from, now), Slots: int64(g.Slots)}
+	h.IsOpen, h.Source, h.IsRun = true, g.Source, e.past.Jobs[g.Key] != nil
+	return h
+}
