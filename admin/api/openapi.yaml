@@ -4454,6 +4454,14 @@ components:
     StillRunning:
       type: boolean
       description: "with `gave_up`: the holder's work may not have ended when the release was sent"
+    Loss:
+      type: string
+      description: >-
+        with `gave_up`: why the holder lost the lock, if its library says so. It reached its `maximum` hold time, got
+        `no_answer` to its renewals, or its process `stalled`. Later versions may add reasons
+    LossTime:
+      type: integer
+      description: "with `loss`: how long the lock had been held, the renewals had gone unanswered, or the process stood still"
     Idle:
       type: integer
       description: "of a late release: the holder's work had ended at least this long before the release arrived"
@@ -4581,6 +4589,8 @@ components:
         gave_up:
           type: boolean
           description: "the late release said that the holder had counted the lock as lost, so its work may be unfinished"
+        loss: {$ref: "#/components/schemas/Loss"}
+        loss_ms: {$ref: "#/components/schemas/LossTime"}
         maybe_delayed:
           type: boolean
           description: "there was an outage, so the request may have been sent in time"
@@ -4605,6 +4615,8 @@ components:
           description: "the holder's block ended with an error. Its absence doesn't mean success"
         gave_up: {$ref: "#/components/schemas/GaveUp"}
         still_running: {$ref: "#/components/schemas/StillRunning"}
+        loss: {$ref: "#/components/schemas/Loss"}
+        loss_ms: {$ref: "#/components/schemas/LossTime"}
         idle_ms: {$ref: "#/components/schemas/Idle"}
         wait_limit_ms: {$ref: "#/components/schemas/WaitLimit"}
         slots: {$ref: "#/components/schemas/Slots"}
@@ -4673,6 +4685,9 @@ components:
         silence_ms:
           type: integer
           description: "of an expiry: the time since its holder's last renewal, or else since the grant"
+        why_lost:
+          type: string
+          description: "`loss` as a sentence. An expiry has it too, if a late release gave the reason"
         last_heard:
           type: string
           description: "`silence_ms` as a whole sentence"
@@ -6084,6 +6099,8 @@ components:
           description: "the holder's block ended with an error. Its absence doesn't mean success"
         gave_up: {$ref: "#/components/schemas/GaveUp"}
         still_running: {$ref: "#/components/schemas/StillRunning"}
+        loss: {$ref: "#/components/schemas/Loss"}
+        loss_ms: {$ref: "#/components/schemas/LossTime"}
         idle_ms: {$ref: "#/components/schemas/Idle"}
         wait_limit_ms: {$ref: "#/components/schemas/WaitLimit"}
         slots: {$ref: "#/components/schemas/Slots"}
@@ -7377,6 +7394,8 @@ components:
           description: "the holder's block ended with an error. Its absence doesn't mean success"
         gave_up: {$ref: "#/components/schemas/GaveUp"}
         still_running: {$ref: "#/components/schemas/StillRunning"}
+        loss: {$ref: "#/components/schemas/Loss"}
+        loss_ms: {$ref: "#/components/schemas/LossTime"}
         idle_ms: {$ref: "#/components/schemas/Idle"}
         wait_limit_ms: {$ref: "#/components/schemas/WaitLimit"}
         slots: {$ref: "#/components/schemas/Slots"}

@@ -58,6 +58,7 @@ type TimelineEvent struct {
 
 	Silence   int64  `json:"silence_ms,omitempty"` // of an expired grant: since its holder was last heard from
 	LastHeard string `json:"last_heard,omitempty"` // the same as a sentence
+	WhyLost   string `json:"why_lost,omitempty"`   // the reason that the holder gave for losing its lock, as a sentence
 }
 
 // Gap is a time for which the history may lack something, in Unix ms.
@@ -343,6 +344,7 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
 			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
 			At: e.At / 1000, Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby, Late: e.Late, Tries: e.Tries,
+			WhyLost: e.WhyLost(),
 		}
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)

@@ -15,7 +15,8 @@ type Details struct {
 	Outcome    string `json:"outcome,omitempty"` // the name of a lock.Ending
 	ExitCode   uint32 `json:"exit_code,omitempty"`
 	Signal     uint32 `json:"signal,omitempty"`
-	Slots      uint32 `json:"slots,omitempty"` // 0 if it is exclusive
+	Slots      uint32 `json:"slots,omitempty"`   // 0 if it is exclusive
+	LossTime   uint32 `json:"loss_ms,omitempty"` // with Loss: for how long that cause had lasted, or 0; here it takes no room
 	Note       string `json:"note,omitempty"`
 	ReleasedBy Client `json:"released_by,omitzero"` // only if that was not the holder
 	Trace      string `json:"trace_id,omitempty"`   // only of an unusual event
@@ -25,6 +26,7 @@ type Details struct {
 
 	GaveUp       bool   `json:"gave_up,omitempty"`       // the holder had counted the lock as lost when it sent its release
 	StillRunning bool   `json:"still_running,omitempty"` // with GaveUp: its work may not have ended by then
+	Loss         Loss   `json:"loss,omitempty"`          // with GaveUp: why, if the release says so
 	Idle         uint32 `json:"idle_ms,omitempty"`       // of a late release: its work had ended at least this long before
 	WaitLimit    int64  `json:"wait_limit_ms,omitempty"` // of a timeout: the wait that the client had asked for
 }
@@ -74,6 +76,7 @@ func (d *Details) withRemarks(e *service.End) *Details {
 func (d *Details) withLoss(e *service.ReleaseEvent) *Details {
 	all := d.For("")
 	all.GaveUp, all.StillRunning = e.GaveUp, e.GaveUp && e.Idle == 0
+	all.Loss, all.LossTime = Loss(e.Loss), uint32(min(e.LossTime.Milliseconds(), math.MaxUint32))
 	if e.Late != nil {
 		all.Idle = uint32(min(e.Late.Idle.Milliseconds(), math.MaxUint32))
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
@@ -98,10 +99,8 @@ type Event struct {
 	Held     time.Duration // renewals and ends: since the grant
 	Renewals uint64        // renewals and ends: how often the grant was renewed
 	Text     string        // details
-	// Unusual events are kept in the history longer than ordinary ones.
-	Unusual bool
-	Cause   *Cause // why an acquire waited; nil if it didn't
-	Standby bool   // it waited on purpose
+	Cause    *Cause        // why an acquire waited; nil if it didn't
+	Holding  wire.Tokens   // of an unusual acquire: the grants that its caller kept meanwhile
 	// Behind is the grant that the cause of an unusual acquire names; nil if there is none.
 	Behind   *Behind
 	Cooldown time.Duration // ends: how long the key cools down
@@ -114,6 +113,10 @@ type Event struct {
 	// These accompany Lease.
 	Unrenewed time.Duration // since the last renewal, or the grant
 	Stopped   bool          // an operator had asked the holder to stop
+
+	// Unusual events are kept in the history longer than ordinary ones.
+	Unusual bool
+	Standby bool // an acquire waited on purpose
 
 	PlainLease uint32 // Released without a Lease: the lease in ms, which only the journal keeps
 }

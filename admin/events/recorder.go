@@ -135,7 +135,7 @@ func (r *Recorder) Acquired(e *service.AcquireEvent, trace string) {
 		note.Behind = &Behind{c.Token, c.Holder, c.Held, c.Kind == CauseCooldown}
 	}
 	if note.Unusual {
-		note.Details = note.Details.traced(trace)
+		note.Details, note.Holding = note.Details.traced(trace), e.Holding
 	}
 	reachedLimit := kind == outcome.Timeout && !e.Standby()
 	if reachedLimit {

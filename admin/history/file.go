@@ -15,8 +15,9 @@ const (
 	// the counts of clients, leaderships, and further kinds and fields of events. Format 3 adds the causes of waits,
 	// tallies, the holds that made others wait, and what each room has lost. Format 4 adds the failures and the counts of watched runs.
 	fileFormat = 4
-	// fileMinor makes that format 4.1, which adds optional fields about lost locks, wait limits and queued writers.
-	fileMinor = 1
+	// fileMinor makes that format 4.2. Format 4.1 adds optional fields about lost locks, wait limits and queued writers, and 4.2
+	// why a lock was lost and which locks a waiter held.
+	fileMinor = 2
 	// heartbeat is how often an idle server saves that it still serves, in µs. After kill -9, an outage seems to begin up
 	// to this much too early.
 	heartbeat = 5e6

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // saved is a store with a file. It needs a synctest bubble.
@@ -193,4 +195,30 @@ func BenchmarkLoad(b *testing.B) {
 		Open(New(64*mib), dir, slog.New(slog.DiscardHandler)).Close(b.Context())
 	}
 	b.ReportMetric(float64(len(file))/mib, "MiB")
+}
+
+func TestWhatAWaiterHeldAndWhyALockWasLostSurviveARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startWith(t, nil)
+		r := events.New(s.Add)
+		r.AcquireDecided(&service.AcquireEvent{
+			Key: "b", Result: service.AcquireTimedOut, At: time.Now().Add(-time.Second), Wait: time.Second, Waited: time.Second,
+			Holding: wire.Tokens("").With(7).With(1 << 63),
+		})
+		r.ReleaseDecided(&service.ReleaseEvent{
+			Key: "a", Current: true, End: service.End{Token: 7, At: time.Now(), GaveUp: true}, Loss: wire.LossMaximum, LossTime: time.Minute,
+		})
+		r.Close()
+
+		got := startWith(t, s.content()).Evidence(0, time.Now().UnixMicro()).Events
+		if len(got) != 2 {
+			t.Fatalf("got %+v", got)
+		}
+		if why := got[0].WhyLost(); why != "The holder reached its maximum hold time after 1 min." {
+			t.Errorf("got the reason %q", why)
+		}
+		if held := got[1].HeldTokens(); !reflect.DeepEqual(held, []uint64{7, 1 << 63}) {
+			t.Errorf("got the tokens %v", held)
+		}
+	})
 }

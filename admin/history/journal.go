@@ -66,6 +66,7 @@ func (s *Store) journalHold(e *events.Event, at int64, k *key) {
 func (s *Store) markLoss(r *journal.Record, d *events.Details) {
 	if d.GaveUp {
 		r.Mark(journal.GaveUp)
+		r.SetLoss(uint8(d.Loss), d.LossTime)
 	}
 	if d.StillRunning {
 		r.Mark(journal.StillRunning)
@@ -73,6 +74,11 @@ func (s *Store) markLoss(r *journal.Record, d *events.Details) {
 	if mayRevealOverlap(r) {
 		s.intake.lastLate = max(s.intake.lastLate, r.To)
 	}
+}
+
+func lossIn(r *journal.Record) (reason events.Loss, lasted uint32) {
+	number, lasted := r.Loss()
+	return events.Loss(number), lasted
 }
 
 // holdingOf undoes journalHold.
@@ -86,6 +92,7 @@ func holdingOf(r *journal.Record) Holding {
 		Source: r.Source, Errored: r.Errored, ReleasedBy: events.Client{Client: r.ReleaserName, Address: r.ReleaserAddress},
 		GaveUp: r.Has(journal.GaveUp), StillRunning: r.Has(journal.StillRunning),
 	}
+	d.Loss, d.LossTime = lossIn(r)
 	if d != (events.Details{}) {
 		h.Details = new(d)
 	}
@@ -250,6 +257,7 @@ func (r *reading) addRecord(hold *journal.Record) {
 		d := r.all[i].Details.For("")
 		d.Source, d.Errored = hold.Source, hold.Errored
 		d.GaveUp, d.StillRunning = h.Details.GaveUp, h.Details.StillRunning
+		d.Loss, d.LossTime = lossIn(hold)
 		r.all[i].Details = &d
 	}
 }

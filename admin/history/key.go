@@ -152,6 +152,7 @@ func (k *key) complete(known, h *Holding) (changed bool) {
 		Slots: cmp.Or(had.Slots, h.Details.Slots), Note: cmp.Or(had.Note, h.Details.Note), ReleasedBy: cmp.Or(had.ReleasedBy, h.Details.ReleasedBy),
 		Trace: cmp.Or(had.Trace, h.Details.Trace), Source: cmp.Or(had.Source, h.Details.Source), Errored: had.Errored || h.Details.Errored,
 		GaveUp: had.GaveUp || h.Details.GaveUp, StillRunning: had.StillRunning || h.Details.StillRunning,
+		Loss: cmp.Or(had.Loss, h.Details.Loss), LossTime: cmp.Or(had.LossTime, h.Details.LossTime),
 	}
 	if all == had {
 		return ends

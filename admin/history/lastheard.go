@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // silenceBeforeExpiry returns Event.Silence. The outages must be sorted, the oldest first.
@@ -38,4 +39,28 @@ func (e *Event) LastHeard() string {
 		when = spoken(e.Held-e.Silence) + " after it acquired the lock, and "
 	}
 	return subject + " last heard from " + when + spoken(e.Silence) + " before the expiry."
+}
+
+// WhyLost says why a holder lost its lock, as its release has reported, even after an expiry. It returns a sentence, or ""
+// if that is unknown.
+func (e *Event) WhyLost() string {
+	d := e.Details.For(e.Kind)
+	if e.Late != nil {
+		d.Loss, d.LossTime = e.Late.Loss, e.Late.LossTime
+	}
+	var text, beforeTime string
+	switch wire.Loss(d.Loss) {
+	case wire.LossMaximum:
+		text, beforeTime = "The holder reached its maximum hold time", " after "
+	case wire.LossNoAnswer:
+		text, beforeTime = "No server answered the holder's renewals", " for "
+	case wire.LossStalled:
+		text, beforeTime = "The holder couldn't renew the lock, because its process stood still", " for "
+	default:
+		return ""
+	}
+	if d.LossTime > 0 {
+		text += beforeTime + spoken(int64(d.LossTime))
+	}
+	return text + "."
 }

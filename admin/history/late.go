@@ -47,6 +47,9 @@ type Late struct {
 	InTime  bool `json:"in_time,omitempty"` // the holder's work had ended before its lock did
 	Running bool `json:"running,omitempty"` // the work may still have been running when the release was sent
 	GaveUp  bool `json:"gave_up,omitempty"` // the holder had counted the lock as lost before its work ended
+
+	Loss     events.Loss `json:"loss,omitempty"`    // why, if the release says so
+	LossTime uint32      `json:"loss_ms,omitempty"` // as in events.Details
 }
 
 // Overlap is the first holder that could not have had the lock if the late one had still held it.
@@ -114,6 +117,15 @@ type loss struct {
 	stopped    int64            // the arrival of the first release that was sent after the work, even if its idle time is unusable
 	wasRunning bool             // a release has said that the work may not have ended
 	gaveUp     bool             // a stale release has said that the holder had counted the lock as lost
+
+	reason     events.Loss // why it did, if a release says so
+	reasonTime uint32      // as events.Details.LossTime
+}
+
+func (l *loss) addReason(reason events.Loss, lasted uint32) {
+	if l.reason == 0 {
+		l.reason, l.reasonTime = reason, lasted
+	}
 }
 
 // GaveUp reports whether the event is the successful release of a lock that its holder had counted as lost.
@@ -149,6 +161,7 @@ func (l *loss) addEnd(kind events.Kind, at int64, slots uint32) {
 
 func (l *loss) addEvent(e *Event) {
 	d := e.Details.For(e.Kind)
+	l.addReason(d.Loss, d.LossTime)
 	switch {
 	case e.mayPrecedeWork():
 		l.addEnd(e.Kind, e.At, d.Slots)
@@ -166,6 +179,7 @@ func (l *loss) addEvent(e *Event) {
 }
 
 func (l *loss) addRecord(r *journal.Record) {
+	l.addReason(lossIn(r))
 	switch {
 	case r.Kind == journal.StaleRelease:
 		l.addArrival(release, r.To, r.Waited, r.Has(journal.StillRunning))
@@ -234,6 +248,7 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	}
 	arrived := max(l.ended, l.arrivals[request])
 	late := &Late{Request: request, By: (arrived - l.ended) / 1000, At: arrived / 1000, GaveUp: l.gaveUp}
+	late.Loss, late.LossTime = l.reason, l.reasonTime
 	workedUntil := arrived
 	switch {
 	case l.workEnded != 0:

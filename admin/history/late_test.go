@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 func (l *locks) stale(key string, token uint64, request string) {
@@ -328,4 +329,22 @@ func TestRepeatedStaleRenewalsDoNotFillTheJournal(t *testing.T) {
 	if records != 1 {
 		t.Errorf("got %d records, want 1", records)
 	}
+}
+
+func TestALateReleaseExplainsTheExpiry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := locks{Store: New(mib)}
+		l.expire(0)
+		for range 2 * keyMinuteMax { // so only the journal has the release
+			l.stale("k", 100, renewal)
+		}
+		l.add(events.Event{
+			Kind: events.NotCurrent, Key: "k", Token: 100, Holder: client("frozen"), Text: release, Unusual: true,
+			Details: &events.Details{GaveUp: true, Loss: events.Loss(wire.LossStalled), LossTime: 21_000},
+		})
+		expiry := activity(l.Store, ActivityQuery{From: 1, To: ago(0), View: View{ID: "expired-100"}}).Events[0]
+		if got := expiry.WhyLost(); got != "The holder couldn't renew the lock, because its process stood still for 21 s." {
+			t.Errorf("got %q", got)
+		}
+	})
 }

@@ -49,8 +49,9 @@ type Event struct {
 	Silence int64   `json:"-"` // of an expiry: ms since its last renewal or its grant, including outages; 0 if it is unknown
 	logged  int64   // At of the event in the log, for a wait that of its first attempt; 0 if it is from elsewhere
 
-	Cause     *events.Cause    `json:"cause,omitempty"` // of a wait; nil if it is unknown
-	Tally     *Tally           `json:"tally,omitempty"` // only with KindPileUp, and never in the result of a query
+	Cause     *events.Cause    `json:"cause,omitempty"`   // of a wait; nil if it is unknown
+	Holding   string           `json:"holding,omitempty"` // of a wait; see HeldTokens
+	Tally     *Tally           `json:"tally,omitempty"`   // only with KindPileUp, and never in the result of a query
 	Details   *events.Details  `json:"details,omitempty"`
 	Lease     int64            `json:"lease,omitempty"`     // ms; of an expired grant, and of one that ended without a success
 	Unrenewed int64            `json:"unrenewed,omitempty"` // with Lease: ms since its last renewal
@@ -253,6 +254,7 @@ func eventOf(e *events.Event, at int64) *Event {
 		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewals: e.Renewals, Text: e.Text,
 		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt, Details: e.Details, Lease: e.Lease.Milliseconds(), Operator: e.Operator,
 		Unrenewed: e.Unrenewed.Milliseconds(), Stopped: e.Stopped, Cause: e.Cause, Standby: e.Standby,
+		Holding: tokensText(e.Holding),
 	}
 }
 
@@ -280,6 +282,7 @@ func sizeOfCause(c *events.Cause) int {
 
 func (e *Event) size() int {
 	n := eventSize + len(e.Key) + len(e.Client) + len(e.Address) + len(e.Text) + 3*textSize + sizeOf(e.Details) + sizeOfCause(e.Cause)
+	n += len(e.Holding)
 	if e.Tally != nil {
 		n += 48
 	}

@@ -70,14 +70,14 @@ func (s *Service) waitEdges() map[uint64][]edge {
 	defer s.mu.Unlock()
 	edges, seen := make(map[uint64][]edge), make(map[[2]uint64]bool)
 	for w := range s.usage.arrivals.all() {
-		if w.options == nil || w.options.holding == "" || w.state != parked {
+		if w.holding() == "" || w.state != parked {
 			continue
 		}
 		g, held := s.table.current(w.key, s.clock.now)
 		if !held || g.Cooling || g.Slots > 1 {
 			continue
 		}
-		for _, token := range w.options.holding.List() {
+		for _, token := range w.holding().List() {
 			if pair := [2]uint64{token, g.Token}; !seen[pair] {
 				seen[pair] = true
 				step := Step{Token: token, WaitsFor: g.Key, Waited: s.clock.now - w.waitStart}

@@ -95,6 +95,8 @@ type AcquireEvent struct {
 	Behind End
 	Entry  EntryInfo // the entry that granted it
 
+	Holding wire.Tokens // the grants that its caller kept while it waited, if the client has named them; unchecked
+
 	Trace      wire.Trace // the caller's; may be zero
 	TraceState string     // the W3C tracestate of Trace, unchecked
 	Span       wire.Trace // the IDs that the client has chosen for the span of its run; may be zero

@@ -64,7 +64,7 @@ func (r *reporter) acquire(w *waiter, v verdict, cause *WaitCause, stoodBy bool)
 	if v.token != 0 {
 		e.Commit = w.commitTime(r.clock.now)
 	}
-	e.Cause, e.StoodBy = *cause, stoodBy
+	e.Cause, e.StoodBy, e.Holding = *cause, stoodBy, w.holding()
 	r.addPredecessor(e, w)
 	sent = r.calls.attemptEnded(w, v, e)
 	if v.why == RefusedDenied {

@@ -71,6 +71,13 @@ func (t *terms) claimed() bool { return t.claim != lock.Claim{} }
 
 func (t *terms) isJob() bool { return t.options != nil && t.options.Job }
 
+func (t *terms) holding() wire.Tokens {
+	if t.options == nil {
+		return ""
+	}
+	return t.options.holding
+}
+
 func (t *terms) hasPeriod() bool { return t.options != nil && t.options.run != nil }
 
 func (t *terms) stateless() bool { return t.options != nil && t.options.stateless }

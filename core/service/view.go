@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // Key is a snapshot of a key for operators. Durations are relative to the time of the snapshot.
@@ -68,6 +69,7 @@ type Waiter struct {
 	Cause      WaitCause     // of its wait so far
 	Standby    bool          // it waits on purpose, to take over if the holder fails
 	MayStandBy bool          // it waits without a limit for a copy of its program, so it is a standby once that grant is five minutes old
+	Holding    wire.Tokens   // as in an AcquireEvent
 }
 
 // Unlimited reports whether the client waits as long as the extension allows.

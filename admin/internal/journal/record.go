@@ -37,7 +37,7 @@ type Record struct {
 
 	Waited, Cooldown, Lease           uint64 // ms; a StaleRelease has waited since the end of its work
 	Renewals, Slots, ExitCode, Signal uint64
-	Count                             uint64 // of Tries; the other kinds keep their Marks here
+	Count                             uint64 // of Tries; the other kinds keep their Marks and their Loss here
 
 	Source, Outcome, Note         string
 	ReleaserName, ReleaserAddress string
@@ -58,6 +58,26 @@ func (r *Record) Mark(m Marks) { r.Count |= uint64(m) }
 
 // Has reports whether a record has a mark.
 func (r *Record) Has(m Marks) bool { return r.Kind != Tries && Marks(r.Count)&m != 0 }
+
+// Above the marks, Count has four bits for the reason of a loss, and then its time. This is part of the stored format.
+const (
+	lossShift     = 4
+	lossMask      = 1<<4 - 1
+	lossTimeShift = 8
+)
+
+// SetLoss adds why a lock was lost, and for how many ms that cause had lasted, to a record that is not of the kind Tries.
+func (r *Record) SetLoss(reason uint8, lasted uint32) {
+	r.Count |= uint64(reason&lossMask)<<lossShift | uint64(lasted)<<lossTimeShift
+}
+
+// Loss returns what SetLoss was given, or zeros.
+func (r *Record) Loss() (reason uint8, lasted uint32) {
+	if r.Kind == Tries {
+		return 0, 0
+	}
+	return uint8(r.Count >> lossShift & lossMask), uint32(r.Count >> lossTimeShift)
+}
 
 // Client identifies a client across its connections.
 type Client struct{ Name, Host string }

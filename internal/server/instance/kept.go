@@ -19,8 +19,8 @@ import (
 // incidentsLoadTime is how long a start waits for the file of the incidents. The node serves its clients meanwhile.
 const incidentsLoadTime = 5 * time.Second
 
-// journalMinor makes the journal's format 1.1, whose records can describe a lost lock.
-const journalMinor = 1
+// journalMinor makes the journal's format 1.2, whose records can say why a lock was lost.
+const journalMinor = 2
 
 // keptTable is a table that the nodes copy from each other, and that each saves in a file.
 type keptTable struct {
