@@ -52,10 +52,8 @@ build/debian.tar:
 crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root; CRONIE=FILE names cronie's crond
 	CI=1 go test -tags e2e,crons -count=1 -run '^TestOthers' ./cmd/ticketing/internal/crontabcmd
 
-releases-test: ## test upgrades, rollbacks and clients with every earlier version; CI runs only the first and the last two
-	CI=1 RELEASES=all go test -tags e2e -count=1 -timeout 1h ./internal/test/released
-	CI=1 RELEASES=all go test -tags e2e -count=1 -timeout 1h -run Upgrade ./internal/server/notify
-	CI=1 RELEASES=all go test -tags e2e -count=1 -timeout 1h -run GoPackages ./internal/test/compat
+releases-test: ## test upgrades, rollbacks and clients with every earlier version, as root; CI builds only the last two
+	CI=1 go run ./internal/test/runtests releases
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance

@@ -4,7 +4,6 @@ package dashboards_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +14,7 @@ import (
 
 // releasedDir returns this directory as it was in 0.6.0. People keep their dashboards and rules when they upgrade the server.
 func releasedDir(t *testing.T) string {
-	return filepath.Join(released.Source(t, released.V0_6), "dashboards")
+	return released.Part(t, released.V0_6, "dashboards")
 }
 
 // releasedShows has what the released panels show at the moment busy, where that differs from today's panels.

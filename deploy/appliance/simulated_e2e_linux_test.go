@@ -173,8 +173,7 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s.must("! ticketing generate remove-client pulled app --apply", "updated node a", "INCOMPLETE", "ticketing.env")
 	const isRevoked = "pulled/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true"
 	s.must(isRevoked)
-	current, earlier := s.program, released.Program(t, released.V0_7)
-	for _, s.program = range []string{earlier, current} {
+	for _, s.program = range after070(t, s.program) {
 		s.boot() // with the first ISO
 		s.must(isRevoked)
 	}
@@ -185,9 +184,12 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s.boot()
 	s.must("ticketing apply pulled", "up to date")
 
+	if !released.Runs(released.V0_7) {
+		return
+	}
 	t.Log("version 0.7.0 takes an ISO that has a description")
 	s.must("ticketing generate add-client locks shop")
-	s.program = earlier
+	s.program = released.Program(t, released.V0_7)
 	s.boot()
 	s.must("configure", "applied: tokens")
 }
@@ -214,7 +216,7 @@ func TestSimulatedApplianceKeepsARevocationFromItsConsole(t *testing.T) {
 	s.powerOff()
 	s.must("ticketing generate pull locks --from download", "REVOKE   client token app")
 	const isRevoked = "locks/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true"
-	for _, s.program = range []string{released.Program(t, released.V0_7), s.program} {
+	for _, s.program = range after070(t, s.program) {
 		s.bootUntil(isRevoked) // with the first ISO
 	}
 
@@ -281,4 +283,12 @@ func (s *simulated) rejectsUnfinishedUpdate() {
 	if response.StatusCode != http.StatusBadRequest {
 		s.t.Errorf("an update of zeros: got %s", response.Status)
 	}
+}
+
+// after070 returns the programs for a rollback and an upgrade: that of 0.7.0, if tests may run it, and then current.
+func after070(t *testing.T, current string) []string {
+	if !released.Runs(released.V0_7) {
+		return []string{current}
+	}
+	return []string{released.Program(t, released.V0_7), current}
 }

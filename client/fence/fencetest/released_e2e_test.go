@@ -7,7 +7,6 @@ import (
 	"database/sql"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -22,7 +21,7 @@ type releasedFence map[string]string
 
 // readReleasedFence reads the statements from the git history.
 func readReleasedFence(t *testing.T) releasedFence {
-	text, err := os.ReadFile(filepath.Join(released.Source(t, released.V0_5), "clients/fence-sql/postgresql.sql"))
+	text, err := os.ReadFile(released.Part(t, released.V0_5, "clients/fence-sql/postgresql.sql"))
 	if err != nil {
 		t.Fatal(err)
 	}

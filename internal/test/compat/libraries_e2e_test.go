@@ -69,7 +69,7 @@ func TestChangesOfThePythonLibraryAreNoticed(t *testing.T) {
 		{"_client.py", "slots: int = 1", "slots: int = 1, added: int = 0", ""},
 	} {
 		dir := t.TempDir()
-		check(t, os.CopyFS(dir+"/clients/python", os.DirFS(released.Source(t, released.V0_2)+"/clients/python")))
+		check(t, os.CopyFS(dir+"/clients/python", os.DirFS(released.Part(t, released.V0_2, "clients/python"))))
 		file := filepath.Join(dir, "clients/python/src/ticketing_locks", c.file)
 		check(t, os.WriteFile(file, []byte(strings.Replace(read(t, file), c.from, c.to, 1)), 0o644))
 		got := apiBreaks(recorded(t, released.V0_2, "python.txt"), pythonAPI(t, dir))

@@ -141,6 +141,9 @@ func TestDeadBackupTimerIsReportedUntilAnAdminEndsTheBackups(t *testing.T) {
 		restartDaysLater(t, c, 2)
 		operate(t, c, n, "status", "--strict")
 
+		if !released.Runs(released.V0_6) {
+			return
+		}
 		before := lastBackup(t, c, n)
 		for _, n := range c.Nodes {
 			n.Program = released.Program(t, released.V0_6)

@@ -46,7 +46,11 @@ func restoreInto(t *testing.T, c *testcluster.Cluster, backup string) {
 // new cluster, and finds that without a leader.
 func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 	t.Parallel()
-	for name, program := range map[string]string{"today's": testenv.Program(t), "0.3.0": released.Program(t, released.V0_3)} {
+	programs := map[string]string{"today's": testenv.Program(t)}
+	if released.Runs(released.V0_3) {
+		programs["0.3.0"] = released.Program(t, released.V0_3)
+	}
+	for name, program := range programs {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			old := testcluster.Start(t, testcluster.Options{Spares: 1, Program: program, ProductionTimers: true})

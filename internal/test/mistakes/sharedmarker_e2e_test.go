@@ -84,12 +84,14 @@ func TestRestoreDrillBeforeAnUpgradeCausesNoPause(t *testing.T) {
 
 func TestMountThatReturnsWithAnotherVersionOrConfigurationIsNoticed(t *testing.T) {
 	t.Parallel()
-	old := released.Program(t, released.V0_6)
-	for name, change := range map[string]struct{ from, to, config string }{
-		"upgrade":  {from: old, config: "ticketing.toml"},
-		"rollback": {to: old, config: "ticketing.toml"},
-		"renamed":  {config: "renamed.toml"},
-	} {
+	type change struct{ from, to, config string }
+	changes := map[string]change{"renamed": {config: "renamed.toml"}}
+	if released.Runs(released.V0_6) {
+		old := released.Program(t, released.V0_6)
+		changes["upgrade"] = change{from: old, config: "ticketing.toml"}
+		changes["rollback"] = change{to: old, config: "ticketing.toml"}
+	}
+	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c, n := startWithMarker(t, change.from)

@@ -20,12 +20,15 @@ const secondVote = 700 * time.Millisecond
 // Two nodes were added without a bundle, and have the same cluster.listen. The third must vote for only one of them.
 func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 	t.Parallel()
-	current, old := testenv.Program(t), released.Program(t, released.V0_3)
-	for name, programs := range map[string]struct{ first, voter, candidates string }{
-		"today's nodes":  {current, current, current},
-		"old voter":      {old, old, current},
-		"old candidates": {old, current, old},
-	} {
+	type mix struct{ first, voter, candidates string }
+	current := testenv.Program(t)
+	mixes := map[string]mix{"today's nodes": {current, current, current}}
+	if released.Runs(released.V0_3) {
+		old := released.Program(t, released.V0_3)
+		mixes["old voter"] = mix{old, old, current}
+		mixes["old candidates"] = mix{old, current, old}
+	}
+	for name, programs := range mixes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2, Hosts: true, TLS: true, Program: programs.first, ProductionTimers: true})

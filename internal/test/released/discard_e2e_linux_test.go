@@ -44,8 +44,12 @@ func TestDiscardingLocksStartsTheGracePeriod(t *testing.T) {
 			test ! -e var/factory-reset`, newSingle},
 		{"purge", `sh "$deploy/packaging/scripts/postremove.sh" purge`, newSingle},
 	} {
-		for before, program := range map[string]string{"used": current, "unused": current, "old": released.Program(t, released.V0_1)} {
+		for _, before := range []string{"used", "unused", "old"} {
 			t.Run(way.name+"/"+before, func(t *testing.T) {
+				program := current
+				if before == "old" {
+					program = released.Program(t, released.V0_1)
+				}
 				root := t.TempDir()
 				data := filepath.Join(root, "var/lib/ticketing")
 				single := newSingle(t, data)

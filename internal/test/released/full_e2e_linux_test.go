@@ -24,7 +24,7 @@ const (
 )
 
 func TestAFullHistoryAndRunningJobsSurviveAnUpgradeAndARollback(t *testing.T) {
-	if os.Getenv("RELEASES") != "all" {
+	if !released.Exhaustive() {
 		t.Skip("is slow, so only make releases-test runs it")
 	}
 	old, current := released.Program(t, released.Latest), testenv.Program(t)

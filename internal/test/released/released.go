@@ -38,14 +38,20 @@ const Latest = V0_9
 // All has every release, the oldest first.
 var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9}
 
-// ToRun returns the releases that a test should compile and run, starting with first. So that the tests don't get slower with each
-// release, those are only first and the last two, unless RELEASES is "all".
+// Exhaustive reports whether "make releases-test" runs the tests. It sets RELEASES to "all".
+func Exhaustive() bool { return os.Getenv("RELEASES") == "all" }
+
+// Runs reports whether tests may compile and run a commit. So that CI doesn't get slower with each release, those before the last
+// two are left to "make releases-test". A test needs this function only to go on without such a release, instead of being skipped.
+func Runs(commit string) bool {
+	isOld := slices.Contains(All[:len(All)-2], commit)
+	return !isOld || Exhaustive()
+}
+
+// ToRun returns the releases since first that tests may compile and run.
 func ToRun(first string) []string {
-	later := All[slices.Index(All, first)+1:]
-	if os.Getenv("RELEASES") != "all" {
-		later = later[max(len(later)-2, 0):]
-	}
-	return append([]string{first}, later...)
+	since := slices.Clone(All[slices.Index(All, first):])
+	return slices.DeleteFunc(since, func(commit string) bool { return !Runs(commit) })
 }
 
 // Recording names the files that a release wrote at a feature level.
@@ -173,22 +179,40 @@ func Includes(value, written any) bool {
 }
 
 // Source returns a directory with the sources of a commit. All tests share it, so they must not change it.
+// It skips the test unless Runs allows the commit. A benchmark can use any commit, because CI runs none.
 func Source(t testing.TB, commit string) string {
 	t.Helper()
-	return cached(t, commit, func(dir string) {
-		root, err := exec.Command(need.Tool(t, "git"), "rev-parse", "--show-toplevel").Output()
-		if err != nil {
-			need.Missing(t, "the git history: %v", err)
-		}
-		archive, err := exec.Command("git", "-C", strings.TrimSpace(string(root)), "archive", commit).Output()
-		if err != nil {
-			need.Missing(t, "commit %s (git fetch --unshallow): %v", commit, err)
-		}
-		extract(t, archive, "-xf", dir)
-	})
+	_, isBenchmark := t.(*testing.B)
+	if !isBenchmark && !Runs(commit) {
+		t.Skip("needs a version before the last two, so only make releases-test runs it")
+	}
+	return cached(t, commit, func(dir string) { extract(t, archiveOf(t, commit), "-xf", dir) })
 }
 
-// Program returns the program ticketing of a commit.
+// Part returns a copy of one file or directory of any commit's sources, for a test that reads it and compiles nothing.
+func Part(t testing.TB, commit, path string) string {
+	t.Helper()
+	dir := t.TempDir()
+	extract(t, archiveOf(t, commit, path), "-xf", dir)
+	return filepath.Join(dir, path)
+}
+
+// archiveOf returns a tar archive with these paths of a commit, or with all its files.
+func archiveOf(t testing.TB, commit string, paths ...string) []byte {
+	t.Helper()
+	root, err := exec.Command(need.Tool(t, "git"), "rev-parse", "--show-toplevel").Output()
+	if err != nil {
+		need.Missing(t, "the git history: %v", err)
+	}
+	args := append([]string{"-C", strings.TrimSpace(string(root)), "archive", commit}, paths...)
+	archive, err := exec.Command("git", args...).Output()
+	if err != nil {
+		need.Missing(t, "commit %s (git fetch --unshallow): %v", commit, err)
+	}
+	return archive
+}
+
+// Program returns the program ticketing of a commit. It skips the test as Source does.
 func Program(t testing.TB, commit string) string {
 	t.Helper()
 	source := Source(t, commit)

@@ -1,17 +1,19 @@
 package released
 
 import (
+	"runtime"
 	"slices"
+	"sync"
 	"testing"
 )
 
-func TestOnlyTheFirstAndTheLastTwoReleasesRunByDefault(t *testing.T) {
+func TestOnlyTheLastTwoReleasesRunByDefault(t *testing.T) {
 	previous := All[len(All)-2]
 	for _, c := range []struct {
 		setting, first string
 		want           []string
 	}{
-		{"", V0_1, []string{V0_1, previous, Latest}},
+		{"", V0_1, []string{previous, Latest}},
 		{"", previous, []string{previous, Latest}},
 		{"", Latest, []string{Latest}},
 		{"all", V0_1, All[1:]},
@@ -21,4 +23,27 @@ func TestOnlyTheFirstAndTheLastTwoReleasesRunByDefault(t *testing.T) {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}
+}
+
+func TestAskingForAnOlderReleaseSkipsTheTest(t *testing.T) {
+	t.Setenv("RELEASES", "")
+	for name, get := range map[string]func(testing.TB, string) string{"Source": Source, "Program": Program} {
+		r := &skipRecorder{TB: t}
+		var asking sync.WaitGroup
+		asking.Go(func() { get(r, All[len(All)-3]) })
+		asking.Wait()
+		if !r.isSkipped {
+			t.Errorf("%s didn't skip the test", name)
+		}
+	}
+}
+
+type skipRecorder struct {
+	testing.TB
+	isSkipped bool
+}
+
+func (r *skipRecorder) Skip(...any) {
+	r.isSkipped = true
+	runtime.Goexit()
 }

@@ -337,9 +337,12 @@ func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
-	preview := released.Program(t, released.Preview)
-	v010 := released.Program(t, released.V0_1)
-	clientsOf := map[string][]string{current: {preview}}
+	clientsOf := map[string][]string{}
+	var preview, v010 string
+	if released.Exhaustive() {
+		preview, v010 = released.Program(t, released.Preview), released.Program(t, released.V0_1)
+		clientsOf[current] = []string{preview}
+	}
 	for _, commit := range released.ToRun(released.V0_1) {
 		old := released.Program(t, commit)
 		clientsOf[current] = append(clientsOf[current], old)

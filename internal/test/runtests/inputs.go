@@ -38,11 +38,17 @@ const (
 // Go's test cache sees neither kind of input.
 func (refs references) hasHiddenInputs(dir string) bool {
 	p := modulePrefix + dir
-	return refs.reaches(startsProcess, p+onImport, p+beforeTests, p+inTests) || refs.reaches(readsFile, p+onImport, p+beforeTests)
+	return refs.reaches(foreign(startsProcess), p+onImport, p+beforeTests, p+inTests) ||
+		refs.reaches(foreign(readsFile), p+onImport, p+beforeTests)
 }
 
-// reaches reports whether one of the pending declarations leads to a name that matches target.
-func (refs references) reaches(target *regexp.Regexp, pending ...string) bool {
+// foreign returns a test for the names of other modules that match a pattern.
+func foreign(pattern *regexp.Regexp) func(name string) bool {
+	return func(name string) bool { return !strings.HasPrefix(name, modulePrefix) && pattern.MatchString(name) }
+}
+
+// reaches reports whether one of the pending declarations leads to a target.
+func (refs references) reaches(isTarget func(name string) bool, pending ...string) bool {
 	seen := map[string]bool{}
 	for len(pending) > 0 {
 		name := pending[0]
@@ -51,8 +57,7 @@ func (refs references) reaches(target *regexp.Regexp, pending ...string) bool {
 			continue
 		}
 		seen[name] = true
-		isForeign := !strings.HasPrefix(name, modulePrefix)
-		if isForeign && target.MatchString(name) {
+		if isTarget(name) {
 			return true
 		}
 		pending = append(pending, refs[name]...)
@@ -62,16 +67,23 @@ func (refs references) reaches(target *regexp.Regexp, pending ...string) bool {
 
 // readReferences parses the main module, without its slow tests.
 func readReferences(packages []goPackage) references {
+	return referencesIn(packages, func(p goPackage) []string {
+		if p.module != "." {
+			return nil
+		}
+		return p.quickFiles
+	})
+}
+
+// referencesIn parses the chosen files of each package.
+func referencesIn(packages []goPackage, filesOf func(goPackage) []string) references {
 	names := map[string]string{}
 	for _, p := range packages {
 		names[modulePrefix+p.dir] = p.name
 	}
 	refs := references{}
 	for _, p := range packages {
-		if p.module != "." {
-			continue
-		}
-		for _, name := range p.quickFiles {
+		for _, name := range filesOf(p) {
 			file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.dir, name), nil, parser.SkipObjectResolution)
 			if err != nil {
 				continue // the compiler reports it

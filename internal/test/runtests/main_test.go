@@ -224,16 +224,16 @@ func TestTheRunnerFindsThePackagesThatGoLists(t *testing.T) {
 func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
 	plain := testFile("", "TestA", "")
 	project(t, fstest.MapFS{
-		"new/a_test.go":           plain,
-		"fake/a_test.go":          {Data: []byte("package p_test\nimport _ \"testing/synctest\"\nfunc TestA() {}\n")},
-		"cmd/ticketing/a_test.go": {Data: []byte("package p\nimport _ \"sample/cmd/ticketing/internal/clitest\"\nfunc TestA() {}\n")},
-		"slow/a_test.go":          testFile("//go:build e2e", "TestA", ""),
-		"web/a_test.go":           plain,
-		"web/new/a_test.go":       plain,
-		"web/browser/go.mod":      {Data: []byte("module browser\ngo 1.26\n")},
-		"web/browser/a_test.go":   plain,
-		"other/go.mod":            {Data: []byte("module other\ngo 1.26\n")},
-		"other/a_test.go":         plain,
+		"new/a_test.go":         plain,
+		"fake/a_test.go":        {Data: []byte("package p_test\nimport _ \"testing/synctest\"\nfunc TestA() {}\n")},
+		"command/a_test.go":     {Data: []byte("package p\nimport _ \"sample/cmd/ticketing/internal/clitest\"\nfunc TestA() {}\n")},
+		"slow/a_test.go":        testFile("//go:build e2e", "TestA", ""),
+		"web/a_test.go":         plain,
+		"web/new/a_test.go":     plain,
+		"web/browser/go.mod":    {Data: []byte("module browser\ngo 1.26\n")},
+		"web/browser/a_test.go": plain,
+		"other/go.mod":          {Data: []byte("module other\ngo 1.26\n")},
+		"other/a_test.go":       plain,
 
 		"cmd/ticketing/internal/clitest/a.go": {Data: []byte("package clitest\n")},
 	})
@@ -247,7 +247,7 @@ func TestRaceCoversEachPackageThatIsNotExcluded(t *testing.T) {
 		flags = strings.TrimSuffix(flags, fmt.Sprint("-parallel=", atOnce))
 		got = append(got, s.dir+": "+flags+strings.Join(s.subjects, " "))
 	}
-	if want := []string{".: -cpu=1 cmd/ticketing fake", ".: new web/new", "other: other"}; !slices.Equal(got, want) {
+	if want := []string{".: -cpu=1 command fake", ".: new web/new", "other: other"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -12,12 +12,14 @@ import (
 
 // withoutRace are the packages whose tests don't run with the race detector, each with the reason.
 var withoutRace = map[string]string{
+	"cmd/ticketing":      "checks the help and the flags, and starts hardly any goroutines",
 	"core/internal/due":  "pure: lint forbids goroutines",
 	"core/lock":          "pure: lint forbids goroutines",
 	"core/wire":          "pure: lint forbids goroutines",
 	"internal/test/lint": "only reads source files",
 	"dashboards":         "only checks files, with other programs",
 	"dashboards/gen":     "renders files in one goroutine",
+	"deploy":             "renders and checks files, and starts hardly any goroutines",
 	"deploy/checks":      "only checks rendered files",
 	"deploy/packaging":   "builds files in one goroutine",
 	"web":                "embeds files, and tests JavaScript",

@@ -19,7 +19,8 @@ type failedTest struct {
 // planRerun records a failed test if it is slow. A subtest may depend on earlier ones, so it is repeated with its parent.
 func (r *report) planRerun(s suite, test string) {
 	isSubtest := strings.Contains(test, "/")
-	if isSubtest || !slices.Contains(slowParts, s.part) {
+	isSlow := slices.Contains(slowParts, s.part) || s.part == releasesPart
+	if isSubtest || !isSlow {
 		return
 	}
 	r.mu.Lock()

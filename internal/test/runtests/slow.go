@@ -10,18 +10,26 @@ import (
 func slowSuites(packages []goPackage) (suites []suite) {
 	for _, p := range packages {
 		tests := slices.DeleteFunc(p.testsBeyondQuickPart(), lintTest.MatchString)
-		if len(tests) == 0 {
-			continue
+		if len(tests) > 0 {
+			suites = append(suites, slowSuite(slowPartOf(p.dir), p.dir, runFlag(tests)))
 		}
-		command := goTest("-tags=e2e", runFlag(tests))
-		if strings.HasPrefix(p.dir, "cmd/ticketing") {
-			command = append(command, fmt.Sprint("-parallel=", atOnce))
-		}
-		suites = append(suites, newSuite(slowPartOf(p.dir), p.dir, p.dir, append(command, ".")))
 	}
+	sortLongestFirst(suites)
+	return append(suites, rustSuite)
+}
+
+// slowSuite returns a suite that runs tests of one package with these flags.
+func slowSuite(part, dir string, flags ...string) suite {
+	command := append(goTest("-tags=e2e"), flags...)
+	if strings.HasPrefix(dir, "cmd/ticketing") {
+		command = append(command, fmt.Sprint("-parallel=", atOnce))
+	}
+	return newSuite(part, dir, dir, append(command, "."))
+}
+
+func sortLongestFirst(suites []suite) {
 	order := slices.Concat(longest, waiting)
 	slices.SortStableFunc(suites, func(a, b suite) int { return placeIn(order, a.dir) - placeIn(order, b.dir) })
-	return append(suites, rustSuite)
 }
 
 // testsBeyondQuickPart returns the tests that "make test" leaves out. Those are all tests of the other modules, which exist because

@@ -63,6 +63,9 @@ func TestConsoleGetsACompanyCertificate(t *testing.T) {
 	wantParts(t, h.run("! ticketing generate verify locks"), "unknown authority")
 	h.exits(0, "ticketing generate remove-client locks leaked --apply", "done: all 3 nodes")
 
+	if !released.Runs(released.V0_7) {
+		return
+	}
 	t.Log("0.7.0 serves it too")
 	h.run("ssh root@a.example.com systemctl stop ticketing")
 	h.run("scp " + released.Program(t, released.V0_7) + " root@a.example.com:/usr/local/bin/ticketing")

@@ -77,6 +77,9 @@ func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	c.run("generate pull DIR --from "+clitest.WriteFile(t, "download", string(download)), "Pulled revision 8", "from the download")
 	c.run("apply DIR", "up to date: all 3 nodes")
 
+	if !released.Runs(released.V0_7) {
+		return
+	}
 	t.Log("a node goes back to 0.7.0")
 	old := clitest.ReadFile(t, c.bundle+"/clients/old/token")
 	c.nodes['c'].Stop()

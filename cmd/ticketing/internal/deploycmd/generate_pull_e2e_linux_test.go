@@ -95,6 +95,9 @@ func TestTwoAdminsShareAClusterByPulling(t *testing.T) {
 		}
 	}
 
+	if !released.Runs(released.V0_7) {
+		return
+	}
 	t.Log("only the program goes back to 0.7.0, and forward again")
 	swap := func(program string) {
 		onEach("ssh root@$n.example.com systemctl stop ticketing")

@@ -149,6 +149,9 @@ func TestANodeBehindACompanysProxyAndCA(t *testing.T) {
 		h.run("c=locks/" + cert + "; " + line)
 	}
 
+	if !released.Runs(released.V0_7) {
+		return
+	}
 	t.Log("version 0.7.0 starts with these files, and rejects the revoked token")
 	h.run("ssh root@a systemctl stop ticketing; scp " + released.Program(t, released.V0_7) + " root@a:/usr/local/bin/ticketing")
 	h.run("ssh root@a systemctl start ticketing")

@@ -177,6 +177,9 @@ func TestARevocationReachesPodsAndOutlastsARollback(t *testing.T) {
 	p.await(fast, exitcode.OK, "", "members", "promote", spare.ID)
 	p.awaitAnswer(spare, "/readyz?voter", http.StatusOK, "ok")
 
+	if !released.Runs(released.V0_4) {
+		return
+	}
 	t.Log("0.4.0 uses only the immutable Secret")
 	r := clitest.ResultOf(t, exec.Command(released.Program(t, released.V0_4), "check-config", fast.Config))
 	if r.Code != exitcode.OK || strings.Contains(r.Stdout+r.Stderr, "credentials") {

@@ -1,0 +1,29 @@
+package main
+
+import "slices"
+
+// exhaustive is the function that decides whether a test may use versions before the last two.
+const exhaustive = modulePrefix + "internal/test/released.Exhaustive"
+
+// releaseSuites returns a suite for each package with tests that do more if they may use every earlier version.
+// It finds those tests in the source, so that no list can forget one.
+func releaseSuites(packages []goPackage) (suites []suite) {
+	refs := referencesIn(packages, func(p goPackage) []string { return p.allFiles })
+	isExhaustive := func(name string) bool { return name == exhaustive }
+	for _, p := range packages {
+		var tests []string
+		for _, test := range slices.Concat(p.quickTests, p.slowTests) {
+			if !lintTest.MatchString(test) && refs.reaches(isExhaustive, modulePrefix+p.dir+"."+test) {
+				tests = append(tests, test)
+			}
+		}
+		if len(tests) == 0 {
+			continue
+		}
+		s := slowSuite(releasesPart, p.dir, runFlag(tests), "-timeout=1h")
+		s.env = []string{"RELEASES=all"}
+		suites = append(suites, s)
+	}
+	sortLongestFirst(suites)
+	return suites
+}
