@@ -106,21 +106,6 @@ func (c *Cause) growth() float64 {
 	return c.Is / usual
 }
 
-// faultBehind returns the kind of fault that coincides with most of some harms, or "".
-func (c *comparison) faultBehind(harms []*Harm) CauseKind {
-	for _, kind := range []CauseKind{Deadlock, Outage, SlowCommits} {
-		faults := where(c.Faults, func(f Fault) bool { return f.Kind == kind })
-		isAffected := func(h *Harm) bool {
-			isRecorded := h.Known != nil && h.Known.Kind == kind
-			return isRecorded || slices.ContainsFunc(faults, func(f Fault) bool { return f.affects(&h.Call) })
-		}
-		if shareOf(harms, isAffected) >= most {
-			return kind
-		}
-	}
-	return ""
-}
-
 // mainRecord returns what the server has recorded about the last harm of the most frequent kind, and that kind's share.
 func mainRecord(harms []*Harm) (record Cause, share float64) {
 	weights, total := map[CauseKind]float64{}, weightOf(harms)

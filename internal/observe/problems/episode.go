@@ -37,7 +37,8 @@ const (
 	RateChanged    Symptom = "rate"
 )
 
-// gravestFirst has all symptoms. Those from SettingChanged on are harmless.
+// gravestFirst has all symptoms. Those up to Repeated are safety findings, and those from SettingChanged on are
+// harmless.
 var gravestFirst = []Symptom{
 	Overlap, Unprotected, RanAtOnce, Repeated, Lost, Revoked, OfServer, FailedRun, MissedRun, JobAlert,
 	Rejected, Timeout, Errors, Cancelled, Wait, FailedTry, SettingChanged, HoldsChanged, RateChanged,
@@ -54,6 +55,9 @@ var ranks = func() map[Symptom]int {
 // rank is 0 for an unknown symptom.
 func (s Symptom) rank() int        { return ranks[s] }
 func (s Symptom) isHarmless() bool { return s.rank() >= SettingChanged.rank() }
+
+// isSafety reports whether the symptom means that a lock may not have protected its work.
+func (s Symptom) isSafety() bool { return s.rank() <= Repeated.rank() }
 
 // IsOfJob reports whether only a job can have the symptom.
 func (s Symptom) IsOfJob() bool {
@@ -110,6 +114,25 @@ type Count struct {
 // IsHarmless reports whether the episode is only a change.
 func (e *Episode) IsHarmless() bool { return e.Symptom.isHarmless() || e.Fact != nil && e.Fact.Neutral }
 
+// IsOfFault reports whether the episode has waits or lost locks that belong to an outage or a stall of the server.
+func (e *Episode) IsOfFault() bool { return e.Symptom.canBeOfFault() && e.Cause.Kind.isOfServer() }
+
+// size returns how many harms the episode has.
+func (e *Episode) size() (n int64) {
+	for _, c := range e.Counts {
+		n += c.N
+	}
+	return n
+}
+
+// began returns when the harm began. A run that fails does so only at its end.
+func (e *Episode) began() int64 {
+	if e.Symptom == FailedRun || e.Symptom == Errors {
+		return e.Noticed
+	}
+	return e.From
+}
+
 // rank is lower for a graver episode.
 func (e *Episode) rank() int {
 	if e.IsHarmless() {
@@ -136,12 +159,16 @@ type topic struct {
 	symptom            Symptom
 	namespace, pattern string
 	changed            Measure
+	fault              CauseKind
 }
 
 func (e *Episode) topic() topic {
 	t := topic{symptom: e.Symptom, namespace: e.Namespace, pattern: e.Pattern}
 	if e.Symptom == SettingChanged {
 		t.changed = e.Cause.Measure
+	}
+	if e.IsOfFault() {
+		t.fault = e.Cause.Kind
 	}
 	return t
 }

@@ -42,7 +42,8 @@ func FactsOf(episodes []*Episode, asked Span) (facts []recent.Fact) {
 		}
 		f := &facts[at]
 		f.Identity, f.Severe = e.Pattern, f.Severe || e.Fact.Severe
-		f.IsRepeated, f.AtLeast = isListed, f.AtLeast || e.AtLeast
+		isDescribedInPart := e.From < e.Fact.Since-margin
+		f.IsRepeated, f.AtLeast = isListed || isDescribedInPart, f.AtLeast || e.AtLeast
 		f.Keys, f.Programs = union(f.Keys, e.Keys...), union(f.Programs, e.Programs...)
 		for _, c := range e.Counts {
 			f.Add(recent.Occurrence{From: c.From, To: c.To, Count: c.N})

@@ -47,6 +47,7 @@ type Input struct {
 	Holds      []*Hold // since Lookback before Now, and a job's last runs however old they are
 	Harms      []*Harm // those that the holds don't show
 	Faults     []Fault
+	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]int64 // by client
 	Earlier    []*Episode       // the stored ones that may still go on
@@ -99,15 +100,4 @@ type Harm struct {
 	// MayBeRoutine means that healthy programs have it too, so it counts only if it has become more frequent.
 	MayBeRoutine bool
 	Known        *Cause // what the server has recorded about its cause, or nil
-}
-
-// Fault is a time in which the server or a deadlock kept clients waiting.
-type Fault struct {
-	Span
-	Kind CauseKind
-	Keys []string // empty if it affected all
-}
-
-func (f *Fault) affects(c *Call) bool {
-	return f.Overlaps(c.Span) && (len(f.Keys) == 0 || slices.Contains(f.Keys, c.Key))
 }

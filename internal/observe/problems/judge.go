@@ -88,6 +88,10 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 	var troubled []Span
 	for _, symptom := range gravestFirst {
 		harms := where(j.harms[pattern], func(h *Harm) bool { return h.Symptom == symptom })
+		harms, ofFaults := j.splitOffFaults(symptom, harms)
+		for _, e := range ofFaults {
+			found, troubled = append(found, e), append(troubled, e.Span)
+		}
 		for _, s := range j.timesThatCount(symptom, harms) {
 			if symptom == Errors { // their share needs the total, which the samples have only for whole steps
 				s = Span{s.From / Step * Step, (s.To/Step+1)*Step - 1}
@@ -108,6 +112,7 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 		}
 		found = append(found, e)
 	}
+	markShared(found)
 	return found
 }
 

@@ -3,6 +3,7 @@ package problems
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,14 +12,15 @@ import (
 	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
-// Fact returns the problem's row. Its numbers are those of the gravest symptom, and its detail has the others.
+// Fact returns the problem's row. Its numbers are those of the leading symptom, and its detail has the others.
 func (p *Problem) Fact(now int64) recent.Fact {
 	f := p.Parts[0].Fact()
 	f.Identity, f.Current = p.ID, p.IsCurrent(now)
+	f.Summary = strings.TrimSpace(f.Summary + " " + p.StillHappening(now))
 	for _, part := range p.Parts[1:] {
 		effect := part.Fact()
 		f.AddNames(&effect)
-		f.Admins = union(f.Admins, effect.Admins...)
+		f.Admins, f.Run = union(f.Admins, effect.Admins...), cmp.Or(f.Run, effect.Run)
 	}
 	for _, effect := range p.effects() {
 		f.Detail += "\n" + effect.Title + " (" + effect.Where + "): " + effect.Text
@@ -27,9 +29,37 @@ func (p *Problem) Fact(now int64) recent.Fact {
 	return f
 }
 
+// StillHappening names the harm that goes on, if that isn't the one that the row begins with. Otherwise it returns "".
+func (p *Problem) StillHappening(now int64) string {
+	ongoing, main := p.ongoing(now), p.Main()
+	if ongoing == nil || main.IsCurrent(now) || p.IsHarmless() {
+		return ""
+	}
+	text := "Still happening: " + ongoing.Parts[0].Harm()
+	if cause := &ongoing.Main().Cause; cause.Kind != "" && cause.who() != main.Cause.who() {
+		text += " " + ongoing.Parts[0].Cause()
+	}
+	return text
+}
+
+// whichTime returns what comes before the cause of one among several repeats, or "" if there are no repeats.
+func (p Part) whichTime() string {
+	main := p.main()
+	isRepeat := func(e *Episode) bool { return e != main && (e.Pattern == main.Pattern || !e.isNear(main)) }
+	isLater := func(e *Episode) bool { return isRepeat(e) && e.To > main.To }
+	sum, _ := p.total()
+	switch {
+	case slices.ContainsFunc(p, isLater):
+		return fmt.Sprintf("Worst time (%d of %d): ", main.size(), sum.N)
+	case slices.ContainsFunc(p, isRepeat):
+		return recent.LastTime
+	}
+	return ""
+}
+
 // Fact describes the episodes of one symptom.
 func (p Part) Fact() recent.Fact {
-	e, w, places := p[0], wordings[p[0].Symptom], p.places()
+	e, w, places := p.main(), wordings[p[0].Symptom], p.places()
 	f := recent.Fact{Kind: w.kind, Severe: e.Symptom == Overlap}
 	f.Title, f.Unit, f.Neutral = p.title(), w.unit, e.IsHarmless()
 	f.Where, f.Summary = FirstOf(places), strings.TrimSpace(p.Harm()+" "+p.Cause())
@@ -142,7 +172,6 @@ func ChangesOf(episodes []*Episode, now int64) []requests.Change {
 }
 
 func (e *Episode) change() requests.Change {
-	sum, _ := Part{e}.total()
 	c := requests.Change{Span: requests.Span(e.Span), Kind: changeKinds[e.Symptom], Harmful: !e.IsHarmless()}
 	if e.Symptom == OfServer {
 		if e.Fact.SlowsCommits {
@@ -150,7 +179,7 @@ func (e *Episode) change() requests.Change {
 		}
 		return c
 	}
-	c.Namespace, c.Pattern, c.Count = e.Namespace, e.Pattern, sum.N
+	c.Namespace, c.Pattern, c.Count = e.Namespace, e.Pattern, e.size()
 	if len(e.Programs) > 0 {
 		c.Program = e.Programs[0]
 	}

@@ -14,9 +14,10 @@ const (
 	Kept = 30 * 24 * hour
 	// MaxEpisodes is the usual limit of a Store.
 	MaxEpisodes = 2000
-	// protected is for how long after its end an episode is safe from graver ones, so that a full store shows the
-	// present.
-	protected = hour
+	// A full store still shows the present, because the episodes that ended less than protected ago have a claim to
+	// one in protectedShare of its places, however grave the older ones are.
+	protected      = hour
+	protectedShare = 4
 	// safeRepeats is how many episodes of one symptom and pattern count by their gravity, so that one job can't fill
 	// a store.
 	safeRepeats = 50
@@ -66,7 +67,8 @@ type Verdict struct {
 }
 
 // Record stores a judgment. One of this process's episodes that lies in its final time is replaced, or withdrawn if
-// it wasn't found again. Any other one is only extended, because its evidence may be gone.
+// it wasn't found again. Any other one is only extended, because its evidence may be gone. So is a safety finding,
+// until a judgment refutes it by returning it as withdrawn, or counts the same harm under another pattern.
 func (s *Store) Record(v *Verdict) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,12 +83,18 @@ func (s *Store) Record(v *Verdict) {
 	isMatched := map[string]bool{}
 	for _, found := range v.Episodes {
 		same := where(earlier[found.topic()], func(e *Episode) bool { return e.Overlaps(found.Span) })
+		if found.Withdrawn {
+			for _, old := range same {
+				isMatched[old.ID] = true
+			}
+			continue
+		}
 		slices.SortFunc(same, func(a, b *Episode) int { return cmp.Or(cmp.Compare(a.From, b.From), byGravity(a, b)) })
 		e := new(*found)
 		e.ID = found.firstID()
 		for _, old := range slices.Backward(same) {
 			isMatched[old.ID], e.ID = true, old.ID
-			if !s.isReplaced(old, v) {
+			if old.Symptom.isSafety() || !s.isReplaced(old, v) {
 				e = continued(old, e, s.isRevisable(old, v) || e.From < old.From)
 			}
 		}
@@ -98,7 +106,7 @@ func (s *Store) Record(v *Verdict) {
 
 	for _, list := range earlier {
 		for _, old := range list {
-			if next[old.ID] == nil && (isMatched[old.ID] || s.isReplaced(old, v)) {
+			if next[old.ID] == nil && (isMatched[old.ID] || s.isDropped(old, v)) {
 				next[old.ID] = old.withdrawn()
 			}
 		}
@@ -124,6 +132,12 @@ func (s *Store) isRevisable(old *Episode, v *Verdict) bool {
 
 func (s *Store) isReplaced(old *Episode, v *Verdict) bool {
 	return s.isRevisable(old, v) && v.Final.has(old.To) && !old.overlapsAny(v.Incomplete)
+}
+
+// isDropped reports whether an episode that a judgment hasn't found again no longer counts.
+func (s *Store) isDropped(old *Episode, v *Verdict) bool {
+	isCountedElsewhere := func(e *Episode) bool { return !e.Withdrawn && old.isRevisedAs(e) }
+	return s.isReplaced(old, v) && (!old.Symptom.isSafety() || slices.ContainsFunc(v.Episodes, isCountedElsewhere))
 }
 
 // continued returns an old episode together with what a later judgment has found of it. If that judgment lacks the
@@ -230,17 +244,24 @@ func (s *Store) trim() {
 	all := slices.Collect(maps.Values(s.episodes))
 	slices.SortFunc(all, func(a, b storedEpisode) int { return byGravity(a.Episode, b.Episode) })
 	turn, repeats := map[string]int{}, map[topic]int{} // those with the highest turn go first
+	places := (s.limit + protectedShare - 1) / protectedShare
 	for _, e := range all {
-		if !e.Withdrawn {
+		isPresent := e.To >= now-protected && !e.IsHarmless()
+		if e.Withdrawn {
+			isPresent = e.Version >= now-protected // after that, the other nodes have it
+		} else {
 			repeats[e.topic()]++
 		}
+		isSafeAnyway := e.Symptom.isSafety() && !e.Withdrawn
 		switch {
-		case e.Withdrawn && e.Version < now-protected: // by then, the other nodes have it
-			turn[e.ID] = 3
-		case e.Withdrawn:
-		case repeats[e.topic()] > safeRepeats:
+		case !e.Withdrawn && repeats[e.topic()] > safeRepeats:
 			turn[e.ID] = 2
-		case e.To < now-protected || e.IsHarmless():
+		case isPresent && isSafeAnyway:
+		case isPresent && places > 0:
+			places--
+		case e.Withdrawn:
+			turn[e.ID] = 3
+		default:
 			turn[e.ID] = 1
 		}
 	}
@@ -278,8 +299,8 @@ func (s *Store) Problems() []*Problem {
 	return s.grouped
 }
 
-// Find returns the problem to which an episode belongs, or nil. If the episode was withdrawn, that is the problem
-// which took it over, or else what remains of its own problem in a span.
+// Find returns the problem that a link means, or nil. That is the one that has the link's episode and harm in the
+// link's time. If later evidence has changed that, it is the one that has taken over this harm.
 func (s *Store) Find(id string, during Span) *Problem {
 	list := s.Problems()
 	s.mu.Lock()
@@ -289,18 +310,23 @@ func (s *Store) Find(id string, during Span) *Problem {
 		return nil
 	}
 	isLinked := func(e *Episode) bool { return e.ID == id }
+	repeats := func(e *Episode) bool { return e.Overlaps(during) && e.topic() == linked.topic() }
 	remains := func(e *Episode) bool {
 		isLesserChange := e.IsHarmless() && !linked.IsHarmless()
 		return !isLesserChange && e.Overlaps(during) && linked.belongsWith(e)
 	}
-	for _, matches := range []func(*Episode) bool{isLinked, linked.isRevisedAs, remains} {
-		for _, p := range list {
-			if slices.ContainsFunc(slices.Concat(p.Parts...), matches) {
-				return p
-			}
+	having := func(matches func(*Episode) bool) *Problem {
+		at := slices.IndexFunc(list, func(p *Problem) bool { return p.Has(matches) })
+		if at < 0 {
+			return nil
 		}
+		return list[at]
 	}
-	return nil
+	own := cmp.Or(having(isLinked), having(linked.isRevisedAs))
+	if own != nil && own.During(during) != nil {
+		return own
+	}
+	return cmp.Or(having(repeats), own, having(remains))
 }
 
 // isRevisedAs reports whether another episode counts the same harm, possibly under a pattern that was learned later.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,7 +41,7 @@ var wordings = map[Symptom]wording{
 }
 
 func (p Part) title() string {
-	e := p[0]
+	e := p.main()
 	hasFallen := e.Cause.Is < e.Cause.Was
 	switch {
 	case e.Symptom == HoldsChanged && hasFallen:
@@ -91,7 +90,7 @@ func (p Part) Harm() string {
 
 // Cause says why it happened.
 func (p Part) Cause() string {
-	e := p[0]
+	e := p.main()
 	text := e.causeText(e.Cause.who())
 	for i := range e.Cause.Chain {
 		link := e.Cause.Chain[len(e.Cause.Chain)-1-i]
@@ -109,10 +108,7 @@ func (p Part) Cause() string {
 	if !e.Cause.beginsWithName(text) {
 		text = capitalized(text)
 	}
-	isEarlierRepeat := func(other *Episode) bool { return other.Pattern == e.Pattern && other != e }
-	if slices.ContainsFunc(p, isEarlierRepeat) {
-		text = recent.LastTime + text
-	}
+	text = p.whichTime() + text
 	if e.Cause.Rollout != 0 {
 		return text + ". It began with a rollout."
 	}

@@ -17,6 +17,8 @@ type Stored struct {
 	Link         Link     `json:"link"`
 	Links        []Link   `json:"links,omitempty"`
 	Admins       []string `json:"admins,omitempty"`
+	// Since is the time of the first occurrence that the sentences describe. It is 0 in the facts of 0.9.0.
+	Since int64 `json:"since,omitempty"`
 }
 
 // Stored returns what is kept of a fact.
@@ -25,6 +27,7 @@ func (f *Fact) Stored() *Stored {
 		Kind: f.Kind, Severe: f.Severe, Neutral: f.Neutral, SlowsCommits: f.SlowsCommits,
 		Title: f.Title, Place: f.Place, Where: f.Where, Who: f.Who, Unit: f.Unit,
 		Headline: f.Headline, Summary: f.Summary, Detail: f.Detail, Link: f.Link, Links: f.Links, Admins: f.Admins,
+		Since: f.From,
 	}
 }
 

@@ -37,7 +37,7 @@ func (i *Instance) tables() []keptTable {
 		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
 		{statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 3 * requests.MaxMemory}, i.requests},
 		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},
-		{statefile.Spec{Name: problems.Name, Format: problems.Format, Limit: problems.MaxFile}, i.problems},
+		{statefile.Spec{Name: problems.Name, Format: problems.Format, Minor: problems.Minor, Limit: problems.MaxFile}, i.problems},
 	}
 }
 

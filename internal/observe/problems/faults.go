@@ -1,0 +1,113 @@
+package problems
+
+import "slices"
+
+// This file decides which harm belongs to a fault of the server, or to a deadlock.
+
+// maxRecovery limits how long after its end a fault still takes harm.
+const maxRecovery = 30 * second
+
+// Fault is a time in which the server or a deadlock kept clients waiting.
+type Fault struct {
+	Span
+	Kind CauseKind
+	Keys []string // empty if it affected all
+}
+
+func (k CauseKind) isOfServer() bool { return k == Outage || k == SlowCommits }
+
+// canBeOfFault is false for safety findings and jobs, which keep their own rows.
+func (s Symptom) canBeOfFault() bool { return s == Lost || s.IsWaiting() && !s.IsOfJob() }
+
+// withRecovery returns the fault's time, and as long again for the clients to reconnect and work off their backlog.
+func (f *Fault) withRecovery() Span { return Span{f.From, f.To + min(f.Length()+second, maxRecovery)} }
+
+// explains reports whether a fault accounts for a harm. A short failover doesn't explain a long wait.
+func (f *Fault) explains(h *Harm) bool {
+	if f.Kind == Deadlock {
+		return f.Overlaps(h.Span) && slices.Contains(f.Keys, h.Key)
+	}
+	return float64(f.withRecovery().Shared(h.Span).Length()) >= most*float64(h.Length())
+}
+
+// isRecordedAs reports whether the server has recorded a kind of fault as a harm's cause.
+func (j *judgment) isRecordedAs(kind CauseKind, h *Harm) bool {
+	isVictim := kind == Outage && !h.Symptom.IsWaiting() && j.Victims[h.Token]
+	return isVictim || h.Known != nil && h.Known.Kind == kind
+}
+
+func (j *judgment) isCausedBy(kind CauseKind, h *Harm) bool {
+	explains := func(f Fault) bool { return f.Kind == kind && f.explains(h) }
+	return j.isRecordedAs(kind, h) || slices.ContainsFunc(j.Faults, explains)
+}
+
+// faultBehind returns the kind of fault that has caused most of some harms, or "".
+func (j *judgment) faultBehind(harms []*Harm) CauseKind {
+	for _, kind := range []CauseKind{Deadlock, Outage, SlowCommits} {
+		if shareOf(harms, func(h *Harm) bool { return j.isCausedBy(kind, h) }) >= most {
+			return kind
+		}
+	}
+	return ""
+}
+
+// faultOf returns the kind of the server's fault that takes a single harm, or "". Harm that may be routine would also
+// have happened without the fault, so for that the time alone isn't enough.
+func (j *judgment) faultOf(h *Harm) CauseKind {
+	for _, kind := range []CauseKind{Outage, SlowCommits} {
+		if j.isRecordedAs(kind, h) || !h.MayBeRoutine && j.isCausedBy(kind, h) {
+			return kind
+		}
+	}
+	return ""
+}
+
+// splitOffFaults makes episodes of those harms of one symptom and pattern that belong to the server's faults, and
+// returns the others. So a fault neither hides a problem that was going on anyway, nor is blamed on its culprit.
+func (j *judgment) splitOffFaults(symptom Symptom, harms []*Harm) (others []*Harm, found []*Episode) {
+	if !symptom.canBeOfFault() {
+		return harms, nil
+	}
+	kindOf := map[*Harm]CauseKind{}
+	having := func(kind CauseKind) []*Harm { return where(harms, func(h *Harm) bool { return kindOf[h] == kind }) }
+	for _, h := range harms {
+		if kind := j.faultOf(h); kind != "" {
+			kindOf[h] = kind
+		}
+	}
+	if len(kindOf) == 0 && len(j.Faults) == 0 {
+		return harms, nil
+	}
+	others = having("")
+	for _, s := range j.timesThatCount(symptom, others) {
+		routine := endedIn(others, s)
+		if kind := j.faultBehind(routine); kind.isOfServer() {
+			for _, h := range routine {
+				kindOf[h] = kind
+			}
+		}
+	}
+
+	for _, kind := range []CauseKind{Outage, SlowCommits} {
+		taken := having(kind)
+		for _, s := range clustersOf(taken, symptom.pause()) {
+			own := endedIn(taken, s)
+			if symptom == Lost || isSubstantial(Timeout, own) {
+				found = append(found, j.episodeOf(symptom, callsOf(own)))
+				lastOf(found).Cause.Kind = kind
+			}
+		}
+	}
+	return having(""), found
+}
+
+// markShared marks the episodes of one pattern that count only a part of a symptom's harm in their time, because they
+// share it with a fault.
+func markShared(episodes []*Episode) {
+	for _, e := range episodes {
+		shares := func(other *Episode) bool {
+			return other != e && other.Symptom == e.Symptom && e.Overlaps(Span{other.Noticed, other.To})
+		}
+		e.AtLeast = e.AtLeast || e.Symptom != Lost && slices.ContainsFunc(episodes, shares)
+	}
+}
