@@ -19,9 +19,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
-	"github.com/ticketing-io/ticketing/internal/server/recorder"
+	"github.com/ticketing-io/ticketing/internal/server/stores"
 )
 
 // keyShapes are keys as real applications form them, with the word that their patterns must keep. See expand.
@@ -137,11 +137,6 @@ func (a *application) lead(w *world, id uint64) {
 func (a *application) startNode(t *testing.T, id uint64) *world {
 	leads := func() bool { return a.leaderID.Load() == id }
 	w := newWorldOf(t, 32<<20, id<<32, leads)
-	memory, profile := w.api.Memory, new(contention.Store)
-	journal, _, _ := memory.History.Journal()
-	(*memory.Tables)["journal"], (*memory.Tables)["profile"] = journal, profile
-	w.api.Contention = contention.New(profile, w.service, func(time.Time) time.Time { return time.Time{} })
-
 	state := func() node.State {
 		st := node.State{Clustered: true, ID: fmt.Sprint(id), Role: replica.Follower}
 		if leader := a.leaderID.Load(); leader != 0 {
@@ -152,12 +147,10 @@ func (a *application) startNode(t *testing.T, id uint64) *world {
 		}
 		return st
 	}
-	members, log := emptyList[replica.MemberState], slog.New(slog.DiscardHandler)
-	go w.api.Contention.Run(t.Context())
-	go share.Run(t.Context(), share.Config{Memory: memory, State: state, Members: members, Ask: a.askLeader, Leads: func(string) {}, Logger: log})
-	go recorder.Run(t.Context(), recorder.Config{
-		State: state, Members: members, Deadlocks: emptyList[service.Deadlock], History: memory.History, Record: w.api.Events.Add, Logger: log,
-	})
+	go w.stores.Watch(t.Context(), stores.Node{
+		State: state, Members: emptyList[replica.MemberState], Connections: emptyList[server.Connection],
+		Deadlocks: emptyList[service.Deadlock], Ask: a.askLeader, Logger: slog.New(slog.DiscardHandler),
+	}, w.api.Memory)
 	return w
 }
 

@@ -21,8 +21,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/charts"
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/local"
@@ -31,10 +29,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/base/statefile"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
+	"github.com/ticketing-io/ticketing/internal/server/stores"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -44,6 +39,7 @@ type world struct {
 	t        testing.TB
 	api      *API
 	service  *service.Service
+	stores   *stores.Stores
 	node     *fakeNode
 	conns    *fakeConnections
 	mux      *http.ServeMux
@@ -58,23 +54,22 @@ func newWorld(t testing.TB) *world {
 
 func newWorldOf(t testing.TB, historyBytes int, firstToken uint64, serves func() bool) *world {
 	t.Helper()
-	past := history.New(historyBytes)
-	recorder, kept := events.New(past.Add), runs.New(4<<20)
-	counts := requests.New()
-	go counts.Run(t.Context(), serves)
-	s := service.New(local.New(firstToken), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{recorder, kept, counts}})
+	kept := stores.New(historyBytes, 4<<20)
+	s := service.New(local.New(firstToken), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{kept}})
+	kept.StartCollecting(s, serves, nil)
 	log, err := audit.Open(filepath.Join(t.TempDir(), "audit.jsonl"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{t: t, service: s, node: &fakeNode{}, conns: &fakeConnections{}}
+	w := &world{t: t, service: s, stores: kept, node: &fakeNode{}, conns: &fakeConnections{}}
 	rows := table.New(s)
 	lines := charts.New(func() charts.Sample {
 		return charts.Sample{Serving: true, Granted: 1, Waits: []uint64{1, 1}, Bounds: []float64{0.1}}
 	})
 	w.api = New(Config{
-		Locks: s, Connections: w.conns, Node: w.node, Table: rows, Events: recorder, Memory: share.Memory{History: past, Charts: lines}, Ask: w.askOther,
-		Runs: kept, Contention: contention.New(new(contention.Store), s, func(time.Time) time.Time { return time.Time{} }),
+		Locks: s, Connections: w.conns, Node: w.node, Table: rows, Events: kept.Events, Ask: w.askOther,
+		Memory: share.Memory{History: kept.History, Charts: lines, Tables: kept.Tables()},
+		Runs:   kept.Runs, Contention: kept.Profile,
 		Raft: func() Raft {
 			return Raft{Last: 9, Commit: 8, Applied: 7, LastContact: time.Second, Voters: 3, Quorum: 2}
 		},
@@ -86,12 +81,10 @@ func newWorldOf(t testing.TB, historyBytes int, firstToken uint64, serves func()
 		Attend:   func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
 		Feed:     http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),
 	})
-	w.api.Memory.Tables = &share.ByName[statefile.Table]{requests.Name: counts}
-	w.rewire()
 	w.mux = http.NewServeMux()
 	w.api.Routes(w.mux)
 	t.Cleanup(func() {
-		recorder.Close()
+		kept.Stop()
 		lines.Close()
 		rows.Close()
 		s.Close()

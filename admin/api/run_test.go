@@ -9,28 +9,20 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
+	"github.com/ticketing-io/ticketing/internal/server/stores"
 )
 
 // testTrace is the trace of each acquire and of the failed runs of web.
 const testTrace = "4bf92f3577b34da6a3ce929d0e0e4736"
 
-// observer passes the service's events on, as a server does.
-type observer struct {
-	*events.Recorder
-	runs     *runs.Store
-	requests *requests.Store
-}
+// observer adds testTrace to the service's events.
+type observer struct{ *stores.Stores }
 
 func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
-	o.runs.Acquired(e, testTrace)
-	o.requests.Acquired(e)
-	o.Recorder.Acquired(e, testTrace)
+	o.Acquired(e, testTrace)
 	return nil
 }
 
@@ -39,14 +31,7 @@ func (o observer) RunEnded(e *service.RunEvent) {
 	if e.Run.Ending == lock.Failed && e.Holder.Name == "web" {
 		trace = testTrace
 	}
-	o.runs.Ended(e, trace)
-	o.Recorder.RunTraced(e, trace)
-}
-
-func (o observer) ReleaseDecided(e *service.ReleaseEvent) {
-	o.requests.Released(e)
-	o.runs.Released(e, "")
-	o.Recorder.ReleaseDecided(e)
+	o.RunTraced(e, trace)
 }
 
 func newClaim() (claim wire.Claim) {

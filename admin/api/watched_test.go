@@ -10,12 +10,9 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
-
-func (o observer) ReleaseRepeated(e *service.RepeatEvent) { o.runs.Repeated(e) }
 
 // watch reports a watched run, and returns its token. Without an outcome, it is in progress.
 func (w *world) watch(key string, id uint64, o wire.Options) string {

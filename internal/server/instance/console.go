@@ -25,16 +25,14 @@ import (
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/loopback"
-	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/manual"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/internal/server/recorder"
+	"github.com/ticketing-io/ticketing/internal/server/stores"
 	"github.com/ticketing-io/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/web"
 )
@@ -55,7 +53,7 @@ type console struct {
 	tls          atomic.Pointer[certs.Choice] // nil without TLS
 	fromBundle   bool
 	running      sync.WaitGroup
-	watching     context.Context // of copyHistory, logCertificates and keepSocket
+	watching     context.Context // of Stores.Watch, logCertificates and keepSocket
 	stopWatching context.CancelFunc
 }
 
@@ -90,7 +88,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	default:
 		i.Logger.Warn("cannot serve the console, metrics and health checks", "error", err)
 	}
-	c = &console{log: i.Logger, addr: addr, events: i.events, fromBundle: i.FromBundle}
+	c = &console{log: i.Logger, addr: addr, events: i.stores.Events, fromBundle: i.FromBundle}
 	c.logManages(cfg, credentials)
 	c.openAudit(cfg, i.Env)
 	local := loopback.Is(addr)
@@ -148,11 +146,11 @@ func (c *console) build(i *Instance) {
 	c.table = table.New(n.Service())
 	c.charts = charts.New(func() charts.Sample { return sampleOf(i.telemetry, n) })
 	counted := newClusterTotals(i.ownTotals)
-	memory := share.Memory{History: i.history, Charts: c.charts, Tables: i.tablesByName(), Totals: counted}
+	memory := share.Memory{History: i.stores.History, Charts: c.charts, Tables: i.stores.Tables(), Totals: counted}
 	config := api.Config{
 		Locks: locksWithBoard{n.Service(), i.jobs}, Connections: n.Clients(), Node: nodeWithInventory{nodeWithDisk{n, i}, i, c.access},
 		Table: c.table, Events: c.events, Memory: memory,
-		Contention: i.profile.Profile, Runs: i.runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
+		Contention: i.stores.Profile, Runs: i.stores.Runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
 		Refused: func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,
 		Namespaces: func() []api.Namespace { return i.namespaces(counted.current()) },
 		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready,
@@ -168,6 +166,7 @@ func (c *console) build(i *Instance) {
 	}
 	if i.backups != nil {
 		config.BackupLog = i.backups
+		(*memory.Tables)["backups"] = i.backups
 	}
 	if ring := i.telemetry.Traces(); ring != nil {
 		config.Traces = traces{ring}
@@ -211,9 +210,13 @@ func (c *console) build(i *Instance) {
 
 	ctx, cancel := context.WithCancel(context.Background())
 	c.watching, c.stopWatching = ctx, cancel
-	c.copyHistory(ctx, n, memory)
-	c.running.Go(func() { i.vitals.meter.Run(ctx, &i.vitals.store, n.State().ID, n.Clients().OpenConnections) })
-	c.running.Go(func() { i.vitals.collect(ctx, n, c.forward) })
+	watched := stores.Node{
+		State: n.State, Members: n.Members, Connections: n.Clients().OpenConnections, Deadlocks: n.Service().Deadlocks,
+		Describe: func(cycle service.Deadlock) string { return api.DeadlockOf(cycle).Message },
+		Ask:      c.forward.Ask, Logger: c.log,
+	}
+	c.running.Go(func() { i.stores.Watch(ctx, watched, memory) })
+	c.running.Go(func() { collectVitals(ctx, &i.stores.Vitals, n, c.forward) })
 	c.running.Go(func() { c.api.Judge(ctx) })
 	c.running.Go(func() { logCertificates(ctx, c.log, i.certificates) })
 }
@@ -222,26 +225,6 @@ func (c *console) build(i *Instance) {
 func (i *Instance) isWithdrawn(ctx context.Context) bool {
 	chain := forward.Operator(ctx)
 	return i.Files != nil && len(chain) > 0 && i.Files.Withdrawn(chain[0])
-}
-
-// copyHistory copies the history of the other nodes until the context ends. It also records outages, the
-// state of the nodes, and deadlocks.
-func (c *console) copyHistory(ctx context.Context, n *node.Node, memory share.Memory) {
-	c.running.Go(func() {
-		recorder.Run(ctx, recorder.Config{
-			State: n.State, Members: n.Members, Deadlocks: n.Service().Deadlocks,
-			Describe: func(cycle service.Deadlock) string { return api.DeadlockOf(cycle).Message },
-			History:  memory.History, Record: c.events.Add, Logger: c.log,
-		})
-	})
-	c.running.Go(func() {
-		share.Run(ctx, share.Config{
-			Memory: memory, State: n.State, Members: n.Members, Ask: c.forward.Ask, Logger: c.log,
-			Leads: func(id string) {
-				c.events.Add(events.Event{Kind: events.Leader, Holder: lock.Holder{Name: id}, Text: "new leader: " + id})
-			},
-		})
-	})
 }
 
 // handler serves /api/v1 on the leader.

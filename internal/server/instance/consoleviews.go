@@ -8,14 +8,12 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/charts"
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/forward"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
+	"github.com/ticketing-io/ticketing/internal/server/stores"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
@@ -65,27 +63,21 @@ func settingsOf(cfg *config.Config) []api.Setting {
 	return list
 }
 
-// observers passes the service's events to telemetry and to the history.
+// observers passes the service's events to telemetry and to the stores.
 type observers struct {
 	telemetry *telemetry.Telemetry
-	runs      *runs.Store
-	requests  *requests.Store
-	events    *events.Recorder
+	stores    *stores.Stores
 }
 
 func (o observers) AcquireDecided(e *service.AcquireEvent) (answered func()) {
 	trace, answered := o.telemetry.Acquire(e)
-	o.events.Acquired(e, trace)
-	o.runs.Acquired(e, trace)
-	o.requests.Acquired(e)
+	o.stores.Acquired(e, trace)
 	return answered
 }
 
 func (o observers) ReleaseDecided(e *service.ReleaseEvent) {
 	trace := o.telemetry.Release(e)
-	o.events.Released(e, trace)
-	o.runs.Released(e, trace)
-	o.requests.Released(e)
+	o.stores.Released(e, trace)
 }
 
 var (
@@ -96,8 +88,7 @@ var (
 
 func (o observers) RunEnded(e *service.RunEvent) {
 	trace := o.telemetry.Run(e)
-	o.events.RunTraced(e, trace)
-	o.runs.Ended(e, trace)
+	o.stores.RunTraced(e, trace)
 }
 
 func (o observers) ExportsSpan(span wire.Trace) bool {
@@ -108,13 +99,13 @@ var _ service.RefusalObserver = observers{}
 
 func (o observers) AttemptRefused(e *service.AcquireEvent) {
 	o.telemetry.Service().(service.RefusalObserver).AttemptRefused(e)
-	o.events.Acquired(e, "")
+	o.stores.AttemptRefused(e)
 }
 
-func (o observers) ReleaseRepeated(e *service.RepeatEvent) { o.runs.Repeated(e) }
+func (o observers) ReleaseRepeated(e *service.RepeatEvent) { o.stores.ReleaseRepeated(e) }
 
 func (o observers) LeaseRenewed(e *service.RenewEvent) {
-	o.events.LeaseRenewed(e)
+	o.stores.LeaseRenewed(e)
 	o.telemetry.Service().LeaseRenewed(e)
 }
 
@@ -126,12 +117,11 @@ func (o observers) LeaseEnded(e *service.LeaseEvent) {
 		return
 	}
 	trace := o.telemetry.Expiry(e)
-	o.events.Expired(e, trace)
-	o.requests.Expired(e)
+	o.stores.Expired(e, trace)
 }
 
 func (o observers) GateChanged(g service.Gate, closed bool) {
-	o.events.GateChanged(g, closed)
+	o.stores.GateChanged(g, closed)
 	o.telemetry.Service().GateChanged(g, closed)
 }
 

@@ -14,24 +14,18 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
-	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 	"github.com/ticketing-io/ticketing/internal/inventory"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
-	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
 	"github.com/ticketing-io/ticketing/internal/server/catchup"
+	"github.com/ticketing-io/ticketing/internal/server/stores"
 	"github.com/ticketing-io/ticketing/internal/server/support"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
@@ -96,19 +90,11 @@ type Instance struct {
 	Config
 	node      *node.Node
 	telemetry *telemetry.Telemetry
-	history   *history.Store
+	stores    *stores.Stores
 	jobs      *board.Board
 	stopBoard func()
-	incidents *incidents.Store
-	runs      *runs.Store
-	vitals    vitals
 	sightings inventory.Sightings
 	backups   *backups.Log // nil without a data directory
-	profile   profiler
-	requests  *requests.Store
-	problems  *problems.Store
-	files     []*statefile.File // of the history and the tables; none without a data directory
-	events    *events.Recorder
 	console   *console
 	notifier  notifier
 	failed    atomic.Bool
@@ -136,12 +122,8 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	if err != nil {
 		return nil, EnvironmentError{err}
 	}
-	past := history.New(c.Node.Admin.HistoryMemory << 20)
-	i := &Instance{Config: c, telemetry: t, history: past, events: events.New(past.Add), runs: runs.New(c.Node.Admin.OutputMemory << 20)}
-	i.network = network
-	i.incidents = incidents.New()
-	i.requests = requests.New()
-	i.problems = problems.NewStore(problems.MaxEpisodes)
+	i := &Instance{Config: c, telemetry: t, network: network}
+	i.stores = stores.New(c.Node.Admin.HistoryMemory<<20, c.Node.Admin.OutputMemory<<20)
 	i.config.Store(&c.Node)
 	i.sightings.Configure(c.Node.ClientTokens)
 	i.space.Store(new(diskspace.Reading))
@@ -156,10 +138,12 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.PublishFacts()
 	i.stopCatchUp = i.startCatchUp()
 	i.stopApplianceChecks = i.startApplianceChecks()
-	i.startProfile()
+	serves := func() bool { return i.node.State().Outage() == nil }
+	i.stores.StartCollecting(i.node.Service(), serves, func() time.Time { return i.node.ReplicaStats().HeardLeader })
 	if dir := support.DataDir(&c.Node); dir != "" { // the node has checked and locked it
 		i.backups = backups.OpenLog(dir, c.Logger)
-		i.openFiles(ctx, dir)
+		i.keepLinkedRuns()
+		i.stores.OpenFiles(ctx, dir, c.Logger)
 	}
 	if err := i.watch(ctx); err != nil {
 		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), failedStartTime)
@@ -175,7 +159,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 // watch starts the node's telemetry and console.
 func (i *Instance) watch(ctx context.Context) error {
 	n := i.node
-	i.startBoard()
+	i.jobs, i.stopBoard = i.stores.StartBoard(n.Service(), func() []string { return prefixesOf(i.config.Load()) })
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
 		LongestWaits: n.Service().LongestWaits,
@@ -274,11 +258,10 @@ func (i *Instance) stopWatching(ctx context.Context) {
 	if i.console != nil {
 		err = i.console.stop(ctx)
 	}
-	i.events.Close()
-	i.profile.stop()
+	i.stores.Stop()
 	saving, cancelSaving := context.WithTimeout(context.WithoutCancel(ctx), historyEndTime)
 	defer cancelSaving()
-	defer i.closeFiles(saving)
+	defer i.stores.CloseFiles(saving)
 	if err := errors.Join(err, i.telemetry.Shutdown(ctx)); err != nil {
 		i.Logger.Debug("some telemetry could not be sent", "error", err)
 	}

@@ -33,7 +33,7 @@ func TestALeaderStoresAnIncidentThatNobodyReads(t *testing.T) {
 		Options: &lock.Options{Job: true}, Notice: &lock.Notice{Watch: 1, Ago: time.Minute}, // its wait for a retry is over
 	}
 	i.node.Service().ProposeCommand(failure, func(lock.Result, error) {})
-	await(t, "an incident in the server's store", func() bool { return len(i.incidents.Open()) == 1 })
+	await(t, "an incident in the server's store", func() bool { return len(i.stores.Incidents.Open()) == 1 })
 }
 
 func await(t *testing.T, what string, isDone func() bool) {

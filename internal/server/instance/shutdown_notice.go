@@ -63,6 +63,6 @@ func (i *Instance) receiveShutdownNotice(w http.ResponseWriter, r *http.Request)
 		return
 	}
 	i.Logger.Info("member announced its shutdown", "member", notice.Node)
-	i.vitals.store.Add(recent.Slot{Node: notice.Node, From: notice.At, To: notice.At, ShutDown: true})
+	i.stores.Vitals.Add(recent.Slot{Node: notice.Node, From: notice.At, To: notice.At, ShutDown: true})
 	answer.JSON(w, struct{}{})
 }

@@ -26,12 +26,6 @@ const (
 	collectTime = 5 * time.Second
 )
 
-// vitals has what this node measures about itself, and the copies of the other nodes' measurements.
-type vitals struct {
-	meter recent.Meter
-	store recent.Store
-}
-
 // connectionObserver passes the events of both ports to the metrics, the meter and the inventory.
 type connectionObserver struct {
 	*metrics.Connections
@@ -48,7 +42,7 @@ func (o connectionObserver) ClientLeft(c server.ClosedConnection) {
 }
 
 func (i *Instance) connectionObserver() server.Observer {
-	return connectionObserver{i.telemetry.Server().(*metrics.Connections), &i.vitals.meter, &i.sightings}
+	return connectionObserver{i.telemetry.Server().(*metrics.Connections), &i.stores.Meter, &i.sightings}
 }
 
 // replicaObserver passes the times of the log to the metrics and to the meter.
@@ -61,7 +55,7 @@ func (i *Instance) replicaObserver() replica.Observer {
 	if i.telemetry.Replica() == nil {
 		return nil
 	}
-	return replicaObserver{i.telemetry.Replica(), &i.vitals.meter}
+	return replicaObserver{i.telemetry.Replica(), &i.stores.Meter}
 }
 
 func (o replicaObserver) Stored(entries int, took time.Duration) {
@@ -74,8 +68,8 @@ func (o replicaObserver) Committed(commands int, took time.Duration) {
 	o.meter.Committed(took)
 }
 
-// collect copies the followers' slots while this node leads, until the context ends. Package share copies in the other direction.
-func (v *vitals) collect(ctx context.Context, n *node.Node, others *forward.Forwarder) {
+// collectVitals copies the followers' slots while this node leads, until the context ends. Package share copies in the other direction.
+func collectVitals(ctx context.Context, into *recent.Store, n *node.Node, others *forward.Forwarder) {
 	cursors := map[string]*int64{}
 	for {
 		select {
@@ -97,14 +91,14 @@ func (v *vitals) collect(ctx context.Context, n *node.Node, others *forward.Forw
 				cursors[m.ID] = new(int64)
 			}
 			cursor := cursors[m.ID]
-			asking.Go(func() { *cursor = v.copyFrom(ctx, others, m.Member, *cursor) })
+			asking.Go(func() { *cursor = copyVitals(ctx, into, others, m.Member, *cursor) })
 		}
 		asking.Wait()
 	}
 }
 
-// copyFrom copies the slots that a node has stored after a stamp, and returns how far it got. What it can't get shows as a gap.
-func (v *vitals) copyFrom(ctx context.Context, others *forward.Forwarder, m replica.Member, stamp int64) int64 {
+// copyVitals copies the slots that a node has stored after a stamp, and returns how far it got. What it can't get shows as a gap.
+func copyVitals(ctx context.Context, into *recent.Store, others *forward.Forwarder, m replica.Member, stamp int64) int64 {
 	ctx, cancel := context.WithTimeout(ctx, collectTime)
 	defer cancel()
 	future := time.Now().Add(time.Hour).UnixMicro() // leaves out the history and the charts
@@ -118,7 +112,7 @@ func (v *vitals) copyFrom(ctx context.Context, others *forward.Forwarder, m repl
 		if err != nil || !changed {
 			break
 		}
-		_ = v.store.Merge(part.Rows) // asking for the same rows again wouldn't help
+		_ = into.Merge(part.Rows) // asking for the same rows again wouldn't help
 		stamp, more = part.Next, part.More
 	}
 	return stamp

@@ -44,7 +44,7 @@ func (i *Instance) startWebhook() error {
 			FilePrefix: i.ledgerPrefix(), State: i.node.State, Members: i.node.Members, Health: i.console.api.Health,
 			History: i.console.api.Memory.History, Holders: i.console.api.Holdings, Jobs: i.jobs.Look,
 			Ping: i.Ping, Ask: i.console.forward.Ask, Logger: i.Logger,
-			KeepRuns: i.runs.Keep, Past: i.jobs.Past, Transport: i.network,
+			KeepRuns: i.stores.Runs.Keep, Past: i.jobs.Past, Transport: i.network,
 		})
 	})
 	return nil
@@ -75,7 +75,7 @@ func (i *Instance) testReceivers(ctx context.Context, name string) ([]api.Receiv
 // keepLinkedRuns must precede the loading of the runs, which evicts older ones.
 func (i *Instance) keepLinkedRuns() {
 	targets, _ := i.Node.WebhookTargets() // startWebhook reports the error
-	i.runs.Keep(notify.SavedLinks(i.ledgerPrefix(), targets.Receivers))
+	i.stores.Runs.Keep(notify.SavedLinks(i.ledgerPrefix(), targets.Receivers))
 }
 
 // ledgerPrefix returns where the webhook saves what it has posted. A server in memory saves it too, beside its audit

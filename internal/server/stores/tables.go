@@ -1,7 +1,8 @@
-package instance
+package stores
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -29,52 +30,49 @@ type keptTable struct {
 }
 
 // tables returns what the server keeps beside the history. A file may double before it is rewritten.
-func (i *Instance) tables() []keptTable {
-	journal, format, fileLimit := i.history.Journal()
+func (s *Stores) tables() []keptTable {
+	journal, format, fileLimit := s.History.Journal()
 	return []keptTable{
 		{statefile.Spec{Name: "journal", Format: format, Minor: journalMinor, Limit: fileLimit}, journal},
-		{statefile.Spec{Name: "runs", Format: runs.Format, Minor: runs.Minor, Limit: 2 * i.Node.Admin.OutputMemory << 20}, i.runs},
-		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &i.profile.store},
-		{statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 3 * requests.MaxMemory}, i.requests},
-		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, i.incidents},
-		{statefile.Spec{Name: problems.Name, Format: problems.Format, Minor: problems.Minor, Limit: problems.MaxFile}, i.problems},
+		{statefile.Spec{Name: "runs", Format: runs.Format, Minor: runs.Minor, Limit: 2 * s.outputBytes}, s.Runs},
+		{statefile.Spec{Name: "profile", Format: contention.Format, Limit: 3 * contention.MaxMemory}, &s.contention},
+		{statefile.Spec{Name: requests.Name, Format: requests.Format, Limit: 3 * requests.MaxMemory}, s.Requests},
+		{statefile.Spec{Name: "incidents", Format: incidents.Format, Limit: incidents.MaxFile}, s.Incidents},
+		{statefile.Spec{Name: problems.Name, Format: problems.Format, Minor: problems.Minor, Limit: problems.MaxFile}, s.Problems},
 	}
 }
 
-func (i *Instance) tablesByName() *share.ByName[statefile.Table] {
+// Tables returns what the nodes copy from each other beside the history. The caller may add to it.
+func (s *Stores) Tables() *share.ByName[statefile.Table] {
 	all := share.ByName[statefile.Table]{}
-	for _, t := range i.tables() {
+	for _, t := range s.tables() {
 		all[t.Name] = t.Table
 	}
-	all[recent.TableName] = &i.vitals.store
-	if i.backups != nil {
-		all["backups"] = i.backups
-	}
+	all[recent.TableName] = &s.Vitals
 	return &all
 }
 
-// openFiles starts to load and save the history and the tables in the data directory.
+// OpenFiles starts to load and save the history and the tables in the data directory.
 //
 // It waits for the incidents. Their file has earlier versions of each, so a board that saw only a part of it would take a
 // closed incident for an open one. It would also replace what it had not seen yet.
-func (i *Instance) openFiles(ctx context.Context, dir string) {
+func (s *Stores) OpenFiles(ctx context.Context, dir string, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, incidentsLoadTime)
 	defer cancel()
-	i.keepLinkedRuns()
-	i.files = append(i.files, history.Open(i.history, dir, i.Logger).File)
-	for _, t := range i.tables() {
-		file := statefile.OpenTable(t.Table, t.Spec, dir, i.Logger)
-		i.files = append(i.files, file)
-		if t.Table == i.incidents {
+	s.files = append(s.files, history.Open(s.History, dir, log).File)
+	for _, t := range s.tables() {
+		file := statefile.OpenTable(t.Table, t.Spec, dir, log)
+		s.files = append(s.files, file)
+		if t.Table == s.Incidents {
 			file.AwaitLoad(ctx)
 		}
 	}
 }
 
-// closeFiles saves the last changes, until the context ends.
-func (i *Instance) closeFiles(ctx context.Context) {
+// CloseFiles saves the last changes, until the context ends.
+func (s *Stores) CloseFiles(ctx context.Context) {
 	var closing sync.WaitGroup
-	for _, f := range i.files {
+	for _, f := range s.files {
 		closing.Go(func() { f.Close(ctx) })
 	}
 	closing.Wait()

@@ -1,4 +1,4 @@
-package recorder
+package stores
 
 import (
 	"context"
@@ -23,8 +23,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
@@ -46,44 +46,30 @@ type call struct {
 }
 
 type shopNode struct {
-	*events.Recorder
-	id       string
-	locks    *service.Service
-	requests *requests.Store
-	memory   share.Memory
-}
-
-func (n *shopNode) AcquireDecided(e *service.AcquireEvent) func() {
-	n.requests.Acquired(e)
-	return n.Recorder.AcquireDecided(e)
-}
-
-func (n *shopNode) ReleaseDecided(e *service.ReleaseEvent) {
-	n.requests.Released(e)
-	n.Recorder.ReleaseDecided(e)
+	*Stores
+	id     string
+	locks  *service.Service
+	memory share.Memory
 }
 
 func (s *shop) start(t *testing.T, id string, firstToken uint64) *shopNode {
-	past := history.New(8 << 20)
-	journal, _, _ := past.Journal()
-	n := &shopNode{Recorder: events.New(past.Add), id: id, requests: requests.New()}
-	n.locks = service.New(local.New(firstToken), service.Config{Limits: service.DefaultLimits(), Observer: n})
-	n.memory = share.Memory{
-		History: past, Charts: charts.New(func() charts.Sample { return charts.Sample{} }),
-		Tables: &share.ByName[statefile.Table]{"journal": journal, requests.Name: n.requests},
-	}
+	n := &shopNode{Stores: New(8<<20, 1<<20), id: id}
+	n.locks = service.New(local.New(firstToken), service.Config{Limits: service.DefaultLimits(), Observer: n.Stores})
+	lines := charts.New(func() charts.Sample { return charts.Sample{} })
+	n.memory = share.Memory{History: n.History, Charts: lines, Tables: n.Tables()}
 	t.Cleanup(func() {
 		n.locks.Close()
-		n.Recorder.Close()
-		n.memory.Charts.Close()
+		n.Stop()
+		lines.Close()
 	})
 
-	state := func() node.State { return s.stateOf(n) }
-	members := func() []replica.MemberState { return nil }
-	log := slog.New(slog.DiscardHandler)
-	go Run(t.Context(), Config{State: state, Members: members, Deadlocks: n.locks.Deadlocks, History: past, Record: n.Add, Logger: log})
-	go share.Run(t.Context(), share.Config{Memory: n.memory, State: state, Members: members, Ask: s.askLeader, Leads: func(string) {}, Logger: log})
-	go n.requests.Run(t.Context(), func() bool { return s.leader.Load() == n })
+	n.StartCollecting(n.locks, func() bool { return s.leader.Load() == n }, nil)
+	go n.Watch(t.Context(), Node{
+		State:       func() node.State { return s.stateOf(n) },
+		Members:     func() []replica.MemberState { return nil },
+		Connections: func() []server.Connection { return nil },
+		Deadlocks:   n.locks.Deadlocks, Ask: s.askLeader, Logger: slog.New(slog.DiscardHandler),
+	}, n.memory)
 	return n
 }
 
@@ -179,7 +165,7 @@ func TestJournalAndCountsMatchTheClientsThroughFailovers(t *testing.T) {
 		time.Sleep(3 * time.Second)
 
 		s.checkJournal(t, c.memory.History.Timeline(history.Query{Client: func(lock.Holder) bool { return true }, Limit: 1e6}))
-		report := c.requests.Report(requests.Query{From: began, To: time.Now()})
+		report := c.Requests.Report(requests.Query{From: began, To: time.Now()})
 		var gaps []history.Gap
 		for _, g := range report.Gaps {
 			gaps = append(gaps, history.Gap{From: 1000 * g.From, To: 1000 * g.To})
