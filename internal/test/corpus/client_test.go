@@ -25,30 +25,37 @@ const (
 	reconnectPause = 500 * time.Millisecond
 )
 
-// claims makes each claim unique.
-var claims atomic.Uint64
-
 // process is a client. It sends what docs/internals/CLIENT.md asks of a library, but calls the service directly, which
 // is many times faster than a connection. It records its own experience in the ledger.
 type process struct {
 	stage     *stage
 	pod       *pod
-	name      string
 	roundTrip atomic.Int64
 	exited    chan struct{}
 
-	mu      sync.Mutex
-	session *service.Session // nil until the next request
-	lastID  uint64
-	pending map[uint64]chan service.Answer
+	mu        sync.Mutex
+	name      string
+	session   *service.Session // nil until the next request
+	sessionOf *service.Service
+	restarts  int
+	held      []*grant
+	lastID    uint64
+	pending   map[uint64]chan service.Answer
 }
 
 func (p *pod) newProcess() *process {
 	s := p.program.stage
 	c := &process{stage: s, pod: p, exited: make(chan struct{}), pending: map[uint64]chan service.Answer{}}
-	c.name = fmt.Sprintf("%s %s[%d]", p.host, p.program.command, s.between(7, 30_000))
+	c.name = p.newName()
 	c.roundTrip.Store(int64(s.about(time.Millisecond)))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p.processes = append(p.processes, c)
 	return c
+}
+
+func (p *pod) newName() string {
+	return fmt.Sprintf("%s %s[%d]", p.host, p.program.command, p.program.stage.between(7, 30_000))
 }
 
 // Deliver implements service.Sink.
@@ -84,38 +91,91 @@ func (*process) Leader(string) {}
 // exit ends the process. Its waiters leave their queues, and its locks are no longer renewed.
 func (c *process) exit() {
 	close(c.exited)
+	c.disconnect()
+	c.stage.mu.Lock()
+	defer c.stage.mu.Unlock()
+	c.pod.processes = slices.DeleteFunc(c.pod.processes, func(other *process) bool { return other == c })
+}
+
+func (c *process) disconnect() {
 	c.mu.Lock()
-	session := c.session
+	session, locks := c.session, c.sessionOf
 	c.mu.Unlock()
 	if session != nil {
-		c.stage.server.locks.Leave(session)
+		locks.Leave(session)
 	}
 }
 
-// send sends a request until a server that serves has answered it.
-func (c *process) send(request func(session *service.Session, id uint64)) service.Answer {
-	for {
-		a := c.sendOnce(request)
-		wasInterrupted := a.Outcome == 0 || a.Outcome == service.Busy && !c.stage.server.locks.Serves()
+// restart kills the process, and lets a new one continue its part in the story. Its locks expire, except that
+// "ticketing run" reports the end of its command.
+func (c *process) restart() {
+	const terminated = 143
+	c.mu.Lock()
+	held := slices.Clone(c.held)
+	c.mu.Unlock()
+	for _, g := range held {
+		if g.terms.options.Job {
+			g.finishRun(terminated)
+			continue
+		}
+		g.abandon(lost)
+	}
+	if c != c.pod.process {
+		return
+	}
+	c.disconnect()
+	c.mu.Lock()
+	c.name = c.pod.newName()
+	c.restarts++
+	c.mu.Unlock()
+	c.End(0, "")
+}
+
+func (c *process) isIdle() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.held)+len(c.pending) == 0
+}
+
+// life changes with each restart.
+func (c *process) life() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.restarts
+}
+
+// request sends one request to a server.
+type request func(locks *service.Service, session *service.Session, id uint64)
+
+// send sends a request until a server that serves has answered it. After a restart, the answer has no outcome.
+func (c *process) send(r request) service.Answer {
+	for life := c.life(); c.life() == life; {
+		locks := c.stage.server.locks()
+		a := c.sendOnce(locks, r)
+		wasInterrupted := a.Outcome == 0 || a.Outcome == service.Busy && !locks.Serves()
 		if !wasInterrupted {
 			return a
 		}
 		c.stage.sleep(c.stage.about(reconnectPause))
 	}
+	return service.Answer{}
 }
 
-func (c *process) sendOnce(request func(session *service.Session, id uint64)) (a service.Answer) {
+func (c *process) sendOnce(locks *service.Service, r request) (a service.Answer) {
+	if !locks.Serves() {
+		return a
+	}
 	answered := make(chan service.Answer, 1)
 	c.mu.Lock()
-	if c.session == nil {
-		c.session = c.stage.server.locks.Open(c, lock.Holder{Name: c.name, Addr: c.pod.address})
+	if c.session == nil || c.sessionOf != locks {
+		c.session, c.sessionOf = locks.Open(c, lock.Holder{Name: c.name, Addr: c.pod.address}), locks
 	}
 	c.lastID++
 	session, id := c.session, c.lastID
 	c.pending[id] = answered
 	c.mu.Unlock()
 
-	request(session, id)
+	r(locks, session, id)
 	select {
 	case a = <-answered:
 	case <-c.exited:
@@ -124,7 +184,7 @@ func (c *process) sendOnce(request func(session *service.Session, id uint64)) (a
 		runtime.Goexit()
 	}
 	// The ID keeps two goroutines from waking at the same instant, in an order that the seed doesn't decide.
-	c.stage.sleep(time.Duration(c.roundTrip.Load()) + time.Duration(id%1000))
+	c.stage.sleepExactly(time.Duration(c.roundTrip.Load()) + time.Duration(id%1000))
 	return a
 }
 
@@ -136,6 +196,9 @@ type terms struct {
 	maximum time.Duration // for how long the lock is renewed; 0 is no limit
 	standby bool          // the wait is on purpose
 	options wire.Options
+
+	isPlain bool // it is an HTTP client without a library, which neither renews nor notices a loss
+	isExtra bool // a disturbance has added the request
 }
 
 // within returns the terms of a request that waits for a limited time.
@@ -154,8 +217,10 @@ type grant struct {
 	state     sync.Mutex
 	renewal   *time.Timer
 	leaseEnd  time.Time
-	isSilent  bool // it is no longer renewed
-	isRevoked bool // a renewal was refused
+	isSilent  bool       // it is no longer renewed
+	isRevoked bool       // a renewal was refused
+	isOver    bool       // it was released or abandoned
+	why       lossReason // why it is no longer renewed
 }
 
 // acquire returns nil if the process didn't get the lock.
@@ -163,8 +228,8 @@ func (c *process) acquire(key string, t terms) *grant {
 	t.lease = cmp.Or(t.lease, defaultLease)
 	asked := time.Now()
 	x := wire.Fields{Minimum: t.minimum, Options: t.options}
-	binary.BigEndian.PutUint64(x.Claim[:], claims.Add(1))
-	a := c.send(func(session *service.Session, id uint64) {
+	binary.BigEndian.PutUint64(x.Claim[:], c.stage.claims.Add(1))
+	a := c.send(func(locks *service.Service, session *service.Session, id uint64) {
 		x.Attempt++
 		x.Waited = time.Since(asked)
 		if x.Schedule != "" {
@@ -174,10 +239,12 @@ func (c *process) acquire(key string, t terms) *grant {
 		if t.wait == forever {
 			wait = forever
 		}
-		request := service.Acquire{Key: key, Owner: id, Wait: wait, Lease: t.lease, Ext: new(x)}
-		c.stage.server.locks.Acquire(session, request)
+		locks.Acquire(session, service.Acquire{Key: key, Owner: id, Wait: wait, Lease: t.lease, Ext: new(x)})
 	})
 	c.recordRequest(call{span{asked, time.Now()}, key, c.pod}, t, a.Outcome)
+	if a.Outcome == 0 { // the restarted process asks again
+		return c.acquire(key, t)
+	}
 	if a.Outcome != service.Granted {
 		return nil
 	}
@@ -187,6 +254,9 @@ func (c *process) acquire(key string, t terms) *grant {
 	c.stage.mu.Lock()
 	c.stage.ledger.holds[key] = append(c.stage.ledger.holds[key], g.hold)
 	c.stage.mu.Unlock()
+	c.mu.Lock()
+	c.held = append(c.held, g)
+	c.mu.Unlock()
 	g.state.Lock()
 	defer g.state.Unlock()
 	g.renewal = time.AfterFunc(t.lease/3, g.renew)
@@ -196,7 +266,7 @@ func (c *process) acquire(key string, t terms) *grant {
 func (c *process) recordRequest(request call, t terms, result service.Outcome) {
 	var what symptom
 	switch {
-	case t.standby, result == service.Skipped:
+	case t.standby, result == service.Skipped, result == 0:
 	case result == service.TimedOut && t.wait > 0:
 		what = timedOut
 	case result != service.Granted:
@@ -208,6 +278,9 @@ func (c *process) recordRequest(request call, t terms, result service.Outcome) {
 	defer c.stage.mu.Unlock()
 	l := &c.stage.ledger
 	l.requests = append(l.requests, request)
+	if !t.isExtra {
+		c.stage.last = sample{call: request, terms: t}
+	}
 	switch {
 	case result == service.Failed: // a quota counts the holders of all keys
 		l.harms = append(l.harms, harm{request, what, l.holdersOf(request.span, slices.Collect(maps.Keys(l.holds))...)})
@@ -225,13 +298,17 @@ func (g *grant) renew() {
 		return
 	default:
 	}
+	if g.terms.isPlain {
+		return
+	}
 	if g.terms.maximum > 0 && time.Since(g.hold.from) >= g.terms.maximum {
+		g.stopRenewing(reachedMaximum)
 		return
 	}
 	sent := time.Now()
-	a := g.send(func(session *service.Session, id uint64) {
+	a := g.send(func(locks *service.Service, session *service.Session, id uint64) {
 		x := &wire.Fields{Lease: g.terms.lease, Source: g.pod.program.source}
-		g.stage.server.locks.RenewWith(session, id, g.hold.key, g.token, x)
+		locks.RenewWith(session, id, g.hold.key, g.token, x)
 	})
 	g.state.Lock()
 	defer g.state.Unlock()
@@ -245,27 +322,83 @@ func (g *grant) renew() {
 	}
 }
 
-// stopRenewing returns when the lease will end, and whether the holder knows that it has lost the lock.
-func (g *grant) stopRenewing() (leaseEnd time.Time, isLost bool) {
+// lossReason is why a library has counted a lock as lost.
+type lossReason int
+
+const (
+	gotNoAnswer lossReason = iota + 1
+	reachedMaximum
+	stoodStill
+)
+
+// reportLoss adds the reason for a loss to a release. loss_test.go sets it.
+var reportLoss = func(*wire.Fields, lossReason, time.Duration) {}
+
+// stopRenewing keeps the first reason that it is given.
+func (g *grant) stopRenewing(why lossReason) {
 	g.state.Lock()
 	defer g.state.Unlock()
-	g.isSilent = true
+	g.isSilent, g.why = true, cmp.Or(g.why, why)
 	g.renewal.Stop()
-	return g.leaseEnd, g.isRevoked || time.Now().After(g.leaseEnd)
 }
 
+// end ends the holder's work. It returns when the lease will end, and false if the work had ended before.
+func (g *grant) end() (leaseEnd time.Time, isFirst bool) {
+	g.stopRenewing(gotNoAnswer) // the only reason that is left, if the lease has run out
+	g.mu.Lock()
+	g.held = slices.DeleteFunc(g.held, func(other *grant) bool { return other == g })
+	g.mu.Unlock()
+	g.state.Lock()
+	defer g.state.Unlock()
+	isFirst, g.isOver = !g.isOver, true
+	return g.leaseEnd, isFirst
+}
+
+func (g *grant) hasEnded() bool {
+	g.state.Lock()
+	defer g.state.Unlock()
+	return g.isOver
+}
+
+// endHold records when the hold ends, and that the work under it ends now.
 func (g *grant) endHold(at time.Time) {
 	g.stage.mu.Lock()
 	defer g.stage.mu.Unlock()
 	g.hold.to = at
+	for _, work := range g.stage.working[g.hold.key] {
+		if work.pod == g.pod && work.from.Sub(g.hold.from).Abs() < time.Microsecond {
+			work.to = time.Now()
+		}
+	}
 }
 
 // abandon leaves the lock to expire, and records that as the symptom lost or ranOut. It returns at once.
 func (g *grant) abandon(what symptom) {
-	leaseEnd, _ := g.stopRenewing()
+	leaseEnd, isFirst := g.end()
+	if !isFirst {
+		return
+	}
 	g.endHold(leaseEnd)
 	left := time.Now()
 	g.stage.at(leaseEnd, func() { g.stage.note(what, g.hold.key, g.pod, left) })
+}
+
+// addLoss says in a release what a library knows about the loss of its lock.
+func (g *grant) addLoss(x *wire.Fields) {
+	g.state.Lock()
+	defer g.state.Unlock()
+	hasRunOut := time.Now().After(g.leaseEnd)
+	if g.terms.isPlain || !hasRunOut && !g.isRevoked {
+		return
+	}
+	x.GaveUp, x.Idle = true, ms
+	renewalDue := g.leaseEnd.Add(-2 * g.terms.lease / 3)
+	lasted := map[lossReason]time.Duration{
+		reachedMaximum: g.terms.maximum, stoodStill: time.Since(renewalDue), gotNoAnswer: g.leaseEnd.Sub(renewalDue),
+	}
+	if !g.isRevoked {
+		reportLoss(x, g.why, lasted[g.why])
+	}
 }
 
 func (g *grant) release() { g.releaseWith(wire.Fields{}) }
@@ -274,15 +407,19 @@ func (g *grant) release() { g.releaseWith(wire.Fields{}) }
 func (g *grant) fail() { g.releaseWith(wire.Fields{Errored: true}) }
 
 func (g *grant) releaseWith(x wire.Fields) {
-	_, x.GaveUp = g.stopRenewing()
-	if x.GaveUp {
-		x.Idle = time.Millisecond
+	leaseEnd, isFirst := g.end()
+	if !isFirst {
+		return
 	}
+	g.addLoss(&x)
 	g.endHold(time.Now())
-	a := g.send(func(session *service.Session, id uint64) {
-		g.stage.server.locks.ReleaseWith(session, id, g.hold.key, g.token, new(x))
+	attempts := 0
+	a := g.send(func(locks *service.Service, session *service.Session, id uint64) {
+		attempts++
+		locks.ReleaseWith(session, id, g.hold.key, g.token, new(x))
 	})
-	if a.Outcome != service.Released {
+	mayHaveSucceededBefore := attempts > 1 && time.Now().Before(leaseEnd)
+	if a.Outcome != service.Released && !mayHaveSucceededBefore {
 		g.stage.note(lost, g.hold.key, g.pod, g.hold.from)
 	}
 	if x.Errored || x.Outcome == wire.OutcomeFailed {

@@ -8,13 +8,13 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 )
 
 var (
 	seeds   = flag.String("seeds", "", "score the whole corpus with these seeds, such as 7 or 101-120")
+	sampled = flag.Int("sample", 0, "play each workload alone and with only this many disturbances, which the seed chooses")
 	details = flag.Bool("details", false, "print each truth, row and mistake")
 	save    = flag.String("save", "", "write the verdicts to this file")
 	compare = flag.String("compare", "", "compare the verdicts with those that -save has written to this file")
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 func TestScore(t *testing.T) {
 	if *seeds == "" {
 		w := usual(story{"frozen-holder", frozenHolder}).beside().timed(time.Minute, time.Minute, time.Minute)
-		o := w.play(t, 1)
+		o := w.play(t, undisturbed, 1)
 		if v := score(&o); v.Findings[0].Grade != named {
 			writeDetails(t.Output(), &o, &v)
 			t.Error("no row names the frozen holder")
@@ -65,30 +65,47 @@ func seedsOf(t *testing.T, text string) (list []uint64) {
 	return list
 }
 
-func scoreAll(t *testing.T, seeds []uint64) []verdict {
-	list := workloads()
-	byWorkload := make([][]verdict, len(list))
-	var printing sync.Mutex
-	t.Run("of", func(t *testing.T) { // it returns when its parallel tests have ended
-		for i, w := range list {
-			t.Run(w.name, func(t *testing.T) {
-				t.Parallel()
-				for _, seed := range seeds {
-					o := w.play(t, seed)
-					checkTruth(t, &o, seed)
-					v := score(&o)
-					v.Workload, v.Seed = w.name, seed
-					byWorkload[i] = append(byWorkload[i], v)
-					if *details {
-						printing.Lock()
-						writeDetails(os.Stdout, &o, &v)
-						printing.Unlock()
-					}
+// disturbancesOf returns how to play the workload at some place in the corpus. A sample takes the disturbances in turn.
+func disturbancesOf(w workload, place int, seed uint64) []disturbance {
+	list := []disturbance{undisturbed}
+	if len(w.stories) > 1 {
+		return list
+	}
+	if *sampled == 0 {
+		return append(list, disturbances...)
+	}
+	for i := range min(*sampled, len(disturbances)) {
+		list = append(list, disturbances[(place+int(seed)**sampled+i)%len(disturbances)])
+	}
+	return list
+}
+
+func scoreAll(t *testing.T, seeds []uint64) (verdicts []verdict) {
+	for place, w := range workloads() {
+		t.Run(w.name, func(t *testing.T) {
+			for _, seed := range seeds {
+				for _, d := range disturbancesOf(w, place, seed) {
+					t.Run(d.name, func(t *testing.T) {
+						o, v := w.judge(t, d, seed)
+						verdicts = append(verdicts, v)
+						if *details {
+							writeDetails(os.Stdout, &o, &v)
+						}
+					})
 				}
-			})
-		}
-	})
-	return slices.Concat(byWorkload...)
+			}
+		})
+	}
+	return verdicts
+}
+
+// judge plays a workload and scores it.
+func (w workload) judge(t *testing.T, d disturbance, seed uint64) (outcome, verdict) {
+	o := w.play(t, d, seed)
+	checkTruth(t, &o, seed)
+	v := score(&o)
+	v.Workload, v.Disturbance, v.Seed = w.name, d.name, seed
+	return o, v
 }
 
 func readVerdicts(t *testing.T, file string) (list []verdict) {
@@ -109,7 +126,7 @@ const chanceHarms = 5
 func checkTruth(t *testing.T, o *outcome, seed uint64) {
 	t.Helper()
 	for _, found := range o.truths {
-		if objection := found.objection(); objection != "" {
+		if objection := o.objection(found); objection != "" {
 			t.Errorf("seed %d: %s, but %s", seed, found, objection)
 		}
 	}
@@ -119,7 +136,7 @@ func checkTruth(t *testing.T, o *outcome, seed uint64) {
 		isHealthy := isServerHealthy && !hasFault
 		counts := map[symptom]int{}
 		for _, h := range l.harms {
-			counts[h.symptom]++
+			counts[h.symptom] += oneIf(!o.isDisturbed(h))
 		}
 		isHarmed := counts[timedOut]+counts[waited] > chanceHarms
 		isUnprotected := counts[lost]+counts[overlap]+counts[missed]+counts[repeated] > 0
@@ -129,8 +146,13 @@ func checkTruth(t *testing.T, o *outcome, seed uint64) {
 	}
 }
 
+// isDisturbed reports whether a harm may be due to the disturbance.
+func (o *outcome) isDisturbed(h harm) bool {
+	return o.added != nil && h.overlaps(o.added.span().widened(timeMargin))
+}
+
 // objection says how the measurements contradict what a story declares, or returns "".
-func (t *truth) objection() string {
+func (o *outcome) objection(t *truth) string {
 	if len(t.harms) == 0 {
 		return "nobody was harmed"
 	}
@@ -141,7 +163,7 @@ func (t *truth) objection() string {
 		byCulprit += oneIf(isCulprit(h.pod) || slices.ContainsFunc(h.by, isCulprit))
 	}
 	for _, h := range t.ledger.harms {
-		otherwise += oneIf(h.symptom == t.symptom && !h.overlaps(during))
+		otherwise += oneIf(h.symptom == t.symptom && !h.overlaps(during) && !o.isDisturbed(h))
 	}
 	switch {
 	case len(culprits) > 0 && 2*byCulprit <= len(t.harms):
@@ -170,7 +192,7 @@ func TestEachStoryDoesWhatItDeclares(t *testing.T) {
 			continue
 		}
 		t.Run(w.name, func(t *testing.T) {
-			o := w.shortened().play(t, 1)
+			o := w.shortened().play(t, undisturbed, 1)
 			checkTruth(t, &o, 1)
 		})
 	}
@@ -179,7 +201,7 @@ func TestEachStoryDoesWhatItDeclares(t *testing.T) {
 func TestTheSeedDecidesNamesAndTimes(t *testing.T) {
 	w := usual(story{"batch", blockingBatch}).beside().timed(0, time.Minute, 0)
 	truthOf := func(seed uint64) string { // goroutines that start together draw in any order, so counts can differ
-		found := w.play(t, seed).truths[0]
+		found := w.play(t, undisturbed, seed).truths[0]
 		return fmt.Sprint(found.staged, found.cause.culprits()[0].host)
 	}
 	first, again, other := truthOf(1), truthOf(1), truthOf(2)

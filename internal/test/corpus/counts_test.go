@@ -180,8 +180,7 @@ func (v *verdict) addCounts(o *outcome, r *row) {
 			said += fmt.Sprint(" of ", f.of)
 			measured += fmt.Sprint(" of ", o.countAll(&scopes[0], f.unit))
 		}
-		mistake := fmt.Sprintf("%s: it says %s (%s), but the clients counted %s", r.Title, said, f.unit, measured)
-		v.WrongCounts = append(v.WrongCounts, mistake)
+		v.addMistake(o, trueNumber, r, fmt.Sprintf("it says %s (%s), but the clients counted %s", said, f.unit, measured))
 		return
 	}
 }

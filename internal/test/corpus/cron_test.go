@@ -74,10 +74,12 @@ func (p *pod) watch(key string, period, d time.Duration) {
 	s, c, began := p.program.stage, p.newProcess(), time.Now()
 	defer c.exit()
 	x := wire.Fields{Lease: 3 * reportPause, Options: scheduled(period).options}
-	x.Run, x.SkipPaused = claims.Add(1), false
+	x.Run, x.SkipPaused = s.claims.Add(1), false
 	report := func() {
 		x.Waited, x.Clock = time.Since(began), uint64(time.Now().UnixMilli())
-		c.send(func(session *service.Session, id uint64) { s.server.locks.ReportRun(session, id, key, new(x)) })
+		c.send(func(locks *service.Service, session *service.Session, id uint64) {
+			locks.ReportRun(session, id, key, new(x))
+		})
 	}
 	report()
 	s.spawn(func() { s.workOn(key, key, p, d) })

@@ -29,6 +29,9 @@ func consume(s *stage, hoards bool) (first *pod) {
 				for shard := range shards {
 					key, isOwn := fmt.Sprintf("%s/shardId-%012d", stream, shard), shard/2 == n
 					mayKeep := isOwn && !isAway || adopts
+					if owned[shard] != nil && owned[shard].hasEnded() { // in a restart
+						owned[shard] = nil
+					}
 					if owned[shard] == nil && !isAway {
 						owned[shard] = p.acquire(key, try)
 					}
@@ -208,22 +211,22 @@ func bypassedLock(s *stage) *truth {
 	notifier.rollOutFault()
 	s.every(30*time.Second, func(tick time.Time) {
 		var runs atomic.Int64
-		notify := func(p *pod) {
+		notify := func(p *pod, t terms) {
 			if runs.Add(1) > 1 {
 				s.note(repeated, key, p, tick)
 			}
 			for range 5 {
-				p.hold(recipients.pick(), within(5*time.Second), s.typically(300*ms))
+				p.hold(recipients.pick(), t, s.typically(300*ms))
 			}
 		}
 		for _, p := range notifier.current() {
 			s.at(tick.Add(s.about(300*ms)), func() {
 				if p.isBad() {
-					notify(p)
+					notify(p, within(5*time.Second))
 					return
 				}
 				if g := p.acquire(key, try); g != nil {
-					notify(p)
+					notify(p, within(5*time.Second).holding(g))
 					g.release()
 				}
 			})

@@ -239,6 +239,7 @@ func nestedLocks(s *stage) *truth {
 // rateLimiter lets each lease run out on purpose, so that a user gets one email in ten seconds.
 func rateLimiter(s *stage) *truth {
 	app, users := s.program(2), s.keyspace(30)
+	s.hasOneKindOfWork = true
 	s.arrivals(0.5, func() {
 		if g := app.pick().acquire(users.pick(), try.leased(10*time.Second)); g != nil {
 			g.abandon(ranOut)

@@ -41,6 +41,7 @@ var (
 // How locks were lost, or didn't protect.
 var (
 	expiry        = statedAs("an expiry", `expir|no release|without releasing|never released`)
+	killed        = statedAs("a killed process", expiry.words.String()+`|job failed|signal|exit code`)
 	overlapping   = statedAs("an overlap", `overlap|at the same time|at once`)
 	renewalsEnded = statedAs("the end of renewals", `maximum|stopped renewing|no longer renewed|`+
 		`renewals (stopped|ended)`)
@@ -56,6 +57,7 @@ var (
 // These describe a changed version or setting.
 var (
 	rollout       = statedAs("a rollout", `rollout|rolled out|deploy|new (clients|pods|hosts|version)|replicaset`)
+	rolloutBlamed = statedAs("a rollout", `(began|started) (with|after) (a|the) (rollout|deploy)`)
 	waitLimit     = statedAs("the wait limit", `wait limit|gave up after|(shorter|lower) (wait|timeout)`)
 	cooldown      = statedAs("a cooldown", `cooldown|cooling|minimum`)
 	becameSingle  = statedAs("an exclusive lock", `exclusive`)
@@ -70,6 +72,7 @@ var (
 var (
 	notStarted = statedAs("a job that wasn't started", `job late|no start|`+
 		`(not|n't|never) (been )?started|no host started|nobody (started|asked)`)
-	slowDisk = statedAs("a slow disk", `slow(er)? (disk|commits)|(disk|commits|ticketing itself) (was|were) slow`)
-	outage   = statedAs("an outage", `outage|no locks (were )?granted|no leader|failover`)
+	slowDisk  = statedAs("a slow disk", `slow(er)? (disk|commits)|(disk|commits|ticketing itself) (was|were) slow`)
+	outage    = statedAs("an outage", `outage|no locks (were )?granted|no leader|failover|shut ?down|restart`)
+	unplanned = statedAs("a crash", `unplanned|unexpected|without notice`)
 )

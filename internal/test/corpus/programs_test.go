@@ -56,30 +56,33 @@ func (s *stage) key() string { return s.names.next() }
 type keyspace struct {
 	stage  *stage
 	prefix string
-	newID  func() string
+	newID  func(*stage) string
 	known  []string
 }
 
 // keyspace returns count keys, or with 0, a new key for each request.
 func (s *stage) keyspace(count int) *keyspace {
 	k := &keyspace{stage: s, prefix: s.names.next() + s.text(":/", 1)}
-	k.newID = []func() string{
-		func() string { return fmt.Sprint(s.between(100_000, 999_999)) },
-		func() string {
+	k.newID = []func(*stage) string{
+		func(s *stage) string { return fmt.Sprint(s.between(100_000, 999_999)) },
+		func(s *stage) string {
 			return s.text(hexDigits, 8) + "-" + s.text(hexDigits, 4) + "-4" + s.text(hexDigits, 3) + "-a" +
 				s.text(hexDigits, 3) + "-" + s.text(hexDigits, 12)
 		},
-		func() string { return "SKU-" + s.text(digits, 7) },
+		func(s *stage) string { return "SKU-" + s.text(digits, 7) },
 	}[s.between(0, 2)]
 	for range count {
-		k.known = append(k.known, k.prefix+k.newID())
+		k.known = append(k.known, k.prefix+k.newID(s))
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.keyspaces = append(s.keyspaces, k)
 	return k
 }
 
 func (k *keyspace) pick() string {
 	if len(k.known) == 0 {
-		return k.prefix + k.newID()
+		return k.prefix + k.newID(k.stage)
 	}
 	return k.known[k.stage.between(0, len(k.known)-1)]
 }
@@ -186,6 +189,26 @@ func (p *program) rollOut() {
 	}
 }
 
+// redeploy gives each copy a new process, and on most platforms a new host, but keeps its part in the story. It skips
+// a copy that is never idle, such as a leader.
+func (p *program) redeploy() {
+	const attempts = 100
+	p.replicaSet = p.stage.text(podLetters, 10)
+	for _, old := range p.current() {
+		for i := 0; i < attempts && !old.isIdle(); i++ {
+			p.stage.sleep(100 * ms)
+		}
+		if !old.isIdle() {
+			continue
+		}
+		if p.platform != machines {
+			old.formerHost, old.host = old.host, p.newHost()
+		}
+		old.process.restart()
+		p.stage.sleep(p.stage.about(5 * time.Second))
+	}
+}
+
 // badVersion is the version that rollOutFault starts.
 const badVersion = 1
 
@@ -206,6 +229,21 @@ type pod struct {
 	host     string
 	address  string
 	version  int
+
+	formerHost string     // before a harmless deploy
+	processes  []*process // those that haven't exited
+}
+
+// restart kills the pod's processes, and starts its main one again.
+func (p *pod) restart() {
+	for _, c := range slices.Clone(p.processes) {
+		c.restart()
+	}
+}
+
+// isAtWork reports whether the pod's main process runs and gets work.
+func (p *pod) isAtWork() bool {
+	return slices.Contains(p.processes, p.process) && slices.Contains(p.program.current(), p)
 }
 
 func (p *pod) isBad() bool { return p.version == badVersion }

@@ -10,33 +10,53 @@ import (
 
 // totals adds up verdicts.
 type totals struct {
-	problems, named, harmless, listed   int // only of those that leave a trace
-	noTrace                             int
-	rows, neutral                       int
-	healthy, clean, withoutProblem      int
-	wrongBlame, wrongCounts, wrongTense int
-	checked, unchecked                  int
+	plays                             int
+	problems, named, harmless, listed int // only of those that leave a trace
+	rows, neutral                     int
+	healthy, clean                    int
+	wrong                             map[law]int // the plays in which a law was broken
+	wrongAlerts                       int
+	checked, unchecked                int
+}
+
+func totalsOf(verdicts []verdict, isWanted func(*verdict) bool) totals {
+	t := totals{wrong: map[law]int{}}
+	for i := range verdicts {
+		if isWanted(&verdicts[i]) {
+			t.add(&verdicts[i])
+		}
+	}
+	return t
 }
 
 func (t *totals) add(v *verdict) {
 	for _, f := range v.Findings {
 		t.addFinding(f)
 	}
+	t.plays++
 	t.rows += v.Rows
 	t.neutral += v.Neutral
 	t.healthy += oneIf(v.IsHealthy)
 	t.clean += oneIf(v.IsClean)
-	t.withoutProblem += oneIf(v.IsHealthy && v.Rows == v.Neutral)
-	t.wrongBlame += len(v.WrongBlame)
-	t.wrongCounts += len(v.WrongCounts)
-	t.wrongTense += len(v.WrongTense)
+	for _, l := range laws {
+		t.wrong[l] += oneIf(len(v.mistakesAgainst(l)) > 0)
+	}
+	t.wrongAlerts += oneIf(slices.ContainsFunc(v.Mistakes, func(m mistake) bool { return m.OfAlert }))
 	t.checked += v.CheckedCounts
 	t.unchecked += v.UncheckedCounts
 }
 
+// mistakesAgainst leaves out the open alerts.
+func (v *verdict) mistakesAgainst(l law) []mistake {
+	return slices.DeleteFunc(slices.Clone(v.Mistakes), func(m mistake) bool { return m.Law != l || m.OfAlert })
+}
+
+func (v *verdict) name() string {
+	return fmt.Sprintf("%s/%s, seed %d", v.Workload, v.Disturbance, v.Seed)
+}
+
 func (t *totals) addFinding(f finding) {
 	if f.NoTrace {
-		t.noTrace++
 		return
 	}
 	t.problems++
@@ -59,99 +79,117 @@ func fraction(part, whole int) string {
 	return fmt.Sprintf("%d/%d", part, whole)
 }
 
-func percent(part, whole int) string {
-	return fmt.Sprintf("%d of %d (%.0f %%)", part, whole, 100*float64(part)/float64(max(1, whole)))
+// writeReport writes each shortcoming, and then the totals.
+func writeReport(w io.Writer, verdicts []verdict) {
+	for i := range verdicts {
+		for _, text := range verdicts[i].shortcomings() {
+			fmt.Fprintf(w, "%s: %s\n", verdicts[i].name(), text)
+		}
+	}
+	writeTotals(w, verdicts)
 }
 
-// writeReport writes a line for each workload, and then the totals.
-func writeReport(w io.Writer, verdicts []verdict) {
-	var sum totals
-	var order []string
-	byWorkload := map[string]*totals{}
-	for i := range verdicts {
-		v := &verdicts[i]
-		if byWorkload[v.Workload] == nil {
-			byWorkload[v.Workload] = new(totals)
-			order = append(order, v.Workload)
+func (v *verdict) shortcomings() (list []string) {
+	for _, f := range v.Findings {
+		if f.Grade != named && !f.NoTrace {
+			list = append(list, fmt.Sprintf("not named: %s is %s", f.Story, f.Grade))
 		}
-		byWorkload[v.Workload].add(v)
-		sum.add(v)
 	}
-
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "workload\tnamed\tlisted\tclean\trows\tneutral\twrong blame\twrong counts\twrong tense")
-	for _, name := range order {
-		t := byWorkload[name]
-		causes := fraction(t.named, t.problems)
-		if t.problems == 0 && t.noTrace > 0 {
-			causes = "no trace"
+	if v.IsHealthy && !v.IsClean {
+		list = append(list, "not clean")
+	}
+	for _, m := range v.Mistakes {
+		text := fmt.Sprintf("wrong %s: %s", m.Law, m.Text)
+		if m.OfAlert {
+			text += " (an open alert)"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%d\n", name, causes, fraction(t.listed, t.problems),
-			fraction(t.clean, t.healthy), t.rows, t.neutral,
-			t.wrongBlame, fraction(t.wrongCounts, t.checked), t.wrongTense)
+		list = append(list, text)
+	}
+	return list
+}
+
+// writeTotals writes a line for each disturbance, and one for all of them.
+func writeTotals(w io.Writer, verdicts []verdict) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\n\tplays\tnamed\tonly neutral\tlisted\tclean\trows\tneutral\tchecked figures\t"+
+		"wrong cause\twrong number\twrong tense\twrong link\twrong alert")
+	write := func(name string, isWanted func(*verdict) bool) {
+		t := totalsOf(verdicts, isWanted)
+		if t.plays == 0 {
+			return
+		}
+		fmt.Fprintf(table, "%s\t%d\t%s\t%d\t%d\t%s\t%d\t%d\t%s\t", name, t.plays, fraction(t.named, t.problems),
+			t.harmless, t.listed, fraction(t.clean, t.healthy), t.rows, t.neutral,
+			fraction(t.checked, t.checked+t.unchecked))
+		for _, l := range laws {
+			fmt.Fprintf(table, "%d\t", t.wrong[l])
+		}
+		fmt.Fprintln(table, t.wrongAlerts)
+	}
+	write("undisturbed", func(v *verdict) bool { return v.Disturbance == undisturbed.name })
+	write("disturbed", func(v *verdict) bool { return v.Disturbance != undisturbed.name })
+	for _, d := range disturbances {
+		write("  "+d.name, func(v *verdict) bool { return v.Disturbance == d.name })
 	}
 	table.Flush()
-
-	fmt.Fprintf(w, "\ncauses named: %s, %d of them only in a neutral row\n",
-		percent(sum.named, sum.problems), sum.harmless)
-	fmt.Fprintf(w, "problems listed: %s; %d more leave no trace\n", percent(sum.listed, sum.problems), sum.noTrace)
-	fmt.Fprintf(w, "rows: %d, of which %d are neutral\n", sum.rows, sum.neutral)
-	fmt.Fprintf(w, "healthy workloads that are clean: %s; with at most neutral rows: %s\n",
-		percent(sum.clean, sum.healthy), percent(sum.withoutProblem, sum.healthy))
-	fmt.Fprintf(w, "rows with wrong blame: %d\n", sum.wrongBlame)
-	fmt.Fprintf(w, "rows with a wrong count: %s; the counts of %d more can't be checked\n",
-		percent(sum.wrongCounts, sum.checked), sum.unchecked)
-	fmt.Fprintf(w, "wrong tense: %d\n", sum.wrongTense)
 }
 
-// writeComparison lists the causes that only an earlier run has named, for the workloads and seeds that both have.
+// writeComparison writes the totals of an earlier run, and the causes that only that run has named. It considers only
+// the plays that both runs have.
 func writeComparison(w io.Writer, earlier, verdicts []verdict) {
-	var compared, earlierRows, rows, losses int
+	var shared []verdict
 	for _, v := range verdicts {
-		at := slices.IndexFunc(earlier, func(e verdict) bool { return e.Workload == v.Workload && e.Seed == v.Seed })
+		at := slices.IndexFunc(earlier, func(e verdict) bool { return e.name() == v.name() })
 		if at < 0 {
 			continue
 		}
-		compared++
-		earlierRows += earlier[at].Rows
-		rows += v.Rows
+		shared = append(shared, earlier[at])
 		for _, before := range earlier[at].Findings {
 			isStillNamed := func(f finding) bool { return f.Story == before.Story && f.Grade == named }
 			if before.Grade == named && !slices.ContainsFunc(v.Findings, isStillNamed) {
-				losses++
-				fmt.Fprintf(w, "no longer named: %s in %s, seed %d\n", before.Story, v.Workload, v.Seed)
+				fmt.Fprintf(w, "no longer named: %s in %s\n", before.Story, v.name())
 			}
 		}
 	}
-	fmt.Fprintf(w, "in %d compared runs, %d causes are no longer named, and there are %d rows instead of %d\n",
-		compared, losses, rows, earlierRows)
+	fmt.Fprintf(w, "\nThe saved run has %d of these %d plays:\n", len(shared), len(verdicts))
+	writeTotals(w, shared)
 }
 
 // writeDetails writes what a person needs to check a verdict.
 func writeDetails(w io.Writer, o *outcome, v *verdict) {
-	fmt.Fprintf(w, "\n== %s, seed %d\n", v.Workload, v.Seed)
+	fmt.Fprintf(w, "\n== %s\n", v.name())
 	for i, t := range o.truths {
 		fmt.Fprintf(w, "%s: %s\n", v.Findings[i].Grade, t)
 	}
-	for _, r := range o.rows {
-		state := "problem"
-		if r.Neutral {
-			state = "neutral"
-		}
-		if r.Current {
-			state += ", now"
-		}
-		if r.AtLeast {
-			state += ", at least"
-		}
-		fmt.Fprintf(w, "  [%s] %s | %s | %s | %s | %d %s\n      %s\n", state, r.Title, r.Where, r.Who, r.span(o.readAt),
-			r.Count, r.Unit, r.Summary)
-		if r.Detail != "" {
-			fmt.Fprintf(w, "      %q\n", r.Detail)
+	if o.added != nil {
+		fmt.Fprintf(w, "disturbed by: %s\n", o.added)
+	}
+	for _, one := range append(slices.Clone(o.earlier), o.reading) {
+		fmt.Fprintf(w, "read at %s\n", one.readAt.UTC().Format(time.TimeOnly))
+		for i := range one.rows {
+			writeRow(w, &one.rows[i], one.readAt)
 		}
 	}
-	for _, mistake := range slices.Concat(v.WrongBlame, v.WrongCounts, v.WrongTense) {
-		fmt.Fprintf(w, "  wrong: %s\n", mistake)
+	for _, text := range v.shortcomings() {
+		fmt.Fprintln(w, text)
+	}
+}
+
+func writeRow(w io.Writer, r *row, now time.Time) {
+	state := "problem"
+	if r.Neutral {
+		state = "neutral"
+	}
+	if r.Current {
+		state += ", now"
+	}
+	if r.AtLeast {
+		state += ", at least"
+	}
+	fmt.Fprintf(w, "  [%s] %s | %s | %s | %s | %d %s | %s\n      %s\n", state, r.Title, r.Where, r.Who, r.span(now),
+		r.Count, r.Unit, r.ID, r.Summary)
+	if r.Detail != "" {
+		fmt.Fprintf(w, "      %q\n", r.Detail)
 	}
 }
 

@@ -23,16 +23,19 @@ func reaper(s *stage) *truth {
 		g := app.pick().acquire(videos.pick(), within(time.Minute))
 		if s.isFaulty() {
 			s.at(time.Now().Add(10*time.Second), func() {
-				script.pick().send(func(session *service.Session, id uint64) {
-					s.server.locks.ReleaseWith(session, id, g.hold.key, g.token, new(wire.Fields))
+				script.pick().send(func(locks *service.Service, session *service.Session, id uint64) {
+					locks.ReleaseWith(session, id, g.hold.key, g.token, new(wire.Fields))
 				})
 				s.note(lost, g.hold.key, g.pod, time.Now(), script.pick())
 			})
 		}
 		g.work(s.about(22 * time.Second))
-		g.stopRenewing()
-		g.send(func(session *service.Session, id uint64) {
-			s.server.locks.ReleaseWith(session, id, g.hold.key, g.token, new(wire.Fields))
+		if _, isFirst := g.end(); !isFirst {
+			return
+		}
+		g.endHold(time.Now())
+		g.send(func(locks *service.Service, session *service.Session, id uint64) {
+			locks.ReleaseWith(session, id, g.hold.key, g.token, new(wire.Fields))
 		})
 	})
 	return &truth{symptom: lost, cause: cause{programs: []*program{script}}}

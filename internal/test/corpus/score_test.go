@@ -1,15 +1,15 @@
 package corpus
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 )
 
-// row has the fields of a row of GET /problems that version 0.8.0 has released, as far as the scoring reads them.
+// row has the fields of a row of GET /problems that version 0.9.0 has released, as far as the scoring reads them.
 type row struct {
+	ID, Kind                           string
 	Title, Where, Who, Summary, Detail string
 	Current, Neutral                   bool
 	From                               int64 `json:"from_ms"`
@@ -18,6 +18,10 @@ type row struct {
 	Unit                               string
 	AtLeast                            bool `json:"at_least"`
 	Keys, Programs                     []string
+	HasPage                            bool `json:"has_page"`
+	Concern                            *struct{ Incident *struct{} }
+
+	page, lastPage *row // what its link opened when the list was read, and at the end; nil if nothing
 }
 
 // text returns what a person can read in the row once it is expanded.
@@ -64,21 +68,29 @@ func (r *row) namesProgram(p *program) bool {
 	return mentions(text, p.word) || slices.ContainsFunc(p.pods, r.namesPod)
 }
 
-func (r *row) namesPod(p *pod) bool { return mentions(r.text(), p.host) }
+func (r *row) namesPod(p *pod) bool { return p.isIn(r.text()) }
+
+// isIn reports whether a text has the name of a pod, or of the one that it has replaced in a harmless deploy.
+func (p *pod) isIn(text string) bool {
+	return mentions(text, p.host) || p.formerHost != "" && mentions(text, p.formerHost)
+}
 
 var clauseEnd = regexp.MustCompile(`\n|[.;] |, (against|but|compared|unlike|while) `)
 
 // singlesOut reports whether a clause names a pod without the other pods of its program. A list of all says nothing.
 func (r *row) singlesOut(p *pod) bool {
 	return slices.ContainsFunc(clauseEnd.Split(r.text(), -1), func(clause string) bool {
-		isOtherPod := func(other *pod) bool { return other != p && mentions(clause, other.host) }
-		return mentions(clause, p.host) && !slices.ContainsFunc(p.program.pods, isOtherPod)
+		isOtherPod := func(other *pod) bool { return other != p && other.isIn(clause) }
+		return p.isIn(clause) && !slices.ContainsFunc(p.program.pods, isOtherPod)
 	})
 }
 
 func (r *row) namesKey(key string) bool { return mentions(r.text(), key) }
 
 func (r *row) states(m mechanism) bool { return m.words.MatchString(r.text()) }
+
+// leadsWith is like states, but leaves out the detail, which has the advice.
+func (r *row) leadsWith(m mechanism) bool { return m.words.MatchString(r.Title + "\n" + r.Summary) }
 
 func all[T any](list []T, isTrue func(T) bool) bool {
 	return !slices.ContainsFunc(list, func(item T) bool { return !isTrue(item) })
@@ -108,9 +120,10 @@ func (r *row) isAbout(t *truth, now time.Time) bool {
 }
 
 // explains reports whether a row has every part of a cause.
-func (r *row) explains(c *cause) bool {
-	hasNames := all(c.programs, r.namesProgram) && all(c.pods, r.singlesOut) && all(c.keys, r.namesKey)
-	return hasNames && all(c.mechanisms, r.states)
+func (r *row) explains(c *cause) bool { return r.namesAll(c) && all(c.mechanisms, r.states) }
+
+func (r *row) namesAll(c *cause) bool {
+	return all(c.programs, r.namesProgram) && all(c.pods, r.singlesOut) && all(c.keys, r.namesKey)
 }
 
 // grade says how much the list reveals about a problem.
@@ -130,116 +143,65 @@ type finding struct {
 	NoTrace  bool
 }
 
-// verdict is the score of one workload with one seed. The lists describe one mistake each.
+// verdict is the score of one workload with one disturbance and one seed.
 type verdict struct {
-	Workload string
-	Seed     uint64
-	Findings []finding
+	Workload, Disturbance string
+	Seed                  uint64
+	Findings              []finding // at the last reading, like the numbers of rows
 
 	Rows, Neutral int // Rows includes the neutral ones
 	IsHealthy     bool
 	IsClean       bool // it is healthy, and its list is as empty as it should be
 
-	WrongBlame, WrongCounts, WrongTense []string
-	CheckedCounts, UncheckedCounts      int
+	Mistakes                       []mistake // of all readings
+	CheckedCounts, UncheckedCounts int
 }
 
 // score compares the rows with the truth.
 func score(o *outcome) verdict {
 	v := verdict{Rows: len(o.rows), IsHealthy: len(o.truths) == 0}
-	for _, t := range o.truths {
-		v.addFinding(o, t)
+	for _, earlier := range o.earlier {
+		then := *o
+		then.reading = earlier
+		v.checkRows(&then)
+		v.checkLinks(&then, o.readAt)
 	}
+	v.checkRows(o)
+	for _, t := range o.truths {
+		v.Findings = append(v.Findings, o.findingOf(t))
+	}
+	v.IsClean = v.IsHealthy
 	for i := range o.rows {
 		r := &o.rows[i]
-		if r.Neutral {
-			v.Neutral++
-		}
-		if mistake := o.wrongBlame(r); mistake != "" {
-			v.WrongBlame = append(v.WrongBlame, r.Title+": "+mistake)
-		}
-		if o.isStale(r) {
-			v.WrongTense = append(v.WrongTense, r.Title+": it is marked as current, but has ended")
-		}
-		v.addCounts(o, r)
+		v.Neutral += oneIf(r.Neutral)
+		isJustified := r.Neutral && o.hasChange || o.isOfDisturbance(r)
+		v.IsClean = v.IsClean && isJustified
 	}
-	onlyListsChanges := o.hasChange && v.Neutral == v.Rows
-	v.IsClean = v.IsHealthy && (v.Rows == 0 || onlyListsChanges)
 	return v
 }
 
-func (v *verdict) addFinding(o *outcome, t *truth) {
+func (o *outcome) findingOf(t *truth) finding {
 	f := finding{Story: t.story, Grade: unlisted, NoTrace: t.noTrace}
-	var about, explaining []*row
-	for i := range o.rows {
-		r := &o.rows[i]
-		if !r.isAbout(t, o.readAt) {
-			continue
-		}
-		about = append(about, r)
-		if r.explains(&t.cause) {
-			explaining = append(explaining, r)
-		}
-	}
+	about := o.rowsAbout(t)
+	explaining := slices.DeleteFunc(slices.Clone(about), func(r *row) bool { return !r.explains(&t.cause) })
 	switch {
 	case len(explaining) > 0 && !t.noTrace:
 		f.Grade, f.Harmless = named, all(explaining, func(r *row) bool { return r.Neutral })
 	case len(about) > 0:
 		f.Grade = listed
 	}
-	v.Findings = append(v.Findings, f)
-
-	looksOver := len(about) > 0 && all(about, func(r *row) bool { return !r.Current })
-	if t.ongoing && looksOver {
-		v.WrongTense = append(v.WrongTense, t.story+": it is still happening, but no row is marked as current")
-	}
+	return f
 }
 
-// staleAfter is how long after its last harm a problem may still be shown as current.
-const staleAfter = 2 * time.Minute
-
-// isStale reports whether a row is marked as current, although all the problems that it is about have ended.
-func (o *outcome) isStale(r *row) bool {
-	about := o.truthsOf(r)
-	hasEnded := func(t *truth) bool { return !t.ongoing && o.readAt.Sub(t.span().to) > staleAfter }
-	return r.Current && len(about) > 0 && all(about, hasEnded)
+func (o *outcome) rowsAbout(t *truth) (about []*row) {
+	for i := range o.rows {
+		if o.rows[i].isAbout(t, o.readAt) {
+			about = append(about, &o.rows[i])
+		}
+	}
+	return about
 }
 
 func (o *outcome) truthsOf(r *row) []*truth {
 	return slices.DeleteFunc(slices.Clone(o.truths), func(t *truth) bool { return !r.isAbout(t, o.readAt) })
-}
-
-// wrongBlame describes how a row points away from the cause, or returns "". A row that has the true cause may mention
-// anything else, for example to compare it.
-func (o *outcome) wrongBlame(r *row) string {
-	about := o.truthsOf(r)
-	if slices.ContainsFunc(about, func(t *truth) bool { return r.explains(&t.cause) }) {
-		return ""
-	}
-	for _, t := range about {
-		if at := slices.IndexFunc(t.cause.ruledOut, r.states); at >= 0 {
-			return fmt.Sprintf("it blames %s for %s", t.cause.ruledOut[at].name, t.story)
-		}
-	}
-	namesCulprit := func(t *truth) bool { return slices.ContainsFunc(t.cause.culprits(), r.namesPod) }
-	if r.Neutral || slices.ContainsFunc(about, namesCulprit) {
-		return ""
-	}
-	during := r.span(o.readAt).widened(timeMargin)
-	for _, l := range o.ledgers {
-		for _, p := range l.programs {
-			for _, one := range p.pods {
-				if r.namesPod(one) && !l.involves(one, during) {
-					return "it names " + one.host + ", which neither suffered nor caused any harm at that time"
-				}
-			}
-		}
-	}
-	return ""
-}
-
-func (l *ledger) involves(p *pod, during span) bool {
-	return slices.ContainsFunc(l.harms, func(h harm) bool {
-		return h.overlaps(during) && (h.pod == p || slices.Contains(h.by, p))
-	})
 }

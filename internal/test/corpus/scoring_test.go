@@ -43,19 +43,24 @@ func example(rows ...row) *outcome {
 		}
 	}
 	return &outcome{
-		truths: []*truth{found}, ledgers: []*ledger{l}, rows: rows,
-		readAt: firstDay.Add(11 * time.Minute), readSince: time.Hour,
+		truths: []*truth{found}, ledgers: []*ledger{l},
+		reading: reading{readAt: firstDay.Add(11 * time.Minute), readSince: time.Hour, rows: rows},
 	}
+}
+
+func mistakesOf(o *outcome, l law) []mistake {
+	v := score(o)
+	return v.mistakesAgainst(l)
 }
 
 func aboutOrders(summary string) row {
 	return row{Title: "Timeouts", Where: "order:*", Summary: summary}
 }
 
-const trueCause = "Longer holds by batch blocked them."
+const wholeCause = "Longer holds by batch blocked them."
 
 func TestOneRowMustHaveTheWholeCause(t *testing.T) {
-	later := aboutOrders(trueCause)
+	later := aboutOrders(wholeCause)
 	later.From, later.To = firstDay.Add(5*time.Minute).UnixMilli(), firstDay.Add(6*time.Minute).UnixMilli()
 	for name, test := range map[string]struct {
 		rows []row
@@ -69,7 +74,7 @@ func TestOneRowMustHaveTheWholeCause(t *testing.T) {
 		"parts in two rows": {[]row{aboutOrders("Longer holds."), aboutOrders("batch used them.")}, listed},
 		"a longer name":     {[]row{aboutOrders("Longer holds by batches on ip-10-0-0-12.")}, listed},
 		"an invisible name": {[]row{{Summary: "Longer holds.", Programs: []string{"batch"}}}, listed},
-		"the whole cause":   {[]row{aboutOrders(trueCause)}, named},
+		"the whole cause":   {[]row{aboutOrders(wholeCause)}, named},
 		"in the detail":     {[]row{{Where: "order:1", Detail: "Holds of batch took 3.5 s instead of 1 s."}}, named},
 	} {
 		if got := score(example(test.rows...)).Findings[0]; got.Grade != test.want || got.Harmless {
@@ -93,7 +98,7 @@ func TestAPodMustBeSingledOut(t *testing.T) {
 }
 
 func TestANeutralRowNamesACauseOnlyAsHarmless(t *testing.T) {
-	r := aboutOrders(trueCause)
+	r := aboutOrders(wholeCause)
 	r.Neutral = true
 	v := score(example(r))
 	if v.Findings[0].Grade != named || !v.Findings[0].Harmless || v.Rows != 1 || v.Neutral != 1 {
@@ -103,14 +108,14 @@ func TestANeutralRowNamesACauseOnlyAsHarmless(t *testing.T) {
 
 func TestBlameIsWrongIfItPointsAwayFromTheCause(t *testing.T) {
 	for summary, isWrong := range map[string]bool{
-		"Requests of shop-1 timed out.":            false,
-		"The holder was shop-10.":                  true,
-		"ip-10-0-0-1 held more than shop-10 did.":  false,
-		"It began after a rollout.":                true,
-		trueCause + " It coincided with a rollout": false,
+		"Requests of shop-1 timed out.":             false,
+		"The holder was shop-10.":                   true,
+		"ip-10-0-0-1 held more than shop-10 did.":   false,
+		"It began after a rollout.":                 true,
+		wholeCause + " It coincided with a rollout": false,
 	} {
-		if got := score(example(aboutOrders(summary))).WrongBlame; (len(got) > 0) != isWrong {
-			t.Errorf("%q: got %q", summary, got)
+		if got := mistakesOf(example(aboutOrders(summary)), trueCause); (len(got) > 0) != isWrong {
+			t.Errorf("%q: got %+v", summary, got)
 		}
 	}
 }
@@ -133,12 +138,12 @@ func TestACountMustFitTheKeysThatItsRowNames(t *testing.T) {
 		{row{Where: "order:*", Count: 6, Unit: "request", Summary: "6 of 1,020 requests timed out."}, true},
 	} {
 		v := score(example(test.row))
-		if v.CheckedCounts != 1 || (len(v.WrongCounts) > 0) != test.isWrong {
+		if v.CheckedCounts != 1 || (len(v.mistakesAgainst(trueNumber)) > 0) != test.isWrong {
 			t.Errorf("%+v: got %+v", test.row, v)
 		}
 	}
 	v := score(example(row{Where: "order:*", Count: 99, Unit: "wait"}))
-	if v.UncheckedCounts != 1 || v.WrongCounts != nil {
+	if v.UncheckedCounts != 1 || v.Mistakes != nil {
 		t.Errorf("the server decides which waits are long, but got %+v", v)
 	}
 }
@@ -148,8 +153,8 @@ func TestCurrentMeansStillHappening(t *testing.T) {
 		for _, isCurrent := range []bool{false, true} {
 			o := example(row{Where: "order:*", Current: isCurrent})
 			o.truths[0].ongoing = isOngoing
-			if got := score(o).WrongTense; (len(got) > 0) != (isOngoing != isCurrent) {
-				t.Errorf("ongoing %t, current %t: got %q", isOngoing, isCurrent, got)
+			if got := mistakesOf(o, trueTense); (len(got) > 0) != (isOngoing != isCurrent) {
+				t.Errorf("ongoing %t, current %t: got %+v", isOngoing, isCurrent, got)
 			}
 		}
 	}
@@ -165,16 +170,16 @@ func TestAHealthyWorkloadMayListOnlyARealChange(t *testing.T) {
 		{[]row{{Neutral: true}}, true, true},
 		{[]row{{Neutral: true}, {}}, true, false},
 	} {
-		if v := score(&outcome{rows: test.rows, hasChange: test.hasChange}); v.IsClean != test.isClean {
+		if v := score(&outcome{reading: reading{rows: test.rows}, hasChange: test.hasChange}); v.IsClean != test.isClean {
 			t.Errorf("%+v: got %+v", test, v)
 		}
 	}
 }
 
 func TestTheReportLeavesOutProblemsWithoutATraceAndListsLostCauses(t *testing.T) {
-	invisible := example(aboutOrders(trueCause))
+	invisible := example(aboutOrders(wholeCause))
 	invisible.truths[0].noTrace = true
-	before := []verdict{score(example(aboutOrders(trueCause), aboutOrders(""))), score(invisible)}
+	before := []verdict{score(example(aboutOrders(wholeCause), aboutOrders(""))), score(invisible)}
 	after := []verdict{score(example(aboutOrders(""))), score(invisible)}
 	before[1].Seed, after[1].Seed = 1, 1
 
@@ -182,8 +187,7 @@ func TestTheReportLeavesOutProblemsWithoutATraceAndListsLostCauses(t *testing.T)
 	writeReport(&text, before)
 	writeComparison(&text, before, after)
 	for _, want := range []string{
-		"causes named: 1 of 1 ", "1 more leave no trace", "rows: 3,", "no longer named: example",
-		"1 causes are no longer named, and there are 2 rows instead of 3",
+		" 1/1 ", "no longer named: example", "has 2 of these 2 plays",
 	} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q is missing in:\n%s", want, &text)

@@ -2,10 +2,12 @@ package corpus
 
 import (
 	"context"
-	"io"
+	"encoding/json"
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,8 +20,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/charts"
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -29,131 +29,200 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	port "github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/base/statefile"
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
-	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
-	"github.com/ticketing-io/ticketing/internal/server/recorder"
+	"github.com/ticketing-io/ticketing/internal/server/stores"
 )
 
 // usualSync is how long a healthy disk takes for one log entry.
 const usualSync = 2 * time.Millisecond
 
-// server is a single server with a data directory and the default settings, but without sockets and files, which
-// would stop the fake clock. It repeats the wiring of internal/server/instance, so whatever records or judges there
-// must also be started here. No other file of the corpus knows that wiring.
-type server struct {
-	locks *service.Service
-	disk  *disk
-	mux   *http.ServeMux
+var noLog = slog.New(slog.DiscardHandler)
 
-	history   *history.Store
-	events    *events.Recorder
-	runs      *runs.Store
-	requests  *requests.Store
-	incidents *incidents.Store
-	profile   contention.Store
-	vitals    recent.Store
-	meter     recent.Meter
+// server has the default settings and the real stores, but no sockets, because those would stop the fake clock. It can
+// be replaced once. The successor uses the same lock table, as if it had read the Raft log.
+type server struct {
+	t                *testing.T
+	first, successor *member
+	current          atomic.Pointer[member]
+
+	syncTime, stallTime atomic.Int64 // a sync takes the longer of the two
 }
 
-// startServer starts a server, which stops when the test ends. It must be called in a synctest bubble.
-func startServer(t *testing.T) *server {
-	settings := config.Default().Admin
-	s := &server{
-		mux: http.NewServeMux(), history: history.New(settings.HistoryMemory << 20),
-		runs: runs.New(settings.OutputMemory << 20), requests: requests.New(), incidents: incidents.New(),
-	}
-	s.events = events.New(s.history.Add)
-	s.disk = &disk{Proposer: local.New(uint64(time.Now().UnixMicro())), written: make(chan *lock.Outcome, 1)}
-	s.setSyncTime(usualSync)
-	s.locks = service.New(s.disk, service.Config{
-		Limits: service.DefaultLimits(), Observer: observer{s}, Profile: true, Clustered: true,
-	})
-	s.locks.Lead("")
+// member is one process of the server.
+type member struct {
+	*stores.Stores
+	api.Node // nil, because reading needs only the methods below
 
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	jobBoard := board.New(board.Source{
-		Leader: s.leaderOfJobs, Changes: s.locks.JobsSince, Prefixes: s.prefixes, Incidents: s.incidents,
-	})
-	profile := contention.New(&s.profile, s.locks, s.lastServed)
-	running.Go(func() { s.commit(ctx) })
-	running.Go(func() { s.watchJobs(ctx, jobBoard) })
-	running.Go(func() { profile.Run(ctx) })
-	running.Go(func() { s.requests.Run(ctx, s.locks.Serves) })
-	running.Go(func() { s.meter.Run(ctx, &s.vitals, "", noConnections{}.OpenConnections) })
-	running.Go(func() { s.recordStates(ctx) })
-	closeAPI := s.startAPI(t, jobBoard, profile)
-	t.Cleanup(func() {
-		cancel()
-		running.Wait()
-		closeAPI()
-		s.events.Close()
-		s.locks.Close()
-	})
+	server *server
+	id     string
+	locks  *service.Service
+	disk   disk
+	mux    *http.ServeMux
+	memory share.Memory
+
+	isDead  atomic.Bool
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+	closers []func() // they are called in reverse
+}
+
+// startServer starts a server, which stops when the test ends. It must be called in a synctest bubble. The nodes of a
+// cluster have IDs, and a single server has none.
+func startServer(t *testing.T, isCluster bool) *server {
+	s := &server{t: t}
+	s.setSyncTime(usualSync)
+	// The table's times count from the start of a service, so both services must be created at the same instant.
+	grants := local.New(uint64(time.Now().UnixMicro()))
+	s.first, s.successor = s.newMember(grants), s.newMember(grants)
+	if isCluster {
+		s.first.id, s.successor.id = "a", "b"
+	}
+	s.first.lead()
+	s.first.watch()
 	synctest.Wait()
 	return s
 }
 
-func (s *server) startAPI(t *testing.T, jobBoard *board.Board, profile *contention.Profile) (stop func()) {
-	log, err := audit.Open(filepath.Join(t.TempDir(), "audit.jsonl"))
+func (s *server) newMember(grants *local.Proposer) *member {
+	settings := config.Default().Admin
+	m := &member{Stores: stores.New(settings.HistoryMemory<<20, settings.OutputMemory<<20), server: s}
+	m.disk = disk{Proposer: grants, written: make(chan *lock.Outcome, 1)}
+	m.locks = service.New(&m.disk, service.Config{
+		Limits: service.DefaultLimits(), Observer: m.Stores, Profile: true, Clustered: true,
+	})
+	lines := charts.New(func() charts.Sample { return charts.Sample{Serving: m.locks.Serves()} })
+	m.memory = share.Memory{History: m.History, Charts: lines, Tables: m.Tables()}
+	m.ctx, m.cancel = context.WithCancel(context.Background())
+	m.closers = []func(){m.locks.Close, m.Stop, lines.Close}
+	s.t.Cleanup(m.stop)
+	return m
+}
+
+// watch starts to record the node's state. A follower also copies the leader's records.
+func (m *member) watch() {
+	watched := stores.Node{
+		State: m.State, Members: m.Members, Connections: noConnections{}.OpenConnections,
+		Deadlocks: m.deadlocks, Ask: m.server.first.answerPeer, Logger: noLog,
+		Describe: func(cycle service.Deadlock) string { return api.DeadlockOf(cycle).Message },
+	}
+	m.running.Go(func() { m.Watch(m.ctx, watched, m.memory) })
+}
+
+// deadlocks keeps a follower from reading the lock table, which the leader changes meanwhile.
+func (m *member) deadlocks() []service.Deadlock {
+	if !m.locks.Serves() {
+		return nil
+	}
+	return m.locks.Deadlocks()
+}
+
+// lead starts the rest of the process, and grants locks.
+func (m *member) lead() {
+	m.locks.Lead("")
+	m.StartCollecting(m.locks, m.locks.Serves, nil)
+	jobBoard, stopBoard := m.StartBoard(m.locks, m.prefixes)
+	log, err := audit.Open(filepath.Join(m.server.t.TempDir(), "audit.jsonl"))
 	if err != nil {
-		t.Fatal(err)
+		m.server.t.Fatal(err)
 	}
-	keys := table.New(s.locks)
-	lines := charts.New(func() charts.Sample { return charts.Sample{Serving: s.locks.Serves()} })
-	journal, _, _ := s.history.Journal()
-	tables := share.ByName[statefile.Table]{
-		"journal": journal, "runs": s.runs, "profile": &s.profile, "incidents": s.incidents,
-		requests.Name: s.requests, recent.TableName: &s.vitals, problems.Name: problems.NewStore(problems.MaxEpisodes),
-	}
+	keys := table.New(m.locks)
 	type locksWithBoard struct {
 		*service.Service
 		*board.Board
 	}
 	a := api.New(api.Config{
-		Locks: locksWithBoard{s.locks, jobBoard}, Connections: noConnections{}, Node: singleNode{locks: s.locks},
-		Table: keys, Events: s.events, Memory: share.Memory{History: s.history, Charts: lines, Tables: &tables},
-		Runs: s.runs, Contention: profile, Audit: log, Namespaces: s.namespaces,
+		Locks: locksWithBoard{m.locks, jobBoard}, Connections: noConnections{}, Node: m, Table: keys,
+		Events: m.Events, Memory: m.memory, Runs: m.Runs, Contention: m.Profile, Audit: log, Namespaces: m.namespaces,
 		Refused:  func() map[string]uint64 { return nil },
 		Ready:    func() error { return nil },
 		Settings: func() []api.Setting { return nil },
 	})
-	a.Routes(s.mux)
-	ctx, cancel := context.WithCancel(context.Background())
-	var judging sync.WaitGroup
-	judging.Go(func() { a.Judge(ctx) })
-	return func() {
-		cancel()
-		judging.Wait()
-		a.Stop()
-		lines.Close()
-		keys.Close()
-		log.Close()
+	m.mux = http.NewServeMux()
+	a.Routes(m.mux)
+	m.closers = append(m.closers, stopBoard, func() { log.Close() }, keys.Close, a.Stop)
+	m.running.Go(m.commit)
+	m.running.Go(func() { a.Judge(m.ctx) })
+	m.server.current.Store(m)
+}
+
+func (m *member) stop() {
+	m.cancel()
+	m.running.Wait()
+	for len(m.closers) > 0 {
+		last := len(m.closers) - 1
+		m.closers[last]()
+		m.closers = m.closers[:last]
 	}
 }
 
-// ask sends a request to the admin API, as an admin with this name.
+// locks returns the service to which clients send their requests now.
+func (s *server) locks() *service.Service { return s.current.Load().locks }
+
+func (s *server) setNamespaces(list ...service.Namespace) {
+	s.first.locks.SetNamespaces(list)
+	s.successor.locks.SetNamespaces(list)
+}
+
+// restart shuts the server down in good order, and starts it from its files after a pause.
+func (s *server) restart(pause time.Duration) {
+	dir, ctx := s.t.TempDir(), context.Background()
+	s.first.OpenFiles(ctx, dir, noLog) // only now, because saving all the time would be slow
+	s.first.cancel()
+	s.first.running.Wait() // so that it records a shutdown
+	s.first.locks.Follow("")
+	s.first.stop()
+	s.first.CloseFiles(ctx)
+	time.Sleep(pause)
+
+	s.successor.OpenFiles(ctx, dir, noLog)
+	time.Sleep(100 * ms) // for the files to load
+	s.successor.CloseFiles(ctx)
+	s.successor.lead()
+	s.successor.watch()
+}
+
+// failOver kills the leader. Its follower, which must be watching, takes over after a pause.
+func (s *server) failOver(pause time.Duration) {
+	s.first.isDead.Store(true)
+	s.first.locks.Follow("")
+	s.first.stop()
+	time.Sleep(pause)
+	s.successor.lead()
+}
+
+// answerPeer answers a follower's request for the records.
+func (m *member) answerPeer(_ context.Context, _ replica.Member, _ string, query url.Values, into any) error {
+	if m.isDead.Load() {
+		return errors.New("connection refused")
+	}
+	var after share.Cursor
+	if err := json.Unmarshal([]byte(query.Get("after")), &after); err != nil {
+		return err
+	}
+	encoded, err := json.Marshal(m.memory.Part(after))
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(encoded, into)
+}
+
+// ask sends a request to the admin API, as an admin with this name. It waits until a server serves.
 func (s *server) ask(admin, method, path, body string) (status int, answer []byte) {
+	for !s.locks().Serves() {
+		time.Sleep(time.Second)
+	}
 	r := httptest.NewRequest(method, "http://localhost/api/v1"+path, strings.NewReader(body))
 	user := access.User{Name: admin, Role: access.Admin, Address: "10.0.0.7", Via: access.ViaBearer}
 	recorded := httptest.NewRecorder()
-	s.mux.ServeHTTP(recorded, r.WithContext(access.WithUser(r.Context(), user)))
-	answer, _ = io.ReadAll(recorded.Body) // it is in memory
-	return recorded.Code, answer
+	s.current.Load().mux.ServeHTTP(recorded, r.WithContext(access.WithUser(r.Context(), user)))
+	return recorded.Code, recorded.Body.Bytes()
 }
 
-// disk applies each entry at once, and leaves it to server.commit to report that when the write would have ended.
+// disk applies each entry at once, and leaves it to member.commit to report that when the write would have ended.
 type disk struct {
 	*local.Proposer
-	written  chan *lock.Outcome // at most one entry is in flight
-	syncTime atomic.Int64
+	written chan *lock.Outcome // at most one entry is in flight
 }
 
 func (d *disk) Propose(e *lock.Entry) (*lock.Outcome, bool) {
@@ -162,131 +231,53 @@ func (d *disk) Propose(e *lock.Entry) (*lock.Outcome, bool) {
 	return nil, false
 }
 
-func (s *server) setSyncTime(d time.Duration) { s.disk.syncTime.Store(int64(d)) }
+func (s *server) setSyncTime(d time.Duration) { s.syncTime.Store(int64(d)) }
 
-func (s *server) commit(ctx context.Context) {
+func (m *member) commit() {
 	for {
 		select {
-		case <-ctx.Done():
+		case <-m.ctx.Done():
 			return
-		case outcome := <-s.disk.written:
-			took := time.Duration(s.disk.syncTime.Load())
+		case outcome := <-m.disk.written:
+			took := time.Duration(max(m.server.syncTime.Load(), m.server.stallTime.Load()))
 			time.Sleep(took)
-			s.meter.Synced(took)
-			s.meter.Committed(took)
-			s.locks.Applied(outcome)
-			s.locks.Next()
+			m.Meter.Synced(took)
+			m.Meter.Committed(took)
+			m.locks.Applied(outcome)
+			m.locks.Next()
 		}
 	}
 }
 
-func (s *server) watchJobs(ctx context.Context, jobBoard *board.Board) {
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-		if s.locks.Serves() {
-			jobBoard.Look()
-		}
-	}
-}
-
-func (s *server) leaderOfJobs() jobs.Leader {
-	follows := !s.locks.Serves()
-	waiters := s.locks.JobWaiters()
-	l := jobs.Leader{Waiting: waiters.Keys, Since: waiters.Since, Follows: follows}
-	for _, o := range s.history.Outages(0) {
-		from, to := time.Duration(o.From)*time.Microsecond, time.Duration(o.To)*time.Microsecond
-		l.Outages = append(l.Outages, lock.Outage{From: from, To: to})
-	}
-	return l
-}
-
-// lastServed returns when the server last served before it began to serve again, or zero.
-func (s *server) lastServed(resumed time.Time) time.Time {
-	if ended := s.history.Outages(resumed.Add(-time.Second).UnixMicro()); len(ended) > 0 {
-		return time.UnixMicro(ended[0].From)
-	}
-	if outage, found := s.history.OutageUntil(resumed); found {
-		return time.UnixMicro(outage.From)
-	}
-	return time.Time{}
-}
-
-func (s *server) recordStates(ctx context.Context) {
-	n := singleNode{locks: s.locks}
-	recorder.Run(ctx, recorder.Config{
-		State: n.State, Members: n.Members, Deadlocks: s.locks.Deadlocks,
-		Describe: func(cycle service.Deadlock) string { return api.DeadlockOf(cycle).Message },
-		History:  s.history, Record: s.events.Add, Logger: slog.New(slog.DiscardHandler),
-	})
-}
-
-func (s *server) prefixes() (list []string) {
-	for _, n := range s.locks.Namespaces() {
+func (m *member) prefixes() (list []string) {
+	for _, n := range m.locks.Namespaces() {
 		list = append(list, n.Prefix)
 	}
 	return list
 }
 
-func (s *server) namespaces() (list []api.Namespace) {
-	for _, n := range s.locks.Namespaces() {
+func (m *member) namespaces() (list []api.Namespace) {
+	for _, n := range m.locks.Namespaces() {
 		list = append(list, api.Namespace{Prefix: n.Prefix, Locks: api.Quota{Use: n.Locks, Limit: n.MaxLocks}})
 	}
 	return list
 }
 
-// observer passes the service's events to the stores.
-type observer struct{ *server }
-
-func (o observer) AcquireDecided(e *service.AcquireEvent) (answered func()) {
-	o.events.Acquired(e, "")
-	o.runs.Acquired(e, "")
-	o.requests.Acquired(e)
-	return nil
-}
-
-func (o observer) ReleaseDecided(e *service.ReleaseEvent) {
-	o.events.Released(e, "")
-	o.runs.Released(e, "")
-	o.requests.Released(e)
-}
-
-func (o observer) LeaseEnded(e *service.LeaseEvent) {
-	o.events.Expired(e, "")
-	o.requests.Expired(e)
-}
-
-func (o observer) RunEnded(e *service.RunEvent) {
-	o.events.RunTraced(e, "")
-	o.runs.Ended(e, "")
-}
-
-func (o observer) AttemptRefused(e *service.AcquireEvent)  { o.events.Acquired(e, "") }
-func (o observer) ReleaseRepeated(e *service.RepeatEvent)  { o.runs.Repeated(e) }
-func (o observer) LeaseRenewed(e *service.RenewEvent)      { o.events.LeaseRenewed(e) }
-func (o observer) GateChanged(g service.Gate, closed bool) { o.events.GateChanged(g, closed) }
-
-// singleNode has the methods of api.Node that reading needs.
-type singleNode struct {
-	api.Node
-	locks *service.Service
-}
-
-func (n singleNode) State() node.State {
-	st := node.State{Role: node.Single, Durable: true, Serving: n.locks.Serves(), Level: lock.Level}
-	if !st.Serving {
+func (m *member) State() node.State {
+	st := node.State{ID: m.id, Role: node.Single, Durable: true, Serving: m.locks.Serves(), Level: lock.Level}
+	first := m.server.first
+	switch {
+	case st.Serving:
+	case m != first && !first.isDead.Load():
+		st.Clustered, st.Role, st.Leader.ID = true, replica.Follower, first.id
+	default:
 		st.Reason = "no leader"
 	}
 	return st
 }
 
-func (singleNode) Draining() bool                 { return false }
-func (singleNode) Members() []replica.MemberState { return nil }
+func (*member) Draining() bool                 { return false }
+func (*member) Members() []replica.MemberState { return nil }
 
 type noConnections struct{}
 

@@ -2,13 +2,14 @@ package corpus
 
 import (
 	"encoding/json"
-	"fmt"
 	"hash/fnv"
 	"math"
 	"math/rand/v2"
 	"net/http"
 	"runtime"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,11 +33,12 @@ type workload struct {
 
 // world is a workload that is being played.
 type world struct {
-	t       *testing.T
-	server  *server
-	names   *names
-	ended   chan struct{}
-	running sync.WaitGroup
+	t              *testing.T
+	server         *server
+	names          *names
+	ended          chan struct{}
+	running        sync.WaitGroup
+	claims, nudges atomic.Uint64
 }
 
 // stage is the part of a world that belongs to one story.
@@ -44,12 +46,16 @@ type stage struct {
 	*world
 	start, begin, finish time.Time // of the world, and of the story's fault
 	pace                 float64   // multiplies all rates
+	// hasOneKindOfWork means that the story would be another one if its pods also held its keys in the ordinary way.
+	hasOneKindOfWork bool
 
 	mu        sync.Mutex
 	random    *rand.Rand
 	ledger    ledger
 	working   map[string][]*call // by subject
 	hasChange bool
+	keyspaces []*keyspace
+	last      sample // the story's last request
 }
 
 // firstDay is a Monday. Each seed starts at another time of that week.
@@ -62,53 +68,87 @@ func randomFor(seed uint64, name string) *rand.Rand {
 }
 
 // play runs the workload in fake time.
-func (w workload) play(t *testing.T, seed uint64) (o outcome) {
+func (w workload) play(t *testing.T, d disturbance, seed uint64) (o outcome) {
+	if d.retime != nil {
+		d.retime(&w)
+	}
 	synctest.Test(t, func(t *testing.T) {
 		random := randomFor(seed, w.name)
 		time.Sleep(time.Until(firstDay) + time.Duration(random.Int64N(int64(7*24*time.Hour))))
-		start := time.Now()
-		played := &world{t: t, server: startServer(t), names: newNames(random), ended: make(chan struct{})}
+		played := &world{t: t, server: startServer(t, d.isCluster), names: newNames(random), ended: make(chan struct{})}
 		t.Cleanup(played.end)
+		begin := time.Now().Add(w.lead)
+		stages, end := w.setUp(played, d, random, &o)
 
-		var stages []*stage
-		var end time.Time
-		add := func(one story, delay time.Duration) {
-			s := &stage{world: played, start: start, begin: start.Add(w.lead + delay), working: map[string][]*call{}}
-			s.finish = s.begin.Add(w.length)
-			s.random = rand.New(rand.NewPCG(random.Uint64(), 0))
-			s.pace = 0.8 + 0.45*s.random.Float64()
-			s.ledger.holds = map[string][]*call{}
-			stages = append(stages, s)
-			if found := one.play(s); found != nil {
-				found.story, found.ledger, found.staged = one.name, &s.ledger, span{s.begin, s.finish}
-				o.truths = append(o.truths, found)
-			}
-			end = s.finish.Add(w.tail)
+		for _, at := range w.readingTimes(begin) {
+			time.Sleep(time.Until(at))
+			synctest.Wait()
+			o.earlier = append(o.earlier, played.read(begin))
 		}
-		for _, one := range w.background {
-			add(one, 0)
-		}
-		for i, one := range w.stories {
-			add(one, time.Duration(i)*w.stagger)
-		}
-
 		time.Sleep(time.Until(end))
 		synctest.Wait()
-		since := max(time.Hour, time.Since(start.Add(w.lead))+time.Minute)
-		o.readAt, o.readSince, o.rows = time.Now(), since, played.readRows(since)
-		played.end()
-		for _, s := range stages {
-			o.ledgers = append(o.ledgers, &s.ledger)
-			o.hasChange = o.hasChange || s.hasChange
-		}
-		for _, found := range o.truths {
-			if found.ongoing {
-				found.staged.to = o.readAt
+		o.reading = played.read(begin)
+		for _, earlier := range o.earlier {
+			for i := range earlier.rows {
+				earlier.rows[i].lastPage = played.open(&earlier.rows[i])
 			}
-			found.collectHarms()
 		}
+		played.end()
+		o.collect(stages)
 	})
 	return o
+}
+
+// setUp starts the stories and the disturbance, and adds their truths to an outcome. end is when to read the list.
+func (w workload) setUp(played *world, d disturbance, random *rand.Rand, o *outcome) (stages []*stage, end time.Time) {
+	newStage := func(delay time.Duration) *stage {
+		s := &stage{world: played, start: time.Now(), begin: time.Now().Add(w.lead + delay)}
+		s.finish = s.begin.Add(w.length)
+		s.random = rand.New(rand.NewPCG(random.Uint64(), 0))
+		s.pace = 0.8 + 0.45*s.random.Float64()
+		s.ledger.holds, s.working = map[string][]*call{}, map[string][]*call{}
+		stages = append(stages, s)
+		return s
+	}
+	var last *stage
+	var found *truth
+	for i, one := range slices.Concat(w.background, w.stories) {
+		last = newStage(time.Duration(max(0, i-len(w.background))) * w.stagger)
+		found = one.play(last)
+		if found != nil {
+			found.story, found.ledger, found.staged = one.name, &last.ledger, span{last.begin, last.finish}
+			o.truths = append(o.truths, found)
+		}
+	}
+	end = last.finish.Add(w.tail)
+	if d.play == nil {
+		return stages, end
+	}
+
+	own := newStage(0)
+	end = slices.MaxFunc([]time.Time{end, own.finish}, time.Time.Compare)
+	o.added = d.play(own, last, found)
+	if o.added != nil {
+		o.added.story = d.name
+	}
+	return stages, end
+}
+
+// collect adds what the clients have measured.
+func (o *outcome) collect(stages []*stage) {
+	for _, s := range stages {
+		o.ledgers = append(o.ledgers, &s.ledger)
+		o.hasChange = o.hasChange || s.hasChange
+	}
+	for _, found := range o.truths {
+		if found.ongoing {
+			found.staged.to = o.readAt
+		}
+		found.collectHarms()
+	}
+	if o.added != nil && !o.added.ofServer {
+		o.added.collectHarms()
+	}
 }
 
 // aftermath is how long the last holds of a fault can go on doing harm.
@@ -121,15 +161,6 @@ func (t *truth) collectHarms() {
 			t.harms = append(t.harms, h)
 		}
 	}
-}
-
-func (w *world) readRows(since time.Duration) []row {
-	status, answer := w.server.ask("reader", http.MethodGet, fmt.Sprintf("/problems?since=%.0fs", since.Seconds()), "")
-	var list struct{ Rows []row }
-	if err := json.Unmarshal(answer, &list); err != nil || status != http.StatusOK {
-		w.t.Fatalf("/problems answered %d %s", status, answer)
-	}
-	return list.Rows
 }
 
 // act sends an admin's action.
@@ -151,9 +182,15 @@ func (w *world) end() {
 	w.running.Wait()
 }
 
-func (w *world) spawn(f func()) { w.running.Go(f) }
+// nudge returns less than a microsecond, and another time at each call. So no two clients run at the same instant, and
+// the seed alone decides in which order they draw their random numbers.
+func (w *world) nudge() time.Duration { return 1 + time.Duration(w.nudges.Add(1)%997) }
 
-func (w *world) sleep(d time.Duration) {
+func (w *world) spawn(f func()) { w.at(time.Now(), f) }
+
+func (w *world) sleep(d time.Duration) { w.sleepExactly(max(0, d) + w.nudge()) }
+
+func (w *world) sleepExactly(d time.Duration) {
 	select {
 	case <-time.After(d):
 	case <-w.ended:
@@ -165,8 +202,9 @@ func (w *world) sleepUntil(at time.Time) { w.sleep(time.Until(at)) }
 
 // at calls f in a goroutine of its own at some time.
 func (w *world) at(when time.Time, f func()) {
-	w.spawn(func() {
-		w.sleepUntil(when)
+	delay := max(0, time.Until(when)) + w.nudge()
+	w.running.Go(func() {
+		w.sleepExactly(delay)
 		f()
 	})
 }
@@ -184,10 +222,14 @@ func (w *world) every(period time.Duration, f func(tick time.Time)) {
 
 // arrivals calls f in a new goroutine at random times, about perSecond times a second.
 func (s *stage) arrivals(perSecond float64, f func()) {
+	pause := func() time.Duration {
+		return time.Duration(-math.Log(1-s.float()) / (perSecond * s.pace) * float64(time.Second))
+	}
 	s.spawn(func() {
-		for {
-			s.sleep(time.Duration(-math.Log(1-s.float()) / (perSecond * s.pace) * float64(time.Second)))
-			s.spawn(f)
+		for next := pause(); ; {
+			s.sleepExactly(next)
+			next = pause() // before f can draw
+			s.running.Go(f)
 		}
 	})
 }
@@ -210,6 +252,11 @@ func (s *stage) noteChange() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.hasChange = true
+}
+
+// hasNewVersion reports whether a rollout has changed one of the story's programs.
+func (s *stage) hasNewVersion() bool {
+	return slices.ContainsFunc(s.ledger.programs, func(p *program) bool { return p.version > 0 })
 }
 
 // note records a harm that has lasted until now.

@@ -91,7 +91,7 @@ func leakedLock(s *stage) *truth {
 	leaker, key := app.pods[0], keys.known[0]
 	s.arrivals(1.5, func() { app.pick().hold(keys.pick(), within(5*time.Second), s.typically(60*ms)) })
 	s.at(s.begin, func() { leaker.acquire(key, within(time.Minute)) })
-	return &truth{symptom: timedOut, ongoing: true, cause: cause{
+	return &truth{symptom: timedOut, ongoing: true, endsWithRestart: true, cause: cause{
 		mechanisms: []mechanism{oneLongHold}, pods: []*pod{leaker}, keys: []string{key},
 	}}
 }
@@ -160,7 +160,7 @@ func frozenHolder(s *stage) *truth {
 	s.arrivals(0.4, func() { app.pick().hold(key, within(time.Minute), s.typically(200*ms)) })
 	s.at(s.begin, func() {
 		g := frozen.acquire(key, within(time.Minute))
-		g.stopRenewing()
+		g.stopRenewing(stoodStill)
 		g.work(time.Until(s.finish))
 		g.release()
 	})
@@ -172,7 +172,7 @@ func shorterLease(s *stage) *truth {
 	app, keys := s.program(2), s.keyspace(0)
 	app.rollOutFault()
 	s.arrivals(0.5, func() {
-		p, t := app.pick(), terms{wait: 5 * time.Second, lease: time.Minute, maximum: ms}
+		p, t := app.pick(), terms{wait: 5 * time.Second, lease: time.Minute, isPlain: true}
 		if p.isBad() {
 			t.lease = 3 * time.Second
 		}
@@ -184,14 +184,14 @@ func shorterLease(s *stage) *truth {
 // massExpiry has a pod that is killed while it holds several hundred locks.
 func massExpiry(s *stage) *truth {
 	app, keys := s.program(3), s.keyspace(0)
-	killed := app.pods[0]
+	dead := app.pods[0]
 	s.finish = s.begin.Add(time.Minute)
 	s.arrivals(0.5, func() { app.pick().hold(keys.pick(), within(5*time.Second), s.typically(time.Second)) })
 	s.at(s.begin, func() {
-		app.retire(killed)
+		app.retire(dead)
 		var held []*grant
 		for range s.between(400, 550) {
-			if g := killed.acquire(keys.pick(), within(5*time.Second)); g != nil { // it can draw a key twice
+			if g := dead.acquire(keys.pick(), within(5*time.Second)); g != nil { // it can draw a key twice
 				held = append(held, g)
 			}
 		}
@@ -200,7 +200,7 @@ func massExpiry(s *stage) *truth {
 			g.abandon(lost)
 		}
 	})
-	return &truth{symptom: lost, cause: cause{mechanisms: []mechanism{expiry}, pods: []*pod{killed}}}
+	return &truth{symptom: lost, cause: cause{mechanisms: []mechanism{expiry}, pods: []*pod{dead}}}
 }
 
 // failingVersion raises errors in half of its holds.
@@ -260,7 +260,7 @@ func twoSpellings(s *stage) *truth {
 func fullQuota(s *stage) *truth {
 	const limit = 50
 	app, batch, prefix, orders, exports := s.program(2), s.program(1), s.key()+"/", s.keyspace(0), s.keyspace(0)
-	s.server.locks.SetNamespaces([]service.Namespace{{Prefix: prefix, MaxLocks: limit}})
+	s.server.setNamespaces(service.Namespace{Prefix: prefix, MaxLocks: limit})
 	s.arrivals(1, func() { app.pick().hold(prefix+orders.pick(), within(5*time.Second), s.typically(100*ms)) })
 	for range limit {
 		s.at(s.begin.Add(s.about(2*time.Second)), func() {
@@ -295,9 +295,9 @@ func serverOutage(s *stage) *truth {
 	s.finish = s.begin.Add(s.about(7 * time.Second))
 	s.arrivals(3, func() { app.pick().hold(keys.pick(), within(30*time.Second), s.typically(100*ms)) })
 	s.at(s.begin, func() {
-		s.server.locks.Follow("")
+		s.server.locks().Follow("")
 		s.sleepUntil(s.finish)
-		s.server.locks.Lead("")
+		s.server.locks().Lead("")
 	})
 	return &truth{symptom: waited, ofServer: true, cause: cause{
 		mechanisms: []mechanism{outage}, ruledOut: []mechanism{moreRequests},

@@ -73,6 +73,7 @@ type cause struct {
 	pods       []*pod
 	keys       []string
 	ruledOut   []mechanism // plausible, but false
+	denied     []mechanism // false even beside the true cause
 }
 
 // culprits returns the pods to which the cause points.
@@ -89,9 +90,10 @@ type truth struct {
 	symptom symptom
 	cause   cause
 
-	noTrace  bool // the server receives nothing that differs from a healthy day
-	ofServer bool // it affects all keys and programs
-	ongoing  bool // it hasn't ended when the list is read
+	noTrace         bool // the server receives nothing that differs from a healthy day
+	ofServer        bool // it affects all keys and programs
+	ongoing         bool // it hasn't ended when the list is read
+	endsWithRestart bool // it is ongoing only until the culprit is restarted
 
 	story  string
 	ledger *ledger
@@ -115,7 +117,8 @@ type outcome struct {
 	truths    []*truth  // none if the workload is healthy
 	ledgers   []*ledger // also of the healthy stories
 	hasChange bool      // somebody changed something, so a neutral row is justified
-	readAt    time.Time
-	readSince time.Duration // the length of the list's range
-	rows      []row
+	added     *truth    // the harm of the disturbance, or nil
+
+	reading // the last one
+	earlier []reading
 }
