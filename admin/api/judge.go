@@ -42,7 +42,7 @@ func (a *API) collectPast(from, to int64) *listing.Past {
 	p := &listing.Past{
 		From: min(a.recordedSince(time.UnixMilli(from)), to), To: to, Now: time.Now().UnixMilli(),
 		Nodes: a.nodeIDs(), Slots: a.optional().measurements.Slots(), Leaderships: store.Terms(),
-		Jobs: map[string]*jobs.Status{}, IncidentsOf: a.incidentsOf,
+		Jobs: map[string]*jobs.Status{}, IncidentsOf: a.incidentsOf, WasInUse: store.WasInUse,
 	}
 	for _, n := range a.allNamespaces() {
 		p.Namespaces = append(p.Namespaces, n.Prefix)

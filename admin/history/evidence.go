@@ -51,3 +51,13 @@ func (s *Store) HoldsSince() int64 {
 	}
 	return 0
 }
+
+// WasInUse reports whether a request or a hold ended in the minutes between two Unix times in µs.
+func (s *Store) WasInUse(from, to int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.all, func(m Minute) bool {
+		hadRequests := m.Released > 0 || m.Expired > 0 || m.Timeout > 0 || m.Busy > 0 || m.Rejected > 0
+		return hadRequests && overlapsMinute(m.Minute, from, to)
+	})
+}

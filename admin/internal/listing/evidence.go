@@ -65,7 +65,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 		e.addPresent(in)
 	}
 	e.alignPatterns(in)
-	in.Faults = v.faults()
+	in.Faults, in.Victims = v.faults(), e.victimsAmong(in.Holds)
 	dropped := problems.Span{To: logged.DroppedUntil / 1000}
 	unseen := slices.Concat(in.Incomplete, e.withoutOutages(e.missing), []problems.Span{dropped})
 	in.Incomplete = slices.Concat(unseen, e.missing, spansOf(logged.Omitted))
@@ -194,21 +194,4 @@ func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review,
 	if h.Known != nil {
 		in.Harms = append(in.Harms, h)
 	}
-}
-
-// faults returns the times in which the server or a deadlock kept clients waiting.
-func (v *review) faults() (list []problems.Fault) {
-	for _, f := range v.Facts {
-		for _, o := range f.Occurrences {
-			fault := problems.Fault{Span: problems.Span{From: o.From, To: o.To}, Kind: faultKindOf(&f)}
-			if fault.Kind == problems.Outage || fault.Kind == problems.SlowCommits {
-				list = append(list, fault)
-			}
-		}
-	}
-	for _, e := range v.eventsOf(events.Deadlock) {
-		during := problems.Span{From: timeOf(e).From, To: timeOf(e).To}
-		list = append(list, problems.Fault{Span: during, Kind: problems.Deadlock, Keys: namesIn(stepsOf(e), keyOf)})
-	}
-	return list
 }

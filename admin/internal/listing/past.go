@@ -18,7 +18,8 @@ type Past struct {
 	HistoryBegan int64           // Unix time in µs
 	Events       []history.Event // the result of HistoryQuery
 	Leaderships  []history.Term
-	Outages      []history.Outage // since From
+	Outages      []history.Outage          // since From
+	WasInUse     func(from, to int64) bool // between two Unix times in µs
 
 	Jobs        map[string]*jobs.Status // by key
 	IncidentsOf func(key string) []*jobs.Incident

@@ -64,7 +64,7 @@ func (s *Sources) listing(asked problems.Span, within scope.Scope, now int64, wi
 	isOverdue := func(gap problems.Span) bool { return gap.Length() > 2*problems.Period }
 	unjudged := filtered(coverage.Unjudged(asked), isOverdue)
 	l.addGaps("Only the server's own faults are known, because no leader has judged this time yet.", unjudged...)
-	l.addGaps("Some records or problems of this time were dropped, because there were too many.", coverage.Partial...)
+	l.addGaps("Some records of this time are missing, so the list may be incomplete.", coverage.Partial...)
 
 	latest := s.Past(now-problems.Lookback, now)
 	if len(unjudged) > 0 {
@@ -136,13 +136,8 @@ func (l *Listing) entries() []*entry {
 		entries = append(entries, &entry{Fact: f})
 	}
 	slices.SortFunc(entries, latestFirst)
-	detected := entries
-	for _, p := range l.judged {
+	for _, p := range l.handToFaults(entries) {
 		e := &entry{Fact: p.Fact(l.Now), judged: p}
-		if at := slices.IndexFunc(detected, e.isEffectOf); at >= 0 {
-			detected[at].addEffect(e)
-			continue
-		}
 		if e.To < l.keptSince {
 			e.Detail = strings.TrimSpace(e.Detail + "\nThe holds of that time are no longer kept, so the links show less.")
 		}
@@ -220,43 +215,13 @@ func (e *entry) rank() int {
 	return 2
 }
 
-// faultKindOf returns the kind of cause that a detector's fact is for the clients' harm, or "".
-func faultKindOf(f *recent.Fact) problems.CauseKind {
-	switch {
-	case f.Kind == "outage", f.Kind == "stall":
-		return problems.Outage
-	case f.Kind == "deadlock":
-		return problems.Deadlock
-	case f.SlowsCommits:
-		return problems.SlowCommits
-	}
-	return ""
-}
-
-// isEffectOf reports whether a problem is only the waiting that a detector's fact has caused.
-// Lost locks keep their row.
-func (e *entry) isEffectOf(detected *entry) bool {
-	main := e.judged.Main()
-	hasCause := main.Cause.Kind != "" && main.Cause.Kind == faultKindOf(&detected.Fact)
-	return hasCause && main.Symptom.IsWaiting() && detected.HappenedIn(main.From-sameTime, main.To)
-}
-
-func (e *entry) addEffect(effect *entry) {
-	for _, part := range effect.judged.Parts {
-		if harm := part.Harm(); harm != "" {
-			e.Detail += "\n" + part.Fact().Where + ": " + harm
-		}
-	}
-	e.AddNames(&effect.Fact)
-	e.Current = e.Current || effect.Current
-}
-
 // absorb joins an earlier row to that of a concern if they are one problem, and reports whether it did.
 func (e *entry) absorb(past *entry, now int64) bool {
 	if !e.continues(past, now) {
 		return false
 	}
 	isExplainedBetter := past.judged != nil && (e.Kind == "queue" || e.concern.Lines[0].Kind == diagnosis.KindRefusedWork)
+	beganOtherwise := past.judged != nil && e.Kind == "job" && past.Title != e.Title
 	switch {
 	case e.judged != nil, past.judged == nil && len(e.Occurrences) > 0 && e.concern.Incident == nil:
 		e.Detail += "\n" + past.Summary
@@ -266,6 +231,12 @@ func (e *entry) absorb(past *entry, now int64) bool {
 			past.Kind = e.Kind
 		}
 		past.AddLinks(e.Links)
+		e.Fact, e.judged = past.Fact, past.judged
+	case beganOtherwise: // a hung run that is killed has not just failed
+		past.Summary = past.judged.Parts[0].Fact().Summary + " Now: " + e.Summary
+		past.Kind, past.Severe, past.Current = e.Kind, e.Severe, true
+		past.AddLinks(e.Links)
+		past.AddNames(&e.Fact)
 		e.Fact, e.judged = past.Fact, past.judged
 	default:
 		e.Cover(past.From, past.To)
@@ -299,8 +270,9 @@ func (e *entry) continues(past *entry, now int64) bool {
 			isOfState = past.judged.End() >= e.concern.Incident.Since.UnixMilli()
 		}
 		isOfGroup := e.concern.Key == "" && main.Symptom.IsOfJob() && (past.Where == e.Where || main.Cause.Host() == e.Where)
-		explainsState := main.Symptom.IsOfJob() || main.Symptom == problems.Lost && e.judged == nil
-		return explainsState && isOfState && (sharesKey || isOfGroup)
+		isOfJob := past.judged.Has(func(e *problems.Episode) bool { return e.Symptom.IsOfJob() })
+		explainsState := isOfJob || main.Symptom == problems.Lost && e.Kind == "job" && e.judged == nil
+		return explainsState && isOfState && (sharesKey || isOfGroup) && !past.judged.IsSafety()
 	case "quota":
 		return past.Current && main.Symptom == problems.Rejected && main.Namespace == e.Where
 	}

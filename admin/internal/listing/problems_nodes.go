@@ -10,7 +10,7 @@ import (
 const sameTime = 30_000
 
 // joinNodeFacts gives one incident one row. An interruption includes the nodes that stood still or were down only at that time,
-// and a node that was down includes its own stalls.
+// and the slow commits and abandoned handshakes of its recovery. A node that was down includes its own stalls.
 func joinNodeFacts(facts []recent.Fact) []recent.Fact {
 	isJoined := map[string]bool{}
 	for _, kind := range []string{"outage", "node"} {
@@ -23,6 +23,7 @@ func joinNodeFacts(facts []recent.Fact) []recent.Fact {
 			for _, part := range parts {
 				isJoined[part.ID()] = true
 				whole.Cover(part.From, part.To)
+				whole.SlowsCommits = whole.SlowsCommits || part.SlowsCommits
 				whole.Detail += "\n" + part.Headline + ". " + part.Detail
 			}
 			whole.Summary += stallStory(filtered(parts, func(f recent.Fact) bool { return f.Kind == "stall" }))
@@ -32,7 +33,8 @@ func joinNodeFacts(facts []recent.Fact) []recent.Fact {
 }
 
 func isPartOf(part, whole *recent.Fact) bool {
-	isOfInterruption := whole.Kind == "outage" && (part.Kind == "node" || part.Kind == "stall")
+	comesWithOutages := part.Kind == "node" || part.Kind == "stall" || part.Kind == "commits" || part.IsOfHandshakes()
+	isOfInterruption := whole.Kind == "outage" && comesWithOutages
 	isOwnStall := part.Kind == "stall" && part.Where == whole.Where
 	isAtOtherTime := func(o recent.Occurrence) bool {
 		return !slices.ContainsFunc(whole.Occurrences, func(w recent.Occurrence) bool {

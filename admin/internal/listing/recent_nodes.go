@@ -17,10 +17,12 @@ import (
 const (
 	// plannedWithin is how close to an admin's action a leader change counts as its result.
 	plannedWithin = 5 * time.Second
-	// maxHandOver is how long a planned interruption may last without being a problem.
+	// maxHandOver is how long a planned interruption may keep clients waiting without being a problem.
 	maxHandOver = 5 * time.Second
 	// longStall is the shortest stall that counts as a part of an interruption.
 	longStall = 2 * time.Second
+	// A server was in use if it had a request within inUseWithin before it stopped.
+	inUseWithin = time.Minute
 	// noticeTime is how long a leader that has resumed may need to notice that it was replaced.
 	noticeTime = 2 * time.Second
 )
@@ -50,10 +52,11 @@ func (v *review) addInterruptions() {
 		at := slices.IndexFunc(outages, func(o history.Outage) bool { return o.To == next.From })
 		stopped := v.endOfService(last)
 		pause := time.Duration(next.From-stopped) * time.Microsecond
-		isHandOver := pause < maxHandOver && v.wasPlanned(last)
+		isPlanned := v.wasPlanned(last)
+		isHarmless := isPlanned && (pause < maxHandOver || !v.past.WasInUse(stopped-inUseWithin.Microseconds(), stopped))
 		isNoticeable := at >= 0 || next.Node != last.Node
 		o := recent.Occurrence{From: min(stopped, next.From) / 1000, To: next.From / 1000, Count: 1}
-		if !o.Overlaps(v.From, v.To) || isHandOver || !isNoticeable {
+		if !o.Overlaps(v.From, v.To) || isHarmless || !isNoticeable {
 			continue
 		}
 
@@ -61,8 +64,10 @@ func (v *review) addInterruptions() {
 		f.Add(o)
 		leaders, missing = union(leaders, []string{last.Node}), v.missingMajority(o)
 		var story string
-		if next.Node != last.Node {
+		if next.Node != last.Node && !isPlanned {
 			changes++
+		}
+		if next.Node != last.Node {
 			story = next.Node + " took over from " + last.Node
 			if last.Why == recent.SlowDisk {
 				story += ", whose disk was slow"
@@ -180,13 +185,19 @@ func interruptionsStory(all []string) string {
 
 // wasPlanned reports whether an admin has ended a leadership.
 func (v *review) wasPlanned(t history.Term) bool {
-	if t.Why == node.ErrDraining.Error() || t.Why == recent.ShutDown {
+	if t.Why == node.ErrDraining.Error() || v.wasShutDown(t) {
 		return true
 	}
 	return slices.ContainsFunc(v.events[events.Action], func(e *history.Event) bool {
 		isNear := time.UnixMicro(e.At).Sub(time.UnixMicro(t.Until)).Abs() <= plannedWithin
 		return isNear && slices.Contains(handOverActions, e.Operator.Complete(e.Text).Action)
 	})
+}
+
+// wasShutDown reports whether a leadership ended because its node was shut down. The node may exit before the others
+// have copied that, so its announcement counts too.
+func (v *review) wasShutDown(t history.Term) bool {
+	return t.Why == recent.ShutDown || t.Why == recent.Stopping || v.past.Slots.WasShutDown(t.Node, t.Until/1000)
 }
 
 // addHandOvers adds a neutral fact for the leaders that were shut down, unless another fact already covers that time.
@@ -200,7 +211,7 @@ func (v *review) addHandOvers() {
 			isOfNode := f.Kind == "outage" || f.Kind == "node" && f.Where == last.Node
 			return isOfNode && f.HappenedIn(o.From, o.To+plannedWithin.Milliseconds())
 		})
-		if last.Why != recent.ShutDown || isListed {
+		if !v.wasShutDown(last) || isListed {
 			continue
 		}
 		f := recent.Fact{Kind: "node"}

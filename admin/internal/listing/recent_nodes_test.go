@@ -15,7 +15,10 @@ import (
 // atSecond returns the Unix time in ms of a second in the hour of newHour.
 func atSecond(second int) int64 { return 1_800_000_000_000 + 1000*int64(second) }
 
-func newHour() *Past { return &Past{From: atSecond(0), To: atSecond(3600), Now: atSecond(3600)} }
+func newHour() *Past {
+	isBusy := func(_, _ int64) bool { return true }
+	return &Past{From: atSecond(0), To: atSecond(3600), Now: atSecond(3600), WasInUse: isBusy}
+}
 
 func rowsOf(p *Past) []Problem {
 	return (&Listing{Report: reviewOf(p).Report}).Problems(new(diagnosis.Attention))

@@ -14,6 +14,14 @@ type Fault struct {
 	Keys []string // empty if it affected all
 }
 
+// FaultsOf returns one fault of the server for each time that some spans cover without a break.
+func FaultsOf(kind CauseKind, spans []Span) (faults []Fault) {
+	for _, s := range united(spans, 0) {
+		faults = append(faults, Fault{Span: s, Kind: kind})
+	}
+	return faults
+}
+
 func (k CauseKind) isOfServer() bool { return k == Outage || k == SlowCommits }
 
 // canBeOfFault is false for safety findings and jobs, which keep their own rows.

@@ -142,9 +142,8 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 	return isSameCause || isWithin && (isSameCulprit || areAlike || e.Cause.Kind == "")
 }
 
-// problemOf returns the problem that consists of some episodes, or nil if there are none.
-func problemOf(id string, episodes []*Episode) *Problem {
-	var parts []Part
+// PartsOf sorts episodes by their symptoms, the gravest first.
+func PartsOf(episodes []*Episode) (parts []Part) {
 	for _, e := range slices.SortedFunc(slices.Values(episodes), byGravity) {
 		last := len(parts) - 1
 		if last < 0 || parts[last][0].Symptom != e.Symptom {
@@ -152,6 +151,12 @@ func problemOf(id string, episodes []*Episode) *Problem {
 		}
 		parts[last] = append(parts[last], e)
 	}
+	return parts
+}
+
+// problemOf returns the problem that consists of some episodes, or nil if there are none.
+func problemOf(id string, episodes []*Episode) *Problem {
+	parts := PartsOf(episodes)
 	if parts == nil {
 		return nil
 	}

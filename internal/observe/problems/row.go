@@ -108,6 +108,16 @@ func (p Part) Fact() recent.Fact {
 	return f
 }
 
+// Losses counts some lost locks for the row of the fault that has caused them, and names their keys and programs.
+func (p Part) Losses() string {
+	sum, atLeast := p.total()
+	count := recent.Count(int(sum.N), "lock")
+	if atLeast {
+		count = "at least " + count
+	}
+	return fmt.Sprintf("It cost %s: %s, held by %s.", count, recent.List(p.places()), recent.List(p.Fact().Programs))
+}
+
 // FirstOf returns the first name, and counts the others.
 func FirstOf(names []string) string {
 	if len(names) <= 1 {

@@ -280,3 +280,65 @@ func FuzzMerge(f *testing.F) {
 		})
 	})
 }
+
+func TestASafetyFindingIsWithdrawnOnlyByEvidenceAgainstIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		refuted, renamed := episode(Repeated, "a", 4), episode(Repeated, "a", 5, 4)
+		refuted.Withdrawn, renamed.Pattern = true, "*"
+		for want, found := range map[string][]*Episode{
+			"repeated a 2": nil,
+			"repeated a 3": {episode(Repeated, "a", 4, 3)},
+			"repeated * 2": {renamed},
+			"":             {refuted},
+		} {
+			s := NewStore(10)
+			s.Record(verdict(episode(Repeated, "a", 5, 4)))
+			s.Record(verdict(found...))
+			wantStored(t, s, want)
+		}
+	})
+}
+
+func TestABadHourHasAClaimToOnlyAQuarterOfTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(8)
+		record := func(symptom Symptom, n int) {
+			for i := range n {
+				s.Record(verdict(episode(symptom, fmt.Sprint(i), 1)))
+			}
+		}
+		record(Overlap, 7)
+		time.Sleep(2 * time.Hour)
+		record(FailedRun, 20)
+		if got := strings.Count(summary(s), "overlap"); got != 6 {
+			t.Errorf("got %s", summary(s))
+		}
+	})
+}
+
+func TestOneRepeatingProblemCannotFillTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(safeRepeats + 1)
+		s.Record(verdict(episode(Wait, "b", 1)))
+		for range 2 * safeRepeats {
+			time.Sleep(time.Hour)
+			s.Record(verdict(episode(Overlap, "a", 1)))
+		}
+		if !strings.HasSuffix(summary(s), "wait b 1") {
+			t.Errorf("got %s", summary(s))
+		}
+	})
+}
+
+func TestALinkFollowsARepeatThatGetsAnotherCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, first, repeat := NewStore(10), episode(Timeout, "a", 12), episode(Timeout, "a", 3, 2)
+		s.Record(verdict(first, repeat))
+		id := s.Problems()[0].ID
+		repeat.Cause = Cause{Kind: Cooldown}
+		s.Record(verdict(first, repeat))
+		if got := s.Find(id, repeat.Span).Main().Cause.Kind; got != Cooldown {
+			t.Errorf("got %q", got)
+		}
+	})
+}

@@ -42,9 +42,9 @@ var failureTexts = map[server.CloseReason]string{
 	server.ClosedSlow: "Clients were disconnected because they didn't read their responses",
 }
 
-// distrustErrors are what the server sees of a client that rejects its certificate. Node.js hangs up, and OpenSSL's alert can't be decrypted.
+// distrustErrors are what the server sees of a client that rejects its certificate. OpenSSL's alert can't be decrypted.
 var distrustErrors = []string{
-	hungUp, "local error: tls: bad record MAC", "remote error: tls: bad certificate",
+	"local error: tls: bad record MAC", "remote error: tls: bad certificate",
 	"remote error: tls: unknown certificate", "remote error: tls: unknown certificate authority",
 }
 
@@ -178,12 +178,18 @@ func failureFact(headline string, group []Failure) Fact {
 	switch main := group[0]; {
 	case slices.Contains(distrustErrors, main.Error) && main.Reason == server.ClosedTLS:
 		fact.Detail += ". The client probably rejected the server's certificate, so check its CA and the host name that it uses"
+	case main.Error == hungUp && main.Reason == server.ClosedTLS:
+		fact.Detail += ". The client closed the connection without saying why. Clients do that if the server is too slow," +
+			" and Node.js also if it rejects the server's certificate"
 	case main.Error != "":
 		fact.Detail += ". The most common error was: " + main.Error
 	}
 	fact.Detail += "."
 	return fact
 }
+
+// IsOfHandshakes reports whether the fact counts handshakes that weren't finished.
+func (f *Fact) IsOfHandshakes() bool { return f.Kind == "clients" && f.Place == failedHandshake }
 
 // Peak is the most connections that a client had on all nodes together.
 type Peak struct {

@@ -28,6 +28,7 @@ const (
 // These texts are stored in the history, and tell how to judge an event.
 const (
 	ShutDown        = "it was shut down"  // why a leadership ended
+	Stopping        = "node is stopping"  // the same, if it stopped serving a moment before its process ended
 	SlowDisk        = "its disk was slow" // why a leadership ended
 	UnreachableFrom = "unreachable from " // why a node was down, before the ID of the node that noticed it
 )

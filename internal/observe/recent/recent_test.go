@@ -66,7 +66,7 @@ func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
 		`invalid client token: 60 attempts by "old" at 10.0.0.6 failed on node b`: func(_ int, _, b *Slot) {
 			b.Failures = []Failure{{Client: "old", Host: "10.0.0.6", Reason: server.ClosedAuth, Count: 10, From: b.From, To: b.To}}
 		},
-		"an HTTP client at 10.0.0.7 failed on node b. The client probably rejected": func(_ int, _, b *Slot) {
+		"an HTTP client at 10.0.0.7 failed on node b. The client closed the connection without": func(_ int, _, b *Slot) {
 			b.Failures = []Failure{{Host: "10.0.0.7", HTTP: true, Reason: server.ClosedTLS, Error: hungUp, Count: 2, From: b.From, To: b.To}}
 		},
 	} {

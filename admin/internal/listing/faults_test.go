@@ -1,0 +1,121 @@
+package listing
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
+)
+
+// harmAt returns an episode of three harms on one key, ten minutes into the hour of listingWith.
+func harmAt(symptom problems.Symptom, cause problems.CauseKind, key string) *problems.Episode {
+	at := problems.Span{From: 600_000, To: 600_000}
+	return &problems.Episode{
+		Symptom: symptom, Span: at, Noticed: at.From, Pattern: key, Keys: []string{key}, Programs: []string{"shop"},
+		Counts: []problems.Count{{Span: at, N: 3}}, Cause: problems.Cause{Kind: cause},
+	}
+}
+
+func TestAnOutagesRowCountsItsLostLocks(t *testing.T) {
+	const cost = "Down. It cost 3 locks: cart, held by shop."
+	lost := harmAt(problems.Lost, problems.Outage, "cart")
+	for name, c := range map[string]struct {
+		harms   []*problems.Episode
+		summary string
+		rows    int
+	}{
+		"no harm":          {nil, "Down. No lock is known to have been lost.", 1},
+		"losses and waits": {[]*problems.Episode{lost, harmAt(problems.Wait, problems.Outage, "stock")}, cost, 1},
+		"an overlap":       {[]*problems.Episode{harmAt(problems.Overlap, problems.Outage, "cart"), lost}, cost, 2},
+		"a failed job":     {[]*problems.Episode{lost, harmAt(problems.MissedRun, problems.Outage, "cart")}, cost, 2},
+		"a crash":          {[]*problems.Episode{harmAt(problems.Lost, problems.NoRenewal, "cart")}, "Down.", 2},
+	} {
+		l := &Listing{Report: recent.Report{To: 3_600_000}, judged: problems.Group(c.harms)}
+		l.Facts = []recent.Fact{pastFact("outage", 600_000, recent.Brief{Summary: "Down."})}
+		rows := l.Problems(new(diagnosis.Attention))
+		outage := rows[slices.IndexFunc(rows, func(p Problem) bool { return p.Kind == "outage" })]
+		hasNames := slices.Contains(outage.Keys, "cart") && slices.Contains(outage.Programs, "shop")
+		if outage.Summary != c.summary || len(rows) != c.rows || hasNames != (c.summary == cost) {
+			t.Errorf("%s: got %+v", name, rows)
+		}
+	}
+}
+
+func TestOnlyTheLeadersStallIsAFault(t *testing.T) {
+	for node, want := range map[string]int{"a": 1, "b": 0} {
+		p := newHour()
+		p.Leaderships = []history.Term{{Node: "a", Until: 1000 * p.To}}
+		p.Slots = recent.Slots{{Node: node, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}}
+		if got := reviewOf(p).faults(); len(got) != want {
+			t.Errorf("node %s: got %v", node, got)
+		}
+	}
+}
+
+// failover returns an hour in which node b took over from a, whose successor hasn't copied the end of its leadership.
+func failover(back int) *Past {
+	p := newHour()
+	from, to := 1000*atSecond(100), 1000*atSecond(back)
+	p.Leaderships = []history.Term{{Node: "a", Until: from}, {Node: "b", From: to, Until: 1000 * p.To}}
+	p.Outages = []history.Outage{{From: from, To: to, Text: "a stopped"}}
+	return p
+}
+
+func TestAPlannedRestartIsAProblemOnlyIfItKeptClientsWaiting(t *testing.T) {
+	announced := recent.Slots{{Node: "a", From: atSecond(100), To: atSecond(100), ShutDown: true}}
+	for _, c := range []struct {
+		slots recent.Slots
+		back  int
+		inUse bool
+		want  string
+	}{
+		{nil, 101, false, "!Unplanned failover"},
+		{announced, 101, true, "Planned shutdown"},
+		{announced, 400, false, "Planned shutdown"},
+		{announced, 400, true, "!" + diagnosis.TitleOutage},
+	} {
+		p := failover(c.back)
+		p.Slots, p.WasInUse = c.slots, func(_, _ int64) bool { return c.inUse }
+		wantRows(t, p, c.want)
+	}
+}
+
+func TestAbandonedHandshakesDuringAnOutageJoinItsRow(t *testing.T) {
+	for at, want := range map[int]int{110: 1, 900: 2} {
+		p := failover(130)
+		failure := recent.Failure{Host: "10.0.0.7", Reason: server.ClosedTLS, Error: "reset", Count: 9}
+		failure.From, failure.To = atSecond(at), atSecond(at+5)
+		p.Slots = recent.Slots{{Node: "b", From: failure.From, To: failure.To, Failures: []recent.Failure{failure}}}
+		if got := rowsOf(p); len(got) != want {
+			t.Errorf("at %d: got %+v", at, got)
+		}
+	}
+}
+
+func TestTheEndOfAHungRunDoesNotReplaceItsDiagnosis(t *testing.T) {
+	missed, killed := harmAt(problems.MissedRun, problems.LongHold, "upload"), harmAt(problems.FailedRun, problems.Exit, "upload")
+	killed.Noticed += 60_000
+	l := &Listing{Report: recent.Report{To: 3_600_000}, Now: 700_000}
+	l.judged = problems.Group([]*problems.Episode{killed, missed})
+	failing := diagnosis.Concern{Kind: "job", Label: "failing", Key: "upload", Severe: true, Lines: oneLine("", "it failed")}
+	failing.Incident = &diagnosis.OpenIncident{Since: time.UnixMilli(600_000)}
+	rows := l.Problems(&diagnosis.Attention{Items: []diagnosis.Concern{failing}})
+	row := rows[0]
+	isLedByHang := row.Title == "Runs missed" && strings.HasSuffix(row.Summary, " Now: It failed.")
+	if len(rows) != 1 || !isLedByHang || !row.Current || !row.Severe || row.Run.Key != "upload" {
+		t.Errorf("got %+v", rows)
+	}
+}
+
+func TestTheRestartThatSetsUpAnApplianceIsPlanned(t *testing.T) {
+	p := failover(377)
+	p.Leaderships[0] = history.Term{Until: p.Leaderships[0].Until, Ended: true, Why: recent.Stopping}
+	p.WasInUse = func(_, _ int64) bool { return false }
+	wantRows(t, p, "Planned shutdown: The server was shut down. Locks were granted again after 4 min 37 s.")
+}

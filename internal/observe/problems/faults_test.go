@@ -1,0 +1,107 @@
+package problems
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+func (s *scene) fault(kind CauseKind, from, to int64) {
+	s.Faults = append(s.Faults, FaultsOf(kind, []Span{{start + from*second, start + to*second}})...)
+}
+
+// wantShares checks how many harms each problem has, and whether it belongs to a fault.
+func (s *scene) wantShares(t *testing.T, want ...string) {
+	t.Helper()
+	s.Now = start + 600*second
+	found, _ := Judge(&s.Input)
+	var got []string
+	for _, p := range Group(found) {
+		sum, atLeast := p.Parts[0].total()
+		line := fmt.Sprint(sum.N, " ", p.Main().Symptom)
+		if atLeast {
+			line += " or more"
+		}
+		if p.Main().IsOfFault() {
+			line += " by " + string(p.Main().Cause.Kind)
+		}
+		got = append(got, line)
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAnOutageTakesOnlyItsShareOfAProblemThatWasGoingOn(t *testing.T) {
+	var s scene
+	s.hold("stocktake", "bin:1", 0, 300)
+	for at := 10.0; at < 290; at += 20 {
+		s.harm(Timeout, "picker", "bin:1", at, at+2)
+	}
+	for range 100 {
+		s.harm(Timeout, "picker", "bin:2", 101, 103)
+	}
+	s.fault(Outage, 100, 104)
+	s.wantShares(t, "100 timeout or more by outage", "14 timeout or more")
+}
+
+func TestARecoveryLastsAsLongAsItsFaultUpToALimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		length int64
+		after  float64
+		want   string
+	}{
+		"soon after a short one": {5, 3, "3 timeout by slow_commits"},
+		"long after a short one": {5, 8, "3 timeout"},
+		"soon after a long one":  {100, 25, "3 timeout by slow_commits"},
+		"long after a long one":  {100, 35, "3 timeout"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var s scene
+			s.fault(SlowCommits, 200-c.length, 200)
+			for range 3 {
+				s.harm(Timeout, "picker", "bin:1", 200+c.after, 202+c.after)
+			}
+			s.wantShares(t, c.want)
+		})
+	}
+}
+
+func TestAShortFailoverDoesNotExplainALongWait(t *testing.T) {
+	var s scene
+	s.hold("stocktake", "bin:1", 0, 300)
+	s.harm(Wait, "picker", "bin:1", 101, 300)
+	s.fault(Outage, 100, 101)
+	s.wantShares(t, "1 wait")
+}
+
+func TestAFaultDoesNotMakeRoutineTriesAProblem(t *testing.T) {
+	var s scene
+	for at := 0.0; at < 599; at++ {
+		s.hold("web", "bin:1", at, at+0.5)
+		s.harm(FailedTry, "web", "bin:1", at+0.2, at+0.2).MayBeRoutine = true
+	}
+	s.fault(Outage, 300, 310)
+	s.wantShares(t)
+}
+
+func TestALockThatTheHistoryKnowsAsAVictimBelongsToTheOutage(t *testing.T) {
+	for isVictim, want := range map[bool][]string{true: {"1 lost", "1 lost by outage"}, false: {"2 lost"}} {
+		var s scene
+		crashed, cutOff := s.hold("web", "bin:1", 0, 100), s.hold("web", "bin:2", 0, 260)
+		for _, h := range s.Holds {
+			h.Ending, h.Lease, h.Renewals = Expired, 90*second, 1
+		}
+		s.fault(Outage, 110, 170)
+		s.Victims = map[uint64]bool{crashed.Token: false, cutOff.Token: isVictim}
+		s.wantShares(t, want...)
+	}
+}
+
+func TestMissedRunsKeepTheirRowInAnOutage(t *testing.T) {
+	var s scene
+	s.harm(MissedRun, "cron", "bin:1", 100, 160)
+	s.fault(Outage, 100, 160)
+	s.wantShares(t, "1 missed_run")
+}

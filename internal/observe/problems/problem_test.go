@@ -1,0 +1,110 @@
+package problems
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// blamed returns an episode of n harms between two seconds, which one pod of the program "web" has caused.
+func blamed(symptom Symptom, kind CauseKind, pod string, from, to, n int64) *Episode {
+	span := Span{start + from*second, start + to*second}
+	e := &Episode{Symptom: symptom, Span: span, Noticed: span.From, Pattern: "bin:*", Counts: []Count{{Span: span, N: n}}}
+	e.Cause = Cause{Kind: kind, Culprit: Culprit{Program: "web", Client: pod, Key: "bin:1"}, Is: 5000}
+	e.ID = e.firstID()
+	return e
+}
+
+func current(e *Episode) *Episode {
+	e.CurrentUntil = e.To + minute
+	return e
+}
+
+func onlyProblem(t *testing.T, episodes ...*Episode) *Problem {
+	t.Helper()
+	list := Group(slices.SortedFunc(slices.Values(episodes), byGravity))
+	if len(list) != 1 {
+		t.Fatalf("got %d problems", len(list))
+	}
+	return list[0]
+}
+
+func TestTheHarmThatBeganFirstLeadsUnlessThereIsASafetyFinding(t *testing.T) {
+	killed := blamed(FailedRun, Exit, "web-1", 0, 270, 1)
+	killed.Noticed = killed.To
+	for name, c := range map[string]struct {
+		lead, other *Episode
+	}{
+		"a hung run is killed": {blamed(MissedRun, LongHold, "web-1", 60, 240, 4), killed},
+		"a late overlap":       {blamed(Overlap, NoRenewal, "web-1", 200, 201, 1), blamed(Lost, NoRenewal, "web-1", 0, 300, 30)},
+		"an expiry at the end": {blamed(Timeout, "", "web-1", 0, 100, 50), blamed(Lost, NoRenewal, "web-1", 40, 100, 6)},
+		"both begin together":  {blamed(Lost, NoRenewal, "web-1", 9, 100, 6), blamed(Timeout, "", "web-1", 0, 100, 50)},
+		"waits grow longer":    {blamed(Timeout, Blocker, "web-1", 60, 90, 5), blamed(Wait, Blocker, "web-1", 0, 100, 50)},
+		"later timeouts":       {blamed(Wait, Blocker, "web-1", 0, 100, 50), blamed(Timeout, Blocker, "web-1", 600, 601, 4)},
+		"an earlier change":    {blamed(Timeout, Blocker, "web-1", 60, 90, 5), blamed(RateChanged, Shift, "", 0, 100, 50)},
+	} {
+		p := onlyProblem(t, c.lead, c.other)
+		if p.Main() != c.lead || p.ID != c.lead.ID {
+			t.Errorf("%s: %s leads, and the ID is that of the leading episode: %t", name, p.Main().Symptom, p.ID == c.lead.ID)
+		}
+	}
+}
+
+func TestTheLargestEpisodeGivesTheCause(t *testing.T) {
+	for want, sizes := range map[string][2]int64{
+		"56 requests timed out. Worst time (52 of 56): web-1 held": {52, 4},
+		"56 requests timed out. Last time: web-2 held":             {4, 52},
+		"8 requests timed out. Last time: web-2 held":              {4, 4},
+	} {
+		first, later := blamed(Timeout, Blocker, "web-1", 0, 100, sizes[0]), blamed(Timeout, Blocker, "web-2", 640, 641, sizes[1])
+		p := onlyProblem(t, first, later)
+		if got := p.Fact(start + hour).Summary; !strings.HasPrefix(got, want) || p.ID != first.ID {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAFailingJobIsDescribedByItsLastRun(t *testing.T) {
+	last := blamed(FailedRun, Exit, "web-2", 3000, 3001, 1)
+	if got := onlyProblem(t, blamed(FailedRun, Exit, "web-1", 0, 100, 20), last).Main(); got != last {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestARowIsCurrentWhileAnyHarmGoesOnAndNamesIt(t *testing.T) {
+	overlap := func() *Episode { return blamed(Overlap, NoRenewal, "web-1", 10, 11, 1) }
+	timeouts := func() *Episode { return blamed(Timeout, Blocker, "web-1", 0, 100, 52) }
+	for name, c := range map[string]struct {
+		lead, other *Episode
+		isCurrent   bool
+		want        string
+	}{
+		"a lesser harm": {
+			overlap(), current(blamed(Lost, NoRenewal, "web-1", 0, 300, 36)),
+			true, "Still happening: 36 locks ended without a release in time.",
+		},
+		"a small repeat by another pod": {
+			timeouts(), current(blamed(Timeout, Blocker, "web-2", 280, 300, 4)),
+			true, "Still happening: 4 requests timed out. web-2 held bin:1 for 5 s on average.",
+		},
+		"the leading harm": {current(blamed(Timeout, Blocker, "web-1", 0, 300, 9)), blamed(Wait, "", "", 0, 300, 9), true, ""},
+		"only a change":    {timeouts(), current(blamed(RateChanged, Shift, "", 0, 300, 9)), false, ""},
+		"nothing":          {overlap(), blamed(Lost, NoRenewal, "web-1", 0, 300, 36), false, ""},
+	} {
+		p, now := onlyProblem(t, c.lead, c.other), int64(start+310*second)
+		row := p.Fact(now)
+		if got := p.StillHappening(now); got != c.want || row.Current != c.isCurrent || !strings.HasSuffix(row.Summary, got) {
+			t.Errorf("%s: got %q in %+v", name, got, row)
+		}
+	}
+}
+
+func TestRepeatedCrashesOnKeysWithNamesAreOneProblem(t *testing.T) {
+	for pattern, want := range map[string]int{"tenant:globex": 1, "invoice:*": 2} {
+		first, later := blamed(Lost, NoRenewal, "web-1", 0, 30, 1), blamed(Lost, NoRenewal, "web-2", 600, 630, 1)
+		first.Pattern, later.Pattern = "tenant:acme", pattern
+		if got := Group([]*Episode{later, first}); len(got) != want {
+			t.Errorf("%s: got %d problems", pattern, len(got))
+		}
+	}
+}
