@@ -108,7 +108,7 @@ func TestAProblemKeepsItsNumbersAfterItsRecordsAndItsLeaderAreGone(t *testing.T)
 		hasGap := func(text string) bool {
 			return slices.ContainsFunc(list.Gaps, func(g recent.Gap) bool { return strings.Contains(g.Text, text) })
 		}
-		if !hasGap("too many") || !hasGap("no leader has judged") {
+		if !hasGap("are missing") || !hasGap("no leader has judged") {
 			t.Errorf("got %+v, want the dropped problems and the three days", list.Gaps)
 		}
 		var page problemPage

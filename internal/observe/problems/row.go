@@ -36,7 +36,9 @@ func (p *Problem) StillHappening(now int64) string {
 		return ""
 	}
 	text := "Still happening: " + ongoing.Parts[0].Harm()
-	if cause := &ongoing.Main().Cause; cause.Kind != "" && cause.who() != main.Cause.who() {
+	cause := &ongoing.Main().Cause
+	hasOtherCulprit := cause.Program != "" && cause.who() != main.Cause.who()
+	if hasOtherCulprit {
 		text += " " + ongoing.Parts[0].Cause()
 	}
 	return text
