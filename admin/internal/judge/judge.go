@@ -17,7 +17,7 @@ import (
 // The durations of a Judge, in ms.
 const (
 	// settling is how long a new leader may need to load and copy the records of the earlier ones.
-	settling = 30_000
+	settling = 2 * 60_000
 	// A judgment for a reader or of earlier time waits for restFactor times as long as the last one took.
 	restFactor = 100
 	maxRest    = problems.Period
