@@ -18,8 +18,8 @@ import (
 // maxTemplate is the longest template in bytes.
 const maxTemplate = 2048
 
-// margin widens the time range, because the clocks of the server and of the log differ.
-const margin = 5 * time.Second
+// Margin widens the time range, because the clocks of the server and of the log differ.
+const Margin = 5 * time.Second
 
 // Run has the values of the placeholders.
 type Run struct {
@@ -27,11 +27,15 @@ type Run struct {
 	Start, End                        time.Time
 }
 
-// placeholder doesn't match other braces, such as those of a query in JSON.
-var placeholder = lazy.MustCompile(`\{[a-z_]+\}`)
+// placeholder doesn't match other braces, such as those of a query in JSON. An address that was copied from a browser
+// has them percent-encoded, and twice so if it contains another address.
+var placeholder = lazy.MustCompile(`(?i)(\{|%7B|%257B)([a-z_]+)(?:\}|%7D|%257D)`)
+
+// plainPlaceholder matches what can only be meant as a placeholder. Other unknown names stay as they are.
+var plainPlaceholder = lazy.MustCompile(`\{[a-z_]+\}`)
 
 func (r *Run) values() map[string]string {
-	start, end := r.Start.Add(-margin).UTC(), r.End.Add(margin).UTC()
+	start, end := r.Start.Add(-Margin).UTC(), r.End.Add(Margin).UTC()
 	return map[string]string{
 		"{key}": r.Key, "{token}": r.Token, "{client}": r.Client, "{host}": r.Host, "{trace_id}": r.TraceID,
 		"{start}": start.Format(time.RFC3339), "{start_ms}": strconv.FormatInt(start.UnixMilli(), 10),
@@ -48,15 +52,15 @@ func Check(template string) error {
 		return fmt.Errorf("the URL is longer than %d bytes", maxTemplate)
 	}
 	known := new(Run).values()
-	for _, name := range placeholder.FindAllString(template, -1) {
+	for _, name := range plainPlaceholder.FindAllString(template, -1) {
 		if _, ok := known[name]; !ok {
 			return fmt.Errorf("unknown placeholder %.40s: use %s", name, strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		}
 	}
-	// Clients choose their names and keys, so those must not decide which site a link opens. Parse rejects braces in a host.
+	// Clients choose their names and keys, so those must not decide which site a link opens.
 	u, err := url.Parse(template)
 	switch {
-	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", placeholder.MatchString(u.Host):
 		return errors.New("invalid URL: start with https:// or http:// and a host without placeholders")
 	case u.User != nil:
 		return errors.New("the URL has a user or a password, which every viewer of the console would see")
@@ -67,12 +71,23 @@ func Check(template string) error {
 // Fill returns the link for a run. It is empty if the template is, or if the run lacks one of its values.
 func Fill(template string, r Run) string {
 	values, complete := r.values(), true
-	link := placeholder.ReplaceAllStringFunc(template, func(name string) string {
-		complete = complete && values[name] != ""
-		return strings.ReplaceAll(url.QueryEscape(values[name]), "+", "%20") // a plus is a space only in a query
+	link := placeholder.ReplaceAllStringFunc(template, func(text string) string {
+		parts := placeholder.FindStringSubmatch(text)
+		value, isKnown := values["{"+strings.ToLower(parts[2])+"}"]
+		if !isKnown {
+			return text
+		}
+		complete = complete && value != ""
+		if strings.HasPrefix(parts[1], "%25") {
+			value = escaped(value)
+		}
+		return escaped(value)
 	})
 	if !complete {
 		return ""
 	}
 	return link
 }
+
+// escaped doesn't write a space as a plus, which means that only in a query.
+func escaped(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
