@@ -10,6 +10,9 @@ import (
 // chartParts is into how many parts a row's chart divides the list's range.
 const chartParts = 48
 
+// shortPause is the longest time between two occurrences that the chart draws as continuous, in ms.
+const shortPause = 65_000
+
 // Brief is the short form of a fact, which Overview and "ticketing status" show in a row.
 // admin/api/openapi.yaml describes its fields under ProblemRow.
 type Brief struct {
@@ -99,18 +102,35 @@ func (f *Fact) Row(from, to int64) Row {
 	if f.Detail == f.Summary {
 		r.Detail = ""
 	}
-	for _, o := range f.Occurrences {
-		if !o.Overlaps(from, to) {
-			continue
-		}
-		if r.Chart == nil {
-			r.Chart = make([]int64, chartParts)
-		}
+	inRange := slices.DeleteFunc(slices.Clone(f.Occurrences), func(o Occurrence) bool { return !o.Overlaps(from, to) })
+	if len(inRange) > 0 {
+		r.Chart = make([]int64, chartParts)
+	}
+	for _, o := range withoutPauses(inRange) {
 		r.Count += o.Count
 		o.draw(r.Chart, from, to)
 	}
 	r.AtLeast = r.AtLeast && r.Count > 0
 	return r
+}
+
+// withoutPauses sorts occurrences, and extends each over a short pause before it. Harm is stored by the minute, so
+// a steady rate would otherwise be drawn as clumps. The first of a series gets the pause that follows it.
+func withoutPauses(list []Occurrence) []Occurrence {
+	slices.SortFunc(list, func(a, b Occurrence) int { return cmp.Compare(a.To, b.To) })
+	pauseBefore := func(i int) int64 {
+		if i == 0 || i == len(list) || list[i].From-list[i-1].To > shortPause {
+			return 0
+		}
+		return max(0, list[i].From-list[i-1].To)
+	}
+	extended := slices.Clone(list)
+	for i := range extended {
+		if extended[i].Count > 0 {
+			extended[i].From -= cmp.Or(pauseBefore(i), pauseBefore(i+1))
+		}
+	}
+	return extended
 }
 
 // draw spreads the occurrence over the parts of a range's chart, in hundredths of its count.
