@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -118,11 +119,11 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 		}
 		if path == "/problem" {
 			var list problemList
-			hasPage := func(r problemRow) bool { return r.HasPage }
-			for !slices.ContainsFunc(list.Rows, hasPage) { // the failed runs are on their way to the history
+			isStored := func(r problemRow) bool { return r.Count > 0 }
+			for !slices.ContainsFunc(list.Rows, isStored) { // the failed runs are on their way to the history
 				w.get("/problems", &list)
 			}
-			request += "?id=" + list.Rows[slices.IndexFunc(list.Rows, hasPage)].ID
+			request += "?id=" + url.QueryEscape(list.Rows[slices.IndexFunc(list.Rows, isStored)].ID)
 		}
 		if strings.HasPrefix(path, "/run") {
 			request += run

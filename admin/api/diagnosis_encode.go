@@ -63,7 +63,7 @@ func encodeConcern(c diagnosis.Concern) concern {
 }
 
 func encodeProblem(p listing.Problem) problemRow {
-	row := problemRow{Row: p.Row, HasPage: p.HasPage}
+	row := problemRow{Row: p.Row, HasPage: true}
 	if p.Concern != nil {
 		row.Concern = new(encodeConcern(*p.Concern))
 	}

@@ -53,6 +53,7 @@ func (w *world) goldenAnswers() (g goldenAnswers) {
 		}
 		ids[row.ID] = true
 		g.Problems = append(g.Problems, row.line())
+		w.wantSamePage(row)
 	}
 
 	h := w.api.Health()

@@ -1233,7 +1233,7 @@ paths:
           required: true
           schema:
             type: string
-          description: "of a row of /problems that has has_page"
+          description: "of a row of /problems"
         - name: from
           in: query
           required: false
@@ -6342,7 +6342,7 @@ components:
           description: "whole sentences, in one or more lines"
         has_page:
           type: boolean
-          description: "/problem explains it"
+          description: "/problem explains it; servers up to 0.9.0 have rows without a page"
         output_of:
           type: object
           description: "the parameters of /run/output for a run that explains the row; only for those who may read it"
@@ -6397,7 +6397,42 @@ components:
         now_ms: {type: integer}
         log_url:
           type: string
-          description: "admin.log_url, filled in for the culprit and the last occurrence"
+          description: "admin.log_url, filled in for the culprit, or one of its clients, and the times of `logs`"
+        logs:
+          type: object
+          description: "whose logs show the cause, from before its hold or its last renewal; Unix times in ms"
+          additionalProperties: false
+          required: [of, from, to]
+          properties:
+            of: {type: string}
+            from: {type: integer}
+            to: {type: integer}
+        nodes:
+          type: object
+          description: "what the nodes did between two Unix times in ms; only for a problem of the nodes"
+          additionalProperties: false
+          required: [from, to, lanes]
+          properties:
+            from: {type: integer}
+            to: {type: integer}
+            lanes:
+              type: array
+              items:
+                type: object
+                additionalProperties: false
+                required: [node, states]
+                properties:
+                  node: {type: string}
+                  states:
+                    type: array
+                    items:
+                      type: object
+                      additionalProperties: false
+                      required: [state, from, to]
+                      properties:
+                        state: {type: string, enum: [leader, down, stalled]}
+                        from: {type: integer}
+                        to: {type: integer}
         holds_gone:
           type: boolean
           description: "the history no longer has the holds of that time"
@@ -6405,6 +6440,10 @@ components:
           type: string
           description: "empty for a harmless change"
         cause: {type: string}
+        present:
+          type: array
+          description: "what the row's concern says beyond the harm and the cause"
+          items: {type: string}
         advice: {type: string}
         symptom:
           type: string
@@ -6416,18 +6455,11 @@ components:
           type: array
           description: "the most affected ones"
           items: {type: string}
-        culprit:
-          type: object
-          description: "the values that explain most of the harm"
-          additionalProperties: false
-          properties:
-            program: {type: string}
-            client: {type: string}
-            source: {type: string}
-            key: {type: string}
-            rollout:
-              type: integer
-              description: "the Unix time in ms of the rollout with which it began"
+        culprit: {$ref: "#/components/schemas/Culprit"}
+        also:
+          type: array
+          description: "the lesser culprits"
+          items: {$ref: "#/components/schemas/Culprit"}
         comparison:
           type: object
           description: "the figures that support the cause"
@@ -6459,6 +6491,7 @@ components:
               waits_for: {type: string}
         pattern: {type: string}
         last: {$ref: "#/components/schemas/ProblemTime"}
+        explained: {$ref: "#/components/schemas/ProblemTime"}
         times:
           type: array
           items: {$ref: "#/components/schemas/ProblemTime"}
@@ -6481,6 +6514,39 @@ components:
               title: {type: string}
               where: {type: string}
               text: {type: string}
+        others:
+          type: array
+          description: "other programs' problems in the time that the cause explains, the one with the nearest start first"
+          items:
+            type: object
+            additionalProperties: false
+            required: [program, id, title, where, key, from, to]
+            properties:
+              program: {type: string}
+              id: {type: string}
+              title: {type: string}
+              where: {type: string}
+              key: {type: string}
+              from: {type: integer}
+              to: {type: integer}
+    Culprit:
+      type: object
+      description: "the values that explain a part of the harm"
+      additionalProperties: false
+      properties:
+        program: {type: string}
+        client: {type: string}
+        example:
+          type: string
+          description: "the program's most blamed client, if none stands out"
+        source: {type: string}
+        key: {type: string}
+        rollout:
+          type: integer
+          description: "the Unix time in ms of the rollout with which it began"
+        "n":
+          type: integer
+          description: "how many harms a lesser culprit has caused"
     ProblemTime:
       type: object
       description: "a range of Unix times in ms"

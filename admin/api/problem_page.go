@@ -7,18 +7,32 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/internal/listing"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
 )
 
+const adviceWithoutOutput = "No output is stored for this run. " +
+	"To save the end of a failed run's output, use ticketing run --keep-output."
+
 // problemPage is the answer to GET /problem.
 type problemPage struct {
-	Row       problemRow `json:"row"`
-	Now       int64      `json:"now_ms"`
-	HoldsGone bool       `json:"holds_gone,omitempty"`
-	LogURL    string     `json:"log_url,omitempty"`
+	Row       problemRow         `json:"row"`
+	Now       int64              `json:"now_ms"`
+	HoldsGone bool               `json:"holds_gone,omitempty"`
+	Nodes     *listing.NodeLanes `json:"nodes,omitempty"`
+	Logs      *logRange          `json:"logs,omitempty"`
+	LogURL    string             `json:"log_url,omitempty"`
 	problems.Explanation
+}
+
+// logRange says whose logs to read, and of which time.
+type logRange struct {
+	Of string `json:"of"`
+	problems.Span
 }
 
 func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
@@ -36,15 +50,17 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 	}
 	judge := a.optional().judge
 	judge.Refresh(r.Context())
-	p := judge.Page(v.Get("id"), during, now.UnixMilli())
+	p := judge.Page(v.Get("id"), during, a.attentionOf(scope.Scope{}), now.UnixMilli())
 	if p == nil {
 		return &answer.Problem{
-			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no stored problem has this ID",
-			Hint: "Problems are kept for up to 30 days. Later evidence can also withdraw one in its first 15 minutes.",
+			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no current or stored problem has this ID",
+			Hint: "A warning or an alert has a page only while it lasts. Other problems are kept for up to 30 days.",
 		}
 	}
-	page := problemPage{Now: now.UnixMilli(), HoldsGone: p.LacksHolds, Explanation: p.Explanation}
-	page.LogURL = a.logURLOf(p.Judged, page.Last)
+	page := problemPage{Now: now.UnixMilli(), HoldsGone: p.LacksHolds, Nodes: p.Nodes, Explanation: p.Explanation}
+	if p.Judged != nil {
+		a.addLogs(&page, p.Judged.Main())
+	}
 	rows := []problemRow{encodeProblem(p.Problem)}
 	permit := a.permitOf(r, access.Operator)
 	a.addRestricted(rows, permit)
@@ -52,23 +68,47 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 		page.Cause = p.WithAdmins(page.Cause)
 	}
 	page.Row = rows[0]
+	if p.Judged != nil && p.Judged.Main().Cause.Kind == problems.Exit {
+		page.Advice = a.adviceOnOutput(&page)
+	}
 	answer.JSON(w, page)
 	return nil
 }
 
-// logURLOf links to the culprit's logs of some time.
-// It returns "" if admin.log_url needs a value that the problem lacks.
-func (a *API) logURLOf(p *problems.Problem, during problems.Span) string {
-	if a.LogURL == nil || p == nil {
-		return ""
+// adviceOnOutput returns the advice for a failed run. Reading its output is no advice if the page shows it, or if
+// there is none.
+func (a *API) adviceOnOutput(page *problemPage) string {
+	kept, _ := a.Runs.Find(page.Row.Run.Key, page.Row.Run.Token)
+	switch {
+	case len(kept.Output) == 0:
+		return adviceWithoutOutput
+	case page.Row.OutputOf == nil:
+		return "To read the run's output, you need the operator role."
 	}
-	e := p.Main()
-	key := e.Cause.Key
-	if key == "" || grouping.IsPattern(key) {
-		key = cmp.Or(e.Keys...)
+	return ""
+}
+
+// addLogs adds where the culprit's logs are. If a whole program is to blame, the link leads to one of its clients.
+// There is no link if admin.log_url needs a value that the problem lacks.
+func (a *API) addLogs(page *problemPage, e *problems.Episode) {
+	during := problems.Span{From: min(e.Onset(), page.Explained.From), To: page.Explained.To}
+	if who := cmp.Or(e.Cause.Client, e.Cause.Program); who != "" {
+		margin := logurl.Margin.Milliseconds()
+		page.Logs = &logRange{who, problems.Span{From: during.From - margin, To: during.To + margin}}
 	}
-	return logurl.Fill(a.LogURL(), logurl.Run{
-		Key: key, Client: e.Cause.Client, Host: e.Cause.Host(),
-		Start: time.UnixMilli(during.From), End: time.UnixMilli(during.To),
-	})
+	if a.LogURL == nil {
+		return
+	}
+
+	run := logurl.Run{Key: e.Cause.Key, Client: e.Suspect()}
+	run.Host = lock.Holder{Name: run.Client}.Host()
+	run.Start, run.End = time.UnixMilli(during.From), time.UnixMilli(during.To)
+	if run.Key == "" || grouping.IsPattern(run.Key) {
+		run.Key = cmp.Or(e.Keys...)
+	}
+	if e.Cause.Token != 0 {
+		kept, _ := a.Runs.Find(run.Key, e.Cause.Token)
+		run.Token, run.TraceID = decimal(e.Cause.Token), kept.Trace
+	}
+	page.LogURL = logurl.Fill(a.LogURL(), run)
 }

@@ -1,9 +1,13 @@
 package api
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,6 +17,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
 	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
@@ -20,10 +26,31 @@ import (
 // pageOf follows the link of a row.
 func (w *world) pageOf(row problemRow) (page problemPage) {
 	w.t.Helper()
-	if !row.HasPage {
-		w.t.Fatalf("this row has no page: %s", row.line())
+	from, to := cmp.Or(row.From, time.Now().UnixMilli()), row.To
+	if row.Current {
+		to = time.Now().UnixMilli()
 	}
-	w.get(fmt.Sprintf("/problem?id=%s&from=%d&to=%d", url.QueryEscape(row.ID), row.From, row.To+1), &page)
+	w.get(fmt.Sprintf("/problem?local=1&id=%s&from=%d&to=%d", url.QueryEscape(row.ID), from, to+1), &page)
+	return page
+}
+
+// wantSamePage checks that a row has a page, which agrees with it, has its buttons, and says no sentence twice.
+func (w *world) wantSamePage(row problemRow) problemPage {
+	w.t.Helper()
+	page := w.pageOf(row)
+	got := page.Row
+	isSame := got.line() == row.line() && got.Severe == row.Severe && reflect.DeepEqual(got.Concern, row.Concern)
+	if !row.HasPage || !isSame {
+		w.t.Errorf("the row %s has the page %s", row.line(), got.line())
+	}
+	if _, ongoing, isNamed := strings.Cut(row.Summary, "Still happening"); isNamed && !strings.HasSuffix(page.Cause, ongoing) {
+		w.t.Errorf("the page of %s only says %q", row.line(), page.Cause)
+	}
+	said := slices.DeleteFunc(append(page.Present, page.Harm, page.Cause), func(text string) bool { return text == "" })
+	slices.Sort(said)
+	if len(said) == 0 || len(slices.Compact(slices.Clone(said))) < len(said) {
+		w.t.Errorf("the page of %s says %q", row.line(), said)
+	}
 	return page
 }
 
@@ -48,6 +75,18 @@ func TestTheLinkToAnOutageOutlastsTheNextOne(t *testing.T) {
 		isExplained := page.Harm == "The leader changed unexpectedly." && page.Advice != ""
 		if !isExplained || !strings.Contains(page.Cause, "b took over. No locks were granted for 3 s") {
 			t.Errorf("got %+v", page)
+		}
+		var states []string
+		for _, lane := range page.Nodes.Lanes {
+			for _, s := range lane.States {
+				states = append(states, fmt.Sprint(lane.Node, " ", s.State, " ", (s.From-first.From)/1000))
+			}
+		}
+		if got := strings.Join(states, ", "); got != "a leader -30, b leader 3" || len(page.Nodes.Lanes) != 3 {
+			t.Errorf("got the nodes %s", got)
+		}
+		if !strings.HasSuffix(page.Cause, " No lost locks were recorded.") {
+			t.Errorf("got %q, which doesn't say whether locks were lost", page.Cause)
 		}
 		page = w.pageOf(w.wantRows("since=1h", "earlier | Unplanned failover | b").Rows[0])
 		if len(page.Times) != 1 || page.Last.Length() != 9000 {
@@ -142,7 +181,7 @@ func TestAPageFollowsItsProblemEvenIfTheLinkHasOtherTimes(t *testing.T) {
 		w.failWith("backup", "disk full")
 		time.Sleep(time.Minute)
 
-		row.From, row.To = 1, 2
+		row.From, row.To, row.Current = 1, 2, false
 		if page := w.pageOf(row); page.Harm != "2 runs failed." || page.LogURL != "https://logs.example.com/backup" {
 			t.Errorf("got %+v", page)
 		}
@@ -168,9 +207,150 @@ func TestTheLinkToTheLogsNamesAKeyAndNeverAPattern(t *testing.T) {
 	for blamed, want := range map[string]string{"stock": "stock", "bin-*": "bin-1", "": "bin-1"} {
 		e := &problems.Episode{Keys: []string{"bin-1", "bin-2"}}
 		e.Cause.Key = blamed
-		got := a.logURLOf(&problems.Problem{Parts: []problems.Part{{e}}}, problems.Span{})
-		if got != "https://logs.example.com/"+want {
-			t.Errorf("%q: got %s", blamed, got)
+		var page problemPage
+		a.addLogs(&page, e)
+		if page.LogURL != "https://logs.example.com/"+want {
+			t.Errorf("%q: got %s", blamed, page.LogURL)
 		}
 	}
+}
+
+func TestThePageOfAFailingJobIsCurrentUntilItRecovers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		defer w.judgeInto(problems.NewStore(10))()
+		w.failWith("backup", "disk full")
+		time.Sleep(3 * time.Hour)
+		row := w.wantRows("since=24h", "now | Job failed | backup").Rows[0]
+		page := w.wantSamePage(row)
+		if page.Row.Concern.Pause == nil || len(page.Present) > 0 || page.Advice != "" {
+			t.Errorf("got %+v, want the failure once, and a pause", page)
+		}
+
+		last := w.failWith("backup", "")
+		time.Sleep(time.Minute)
+		row.To, row.Current = row.From, false // a link that was copied after the first failure
+		page = w.pageOf(row)
+		if !page.Row.Current || page.Row.Count != 2 || page.Advice != adviceWithoutOutput {
+			t.Errorf("got %+v, want both failures, and nothing of run %s", page, last)
+		}
+
+		w.runJob("backup", lock.Succeeded)
+		time.Sleep(3 * time.Hour)
+		w.failWith("backup", "disk full")
+		time.Sleep(time.Minute)
+		if got := w.pageOf(row).Row; got.Current || got.Concern != nil {
+			t.Errorf("the next incident has reopened %s", got.line())
+		}
+	})
+}
+
+func TestTheLinkToACurrentOutageOpensItsRecordAfterward(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		serving := w.state
+		w.serve(0, "a", "")
+		w.stopServing(replica.Follower, "no leader")
+		w.pass(20 * time.Second)
+		row := w.wantRows("local=1", "now | No locks granted").Rows[0]
+		w.wantSamePage(row)
+		row.From, row.To, row.Current = time.Now().UnixMilli(), time.Now().UnixMilli(), false
+
+		w.state, w.ready = serving, nil
+		w.serve(20*time.Second, "b", "")
+		if page := w.pageOf(row); page.Row.Current || !strings.Contains(page.Cause, "No locks were granted for 40 s") {
+			t.Errorf("got %+v", page)
+		}
+	})
+}
+
+func TestOutputIsInNoRowOrPageOrStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const secret = "password=hunter2"
+		w, store := newSituation(t), problems.NewStore(10)
+		defer w.judgeInto(store)()
+		w.failWith("shop/backup", secret)
+		time.Sleep(time.Minute)
+		row := w.wantRows("", "now | Job failed").Rows[0]
+		if row.OutputOf == nil || strings.Contains(string(must(json.Marshal(rowsOf(store)))), secret) {
+			t.Errorf("got %+v, want only a reference to the output", row)
+		}
+		for _, path := range []string{"/problems", "/problem?id=" + row.ID, "/recent", "/overview"} {
+			if got := w.as(access.Admin, http.MethodGet, path, "").Body.String(); strings.Contains(got, secret) {
+				t.Errorf("%s has the output: %s", path, got)
+			}
+			viewer, otherTeam := w.as(access.Viewer, http.MethodGet, path, ""), w.asTeam(billing, path, "")
+			if got := viewer.Body.String() + otherTeam.Body.String(); strings.Contains(got, "output_of") {
+				t.Errorf("%s offers the output to somebody who may not read it: %s", path, got)
+			}
+		}
+	})
+}
+
+func TestTheLogsBeginWhereTheHoldBegan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.api.LogURL = func() string { return "https://logs/{host}?from={start_ms}" }
+		time.Sleep(time.Minute)
+		began := time.Now().UnixMilli()
+		w.service.Acquire(w.pod("db-1 reindex[1]"), service.Acquire{Key: "stock", Lease: time.Hour})
+		time.Sleep(70 * time.Second)
+		for range 5 {
+			w.acquire(w.pod(oldPod), "stock", 2*time.Second)
+			time.Sleep(3 * time.Second)
+		}
+		page := w.pageOf(w.wantRows("", "now | Timeouts").Rows[0])
+		startsInTime := page.Logs.From <= began && page.Logs.From >= began-10_000
+		if !startsInTime || page.LogURL != fmt.Sprint("https://logs/db-1?from=", page.Logs.From) {
+			t.Errorf("got %+v and %s, but the hold began at %d", page.Logs, page.LogURL, began)
+		}
+	})
+}
+
+func TestTheLogsOfAnOverlapBeginAtTheLastSignOfItsHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		time.Sleep(time.Minute)
+		frozen, froze := w.pod("web-1 shop[1]"), time.Now().UnixMilli()
+		w.acquire(frozen, "ledger", 0)
+		token := w.service.Key("ledger").Token
+		time.Sleep(65 * time.Second)
+		w.acquire(w.pod("web-2 shop[1]"), "ledger", 0)
+		time.Sleep(5 * time.Second)
+		w.service.Release(frozen, "ledger", token)
+		time.Sleep(20 * time.Second)
+		var list problemList
+		w.get("/problems", &list)
+		if logs := w.pageOf(list.Rows[0]).Logs; logs.Of != "web-1 shop" || logs.From > froze || logs.From < froze-15_000 {
+			t.Errorf("got %+v, but the holder froze at %d", logs, froze)
+		}
+	})
+}
+
+func TestAProblemOfSeveralPodsLinksToOneOfThemAndNamesOtherPrograms(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.api.LogURL = func() string { return "https://logs/?q=%7Bhost%7D" }
+		w.acquire(w.pod("old-1 report[1]"), "report", 0)
+		time.Sleep(10 * time.Minute)
+		for i := range 4 {
+			w.acquire(w.pod(fmt.Sprintf("web-%d shop[1]", i)), fmt.Sprint("order:", i), 0)
+		}
+		time.Sleep(2 * time.Second)
+		w.acquire(w.pod("db-1 export[1]"), "billing/export", 0)
+		time.Sleep(10 * time.Minute)
+
+		page := w.pageOf(w.wantRows("pattern=order:*", "earlier | Locks lost | order:*").Rows[0])
+		if page.Logs.Of != "web-* shop" || !strings.HasPrefix(page.LogURL, "https://logs/?q=web-") {
+			t.Errorf("got %+v and %q", page.Logs, page.LogURL)
+		}
+		if len(page.Others) != 1 || page.Others[0].Program != "db-* export" || page.Others[0].Key != "billing/export" {
+			t.Fatalf("got %+v, want only the export", page.Others)
+		}
+		other := page.Others[0]
+		linked := w.pageOf(problemRow{Row: recent.Row{ID: other.ID, From: other.From, To: other.To}})
+		if linked.Row.Where != "billing/export" {
+			t.Errorf("its link opens %s", linked.Row.line())
+		}
+	})
 }

@@ -154,7 +154,7 @@ func TestDemoShowsEachScene(t *testing.T) {
 	const failover = "[data-kind=outage] a.what"
 	d.visit("/", says(failover, `.`))
 	d.clickMoving(failover)
-	d.await(says(".why", `took over`) + " && document.querySelector('.problem-chart .incident-mark')")
+	d.await(says(".why", `took over`) + " && document.querySelector('.nodes-then .leader')")
 
 	t.Log("the new leader still explains the rejections")
 	d.visit("/", explainsRejections)

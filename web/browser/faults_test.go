@@ -133,10 +133,13 @@ func TestLostQuorumIsShown(t *testing.T) {
 			s.Kill()
 		}
 	}
-	w.await(concern("No locks granted") + "?.innerText.includes('Make the nodes below healthy again.')")
+	w.await(concern("No locks granted") + "?.innerText.split('unreachable').length > 2")
 	w.await("document.querySelectorAll('li.current:not([data-kind=node])').length === 1 && !document.querySelector('.problems, .all-clear, .problem-list.old')")
 	w.inspect("overview-no-quorum", "")
-	w.actOn("No locks granted", "Show the nodes")
+	w.openConcern("No locks granted")
+	w.await(says(".next-steps", "Make the nodes below healthy again") + " && document.querySelectorAll('.nodes-then .down').length === 2")
+	w.inspect("problem-no-quorum", loadAxe(t))
+	w.actIn(".next-steps", "Show the nodes")
 	w.awaitText("No locks are granted")
 	w.await("document.querySelectorAll('tbody tr').length === 3 && [...document.querySelectorAll('tbody tr')].filter((r) => /unreachable since \\d/.test(r.innerText)).length === 2")
 	if n := eval[int](w, "document.querySelectorAll('main button').length"); n != 0 {

@@ -3,7 +3,6 @@ package browser
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -80,14 +79,11 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 		w.awaitOnFirstScreen(text)
 	}
 	w.await("document.querySelector('.overview [data-job]')") // it only runs jobs
-	for _, cause := range causes {
-		w.await(concern(cause) + "?.querySelector('.headline')")
-	}
-	shown := eval[[]string](w, "[...document.querySelectorAll('.problem-list .headline')].map((e) => e.textContent)")
+	w.await("document.querySelectorAll('.problem-list .current.severe').length === 3")
 	status, _ := manage(t, s, tokens["admin"], "status").CombinedOutput()
 	for _, cause := range causes {
-		if len(shown) != len(causes) || !slices.Contains(shown, cause) || !strings.Contains(string(status), "INCIDENT: "+cause) {
-			t.Errorf("want %s, got %q and:\n%s", cause, shown, status)
+		if !strings.Contains(string(status), "INCIDENT: "+cause) {
+			t.Errorf("want %s, got:\n%s", cause, status)
 		}
 	}
 	t.Logf("%s", status)

@@ -50,7 +50,8 @@ func TestLostGrantsHaveABannerButNeedNoAttention(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	w.awaitText(`for the key "digest"`)
-	w.await(concern("Use --data-dir"))
+	w.openConcern(`for the key "digest"`)
+	w.await(says(".next-steps", "Use --data-dir"))
 	if text := w.text(); strings.Contains(strings.ToLower(text), "needs attention") {
 		t.Errorf("got %s", text)
 	}

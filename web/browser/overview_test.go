@@ -18,21 +18,29 @@ const problemRows = ".problem-list [data-row]"
 // currentRows selects the current problems, also in a banner.
 const currentRows = ".problem-list li.current:not(.neutral), .concerns > li"
 
-// problemRow returns an expression for the row that contains a text. It opens the rows, so that their explanations count.
-func problemRow(rows, text string) string {
-	return fmt.Sprintf(`[...document.querySelectorAll(%s)].find((row) => {
-		row.querySelector('.line [aria-expanded=false]')?.click();
-		return row.innerText.includes(%s);
-	})`, js(rows), js(text))
+// concern returns an expression for the current problem that contains a text.
+func concern(text string) string {
+	return fmt.Sprintf(`[...document.querySelectorAll(%s)].find((row) => row.innerText.includes(%s))`, js(currentRows), js(text))
 }
 
-// concern is problemRow for a current problem.
-func concern(text string) string { return problemRow(currentRows, text) }
+// openConcern opens the page of the current problem that contains a text.
+func (b *tab) openConcern(text string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf("((link) => { link?.click(); return link; })(%s?.querySelector('a.what'))", concern(text)))
+	b.await("document.querySelector('.problem-page')")
+}
 
-// actOn clicks a link or a button of the current problem that contains a text.
+// actOn clicks a link or a button on the page of the current problem that contains a text.
 func (b *tab) actOn(text, action string) {
 	b.t.Helper()
-	find := fmt.Sprintf("[...%s?.querySelectorAll('a, button') ?? []].find((e) => e.textContent === %s)", concern(text), js(action))
+	b.openConcern(text)
+	b.actIn(".next-steps", action)
+}
+
+// actIn clicks a link or a button within the element that a selector matches.
+func (b *tab) actIn(selector, action string) {
+	b.t.Helper()
+	find := fmt.Sprintf("[...document.querySelectorAll(%s)].find((e) => e.textContent === %s)", js(selector+" :is(a, button)"), js(action))
 	b.await(find)
 	b.do(evaluate(find + ".focus(); document.activeElement.click()"))
 }
@@ -70,28 +78,35 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	runJob(t, s, "sleep 600", backup...)
 	runJob(t, s, "sleep 600", backup...)
 	startStoppableDeadlock(t, s)
-	const deadlock, failed, hangs, waits = `and waits for "orders"`, "failed with exit code 3", "1 more run is waiting for its lock", "because api-1 reindex[7] held the lock"
-	for _, text := range []string{deadlock, failed, hangs, waits} {
+	const deadlock, failed, hangs, waits = `and waits for "orders"`, "with exit code 3", "data/backup", "because api-1 reindex[7] held the lock"
+	for _, text := range []string{deadlock, failed, hangs, "api-1 reindex"} {
 		w.await(concern(text))
 	}
 	for _, text := range []string{hangs, failed} { // an incident that opens later would move the items
-		w.await(concern(text) + "?.querySelector('.headline')")
+		w.await(concern(text) + "?.matches('.severe')")
 	}
 	kinds := eval[[]string](w, "[...document.querySelectorAll('.problem-list li.current')].map((item) => item.dataset.kind)")
 	if got := strings.Join(kinds, " "); got != "deadlock job job queue" {
 		t.Errorf("got the items %s", got)
 	}
-	w.await("!document.querySelector('.banner, .all-clear, .explanation button')") // a viewer gets no actions
+	w.await("!document.querySelector('.banner, .all-clear, .last-line')") // a viewer gets no output
+	w.openConcern(hangs)
+	w.await(says(".verdict", "1 more run is waiting for its lock") + " && !document.querySelector('.next-steps button')")
+	w.to("/")
 
 	w.expects("401") // a poll can follow the sign-out
 	w.button("Sign out")
 	w.fill(`input[name="token"]`, tokens["admin"])
 	w.click(`button[type="submit"]`)
-	w.await(concern(hangs) + "?.querySelector('.explanation button')")
+	w.await(concern(failed) + "?.querySelector('.last-line')?.textContent === 'no such table'")
 	w.inspect("overview-wrong", axe)
 	w.setTheme(themes[2])
-	w.actOn(failed, "Show the run")
+	w.openConcern(failed)
 	w.awaitOnFirstScreen("no such table")
+	w.await(says(".title", "still happening") + " && document.querySelector('main').innerText.split('exit code 3').length === 2")
+	w.inspect("problem-job", axe)
+	w.setTheme(themes[2])
+	w.actIn(".next-steps", "Show the run")
 
 	// The banner of the other pages offers the stop that it advises.
 	confirm := func(button string) {
@@ -100,17 +115,19 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	}
 	w.click(".problems summary")
 	w.inspect("deadlock-banner", axe)
-	w.actOn(deadlock, "Stop…")
+	w.actIn(".problems", "Stop…")
 	confirm("Stop")
 	w.await("!document.querySelector('.problems')")
 
 	w.to("/")
+	w.expects("/api/v1/problem?") // an alert that wasn't stored yet loses its page
 	w.actOn(hangs, "Stop…")
 	confirm("Stop and pause")
-	w.await("!" + concern("data/backup") + " && document.activeElement.id === 'main'")
+	w.await("!document.querySelector('dialog, .next-steps button') && document.activeElement.id === 'main'")
+	w.to("/")
 	w.actOn(failed, "Pause…")
 	confirm("Pause job")
-	w.await("!" + concern(failed))
+	w.await("!document.querySelector('dialog, .next-steps button')")
 
 	// The run that has waited says why, and History opens its own entry.
 	w.to("/requests")
@@ -119,7 +136,7 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.to("/")
-	w.actOn("failed with exit code 4", "Show the run")
+	w.actOn("with exit code 4", "Show the run")
 	w.await(fact("Waited") + "?.includes(" + js(waits) + ")")
 	w.click(".run-facts .more")
 	w.await("location.hash.includes('id=released-') && document.querySelector('.chosen-entry')?.textContent.includes('exit code 4')")

@@ -31,7 +31,7 @@ func savePictures(d *demo) {
 	const overlap = "[data-kind=overlap] a.what"
 	d.visit("/", says(overlap, `.`))
 	d.clickMoving(overlap)
-	d.await(says(".key-lanes", `possible overlap`) + " && " + says(".problem-chart", `All requests`))
+	d.await(says(".key-lanes", `possible overlap`))
 	d.savePicture("problem")
 
 	d.resize(600)

@@ -8,23 +8,18 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 )
 
-// withoutEvidence makes the page of a problem look as it does after some days, with a rollout and a comparison.
-const withoutEvidence = `(() => {
-	const fetchReal = window.fetch;
-	window.fetch = async (url, init) => {
-		const response = await fetchReal(url, init);
-		const isProblem = url.includes('/problem?');
-		if (!response.ok || !isProblem && !url.includes('/contention/requests')) return response;
-		const body = await response.json();
-		const bars = [{ label: 'New', value: 900, text: '900 ms', blamed: true }, { label: 'Old', value: 90, text: '90 ms' }];
-		const culprit = { program: 'import', rollout: body.last?.from };
-		const changes = isProblem
-			? { holds_gone: true, culprit, comparison: { title: 'Hold time', bars } }
-			: { counted_ms: 0, series: [], rollouts: [] };
-		return Response.json({ ...body, ...changes }, { headers: response.headers });
-	};
-	return true;
-})()`
+// changingAnswers lets the console's requests to a route get an answer that a JavaScript function has changed.
+func changingAnswers(route, change string) string {
+	return fmt.Sprintf(`(() => {
+		const fetchBefore = window.fetch;
+		window.fetch = async (url, init) => {
+			const response = await fetchBefore(url, init);
+			if (!response.ok || !url.includes(%s)) return response;
+			return Response.json((%s)(await response.json()), { headers: response.headers });
+		};
+		return true;
+	})()`, js(route+"?"), change)
+}
 
 func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	t.Parallel()
@@ -43,32 +38,32 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 
 	t.Log("its row has two lines, and is also on the culprit's page")
 	const row = ".problem-list [data-kind=requests]"
-	w.await(says(row, `3 requests.*`+culprit) + fmt.Sprintf(" && document.querySelector(%q).offsetHeight < 60", row))
+	w.await(says(row, `3 .*requests.*`+culprit) + fmt.Sprintf(" && document.querySelector(%q).offsetHeight < 60", row))
 	w.to("/requests?program=" + culprit)
 	w.clickMoving(".contention " + row + " .summary")
 
-	t.Log("the first screen has the harm, the cause and the shaded chart")
+	t.Log("the first screen has the harm, the cause and the timeline, but no chart without a before")
 	w.await(`/^#\/problem\?id=\w+&during=\d+-\d+$/.test(location.hash)`)
-	w.await(says(".harm", `3 requests`) + " && " + says(".why", culprit))
-	w.await("document.querySelector('.problem-chart .warn i') && document.querySelector('.problem-chart .incident-mark')")
-	w.await("document.querySelector('.problem-chart').getBoundingClientRect().bottom < innerHeight")
+	w.await(says(".harm", `3 .*requests`) + " && " + says(".why", culprit))
 	w.await(inLane(culprit, "path.hold") + " && " + inLane(victim, "path.refused") + " && " + says(".involved", victim))
+	w.await("document.querySelector('.key-lanes').getBoundingClientRect().bottom < innerHeight && !document.querySelector('.over-time')")
 	w.await(`document.querySelector('.next-steps a[href^="#/traces?key="]')`)
 	w.review(t, "problem")
 
-	t.Log("zooming in keeps the problem")
+	t.Log("zooming in keeps the problem, and a chart shows hidden characters")
 	w.setTheme(themes[0])
-	w.click(".problem-chart .scrub")
-	w.await("location.hash.includes('from=') && " + says(".harm", `3 requests`))
-
-	t.Log("without the holds and the request counts, the page has what was stored")
-	w.await(withoutEvidence)
-	w.clickMoving(".problem-chart .more")
+	w.await(changingAnswers("/problem", `(page) => ({ ...page, holds_gone: true, measure: 'hold', culprit: { program: 'a\u202eb' } })`))
+	w.do(evaluate("location.hash += '&since=5m'"))
+	w.await(says(".over-time h2", `^a\\u.?202e`) + " && " + says(".harm", `3 .*requests`))
 	w.await("document.querySelector('.verdict .gone') && !document.querySelector('.key-lanes')")
-	w.await(says(".comparison", `900 ms.*90 ms`))
-	w.await("document.querySelector('.problem-chart .warn i') && document.querySelector('.problem-chart .rollout-mark')")
-	w.awaitText("request counts of this time are not known")
 	w.accessible(t, loadAxe(t), themes[0])
+	w.clickMoving(".unzoom")
+	w.await("document.querySelector('.own-time') && !document.querySelector('.over-time')")
+
+	t.Log("a row that an older leader has no page for keeps its buttons")
+	w.await(changingAnswers("/problems", `(list) => ({ ...list, rows: list.rows.map((row) => ({ ...row, has_page: false })) })`))
+	w.to("/")
+	w.await(says(row+" .button", "Show who held the key") + " && !document.querySelector('a.what')")
 
 	w.expects("/api/v1/problem?")
 	w.to("/problem?id=0123")

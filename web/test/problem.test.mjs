@@ -1,37 +1,38 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chartRange, harmBars, shadedTimes, timelineKeys } from '../static/js/problems/evidence.js';
+import { chartRange, figuresOf, hasBeforeAndAfter, shadedTimes, timelineKeys } from '../static/js/problems/evidence.js';
 
 const minute = 60000;
 const minutes = (from, to) => ({ from: from * minute, to: to * minute });
 
-test('the chart has the last repeats with ordinary time around them, but not those of another day', () => {
-  const range = chartRange([minutes(100, 101), minutes(2000, 2001), minutes(2020, 2030)]);
-  assert.ok(range.from < 2000 * minute && range.from > 1900 * minute);
-  assert.ok(range.to > 2030 * minute && range.to < 2100 * minute);
+test('the chart has ordinary time on both sides of the problem', () => {
+  const range = chartRange(minutes(2020, 2030));
+  assert.ok(range.from < 2018 * minute && range.from > 2000 * minute);
+  assert.ok(range.to > 2030 * minute && range.to < 2050 * minute);
 });
 
 test('the range of a lasting problem stays the same from one answer to the next', () => {
-  assert.deepEqual(chartRange([minutes(100, 110)]), chartRange([minutes(100, 111)]));
+  assert.deepEqual(chartRange(minutes(100, 110)), chartRange(minutes(100, 111)));
 });
 
-test('the harm of several patterns is added up by minute, and a long wait counts where it ends', () => {
-  const counts = [
-    { ...minutes(10.25, 10.5), n: 2 },
-    { ...minutes(10.5, 10.75), n: 3 },
-    { ...minutes(8, 12.5), n: 1 },
-    minutes(13, 13.5),
-  ];
-  assert.deepEqual(harmBars(counts), [
-    { ...minutes(10.25, 10.75), value: 5 },
-    { ...minutes(12, 12.5), value: 1 },
-  ]);
+test('only a cause that the request counts can show has a chart', () => {
+  const page = { row: {}, symptom: 'timeout', pattern: 'bin:*', culprit: { program: 'web' } };
+  assert.equal(figuresOf(page), null);
+  assert.equal(figuresOf({ ...page, measure: 'hold', row: { kind: 'job' } }), null);
+  assert.equal(figuresOf({ ...page, measure: 'rate' }).field, 'requests');
+  const { pattern, program } = figuresOf({ ...page, measure: 'hold', chain: [{ waits_for: 'stock' }] });
+  assert.deepEqual([pattern, program], ['stock', 'web']);
 });
 
-test('harm in every minute is drawn without gaps', () => {
-  const counts = [10, 11, 12].map((start) => ({ ...minutes(start + 0.25, start + 0.5), n: 2 }));
-  const spans = harmBars(counts).map(({ from, to }) => ({ from, to }));
-  assert.deepEqual(spans, [minutes(10.25, 11), minutes(11, 12), minutes(12, 12.5)]);
+test('a chart needs a before and an after', () => {
+  const series = (...holds) => holds.map((ms) => ({ counted_ms: minute, hold_ms: ms }));
+  const shows = (field, ...holds) =>
+    hasBeforeAndAfter({ series: series(...holds), from: 0, step_ms: minute }, field, 1.5 * minute);
+  assert.equal(shows('hold_ms', 50, 900, 900), true);
+  assert.equal(shows('hold_ms', 0, 900, 900), false);
+  assert.equal(shows('hold_ms', 50, 0, 0), false);
+  assert.equal(shows('requests', 0, 900, 900), true);
+  assert.equal(hasBeforeAndAfter({ series: series(1, 1), from: minute, step_ms: minute }, 'requests', 0), false);
 });
 
 test('a problem is shaded until now only while it is still happening', () => {
@@ -44,7 +45,7 @@ test('a chain of waits has a timeline for each of its keys, but none for a patte
   const chain = [{ waits_for: 'zone:*' }, { waits_for: 'stock' }];
   const page = { row: {}, symptom: 'timeout', keys: ['bin:1', 'bin:2'], culprit: { key: 'stock' } };
   assert.deepEqual(timelineKeys({ ...page, chain }), ['bin:1', 'stock']);
-  assert.deepEqual(timelineKeys({ ...page, culprit: {} }), []);
+  assert.deepEqual(timelineKeys({ ...page, culprit: {}, measure: 'hold' }), []);
   assert.deepEqual(timelineKeys({ ...page, culprit: {}, symptom: 'overlap' }), ['bin:1']);
 });
 
@@ -52,10 +53,4 @@ test('a renamed key is drawn beside the old one, and a deadlock has the keys of 
   const renamed = { row: {}, symptom: 'unprotected', keys: ['old'], culprit: { key: 'new' } };
   assert.deepEqual(timelineKeys(renamed), ['old', 'new']);
   assert.deepEqual(timelineKeys({ row: { kind: 'deadlock' }, keys: ['a', 'b'], culprit: {} }), ['a', 'b']);
-});
-
-test('the harm of several minutes is not drawn as that of one', () => {
-  const values = (n) => harmBars([{ ...minutes(10.5, 13.5), n }]).map((bar) => bar.value);
-  assert.deepEqual(values(3), [1, 1, 1]);
-  assert.deepEqual(values(60), [20, 20, 20]);
 });

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // maxIncidents is how many open incidents the attention names. One more item counts the rest.
@@ -95,6 +96,7 @@ func failingLineConcern(t *jobs.IncidentGroup) Concern {
 	}
 	example := keyPage("run", alike[0].Key) + "&token=" + decimal(alike[0].LastFailure.Token)
 	c.Links = append(c.Links, PageLink{"Show a run", example})
+	c.run = recent.Run{Key: alike[0].Key, Token: alike[0].LastFailure.Token}
 	return c
 }
 

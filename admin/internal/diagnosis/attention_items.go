@@ -1,6 +1,10 @@
 package diagnosis
 
-import "time"
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
+)
 
 // Attention lists what is wrong now, the worst first. It has one item for each cause.
 type Attention struct {
@@ -39,6 +43,7 @@ type Concern struct {
 	// These are for its row in the list of problems, if Kind, Label and Key don't say enough.
 	title, where, who string
 	keys, programs    []string
+	run               recent.Run // the failed one that Lines describes
 }
 
 // Command is a command line, with the case in which it helps.

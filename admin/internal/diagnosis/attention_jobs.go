@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // itemsPerTurn is how many locked jobs, groups or watched jobs are listed before it is the turn of the next kind.
@@ -107,7 +108,7 @@ func (s *survey) jobConcern(status *jobs.Status, now time.Time) Concern {
 		c.Stop = s.stopTargetOfRun(record)
 	case j.State == jobs.Failing && j.LastFailure != nil && j.LastFailure.Token != "":
 		c.Lines = oneLine(topic, "%s (on %s, %s ago)", text, j.LastFailure.Host, age(now.Sub(j.LastFailure.End)))
-		c.Links = runLink(j.LastFailure.Token)
+		c.Links, c.run = runLink(j.LastFailure.Token), recent.Run{Key: j.Key, Token: record.LastFailure.Token}
 		c.Pause = &PauseTarget{j.Key, j.Watched}
 	case !j.State.Bad():
 		c.Lines = oneLine(explain.Incidents, "its state is now %q, but the incident is still open", j.State.Words())

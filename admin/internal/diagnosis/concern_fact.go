@@ -61,7 +61,10 @@ func (c *Concern) Fact(now int64) recent.Fact {
 	}
 
 	f := recent.Fact{Kind: c.Kind, Severe: c.Severe}
-	f.Current, f.Summary = true, first.Message
+	f.Current, f.Summary = true, c.Sentences()[0]
+	if isOfNodes := c.Kind == "outage" || c.Kind == "nodes"; isOfNodes { // the other lines say which nodes are missing
+		f.Summary = strings.Join(c.Sentences(), " ")
+	}
 	f.Title = cmp.Or(c.title, c.titleOfKind(), noticeTitles[cause], capitalized(c.Label))
 	f.Where, f.Who = cmp.Or(c.where, c.Key, subject), c.who
 	f.Place = c.Kind + "/" + cmp.Or(first.Name, f.Where)
@@ -73,18 +76,29 @@ func (c *Concern) Fact(now int64) recent.Fact {
 		f.Place = c.Incident.ID + "/" + f.Place
 		f.Add(recent.Occurrence{From: c.Incident.Since.UnixMilli(), To: now})
 	}
-	if isGroup := c.Incident != nil && c.Key == ""; isGroup {
-		f.Summary = c.Headline
-	}
-	mayBeginWithClient := c.Kind == "queue" || c.Kind == "deadlock" || c.Label == jobs.Conflict.Words()
-	if !mayBeginWithClient {
-		f.Summary = capitalized(f.Summary)
-	}
-	f.Summary = strings.TrimSuffix(f.Summary, ".") + "."
 	for _, l := range c.Links {
 		f.Links = append(f.Links, recent.Link(l))
 	}
+	f.Run = c.run
 	return f
+}
+
+// Sentences returns what is wrong, the most important first. A group of jobs begins with its headline.
+func (c *Concern) Sentences() (list []string) {
+	if isGroup := c.Incident != nil && c.Key == ""; isGroup {
+		list = append(list, c.Headline)
+	}
+	for _, line := range c.Lines {
+		list = append(list, line.Message)
+	}
+	mayBeginWithClient := c.Kind == "queue" || c.Kind == "deadlock" || c.Label == jobs.Conflict.Words()
+	for i, text := range list {
+		if !mayBeginWithClient {
+			text = capitalized(text)
+		}
+		list[i] = strings.TrimSuffix(text, ".") + "."
+	}
+	return list
 }
 
 func (c *Concern) titleOfKind() string {

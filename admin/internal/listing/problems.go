@@ -18,7 +18,6 @@ type Problem struct {
 	recent.Row
 	Concern *diagnosis.Concern // nil unless it is an item of the attention
 	Judged  *problems.Problem  // nil unless the engine has found it
-	HasPage bool               // Sources.Page explains it
 
 	slowsCommits bool
 }
@@ -26,8 +25,9 @@ type Problem struct {
 // entry is a row that can still be joined with others.
 type entry struct {
 	recent.Fact
-	judged  *problems.Problem
-	concern *diagnosis.Concern
+	judged   *problems.Problem
+	concern  *diagnosis.Concern
+	absorbed []*entry // by the concern
 }
 
 // Listing has what is known about a time range, for the keys of a scope.
@@ -148,6 +148,20 @@ func (l *Listing) entries() []*entry {
 
 // Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
 func (l *Listing) Problems(now *diagnosis.Attention) []Problem {
+	list := []Problem{}
+	for _, e := range l.entriesWith(now) {
+		list = append(list, e.problem(l.From, l.To))
+	}
+	return list
+}
+
+// problem returns the row for a range.
+func (e *entry) problem(from, to int64) Problem {
+	return Problem{e.Row(from, to), e.concern, e.judged, e.SlowsCommits}
+}
+
+// entriesWith joins the stored problems with the concerns, and orders the rows.
+func (l *Listing) entriesWith(now *diagnosis.Attention) []*entry {
 	entries := l.entries()
 	var current []*entry
 	for i := range now.Items {
@@ -158,6 +172,7 @@ func (l *Listing) Problems(now *diagnosis.Attention) []Problem {
 		}
 		for _, past := range slices.SortedStableFunc(slices.Values(entries), latestFirst) {
 			if e.absorb(past, l.Now) {
+				e.absorbed = append(e.absorbed, past)
 				entries = slices.DeleteFunc(entries, func(other *entry) bool { return other == past })
 			}
 		}
@@ -165,12 +180,7 @@ func (l *Listing) Problems(now *diagnosis.Attention) []Problem {
 	}
 	entries = append(current, entries...)
 	slices.SortStableFunc(entries, func(x, y *entry) int { return x.rank() - y.rank() })
-
-	list := []Problem{}
-	for _, e := range entries {
-		list = append(list, Problem{e.Row(l.From, l.To), e.concern, e.judged, e.hasPage(), e.SlowsCommits})
-	}
-	return list
+	return entries
 }
 
 // holdsSince returns the time before which the journal has no holds.
@@ -195,12 +205,6 @@ func isInScope(keys []string, within scope.Scope) bool {
 
 func latestFirst(x, y *entry) int {
 	return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.ID(), y.ID()))
-}
-
-// hasPage is false for a state that isn't stored, such as an expiring certificate, and for an admin's routine action.
-func (e *entry) hasPage() bool {
-	isStoredFault := e.concern == nil && !e.Neutral
-	return e.judged != nil || isStoredFault
 }
 
 func (e *entry) rank() int {
@@ -240,7 +244,7 @@ func (e *entry) absorb(past *entry, now int64) bool {
 		e.Fact, e.judged = past.Fact, past.judged
 	default:
 		e.Cover(past.From, past.To)
-		e.Occurrences, e.Unit, e.AtLeast, e.Run = past.Occurrences, past.Unit, past.AtLeast, past.Run
+		e.Occurrences, e.Unit, e.AtLeast, e.Run = past.Occurrences, past.Unit, past.AtLeast, cmp.Or(e.Run, past.Run)
 		e.Detail, e.Admins = strings.TrimSpace(past.Summary+"\n"+past.Row(0, 0).Detail), past.Admins
 		if past.judged != nil {
 			e.Identity, e.judged = past.Identity, past.judged

@@ -44,7 +44,7 @@ func rejectionText(reason string) string {
 }
 
 var adviceByCause = map[CauseKind]string{
-	Outage: "Look at the nodes of that time under Cluster. " +
+	Outage: "Read the log of the node that stopped. " +
 		"A longer lease or wait limit outlasts a short failover.",
 	SlowCommits: "Check the disks and the CPU load of the nodes.",
 	Deadlock:    "Make all programs acquire their keys in the same order.",

@@ -90,6 +90,7 @@ type Cause struct {
 type Culprit struct {
 	Program string `json:"program,omitempty"`
 	Client  string `json:"client,omitempty"`
+	Example string `json:"example,omitempty"` // the program's most blamed client, if none stands out
 	Source  string `json:"source,omitempty"`
 	Key     string `json:"key,omitempty"`
 	Rollout int64  `json:"rollout,omitempty"` // when the program's version came

@@ -59,6 +59,9 @@ func (c *comparison) culpritOf(blamed []*Call) Culprit {
 		return value
 	}
 	found.Client, found.Source = explaining(byClient), explaining(bySource)
+	if found.Client == "" {
+		found.Example = mainValue(blamed, byClient, 0)
+	}
 	found.Rollout = c.rolloutOf(found.Program, blamed)
 	return found
 }

@@ -1,8 +1,11 @@
 package problems
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // Explanation is what a problem's page shows beyond its row. admin/api/openapi.yaml describes its fields.
@@ -11,17 +14,21 @@ type Explanation struct {
 	Measure    Measure     `json:"measure,omitempty"`
 	Harm       string      `json:"harm"`
 	Cause      string      `json:"cause"`
+	Present    []string    `json:"present,omitempty"`
 	Advice     string      `json:"advice,omitempty"`
 	Culprit    Culprit     `json:"culprit"`
+	Also       []Share     `json:"also,omitempty"`
 	Comparison *Comparison `json:"comparison,omitempty"`
 	Chain      []Link      `json:"chain,omitempty"`
 	Pattern    string      `json:"pattern"`
 	Last       Span        `json:"last"`
+	Explained  Span        `json:"explained"`
 	Times      []Span      `json:"times"`
 	Counts     []Count     `json:"counts"`
 	Keys       []string    `json:"keys,omitempty"`
 	Clients    []string    `json:"clients,omitempty"`
 	Effects    []Effect    `json:"effects,omitempty"`
+	Others     []Other     `json:"others,omitempty"`
 }
 
 // Comparison has the figures that support a cause.
@@ -56,7 +63,7 @@ func (p *Problem) Explanation() Explanation {
 	x := Explanation{
 		Harm: main.Harm(), Cause: main.Cause(), Advice: p.Advice(), Culprit: e.Cause.Culprit, Chain: e.Cause.Chain,
 		Comparison: e.Cause.comparison(), Pattern: e.Pattern, Effects: p.effects(),
-		Symptom: e.Symptom, Measure: e.Cause.Measure,
+		Symptom: e.Symptom, Measure: e.Cause.Measure, Also: e.Cause.Also,
 	}
 	for _, one := range main {
 		x.Keys = union(x.Keys, one.Keys...)
@@ -66,8 +73,32 @@ func (p *Problem) Explanation() Explanation {
 		x.Clients = union(x.Clients, one.Clients...)
 	}
 	x.Times = united(x.Times, margin)
-	x.Last = lastOf(x.Times)
+	x.Last, x.Explained = lastOf(x.Times), e.Span
+	if at := slices.IndexFunc(x.Times, e.Overlaps); at >= 0 {
+		x.Explained = x.Times[at]
+	}
 	return x
+}
+
+// Onset returns when the culprit began what led to the harm: its hold, or the silence before it lost its lock.
+// Episodes of 0.9.0 lack that time, so it is estimated, and then rather too early.
+func (e *Episode) Onset() int64 {
+	c := &e.Cause
+	switch {
+	case c.Since != 0:
+		return min(e.From, c.Since)
+	case c.Kind == LongHold:
+		return min(e.From, e.To-int64(c.Is))
+	}
+	return e.From - c.Lease
+}
+
+// Suspect returns the client whose logs show the cause best, or "".
+// Episodes of 0.9.0 have no example of a program's clients, unless the program harmed itself.
+func (e *Episode) Suspect() string {
+	c := &e.Cause
+	own := where(e.Clients, func(client string) bool { return c.Program == "" || grouping.Program(client) == c.Program })
+	return cmp.Or(c.Client, c.Example, cmp.Or(own...))
 }
 
 // effects describes the lesser symptoms and the changed settings.

@@ -60,6 +60,9 @@ func ExplanationOf(f *recent.Fact, kind CauseKind) Explanation {
 		Symptom: OfServer, Harm: f.Headline + ".", Cause: cmp.Or(lines[0], f.Summary), Advice: adviceByCause[kind],
 		Keys: union(nil, f.Keys...), Counts: EpisodeOf(f).Counts,
 	}
+	if f.Neutral { // its headline only repeats its title, and its detail may leave out its summary
+		x.Harm, x.Cause = "", strings.TrimSpace(f.Summary+" "+strings.TrimPrefix(lines[0]+" ", f.Summary+" "))
+	}
 	if f.IsRepeated {
 		x.Cause = recent.LastTime + x.Cause
 	}
@@ -70,6 +73,6 @@ func ExplanationOf(f *recent.Fact, kind CauseKind) Explanation {
 		x.Times = append(x.Times, Span{o.From, o.To})
 	}
 	x.Times = united(x.Times, margin)
-	x.Last = lastOf(x.Times)
+	x.Last, x.Explained = lastOf(x.Times), lastOf(x.Times)
 	return x
 }

@@ -1,4 +1,4 @@
-// The cause and the actions of a current problem, in its row on Overview and in the banner of a deadlock.
+// The cause and the actions of a current problem, on its page and in the banner of a deadlock.
 import { html, Badge, Key } from './ui.js';
 import { Help } from './explain.js';
 import { count, keyText } from './format.js';

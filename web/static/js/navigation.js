@@ -40,7 +40,7 @@ export const sections = [
     icon: 'M2 9l6-6 6 6M4 8v6h8V8',
     pages: [
       { path: '/', show: Overview, filtered: true, inOutage: true },
-      { path: '/problem', show: ProblemPage, subject: ['id'] },
+      { path: '/problem', show: ProblemPage, subject: ['id'], inOutage: true },
     ],
   },
   {

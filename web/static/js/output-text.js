@@ -13,3 +13,9 @@ export function outputParts(output) {
   const plain = output.replaceAll(colours, '').replaceAll('\r\n', '\n').trimEnd();
   return plain.split(/([\n\t]+)/).flatMap((text, i) => (i % 2 ? { text, escape: false } : keyParts(text)));
 }
+
+/** Returns the last line that has text. A progress bar ends its lines with a carriage return. @param {string} output */
+export function lastLine(output) {
+  const lines = output.replaceAll(colours, '').split(/[\r\n]/);
+  return lines.findLast((line) => line.trim())?.trim() ?? '';
+}

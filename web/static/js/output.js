@@ -1,8 +1,8 @@
 // The output that a run has sent with its failure.
 import { html } from './ui.js';
-import { outputParts } from './output-text.js';
+import { lastLine, outputParts } from './output-text.js';
 import { answered, useApi } from './parts/data.js';
-import { hasRole, session } from './state.js';
+import { hasRole, outage, session } from './state.js';
 import { managesKey } from './team.js';
 
 /** How much of its output a run sends at most, in bytes. */
@@ -34,15 +34,23 @@ export function OutputOfRun({ query, every }) {
   return data?.has_output && html`<${Output} of=${data} />`;
 }
 
+/** @param {string} output */
+function escaped(output) {
+  return outputParts(output).map(({ text, escape }) => (escape ? html`<span class="escape">${text}</span>` : text));
+}
+
+/** Shows the output's last line, which usually has the error. @param {{query: {key: string, token: string}}} props */
+export function LastLine({ query }) {
+  const line = lastLine(useApi('/run/output', outage.value ? null : query, 0).data?.output ?? '');
+  return line && html`<code class="last-line">${escaped(line)}</code>`;
+}
+
 /** @param {{query: {key: string, token: string}}} props */
 export function OutputText({ query }) {
   return answered(useApi('/run/output', query, 0), ({ output, bytes }) => {
-    const parts = outputParts(output).map(({ text, escape }) =>
-      escape ? html`<span class="escape">${text}</span>` : text,
-    );
     return html`<figure class="output">
       <figcaption>Output${bytes >= maxOutput && html`<span class="muted">, the last ${maxOutput / 1024} KiB</span>`}</figcaption>
-      <div tabindex="0" role="region" aria-label="Output"><pre>${parts}</pre></div>
+      <div tabindex="0" role="region" aria-label="Output"><pre>${escaped(output)}</pre></div>
     </figure>`;
   });
 }

@@ -89,6 +89,15 @@ func TestKeptOutputIsNowhereElse(t *testing.T) {
 	if !strings.Contains(places["events.txt"], "exit code 3") {
 		t.Errorf("the support archive lacks the run: %s", places["events.txt"])
 	}
+	for name, text := range places { // a row names programs and admins, which --hash-keys wouldn't hide
+		if strings.Contains(text, "Job failed") || strings.Contains(text, "has_page") {
+			t.Errorf("the support archive has the list of problems in %s", name)
+		}
+	}
+	places["status"] = clitest.Run(t, env, "status").Stdout + clitest.Run(t, env, "status", "--json").Stdout
+	if !strings.Contains(places["status"], "exit code 3") {
+		t.Errorf("the status lacks the run: %s", places["status"])
+	}
 	places["notifications"], places["events"], places["traces"], places["log"] = posts.String(), watch.Stdout(), s.Stdout(), s.Log()
 	s.Stop()
 	filepath.WalkDir(dir, func(name string, _ fs.DirEntry, _ error) error { // with the raft log, the history and the audit log

@@ -2,66 +2,61 @@
 import { html, Badge, Empty, Key, Name, Title } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
 import { clientLink, counted, linkTo, patternLink, programName } from '../contention/text.js';
+import { Explain } from '../explain.js';
 import { keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
 import { OutputText } from '../output.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { Facts } from '../parts/facts.js';
 import { Shaded } from '../parts/marks.js';
-import { chosenRange, fixedParams } from '../parts/range.js';
+import { chosenRange } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
+import { Time } from '../parts/time.js';
 import { ProblemChart } from '../problems/chart.js';
-import { Comparison } from '../problems/comparison.js';
-import { chartRange, lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
+import { lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
 import { KeyTimeline } from '../problems/key-timeline.js';
-import { Period, problemLink, prose } from '../problems/row.js';
-import { back, currentPage, evidenceLink, outage } from '../state.js';
+import { NodesThen } from '../problems/nodes.js';
+import { problemLink, prose } from '../problems/row.js';
+import { back, currentPage, evidenceLink, outage, overview } from '../state.js';
+import { chosenTeam, managesKey } from '../team.js';
 
 /** @typedef {{of: Api.ProblemPage}} Props */
 
 /** How often the problem is requested, in ms. */
 const interval = 5000;
 
-/** How many keys the summary of an overlap names. */
-const firstKeys = 5;
-
-const retriesNote = 'A library retries a rejected request, so there can be more attempts than requests.';
+/** How many of the other programs the page names. */
+const firstOthers = 5;
 
 function linkedProblem() {
   const { query } = currentPage();
   return { id: query.get('id') ?? '', during: query.get('during') ?? '' };
 }
 
+/** Returns the time that the cause describes. A leader of 0.9.0 always describes the last. @param {Api.ProblemPage} page */
+const explainedTime = (page) => page.explained ?? page.last;
+
 export function ProblemPage() {
   const { id, during } = linkedProblem();
   const [from, to] = during.split('-');
-  const polled = useApi('/problem', { id, from, to, local: outage.value ? '1' : '' }, interval);
-  const page = useWithAlert(polled.data);
+  const concerns = overview.value?.data.attention?.items.length; // an action on this page can end one
+  const polled = useApi('/problem', { id, from, to, local: outage.value ? '1' : '' }, interval, `${concerns}`);
   useNoFeed();
   useKeys({ Escape: () => back('/') });
 
   const isUnknown = polled.problem?.status === 404 || polled.problem?.status === 400;
-  if (isUnknown) return html`<${Title} title="Problem" question="" /><${Unknown} />`;
-  return html`${page ? html`<${Heading} of=${page} />` : html`<${Title} title="Problem" question="" />`}
-    ${answered(polled, () => html`<${Sections} of=${page} />`)}`;
+  if (isUnknown)
+    return html`<${Title} title="Problem" question="" /><${Unknown} from=${Number(from)} to=${Number(to)} />`;
+  return html`${polled.data ? html`<${Heading} of=${polled.data} />` : html`<${Title} title="Problem" question="" />`}
+    ${answered(polled, (page) => html`<${Sections} of=${page} />`)}`;
 }
 
-/**
- * Adds what only the list knows about a current problem: its alert and its severity.
- * @param {Api.ProblemPage | null} page
- */
-function useWithAlert(page) {
-  const rows = useApi('/problems', page?.row.current ? { since: '1h' } : null, interval).data?.rows;
-  const listed = rows?.find(({ id }) => id === page?.row.id);
-  if (!page?.row.current || !listed) return page;
-  return { ...page, row: { ...page.row, concern: listed.concern, severe: listed.severe } };
-}
-
-function Unknown() {
+/** @param {{from: number, to: number}} props */
+function Unknown({ from, to }) {
   return html`<section class="card unknown-problem">
-    <${Empty} title="No stored problem has this link">
-      <p>Problems are kept for up to 30 days. Later evidence can also withdraw a problem in its first 15 minutes.</p>
-      <a href="#/?since=30d">Show the problems of the last 30 days</a>
+    <${Empty} title="No current or stored problem has this link">
+      <p>A warning or an alert has a page only while it lasts. Other problems are kept for up to 30 days.</p>
+      <a href=${to >= from ? evidenceLink('/', {}, from, to) : '#/?since=30d'}>Show the problems of that time</a>
     <//>
   </section>`;
 }
@@ -77,103 +72,106 @@ function Heading({ of: { row, times } }) {
     : html`<${Badge}>over<//>`;
   const when = html`${state} <${Period} of=${row} />${times.length > 1 && `, ${counted(times.length, 'time')}`}`;
   return html`<${Title} title=${title} head=${html`${row.title}${place}`} question=${when}>
-    ${during && html`<a href=${problemLink({ id, during: '' })}>Show all repeats in 30 days</a>`}
+    ${during && row.from_ms && html`<a href=${problemLink({ id, during: '' })}>Show all repeats in 30 days</a>`}
   <//>`;
+}
+
+/** @param {{of: Api.ProblemRow}} props */
+function Period({ of: { from_ms: from, to_ms: to = 0, current } }) {
+  if (!from) return null;
+  if (current) return html`First seen at <${Time} at=${from} />`;
+  if (to - from < 1000) return html`At <${Time} at=${from} />`;
+  return html`From <${Time} at=${from} /> to <${Time} at=${to} />`;
 }
 
 /** The page has the problem's own time, until the user zooms in or out. @param {Props} props */
 function Sections({ of: page }) {
-  const { row, times, comparison, holds_gone: holdsGone } = page;
+  const { row, nodes } = page;
   const isZoomed = Object.keys(chosenRange(currentPage().query)).length > 0;
-  const range = isZoomed ? pageRange() : chartRange(times);
-  const hasEarlierTimes = times.some((time) => time.to < range.from);
-  const allTimes = fixedParams(row.from_ms ?? range.from, Math.max(range.to, page.last.to));
-  const whole = problemLink(linkedProblem(), allTimes);
-  const zoom = isZoomed
-    ? html`<a class="more" href=${problemLink(linkedProblem())}>Back to the problem’s time</a>`
-    : hasEarlierTimes && html`<a class="more" href=${whole}>Show the earlier times too</a>`;
-
-  const chart = html`<${ProblemChart} of=${page} range=${range}>${zoom}<//>`;
-  const keys = holdsGone ? [] : timelineKeys(page);
-  const lanes = isZoomed ? range : lanesRange(page.last);
+  const zoom = isZoomed ? pageRange() : undefined;
+  const time = explainedTime(page);
+  const keys = page.holds_gone ? [] : timelineKeys(page);
   const timelines = keys.map(
-    (key) => html`<${KeyTimeline} key=${key} of=${key} range=${lanes} sharesAxis=${keys.length > 1} />`,
+    (key) =>
+      html`<${KeyTimeline} key=${key} of=${key} range=${zoom ?? lanesRange(time)} sharesAxis=${keys.length > 1} />`,
   );
-  const leadsWithTimeline = keys.length > 1 || (keys.length === 1 && page.symptom === 'overlap');
-  const [first, second] = leadsWithTimeline ? [timelines, chart] : [chart, timelines];
-  return html`<div class="problem-page ${isZoomed ? '' : 'own-time'}">
+  const steps = html`<div class="pair"><${NextSteps} of=${page} /><${Involved} of=${page} /></div>`;
+  const awaitsRepair = row.concern && nodes; // the advice refers to "the nodes below"
+  return html`<div class="problem-page ${isZoomed ? '' : 'own-time'} ${row.concern ? 'with-concern' : ''}">
     <${Verdict} of=${page} />
+    ${awaitsRepair && steps}
+    ${isZoomed && html`<a class="unzoom" href=${problemLink(linkedProblem())}>Back to the problem’s time</a>`}
     <${Shaded.Provider} value=${shadedTimes(page)}>
-      <div class="figures">
-        <div class="first">${first}</div>
-        ${comparison && html`<${Comparison} of=${comparison} />`}
-      </div>
-      ${second}
+      ${nodes && html`<${NodesThen} of=${nodes} />`}
+      ${!outage.value && html`${timelines}<${ProblemChart} of=${page} time=${time} zoom=${zoom} />`}
     <//>
-    <div class="pair"><${NextSteps} of=${page} /><${Involved} of=${page} /></div>
-    ${page.effects && html`<${Effects} of=${page.effects} />`}
+    ${!awaitsRepair && steps}
+    <${SameTime} of=${page} />
   </div>`;
 }
 
 /** @param {Props} props */
-function Verdict({ of: { row, harm, cause, symptom, keys = [], holds_gone: holdsGone } }) {
-  const namesKeys = symptom === 'overlap' && keys.length > 1; // somebody has to check the data behind each
-  const names = keys
-    .slice(0, firstKeys)
-    .map((key, i) => html`${i > 0 && ', '}<${Key} of=${key} whole link=${false} />`);
+function Verdict({ of: { row, harm, cause, present = [], holds_gone: holdsGone } }) {
+  const [first, ...rest] = [harm, cause].filter(Boolean);
   return html`<section class="card verdict ${row.severe ? 'severe' : ''} ${row.neutral ? 'neutral' : ''}">
-    <p class="harm">${harm ? prose(harm) : 'This change did no harm.'}</p>
-    <p class="why">${prose(cause)}</p>
-    ${namesKeys && html`<p class="muted">This affected ${names}${keys.length > firstKeys && ' and more'}.</p>`}
-    ${symptom === 'rejected' && html`<p class="muted">${retriesNote}</p>`}
-    ${row.output_of && html`<${OutputText} query=${row.output_of} />`}
+    <p class="harm">${prose(first)}</p>
+    ${rest.map((text) => html`<p class="why">${prose(text)}</p>`)}
+    ${present.map((text, i) => html`<p class="present">${i === 0 && cause && html`<b>Right now: </b>`}${prose(text)}</p>`)}
+    ${row.output_of && !outage.value && html`<${OutputText} query=${row.output_of} />`}
     ${holdsGone && html`<p class="muted gone">The holds of that time are no longer kept, so the links show less.</p>`}
   </section>`;
 }
 
 /** @param {Props} props */
-function NextSteps({ of: { row, advice, last, keys = [], pattern, culprit, log_url: logs } }) {
+function NextSteps({ of: page }) {
+  const { row, advice, keys = [], pattern, logs, log_url: logURL } = page;
   const { concern } = row;
+  const { from, to } = explainedTime(page);
   /** @type {Record<string, string>} */
   const subject = keys.length === 1 ? { key: keys[0] } : { q: pattern };
+  const isOfKeys = Boolean(subject.key ?? subject.q) && !outage.value;
   const links = (row.links ?? []).map(({ text, page }) => [text, `#/${page}`]);
   const hasHistory = links.some(([, address]) => address.startsWith('#/history'));
-  if (!hasHistory) links.push(['Show the history', evidenceLink('/history', subject, last.from, last.to)]);
-  links.push(['Show the traces', evidenceLink('/traces', subject, last.from, last.to)]);
-  const logsOf = culprit.client ?? culprit.program;
-  const [from, to] = [last.from, last.to].map((time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`);
+  if (isOfKeys && !hasHistory) links.push(['Show the history', evidenceLink('/history', subject, from, to)]);
+  if (isOfKeys && row.kind !== 'job') links.push(['Show the traces', evidenceLink('/traces', subject, from, to)]);
+  const hints = concern?.lines.map((line) => line.hint) ?? [];
+  const texts = [...new Set([...hints, advice])].flatMap((text) => (text ? html`<p>${prose(text)}</p>` : []));
+  const exactly = (/** @type {number} */ time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`;
   return html`<section class="card next-steps">
-    <header><h2>What to do</h2></header>
-    ${advice && html`<p>${prose(advice)}</p>`}
-    ${concern && html`<div><b>Right now</b><${Cause} of=${concern} /></div>`}
-    ${logsOf && html`<p class="muted">Read the logs of <${Name} of=${logsOf} whole /> from ${from} to ${to}.</p>`}
+    <header><h2>What to do</h2><${Explain} topic=${concern?.lines[0].topic} /></header>
+    ${texts}
+    ${concern && html`<${Cause} of=${{ ...concern, lines: [] }} />`}
+    ${logs && html`<p class="logs">Read the logs of <${Name} of=${logs.of} whole /> from ${exactly(logs.from)} to ${exactly(logs.to)}.</p>`}
     <div class="acts">
       ${concern && html`<${Actions} of=${concern} />`}
+      ${logURL && html`<a class="button" href=${logURL} target="_blank" rel="noopener noreferrer">Open the logs</a>`}
       ${links.map(([text, address]) => html`<a class="button" href=${address}>${text}</a>`)}
-      ${logs && html`<a class="button" href=${logs} target="_blank" rel="noopener noreferrer">Open the logs</a>`}
     </div>
   </section>`;
 }
 
-/** @param {Props} props */
-function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern, times, last } }) {
+/** @param {Api.Culprit} culprit */
+function culpritLink({ program, client }) {
+  const whole = program && html`<a href=${linkTo({ program })}>${client ? 'whole program' : programName(program)}</a>`;
+  return client ? html`${clientLink(client)}${whole && html` (${whole})`}` : whole;
+}
+
+/** Links to the names that the heading and the buttons don't lead to. @param {Props} props */
+function Involved({ of: { row, culprit, also = [], keys = [], clients = [], pattern, times, last } }) {
   /** @param {Content[]} items */
   const list = (items) => items.length > 0 && html`<ul>${items.map((item) => html`<li>${item}</li>`)}</ul>`;
   /** @param {string} key */
   const keyThen = (key) =>
     html`<a href=${evidenceLink('/key', { key }, times[0].from, last.to)}><${Key} of=${key} whole link=${false} /></a>`;
-  const { program, client, source } = culprit;
-  const waits = chain.map(
-    (link) => html`<${Name} of=${link.holder} whole /> waited for <${Key} of=${link.waits_for} whole link=${false} />`,
-  );
+  const others = also.map((other) => html`${culpritLink(other)}: ${counted(other.n ?? 0, row.unit ?? 'time')}`);
+  const isOneJob = row.kind === 'job' && keys.length <= 1;
   const facts = [
-    ['Main program', program && html`<a href=${linkTo({ program })}>${programName(program)}</a>`],
-    ['Main client', client && clientLink(client)],
-    ['Acquired in', source && html`<code>${keyText(source)}</code>`],
-    ['Chain of waits', list(waits)],
-    ['Pattern', pattern && !keys.includes(pattern) && patternLink({ pattern, namespace: '' })],
-    ['Most affected keys', list(keys.map(keyThen))],
-    ['Most affected clients', list(clients.map(clientLink))],
+    ['Caused by', !isOneJob && culpritLink(culprit)],
+    ['Acquired in', culprit.source && html`<code>${keyText(culprit.source)}</code>`],
+    ['Also caused by', list(others)],
+    ['Affected clients', list(clients.filter((name) => name !== culprit.client).map(clientLink))],
+    ['Pattern', pattern && pattern !== row.where && patternLink({ pattern, namespace: '' })],
+    ['Affected keys', keys.some((key) => key !== row.where) && list(keys.map(keyThen))],
   ];
   if (!facts.some(([, value]) => value)) return null;
   return html`<section class="card involved">
@@ -182,14 +180,23 @@ function Involved({ of: { culprit, chain = [], keys = [], clients = [], pattern,
   </section>`;
 }
 
-/** @param {{of: NonNullable<Api.ProblemPage['effects']>}} props */
-function Effects({ of: effects }) {
-  const paragraphs = effects.map(({ title, where, text }) => {
-    const label = title && html`<b>${title}</b> (<${Key} of=${where} whole link=${false} />): `;
-    return html`<p>${label}${prose(text)}</p>`;
+/** The problem's other effects, and the other programs that had trouble. @param {Props} props */
+function SameTime({ of: { effects = [], others = [] } }) {
+  const place = (/** @type {string} */ where) => html`<${Key} of=${where} whole link=${false} />`;
+  const own = effects.map(
+    ({ title, where, text }) => html`<p>${title && html`<b>${title}</b> (${place(where)}): `}${prose(text)}</p>`,
+  );
+  const shown = others.filter(({ key }) => !chosenTeam() || managesKey(key));
+  const foreign = shown.slice(0, firstOthers).map(({ id, program, title, where, from, to }) => {
+    const link = html`<a href=${problemLink({ id, during: `${from}-${to + 1}` })}>${title}</a>`;
+    return html`<p class="other">
+      <b><${Name} of=${program} whole /></b>: ${link} on ${place(where)}, from <${Time} at=${from} />
+    </p>`;
   });
+  if (own.length + foreign.length === 0) return null;
   return html`<section class="card effects">
     <header><h2>At the same time</h2></header>
-    ${paragraphs}
+    ${own}${foreign}
+    ${shown.length > firstOthers && html`<a href=${evidenceLink('/', {}, shown[0].from, shown[0].to)}>Show all problems of that time</a>`}
   </section>`;
 }

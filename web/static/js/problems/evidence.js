@@ -1,12 +1,11 @@
-// Chooses the times, the keys and the bars that a problem's page draws. No side effects.
+// Chooses the times, the keys and the figures that a problem's page draws. No side effects.
 
 /** @typedef {{from: number, to: number}} Span */
-/** @typedef {Span & {value: number}} Bar */
 
 const minute = 60000;
 
-/** The chart shows the repeats that ended at most this long before the last one began, in ms. */
-const chartedRepeats = 60 * minute;
+/** The kinds of problems that show in the commit time. */
+const commitKinds = ['disk', 'commits'];
 
 /** How many keys of a deadlock get a timeline. */
 const deadlockKeys = 3;
@@ -25,12 +24,8 @@ function around({ from, to }, leastMargin) {
   return { since: '', at: 0, from: from - margin, to: from + size + margin / 2 };
 }
 
-/** @param {Span[]} times the oldest first */
-export function chartRange(times) {
-  const last = times[times.length - 1];
-  const first = times.find((time) => time.to >= last.from - chartedRepeats) ?? last;
-  return around({ from: first.from, to: last.to }, leastMargins.chart);
-}
+/** @param {Span} time */
+export const chartRange = (time) => around(time, leastMargins.chart);
 
 /**
  * Returns the times of a problem. One that is still happening lasts until now, although it is judged with a delay.
@@ -46,52 +41,41 @@ export const lanesRange = (time) => around(time, leastMargins.lanes);
 
 /**
  * Returns the keys whose timelines show the cause, such as those along a chain of waits, or an old key and a new one.
- * @param {Pick<Api.ProblemPage, 'symptom' | 'culprit' | 'chain' | 'keys' | 'row'>} page
+ * @param {Pick<Api.ProblemPage, 'symptom' | 'measure' | 'culprit' | 'chain' | 'keys' | 'row'>} page
  */
-export function timelineKeys({ symptom = '', culprit, chain = [], keys = [], row }) {
-  if (row.kind === 'job') return [];
+export function timelineKeys({ symptom, measure, culprit, chain = [], keys = [], row }) {
   if (row.kind === 'deadlock') return keys.slice(0, deadlockKeys);
-  const victim = keys.at(0);
-  const isAboutOneHold = ['overlap', 'lost', 'revoked'].includes(symptom);
+  if (row.kind === 'job' || (symptom === 'server' && row.kind !== 'queue')) return [];
   const hasSeveralKeys = chain.length > 0 || symptom === 'unprotected';
+  const isOfAllKeys = keys.length > 1 && (measure === 'hold' || measure === 'rate'); // the chart shows that
   const candidates = hasSeveralKeys
-    ? [victim, ...chain.map((link) => link.waits_for), culprit.key]
-    : [culprit.key ?? (isAboutOneHold ? victim : undefined)];
+    ? [keys.at(0), ...chain.map((link) => link.waits_for), culprit.key]
+    : [culprit.key ?? (isOfAllKeys ? undefined : keys.at(0))];
   return [...new Set(candidates.flatMap((key) => (key && !key.includes('*') ? key : [])))];
 }
 
 /**
- * Divides a count of several minutes, such as an hour of missed runs, into equal parts with at least one harm each.
- * @param {Api.ProblemTime} count @returns {Api.ProblemTime[]}
+ * Returns the figures of the requests that can show the cause, and whose requests those are.
+ * @param {Pick<Api.ProblemPage, 'symptom' | 'measure' | 'culprit' | 'chain' | 'pattern' | 'row'>} page
+ * @returns {{only: string[], field: 'requests' | 'hold_ms' | 'commit_ms', pattern?: string, program?: string} | null}
  */
-function spread({ from, to, n = 0 }) {
-  const parts = Math.max(1, Math.min(n, Math.round((to - from) / minute)));
-  const step = (to - from) / parts;
-  return Array.from({ length: parts }, (_, i) => ({ from: from + i * step, to: from + (i + 1) * step, n: n / parts }));
+export function figuresOf({ symptom, measure, culprit, chain, pattern, row }) {
+  if (row.kind === 'job') return null;
+  if (commitKinds.includes(row.kind)) return { only: ['Mean commit'], field: 'commit_ms' };
+  if (symptom === 'rejected') return { only: ['Requests'], field: 'requests', pattern: culprit.key ?? pattern };
+  if (measure === 'rate') return { only: ['Requests'], field: 'requests', pattern };
+  if (measure !== 'hold') return null;
+  const held = chain?.at(-1)?.waits_for ?? pattern;
+  return { only: ['Mean hold'], field: 'hold_ms', pattern: held, program: culprit.program };
 }
 
 /**
- * Adds up the counts that end in the same minute. The bars of consecutive minutes touch, so that steady harm has no
- * gaps. The first and the last of them begin and end with the harm.
- * @param {Api.ProblemTime[]} counts @returns {Bar[]}
+ * Reports whether a figure is known both before and after some time. A mean needs requests, but a rate can be 0.
+ * @param {Pick<Api.Requests, 'series' | 'from' | 'step_ms'>} report
+ * @param {'requests' | 'hold_ms' | 'commit_ms'} field @param {number} start
  */
-export function harmBars(counts) {
-  /** @type {Map<number, Bar>} */
-  const bars = new Map();
-  for (const { from, to, n = 0 } of counts.flatMap(spread)) {
-    const start = to - (to % minute);
-    const bar = bars.get(start) ?? { from: to, to, value: 0 };
-    bars.set(start, {
-      from: Math.max(start, Math.min(bar.from, from)),
-      to: Math.max(bar.to, to),
-      value: bar.value + n,
-    });
-  }
-  const hasHarm = (/** @type {number} */ start) => Boolean(bars.get(start)?.value);
-  const harmful = [...bars].filter(([start]) => hasHarm(start));
-  return harmful.map(([start, { from, to, value }]) => ({
-    from: hasHarm(start - minute) ? start : from,
-    to: hasHarm(start + minute) ? start + minute : to,
-    value,
-  }));
+export function hasBeforeAndAfter({ series, from, step_ms: step }, field, start) {
+  const isKnown = (/** @type {Api.RequestPoint} */ point) => point[field === 'requests' ? 'counted_ms' : field] > 0;
+  const first = Math.max(0, Math.floor((start - from) / step));
+  return series.slice(0, first).some(isKnown) && series.slice(first).some(isKnown);
 }

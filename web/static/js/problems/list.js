@@ -1,6 +1,5 @@
 // The list of problems for the page's time range. The server writes, groups and orders the rows.
 import { useState } from '../../vendor/hooks.mjs';
-import { useSignal } from '../../vendor/signals.mjs';
 import { html, Badge, Loading } from '../ui.js';
 import { isTrial } from '../appliance-state.js';
 import { Concerns } from '../attention.js';
@@ -50,11 +49,10 @@ export function Problems({ pattern = '', program = '', only }) {
 
 /** @param {{of: PolledProblems}} props */
 export function ProblemList({ of: { data: list, problem } }) {
-  const toggled = useSignal({});
   const isCurrent = !problem && (!overview.value || isOverviewCurrent());
   if (problem && isOverviewCurrent()) return html`<${Unlisted} problem=${problem} />`;
   if (!list) return isCurrent ? html`<${Loading} />` : html`<${Unlisted} problem=${problem} />`;
-  const { rows } = list;
+  const { rows, now_ms: now } = list;
   const problems = rows.filter((row) => !row.neutral);
   const current = problems.filter((row) => row.current);
   const earlier = problems.filter((row) => !row.current);
@@ -72,9 +70,9 @@ export function ProblemList({ of: { data: list, problem } }) {
       ${beginsLate && html`<span class="muted">The records begin at <${Time} at=${list.from_ms} />.</span>`}
       <a class="more" href=${href('/history')}>Show all events</a>
     </header>
-    <${Rows} of=${current} folded=${incidents.slice(firstRows.incidents)} toggled=${toggled} />
-    <${Rows} of=${earlier} folded=${earlier.slice(firstRows.earlier)} toggled=${toggled} />
-    ${changes.length > 0 && html`<${Changes} of=${changes} toggled=${toggled} />`}
+    <${Rows} of=${current} now=${now} folded=${incidents.slice(firstRows.incidents)} />
+    <${Rows} of=${earlier} now=${now} folded=${earlier.slice(firstRows.earlier)} />
+    ${changes.length > 0 && html`<${Changes} of=${changes} now=${now} />`}
     <${Gaps} of=${list.gaps} />
   </section>`;
 }
@@ -88,23 +86,23 @@ function AllClear({ gaps }) {
   return html`<span class="all-clear"><${Badge} kind="ok">No problems${found}${where}<//></span>`;
 }
 
-/** @param {{of: Api.ProblemRow[], toggled: Parameters<typeof Row>[0]['toggled']}} props */
-function Changes({ of: changes, toggled }) {
+/** @param {{of: Api.ProblemRow[], now: number}} props */
+function Changes({ of: changes, now }) {
   return html`<details class="changes">
     <summary>${counted(changes.length, 'harmless change')}</summary>
-    <${Rows} of=${changes} folded=${changes.slice(firstRows.changes)} toggled=${toggled} />
+    <${Rows} of=${changes} now=${now} folded=${changes.slice(firstRows.changes)} />
   </details>`;
 }
 
-/** @param {{of: Api.ProblemRow[], folded: Api.ProblemRow[], toggled: Parameters<typeof Row>[0]['toggled']}} props */
-function Rows({ of: rows, folded, toggled }) {
+/** @param {{of: Api.ProblemRow[], folded: Api.ProblemRow[], now: number}} props */
+function Rows({ of: rows, folded, now }) {
   const [showsAll, setShowsAll] = useState(false);
   if (rows.length === 0) return null;
   const shown = rows.filter((row) => showsAll || !folded.includes(row));
   const more = html`<footer>
     <button type="button" class="small" onClick=${() => setShowsAll(true)}>Show ${count(folded.length)} more</button>
   </footer>`;
-  return html`<ul>${shown.map((row) => html`<${Row} key=${row.id} of=${row} toggled=${toggled} />`)}</ul>
+  return html`<ul>${shown.map((row) => html`<${Row} key=${row.id} of=${row} now=${now} />`)}</ul>
     ${shown.length < rows.length && more}`;
 }
 
