@@ -105,7 +105,7 @@ var longFlag = lazy.MustCompile(`--[a-z][a-z-]*`)
 
 // flagList returns a Markdown list of flags. shown selects the text from each flag's usage.
 func flagList(flags []*pflag.Flag, shown func(usage string) string) string {
-	placeholders := strings.NewReplacer(" duration", " DURATION", " int", " N")
+	placeholders := strings.NewReplacer(" duration", " DURATION", " int", " N", "[=true|false]", "")
 
 	var lines []string
 	for _, f := range flags {
