@@ -18,7 +18,12 @@ func TestTheSearchAndTheRangeTakeWhatPeoplePaste(t *testing.T) {
 	w.do(emulation.SetTimezoneOverride("Asia/Kathmandu"))
 	w.signIn(s, tokens["viewer"])
 
-	for _, text := range []string{"Nightly Import", fmt.Sprintf("timed out waiting for %q:", key)} {
+	for _, text := range []string{
+		"Nightly Import",
+		fmt.Sprintf("timed out waiting for %q:", key),
+		fmt.Sprintf(`level=WARN msg="job run failed" key=%s`, key),
+		fmt.Sprintf("19:55:55  pile-up  unknown:1  %s,  vm sleep[25941]", key),
+	} {
 		w.to("/jobs")
 		w.await("document.title.startsWith('Jobs')")
 		w.search(text)
@@ -35,6 +40,9 @@ func TestTheSearchAndTheRangeTakeWhatPeoplePaste(t *testing.T) {
 	w.click(".range .current")
 	w.fill("input[name=range]", "2026-03-01 03:15:00-05:00 to 04:15"+enter)
 	w.await("location.hash === " + js(hash))
+	w.click(".range .current")
+	w.fill("input[name=range]", `time=2026-03-01T08:15:00.000Z level=WARN msg="job run failed"`+enter)
+	w.await(fmt.Sprintf("location.hash.includes('incident=%d')", from.UnixMilli()))
 	w.click(".range .current")
 	w.fill("input[name=range]", "01/03/2026"+enter)
 	w.await(says("dialog .wrong", "could be swapped"))

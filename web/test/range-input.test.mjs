@@ -1,6 +1,7 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { searchText } from '../static/js/parts/match.js';
 import { parseLinked, parseTyped, typedText } from '../static/js/parts/range-input.js';
 import { parseIncident, parseRange } from '../static/js/parts/range.js';
 
@@ -55,4 +56,21 @@ test('a link can have its times in any form', () => {
   assert.deepEqual(read('at=2031-05-20T17:30Z'), { params: { at: params.from } });
   assert.match(read('from=2030-11-31&to=now').reason, /2030-11-31 is not a valid date/);
   for (const own of ['', 'since=1h', 'from=1000&to=5000', 'at=1000']) assert.deepEqual(read(own), {}, own);
+});
+
+// Each line has a kind of input, a text, and what 0.9.0 made of it. Never regenerate the file.
+test('what 0.9.0 accepted keeps its meaning, except that a typed range includes its last day', () => {
+  process.env.TZ = 'Europe/Berlin';
+  const then = Date.parse('2027-01-03T21:30:00+01:00');
+  const read = {
+    typed: (text) => String(new URLSearchParams(parseTyped(text, then).params)),
+    link: (text) => String(new URLSearchParams(parseLinked(new URLSearchParams(text), then).params)),
+    search: searchText,
+  };
+  const endsWithDate = /( to | - |–| until )(2026-12-30|1 Jan|Saturday|yesterday|today|2 Jan UTC)$/;
+  const dayLater = (params) => params.replace(/to=(\d+)/, (_, ms) => `to=${Number(ms) + 24 * 3600000}`);
+  for (const line of readFileSync(new URL('inputs-0.9.0.tsv', import.meta.url), 'utf8').match(/.+/g)) {
+    const [kind, text, result] = line.split('\t');
+    assert.equal(read[kind](text), endsWithDate.test(text) ? dayLater(result) : result, line);
+  }
 });

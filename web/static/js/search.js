@@ -7,7 +7,7 @@ import { currentPlace } from './navigation.js';
 import { changeParams, currentPage, href, outage, traceLink } from './state.js';
 import { chosenTeam } from './team.js';
 import { useApi } from './parts/data.js';
-import { searchText } from './parts/match.js';
+import { guessesIn, searchText } from './parts/match.js';
 import { chosenRange, presetFor } from './parts/range.js';
 import { pageRange } from './parts/range-picker.js';
 
@@ -85,18 +85,34 @@ function filtersFor(q) {
   return [{ ...first, note: html`<span class="wide"><kbd>Shift</kbd> <kbd>Enter</kbd></span>` }, ...others];
 }
 
-/** Searches once the user pauses. The status explains an empty list. @param {string} q */
-function useResults(q) {
-  const [asked, ask] = useState('');
+/**
+ * Searches once the user pauses. If nothing matches, it looks for a part of the text that is a known name, and returns
+ * that as q. The status explains an empty list.
+ * @param {string} text
+ * @returns {{q: string, results: Found[], status?: string, isPending?: boolean, hasFailed?: boolean}}
+ */
+function useResults(text) {
+  const [asked, ask] = useState({ text: '', guess: 0 });
   useEffect(() => {
-    const timer = setTimeout(() => ask(q), typingPause);
+    const timer = setTimeout(() => ask({ text, guess: 0 }), typingPause);
     return () => clearTimeout(timer);
-  }, [q]);
-  const { data, problem } = useApi('/search', asked && !outage.value ? { q: asked, limit: mostResults } : null, 0);
-  if (outage.value) return { results: [], status: 'Only History can be searched during an outage.' };
-  if (asked === q && problem) return { results: [], status: `The search failed: ${problem.message}.`, hasFailed: true };
-  if (asked !== q || !data) return { results: [], status: 'Searching…', isPending: true };
-  return { results: resultsOf(data), status: 'No known name matches. The server may have forgotten older ones.' };
+  }, [text]);
+  const texts = [searchText(asked.text), ...guessesIn(asked.text)];
+  const q = texts[asked.guess];
+  const { data, problem } = useApi('/search', q && !outage.value ? { q, limit: mostResults } : null, 0);
+  const results = data ? resultsOf(data).filter(({ name }) => asked.guess === 0 || name === q) : [];
+  const triesNext = data && results.length === 0 && asked.guess + 1 < texts.length;
+  useEffect(() => {
+    if (triesNext) ask((last) => (last === asked ? { ...asked, guess: asked.guess + 1 } : last));
+  }, [triesNext, asked]);
+
+  const none = { q: searchText(text), results: [] };
+  if (outage.value) return { ...none, status: 'Only History can be searched during an outage.' };
+  const isAsked = asked.text === text;
+  if (isAsked && problem) return { ...none, status: `The search failed: ${problem.message}.`, hasFailed: true };
+  if (!isAsked || !data || triesNext) return { ...none, status: 'Searching…', isPending: true };
+  if (results.length > 0) return { q, results };
+  return { ...none, status: 'No known name matches. The server may have forgotten older ones.' };
 }
 
 export function SearchBox() {
@@ -105,8 +121,7 @@ export function SearchBox() {
   const [hasFocus, setFocus] = useState(false);
   const [selected, select] = useState(0);
   const [isSubmitted, setSubmitted] = useState(false); // Enter can come before the results
-  const q = searchText(text);
-  const { results, status, isPending, hasFailed } = useResults(q);
+  const { q, results, status, isPending, hasFailed } = useResults(text);
   const filters = filtersFor(q);
   const choices = [...results.map((found) => choiceOf(found, q)), ...filters];
   const isOpen = hasFocus && q !== '';

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -51,6 +52,22 @@ func (r *timeRange) add(fs *pflag.FlagSet) {
 func (r *timeRange) endsNow() bool {
 	isDuration := len(r.since.times) == 0 || len(r.since.times) == 1 && r.since.times[0].isRelative()
 	return isDuration && len(r.until.times) == 0
+}
+
+// isGiven reports whether the user has set one of the flags.
+func (r *timeRange) isGiven() bool { return len(r.since.times)+len(r.until.times) > 0 }
+
+// query returns the range as the parameters of a request, and prints its warnings.
+func (r *timeRange) query(warnings io.Writer) (url.Values, error) {
+	from, to, err := r.resolve(time.Now())
+	if err != nil {
+		return nil, err
+	}
+	r.warn(warnings)
+	if r.endsNow() {
+		return url.Values{"since": {to.Sub(from).String()}}, nil
+	}
+	return url.Values{"from": {unixMillis(from)}, "to": {unixMillis(to)}}, nil
 }
 
 // ends returns the two ends as they were written. An absent one is nil.
@@ -123,3 +140,9 @@ func (r *timeRange) resolve(now time.Time) (from, to time.Time, err error) {
 }
 
 func unixMillis(t time.Time) string { return strconv.FormatInt(t.UnixMilli(), 10) }
+
+// millisOf returns the number that unixMillis has written.
+func millisOf(text string) int64 {
+	ms, _ := strconv.ParseInt(text, 10, 64)
+	return ms
+}

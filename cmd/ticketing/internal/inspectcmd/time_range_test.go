@@ -3,7 +3,9 @@ package inspectcmd
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +13,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
 
 func rangeOf(since, until string, now time.Time) (from, to time.Time, err error) {
@@ -113,6 +117,28 @@ func TestTheTableOfTimes(t *testing.T) {
 	}
 }
 
+// Each line has --since, --until, and the range that 0.9.0 read from them. Never regenerate the file.
+func TestAcceptedTimesKeepTheirMeaningExceptForTheLastDay(t *testing.T) {
+	data, errFile := os.ReadFile("testdata/times-0.9.0.tsv")
+	zone, errZone := time.LoadLocation("Europe/Berlin")
+	if errFile != nil || errZone != nil {
+		t.Fatal(errFile, errZone)
+	}
+	now := time.Date(2027, 1, 3, 21, 30, 0, 0, zone)
+	endsWithDate := regexp.MustCompile(`( to | - |–| until )(2026-12-30|1 Jan|Saturday|yesterday|today|2 Jan UTC)$`)
+	for line := range strings.Lines(string(data)) {
+		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
+		wantFrom, wantTo := millisOf(f[2]), millisOf(f[3])
+		if endsWithDate.MatchString(f[0]) {
+			wantTo = min(wantTo+24*time.Hour.Milliseconds(), now.UnixMilli())
+		}
+		from, to, err := rangeOf(f[0], f[1], now)
+		if err != nil || from.UnixMilli() != wantFrom || to.UnixMilli() != wantTo {
+			t.Errorf("%q: got %v to %v, %v", f, from, to, err)
+		}
+	}
+}
+
 func TestAPrintedTimeCanBePasted(t *testing.T) {
 	want := time.Date(2027, 1, 1, 20, 25, 5, 0, time.UTC)
 	layouts := []string{
@@ -125,6 +151,16 @@ func TestAPrintedTimeCanBePasted(t *testing.T) {
 			text := local.Format(layout)
 			if got, _, err := rangeOf(text, "", local.Add(time.Hour)); err != nil || !got.Equal(want) {
 				t.Errorf("%s in %s: got %s, %v", text, name, got, err)
+			}
+		}
+		for _, format := range []string{config.LogText, config.LogJSON} {
+			var line strings.Builder
+			record := slog.NewRecord(local, slog.LevelWarn, "job run failed", 0)
+			record.Add("key", "backup", "ended", want.Add(-time.Minute))
+			err := logs.New(&line, format, slog.LevelInfo).Handler().Handle(t.Context(), record)
+			got, _, errRange := rangeOf(line.String(), "", want.Add(time.Hour))
+			if err != nil || errRange != nil || !got.Equal(want) {
+				t.Errorf("%s: got %s, %v, %v", &line, got, err, errRange)
 			}
 		}
 	}
@@ -144,6 +180,7 @@ func FuzzTimeRange(f *testing.F) {
 	f.Add("12:00", "5m")
 	f.Add("Tue 7 May, 9:00 to 9:03 pm CET", "")
 	f.Add("2030-05-07T12:00:00+01:00", "@1904500000")
+	f.Add(`time=2030-05-07T12:00:00.250Z level=WARN msg="job run failed"`, "")
 	f.Fuzz(func(t *testing.T, since, until string) {
 		now := time.Date(2030, 5, 9, 12, 5, 0, 0, time.Local)
 		from, to, err := rangeOf(since, until, now)

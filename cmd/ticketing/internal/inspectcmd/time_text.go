@@ -37,13 +37,14 @@ var (
 	isoDate     = lazy.MustCompile(`\d{4}-\d\d-\d\d`)
 	unixTime    = lazy.MustCompile(`^(?:(\d{13})|(\d{10})|@0*(\d{1,11}))$`)
 	compactTime = lazy.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`)
+	webLogDate  = lazy.MustCompile(`^(\d\d)[-/]([A-Za-z]{3})[-/](\d{4}):?`)
 	localDate   = lazy.MustCompile(`^\d\d?[/.-]\d\d?[/.-]\d\d|^\d\d?/\d\d?\b`)
 	agoWords    = lazy.MustCompile(`(?i)^(?:(?:the )?(?:last|past) |now ?- ?|\+)| ago$`)
 	oneUnit     = lazy.MustCompile(`(?i)^(?:an? )?(minute|hour|day|week)$`)
 	monthsUnit  = lazy.MustCompile(`^\d+ ?M$`)
 
 	// The parts of a date and time, which can come in any order.
-	fillerPart   = lazy.MustCompile(`(?i)^(?:[ ,]+|(?:at|on)\b)`)
+	fillerPart   = lazy.MustCompile(`(?i)^(?:[ ,]+|@ |(?:at|on)\b)`)
 	weekdayPart  = lazy.MustCompile(`(?i)^(sun|mon|tue|wed|thu|fri|sat)(?:day|sday|nesday|rsday|urday)?\b`)
 	datePart     = lazy.MustCompile(`(?i)^(\d{4})[-/](\d\d?)[-/](\d\d?)(?:T|\b)`)
 	dayMonthPart = lazy.MustCompile(`(?i)^` + dayPattern + `\.? ` + monthPattern)
@@ -61,6 +62,7 @@ type writtenTime struct {
 
 	year, month, day int    // 0 if absent
 	dayWord, weekday string // "today" or "yesterday", and "mon" to "sun"
+	isLastDay        bool   // the date ends a range, which includes it
 
 	hasClock                    bool
 	hour, minute, second, nanos int
@@ -75,8 +77,19 @@ func (w *writtenTime) hasDate() bool    { return w.month != 0 || w.dayWord != ""
 func (w *writtenTime) hasZone() bool    { return w.offset != nil || w.zoneName != "" }
 func (w *writtenTime) isRelative() bool { return !w.hasClock && !w.hasDate() }
 
-// readTimes reads one time, or the two ends of a range.
+// readTimes reads one time, or the two ends of a range. Of a line from a log or a command, it reads the line's time.
 func readTimes(text string) ([]writtenTime, error) {
+	times, err := readWholeText(text)
+	if err == nil {
+		return times, nil
+	}
+	if part := timeInLine(input.Trim(text)); part != "" {
+		return readWholeText(part)
+	}
+	return nil, err
+}
+
+func readWholeText(text string) ([]writtenTime, error) {
 	text = decoration.ReplaceAllString(strings.Join(strings.Fields(input.Trim(text)), " "), "")
 	parts, err := splitRange(text)
 	if err != nil {
@@ -91,6 +104,7 @@ func readTimes(text string) ([]writtenTime, error) {
 	}
 	if len(times) == 2 {
 		shareZoneAndHalf(&times[0], &times[1])
+		times[1].isLastDay = times[1].hasDate() && !times[1].hasClock
 	}
 	return times, nil
 }
@@ -147,6 +161,7 @@ func readTime(text string) (writtenTime, error) {
 	case localDate.MatchString(text):
 		return writtenTime{}, errDayOrMonth
 	}
+	text = webLogDate.ReplaceAllString(text, "$1 $2 $3 ")
 	return readDateAndClock(compactTime.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6"))
 }
 

@@ -14,15 +14,38 @@ export function matches(q, ...texts) {
 /** The first quoted part of a text. A quote within a word, as in "isn't", doesn't count. */
 const quoted = /(?:^|[\s=(])(?:"((?:\\.|[^"])+)"|'((?:\\.|[^'])+)'|`([^`]+)`|[“‘]([^”’]+)[”’])(?=$|[\s.,:;)])/;
 
+/** The field "key" of a line in a text log or a JSON log. */
+const keyField = /(?:^|\s)key=(?:"((?:\\.|[^"])+)"|(\S+))|"key": ?"((?:\\.|[^"])+)"/;
+
 /** The longest search that the server accepts, in bytes. */
 const longestSearch = 128;
 
-/** Returns what to search for. In a text pasted from a message, that is the quoted name. @param {string} typed */
+/** How many words of a line are looked up, one after the other. */
+const mostGuesses = 8;
+
+const unescaped = (/** @type {string} */ text) => text.replace(/\\(["'\\])/g, '$1');
+
+/** Returns what to search for. In a pasted line, that is its key or else the quoted name. @param {string} typed */
 export function searchText(typed) {
-  const inQuotes = quoted.exec(typed)?.slice(1).find(Boolean);
-  const text = (inQuotes?.replace(/\\(["'\\])/g, '$1') ?? typed).trim();
+  const name = (keyField.exec(typed) ?? quoted.exec(typed))?.slice(1).find(Boolean);
+  const text = (name ? unescaped(name) : typed).trim();
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(longestSearch));
   return text.slice(0, read);
+}
+
+/**
+ * Returns the parts of a pasted line that may be names, for when its search text finds nothing. Words that have more
+ * than letters come first, because they are rarely part of the message. A client, as in "web-1 shop[7]", comes last.
+ * @param {string} typed
+ */
+export function guessesIn(typed) {
+  const client = /[\w.-]+ [\w.-]+(?=\[\d+\])/.exec(typed) ?? [];
+  const values = typed.replace(/"\w+":|\b\w+=|\S+\[\d+\]/g, ' ').split(/[\s"]+/);
+  const words = values.map((word) => word.replace(/^['`([{]+|['`)\]}.,:;]+$/g, ''));
+  const names = words.filter((word) => !/^[\d.:TZ+%@-]*(?:[µnm]?s|[mhd])?$/.test(word)); // times and figures
+  const likeliest = new Set([...names.filter((word) => /[^a-z]/i.test(word)), ...names]);
+  const guesses = [...[...likeliest].slice(0, mostGuesses), ...client].map(searchText);
+  return guesses.filter((guess) => guess !== searchText(typed));
 }
 
 /** @param {string} text @param {string[]} parts */

@@ -70,7 +70,8 @@ function RangeDialog({ range, onClose }) {
   );
   return html`<${Dialog} title="Time range" onClose=${onClose} closedby="any">
     <form onSubmit=${submit}>
-      <input name="range" aria-label="Time or range" placeholder="21:00 to 21:03" autocomplete="off" maxlength="120" value=${text}
+      <input name="range" aria-label="Time or range" placeholder="21:00 to 21:03" autocomplete="off"
+        maxlength="1000" value=${text}
         onFocus=${(/** @type {Typed} */ event) => event.currentTarget.select()}
         onInput=${(/** @type {Typed} */ event) => setEdited(event.currentTarget.value)} />
       <button type="submit" class="primary">Show</button>

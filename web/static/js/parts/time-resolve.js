@@ -88,7 +88,8 @@ export function resolve(written, now, start) {
   const dateAt = (/** @type {number} */ at) => Math.floor((at + zone(at)) / day) * day;
   const near = dateAt(start ?? now);
   const step = start === undefined ? -day : day;
-  if (hasDate(written)) return instant(dateOf(written, dateAt(now), near, step), written.clock, zone);
+  const extra = written.isLastDay ? day : 0;
+  if (hasDate(written)) return instant(dateOf(written, dateAt(now), near, step) + extra, written.clock, zone);
 
   const clock = Math.floor((written.clock ?? 0) / 1000) * 1000;
   const [first, next] = [near, near + step].map((date) => date + clock - zone(date + clock - zone(date + clock)));

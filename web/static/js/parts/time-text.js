@@ -9,6 +9,7 @@
  * @property {number} [day]
  * @property {string} [dayWord] today or yesterday
  * @property {number} [weekday] from 0 for Sunday
+ * @property {boolean} [isLastDay] the date ends a range, which includes it
  * @property {number} [clock] ms after midnight
  * @property {string} [half] a or p on a 12-hour clock
  * @property {number} [offset] ms east of UTC
@@ -47,7 +48,7 @@ const monthNumber = (/** @type {string} */ name) => months.indexOf(name.slice(0,
 
 /** The parts of a date and time, which can come in any order. @type {[RegExp, (match: string[]) => Written][]} */
 const parts = [
-  [/^(?:[ ,]+|(?:at|on)\b)/i, () => ({})],
+  [/^(?:[ ,]+|@ |(?:at|on)\b)/i, () => ({})],
   [
     /^(sun|mon|tue|wed|thu|fri|sat)(?:day|sday|nesday|rsday|urday)?\b/i,
     (m) => ({ weekday: weekdays.indexOf(m[1].toLowerCase()) }),
@@ -68,12 +69,46 @@ export function hasDate({ month, dayWord, weekday }) {
   return (month ?? dayWord ?? weekday) !== undefined;
 }
 
-/** Reads one time, or the two ends of a range. It throws a TimeError. @param {string} typed @returns {Written[]} */
+// A printed time has its seconds or its zone. Requiring that keeps a mistyped time from passing as a line.
+const printedDate = String.raw`\d{4}[-/]\d\d[-/]\d\d[T ]`;
+const printedName = String.raw`[A-Z]\w+/[\w/+-]+|(?:[A-Z]\w{1,3}T|UTC|MSK|WIB|WITA)\b`;
+const printedZone = String.raw`(?:Z|[+-]\d\d:?\d\d| [+-]\d\d(?::?\d\d)?| (?:${printedName}))`;
+const printedClock = String.raw`\d\d:\d\d(?::\d\d(?:[.,]\d+)?${printedZone}?|${printedZone})`;
+const printedRange = `${printedClock}(?: +(?:to|TO) (?:${printedDate})?${printedClock})?`;
+
+/** Where a line has its time: in the first column, after a date, as in syslog, or in a sentence. */
+const lineForms = [
+  `^(${printedRange})(?:  |: )`,
+  `(${printedDate}${printedRange})`,
+  `^([A-Z][a-z]{2} [ 0-9][0-9] ${printedRange})`,
+  `(?:[Ss]ince|from|FROM) (${printedRange})`,
+].map((form) => new RegExp(form));
+
+/** Returns the time or the range in a line that a program has printed, or ''. @param {string} line */
+function timeInLine(line) {
+  const time = lineForms.map((form) => form.exec(line)?.[1]).find(Boolean) ?? '';
+  const rest = line.slice(line.indexOf(time) + time.length);
+  const mayContinue = /^(?:\w|:\d| ?[-+–—\d]| (?:to|until|[ap]\.?m)\b)/i.test(rest);
+  return mayContinue ? '' : time;
+}
+
+/** Reads one time or the two ends of a range, alone or in a pasted line. It throws a TimeError. @param {string} typed */
 export function readTimes(typed) {
+  try {
+    return readWholeText(typed);
+  } catch (err) {
+    const part = timeInLine(typed.trim());
+    if (!part) throw err;
+    return readWholeText(part);
+  }
+}
+
+/** @param {string} typed @returns {Written[]} */
+function readWholeText(typed) {
   const plain = typed.replace(/[\s\u200b]+/g, ' ').trim();
   const text = plain.replace(/^["'`“‘([]*(?:from |since )?|["'`”’)\].,;]*$/gi, '');
   const [start, end] = splitRange(text).map(readTime);
-  return end ? shareZoneAndHalf(start, end) : [start];
+  return end ? shareZoneAndHalf(start, { ...end, isLastDay: hasDate(end) && end.clock === undefined }) : [start];
 }
 
 /**
@@ -121,7 +156,8 @@ export function readTime(text) {
   if (/^\d\d?[/.-]\d\d?[/.-]\d\d|^\d\d?\/\d\d?\b/.test(text)) {
     throw new TimeError('The day and the month could be swapped. Write the date as 2026-03-01 or 1 Mar.');
   }
-  return readDateAndClock(text.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/, '$1-$2-$3 $4:$5:$6'));
+  const spaced = text.replace(/^(\d\d)[-/]([a-z]{3})[-/](\d{4}):?/i, '$1 $2 $3 '); // as web servers write a date
+  return readDateAndClock(spaced.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/, '$1-$2-$3 $4:$5:$6'));
 }
 
 /** Returns the ms of a text such as 1h30m or "2 hours", or NaN. @param {string} text */

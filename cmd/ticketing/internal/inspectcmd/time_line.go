@@ -1,0 +1,43 @@
+package inspectcmd
+
+// This file finds the time in a pasted line, as timeInLine does in the console's time-text.js.
+
+import (
+	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
+)
+
+// A printed time has its seconds or its zone. Requiring that keeps a mistyped time from passing as a line.
+const (
+	printedDate  = `\d{4}[-/]\d\d[-/]\d\d[T ]`
+	printedZone  = `(?:Z|[+-]\d\d:?\d\d| [+-]\d\d(?::?\d\d)?| [A-Z]\w+/[\w/+-]+| (?:[A-Z]\w{1,3}T|UTC|MSK|WIB|WITA)\b)`
+	printedClock = `\d\d:\d\d(?::\d\d(?:[.,]\d+)?` + printedZone + `?|` + printedZone + `)`
+	printedRange = printedClock + `(?: +(?:to|TO) (?:` + printedDate + `)?` + printedClock + `)?`
+)
+
+var (
+	inFirstColumn = lazy.MustCompile(`^(` + printedRange + `)(?:  |: )`)
+	withDate      = lazy.MustCompile(`(` + printedDate + printedRange + `)`)
+	inSyslog      = lazy.MustCompile(`^([A-Z][a-z]{2} [ \d]\d ` + printedRange + `)`)
+	inSentence    = lazy.MustCompile(`(?:[Ss]ince|from|FROM) (` + printedRange + `)`)
+
+	// moreOfTime matches what may still belong to the time that it follows.
+	moreOfTime = lazy.MustCompile(`(?i)^(?:\w|:\d| ?[-+–—\d]| (?:to|until|[ap]\.?m)\b)`)
+)
+
+// timeInLine returns the time or the range in a line that a program has printed, or "".
+func timeInLine(line string) string {
+	for _, form := range []lazy.Regexp{inFirstColumn, withDate, inSyslog, inSentence} {
+		m := form.FindStringSubmatch(line)
+		if m == nil {
+			continue
+		}
+		_, rest, _ := strings.Cut(line, m[1])
+		if moreOfTime.MatchString(rest) {
+			return ""
+		}
+		return m[1]
+	}
+	return ""
+}
