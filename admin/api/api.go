@@ -98,6 +98,7 @@ type Config struct {
 	Runs        *runs.Store
 	Contention  *contention.Profile
 	LogURL      func() string            // the template of admin.log_url; may be nil
+	ConsoleURL  func() string            // where people open this node's console, without a final slash; may be nil
 	Refused     func() map[string]uint64 // rejected acquires since TotalsSince, by reason (service.Refusal)
 	Traces      Traces                   // nil if tracing is disabled
 	Audit       *audit.Log               // nil if it is not configured; actions are then rejected

@@ -6309,6 +6309,9 @@ components:
         only_jobs:
           type: boolean
           description: "there are jobs, and nothing else seems to acquire locks"
+        console_url:
+          type: string
+          description: "where people open the console, for links to the rows' pages; absent before 0.10.0"
         rows:
           type: array
           description: "the current problems whatever the range, then the earlier ones with the gravest first, then the neutral changes"

@@ -25,6 +25,7 @@ type problemList struct {
 	Rows     []problemRow     `json:"rows"`
 	Gaps     []recent.Gap     `json:"gaps"`
 	Requests *requests.Report `json:"requests,omitempty"`
+	Console  string           `json:"console_url,omitempty"`
 }
 
 type problemRow struct {
@@ -66,6 +67,9 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	list := problemList{
 		From: l.From, To: l.To, Now: l.Now, Complete: now.Causes != nil, OnlyJobs: counted.onlyJobs,
 		Rows: convertAll(rows, encodeProblem), Gaps: subject.Gaps(l.Gaps),
+	}
+	if a.ConsoleURL != nil {
+		list.Console = a.ConsoleURL()
 	}
 	if withRequests {
 		list.Requests = new(*counted.requests)

@@ -58,6 +58,16 @@ func addHelp(root *cobra.Command) {
 	})
 }
 
+// helpForMeant returns the arguments of "ticketing help". If they name a likely guess, it says so and corrects them.
+func helpForMeant(p *cli.Program, args []string) []string {
+	meant := cli.MeantCommand(args[1:])
+	if meant == "" {
+		return args
+	}
+	fmt.Fprintf(p.Stderr, "There is no such command, so this is the help of \"ticketing %s\".\n\n", meant)
+	return strings.Fields("help " + meant)
+}
+
 // newBook reads helpTexts, and fills in the lists and values that the program knows.
 func newBook(root *cobra.Command) *help.Book {
 	clientSet := flagsOf(new(lockcli.Flags).Add)

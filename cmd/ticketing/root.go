@@ -63,6 +63,9 @@ func execute(ctx context.Context, p *cli.Program, args []string) int {
 	if len(args) > 0 && args[0] == "--version" {
 		args = slices.Concat([]string{"version"}, args[1:])
 	}
+	if len(args) > 0 && args[0] == "help" {
+		args = helpForMeant(p, args)
+	}
 	root := rootFor(p, args)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/client/clienttest"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
@@ -19,6 +20,7 @@ func TestUsageErrors(t *testing.T) {
 		{"stop-without-group", "stop backup"},
 		{"stop-in-wrong-group", "jobs stop backup"},
 		{"pause-in-wrong-group", "locks pause backup --for 2h"},
+		{"problems", "problems --since 2h"},
 		{"unknown-flag", "acquire k --lese 3s"},
 		{"acquire-without-key", "acquire"},
 		{"acquire-bad-duration", "acquire k --wait 5"},
@@ -131,5 +133,13 @@ func TestTheErrorForAnInvalidKeyHasNoAdviceForGoProgrammers(t *testing.T) {
 		if !strings.Contains(got, "1 to 128 bytes") || strings.Contains(got, "KeyFor") {
 			t.Errorf("%s: %s", command, got)
 		}
+	}
+}
+
+func TestTheHelpOfALikelyGuessIsThatOfTheRightCommand(t *testing.T) {
+	var stdout, stderr strings.Builder
+	code := execute(t.Context(), &cli.Program{Stdout: &stdout, Stderr: &stderr}, []string{"help", "problems"})
+	if code != 0 || !strings.Contains(stdout.String(), "ticketing status --since") || !strings.Contains(stderr.String(), "no such command") {
+		t.Errorf("got %d, %s%s", code, &stdout, &stderr)
 	}
 }

@@ -29,7 +29,7 @@ func Report(p *Program, cmd *cobra.Command, args []string, err error) int {
 			f.Todo = didYouMean(similar[0])
 		}
 	}
-	meant := meantCommand(args)
+	meant := MeantCommand(args)
 	if f.Exit == exitcode.Usage && meant != "" {
 		f.Todo = didYouMean(meant)
 	}
@@ -39,15 +39,16 @@ func Report(p *Program, cmd *cobra.Command, args []string, err error) int {
 
 func didYouMean(command string) string { return fmt.Sprintf("Did you mean %q?", "ticketing "+command) }
 
-// misplacedCommands are the likely guesses for the commands that stop and pause a job, which are in different groups.
+// misplacedCommands are the likely guesses for commands that have another name, or are in another group.
 var misplacedCommands = map[string]string{
+	"problems": "status", "problem": "status",
 	"stop": "locks stop", "jobs stop": "locks stop",
 	"pause": "jobs pause", "locks pause": "jobs pause",
 	"resume": "jobs resume", "locks resume": "jobs resume",
 }
 
-// meantCommand returns the right command for a line that begins with one of misplacedCommands, or else "".
-func meantCommand(args []string) string {
+// MeantCommand returns the right command for a line that begins with one of misplacedCommands, or else "".
+func MeantCommand(args []string) string {
 	for guess, meant := range misplacedCommands {
 		words := strings.Fields(guess)
 		if slices.Equal(words, args[:min(len(words), len(args))]) {

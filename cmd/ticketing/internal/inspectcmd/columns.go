@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// pageColumns is the width that history and profile aim for. They exceed it rather than shorten a name.
+	// pageColumns is the width that history, profile and the list of problems aim for.
+	// They exceed it rather than shorten a name.
 	pageColumns = 100
 	// widestColumn is the widest cell that other rows are aligned with.
 	widestColumn = 40

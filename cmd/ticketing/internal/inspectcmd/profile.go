@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -31,14 +30,9 @@ func newProfile(p *cli.Program) *cobra.Command {
 	when.add(fs)
 	cli.TextVar(fs, &file, "pprof", "FILE", "also write the profile to FILE, for go tool pprof")
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
-		from, to, err := when.resolve(time.Now())
+		query, err := when.query(p.Stderr)
 		if err != nil {
 			return cli.UsageFault(cmd, err)
-		}
-		when.warn(p.Stderr)
-		query := url.Values{"from": {unixMillis(from)}, "to": {unixMillis(to)}}
-		if when.endsNow() {
-			query = url.Values{"since": {to.Sub(from).String()}}
 		}
 		var all api.Contention
 		if err := c.Get(ctx, "/contention", query, &all); err != nil {
@@ -56,7 +50,11 @@ func newProfile(p *cli.Program) *cobra.Command {
 				return err
 			}
 		}
-		text := profileText(waiting, counts, pattern)
+		problems := new(problemList)
+		if !c.AsJSON {
+			problems = askLockProblems(ctx, c.Remote, query, pattern)
+		}
+		text := profileText(waiting, counts, problems, pattern)
 		if file != "" {
 			if err := writePprof(file, &all); err != nil {
 				return err
@@ -71,6 +69,15 @@ func newProfile(p *cli.Program) *cobra.Command {
 type wholeProfile struct {
 	api.Contention
 	Requests *requests.Report `json:"requests,omitempty"`
+}
+
+// askLockProblems returns the rows that the console's page Requests has for a pattern, or for all keys.
+func askLockProblems(ctx context.Context, r *admincli.Remote, query url.Values, pattern string) *problemList {
+	query.Set("only", "locks")
+	if pattern != "" {
+		query.Set("pattern", pattern)
+	}
+	return askProblems(ctx, r, query)
 }
 
 // getWaitingFor returns the waiting for the keys of a report, or nil if the leader is older than 0.8.0 and can't select keys.

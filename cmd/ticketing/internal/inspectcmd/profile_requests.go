@@ -12,10 +12,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
-// The text of the requests has at most this many rows and changes, and names this many gaps.
+// The text of the requests has at most this many rows, and names this many gaps.
 const (
 	shownRequestRows = 12
-	shownChanges     = 5
 	shownGaps        = 5
 )
 
@@ -27,8 +26,8 @@ func spanText(s requests.Span) string {
 	return from.Format(time.DateTime) + " to " + to.Format(time.DateTime)
 }
 
-// printRequests prints how the requests went, and then the details. pattern is what the user asked for, or empty.
-func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
+// printOutcomes prints how the requests went, and what that covers. pattern is what the user asked for, or empty.
+func printOutcomes(b *strings.Builder, r *requests.Report, pattern string) {
 	if r == nil {
 		b.WriteString("The requests are unknown, because the server is older than 0.7.0.\n")
 		return
@@ -45,7 +44,10 @@ func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
 	printCoverage(b, r, pattern)
 	printSpans(b, "Requests are unknown", r.Gaps)
 	printSpans(b, `Small rows were merged into "other"`, r.Merged)
-	printChanges(b, selectedChanges(r))
+}
+
+// printRequestTables prints the programs, or else the clients, keys and blockers of a pattern.
+func printRequestTables(b *strings.Builder, r *requests.Report, pattern string) {
 	if pattern == "" {
 		printRequestRows(b, "PROGRAM", programRows(r))
 		printFurtherPatterns(b, r.Programs)
@@ -59,13 +61,13 @@ func printRequests(b *strings.Builder, r *requests.Report, pattern string) {
 func outcomesText(r *requests.Report) string {
 	total := &r.Total
 	failed := total.Timeouts + total.Rejected
-	text := fmt.Sprintf("%d of %s failed", failed, cli.Plural(int(total.Requests), "request"))
+	text := fmt.Sprintf("%d of %s timed out or were rejected", failed, cli.Plural(int(total.Requests), "request"))
 	if failed > 0 {
 		text += fmt.Sprintf(" (%s, %d rejected)", cli.Plural(int(total.Timeouts), "timeout"), total.Rejected)
 	}
 	text += ", and " + cli.Plural(int(total.Expired), "lock") + " expired."
 	if total.FailedTries > 0 {
-		text += " " + cli.Plural(int(total.FailedTries), "request") + " found the lock taken and didn't wait."
+		text += " " + triesText(uint64(total.FailedTries)) + " found the lock held and didn't wait."
 	}
 	if others := total.Skipped + total.Cancelled; others > 0 {
 		text += fmt.Sprintf(" Another %d ended without the lock (%d skipped, %d cancelled).", others, total.Skipped, total.Cancelled)
@@ -113,22 +115,6 @@ func printFurtherPatterns(b *strings.Builder, programs []requests.ProgramRow) {
 	}
 }
 
-// selectedChanges returns the changes that concern the report's pattern, with the problems first.
-func selectedChanges(r *requests.Report) []requests.Change {
-	var problems, others []requests.Change
-	for _, c := range r.Changes {
-		isSelected := c.Selected || r.Pattern == "" || c.Pattern == "" || c.Pattern == r.Pattern // a server before 0.8.0 marks none
-		switch {
-		case !isSelected:
-		case c.Harmful:
-			problems = append(problems, c)
-		default:
-			others = append(others, c)
-		}
-	}
-	return slices.Concat(problems, others)
-}
-
 func printSpans(b *strings.Builder, what string, spans []requests.Span) {
 	earlier := max(0, len(spans)-shownGaps)
 	for _, s := range spans[earlier:] {
@@ -136,32 +122,6 @@ func printSpans(b *strings.Builder, what string, spans []requests.Span) {
 	}
 	if earlier > 0 {
 		fmt.Fprintf(b, "%s at earlier times too; --json lists all %d.\n", what, len(spans))
-	}
-}
-
-func printChanges(b *strings.Builder, changes []requests.Change) {
-	if len(changes) > 0 {
-		b.WriteString("\n")
-	}
-	for _, c := range changes[:min(len(changes), shownChanges)] {
-		subject, text := "all keys", c.Text
-		if c.Pattern != "" {
-			subject = c.Pattern + ", " + c.Program
-		}
-		if c.Client != "" && c.Client != c.Program {
-			text += " This mostly affected " + c.Client + "."
-		}
-		if c.Key != "" && c.Key != c.Pattern {
-			text += " Key: " + c.Key + "."
-		}
-		if c.Holder != "" {
-			text += " Held by " + c.Holder + "."
-		}
-		fmt.Fprintf(b, "%s  %s\n", spanText(c.Span), cli.Printable(subject))
-		printParagraph(b, "  ", text)
-	}
-	if len(changes) > shownChanges {
-		fmt.Fprintf(b, "--json lists all %d changes.\n", len(changes))
 	}
 }
 
@@ -180,11 +140,19 @@ func printRequestRows(b *strings.Builder, who string, list []requests.Row) {
 		}
 		rows = append(rows, []string{
 			cmp.Or(row.Pattern, "(other keys)"), cmp.Or(row.Client, row.Program, "(other programs)"),
-			fmt.Sprint(f.Requests), fmt.Sprint(f.FailedTries), fmt.Sprint(f.Timeouts + f.Rejected),
+			fmt.Sprint(f.Requests), fmt.Sprint(f.FailedTries), fmt.Sprint(f.Timeouts), fmt.Sprint(f.Rejected),
 			fmt.Sprint(f.Expired), wait, holdText(f.Hold),
 		})
 	}
-	headings := []string{"KEYS", who, "REQUESTS", "FOUND TAKEN", "FAILED", "EXPIRED", "WAIT P99", "TYPICAL HOLD"}
+	headings := []string{"KEYS", who, "REQUESTS", "FAILED TRIES", "TIMEOUTS", "REJECTED", "EXPIRED", "WAIT P99", "TYPICAL HOLD"}
+	hasRejections := slices.ContainsFunc(list, func(row requests.Row) bool { return row.Current.Rejected > 0 })
+	if !hasRejections { // they are rare, and the table is wide
+		at := slices.Index(headings, "REJECTED")
+		headings = slices.Delete(headings, at, at+1)
+		for i := range rows {
+			rows[i] = slices.Delete(rows[i], at, at+1)
+		}
+	}
 	printFirstRows(b, headings, rows, shownRequestRows)
 }
 
@@ -200,7 +168,7 @@ func printBusiestKeys(b *strings.Builder, keys []requests.Key) {
 	hasTries := slices.ContainsFunc(keys, func(k requests.Key) bool { return k.FailedTries > 0 })
 	headings := []string{"BUSIEST KEYS (AT LEAST)", "REQUESTS", "NOT GRANTED", "EXPIRED", "WAITING"}
 	if hasTries {
-		headings = slices.Replace(headings, 2, 3, "FOUND TAKEN", "FAILED")
+		headings = slices.Replace(headings, 2, 3, "FAILED TRIES", "TIMED OUT OR REJECTED")
 	}
 	var rows [][]string
 	for _, k := range keys {
@@ -223,5 +191,5 @@ func printBlockers(b *strings.Builder, blockers []requests.Blocker) {
 		}
 		rows = append(rows, []string{name, fmt.Sprint(blocker.FailedTries), fmt.Sprint(blocker.Timeouts), cmp.Or(blocker.Key, "-")})
 	}
-	printFirstRows(b, []string{"WHO WAS IN THE WAY", "FOUND TAKEN", "TIMEOUTS", "MOSTLY ON"}, rows, shownCauses)
+	printFirstRows(b, []string{"WHO WAS IN THE WAY", "FAILED TRIES", "TIMEOUTS", "MOSTLY ON"}, rows, shownCauses)
 }

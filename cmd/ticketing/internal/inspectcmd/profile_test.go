@@ -35,14 +35,14 @@ func exampleProfile() *api.Contention {
 func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 	c := exampleProfile()
 	const first = "api-0 checkout caused 71 % of all waiting, by holding stock/* for 480ms on average.\n"
-	if text := profileText(c, nil, ""); !strings.HasPrefix(text, first) {
+	if text := profileText(c, nil, new(problemList), ""); !strings.HasPrefix(text, first) {
 		t.Errorf("from a server before 0.7.0: %s", text)
 	}
 
 	c.Programs = []api.ProgramCause{{TopCause: *c.Top}}
 	c.Causes = []api.ProgramCause{{TopCause: api.TopCause{Blame: api.Blame{Cause: "election"}, Share: 0.29}, Wait: 2900, Waiters: []string{"w\x1b", "v"}}}
 	r := &requests.Report{Period: requests.Period{Counted: 1000}, Programs: []requests.ProgramRow{{Program: "web-* shop", Patterns: []string{"a:*", "b"}}}}
-	text := profileText(c, r, "")
+	text := profileText(c, r, new(problemList), "")
 	if !strings.HasPrefix(text, first) {
 		t.Errorf("got %s", text)
 	}
@@ -87,7 +87,7 @@ func wantInProfile(t *testing.T, text string, parts ...string) {
 
 func TestProfileShowsNoZerosForKeysThatItCannotSeparate(t *testing.T) {
 	wider := []string{"crm/**"}
-	text := profileText(&api.Contention{Wider: wider}, &requests.Report{Period: requests.Period{Counted: 1000}, Wider: wider}, "crm/a/*")
+	text := profileText(&api.Contention{Wider: wider}, &requests.Report{Period: requests.Period{Counted: 1000}, Wider: wider}, new(problemList), "crm/a/*")
 	wantInProfile(t, text, "isn't counted separately", "may be counted under crm/**")
 	if strings.Contains(text, "0 requests") {
 		t.Errorf("got %s", text)
@@ -115,7 +115,7 @@ func TestPprofKeepsStandbysAndHoldsApartFromWaiting(t *testing.T) {
 	}
 }
 
-func TestProfileShowsChangesGapsAndThePreviousPeriod(t *testing.T) {
+func TestProfileShowsGapsClientsKeysAndBlockers(t *testing.T) {
 	row := requests.Row{Pattern: "order:*", Program: "web-* shop\x1b[2J"}
 	row.Current.Outcomes, row.Current.Hold = requests.Outcomes{Requests: 120, FailedTries: 9}, requests.Times{Count: 1, P50: 400, Max: 900}
 	row.Previous.Hold = requests.Times{Count: 60, P50: 50}
@@ -124,31 +124,22 @@ func TestProfileShowsChangesGapsAndThePreviousPeriod(t *testing.T) {
 		Pattern: "order:*", Rows: []requests.Row{row}, Clients: []requests.Row{row},
 		Keys:     []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, FailedTries: 7, Wait: 5}},
 		Blockers: []requests.Blocker{{Cause: "holder", Holder: "export", FailedTries: 9}},
-		Changes:  []requests.Change{{Pattern: "order:*", Program: row.Program, Text: "It failed.", Key: "order:7", Holder: "export"}},
 	}
-	wantInProfile(t, profileText(nil, r, "order:*"), "Requests are unknown from", "It failed. Key: order:7. Held by export.",
+	wantInProfile(t, profileText(nil, r, new(problemList), "order:*"), "Requests are unknown from",
 		`order:* web-* shop\x1b[2J 120 9 0 0 - 400ms`, "order:7 10 7 2 0 5ms", "export 9 0")
 }
 
 func TestProfileCountsTriesApartFromFailures(t *testing.T) {
 	r := &requests.Report{Period: requests.Period{Counted: 60_000}}
 	r.Total.Outcomes = requests.Outcomes{Requests: 120, FailedTries: 9, Timeouts: 2, Rejected: 1}
-	text := profileText(nil, r, "")
-	wantInProfile(t, text, "3 of 120 requests failed (2 timeouts, 1 rejected)", "9 requests found")
+	text := profileText(nil, r, new(problemList), "")
+	wantInProfile(t, text, "3 of 120 requests timed out or were rejected (2 timeouts, 1 rejected)", "9 failed tries")
 }
 
 func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
 	r := &requests.Report{Period: requests.Period{Counted: 1000, Gaps: []requests.Span{{To: 59_000}}}}
-	text := profileText(nil, r, "order:*")
+	text := profileText(nil, r, new(problemList), "order:*")
 	if !strings.Contains(text, "Requests are unknown from") || !strings.Contains(text, "No request was counted") {
 		t.Errorf("got %q", text)
-	}
-}
-
-func TestProfileAttributesAChangeToTheWholeProgram(t *testing.T) {
-	var b strings.Builder
-	printChanges(&b, []requests.Change{{Pattern: "order:*", Program: "web-* shop", Client: "web-1 shop", Text: "80 failed."}})
-	if want := "order:*, web-* shop\n  80 failed. This mostly affected web-1 shop.\n"; !strings.HasSuffix(b.String(), want) {
-		t.Errorf("got %q, want %q", b.String(), want)
 	}
 }

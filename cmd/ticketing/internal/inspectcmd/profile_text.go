@@ -18,6 +18,9 @@ import (
 // shownCauses is how many causes of waiting, keys or blockers a table has.
 const shownCauses = 6
 
+// shownProblems is how many problems the profile lists.
+const shownProblems = 10
+
 // namedKeys is how many keys or patterns the first sentence names.
 const namedKeys = 3
 
@@ -31,13 +34,17 @@ var otherCauses = map[string]struct{ name, subject string }{
 
 // profileText returns the output of profile without --json. pattern is what the user asked for, or empty.
 // An older server may lack the waiting of a pattern, or all requests; c or r is then nil.
-func profileText(c *api.Contention, r *requests.Report, pattern string) string {
+func profileText(c *api.Contention, r *requests.Report, problems *problemList, pattern string) string {
 	var b strings.Builder
 	hasCause := c != nil && (c.Top != nil || len(c.Causes) > 0)
 	if hasCause {
 		printParagraph(&b, "", topSentence(c, pattern))
 	}
-	printRequests(&b, r, pattern)
+	printOutcomes(&b, r, pattern)
+	problems.print(&b, listStyle{zone: time.Local, namesRange: true, onlyLocks: true, most: shownProblems})
+	if r != nil {
+		printRequestTables(&b, r, pattern)
+	}
 	if c != nil && !hasCause {
 		fmt.Fprintf(&b, "\n%s\n", topSentence(c, pattern))
 	}

@@ -1,11 +1,15 @@
 package inspectcmd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -26,18 +30,29 @@ import (
 )
 
 func newStatus(p *cli.Program) *cobra.Command {
-	var alive, strict, canRestart bool
+	var (
+		alive, strict, canRestart bool
+		when                      timeRange
+	)
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show the health of a server or cluster, with advice",
+		Short: "Show the health of a server or cluster, and its problems",
 		Args:  cli.ExactArgs(),
 	}
+	when.add(cmd.Flags())
 	cmd.Flags().BoolVar(&alive, "alive", false, "only check that the server responds")
 	cmd.Flags().BoolVar(&strict, "strict", false, "also fail if there are warnings, deadlocks or problems with jobs")
 	cmd.Flags().BoolVar(&canRestart, "can-restart", false, "exit with 0 if it is safe to restart a node now, even if certificates expire soon")
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		if canRestart && (alive || strict) {
 			return cli.UsageFault(c.Cmd, errors.New("--can-restart can't be used with --alive or --strict"))
+		}
+		if when.isGiven() && (alive || canRestart) {
+			return cli.UsageFault(c.Cmd, errors.New("--since and --until can't be used with --alive or --can-restart"))
+		}
+		query, err := when.query(p.Stderr)
+		if err != nil {
+			return cli.UsageFault(c.Cmd, err)
 		}
 		if alive {
 			return showAlive(ctx, c)
@@ -48,13 +63,16 @@ func newStatus(p *cli.Program) *cobra.Command {
 		}
 		o = viewOfRefusedNode(ctx, c.Remote, o)
 		addLocalNode(o, c.OwnNode)
-		var hour lastHour
-		asJSON, _ := cmd.Flags().GetBool("json")
-		isForScript := asJSON || canRestart
-		if o.Health.State != api.StateUnavailable && !isForScript {
-			hour = askLastHour(ctx, c.Remote)
+		s := status{overview: o, asked: c.AskedText(), hasRange: when.isGiven()}
+		isForScript := c.AsJSON || canRestart
+		isAvailable := o.Health.State != api.StateUnavailable
+		switch {
+		case when.isGiven():
+			s.problems = *askRange(ctx, c.Remote, query, isAvailable)
+		case isAvailable && !isForScript:
+			s.problems = *askLastHour(ctx, c.Remote, query)
 		}
-		if err := c.Show(o, statusText(o, &hour, c.Hints)); err != nil {
+		if err := c.Show(&s, s.text(c.Hints)); err != nil {
 			return err
 		}
 		switch {
@@ -67,6 +85,47 @@ func newStatus(p *cli.Program) *cobra.Command {
 		}
 		return healthExit(o.Health.State)
 	})
+}
+
+// status is the output of the command.
+type status struct {
+	overview *api.Overview
+	asked    string // names the server; a support archive leaves it out
+	problems problemList
+	hasRange bool // the user has chosen the time range of the problems
+}
+
+// MarshalJSON returns the overview. With a time range, it adds the member "problems".
+func (s *status) MarshalJSON() ([]byte, error) {
+	overview, err := json.Marshal(s.overview)
+	if err != nil || !s.hasRange {
+		return overview, err
+	}
+	problems, err := json.Marshal(&s.problems)
+	return fmt.Appendf(bytes.TrimSuffix(overview, []byte("}")), `,"problems":%s}`, problems), err
+}
+
+// lastHourTimeout is short, because scripts wait for the exit code, which doesn't depend on the answer.
+const lastHourTimeout = 3 * time.Second
+
+// askLastHour returns the problems of the default range, with the figures of its requests.
+func askLastHour(ctx context.Context, r *admincli.Remote, query url.Values) *problemList {
+	ctx, cancel := context.WithTimeout(ctx, lastHourTimeout)
+	defer cancel()
+	query.Set("requests", "1")
+	return askProblems(ctx, r, query)
+}
+
+// askRange returns the problems of a range that the user has chosen. Without a leader, a node answers from its copy.
+func askRange(ctx context.Context, r *admincli.Remote, query url.Values, hasLeader bool) *problemList {
+	if !hasLeader {
+		maps.Copy(query, admincli.LocalQuery)
+	}
+	l := askProblems(ctx, r, query)
+	if l.Error == "" {
+		l.addUnrecorded(query)
+	}
+	return l
 }
 
 // alertingJobs returns the number of jobs that raise an alert.
@@ -116,6 +175,7 @@ func viewOfRefusedNode(ctx context.Context, r *admincli.Remote, answered *api.Ov
 	}
 	for _, view := range adminclient.LocalViews[api.Overview](ctx, &r.Client, "/overview") {
 		if view.Node.ID == own && !view.Node.Ready && namesStranger(&view.Health) {
+			r.Answered = r.Servers[0].Name // this machine's node comes first
 			return &view
 		}
 	}
@@ -141,8 +201,9 @@ func addLocalNode(o *api.Overview, own string) {
 	})
 }
 
-// statusText returns the output of status without --json.
-func statusText(o *api.Overview, hour *lastHour, hints cli.Hints) string {
+// text returns the output without --json.
+func (s *status) text(hints cli.Hints) string {
+	o := s.overview
 	var b strings.Builder
 	verdict := cmp.Or(view.Verdicts[o.Health.State], cli.Printable(o.Health.State))
 	ofJobs := jobsVerdict(o)
@@ -153,7 +214,10 @@ func statusText(o *api.Overview, hour *lastHour, hints cli.Hints) string {
 		verdict = "DEADLOCK: the server works, but clients wait for each other"
 	}
 	fmt.Fprintln(&b, verdict)
-	hour.printProblems(&b, time.Local)
+	if s.asked != "" {
+		printParagraph(&b, "", s.asked)
+	}
+	s.problems.print(&b, listStyle{zone: time.Local, namesRange: s.hasRange, hasHealth: true})
 	for i, problem := range o.Health.Problems {
 		fmt.Fprintf(&b, "\n%d. %s\n   %s\n", i+1, cli.Printable(problem.Message), hintText(problem.Hint, hints))
 	}
@@ -169,7 +233,7 @@ func statusText(o *api.Overview, hour *lastHour, hints cli.Hints) string {
 		view.PrintMembersBriefly(&b, o.Members)
 		b.WriteString("\n")
 	}
-	printNumbers(&b, o, hour, hints)
+	printNumbers(&b, o, &s.problems, hints)
 	if o.Node.Outage != "" {
 		return b.String()
 	}
@@ -220,7 +284,7 @@ func printNotableKeys(b *strings.Builder, o *api.Overview) {
 func hintText(hint string, hints cli.Hints) string { return hints.Complete(cli.Printable(hint)) }
 
 // printNumbers prints the numbers of an overview: locks, limits, connections and requests.
-func printNumbers(b *strings.Builder, o *api.Overview, hour *lastHour, hints cli.Hints) {
+func printNumbers(b *strings.Builder, o *api.Overview, hour *problemList, hints cli.Hints) {
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	defer t.Flush()
 	n := &o.Node

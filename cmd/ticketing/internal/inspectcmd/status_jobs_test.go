@@ -62,7 +62,7 @@ func TestAnOpenIncidentFailsStatusOnlyWithStrict(t *testing.T) {
 func TestStatusWithHiddenKeysOnlyCountsIncidents(t *testing.T) {
 	o := pagedOverview(t)
 	support.HideKeysOfProblems(o)
-	text := statusText(o, &lastHour{}, cli.Hints{})
+	text := (&status{overview: o}).text(cli.Hints{})
 	if !strings.Contains(text, "1 incident is open") || strings.Contains(text, "host db") || strings.Contains(text, "sync") {
 		t.Errorf("got %s", text)
 	}
@@ -79,7 +79,7 @@ func TestStatusShowsReceiversInTheNotifiesRow(t *testing.T) {
 	} {
 		o := pagedOverview(t)
 		o.Notifies = c.notifies
-		text := statusText(o, &lastHour{}, cli.Hints{})
+		text := (&status{overview: o}).text(cli.Hints{})
 		got := row.FindStringSubmatch(text)
 		if (got == nil) != (c.want == "") || got != nil && got[1] != c.want {
 			t.Errorf("%q: want %q in the row, got\n%s", c.notifies, c.want, text)

@@ -221,7 +221,7 @@ func (s *supportSource) status(ctx context.Context, to io.Writer) error {
 	if err := s.hideKeys(o); err != nil {
 		return err
 	}
-	_, err = io.WriteString(to, statusText(o, &lastHour{}, cli.Hints{}))
+	_, err = io.WriteString(to, (&status{overview: o}).text(cli.Hints{}))
 	return err
 }
 

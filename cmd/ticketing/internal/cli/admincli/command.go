@@ -24,7 +24,15 @@ type Remote struct {
 	OwnNode string
 	// fromBundle means that the servers are nodes of a bundle, so that the first one is nothing special.
 	fromBundle bool
+	// Console is the URL of the console without a final slash, if the user has named it.
+	Console string
+	// ignored says which of the user's variables name a server, but have no effect here. It begins with a space.
+	ignored string
 }
+
+// AskedText returns a sentence that names the server that has answered. If the environment names another server for
+// locks, a second sentence says so.
+func (r *Remote) AskedText() string { return "Asked " + r.Answered + "." + r.ignored }
 
 // Call is one execution of a command that manages a server or a cluster.
 type Call struct {

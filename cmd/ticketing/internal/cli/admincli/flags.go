@@ -147,10 +147,11 @@ func (f *Flags) connectLocal(p *cli.Program, port string, portNamed bool) (*Remo
 	if !portNamed && f.ConfigFlag == "" && f.ConfigFile(p) != "" {
 		r.check += "\n" + p.StartServerTodo()
 	}
-	for _, variable := range []string{"TICKETING_ADDR", clientfile.Env} {
-		if p.Getenv(variable) != "" {
-			r.check += " " + variable + " is only for locks: this command reads TICKETING_ADMIN."
-		}
+	r.check += lockVariablesText(p)
+	if portNamed {
+		r.Console = "http://" + addr
+	} else {
+		r.ignored = lockVariablesText(p)
 	}
 	local := &LocalServer{Program: p, Port: port}
 	r.Servers = []adminclient.Endpoint{adminclient.NewEndpoint("the server on this machine with admin port "+port, "http://"+addr, func(ctx context.Context) (net.Conn, error) {
@@ -167,6 +168,16 @@ func (f *Flags) connectLocal(p *cli.Program, port string, portNamed bool) (*Remo
 		return c, err
 	})}
 	return r, f.authorize(p, r)
+}
+
+// lockVariablesText returns a space and a sentence for each variable that is set, but selects a server only for locks.
+func lockVariablesText(p *cli.Program) (text string) {
+	for _, variable := range []string{"TICKETING_ADDR", clientfile.Env} {
+		if p.Getenv(variable) != "" {
+			text += " " + variable + " is only for locks: this command reads TICKETING_ADMIN."
+		}
+	}
+	return text
 }
 
 // connectURL returns a client for the admin server at a URL.
@@ -198,7 +209,8 @@ func (f *Flags) connectURL(cmd *cobra.Command, p *cli.Program, text string) (*Re
 		}
 		transport.TLSClientConfig.RootCAs = pool
 	}
-	r.Servers = []adminclient.Endpoint{{Name: base.Host, URL: base.Scheme + "://" + base.Host, Transport: transport}}
+	r.Console = base.Scheme + "://" + base.Host
+	r.Servers = []adminclient.Endpoint{{Name: base.Host, URL: r.Console, Transport: transport}}
 	return r, nil
 }
 

@@ -86,7 +86,7 @@ func overOwnLink(ctx context.Context, p *cli.Program, cfg *config.Config) (*Remo
 	if err != nil {
 		return nil, err
 	}
-	r.OwnNode = one.NodeID
+	r.OwnNode, r.ignored = one.NodeID, lockVariablesText(p)
 	_, port, _ := net.SplitHostPort(cfg.Admin.Listen) // an empty port matches no socket
 	local := &LocalServer{Program: p, Port: port}
 	r.addNodes(targetsOf(cfg), func(ctx context.Context, addr, id string) (net.Conn, error) {

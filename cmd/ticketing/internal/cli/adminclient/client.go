@@ -66,6 +66,9 @@ type Client struct {
 	Once    bool          // don't retry while there is no leader
 	Timeout time.Duration // of Get; 0 means RequestTimeout
 
+	// Answered is the name of the first server that has answered a request with success.
+	Answered string
+
 	unreachable []string // names of the servers whose last attempt got no connection; copies of the Client share it
 }
 
@@ -246,6 +249,7 @@ func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.R
 	if err := read(resp.Body); err != nil {
 		return &RequestError{s.Name, q.Change, err}
 	}
+	c.Answered = cmp.Or(c.Answered, s.Name)
 	return nil
 }
 

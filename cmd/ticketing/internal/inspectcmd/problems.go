@@ -1,0 +1,134 @@
+package inspectcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
+)
+
+// maxProblemList is the largest answer to GET /problems in bytes. A month's rows can exceed the usual limit.
+const maxProblemList = 32 << 20
+
+// problemList is the answer to GET /problems, which status and profile print. It names keys, so support archives don't
+// have it. The zero value prints nothing.
+type problemList struct {
+	From     int64            `json:"from_ms,omitempty"` // later than asked if the records begin later
+	To       int64            `json:"to_ms,omitempty"`
+	Now      int64            `json:"now_ms,omitempty"`
+	Rows     []problemRow     `json:"rows,omitzero"`
+	Gaps     []recent.Gap     `json:"gaps,omitzero"`
+	Requests *requests.Report `json:"requests,omitempty"`
+	Console  string           `json:"console_url,omitempty"`
+
+	// Error says why the list is unknown.
+	Error string `json:"error,omitempty"`
+}
+
+type problemRow struct {
+	recent.Row
+	HasPage bool `json:"has_page,omitempty"`
+	Concern *struct {
+		Lines []struct {
+			Name string `json:"name,omitempty"`
+		} `json:"lines"`
+	} `json:"concern,omitempty"`
+
+	// Link leads to the row's page. It is only a fragment if the console's address is unknown.
+	Link string `json:"link,omitempty"`
+}
+
+// askProblems returns the problems that a query selects. It has the parameters of timeRange.query, and may have more.
+func askProblems(ctx context.Context, r *admincli.Remote, query url.Values) *problemList {
+	l := new(problemList)
+	request := &adminclient.Request{Path: "/problems", Query: query, Timeout: adminclient.RequestTimeout}
+	err := r.Ask(ctx, request, func(body io.Reader) error {
+		return safedecode.Records.ReadJSON(body, maxProblemList, l)
+	})
+	problem, _ := errors.AsType[*answer.Problem](err)
+	if problem != nil && problem.Status == http.StatusNotFound {
+		l, err = askOlderServer(ctx, r, query)
+	}
+	if err != nil {
+		return &problemList{Error: err.Error()}
+	}
+
+	if query.Has("to") { // the server adds its current problems to every range
+		_, to := askedSpan(query, l.Now)
+		l.Rows = slices.DeleteFunc(l.Rows, func(row problemRow) bool { return row.From == 0 || row.From > to })
+	}
+	l.addLinks(cmp.Or(r.Console, l.Console))
+	return l
+}
+
+// askedSpan returns the range of a query in Unix milliseconds. now is the server's time.
+func askedSpan(query url.Values, now int64) (from, to int64) {
+	if query.Has("to") {
+		return millisOf(query.Get("from")), millisOf(query.Get("to"))
+	}
+	length, _ := time.ParseDuration(query.Get("since")) // timeRange.query has written it
+	return now - length.Milliseconds(), now
+}
+
+// askOlderServer returns what a server of 0.7.0 knows, which covers only its last minutes.
+func askOlderServer(ctx context.Context, r *admincli.Remote, query url.Values) (*problemList, error) {
+	var report recent.Report
+	err := r.Get(ctx, "/recent", nil, &report)
+	if err != nil {
+		return nil, errors.New("the server runs an older version")
+	}
+	from, to := askedSpan(query, report.To)
+	l := &problemList{From: from, To: to, Now: report.To}
+	for _, f := range report.Facts {
+		if f.From <= to && f.To >= from {
+			brief := recent.Brief{Title: f.Headline, Summary: strings.ReplaceAll(f.Detail, "\n", " ")}
+			row := recent.Row{Kind: f.Kind, Brief: brief, From: f.From, To: f.To}
+			l.Rows = append(l.Rows, problemRow{Row: row})
+		}
+	}
+	l.Gaps = slices.DeleteFunc(report.Gaps, func(g recent.Gap) bool { return g.From > to || g.To < from })
+	if from < report.From {
+		l.Gaps = append(l.Gaps, recent.Gap{From: from, To: min(to, report.From), Text: "The server runs an older version."})
+	}
+	return l, nil
+}
+
+// addLinks gives each row that has a page the same link as the console's list. console is an address, or "".
+func (l *problemList) addLinks(console string) {
+	for i := range l.Rows {
+		row := &l.Rows[i]
+		if !row.HasPage {
+			continue
+		}
+		from, to := cmp.Or(row.From, l.Now), row.To
+		if row.Current {
+			to = l.Now
+		}
+		row.Link = fmt.Sprintf("#/problem?id=%s&during=%d-%d", url.QueryEscape(row.ID), from, to+1)
+		if console != "" {
+			row.Link = console + "/" + row.Link
+		}
+	}
+}
+
+// addUnrecorded adds a gap for the part of the asked range that lies before the server's records.
+func (l *problemList) addUnrecorded(query url.Values) {
+	from, _ := askedSpan(query, l.Now)
+	const slack = 1000 // in milliseconds, because the server reads its clock more than once
+	if l.From-from > slack {
+		l.Gaps = slices.Insert(l.Gaps, 0, recent.Gap{From: from, To: l.From, Text: "The records begin later."})
+	}
+}
