@@ -37,12 +37,13 @@ func TestTheExampleOfTheReadmeAlwaysPrintsWhatItSays(t *testing.T) {
 	}
 
 	s := clitest.StartServer(t)
-	cmd := exec.Command("sh", "-c", strings.ReplaceAll(line, "bin/ticketing", `"$0"`), clitest.Binary)
-	cmd.Env = append(os.Environ(), s.Env()...)
+	cmd := exec.Command("sh", "-c", strings.ReplaceAll(line, "bin/ticketing", `"$0"`)+whileReading, clitest.Binary)
+	cmd.Env = append(os.Environ(), s.OperatorEnv()...)
 	r := clitest.ResultOf(t, cmd)
-	if r.Stdout != want {
+	if r.Code != 0 || r.Stdout != want {
 		t.Errorf("want the output\n%sgot %v", want, r)
 	}
+	wantNoProblems(t, s)
 }
 
 func TestThePythonExampleOfTheReadmeWorksInAClone(t *testing.T) {
@@ -57,7 +58,7 @@ func TestThePythonExampleOfTheReadmeWorksInAClone(t *testing.T) {
 	}
 
 	addr := testenv.FreeAddr(t)
-	clitest.StartServer(t, "--http-listen", addr)
+	s := clitest.StartServer(t, "--http-listen", addr)
 	cmd := exec.Command("sh", "-c", strings.ReplaceAll(found[2], "example.py", `"$0"`), clitest.WriteFile(t, "example.py", found[1]))
 	cmd.Dir = "../.."
 	cmd.Env = append(os.Environ(), "TICKETING_URL=http://"+addr, "PYTHONDONTWRITEBYTECODE=1")
@@ -65,6 +66,7 @@ func TestThePythonExampleOfTheReadmeWorksInAClone(t *testing.T) {
 	if r.Code != 0 || !strings.Contains(r.Stdout, "fencing token") {
 		t.Errorf("got %v", r)
 	}
+	wantNoProblems(t, s)
 }
 
 func TestTheExamplesOfTheTopLevelHelpWorkTogether(t *testing.T) {
