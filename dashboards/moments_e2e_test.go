@@ -94,7 +94,7 @@ var busy = moment{name: "busy", job: clusterJob, at: 74 * time.Minute, shows: ma
 	"Jobs by state":                 "failing = 2; late = 2; overdue = 1; running = 1",
 	"Firing alerts":                 twoJobsFail,
 	"Ready":                         "a = ready: green; b = ready: green; c = ready: green",
-	"Acquires by outcome":           "busy = 3 /s; granted = 10 /s; rejected = 1 /s; taken = 2 /s",
+	"Acquires by outcome":           "busy = 3 /s; granted = 10 /s; rejected = 1 /s; timeout or failed try = 2 /s",
 	"Wait time of granted acquires": "10 ms to 25 ms = 10 /s",
 	"How grants end":                "expired = 2 /s; forced = 1 /s; released = 7 /s",
 
@@ -179,7 +179,7 @@ var zoomedIn = moment{name: "zoomed in", job: clusterJob, at: busy.at + 5*time.S
 }}
 
 var oneTeam = moment{name: "one team", job: clusterJob, at: busy.at, namespace: "billing/*", shows: map[string]string{
-	"Acquires by outcome":    "granted = 10 /s; rejected = 1 /s; taken = 2 /s",
+	"Acquires by outcome":    "granted = 10 /s; rejected = 1 /s; timeout or failed try = 2 /s",
 	"Failed acquires":        "rejected = 7.69%; timeout = 15.4%", // of 13
 	"Wait time percentiles":  busy.shows["Wait time percentiles"],
 	"Expired and lost locks": busy.shows["Expired and lost locks"],

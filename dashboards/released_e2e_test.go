@@ -19,7 +19,7 @@ func releasedDir(t *testing.T) string {
 
 // releasedShows has what the released panels show at the moment busy, where that differs from today's panels.
 var releasedShows = map[string]string{
-	"Acquires by outcome":     strings.ReplaceAll(busy.shows["Acquires by outcome"], "taken", "timeout"),
+	"Acquires by outcome":     strings.ReplaceAll(busy.shows["Acquires by outcome"], "timeout or failed try", "timeout"),
 	"Open incidents":          strings.ReplaceAll(busy.shows["Open incidents"], "no namespace", "*"),
 	"Incidents over time":     "* backup = 1; billing/* billing/invoices = 1; billing/* billing/payroll = 1; data/* = 2",
 	"Failed runs":             "namespace | outcome | runs; * | timed_out | 1; billing/* | failed | 3",

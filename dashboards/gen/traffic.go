@@ -17,19 +17,22 @@ const finished = `outcome!~"redirected|interrupted"`
 var failureColors = map[string]string{"failed_try": "yellow", "timeout": warning, "rejected": bad}
 
 var outcomeColors = map[string]string{
-	"granted": good, "reclaimed": "light-green", "taken": "yellow", "skipped": quiet, "cancelled": "light-blue", "disconnected": grey,
+	"granted": good, "reclaimed": "light-green", notGranted: "yellow", "skipped": quiet, "cancelled": "light-blue", "disconnected": grey,
 	"busy": bad, "unknown": "dark-red", "rejected": warning, "exhausted": "dark-orange", "paused": "light-purple",
 }
 
 // traffic shows the rate, the errors and the latency of the selected namespaces.
+// notGranted replaces the metric's outcome timeout, which also covers failed tries.
+const notGranted = "timeout or failed try"
+
 func traffic() []*dashboard.Panel {
 	byOutcome := withLeader(rate(acquiresTotal, "outcome", selected, finished))
-	byOutcome = `label_replace(` + byOutcome + `, "outcome", "taken", "outcome", "timeout")` // that label also covers tries and standbys
+	byOutcome = `label_replace(` + byOutcome + `, "outcome", "` + notGranted + `", "outcome", "timeout")`
 	return []*dashboard.Panel{
 		graph(panel{
 			id: 17, title: "Acquires by outcome", unit: perSecond, width: 6, height: 7, more: contentionUID,
 			about: "Finished acquires per second. Each call counts once, however often its client polls. " +
-				"taken: a failed try, a timeout, or a standby that wasn't needed. " +
+				"The timeouts include standbys that weren't needed. " +
 				"skipped: the job's scheduled run had already succeeded. reclaimed: granted during a failover.",
 			queries: []query{{expr: nonZero(byOutcome, "outcome"), legend: "{{outcome}}"}},
 		}, bars, colored(outcomeColors)),
@@ -56,7 +59,7 @@ func failedAcquires() *dashboard.Panel {
 	shares := rate(failuresTotal, "reason", selected) + " / on () group_left () " + all
 	return graph(panel{
 		id: 106, title: "Failed acquires", unit: ratio, width: 6, height: 7, more: contentionUID,
-		about: "Share of the acquires that failed. failed_try: the lock was taken, and the client didn't want to wait. " +
+		about: "Share of the acquires that failed. failed_try: the lock was held, and the client didn't want to wait. " +
 			"timeout: the client waited in vain. rejected: by a limit or a rule, or because the leader changed. Standbys aren't included.",
 		queries: []query{{expr: nonZeroWhile(shares, all, "reason"), legend: "{{reason}}"}},
 	}, bars, colored(failureColors))
