@@ -16,8 +16,8 @@ const descriptionsDir = ".descriptions"
 
 // The errors of Description on a node that works as it was set up.
 var (
-	ErrApplyOff      error = Rejected("this node doesn't accept ticketing apply, so it doesn't hand out its description either")
-	ErrNoDescription error = Rejected("the node's revision came without a description")
+	ErrApplyOff      error = Rejected("this server isn't set up for changing or downloading its settings remotely")
+	ErrNoDescription error = Rejected("this node has no copy of its bundle's settings")
 )
 
 // Description returns the description of the credentials in effect if the node has it, or else that of its files.

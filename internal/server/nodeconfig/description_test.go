@@ -42,7 +42,7 @@ func TestNodeKeepsTheDescriptionOfItsRevision(t *testing.T) {
 	delete(without, description.File)
 	m.apply(without)
 	_, err := m.Description()
-	wantText(t, err, "came without a description")
+	wantText(t, err, "no copy of its bundle's settings")
 	wantText(t, m.apply(third).Files, description.File)
 	m.wantDescription(third)
 	if stored, _ := os.ReadDir(filepath.Join(m.data, descriptionsDir)); len(stored) != 1 {
@@ -52,7 +52,7 @@ func TestNodeKeepsTheDescriptionOfItsRevision(t *testing.T) {
 	m.editHere(SettingsFile, "allow_apply = true", "")
 	m.reload()
 	_, err = m.Description()
-	wantText(t, err, "doesn't accept ticketing apply")
+	wantText(t, err, "isn't set up for changing")
 }
 
 func TestNodeThatMissedARenewalTakesARevocationWithoutKeys(t *testing.T) {
