@@ -5500,7 +5500,9 @@ components:
         current: {$ref: "#/components/schemas/RequestFigures"}
         previous: {$ref: "#/components/schemas/RequestFigures"}
     RequestFigures:
-      description: "a call counts once. `commit` is the server's time for a grant, which `wait` and `hold` leave out"
+      description: >-
+        a call counts once, and each rejection that its library has retried counts as another request.
+        `commit` is the server's time for a grant, which `wait` and `hold` leave out
       type: object
       additionalProperties: false
       required: [requests, granted, failed_tries, timeouts, rejected, cancelled, skipped, expired, wait, hold, commit]
@@ -5538,7 +5540,7 @@ components:
           type: string
           description: "the key with the longest duration"
     RequestPoint:
-      description: "one step, counted from the start of the range. Its durations are means"
+      description: "one step, counted from the start of the range. Its durations are means, except for wait_p99_ms"
       type: object
       additionalProperties: false
       required: [counted_ms, requests, failed, expired, wait_ms, hold_ms, commit_ms]
@@ -5554,6 +5556,7 @@ components:
         timeouts: {type: integer}
         expired: {type: integer}
         wait_ms: {type: number}
+        wait_p99_ms: {type: number}
         hold_ms: {type: number}
         commit_ms: {type: number}
     RequestKey:
@@ -5834,7 +5837,9 @@ components:
         counts:
           type: object
           additionalProperties: {type: integer}
-          description: "the number of entries per topic in the whole range. All filters apply except `kind`"
+          description: >-
+            the number of events per topic in the whole range. A pile-up counts as its waits, and a limit's change
+            doesn't count. All filters apply except `kind`
         buckets_from_ms:
           type: integer
           description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"

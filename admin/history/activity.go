@@ -68,6 +68,17 @@ func (e *Event) Topic() Topic {
 	return TopicOther
 }
 
+// cases returns how many cases of its topic an entry stands for. A limit that closes or opens isn't a rejection itself.
+func (e *Event) cases() int {
+	switch e.Kind {
+	case events.Gate:
+		return 0
+	case KindPileUp:
+		return e.PileUp.Waiters
+	}
+	return 1
+}
+
 // ActivityQuery selects the unusual events of the whole server. Empty filters select everything.
 type ActivityQuery struct {
 	From, To    int64    // Unix times in µs; To is later
@@ -92,8 +103,8 @@ type Activity struct {
 	Events  []Event                // the newest first
 	More    int64                  // as in a Timeline
 	Since   int64                  // as in a Timeline, but only for the topics of the query
-	Counts  map[Topic]int          // of all pages, whatever the query's topics
-	Buckets [Buckets]map[Topic]int // of all pages
+	Counts  map[Topic]int          // the cases of all pages, whatever the query's topics
+	Buckets [Buckets]map[Topic]int // the entries of all pages
 	Omitted int                    // unusual events of the query's key, or of all keys, that were only counted
 
 	FailuresSince   int64 // as in a Timeline
@@ -133,7 +144,7 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 
 	a.Counts = map[Topic]int{}
 	for i := range all {
-		a.Counts[all[i].Topic()]++
+		a.Counts[all[i].Topic()] += all[i].cases()
 	}
 	if len(q.Topics) > 0 {
 		all = slices.DeleteFunc(all, func(e Event) bool { return !slices.Contains(q.Topics, e.Topic()) })

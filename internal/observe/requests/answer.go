@@ -71,7 +71,7 @@ type Times struct {
 	Key   string  `json:"key,omitempty"` // of Max
 }
 
-// Point is one step of a series. Its durations are means.
+// Point is one step of a series. Wait, Hold and Commit are means.
 type Point struct {
 	Counted  int64   `json:"counted_ms"`
 	Requests int64   `json:"requests"`
@@ -80,6 +80,7 @@ type Point struct {
 	Wait     float64 `json:"wait_ms"`
 	Hold     float64 `json:"hold_ms"`
 	Commit   float64 `json:"commit_ms"`
+	WaitP99  float64 `json:"wait_p99_ms"`
 
 	// These are parts of Failed.
 	FailedTries int64 `json:"failed_tries"`

@@ -194,6 +194,22 @@ func TestALongHoldAfterAWaitIsCountedWithoutItsCommit(t *testing.T) {
 	})
 }
 
+func TestEachStepHasItsOwnP99Wait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, start := newLeader(t), time.Now()
+		defer l.stop()
+		for _, waited := range []time.Duration{5 * time.Second, 200 * ms} {
+			during(10*time.Second, func() {
+				l.lock(podA, "order:1", ms)
+				l.Acquired(&service.AcquireEvent{Key: "order:1", Result: service.AcquireTimedOut, Wait: waited, Waited: waited})
+			})
+		}
+		if got := l.since(start, "").Series; got[0].WaitP99 != 5000 || got[1].WaitP99 != 200 {
+			t.Errorf("got %+v, want the waits 5 s and 200 ms", got)
+		}
+	})
+}
+
 func TestTheTimeOfAFrozenLeaderIsAGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, start := New(), time.Now()

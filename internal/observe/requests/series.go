@@ -4,6 +4,7 @@ package requests
 type cell struct {
 	Outcomes
 	wait, hold, commit struct{ sum, count int64 }
+	waits              histogram
 }
 
 func (c *cell) add(s *sums) {
@@ -11,6 +12,7 @@ func (c *cell) add(s *sums) {
 	c.wait.sum += s.waited
 	if t := s.times; t != nil {
 		c.wait.count += t.wait.count
+		c.waits.add(&t.wait)
 		c.hold.sum += t.hold.sum
 		c.hold.count += t.hold.count
 		c.commit.sum += t.commit.sum
@@ -44,6 +46,7 @@ func (s series) points(counted []int64) []Point {
 		points[i] = Point{
 			Counted: counted[i], Requests: c.Requests, Failed: c.Failed(), Expired: c.Expired,
 			Wait: mean(c.wait), Hold: mean(c.hold), Commit: mean(c.commit), FailedTries: c.FailedTries, Timeouts: c.Timeouts,
+			WaitP99: millis(c.waits.quantile(0.99)),
 		}
 	}
 	return points

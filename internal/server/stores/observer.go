@@ -56,8 +56,11 @@ func (s *Stores) GateChanged(g service.Gate, closed bool) { s.Events.GateChanged
 // RunEnded implements service.RunObserver.
 func (s *Stores) RunEnded(e *service.RunEvent) { s.RunTraced(e, "") }
 
-// AttemptRefused implements service.RefusalObserver.
-func (s *Stores) AttemptRefused(e *service.AcquireEvent) { s.Events.Acquired(e, "") }
+// AttemptRefused implements service.RefusalObserver. Both stores count a rejection that the client has retried, so that they agree.
+func (s *Stores) AttemptRefused(e *service.AcquireEvent) {
+	s.Events.Acquired(e, "")
+	s.Requests.Acquired(e)
+}
 
 // ReleaseRepeated implements service.RepeatObserver.
 func (s *Stores) ReleaseRepeated(e *service.RepeatEvent) { s.Runs.Repeated(e) }
