@@ -22,7 +22,7 @@ func TestOneLeakingPodStandsOutAmong200(t *testing.T) {
 	w.signIn(s, tokens["admin"])
 	w.to("/clients")
 	w.await(namesIn(".client-list") + " === 'web-* shop200 clients,web-77 shop' && document.querySelectorAll('main table').length === 1")
-	w.awaitText("web-77 shop has the most locks (21).")
+	w.await(says(".title", `200 clients with`) + " && " + says(".client-list tbody tr", `^web-77 shop.*21`))
 	w.button("Release…")
 	w.awaitText("This releases 21 locks of web-77 shop")
 	w.button("Cancel")

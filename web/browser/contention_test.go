@@ -1,8 +1,10 @@
 package browser
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
+	"sync"
 	"testing"
 	"time"
 
@@ -110,15 +112,15 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 		}
 	}
 	w.click(".selection a")
-	w.await(says(".conclusion", `got the lock\. 2 tries found the lock taken`))
-	w.await(says(".over-time .figure", `^Found takenup to [\d.]+/s[\d.]+/s0$`) + " && " + says(".figure", `^Timed outnone$`))
+	w.await(says(".conclusion", `5 requests: 3 granted, 2 failed tries\.`))
+	w.await(says(".over-time .figure", `^Failed triesup to [\d.]+/s[\d.]+/s0$`) + " && !" + says(".figure", `^Timed out`))
 	w.to("/")
-	w.await(says(".vitals .card", `^Timed out or rejected0 %.*2 tries found the lock taken1 %0.5 %0`))
+	w.await(says(".vitals .card", `^Timed out or rejected0 %`) + " && " + says(".vitals .card", `^Failed tries40 % 2 of 5 requests`))
+	w.await(`document.querySelector('.vitals [aria-label^="Failed tries: up to"]:not([aria-label*="to 0"])')`)
 	w.await(says(".strip .badge", `server healthy`))
-	w.await(`document.querySelector('.overview .note a[href^="#/requests?"][href*="program=web-"]')?.textContent === '2 requests'`)
 	w.to("/requests")
-	w.await(says(".request-rows th button", `Found taken`))
-	w.button("Found taken")
+	w.await(says(".request-rows th button", `Failed tries`))
+	w.button("Failed tries")
 	w.await("location.hash.includes('sort=taken') && " + namesIn(".request-rows") + ".startsWith('web-* shop2 clients')")
 	w.clickMoving(".request-rows a[href*='program=web-']")
 	w.await("[...document.querySelectorAll('[data-rows=Clients] .client')].map((name) => name.textContent).join() === " +
@@ -126,12 +128,59 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
 }
 
+// The library retries a rejected request, and the limit's own entries are in History too. Neither may change the count.
+func TestABurstOfRejectionsHasOneCountOnAllPages(t *testing.T) {
+	s, tokens := startSingle(t, "--max-total-waiters", "1")
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	w.to("/requests")
+	w.await(says(".empty", `No request was counted.*ticketing run`) + " && !document.querySelector('.over-time')")
+
+	b := connect(t, s.Addr)
+	acquire(t, b, "sale", 200*time.Second)
+	wait(t, connect(t, s.Addr), "sale", 200*time.Second)
+	w.to("/")
+	w.await(says(".admission-state", `Rejecting new requests`))
+	ctx, stop := context.WithCancel(t.Context())
+	var buyer sync.WaitGroup
+	buyer.Go(func() {
+		b.Hold(ctx, []string{"sale"}, client.HoldOptions{}, func(context.Context, []*client.Ticket) error { return nil })
+	})
+	var admission struct{ Rejected map[string]int }
+	rejected := func() int {
+		if err := get(s, tokens["viewer"], "/admission", &admission); err != nil {
+			t.Fatal(err)
+		}
+		return admission.Rejected["waiters"]
+	}
+	testenv.Await(t, "three rejections of one call", func() bool { return rejected() >= 3 })
+	stop()
+	buyer.Wait()
+
+	// The server counts the last rejection once it knows that no retry follows, so the total can still rise.
+	awaitCount := func(selector, pattern string) {
+		testenv.Await(t, selector+" has the total", func() bool {
+			return eval[bool](w, says(selector, fmt.Sprintf(pattern, rejected())))
+		})
+	}
+	awaitCount(".vitals .card", `0 timed out, %d rejected`)
+	awaitCount("[data-kind=rejected]", `rejected %d `)
+	w.to("/requests")
+	awaitCount(".conclusion", `, %d rejected`)
+	w.to("/history")
+	awaitCount("[data-topic=rejection]", `^Rejections %d$`)
+	w.await(says(".history-list", `limit reached`))
+
+	w.to("/traces?from=1000&to=2000")
+	w.await(says(".empty", `a failover or a restart loses them`))
+}
+
 func TestAKeyOpensItsOwnPageFromEveryTable(t *testing.T) {
 	s, tokens := startSingle(t)
 	acquire(t, connect(t, s.Addr), "commander", time.Minute)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
-	for _, page := range []string{"/?since=15m", "/requests?pattern=commander&since=15m"} {
+	for _, page := range []string{"/requests?since=15m", "/requests?pattern=commander&since=15m"} {
 		w.to(page)
 		w.await(`document.querySelector('.patterns a') && [...document.querySelectorAll('main a')]
 			.filter((a) => a.textContent === 'commander').every((a) => a.hash === '#/key?key=commander&since=15m')`)
@@ -143,7 +192,7 @@ func TestTheWaitTimeLeadsToTheCommitsOfTheChosenRange(t *testing.T) {
 	acquire(t, connect(t, s.Addr), "stock/42", time.Minute)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
-	w.awaitText("plus commit")
+	w.awaitText("The server adds")
 	w.clickMoving(".vitals .commit")
 	w.await(says(".cluster .over-time", `Commits were slowest from .* with a mean of \d`))
 	w.to(fmt.Sprint("/cluster?at=", time.Now().Add(-time.Hour).UnixMilli()))

@@ -134,7 +134,7 @@ func TestDemoShowsEachScene(t *testing.T) {
 	t.Log("no page is longer than three screens")
 	d.setTheme(themes[0])
 	for path, shown := range map[string]string{
-		"/": ".request-rows", "/history": ".history-list", "/traces": ".traces", "/requests": ".blame",
+		"/": ".locks", "/history": ".history-list", "/traces": ".traces", "/requests": ".blame",
 		"/key?key=checkout": ".holds-summary",
 	} {
 		d.visit(path, says(shown+" td", `.`)+" && document.documentElement.scrollHeight <= 3 * innerHeight")

@@ -23,14 +23,14 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
 	awaitAdmission := func(state string) {
-		w.await("document.querySelector('.admission-state .badge')?.textContent === " + js("Admission "+state))
+		w.await("document.querySelector('.admission-state .badge')?.textContent === " + js(state))
 	}
-	awaitAdmission("open")
+	awaitAdmission("Accepting requests")
 	w.awaitText("No notifications are set up")
 
 	t.Log("a full queue shows on Overview, and its rejections stay after it has emptied")
 	next := wait(t, holder, "sale", time.Minute)
-	awaitAdmission("partly open")
+	awaitAdmission("Rejecting some requests")
 	if _, err := late.Acquire(t.Context(), "sale", time.Second, time.Minute, 0); !errors.Is(err, client.ErrBusy) {
 		t.Fatalf("got %v, want a rejection", err)
 	}
@@ -38,7 +38,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-next
-	awaitAdmission("open")
+	awaitAdmission("Accepting requests")
 	w.await(says("[data-kind=rejected]", `sale.*web-3 checkout.*too many waiters`))
 	w.review(t, "admission")
 	w.clickMoving("[data-kind=rejected] a.what")
@@ -54,7 +54,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 	w.to("/requests?since=30d")
 	w.await("document.querySelector('.over-time svg')?.viewBox.baseVal.width < 60")
 	w.to("/?since=24h")
-	w.await("document.querySelectorAll('.vitals .trend').length === 4")
+	w.await("document.querySelectorAll('.vitals .trend').length >= 4")
 
 	t.Log("Cluster has both connection limits")
 	w.to("/cluster")

@@ -98,6 +98,6 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 	w.to("/job?key=sync-config@web-001")
 	w.await("/An incident is open.*490 of 500/s.test(document.querySelector('.incident-note')?.innerText)")
 	w.inspect("fleet-job", "")
-	w.click(".job-incidents li a[href*=token]")
+	w.click(".incident-note a[href*=token]")
 	w.await("document.querySelector('.run-facts')")
 }

@@ -153,7 +153,7 @@ func TestAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
 	w := openTab(t)
 	w.setTheme(themes[0])
 	w.signIn(s, tokens["viewer"])
-	for _, text := range []string{"Admission open", "Mean wait", "file:<b>7"} {
+	for _, text := range []string{"Accepting requests", "Wait time", "file:<b>7"} {
 		w.awaitOnFirstScreen(text)
 	}
 	w.await("document.querySelector('[data-kind=expired]:first-child:not(.current)')")

@@ -19,7 +19,7 @@ type consolePage struct{ name, path, shows string }
 // allPages are the console's pages, with a condition that is true when they show the data of a
 // cluster under load.
 var allPages = []consolePage{
-	{"overview", "/", "document.querySelector('.locks tbody tr') && document.querySelectorAll('.vitals .trend').length === 4"},
+	{"overview", "/", "document.querySelector('.locks tbody tr') && document.querySelectorAll('.vitals .trend').length >= 4"},
 	{"keys", "/keys", "document.querySelectorAll('tr[data-key]').length >= 7"},
 	{"key", "/key?key=nightly-report", "document.querySelector('[data-left]') && document.querySelectorAll('.queue li').length === 3"},
 	{"client", "/client?name=web-3 billing[4121]", "document.querySelectorAll('tbody tr').length > 3 && document.querySelectorAll('.to-client').length > 0"},

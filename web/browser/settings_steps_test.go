@@ -89,7 +89,7 @@ func (p settingsPage) saveSecret(dir, name string) string {
 // addClient adds the client billing, and returns the path of its client.json.
 func (p settingsPage) addClient(dir string) string {
 	p.t.Helper()
-	p.button("Add client…")
+	p.button("Add token…")
 	p.set("name", "billing")
 	p.button("Review")
 	p.confirm("client token billing")
@@ -132,7 +132,7 @@ func (p settingsPage) revokeWithoutNodeC() {
 	p.choose("Revoke billing")
 	p.confirm("can’t reach node c. You can finish")
 	p.shows("is in effect, except on node c.")
-	p.await(`!document.querySelector('table[aria-label=Clients]').innerText.includes('billing')`)
+	p.await(`!document.querySelector('table[aria-label="Client tokens"]').innerText.includes('billing')`)
 }
 
 func (p settingsPage) finishOnNodeC() {

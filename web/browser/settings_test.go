@@ -303,10 +303,10 @@ func TestAChangeNeedsAnotherSignInAtTheProvider(t *testing.T) {
 
 	t.Log("if the provider proves nothing, the page says so and offers the admin token")
 	b.do(evaluate(askForNoNewSignIn))
-	b.button("Add client…")
+	b.button("Add token…")
 	b.button("Sign in again")
 	b.reachText("didn’t confirm a recent sign-in")
-	b.button("Add client…")
+	b.button("Add token…")
 	b.await("/enter an admin token/.test(document.querySelector('dialog .wrong')?.innerText)")
 
 	b.button("Sign in again")

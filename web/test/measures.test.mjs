@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeOf, measures, othersText } from '../static/js/contention/measures.js';
+import { judgeOf, measures } from '../static/js/contention/measures.js';
 import { topWithoutOutliers } from '../static/js/contention/scale.js';
 import { percent, perSecond } from '../static/js/format.js';
 
@@ -31,7 +31,7 @@ test('a steady program has no highlight, even if its tries often fail', () => {
 test('tries, timeouts and rejections each have a column of their own', () => {
   const counted = figures({ requests: 100, failed_tries: 50, timeouts: 20, rejected: 10 });
   const shareOf = (heading) => measures.find(({ name }) => name === heading).of(counted);
-  assert.deepEqual(['Found taken', 'Timed out', 'Rejected'].map(shareOf), [0.5, 0.2, 0.1]);
+  assert.deepEqual(['Failed tries', 'Timed out', 'Rejected'].map(shareOf), [0.5, 0.2, 0.1]);
 });
 
 test('holds and rates are highlighted in both directions', () => {
@@ -78,12 +78,4 @@ test('one long hold does not set the scale, but a lasting rise does', () => {
 
 test('all rates are per second', () => {
   assert.deepEqual([0, 0.001, 0.045, 1.94, 1200].map(perSecond), ['0/s', '<0.01/s', '0.04/s', '1.9/s', '1,200/s']);
-});
-
-test('requests that ended without their lock are named even if they did not fail', () => {
-  assert.equal(othersText({ skipped: 0, cancelled: 0 }), '');
-  assert.equal(
-    othersText({ skipped: 8, cancelled: 1 }),
-    '8 skipped job starts or standbys that left the queue and 1 cancelled',
-  );
 });

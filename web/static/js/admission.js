@@ -7,7 +7,7 @@ import { useApi } from './parts/data.js';
 /** How often the limit of a queue is requested, in ms. The overview has all figures that change. */
 const interval = 60000;
 
-/** @typedef {{tone: string, state: string, says: string, limits: Api.Limit[]}} Admission */
+/** @typedef {{tone: string, state: string, says?: string, limits: Api.Limit[]}} Admission */
 
 /** @returns {Admission | null} null until the overview arrives */
 export function useAdmission() {
@@ -23,8 +23,8 @@ export function useAdmission() {
 /** @param {{of: Admission}} props */
 export function AdmissionState({ of: { tone, state, says } }) {
   return html`<span class="admission-state data">
-    <a href=${href('/cluster', { show: 'limits' })} title="Show the limits"><${Badge} kind=${tone}>${`Admission ${state}`}<//></a>
-    <span class="muted">${says}</span>
+    <a href=${href('/cluster', { show: 'limits' })} title="Show the limits"><${Badge} kind=${tone}>${state}<//></a>
+    ${says && html`<span class="muted">${says}</span>`}
   </span>`;
 }
 
@@ -32,7 +32,7 @@ export function AdmissionState({ of: { tone, state, says } }) {
 export function NearLimits({ of: { limits } }) {
   if (!limits.some(isNear)) return null;
   return html`<section class="card admission data">
-    <header><h2>Admission</h2><a class="more" href=${href('/cluster', { show: 'limits' })}>Show the limits</a></header>
+    <header><h2>Limits</h2><a class="more" href=${href('/cluster', { show: 'limits' })}>Show the limits</a></header>
     <div class="gauges">${limits.map((limit) => html`<${Gauge} key=${limit.name} of=${limit} />`)}</div>
   </section>`;
 }
@@ -48,19 +48,9 @@ function stateOf({ health, node }, gates, limits) {
   const full = limits.filter((limit) => limit.rejecting);
   const near = limits.filter(isNear);
   const isServing = health.state !== 'unavailable' && !node.draining;
-  if (!isServing) return { tone: 'bad', state: 'closed', says: 'The server is not granting locks.' };
-  if (closed.length > 0)
-    return {
-      tone: 'bad',
-      state: 'closed',
-      says: `New lock requests are rejected, because a limit was reached: ${names(closed)}.`,
-    };
-  if (full.length > 0)
-    return {
-      tone: 'warn',
-      state: 'partly open',
-      says: `Some clients are rejected, because a limit was reached: ${names(full)}.`,
-    };
-  if (near.length > 0) return { tone: 'warn', state: 'open', says: `Close to a limit: ${names(near)}.` };
-  return { tone: 'ok', state: 'open', says: 'New lock requests are accepted.' };
+  if (!isServing) return { tone: 'bad', state: 'Not granting locks' };
+  if (closed.length > 0) return { tone: 'bad', state: 'Rejecting new requests', says: `At a limit: ${names(closed)}` };
+  if (full.length > 0) return { tone: 'warn', state: 'Rejecting some requests', says: `At a limit: ${names(full)}` };
+  if (near.length > 0) return { tone: 'warn', state: 'Accepting requests', says: `Near a limit: ${names(near)}` };
+  return { tone: 'ok', state: 'Accepting requests' };
 }

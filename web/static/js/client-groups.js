@@ -3,7 +3,7 @@
 /** @typedef {Api.ClientRow & {clients: Api.ClientRow[], unusual: Api.ClientRow[]}} Program */
 
 /** A client is unusual if it has this many connections, locks or waits, and this many times as many as its typical copy. */
-export const leastUnusual = 10;
+const leastUnusual = 10;
 const unusualFactor = 4;
 
 /** How many unusual clients a program names. */

@@ -27,9 +27,12 @@ const maxClockDifference = 60000;
 /** @type {Record<number, string>} */
 const periodNames = { 60000: 'minute', 3600000: 'hour', 86400000: 'day', 604800000: 'week' };
 
+/** @type {Record<string, string>} */
+const plainNames = { finished: 'result unknown', not_asked: 'not started' };
+
 /** @param {string} name of a state or an outcome */
 export function words(name) {
-  return name === 'finished' ? 'result unknown' : name.replace('_', ' ');
+  return plainNames[name] ?? name.replace('_', ' ');
 }
 
 /** Formats a time of a job, with its day. @param {Api.Job} job @param {string} [time] */

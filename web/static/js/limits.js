@@ -42,7 +42,7 @@ function Usage({ of: { limits, in_flight: inFlight, capacity } }) {
 /** @param {{of: Api.Admission}} props */
 function Rejected({ of: { rejected, totals_since: since } }) {
   const rows = table({
-    label: 'Rejected acquires',
+    label: 'Rejected requests',
     rows: countedReasons(rejected),
     empty: html`<p class="muted none">None.</p>`,
     columns: [
@@ -56,7 +56,7 @@ function Rejected({ of: { rejected, totals_since: since } }) {
       },
     ],
   });
-  return html`<section class="card flush below"><header><h2>Rejected acquires</h2>
-    <span class="muted">since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}, counting each retry</span>
+  return html`<section class="card flush below"><header><h2>Rejected requests</h2>
+    <span class="muted">since ${since ? html`<${Time} at=${since}/>` : 'the leader started'}</span>
   </header>${rows}</section>`;
 }

@@ -44,10 +44,10 @@ export function LeaseLeft({ of: row }) {
   return html`<div class="lease-left">${row.held && bar}<${TimeLeft} of=${row} /></div>`;
 }
 
-/** Explains how to acquire the first lock. */
-export function NoLocks() {
+/** Explains how to acquire the first lock. @param {{title?: string}} props */
+export function NoLocks({ title = 'No locks yet' }) {
   if (onlyMine()) return html`<${Empty} title="No recent locks in your namespaces" />`;
-  return html`<${Empty} title="No locks yet">
+  return html`<${Empty} title=${title}>
     <p>To acquire a lock, run this in the directory that contains the program:</p>
     <code class="command">./ticketing run nightly-report -- sleep 30</code>
   <//>`;

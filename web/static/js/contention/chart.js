@@ -35,7 +35,7 @@ const mean = { text: span, scaleFor: scales.duration, least: 20 };
 /** @type {Figure[]} */
 const figures = [
   { name: 'Requests', ...rate((p) => p.requests) },
-  { name: 'Found taken', ...rate((p) => p.failed_tries ?? NaN) },
+  { name: 'Failed tries', ...rate((p) => p.failed_tries ?? NaN) },
   { name: 'Timed out', ...rate((p) => p.timeouts ?? NaN), tone: 'warn' },
   { name: 'Rejected', ...rate((p) => p.failed - (p.failed_tries ?? NaN) - (p.timeouts ?? NaN)), tone: 'warn' },
   { name: 'Expired locks', of: (p) => p.expired, text: count, scaleFor: scales.count, least: 0, tone: 'bad' },
@@ -56,7 +56,7 @@ function Strip({ figure, of: { series, from, to, step_ms: step } }) {
     return value > 0 ? `M${i} 1v-${Math.max(0.05, value / top)}h${width}V1z` : '';
   });
   const peak = most > 0 ? `up to ${figure.text(most)}` : 'none';
-  return html`<div class="figure ${figure.tone ?? ''} ${most > 0 ? '' : 'flat'}">
+  return html`<div class="figure ${figure.tone ?? ''}">
     <div class="name"><b>${figure.name}</b><span class="muted">${Number.isNaN(most) ? 'not known' : peak}</span></div>
     <div class="plot">
       <svg viewBox="0 0 ${(to - from) / step} 1" preserveAspectRatio="none" aria-hidden="true"><path d=${bars.join('')} /></svg>
@@ -73,19 +73,24 @@ function spansText(spans) {
 }
 
 /** @param {{of: Api.Requests}} props */
-function Notes({ of: { gaps, merged, from, known_since: known } }) {
+function Notes({ of: { gaps, merged, from, known_since: known, step_ms: step } }) {
   const lost = gaps.filter((gap) => gap.to > known);
   const notes = [
-    known > from && `The counts begin at ${time(known)}.`,
+    known > from + step && `The counts begin at ${time(known)}.`,
     lost.length > 0 && `Requests are unknown ${spansText(lost)}: no leader counted them, or its counts were lost.`,
     merged.length > 0 && `Small rows were merged into “Other” ${spansText(merged)}.`,
   ];
   return notes.filter(Boolean).map((note) => html`<p class="muted detail">${note}</p>`);
 }
 
-/** @param {{of: Api.Requests, title?: string, only?: string[], children?: Content}} props only: the figures to show */
+/**
+ * @param {{of: Api.Requests, title?: string, only?: string[], children?: Content}} props
+ * only: the figures to show. Without it, those that are always zero are left out
+ */
 export function Charts({ of: report, title = 'Over time', only, children }) {
-  const shown = figures.filter(({ name }) => !only || only.includes(name));
+  const occurs = (/** @type {Figure} */ figure) => report.series.some((point) => figure.of(point) !== 0);
+  const shown = figures.filter((figure) => (only ? only.includes(figure.name) : occurs(figure)));
+  if (shown.length === 0) return null;
   const { from, to } = report;
   const timeAt = (/** @type {number} */ part) => from + part * (to - from);
   const widthOf = (/** @type {number} */ ms) => `${(100 * ms) / (to - from)}%`;

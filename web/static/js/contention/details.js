@@ -15,27 +15,29 @@ const obstacles = {
 };
 
 /** A leader before 0.9.0 doesn't count a key's tries apart. @param {Api.RequestKey} row */
-const takenOf = (row) => row.failed_tries ?? 0;
+const triesOf = (row) => row.failed_tries ?? 0;
+
+/** @param {Api.RequestKey} row */
+const refusedOf = (row) => row.failed - triesOf(row);
 
 /** @param {{of: Api.RequestKey[]}} props */
 export function BusiestKeys({ of }) {
   const [rows, more] = useFirst(of, firstRows);
-  const hasTries = of.some(takenOf);
+  if (rows.length === 0) return null;
   const keys = table({
     label: 'Busiest keys',
     rows,
     columns: [
       { name: 'Key', kind: 'key', cell: (row) => html`<${Key} of=${row.key} />` },
       { name: 'Requests', kind: 'num', cell: (row) => count(row.requests) },
-      hasTries && { name: 'Found taken', kind: 'num', cell: (row) => count(takenOf(row)) },
-      { name: hasTries ? 'Failed' : 'Not granted', kind: 'num', cell: (row) => count(row.failed - takenOf(row)) },
+      of.some(triesOf) && { name: 'Failed tries', kind: 'num', cell: (row) => count(triesOf(row)) },
+      of.some(refusedOf) && { name: 'Timed out or rejected', kind: 'num', cell: (row) => count(refusedOf(row)) },
       of.some((row) => row.expired > 0) && { name: 'Expired', kind: 'num', cell: (row) => count(row.expired) },
     ],
   });
-  const note = rows.length > 0 ? 'Each key had at least this many' : 'No key stands out.';
   return html`<section class="card flush busiest">
-    <header><h2>Busiest keys</h2><span class="muted">${note}</span></header>
-    ${rows.length > 0 && keys}${more}
+    <header><h2>Busiest keys</h2><span class="muted">Each key had at least this many</span></header>
+    ${keys}${more}
   </section>`;
 }
 
@@ -48,19 +50,18 @@ function blockerCell({ cause, holder, key }) {
 /** @param {{of: Api.RequestBlocker[]}} props */
 export function Blockers({ of }) {
   const [rows, more] = useFirst(of, firstRows);
+  if (rows.length === 0) return null;
   const blockers = table({
     label: 'Who was in the way',
     rows,
     columns: [
       { name: 'Holder', kind: 'key', cell: blockerCell },
-      { name: 'Found taken', kind: 'num', cell: (row) => count(row.failed_tries) },
+      { name: 'Failed tries', kind: 'num', cell: (row) => count(row.failed_tries) },
       { name: 'Timed out', kind: 'num', cell: (row) => count(row.timeouts) },
     ],
   });
   return html`<section class="card flush blockers">
-    <header>
-      <h2>Who was in the way</h2>${rows.length === 0 && html`<span class="muted">Nobody was recorded.</span>`}
-    </header>
-    ${rows.length > 0 && blockers}${more}
+    <header><h2>Who was in the way</h2></header>
+    ${blockers}${more}
   </section>`;
 }

@@ -13,6 +13,7 @@ import { count, percent, perSecond, span } from '../format.js';
  * @property {number} least the smallest difference that matters
  * @property {boolean} [mayFall] a fall matters as much as a rise
  * @property {boolean} [optional] it is shown only if a row has it
+ * @property {boolean} [isMinor] the table of all programs shows it only if it is highlighted
  * @property {(figures: Api.RequestFigures) => number} [samples] how many events it rests on; without it, it isn't compared
  * @property {(figures: Api.RequestFigures) => number} [detail] the number of requests behind a share
  * @property {(figures: Api.RequestFigures) => string | undefined} [key] the key that it links to
@@ -27,16 +28,6 @@ const leastShare = 0.01;
 
 /** How many clients a program needs to have a typical one. */
 const leastCopies = 3;
-
-/** Describes the requests that neither failed nor got their lock, or returns ''. @param {Api.RequestFigures} f */
-export function othersText({ skipped, cancelled }) {
-  const either =
-    skipped === 1
-      ? 'skipped job start or standby that left the queue'
-      : 'skipped job starts or standbys that left the queue';
-  const parts = [skipped > 0 && `${count(skipped)} ${either}`, cancelled > 0 && `${count(cancelled)} cancelled`];
-  return parts.filter(Boolean).join(' and ');
-}
 
 /** @typedef {'p50_ms' | 'p99_ms' | 'max_ms'} Statistic */
 
@@ -69,8 +60,8 @@ export const measures = [
   },
   {
     id: 'taken',
-    name: 'Found taken',
-    help: 'Tries that gave up at once because the lock was held, which programs often intend',
+    name: 'Failed tries',
+    help: 'Requests that gave up at once because the lock was held, which programs often intend',
     ...share((f) => f.failed_tries),
     detail: (f) => f.failed_tries,
     optional: true,
@@ -81,21 +72,23 @@ export const measures = [
     help: 'Requests that waited, but reached their time limit',
     ...share((f) => f.timeouts),
     detail: (f) => f.timeouts,
+    optional: true,
   },
   {
     id: 'rejected',
     name: 'Rejected',
-    help: 'Requests that a limit or a rule of the server turned away',
+    help: 'Requests that a limit or a rule of the server turned away, including each retry',
     ...share((f) => f.rejected),
     detail: (f) => f.rejected,
     optional: true,
   },
   {
     id: 'skipped',
-    name: 'Skipped or left',
+    name: 'Skipped',
     help: 'Job starts that were skipped, and standbys that left the queue. The key’s page tells them apart',
     ...share((f) => f.skipped),
     optional: true,
+    isMinor: true,
   },
   {
     id: 'cancelled',
@@ -128,6 +121,7 @@ export const measures = [
     ...time('commit', 'p99_ms'),
     least: 50,
     optional: true,
+    isMinor: true,
   },
   {
     id: 'hold',

@@ -16,8 +16,8 @@ export function programsOf({ programs, rows, pattern }) {
   return rows.filter((row) => !pattern || row.pattern === pattern).map((row) => ({ ...row, patterns: [row.pattern] }));
 }
 
-/** @param {{of: Api.Requests, pattern?: string, q?: string, brief?: boolean}} props pattern: the selected one */
-export function Programs({ of: report, pattern = '', q = '', brief }) {
+/** @param {{of: Api.Requests, pattern?: string, q: string}} props pattern: the selected one */
+export function Programs({ of: report, pattern = '', q }) {
   const nameCell = (/** @type {Program} */ row) => {
     const link = linkTo({ program: row.program, pattern: row.pattern ?? pattern });
     const name = row.program
@@ -31,7 +31,7 @@ export function Programs({ of: report, pattern = '', q = '', brief }) {
     { name: 'Keys', kind: 'key', class: 'subject patterns', cell: patternsCell },
   ];
   const rows = programsOf(report).filter((row) => matches(q, row.program, row.client, ...row.patterns));
-  return html`<${RequestRows} of=${report} title="Programs" rows=${rows} names=${names} brief=${brief} />`;
+  return html`<${RequestRows} of=${report} title="Programs" rows=${rows} names=${names} brief=${!pattern} />`;
 }
 
 /** @param {Program} row */

@@ -5,29 +5,22 @@ import { href } from '../state.js';
 import { pageOrder } from '../parts/order.js';
 import { table } from '../parts/table.js';
 import { judgeOf, measures } from './measures.js';
-import { counted, linkTo, period, useFirst } from './text.js';
+import { counted, period, useFirst } from './text.js';
 
 /** @typedef {import('./measures.js').Counted} Counted */
 
 /** How many rows the table shows at first. */
 const firstRows = 10;
 
-const longerHoldsNote = 'A hold includes the network’s round trip, so a slow network also makes it longer.';
-
-const briefMeasures = ['requests', 'taken', 'failed', 'rejected', 'expired', 'wait', 'hold'];
-
 /**
  * @param {import('./measures.js').Measure} measure @param {Counted} row @param {import('./measures.js').Verdict} verdict
- * @param {string} page explains the figure's details; empty if this page does
  */
-function figureCell({ name, text, key, detail }, { current }, { value, isUnusual, comparison }, page) {
+function figureCell({ name, text, key, detail }, { current }, { value, isUnusual, comparison }) {
   const figure = value === undefined ? '–' : text(value);
   const linked = value && key?.(current);
   const shown = linked ? html`<a href=${href('/key', { key: linked })} title=${keyText(linked)}>${figure}</a>` : figure;
   const requests = detail?.(current) ?? 0;
-  const amount = requests > 0 && counted(requests, 'request');
-  const link = amount && page && html`<a href=${page}>${amount}</a>`;
-  const notes = [comparison, link || amount].filter(Boolean);
+  const notes = [comparison, requests > 0 && counted(requests, 'request')].filter(Boolean);
   return html`<div class="muted detail label">${name}</div>
     ${isUnusual ? html`<mark>${shown}</mark>` : html`<span class=${value ? '' : 'muted'}>${shown}</span>`}
     ${notes.map((note) => html`<div class="muted detail note">${note}</div>`)}`;
@@ -35,7 +28,7 @@ function figureCell({ name, text, key, detail }, { current }, { value, isUnusual
 
 /** @param {Api.RequestPeriod} previous */
 function comparedWith(previous) {
-  if (previous.counted_ms === 0) return 'The previous period is unknown';
+  if (previous.counted_ms === 0) return '';
   const part = previous.gaps.length > 0 ? `, of which only ${duration(previous.counted_ms)} is known` : '';
   return `Compared with ${period(previous)}${part}`;
 }
@@ -48,13 +41,13 @@ function comparedWith(previous) {
  * @param {Row[]} props.rows
  * @param {import('../parts/table.js').Column<Row>[]} props.names the columns before the figures
  * @param {Counted[]} [props.clients] all clients, if the rows are clients
- * @param {boolean} [props.brief] for another page
+ * @param {boolean} [props.brief] leaves out the minor figures
  */
 export function RequestRows({ of: report, title, rows: all, names, clients, brief }) {
   const figures = measures
-    .filter(({ id }) => !brief || briefMeasures.includes(id))
     .filter(({ optional, of }) => !optional || all.some((row) => of(row.current, 0)))
-    .map((measure) => ({ measure, judge: judgeOf(measure, report, clients) }));
+    .map((measure) => ({ measure, judge: judgeOf(measure, report, clients) }))
+    .filter(({ measure, judge }) => !brief || !measure.isMinor || all.some((row) => judge(row).isUnusual));
   /** @type {[string, (row: Row) => number][]} */
   const ranks = figures.map(({ measure, judge }) => [measure.id, (row) => judge(row).value ?? 0]);
   const order = pageOrder(Object.fromEntries(ranks));
@@ -68,24 +61,17 @@ export function RequestRows({ of: report, title, rows: all, names, clients, brie
   );
   const [rows, more] = useFirst(order.sorted(unusualFirst), firstRows);
 
-  const pageOf = (/** @type {Row} */ { program }) => (brief && program ? linkTo({ program }) : '');
   /** @type {import('../parts/table.js').Column<Row>[]} */
   const columns = figures.map(({ measure, judge }) => ({
     name: measure.name,
     help: measure.help,
     kind: 'num',
-    cell: (row) => figureCell(measure, row, judge(row), pageOf(row)),
-    sort: brief ? undefined : order.by(measure.id),
+    cell: (row) => figureCell(measure, row, judge(row)),
+    sort: order.by(measure.id),
   }));
-  const hold = figures.find(({ measure }) => measure.id === 'hold');
-  const hasLongerHolds = !brief && rows.some((row) => hold?.judge(row).rose);
-  const empty = html`<${Empty} title=${report.total.requests > 0 ? 'None matches' : 'No request was counted in this time'} />`;
+  const empty = html`<${Empty} title="None matches" />`;
   return html`<section class="card flush request-rows blocks" data-rows=${title}>
-    <header>
-      <h2>${title}</h2><span class="muted">${comparedWith(report.previous)}</span>
-      ${brief && html`<a class="more" href=${href('/requests')}>Show the requests</a>`}
-    </header>
+    <header><h2>${title}</h2><span class="muted">${comparedWith(report.previous)}</span></header>
     ${table({ label: title, rows, columns: [...names, ...columns], empty })}${more}
-    ${hasLongerHolds && html`<footer class="muted detail">${longerHoldsNote}</footer>`}
   </section>`;
 }

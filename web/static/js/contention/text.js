@@ -14,11 +14,6 @@ export function counted(n, noun) {
   return `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 }
 
-/** Counts the tries that didn't get their lock. Programs often intend that, so they aren't failures. @param {number} n */
-export function takenText(n) {
-  return `${count(n)} ${n === 1 ? 'try' : 'tries'} found the lock taken`;
-}
-
 /** @param {number} ms Unix milliseconds */
 export const time = (ms) => moment(new Date(ms), new Date());
 

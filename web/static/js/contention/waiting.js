@@ -112,7 +112,12 @@ export function Waiting(props) {
         cell: (row) => (row.pattern || isSplit ? patternLink(row) : special('Various keys', '')),
       },
       { name: 'Who waited', from: 'desktop', class: 'waited', cell: waitersText },
-      { name: 'Waiting', kind: 'num', cell: waitingCell, help: 'The time of all listed waiters together' },
+      {
+        name: 'Waiting',
+        kind: 'num',
+        cell: waitingCell,
+        help: 'The time of all waiters together, including unfinished waits but not standbys',
+      },
       { name: 'Share', kind: 'num', from: 'tablet', cell: (row) => percent(row.share) },
     ],
   });
@@ -128,10 +133,6 @@ export function Waiting(props) {
     </header>
     ${rows.length > 0 && list}${more}
     ${standbys.length > 0 && html`<footer>${standbys}</footer>`}
-    <footer class="muted detail">
-      ${isPartial && html`<b>One request waited ${span(longest)}, so these causes explain only part of the waiting. </b>`}
-      Unfinished waits count, but standbys don’t.${' '}
-      An undeclared standby is recognized once the holder has had its lock for five minutes.
-    </footer>
+    ${isPartial && html`<footer>One request waited ${span(longest)}, so these causes explain only part of the waiting.</footer>`}
   </section>`;
 }

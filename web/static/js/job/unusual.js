@@ -21,7 +21,7 @@ import { afterGap, findingsOf, repeatOf, starterOf, startOf, usualDuration, usua
  * @property {Api.Job} of
  * @property {Run[]} runs
  * @property {Api.PastEvent[]} events
- * @property {string} [shownOutput] the token of the run whose output the page already shows
+ * @property {string} [shownFailure] the token of the failed run that the page already shows
  */
 
 /** How often the admins' actions and a recent failure's other starts are requested, in ms. */
@@ -86,7 +86,7 @@ function Repeat({ of: failed, runs, job }) {
 }
 
 /** @param {import('./findings.js').Finding} finding @param {Props} props @returns {Item} */
-function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events, shownOutput }) {
+function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events }) {
   const last = runs[runs.length - 1];
   const usual = usualDuration(all);
   const lengths = runs.map((run) => run.duration_ms);
@@ -98,7 +98,7 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events, 
     const start = time(startOf(run));
     return html`${i > 0 && ', '}${run.token ? html`<a href=${linkToRun(key, run)}>${start}</a>` : start}`;
   });
-  const showsOutput = ['failed', 'stopped'].includes(kind) && last.token !== shownOutput;
+  const showsOutput = ['failed', 'stopped'].includes(kind);
   const isEmptyPeriod = last.outcome === 'not_asked' && !last.tick;
   const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
   const headings = {
@@ -134,13 +134,16 @@ function itemsOfActions(entries) {
 
 /** @param {Props} props */
 export function UnusualRuns(props) {
-  const { of: job, runs } = props;
+  const { of: job, runs, shownFailure } = props;
   const range = pageRange();
   const span = { from: range.from, to: range.since ? Infinity : range.to };
   // A pause can have begun long before the range.
   const actions = useApi('/activity', { key: job.key, kind: 'action', since: '30d' }, interval, job.pause?.until ?? '');
+  const isShown = (/** @type {import('./findings.js').Finding} */ finding) =>
+    finding.kind === 'failed' && finding.runs.some(({ token }) => token === shownFailure);
+  const findings = findingsOf(runs, span, job.warn_after_ms).filter((finding) => !isShown(finding));
   const all = [
-    ...findingsOf(runs, span, job.warn_after_ms).map((finding) => itemOfRuns(finding, props)),
+    ...findings.map((finding) => itemOfRuns(finding, props)),
     ...itemsOfActions(actions.data?.entries ?? []),
   ].filter(({ from, to }) => from <= span.to && to >= span.from);
   const [items, more] = useFirst(all, firstItems);

@@ -1,7 +1,7 @@
-// The four charts at the top of Overview.
+// The charts at the top of Overview.
 import { html } from '../ui.js';
-import { span, takenText } from '../contention/text.js';
-import { count, percent, perSecond } from '../format.js';
+import { counted } from '../contention/text.js';
+import { count, percent, perSecond, span } from '../format.js';
 import { waiterCounts } from '../locks.js';
 import { useApi } from '../parts/data.js';
 import { presets } from '../parts/range.js';
@@ -36,7 +36,7 @@ export function Charts({ of: list, requests, at }) {
 }
 
 /** @param {Api.Requests} report */
-function requestFigures({ series, step_ms: step, from: start, counted_ms: counted, total }) {
+function requestFigures({ series, step_ms: step, from: start, counted_ms: countedTime, total }) {
   const joined = Math.max(1, Math.ceil(series.length / maxPoints));
   const groups = Array.from({ length: Math.ceil(series.length / joined) }, (_, i) =>
     series.slice(i * joined, (i + 1) * joined),
@@ -50,18 +50,22 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     step: joined * step,
     values: groups.map((points) => (sum(points, 'counted_ms') > 0 ? value(points) : null)),
   });
-  const refusedShare = (/** @type {Points} */ points) =>
-    (sum(points, 'failed') - sum(points, 'failed_tries')) / Math.max(1, sum(points, 'requests'));
-  const highestWait = (/** @type {Points} */ points) => Math.max(0, ...points.map((point) => point.wait_ms));
-  const countsTries = series.every((point) => 'failed_tries' in point); // an older leader adds them to the rest
+  const share = (/** @type {(points: Points) => number} */ part) => {
+    const of = (/** @type {Points} */ points) => part(points) / Math.max(1, sum(points, 'requests'));
+    return { figure: percent(of(series)), text: percent, scaleFor: scales.share, least: 0.01, ...chart(of) };
+  };
+  // An older leader has only the mean wait of each step, and one before 0.9.0 adds the tries to the other failures.
+  const slowWait = (/** @type {Points} */ points) => Math.max(...points.map((p) => p.wait_p99_ms ?? p.wait_ms));
+  const countsTries = series.every((point) => 'failed_tries' in point);
+  const hasTries = countsTries && total.failed_tries > 0;
 
-  const commit = html`<a class="commit" href=${href('/cluster')}>
-    plus commit: ${span(total.commit.p99_ms)} p99
+  const commit = html`<a class="commit" href=${href('/cluster')} title="The time to store a grant, p99">
+    The server adds ${span(total.commit.p99_ms)}
   </a>`;
   const figures = [
     {
       name: 'Requests',
-      figure: perSecond((1000 * total.requests) / counted),
+      figure: perSecond((1000 * total.requests) / countedTime),
       note: `${count(total.requests)} in total`,
       text: perSecond,
       scaleFor: scales.perSecond,
@@ -69,26 +73,27 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     },
     {
       name: countsTries ? 'Timed out or rejected' : 'Failed',
-      figure: percent(refusedShare(series)),
-      note: html`${count(total.timeouts)} timed out, ${count(total.rejected)} rejected
-        ${total.failed_tries > 0 && html`<span class="tries">${takenText(total.failed_tries)}</span>`}`,
-      text: percent,
-      scaleFor: scales.share,
-      least: 0.01,
+      note: `${count(total.timeouts)} timed out, ${count(total.rejected)} rejected`,
       tone: 'warn',
-      ...chart(refusedShare),
+      ...share((points) => sum(points, 'failed') - sum(points, 'failed_tries')),
+    },
+    // Programs often intend failed tries, which would hide the timeouts in a common chart.
+    hasTries && {
+      name: 'Failed tries',
+      note: `${count(total.failed_tries)} of ${counted(total.requests, 'request')}`,
+      ...share((points) => sum(points, 'failed_tries')),
     },
     {
-      name: 'Mean wait',
-      figure: span(highestWait(series)),
-      note: html`at the peak; p99 ${span(total.wait.p99_ms)}${total.commit.max_ms > 0 && commit}`,
+      name: 'Wait time',
+      figure: span(total.wait.p99_ms),
+      note: html`p99, longest ${span(total.wait.max_ms)}${total.commit.max_ms > 0 && commit}`,
       text: span,
       scaleFor: scales.duration,
       least: 10,
-      ...chart(highestWait),
+      ...chart(slowWait),
     },
-  ];
-  return counted > 0 ? figures : figures.map((figure) => ({ ...figure, figure: '–', note: 'not known' }));
+  ].filter((figure) => figure !== false);
+  return countedTime > 0 ? figures : figures.map((figure) => ({ ...figure, figure: '–', note: 'not known' }));
 }
 
 /**

@@ -8,6 +8,7 @@ import { answered, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 import { ClientWaits } from '../client-waits.js';
+import { counted } from '../contention/text.js';
 import { HoldsCard } from '../holds/card.js';
 import { Problems } from '../problems/list.js';
 import { ReleaseAllButton } from '../release.js';
@@ -51,9 +52,6 @@ function idleTime({ events, connections }) {
   return events[0]?.ago_ms ?? (connections.length ? 0 : Infinity);
 }
 
-/** @param {number} n @param {string} what */
-const some = (n, what) => `${count(n)} ${what}${n === 1 ? '' : 's'}`;
-
 /** @param {Api.Row[]} rows @param {number} at when the response arrived */
 function held(rows, at) {
   const list = table({
@@ -70,7 +68,7 @@ function held(rows, at) {
     ],
   });
   return html`<section class="card flush span-6">
-    <header><h2>Holds now</h2><span class="muted">${some(rows.length, 'lock')}</span></header>
+    <header><h2>Holds now</h2><span class="muted">${rows.length > 0 && counted(rows.length, 'lock')}</span></header>
     ${list}
   </section>`;
 }
@@ -96,7 +94,7 @@ function waiting(rows) {
     ],
   });
   return html`<section class="card flush span-6">
-    <header><h2>Waiting now</h2><span class="muted">${some(rows.length, 'acquire')}</span></header>
+    <header><h2>Waiting now</h2><span class="muted">${rows.length > 0 && counted(rows.length, 'request')}</span></header>
     ${list}
   </section>`;
 }
@@ -106,7 +104,7 @@ function Connections({ of: { connections, addresses, tokens, nodes }, onAct }) {
   const none = nodes?.some(({ error }) => error) ? 'No known connections' : 'Not connected now';
   const named = tokens.filter(Boolean);
   const summary = [
-    some(connections.length, 'connection'),
+    counted(connections.length, 'connection'),
     addresses.length > 0 && `from ${addresses.join(', ')}`,
     named.length > 0 && `client token ${named.join(', ')}`,
   ];

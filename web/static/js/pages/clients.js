@@ -1,6 +1,5 @@
 // The Clients page lists the programs that use the server, and has tabs for connections and namespaces.
-import { html, Name, Title } from '../ui.js';
-import { leastUnusual } from '../client-groups.js';
+import { html, Title } from '../ui.js';
 import { ClientList, Failures } from '../clients.js';
 import { Connections, reasonText } from '../connections.js';
 import { counted, time } from '../contention/text.js';
@@ -28,41 +27,17 @@ export function Clients() {
   const links = views.map(
     ({ id, name }) => html`<a href=${href('/clients', { show: id, q })} aria-current=${id === shown.id}>${name}</a>`,
   );
-  return html`<${Title} title="Clients" question="Who is connected now" />
-    ${clients.data && html`<${Conclusion} of=${clients.data} />`}
+  return html`<${Title} title="Clients" question=${clients.data && totalsText(clients.data)} />
+    ${Boolean(clients.data?.failures.length) && html`<${LastFailure} of=${clients.data?.failures} />`}
     <nav class="views" aria-label="Views">${links}</nav>
     ${shown.content}`;
 }
 
-/** @param {{of: Api.Clients}} props */
-function Conclusion({ of: { clients, total, failures, nodes } }) {
-  const programs = new Set(clients.map((client) => client.program || client.name));
+/** @param {Api.Clients} clients */
+function totalsText({ total, nodes }) {
   const connections = nodes.reduce((sum, node) => sum + node.open, 0);
   const noun = nodes.some((node) => node.error) ? 'known connection' : 'connection';
-  const knowsPrograms = clients.some((client) => client.program); // a leader before 0.8.0 names none
-  const ofPrograms = ` of ${total > clients.length ? 'at least ' : ''}${counted(programs.size, 'program')}`;
-  const size = html`<b>${counted(total, 'client')}</b>${knowsPrograms && ofPrograms}
-    ${total === 1 ? ' has ' : ' have '}${counted(connections, noun)}${nodes.length > 1 && ' to all nodes together'}.`;
-  return html`<div class="conclusion">
-    ${failures.length > 0 && html`<${LastFailure} of=${failures} />`}
-    <p>
-      ${total > 0 && size}
-      ${largest(clients, 'locks', (client) => client.held?.count ?? 0)}
-      ${largest(clients, 'waiters', (client) => client.waiting?.count ?? 0)}
-      ${largest(clients, 'connections', (client) => client.connections)}
-    </p>
-  </div>`;
-}
-
-/**
- * Names the client that has the most of something, if that is a lot.
- * @param {Api.ClientRow[]} clients @param {string} what @param {(client: Api.ClientRow) => number} use
- */
-function largest(clients, what, use) {
-  const [top] = clients.toSorted((a, b) => use(b) - use(a));
-  if (!top || use(top) < leastUnusual) return null;
-  const name = html`<a href=${href('/client', { name: top.name })}><${Name} of=${top.name} whole /></a>`;
-  return html` ${name} has the most ${what} (${count(use(top))}).`;
+  return `${counted(total, 'client')} with ${counted(connections, noun)} now`;
 }
 
 /** @param {{of: Api.FailedConnections[]}} props */
@@ -72,9 +47,9 @@ function LastFailure({ of: failures }) {
   const [attempts, all] = [alike, failures].map((list) => list.reduce((sum, failure) => sum + failure.count, 0));
   const first = Math.min(...alike.map((failure) => failure.from_ms));
   const who = last.client || last.host;
-  return html`<p>
+  return html`<div class="conclusion"><p>
     <a class="late" href=${href('/clients', { show: 'failures' })}>${counted(attempts, 'connection')} failed</a>
     ${` since ${time(first)}, most recently at ${time(last.to_ms)}`}${who && ` from ${keyText(who)}`}: ${reasonText(last.reason)}.
     ${all > attempts && ` ${count(all - attempts)} more failed for other reasons.`}
-  </p>`;
+  </p></div>`;
 }

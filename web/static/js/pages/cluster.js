@@ -107,7 +107,7 @@ function Members({ of: d, nodes, onAct }) {
     <header>
       <h2>${d.leader ? `${total - ill.length} of ${total} nodes healthy now` : 'No leader'}</h2>
       <${Badge} kind=${spareTone(spare)}>${spareText(spare)}</${Badge}>
-      <span class="muted">As seen by ${d.self}. The time range doesn’t apply to this table.</span>
+      <span class="muted">as seen by ${d.self}</span>
       <a class="more" href=${pastLink()}>Show past leaders and outages</a>
     </header>
     ${list}

@@ -77,11 +77,9 @@ export function History() {
     (first) =>
       html`${paused}<${Stored} entries=${entries} of=${first} paged=${paged} logs=${hasActions ? logs : null} range=${range} />`,
   );
-  const isKnown = activity && !loading && activity.complete_since_ms < activity.to_ms;
-  const summary = isKnown && conclusion(counts);
   const stream = html`<${Stream} following=${following} range=${range} />`;
 
-  return html`<${Title} title="History" question=${isStored ? summary : 'Every event, as it happens'}>
+  return html`<${Title} title="History" question=${isStored ? 'Unusual events' : 'Every event, as it happens'}>
       <${Scope} of=${filters} /><${Follow} following=${following} onClick=${toggleFollow} />
     <//>
     ${isStored && html`<${NoFeed} />`}
@@ -93,24 +91,6 @@ export function History() {
       ${isStored ? activity && chart(activity) : html`<div class="toolbar"><${StreamChoices} /></div>`}
     </section>
     <section class="card flush history-list" aria-busy=${isStored && loading}>${isStored ? stored : stream}</section>`;
-}
-
-/** What the title counts, the most serious first. */
-const troubles = [
-  ['outage', 'outage'],
-  ['deadlock', 'deadlock'],
-  ['failure', 'failed run'],
-  ['lost', 'expired, lost or forced lock'],
-];
-
-/** @param {Record<string, number>} counts by topic */
-function conclusion(counts) {
-  const found = troubles
-    .filter(([topic]) => counts[topic] > 0)
-    .map(([topic, noun]) => `${count(counts[topic])} ${noun}${counts[topic] === 1 ? '' : 's'}`);
-  if (found.length > 0) return found.join(' · ');
-  if (counts.rejection > 0) return 'Some requests were rejected.';
-  return counts.wait > 0 ? 'Some clients waited long or gave up.' : 'No outage, failed run or expired lock is listed.';
 }
 
 function NoFeed() {

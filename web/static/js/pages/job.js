@@ -20,7 +20,7 @@ import {
 import { JobName, LabeledKey, withFile } from '../job-label.js';
 import { gapsOf, isIn, runsOf } from '../job/findings.js';
 import { Runs } from '../job/starts.js';
-import { UnusualRuns } from '../job/unusual.js';
+import { Aftermath, UnusualRuns } from '../job/unusual.js';
 import { useKeys } from '../keyboard.js';
 import { Machines, SilenceNote } from '../machines.js';
 import { OutputOfRun } from '../output.js';
@@ -73,16 +73,21 @@ function Sections({ of: job, onChanged }) {
   }, [job, timeline.data]);
   const gaps = gapsOf(job, runs, timeline.data).filter((gap) => gap.to_ms > range.from);
   return html`<div class="grid aside job-page">
-    <${Summary} of=${job} />
-    <${UnusualRuns} of=${job} runs=${runs} events=${events} shownOutput=${unresolvedFailure(job)} />
-    <${Problems} pattern=${job.key} />
+    <${Summary} of=${job} runs=${runs} />
+    <${UnusualRuns} of=${job} runs=${runs} events=${events} shownFailure=${unresolvedFailure(job)?.token} />
+    <${Problems} pattern=${job.key} except=${isShownAbove} />
     <div class="stack span-8"><${Runs} of=${job} runs=${runs} gaps=${gaps} timeline=${timeline} /><${Incidents} of=${job} /></div>
     <div class="stack span-4"><${Settings} of=${job} onChanged=${onChanged} /><${Machines} of=${job} /></div>
   </div>`;
 }
 
-/** @param {{of: Api.Job}} props */
-function Summary({ of: job }) {
+/** The job's state and its failed runs have cards of their own, with the output. @param {Api.ProblemRow} row */
+function isShownAbove({ kind, title, concern }) {
+  return kind === 'job' && (Boolean(concern) || title === 'Job failed');
+}
+
+/** @param {{of: Api.Job, runs: Api.JobRun[]}} props */
+function Summary({ of: job, runs }) {
   const lines = job.advice?.split('\n').map((text) => ({ text })); // a leader of 0.3.0 sends no steps
   const steps = (job.steps ?? lines)?.map((step) => html`<${Step} of=${step} />`);
   const failure = unresolvedFailure(job);
@@ -102,14 +107,15 @@ function Summary({ of: job }) {
     ${job.caveat && html`<p class="order caveat-note">${job.caveat}</p>`}
     <${SilenceNote} of=${job} />
     ${newest?.lost_in && html`<p><${OutageLink} of=${newest} button /></p>`}
-    ${failure && html`<${OutputOfRun} every=${5000} key=${failure} query=${{ key: job.key, token: failure }} />`}
+    ${failure && html`<${Aftermath} of=${failure} runs=${runs} job=${job.key} />`}
+    ${failure && html`<${OutputOfRun} every=${5000} key=${failure.token} query=${{ key: job.key, token: failure.token }} />`}
     ${steps && html`<ul class="job-advice" aria-label="What to do">${steps}</ul>`}
   </section>`;
 }
 
-/** Returns the token of the newest run if it has failed. @param {Api.Job} job */
+/** Returns the newest run if it has failed. @param {Api.Job} job */
 function unresolvedFailure({ last_run: last, last_failure: failure }) {
-  return failure?.token === last?.token ? failure?.token : undefined;
+  return failure?.token && failure.token === last?.token ? failure : undefined;
 }
 
 /**

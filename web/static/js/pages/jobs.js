@@ -187,7 +187,10 @@ function state({ job: j, line, incident, machine }, subject) {
   const running = line ? 0 : currentRuns(j).length;
   const isHidden = incident && states[j.state] !== 'bad';
   const isShared = subject.machine && machine !== subject.machine;
+  const failure = j.last_failure;
+  const hasJustRecovered = !line && j.state === 'succeeded' && failure?.token && failure.token === j.runs.at(-2)?.token;
   return html`<${JobState} of=${j.state} />
+    ${hasJustRecovered && html`<div class="job-note job-mode">after a failure on ${keyText(failure.host ?? '')}</div>`}
     ${isHidden && html`<div class="job-incident"><${Badge} kind="bad">open incident</${Badge}></div>`}
     ${j.watched && html`<div class="job-note job-mode">only watched</div>`}
     ${isShared && html`<div class="job-note job-mode">${j.watched ? 'shared' : 'with the lock'}</div>`}

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Key, KeyState, Loading, Name, Result, Who, Elapsed } from '../ui.js';
 import { count, duration } from '../format.js';
-import { feed, rows, changeParams, currentPage, feedState, href, overview } from '../state.js';
+import { feed, rows, changeParams, currentPage, feedState, href } from '../state.js';
 import { step, useKeys } from '../keyboard.js';
 import { table } from '../parts/table.js';
 import { answered, arrival } from '../parts/data.js';
@@ -146,7 +146,7 @@ export function Keys() {
     v.q,
   );
   const showsPast = !pageRange().since && !query.mine && !v.q.includes(' '); // no key has a space
-  return html`<${Title} title="Keys" question=${html`<${Conclusion} />`} />
+  return html`<${Title} title="Keys" question="Current and recent locks" />
     <div class="stack">
       ${showsPast && html`<${HoldsThen} q=${spelled} />`}
       <section class="card flush data">
@@ -159,15 +159,6 @@ export function Keys() {
       </section>
       ${(v.q || !isUnused) && html`<${PastKeys} of=${past} />`}
     </div>`;
-}
-
-function Conclusion() {
-  const { locks, contended: [busiest] = [] } = overview.value?.data ?? {};
-  if (onlyMine() || !locks) return 'Current and recent locks';
-  if (locks.held === 0 && !busiest) return 'No lock is held right now.';
-  const held = locks.held === 1 ? '1 lock is held now' : `${count(locks.held)} locks are held now`;
-  if (!busiest) return `${held}, and no client is waiting.`;
-  return html`${held}. The longest queue is for <${Key} of=${busiest.key} whole link=${false} />.`;
 }
 
 /** The holds of a range in the past. @param {{q: string}} props */

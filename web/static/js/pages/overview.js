@@ -1,8 +1,7 @@
-// The first page: the load, the problems, the programs or jobs, and the locks.
+// The first page: the load, the problems, the locks and the jobs.
 import { html, Title } from '../ui.js';
 import { AdmissionState, NearLimits, useAdmission } from '../admission.js';
 import { Trial } from '../appliance-state.js';
-import { Programs } from '../contention/programs.js';
 import { Help } from '../explain.js';
 import { duration } from '../format.js';
 import { Outage } from '../health.js';
@@ -39,7 +38,6 @@ export function Overview() {
     <${Upgrade} />
     <${SettingsReminders} />
     ${admission && html`<${NearLimits} of=${admission} />`}
-    ${requests && requests.rows.length > 0 && html`<${Programs} of=${requests} brief />`}
     ${outage.value ? html`<${Outage} />` : cards}
     <div class="precautions"><${Notifies} /><${LastBackup} /></div>
   </div>`;

@@ -1,6 +1,6 @@
 // Requests: how each program's lock requests went, and who made whom wait.
 import { html, Empty, Key, Title } from '../ui.js';
-import { count, percent } from '../format.js';
+import { count } from '../format.js';
 import { currentPage, href } from '../state.js';
 import { mineParameter } from '../team.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -8,18 +8,21 @@ import { fixedParams, parseIncident, rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { HoldsCard, useHolds } from '../holds/card.js';
 import { errorsIn } from '../holds/unusual.js';
+import { triesText } from '../history/words.js';
+import { NoLocks } from '../locks.js';
 import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
 import { busiestKeys } from '../contention/busiest.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
-import { othersText } from '../contention/measures.js';
 import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
-import { counted, isOneKey, linkTo, patternLink, period, programName, takenText } from '../contention/text.js';
+import { counted, isOneKey, linkTo, patternLink, period, programName } from '../contention/text.js';
 import { Waiting } from '../contention/waiting.js';
 
 /** @typedef {{pattern: string, program: string}} Selection */
 
 const hour = 3600000;
+
+const noRequests = 'No request was counted in this time';
 
 export function Requests() {
   useNoFeed();
@@ -86,24 +89,19 @@ function Outcomes({ of: report, errors }) {
   if (total.requests + total.expired === 0) return null;
 
   const hasGaps = report.gaps.some((gap) => gap.to > report.known_since);
-  const requests = counted(total.requests, 'request');
-  const refused = total.timeouts + total.rejected;
-  const kinds = [total.timeouts > 0 && 'timed out', total.rejected > 0 && `${refused === 1 ? 'was' : 'were'} rejected`];
-  const refusals = html`<b>${count(refused)}</b> of ${requests} ${kinds.filter(Boolean).join(' or ')}${' '}
-    (${percent(refused / total.requests)}).`;
   const range = pageRange();
   const isWider = !range.since && (report.from < range.from || report.to > range.to);
-  const others = othersText(total);
-  const grants =
-    others || total.failed_tries > 0
-      ? `${count(total.granted)} of ${requests} got the lock.`
-      : `${requests}, and none was denied its lock.`;
+  const others = [
+    total.timeouts > 0 && html`<b>${count(total.timeouts)} timed out</b>`,
+    total.rejected > 0 && html`<b>${count(total.rejected)} rejected</b>`,
+    total.failed_tries > 0 && triesText(total.failed_tries),
+    total.cancelled > 0 && `${count(total.cancelled)} cancelled`,
+    total.skipped > 0 && `${count(total.skipped)} skipped`,
+  ].filter(Boolean);
   return html`<p>
-    ${errors > 0 && html`<b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code. `}
-    ${refused > 0 ? refusals : grants}
-    ${total.failed_tries > 0 && ` ${takenText(total.failed_tries)}.`}
-    ${others && ` Others ended without the lock: ${others}.`}
-    ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')}</b> expired.`}
+    ${counted(total.requests, 'request')}: ${count(total.granted)} granted${others.map((part) => html`, ${part}`)}.
+    ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')} expired.</b>`}
+    ${errors > 0 && html` <b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code.`}
     ${isWider && html` <span class="muted">Requests are counted from ${period(report)}.</span>`}
     ${hasGaps && html` <span class="muted">A part of this time is unknown.</span>`}
   </p>`;
@@ -134,16 +132,22 @@ function Clients({ of: report, pattern, program, q }) {
 
 /** @param {Selection & {of: Api.Requests, holds: ReturnType<typeof useHolds>, q: string}} props */
 function Counts({ of: report, holds, pattern, program, q }) {
-  const problems = html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
+  const hasSelection = pattern || program;
+  const problems = hasSelection && html`<${Problems} only="locks" pattern=${pattern} program=${program} />`;
   const usage = html`<${HoldsCard} of=${holds} by=${program ? 'pattern' : 'program'} />`;
   if (report.counted_ms === 0 && report.total.requests === 0) {
     return html`${problems}${usage}<${Unknown}>No leader counted them, or its counts are gone.<//>`;
   }
-  const programs = html`<${Programs} of=${report} pattern=${pattern} q=${q} />`;
   const charts = html`<${Charts} of=${report} />`;
-  if (programsOf(report).length === 0)
-    return report.wider?.length ? html`${problems}${usage}` : html`${charts}${problems}${usage}${programs}`;
-  if (!pattern && !program) return html`${charts}${programs}${problems}`;
+  if (programsOf(report).length === 0) {
+    const none =
+      hasSelection || !pageRange().since
+        ? html`<${Empty} title=${noRequests} />`
+        : html`<${NoLocks} title=${noRequests} />`;
+    return html`${problems}${usage}${!report.wider?.length && html`<section class="card">${none}</section>`}`;
+  }
+  const programs = html`<${Programs} of=${report} pattern=${pattern} q=${q} />`;
+  if (!hasSelection) return html`${charts}${programs}`;
   return html`${charts}${problems}${usage}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
     <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />

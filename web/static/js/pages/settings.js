@@ -9,7 +9,7 @@ import { Facts } from '../parts/facts.js';
 import { ChangeDialog, CommandDialog, unreadOutcome } from '../settings/change.js';
 import { Confirm } from '../settings/confirm.js';
 import { Certificates, Limits, Namespaces, SideCard } from '../settings/fixed.js';
-import { Clients, Receivers, Users } from '../settings/lists.js';
+import { ClientTokens, Receivers, Users } from '../settings/lists.js';
 import { Reminders } from '../settings/reminders.js';
 import { nodesText, titleOf } from '../settings/words.js';
 import { hasRole, notify } from '../state.js';
@@ -52,7 +52,7 @@ function AdminView() {
   };
   const cards = (/** @type {Api.Inventory} */ of) => html`<div class="settings">
     <div class="stack">
-      <${Clients} of=${of} open=${open} editable=${status.data?.enabled} />
+      <${ClientTokens} of=${of} open=${open} editable=${status.data?.enabled} />
       <${Users} of=${of} open=${open} />
       <${Receivers} of=${of} open=${open} />
     </div>

@@ -2,9 +2,9 @@
 import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title, Who } from '../ui.js';
 import { simplified } from '../api.js';
-import { count, duration, keyText } from '../format.js';
+import { duration, keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
-import { changeParams, currentPage, evidenceLink, traceLink } from '../state.js';
+import { changeParams, currentPage, evidenceLink, href, traceLink } from '../state.js';
 import { answered, arrival, useApi, useNoFeed } from '../parts/data.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
@@ -67,12 +67,9 @@ export function Traces() {
   const list = answered(polled, ({ tracing, traces: all }) => {
     if (!tracing) return html`<${Empty} title="Tracing is disabled"><p>OTEL_SDK_DISABLED is set.</p><//>`;
     return html`<${List} key=${JSON.stringify(filters)} traces=${traces} received=${arrival(polled.at)} />
-      <p class="muted coverage">
-        ${all.length === mostTraces && `Only the first ${mostTraces} traces are listed. `}
-        The leader keeps its latest traces of failures, of slow requests and of a sample of the rest. A collector keeps all.
-      </p>`;
+      ${all.length === mostTraces && html`<p class="muted coverage">Only the first ${mostTraces} traces are listed.</p>`}`;
   });
-  return html`<${Title} title="Traces" question=${conclusion(traces)} />
+  return html`<${Title} title="Traces" question="Where a sample of the requests spent its time" />
     <div class="toolbar">
       <div class="segment" role="group" aria-label="Order">${buttons}</div>
       <${ResultChoice} of=${[...results, ...endResults]} value=${result} />
@@ -84,16 +81,15 @@ export function Traces() {
     <section class="card flush traces">${list}</section>`;
 }
 
-/** @param {Api.TraceRow[]} traces */
-function conclusion(traces) {
-  const failed = traces.filter((trace) => trace.failure).length;
-  const acquires = traces.filter((trace) => trace.name === 'acquire' && !trace.standby);
-  const sentences = [
-    failed > 0 && `${count(failed)} of these ${count(traces.length)} ${failed === 1 ? 'shows' : 'show'} a failure.`,
-    acquires.length > 0 &&
-      `The slowest request took ${duration(Math.max(...acquires.map((trace) => trace.duration_ms)))}.`,
-  ];
-  return sentences.filter(Boolean).join(' ') || 'Where a sample of the requests spent its time';
+function NoTraces() {
+  const { key, q } = pageFilters();
+  return html`<${NoEntries} title="No trace of this time is kept" noun="trace">
+    <p>
+      The leader traces failures, slow requests and a sample of the rest. It keeps the latest traces in memory,${' '}
+      so a failover or a restart loses them.
+    </p>
+    <p><a href=${href('/history', { key, q })}>Show the history of this time</a></p>
+  <//>`;
 }
 
 /** @param {Api.TraceRow} trace */
@@ -142,9 +138,7 @@ function List(props) {
     label: 'Traces',
     rows: listed,
     rowKey: ({ id, span }) => `${id} ${span}`,
-    empty: html`<${NoEntries} title="No trace of this time is kept" noun="trace">
-      <p>The server traces each acquire that takes longer than trace.slow_threshold, and a sample of the others.</p>
-    <//>`,
+    empty: html`<${NoTraces} />`,
     columns: [
       { name: 'Time', cell: time },
       {

@@ -38,13 +38,15 @@ export function useProblems(more = {}) {
 
 /**
  * The rows about one subject, for other pages than Overview.
- * @param {{pattern?: string, program?: string, only?: 'locks' | 'server'}} props pattern: can also be a key
+ * @param {{pattern?: string, program?: string, only?: 'locks' | 'server', except?: (row: Api.ProblemRow) => boolean}} props
+ * pattern: can also be a key; except: selects the rows that the page shows in its own way
  */
-export function Problems({ pattern = '', program = '', only }) {
+export function Problems({ pattern = '', program = '', only, except }) {
   const polled = useProblems({ pattern, program, only: only ?? '' });
   const when = polled.problem?.status === 404 ? 'while the leader runs an older version' : 'now';
   if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed ${when}.</p>`;
-  return polled.data?.rows.length ? html`<${ProblemList} of=${polled} />` : null;
+  const rows = polled.data?.rows.filter((row) => !except?.(row)) ?? [];
+  return rows.length > 0 ? html`<${ProblemList} of=${{ ...polled, data: { ...polled.data, rows } }} />` : null;
 }
 
 /** @param {{of: PolledProblems}} props */

@@ -1,4 +1,4 @@
-// The lists of the Settings page that an admin can edit: clients, users and receivers.
+// The lists of the Settings page that an admin can edit: client tokens, users and receivers.
 import { useState } from '../../vendor/hooks.mjs';
 import { html, Badge, Name } from '../ui.js';
 import { postSlow, Problem } from '../api.js';
@@ -64,7 +64,7 @@ function noRecord({ unanswered }) {
 }
 
 /** @param {Props & {editable?: boolean}} props editable: only the console can start a rotation over */
-export function Clients({ of, open, editable }) {
+export function ClientTokens({ of, open, editable }) {
   const { client_tokens: tokens = [], namespaces = [] } = of;
   const successorOf = (/** @type {Api.InventoryToken} */ { name }) => tokens.find((t) => t.name === name + newSuffix);
   const successors = tokens.map(successorOf);
@@ -90,7 +90,7 @@ export function Clients({ of, open, editable }) {
     rowButton('Revoke', { kind: 'remove-client', name: token.name }, open),
   ];
   const list = table({
-    label: 'Clients',
+    label: 'Client tokens',
     box: false,
     rows: tokens.filter((t) => !successors.includes(t)),
     rowKey: (t) => t.name,
@@ -102,7 +102,7 @@ export function Clients({ of, open, editable }) {
     ],
   });
   const add = { kind: 'add-client', name: '' };
-  return html`<${List} title="Clients" about="Applications that can acquire locks" add=${add} open=${open}>
+  return html`<${List} title="Client tokens" about="Applications need one to acquire locks" add=${add} open=${open}>
     ${list}${of.client_tokens && gaps(of)}
   <//>`;
 }

@@ -12,10 +12,10 @@ export const formatNames = {
 
 /** @type {Record<import('./commands.js').Task, string>} */
 export const taskNames = {
-  'add-client': 'Add client',
+  'add-client': 'Add token',
   'rotate-token': 'Rotate token',
   'finish-rotation': 'Finish rotation',
-  'remove-client': 'Revoke client',
+  'remove-client': 'Revoke token',
   'add-user': 'Add user',
   'remove-user': 'Remove user',
   'add-receiver': 'Add receiver',
