@@ -63,7 +63,7 @@ func (w *world) block(key string) {
 	w.release(batch, key)
 }
 
-const blockedRow = "earlier | Timeouts | stock | shop-7d9f8b6c5d-x2k9p app | 100 | 100 requests timed out. " +
+const blockedRow = "earlier | Timeouts | stock | shop-7d9f8b6c5d-x2k9p app | 100 | 100 of 101 requests timed out. " +
 	"db-1 reindex kept one hold on stock for 5 min."
 
 func TestAProblemKeepsItsNumbersAfterItsRecordsAndItsLeaderAreGone(t *testing.T) {
@@ -113,7 +113,7 @@ func TestAProblemKeepsItsNumbersAfterItsRecordsAndItsLeaderAreGone(t *testing.T)
 		}
 		var page problemPage
 		w.get("/problem?id="+before.ID, &page)
-		if !page.HoldsGone || page.Culprit.Client != "db-1 reindex" || page.Harm != "100 requests timed out." {
+		if !page.HoldsGone || page.Culprit.Client != "db-1 reindex" || page.Harm != "100 of 101 requests timed out." {
 			t.Errorf("got %+v", page)
 		}
 	})
@@ -172,7 +172,7 @@ func TestAProblemIsOnThePagesOfItsVictimsAndItsCulprit(t *testing.T) {
 		want := requests.Change{
 			Span: report.Changes[0].Span, Selected: true, Kind: "failed", Pattern: "stock", Program: "shop-* app",
 			Count: 100,
-			Text:  "100 requests timed out.", Harmful: true, Sustained: true, Key: "stock", Holder: "db-1 reindex",
+			Text:  "100 of 101 requests timed out.", Harmful: true, Sustained: true, Key: "stock", Holder: "db-1 reindex",
 		}
 		if !slices.Equal(report.Changes, []requests.Change{want}) {
 			t.Errorf("got %+v, want %+v", report.Changes, want)

@@ -6568,7 +6568,7 @@ components:
           description: "how often the harm occurred"
         of:
           type: integer
-          description: "how many holds ended, for errors"
+          description: "how many holds ended, for errors, or how many requests were answered, for timeouts and failed tries"
     Recent:
       type: object
       description: "what went wrong between two Unix times; it affects neither the health nor notifications"

@@ -123,7 +123,7 @@ func TestCurrentProblemsStayOnTopWhateverTheRange(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		const expired = "earlier | Locks lost | import"
-		w.wantRows("since=1h", "now | Timeouts | stock | web | 1 | 1 request timed out. reindex kept", expired)
+		w.wantRows("since=1h", "now | Timeouts | stock | web | 1 | 1 of 2 requests timed out. reindex kept", expired)
 		w.wantRows(rangeOf(start, start.Add(2*time.Minute)), "now | Long waits | stock", expired)
 	})
 }

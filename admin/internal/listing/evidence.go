@@ -47,7 +47,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 	logged := e.History.Evidence(1000*(at-problems.Lookback), 1000*at+999)
 
 	e.learnPatterns(at)
-	unread := e.readJournal(in, logged.JournalGaps)
+	unread := e.readJournal(in, &logged)
 	e.window.Fill(in)
 	isSampled := map[uint64]bool{}
 	for _, h := range in.Holds {
@@ -66,6 +66,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 	}
 	e.alignPatterns(in)
 	in.Faults, in.Victims = v.faults(), e.victimsAmong(in.Holds)
+	in.Commits = commitsIn(e.past.Slots.Since(at-problems.Lookback), logged.Events)
 	dropped := problems.Span{To: logged.DroppedUntil / 1000}
 	unseen := slices.Concat(in.Incomplete, e.withoutOutages(e.missing), []problems.Span{dropped})
 	in.Incomplete = slices.Concat(unseen, e.missing, spansOf(logged.Omitted))
@@ -116,13 +117,15 @@ func (e *Evidence) callOf(key string, who lock.Holder, token uint64, from, to in
 func holderOf(e *history.Event) lock.Holder { return lock.Holder{Name: e.Client, Addr: e.Address} }
 
 // readJournal adds the new records to the window, and returns the time that it has read for the first time.
-func (e *Evidence) readJournal(in *problems.Input, gaps []history.Gap) (unread problems.Span) {
+func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (unread problems.Span) {
 	oldest := in.Now - problems.Lookback
 	from := max(e.readTo-recordDelay, oldest) / problems.Step * problems.Step
 	unread, e.readTo = problems.Span{From: e.readTo, To: in.Now}, in.Now
 	e.window.Drop(from)
+	blockers := blockersIn(logged.Events)
 	for r := range e.records(1000*from, 1000*in.Now+999) {
 		h := e.holdOf(r)
+		h.Waited, h.HasBlocked = int64(r.Waited), blockers[r.Token]
 		switch {
 		case h.To <= in.Now:
 			e.window.Add(&h, r.Kind == journal.Tries)
@@ -133,7 +136,7 @@ func (e *Evidence) readJournal(in *problems.Input, gaps []history.Gap) (unread p
 	}
 
 	e.missing = filtered(e.missing, func(s problems.Span) bool { return s.To >= oldest })
-	for _, s := range spansOf(gaps) {
+	for _, s := range spansOf(logged.JournalGaps) {
 		if lacking := s.Shared(unread); lacking.Length() > 0 && s.From < in.Now-recordDelay {
 			e.missing = append(e.missing, lacking)
 		}

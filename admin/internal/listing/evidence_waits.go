@@ -6,13 +6,16 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // addWaits adds a wait, or those that the history has only counted.
 func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history.Event) {
-	h.Known = causeOfWait(event.Cause)
+	addCause(h, event.Cause)
+	h.Holding = event.HeldTokens()
 	h.Known.WaitLimit = event.Details.For(event.Kind).WaitLimit
 	if t := event.Tally; t != nil {
 		h.Span, h.Client, h.Program = problems.Span{From: t.Ended/1000 - t.Longest, To: t.Ended / 1000}, "", ""
@@ -41,29 +44,63 @@ const shortLimit = 900
 func addWait(in *problems.Input, h problems.Harm, symptom problems.Symptom, count int) {
 	h.Symptom, h.Weight, h.MayBeRoutine = symptom, float64(count), h.Length() < problems.LongWait
 	if symptom == problems.Timeout {
-		h.MayBeRoutine = h.Length() < shortLimit
+		h.MayBeRoutine = cmp.Or(h.Known.WaitLimit, h.Length()) < shortLimit
 	}
 	if count > 0 {
 		in.Harms = append(in.Harms, &h)
 	}
 }
 
-// causeOfWait has a kind only if the holds can't show the cause.
-func causeOfWait(c *events.Cause) *problems.Cause {
-	known := new(problems.Cause)
+// addCause adds what the server has recorded about a wait. That has a kind only if the holds can't show the cause.
+func addCause(h *problems.Harm, c *events.Cause) {
+	h.Known = new(problems.Cause)
 	if c == nil {
-		return known
+		return
 	}
-	known.Writer = events.Program(c.Writer)
+	h.Known.Writer = events.Program(c.Writer)
 	switch c.Kind {
+	case events.CauseHolder:
+		h.Behind = problems.Grant{Token: c.Token, Holder: lock.Holder{Name: c.Client, Addr: c.Address}, Held: c.Held}
 	case events.CauseNoLeader:
-		known.Kind = problems.Outage
+		h.Known.Kind = problems.Outage
 	case events.CauseCommit:
-		known.Kind = problems.SlowCommits
+		h.Known.Kind = problems.SlowCommits
 	case events.CausePause:
-		known.Kind = problems.Paused
+		h.Known.Kind = problems.Paused
 	}
-	return known
+}
+
+// blockersIn returns the tokens of the holds that the server has named as the cause of a wait.
+func blockersIn(logged []history.Event) map[uint64]bool {
+	tokens := map[uint64]bool{}
+	for i := range logged {
+		if c := logged[i].Cause; c != nil && c.Kind == events.CauseHolder {
+			tokens[c.Token] = true
+		}
+	}
+	return tokens
+}
+
+// commitsIn returns how long the server's commits took. The last seconds have no slot yet, but a wait may show them.
+func commitsIn(slots recent.Slots, logged []history.Event) (list []problems.Commit) {
+	add := func(from, to, longest int64) {
+		list = append(list, problems.Commit{Span: problems.Span{From: from, To: to}, Longest: longest})
+	}
+	var measuredUntil int64
+	for _, s := range slots {
+		if s.Commits.Count > 0 {
+			add(s.From, s.To, s.Commits.Longest.Milliseconds())
+			measuredUntil = max(measuredUntil, s.To)
+		}
+	}
+	for i := range logged {
+		at, c := logged[i].At/1000, logged[i].Cause
+		if c != nil && c.Kind == events.CauseCommit && at > measuredUntil {
+			add(at-recent.SlotTime.Milliseconds(), at+recent.SlotTime.Milliseconds(), c.Explains)
+			break
+		}
+	}
+	return list
 }
 
 // addPresent adds the waits and holds that haven't ended, because a leaked lock never reaches the journal.
@@ -71,7 +108,8 @@ func (e *Evidence) addPresent(in *problems.Input) {
 	for _, w := range e.Waits() {
 		if w.Waited >= events.SlowWait {
 			h := problems.Harm{Call: e.callOf(w.Key, w.Holder, 0, in.Now-w.Waited.Milliseconds(), in.Now)}
-			h.IsOpen, h.Known = true, causeOfWait(events.CauseOf(&w.Cause))
+			h.IsOpen, h.Holding = true, w.Holding.List()
+			addCause(&h, events.CauseOf(&w.Cause))
 			addWait(in, h, problems.Wait, 1)
 		}
 	}

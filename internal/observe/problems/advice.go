@@ -2,6 +2,7 @@ package problems
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/ticketing-io/ticketing/core/service"
 )
@@ -53,8 +54,9 @@ var adviceByCause = map[CauseKind]string{
 	ShortLimit:  "Check the unit of the wait limit, or raise it.",
 	Cooldown:    "Check the minimum hold time of the program that released the lock.",
 	Paused:      "Resume the job if the pause is no longer needed.",
-	Quota:       "Let that program hold fewer locks at once, or raise the namespace's quota.",
-	Crowd:       "Let that program wait with fewer requests at once, or raise the limit that Settings shows.",
+	OwnLock:     "Locks aren't reentrant. Pass the lock to the code that requests it again, or release it first.",
+	Quota:       "Let that program hold fewer locks at once.",
+	Crowd:       "Let that program wait with fewer requests at once.",
 	NoRenewal:   "Check whether the holder crashed, was paused, or reached its maximum hold time.",
 	GaveUp:      "Check the holder's connection and CPU limit, and its maximum hold time.",
 	ByAdmin:     "Stop a holder's process before you release its lock by force.",
@@ -67,6 +69,15 @@ var adviceByCause = map[CauseKind]string{
 	Exit:        "Read the run's output.",
 	NotStarted:  "Check the host and its scheduler.",
 	Drift:       "Check that the job's starts and their scheduled times match its schedule.",
+}
+
+// limitNames has what the page Settings calls the limit behind a rejection, if an admin can raise it.
+var limitNames = map[string]string{
+	service.RefusedWaiters.String():     `"Waiters in total"`,
+	service.RefusedKeyWaiters.String():  `"Waiters per key"`,
+	service.RefusedCrowded.String():     `"TCP connections"`,
+	service.RefusedLockQuota.String():   "the namespace's lock quota",
+	service.RefusedWaiterQuota.String(): "the namespace's waiter quota",
 }
 
 var adviceByMeasure = map[Measure]string{
@@ -87,7 +98,9 @@ func (p *Problem) Advice() string {
 		return "Check the data that both clients wrote, unless your database checks fencing tokens. " + advice
 	case e.Symptom == Unprotected && e.Cause.Measure == HoldTime:
 		return "Check that the program holds the lock until all of its work is done."
-	case e.Cause.EndsWithWaits:
+	case e.Symptom == Rejected && limitNames[e.Cause.Reason] != "":
+		return strings.TrimSpace(advice + " If you expect this load, raise " + limitNames[e.Cause.Reason] + " in Settings.")
+	case e.Cause.EndsWithWaits && e.Cause.Kind != OwnLock:
 		return "Check whether the holder calls the waiting program while it has the lock."
 	}
 	return advice

@@ -3,7 +3,6 @@ package problems
 import (
 	"cmp"
 	"maps"
-	"math"
 	"slices"
 )
 
@@ -115,14 +114,7 @@ func mainValue[T caller](list []T, d dimension, share float64) string {
 	return values[0]
 }
 
-// meanLength returns 0 without calls.
-func meanLength[T caller](list []T) float64 {
-	var sum float64
-	for _, c := range list {
-		sum += c.call().Weight * float64(c.call().Length())
-	}
-	return math.Round(sum / cmp.Or(weightOf(list), 1))
-}
+func medianLength(list []*Hold) float64 { return float64(median(list, lengthOf)) }
 
 // median returns 0 without holds.
 func median(list []*Hold, valueOf func(*Hold) int64) int64 {

@@ -9,9 +9,10 @@ const (
 	SlowCommits CauseKind = "slow_commits"
 	Deadlock    CauseKind = "deadlock"
 
-	LongHold   CauseKind = "long_hold"   // Is, Was
+	LongHold   CauseKind = "long_hold"   // Is, Was, Holds
+	OwnLock    CauseKind = "own_lock"    // the waiter's own process held the lock
 	Blocker    CauseKind = "blocker"     // a program that didn't change, or is new; Is, Was
-	Shift      CauseKind = "shift"       // Measure, Is, Was
+	Shift      CauseKind = "shift"       // Measure, Is, Was, Holds
 	ShortLimit CauseKind = "short_limit" // of the wait; Is, Was
 	Held       CauseKind = "held"        // by OtherClient, according to a job's record
 	Cooldown   CauseKind = "cooldown"    // Is
@@ -59,10 +60,12 @@ type Cause struct {
 	Is      float64 `json:"is,omitempty"`     // the culprit's figure
 	Was     float64 `json:"was,omitempty"`    // the baseline's, or 0
 	Others  float64 `json:"others,omitempty"` // that of its twins meanwhile, or of a blocker's victims, or 0
+	// Holds is how many holds Is describes, if those were only some of the culprit's.
+	Holds int64 `json:"holds,omitempty"`
 
 	// Since is when the culprit's hold began, or when it last renewed a lock that it then lost. It can be 0.
 	Since int64 `json:"since,omitempty"`
-	// The culprit caused Explains of the Of harms that could be traced, and Also has the culprits of the others.
+	// The culprit caused Explains of the Of harms that were examined, and Also has the culprits of the others.
 	// All three are empty if it caused them all.
 	Explains int64   `json:"explains,omitempty"`
 	Of       int64   `json:"of,omitempty"`

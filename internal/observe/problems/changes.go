@@ -22,6 +22,9 @@ const (
 	changedShare = 0.25
 	lasting      = 3 * Step
 
+	// maxChange is after how long a change is the new normal.
+	maxChange = hour
+
 	// A rate has changed if it differs by rateFactor from each of at least usualMinutes, for two whole minutes.
 	rateFactor   = 2.5
 	usualMinutes = 5
@@ -43,8 +46,12 @@ func (c *comparison) changedSetting(who Culprit, holds []*Hold, m Measure) (caus
 	_, _, usual := c.holdsOf(&who, holds[0].Pattern)
 	usual = where(usual, func(h *Hold) bool { return valueOf(h) > 0 })
 	is := median(holds, valueOf)
-	isFound = is > 0 && shareOf(usual, func(h *Hold) bool { return differ(valueOf(h), is) }) >= nearlyAll
-	return Cause{Kind: Shift, Culprit: who, Measure: m, Is: float64(is), Was: float64(median(usual, valueOf))}, isFound
+	if is == 0 || shareOf(usual, func(h *Hold) bool { return differ(valueOf(h), is) }) < nearlyAll {
+		return cause, false
+	}
+	changed := where(c.holds[holds[0].Pattern], func(h *Hold) bool { return valueOf(h) == is })
+	who.Rollout = c.rolloutOf(who.Program, callsOf(changed))
+	return Cause{Kind: Shift, Culprit: who, Measure: m, Is: float64(is), Was: float64(median(usual, valueOf))}, true
 }
 
 // changes returns how the use of one pattern has changed.
@@ -56,28 +63,40 @@ func (j *judgment) changes(holds []*Hold) (found []*Episode) {
 			found = append(found, j.settingChanges(known, m)...)
 		}
 	}
-	found = append(found, j.rateChanges(j.requests(holds[0].Pattern))...)
-
-	isDuringFault := func(e *Episode) bool { // a slow server changes every figure
-		return slices.ContainsFunc(j.Faults, func(f Fault) bool { return len(f.Keys) == 0 && f.Overlaps(e.Span) })
-	}
-	return slices.DeleteFunc(found, func(e *Episode) bool {
-		return (e.Symptom == HoldsChanged || e.Symptom == RateChanged) && isDuringFault(e)
-	})
+	rates := j.rateChanges(j.requests(holds[0].Pattern))
+	return append(found, where(rates, func(e *Episode) bool { return !j.isDuringFault(e.Span) })...)
 }
 
-// usualValue returns the median of the first third of some holds, or 0 if they are too few.
-func usualValue(holds []*Hold, valueOf func(*Hold) int64) int64 {
-	if len(holds) <= leastBaseline {
-		return 0
+// isDuringFault reports whether the server was down or slow in a span, which changes its figures.
+func (j *judgment) isDuringFault(s Span) bool {
+	return slices.ContainsFunc(j.Faults, func(f Fault) bool { return f.Kind.isOfServer() && f.Overlaps(s) })
+}
+
+// lastingChange returns the stored change of one program's holds that is about to outlast its baseline, or nil.
+func (j *judgment) lastingChange(holds []*Hold, m Measure) *Episode {
+	for _, e := range j.Earlier {
+		isChange := e.Symptom.isHarmless() || e.Symptom == Unprotected
+		isLasting := Revisable <= e.Length() && e.Length() < maxChange
+		if isChange && isLasting && e.Cause.Measure == m && e.Pattern == holds[0].Pattern && e.Cause.Program == holds[0].Program {
+			return e
+		}
+	}
+	return nil
+}
+
+// usualValue returns the figure from before a lasting change, or else the median of the first third of some holds.
+func usualValue(holds []*Hold, valueOf func(*Hold) int64, earlier *Episode) int64 {
+	if earlier != nil {
+		return int64(earlier.Cause.Was)
 	}
 	return median(holds[:max(sustained, len(holds)/3)], valueOf)
 }
 
 // shifts returns an episode for each time in which one program's holds had a property unusually often.
-// A job runs rarely, so each of its runs counts.
-func (j *judgment) shifts(symptom Symptom, holds []*Hold, hasProperty func(*Hold) bool) (found []*Episode) {
+// A job runs rarely, so each of its runs counts. earlier is a lasting change that may go on, or nil.
+func (j *judgment) shifts(symptom Symptom, holds []*Hold, hasProperty func(*Hold) bool, earlier *Episode) []*Episode {
 	marked := where(holds, hasProperty)
+	var found []*Episode
 	var times []Span
 	switch {
 	case len(marked) == 0:
@@ -85,6 +104,9 @@ func (j *judgment) shifts(symptom Symptom, holds []*Hold, hasProperty func(*Hold
 		times = clustersOf(marked, FailedRun.pause())
 	default:
 		times = j.rises(callsOf(marked), callsOf(holds), changedShare)
+		if earlier != nil {
+			times = append(times, j.continuation(earlier, callsOf(marked))...)
+		}
 		times = where(united(times, symptom.pause()), func(s Span) bool { return s.Length() >= lasting })
 	}
 	for _, s := range times {
@@ -103,8 +125,11 @@ func (j *judgment) holdChanges(holds []*Hold) []*Episode {
 	if len(holds) <= leastBaseline {
 		return nil
 	}
-	usual := usualValue(holds, lengthOf)
-	isLonger := func(h *Hold) bool { return exceeds(h.Length(), usual, holdMargin) }
+	earlier := j.lastingChange(holds, HoldTime)
+	usual := usualValue(holds, lengthOf, earlier)
+	isLonger := func(h *Hold) bool {
+		return exceeds(h.Length(), usual, holdMargin) && !j.isDuringFault(h.Span) && !j.waitedForCommits(h, usual)
+	}
 	isShorter := func(h *Hold) bool { return h.Length() <= emptyHold && usual >= holdFactor*emptyHold }
 	if holds[0].IsRun {
 		isLonger, isShorter = oddRuns(holds)
@@ -112,16 +137,28 @@ func (j *judgment) holdChanges(holds []*Hold) []*Episode {
 
 	var found []*Episode
 	for _, hasProperty := range []func(*Hold) bool{isLonger, isShorter} {
-		for _, e := range j.shifts(HoldsChanged, holds, hasProperty) {
+		for _, e := range j.shifts(HoldsChanged, holds, hasProperty, earlier) {
 			e.Cause.Measure, e.Cause.Was = HoldTime, float64(usual)
-			e.Cause.Is = float64(median(where(endedIn(holds, e.Span), hasProperty), lengthOf))
-			if e.Cause.Is <= emptyHold && e.Cause.Rollout != 0 {
+			e.Cause.describe(endedIn(holds, e.Span), hasProperty)
+			wasUnprotected := earlier != nil && earlier.Symptom == Unprotected
+			if e.Cause.Is <= emptyHold && (e.Cause.Rollout != 0 || wasUnprotected) {
 				e.Symptom = Unprotected
 			}
 			found = append(found, e)
 		}
 	}
 	return found
+}
+
+// describe sets Is to the median of the culprit's holds. If most of them haven't changed, it counts the changed ones,
+// and takes their median instead.
+func (c *Cause) describe(holds []*Hold, isChanged func(*Hold) bool) {
+	own := where(holds, func(h *Hold) bool { return c.Client == "" || h.Client == c.Client })
+	if shareOf(own, isChanged) < most {
+		own = where(own, isChanged)
+		c.Holds = int64(math.Round(weightOf(own)))
+	}
+	c.Is = medianLength(own)
 }
 
 func exceeds(a, b, margin int64) bool { return a >= max(holdFactor*b, b+margin) }
@@ -142,10 +179,13 @@ func oddRuns(runs []*Hold) (isLonger, isShorter func(*Hold) bool) {
 
 // settingChanges returns when one program's holds had another value of a setting.
 func (j *judgment) settingChanges(holds []*Hold, m Measure) []*Episode {
-	valueOf := settings[m]
-	usual := usualValue(holds, valueOf)
-	isChanged := func(h *Hold) bool { return usual > 0 && differ(valueOf(h), usual) }
-	found := j.shifts(SettingChanged, holds, isChanged)
+	if len(holds) <= leastBaseline {
+		return nil
+	}
+	valueOf, earlier := settings[m], j.lastingChange(holds, m)
+	usual := usualValue(holds, valueOf, earlier)
+	isChanged := func(h *Hold) bool { return differ(valueOf(h), usual) }
+	found := j.shifts(SettingChanged, holds, isChanged, earlier)
 	for _, e := range found {
 		is := median(where(endedIn(holds, e.Span), isChanged), valueOf)
 		e.Cause.Measure, e.Cause.Is, e.Cause.Was = m, float64(is), float64(usual)

@@ -66,16 +66,60 @@ func (c *comparison) culpritOf(blamed []*Call) Culprit {
 	return found
 }
 
-// rolloutOf returns the time of the program's rollout whose new clients made nearly all of some calls, or 0.
-func (c *comparison) rolloutOf(program string, calls []*Call) int64 {
+// rolloutOf returns the time of the rollout that explains why some of a program's calls stand out, or 0.
+func (c *comparison) rolloutOf(program string, marked []*Call) int64 {
 	for _, r := range slices.Backward(c.Rollouts) {
 		cameJustBefore := Span{c.From - rolloutEffect, c.From + Step}.has(r.At)
-		isNew := func(call *Call) bool { return c.FirstSeen[call.Client] >= r.At }
-		if r.Program == program && cameJustBefore && shareOf(calls, isNew) >= nearlyAll {
+		if r.Program == program && cameJustBefore && c.beganWith(r.At, having(marked, byProgram, program)) {
 			return r.At
 		}
 	}
 	return 0
+}
+
+// beganWith reports whether some calls of one program set the clients of a rollout apart from the old ones, right from
+// their start. That they were made by new clients proves nothing, because soon after any rollout, all clients are new.
+func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
+	isNew := func(call *Call) bool { return c.FirstSeen[call.Client] >= rollout }
+	isOld := func(call *Call) bool { return !isNew(call) }
+	if shareOf(endedIn(marked, Span{rollout, c.To}), isNew) < nearlyAll {
+		return false
+	}
+	theirs := where(endedIn(marked, Span{rollout, c.To}), isNew)
+	all := callsOf(having(c.holds[mainValue(theirs, byPattern, 0)], byProgram, theirs[0].Program))
+	during, firstMark := spanOf(theirs), map[string]int64{}
+	for client, own := range groupBy(theirs, byClient) {
+		firstMark[client] = spanOf(own).From
+	}
+
+	var meanwhile, unmarked float64 // the new clients' holds; the latter came before their client's first marked call
+	for _, h := range where(all, isNew) {
+		first, isMarked := firstMark[h.Client]
+		cameLater := !isMarked && c.FirstSeen[h.Client] > c.From // it may have the fix
+		switch {
+		case cameLater, h.From > during.To:
+			continue
+		case !isMarked, h.To < first:
+			unmarked += h.Weight
+		}
+		if h.To >= during.From {
+			meanwhile += h.Weight
+		}
+	}
+	share := weightOf(theirs) / max(meanwhile, weightOf(theirs))
+	oldShare := weightOf(where(marked, isOld)) / max(1, weightOf(where(all, isOld)))
+	isTypical := weightOf(theirs) >= leastRequests || weightOf(theirs) >= most*(unmarked+meanwhile)
+	// By chance, each client makes about 1/share calls before its first marked one.
+	beganAtOnce := unmarked*share <= certainty+grownFactor*float64(len(firstMark))
+	return isTypical && beganAtOnce && share >= riseFactor*oldShare
+}
+
+// waitedForCommits reports whether a hold was longer than usual mainly because of the server. A hold includes the commit
+// of its grant, and its release may have to wait for another one.
+func (j *judgment) waitedForCommits(h *Hold, usual int64) bool {
+	excess := h.Length() - usual
+	explains := func(c Commit) bool { return 2*float64(c.Longest) >= clearlyMost*float64(excess) && c.Overlaps(h.Span) }
+	return excess >= holdMargin && slices.ContainsFunc(j.Commits, explains)
 }
 
 // holdsOf divides a pattern's holds during the span into the culprit's and those of its program's other clients.

@@ -98,8 +98,10 @@ type Episode struct {
 
 	Counts  []Count `json:"counts,omitempty"` // by minute, the oldest first
 	AtLeast bool    `json:"at_least,omitempty"`
-	Longest int64   `json:"longest,omitempty"` // of the harms
-	Cause   Cause   `json:"cause,omitzero"`
+	// IsTotalRough means that the counts' Of is estimated from a sample.
+	IsTotalRough bool  `json:"rough_total,omitempty"`
+	Longest      int64 `json:"longest,omitempty"` // of the harms
+	Cause        Cause `json:"cause,omitzero"`
 
 	Fact *recent.Stored `json:"fact,omitempty"` // only for OfServer
 }
@@ -108,7 +110,7 @@ type Episode struct {
 type Count struct {
 	Span
 	N  int64 `json:"n,omitempty"`
-	Of int64 `json:"of,omitempty"` // all holds; only for Errors
+	Of int64 `json:"of,omitempty"` // all holds for Errors, and all requests for Timeout and FailedTry
 }
 
 // IsHarmless reports whether the episode is only a change.

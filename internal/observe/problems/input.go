@@ -3,6 +3,7 @@ package problems
 import (
 	"slices"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/observe/rollouts"
 )
 
@@ -48,10 +49,17 @@ type Input struct {
 	Harms      []*Harm // those that the holds don't show
 	Faults     []Fault
 	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
+	Commits    []Commit
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]int64 // by client
 	Earlier    []*Episode       // the stored ones that may still go on
 	Incomplete []Span           // in which some records are missing
+}
+
+// Commit has the longest time that the server took to commit a request within a span.
+type Commit struct {
+	Span
+	Longest int64
 }
 
 // Call is a request or a hold, with the dimensions by which calls are compared.
@@ -86,9 +94,13 @@ type Hold struct {
 	Lease, Cooldown int64 // 0 if it isn't known
 	Slots           int64 // 0 if it was exclusive
 	Renewals        int64
+	Waited          int64 // for the lock; 0 if it was brief
+	HasBlocked      bool  // the server has named it as the cause of a wait
 }
 
 func (h *Hold) isLost() bool { return h.Ending == Expired || h.Ending == GivenUp }
+
+func (h *Hold) hasWaited() bool { return h.Waited > 0 }
 
 // isPlain reports whether the hold's length is that of its work.
 func (h *Hold) isPlain() bool { return h.Ending == Released && !h.IsOpen }
@@ -100,4 +112,14 @@ type Harm struct {
 	// MayBeRoutine means that healthy programs have it too, so it counts only if it has become more frequent.
 	MayBeRoutine bool
 	Known        *Cause // what the server has recorded about its cause, or nil
+
+	Behind  Grant    // the hold that the server has named as a wait's cause, if any
+	Holding []uint64 // the tokens of the locks that a waiter held; many clients don't report them
+}
+
+// Grant is what the record of a wait says about the hold that caused most of it.
+type Grant struct {
+	Token  uint64
+	Holder lock.Holder
+	Held   int64 // when the wait ended
 }

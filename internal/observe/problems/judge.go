@@ -26,6 +26,7 @@ type judgment struct {
 	harms   map[string][]*Harm // by pattern
 	waits   map[string][]*Harm // by process
 	blocked map[string][]*Hold // the holds of each key for which somebody has waited
+	named   map[uint64]*Hold   // by token, those that the server has named as a wait's cause
 }
 
 // Judge returns the episodes that reach into the revisable time, the gravest first. They have no IDs yet.
@@ -54,7 +55,7 @@ func Judge(in *Input) (found []*Episode, omitted []Span) {
 func newJudgment(in *Input) *judgment {
 	holds := slices.Clone(in.Holds)
 	slices.SortFunc(holds, byEnd)
-	j := &judgment{Input: in, holds: groupBy(holds, byPattern), blocked: map[string][]*Hold{}}
+	j := &judgment{Input: in, holds: groupBy(holds, byPattern)}
 
 	harms := slices.Concat(in.Harms, j.misspelledHolds())
 	for _, list := range j.holds {
@@ -67,14 +68,7 @@ func newJudgment(in *Input) *judgment {
 
 	waits := where(harms, func(h *Harm) bool { return h.Symptom.IsWaiting() })
 	j.waits = groupBy(waits, byProcess)
-	for _, w := range waits {
-		j.blocked[w.Key] = nil
-	}
-	for _, h := range holds {
-		if list, isAwaited := j.blocked[h.Key]; isAwaited {
-			j.blocked[h.Key] = append(list, h)
-		}
-	}
+	j.indexBlockers(holds, waits)
 	return j
 }
 
@@ -106,7 +100,10 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 		e := j.episodeOf(f.harms[0].Symptom, callsOf(f.harms))
 		e.Cause = j.explain(&comparison{j, e.Span, troubled}, f.harms)
 		e.AtLeast = e.AtLeast || j.hasNarrowerHarm(e)
-		if e.Symptom == Errors {
+		switch e.Symptom {
+		case Timeout, FailedTry:
+			j.addRequestTotals(e)
+		case Errors:
 			e.Counts = withTotals(e.Counts, endedIn(j.holds[pattern], f.Span))
 			e.Span = e.Counts[0].covering(lastOf(e.Counts).Span)
 		}
@@ -144,26 +141,28 @@ func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span)
 		if client := mainValue(own, byClient, 0); found == nil { // one of many clients hardly moves its program's share
 			found = j.unusualTimes(having(own, byClient, client), having(holds, byClient, client))
 		}
+		if found == nil && symptom == Timeout { // nor do a few busy keys among many free ones
+			found = j.unusualTimes(own, where(holds, (*Hold).hasWaited))
+		}
 		times = append(times, found...)
 	}
 	for _, e := range j.Earlier {
 		if len(routine) > 0 && e.Symptom == symptom && e.Pattern == routine[0].Pattern {
-			times = append(times, j.continuation(e, routine)...)
+			times = append(times, j.continuation(e, callsOf(routine))...)
 		}
 	}
 	return united(times, symptom.pause())
 }
 
-// continuation returns for how long an episode has gone on that has outlasted its baseline: as long as its harms stay
-// at least half as frequent.
-func (j *judgment) continuation(e *Episode, harms []*Harm) []Span {
+// continuation returns the time of an episode that has outlasted its baseline, if it has gone on. It does so as long as
+// its harms stay at least half as frequent.
+func (j *judgment) continuation(e *Episode, harms []*Call) []Span {
 	const stretch = 2 * minute
-	sum, _ := Part{e}.total()
-	s := Span{e.To / minute * minute, e.To}
+	s := Span{e.Noticed, e.To}
 	for e.Length() >= Revisable {
 		next := Span{s.To + 1, min(s.To+stretch, j.Now)}
 		more := endedIn(harms, next)
-		if len(more) == 0 || 2*weightOf(more)/float64(next.Length()+1) < float64(sum.N)/float64(e.Length()) {
+		if len(more) == 0 || 2*weightOf(more)/float64(next.Length()+1) < float64(e.size())/float64(e.Length()) {
 			break
 		}
 		s.To = lastOf(more).To

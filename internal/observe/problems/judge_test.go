@@ -39,12 +39,12 @@ func (s *scene) wantRows(t *testing.T, now int64, want ...string) {
 }
 
 func TestAChainIsFollowedOnlyIfTheHoldersWaitCoincidesWithItsHold(t *testing.T) {
-	const chain = "3 requests timed out. planner held the lock while it waited for bin:2, " +
+	const chain = "3 of 3 requests timed out. planner held the lock while it waited for bin:2, " +
 		"and stocktake kept one hold on bin:2 for 1 min 40 s."
 	for waitBegan, want := range map[float64]string{
 		100.01: chain,
-		99.95:  chain,                                                             // it asked for both keys in one call
-		50:     "3 requests timed out. planner kept one hold on bin:1 for 1 min.", // another thread was already waiting
+		99.95:  chain,                                                                  // it asked for both keys in one call
+		50:     "3 of 3 requests timed out. planner kept one hold on bin:1 for 1 min.", // another thread was already waiting
 	} {
 		var s scene
 		s.hold("stocktake", "bin:2", 60, 160)
@@ -85,7 +85,7 @@ func TestTwoCausesOnOnePatternAreTwoRows(t *testing.T) {
 	lost.Ending, lost.Lease = Expired, 15*second
 	s.wantRows(t, 100,
 		"1 lock ended without a release in time. web didn't renew in time, so its lease of 15 s expired.",
-		"3 requests timed out. batch kept one hold on bin:1 for 1 min.")
+		"3 of 3 requests timed out. batch kept one hold on bin:1 for 1 min.")
 }
 
 func TestACountIsALowerBoundIfItMayLackHarms(t *testing.T) {
@@ -113,7 +113,7 @@ func TestAFullQueueNamesWhoseWaitersFilledIt(t *testing.T) {
 	}
 	s.harm(Rejected, "payments", "bin:2", 12, 12).Known = RefusalOf("waiters")
 	s.wantRows(t, 100,
-		"The server rejected 1 attempt. The server had too many waiters, mostly from sale waiting for bin:1.")
+		"The server rejected 1 request. The server had too many waiters, mostly from sale waiting for bin:1.")
 }
 
 func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {

@@ -85,7 +85,7 @@ func TestARowIsCurrentWhileAnyHarmGoesOnAndNamesIt(t *testing.T) {
 		},
 		"a small repeat by another pod": {
 			timeouts(), current(blamed(Timeout, Blocker, "web-2", 280, 300, 4)),
-			true, "Still happening: 4 requests timed out. web-2 held bin:1 for 5 s on average.",
+			true, "Still happening: 4 requests timed out. web-2 held bin:1 for about 5 s at a time.",
 		},
 		"the leading harm": {current(blamed(Timeout, Blocker, "web-1", 0, 300, 9)), blamed(Wait, "", "", 0, 300, 9), true, ""},
 		"only a change":    {timeouts(), current(blamed(RateChanged, Shift, "", 0, 300, 9)), false, ""},

@@ -209,7 +209,8 @@ func (e *Episode) change() requests.Change {
 		c.Kind = "hold"
 	}
 	if c.Kind == "hold" || c.Kind == "rate" {
-		unnamed := Episode{Symptom: e.Symptom, Cause: Cause{Measure: e.Cause.Measure, Is: e.Cause.Is, Was: e.Cause.Was}}
+		unnamed := *e
+		unnamed.Cause = Cause{Measure: e.Cause.Measure, Is: e.Cause.Is, Was: e.Cause.Was, Holds: e.Cause.Holds}
 		c.Text, c.Fell = capitalized(unnamed.shiftText("the program"))+".", e.Cause.Is < e.Cause.Was
 	}
 	return c

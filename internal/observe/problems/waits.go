@@ -6,99 +6,21 @@ import (
 	"slices"
 )
 
-const (
-	// maxExamined is how many harms of an episode are traced to their blockers.
-	maxExamined = 100
-	// maxChain limits the links of a chain of waits.
-	maxChain = 3
-	// A hold ends with a wait if it ends within endsWithin after the waiter has given up.
-	endsWithin = 250
-	// leastRequests is how many requests it takes to compare a rate.
-	leastRequests = 10
-)
-
-// blame has the holds that others have waited for. The weight of each is the waiting that it caused.
-type blame []*Hold
-
-// blockersOf returns the holds that kept some requests waiting. A request that didn't wait has waited a millisecond.
-func (j *judgment) blockersOf(waits []*Harm) (blockers blame) {
-	places := map[*Hold]int{}
-	for _, w := range waits {
-		waiting := Span{min(w.From, w.To-1), w.To}
-		for _, h := range j.blocked[w.Key] {
-			shared := h.Shared(waiting).Length()
-			if shared <= 0 {
-				continue
-			}
-			if _, isListed := places[h]; !isListed {
-				places[h] = len(blockers)
-				blockers = append(blockers, new(*h))
-				lastOf(blockers).Weight = 0
-			}
-			blockers[places[h]].Weight += float64(shared) * h.Weight * w.Weight
-		}
-	}
-	return blockers
-}
-
-// ownWait returns the wait of a hold's process that began and ended at about the same times as the hold, or nil.
-// The history doesn't record which locks a waiter held, so the times must tell.
-func (j *judgment) ownWait(h *Hold) *Harm {
-	for _, w := range j.waits[h.Process] {
-		coincides := float64(w.Shared(h.Span).Length()) >= clearlyMost*float64(w.covering(h.Span).Length())
-		if w.Key != h.Key && coincides && w.Length() >= second {
-			return w
-		}
-	}
-	return nil
-}
-
-// headOfChain follows the blockers' own waits for as long as those explain most of the waiting.
-func (j *judgment) headOfChain(blockers blame) (head blame, chain []Link) {
-	for len(chain) < maxChain {
-		var waits []*Harm
-		for _, h := range blockers {
-			if w := j.ownWait(h); w != nil {
-				waits = append(waits, new(*w))
-				lastOf(waits).Weight = h.Weight
-			}
-		}
-		next := j.blockersOf(sampleOf(waits))
-		if len(next) == 0 || weightOf(waits) < most*weightOf(blockers) {
-			break
-		}
-		program := mainValue(waits, byProgram, 0)
-		holder := cmp.Or(mainValue(waits, byClient, clearlyMost), program)
-		awaited := cmp.Or(mainValue(waits, byKey, clearlyMost), mainValue(waits, byPattern, 0))
-		chain, blockers = append(chain, Link{holder, program, awaited}), next
-	}
-	return blockers, chain
-}
-
-// isCycle reports whether a chain has returned to one of its links.
-func isCycle(chain []Link) bool {
-	return len(chain) > 1 && slices.Contains(chain[:len(chain)-1], lastOf(chain))
-}
-
-// sampleOf returns about maxExamined harms that are spread over the list.
-func sampleOf(harms []*Harm) (sample []*Harm) {
-	for i := 0; i < len(harms); i += 1 + len(harms)/maxExamined {
-		sample = append(sample, harms[i])
-	}
-	return sample
-}
+// leastRequests is how many requests it takes to compare a rate, or to tell what a new version does.
+const leastRequests = 10
 
 // explainWaits says why some requests didn't get their locks in time.
-func (c *comparison) explainWaits(harms []*Harm) Cause {
-	if kind := c.faultBehind(harms); kind != "" {
+func (c *comparison) explainWaits(all []*Harm) Cause {
+	if kind := c.faultBehind(all); kind != "" {
 		return Cause{Kind: kind}
 	}
+	c, harms := c.withoutStragglers(all)
 	record, share := mainRecord(harms)
 	if record.Kind != "" && share >= most {
 		return c.recordedCause(harms)
 	}
-	sample := sampleOf(harms)
-	blockers, chain := c.headOfChain(c.blockersOf(sample))
+	sample := examined(harms)
+	blockers, chain := c.headOfChain(c.blockersOf(sample...))
 	if isCycle(chain) {
 		return Cause{Kind: Deadlock}
 	}
@@ -106,103 +28,228 @@ func (c *comparison) explainWaits(harms []*Harm) Cause {
 		return cause
 	}
 
-	cause := c.explainBlockers(blockers, harms)
-	cause.Chain, cause.WaitLimit = chain, record.WaitLimit
+	cause := c.explainBlockers(blockers, harms, record.WaitLimit)
+	if cause.Holds > 0 && cause.Program == "" { // unrelated programs have each had slow holds
+		worst := having(blockers, byProgram, mainValue(blockers, byProgram, 0))
+		cause = c.explainBlockers(worst, harms, record.WaitLimit)
+	}
+	if cause.Kind == SlowCommits {
+		return cause
+	}
+	cause.WaitLimit = record.WaitLimit
+	if cause.Kind == ShortLimit {
+		return cause
+	}
+	cause.Chain = chain
 	if victims := mainValue(harms, byProgram, 0); cause.isOfBlocker() && victims != cause.Program {
-		cause.Others = meanLength(having(c.holds[harms[0].Pattern], byProgram, victims))
+		cause.Others = medianLength(having(c.holds[harms[0].Pattern], byProgram, victims))
 	}
-	cause.EndsWithWaits = len(blockers) >= sustained && shareOf(sample, c.endsItsBlocker) >= nearlyAll
-	hasWriter := func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" }
-	if shareOf(harms, hasWriter) >= most {
-		cause.Writer = lastOf(where(harms, hasWriter)).Known.Writer
-	}
-	if slots := median(blockers, slotsOf); slots > 1 && slots != unlimited {
-		cause.Slots = slots
-	}
-	if cause.Kind == "" && record.WaitLimit > 0 && float64(record.WaitLimit) < cause.Is {
-		cause = Cause{
-			Kind: ShortLimit, Culprit: c.culpritOf(callsOf(harms)), WaitLimit: record.WaitLimit, Was: cause.Is,
-		}
+	c.addCircumstances(&cause, blockers, sample)
+	if cause.Program != "" && cause.Kind != "" && cause.Measure != Rate {
+		c.apportion(&cause, examined(all))
 	}
 	return cause
+}
+
+// withoutStragglers leaves out the few harms that came after a pause, which would dilute the figures of the others.
+func (c *comparison) withoutStragglers(harms []*Harm) (*comparison, []*Harm) {
+	for _, s := range clustersOf(harms, lasting) {
+		if weightOf(endedIn(harms, s)) >= most*weightOf(harms) {
+			main := Span{c.From, s.To}
+			return &comparison{c.judgment, main, c.troubled}, endedIn(harms, main)
+		}
+	}
+	return c, harms
+}
+
+// addCircumstances adds what the waits show beyond the blockers' figures.
+func (c *comparison) addCircumstances(cause *Cause, blockers blame, waits []*Harm) {
+	cause.EndsWithWaits = len(blockers) >= sustained && shareOf(waits, c.endsItsBlocker) >= nearlyAll
+	switch {
+	case shareOf(waits, (*Harm).holdsItsBlocker) >= most:
+		*cause = Cause{Kind: OwnLock, Culprit: cause.Culprit, WaitLimit: cause.WaitLimit}
+	case cause.EndsWithWaits && shareOf(waits, (*Harm).isBehindItsProcess) >= most:
+		*cause = Cause{Kind: OwnLock, Culprit: cause.Culprit, WaitLimit: cause.WaitLimit, EndsWithWaits: true}
+	}
+	hasWriter := func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" }
+	if shareOf(waits, hasWriter) >= most {
+		cause.Writer = lastOf(where(waits, hasWriter)).Known.Writer
+	}
+	if slots := blockers.slots(); slots > 1 {
+		cause.Slots = slots
+	}
+}
+
+// slots returns the size of the blockers' semaphore, or 1.
+func (b blame) slots() int64 {
+	if slots := median(b, slotsOf); slots != unlimited {
+		return slots
+	}
+	return 1
 }
 
 func (c *Cause) isOfBlocker() bool { return c.Kind == Blocker || c.Kind == LongHold }
 
-// explainBlockers says what was unusual about the holds that caused some waiting. Waiting grows with the hold time
-// and the number of requests, so it names the factor that grew.
-func (c *comparison) explainBlockers(blockers blame, harms []*Harm) Cause {
-	cause := Cause{Culprit: c.culpritOf(callsOf(blockers))}
-	pattern := mainValue(blockers, byPattern, 0)
-	c.compare(&cause, pattern, HoldTime, meanLength)
+// blocking describes the holds of the program that has caused most of some waiting, or of all if none has.
+type blocking struct {
+	Cause           // the culprit, and the medians of its holds
+	pattern string  // of the blockers
+	typical int64   // the length of the hold that its victims met
+	usual   int64   // that of its earlier holds on the same keys, or 0
+	long    []*Hold // its holds during the span that were about as long as the typical one, or longer
+}
 
-	if hadSlowTwins := cause.Was > 0 && cause.Others >= grownFactor*cause.Was; hadSlowTwins {
-		cause.Client = ""
-		c.compare(&cause, pattern, HoldTime, meanLength)
+func (c *comparison) blockingOf(blockers blame) blocking {
+	b := blocking{Cause: Cause{Culprit: c.culpritOf(callsOf(blockers))}}
+	isOfProgram := func(h *Hold) bool { return b.Program == "" || h.Program == b.Program }
+	blockers = where(blockers, isOfProgram)
+	b.pattern, b.typical = mainValue(blockers, byPattern, 0), median(blockers, lengthOf)
+
+	isLong := func(h *Hold) bool { return isOfProgram(h) && grownFactor*h.Length() >= b.typical }
+	b.long = where(c.during(b.pattern), isLong)
+	b.Rollout = c.rolloutOf(b.Program, callsOf(where(c.holds[b.pattern], isLong)))
+	if hasSlowTwins := len(b.long) > 0 && shareHaving(b.long, byClient, b.Client) < clearlyMost; hasSlowTwins {
+		b.Client, b.Example = "", cmp.Or(b.Example, b.Client)
 	}
+	c.compare(&b.Cause, b.pattern, HoldTime, medianLength)
 
-	worst := slices.MaxFunc(blockers, func(a, b *Hold) int { return cmp.Compare(a.Weight, b.Weight) })
+	keys := groupBy(blockers, byKey)
+	comparable := where(c.baseline(b.pattern), func(h *Hold) bool { return isOfProgram(h) && keys[h.Key] != nil })
+	b.usual = int64(b.Was)
+	if len(comparable) >= leastBaseline {
+		b.usual = median(comparable, lengthOf)
+	}
+	return b
+}
+
+// explainBlockers says what was unusual about the holds that caused some waiting.
+func (c *comparison) explainBlockers(blockers blame, harms []*Harm, waitLimit int64) Cause {
+	b := c.blockingOf(blockers)
 	if shareOf(blockers, (*Hold).isLost) >= most {
-		lost := lastOf(where(blockers, (*Hold).isLost))
-		return Cause{Kind: lost.lossKind(), Culprit: cause.Culprit, Lease: lost.Lease, Renewals: lost.Renewals}
+		lost := where(blockers, (*Hold).isLost)
+		last, who := lastOf(lost), c.culpritOf(callsOf(lost))
+		who.Rollout = b.Rollout
+		return Cause{Kind: last.lossKind(), Culprit: who, Lease: last.Lease, Renewals: last.Renewals, Since: last.lastHeard()}
 	}
-	if worst.Weight >= most*weightOf(blockers) && worst.Length() >= second {
-		cause.Kind, cause.Is, cause.Others, cause.Token = LongHold, float64(worst.Length()), 0, worst.Token
-		cause.Client, cause.Key, cause.Source = worst.Client, worst.Key, worst.Source
+	if shareOf(blockers, func(h *Hold) bool { return c.waitedForCommits(h, b.usual) }) >= most {
+		return Cause{Kind: SlowCommits}
+	}
+	if cause, isFound := c.stuckHolds(blockers, &b); isFound {
 		return cause
 	}
-	if changed, isFound := c.changedSetting(cause.Culprit, blockers, SlotCount); isFound {
+	if changed, isFound := c.changedSetting(b.Culprit, blockers, SlotCount); isFound {
 		return changed
 	}
+	return c.explainLoad(&b, harms, waitLimit)
+}
 
-	isStranger := cause.Program != "" && cause.Program != mainValue(harms, byProgram, 0)
-	isNewcomer := isStranger && shareHaving(c.baseline(pattern), byProgram, cause.Program) < 1-nearlyAll
-	requests := c.compareRates(harms)
-	hasSlowedDown := cause.growth() >= grownFactor
+// stuckHolds reports whether one long hold has caused most of the waiting, or one for each slot of a semaphore.
+func (c *comparison) stuckHolds(blockers blame, b *blocking) (cause Cause, isFound bool) {
+	sorted := slices.SortedStableFunc(slices.Values(blockers), byBlame)
+	stuck := where(sorted[:min(int64(len(sorted)), blockers.slots())], func(h *Hold) bool {
+		return h.Length() >= second && grownFactor*h.Weight >= sorted[0].Weight
+	})
+	length := median(stuck, lengthOf)
+	isOrdinaryLoad := len(stuck) > 1 && length < grownFactor*b.usual
+	if weightOf(stuck) < most*weightOf(blockers) || isOrdinaryLoad {
+		return cause, false
+	}
+	cause = Cause{Kind: LongHold, Culprit: c.culpritOf(callsOf(stuck)), Measure: HoldTime, Since: spanOf(stuck).From}
+	cause.Is, cause.Was, cause.Rollout = float64(length), float64(b.usual), 0 // so few holds don't show a version
+	if len(stuck) == 1 {
+		cause.Token = stuck[0].Token
+	} else {
+		cause.Holds = int64(len(where(stuck, func(h *Hold) bool { return cause.Program == "" || cause.blames(h) })))
+	}
+	return cause, true
+}
+
+// explainLoad explains waiting that is spread over many holds. It grows with the hold time and the number of requests,
+// so the cause is the factor that grew.
+func (c *comparison) explainLoad(b *blocking, harms []*Harm, waitLimit int64) Cause {
+	cause := b.Cause
+	isStranger := b.Program != "" && b.Program != mainValue(harms, byProgram, 0)
+	isNewcomer := isStranger && shareHaving(c.baseline(b.pattern), byProgram, b.Program) < 1-nearlyAll
+	requests, grants := c.compareRates(harms)
+	isBusier := requests.growth() >= grownFactor
+	hasSlowedDown := b.growth() >= grownFactor && b.typical >= grownFactor*b.usual
+	hasSlowHolds := b.usual > 0 && len(b.long) > 0 && exceeds(b.typical, b.usual, holdMargin)
+	mayBeRetries := grants.growth() < frequentFactor && (hasSlowHolds || harms[0].Symptom == FailedTry)
 	switch {
-	case hasSlowedDown && (cause.growth() >= requests.growth() || cause.Client != ""):
-		cause.Kind, cause.Is = Shift, float64(median(blockers, lengthOf)) // the mean hides them among ordinary holds
+	case hasSlowedDown && (b.growth() >= requests.growth() || b.Client != "" || mayBeRetries):
+		cause.Kind = Shift
 	case isNewcomer:
-		cause.Kind, cause.Others = Blocker, 0
-	case requests.growth() >= grownFactor:
+		cause.Kind, cause.Is, cause.Others = Blocker, max(b.Is, medianLength(b.long)), 0
+	case isBusier && !mayBeRetries:
 		return requests
+	case !isStranger && waitLimit > 0 && waitLimit < max(int64(b.Is), c.usualWait(harms)):
+		length := cmp.Or(medianLength(b.long), float64(b.typical))
+		return Cause{Kind: ShortLimit, Culprit: c.culpritOf(callsOf(harms)), Was: length}
+	case hasSlowHolds:
+		slow := where(b.long, func(h *Hold) bool { return b.Client == "" || h.Client == b.Client })
+		cause.Kind, cause.Holds = Shift, int64(math.Round(weightOf(slow)))
+		cause.Is, cause.Was, cause.Others = medianLength(slow), float64(b.usual), 0
 	case isStranger:
 		cause.Kind, cause.Others = Blocker, 0
+	default:
+		cause.Rollout = 0
 	}
 	return cause
 }
 
-// compareRates compares the requests for the harms' key, or else their pattern, with those of the baseline.
-// Its figures are 0 if there are too few.
-func (c *comparison) compareRates(harms []*Harm) Cause {
-	cause := Cause{Kind: Shift, Measure: Rate, Culprit: c.culpritOf(callsOf(harms))}
+// usualWait returns how long the harmed program used to wait if it had to, or 0.
+func (c *comparison) usualWait(harms []*Harm) int64 {
+	usual := having(c.baseline(harms[0].Pattern), byProgram, mainValue(harms, byProgram, 0))
+	return median(where(usual, (*Hold).hasWaited), func(h *Hold) int64 { return h.Waited })
+}
+
+// compareRates compares the requests for the harms' key, or else their pattern, with those of the baseline. It does
+// the same for the granted ones, which a client's retries don't add to.
+func (c *comparison) compareRates(harms []*Harm) (all, granted Cause) {
 	requests := c.requests(harms[0].Pattern)
+	key := mainValue(harms, byKey, clearlyMost)
+	if key != "" {
+		requests = having(requests, byKey, key)
+	}
+	during := endedIn(requests, c.Span)
+	wasTaken := func(h *Hold) bool { // then even one request had to wait, as it does for a leader's key
+		return h.Slots <= 1 && h.Shared(Span{c.From - Revisable, c.From}).Length() >= Revisable/2
+	}
+	if weightOf(during) < leastRequests || slices.ContainsFunc(c.blocked[key], wasTaken) {
+		return Cause{}, Cause{}
+	}
+	all = c.compareRate(requests)
+	all.Culprit = c.culpritOf(during)
+	all.Rollout = cmp.Or(all.Rollout, c.rolloutOf(all.Program, requests)) // a queue takes some time to build up
+	return all, c.compareRate(where(requests, func(r *Call) bool { return r.Token != 0 }))
+}
+
+// compareRate has no figures if the baseline is too short.
+func (c *comparison) compareRate(requests []*Call) Cause {
 	earlier := Span{c.From, c.From - 1}
 	for _, seen := range c.FirstSeen {
 		earlier.From = min(earlier.From, seen)
 	}
-	if cause.Key != "" {
-		requests = having(requests, byKey, cause.Key)
-	}
-	during := endedIn(requests, c.Span)
 	usual := where(endedIn(requests, earlier), func(r *Call) bool { return !r.overlapsAny(c.troubled) })
 	usualTime := earlier.Length()
 	for _, s := range united(c.troubled, 0) {
 		usualTime -= max(0, s.Shared(earlier).Length())
 	}
-	if weightOf(during) < leastRequests || usualTime < minute {
-		return cause
+	if usualTime < minute {
+		return Cause{}
 	}
-	cause.Culprit = c.culpritOf(during)
-	cause.Is, cause.Was = perMinute(weightOf(during), c.Length()), perMinute(max(1, weightOf(usual)), usualTime)
-	return cause
+	is := perMinute(weightOf(endedIn(requests, c.Span)), c.Length())
+	return Cause{Kind: Shift, Measure: Rate, Is: is, Was: perMinute(max(1, weightOf(usual)), usualTime)}
+}
+
+func (h *Harm) gaveUp() bool {
+	return h.Symptom == Timeout || h.Symptom == FailedTry || h.Symptom == Cancelled
 }
 
 // requests returns the calls of a pattern that got a lock or gave up, the earliest end first.
 func (j *judgment) requests(pattern string) []*Call {
-	gaveUp := func(h *Harm) bool { return h.Symptom == Timeout || h.Symptom == FailedTry || h.Symptom == Cancelled }
 	ended := where(j.holds[pattern], func(h *Hold) bool { return !h.IsOpen })
-	calls := append(callsOf(ended), callsOf(where(j.harms[pattern], gaveUp))...)
+	calls := append(callsOf(ended), callsOf(where(j.harms[pattern], (*Harm).gaveUp))...)
 	slices.SortStableFunc(calls, byEnd)
 	return calls
 }
@@ -211,10 +258,38 @@ func perMinute(n float64, length int64) float64 {
 	return math.Round(100*n*minute/float64(max(length, second))) / 100
 }
 
+// addRequestTotals adds to each count of an episode how many requests for its place were answered since the one before.
+// A job's starts are left out, because the sample lacks the skipped ones.
+func (j *judgment) addRequestTotals(e *Episode) {
+	holds := j.holds[e.Pattern]
+	if len(holds) == 0 || holds[0].IsRun {
+		return
+	}
+	sums := make([]float64, len(e.Counts))
+	add := func(c *Call, answered int64) {
+		if !e.has(answered) || len(e.Keys) == 1 && c.Key != e.Keys[0] {
+			return
+		}
+		sums[slices.IndexFunc(e.Counts, func(n Count) bool { return n.To/minute >= answered/minute })] += c.Weight
+	}
+	for _, h := range holds {
+		add(&h.Call, h.From)
+		isAtEdge := h.To/Step == e.From/Step || h.To/Step == e.To/Step // the sums are exact for whole steps and patterns
+		isOfOtherKey := len(e.Keys) == 1 && h.Key != e.Keys[0] && e.has(h.From)
+		e.IsTotalRough = e.IsTotalRough || h.Weight != 1 && (isAtEdge || isOfOtherKey)
+	}
+	for _, h := range where(j.harms[e.Pattern], (*Harm).gaveUp) {
+		add(&h.Call, h.To)
+	}
+	for i, sum := range sums {
+		e.Counts[i].Of = int64(math.Round(sum))
+	}
+}
+
 // cooldownBehind reports whether most of some requests ended while their key cooled down.
 func (c *comparison) cooldownBehind(harms []*Harm) (cause Cause, isFound bool) {
 	var cooling []*Hold
-	for _, w := range harms {
+	for _, w := range where(harms, func(w *Harm) bool { return w.Behind.Token == 0 }) {
 		isCooling := func(h *Hold) bool {
 			return h.Cooldown > 0 && Span{h.To, h.To + h.Cooldown}.has(w.To-w.Length()/2)
 		}
@@ -229,11 +304,4 @@ func (c *comparison) cooldownBehind(harms []*Harm) (cause Cause, isFound bool) {
 	cause.Is = float64(median(cooling, cooldownOf))
 	cause.Was = float64(median(c.baseline(cooling[0].Pattern), cooldownOf))
 	return cause, true
-}
-
-// endsItsBlocker reports whether a hold ended just after its waiter had given up, as if it had waited for that waiter.
-func (j *judgment) endsItsBlocker(w *Harm) bool {
-	return w.Symptom == Timeout && w.Length() >= second && slices.ContainsFunc(j.blocked[w.Key], func(h *Hold) bool {
-		return h.From <= w.From && !h.IsOpen && Span{w.To, w.To + endsWithin}.has(h.To)
-	})
 }

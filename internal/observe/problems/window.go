@@ -13,6 +13,8 @@ const (
 	// that matter singly.
 	keptAlike = 16
 	keptRare  = 64
+	// noticeableHold is the length from which holds are sampled apart from quick ones, which could crowd them out.
+	noticeableHold = 250
 	// maxGroups limits the groups of calls that are alike in one Step, and maxClients the clients.
 	maxGroups  = 1024
 	maxClients = 1024
@@ -39,6 +41,7 @@ type alike struct {
 	pattern, program string
 	ending           Ending
 	isLong, isTry    bool
+	isContended      bool // it has waited or blocked, or was long enough to do so
 }
 
 // group keeps each stride-th call.
@@ -57,7 +60,8 @@ func (w *Window) Add(h *Hold, isTry bool) {
 	if _, isKnown := s.clients[h.Client]; !isKnown && len(s.clients) < maxClients {
 		s.clients[strings.Clone(h.Client)] = h.Program
 	}
-	id := alike{h.Pattern, h.Program, h.Ending, h.Length() >= second, isTry}
+	id := alike{pattern: h.Pattern, program: h.Program, ending: h.Ending, isLong: h.Length() >= second, isTry: isTry}
+	id.isContended = h.hasWaited() || h.HasBlocked || h.Length() >= noticeableHold
 	limit, room := keptAlike, maxGroups
 	if id.isLong || h.Ending > Errored {
 		limit = keptRare

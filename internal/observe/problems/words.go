@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,12 +30,12 @@ var wordings = map[Symptom]wording{
 	FailedRun:      {"job", "Job failed", "run", "N failed"},
 	MissedRun:      {"job", "Runs missed", "run", "N didn't take place"},
 	JobAlert:       {"job", "", "time", "The job needed attention N"},
-	Rejected:       {"rejected", "Requests rejected", "attempt", "The server rejected N"},
+	Rejected:       {"rejected", "Requests rejected", "request", "The server rejected N"},
 	Timeout:        {"requests", "Timeouts", "request", "N timed out"},
 	Errors:         {"errors", "Errors", "hold", "N ended in an error"},
 	Cancelled:      {"requests", "Waits cancelled", "wait", "Clients cancelled N of a second or longer"},
 	Wait:           {"waits", "Long waits", "wait", "N took a second or longer"},
-	FailedTry:      {"requests", "Tries failed", "request", "N found the lock taken"},
+	FailedTry:      {"requests", "Tries failed", "request", "N ended in a failed try"},
 	SettingChanged: {"usage", "Setting changed", "", ""},
 	HoldsChanged:   {"requests", "Longer holds", "", ""},
 	RateChanged:    {"requests", "More requests", "", ""},
@@ -78,7 +79,9 @@ func (p Part) Harm() string {
 		return "The job needed attention."
 	case atLeast:
 		count = "at least " + count
-	case sum.Of > 0 && len(p) == 1:
+	case len(p) == 1 && p[0].hasTotals() && p[0].IsTotalRough:
+		count = fmt.Sprintf("%d of about %s", sum.N, recent.Count(int(sum.Of), w.unit))
+	case len(p) == 1 && p[0].hasTotals() && sum.Of > 1:
 		count = fmt.Sprintf("%d of %s", sum.N, recent.Count(int(sum.Of), w.unit))
 	}
 	text := capitalized(strings.Replace(w.harm, "N", count, 1))
@@ -86,6 +89,11 @@ func (p Part) Harm() string {
 		text += ", the longest " + spoken(longest)
 	}
 	return text + "."
+}
+
+// hasTotals reports whether each of an episode's counts has its denominator. Version 0.9.0 stored it only for errors.
+func (e *Episode) hasTotals() bool {
+	return e.size() > 0 && !slices.ContainsFunc(e.Counts, func(c Count) bool { return c.Of < c.N })
 }
 
 // Cause says why it happened.
@@ -108,11 +116,23 @@ func (p Part) Cause() string {
 	if !e.Cause.beginsWithName(text) {
 		text = capitalized(text)
 	}
-	text = p.whichTime() + text
+	text = p.whichTime() + text + "."
 	if e.Cause.Rollout != 0 {
-		return text + ". It began with a rollout."
+		text += " It began with a rollout."
 	}
-	return text + "."
+	return text + e.shareText()
+}
+
+// shareText says how much of the harm the culprit explains, unless that is all of it.
+func (e *Episode) shareText() string {
+	switch c := &e.Cause; {
+	case c.Of == 0:
+		return ""
+	case c.Of == e.size():
+		return fmt.Sprintf(" That explains %d of %d.", c.Explains, c.Of)
+	default:
+		return fmt.Sprintf(" That explains %d of the %d that were examined.", c.Explains, c.Of)
+	}
 }
 
 func (c *Cause) who() string { return cmp.Or(c.Client, c.Program, "clients") }
@@ -137,9 +157,15 @@ func (e *Episode) causeText(who string) string {
 	case Deadlock:
 		return "the clients were in a deadlock"
 	case LongHold:
-		return fmt.Sprintf("%s kept one hold on %s for %s%s", who, place, spoken(c.Is), insteadOf(c.Was, c.Is))
+		length := spoken(c.Is) + insteadOf(c.Was, c.Is)
+		if c.Holds > 1 {
+			return fmt.Sprintf("%s kept %d holds on %s for about %s", who, c.Holds, place, length)
+		}
+		return fmt.Sprintf("%s kept one hold on %s for %s", who, place, length)
+	case OwnLock:
+		return fmt.Sprintf("%s waited for %s, which the same process already held", who, cmp.Or(c.Key, "a lock"))
 	case Blocker:
-		return fmt.Sprintf("%s held %s for %s on average", who, place, spoken(c.Is))
+		return fmt.Sprintf("%s held %s for about %s at a time", who, place, spoken(c.Is))
 	case Held:
 		return "the job was started, but " + c.OtherClient + " held its key"
 	case Shift:
@@ -177,7 +203,7 @@ func (e *Episode) causeText(who string) string {
 		return c.lossText()
 	}
 	if c.Is > 0 {
-		return "nothing stands out, and holds took " + spoken(c.Is) + " on average"
+		return "nothing stands out, and a typical hold took " + spoken(c.Is)
 	}
 	return "the records don't show why"
 }
@@ -195,6 +221,11 @@ func (e *Episode) shiftText(who string) string {
 		return fmt.Sprintf("requests rose from %s to %s", was, is)
 	case c.Measure == HoldTime && e.Symptom == Unprotected:
 		return fmt.Sprintf("the locks of %s were released at once, after %s instead of %s", who, is, was)
+	case c.Measure == HoldTime && c.Holds > 0 && e.Length() >= Revisable: // the count has stopped with the baseline
+		return fmt.Sprintf("some holds of %s took about %s instead of the usual %s", who, is, was)
+	case c.Measure == HoldTime && c.Holds > 0:
+		return fmt.Sprintf("%s of %s took about %s instead of the usual %s",
+			recent.Count(int(c.Holds), "hold"), who, is, was)
 	case c.Measure == HoldTime:
 		return fmt.Sprintf("the holds of %s took %s instead of %s", who, is, was)
 	case c.Measure == ErrorShare && usual == 0:
