@@ -85,7 +85,7 @@ func TestTheLinkToAnOutageOutlastsTheNextOne(t *testing.T) {
 		if got := strings.Join(states, ", "); got != "a leader -30, b leader 3" || len(page.Nodes.Lanes) != 3 {
 			t.Errorf("got the nodes %s", got)
 		}
-		if !strings.HasSuffix(page.Cause, " No lost locks were recorded.") {
+		if !strings.Contains(page.Cause, "No lock is known to have been lost.") {
 			t.Errorf("got %q, which doesn't say whether locks were lost", page.Cause)
 		}
 		page = w.pageOf(w.wantRows("since=1h", "earlier | Unplanned failover | b").Rows[0])

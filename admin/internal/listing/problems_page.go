@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -23,18 +24,17 @@ type Page struct {
 // Page returns the page of the row with an ID, or nil. It covers the occurrences that reach into a span, each in full,
 // so a link follows an ongoing problem to its end and ignores later repeats.
 func (s *Sources) Page(id string, during problems.Span, attention *diagnosis.Attention, now int64) *Page {
-	linked := s.judgedEntry(id, during, now)
+	l := s.listing(during, scope.Scope{}, now, false)
 	var e *entry
+	if p := s.Store.Find(id, during); p != nil {
+		e = l.judgedEntry(cmp.Or(p.During(during), p)) // later evidence may have moved it
+	}
 	if len(attention.Items) > 0 {
 		sinceLink := s.Listing(problems.Span{From: min(during.From, now), To: now}, scope.Scope{}, now)
-		e = sinceLink.concernOf(id, linked, attention)
+		e = cmp.Or(sinceLink.concernOf(id, e, attention), e)
 	}
-	switch {
-	case e != nil:
-	case linked != nil:
-		e = linked
-	default:
-		e = s.listing(during, scope.Scope{}, now, false).detectedEntry(id)
+	if e == nil {
+		e = l.detectedEntry(id)
 	}
 	if e == nil {
 		return nil
@@ -49,23 +49,19 @@ func (s *Sources) Page(id string, during problems.Span, attention *diagnosis.Att
 	if slices.Contains([]string{"outage", "node", "nodes", "stall"}, e.Kind) {
 		p.Nodes = s.nodeLanes(x.Explained, now)
 	}
-	if e.Kind == "outage" && e.concern == nil {
-		x.Cause += s.lossesText(x.Explained)
-	}
 	return p
 }
 
-// judgedEntry returns the part of a judged problem that a link refers to, or nil.
-func (s *Sources) judgedEntry(id string, during problems.Span, now int64) *entry {
-	p := s.Store.Find(id, during)
-	if p == nil {
-		return nil
+// judgedEntry returns the row that the list has for a problem. One that went into a fault's row keeps its own page.
+func (l *Listing) judgedEntry(p *problems.Problem) *entry {
+	alone := *l
+	alone.judged = []*problems.Problem{p}
+	for _, e := range alone.entries() {
+		if e.judged != nil {
+			return e
+		}
 	}
-	part := p.During(during)
-	if part == nil { // later evidence has moved it
-		part = p
-	}
-	return &entry{Fact: part.Fact(now), judged: part}
+	return &entry{Fact: p.Fact(l.Now), judged: p}
 }
 
 // concernOf returns the list's row for a concern that has the ID, or that is the present state of the linked part of
@@ -163,16 +159,17 @@ func (e *entry) explanation(now int64) problems.Explanation {
 // or if there is none.
 func (e *entry) addConcern(x *problems.Explanation, now int64) {
 	x.Present = e.concern.Sentences()
+	own := e.concern.Fact(now)
 	isGroup := e.concern.Incident != nil && e.concern.Key == ""
 	switch {
-	case e.judged == nil, x.Symptom == problems.JobAlert:
+	case e.judged == nil, x.Symptom == problems.JobAlert && own.Title == e.Title:
 		x.Harm, x.Cause, x.Present = x.Present[0], "", x.Present[1:]
 	case e.Kind == "deadlock":
 		x.Harm, x.Cause, x.Present, x.Keys = x.Present[0], x.Harm, x.Present[1:], e.Keys
 	case isGroup:
 		x.Harm, x.Present = x.Present[0], x.Present[1:]
-	case x.Symptom == problems.FailedRun && e.concern.Fact(now).Run.Token == e.judged.Main().Cause.Token:
-		x.Present = x.Present[1:] // the cause describes the same run
+	case x.Symptom == problems.FailedRun && own.Run.Token != 0:
+		x.Present = x.Present[1:] // the cause describes the last failed run too
 	}
 
 	isUnsaid := func(past *entry) bool {
@@ -189,21 +186,4 @@ func (e *entry) addConcern(x *problems.Explanation, now int64) {
 		}
 		x.Effects = append(x.Effects, effect)
 	}
-}
-
-// lossesText answers the first question about an outage, unless its row counts lost locks. It begins with a space.
-func (s *Sources) lossesText(outage problems.Span) string {
-	around := problems.Span{From: outage.From - sameTime, To: outage.To + sameTime}
-	isLoss := func(e *problems.Episode) bool {
-		return (e.Symptom == problems.Lost || e.Symptom == problems.Overlap) && e.Overlaps(around)
-	}
-	coverage := s.Store.Coverage()
-	end := problems.Span{From: outage.To, To: outage.To}
-	switch {
-	case slices.ContainsFunc(s.Store.Episodes(), isLoss):
-		return ""
-	case !slices.ContainsFunc(coverage.Judged, end.Overlaps), slices.ContainsFunc(coverage.Partial, around.Overlaps):
-		return " It isn't known whether locks were lost."
-	}
-	return " No lost locks were recorded."
 }

@@ -8,9 +8,8 @@ import (
 const (
 	// maxOthers limits Explanation.Others.
 	maxOthers = 20
-	// nearStart is how far apart two episodes may begin to suggest a common cause. Without it, every page would name
-	// the chronic problems.
-	nearStart = 5 * minute
+	// nearStart is how far apart two episodes may begin to suggest a common cause.
+	nearStart = minute
 )
 
 // Other is an episode of another program.
@@ -26,23 +25,34 @@ type Other struct {
 // AddOthers names the other programs that had an episode in the explained time, which points to a shared database or
 // machine. The one that began closest to this problem comes first. own has the IDs of the page's own problems.
 func (x *Explanation) AddOthers(all []*Problem, own []string) {
-	distance := func(s Span) int64 { return max(s.From-x.Explained.From, x.Explained.From-s.From) }
 	var found []Other
-	for _, p := range all {
-		if slices.Contains(own, p.ID) {
-			continue
-		}
-		isNamed := map[string]bool{"": true, x.Culprit.Program: true}
+	for _, p := range where(all, func(p *Problem) bool { return !slices.Contains(own, p.ID) }) {
 		for _, e := range slices.Concat(p.Parts...) {
-			program := cmp.Or(e.Cause.Program, cmp.Or(e.Programs...))
-			if isNamed[program] || !e.Overlaps(x.Explained) || distance(e.Span) > nearStart {
-				continue
+			if coincide(e.Span, x.Explained) {
+				program, key := cmp.Or(e.Cause.Program, cmp.Or(e.Programs...)), cmp.Or(cmp.Or(e.Keys...), e.Pattern)
+				found = append(found, Other{program, p.ID, Part{e}.title(), e.place(), key, e.Span})
 			}
-			isNamed[program] = true
-			key := cmp.Or(cmp.Or(e.Keys...), e.Pattern)
-			found = append(found, Other{program, p.ID, Part{e}.title(), e.place(), key, e.Span})
 		}
 	}
-	slices.SortStableFunc(found, func(a, b Other) int { return cmp.Compare(distance(a.Span), distance(b.Span)) })
-	x.Others = found[:min(len(found), maxOthers)]
+
+	isNamed := map[string]bool{"": true, x.Culprit.Program: true}
+	for _, other := range found { // the gravest first
+		if !isNamed[other.Program] {
+			isNamed[other.Program] = true
+			x.Others = append(x.Others, other)
+		}
+	}
+	slices.SortStableFunc(x.Others, func(a, b Other) int {
+		return cmp.Compare(startsApart(a.Span, x.Explained), startsApart(b.Span, x.Explained))
+	})
+	x.Others = x.Others[:min(len(x.Others), maxOthers)]
 }
+
+// coincide reports whether two spans overlap, and either began together or share most of their time.
+// A mere overlap would put the chronic problems on every page.
+func coincide(a, b Span) bool {
+	sharesMost := 2*a.Shared(b).Length() >= max(a.Length(), b.Length())
+	return a.widened(Step).Overlaps(b) && (startsApart(a, b) <= nearStart || sharesMost)
+}
+
+func startsApart(a, b Span) int64 { return max(a.From-b.From, b.From-a.From) }

@@ -69,3 +69,57 @@ func TestAStoredDeadlockKeepsItsKeys(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
+	var all []*Problem
+	add := func(program string, from, to int64) {
+		e := &Episode{Symptom: Timeout, Span: Span{from * second, to * second}, Programs: []string{program}}
+		all = append(all, &Problem{ID: program, Parts: []Part{{e}}})
+	}
+	add("lagging", 1120, 1300)
+	add("together", 1002, 1010)
+	add("together", 1030, 1300)
+	add("chronic", 0, 5000)
+	add("brief", 1200, 1201)
+	add("before", 950, 960)
+	add("culprit", 1000, 1300)
+	add("own", 1000, 1300)
+
+	x := Explanation{Explained: Span{1000 * second, 1300 * second}, Culprit: Culprit{Program: "culprit"}}
+	x.AddOthers(all, []string{"own"})
+	var got []string
+	for _, other := range x.Others {
+		got = append(got, other.Program)
+	}
+	if want := []string{"together", "lagging"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTheLogsBeginBeforeTheHarmAlsoWithoutAStoredOnset(t *testing.T) {
+	for want, cause := range map[int64]Cause{
+		20:  {Kind: LongHold, Since: 20 * second, Is: 200 * second},
+		30:  {Kind: LongHold, Is: 90 * second},
+		85:  {Kind: NoRenewal, Lease: 15 * second},
+		100: {Kind: Exit},
+	} {
+		e := Episode{Span: Span{100 * second, 120 * second}, Cause: cause}
+		if got := e.Onset(); got != want*second {
+			t.Errorf("%+v: got %d, want %d s", cause, got, want)
+		}
+	}
+}
+
+func TestTheSuspectIsNeverAVictimFromAnotherProgram(t *testing.T) {
+	for want, culprit := range map[string]Culprit{
+		"db-1 export": {Program: "db-* export", Client: "db-1 export"},
+		"db-2 export": {Program: "db-* export", Example: "db-2 export"},
+		"web-1 shop":  {Program: "web-* shop"},
+		"":            {Program: "db-* export"},
+	} {
+		e := Episode{Clients: []string{"web-1 shop"}, Cause: Cause{Culprit: culprit}}
+		if got := e.Suspect(); got != want {
+			t.Errorf("%+v: got %q, want %q", culprit, got, want)
+		}
+	}
+}

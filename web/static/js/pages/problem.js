@@ -1,7 +1,7 @@
 // The page of one problem: its harm, its cause and the evidence, and then what to do. The server writes the sentences.
 import { html, Badge, Empty, Key, Name, Title } from '../ui.js';
 import { Actions, Cause } from '../attention.js';
-import { clientLink, counted, linkTo, patternLink, programName } from '../contention/text.js';
+import { clientLink, counted, isOneKey, linkTo, patternLink, programName } from '../contention/text.js';
 import { Explain } from '../explain.js';
 import { keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
@@ -25,7 +25,8 @@ import { chosenTeam, managesKey } from '../team.js';
 /** How often the problem is requested, in ms. */
 const interval = 5000;
 
-/** How many of the other programs the page names. */
+/** How many keys, and how many of the other programs, the page names. */
+const firstKeys = 6;
 const firstOthers = 5;
 
 function linkedProblem() {
@@ -164,14 +165,15 @@ function Involved({ of: { row, culprit, also = [], keys = [], clients = [], patt
   const keyThen = (key) =>
     html`<a href=${evidenceLink('/key', { key }, times[0].from, last.to)}><${Key} of=${key} whole link=${false} /></a>`;
   const others = also.map((other) => html`${culpritLink(other)}: ${counted(other.n ?? 0, row.unit ?? 'time')}`);
+  const shownKeys = row.severe ? keys : keys.slice(0, firstKeys); // somebody has to check the data behind each
   const isOneJob = row.kind === 'job' && keys.length <= 1;
   const facts = [
     ['Caused by', !isOneJob && culpritLink(culprit)],
     ['Acquired in', culprit.source && html`<code>${keyText(culprit.source)}</code>`],
     ['Also caused by', list(others)],
     ['Affected clients', list(clients.filter((name) => name !== culprit.client).map(clientLink))],
-    ['Pattern', pattern && pattern !== row.where && patternLink({ pattern, namespace: '' })],
-    ['Affected keys', keys.some((key) => key !== row.where) && list(keys.map(keyThen))],
+    ['Pattern', pattern !== row.where && !isOneKey(pattern) && patternLink({ pattern, namespace: '' })],
+    [shownKeys.length < keys.length ? 'Most affected keys' : 'Affected keys', keys.some((key) => key !== row.where) && list(shownKeys.map(keyThen))],
   ];
   if (!facts.some(([, value]) => value)) return null;
   return html`<section class="card involved">

@@ -62,8 +62,8 @@ export function timelineKeys({ symptom, measure, culprit, chain = [], keys = [],
 export function figuresOf({ symptom, measure, culprit, chain, pattern, row }) {
   if (row.kind === 'job') return null;
   if (commitKinds.includes(row.kind)) return { only: ['Mean commit'], field: 'commit_ms' };
-  if (symptom === 'rejected') return { only: ['Requests'], field: 'requests', pattern: culprit.key ?? pattern };
-  if (measure === 'rate') return { only: ['Requests'], field: 'requests', pattern };
+  const isBurst = symptom === 'rejected' && !culprit.key; // a key's timeline shows that better
+  if (isBurst || measure === 'rate') return { only: ['Requests'], field: 'requests', pattern };
   if (measure !== 'hold') return null;
   const held = chain?.at(-1)?.waits_for ?? pattern;
   return { only: ['Mean hold'], field: 'hold_ms', pattern: held, program: culprit.program };

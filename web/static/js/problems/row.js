@@ -82,7 +82,7 @@ export function When({ of: parts }) {
   if (!parts) return html`<span class="when"></span>`;
   const most = Math.max(...parts);
   const heightOf = (/** @type {number} */ part) => Math.max(leastBar, (chartHeight * part) / most);
-  const bars = parts.map((part, i) => (part ? `M${i} ${chartHeight}v${-heightOf(part)}h.8V${chartHeight}z` : ''));
+  const bars = parts.map((part, i) => (part ? `M${i} ${chartHeight}v${-heightOf(part)}h.6V${chartHeight}z` : ''));
   return html`<svg class="when" viewBox="0 0 ${parts.length} ${chartHeight}" preserveAspectRatio="none" aria-hidden="true">
     <path d=${bars.join('')} />
   </svg>`;
