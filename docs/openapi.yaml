@@ -458,7 +458,11 @@ components:
           type: string
           description: >-
             The job may succeed once per `minute`, `hour`, `day` or `week`. You can also give a duration that divides
-            evenly into 24 hours.
+            evenly into 24 hours. Without `started_at`, `scheduled_at` and `clock`, the server's clock picks the period.
+            It allows for a fast client clock in a period's last minute, or in its last tenth if that is shorter. Suppose
+            that a daily job's request arrives at 23:59:30, and the job has already succeeded today. If that run started
+            before 23:59, the request counts for tomorrow. Otherwise, the answer is `done`, with a `warning` and with
+            `success.expected` false.
         zone:
           type: string
           description: "The job's time zone, such as `Europe/Berlin`. Required if you set `schedule` or `once_per`."

@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// The examples in docs/internals/PROTOCOL.md, section 5.
+// The examples in docs/internals/PROTOCOL.md, section 5, and the other basic frames.
 func TestProtocolExamples(t *testing.T) {
 	acquire := wire.Request{Op: wire.OpAcquire, Wait: 5, Lease: 30, Owner: 7, Key: "order-42"}
 	grant := wire.Reply{Op: wire.OpAcquire, Token: 10, Owner: 7, Text: "order-42"}

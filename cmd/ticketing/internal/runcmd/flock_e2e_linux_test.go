@@ -135,7 +135,7 @@ func stopService(_ *testing.T, main int) {
 const underFlock, underRun = "flock KEY", "ticketing run KEY --"
 
 // comparison is a line with its result under flock. If the result under run differs, why is the first
-// column of the row that explains it in docs/jobs/run-reference.md.
+// column of the row that explains it in docs/jobs/run-reference.md or supervisor/DESIGN.md.
 type comparison struct {
 	name, line, flock, run, why string
 	act                         func(*testing.T, int)
@@ -230,7 +230,8 @@ func (o overlapping) wait() {
 func TestRunBehavesLikeFlock(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "flock")
-	doc := clitest.Document(t, "docs/jobs/run-reference.md")
+	doc := clitest.Document(t, "docs/jobs/run-reference.md") +
+		clitest.Document(t, "cmd/ticketing/internal/runcmd/supervisor/DESIGN.md")
 	s := clitest.StartServer(t)
 	cases := make(overlapping, 4)
 	defer cases.wait()
@@ -243,7 +244,7 @@ func TestRunBehavesLikeFlock(t *testing.T) {
 				}
 			}
 			if c.run != "" && !strings.Contains(doc, "\n| "+c.why+" |") {
-				t.Errorf("docs/jobs/run-reference.md doesn't explain the difference %q", c.why)
+				t.Errorf("neither the manual nor the design note explains the difference %q", c.why)
 			}
 		})
 	}
