@@ -69,7 +69,7 @@ var limitSentences = map[string]string{
 	"One request can renew":        "httpapi.maxBatchEntries, httpapi.maxBatchBody",
 	"The log needs":                "replica.trailingBytes+replica.snapshotBytes+2*store.SegmentSize",
 	"By default, the history gets": "config.defaultHistory<<20",
-	"| the contention profile":     "24*time.Hour, 30*24*time.Hour, 3*contention.MaxMemory",
+	"| who caused the waiting":     "24*time.Hour, 30*24*time.Hour, 3*contention.MaxMemory",
 	"In a burst":                   "history.minuteMax, history.keyMinuteMax",
 	"If the disk has less than":    "diskspace.Reserve",
 	"A node warns you":             "diskspace.Low, diskspace.Enough",
