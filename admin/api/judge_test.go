@@ -233,3 +233,14 @@ func TestACrashLoopIsNoRateLimiter(t *testing.T) {
 		})
 	}
 }
+
+func TestARangeBeforeTheRecordsHasOnlyThatGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		now := time.Now()
+		list := w.wantRows(fmt.Sprintf("from=%d&to=%d", now.Add(-48*time.Hour).UnixMilli(), now.Add(-24*time.Hour).UnixMilli()))
+		if len(list.Gaps) != 1 || list.Gaps[0].Text != "The records begin later." {
+			t.Errorf("got %+v", list.Gaps)
+		}
+	})
+}

@@ -60,9 +60,10 @@ func (s *Sources) listing(asked problems.Span, within scope.Scope, now int64, wi
 		l.addGaps("The records begin later.", asked)
 	}
 	asked = problems.Span{From: l.From, To: l.To}
+	judgeable := asked.Shared(problems.Span{From: known, To: now})
 
 	isOverdue := func(gap problems.Span) bool { return gap.Length() > 2*problems.Period }
-	unjudged := filtered(coverage.Unjudged(asked), isOverdue)
+	unjudged := filtered(coverage.Unjudged(judgeable), isOverdue)
 	l.addGaps("Only the server's own faults are known, because no leader has judged this time yet.", unjudged...)
 	l.addGaps("Some records of this time are missing, so the list may be incomplete.", coverage.Partial...)
 
