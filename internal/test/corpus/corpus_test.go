@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ var (
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // the heap is small, so the default would spend much of the time collecting
+	runtime.GOMAXPROCS(1)   // only one goroutine has work at a time, and waking other threads for it is slow
 	m.Run()
 }
 

@@ -29,6 +29,7 @@ var disturbances = []disturbance{
 	{name: "disk-stall", play: stallDisk},
 	{name: "planned-restart", play: restartServer},
 	{name: "failover", play: failOver, isCluster: true},
+	{name: "hand-over", play: handOver, isCluster: true},
 }
 
 // addTraffic adds 30 quick locks a second. If the story has a pattern, a third of them are for new keys of that
@@ -171,9 +172,21 @@ func restartServer(own, _ *stage, _ *truth) *truth {
 	return added
 }
 
-// failOver starts the follower only shortly before it is needed, because copying is slow.
 func failOver(own, _ *stage, _ *truth) *truth {
-	added := serverFault(own, 3*time.Second, outage, own.server.failOver)
+	return changeLeader(own, 3*time.Second, own.server.failOver)
+}
+
+// handOver stops the leader of a cluster on purpose, as a rolling restart does.
+func handOver(own, _ *stage, _ *truth) *truth {
+	own.noteChange()
+	added := changeLeader(own, 200*ms, own.server.handOver)
+	added.cause.denied = []mechanism{unplanned}
+	return added
+}
+
+// changeLeader starts the follower only shortly before it is needed, because copying costs CPU time.
+func changeLeader(own *stage, pause time.Duration, change func(time.Duration)) *truth {
+	added := serverFault(own, pause, outage, change)
 	own.at(added.staged.from.Add(-20*time.Second), own.server.successor.watch)
 	return added
 }

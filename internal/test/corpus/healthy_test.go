@@ -14,7 +14,7 @@ var messyButHealthy = []story{
 	{"cron-on-two-hosts", cronOnTwoHosts}, {"shard-polling", shardPolling}, {"heavy-tails", heavyTails},
 	{"routine-errors", routineErrors}, {"busy-semaphore", busySemaphore}, {"readers-and-writer", readersAndWriter},
 	{"nested-locks", nestedLocks}, {"rate-limiter", rateLimiter}, {"recycled-workers", recycledWorkers},
-	{"named-articles", namedArticles},
+	{"named-articles", namedArticles}, {"job-per-tenant", jobPerTenant},
 }
 
 // serve gives a program ordinary requests, each with a key of its own.

@@ -40,6 +40,7 @@ func (v *verdict) checkRows(o *outcome) {
 		r := &o.rows[i]
 		v.addMistake(o, trueCause, r, o.wrongCause(r))
 		v.addCounts(o, r)
+		v.addMistake(o, trueNumber, r, o.wrongHoldTime(r))
 		if o.isStale(r) {
 			v.addMistake(o, trueTense, r, "it is marked as current, but has ended")
 		}

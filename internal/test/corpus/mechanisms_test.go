@@ -51,6 +51,7 @@ var (
 	lockNotUsed = statedAs("a lock that is no longer used", `never (acquired|requested|asked)|not used|`+
 		`no longer (acquire|request|use|ask)|`+
 		`stopped (acquiring|requesting|using|asking)|without (a|the|its) lock`)
+	spelling = statedAs("two spellings", `different key|spell`)
 	ranTwice = statedAs("a second run", `twice|extra run|ran again|second run|duplicate`)
 )
 

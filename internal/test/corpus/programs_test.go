@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -52,6 +53,15 @@ func (s *stage) text(alphabet string, length int) string {
 // key returns a new key without an ID.
 func (s *stage) key() string { return s.names.next() }
 
+func (s *stage) number() string { return fmt.Sprint(s.between(100_000, 999_999)) }
+
+func (s *stage) article() string { return "SKU-" + s.text(digits, 7) }
+
+func (s *stage) uuid() string {
+	return s.text(hexDigits, 8) + "-" + s.text(hexDigits, 4) + "-4" + s.text(hexDigits, 3) + "-a" +
+		s.text(hexDigits, 3) + "-" + s.text(hexDigits, 12)
+}
+
 // keyspace is the keys of one kind of thing, such as orders.
 type keyspace struct {
 	stage  *stage
@@ -63,14 +73,7 @@ type keyspace struct {
 // keyspace returns count keys, or with 0, a new key for each request.
 func (s *stage) keyspace(count int) *keyspace {
 	k := &keyspace{stage: s, prefix: s.names.next() + s.text(":/", 1)}
-	k.newID = []func(*stage) string{
-		func(s *stage) string { return fmt.Sprint(s.between(100_000, 999_999)) },
-		func(s *stage) string {
-			return s.text(hexDigits, 8) + "-" + s.text(hexDigits, 4) + "-4" + s.text(hexDigits, 3) + "-a" +
-				s.text(hexDigits, 3) + "-" + s.text(hexDigits, 12)
-		},
-		func(s *stage) string { return "SKU-" + s.text(digits, 7) },
-	}[s.between(0, 2)]
+	k.newID = []func(*stage) string{(*stage).number, (*stage).uuid, (*stage).article}[s.between(0, 2)]
 	for range count {
 		k.known = append(k.known, k.prefix+k.newID(s))
 	}
@@ -145,7 +148,7 @@ func (p *program) newHost() string {
 func (p *program) add() *pod {
 	s := p.stage
 	added := &pod{program: p, host: p.newHost(), version: p.version}
-	added.address = fmt.Sprintf("10.1.%d.%d:%d", s.between(0, 250), s.between(1, 250), s.between(30_000, 60_000))
+	added.address = fmt.Sprintf("10.1.%d.%d", s.between(0, 250), s.between(1, 250))
 	added.process = added.newProcess()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -230,8 +233,15 @@ type pod struct {
 	address  string
 	version  int
 
-	formerHost string     // before a harmless deploy
-	processes  []*process // those that haven't exited
+	isFirstProcess bool // its process always has the ID 1, as in a container
+	connections    atomic.Int64
+	formerHost     string     // before a harmless deploy
+	processes      []*process // those that haven't exited
+}
+
+// newAddress returns the address of a new connection.
+func (p *pod) newAddress() string {
+	return fmt.Sprint(p.address, ":", 32768+p.connections.Add(1)%28000)
 }
 
 // restart kills the pod's processes, and starts its main one again.

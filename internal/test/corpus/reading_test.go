@@ -51,5 +51,6 @@ func (w *world) open(r *row) *row {
 	if err := json.Unmarshal(answer, &page); err != nil || status != http.StatusOK {
 		w.t.Fatalf("/problem answered %d %s", status, answer)
 	}
+	page.Row.whole = string(answer)
 	return &page.Row
 }

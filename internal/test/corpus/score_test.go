@@ -21,7 +21,8 @@ type row struct {
 	HasPage                            bool `json:"has_page"`
 	Concern                            *struct{ Incident *struct{} }
 
-	page, lastPage *row // what its link opened when the list was read, and at the end; nil if nothing
+	page, lastPage *row   // what its link opened when the list was read, and at the end; nil if nothing
+	whole          string // for the row on a page, that page's JSON
 }
 
 // text returns what a person can read in the row once it is expanded.
@@ -84,6 +85,8 @@ func (r *row) singlesOut(p *pod) bool {
 		return p.isIn(clause) && !slices.ContainsFunc(p.program.pods, isOtherPod)
 	})
 }
+
+func (r *row) hasOnPage(p *program) bool { return r.page != nil && mentions(r.page.whole, p.word) }
 
 func (r *row) namesKey(key string) bool { return mentions(r.text(), key) }
 
@@ -183,7 +186,9 @@ func score(o *outcome) verdict {
 func (o *outcome) findingOf(t *truth) finding {
 	f := finding{Story: t.story, Grade: unlisted, NoTrace: t.noTrace}
 	about := o.rowsAbout(t)
-	explaining := slices.DeleteFunc(slices.Clone(about), func(r *row) bool { return !r.explains(&t.cause) })
+	explaining := slices.DeleteFunc(slices.Clone(about), func(r *row) bool {
+		return !r.explains(&t.cause) || !all(t.cause.onPage, r.hasOnPage)
+	})
 	switch {
 	case len(explaining) > 0 && !t.noTrace:
 		f.Grade, f.Harmless = named, all(explaining, func(r *row) bool { return r.Neutral })

@@ -30,6 +30,7 @@ import (
 	port "github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/jobs/board"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 	"github.com/ticketing-io/ticketing/internal/server/stores"
 )
 
@@ -189,6 +190,14 @@ func (s *server) failOver(pause time.Duration) {
 	s.first.stop()
 	time.Sleep(pause)
 	s.successor.lead()
+}
+
+// handOver is like failOver, but the leader announces its shutdown. It exits before the follower has copied the end of
+// its leadership, as real ones often do.
+func (s *server) handOver(pause time.Duration) {
+	now := time.Now().UnixMilli()
+	s.successor.Vitals.Add(recent.Slot{Node: s.first.id, From: now, To: now, ShutDown: true})
+	s.failOver(pause)
 }
 
 // answerPeer answers a follower's request for the records.

@@ -107,6 +107,7 @@ func (w workload) setUp(played *world, d disturbance, random *rand.Rand, o *outc
 		s.random = rand.New(rand.NewPCG(random.Uint64(), 0))
 		s.pace = 0.8 + 0.45*s.random.Float64()
 		s.ledger.holds, s.working = map[string][]*call{}, map[string][]*call{}
+		s.ledger.roundTrips = map[*call]time.Duration{}
 		stages = append(stages, s)
 		return s
 	}
@@ -270,13 +271,12 @@ func (s *stage) note(what symptom, key string, victim *pod, since time.Time, by 
 func (s *stage) workOn(subject, key string, worker *pod, d time.Duration) {
 	mine := &call{span{time.Now(), time.Now().Add(d)}, key, worker}
 	s.mu.Lock()
+	current := slices.DeleteFunc(s.working[subject], func(other *call) bool { return !other.to.After(mine.from) })
 	var others []*pod
-	for _, other := range s.working[subject] {
-		if other.to.After(mine.from) {
-			others = append(others, other.pod)
-		}
+	for _, other := range current {
+		others = append(others, other.pod)
 	}
-	s.working[subject] = append(s.working[subject], mine)
+	s.working[subject] = append(current, mine)
 	s.mu.Unlock()
 	if len(others) > 0 {
 		s.note(overlap, key, worker, mine.from, others...)

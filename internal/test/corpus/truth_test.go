@@ -52,6 +52,8 @@ type ledger struct {
 	requests []call
 	holds    map[string][]*call // by key; the end of a current hold is in the future
 	harms    []harm
+
+	roundTrips map[*call]time.Duration // of the holds on a slow network, which the server sees as that much longer
 }
 
 // holdersOf returns the pods that held one of some keys at some time of a span.
@@ -72,6 +74,7 @@ type cause struct {
 	programs   []*program
 	pods       []*pod
 	keys       []string
+	onPage     []*program  // lesser culprits, which the row's page must name
 	ruledOut   []mechanism // plausible, but false
 	denied     []mechanism // false even beside the true cause
 }

@@ -47,7 +47,7 @@ func busyService(s *stage) *truth {
 // workloads returns the whole corpus.
 func workloads() (list []workload) {
 	const minute = time.Minute
-	for _, one := range slices.Concat(gameDay2, gameDay3, lockTrials, reviewTrials, reviewJobTrials) {
+	for _, one := range slices.Concat(gameDay2, gameDay3, gameDay4, lockTrials, reviewTrials, reviewJobTrials) {
 		list = append(list, usual(one))
 	}
 	for _, one := range jobTrials {

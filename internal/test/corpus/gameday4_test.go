@@ -1,0 +1,108 @@
+package corpus
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// gameDay4 has the problems that version 0.9.0 missed or misread.
+var gameDay4 = []story{
+	{"leaked-slots", leakedSlots}, {"losing-every-lock", losingEveryLock}, {"crash-loop", crashLoop},
+	{"uppercase-id", uppercaseID}, {"padded-id", paddedID}, {"second-blocker", secondBlocker},
+}
+
+// leakedSlots has a code path that forgets to release its slot of a semaphore, so the library keeps renewing it.
+func leakedSlots(s *stage) *truth {
+	app, key, t := s.program(3), s.key(), within(3*time.Second).slots(6)
+	s.arrivals(1, func() {
+		if s.isFaulty() && s.chance(0.3) {
+			app.pick().acquire(key, t)
+			return
+		}
+		app.pick().hold(key, t, s.typically(400*ms))
+	})
+	return &truth{symptom: timedOut, ongoing: true, endsWithRestart: true, cause: cause{
+		mechanisms: []mechanism{slotsFull}, programs: []*program{app}, ruledOut: []mechanism{moreRequests},
+	}}
+}
+
+// losingEveryLock has a script whose work always outlasts its lease, so each of its releases comes too late.
+func losingEveryLock(s *stage) *truth {
+	script, invoices := s.programOn(machines, 1), s.keyspace(0)
+	s.hasOneKindOfWork = true
+	s.arrivalsInFault(0.1, func() {
+		t := terms{wait: 5 * time.Second, lease: 5 * time.Second, isPlain: true}
+		script.pick().hold(invoices.pick(), t, s.about(8*time.Second))
+	})
+	return &truth{symptom: lost, cause: cause{mechanisms: []mechanism{expiry}, programs: []*program{script}}}
+}
+
+// crashLoop has a container that dies before its first renewal. It comes back with the same name and process ID.
+func crashLoop(s *stage) *truth {
+	container, key := s.programOn(deployment, 1).pods[0], s.key()+"-leader"
+	container.isFirstProcess = true
+	container.restart()
+	s.at(s.begin, func() {
+		for time.Until(s.finish) > defaultLease {
+			container.acquire(key, standby)
+			s.sleep(s.about(2 * time.Second))
+			container.restart()
+			s.sleep(s.about(35 * time.Second))
+		}
+	})
+	return &truth{symptom: lost, cause: cause{mechanisms: []mechanism{expiry}, pods: []*pod{container}}}
+}
+
+// spellingOfID has a second program that writes the IDs in the same keys differently.
+func spellingOfID(s *stage, newID func(*stage) string, respell func(id string) string) *truth {
+	app, other, keys := s.program(2), s.program(1), s.keyspace(0)
+	keys.newID = newID
+	ids := []string{newID(s), newID(s), newID(s)}
+	work := func(p *pod, spell func(string) string) {
+		id := ids[s.between(0, len(ids)-1)]
+		if g := p.acquire(keys.prefix+spell(id), within(10*time.Second)); g != nil {
+			s.workOn(id, g.hold.key, p, s.typically(300*ms))
+			g.release()
+		}
+	}
+	s.arrivals(1.5, func() { work(app.pick(), strings.Clone) })
+	s.arrivalsInFault(0.5, func() { work(other.pick(), respell) })
+	return &truth{symptom: overlap, cause: cause{mechanisms: []mechanism{spelling}, programs: []*program{app, other}}}
+}
+
+func uppercaseID(s *stage) *truth { return spellingOfID(s, (*stage).uuid, strings.ToUpper) }
+
+func paddedID(s *stage) *truth {
+	return spellingOfID(s, (*stage).number, func(id string) string { return "0000" + id })
+}
+
+// secondBlocker has two programs that each block a key of one pattern. The second causes a third of the timeouts.
+func secondBlocker(s *stage) *truth {
+	app, first, second, keys := s.program(3), s.program(1), s.program(1), s.keyspace(4)
+	half := s.finish.Sub(s.begin) / 2
+	s.arrivals(1.5, func() { app.pick().hold(keys.pick(), within(2*time.Second), s.typically(50*ms)) })
+	s.at(s.begin, func() { first.pick().hold(keys.known[0], within(time.Minute), time.Until(s.finish)) })
+	s.at(s.begin.Add(40*time.Second), func() { second.pick().hold(keys.known[1], within(time.Minute), half) })
+	return &truth{symptom: timedOut, cause: cause{programs: []*program{first}, onPage: []*program{second}}}
+}
+
+// jobPerTenant is a Kubernetes CronJob whose pods each work for one tenant. At first, there is only one. All tenants
+// have the same IDs.
+func jobPerTenant(s *stage) *truth {
+	job, prefix, tenants := s.programOn(deployment, 0), s.key(), []string{"NL-ZAP", "AT-ALP", "DE-VLT", "FR-ION"}
+	s.every(3*time.Minute, func(tick time.Time) {
+		job.replicaSet = fmt.Sprint(tick.Unix() / 60)
+		p, tenant := job.add(), tenants[0]
+		if tick.After(s.begin) {
+			tenant = tenants[s.between(1, len(tenants)-1)]
+		}
+		for location := range s.between(25, 60) {
+			key := fmt.Sprintf("%s/%s/location/LOC%d", prefix, tenant, 100_000+7*location)
+			p.hold(key, within(5*time.Second), s.typically(400*ms))
+		}
+		p.exit()
+	})
+	s.noteChange()
+	return nil
+}
