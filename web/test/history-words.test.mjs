@@ -48,6 +48,12 @@ test('a lock that was given up is lost, although its release succeeded', () => {
   assert.equal(sentence(lost), 'checkout lost the lock, and released it after 12 s');
 });
 
+test('the reason for a lost lock replaces the guess', () => {
+  const why = 'The holder reached its maximum hold time after 20 s.';
+  assert.equal(describe(wait({ kind: 'released', gave_up: true, why_lost: why }))[1], why);
+  assert.equal(describe(wait({ kind: 'expired', why_lost: why }))[1], why);
+});
+
 test('a timeout names its limit, and an expiry the last sign of its holder', () => {
   const heard = 'Its holder was last heard from when it acquired the lock, 15 s before the expiry.';
   assert.equal(describe(wait({ kind: 'expired', last_heard: heard }))[1], heard);

@@ -224,6 +224,7 @@ function subjectCell({ first, last, overlapped }, ofClient) {
     ${last.source && html`<div class="muted detail">acquired in <code>${keyText(last.source)}</code></div>`}
     ${last.renewals > 0 && html`<div class="muted detail">renewed ${times(last.renewals)}</div>`}
     ${first.wait_limit_ms && html`<div class="muted detail">${limitText(first)}</div>`}
+    ${last.why_lost && html`<div class="muted detail">${keyText(last.why_lost)}</div>`}
     ${!last.late && last.last_heard && html`<div class="muted detail">${keyText(last.last_heard)}</div>`}
     <${Lateness} of=${last.late} />
     ${lateHolder && html`<div class="detail overlapped">may have overlapped with ${lateHolder}</div>`}

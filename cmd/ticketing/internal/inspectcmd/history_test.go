@@ -161,7 +161,10 @@ func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
 	for want, e := range map[string]api.TimelineEvent{
 		"expired: last heard from 57s before the expiry":    {Kind: "expired", Silence: 57_000, LastHeard: "…", Details: events.Details{Outcome: "lost"}},
 		"expired: release came 2s late, nothing overlapped": {Kind: "expired", Late: inTime},
-		"lost: its holder gave the lock up":                 {Kind: "released", Details: events.Details{GaveUp: true}, Late: new(history.Late)},
+		"lost: the holder reached its maximum hold time": {
+			Kind: "released", Details: events.Details{GaveUp: true}, WhyLost: "The holder reached its maximum hold time.",
+		},
+		"lost: its holder gave the lock up": {Kind: "released", Details: events.Details{GaveUp: true}, Late: new(history.Late)},
 	} {
 		if got := eventName(&e) + ": " + details(&e); got != want {
 			t.Errorf("got %q, want %q", got, want)

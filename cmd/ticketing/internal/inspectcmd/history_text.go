@@ -161,7 +161,7 @@ func lateFacts(e *api.TimelineEvent) (list []string) {
 	if events.Kind(e.Kind) != events.Released {
 		list = append(list, e.Late.Request+" came "+view.Measured(e.Late.By)+" late")
 	}
-	if e.Late.GaveUp {
+	if e.Late.GaveUp && e.WhyLost == "" {
 		list = append(list, "its holder had given it up")
 	}
 	if e.Late.InTime {
@@ -171,6 +171,11 @@ func lateFacts(e *api.TimelineEvent) (list []string) {
 		list = append(list, "may have overlapped with "+cmp.Or(o.Client, o.Address))
 	}
 	return list
+}
+
+// asClause turns one of the server's sentences, which must not be empty, into a part of a list.
+func asClause(sentence string) string {
+	return strings.TrimSuffix(strings.ToLower(sentence[:1])+sentence[1:], ".")
 }
 
 // triesText counts failed tries.
@@ -293,7 +298,10 @@ func details(e *api.TimelineEvent) string {
 		return triesText(e.Tries.Count)
 	}
 	list := grantFacts(e)
-	if e.GaveUp {
+	switch {
+	case e.WhyLost != "":
+		list = append(list, asClause(e.WhyLost))
+	case e.GaveUp:
 		list = append(list, "its holder gave the lock up")
 	}
 	if e.WaitLimit > 0 {

@@ -159,7 +159,8 @@ export function limitText({ wait_limit_ms: limit }) {
 
 /** Says what is known about the holder of an expired lock. @param {Entry} entry */
 function expiryText({ event, seq }) {
-  if (event.last_heard) return keyText(event.last_heard);
+  const known = [event.why_lost, event.last_heard].filter(Boolean);
+  if (known.length > 0) return keyText(known.join(' '));
   return event.outage || event.late || seq ? '' : silentExpiry;
 }
 
@@ -235,7 +236,7 @@ function describeRelease(event) {
   if (event.gave_up)
     return [
       `${who} lost the lock, and released it after ${held}`,
-      'It couldn’t renew the lock in time, or reached its maximum hold time.',
+      keyText(event.why_lost ?? 'It couldn’t renew the lock in time, or reached its maximum hold time.'),
     ];
   if (event.outage && event.outcome === 'failed')
     return [`${who} had an error, or had to give up its work, after ${held}`, ''];

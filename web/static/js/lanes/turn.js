@@ -39,8 +39,8 @@ export function turnText(turn, isOngoing) {
   const result = end.outcome ? `Result: ${[name, code].filter(Boolean).join(', ')}.` : '';
   const hold = `${who} held the lock for ${duration(turn.until - turn.decided)} from ${at(turn.decided)}.`;
   const source = end.source && `It was acquired in ${keyText(end.source)}.`;
-  const remark = (end.errored || end.gave_up) && means;
-  const loss = [end.last_heard, end.late?.text].map((text = '') => keyText(text));
+  const remark = (end.errored || end.gave_up) && !end.why_lost && means;
+  const loss = [end.why_lost, end.last_heard, end.late?.text].map((text = '') => keyText(text));
   const sentences = [hold, endings[end.kind] ?? result, remark, ...loss, source];
   return `${sentences.filter(Boolean).join(' ')}${wait}`;
 }
