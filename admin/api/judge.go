@@ -25,6 +25,10 @@ func (a *API) newJudge(p *optionalParts, store *problems.Store) *judge.Judge {
 		Oldest: func() []service.Key { return a.Locks.LongestHeld(maxOldestHolds) },
 		Grants: func(key string) []service.Key { return a.grantsOf(new(a.Locks.Key(key)), 0) },
 		Waits:  func() []service.LongWait { return a.longestWaits(maxExamined, mayNeedAttention) },
+		HasOutput: func(key string, token uint64) bool {
+			run, _ := a.Runs.Find(key, token)
+			return len(run.Output) > 0
+		},
 	}
 	return &judge.Judge{Sources: sources, Logger: a.Logger, Serves: func() bool { return a.checkServing() == nil }}
 }

@@ -28,6 +28,7 @@ const (
 type Evidence struct {
 	*Sources
 	window     problems.Window
+	twins      problems.TwinFinder
 	overlaps   []history.Event
 	missing    []problems.Span // the times that the journal lacked when they were read
 	readTo     int64
@@ -39,9 +40,9 @@ type Evidence struct {
 
 // Judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
 func (e *Evidence) Judge(at, now int64) *problems.Verdict {
-	in := &problems.Input{Now: at}
+	in := &problems.Input{Now: at, Cleared: map[uint64]bool{}}
 	recent := problems.Span{From: at - problems.Revisable, To: at}
-	in.Earlier = filtered(e.Store.Episodes(), func(s *problems.Episode) bool { return s.Overlaps(recent) })
+	in.Earlier = filtered(e.Store.Episodes(), func(s *problems.Episode) bool { return s.MayGoOn(at) })
 	e.past = e.Past(at-problems.Lookback, at)
 	v := reviewOf(e.past)
 	logged := e.History.Evidence(1000*(at-problems.Lookback), 1000*at+999)
@@ -49,6 +50,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 	e.learnPatterns(at)
 	unread := e.readJournal(in, &logged)
 	e.window.Fill(in)
+	e.addTwins(in)
 	isSampled := map[uint64]bool{}
 	for _, h := range in.Holds {
 		if h.Ending > problems.Errored {
@@ -59,6 +61,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 		e.addEvent(in, &logged.Events[i], v, isSampled)
 	}
 	e.addForeignReleases(in, logged.Events)
+	e.addLateRequests(in, unread)
 	e.addOverlaps(in)
 	e.addJobs(in, v)
 	if at == now {
@@ -108,7 +111,7 @@ func (e *Evidence) withoutOutages(gaps []problems.Span) []problems.Span {
 // callOf returns a call whose times are Unix times in ms.
 func (e *Evidence) callOf(key string, who lock.Holder, token uint64, from, to int64) problems.Call {
 	c := problems.Call{Span: problems.Span{From: min(from, to), To: to}, Key: key, Token: token, Weight: 1}
-	c.Client = grouping.Client(who)
+	c.Client, c.Port = grouping.Client(who), portOf(who)
 	c.Process, c.Program = cmp.Or(who.Name, c.Client), grouping.Program(c.Client)
 	e.setPattern(&c)
 	return c
@@ -129,6 +132,9 @@ func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (un
 		switch {
 		case h.To <= in.Now:
 			e.window.Add(&h, r.Kind == journal.Tries)
+			if r.Kind.IsHold() {
+				e.twins.Add(&h.Call)
+			}
 		case r.Kind.IsHold() && len(in.Holds) < maxOpenHolds:
 			h.To, h.IsOpen, h.Ending = in.Now, true, problems.Released
 			in.Holds = append(in.Holds, new(h))
@@ -180,7 +186,7 @@ func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review,
 			h.Symptom, h.From = problems.FailedRun, at-event.Held
 			h.Known = &problems.Cause{
 				Kind: problems.Exit, Reason: details.Outcome, Code: int64(cmp.Or(details.ExitCode, details.Signal)),
-				Is: float64(event.Held), Token: event.Token,
+				Is: float64(event.Held), Token: event.Token, HasOutput: e.HasOutput(event.Key, event.Token),
 			}
 		}
 	case history.TopicLost:

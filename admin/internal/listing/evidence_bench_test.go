@@ -21,6 +21,7 @@ func sourcesOf(h *history.Store) *Sources {
 	return &Sources{
 		Store:   problems.NewStore(problems.MaxEpisodes),
 		History: h, Wildcards: requests.New().Wildcards, Holdings: func(string) []history.Holding { return nil },
+		HasOutput: func(string, uint64) bool { return false },
 		Past: func(from, to int64) *Past {
 			p := &Past{From: from, To: to, Now: to}
 			p.Events = h.Unusual(p.HistoryQuery()).Events

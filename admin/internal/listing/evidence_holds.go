@@ -1,12 +1,14 @@
 package listing
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
 )
@@ -24,7 +26,7 @@ func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 		IsRun: r.Outcome != "" || e.past.Jobs[r.Key] != nil,
 		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Slots: int64(r.Slots), Renewals: int64(r.Renewals),
 	}
-	h.Source = r.Source
+	h.Source, h.Port, h.Loss = r.Source, r.Port, lossOf(r.Loss())
 	switch {
 	case r.Kind == journal.Tries:
 		h.From, h.Weight = h.To, float64(r.Count)
@@ -65,9 +67,56 @@ func lostHold(c problems.Call, event *history.Event) *problems.Hold {
 	c.From -= event.Held
 	h := &problems.Hold{Call: c, Ending: problems.Expired, Lease: event.Lease, Renewals: int64(event.Renewals)}
 	if event.GaveUp() {
-		h.Ending = problems.GivenUp
+		h.Ending, h.Loss = problems.GivenUp, lossOf(event.Details.Loss, event.Details.LossTime)
 	}
 	return h
+}
+
+func lossOf[T uint8 | events.Loss](reason T, lasted uint32) problems.Loss {
+	return problems.Loss{Why: problems.LossReason(wire.Loss(reason).String()), Lasted: int64(lasted)}
+}
+
+// portOf returns the port of a client's connection, or 0.
+func portOf(who lock.Holder) uint16 {
+	var r journal.Record
+	r.SetAddress(who.Addr)
+	return r.Port
+}
+
+// addLateRequests notes on the expired holds what their holders have sent afterward. The window keeps those notes, so
+// only new records are read.
+func (e *Evidence) addLateRequests(in *problems.Input, unread problems.Span) {
+	expired := map[uint64]*problems.Hold{}
+	for _, h := range in.Holds {
+		if h.Ending == problems.Expired {
+			expired[h.Token] = h
+		}
+	}
+	if len(expired) == 0 {
+		return
+	}
+	table, _, _ := e.History.Journal()
+	from := max(unread.From-recordDelay-2*problems.Step, in.Now-problems.Lookback) // the window has read those again
+	isLate := func(r *journal.Record) bool {
+		isStale := r.Kind == journal.StaleRelease || r.Kind == journal.StaleRenewal
+		return isStale && expired[r.Token] != nil
+	}
+	filter := journal.Filter{Span: journal.Span{From: 1000 * from, To: 1000*in.Now + 999}, Where: isLate}
+	for r := range table.(*journal.Journal).Oldest(filter) {
+		h := expired[r.Token]
+		h.Loss = cmp.Or(lossOf(r.Loss()), h.Loss, problems.Loss{Why: problems.CameLate})
+		if workEnded := r.To/1000 - int64(r.Waited); r.Waited > 0 && workEnded < h.To {
+			in.Cleared[r.Token] = true
+		}
+	}
+}
+
+// addTwins adds the holds that overlapped one with another spelling of their key.
+func (e *Evidence) addTwins(in *problems.Input) {
+	e.twins.Fill(in)
+	for _, c := range in.Twins {
+		e.setPattern(c)
+	}
 }
 
 // addOverlaps searches the time since its last call. It continues next time if that has too many late requests.
@@ -75,7 +124,7 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 	oldest, end := 1000*(in.Now-problems.Lookback), 1000*in.Now+999
 	from := max(e.searchedTo, oldest)
 	found, until := e.History.Overlaps(from, end, e.Holdings)
-	isKept := func(o history.Event) bool { return oldest <= o.At && o.At <= from }
+	isKept := func(o history.Event) bool { return oldest <= o.At && o.At <= from && !in.Cleared[o.Token] }
 	e.overlaps, e.searchedTo = append(filtered(e.overlaps, isKept), found...), min(until, end-1000*recordDelay)
 	if excess := len(e.overlaps) - maxOverlaps; excess > 0 {
 		e.missing = append(e.missing, problems.Span{From: e.overlaps[0].At / 1000, To: e.overlaps[excess].At / 1000})
@@ -87,9 +136,10 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 	for i := range e.overlaps {
 		o := &e.overlaps[i]
 		other := grouping.Client(lock.Holder{Name: o.Late.Overlap.Client, Addr: o.Late.Overlap.Address})
+		loss := lossOf(o.Late.Loss, o.Late.LossTime)
 		in.Harms = append(in.Harms, &problems.Harm{
 			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At/1000),
-			Symptom: problems.Overlap, Known: &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other},
+			Symptom: problems.Overlap, Known: &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other, Loss: loss},
 		})
 	}
 }

@@ -156,9 +156,13 @@ func (e *Evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlie
 			h := &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.RanAtOnce}
 			h.To = h.From
 			h.Known = &problems.Cause{Kind: problems.NoLock, OtherClient: e.callOfRun(j, other, in.Now).Client}
+			h.Known.Token = r.Token
 			in.Harms = append(in.Harms, h)
 			return
 		}
+	}
+	if r.Token != 0 {
+		in.Cleared[r.Token] = true
 	}
 }
 

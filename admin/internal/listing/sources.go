@@ -15,6 +15,7 @@ type Sources struct {
 	History   *history.Store
 	Past      func(from, to int64) *Past
 	Wildcards func(from, to time.Time) grouping.Wildcards
+	HasOutput func(key string, token uint64) bool // of a run
 
 	// These describe the present. Each returns a limited list.
 	Oldest   func() []service.Key

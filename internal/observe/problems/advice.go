@@ -64,9 +64,8 @@ var adviceByCause = map[CauseKind]string{
 	NoLock:      "Run the job without --watch-only, so that its runs exclude each other.",
 	KeyChanged:  "To rename a key, let one version acquire both keys, or stop the old version first.",
 	KeyDropped:  "Check that the new version still acquires this lock, if it still does the work.",
-	Spelling:    "Keys are case-sensitive. Use one spelling in all programs.",
+	Spelling:    "Case, separators and leading zeros all matter in a key. Use one spelling in all programs.",
 	LateStart:   "Check that host's clock. A job with a schedule skips a late start, unless it has --again.",
-	Exit:        "Read the run's output.",
 	NotStarted:  "Check the host and its scheduler.",
 	Drift:       "Check that the job's starts and their scheduled times match its schedule.",
 }
@@ -90,7 +89,7 @@ var adviceByMeasure = map[Measure]string{
 // Advice returns what to do about the problem, or "".
 func (p *Problem) Advice() string {
 	e := p.Main()
-	advice := cmp.Or(adviceByCause[e.Cause.Kind], adviceByMeasure[e.Cause.Measure])
+	advice := cmp.Or(e.Cause.endingAdvice(), adviceByCause[e.Cause.Kind], adviceByMeasure[e.Cause.Measure])
 	switch {
 	case e.IsHarmless(), e.Cause.Kind == "" && e.Symptom != Overlap:
 		return ""

@@ -21,10 +21,10 @@ const (
 	Quota      CauseKind = "quota"       // a Refusal because of the culprit's locks
 	Crowd      CauseKind = "crowd"       // a Refusal because of the culprit's waiters
 
-	NoRenewal CauseKind = "no_renewal" // Lease, Renewals
-	GaveUp    CauseKind = "gave_up"
-	ByAdmin   CauseKind = "admin"  // Admin, Reason
-	ByClient  CauseKind = "client" // OtherClient
+	NoRenewal CauseKind = "no_renewal" // Lease, Renewals, Loss
+	GaveUp    CauseKind = "gave_up"    // Loss
+	ByAdmin   CauseKind = "admin"      // Admin, Reason
+	ByClient  CauseKind = "client"     // OtherClient
 	NoLock    CauseKind = "no_lock"
 
 	KeyChanged CauseKind = "key_changed" // Key is the new one, OtherKey the old one
@@ -77,6 +77,7 @@ type Cause struct {
 	EndsWithWaits bool   `json:"ends_with_waits,omitempty"`
 	WaitLimit     int64  `json:"wait_limit,omitempty"`
 
+	Loss
 	Lease       int64  `json:"lease,omitempty"`
 	Renewals    int64  `json:"renewals,omitempty"`
 	LateBy      int64  `json:"late_by,omitempty"` // how long an overlap may have lasted
@@ -87,6 +88,8 @@ type Cause struct {
 	Reason string `json:"reason,omitempty"`
 	Code   int64  `json:"code,omitempty"` // an exit code, or a signal
 	Token  uint64 `json:"token,omitempty,string"`
+
+	HasOutput bool `json:"has_output,omitempty"` // the server has kept the output of the run with that token
 }
 
 // Culprit has the values that explain most of the harm. Each can be empty.

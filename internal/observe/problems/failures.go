@@ -1,10 +1,6 @@
 package problems
 
-import (
-	"cmp"
-	"math"
-	"slices"
-)
+import "math"
 
 const (
 	// leastFailures is how many errors in a row, or nearly so, are a problem whatever was usual.
@@ -13,50 +9,15 @@ const (
 	takeOver = 5 * second
 )
 
-// failedHolds returns the harms that one pattern's holds show: errors and lost locks.
-func failedHolds(holds []*Hold) (harms []*Harm) {
-	var lost []*Hold
+// erroredHolds returns the errors among one pattern's holds.
+func erroredHolds(holds []*Hold) (harms []*Harm) {
 	for _, h := range holds {
-		switch {
-		case h.Ending == Errored && !h.IsRun:
+		if h.Ending == Errored && !h.IsRun {
 			harms = append(harms, &Harm{Call: h.Call, Symptom: Errors, MayBeRoutine: true})
 			lastOf(harms).From = h.To
-		case h.isLost():
-			lost = append(lost, h)
-		}
-	}
-	for program, own := range groupBy(lost, byProgram) {
-		if runOutOnPurpose(having(holds, byProgram, program)) {
-			continue
-		}
-		for _, h := range own {
-			harm := &Harm{Call: h.Call, Symptom: Lost}
-			harm.From = max(h.From, h.To-h.Lease) // when its holder was last heard
-			harms = append(harms, harm)
 		}
 	}
 	return harms
-}
-
-func (h *Hold) lossKind() CauseKind {
-	if h.Ending == GivenUp {
-		return GaveUp
-	}
-	return NoRenewal
-}
-
-// runOutOnPurpose reports whether a program neither renews nor releases some keys, as a rate limiter doesn't.
-// Unlike in a crash loop, its processes go on acquiring afterward.
-func runOutOnPurpose(holds []*Hold) bool {
-	ended := where(holds, func(h *Hold) bool { return !h.IsOpen })
-	wasAttended := func(h *Hold) bool { return h.Ending != Expired || h.Renewals > 0 || h.IsRun }
-	firstExpiry := map[string]int64{} // by process
-	wentOn := false
-	for _, h := range ended {
-		firstExpiry[h.Process] = cmp.Or(firstExpiry[h.Process], h.To)
-		wentOn = wentOn || h.From >= firstExpiry[h.Process]
-	}
-	return len(ended) >= sustained && wentOn && !slices.ContainsFunc(ended, wasAttended)
 }
 
 // mostlyFailing returns the times in which nearly all holds ended in errors. They count without a baseline.
@@ -89,36 +50,6 @@ func errorShare(holds []*Hold) float64 {
 func (c *comparison) explainErrors(harms []*Harm) Cause {
 	cause := Cause{Kind: Shift, Culprit: c.culpritOf(callsOf(harms))}
 	c.compare(&cause, harms[0].Pattern, ErrorShare, errorShare)
-	return cause
-}
-
-// explainLosses says why some locks ended before their work. For overlaps, it describes the longest one.
-func (c *comparison) explainLosses(harms []*Harm) Cause {
-	lateness := func(h *Harm) int64 { return cmp.Or(h.Known, new(Cause)).LateBy }
-	worst := lastOf(slices.SortedStableFunc(slices.Values(harms), func(a, b *Harm) int {
-		return cmp.Compare(lateness(a), lateness(b))
-	}))
-	cause := *cmp.Or(worst.Known, new(Cause))
-	cause.Culprit, cause.Token = c.culpritOf(callsOf(harms)), worst.Token
-	if cause.LateBy > 0 {
-		cause.Client, cause.Key = worst.Client, worst.Key
-	}
-
-	for _, other := range c.harms[worst.Pattern] {
-		if other.Symptom == Revoked && other.Token == worst.Token {
-			cause.Kind, cause.Admin, cause.Reason = ByAdmin, other.Known.Admin, other.Known.Reason
-		}
-	}
-	lost := where(c.holds[worst.Pattern], func(h *Hold) bool { return h.Token == worst.Token && h.isLost() })
-	if len(lost) == 0 {
-		return cause
-	}
-	cause.Kind = cmp.Or(c.faultBehind(harms), lost[0].lossKind())
-	cause.Lease, cause.Renewals = lost[0].Lease, lost[0].Renewals
-	cause.Source = cmp.Or(cause.Source, lost[0].Source)
-	if changed, isFound := c.changedSetting(cause.Culprit, lost, LeaseTime); isFound {
-		cause.Measure, cause.Is, cause.Was = changed.Measure, changed.Is, changed.Was
-	}
 	return cause
 }
 

@@ -40,11 +40,14 @@ func (f *Fault) explains(h *Harm) bool {
 
 // isRecordedAs reports whether the server has recorded a kind of fault as a harm's cause.
 func (j *judgment) isRecordedAs(kind CauseKind, h *Harm) bool {
-	isVictim := kind == Outage && !h.Symptom.IsWaiting() && j.Victims[h.Token]
+	isVictim := kind == Outage && !h.Symptom.IsWaiting() && j.Victims[h.Token] && !h.hasOwnCause()
 	return isVictim || h.Known != nil && h.Known.Kind == kind
 }
 
 func (j *judgment) isCausedBy(kind CauseKind, h *Harm) bool {
+	if h.hasOwnCause() {
+		return false
+	}
 	explains := func(f Fault) bool { return f.Kind == kind && f.explains(h) }
 	return j.isRecordedAs(kind, h) || slices.ContainsFunc(j.Faults, explains)
 }

@@ -50,6 +50,8 @@ type Input struct {
 	Faults     []Fault
 	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
 	Commits    []Commit
+	Twins      []*Call         // holds that overlapped one with another spelling of their key, whether or not Holds has them
+	Cleared    map[uint64]bool // the tokens of the holds and runs that are known to have overlapped with no other
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]int64 // by client
 	Earlier    []*Episode       // the stored ones that may still go on
@@ -71,6 +73,7 @@ type Call struct {
 	Source                  string  // the call site, if it is known
 	Token                   uint64  // of the grant, if there was one
 	Weight                  float64 // for how many calls it stands
+	Port                    uint16  // of the client's connection, or 0
 	IsOpen                  bool    // it goes on, so To is now
 }
 
@@ -94,6 +97,7 @@ type Hold struct {
 	Lease, Cooldown int64 // 0 if it isn't known
 	Slots           int64 // 0 if it was exclusive
 	Renewals        int64
+	Loss            Loss
 	Waited          int64 // for the lock; 0 if it was brief
 	HasBlocked      bool  // the server has named it as the cause of a wait
 }

@@ -29,7 +29,8 @@ type judgment struct {
 	named   map[uint64]*Hold   // by token, those that the server has named as a wait's cause
 }
 
-// Judge returns the episodes that reach into the revisable time, the gravest first. They have no IDs yet.
+// Judge returns the episodes that reach into the revisable time, the gravest first. New ones have no IDs yet, and
+// the stored safety findings that it refutes have Withdrawn set.
 // If there are too many, omitted is the time of the harmful ones that are left out.
 func Judge(in *Input) (found []*Episode, omitted []Span) {
 	j := newJudgment(in)
@@ -40,6 +41,8 @@ func Judge(in *Input) (found []*Episode, omitted []Span) {
 		found = append(found, j.changes(holds)...)
 	}
 	found = append(found, j.keyChanges()...)
+	found = append(found, j.spellings()...)
+	found = j.followSafetyFindings(found)
 
 	found = where(found, func(e *Episode) bool { return e.To >= in.Now-Revisable })
 	slices.SortFunc(found, byGravity)
@@ -57,10 +60,11 @@ func newJudgment(in *Input) *judgment {
 	slices.SortFunc(holds, byEnd)
 	j := &judgment{Input: in, holds: groupBy(holds, byPattern)}
 
-	harms := slices.Concat(in.Harms, j.misspelledHolds())
+	harms := slices.Clone(in.Harms)
 	for _, list := range j.holds {
-		harms = append(harms, failedHolds(list)...)
-		harms = append(harms, repeatedHolds(list)...)
+		harms = append(harms, erroredHolds(list)...)
+		harms = append(harms, j.lostHolds(list)...)
+		harms = append(harms, j.repeatedHolds(list)...)
 	}
 	harms = endedIn(harms, Span{in.Now - Lookback, in.Now})
 	slices.SortStableFunc(harms, byEnd)

@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/observe/rollouts"
 )
 
-// This file finds the evidence that a lock didn't protect its work, although no request failed.
+// This file finds the keys that a program's new clients have dropped or replaced.
 
 const (
 	// New clients have dropped a key if they should have used it expectedUses times, and ran for pauseFactor times
@@ -20,18 +21,13 @@ const (
 	maxPatterns = 50
 	// alikeFactor is how much the hold times of two patterns can differ if one has replaced the other.
 	alikeFactor = 5
-	// regularSpread is by what share the intervals of a periodic task can differ.
-	regularSpread = 0.25
-	// handOver is how soon after a release the next waiter has the lock, in ms.
-	handOver = 250
 )
 
 // keyChanges returns the keys that a program's new clients no longer use.
 func (j *judgment) keyChanges() (found []*Episode) {
 	calls := map[string][]*Call{}
 	for _, pattern := range slices.Sorted(maps.Keys(j.holds)) {
-		tries := where(j.harms[pattern], func(h *Harm) bool { return h.Symptom.IsWaiting() })
-		for _, c := range append(callsOf(j.holds[pattern]), callsOf(tries)...) {
+		for _, c := range j.usesOfPattern(pattern) {
 			calls[c.Program] = append(calls[c.Program], c)
 		}
 	}
@@ -40,9 +36,9 @@ func (j *judgment) keyChanges() (found []*Episode) {
 		if len(byPatterns) < 2 || len(byPatterns) > maxPatterns {
 			continue
 		}
-		changed := j.replacedKeys(own, byPatterns)
+		changed, hasRenamed := j.replacedKeys(own, byPatterns)
 		for _, r := range j.Rollouts {
-			if r.Program == program && len(changed) == 0 {
+			if r.Program == program && !hasRenamed {
 				found = append(found, j.droppedKeys(own, byPatterns, r.At)...)
 			}
 		}
@@ -52,13 +48,14 @@ func (j *judgment) keyChanges() (found []*Episode) {
 }
 
 // replacedKeys finds the patterns that are new to a program, and whose processes are new too, and never use an
-// older pattern like it.
-func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found []*Episode) {
+// older pattern like it. That is a finding only if the older one was still in use. The pods of a CronJob are always
+// new, so their keys say nothing about a new version.
+func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found []*Episode, hasRenamed bool) {
 	settled := max(spanOf(all).From, j.Now-Lookback) + minute
-	isAdded := func(list []*Call) bool { return spanOf(list).From > settled }
+	isAdded := func(list []*Call) bool { return spanOf(list).From > settled && !rollouts.IsOfCronJob(list[0].Client) }
 	added := where(slices.Collect(maps.Values(patterns)), isAdded)
 	if len(added) > maxNewPatterns {
-		return nil
+		return nil, false
 	}
 	ofProcess := groupBy(all, byProcess)
 	for _, uses := range added {
@@ -77,14 +74,18 @@ func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found
 			if !isReplaced || !j.areAlike(pattern, uses[0].Pattern) {
 				continue
 			}
-			both := Span{during.From, max(during.From, min(during.To, spanOf(old).To))}
+			hasRenamed = true
+			both := Span{during.From, min(during.To, spanOf(old).To)}
+			if both.Length() < 0 {
+				continue
+			}
 			e := j.usageEpisode(old, uses, both, KeyChanged)
 			e.Cause.Key, e.Cause.OtherKey = placeOf(uses), placeOf(old)
 			found = append(found, e)
 			break
 		}
 	}
-	return found
+	return found, hasRenamed
 }
 
 // droppedKeys finds the patterns that nobody has used while the clients of a rollout went on with their other keys.
@@ -154,71 +155,10 @@ func placeOf(calls []*Call) string { return cmp.Or(mainValue(calls, byKey, 1), c
 // usageEpisode describes a time in which some new calls didn't exclude those of an old pattern.
 func (j *judgment) usageEpisode(old, theirs []*Call, s Span, kind CauseKind) *Episode {
 	c := comparison{j, s, nil}
-	e := &Episode{
+	return &Episode{
 		Symptom: Unprotected, Span: s, Noticed: s.From, Namespace: old[0].Namespace, Pattern: old[0].Pattern,
 		Counts: []Count{{Span: s}},
 		Keys:   namesIn(old, byKey), Clients: namesIn(theirs, byClient), Programs: namesIn(theirs, byProgram),
 		Cause: Cause{Kind: kind, Culprit: c.culpritOf(theirs)},
 	}
-	if j.Now-s.To <= lasting {
-		e.CurrentUntil = j.Now + Period + Step
-	}
-	return e
-}
-
-var withoutSeparators = strings.NewReplacer(":", "", "/", "", "-", "", "_", "", ".", "")
-
-func spokenForm(key string) string { return withoutSeparators.Replace(strings.ToLower(key)) }
-
-// misspelledHolds returns the holds that overlapped one of a key that differs only in its case or separators.
-func (j *judgment) misspelledHolds() (harms []*Harm) {
-	alike := map[string][]string{}
-	for pattern := range j.holds {
-		alike[spokenForm(pattern)] = append(alike[spokenForm(pattern)], pattern)
-	}
-	for _, patterns := range alike {
-		if len(patterns) < 2 {
-			continue
-		}
-		slices.SortFunc(patterns, func(a, b string) int { // the older one is taken to be right
-			return cmp.Or(cmp.Compare(j.holds[a][0].From, j.holds[b][0].From), cmp.Compare(a, b))
-		})
-		right := groupBy(j.holds[patterns[0]], func(c *Call) string { return spokenForm(c.Key) })
-		for _, h := range j.holds[patterns[1]] {
-			twins := right[spokenForm(h.Key)]
-			at := slices.IndexFunc(twins, func(t *Hold) bool { return t.Process != h.Process && t.Overlaps(h.Span) })
-			if at >= 0 {
-				known := &Cause{Kind: Spelling, OtherKey: twins[at].Key, OtherClient: twins[at].Client, Reason: h.Key}
-				harms = append(harms, &Harm{Call: h.Call, Symptom: Unprotected, Known: known})
-			}
-		}
-	}
-	return harms
-}
-
-// repeatedHolds returns the extra holds of a key that one of several hosts gets once per interval. A client that had
-// queued for the lock may have work of its own, unless it runs a job.
-func repeatedHolds(holds []*Hold) (harms []*Harm) {
-	isOtherKey := func(h *Hold) bool { return h.Key != holds[0].Key }
-	if len(holds) <= leastBaseline || slices.ContainsFunc(holds, isOtherKey) {
-		return nil
-	}
-	interval := holds[1].From - holds[0].From
-	for i := 2; i < len(holds); i++ {
-		h, previous := holds[i], holds[i-1]
-		pause := h.From - previous.From
-		isTwin := h.Program == previous.Program && h.Client != previous.Client
-		free := h.From - previous.To
-		doesSameWork := free > handOver || h.IsRun && free >= 0
-		isRepeat := isTwin && doesSameWork && pause < interval/3
-		isRegular := float64(max(pause-interval, interval-pause)) <= regularSpread*float64(interval)
-		switch {
-		case i < leastBaseline && (!isRegular || interval < Step):
-			return nil
-		case isRepeat && previous.isPlain():
-			known := &Cause{Kind: LateStart, OtherClient: previous.Client, Is: float64(pause), Was: float64(interval)}
-			harms = append(harms, &Harm{Call: h.Call, Symptom: Repeated, Known: known})
-		}
-	}
-	return harms
 }

@@ -127,9 +127,10 @@ func (c *comparison) explainBlockers(blockers blame, harms []*Harm, waitLimit in
 	b := c.blockingOf(blockers)
 	if shareOf(blockers, (*Hold).isLost) >= most {
 		lost := where(blockers, (*Hold).isLost)
-		last, who := lastOf(lost), c.culpritOf(callsOf(lost))
-		who.Rollout = b.Rollout
-		return Cause{Kind: last.lossKind(), Culprit: who, Lease: last.Lease, Renewals: last.Renewals, Since: last.lastHeard()}
+		cause := lastOf(lost).lossCause()
+		cause.Culprit = c.culpritOf(callsOf(lost))
+		cause.Rollout = b.Rollout
+		return cause
 	}
 	if shareOf(blockers, func(h *Hold) bool { return c.waitedForCommits(h, b.usual) }) >= most {
 		return Cause{Kind: SlowCommits}

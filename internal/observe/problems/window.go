@@ -102,9 +102,7 @@ func (g *group) add(h *Hold, limit int) {
 	}
 	if g.seen%g.stride == 0 {
 		kept := *h
-		for _, text := range []*string{&kept.Key, &kept.Pattern, &kept.Process, &kept.Client, &kept.Source} {
-			*text = strings.Clone(*text) // it can be a part of a large block
-		}
+		kept.Call = h.detached()
 		g.kept = append(g.kept, &kept)
 	}
 	g.seen++

@@ -197,7 +197,7 @@ func (e *Episode) causeText(who string) string {
 	case NoRenewal, GaveUp, ByAdmin, NoLock:
 		return c.lossText()
 	case Exit, NotStarted, Incident, Drift:
-		return c.jobText()
+		return e.jobText()
 	}
 	if e.Symptom == Overlap {
 		return c.lossText()

@@ -1,0 +1,172 @@
+package problems
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+)
+
+// This file finds the holds that overlapped one with another spelling of their key.
+
+const (
+	// spellingPlaces is for how many keys a TwinFinder remembers the last hold, and maxTwins how many holds it keeps.
+	spellingPlaces = 4096
+	maxTwins       = 1024
+)
+
+// spokenForm returns a hash that is the same for keys which differ only in their case, their separators and the leading
+// zeros of their numbers. It runs for every hold.
+func spokenForm(key string) (hash uint64) {
+	const fnvPrime = 1099511628211
+	add := func(r rune) { hash = (hash ^ uint64(r)) * fnvPrime }
+	var isInNumber, isPastZeros, isInWord bool
+	for _, r := range key {
+		isDigit := '0' <= r && r <= '9'
+		if isDigit && !isInNumber {
+			add('#') // so that "1:23" differs from "12:3"
+		}
+		isPastZeros = isDigit && (isPastZeros || r != '0')
+		isSeparator := r == ':' || r == '/' || r == '_' || r == '.' || r == '-' && isInWord // or else it is a sign
+		if isPastZeros || !isDigit && !isSeparator {
+			add(unicode.ToLower(r))
+		}
+		isInNumber, isInWord = isDigit, !isSeparator
+	}
+	return hash
+}
+
+// areTwins reports whether two holds, whose keys have one spoken form, should have excluded each other.
+func areTwins(a, b *Call) bool { return a.Key != b.Key && a.Process != b.Process && a.Overlaps(b.Span) }
+
+// TwinFinder compares each hold with the last one of a similar key, because a sample of a busy pattern would rarely
+// have both. Its zero value is ready for use.
+type TwinFinder struct {
+	last  []spelledCall
+	twins []*Call
+}
+
+type spelledCall struct {
+	Call
+	form uint64
+}
+
+// Add offers a hold that has ended. Holds must come about in the order of their ends, and may come again.
+func (f *TwinFinder) Add(h *Call) {
+	if f.last == nil {
+		f.last = make([]spelledCall, spellingPlaces)
+	}
+	form := spokenForm(h.Key)
+	last := &f.last[(form^form>>32)%spellingPlaces]
+	if last.form == form && areTwins(h, &last.Call) {
+		f.twins = append(f.twins[max(0, len(f.twins)+2-maxTwins):], new(last.detached()), new(h.detached()))
+	}
+	last.Call, last.form = *h, form
+}
+
+// detached returns a copy whose texts are no part of a large block of records.
+func (c *Call) detached() Call {
+	kept := *c
+	for _, text := range []*string{&kept.Key, &kept.Pattern, &kept.Process, &kept.Client, &kept.Source} {
+		*text = strings.Clone(*text)
+	}
+	return kept
+}
+
+// Fill sets the twins of an Input whose Now is set. It forgets those that are no longer revisable.
+func (f *TwinFinder) Fill(in *Input) {
+	f.twins = where(f.twins, func(c *Call) bool { return c.To >= in.Now-Revisable })
+	in.Twins = f.twins
+}
+
+// twinPairs returns the pairs of twins that reach into the revisable time.
+func (j *judgment) twinPairs() (pairs [][2]*Call) {
+	calls := where(append(callsOf(j.Holds), j.Twins...), func(c *Call) bool { return c.To >= j.Now-Revisable })
+	forms, firstKey := make([]uint64, len(calls)), make(map[uint64]string, len(calls))
+	contested := map[uint64][]*Call{}
+	for i, c := range calls {
+		forms[i] = spokenForm(c.Key)
+		if key, isKnown := firstKey[forms[i]]; !isKnown {
+			firstKey[forms[i]] = c.Key
+		} else if key != c.Key {
+			contested[forms[i]] = nil
+		}
+	}
+	for i, c := range calls {
+		if list, isContested := contested[forms[i]]; isContested {
+			contested[forms[i]] = append(list, c)
+		}
+	}
+
+	for _, form := range slices.Sorted(maps.Keys(contested)) {
+		list := contested[form]
+		slices.SortFunc(list, func(a, b *Call) int { return cmp.Compare(a.From, b.From) })
+		longest := list[0]
+		for _, c := range list[1:] {
+			if areTwins(c, longest) {
+				pairs = append(pairs, [2]*Call{c, longest})
+			}
+			if c.To > longest.To {
+				longest = c
+			}
+		}
+	}
+	return pairs
+}
+
+// spellings returns an episode for each pattern whose holds had twins with the usual spelling.
+func (j *judgment) spellings() (found []*Episode) {
+	pairs := j.twinPairs()
+	if len(pairs) == 0 {
+		return nil
+	}
+	var odd []*Harm
+	newness := j.spellingNewness()
+	for _, pair := range pairs {
+		slices.SortFunc(pair[:], func(a, b *Call) int { // capitals and leading zeros sort first
+			return cmp.Or(cmp.Compare(newness(b), newness(a)), cmp.Compare(a.Key, b.Key))
+		})
+		known := &Cause{Kind: Spelling, Reason: pair[0].Key, OtherKey: pair[1].Key, OtherClient: pair[1].Client}
+		odd = append(odd, &Harm{Call: *pair[0], Symptom: Unprotected, Known: known})
+		lastOf(odd).Span = pair[0].Shared(pair[1].Span)
+	}
+	slices.SortStableFunc(odd, byEnd)
+	for _, harms := range groupBy(odd, byPattern) {
+		calls := callsOf(harms)
+		e := j.usageEpisode(calls, calls, spanOf(calls), Spelling)
+		last := lastOf(harms).Known
+		e.Cause.Reason, e.Cause.OtherKey, e.Cause.OtherClient = last.Reason, last.OtherKey, last.OtherClient
+		e.CurrentUntil = j.inUseUntil(calls)
+		found = append(found, e)
+	}
+	return found
+}
+
+// spellingNewness returns a function that is higher for the twin that gets the blame. That is the one which a stored
+// finding names, or else the one whose program began later to use its form of key.
+func (j *judgment) spellingNewness() func(*Call) int64 {
+	type use struct{ program, form string }
+	useOf := func(c *Call) use { return use{c.Program, grouping.Pattern(c.Key, c.Namespace)} }
+	began := map[use]int64{}
+	for _, e := range j.Earlier {
+		if e.Cause.Kind == Spelling && len(e.Programs) > 0 {
+			began[use{e.Programs[0], grouping.Pattern(e.Cause.Reason, e.Namespace)}] = j.Now + 1
+		}
+	}
+	return func(c *Call) int64 {
+		u := useOf(c)
+		if began[u] == 0 {
+			began[u] = c.From
+			for _, h := range j.holds[c.Pattern] {
+				if h.From < began[u] && useOf(&h.Call) == u {
+					began[u] = h.From
+				}
+			}
+			began[u] = max(began[u], j.Now-Lookback+minute) // earlier than that, it is unknown which came first
+		}
+		return began[u]
+	}
+}
