@@ -107,13 +107,16 @@ func (c *process) acquire(key string, t terms) *grant {
 
 func (c *process) recordRequest(request call, t terms, result service.Outcome) {
 	var what symptom
+	isLong, wasCutOff := request.to.Sub(request.from) >= longWait, result == 0
 	switch {
-	case t.standby, result == service.Skipped, result == 0:
+	case t.standby && isLong:
+		what = stoodBy
+	case t.standby, result == service.Skipped:
 	case result == service.TimedOut && t.wait > 0:
 		what = timedOut
-	case result != service.Granted:
+	case result != service.Granted && !wasCutOff:
 		what = refused
-	case request.to.Sub(request.from) >= longWait:
+	case isLong:
 		what = waited
 	}
 	c.stage.mu.Lock()

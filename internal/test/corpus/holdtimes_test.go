@@ -35,8 +35,10 @@ type timedHold struct {
 	isBlocker bool // somebody was harmed while waiting for it
 }
 
-// holdsOf returns the holds on a row's keys, as far as they had gone when the list was read.
-func (o *outcome) holdsOf(r *row) (list []timedHold) {
+// holdsOf returns the holds on a row's keys and those of the programs in its summary, as far as they had gone when the
+// list was read.
+func (o *outcome) holdsOf(r *row) (onKeys []timedHold, ofPrograms map[*program][]timedHold) {
+	ofPrograms = map[*program][]timedHold{}
 	hasKey := matcherOf(append([]string{r.Where}, r.Keys...)...)
 	harms := map[string][]span{}
 	for _, l := range o.ledgers {
@@ -46,18 +48,23 @@ func (o *outcome) holdsOf(r *row) (list []timedHold) {
 	}
 	for _, l := range o.ledgers {
 		for key, holds := range l.holds {
-			if !hasKey(key) {
-				continue
-			}
+			isOnKey := hasKey(key)
 			for _, h := range holds {
-				if h.from.Before(o.readAt) {
-					length := min(h.to.Sub(h.from)+l.roundTrips[h], o.readAt.Sub(h.from))
-					list = append(list, timedHold{h, length, slices.ContainsFunc(harms[key], h.overlaps)})
+				if !h.from.Before(o.readAt) {
+					continue
+				}
+				length := min(h.to.Sub(h.from)+l.roundTrips[h], o.readAt.Sub(h.from))
+				timed := timedHold{h, length, slices.ContainsFunc(harms[key], h.overlaps)}
+				if isOnKey {
+					onKeys = append(onKeys, timed)
+				}
+				if mentions(r.Summary, h.pod.program.word) {
+					ofPrograms[h.pod.program] = append(ofPrograms[h.pod.program], timed)
 				}
 			}
 		}
 	}
-	return list
+	return onKeys, ofPrograms
 }
 
 // typicalTimes returns the mean and the median for each way to read which holds of some times a row means: all or only
@@ -121,19 +128,19 @@ func (o *outcome) wrongHoldTime(r *row) string {
 		return ""
 	}
 
-	holds, during := o.holdsOf(r), []span{r.span(o.readAt)}
+	onKeys, ofPrograms := o.holdsOf(r)
+	during := []span{r.span(o.readAt)}
 	for _, t := range o.truthsOf(r) {
 		during = append(during, t.span())
 	}
-	var measured []time.Duration
-	if isSingle {
-		for _, h := range holds {
-			if h.overlaps(during[0].widened(timeMargin)) {
-				measured = append(measured, h.length)
-			}
-		}
-	} else {
-		measured = r.typicalTimes(holds, during)
+	measured := r.typicalTimes(onKeys, during)
+	switch {
+	case isSingle:
+		measured = lengthsOf(onKeys, during[0].widened(timeMargin))
+	case match[2] != "": // it may describe only the holds that differ from the usual ones
+		usual, began := durationIn(match[2]), during[len(during)-1].from
+		isUsual := func(h timedHold) bool { return h.length < 2*usual || h.from.Before(began) }
+		measured = append(measured, r.typicalTimes(slices.DeleteFunc(slices.Clone(onKeys), isUsual), during)...)
 	}
 	if text := misfit(match[1], measured); text != "" || match[2] == "" {
 		return text
@@ -143,7 +150,20 @@ func (o *outcome) wrongHoldTime(r *row) string {
 	for _, one := range slices.Clone(during) {
 		during = append(during, span{one.from.Add(-30 * time.Minute), one.from.Add(-timeMargin)})
 	}
-	return misfit(match[2], r.typicalTimes(holds, during))
+	measured = r.typicalTimes(onKeys, during)
+	for _, holds := range ofPrograms {
+		measured = append(measured, r.typicalTimes(holds, during)...)
+	}
+	return misfit(match[2], measured)
+}
+
+func lengthsOf(holds []timedHold, during span) (lengths []time.Duration) {
+	for _, h := range holds {
+		if h.overlaps(during) {
+			lengths = append(lengths, h.length)
+		}
+	}
+	return lengths
 }
 
 func misfit(text string, measured []time.Duration) string {

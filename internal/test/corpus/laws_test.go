@@ -29,7 +29,7 @@ func (v *verdict) addMistake(o *outcome, broken law, r *row, text string) {
 	if text == "" {
 		return
 	}
-	isAlert := r.Concern != nil && r.Concern.Incident != nil
+	isAlert := broken != sameLink && r.Concern != nil && r.Concern.Incident != nil
 	text = fmt.Sprintf("%s at %s: %s", r.Title, o.readAt.UTC().Format(time.TimeOnly), text)
 	v.Mistakes = append(v.Mistakes, mistake{broken, text, isAlert})
 }
@@ -61,13 +61,15 @@ func (v *verdict) checkRows(o *outcome) {
 	}
 }
 
-// goesOn reports whether the clients were harmed both in the minute before a time and in the minute after it.
+// goesOn reports whether the clients know a harm to go on at some time: it has lasted for a while and isn't over, or it
+// has come in each of the last two minutes and comes again in the next one.
 func (t *truth) goesOn(now time.Time) bool {
-	hasHarm := func(during span) bool {
-		return slices.ContainsFunc(t.harms, func(h harm) bool { return h.overlaps(during) })
+	isLasting := func(h harm) bool { return h.contains(span{now.Add(-timeMargin), now}) }
+	comesIn := func(minute time.Duration) bool {
+		during := span{now.Add(minute * time.Minute), now.Add((minute + 1) * time.Minute)}
+		return slices.ContainsFunc(t.harms, func(h harm) bool { return during.contains(span{h.to, h.to}) })
 	}
-	before, after := span{now.Add(-time.Minute), now}, span{now, now.Add(time.Minute)}
-	return t.ongoing || hasHarm(before) && hasHarm(after)
+	return t.ongoing || slices.ContainsFunc(t.harms, isLasting) || comesIn(-2) && comesIn(-1) && comesIn(0)
 }
 
 // staleAfter is how long after its last harm a problem may still be shown as current.
@@ -80,6 +82,11 @@ func (o *outcome) isStale(r *row) bool {
 		about = append(about, o.added)
 	}
 	hasEnded := func(t *truth) bool { return !t.ongoing && o.readAt.Sub(t.span().to) > staleAfter }
+	// The return to normal is a change of its own, which may go on.
+	isReturn := func(t *truth) bool { return r.span(o.readAt).from.After(t.staged.to.Add(-time.Minute)) }
+	if r.Neutral && all(about, isReturn) {
+		return false
+	}
 	return r.Current && len(about) > 0 && all(about, hasEnded)
 }
 
@@ -101,6 +108,9 @@ func (o *outcome) wrongCause(r *row) string {
 		if at := slices.IndexFunc(t.cause.denied, r.leadsWith); at >= 0 {
 			return fmt.Sprintf("it blames %s for %s", t.cause.denied[at].name, t.story)
 		}
+	}
+	if r.Kind == "usage" && !r.Neutral && !o.wasUnprotected(r.span(o.readAt).widened(time.Minute)) {
+		return "it reports unprotected or repeated work, but the clients had none"
 	}
 	if slices.ContainsFunc(about, func(t *truth) bool { return r.explains(&t.cause) }) {
 		return ""
@@ -135,12 +145,7 @@ func (r *row) leadsWithEnding(added *truth) bool { return added.symptom == lost 
 // falseClaim describes a problem that nobody had, or a pod that had no part in it, or returns "".
 func (o *outcome) falseClaim(r *row, isAboutStory bool) string {
 	during := r.span(o.readAt).widened(timeMargin)
-	hasKey := matcherOf(append([]string{r.Where}, r.Keys...)...)
-	hasHarm := isAboutStory
 	for _, l := range o.ledgers {
-		hasHarm = hasHarm || slices.ContainsFunc(l.harms, func(h harm) bool {
-			return h.symptom != ranOut && h.overlaps(during) && (len(r.Keys) == 0 || hasKey(h.key))
-		})
 		for _, p := range l.programs {
 			for _, one := range p.pods {
 				if r.namesPod(one) && !o.involves(one, during) {
@@ -149,18 +154,29 @@ func (o *outcome) falseClaim(r *row, isAboutStory bool) string {
 			}
 		}
 	}
-	if !hasHarm {
+	hasKey := matcherOf(append([]string{r.Where}, r.Keys...)...)
+	isListedHarm := func(h harm) bool {
+		isOnPurpose := h.symptom == ranOut || h.symptom == stoodBy
+		return !isOnPurpose && (len(r.Keys) == 0 || hasKey(h.key))
+	}
+	if !isAboutStory && !o.hasHarm(during, isListedHarm) {
 		return "it is listed as a problem, but no client was harmed"
 	}
 	return ""
 }
 
-func (o *outcome) involves(p *pod, during span) bool {
+func (o *outcome) hasHarm(during span, isWanted func(harm) bool) bool {
 	return slices.ContainsFunc(o.ledgers, func(l *ledger) bool {
-		return slices.ContainsFunc(l.harms, func(h harm) bool {
-			return h.overlaps(during) && (h.pod == p || slices.Contains(h.by, p))
-		})
+		return slices.ContainsFunc(l.harms, func(h harm) bool { return h.overlaps(during) && isWanted(h) })
 	})
+}
+
+func (o *outcome) wasUnprotected(during span) bool {
+	return o.hasHarm(during, func(h harm) bool { return h.symptom == overlap || h.symptom == repeated })
+}
+
+func (o *outcome) involves(p *pod, during span) bool {
+	return o.hasHarm(during, func(h harm) bool { return h.pod == p || slices.Contains(h.by, p) })
 }
 
 // checkLinks checks that the rows of an earlier reading, which were about a story's problem, still open it at the end.

@@ -14,6 +14,7 @@ const (
 	waited    symptom = "long waits"
 	lost      symptom = "lost locks"
 	ranOut    symptom = "leases that ran out on purpose" // harmless, but a row may count them
+	stoodBy   symptom = "long waits on purpose"          // harmless
 	overlap   symptom = "overlaps"
 	failed    symptom = "errors"
 	missed    symptom = "missed work"
