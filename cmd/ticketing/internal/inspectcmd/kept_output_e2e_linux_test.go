@@ -94,7 +94,7 @@ func TestKeptOutputIsNowhereElse(t *testing.T) {
 			t.Errorf("the support archive has the list of problems in %s", name)
 		}
 	}
-	places["status"] = clitest.Run(t, env, "status").Stdout + clitest.Run(t, env, "status", "--json").Stdout
+	places["status"] = clitest.Run(t, env, "status").Stdout + clitest.Run(t, env, "status", "--since", "1h", "--json").Stdout
 	if !strings.Contains(places["status"], "exit code 3") {
 		t.Errorf("the status lacks the run: %s", places["status"])
 	}
