@@ -83,6 +83,10 @@ func TestACorrectedLineExitsWithTheCodeOfItsWork(t *testing.T) {
 		{"test -d . && cd . && job | cat", jobs.CaveatCondition, "job"},
 		{"test ! -d /etc && other && job", jobs.CaveatCondition, ""},
 		{"command -v missing >/dev/null && job", jobs.CaveatCondition, ""},
+		{"[ -d /missing ] || [ -f /missing ] && job", jobs.CaveatCondition, ""},
+		{"command -v job && cd . && [ -d /missing ] && job", jobs.CaveatCondition, ""},
+		{"[ -d . ] && type job && ! [ -d /missing ] && job", jobs.CaveatCondition, "job"},
+		{"mountpoint -q . && job", jobs.CaveatCondition, ""},
 		{"(flock -n 9 && job) 9>busy", jobs.CaveatCondition, ""},
 		{"flock -n free job -n", jobs.CaveatOwnLock, "job"},
 		{"flock -n busy job", jobs.CaveatOwnLock, ""},
@@ -114,6 +118,39 @@ func TestACorrectedLineExitsWithTheCodeOfItsWork(t *testing.T) {
 			if good != 0 || bad != onFailure || ran != c.ran {
 				t.Errorf("%s: exit codes %d and %d, and %q ran:\n%s", c.command, good, bad, ran, line)
 			}
+		}
+	}
+}
+
+func TestACorrectedLineNeverTurnsAnErrorIntoASuccess(t *testing.T) {
+	t.Parallel()
+	for _, tool := range []string{"dash", "bash", "flock"} {
+		need.Tool(t, tool)
+	}
+	dir := t.TempDir()
+	if err := exec.Command("sh", "-ec", stubs, dir).Run(); err != nil {
+		t.Fatal(err)
+	}
+
+	// The job exits with EX_TEMPFAIL.
+	for _, command := range []string{
+		"[ a -eq 1 ] && other", "[ $UNSET = 1 ] && other", "[ -d /] && other", "test -d . && test a b && other",
+		"grep -q a missing && other", "PATH=. pgrep a && other", "[ -d . ] && mkdir . && [ -d . ] && other",
+		"command -v other && [ a -eq 1 ] && other", "[ -d . ] || cd . && mkdir . && [ -d . ] && other",
+		"([ a -eq 1 ] && other | cat)", "other; mkdir .", "other; echo done >missing/log", "other & cd missing",
+		"flock -n free job && other", "other | grep -f missing",
+		watchedRun + "--success-codes 1 -- sh -c 'other | grep -f missing'",
+	} {
+		entry := "@daily " + command + "\n"
+		line := correctedLine(parsedCrontab(t, dashMachine(), entry).Check(crontab.CheckOptions{}))
+		if line == "" {
+			t.Errorf("%s isn't corrected", command)
+			continue
+		}
+		exit, _ := runLine(t, dir, line, "75")
+		isAccepted := exit == 1 && strings.Contains(command, "--success-codes 1")
+		if exit == 0 || isAccepted {
+			t.Errorf("%s fails, but this succeeds: %s", command, line)
 		}
 	}
 }

@@ -149,7 +149,7 @@ func (c *call) script() script {
 	if c.command[2].isUnknown {
 		return script{}
 	}
-	return lex(strings.ReplaceAll(c.command[2].text, `\`, `\\`), c.env) // cron has removed its escapes already
+	return lexInner(c.command[2].text, c.env)
 }
 
 // code returns what follows "--" in the line's command, as it was written before Wrap gave it to a shell.

@@ -98,7 +98,7 @@ func (l *line) findings(o CheckOptions) []*Finding {
 	if j.hasStrayPercent() {
 		findings = append(findings, l.percentFinding())
 	}
-	findings = append(findings, l.startProblem(), l.resultNote())
+	findings = append(findings, l.startProblem(), l.dashFinding(), l.resultNote())
 	switch {
 	case j.hidesRun:
 		return append(findings, l.note(hiddenRun, hiddenRunCure))

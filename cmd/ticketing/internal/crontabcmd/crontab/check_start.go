@@ -77,6 +77,7 @@ func (p place) program(name string) string {
 		return name + " is a directory"
 	case strings.Contains(name, "/"):
 		return p.file(name, mayExecute)
+	case name == "time" && p.env.hasDash(): // only bash has it as a keyword
 	case slices.Contains(shellWords, name) || p.env.mayHaveFunctions():
 		return ""
 	}
@@ -128,9 +129,6 @@ func (l *line) startProblem() *Finding {
 var undecided = strings.Fields(`test [ [[ if while until for case command type which hash mountpoint pgrep pidof
 	. source export eval set pushd exit env sudo`)
 
-// onlyInBash has what to write in dash instead of a word of bash.
-var onlyInBash = map[string]string{"source": "a dot (.) instead", "[[": "[ and ] instead"}
-
 var (
 	interpreter = lazy.MustCompile(`^((python|php|perl|ruby)[\d.]*|node|(ba|da)?sh)$`)
 	// scriptFile matches what an interpreter takes for a file as it is. Node adds an ending, and bash searches PATH.
@@ -159,10 +157,6 @@ func (p place) follow(s script, c *call) (problem, cure string) {
 			if filesAreAsNow && !w.isUnknown && p.output(w.text) != "" {
 				return "the shell can't redirect the output: " + p.output(w.text), "Create the directory, or let the user write there."
 			}
-		}
-		name := cmd.name()
-		if p.env.hasDash() && onlyInBash[name] != "" {
-			return "the shell is dash, which doesn't know " + name, "Write " + onlyInBash[name] + ", or set SHELL=/bin/bash above the entry."
 		}
 		if len(cmd.words) > 0 && slices.Contains(undecided, cmd.words[0].raw) {
 			return "", ""

@@ -63,6 +63,7 @@ func (x *corrector) list(code string) string {
 	var parts, waits []string
 	for i, c := range chains {
 		text, isLast := x.chain(c), i == len(chains)-1
+		hasCollected := collects(parts) || len(waits) > 0
 		if c.isWork() && c.then() == "&" {
 			x.found(backgroundCaveat)
 		}
@@ -71,12 +72,14 @@ func (x *corrector) list(code string) string {
 			parts, waits = append(parts, waits...), nil
 		case !c.isWork() && c.then() == "&":
 			parts = append(parts, text+" & :")
+		case !c.isWork() && isLast && hasCollected && !c[0][0].has("exit"): // its failure has counted so far
+			parts = append(parts, text+collect)
 		case !c.isWork():
 			parts = append(parts, text)
 		case c.then() == "&" && !isLast:
 			parts = append(parts, fmt.Sprintf("%s & pid%d=$!", text, i+1))
 			waits = append(waits, fmt.Sprintf("wait $pid%d"+collect, i+1))
-		case isLast && !collects(parts) && len(waits) == 0, x.stopsAfter(c), !isLast && chains[i+1].is("exit"):
+		case isLast && !hasCollected, x.stopsAfter(c), !isLast && chains[i+1].is("exit"):
 			parts = append(parts, text)
 		default:
 			if !isLast {
@@ -162,6 +165,9 @@ func (x *corrector) guarded(c chain, work int, onFailure, otherwise string) stri
 	if !hadFallback {
 		x.found(conditionCaveat)
 	}
+	if otherwise == "" {
+		return x.skipping(c, body, onFailure)
+	}
 	before := ""
 	if first > 0 && c[first-1].then() == "||" {
 		first = 0
@@ -170,6 +176,36 @@ func (x *corrector) guarded(c chain, work int, onFailure, otherwise string) stri
 		before = c[:first].text() + " " + c[first-1].then() + " "
 	}
 	return before + "if " + c[first:body].text() + "; then " + x.joined(c[body:]) + onFailure + otherwise + "; fi"
+}
+
+// skipping returns a chain that succeeds without its body if a condition is false. It still fails if a condition has
+// an error, or if another command before the body fails. c[body-1] is a condition, and && follows it.
+func (x *corrector) skipping(c chain, body int, onFailure string) string {
+	afterOr := 0 // earlier commands don't decide the exit code
+	for i, p := range c[:body] {
+		if p.then() == "||" {
+			afterOr = i + 1
+		}
+	}
+	first := afterOr + slices.IndexFunc(c[afterOr:body], pipeline.isCondition)
+	code, end := c[first].falseCode(), first+1
+	for end < body && c[end].isCondition() && c[end].falseCode() == code {
+		end++
+	}
+
+	text := "if " + c[:end].text()
+	if first > afterOr {
+		text = c[:first].text() + " && if " + c[first:end].text()
+	}
+	if end < body {
+		text += "; then " + x.skipping(c[end:], body-end, onFailure)
+	} else {
+		text += "; then " + x.joined(c[body:]) + onFailure
+	}
+	if code != "" {
+		text += "; else [ $? = " + code + " ]"
+	}
+	return text + "; fi"
 }
 
 // text returns the chain as it is written, without the operator at its end.
@@ -185,8 +221,9 @@ func join(stages []stage, textOf func(stage) string) string {
 	return strings.Join(words[:len(words)-1], " ")
 }
 
-// skipCode is the exit code of flock for a skipped run, where 0 would start the commands after &&. It is EX_TEMPFAIL.
-const skipCode = "75"
+// skipCode is the exit code of flock for a skipped run, where 0 would start the commands after &&. The job's own
+// failure with this code would count as a skip, so it is one that neither sysexits.h, a signal nor systemd uses.
+const skipCode = "199"
 
 // joined returns the chain with each of its pipelines corrected.
 func (x *corrector) joined(c chain) string {
@@ -227,7 +264,7 @@ func (x *corrector) pipeline(p pipeline, onSkip string) string {
 		stopsReading := needsPipefail && s.start != p[0].start && s.commands[0].name() == "head"
 		switch {
 		case isFilter(s) && (needsPipefail || x.hasPipefail || s.start == p.last().start):
-			return "{ " + s.text + " || [ $? = 1 ]; }"
+			return x.filter(s)
 		case stopsReading: // the work would fail with SIGPIPE
 			return "{ " + s.text + " && cat >/dev/null; }"
 		case len(s.commands) > 1:
@@ -235,6 +272,14 @@ func (x *corrector) pipeline(p pipeline, onSkip string) string {
 		}
 		return x.command(s, onSkip)
 	})
+}
+
+// filter returns a grep that succeeds without a match, and still fails after an error.
+func (x *corrector) filter(s stage) string {
+	if x.acceptsOne {
+		return "{ " + s.text + " || [ $? = 1 ] || exit 2; }"
+	}
+	return "{ " + s.text + " || [ $? = 1 ]; }"
 }
 
 func (x *corrector) group(s stage) string {
@@ -328,15 +373,15 @@ var (
 	flockSetsCode = lazy.MustCompile(`^(-[xesoFn]*E|--conflict-exit-code)`)
 )
 
-// innerShell returns the shell and the script of a command such as sh -c SCRIPT, and a corrector for it, or nil.
+// innerShell returns the shell and the script of a command such as sh -c SCRIPT, and that shell's environment, or nil.
 // With flock -c, the shell is the line's own, and its word is zero.
-func (x *corrector) innerShell(c command) (shell, script word, inner *corrector) {
+func (c command) innerShell(outer *environment) (shell, script word, env *environment) {
 	programs := c.programs()
 	at := slices.IndexFunc(c.words, func(w word) bool { return shortSwitches.MatchString(w.raw) && strings.HasSuffix(w.raw, "c") })
 	if len(programs) == 0 || at < 0 || at == len(c.words)-1 {
 		return shell, script, nil
 	}
-	env := x.env
+	env = outer
 	if c.name() != "flock" {
 		shell = programs[len(programs)-1]
 		env = env.with("SHELL", shell.text)
@@ -344,10 +389,23 @@ func (x *corrector) innerShell(c command) (shell, script word, inner *corrector)
 	if !env.hasPOSIXShell() || shell.start > c.words[at].start {
 		return shell, script, nil
 	}
-	options := command{words: c.words[:at+1]}
+	runsFile := shell.text != "" && !strings.HasPrefix(c.words[slices.Index(c.words, shell)+1].raw, "-")
+	if runsFile { // the -c is an argument of that file
+		return shell, script, nil
+	}
+	return shell, c.words[at+1], env
+}
+
+// innerShell is that of the command, with a corrector for the script, or nil.
+func (x *corrector) innerShell(c command) (shell, script word, inner *corrector) {
+	shell, script, env := c.innerShell(x.env)
+	if env == nil {
+		return shell, script, nil
+	}
+	options := command{words: c.words[:slices.Index(c.words, script)]}
 	inner = &corrector{env: env, caveats: x.caveats, acceptsOne: x.acceptsOne, depth: x.depth + 1}
 	inner.exitsOnError, inner.hasPipefail = shell.text != "" && options.hasSwitch("e"), options.hasWord("pipefail")
-	return shell, c.words[at+1], inner
+	return shell, script, inner
 }
 
 // plainlyQuoted matches a word in quotes in which the outer shell expands nothing.

@@ -121,7 +121,7 @@ func (e *environment) hasPOSIXShell() bool {
 	return slices.Contains([]string{"sh", "dash", "ash", "bash", "ksh", "ksh93", "mksh", "zsh"}, e.shell())
 }
 
-// hasDash reports whether the shell is dash, which lacks source, [[, &> and, before 0.5.12, pipefail.
+// hasDash reports whether the shell is dash, which lacks much of bash's syntax: see check_dash.go.
 func (e *environment) hasDash() bool {
 	return e.shell() == "dash" || e.shell() == "sh" && e.machine.ShIsDash
 }

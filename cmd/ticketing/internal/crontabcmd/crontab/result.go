@@ -26,11 +26,12 @@ var (
 	ownLockCaveat    = caveat{jobs.CaveatOwnLock, "flock exits with 1 while an earlier run has its file, which counts as a failure and triggers an alert"}
 )
 
-// caveats returns why the job's exit code misleads, and the job's command with the corrections.
+// caveats returns why the job's exit code misleads, and the job's command with the corrections. An entry that its
+// shell can't run has none, because its failures are real.
 func (j *job) caveats() (caveats []caveat, command string) {
 	c := j.call
 	isReadable := j.env.hasPOSIXShell() && !j.hidesRun && !j.hasStrayPercent() && (c == nil || c.err == nil && len(c.command) > 0)
-	if !isReadable {
+	if !isReadable || j.bashism().breaksEntry {
 		return nil, ""
 	}
 	code := strings.TrimSuffix(j.work(), j.input)

@@ -28,6 +28,10 @@ type command struct {
 	outputs []word // the files that it is redirected to
 	then    string // the operator that follows, or ""
 	thenAt  int    // its position in the crontab's command
+	// redirections are their operators, each with the word that follows as it is written, such as "2>&1".
+	redirections []string
+	// expansions are the outermost ones in all its words, such as "$HOME" or "{a,b}".
+	expansions []string
 }
 
 type word struct {
@@ -56,15 +60,17 @@ var (
 	redirection = lazy.MustCompile(`^(?:\d*(?:>>|>&|>\||<<<|<<|<&|<>|>|<)|&>>?)`)
 	operator    = lazy.MustCompile(`^(?:&&|\|\||\|&|;;|[&|;()])`)
 	parameter   = lazy.MustCompile(`^\$(?:[A-Za-z_]\w*|[0-9@*#?$!-])`)
+	braceList   = lazy.MustCompile(`^\{[^{}\s'"]*(?:,|\.\.)[^{}\s'"]*\}`)
 )
 
 type lexer struct {
-	text      string
-	positions []int
-	at        int
-	env       *environment
-	isOpen    bool
-	expanded  int // bytes of the values so far
+	text       string
+	positions  []int
+	at         int
+	env        *environment
+	isOpen     bool
+	expanded   int      // bytes of the values so far
+	expansions []string // of the current command
 }
 
 // maxExpanded limits the bytes that variables add to one command. Further values count as unknown.
@@ -92,20 +98,26 @@ func lex(written string, env *environment) (s script) {
 			c.then, s.hasSyntax = operator.FindString(rest), true
 			c.thenAt = x.positions[x.at]
 			x.at += len(c.then)
+			if redirect != "" {
+				c.redirections = append(c.redirections, redirect+c.then)
+			}
+			c.expansions, x.expansions = x.expansions, nil
 			s.commands = append(s.commands, c)
 			c, redirect = command{}, ""
 		case redirect == "":
 			c.words = append(c.words, x.word())
-		case strings.HasSuffix(redirect, ">"):
-			c.outputs, redirect = append(c.outputs, x.word()), ""
 		default:
-			x.word()
-			redirect = ""
+			target := x.word()
+			if strings.HasSuffix(redirect, ">") {
+				c.outputs = append(c.outputs, target)
+			}
+			c.redirections, redirect = append(c.redirections, redirect+target.raw), ""
 		}
 		s.end = x.positions[x.at]
 	}
 
 	if len(c.words)+len(c.outputs) > 0 {
+		c.expansions = x.expansions
 		s.commands = append(s.commands, c)
 	}
 	last := ""
@@ -114,6 +126,11 @@ func lex(written string, env *environment) (s script) {
 	}
 	s.isOpen = x.isOpen || redirect != "" || last == "&&" || last == "||" || last == "|" || !s.parenthesesMatch()
 	return s
+}
+
+// lexInner reads a script inside a command, from which cron has already removed its escapes.
+func lexInner(text string, env *environment) script {
+	return lex(strings.ReplaceAll(text, `\`, `\\`), env)
 }
 
 func (s script) parenthesesMatch() bool {
@@ -154,6 +171,7 @@ func (x *lexer) word() (w word) {
 			value.WriteString(strings.TrimSuffix(rest[1:length], "'"))
 		case c == '$' || c == '`' || c == '(' && !inQuotes:
 			length = x.expansion(rest, inQuotes)
+			x.expansions = append(x.expansions, rest[:length])
 			text, known := x.env.expand(rest[:length])
 			x.expanded += len(text)
 			known = known && x.expanded <= maxExpanded
@@ -168,6 +186,9 @@ func (x *lexer) word() (w word) {
 			value.WriteString(home)
 			w.isUnknown = !known || !strings.HasPrefix(rest, "~/")
 		case !inQuotes && strings.IndexByte("*?[{", c) >= 0:
+			if list := braceList.FindString(rest); list != "" {
+				x.expansions = append(x.expansions, list)
+			}
 			value.WriteByte(c)
 			w.expands, w.isUnknown = true, true
 		default:

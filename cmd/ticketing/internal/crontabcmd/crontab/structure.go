@@ -163,6 +163,25 @@ func (p pipeline) isCondition() bool {
 	return p[0].commands[0].hasLeadingNot() || !last.isWork() && slices.ContainsFunc(last.commands, command.isCondition)
 }
 
+// falseCode returns the exit code with which a condition says no. Any other failure is an error. It returns "" for a
+// condition that has no errors.
+func (p pipeline) falseCode() string {
+	if p[0].commands[0].hasLeadingNot() {
+		return ""
+	}
+	commands := p.last().commands
+	c := commands[slices.IndexFunc(commands, command.isCondition)]
+	switch {
+	case c.name() == "command", c.name() == "type": // shells differ in their codes
+		return ""
+	case c.name() == "mountpoint":
+		return "32"
+	case c.hasWord("is-active") && c.name() == "systemctl":
+		return "3"
+	}
+	return "1"
+}
+
 func (c command) hasLeadingNot() bool { return len(c.words) > 0 && c.words[0].raw == "!" }
 
 func (p pipeline) isWork() bool { return !p.isCondition() && slices.ContainsFunc(p, stage.isWork) }

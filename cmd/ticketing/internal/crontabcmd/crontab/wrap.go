@@ -362,7 +362,7 @@ func (f *File) notes(plans []*plan, left map[*line]Finding) (notes []Finding) {
 	}
 	for _, p := range plans {
 		l := f.lines[p.number-1]
-		notes = appendFound(notes, l.resultNote(), l.dispatcherNote(), l.machineNote())
+		notes = appendFound(notes, l.dashFinding(), l.resultNote(), l.dispatcherNote(), l.machineNote())
 		if p.undone != nil && p.result != "" {
 			notes = append(notes, *p.undone)
 		}
