@@ -53,7 +53,7 @@ func (b *Bundle) Write(dir string) error {
 	if err := os.MkdirAll(dir, modeDir); err != nil {
 		return err
 	}
-	unlock, err := lockDir(dir)
+	unlock, err := lockDir(dir, forWriting)
 	if err != nil {
 		return err
 	}
@@ -176,12 +176,12 @@ func IsBundle(dir string) bool {
 // Load reads a bundle from a directory, after it has completed an interrupted Write. It includes
 // files that were added manually, but not large ones, .git or the data directories of nodes. An empty directory
 // is an empty bundle. Load returns ErrNotABundle if there are files but no manifest, and fs.ErrNotExist
-// if the directory doesn't exist. It waits while another command loads or writes the bundle.
+// if the directory doesn't exist. It waits while another command writes the bundle.
 func Load(dir string) (*Bundle, error) {
 	if _, err := os.Lstat(dir); err != nil { // callers recognize a missing bundle by this error
 		return nil, err
 	}
-	unlock, err := lockDir(dir)
+	unlock, err := lockToLoad(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -189,9 +189,31 @@ func Load(dir string) (*Bundle, error) {
 	return loadLocked(dir)
 }
 
+// lockToLoad locks a directory for reading, or for writing if Load has to complete an interrupted Write.
+func lockToLoad(dir string) (unlock func(), err error) {
+	unlock, err = lockDir(dir, forReading)
+	if err != nil {
+		return nil, err
+	}
+	_, err = os.Lstat(filepath.Join(dir, finishedDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return unlock, nil
+	}
+	unlock()
+	return lockDir(dir, forWriting)
+}
+
+// lockMode says whether other commands may have the lock of a bundle's directory at the same time.
+type lockMode int
+
+const (
+	forReading lockMode = iota // together with other readers
+	forWriting                 // alone
+)
+
 // lockDir locks a bundle's directory until unlock is called. Without that, Load would take a running
 // Write for an interrupted one, and two Writes would mix their files.
-func lockDir(dir string) (unlock func(), err error) {
+func lockDir(dir string, mode lockMode) (unlock func(), err error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
@@ -204,7 +226,7 @@ func lockDir(dir string) (unlock func(), err error) {
 
 	deadline := time.Now().Add(maxLockWait)
 	for {
-		release, mayProceed := tryLock(file)
+		release, mayProceed := tryLock(file, mode)
 		switch {
 		case mayProceed:
 			return func() {

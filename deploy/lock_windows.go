@@ -10,7 +10,8 @@ import (
 
 // tryLock locks a directory, and returns false if somebody else has the lock. Windows can't lock a directory, so the lock is an event
 // object that is named after it, and that disappears with its process. It only excludes the commands on this machine.
-func tryLock(dir *os.File) (unlock func(), ok bool) {
+// Readers exclude each other too.
+func tryLock(dir *os.File, _ lockMode) (unlock func(), ok bool) {
 	var info windows.ByHandleFileInformation
 	_ = windows.GetFileInformationByHandle(windows.Handle(dir.Fd()), &info) // directories without an ID share one lock
 	name := fmt.Sprintf(`Global\ticketing-bundle-%x-%x-%x`, info.VolumeSerialNumber, info.FileIndexHigh, info.FileIndexLow)
