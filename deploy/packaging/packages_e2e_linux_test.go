@@ -162,6 +162,9 @@ func lifecycle(m *machine, install func(file string) string, remove string) {
 	held("after the upgrade")
 	m.run("if " + findHTTP + "; then exit 1; fi")
 
+	// A minimal Debian has no program kill.
+	m.run("rm /bin/kill; systemctl reload ticketing")
+
 	// systemd restarts a server that hangs.
 	m.run(`mkdir /run/systemd/system/ticketing.service.d
 printf '[Service]\nWatchdogSec=2\n' > /run/systemd/system/ticketing.service.d/test.conf
