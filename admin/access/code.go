@@ -3,6 +3,7 @@ package access
 import (
 	"crypto/rand"
 	"crypto/subtle"
+	"math/big"
 	"net/http"
 	"slices"
 	"strings"
@@ -20,7 +21,10 @@ const ScreenName = "screen"
 const (
 	screenCodeTime     = 5 * time.Minute
 	screenCodeAttempts = 5
-	screenCodeLength   = 8 // letters and digits of 5 bits each
+	screenCodeLength   = 8 // which gives 34 bits
+
+	// screenCodeAlphabet leaves out the characters that look like another: 0ODQ, 1IL, 2Z, 5S, 6G, 8B and UV.
+	screenCodeAlphabet = "3479ACEFHJKMNPRTWXY"
 )
 
 // screenCode is the current code on the screen.
@@ -31,6 +35,15 @@ type screenCode struct {
 }
 
 func (c *screenCode) valid() bool { return c.text != "" && c.attempts > 0 && time.Now().Before(c.ends) }
+
+func newCodeText() string {
+	text := make([]byte, screenCodeLength)
+	for i := range text {
+		n, _ := rand.Int(rand.Reader, big.NewInt(int64(len(screenCodeAlphabet)))) // this reader never fails
+		text[i] = screenCodeAlphabet[n.Int64()]
+	}
+	return string(text)
+}
 
 // showCode returns the current code to the program that shows it on the screen of this machine.
 func (a *Access) showCode(w http.ResponseWriter, r *http.Request) {
@@ -60,7 +73,7 @@ func (a *Access) currentCode() string {
 		return ""
 	}
 	if !a.screen.valid() {
-		a.screen = screenCode{rand.Text()[:screenCodeLength], time.Now().Add(screenCodeTime), screenCodeAttempts}
+		a.screen = screenCode{newCodeText(), time.Now().Add(screenCodeTime), screenCodeAttempts}
 	}
 	return a.screen.text
 }

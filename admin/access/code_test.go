@@ -59,6 +59,22 @@ func TestTheCodeOnTheScreenWorksOnce(t *testing.T) {
 	}
 }
 
+func TestTheCodeOnTheScreenHasNoCharactersThatLookAlike(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, code := newScreen(t)
+		defer w.access.Close()
+		seen := map[string]bool{}
+		for range 200 {
+			shown := code()
+			if strings.ContainsAny(shown, "0ODQ1IL2Z5S6G8BUV") || len(shown) != len("XXXX-XXXX") || seen[shown] {
+				t.Fatalf("got the code %s", shown)
+			}
+			seen[shown] = true
+			time.Sleep(screenCodeTime)
+		}
+	})
+}
+
 func TestTheCodeOnTheScreenExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, code := newScreen(t)
