@@ -79,10 +79,9 @@ func runNginx(t *testing.T, upstream, listen, server string) string {
 	return addr
 }
 
-func TestTheRecipeWorksWithTheTLSOfABundle(t *testing.T) {
-	t.Parallel()
-	need.Tool(t, "/usr/sbin/nginx")
-	c := testcluster.Start(t, testcluster.Options{TLS: true})
+// startClusterProxy is startNginx with the documented configuration for a bundle's nodes. It returns nginx's address.
+func startClusterProxy(t *testing.T, c *testcluster.Cluster, omitted ...string) string {
+	t.Helper()
 	upstream := documented(t, "nginx", "upstream")
 	for i, n := range c.Nodes {
 		upstream = strings.Replace(upstream, fmt.Sprintf("%c.example.com:5280", 'a'+i), n.Admin, 1)
@@ -94,7 +93,51 @@ func TestTheRecipeWorksWithTheTLSOfABundle(t *testing.T) {
 	pass := strings.Replace(documented(t, "nginx", "proxy_pass"), "/etc/ticketing/ca.pem", ca, 1)
 	server := strings.Replace(locationsFor(t, "consoles"), "proxy_pass http://consoles/;", pass, 1)
 	server += fmt.Sprintf("ssl_certificate %[1]s/tls/server.pem; ssl_certificate_key %[1]s/tls/server-key.pem;", c.Nodes[0].Dir)
-	addr := runNginx(t, upstream, "ssl", server)
+	for _, directive := range omitted {
+		server = strings.ReplaceAll(server, directive, "#")
+	}
+	return runNginx(t, upstream, "ssl", server)
+}
+
+func TestTheRecipeWorksWithACompanyCertificate(t *testing.T) {
+	t.Parallel()
+	need.Tool(t, "/usr/sbin/nginx")
+	c := testcluster.Start(t, testcluster.Options{TLS: true})
+	for _, n := range c.Nodes {
+		issue := exec.Command(need.Tool(t, "openssl"), "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+			"-nodes", "-keyout", "tls/admin-key.pem", "-out", "tls/admin.pem", "-subj", "/CN=company",
+			"-addext", "subjectAltName=DNS:*.example.com,IP:127.0.0.1")
+		issue.Dir = n.Dir
+		if out, err := issue.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		n.AwaitReady()
+		n.Signal(syscall.SIGHUP)
+	}
+
+	web := http.Client{Timeout: timeout, Transport: &http.Transport{TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}}
+	status := func(addr string) int {
+		answer, err := web.Get("https://" + addr + "/locks/")
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer.Body.Close()
+		return answer.StatusCode
+	}
+	withoutName := startClusterProxy(t, c, "proxy_ssl_server_name")
+	testenv.Await(t, "all nodes serve the company's certificate by default", func() bool {
+		return status(withoutName) == http.StatusBadGateway
+	})
+	if got := status(startClusterProxy(t, c)); got != http.StatusOK {
+		t.Errorf("got status %d, want 200", got)
+	}
+}
+
+func TestTheRecipeWorksWithTheTLSOfABundle(t *testing.T) {
+	t.Parallel()
+	need.Tool(t, "/usr/sbin/nginx")
+	c := testcluster.Start(t, testcluster.Options{TLS: true})
+	addr := startClusterProxy(t, c)
 
 	web := http.Client{Timeout: timeout, Transport: &http.Transport{TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}}
 	openFeed := func() int {

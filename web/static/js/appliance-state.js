@@ -22,7 +22,10 @@ export function Trial() {
         Anyone on the network can acquire locks, and those connections aren’t encrypted.
         For production, create an ISO file on the Deploy page, attach it to this machine, and restart it.
       </small>
-      <small>To try a lock first, run <code>ticketing acquire order-42 --addr ${location.hostname}:5225</code></small>
+      <small>
+        To try a lock first, build the ticketing command on your Linux computer, and run${' '}
+        <code>ticketing run order-42 --addr ${location.hostname}:5225 -- sleep 20</code>
+      </small>
     </div>
     <a class="button" href="#/deploy">Set up for production</a>
   </section>`;
