@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -49,6 +48,7 @@ type installer struct {
 	Node, Client       string // one of them
 	User               string // owns the client's file
 	Key                string // for the client's example
+	HasNewToken        bool   // the client's file has the new token of an unfinished rotation
 	Program            string // name of the file with the program, or ""
 	Machine            string // the program runs there; "" if unknown
 	Sum, Mark          string
@@ -123,7 +123,14 @@ var userName = lazy.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,63}$`)
 
 // ClientInstaller returns a shell script that installs a client's client.json, and the program unless
 // that is nil. If user is set, that account of the machine owns the file.
+// During a rotation, the script installs the client's old token, except on a machine that already has the new one.
 func (b *Bundle) ClientInstaller(name, user string, program []byte) ([]byte, error) {
+	return b.ClientInstallerWithNewToken(name, user, "", program)
+}
+
+// ClientInstallerWithNewToken is ClientInstaller for a rotation whose new token the nodes are known to accept. The script
+// installs that token on every machine. An empty token stands for the one in the client's file.
+func (b *Bundle) ClientInstallerWithNewToken(name, user, token string, program []byte) ([]byte, error) {
 	in, s, err := b.newInstaller(program)
 	if err != nil {
 		return nil, err
@@ -140,17 +147,51 @@ func (b *Bundle) ClientInstaller(name, user string, program []byte) ([]byte, err
 
 	namespaces := s.keyNamespaces()
 	in.Client, in.User, in.Key = name, user, jobKey(namespaces, name)
-	in.files = append(in.files, File{path.Base(file.Path), modeSecret, file.Data})
-	in.files = append(in.files, File{"signs", modeSecret, b.signsOfCluster(&s, file.Data)}, File{revision.File, modeOpen, in.Revision.Encode()})
+	in.HasNewToken = token != ""
+	if in.HasNewToken {
+		err = in.addClientFile(clientfile.Name, file.Data, token)
+	} else {
+		tokens, _ := b.tokens() // a bundle without the nodes' files has no rotation
+		token = tokens[name+newSuffix]
+		err = in.addClientFiles(file.Data, token)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file.Path, err)
+	}
+	in.files = append(in.files,
+		File{"signs", modeSecret, b.signsOfCluster(&s, file.Data, token)},
+		File{revision.File, modeOpen, in.Revision.Encode()})
 	return in.script()
+}
+
+// addClientFile adds a client's file, with another token in it.
+func (in *installer) addClientFile(name string, file []byte, token string) error {
+	f, err := clientfile.Parse(file)
+	f.Token = token
+	in.files = append(in.files, File{name, modeSecret, f.Encode()})
+	return err
+}
+
+// addClientFiles adds a client's file as it is. If there is a new token, it adds a second file for the machines that
+// have that token.
+func (in *installer) addClientFiles(file []byte, newToken string) error {
+	in.files = append(in.files, File{clientfile.Name, modeSecret, file})
+	if newToken == "" {
+		return nil
+	}
+	in.files = append(in.files, File{"new-token", modeSecret, []byte(newToken + "\n")})
+	return in.addClientFile("new-"+clientfile.Name, file, newToken)
 }
 
 // signsOfCluster returns texts that only the client files of this cluster contain, one per line. They identify a
 // file that no installer has recorded. An operator's own CA is not among them, because clusters can share it.
-func (b *Bundle) signsOfCluster(s *Spec, file []byte) []byte {
+func (b *Bundle) signsOfCluster(s *Spec, file []byte, newToken string) []byte {
 	var signs []string
 	if f, err := clientfile.Parse(file); err == nil && f.Token != "" {
 		signs = append(signs, f.Token)
+	}
+	if newToken != "" {
+		signs = append(signs, newToken)
 	}
 	if s.ClientTLS.Mode != TLSGenerated {
 		for _, address := range s.clientAddresses() {

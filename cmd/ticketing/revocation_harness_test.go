@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/servecmd/editor"
@@ -32,8 +34,10 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/server/catchup"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 const managedSpec = `name = "locks"
@@ -53,13 +57,13 @@ var managedIDs = []string{"a", "b", "c"}
 // managedCluster has two bundles, alice and bob, and three nodes. The commands, the nodes' files, their editors and
 // their catch-up are real. The connections are in memory, and there is neither a lock table nor Raft.
 type managedCluster struct {
-	t        *testing.T
-	network  *clitest.FakeCluster
-	dir      string
-	operator []*x509.Certificate
+	t       *testing.T
+	network *clitest.FakeCluster
+	dir     string
 
-	mu    sync.Mutex
-	nodes map[string]*managedNode // those that run
+	mu       sync.Mutex
+	nodes    map[string]*managedNode // those that run
+	operator []*x509.Certificate     // of the latest command, because connections in memory have no TLS
 }
 
 // nodeFiles is a nodeconfig.Manager, and stands in for its server.
@@ -108,15 +112,21 @@ type managedNode struct {
 
 // withManagedCluster runs a test in fake time.
 func withManagedCluster(t *testing.T, test func(t *testing.T, c *managedCluster)) {
+	withManagedClusterOf(t, managedSpec, test)
+}
+
+// twoOperatorsSpec is managedSpec with a second admin, so that the console can remove the first.
+var twoOperatorsSpec = strings.Replace(managedSpec, `{name = "oncall"`, `{name = "bob", role = "admin"}, {name = "oncall"`, 1)
+
+func withManagedClusterOf(t *testing.T, specText string, test func(t *testing.T, c *managedCluster)) {
 	t.Parallel()
 	clitest.WithCluster(t, deploycmd.Commands, func(t *testing.T, network *clitest.FakeCluster) {
 		c := &managedCluster{t: t, network: network, dir: t.TempDir()}
 		c.nodes = map[string]*managedNode{}
-		spec, errSpec := deploy.ParseSpec([]byte(managedSpec))
+		spec, errSpec := deploy.ParseSpec([]byte(specText))
 		b, errRender := deploy.Render(spec, deploy.Options{})
 		clitest.NoErrors(t, errSpec, errRender)
 		clitest.NoErrors(t, b.Write(c.path("alice")), b.Write(c.path("bob")))
-		c.operator = certs.Authorities(b.File("admins/alice/operator.pem"))
 		c.start(managedIDs...)
 		defer c.stop(managedIDs...)
 		test(t, c)
@@ -135,9 +145,51 @@ func (c *managedCluster) run(line string) clitest.Result {
 			args[i] = c.path(name)
 		}
 	}
-	r := c.network.Run(args...)
-	r.Stderr = strings.ReplaceAll(r.Stderr, c.dir+string(filepath.Separator), "@")
-	return r
+	c.chooseOperator(args)
+
+	var stdout, stderr strings.Builder
+	p := &cli.Program{Stdin: strings.NewReader(""), Stdout: &stdout, Stderr: &stderr, Dial: c.network.Dial}
+	code := execute(c.t.Context(), p, args)
+	shortened := strings.ReplaceAll(stderr.String(), c.dir+string(filepath.Separator), "@")
+	return clitest.Result{Code: code, Stdout: stdout.String(), Stderr: shortened}
+}
+
+// chooseOperator notes the certificate that a command will use: that of --operator, or else the bundle's first.
+func (c *managedCluster) chooseOperator(args []string) {
+	bundle := slices.IndexFunc(args, deploy.IsBundle)
+	if bundle < 0 {
+		return
+	}
+	name := "*"
+	if flag := slices.Index(args, "--operator"); flag >= 0 {
+		name = args[flag+1]
+	}
+	files, _ := filepath.Glob(filepath.Join(args[bundle], "admins", name, "operator.pem")) // the pattern is valid
+	chain := certs.Authorities([]byte(clitest.ReadFile(c.t, files[0])))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.operator = chain
+}
+
+func (c *managedCluster) currentOperator() []*x509.Certificate {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.operator
+}
+
+// pipe runs "LINE | sh" for a host's directory. Like a shell without pipefail, it returns only the exit code of sh.
+func (c *managedCluster) pipe(line, host string, options ...string) clitest.Result {
+	made := c.run(line)
+	shell := exec.Command(need.Tool(c.t, "sh"), append([]string{"-s", "--"}, options...)...)
+	shell.Stdin, shell.Env = strings.NewReader(made.Stdout), append(os.Environ(), "DESTDIR="+host)
+	out, _ := shell.CombinedOutput() // the exit code shows each error
+	return clitest.Result{Code: shell.ProcessState.ExitCode(), Stderr: made.Stderr + string(out)}
+}
+
+// installedToken returns the token of a client on a host, or "".
+func installedToken(host, client string) string {
+	file, _ := clientfile.Read(filepath.Join(host, "etc/ticketing-client", client+".json")) // it may be missing
+	return file.Token
 }
 
 // node returns nil for a node that is down.
@@ -209,6 +261,12 @@ func (c *managedCluster) call(ctx context.Context, id, path string, body, into a
 
 // ServeHTTP is the part of the admin API that the commands need. All other lists are empty.
 func (n *managedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	operator := n.cluster.currentOperator()
+	if n.files.Withdrawn(operator[0]) {
+		const message = "the certificate of the operator was withdrawn"
+		answer.Refuse(w, &answer.Problem{Status: http.StatusForbidden, Code: answer.Forbidden, Message: message})
+		return
+	}
 	var result any = struct{}{}
 	var err error
 	switch strings.TrimPrefix(r.URL.Path, "/api/v1") {
@@ -217,7 +275,7 @@ func (n *managedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/actions/apply-bundle":
 		var request api.BundleRequest
 		json.NewDecoder(r.Body).Decode(&request) // Apply rejects an empty request
-		result, err = n.files.Apply(r.Context(), request, n.cluster.operator)
+		result, err = n.files.Apply(r.Context(), request, operator)
 	case "/actions/pull-bundle":
 		var d edit.Description
 		d.Data, err = n.files.Description()

@@ -14,18 +14,25 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 )
 
-// The steps of a sequence. Each change revokes a token.
+// The steps of a sequence. Each of the first three revokes a token.
 const (
-	consoleStep   = "console"    // removes a client
-	aliceStep     = "alice"      // removes a client, and changes a setting that the console may not change
-	bobStep       = "bob"        // replaces an admin token, which is also in alice's bundle
-	pullStep      = "pull alice" // bob pulls only when a refusal says so
-	installerStep = "installer"  // from alice's bundle, for the client that she would remove next
-	nodeStep      = "node a"     // goes down or returns; the console runs there while it's up
-	bobsPullStep  = "pull bob"
+	consoleStep   = "console"   // removes a client
+	aliceStep     = "alice"     // removes a client, and changes a setting that the console may not change
+	bobStep       = "bob"       // replaces an admin token, which is also in alice's bundle
+	rotationStep  = "rotation"  // the console begins or finishes that of the client that it would remove next
+	operatorStep  = "operator"  // the console removes alice, whose certificate both bundles use
+	installerStep = "installer" // from alice's bundle into sh, for the client that she would remove next
+	nodeStep      = "node a"    // goes down or returns; the console runs there while it's up
+
+	pullStep = "pull alice --operator bob" // bob's bundle is pulled only when a refusal says so
 )
 
-var sequenceSteps = []string{consoleStep, aliceStep, bobStep, pullStep, installerStep, nodeStep}
+// All triples of all steps would take too long, so the test tries the triples of each of these lists, and all pairs.
+var (
+	revokingSteps  = []string{consoleStep, aliceStep, bobStep, pullStep, installerStep, nodeStep}
+	outdatingSteps = []string{rotationStep, operatorStep, pullStep, installerStep, nodeStep}
+	allSteps       = append([]string{rotationStep, operatorStep}, revokingSteps...)
+)
 
 // situation is the state of the cluster and the bundles. Sequences share it, so each step runs only once from it.
 type situation struct {
@@ -48,18 +55,21 @@ type explorer struct {
 	*managedCluster
 	current             *situation
 	sequences, refusals int
+	rotations           int // installers that have run during one
 }
 
 func TestNoSequenceOfThreeStepsRevivesARevokedToken(t *testing.T) {
-	length, sequences := 3, 6*6*6
+	length, sequences := 3, 6*6*6+5*5*5+8*8
 	info, hasInfo := debug.ReadBuildInfo()
 	if hasInfo && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		length, sequences = 1, 6
+		length, sequences = 1, 6+5+1
 	}
-	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+	withManagedClusterOf(t, twoOperatorsSpec, func(t *testing.T, c *managedCluster) {
 		e := &explorer{managedCluster: c}
 		start := e.observe(&situation{}, "start")
-		e.explore(start, length)
+		e.explore(start, revokingSteps, length)
+		e.explore(start, outdatingSteps, length)
+		e.explore(start, allSteps, length-1)
 		if e.sequences != sequences {
 			t.Errorf("got %d sequences", e.sequences)
 		}
@@ -68,33 +78,36 @@ func TestNoSequenceOfThreeStepsRevivesARevokedToken(t *testing.T) {
 		for _, step := range []string{nodeStep, aliceStep, nodeStep} {
 			start = e.take(start, step).next
 		}
-		e.explore(start, 1)
+		e.explore(start, allSteps, 1)
 		if e.refusals == 0 {
 			t.Error("no step was refused, so no advice was followed")
+		}
+		if length > 1 && e.rotations == 0 {
+			t.Error("no installer has run during a rotation")
 		}
 	})
 }
 
-// explore tries all sequences of a length, and follows the advice of each refusal.
-func (e *explorer) explore(from *situation, length int) {
+// explore tries all sequences of some steps that have a length, and follows the advice of each refusal.
+func (e *explorer) explore(from *situation, steps []string, length int) {
 	if length == 0 {
 		e.sequences++
 		return
 	}
-	for _, step := range sequenceSteps {
+	for _, step := range steps {
 		o := e.take(from, step)
 		if o.refusal != "" {
 			e.refusals++
 			e.followAdvice(from, step, o.refusal)
 		}
-		e.explore(o.next, length-1)
+		e.explore(o.next, steps, length-1)
 	}
 }
 
 func (e *explorer) followAdvice(from *situation, step, refusal string) {
 	_, named, _ := strings.Cut(refusal, "ticketing generate pull @")
-	bundle, _, _ := strings.Cut(named, "\n")
-	pulled := e.take(from, "pull "+bundle).next
+	arguments, _, _ := strings.Cut(named, "\n")
+	pulled := e.take(from, "pull "+arguments).next
 	if again := e.take(pulled, step).refusal; again != "" {
 		e.t.Fatalf("%q: %s is still refused after the advice: %s", from.history, step, again)
 	}
@@ -128,12 +141,23 @@ func (e *explorer) take(from *situation, step string) outcome {
 // perform returns what a refused command has printed on stderr, or "". The console must never refuse.
 func (e *explorer) perform(from *situation, step string) (refusal string) {
 	alicesClient := nextClient(e.read("alice/nodes/a/tokens"))
+	if arguments, isPull := strings.CutPrefix(step, "pull "); isPull {
+		e.exits(0, "generate pull @"+arguments)
+		return ""
+	}
 	switch step {
 	case consoleStep:
-		data, errData := e.node("b").files.Description()
-		d, err := description.Parse(data)
-		clitest.NoErrors(e.t, errData, err)
-		e.mustChange(edit.RemoveClient, nextClient(d.Files["nodes/a/tokens"]))
+		e.mustChange(edit.RemoveClient, nextClient(e.described("nodes/a/tokens")))
+	case rotationStep:
+		client, kind := nextClient(e.described("nodes/a/tokens")), edit.RotateToken
+		if e.newToken(client) != "" {
+			kind = edit.FinishRotation
+		}
+		e.mustChange(kind, client)
+	case operatorStep:
+		if e.described("admins/alice/operator.pem") != "" {
+			e.mustChange(edit.RemoveUser, "alice")
+		}
 	case aliceStep:
 		e.setLogURL("alice")
 		refusal = e.command("generate remove-client @alice --apply " + alicesClient)
@@ -143,13 +167,8 @@ func (e *explorer) perform(from *situation, step string) (refusal string) {
 		}
 	case bobStep:
 		refusal = e.command("generate rotate-token @bob oncall --apply")
-	case pullStep, bobsPullStep:
-		e.exits(0, "generate pull @"+strings.TrimPrefix(step, "pull "))
 	case installerStep:
-		refusal = e.command("generate installer @alice --no-program --client " + alicesClient)
-		if refusal == "" {
-			e.wantToken(e.read("alice/clients/"+alicesClient+"/token"), true)
-		}
+		refusal = e.install(alicesClient)
 	case nodeStep:
 		if e.node("a") == nil {
 			e.start("a")
@@ -160,6 +179,45 @@ func (e *explorer) perform(from *situation, step string) (refusal string) {
 		e.t.Fatalf("%q isn't a step", step)
 	}
 	return refusal
+}
+
+// install pipes a client's installer into sh on a new host. The pipeline must either fail, or install a token that
+// works, and that outlasts an unfinished rotation.
+func (e *explorer) install(client string) (refusal string) {
+	line, host := "generate installer @alice --no-program --client "+client, e.t.TempDir()
+	r := e.pipe(line, host)
+	token := installedToken(host, client)
+	if r.Code == exitcode.Refused && token == "" {
+		return fmt.Sprintf("%s: %s", line, r.Stderr)
+	}
+	if r.Code != exitcode.OK {
+		e.t.Fatalf("%s: %v", line, r)
+	}
+	e.wantToken(token, true)
+
+	if newToken := e.newToken(client); newToken != "" {
+		e.rotations++
+		r = e.pipe(line+" --skip-check", host)
+		if r.Code != exitcode.OK || token != newToken || installedToken(host, client) != newToken {
+			e.t.Fatalf("finishing the rotation would lock the host out: %v", r)
+		}
+	}
+	return ""
+}
+
+// described returns a file of the cluster's description.
+func (c *managedCluster) described(name string) string {
+	data, errData := c.node("b").files.Description()
+	d, err := description.Parse(data)
+	clitest.NoErrors(c.t, errData, err)
+	return d.Files[name]
+}
+
+// newToken returns the new token of a client's unfinished rotation in the cluster, or "".
+func (c *managedCluster) newToken(client string) string {
+	_, rest, _ := strings.Cut(c.described("nodes/a/tokens"), "\n"+client+".new ")
+	token, _, _ := strings.Cut(rest, "\n")
+	return token
 }
 
 // nextClient returns the first client in a file of tokens that a step may remove.

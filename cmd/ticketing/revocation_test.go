@@ -34,6 +34,8 @@ func (c *managedCluster) exits(code int, line string, parts ...string) clitest.R
 	return r
 }
 
+func hasInstaller(r clitest.Result) bool { return strings.Contains(r.Stdout, "# FILES") }
+
 func wantTexts(t *testing.T, got any, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
@@ -116,7 +118,6 @@ func TestAnOutdatedBundleDoesNotInstallARevokedToken(t *testing.T) {
 		}
 		c.mustChange(edit.RotateToken, "app")
 		c.exits(0, "generate pull @alice")
-		c.exits(0, installApp, "installs the old token of app", "rotate-token @alice app --finish")
 		c.mustChange(edit.FinishRotation, "app")
 
 		before := c.snapshot("")
@@ -127,7 +128,7 @@ func TestAnOutdatedBundleDoesNotInstallARevokedToken(t *testing.T) {
 		} {
 			r := c.exits(exitcode.Refused, line, "newer than this bundle", "ticketing generate pull @alice\n")
 			wantTexts(t, r.Stderr, `"If a node is compromised"`) // --skip-check alone doesn't get past the nodes
-			if r.Stdout != "" || !maps.Equal(before, c.snapshot("")) {
+			if hasInstaller(r) || !maps.Equal(before, c.snapshot("")) {
 				t.Errorf("%s has printed or changed something", line)
 			}
 		}
@@ -166,7 +167,7 @@ func TestABundleFromBeforeConsoleChangesDoesNotInstallARevokedToken(t *testing.T
 		c.network.Nodes["a.example:5226"] = frozen
 		before := c.snapshot("")
 		r = c.exits(exitcode.Refused, installApp, "doesn't accept this client's token", "generate pull @alice\n")
-		hasEffect := r.Stdout != "" || !maps.Equal(before, c.snapshot(""))
+		hasEffect := hasInstaller(r) || !maps.Equal(before, c.snapshot(""))
 		if hasEffect {
 			t.Error("the command has printed or changed something")
 		}

@@ -57,8 +57,8 @@ func newProgram() *cli.Program {
 
 // execute executes one command line and returns its exit code.
 //
-// Two groups act on a line that has failed, even if the mistake kept their command from starting: a watched job runs
-// all the same, and a crontab in a pipe is passed on.
+// Three groups act on a line that has failed, even if the mistake kept their command from starting: a watched job runs
+// all the same, a crontab in a pipe is passed on, and the shell that waits for an installer fails too.
 func execute(ctx context.Context, p *cli.Program, args []string) int {
 	if len(args) > 0 && args[0] == "--version" {
 		args = slices.Concat([]string{"version"}, args[1:])
@@ -79,7 +79,9 @@ func execute(ctx context.Context, p *cli.Program, args []string) int {
 	defer crontabcmd.KeepCrontab(p, cmd, args, err)
 	err = runcmd.RunDespite(p, cmd, args, err)
 	lockcli.Advise(p, cmd, err)
-	return cli.Report(p, cmd, args, err)
+	code := cli.Report(p, cmd, args, err)
+	deploycmd.FailInstaller(p, cmd, args, code)
+	return code
 }
 
 // rootFor returns a root with the commands that a command line needs. For run, that is only its group: building

@@ -133,7 +133,8 @@ func (f *FakeCluster) Node(id string) *FakeNode {
 	return n
 }
 
-func (f *FakeCluster) dial(ctx context.Context, addr, _ string) (net.Conn, error) {
+// Dial is the cli.Program.Dial for the cluster.
+func (f *FakeCluster) Dial(ctx context.Context, addr, _ string) (net.Conn, error) {
 	l := f.Nodes[addr]
 	if l == nil {
 		return nil, f.Unreachable
@@ -151,7 +152,7 @@ func (f *FakeCluster) dial(ctx context.Context, addr, _ string) (net.Conn, error
 func (f *FakeCluster) Run(args ...string) Result {
 	f.t.Helper()
 	var stdout, stderr bytes.Buffer
-	p := &cli.Program{Stdin: strings.NewReader(f.Stdin), Stdout: &stdout, Stderr: &stderr, Dial: f.dial, Installed: f.Installed}
+	p := &cli.Program{Stdin: strings.NewReader(f.Stdin), Stdout: &stdout, Stderr: &stderr, Dial: f.Dial, Installed: f.Installed}
 	code := Execute(f.t.Context(), p, f.group, args...)
 	return Result{code, stdout.String(), stderr.String()}
 }

@@ -16,21 +16,16 @@ import (
 	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/bundle/revision"
-	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // checkTime is how long the nodes have to report their revisions, so that a warning appears within three seconds.
 const checkTime = 2500 * time.Millisecond
 
 // checkReason is the reason in the audit log if a check reads the description.
-const checkReason = "check whether a client's token was revoked"
+const checkReason = "check which of a client's tokens are valid"
 
 // bundleCheck asks the nodes whether a bundle is outdated, before a command uses it.
-type bundleCheck struct {
-	skip bool
-	// client, if set, limits the refusal to a bundle in which this client's token is a revoked one.
-	client string
-}
+type bundleCheck struct{ skip bool }
 
 func (c *bundleCheck) register(cmd *cobra.Command) {
 	const usage = "don't ask the nodes whether the bundle is outdated; use this after a compromise"
@@ -40,87 +35,84 @@ func (c *bundleCheck) register(cmd *cobra.Command) {
 // run returns an error if a node has a change that the bundle in dir lacks. If a node can't tell, it only warns,
 // because a cluster that is down must stay repairable.
 func (c bundleCheck) run(ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle) error {
+	s, err := c.survey(ctx, p, dir, b)
+	if s == nil {
+		return err
+	}
+	defer s.cluster.close()
+	return s.checkRevision()
+}
+
+// bundleSurvey is what the nodes have said about themselves to the operator of a bundle.
+type bundleSurvey struct {
+	p       *cli.Program
+	dir     string
+	own     revision.Revision // of the bundle
+	cluster *bundleCluster
+	nodes   []rollout.Node
+	// operatorNote says which operator was chosen. That matters only for a request that is audited.
+	operatorNote strings.Builder
+}
+
+// survey asks all nodes for their states, within checkTime. It returns an error if one has withdrawn the bundle's
+// operator, and no survey if there is nobody to ask. The caller closes the survey's cluster.
+func (c bundleCheck) survey(ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle) (*bundleSurvey, error) {
 	own, errRevision := b.Revision()
 	contents, errContents := b.Contents()
 	isRendered := errRevision == nil && errContents == nil // otherwise, the command converts or reports the bundle
 	if c.skip || !isRendered || contents.Target == deploy.TargetKubernetes {
-		return nil
+		return nil, nil
 	}
 
-	var operatorNote strings.Builder // the choice of an operator matters only for a request that is audited
+	s := &bundleSurvey{p: p, dir: dir, own: own}
 	quiet := *p
-	quiet.Stderr = &operatorNote
-	cluster, err := new(operatorFlags).connect(ctx, &quiet, dir, contents, checkReason)
+	quiet.Stderr = &s.operatorNote
+	var err error
+	s.cluster, err = new(operatorFlags).connect(ctx, &quiet, dir, contents, checkReason)
 	if err != nil {
 		warnUnchecked(p, dir, []error{err})
-		return nil
+		return nil, nil
 	}
-	defer cluster.close()
 
-	nodes := surveyBundle(ctx, cluster)
-	var doubts []error
-	for _, n := range nodes {
-		message, meaning := n.Outdates(own)
-		switch {
-		case message == "":
-		case c.client == "":
-			return outdatedFault(dir, "node "+n.ID+" "+message, meaning)
-		default:
-			warnOutdated(p, dir)
-			fmt.Fprint(p.Stderr, operatorNote.String())
-			isRevoked, err := isTokenRevoked(ctx, cluster, nodes, b.File("clients/"+c.client+"/"+clientfile.Name))
-			if isRevoked {
-				return outdatedFault(dir, "node "+n.ID+" "+message, "The cluster doesn't accept this client's token.")
-			}
-			if err != nil {
-				reason := cli.Indented(cli.Printable(err.Error()))
-				fmt.Fprintf(p.Stderr, "warning: cannot check whether the client's token was revoked: %s\n", reason)
-			}
-			return nil
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
+	s.nodes = rollout.Survey(ctx, s.cluster.State, contents.Members)
+	for _, n := range s.nodes {
+		if n.Forbidden() != nil { // a node has no other reason to keep its state from an operator
+			s.cluster.close()
+			return nil, s.withdrawnFault(&n)
 		}
-		if doubt := doubtOf(&n, own); doubt != nil {
+	}
+	return s, nil
+}
+
+// checkRevision returns an error if a node has a change that the bundle lacks, and warns of nodes that can't tell.
+func (s *bundleSurvey) checkRevision() error {
+	message, meaning := s.outdated()
+	if message != "" {
+		return outdatedFault(s.dir, message, meaning)
+	}
+	var doubts []error
+	for _, n := range s.nodes {
+		if doubt := doubtOf(&n, s.own); doubt != nil {
 			doubts = append(doubts, doubt)
 		}
 	}
 	if doubts != nil {
-		warnUnchecked(p, dir, doubts)
+		warnUnchecked(s.p, s.dir, doubts)
 	}
 	return nil
 }
 
-// surveyBundle asks all nodes of a bundle for their states, within checkTime.
-func surveyBundle(ctx context.Context, cluster *bundleCluster) []rollout.Node {
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
-	defer cancel()
-	return rollout.Survey(ctx, cluster.State, cluster.bundle.Members)
-}
-
-// isTokenRevoked reports whether the newest description lacks the token of a client file. It asks the nodes that have
-// answered the survey, within checkTime.
-func isTokenRevoked(ctx context.Context, source rollout.Source, nodes []rollout.Node, clientFile []byte) (bool, error) {
-	client, err := clientfile.Parse(clientFile)
-	if err != nil {
-		return false, errors.New("the bundle has no valid file for this client")
-	}
-	fetch := rollout.Fetch{Source: source}
-	for _, n := range nodes {
-		if n.Err == nil {
-			fetch.Members = append(fetch.Members, n.Member)
+// outdated says which node has a change that the bundle lacks, and what that means. Both texts are empty if none has.
+func (s *bundleSurvey) outdated() (message, meaning string) {
+	for _, n := range s.nodes {
+		message, meaning = n.Outdates(s.own)
+		if message != "" {
+			return "node " + n.ID + " " + message, meaning
 		}
 	}
-
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
-	defer cancel()
-	newest, err := fetch.Run(ctx)
-	if err != nil {
-		return false, err
-	}
-	described, err := describedContents(newest.Data)
-	if err != nil {
-		return false, err
-	}
-	tokens := described.Files[described.Members[0].ID]["tokens"]
-	return !slices.Contains(strings.Fields(string(tokens)), client.Token), nil
+	return "", ""
 }
 
 // doubtOf returns why a node can't confirm that a bundle with a revision is up to date, or nil.
@@ -128,7 +120,7 @@ func doubtOf(n *rollout.Node, bundle revision.Revision) error {
 	switch {
 	case errors.Is(n.Err, context.DeadlineExceeded):
 		return fmt.Errorf("node %s at %s didn't answer within %v", n.ID, n.Raft, checkTime)
-	case n.Forbidden() != nil, errors.Is(n.Err, rollout.ErrOldRelease):
+	case errors.Is(n.Err, rollout.ErrOldRelease):
 		return fmt.Errorf("node %s can't be asked: %w", n.ID, n.Err)
 	case n.Err != nil:
 		return n.Err
@@ -140,11 +132,28 @@ func doubtOf(n *rollout.Node, bundle revision.Revision) error {
 	return nil
 }
 
+// afterAttack ends each advice to pull.
+const afterAttack = `After an attack on a node, don't pull. See "If a node is compromised" in the manual.`
+
 func outdatedFault(dir, message, meaning string) error {
 	todo := fmt.Sprintf("Update the bundle, and then repeat your change: %s generate pull %s\n",
 		programName(), display.ShellWord(dir))
-	todo += `After an attack on a node, don't pull. See "If a node is compromised" in the manual.`
-	return cli.NewFault(exitcode.Refused, errors.New(message), "Nothing was changed. "+meaning, todo)
+	return cli.NewFault(exitcode.Refused, errors.New(message), "Nothing was changed. "+meaning, todo+afterAttack)
+}
+
+// withdrawnFault is the fault for a node that rejects the bundle's operator. Only a later revision can have withdrawn
+// that certificate, so the bundle is outdated.
+func (s *bundleSurvey) withdrawnFault(n *rollout.Node) error {
+	flags := "--cert FILE --key FILE"
+	operators := s.cluster.bundle.Operators
+	other := slices.IndexFunc(operators, func(o deploy.Operator) bool { return o.Name != s.cluster.operator })
+	if other >= 0 {
+		flags = "--operator " + display.ShellWord(operators[other].Name)
+	}
+	todo := fmt.Sprintf("Update the bundle with a current admin's certificate, and try again: %s generate pull %s %s\n",
+		programName(), display.ShellWord(s.dir), flags)
+	return cli.NewFault(exitcode.Refused, fmt.Errorf("node %s refuses: %s", n.ID, n.Forbidden().Message),
+		"Nothing was changed. This copy is outdated, and could bring back revoked credentials.", todo+afterAttack)
 }
 
 func warnOutdated(p *cli.Program, dir string) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
@@ -43,6 +44,11 @@ func newGenerateInstaller(p *cli.Program) *cobra.Command {
 			if f.out == "" && cli.IsTerminalStream(p.Stdout) {
 				return cli.UsageFault(cmd, errors.New("the installer contains secrets, and is not printed on a terminal: add | ssh root@HOST sh, or use --out"))
 			}
+			if f.out == "" {
+				if err := beginScript(p.Stdout); err != nil {
+					return err
+				}
+			}
 			script, err := f.script(cmd.Context(), p, args[0], args[1:])
 			if err != nil {
 				return bundles.Fault(args[0], err)
@@ -72,11 +78,9 @@ func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string,
 	if err != nil {
 		return nil, err
 	}
-	if err := f.checkBundle(ctx, p, dir, b, s); err != nil {
+	newToken, err := f.checkBundle(ctx, p, dir, b, s)
+	if err != nil {
 		return nil, err
-	}
-	if s.ConsoleChanges {
-		warnOfRotation(p, dir, b, f.client)
 	}
 	if b.AcceptsEarlierPrograms() {
 		fmt.Fprintf(p.Stderr, "warning: releases before 0.5.0 still accept this bundle, and their installers can stop an upgraded node. "+
@@ -94,7 +98,7 @@ func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string,
 
 	var script []byte
 	if f.client != "" {
-		script, err = b.ClientInstaller(f.client, f.user, program)
+		script, err = b.ClientInstallerWithNewToken(f.client, f.user, newToken, program)
 	} else {
 		script, err = b.NodeInstaller(ids[0], program)
 	}
@@ -105,32 +109,43 @@ func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string,
 }
 
 // checkBundle returns an error if the bundle is too outdated for the installer. A bundle without console_changes may be
-// from before that was turned on. Scripts rely on such bundles, so only a client's revoked token is refused.
-// A node's installer does its own check on the node.
+// from before that was turned on. Scripts rely on such bundles, so only a client's revoked token and a withdrawn
+// operator are refused. A node's installer does its own check on the node.
+//
+// newToken is the client's new token if it has an unfinished rotation, and the nodes accept that token.
 func (f *installerFlags) checkBundle(
 	ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle, s deploy.Spec,
-) error {
-	if s.ConsoleChanges {
-		return f.check.run(ctx, p, dir, b)
+) (newToken string, err error) {
+	check := f.check
+	staysOffline := f.client == "" && !s.ConsoleChanges || s.Target == deploy.TargetCompose
+	check.skip = check.skip || staysOffline
+	if f.client == "" {
+		return "", check.run(ctx, p, dir, b)
 	}
-	staysOffline := f.client == "" || s.Target == deploy.TargetCompose // which can't have console_changes
-	if staysOffline {
-		return nil
+
+	survey, err := check.survey(ctx, p, dir, b)
+	if err != nil {
+		return "", err
 	}
-	return bundleCheck{skip: f.check.skip, client: f.client}.run(ctx, p, dir, b)
+	if survey != nil {
+		defer survey.cluster.close()
+		newToken, err = survey.checkClient(ctx, f.client, s.ConsoleChanges)
+	}
+	if err == nil && newToken == "" {
+		warnOfOldToken(p, b, f.client)
+	}
+	return newToken, err
 }
 
-// warnOfRotation warns if a client has two tokens. The console hands out the new one at once, but the bundle's
-// client.json keeps the old one until the rotation is finished.
-func warnOfRotation(p *cli.Program, dir string, b *deploy.Bundle, client string) {
+// warnOfOldToken warns if a client has two tokens.
+func warnOfOldToken(p *cli.Program, b *deploy.Bundle, client string) {
 	contents, err := b.Contents()
-	isRotating := err == nil && slices.Contains(contents.Tokens, client+".new")
-	if !isRotating {
-		return
+	isRotating := err == nil && slices.Contains(contents.Tokens, client+config.NextTokenSuffix)
+	if isRotating {
+		fmt.Fprintf(p.Stderr, "warning: this installs the old token of %s, because the nodes haven't confirmed the new one.\n"+
+			"  A host that already has the new token keeps it. The other hosts need it before you finish the rotation.\n",
+			cli.Printable(client))
 	}
-	fmt.Fprintf(p.Stderr, "warning: this installs the old token of %s, which ends with its unfinished rotation.\n"+
-		"  To install the new one, first run: %s generate rotate-token %s %[1]s --finish\n",
-		cli.Printable(client), programName(), cli.Printable(dir))
 }
 
 // programFile returns the program or package for the installer, or "" for none.
@@ -146,15 +161,5 @@ func (f *installerFlags) write(p *cli.Program, script []byte) error {
 	if f.out != "" {
 		return bundles.Fault(f.out, writeNew(f.out, script, installerMode))
 	}
-
-	// The shell creates a file for ">" that other users can read.
-	if file, ok := p.Stdout.(*os.File); ok {
-		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			if err := file.Chmod(installerMode); err != nil {
-				return bundles.Fault(file.Name(), err)
-			}
-		}
-	}
-	_, err := p.Stdout.Write(script)
-	return cli.Printed(err)
+	return endScript(p.Stdout, script)
 }
