@@ -120,7 +120,7 @@ func (s *dashSearch) script(code script, env *environment) {
 
 // launched looks at what is wrong with a command even if a program such as run starts it.
 func (s *dashSearch) launched(c command, env *environment) {
-	instead, isOfBash := bashWords[c.name()]
+	instead, isOfBash := bashWord(c.name())
 	if isOfBash && env.hasDash() && !strings.Contains(c.programs()[len(c.programs())-1].text, "/") {
 		s.found(bashism{what: c.name(), instead: instead, breaksEntry: true})
 	}
@@ -134,10 +134,21 @@ func (s *dashSearch) launched(c command, env *environment) {
 	s.inOwnShell = outer
 }
 
-// bashWords are the keywords and builtins that dash lacks, with what to write instead.
-var bashWords = map[string]string{
-	"source": "a dot (.)", "[[": "[ and ]", "function": "NAME() { ...; }", "let": "$(( ))", "pushd": "cd", "popd": "cd",
-	"declare": "", "typeset": "", "shopt": "", "disown": "", "mapfile": "", "readarray": "",
+// bashWord reports whether dash lacks a keyword or builtin, and what to write instead.
+func bashWord(name string) (instead string, isOfBash bool) {
+	switch name {
+	case "source":
+		return "a dot (.)", true
+	case "[[":
+		return "[ and ]", true
+	case "let":
+		return "$(( ))", true
+	case "pushd", "popd":
+		return "cd", true
+	case "function", "declare", "typeset", "shopt", "disown", "mapfile", "readarray":
+		return "", true
+	}
+	return "", false
 }
 
 // bashSyntax returns an operator or an assignment that only bash knows.
@@ -204,15 +215,14 @@ func (c command) bashArguments() bashism {
 }
 
 var (
-	comparisons = strings.Fields("= == != < > -eq -ne -lt -le -gt -ge -nt -ot -ef")
-	// bashTests are the operators with one operand that dash lacks, with what to write instead.
-	bashTests = map[string]string{"-v": `-n "${NAME+set}"`, "-a": "-e", "-N": "", "-R": "", "-o": ""}
+	comparisons = []string{"=", "==", "!=", "<", ">", "-eq", "-ne", "-lt", "-le", "-gt", "-ge", "-nt", "-ot", "-ef"}
+	// bashTests are the operators with one operand that dash lacks.
+	bashTests = []string{"-v", "-a", "-N", "-R", "-o"}
 )
 
 // inTest returns an operator in the expression of test that dash lacks.
 func inTest(args []string) bashism {
 	for len(args) > 1 {
-		instead, isOfBash := bashTests[args[0]]
 		isComparison := len(args) > 2 && slices.Contains(comparisons, args[1])
 		switch {
 		case isComparison && args[1] == "==":
@@ -221,8 +231,8 @@ func inTest(args []string) bashism {
 		case args[0] == "!" || args[0] == "(":
 			args = args[1:]
 			continue
-		case isOfBash:
-			return bashism{what: args[0] + " in a test", instead: instead, breaksEntry: true}
+		case slices.Contains(bashTests, args[0]):
+			return bashism{what: args[0] + " in a test", breaksEntry: true}
 		}
 		next := slices.IndexFunc(args[1:], func(arg string) bool { return arg == "-a" || arg == "-o" })
 		if next < 0 {
