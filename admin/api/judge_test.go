@@ -221,11 +221,11 @@ func TestErrorsThatOutlastTheirBaselineStayCurrentUntilTheyEnd(t *testing.T) {
 }
 
 func TestACrashLoopIsNoRateLimiter(t *testing.T) {
-	for processes, want := range map[int][]string{1: nil, 10: {"earlier | Locks lost | import | web-1 worker | 10"}} {
+	for connections, want := range map[int][]string{1: nil, 10: {"earlier | Locks lost | import | web-1 worker | 10"}} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newSituation(t)
 			for i := range 10 {
-				w.acquire(w.pod(fmt.Sprintf("web-1 worker[%d]", 1+i%processes)), "import", 0)
+				w.acquire(w.sessionOf("web-1 worker[1]", fmt.Sprint("10.0.0.9:", 5000+i%connections)), "import", 0)
 				time.Sleep(70 * time.Second)
 			}
 			time.Sleep(3 * time.Minute)

@@ -14,7 +14,7 @@ import (
 
 func (c *Cause) lossText() string {
 	var text string
-	who := cmp.Or(c.Client, c.Program, "the last holder")
+	who := cmp.Or(c.Client, c.Program, "one holder")
 	switch {
 	case c.Kind == NoLock:
 		return fmt.Sprintf("%s started a run while one on %s was going on, and at least one of them had no lock",
