@@ -2,6 +2,7 @@ package problems
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -109,8 +110,9 @@ func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
 	share := weightOf(theirs) / max(meanwhile, weightOf(theirs))
 	oldShare := weightOf(where(marked, isOld)) / max(1, weightOf(where(all, isOld)))
 	isTypical := weightOf(theirs) >= leastRequests || weightOf(theirs) >= most*(unmarked+meanwhile)
-	// By chance, each client makes about 1/share calls before its first marked one.
-	beganAtOnce := unmarked*share <= certainty+grownFactor*float64(len(firstMark))
+	// This is the log-likelihood of so many unmarked calls. By chance, each client adds about 1 to it.
+	surprise := -unmarked * math.Log(1-min(share, nearlyAll))
+	beganAtOnce := surprise <= certainty+grownFactor*float64(len(firstMark))
 	return isTypical && beganAtOnce && share >= riseFactor*oldShare
 }
 

@@ -145,10 +145,10 @@ func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span)
 		if client := mainValue(own, byClient, 0); found == nil { // one of many clients hardly moves its program's share
 			found = j.unusualTimes(having(own, byClient, client), having(holds, byClient, client))
 		}
-		if found == nil && symptom == Timeout { // nor do a few busy keys among many free ones
-			found = j.unusualTimes(own, where(holds, (*Hold).hasWaited))
-		}
 		times = append(times, found...)
+		if symptom == Timeout { // only a request that finds its lock taken can time out
+			times = append(times, j.unusualTimes(own, where(holds, (*Hold).hasWaited))...)
+		}
 	}
 	for _, e := range j.Earlier {
 		if len(routine) > 0 && e.Symptom == symptom && e.Pattern == routine[0].Pattern {

@@ -28,11 +28,7 @@ func (c *comparison) explainWaits(all []*Harm) Cause {
 		return cause
 	}
 
-	cause := c.explainBlockers(blockers, harms, record.WaitLimit)
-	if cause.Holds > 0 && cause.Program == "" { // unrelated programs have each had slow holds
-		worst := having(blockers, byProgram, mainValue(blockers, byProgram, 0))
-		cause = c.explainBlockers(worst, harms, record.WaitLimit)
-	}
+	cause := c.explainBlockers(blockers, harms, sample)
 	if cause.Kind == SlowCommits {
 		return cause
 	}
@@ -44,7 +40,13 @@ func (c *comparison) explainWaits(all []*Harm) Cause {
 	if victims := mainValue(harms, byProgram, 0); cause.isOfBlocker() && victims != cause.Program {
 		cause.Others = medianLength(having(c.holds[harms[0].Pattern], byProgram, victims))
 	}
-	c.addCircumstances(&cause, blockers, sample)
+	hasWriter := func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" }
+	if shareOf(harms, hasWriter) >= most {
+		cause.Writer = lastOf(where(harms, hasWriter)).Known.Writer
+	}
+	if slots := blockers.slots(); slots > 1 {
+		cause.Slots = slots
+	}
 	if cause.Program != "" && cause.Kind != "" && cause.Measure != Rate {
 		c.apportion(&cause, examined(all))
 	}
@@ -60,24 +62,6 @@ func (c *comparison) withoutStragglers(harms []*Harm) (*comparison, []*Harm) {
 		}
 	}
 	return c, harms
-}
-
-// addCircumstances adds what the waits show beyond the blockers' figures.
-func (c *comparison) addCircumstances(cause *Cause, blockers blame, waits []*Harm) {
-	cause.EndsWithWaits = len(blockers) >= sustained && shareOf(waits, c.endsItsBlocker) >= nearlyAll
-	switch {
-	case shareOf(waits, (*Harm).holdsItsBlocker) >= most:
-		*cause = Cause{Kind: OwnLock, Culprit: cause.Culprit, WaitLimit: cause.WaitLimit}
-	case cause.EndsWithWaits && shareOf(waits, (*Harm).isBehindItsProcess) >= most:
-		*cause = Cause{Kind: OwnLock, Culprit: cause.Culprit, WaitLimit: cause.WaitLimit, EndsWithWaits: true}
-	}
-	hasWriter := func(h *Harm) bool { return h.Known != nil && h.Known.Writer != "" }
-	if shareOf(waits, hasWriter) >= most {
-		cause.Writer = lastOf(where(waits, hasWriter)).Known.Writer
-	}
-	if slots := blockers.slots(); slots > 1 {
-		cause.Slots = slots
-	}
 }
 
 // slots returns the size of the blockers' semaphore, or 1.
@@ -122,17 +106,22 @@ func (c *comparison) blockingOf(blockers blame) blocking {
 	return b
 }
 
-// explainBlockers says what was unusual about the holds that caused some waiting.
-func (c *comparison) explainBlockers(blockers blame, harms []*Harm, waitLimit int64) Cause {
+// explainBlockers says what was unusual about the holds that caused some waiting. They were found for a sample of it.
+func (c *comparison) explainBlockers(blockers blame, harms, sample []*Harm) Cause {
 	b := c.blockingOf(blockers)
-	if shareOf(blockers, (*Hold).isLost) >= most {
+	b.EndsWithWaits = len(blockers) >= sustained && shareOf(sample, c.endsItsBlocker) >= nearlyAll
+	isOwn := func(w *Harm) bool { return w.holdsItsBlocker() || b.EndsWithWaits && w.isBehindItsProcess() }
+	switch {
+	case shareOf(sample, isOwn) >= most:
+		isGuess := shareOf(sample, (*Harm).holdsItsBlocker) < most
+		return Cause{Kind: OwnLock, Culprit: b.Culprit, EndsWithWaits: isGuess}
+	case shareOf(blockers, (*Hold).isLost) >= most:
 		lost := where(blockers, (*Hold).isLost)
 		cause := lastOf(lost).lossCause()
 		cause.Culprit = c.culpritOf(callsOf(lost))
 		cause.Rollout = b.Rollout
 		return cause
-	}
-	if shareOf(blockers, func(h *Hold) bool { return c.waitedForCommits(h, b.usual) }) >= most {
+	case shareOf(blockers, func(h *Hold) bool { return c.waitedForCommits(h, b.usual) }) >= most:
 		return Cause{Kind: SlowCommits}
 	}
 	if cause, isFound := c.stuckHolds(blockers, &b); isFound {
@@ -141,7 +130,13 @@ func (c *comparison) explainBlockers(blockers blame, harms []*Harm, waitLimit in
 	if changed, isFound := c.changedSetting(b.Culprit, blockers, SlotCount); isFound {
 		return changed
 	}
-	return c.explainLoad(&b, harms, waitLimit)
+	cause := c.explainLoad(&b, harms)
+	if cause.Holds > 0 && cause.Program == "" { // unrelated programs have each had slow holds
+		if worst := mainValue(blockers, byProgram, 0); worst != "" {
+			return c.explainBlockers(having(blockers, byProgram, worst), harms, sample)
+		}
+	}
+	return cause
 }
 
 // stuckHolds reports whether one long hold has caused most of the waiting, or one for each slot of a semaphore.
@@ -167,7 +162,7 @@ func (c *comparison) stuckHolds(blockers blame, b *blocking) (cause Cause, isFou
 
 // explainLoad explains waiting that is spread over many holds. It grows with the hold time and the number of requests,
 // so the cause is the factor that grew.
-func (c *comparison) explainLoad(b *blocking, harms []*Harm, waitLimit int64) Cause {
+func (c *comparison) explainLoad(b *blocking, harms []*Harm) Cause {
 	cause := b.Cause
 	isStranger := b.Program != "" && b.Program != mainValue(harms, byProgram, 0)
 	isNewcomer := isStranger && shareHaving(c.baseline(b.pattern), byProgram, b.Program) < 1-nearlyAll
@@ -176,6 +171,8 @@ func (c *comparison) explainLoad(b *blocking, harms []*Harm, waitLimit int64) Ca
 	hasSlowedDown := b.growth() >= grownFactor && b.typical >= grownFactor*b.usual
 	hasSlowHolds := b.usual > 0 && len(b.long) > 0 && exceeds(b.typical, b.usual, holdMargin)
 	mayBeRetries := grants.growth() < frequentFactor && (hasSlowHolds || harms[0].Symptom == FailedTry)
+	record, _ := mainRecord(harms)
+	isImpatient := record.WaitLimit > 0 && record.WaitLimit < max(int64(b.Is), c.usualWait(harms))
 	switch {
 	case hasSlowedDown && (b.growth() >= requests.growth() || b.Client != "" || mayBeRetries):
 		cause.Kind = Shift
@@ -183,7 +180,7 @@ func (c *comparison) explainLoad(b *blocking, harms []*Harm, waitLimit int64) Ca
 		cause.Kind, cause.Is, cause.Others = Blocker, max(b.Is, medianLength(b.long)), 0
 	case isBusier && !mayBeRetries:
 		return requests
-	case !isStranger && waitLimit > 0 && waitLimit < max(int64(b.Is), c.usualWait(harms)):
+	case isImpatient && !isStranger && !b.EndsWithWaits:
 		length := cmp.Or(medianLength(b.long), float64(b.typical))
 		return Cause{Kind: ShortLimit, Culprit: c.culpritOf(callsOf(harms)), Was: length}
 	case hasSlowHolds:
@@ -221,7 +218,9 @@ func (c *comparison) compareRates(harms []*Harm) (all, granted Cause) {
 	}
 	all = c.compareRate(requests)
 	all.Culprit = c.culpritOf(during)
-	all.Rollout = cmp.Or(all.Rollout, c.rolloutOf(all.Program, requests)) // a queue takes some time to build up
+	if isNewKey := requests[0].From >= c.From-rolloutEffect; isNewKey { // its queue took some time to build up
+		all.Rollout = c.rolloutOf(all.Program, requests)
+	}
 	return all, c.compareRate(where(requests, func(r *Call) bool { return r.Token != 0 }))
 }
 

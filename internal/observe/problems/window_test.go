@@ -49,3 +49,26 @@ func TestAWindowStaysBoundedAndSaysWhatItLacks(t *testing.T) {
 		t.Errorf("%d samples since %d, with %d gaps", len(in.Holds), w.Since-start, len(in.Incomplete))
 	}
 }
+
+func TestQuickHoldsDoNotCrowdOutThoseThatMatterForWaiting(t *testing.T) {
+	for name, change := range map[string]func(*Hold){
+		"waited":  func(h *Hold) { h.Waited = 120 },
+		"blocked": func(h *Hold) { h.HasBlocked = true },
+		"slower":  func(h *Hold) { h.From = h.To - noticeableHold },
+	} {
+		var w Window
+		for i := range int64(1000) {
+			h := holdAt(start+i, "order", "web", Released)
+			if i%100 == 7 {
+				h.Key = "order:1"
+				change(h)
+			}
+			w.Add(h, false)
+		}
+		in := Input{Now: start + Step}
+		w.Fill(&in)
+		if kept := having(in.Holds, byKey, "order:1"); len(kept) != 10 || weightOf(kept) != 10 {
+			t.Errorf("%s: %d samples weigh %v", name, len(kept), weightOf(kept))
+		}
+	}
+}

@@ -24,7 +24,7 @@ const (
 	// goneFactor is how many of its usual pauses an instance must be silent to count as gone.
 	goneFactor = 4
 	// A program is a job or recycles its workers if it is replaced regularRollouts times at intervals within regularFactor.
-	regularRollouts = 3
+	regularRollouts = 4
 	regularFactor   = 1.2
 )
 

@@ -1,0 +1,38 @@
+package problems
+
+import (
+	"testing"
+)
+
+func TestAChangeStatesWhatMostHoldsDidOrCountsTheChangedOnes(t *testing.T) {
+	for quickEvery, want := range map[float64]string{
+		10: "The holds of shop took 900 ms instead of 100 ms.",
+		1:  "60 holds of shop took about 900 ms instead of the usual 100 ms.",
+	} {
+		var s scene
+		s.work("shop", oldPods, "bin:%d", 0, 720, quickEvery, 0.1)
+		s.work("shop", oldPods, "bin:%d", 600, 720, 2, 0.9)
+		if got := (Part{s.episode(t, 730, HoldsChanged)}).Cause(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAChangeOutlastsItsBaselineForAnHour(t *testing.T) {
+	var s scene
+	s.work("shop", newPods, "bin:%d", 0, 1800, 1, 0.003)
+	s.Now = start + Lookback
+	for lasted, isContinued := range map[int64]bool{45 * minute: true, hour: false} {
+		during := Span{s.Now - minute - lasted, s.Now - minute}
+		s.Earlier = []*Episode{{
+			Symptom: Unprotected, Pattern: "bin:*", Span: during, Noticed: during.From,
+			Counts: []Count{{Span: during, N: lasted / second}},
+			Cause:  Cause{Kind: Shift, Culprit: Culprit{Program: "shop"}, Measure: HoldTime, Is: 3, Was: 180},
+		}}
+		found, _ := Judge(&s.Input)
+		goesOn := len(found) == 1 && found[0].Symptom == Unprotected && found[0].IsCurrent(s.Now)
+		if goesOn != isContinued {
+			t.Errorf("after %d minutes, got %d episodes", lasted/minute, len(found))
+		}
+	}
+}
