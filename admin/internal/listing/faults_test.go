@@ -119,3 +119,15 @@ func TestTheRestartThatSetsUpAnApplianceIsPlanned(t *testing.T) {
 	p.WasInUse = func(_, _ int64) bool { return false }
 	wantRows(t, p, "Planned shutdown: The server was shut down. Locks were granted again after 4 min 37 s.")
 }
+
+func TestTheLinkOfAClosedAlertOpensItsJobsProblem(t *testing.T) {
+	l := &Listing{Report: recent.Report{To: 3_600_000}}
+	l.judged = problems.Group([]*problems.Episode{harmAt(problems.MissedRun, problems.NotStarted, "billing/tax")})
+	for id, want := range map[string]bool{
+		"Job late/job/billing/tax": true, "Job late/billing/tax/job/billing/tax": true, "Job late/job/tax": false,
+	} {
+		if got := l.detectedEntry(id); (got != nil) != want {
+			t.Errorf("%s: got %+v", id, got)
+		}
+	}
+}

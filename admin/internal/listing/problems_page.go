@@ -102,14 +102,20 @@ func (l *Listing) detectedEntry(id string) *entry {
 	return nil
 }
 
-// remainsOf reports whether a detector's fact is the record of a concern that has ended.
+// remainsOf reports whether a stored row is the record of a concern that has ended.
 // Such a concern's ID has its title, its kind and its place.
 func (e *entry) remainsOf(id string) bool {
 	_, rest, _ := strings.Cut(id, "/")
 	kind, place, isConcern := strings.Cut(rest, "/")
+	isOfJob := func(h *problems.Episode) bool {
+		endsID := func(key string) bool { return strings.HasSuffix(id, "/job/"+key) }
+		return h.Symptom.IsOfJob() && slices.ContainsFunc(h.Keys, endsID)
+	}
 	switch {
-	case !isConcern || e.judged != nil:
+	case !isConcern:
 		return false
+	case e.judged != nil:
+		return e.judged.Has(isOfJob)
 	case kind == "outage":
 		return e.Kind == kind
 	case kind == "deadlock":

@@ -42,7 +42,7 @@ func FactsOf(episodes []*Episode, asked Span) (facts []recent.Fact) {
 		}
 		f := &facts[at]
 		f.Identity, f.Severe = e.Pattern, f.Severe || e.Fact.Severe
-		isDescribedInPart := e.From < e.Fact.Since-margin
+		isDescribedInPart := e.Fact.Unit != "" && e.From < e.Fact.Since-margin
 		f.IsRepeated, f.AtLeast = isListed || isDescribedInPart, f.AtLeast || e.AtLeast
 		f.Keys, f.Programs = union(f.Keys, e.Keys...), union(f.Programs, e.Programs...)
 		for _, c := range e.Counts {

@@ -58,11 +58,11 @@ func (all Slots) Facts(from int64) []Fact {
 	return facts
 }
 
-// usual returns the lower quartile of the typical times, so that even a long incident doesn't change it. It is 0 if unknown.
+// usual returns the lower quartile of the typical times below the ceiling, so that even a long incident doesn't change it. It is 0 if unknown.
 func (m measure) usual(all Slots) time.Duration {
 	var times []time.Duration
 	for _, s := range all {
-		if t := m.of(s).typical(); t > 0 {
+		if t := m.of(s).typical(); 0 < t && t < m.ceiling {
 			times = append(times, t)
 		}
 	}
@@ -150,6 +150,9 @@ func slowDisk(all, slow, slowCommits Slots) Fact {
 	f.Name("Slow disk", node, "")
 	f.Summary = f.Detail
 	meanwhile := slices.DeleteFunc(slices.Clone(slowCommits), func(s *Slot) bool { return !slow.touches(s) })
+	if len(meanwhile) == 0 { // after an hour, slow commits are the usual ones
+		meanwhile = slices.DeleteFunc(slices.Clone(slow), func(s *Slot) bool { return !s.waitedForOwnDisk() })
+	}
 	wasLeader := slices.ContainsFunc(slow, func(s *Slot) bool { return s.Commits.Count > 0 })
 	switch {
 	case len(meanwhile) > 0:
@@ -159,6 +162,12 @@ func slowDisk(all, slow, slowCommits Slots) Fact {
 		f.Detail += " It was a follower, which delays locks only if the majority needs it."
 	}
 	return f
+}
+
+// waitedForOwnDisk reports whether a leader's commits took about as long as its slow writes.
+func (s *Slot) waitedForOwnDisk() bool {
+	commit, write := s.Commits.typical(), s.Syncs.typical()
+	return commit >= commits.floor && write/2 <= commit && commit <= 2*write
 }
 
 // commitText describes single commits. The request counts show longer times, because they include the wait for the previous commit.

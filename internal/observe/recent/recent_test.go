@@ -186,3 +186,16 @@ func TestErrorsOfAllAttemptsReadTheSame(t *testing.T) {
 		t.Errorf("got %q, want no address", got)
 	}
 }
+
+func TestADiskThatIsAlwaysSlowStillDelaysTheCommits(t *testing.T) {
+	for commit, want := range map[time.Duration]bool{410 * ms: true, 100 * ms: false} {
+		all := halfHour(func(int, *Slot, *Slot) {})
+		for _, s := range all.of("a") {
+			s.Syncs, s.Commits = steady(20, 400*ms), steady(20, commit)
+		}
+		facts := all.Facts(start)
+		if len(facts) != 1 || facts[0].SlowsCommits != want || strings.Contains(facts[0].Summary, "instead") {
+			t.Errorf("with commits of %v: got %+v", commit, facts)
+		}
+	}
+}
