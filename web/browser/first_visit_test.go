@@ -58,7 +58,7 @@ func TestFirstVisitAfterABurst(t *testing.T) {
 
 	t.Log("Cluster has both connection limits")
 	w.to("/cluster")
-	w.await(`/TCP client connections\s+\d+\s+of 1,024[^]*another 4,096 connections/.test(document.body.innerText)`)
+	w.await(`/TCP connections\s+\d+\s+of 1,024[^]*another 4,096 connections/.test(document.body.innerText)`)
 
 	t.Log("on a phone, the keyboard opens Deploy and Traces")
 	w.setTheme(themes[2])

@@ -43,7 +43,7 @@ export function NearLimits({ of: { limits } }) {
  * @param {Api.Limit[]} limits all limits
  */
 function stateOf({ health, node }, gates, limits) {
-  const names = (/** @type {Api.Limit[]} */ list) => list.map((limit) => limitName(limit).toLowerCase()).join(', ');
+  const names = (/** @type {Api.Limit[]} */ list) => list.map(limitName).join(', ');
   const closed = gates.filter((gate) => gate.rejecting);
   const full = limits.filter((limit) => limit.rejecting);
   const near = limits.filter(isNear);

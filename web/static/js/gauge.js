@@ -2,13 +2,13 @@
 import { html, Badge } from './ui.js';
 import { count } from './format.js';
 
-/** @type {Record<string, string>} */
+/** Settings has the same names. @type {Record<string, string>} */
 const limitNames = {
-  acquires: 'Acquires in flight',
+  acquires: 'Requests in progress',
   keys: 'Active keys',
-  waiters: 'Waiters',
-  key_waiters: 'Longest queue',
-  connections: 'TCP client connections',
+  waiters: 'Waiters in total',
+  key_waiters: 'Waiters per key',
+  connections: 'TCP connections',
 };
 
 /** The part of a limit from which it counts as near. A closed limit accepts acquires again below it. */

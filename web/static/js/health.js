@@ -106,7 +106,7 @@ function Problems({ list, unavailable }) {
   return html`<${Banner} key=${isAboutLimits} label="Health" title=${title} gist=${list[0].message} bad=${unavailable}
     folded=${isAboutLimits || phone.matches}>
     <ul>${items}</ul>
-    ${isAboutLimits ? html`<a href=${href('/')}>Show admission on Overview</a>` : members}
+    ${isAboutLimits ? html`<a href=${href('/')}>Show the cause on Overview</a>` : members}
   </${Banner}>`;
 }
 

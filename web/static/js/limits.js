@@ -34,7 +34,7 @@ function Usage({ of: { limits, in_flight: inFlight, capacity } }) {
     <p class="muted detail">
       ${overview.value?.data.node.clustered && 'These are the leader’s figures. '}
       ${http > 0 && `Each node’s HTTP API accepts another ${count(http)} connections. `}
-      Releases are never rejected; ${count(releases.in_use)} of ${count(releases.limit)} are in flight.
+      Releases are never rejected; ${count(releases.in_use)} of ${count(releases.limit)} are in progress.
     </p>
   </section>`;
 }

@@ -3,8 +3,8 @@
 /** @type {Record<string, [name: string, why: string, advice?: string]>} */
 const reasons = {
   acquires: [
-    'Too many acquires',
-    'More acquires arrived at once than the server could store.',
+    'Too many requests',
+    'More requests arrived at once than the server could store.',
     'Check for slow disks.',
   ],
   keys: [

@@ -86,7 +86,7 @@ export function Stream({ following, range }) {
   const isCut = wanted.length > listed.length || Number(shown.current[0]?.seq ?? 0) > shown.current.length;
 
   const empty = html`<${NoEntries} title="No events yet">
-    <p>Grants, releases, expired leases and rejected acquires appear here as they happen.</p>
+    <p>Grants, releases, expired leases and rejected requests appear here as they happen.</p>
     <code class="command">./ticketing run nightly-report -- sleep 30</code>
   <//>`;
   const earlier = html`The server doesn’t keep ordinary events, so this list begins at <${Time} at=${since} />.`;
