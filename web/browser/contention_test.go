@@ -163,7 +163,7 @@ func TestABurstOfRejectionsHasOneCountOnAllPages(t *testing.T) {
 			return eval[bool](w, says(selector, fmt.Sprintf(pattern, rejected())))
 		})
 	}
-	awaitCount(".vitals .card", `0 timed out, %d rejected`)
+	awaitCount(".vitals .card", `%% %d rejected`)
 	awaitCount("[data-kind=rejected]", `rejected %d `)
 	w.to("/requests")
 	awaitCount(".conclusion", `, %d rejected`)

@@ -36,7 +36,7 @@ export function BusiestKeys({ of }) {
     ],
   });
   return html`<section class="card flush busiest">
-    <header><h2>Busiest keys</h2><span class="muted">Each key had at least this many</span></header>
+    <header><h2>Busiest keys</h2><span class="muted">At least this many, from all programs</span></header>
     ${keys}${more}
   </section>`;
 }

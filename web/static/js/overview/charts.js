@@ -59,6 +59,10 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
   const countsTries = series.every((point) => 'failed_tries' in point);
   const hasTries = countsTries && total.failed_tries > 0;
 
+  const refusals = [
+    total.timeouts > 0 && `${count(total.timeouts)}\u00a0timed\u00a0out`,
+    total.rejected > 0 && `${count(total.rejected)}\u00a0rejected`,
+  ];
   const commit = html`<a class="commit" href=${href('/cluster')} title="The time to store a grant, p99">
     The server adds ${span(total.commit.p99_ms)}
   </a>`;
@@ -73,7 +77,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     },
     {
       name: countsTries ? 'Timed out or rejected' : 'Failed',
-      note: `${count(total.timeouts)} timed out, ${count(total.rejected)} rejected`,
+      note: refusals.filter(Boolean).join(', '),
       tone: 'warn',
       ...share((points) => sum(points, 'failed') - sum(points, 'failed_tries')),
     },

@@ -334,8 +334,7 @@ function leaseTone(part, late) {
 /** @param {{of: Api.Key, onDrop: (w: Api.Waiter) => void}} props */
 function Queue({ of: { row, queue, queue_total: total }, onDrop }) {
   const [showsAll, setShowsAll] = useState(false);
-  if (queue.length === 0)
-    return html`<${Empty} title="No waiters"><p>No client is waiting for this key right now.</p></${Empty}>`;
+  if (queue.length === 0) return html`<${Empty} title="No waiters" />`;
   const listed = showsAll ? queue : queue.slice(0, firstWaiters);
   const items = listed.map((w) => {
     const isShared = w.slots || row.holders;

@@ -91,6 +91,7 @@ function Outcomes({ of: report, errors }) {
   const hasGaps = report.gaps.some((gap) => gap.to > report.known_since);
   const range = pageRange();
   const isWider = !range.since && (report.from < range.from || report.to > range.to);
+  const granted = total.granted > 1 && total.granted === total.requests ? 'all' : count(total.granted);
   const others = [
     total.timeouts > 0 && html`<b>${count(total.timeouts)} timed out</b>`,
     total.rejected > 0 && html`<b>${count(total.rejected)} rejected</b>`,
@@ -99,7 +100,7 @@ function Outcomes({ of: report, errors }) {
     total.skipped > 0 && `${count(total.skipped)} skipped`,
   ].filter(Boolean);
   return html`<p>
-    ${counted(total.requests, 'request')}: ${count(total.granted)} granted${others.map((part) => html`, ${part}`)}.
+    ${counted(total.requests, 'request')}: ${granted} granted${others.map((part) => html`, ${part}`)}.
     ${total.expired > 0 && html` <b>${counted(total.expired, 'lock')} expired.</b>`}
     ${errors > 0 && html` <b>${counted(errors, 'hold')} ended with an error</b> in the holder’s own code.`}
     ${isWider && html` <span class="muted">Requests are counted from ${period(report)}.</span>`}
@@ -148,8 +149,11 @@ function Counts({ of: report, holds, pattern, program, q }) {
   }
   const programs = html`<${Programs} of=${report} pattern=${pattern} q=${q} />`;
   if (!hasSelection) return html`${charts}${programs}`;
+  const keys = busiestKeys(report.keys, holds.data).filter(
+    ({ key }) => !report.rows.some((row) => row.pattern === key),
+  );
   return html`${charts}${problems}${usage}
     ${pattern ? programs : html`<${Patterns} of=${report} program=${program} q=${q} />`}
     <${Clients} of=${report} pattern=${pattern} program=${program} q=${q} />
-    <div class="pair"><${BusiestKeys} of=${busiestKeys(report.keys, holds.data)} /><${Blockers} of=${report.blockers} /></div>`;
+    <div class="pair"><${BusiestKeys} of=${keys} /><${Blockers} of=${report.blockers} /></div>`;
 }
