@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 )
 
 func open(t *testing.T, name string) *Log {
@@ -246,6 +247,26 @@ func FuzzVerify(f *testing.F) {
 		report, err := Verify(bytes.NewReader(data))
 		if err == nil && report.Lines != uint64(bytes.Count(data, []byte("\n"))) {
 			t.Errorf("got %d valid lines in %q", report.Lines, data)
+		}
+	})
+}
+
+func TestAHangingFileDoesNotBlockReaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		name := filepath.Join(t.TempDir(), "audit.jsonl")
+		l := open(t, name)
+		write(t, l, 1)
+		recovered, written := make(chan error), make(chan error)
+		l.sync = func(*os.File) error { return <-recovered }
+		go func() { written <- l.Write(Line{Action: "pause"}) }()
+		synctest.Wait()
+
+		if lines := l.Last(10); len(lines) != 1 || l.Name() != name || l.Began().IsZero() {
+			t.Errorf("got %+v in %q, want only the line that is on disk", lines, l.Name())
+		}
+		close(recovered)
+		if err := <-written; err != nil || len(l.Last(10)) != 2 {
+			t.Errorf("after the disk has recovered: got %+v and %v", l.Last(10), err)
 		}
 	})
 }

@@ -19,22 +19,27 @@ const recentMax = 1000
 // ErrBroken means that the file was modified or damaged. The log doesn't append to it.
 var ErrBroken = errors.New("file is damaged")
 
-// Log is an audit log. Its methods are safe for concurrent use.
+// Log is an audit log. Its methods are safe for concurrent use, and only Write and Close wait for the disk.
 type Log struct {
 	name string
 
+	// writing is held while the file is in use, which can take forever on a broken disk.
+	writing sync.Mutex
+	size    int64 // of all complete lines
+	last    Line
+	closed  bool
+	sync    func(*os.File) error
+
+	// Readers only take mu. A change of these fields needs both mutexes.
 	mu     sync.Mutex
 	file   *os.File  // nil if it is not open
-	size   int64     // of all complete lines
 	began  time.Time // of the first line
-	last   Line
-	recent []Line // the oldest first
-	closed bool
+	recent []Line    // the oldest first
 }
 
 // New returns a log without opening its file. Write opens it. So the server can start even if the
 // file can't be opened now. Restarting it later could lose all locks.
-func New(name string) *Log { return &Log{name: name} }
+func New(name string) *Log { return &Log{name: name, sync: (*os.File).Sync} }
 
 // Open opens or creates an audit log, and makes it private if this user owns it. It reads the whole file and
 // fails with ErrBroken if a line is invalid. It removes an incomplete last line: the server stopped
@@ -81,6 +86,8 @@ func (l *Log) load(file *os.File) error {
 }
 
 func (l *Log) remember(line Line) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if line.Seq == 1 {
 		l.began = line.At
 	}
@@ -96,8 +103,8 @@ func (l *Log) remember(line Line) {
 // Write starts a new one. If another program modified it, Write fails with ErrBroken until the file
 // is moved away.
 func (l *Log) Write(line Line) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.writing.Lock()
+	defer l.writing.Unlock()
 	if l.closed {
 		return fmt.Errorf("audit log %s: %w", l.name, os.ErrClosed)
 	}
@@ -133,6 +140,8 @@ func (l *Log) ensureOpen() error {
 	if err != nil {
 		return err
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.file, l.size, l.began, l.last, l.recent = next.file, next.size, next.began, next.last, next.recent
 	return nil
 }
@@ -161,13 +170,15 @@ func (l *Log) inPlace() (bool, error) {
 // closeFile closes the file. All complete lines are already on disk.
 func (l *Log) closeFile() {
 	_ = l.file.Close()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.file = nil
 }
 
 func (l *Log) append(data []byte) error {
 	_, err := l.file.Write(data)
 	if err == nil {
-		err = l.file.Sync()
+		err = l.sync(l.file)
 	}
 	if err == nil {
 		l.size += int64(len(data))
@@ -215,8 +226,8 @@ func (l *Log) Name() string {
 
 // Close closes the file. After that, Write fails.
 func (l *Log) Close() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.writing.Lock()
+	defer l.writing.Unlock()
 	l.closed = true
 	if l.file == nil {
 		return nil
