@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"sync"
+	"time"
 
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
@@ -18,22 +20,27 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
 
-// collectorClient sends spans with the node's current CA and proxy. The SDK's exporter can't change those, so it is replaced
-// after a reload.
+// errStopping interrupts the SDK's retries when the server stops.
+var errStopping = errors.New("the server is stopping")
+
+// collectorClient sends spans with the node's current CA and proxy, and without retries once the server stops. The SDK's exporter
+// can't change those settings, so it is replaced.
 type collectorClient struct {
 	protocol string
 	current  *outbound.Current
+	open     context.Context // ends when the server stops
 
 	mu       sync.Mutex
 	exporter sdk.SpanExporter
 	network  *outbound.Network // of exporter
+	retries  bool              // of exporter
 	closed   bool
 }
 
-func newCollectorClient(ctx context.Context, protocol string) (_ *collectorClient, err error) {
+func newCollectorClient(ctx, open context.Context, protocol string) (_ *collectorClient, err error) {
 	current := outbound.FromContext(ctx)
-	c := &collectorClient{protocol: protocol, current: current, network: current.Load()}
-	c.exporter, err = newOTLPExporter(ctx, protocol, c.network)
+	c := &collectorClient{protocol: protocol, current: current, open: open, network: current.Load(), retries: true}
+	c.exporter, err = newOTLPExporter(ctx, protocol, c.network, c.retries)
 	return c, err
 }
 
@@ -43,22 +50,35 @@ func (c *collectorClient) ExportSpans(ctx context.Context, spans []sdk.ReadOnlyS
 	if err != nil {
 		return err
 	}
-	return exporter.ExportSpans(ctx, spans)
+	if !c.retries {
+		return exporter.ExportSpans(ctx, spans)
+	}
+
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	interrupt := func() { time.AfterFunc(lastAttemptAfter, func() { cancel(errStopping) }) }
+	defer context.AfterFunc(c.open, interrupt)()
+	err = exporter.ExportSpans(ctx, spans)
+	if err != nil && context.Cause(ctx) == errStopping {
+		return errors.Join(err, errStopping)
+	}
+	return err
 }
 
 func (c *collectorClient) currentExporter(ctx context.Context) (sdk.SpanExporter, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	network := c.current.Load()
-	if c.closed || network == c.network {
+	network, retries := c.current.Load(), c.open.Err() == nil
+	isCurrent := network == c.network && retries == c.retries
+	if c.closed || isCurrent {
 		return c.exporter, nil
 	}
-	next, err := newOTLPExporter(ctx, c.protocol, network)
+	next, err := newOTLPExporter(ctx, c.protocol, network, retries)
 	if err != nil {
 		return nil, err
 	}
 	_ = c.exporter.Shutdown(ctx) // it is idle, so nothing is lost
-	c.exporter, c.network = next, network
+	c.exporter, c.network, c.retries = next, network, retries
 	return next, nil
 }
 
@@ -72,9 +92,11 @@ func (c *collectorClient) Shutdown(ctx context.Context) error {
 }
 
 // newOTLPExporter returns the SDK's exporter. With gRPC, only the environment can name a proxy.
-func newOTLPExporter(ctx context.Context, protocol string, network *outbound.Network) (*otlptrace.Exporter, error) {
-	forGRPC := []otlptracegrpc.Option{otlptracegrpc.WithRetry(grpcRetries)}
-	forHTTP := []otlptracehttp.Option{otlptracehttp.WithProxy(network.Proxy)}
+func newOTLPExporter(ctx context.Context, protocol string, network *outbound.Network, retries bool) (*otlptrace.Exporter, error) {
+	// The SDK's own pauses often leave time for only one retry within its timeout.
+	retry := otlptracegrpc.RetryConfig{Enabled: retries, InitialInterval: firstPause, MaxInterval: longestPause, MaxElapsedTime: time.Minute}
+	forGRPC := []otlptracegrpc.Option{otlptracegrpc.WithRetry(retry)}
+	forHTTP := []otlptracehttp.Option{otlptracehttp.WithRetry(otlptracehttp.RetryConfig(retry)), otlptracehttp.WithProxy(network.Proxy)}
 	if network.Roots() != nil && usesDefaultTLS() {
 		conf := &tls.Config{RootCAs: network.Roots()}
 		forGRPC = append(forGRPC, otlptracegrpc.WithTLSCredentials(credentials.NewTLS(conf)))
@@ -98,6 +120,6 @@ func usesDefaultTLS() bool {
 		value := cmp.Or(os.Getenv("OTEL_EXPORTER_OTLP_TRACES_"+name), os.Getenv("OTEL_EXPORTER_OTLP_"+name))
 		return strings.ToLower(strings.TrimSpace(value))
 	}
-	usesTLS := strings.HasPrefix(variable("ENDPOINT"), "https://") && variable("INSECURE") != "true"
+	usesTLS := strings.HasPrefix(variable("ENDPOINT"), "https://")
 	return usesTLS && variable("CERTIFICATE") == "" && variable("CLIENT_CERTIFICATE") == ""
 }

@@ -1,12 +1,15 @@
 package trace
 
 import (
+	"context"
 	"encoding/pem"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
@@ -14,6 +17,73 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
+
+// trusting returns a network whose CA is a server's certificate.
+func trusting(t *testing.T, server *httptest.Server) *outbound.Network {
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	network, err := outbound.Parse(outbound.Settings{CA: string(ca)}.Encode())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return network
+}
+
+func TestAnHTTPSCollectorGetsItsKeyOverTLSDespiteTheInsecureVariable(t *testing.T) {
+	overGRPC := grpc.NewServer()
+	defer overGRPC.Stop()
+	collector.RegisterTraceServiceServer(overGRPC, &receiver{})
+	var key atomic.Value
+	secure := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		key.Store(r.Header.Get("Api-Key"))
+		if r.Header.Get("Content-Type") == "application/grpc" {
+			overGRPC.ServeHTTP(w, r)
+		}
+	}))
+	secure.EnableHTTP2 = true
+	secure.StartTLS() // so a request without TLS never reaches the handler
+	defer secure.Close()
+	var current outbound.Current
+	current.Store(trusting(t, secure))
+	ctx := outbound.NewContext(t.Context(), &current)
+
+	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", secure.URL)
+	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "api-key=s3cret")
+	t.Setenv("OTEL_EXPORTER_OTLP_INSECURE", "true")
+	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_INSECURE", "true")
+	for _, protocol := range []string{ProtocolHTTP, ProtocolJSON, ProtocolGRPC} {
+		key.Store("")
+		e, err := NewExporter(ctx, protocol, DefaultBatches(), Service{}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.ExportSpans(ctx, tracetest.SpanStubs{{Name: "acquire", Resource: e.resource}}.Snapshots())
+		if key.Load() != "s3cret" || e.LastFailure() != "" {
+			t.Errorf("%s: the key %q arrived over TLS, and the failure is %q", protocol, key.Load(), e.LastFailure())
+		}
+		e.close(ctx)
+	}
+}
+
+func TestAServerThatStopsDoesNotWaitForTheSDKsRetries(t *testing.T) {
+	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "3600000")
+	var stop atomic.Pointer[context.CancelFunc]
+	stopping := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		(*stop.Load())()
+		panic(http.ErrAbortHandler)
+	}))
+	defer stopping.Close()
+	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", stopping.URL)
+	e, batch := loggingExporter(t, ProtocolHTTP, new(strings.Builder))
+	stop.Store(e.markClosed)
+
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	e.ExportSpans(ctx, batch)
+	e.ExportSpans(ctx, batch)
+	if ctx.Err() != nil || e.Lost() != 2 {
+		t.Errorf("%d spans were lost, and the wait ended with %v", e.Lost(), ctx.Err())
+	}
+}
 
 func TestTheExporterFollowsTheCompanysCAAndSaysWhyItFails(t *testing.T) {
 	overGRPC := grpc.NewServer()
@@ -32,11 +102,7 @@ func TestTheExporterFollowsTheCompanysCAAndSaysWhyItFails(t *testing.T) {
 	secure.StartTLS()
 	defer plain.Close()
 	defer secure.Close()
-	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})
-	company, err := outbound.Parse(outbound.Settings{CA: string(ca)}.Encode())
-	if err != nil {
-		t.Fatal(err)
-	}
+	company := trusting(t, secure)
 
 	for _, c := range []struct {
 		protocol, endpoint string

@@ -59,12 +59,13 @@ func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s 
 	if err != nil { // the error contains the value, which may be secret
 		log.Warn("invalid OTEL_RESOURCE_ATTRIBUTES: ignoring entries that are not name=value")
 	}
-	collector, err := newCollectorClient(ctx, protocol)
+	open, markClosed := context.WithCancel(context.Background())
+	collector, err := newCollectorClient(ctx, open, protocol)
 	if err != nil {
+		markClosed()
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
 	e := &Exporter{collector: collector, resource: r, log: log, capacity: int64(batches.Queue), limits: sdk.NewSpanLimits()}
-	open, markClosed := context.WithCancel(context.Background())
 	e.open, e.markClosed = open, &markClosed
 	e.scope = instrumentation.Scope{Name: scope, Version: s.Version}
 	e.batches = sdk.NewBatchSpanProcessor(e, sdk.WithMaxQueueSize(batches.Queue), sdk.WithMaxExportBatchSize(batches.Batch),

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -21,19 +20,19 @@ const (
 	// The pause between two attempts doubles from firstPause to longestPause.
 	firstPause   = 250 * time.Millisecond
 	longestPause = 2 * time.Second
+	// lastAttemptAfter is how long a server that stops waits for an export that the SDK may be retrying.
+	lastAttemptAfter = time.Second
 )
 
-// grpcRetries replaces the SDK's pauses, which often leave time for only one retry within its timeout.
-var grpcRetries = otlptracegrpc.RetryConfig{Enabled: true, InitialInterval: firstPause, MaxInterval: longestPause, MaxElapsedTime: time.Minute}
-
-// send exports a batch, and repeats that while the collector may be restarting. OTLP asks for this, but the SDK's
-// HTTP client gives up at a refused or broken connection. A server that stops doesn't wait for the collector.
+// send exports a batch, and repeats that while the collector may be restarting. The SDK retries too, but only for 10 seconds,
+// and not if the collector's name has vanished with its container. A server that stops doesn't wait for the collector.
 func (e *Exporter) send(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	giveUp := time.Now().Add(restartTime)
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
 		isLast := e.open.Err() != nil || time.Now().After(giveUp)
 		err := e.collector.ExportSpans(ctx, spans)
-		if isLast || !isUnreachable(err) {
+		isWorthRepeating := isUnreachable(err) || errors.Is(err, errStopping)
+		if isLast || !isWorthRepeating {
 			return err
 		}
 		select {
