@@ -113,7 +113,7 @@ func NotBoth(cmd *cobra.Command, a, b string) {
 func ExplainFlagError(fs *pflag.FlagSet, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
-		return plainFlagError(err)
+		return explainRange(err)
 	}
 	typed := cmp.Or(unknown.GetSpecifiedShortnames(), unknown.GetSpecifiedName()) // the former for a long flag with one dash
 	typed, _, _ = strings.Cut(strings.ToLower(typed), "=")
@@ -156,22 +156,17 @@ func meantFlag(fs *pflag.FlagSet, typed string) string {
 	return slices.MinFunc(related, func(a, b string) int { return input.EditDistance(typed, a) - input.EditDistance(typed, b) })
 }
 
-// plainFlagError replaces the words of package strconv in the error for a flag's value.
-func plainFlagError(err error) error {
-	number, ok := errors.AsType[*strconv.NumError](err)
-	if !ok {
+// explainRange corrects the error for a number that is too large, of which pflag says that it isn't an integer.
+func explainRange(err error) error {
+	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
+	if !ok || !strings.HasSuffix(err.Error(), " integer") {
 		return err
 	}
-	cure := "use a whole number, such as 3"
-	switch {
-	case errors.Is(number, strconv.ErrRange):
-		cure = "the number is out of range"
-	case number.Func == "ParseBool":
-		cure = "use true or false"
-	case number.Func == "ParseFloat":
-		cure = "use a number, such as 0.5"
+	_, parseErr := strconv.ParseInt(invalid.GetValue(), 0, 64)
+	if !errors.Is(parseErr, strconv.ErrRange) {
+		return err
 	}
-	return errors.New(strings.Replace(err.Error(), number.Error(), cure, 1))
+	return errors.New(strings.TrimSuffix(err.Error(), invalid.Unwrap().Error()) + "the number is out of range")
 }
 
 // ManagesFlag adds --manages.

@@ -30,7 +30,7 @@ func TestRunRejectsInvalidJobFlags(t *testing.T) {
 
 func TestAnInvalidNumberIsExplained(t *testing.T) {
 	for flag, want := range map[string]string{
-		"--alert-after=3x": "use a whole number", "--alert-after=99999999999999999999": "out of range", "--try=maybe": "use true or false",
+		"--alert-after=3x": "must be an integer", "--alert-after=99999999999999999999": "out of range", "--try=maybe": "must be true or false",
 	} {
 		r := clitest.Run(t, nil, "run", "key", flag, "--", "true")
 		if r.Code == exitcode.OK || !strings.Contains(r.Stderr, want) || strings.Contains(r.Stderr, "strconv") {
