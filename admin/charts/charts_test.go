@@ -194,3 +194,17 @@ func TestAShortPileUpShowsInItsLongStepWithoutStandbys(t *testing.T) {
 		}
 	})
 }
+
+func TestAPointFromAFastClockDoesNotHideTheCurrentOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := New(busy())
+		defer h.Close()
+		h.Merge(&Part{Short: []Point{{Step: h.short.number(time.Now().Add(time.Hour))}}})
+		time.Sleep(time.Minute + time.Millisecond)
+		synctest.Wait()
+		f, _ := h.Span("15m")
+		if p := h.Part(0); len(f.Series.Granted) != 30 || len(p.Short) != 30 || p.Next > time.Now().UnixMicro() {
+			t.Errorf("%d points are shown and %d are copied, up to %d", len(f.Series.Granted), len(p.Short), p.Next)
+		}
+	})
+}

@@ -5,6 +5,10 @@ import "time"
 // early is how much too early a sample may be, because the clock can be adjusted.
 const early = shortStep / 4
 
+// aheadMax is how far in the future a point may lie. A later one comes from a wrong clock, and would hide all current
+// points until its time has come.
+const aheadMax = time.Minute
+
 // Point has the statistics of one step of a span.
 type Point struct {
 	Step        int64 `json:"step"` // the number of the step since 1970
@@ -34,6 +38,7 @@ func newSpan(step time.Duration, points int) span {
 func (s *span) number(at time.Time) int64 { return at.Add(early).UnixNano() / int64(s.step) }
 
 func (s *span) take(sample *timed) {
+	s.dropAfter(s.number(sample.at.Add(aheadMax)))
 	s.peak = max(s.peak, sample.Waiters-sample.Standbys)
 	switch {
 	case !sample.Serving:
@@ -48,6 +53,20 @@ func (s *span) take(sample *timed) {
 		s.put(p)
 		s.before = sample
 		s.peak = 0
+	}
+}
+
+// dropAfter removes the points after a step.
+func (s *span) dropAfter(step int64) {
+	if s.last <= step {
+		return
+	}
+	s.last = 0
+	for i := range s.points {
+		if s.points[i].Step > step {
+			s.points[i] = Point{}
+		}
+		s.last = max(s.last, s.points[i].Step)
 	}
 }
 

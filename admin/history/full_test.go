@@ -32,3 +32,30 @@ func TestAFullHistoryOf030OpensWhole(t *testing.T) {
 		t.Errorf("a minute takes %d bytes", size)
 	}
 }
+
+// Two full histories never begin with quite the same event.
+func TestCopyingAFullHistoryKeepsTheNewestEvents(t *testing.T) {
+	const count, missed = 2000, 100
+	for _, kind := range []events.Kind{events.Expired, events.Granted} {
+		recorded := func(from, to int64) *Store {
+			s := New(mib)
+			for at := from; at < to; at++ {
+				s.Merge(&Part{Events: []Event{{At: 1 + at, Kind: kind, Key: "k"}}})
+			}
+			return s
+		}
+		for name, s := range map[string]*Store{"full": recorded(0, count), "new": recorded(count-missed/2, count)} {
+			other := recorded(0, count-missed)
+			for p := (Part{More: true}); p.More; {
+				p = other.Part(p.Next)
+				s.Merge(&p)
+			}
+			if len(other.log.byTime) == count-missed || s.log.byTime[count-missed] == nil {
+				t.Errorf("%v, %s: the other history isn't full, or its newest event is missing", kind, name)
+			}
+			if name == "full" && s.log.byTime[count] == nil {
+				t.Errorf("%v: older events have pushed out the newest one", kind)
+			}
+		}
+	}
+}

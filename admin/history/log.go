@@ -154,9 +154,38 @@ func (l *eventLog) copyOf(e *Event) *Event {
 // mergeEvent stores an event, unless the log has a copy that is as good.
 func (s *Store) mergeEvent(e *Event) {
 	known := s.log.copyOf(e)
-	if known == nil || e.improves(known) {
+	switch {
+	case known == nil && s.isTooOld(e):
+		s.log.lost[e.room()] = max(s.log.lost[e.room()], e.ended())
+	case known == nil || e.improves(known):
 		s.put(e)
 	}
+}
+
+// isTooOld reports whether a copied event would push out a newer one. That one would arrive next, and so on, until the
+// copy had pushed out the newest events too. A room is only roughly in the order of time, so its middle counts as well.
+func (s *Store) isTooOld(e *Event) bool {
+	r := e.room()
+	list := s.log.events[r]
+	isFull := s.log.bytes[r]+e.size() > s.capacity(r)
+	return isFull && len(list) > 0 && e.At < min(list[0].At, list[len(list)/2].At)
+}
+
+// capacity returns how many bytes a room may use.
+func (s *Store) capacity(r room) int {
+	switch r {
+	case failureRoom:
+		return s.limit / eventPart
+	case watchedRoom:
+		return s.limit / watchedPart
+	}
+	other := s.log.bytes[waitRoom] + s.log.bytes[rejectionRoom] - s.log.bytes[r]
+	return max(s.sharedCapacity()-other, s.sharedCapacity()/2)
+}
+
+// sharedCapacity returns how many bytes the waits and the rejections may use together.
+func (s *Store) sharedCapacity() int {
+	return max(s.capacity(failureRoom)-s.log.bytes[failureRoom], s.limit/reservePart)
 }
 
 // put stores an event in place of its copy, if it has one, and evicts the oldest ones if necessary.
@@ -177,16 +206,16 @@ func (s *Store) put(e *Event) {
 	s.noteState(e)
 
 	// Only failures push out failures.
-	for s.log.bytes[failureRoom] > s.limit/eventPart {
+	for s.log.bytes[failureRoom] > s.capacity(failureRoom) {
 		s.evictFrom(failureRoom)
 	}
 
-	for s.log.bytes[watchedRoom] > s.limit/watchedPart {
+	for s.log.bytes[watchedRoom] > s.capacity(watchedRoom) {
 		s.evictFrom(watchedRoom)
 	}
 
 	// Waits and rejections share what is left, and the larger of the two gives way.
-	left := max(s.limit/eventPart-s.log.bytes[failureRoom], s.limit/reservePart)
+	left := s.sharedCapacity()
 	for s.log.bytes[waitRoom]+s.log.bytes[rejectionRoom] > left {
 		if s.log.bytes[waitRoom] > s.log.bytes[rejectionRoom] {
 			s.evictFrom(waitRoom)

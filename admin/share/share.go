@@ -1,6 +1,6 @@
 // Package share copies data that isn't in the Raft log, such as the history and the console's charts, between the nodes of a
 // cluster, so that the data survives a failover. Followers copy continuously from the leader, and a new leader asks each other
-// node once for anything that it has missed. Start reading at Run.
+// node for anything that it has missed. Start reading at Run.
 package share
 
 import (
@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/url"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/charts"
@@ -17,26 +18,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/statefile"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
-)
-
-const (
-	// pause is how often a follower asks the leader. That much history is lost if the leader fails.
-	pause = 500 * time.Millisecond
-	// restFactor limits copying to 1 % of a CPU core: the pause is this many times as long as the
-	// last part took.
-	restFactor = 100
-	// morePause is the shortest pause if there are more parts, and pauseMax the longest.
-	morePause = 100 * time.Millisecond
-	pauseMax  = 2 * time.Second
-	// askTime is the timeout of a request.
-	askTime = 5 * time.Second
-	// retryTime is when a leader asks a node again that did not answer.
-	retryTime = 10 * time.Second
-	// leadershipEndTime is how long a former leader may take to record the end of its leadership.
-	leadershipEndTime = time.Second
-	// overlap is how far a copy goes back when it continues from another node, because the clocks
-	// may differ.
-	overlap = time.Minute
 )
 
 // Memory is the history and the charts of a node.
@@ -69,11 +50,14 @@ type Part struct {
 	Charts  charts.Part          `json:"charts"`
 	Tables  map[string]TablePart `json:"tables,omitempty"`
 	Totals  json.RawMessage      `json:"totals,omitempty"`
+	// Now is the node's clock, as a Unix time in µs. Versions up to 0.9.0 don't send it.
+	Now int64 `json:"now,omitempty"`
 }
 
 // Part returns the changes after a cursor, the oldest first.
 func (m Memory) Part(after Cursor) Part {
 	p := Part{History: m.History.Part(after.Cursor), Charts: m.Charts.Part(after.Points), Tables: m.tableParts(after.Tables.all())}
+	p.Now = time.Now().UnixMicro()
 	if m.Totals != nil {
 		p.Totals = m.Totals.Export()
 	}
@@ -92,139 +76,116 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// copier copies the Memory of other nodes.
+// copier copies the Memory of other nodes. Each has a goroutine, so a node that hangs doesn't delay the others.
 type copier struct {
 	Config
-	leads     bool
-	since     time.Time            // when leads last changed
-	complete  Cursor               // everything before it was copied, from whichever node
-	from      string               // the node to copy from
-	at        Cursor               // what was copied from it
-	lastAsked map[string]time.Time // on a leader: when it last asked each node
-	copied    map[string]bool      // on a leader: the nodes that it has copied completely
+	leads   bool
+	sources map[string]*source // by ID; also earlier ones, so that their copies can continue
+
+	mu       sync.Mutex
+	complete time.Time // everything before it was copied, from whichever node
 }
 
 // Run copies until the context ends.
-func Run(ctx context.Context, c Config) {
-	copier := &copier{Config: c, complete: c.cursorAt(0)}
+func Run(ctx context.Context, config Config) {
+	c := &copier{Config: config, sources: map[string]*source{}}
+	defer c.copyOnlyFrom(ctx, nil)
 	for {
-		select {
-		case <-time.After(copier.step(ctx)):
-		case <-ctx.Done():
+		c.step(ctx)
+		if !sleep(ctx, wakeup.Until(pause)) {
 			return
 		}
 	}
 }
 
-// step copies one part and returns the pause before the next one. The usual pause ends at a shared tick. That
-// only shortens it, so no more history is lost with a leader.
-func (c *copier) step(ctx context.Context) time.Duration {
+// step starts and stops the copies that this node's role needs.
+func (c *copier) step(ctx context.Context) {
 	st := c.State()
-	leads := st.Leads()
 	if st.Outage() == nil {
 		c.History.Serving()
 	}
-	if leads != c.leads {
-		c.setLeads(leads, st)
+	if st.Leads() != c.leads {
+		c.changeRole(ctx, st)
 	}
-	from, ok := c.source(st)
-	if !ok {
-		return wakeup.Until(pause)
-	}
-	if from.ID != c.from {
-		c.from, c.at = from.ID, c.complete.back()
-	}
-	began := time.Now()
-	more, err := c.copy(ctx, from)
-	rest := min(restFactor*time.Since(began), pauseMax)
-	switch {
-	case err != nil:
-		c.Logger.Debug("cannot copy the history from another node", "node", from.ID, "error", err)
-	case more:
-		delete(c.lastAsked, from.ID)
-		return max(rest, morePause)
-	case leads && c.awaitsEndOfLeadership(from.ID, began):
-		c.lastAsked[from.ID] = began.Add(leadershipEndTime - retryTime) // so source asks again after leadershipEndTime
-	case leads:
-		c.copied[from.ID] = true
-	default:
-		c.complete = c.at
-	}
-	if rest > pause {
-		return rest
-	}
-	return wakeup.Until(pause)
+	c.copyOnlyFrom(ctx, c.nodesToCopy(st))
 }
 
-// awaitsEndOfLeadership reports whether a new leader has asked its predecessor too early to learn why that node stopped serving.
-func (c *copier) awaitsEndOfLeadership(id string, asked time.Time) bool {
-	isOpen := func(t history.Term) bool { return t.Node == id && !t.Ended }
-	return asked.Sub(c.since) < leadershipEndTime && slices.ContainsFunc(c.History.Terms(), isOpen)
-}
-
-// setLeads handles a change between leader and follower.
-func (c *copier) setLeads(leads bool, st node.State) {
-	if c.leads && len(c.copied) > 0 { // it knew everything that happened until now
-		c.complete = c.cursorAt(time.Now().UnixMicro())
+// changeRole handles a change between leader and follower.
+func (c *copier) changeRole(ctx context.Context, st node.State) {
+	knewEverything := c.leads && c.hasCopiedTheOthers()
+	c.copyOnlyFrom(ctx, nil)
+	if knewEverything {
+		c.markComplete(time.Now())
 	}
-	c.leads, c.from, c.since = leads, "", time.Now()
-	c.lastAsked, c.copied = map[string]time.Time{}, map[string]bool{}
-	if leads && st.Clustered {
+	c.leads = st.Leads()
+	if c.leads && st.Clustered {
 		c.Leads(st.ID)
 	}
 }
 
-// source returns the node to copy from. For a follower, that is the leader. For a leader, it is
-// each other node until it was copied completely.
-func (c *copier) source(st node.State) (replica.Member, bool) {
-	if !c.leads {
-		return st.Leader, st.Leader.ID != "" && st.Leader.ID != st.ID
-	}
-	for _, m := range c.Members() {
-		if m.ID != st.ID && !c.copied[m.ID] && time.Since(c.lastAsked[m.ID]) >= retryTime {
-			c.lastAsked[m.ID] = time.Now()
-			return m.Member, true
+// hasCopiedTheOthers reports whether a leader has copied at least one node, and all that have answered.
+func (c *copier) hasCopiedTheOthers() bool {
+	hasCopiedOne := false
+	for _, s := range c.sources {
+		switch progress(s.progress.Load()) {
+		case behind:
+			return false
+		case caughtUp:
+			hasCopiedOne = true
 		}
 	}
-	return replica.Member{}, false
+	return hasCopiedOne
 }
 
-func (c *copier) copy(ctx context.Context, from replica.Member) (more bool, err error) {
-	after, err := json.Marshal(c.at)
-	if err != nil {
-		return false, err
+// nodesToCopy returns the leader on a follower, and all other nodes on the leader.
+func (c *copier) nodesToCopy(st node.State) []replica.Member {
+	nodes := []replica.Member{st.Leader}
+	if c.leads {
+		nodes = nil
+		for _, m := range c.Members() {
+			nodes = append(nodes, m.Member)
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	var p Part
-	if err := c.Ask(ctx, from, "/memory", url.Values{"after": {string(after)}}, &p); err != nil {
-		return false, err
-	}
-	c.History.Merge(&p.History)
-	c.Charts.Merge(&p.Charts)
-	if c.Totals != nil && !c.leads {
-		c.Totals.Inherit(p.Totals)
-	}
-	tables, more := c.mergeTables(p.Tables)
-	c.at = Cursor{p.History.Next, p.Charts.Next, &tables}
-	return more || p.History.More, nil
+	return slices.DeleteFunc(nodes, func(m replica.Member) bool { return m.ID == "" || m.ID == st.ID })
 }
 
-// back returns the cursor for continuing from another node.
-func (c Cursor) back() Cursor {
-	by := overlap.Microseconds()
-	tables := ByName[int64]{}
-	for name, stamp := range c.Tables.all() {
-		tables[name] = max(0, stamp-by)
+// copyOnlyFrom starts to copy these nodes, unless it has before, and stops copying all others.
+func (c *copier) copyOnlyFrom(ctx context.Context, nodes []replica.Member) {
+	for _, s := range c.sources {
+		if !slices.Contains(nodes, s.member) {
+			s.stop()
+		}
 	}
-	return Cursor{history.Cursor{Events: max(0, c.Events-by), Keys: max(0, c.Keys-by)}, max(0, c.Points-by), &tables}
+	for _, m := range nodes {
+		if c.sources[m.ID] == nil {
+			c.sources[m.ID] = &source{copier: c}
+		}
+		c.sources[m.ID].start(ctx, m)
+	}
 }
 
-// cursorAt returns the cursor after everything up to a Unix time in µs.
-func (m Memory) cursorAt(at int64) Cursor {
-	tables := ByName[int64]{}
-	for name := range m.Tables.all() {
-		tables[name] = at
+func (c *copier) markComplete(at time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.complete = at
+}
+
+// completeUntil returns a time before which this node needs none of another node's changes. Like now, it is in µs,
+// by that node's clock.
+func (c *copier) completeUntil(now int64) int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// The wall clock may have been set back, and the monotonic clock stands still while a machine is suspended.
+	age := max(time.Since(c.complete), time.Since(c.complete.Round(0)))
+	return max(0, now-age.Microseconds()-overlap.Microseconds())
+}
+
+// sleep returns false if the context ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
 	}
-	return Cursor{history.Cursor{Events: at, Keys: at}, at, &tables}
 }

@@ -32,6 +32,27 @@ type nodes struct {
 	mu     sync.Mutex
 	leader string
 	up     map[string]*one
+	// intercept, if set, stands between a node and the one that it asks.
+	intercept func(ctx context.Context, to string, after Cursor, answer func(Cursor) Part) (Part, error)
+}
+
+func (n *nodes) setIntercept(f func(ctx context.Context, to string, after Cursor, answer func(Cursor) Part) (Part, error)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.intercept = f
+}
+
+func (n *nodes) ask(ctx context.Context, to string, after Cursor) (Part, error) {
+	n.mu.Lock()
+	other, intercept := n.up[to], n.intercept
+	n.mu.Unlock()
+	switch {
+	case other == nil:
+		return Part{}, errors.New("connection refused")
+	case intercept != nil:
+		return intercept(ctx, to, after, other.Part)
+	}
+	return other.Part(after), nil
 }
 
 func (n *nodes) leads(id string) bool {
@@ -75,7 +96,7 @@ func (n *nodes) start(id string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	store := history.New(8 << 20)
 	lines := charts.New(func() charts.Sample { return charts.Sample{Serving: n.leads(id), Held: 1} })
-	started := &one{Memory{History: store, Charts: lines, Tables: &ByName[statefile.Table]{"runs": runs.New(8 << 20)}}, func() { cancel(); lines.Close() }}
+	started := &one{Memory{History: store, Charts: lines, Tables: &ByName[statefile.Table]{"runs": runs.New(8 << 20), "rows": new(rows)}}, func() { cancel(); lines.Close() }}
 	n.mu.Lock()
 	n.up[id] = started
 	n.mu.Unlock()
@@ -93,16 +114,19 @@ func (n *nodes) start(id string) {
 		Members: func() []replica.MemberState {
 			return []replica.MemberState{{Member: replica.Member{ID: "a"}}, {Member: replica.Member{ID: "b"}}, {Member: replica.Member{ID: "c"}}}
 		},
-		Ask: func(_ context.Context, to replica.Member, path string, query url.Values, into any) error {
+		Ask: func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error {
 			var after Cursor
-			other := n.node(to.ID)
-			if other == nil || path != "/memory" {
-				return errors.New("connection refused")
+			if path != "/memory" {
+				return errors.New("not found")
 			}
 			if err := json.Unmarshal([]byte(query.Get("after")), &after); err != nil {
 				return err
 			}
-			data, err := json.Marshal(other.Part(after))
+			part, err := n.ask(ctx, to.ID, after)
+			if err != nil {
+				return err
+			}
+			data, err := json.Marshal(part)
 			if err != nil {
 				return err
 			}

@@ -44,15 +44,15 @@ func (m Memory) tableParts(after map[string]int64) map[string]TablePart {
 
 // mergeTables adds the changes of another node's tables, and returns the cursor after them. It skips rows that a table
 // can't read, because asking for them again would stop all copying.
-func (c *copier) mergeTables(parts map[string]TablePart) (next ByName[int64], more bool) {
-	next = maps.Clone(c.at.Tables.all())
-	for name, table := range c.Tables.all() {
+func (s *source) mergeTables(parts map[string]TablePart) (next ByName[int64], more bool) {
+	next = maps.Clone(s.at.Tables.all())
+	for name, table := range s.Tables.all() {
 		part, changed := parts[name]
 		if !changed {
 			continue
 		}
 		if err := table.Merge(part.Rows); err != nil {
-			c.Logger.Debug("cannot read a part of another node's history", "table", name, "error", err)
+			s.Logger.Debug("cannot read a part of another node's history", "table", name, "error", err)
 		}
 		next[name] = part.Next
 		more = more || part.More

@@ -101,6 +101,7 @@ func collectVitals(ctx context.Context, into *recent.Store, n *node.Node, others
 func copyVitals(ctx context.Context, into *recent.Store, others *forward.Forwarder, m replica.Member, stamp int64) int64 {
 	ctx, cancel := context.WithTimeout(ctx, collectTime)
 	defer cancel()
+	stamp = min(stamp, time.Now().UnixMicro())      // the node's clock may have been ahead before its restart
 	future := time.Now().Add(time.Hour).UnixMicro() // leaves out the history and the charts
 	cursor := share.Cursor{Cursor: history.Cursor{Events: future, Keys: future}, Points: future}
 	for more := true; more; {

@@ -16,7 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -28,12 +28,12 @@ func environment(home string) []string {
 }
 
 // try runs a command and returns its standard output. The error includes its standard error.
-func try(t *testing.T, program string, args ...string) (string, error) {
+func try(t testing.TB, program string, args ...string) (string, error) {
 	return tryAt(t, t.TempDir(), program, args...)
 }
 
 // tryAt is try with a home directory.
-func tryAt(t *testing.T, home, program string, args ...string) (string, error) {
+func tryAt(t testing.TB, home, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 	defer cancel()
 	var stderr bytes.Buffer
@@ -46,7 +46,7 @@ func tryAt(t *testing.T, home, program string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-func must(t *testing.T, program string, args ...string) string {
+func must(t testing.TB, program string, args ...string) string {
 	t.Helper()
 	out, err := try(t, program, args...)
 	check(t, err)
@@ -110,7 +110,7 @@ func (all servers) args(name string, more ...string) []string {
 }
 
 // operate is try for an operator's command on the machine of the first server.
-func (all servers) operate(t *testing.T, program string, args ...string) (string, error) {
+func (all servers) operate(t testing.TB, program string, args ...string) (string, error) {
 	return tryAt(t, all[0].Dir, program, append(args, "--config", all[0].Config)...)
 }
 
@@ -134,7 +134,7 @@ func (all servers) awaitAdmin(t *testing.T, want string, args ...string) (out st
 type grant struct{ key, token string }
 
 // acquire acquires a new key with the longest lease. Each attempt has its own, because a failed one may hold it.
-func (all servers) acquire(t *testing.T, program string) (g grant) {
+func (all servers) acquire(t testing.TB, program string) (g grant) {
 	t.Helper()
 	testenv.AwaitNoError(t, testenv.Patience, func() (err error) {
 		g.key = fmt.Sprint("key-", time.Now().UnixNano())
@@ -145,7 +145,7 @@ func (all servers) acquire(t *testing.T, program string) (g grant) {
 }
 
 // release fails unless the grant is still current.
-func (all servers) release(t *testing.T, program string, g grant) {
+func (all servers) release(t testing.TB, program string, g grant) {
 	t.Helper()
 	must(t, program, all.args("release", g.key, g.token)...)
 }

@@ -37,7 +37,7 @@ var historyFiles = []string{".history", ".journal", ".requests", ".profile", ".r
 func pastKey(hold int) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, hold))) }
 
 // writeFullHistory returns a directory with historyFiles at their limits, which real requests would need days to reach.
-func writeFullHistory(t *testing.T) (dir string) {
+func writeFullHistory(t testing.TB) (dir string) {
 	dir = t.TempDir()
 	save := func(table statefile.Table, spec statefile.Spec) {
 		statefile.OpenTable(table, spec, dir, slog.Default()).Close(t.Context())
@@ -52,7 +52,7 @@ func writeFullHistory(t *testing.T) (dir string) {
 	return dir
 }
 
-func copyHistory(t *testing.T, from, to string) {
+func copyHistory(t testing.TB, from, to string) {
 	for _, name := range historyFiles {
 		data, err := os.ReadFile(filepath.Join(from, name))
 		check(t, err)
@@ -60,7 +60,7 @@ func copyHistory(t *testing.T, from, to string) {
 	}
 }
 
-func merge(t *testing.T, table statefile.Table, rows any) {
+func merge(t testing.TB, table statefile.Table, rows any) {
 	data, err := json.Marshal(rows)
 	check(t, err)
 	check(t, table.Merge(data))
@@ -84,7 +84,7 @@ func fullHolds() *history.Store {
 }
 
 // fullRequests repeats one bucket until each level has used its third of the memory.
-func fullRequests(t *testing.T) *requests.Store {
+func fullRequests(t testing.TB) *requests.Store {
 	tables, store := requestTables(), requests.New()
 	for level, step := range []time.Duration{10 * time.Second, time.Minute, time.Hour} {
 		var w packed.Writer
@@ -123,7 +123,7 @@ func requestTables() (tables [3][]byte) {
 }
 
 // fullProfile has the most rows for each minute and hour that a profile keeps.
-func fullProfile(t *testing.T) *contention.Store {
+func fullProfile(t testing.TB) *contention.Store {
 	const bucketBytes = 6000 // just below the limit
 	var rows packed.Writer
 	for i := 0; len(rows.Data) < bucketBytes; i++ {
@@ -148,7 +148,7 @@ func fullProfile(t *testing.T) *contention.Store {
 }
 
 // fullRuns is what remains of twice as much output as fits.
-func fullRuns(t *testing.T) statefile.Table {
+func fullRuns(t testing.TB) statefile.Table {
 	store, output := runs.New(outputMemory), make([]byte, 4000)
 	for i := range 2 * outputMemory / len(output) {
 		run := runs.Run{Key: fmt.Sprint("export-", i), Token: uint64(i + 1), Job: i%2 == 0, Output: output}

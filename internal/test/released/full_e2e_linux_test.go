@@ -17,8 +17,8 @@ import (
 const (
 	// loadLimit is the time for a node to read a full history on a busy machine.
 	loadLimit = 3 * time.Minute
-	// copyLimit is the time for a restarted leader to copy the others' full histories, which begin with the oldest part.
-	copyLimit = 30 * time.Minute
+	// copyLimit is the time for a restarted leader to copy the others' full histories on a busy machine.
+	copyLimit = 10 * time.Minute
 	// keptPercent is how much of each file must remain. New entries push out old ones, which may be larger.
 	keptPercent = 98
 )
@@ -75,7 +75,7 @@ func TestAFullHistoryAndRunningJobsSurviveAnUpgradeAndARollback(t *testing.T) {
 
 // startWithHistory starts a node, which replaces each history file with what it has read. The new files must be about
 // as large as those in the directory full.
-func startWithHistory(t *testing.T, n *testcluster.Node, program, full string) {
+func startWithHistory(t testing.TB, n *testcluster.Node, program, full string) {
 	stat := func(dir, name string) os.FileInfo {
 		info, err := os.Stat(filepath.Join(dir, name))
 		check(t, err)

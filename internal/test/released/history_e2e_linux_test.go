@@ -41,7 +41,7 @@ func (all servers) pileUp(t *testing.T, key string) {
 }
 
 // lead makes a node the leader.
-func (all servers) lead(t *testing.T, i int) {
+func (all servers) lead(t testing.TB, i int) {
 	testenv.Await(t, all[i].ID+" to lead", func() bool {
 		all.operate(t, testenv.Program(t), "members", "transfer-leader", all[i].ID)
 		return all[i].LeaderAddr() == all[i].Addr && all[i].Ready()
