@@ -15,6 +15,8 @@ const (
 	partHoldings = 500
 	// late is how long after an event it may still change the counts of its minute, in µs.
 	late = 60e6
+	// freshMinutes is the age up to which a copied key is always stored, whatever it pushes out.
+	freshMinutes = 5
 )
 
 // Cursor says what has been copied from another node. The zero Cursor is the start.
@@ -298,7 +300,8 @@ func (s *Store) mergeLost(p *Part) {
 }
 
 func (s *Store) mergeKey(k *key, p *KeyPart) {
-	before, news := k.size(), k.stamp == 0
+	before, isNew := k.size(), k.stamp == 0
+	news := isNew
 	k.since = min(k.since, p.Since)
 	for _, h := range p.Holders {
 		h.stamp = secondOf(s.stamp)
@@ -319,7 +322,36 @@ func (s *Store) mergeKey(k *key, p *KeyPart) {
 			s.noteCount(k, startOf(m.Minute+1))
 		}
 	}
-	if news {
+	switch {
+	case isNew && s.isKeyTooOld(k, k.size()-before):
+		s.account(k, before)
+		k.stamp = startOf(k.lastMinute() + 1) // evict notes that keys up to this time may be missing
+		s.evict(k)
+	case news:
 		s.changed(k, before)
 	}
+}
+
+// isKeyTooOld is isTooOld for a copied key that has grown by some bytes. Without it, two nodes that copy each other would
+// send the same evicted keys back and forth forever.
+func (s *Store) isKeyTooOld(k *key, growth int) bool {
+	var victim *key
+	switch {
+	case k.share != nil && k.share.bytes+growth > k.share.limit:
+		victim = k.share.Back().Value.(*key)
+	case s.inKeys+growth > s.keyCapacity():
+		victim = s.recent.Back().Value.(*key)
+	default:
+		return false
+	}
+	isFresh := k.lastMinute()+freshMinutes >= minuteOf(time.Now().UnixMicro())
+	return !isFresh && k.lastMinute() <= victim.lastMinute()
+}
+
+// lastMinute returns the last minute in which the key has counted anything, or 0.
+func (k *key) lastMinute() uint32 {
+	if len(k.minutes) == 0 {
+		return 0
+	}
+	return k.minutes[len(k.minutes)-1].Minute
 }

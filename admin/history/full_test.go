@@ -59,3 +59,32 @@ func TestCopyingAFullHistoryKeepsTheNewestEvents(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoFullHistoriesStopSendingEachOtherKeys(t *testing.T) {
+	const count, missed = 4000, 100
+	recorded := func(keys uint32) *Store {
+		s := New(mib)
+		for i := range keys {
+			k := KeyPart{Key: fmt.Sprintf("%04d", i), Minutes: []Minute{{Minute: 1 + i/30, Granted: 1}}}
+			s.Merge(&Part{Keys: []KeyPart{k}})
+		}
+		return s
+	}
+	leader, follower := recorded(count), recorded(count-missed)
+	if len(follower.keys) == count-missed {
+		t.Fatal("the history isn't full")
+	}
+	fromLeader, fromFollower := Part{More: true}, Part{More: true}
+	for round := 0; fromLeader.More || fromFollower.More; round++ {
+		if round > count {
+			t.Fatal("the copying doesn't end")
+		}
+		fromFollower = follower.Part(fromFollower.Next)
+		leader.Merge(&fromFollower)
+		fromLeader = leader.Part(fromLeader.Next)
+		follower.Merge(&fromLeader)
+	}
+	if newest := fmt.Sprint(count - 1); leader.keys[newest] == nil || follower.keys[newest] == nil {
+		t.Error("a node lacks the newest key")
+	}
+}

@@ -335,12 +335,10 @@ func (k *key) leaveShare() {
 func (s *Store) changed(k *key, before int) {
 	k.stamp = s.stamp
 	s.recent.MoveToFront(k.entry)
-	growth := k.size() - before
-	s.inKeys += growth
+	s.account(k, before)
 	part := k.share
 	if part != nil {
 		part.MoveToFront(k.inShare)
-		part.bytes += growth
 	}
 	for part != nil && part.bytes > part.limit {
 		s.evict(part.Back().Value.(*key))
@@ -348,9 +346,21 @@ func (s *Store) changed(k *key, before int) {
 	s.trimKeys()
 }
 
-// trimKeys evicts keys until they fit beside the log.
+// account adds the growth of a key to the memory in use. before is its earlier size.
+func (s *Store) account(k *key, before int) {
+	growth := k.size() - before
+	s.inKeys += growth
+	if k.share != nil {
+		k.share.bytes += growth
+	}
+}
+
+// keyCapacity returns how many bytes the keys may use beside the log.
+func (s *Store) keyCapacity() int { return s.limit - max(s.limit/eventPart, s.log.size()) }
+
+// trimKeys evicts keys until they fit.
 func (s *Store) trimKeys() {
-	for s.inKeys > s.limit-max(s.limit/eventPart, s.log.size()) {
+	for s.inKeys > s.keyCapacity() {
 		s.evict(s.recent.Back().Value.(*key))
 	}
 }

@@ -21,6 +21,8 @@ const (
 	runSize = 448
 	// partSize is about how many bytes of runs Changes returns.
 	partSize = 150 << 10
+	// freshTime is the age up to which a copied run is always stored, whatever it pushes out.
+	freshTime = 5 * time.Minute
 )
 
 // The pools divide the memory, and each evicts only its own runs. So neither successful runs nor the errors of a program
@@ -46,6 +48,7 @@ type pool struct {
 type entry struct {
 	Run
 	stamp             int64
+	addsLittle        bool // to the job's record
 	inPool, inChanges *list.Element
 }
 
@@ -147,8 +150,8 @@ func (s *Store) add(r *Run) {
 	p := &s.pools[e.pool()]
 	e.stamp, e.inPool, e.inChanges = s.stamp, p.entries.PushBack(e), s.changes.PushBack(e)
 	followsLockedRun := at > 0 && !s.keys[e.Key][at-1].Watched
-	addsLittle := e.Watched && e.wentWell() && e.Trace == "" && !followsLockedRun // to the job's record
-	if addsLittle {                                                               // so that a fleet's successes evict nothing else
+	e.addsLittle = e.Watched && e.wentWell() && e.Trace == "" && !followsLockedRun
+	if e.addsLittle { // so that a fleet's successes evict nothing else
 		p.entries.MoveToFront(e.inPool)
 	}
 	p.used += e.size()
@@ -217,7 +220,26 @@ func (s *Store) Merge(rows json.RawMessage) error {
 		if all[i].Ending > lock.Interrupted { // of a later version
 			all[i].Ending = lock.Finished
 		}
-		s.add(&all[i])
+		if !s.isTooOld(&all[i]) {
+			s.add(&all[i])
+		}
 	}
 	return nil
+}
+
+// isTooOld reports whether a copied run would push out a newer one. That one would arrive next, and so on, until the copy
+// had pushed out the newest runs too.
+func (s *Store) isTooOld(r *Run) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, isKnown := s.position(r.Key, r.Token)
+	p := &s.pools[r.pool()]
+	pushesOut := !isKnown && p.used+r.size() > p.limit && p.entries.Len() > 0
+	if !pushesOut || s.linked[ID{r.Key, r.Token}] {
+		return false
+	}
+	victim := p.entries.Front().Value.(*entry)
+	isFresh := time.Since(time.UnixMilli(max(r.Start, r.End))) < freshTime
+	isVictimCheap := victim.addsLittle && !r.wentWell()
+	return !isFresh && !isVictimCheap && r.Token < victim.Token
 }

@@ -247,3 +247,30 @@ func FuzzMerge(f *testing.F) {
 		}
 	})
 }
+
+// Two full stores never begin with quite the same run.
+func TestCopyingAFullStoreKeepsTheNewestRuns(t *testing.T) {
+	const count, missed = 1000, 10
+	recorded := func(runs uint64) *Store {
+		s := New(limit)
+		for i := range runs {
+			s.add(&Run{Key: fmt.Sprint(i), Token: 1 + i, Job: true, Output: []byte(longOutput)})
+		}
+		return s
+	}
+	s, other := recorded(count), recorded(count-missed)
+	if _, found := other.Find("0", 1); found {
+		t.Fatal("the store isn't full")
+	}
+	for after, more := int64(0), true; more; {
+		var rows any
+		rows, after, more = other.Changes(after)
+		data, _ := json.Marshal(rows)
+		if err := s.Merge(data); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, found := s.Find(fmt.Sprint(count-1), count); !found {
+		t.Error("older runs have pushed out the newest one")
+	}
+}
