@@ -141,11 +141,10 @@ func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span)
 	routine := where(harms, func(h *Harm) bool { return h.MayBeRoutine })
 	for program, own := range groupBy(routine, byProgram) {
 		holds := having(j.holds[own[0].Pattern], byProgram, program)
-		found := j.unusualTimes(own, holds)
-		if client := mainValue(own, byClient, 0); found == nil { // one of many clients hardly moves its program's share
-			found = j.unusualTimes(having(own, byClient, client), having(holds, byClient, client))
+		times = append(times, j.unusualTimes(own, holds)...)
+		if client := mainValue(own, byClient, 0); client != "" { // one of many clients hardly moves its program's share
+			times = append(times, j.unusualTimes(having(own, byClient, client), having(holds, byClient, client))...)
 		}
-		times = append(times, found...)
 		if symptom == Timeout { // only a request that finds its lock taken can time out
 			times = append(times, j.unusualTimes(own, where(holds, (*Hold).hasWaited))...)
 		}

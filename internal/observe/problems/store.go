@@ -95,7 +95,8 @@ func (s *Store) Record(v *Verdict) {
 		for _, old := range slices.Backward(same) {
 			isMatched[old.ID], e.ID = true, old.ID
 			if old.Symptom.isSafety() || !s.isReplaced(old, v) {
-				e = continued(old, e, s.isRevisable(old, v) || e.From < old.From)
+				hasCompared := v.Final.has(old.Noticed) && e.Cause.Was > 0 // as a new leader can, once it has the records
+				e = continued(old, e, s.isRevisable(old, v) || e.From < old.From || hasCompared)
 			}
 		}
 		if other := next[e.ID]; other != nil {
@@ -147,7 +148,7 @@ func continued(old, found *Episode, hasBaseline bool) *Episode {
 	e.ID, e.Span, e.Noticed = old.ID, old.covering(found.Span), min(old.Noticed, found.Noticed)
 	e.CurrentUntil, e.Longest = max(old.CurrentUntil, found.CurrentUntil), max(old.Longest, found.Longest)
 	e.Keys, e.Clients = union(old.Keys, found.Keys...), union(old.Clients, found.Clients...)
-	e.Programs = union(old.Programs, found.Programs...)
+	e.Programs, e.IsTotalRough = union(old.Programs, found.Programs...), old.IsTotalRough || found.IsTotalRough
 	hasGrown := func(c Count) bool { // a state, such as that a node is down, counts once however long it lasts
 		isState := found.Fact != nil || c.N == 0 && c.Of == 0 || found.Symptom == RateChanged
 		isLonger := func(later Count) bool { return later.From == c.From && later.To > c.To }

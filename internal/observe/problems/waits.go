@@ -274,9 +274,7 @@ func (j *judgment) addRequestTotals(e *Episode) {
 	}
 	for _, h := range holds {
 		add(&h.Call, h.From)
-		isAtEdge := h.To/Step == e.From/Step || h.To/Step == e.To/Step // the sums are exact for whole steps and patterns
-		isOfOtherKey := len(e.Keys) == 1 && h.Key != e.Keys[0] && e.has(h.From)
-		e.IsTotalRough = e.IsTotalRough || h.Weight != 1 && (isAtEdge || isOfOtherKey)
+		e.IsTotalRough = e.IsTotalRough || h.Weight != 1 && h.Overlaps(e.widened(Step))
 	}
 	for _, h := range where(j.harms[e.Pattern], (*Harm).gaveUp) {
 		add(&h.Call, h.To)

@@ -314,9 +314,7 @@ func TestTimeoutsAreCountedAmongTheRequestsForTheirPlace(t *testing.T) {
 	s.behind(s.hold("export", "bin:2", 40, 50), "web", 46, 1)
 	wantHarm("6 of 89 requests timed out.")
 	quick[80].Weight = 11
-	wantHarm("6 of 99 requests timed out.")
-	quick[46].Weight = 2
-	wantHarm("6 of about 100 requests timed out.")
+	wantHarm("6 of about 99 requests timed out.")
 
 	stored := s.episode(t, 200, Timeout)
 	stored.Counts[0].Of = 0 // as version 0.9.0 wrote it
