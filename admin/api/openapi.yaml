@@ -6438,7 +6438,9 @@ components:
                       additionalProperties: false
                       required: [state, from, to]
                       properties:
-                        state: {type: string, enum: [leader, down, stalled]}
+                        state:
+                          type: string
+                          enum: [leader, down, stalled]
                         from: {type: integer}
                         to: {type: integer}
         holds_gone:

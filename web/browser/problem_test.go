@@ -14,11 +14,11 @@ func changingAnswers(route, change string) string {
 		const fetchBefore = window.fetch;
 		window.fetch = async (url, init) => {
 			const response = await fetchBefore(url, init);
-			if (!response.ok || !url.includes(%s)) return response;
+			if (!response.ok || !url.split('?')[0].endsWith(%s)) return response;
 			return Response.json((%s)(await response.json()), { headers: response.headers });
 		};
 		return true;
-	})()`, js(route+"?"), change)
+	})()`, js(route), change)
 }
 
 func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
@@ -59,6 +59,15 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.accessible(t, loadAxe(t), themes[0])
 	w.clickMoving(".unzoom")
 	w.await("document.querySelector('.own-time') && !document.querySelector('.over-time')")
+
+	t.Log("each repeat has a link, and a team sees only the programs of its namespaces")
+	w.await(changingAnswers("/problem", `(page) => ({ ...page, times: [{ from: 1000, to: 2000 }, ...page.times],
+		others: [{ program: 'db-* export', id: '1', title: 'Timeouts', where: 'a/1', key: 'a/1', ...page.last }] })`))
+	w.await(says(".effects .other", `db-\* export: Timeouts on a/1`) + ` && document.querySelector('.repeats a[href*="1000-2001"]')`)
+	w.accessible(t, loadAxe(t), themes[0])
+	w.await(changingAnswers("/overview", `(o) => ({ ...o, team: { manages: ['b/'], others: ['a/'] } })`))
+	w.await("!document.querySelector('.effects .other')")
+	w.await(changingAnswers("/overview", `(o) => ({ ...o, team: undefined })`))
 
 	t.Log("a row that an older leader has no page for keeps its buttons")
 	w.await(changingAnswers("/problems", `(list) => ({ ...list, rows: list.rows.map((row) => ({ ...row, has_page: false })) })`))

@@ -29,6 +29,9 @@ const interval = 5000;
 const firstKeys = 6;
 const firstOthers = 5;
 
+/** How many of a problem's repeats have a link to their own cause. */
+const lastRepeats = 6;
+
 function linkedProblem() {
   const { query } = currentPage();
   return { id: query.get('id') ?? '', during: query.get('during') ?? '' };
@@ -48,8 +51,10 @@ export function ProblemPage() {
   const isUnknown = polled.problem?.status === 404 || polled.problem?.status === 400;
   if (isUnknown)
     return html`<${Title} title="Problem" question="" /><${Unknown} from=${Number(from)} to=${Number(to)} />`;
+  const sections = (/** @type {Api.ProblemPage} */ page) => html`<${Sections} of=${page} />`;
+  const isFreshInOutage = outage.value && !polled.problem; // answered would dim it, because the feed is down
   return html`${polled.data ? html`<${Heading} of=${polled.data} />` : html`<${Title} title="Problem" question="" />`}
-    ${answered(polled, (page) => html`<${Sections} of=${page} />`)}`;
+    ${polled.data && isFreshInOutage ? sections(polled.data) : answered(polled, sections)}`;
 }
 
 /** @param {{from: number, to: number}} props */
@@ -112,12 +117,17 @@ function Sections({ of: page }) {
 }
 
 /** @param {Props} props */
-function Verdict({ of: { row, harm, cause, present = [], holds_gone: holdsGone } }) {
+function Verdict({ of: { row, harm, cause, present = [], times, holds_gone: holdsGone } }) {
+  const repeats = times.slice(-lastRepeats).map(({ from, to }) => {
+    return html` <a href=${problemLink({ id: row.id, during: `${from}-${to + 1}` })}><${Time} at=${from} /></a>`;
+  });
+  const label = times.length > lastRepeats ? 'The last times' : 'Each time';
   const [first, ...rest] = [harm, cause].filter(Boolean);
   return html`<section class="card verdict ${row.severe ? 'severe' : ''} ${row.neutral ? 'neutral' : ''}">
     <p class="harm">${prose(first)}</p>
     ${rest.map((text) => html`<p class="why">${prose(text)}</p>`)}
     ${present.map((text, i) => html`<p class="present">${i === 0 && cause && html`<b>Right now: </b>`}${prose(text)}</p>`)}
+    ${times.length > 1 && html`<p class="repeats muted">${label}:${repeats}</p>`}
     ${row.output_of && !outage.value && html`<${OutputText} query=${row.output_of} />`}
     ${holdsGone && html`<p class="muted gone">The holds of that time are no longer kept, so the links show less.</p>`}
   </section>`;
@@ -137,12 +147,12 @@ function NextSteps({ of: page }) {
   if (isOfKeys && row.kind !== 'job') links.push(['Show the traces', evidenceLink('/traces', subject, from, to)]);
   const hints = concern?.lines.map((line) => line.hint) ?? [];
   const texts = [...new Set([...hints, advice])].flatMap((text) => (text ? html`<p>${prose(text)}</p>` : []));
-  const exactly = (/** @type {number} */ time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`;
+  const exact = (/** @type {number} */ time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`;
   return html`<section class="card next-steps">
     <header><h2>What to do</h2><${Explain} topic=${concern?.lines[0].topic} /></header>
     ${texts}
     ${concern && html`<${Cause} of=${{ ...concern, lines: [] }} />`}
-    ${logs && html`<p class="logs">Read the logs of <${Name} of=${logs.of} whole /> from ${exactly(logs.from)} to ${exactly(logs.to)}.</p>`}
+    ${logs && html`<p>Read the logs of <${Name} of=${logs.of} whole /> from ${exact(logs.from)} to ${exact(logs.to)}.</p>`}
     <div class="acts">
       ${concern && html`<${Actions} of=${concern} />`}
       ${logURL && html`<a class="button" href=${logURL} target="_blank" rel="noopener noreferrer">Open the logs</a>`}
@@ -173,7 +183,10 @@ function Involved({ of: { row, culprit, also = [], keys = [], clients = [], patt
     ['Also caused by', list(others)],
     ['Affected clients', list(clients.filter((name) => name !== culprit.client).map(clientLink))],
     ['Pattern', pattern !== row.where && !isOneKey(pattern) && patternLink({ pattern, namespace: '' })],
-    [shownKeys.length < keys.length ? 'Most affected keys' : 'Affected keys', keys.some((key) => key !== row.where) && list(shownKeys.map(keyThen))],
+    [
+      shownKeys.length < keys.length ? 'Most affected keys' : 'Affected keys',
+      keys.some((key) => key !== row.where) && list(shownKeys.map(keyThen)),
+    ],
   ];
   if (!facts.some(([, value]) => value)) return null;
   return html`<section class="card involved">
@@ -183,7 +196,9 @@ function Involved({ of: { row, culprit, also = [], keys = [], clients = [], patt
 }
 
 /** The problem's other effects, and the other programs that had trouble. @param {Props} props */
-function SameTime({ of: { effects = [], others = [] } }) {
+function SameTime({ of: page }) {
+  const { effects = [], others = [] } = page;
+  const overviewThen = evidenceLink('/', {}, explainedTime(page).from, explainedTime(page).to);
   const place = (/** @type {string} */ where) => html`<${Key} of=${where} whole link=${false} />`;
   const own = effects.map(
     ({ title, where, text }) => html`<p>${title && html`<b>${title}</b> (${place(where)}): `}${prose(text)}</p>`,
@@ -199,6 +214,6 @@ function SameTime({ of: { effects = [], others = [] } }) {
   return html`<section class="card effects">
     <header><h2>At the same time</h2></header>
     ${own}${foreign}
-    ${shown.length > firstOthers && html`<a href=${evidenceLink('/', {}, shown[0].from, shown[0].to)}>Show all problems of that time</a>`}
+    ${shown.length > firstOthers && html`<a href=${overviewThen}>Show all problems of that time</a>`}
   </section>`;
 }
