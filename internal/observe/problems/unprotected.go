@@ -91,6 +91,9 @@ func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found
 // droppedKeys finds the patterns that nobody has used while the clients of a rollout went on with their other keys.
 func (j *judgment) droppedKeys(all []*Call, patterns map[string][]*Call, rollout int64) (found []*Episode) {
 	for _, old := range patterns {
+		if j.cameWithProblem(placeOf(old)) {
+			continue
+		}
 		silent := Span{rollout, j.Now}
 		for _, c := range old {
 			if j.FirstSeen[c.Client] >= rollout {
@@ -111,6 +114,14 @@ func (j *judgment) droppedKeys(all []*Call, patterns map[string][]*Call, rollout
 		}
 	}
 	return found
+}
+
+// cameWithProblem reports whether a stored problem began with the first use of a key. Dropping that key is its fix.
+func (j *judgment) cameWithProblem(place string) bool {
+	return slices.ContainsFunc(j.Earlier, func(e *Episode) bool {
+		wasNew := e.Cause.Kind == KeyChanged || e.Cause.Measure == Rate && e.Cause.Was < 1
+		return wasNew && !e.IsHarmless() && e.Cause.Key == place
+	})
 }
 
 // isMissing reports whether some clients' calls lack a pattern that most of their program's clients used before.

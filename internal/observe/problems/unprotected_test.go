@@ -165,6 +165,15 @@ func TestADroppedKeyEndsWithItsReturnOrAfterAnHour(t *testing.T) {
 			t.Errorf("it lasted until %d", e.To-start)
 		}
 	})
+	inFakeTime(t, "it had come with a problem", func(t *testing.T, r *replay) {
+		play(t, r, 1200)
+		cause := Cause{Kind: Shift, Culprit: Culprit{Key: "cron"}, Measure: Rate, Is: 6}
+		r.Now, r.Earlier = start+1200*second, []*Episode{{Symptom: Timeout, Cause: cause}}
+		found, _ := Judge(&r.Input)
+		if dropped := where(found, func(e *Episode) bool { return e.Symptom.isSafety() }); len(dropped) > 0 {
+			t.Errorf("got %+v", dropped[0])
+		}
+	})
 	inFakeTime(t, "the same process uses it", func(t *testing.T, r *replay) {
 		play(t, r, 1200)
 		r.use("new", "cron", 900, 910)
