@@ -51,6 +51,7 @@ var adviceByCause = map[CauseKind]string{
 	Deadlock:    "Make all programs acquire their keys in the same order.",
 	LongHold:    "Find out what the holder was doing. A maximum hold time ends a hold that hangs.",
 	Blocker:     "Let the holder work in smaller steps, give it keys of its own, or run it at another time.",
+	InTurn:      "Check whether a queue delivered the task again while it was running, so that its work was done twice.",
 	ShortLimit:  "Check the unit of the wait limit, or raise it.",
 	Cooldown:    "Check the minimum hold time of the program that released the lock.",
 	Paused:      "Resume the job if the pause is no longer needed.",

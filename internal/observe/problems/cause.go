@@ -10,6 +10,7 @@ const (
 	Deadlock    CauseKind = "deadlock"
 
 	LongHold   CauseKind = "long_hold"   // Is, Was, Holds
+	InTurn     CauseKind = "in_turn"     // long holds of one key, by the waiting program; Is, Was, Holds
 	OwnLock    CauseKind = "own_lock"    // the waiter's own process held the lock
 	Blocker    CauseKind = "blocker"     // a program that didn't change, or is new; Is, Was
 	Shift      CauseKind = "shift"       // Measure, Is, Was, Holds

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file finds the periodic tasks that ran twice.
+// This file finds the tasks that ran twice.
 
 const (
 	// regularSpread is by what share the intervals of a periodic task can differ.
@@ -84,4 +84,20 @@ func isIrregular(holds []*Hold, interval int64) bool {
 		first = holds[i]
 	}
 	return !first.IsRun && irregular > 1 && regular < clearlyMost*(regular+irregular)
+}
+
+// heldInTurn reports whether a program has waited for its own long holds of a key that was unused before, as when a queue
+// delivers a slow task again. Only the program knows whether they did the same work, so it is no safety finding.
+func (c *comparison) heldInTurn(blockers blame, harms []*Harm) (cause Cause, isFound bool) {
+	key, program := mainValue(blockers, byKey, nearlyAll), mainValue(harms, byProgram, nearlyAll)
+	isOfOtherUse := func(h *Hold) bool { return h.To < c.From || h.Program != program || h.IsRun || h.Slots > 1 }
+	turns := where(c.blocked[key], func(h *Hold) bool { return h.Overlaps(c.Span) && h.Length() >= LongWait })
+	isStartKnown := c.From > c.Now-Lookback+minute
+	if len(turns) < 2 || !isStartKnown || slices.ContainsFunc(c.blocked[key], isOfOtherUse) {
+		return cause, false
+	}
+	cause = Cause{Kind: InTurn, Culprit: Culprit{Program: program, Key: key}, Since: turns[0].From}
+	cause.Holds, cause.Is = int64(len(turns)), medianLength(where(turns, func(h *Hold) bool { return !h.IsOpen }))
+	cause.Was = medianLength(having(c.baseline(turns[0].Pattern), byProgram, program))
+	return cause, true
 }

@@ -84,3 +84,28 @@ func TestARunThatIsClearedRefutesOnlyItsOwnOverlap(t *testing.T) {
 		r.wantNone(t, 90)
 	})
 }
+
+func TestATaskThatIsDeliveredAgainKeepsOneCause(t *testing.T) {
+	for _, now := range []float64{115, 160, 250} {
+		for _, wasUsedBefore := range []bool{false, true} {
+			var s scene
+			if wasUsedBefore {
+				s.hold("app", "bin:1", -20, -19)
+			}
+			for i := range 4 {
+				asked, granted := 30*float64(i), 50*float64(i)
+				if granted < now {
+					s.hold("app", "bin:1", granted, min(granted+50, now)).IsOpen = granted+50 > now
+				}
+				if i > 0 {
+					s.harm(Wait, "app", "bin:1", asked, min(granted, now)).IsOpen = granted > now
+				}
+			}
+			s.Now = start + int64(1000*now)
+			found, _ := Judge(&s.Input)
+			if c := found[0].Cause; (c.Kind == InTurn && c.Is == 50*second && c.Key == "bin:1") == wasUsedBefore {
+				t.Errorf("second %v, used before: %v: got %+v", now, wasUsedBefore, c)
+			}
+		}
+	}
+}

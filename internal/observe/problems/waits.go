@@ -72,7 +72,9 @@ func (b blame) slots() int64 {
 	return 1
 }
 
-func (c *Cause) isOfBlocker() bool { return c.Kind == Blocker || c.Kind == LongHold }
+func (c *Cause) isOfBlocker() bool {
+	return c.Kind == Blocker || c.Kind == LongHold || c.Kind == InTurn
+}
 
 // blocking describes the holds of the program that has caused most of some waiting, or of all if none has.
 type blocking struct {
@@ -123,6 +125,9 @@ func (c *comparison) explainBlockers(blockers blame, harms, sample []*Harm) Caus
 		return cause
 	case shareOf(blockers, func(h *Hold) bool { return c.waitedForCommits(h, b.usual) }) >= most:
 		return Cause{Kind: SlowCommits}
+	}
+	if cause, isFound := c.heldInTurn(blockers, harms); isFound {
+		return cause
 	}
 	if cause, isFound := c.stuckHolds(blockers, &b); isFound {
 		return cause

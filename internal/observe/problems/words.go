@@ -166,6 +166,9 @@ func (e *Episode) causeText(who string) string {
 		return fmt.Sprintf("%s waited for %s, which the same process already held", who, cmp.Or(c.Key, "a lock"))
 	case Blocker:
 		return fmt.Sprintf("%s held %s for about %s at a time", who, place, spoken(c.Is))
+	case InTurn:
+		return fmt.Sprintf("%s held %s %s in a row, and its holds took %s%s",
+			who, place, timesText(c.Holds), spoken(c.Is), insteadOf(c.Was, c.Is))
 	case Held:
 		return "the job was started, but " + c.OtherClient + " held its key"
 	case Shift:
