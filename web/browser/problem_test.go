@@ -60,10 +60,12 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.clickMoving(".unzoom")
 	w.await("document.querySelector('.own-time') && !document.querySelector('.over-time')")
 
-	t.Log("each repeat has a link, and a team sees only the programs of its namespaces")
+	t.Log("each repeat and each culprit has a link, and a team sees only the programs of its namespaces")
 	w.await(changingAnswers("/problem", `(page) => ({ ...page, times: [{ from: 1000, to: 2000 }, ...page.times],
+		also: [{ program: 'db-* import', n: 2 }],
 		others: [{ program: 'db-* export', id: '1', title: 'Timeouts', where: 'a/1', key: 'a/1', ...page.last }] })`))
 	w.await(says(".effects .other", `db-\* export: Timeouts on a/1`) + ` && document.querySelector('.repeats a[href*="1000-2001"]')`)
+	w.await(says(".involved", `Other culprits ?db-\* import: 2 requests`))
 	w.accessible(t, loadAxe(t), themes[0])
 	w.await(changingAnswers("/overview", `(o) => ({ ...o, team: { manages: ['b/'], others: ['a/'] } })`))
 	w.await("!document.querySelector('.effects .other')")

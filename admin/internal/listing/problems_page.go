@@ -94,13 +94,17 @@ func (l *Listing) detectedEntry(id string) *entry {
 	for _, f := range l.Facts { // an outage may have absorbed a node's row since somebody copied its link
 		entries = append(entries, &entry{Fact: f})
 	}
-	for _, e := range entries {
-		if e.ID() == id || e.remainsOf(id) {
-			return e
+	for _, matches := range []func(*entry, string) bool{(*entry).hasID, (*entry).remainsOf} {
+		for _, e := range entries {
+			if matches(e, id) {
+				return e
+			}
 		}
 	}
 	return nil
 }
+
+func (e *entry) hasID(id string) bool { return e.ID() == id }
 
 // remainsOf reports whether a stored row is the record of a concern that has ended.
 // Such a concern's ID has its title, its kind and its place.

@@ -178,9 +178,9 @@ function Involved({ of: { row, culprit, also = [], keys = [], clients = [], patt
   const shownKeys = row.severe ? keys : keys.slice(0, firstKeys); // somebody has to check the data behind each
   const isOneJob = row.kind === 'job' && keys.length <= 1;
   const facts = [
-    ['Caused by', !isOneJob && culpritLink(culprit)],
-    ['Acquired in', culprit.source && html`<code>${keyText(culprit.source)}</code>`],
-    ['Also caused by', list(others)],
+    [culprit.client ? 'Main client' : 'Main program', !isOneJob && culpritLink(culprit)],
+    ['Acquired in', !row.concern?.sources && culprit.source && html`<code>${keyText(culprit.source)}</code>`],
+    ['Other culprits', list(others)],
     ['Affected clients', list(clients.filter((name) => name !== culprit.client).map(clientLink))],
     ['Pattern', pattern !== row.where && !isOneKey(pattern) && patternLink({ pattern, namespace: '' })],
     [
