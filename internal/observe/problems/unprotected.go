@@ -71,7 +71,7 @@ func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found
 		for _, pattern := range slices.Sorted(maps.Keys(patterns)) {
 			old := patterns[pattern]
 			isReplaced := during.From > settled && j.isMissing(old, all, theirs, leastUses, 1)
-			if !isReplaced || !j.areAlike(pattern, uses[0].Pattern) {
+			if !isReplaced || !j.areAlike(old[0], uses[0]) {
 				continue
 			}
 			hasRenamed = true
@@ -155,10 +155,16 @@ func (j *judgment) presence(calls []*Call) (n float64) {
 	return n
 }
 
-// areAlike reports whether the holds of two patterns take about as long.
-func (j *judgment) areAlike(a, b string) bool {
-	typical := func(pattern string) int64 { return min(max(median(j.holds[pattern], lengthOf), emptyHold), minute) }
-	return max(typical(a), typical(b)) <= alikeFactor*min(typical(a), typical(b))
+// areAlike reports whether a good part of a program's holds of an old pattern take about as long as those of a new one.
+// The others may be of different work.
+func (j *judgment) areAlike(old, added *Call) bool {
+	clamped := func(length int64) int64 { return min(max(length, emptyHold), minute) }
+	typical := clamped(median(j.holds[added.Pattern], lengthOf))
+	isAlike := func(h *Hold) bool {
+		length := clamped(h.Length())
+		return max(length, typical) <= alikeFactor*min(length, typical)
+	}
+	return shareOf(having(j.holds[old.Pattern], byProgram, old.Program), isAlike) >= standingOut
 }
 
 func placeOf(calls []*Call) string { return cmp.Or(mainValue(calls, byKey, 1), calls[0].Pattern) }

@@ -126,6 +126,23 @@ func TestOnlyTheSameProcessesCanRefuteAChangedKey(t *testing.T) {
 	})
 }
 
+func TestANewKeyReplacesOnlyOneWithSimilarWork(t *testing.T) {
+	for _, hasSimilarWork := range []bool{false, true} {
+		inFakeTime(t, "among quick holds", func(t *testing.T, r *replay) {
+			r.use("old", "leader", 0, 1200)
+			for i, h := range r.Holds {
+				if !hasSimilarWork || i%3 > 0 {
+					h.To = h.From + 30
+				}
+			}
+			r.use("new", "election", 900, 1200)
+			if got := len(r.until(1200)) > 0; got != hasSimilarWork {
+				t.Errorf("similar work: %v, listed: %v", hasSimilarWork, got)
+			}
+		})
+	}
+}
+
 func TestAnotherTenantsKeyIsNoChangedKey(t *testing.T) {
 	inFakeTime(t, "one after the other", func(t *testing.T, r *replay) {
 		r.use("sync-1", "acme", 0, 200)
