@@ -99,7 +99,8 @@ func (p *Problem) Advice() string {
 	case e.Symptom == Unprotected && e.Cause.Measure == HoldTime:
 		return "Check that the program holds the lock until all of its work is done."
 	case e.Symptom == Rejected && limitNames[e.Cause.Reason] != "":
-		return strings.TrimSpace(advice + " If you expect this load, raise " + limitNames[e.Cause.Reason] + " in Settings.")
+		raise := "If you expect this load, raise " + limitNames[e.Cause.Reason] + " in Settings."
+		return strings.TrimSpace(advice + " " + raise)
 	case e.Cause.EndsWithWaits && e.Cause.Kind != OwnLock:
 		return "Check whether the holder calls the waiting program while it has the lock."
 	}

@@ -11,7 +11,7 @@ import (
 // This file finds out who kept a request waiting.
 
 const (
-	// maxExamined is for how many waits of an episode the sample is searched, if the server hasn't named their blockers.
+	// maxExamined limits the waits of an episode whose blockers are searched in the sample.
 	maxExamined = 100
 	// maxChain limits the links of a chain of waits, and maxAlso the lesser culprits.
 	maxChain = 3
@@ -180,7 +180,7 @@ func (c *Cause) blames(h *Hold) bool {
 func (c *comparison) apportion(cause *Cause, waits []*Harm) {
 	var explained, all float64
 	var others []*Call
-	for _, w := range where(waits, func(w *Harm) bool { return !w.IsOpen }) {
+	for _, w := range waits {
 		blockers := c.blockersOf(w)
 		if len(cause.Chain) > 0 && 2*shareOf(blockers, cause.blames) < 1 {
 			blockers, _ = c.headOfChain(blockers)

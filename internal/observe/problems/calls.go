@@ -77,10 +77,15 @@ func spanOf[T caller](list []T) Span {
 
 // shareOf returns the part of some calls for which a test is true, or 0 without calls.
 func shareOf[T caller](list []T, isTrue func(T) bool) float64 {
-	if len(list) == 0 {
-		return 0
+	var part, whole float64
+	for _, c := range list {
+		weight := c.call().Weight
+		whole += weight
+		if isTrue(c) {
+			part += weight
+		}
 	}
-	return weightOf(where(list, isTrue)) / weightOf(list)
+	return part / cmp.Or(whole, 1)
 }
 
 func shareHaving[T caller](list []T, d dimension, value string) float64 {

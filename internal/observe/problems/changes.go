@@ -77,7 +77,8 @@ func (j *judgment) lastingChange(holds []*Hold, m Measure) *Episode {
 	for _, e := range j.Earlier {
 		isChange := e.Symptom.isHarmless() || e.Symptom == Unprotected
 		isLasting := Revisable <= e.Length() && e.Length() < maxChange
-		if isChange && isLasting && e.Cause.Measure == m && e.Pattern == holds[0].Pattern && e.Cause.Program == holds[0].Program {
+		isTheirs := e.Pattern == holds[0].Pattern && e.Cause.Program == holds[0].Program
+		if isChange && isLasting && isTheirs && e.Cause.Measure == m {
 			return e
 		}
 	}

@@ -83,10 +83,11 @@ func (c *comparison) rolloutOf(program string, marked []*Call) int64 {
 func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
 	isNew := func(call *Call) bool { return c.FirstSeen[call.Client] >= rollout }
 	isOld := func(call *Call) bool { return !isNew(call) }
-	if shareOf(endedIn(marked, Span{rollout, c.To}), isNew) < nearlyAll {
+	since := where(marked, func(call *Call) bool { return call.Overlaps(Span{rollout, c.To}) })
+	if shareOf(since, isNew) < nearlyAll {
 		return false
 	}
-	theirs := where(endedIn(marked, Span{rollout, c.To}), isNew)
+	theirs := where(since, isNew)
 	all := callsOf(having(c.holds[mainValue(theirs, byPattern, 0)], byProgram, theirs[0].Program))
 	during, firstMark := spanOf(theirs), map[string]int64{}
 	for client, own := range groupBy(theirs, byClient) {
@@ -116,8 +117,8 @@ func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
 	return isTypical && beganAtOnce && share >= riseFactor*oldShare
 }
 
-// waitedForCommits reports whether a hold was longer than usual mainly because of the server. A hold includes the commit
-// of its grant, and its release may have to wait for another one.
+// waitedForCommits reports whether a hold was longer than usual mainly because of the server. A hold includes the
+// commit of its grant, and its release may have to wait for another one.
 func (j *judgment) waitedForCommits(h *Hold, usual int64) bool {
 	excess := h.Length() - usual
 	explains := func(c Commit) bool { return 2*float64(c.Longest) >= clearlyMost*float64(excess) && c.Overlaps(h.Span) }

@@ -95,7 +95,8 @@ func (s *Store) Record(v *Verdict) {
 		for _, old := range slices.Backward(same) {
 			isMatched[old.ID], e.ID = true, old.ID
 			if old.Symptom.isSafety() || !s.isReplaced(old, v) {
-				hasCompared := v.Final.has(old.Noticed) && e.Cause.Was > 0 // as a new leader can, once it has the records
+				// A new leader can compare too, once it has the records.
+				hasCompared := v.Final.has(old.Noticed) && e.Cause.Kind != "" && e.Cause.Was > 0
 				e = continued(old, e, s.isRevisable(old, v) || e.From < old.From || hasCompared)
 			}
 		}

@@ -94,7 +94,8 @@ func (c *comparison) blockingOf(blockers blame) blocking {
 	isLong := func(h *Hold) bool { return isOfProgram(h) && grownFactor*h.Length() >= b.typical }
 	b.long = where(c.during(b.pattern), isLong)
 	b.Rollout = c.rolloutOf(b.Program, callsOf(where(c.holds[b.pattern], isLong)))
-	if hasSlowTwins := len(b.long) > 0 && shareHaving(b.long, byClient, b.Client) < clearlyMost; hasSlowTwins {
+	hasSlowTwins := len(b.long) > 0 && shareHaving(b.long, byClient, b.Client) < clearlyMost
+	if hasSlowTwins {
 		b.Client, b.Example = "", cmp.Or(b.Example, b.Client)
 	}
 	c.compare(&b.Cause, b.pattern, HoldTime, medianLength)
@@ -172,7 +173,6 @@ func (c *comparison) explainLoad(b *blocking, harms []*Harm) Cause {
 	isStranger := b.Program != "" && b.Program != mainValue(harms, byProgram, 0)
 	isNewcomer := isStranger && shareHaving(c.baseline(b.pattern), byProgram, b.Program) < 1-nearlyAll
 	requests, grants := c.compareRates(harms)
-	isBusier := requests.growth() >= grownFactor
 	hasSlowedDown := b.growth() >= grownFactor && b.typical >= grownFactor*b.usual
 	hasSlowHolds := b.usual > 0 && len(b.long) > 0 && exceeds(b.typical, b.usual, holdMargin)
 	mayBeRetries := grants.growth() < frequentFactor && (hasSlowHolds || harms[0].Symptom == FailedTry)
@@ -183,7 +183,7 @@ func (c *comparison) explainLoad(b *blocking, harms []*Harm) Cause {
 		cause.Kind = Shift
 	case isNewcomer:
 		cause.Kind, cause.Is, cause.Others = Blocker, max(b.Is, medianLength(b.long)), 0
-	case isBusier && !mayBeRetries:
+	case requests.Kind != "" && !mayBeRetries:
 		return requests
 	case isImpatient && !isStranger && !b.EndsWithWaits:
 		length := cmp.Or(medianLength(b.long), float64(b.typical))
@@ -207,7 +207,7 @@ func (c *comparison) usualWait(harms []*Harm) int64 {
 }
 
 // compareRates compares the requests for the harms' key, or else their pattern, with those of the baseline. It does
-// the same for the granted ones, which a client's retries don't add to.
+// the same for the granted ones, which a client's retries don't add to. Both are empty unless the requests have risen.
 func (c *comparison) compareRates(harms []*Harm) (all, granted Cause) {
 	requests := c.requests(harms[0].Pattern)
 	key := mainValue(harms, byKey, clearlyMost)
@@ -222,8 +222,12 @@ func (c *comparison) compareRates(harms []*Harm) (all, granted Cause) {
 		return Cause{}, Cause{}
 	}
 	all = c.compareRate(requests)
+	if all.growth() < grownFactor {
+		return Cause{}, Cause{}
+	}
 	all.Culprit = c.culpritOf(during)
-	if isNewKey := requests[0].From >= c.From-rolloutEffect; isNewKey { // its queue took some time to build up
+	isNewKey := requests[0].From >= c.From-rolloutEffect
+	if isNewKey { // its first requests count too, because its queue took some time to build up
 		all.Rollout = c.rolloutOf(all.Program, requests)
 	}
 	return all, c.compareRate(where(requests, func(r *Call) bool { return r.Token != 0 }))

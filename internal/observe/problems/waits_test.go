@@ -124,7 +124,8 @@ func TestLeakedSlotsStayTheCauseAfterARestart(t *testing.T) {
 	for at := 310.0; at < 415; at += 5 {
 		s.harm(Timeout, "old-1", "bin:1", at, at+2).as("api")
 	}
-	s.wantCause(t, 500, "All 6 slots were in use, and api kept 6 holds on bin:1 for about 2 min instead of the usual 200 ms.")
+	s.wantCause(t, 500, "All 6 slots were in use, and "+
+		"api kept 6 holds on bin:1 for about 2 min instead of the usual 200 ms.")
 }
 
 func TestAWaiterThatHoldsItsOwnLockIsNamed(t *testing.T) {
@@ -151,7 +152,8 @@ func TestAWaiterThatHoldsItsOwnLockIsNamed(t *testing.T) {
 }
 
 func TestAChainFollowsTheLocksThatAWaiterSaysItHolds(t *testing.T) {
-	const chain = "planner held the lock while it waited for bin:2, and stocktake kept one hold on bin:2 for 1 min 40 s."
+	const chain = "planner held the lock while it waited for bin:2, " +
+		"and stocktake kept one hold on bin:2 for 1 min 40 s."
 	const noChain = "planner kept one hold on bin:1 for 2 min 40 s."
 	for _, test := range []struct {
 		holding   []uint64
