@@ -159,12 +159,16 @@ func TestABurstOfRejectionsHasOneCountOnAllPages(t *testing.T) {
 
 	// The server counts the last rejection once it knows that no retry follows, so the total can still rise.
 	awaitCount := func(selector, pattern string) {
-		testenv.Await(t, selector+" has the total", func() bool {
-			return eval[bool](w, says(selector, fmt.Sprintf(pattern, rejected())))
+		testenv.AwaitNoError(t, timeout, func() error {
+			want := fmt.Sprintf(pattern, rejected())
+			if !eval[bool](w, says(selector, want)) {
+				return fmt.Errorf("%s lacks %q:\n%s", selector, want, w.text())
+			}
+			return nil
 		})
 	}
 	awaitCount(".vitals .card", `%% %d rejected`)
-	awaitCount("[data-kind=rejected]", `rejected %d `)
+	awaitCount(problemRows, `\D%d requests`)
 	w.to("/requests")
 	awaitCount(".conclusion", `, %d rejected`)
 	w.to("/history")
