@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -96,11 +97,12 @@ func liveHeap() float64 {
 	return float64(m.HeapAlloc)
 }
 
-// BenchmarkListing measures the list for 30 days, from a full store that has just changed.
-func BenchmarkListing(b *testing.B) {
-	j := sourcesOf(history.New(1 << 20))
-	now := time.Now().UnixMilli()
-	record := func(i int) {
+// fullStore returns sources with as many episodes as are kept, and a function that changes one of them.
+func fullStore(now int64) (j *Sources, change func()) {
+	j = sourcesOf(history.New(1 << 20))
+	i := 0
+	change = func() {
+		i++
 		to := now - int64(i%problems.MaxEpisodes)*problems.Kept/problems.MaxEpisodes
 		pattern := grouping.Pattern(fmt.Sprintf("order%c%c:1", 'a'+i%26, 'a'+i/26%10), "")
 		e := &problems.Episode{
@@ -115,15 +117,44 @@ func BenchmarkListing(b *testing.B) {
 		judged := []problems.Span{{From: now - problems.Kept, To: now}}
 		j.Store.Record(&problems.Verdict{Episodes: []*problems.Episode{e}, Coverage: problems.Coverage{Judged: judged}})
 	}
-	changes := 0
-	for ; changes < problems.MaxEpisodes; changes++ {
-		record(changes)
+	for range problems.MaxEpisodes {
+		change()
 	}
+	return j, change
+}
+
+// BenchmarkListing measures the list for 30 days, from a full store that has just changed.
+func BenchmarkListing(b *testing.B) {
+	now := time.Now().UnixMilli()
+	j, change := fullStore(now)
 	for b.Loop() {
-		changes++
-		record(changes)
+		change()
 		month := problems.Span{From: now - problems.Kept, To: now}
 		rows := j.Listing(month, scope.Scope{}, now).Problems(new(diagnosis.Attention))
 		b.ReportMetric(float64(len(rows)), "rows")
+	}
+}
+
+// BenchmarkPoll compares the polls of the list and of a page, with a full store and 20 current warnings.
+func BenchmarkPoll(b *testing.B) {
+	now := time.Now().UnixMilli()
+	j, _ := fullStore(now)
+	warning := diagnosis.Concern{Kind: "server", Label: "warning", Lines: []diagnosis.Notice{{Message: "a warning"}}}
+	attention := &diagnosis.Attention{Items: slices.Repeat([]diagnosis.Concern{warning}, 20)}
+	for _, length := range []time.Duration{time.Hour, 30 * 24 * time.Hour} {
+		during := problems.Span{From: now - length.Milliseconds(), To: now}
+		rows := j.Listing(during, scope.Scope{}, now).Problems(attention)
+		b.Run(fmt.Sprint("list-", length), func(b *testing.B) {
+			for b.Loop() {
+				j.Listing(during, scope.Scope{}, now).Problems(attention)
+			}
+		})
+		b.Run(fmt.Sprint("page-", length), func(b *testing.B) {
+			for b.Loop() {
+				if j.Page(rows[len(rows)-1].ID, during, attention, now) == nil {
+					b.Fatal("the row has no page")
+				}
+			}
+		})
 	}
 }
