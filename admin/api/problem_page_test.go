@@ -354,3 +354,18 @@ func TestAProblemOfSeveralPodsLinksToOneOfThemAndNamesOtherPrograms(t *testing.T
 		}
 	})
 }
+
+func TestTheLinkToTheLogsOfAFailedRunHasItsTokenAndTrace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		w.api.LogURL = func() string { return "https://logs/?run={token}&trace=%7Btrace_id%7D" }
+		w.failWith("backup", "")
+		time.Sleep(time.Minute)
+		last := w.failWith("backup", "")
+		time.Sleep(time.Minute)
+		page := w.pageOf(w.wantRows("", "now | Job failed").Rows[0])
+		if want := "https://logs/?run=" + last + "&trace=" + testTrace; page.LogURL != want {
+			t.Errorf("got %q, want %q", page.LogURL, want)
+		}
+	})
+}
