@@ -23,6 +23,9 @@ import (
 // maxProblemList is the largest answer to GET /problems in bytes. A month's rows can exceed the usual limit.
 const maxProblemList = 32 << 20
 
+// nearNow is how long ago a range may end and still count as reaching the present, as one without --until must.
+const nearNow = time.Minute
+
 // problemList is the answer to GET /problems, which status and profile print. It names keys, so support archives don't
 // have it. The zero value prints nothing.
 type problemList struct {
@@ -53,6 +56,10 @@ type problemRow struct {
 
 // askProblems returns the problems that a query selects. It has the parameters of timeRange.query, and may have more.
 func askProblems(ctx context.Context, r *admincli.Remote, query url.Values) *problemList {
+	now := time.Now().UnixMilli()
+	_, to := askedSpan(query, now)
+	isPast := now-to > nearNow.Milliseconds()
+
 	l := new(problemList)
 	request := &adminclient.Request{Path: "/problems", Query: query, Timeout: adminclient.RequestTimeout}
 	err := r.Ask(ctx, request, func(body io.Reader) error {
@@ -66,15 +73,14 @@ func askProblems(ctx context.Context, r *admincli.Remote, query url.Values) *pro
 		return &problemList{Error: err.Error()}
 	}
 
-	if query.Has("to") { // the server adds its current problems to every range
-		_, to := askedSpan(query, l.Now)
+	if isPast { // the server adds its current problems to every range
 		l.Rows = slices.DeleteFunc(l.Rows, func(row problemRow) bool { return row.From == 0 || row.From > to })
 	}
 	l.addLinks(cmp.Or(r.Console, l.Console))
 	return l
 }
 
-// askedSpan returns the range of a query in Unix milliseconds. now is the server's time.
+// askedSpan returns the range of a query in Unix milliseconds. A duration ends at now.
 func askedSpan(query url.Values, now int64) (from, to int64) {
 	if query.Has("to") {
 		return millisOf(query.Get("from")), millisOf(query.Get("to"))

@@ -169,3 +169,15 @@ func TestProfilePrintsTheRowsOfTheListForItsPattern(t *testing.T) {
 		wantWords(t, p.run("profile", "stock"), exitcode.OK, "Timeouts: stock", "export held it. https://locks.example.com/"+p.link())
 	})
 }
+
+func TestARangeWithoutAnEndHasTheProblemsWhoseStartIsUnknown(t *testing.T) {
+	withPastList(t, func(t *testing.T, p pastList) {
+		now := time.Now().UnixMilli()
+		p.node.Answers[fmt.Sprintf("/problems?from=%d&to=%d", p.from, now)] = fmt.Appendf(nil, `{
+			"from_ms": %d, "to_ms": %d, "now_ms": %d,
+			"rows": [{"id": "w", "title": "Long waits", "where": "stock", "current": true, "has_page": true}]
+		}`, p.from, now, now+2000)
+		r := p.Run("status", "--since", fmt.Sprint("@", p.from/1000), "--node", "a.example:5226")
+		wantWords(t, r, exitcode.OK, "now Long waits: stock", fmt.Sprintf("id=w&during=%d-%d", now+2000, now+2001))
+	})
+}
