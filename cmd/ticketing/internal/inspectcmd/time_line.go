@@ -24,6 +24,8 @@ var (
 
 	// moreOfTime matches what may still belong to the time that it follows.
 	moreOfTime = lazy.MustCompile(`(?i)^(?:\w|:\d| ?[-+–—\d]| (?:to|until|[ap]\.?m)\b)`)
+	// zoneOrEnd matches what follows a typed time rather than a printed one: an unknown zone, or the end of a range.
+	zoneOrEnd = lazy.MustCompile(`(?i)^ (?:[a-z/_()]+(?: time)?|\S+ [\d :./TZ+-]+)$`)
 )
 
 // timeInLine returns the time or the range in a line that a program has printed, or "".
@@ -33,8 +35,9 @@ func timeInLine(line string) string {
 		if m == nil {
 			continue
 		}
-		_, rest, _ := strings.Cut(line, m[1])
-		if moreOfTime.MatchString(rest) {
+		before, rest, _ := strings.Cut(line, m[1])
+		isTyped := before == "" && zoneOrEnd.MatchString(rest)
+		if isTyped || moreOfTime.MatchString(rest) {
 			return ""
 		}
 		return m[1]

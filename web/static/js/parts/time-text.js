@@ -89,7 +89,8 @@ function timeInLine(line) {
   const time = lineForms.map((form) => form.exec(line)?.[1]).find(Boolean) ?? '';
   const rest = line.slice(line.indexOf(time) + time.length);
   const mayContinue = /^(?:\w|:\d| ?[-+–—\d]| (?:to|until|[ap]\.?m)\b)/i.test(rest);
-  return mayContinue ? '' : time;
+  const hasZoneOrEnd = /^ (?:[a-z/_()]+(?: time)?|\S+ [\d :./TZ+-]+)$/i.test(rest); // in a form that is unknown
+  return mayContinue || (line.startsWith(time) && hasZoneOrEnd) ? '' : time;
 }
 
 /** Reads one time or the two ends of a range, alone or in a pasted line. It throws a TimeError. @param {string} typed */
