@@ -39,7 +39,7 @@ export function Row({ of: row, now }) {
 
 /** Returns the count of a repeated problem, unless its sentence has it. @param {Api.ProblemRow} row */
 function amountOf({ count = 0, unit, at_least: atLeast, summary }) {
-  const isSaid = new RegExp(`\\b${count} (of \\S+ )?${unit}`).test(summary);
+  const isSaid = new RegExp(`\\b${count} (of (about )?\\S+ )?${unit}`).test(summary);
   return count > 1 && unit && !isSaid ? `${atLeast ? '≥ ' : ''}${counted(count, unit)}` : '';
 }
 
