@@ -544,7 +544,7 @@ func FuzzWrap(f *testing.F) {
 	f.Add("@daily ticketing run k/web1 --watch-only --schedule @daily -- sh -c 'a'%b\n* * *\n", "k")
 	f.Add("#Ansible: a\n@daily [ a ] && { flock -n f sh -c 'b | grep -v c'; d &>e; } || (f & wait) | head\n", "")
 	f.Fuzz(func(t *testing.T, text, lock string) {
-		file, err := crontab.Parse(text, crontab.Source{User: "root"}, crontabMachine())
+		file, err := crontab.Parse(text, crontab.Source{User: "root"}, dashMachine())
 		if err != nil {
 			return
 		}

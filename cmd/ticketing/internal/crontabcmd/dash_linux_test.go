@@ -80,7 +80,7 @@ func TestCheckNoticesWhereTheRealDashDiffersFromBash(t *testing.T) {
 func TestTheCureForABashismNamesTheShellThatRunsIt(t *testing.T) {
 	for text, want := range map[string]string{
 		"@daily [ a == a ]":                                 "Write = instead, or set SHELL=/bin/bash",
-		"@daily flock file -c '[ a == a ]'":               "set SHELL=/bin/bash",
+		"@daily flock file -c '[ a == a ]'":                 "set SHELL=/bin/bash",
 		"SHELL=/bin/bash\n@daily nice sh -c '[ a == a ]'":   "with bash -c",
 		"SHELL=/bin/bash\n@daily RUN k -- sh -c '[ -v a ]'": "with bash -c",
 		"@daily RUN k -- nice sh -c '[ -v a ]'":             "with bash -c",

@@ -37,7 +37,9 @@ func (t clientTokens) has(token string) bool {
 
 // checkClient is the check for a client's installer. Unless the bundle must be current, an outdated one is refused only
 // if the client's token was revoked. newToken is that of an unfinished rotation, if all nodes that answer accept it.
-func (s *bundleSurvey) checkClient(ctx context.Context, client string, mustBeCurrent bool) (newToken string, err error) {
+func (s *bundleSurvey) checkClient(
+	ctx context.Context, client string, mustBeCurrent bool,
+) (newToken string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTime)
 	defer cancel()
 	own := tokensOf(s.cluster.bundle)

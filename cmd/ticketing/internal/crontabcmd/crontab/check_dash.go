@@ -31,7 +31,8 @@ var dashPatterns = sync.OnceValue(func() (p struct {
 	p.bashParameter = regexp.MustCompile(`\$\{(![A-Za-z_]|#?\w+(\[|[/^,@]|:[^-=?+]))`)
 	p.bashArithmetic = regexp.MustCompile(`\d#|\*\*|[A-Za-z_]\w*(\+\+|--)\s*[^\s\w($]`)
 	// A variable that only bash sets, unless a default follows.
-	p.bashVariable = regexp.MustCompile(`(?:^\$\{?|^\$\(\(.*\b)(RANDOM|UID|EUID|HOSTNAME|SECONDS|PIPESTATUS)\b(?:[^:=-]|$)`)
+	p.bashVariable = regexp.MustCompile(
+		`(?:^\$\{?|^\$\(\(.*\b)(RANDOM|UID|EUID|HOSTNAME|SECONDS|PIPESTATUS)\b(?:[^:=-]|$)`)
 	p.readsFile = regexp.MustCompile(`(^|[\s;&('"])\.\s+[^\s&|;]`)
 	return p
 })
