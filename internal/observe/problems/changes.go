@@ -129,7 +129,9 @@ func (j *judgment) holdChanges(holds []*Hold) []*Episode {
 	earlier := j.lastingChange(holds, HoldTime)
 	usual := usualValue(holds, lengthOf, earlier)
 	isLonger := func(h *Hold) bool {
-		return exceeds(h.Length(), usual, holdMargin) && !j.isDuringFault(h.Span) && !j.waitedForCommits(h, usual)
+		isLater := h.From >= holds[leastBaseline-1].To // one that began beside the usual ones has only ended later
+		isLong := isLater && exceeds(h.Length(), usual, holdMargin)
+		return isLong && !j.isDuringFault(h.Span) && !j.waitedForCommits(h, usual)
 	}
 	isShorter := func(h *Hold) bool { return h.Length() <= emptyHold && usual >= holdFactor*emptyHold }
 	if holds[0].IsRun {

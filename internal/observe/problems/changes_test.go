@@ -18,6 +18,13 @@ func TestAChangeStatesWhatMostHoldsDidOrCountsTheChangedOnes(t *testing.T) {
 	}
 }
 
+func TestLongHoldsThatBeganBesideTheQuickOnesAreNoChange(t *testing.T) {
+	var s scene
+	s.work("shop", oldPods, "bin:%d", 0, 120, 5, 0.003)
+	s.work("shop", oldPods, "bin:%d", 0, 10, 1, 600)
+	s.wantRows(t, 700)
+}
+
 func TestAChangeOutlastsItsBaselineForAnHour(t *testing.T) {
 	var s scene
 	s.work("shop", newPods, "bin:%d", 0, 1800, 1, 0.003)

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/observe/rollouts"
@@ -333,6 +334,36 @@ func TestARejectionsAdviceNamesItsLimit(t *testing.T) {
 		s.harm(Rejected, "web", "bin:1", 12, 12).Known = RefusalOf(reason)
 		if got := Group([]*Episode{s.episode(t, 100, Rejected)})[0].Advice(); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q", reason, got)
+		}
+	}
+}
+
+func TestRequestsForALeadersKeyDoNotExplainItsWaits(t *testing.T) {
+	var s scene
+	s.work("shop", oldPods, "bin:1", 0, 1, 1, 900)
+	s.slowDown(oldPods, 900, 0.5)
+	if c := s.episode(t, 1000, Timeout).Cause; c.Measure == Rate {
+		t.Errorf("got %+v", c)
+	}
+}
+
+func TestANewLeaderImprovesACauseOnlyWhileItCanCompare(t *testing.T) {
+	now := time.Now().UnixMilli()
+	for _, test := range []struct {
+		age        int64
+		was        float64
+		isImproved bool
+	}{{5 * minute, 80, true}, {5 * minute, 0, false}, {20 * minute, 80, false}} {
+		during := Span{now - test.age, now - minute}
+		old := &Episode{ID: "a", Symptom: Timeout, Span: during, Noticed: during.From}
+		old.Cause = Cause{Kind: Shift, Was: 80}
+		found := *old
+		found.To, found.Cause = now, Cause{Kind: Shift, Was: test.was, Culprit: Culprit{Rollout: during.From}}
+		s := NewStore(10)
+		s.episodes[old.ID] = storedEpisode{Episode: old}
+		s.Record(&Verdict{Episodes: []*Episode{&found}, Final: Span{now - Revisable, now}})
+		if got := s.Episodes()[0].Cause; (got.Rollout != 0) != test.isImproved {
+			t.Errorf("%+v: got %+v", test, got)
 		}
 	}
 }
