@@ -68,31 +68,26 @@ func (e *Evidence) victimsAmong(holds []*problems.Hold) map[uint64]bool {
 	return victims
 }
 
-// handToFaults adds to the detectors' rows the harm that each has caused, and returns the problems that remain.
-// Safety findings and jobs keep their own rows, but their lost locks count for the fault too.
-func (l *Listing) handToFaults(detected []*entry) (remaining []*problems.Problem) {
-	taken := map[*entry][]*problems.Episode{}
-	var losses []*problems.Episode
-	for _, p := range l.judged {
-		keepsRow := p.IsSafety() || p.Has(func(e *problems.Episode) bool { return e.Symptom.IsOfJob() })
-		rest := p.Only(func(e *problems.Episode) bool {
-			if e.Symptom == problems.Lost {
-				losses = append(losses, e)
-			}
-			fault := faultBehind(e, detected)
-			if fault != nil {
-				taken[fault] = append(taken[fault], e)
-			}
-			return fault == nil || keepsRow
-		})
-		if rest != nil && rest.IsHarmless() == p.IsHarmless() {
-			remaining = append(remaining, rest)
-		}
-	}
+// addHarms adds to the detectors' rows the harm that each has caused, even if that came after the listing's range.
+func (l *Listing) addHarms(detected []*entry) {
+	taken := groupBy(l.episodes, func(e *problems.Episode) *entry { return faultBehind(e, detected) })
+	losses := filtered(l.episodes, func(e *problems.Episode) bool { return e.Symptom == problems.Lost })
 	for _, fault := range detected {
 		fault.addHarm(taken[fault], l.Now)
 		if fault.Kind == "outage" && !slices.ContainsFunc(losses, fault.precedes) {
 			fault.addSentence("No lock is known to have been lost.")
+		}
+	}
+}
+
+// withoutFaults returns what remains of the judged problems beside the detectors' rows. Safety findings and jobs keep
+// their own rows, although their lost locks count for the fault too.
+func (l *Listing) withoutFaults(detected []*entry) (remaining []*problems.Problem) {
+	for _, p := range l.judged {
+		keepsRow := p.IsSafety() || p.Has(func(e *problems.Episode) bool { return e.Symptom.IsOfJob() })
+		rest := p.Only(func(e *problems.Episode) bool { return keepsRow || faultBehind(e, detected) == nil })
+		if rest != nil && rest.IsHarmless() == p.IsHarmless() {
+			remaining = append(remaining, rest)
 		}
 	}
 	return remaining
@@ -106,6 +101,10 @@ func faultBehind(e *problems.Episode, detected []*entry) *entry {
 	}
 	var found *entry
 	for _, fault := range detected {
+		hasItsKey := func(key string) bool { return hasKey(fault.Keys, key) }
+		if isOfDeadlock && !slices.ContainsFunc(e.Keys, hasItsKey) {
+			continue
+		}
 		isOfKind := faultKindOf(&fault.Fact) == e.Cause.Kind || fault.SlowsCommits && e.Cause.Kind == problems.SlowCommits
 		if isOfKind && fault.precedes(e) && (found == nil || fault.Kind == "outage") {
 			found = fault

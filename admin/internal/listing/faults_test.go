@@ -36,7 +36,7 @@ func TestAnOutagesRowCountsItsLostLocks(t *testing.T) {
 		"a failed job":     {[]*problems.Episode{lost, harmAt(problems.MissedRun, problems.Outage, "cart")}, cost, 2},
 		"a crash":          {[]*problems.Episode{harmAt(problems.Lost, problems.NoRenewal, "cart")}, "Down.", 2},
 	} {
-		l := &Listing{Report: recent.Report{To: 3_600_000}, judged: problems.Group(c.harms)}
+		l := &Listing{Report: recent.Report{To: 3_600_000}, judged: problems.Group(c.harms), episodes: c.harms}
 		l.Facts = []recent.Fact{pastFact("outage", 600_000, recent.Brief{Summary: "Down."})}
 		rows := l.Problems(new(diagnosis.Attention))
 		outage := rows[slices.IndexFunc(rows, func(p Problem) bool { return p.Kind == "outage" })]
@@ -128,6 +128,26 @@ func TestTheLinkOfAClosedAlertOpensItsJobsProblem(t *testing.T) {
 	} {
 		if got := l.detectedEntry(id); (got != nil) != want {
 			t.Errorf("%s: got %+v", id, got)
+		}
+	}
+}
+
+func TestAnOutageCountsTheLocksThatExpiredAfterTheRange(t *testing.T) {
+	l := &Listing{Report: recent.Report{To: 590_000}}
+	l.episodes = []*problems.Episode{harmAt(problems.Lost, problems.Outage, "cart")}
+	l.Facts = []recent.Fact{pastFact("outage", 590_000, recent.Brief{Summary: "Down."})}
+	if got := l.entries()[0].Summary; got != "Down. It cost 3 locks: cart, held by shop." {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestADeadlockTakesOnlyTheWaitsForItsKeys(t *testing.T) {
+	for key, want := range map[string]int{"cart": 1, "stock": 2} {
+		harms := []*problems.Episode{harmAt(problems.Timeout, problems.Deadlock, key)}
+		l := &Listing{Report: recent.Report{To: 3_600_000}, judged: problems.Group(harms), episodes: harms}
+		l.Facts = []recent.Fact{pastFact("deadlock", 600_000, recent.Brief{Keys: []string{"cart", "order"}})}
+		if got := l.entries(); len(got) != want {
+			t.Errorf("%s: got %d rows", key, len(got))
 		}
 	}
 }

@@ -36,6 +36,7 @@ type Listing struct {
 	Now           int64
 
 	judged    []*problems.Problem // the gravest first
+	episodes  []*problems.Episode // of any time
 	keptSince int64
 }
 
@@ -53,7 +54,7 @@ func (s *Sources) listing(asked problems.Span, within scope.Scope, now int64, wi
 	if len(coverage.Judged) > 0 {
 		known = min(known, coverage.Judged[0].From)
 	}
-	l := &Listing{Now: now, keptSince: s.holdsSince(now)}
+	l := &Listing{Now: now, episodes: episodes, keptSince: s.holdsSince(now)}
 	l.From, l.To, l.Gaps = max(asked.From, known), min(asked.To, now), []recent.Gap{}
 	if l.From > l.To {
 		l.From = min(asked.From, l.To)
@@ -137,7 +138,9 @@ func (l *Listing) entries() []*entry {
 		entries = append(entries, &entry{Fact: f})
 	}
 	slices.SortFunc(entries, latestFirst)
-	for _, p := range l.handToFaults(entries) {
+	remaining := l.withoutFaults(entries)
+	l.addHarms(entries)
+	for _, p := range remaining {
 		e := &entry{Fact: p.Fact(l.Now), judged: p}
 		if e.To < l.keptSince {
 			e.Detail = strings.TrimSpace(e.Detail + "\nThe holds of that time are no longer kept, so the links show less.")

@@ -30,7 +30,7 @@ func (x *Explanation) AddOthers(all []*Problem, own []string) {
 		for _, e := range slices.Concat(p.Parts...) {
 			if coincide(e.Span, x.Explained) {
 				program, key := cmp.Or(e.Cause.Program, cmp.Or(e.Programs...)), cmp.Or(cmp.Or(e.Keys...), e.Pattern)
-				found = append(found, Other{program, p.ID, Part{e}.title(), e.place(), key, e.Span})
+				found = append(found, Other{program, e.ID, Part{e}.title(), e.place(), key, e.Span})
 			}
 		}
 	}

@@ -4,8 +4,12 @@ import "slices"
 
 // This file decides which harm belongs to a fault of the server, or to a deadlock.
 
-// maxRecovery limits how long after its end a fault still takes harm.
-const maxRecovery = 30 * second
+const (
+	// maxRecovery limits how long after its end a fault still takes harm.
+	maxRecovery = 30 * second
+	// commitsPerHold is how many commits can add to a hold: its grant, its release, and an earlier one before each.
+	commitsPerHold = 4
+)
 
 // Fault is a time in which the server or a deadlock kept clients waiting.
 type Fault struct {
@@ -30,12 +34,33 @@ func (s Symptom) canBeOfFault() bool { return s == Lost || s.IsWaiting() && !s.I
 // withRecovery returns the fault's time, and as long again for the clients to reconnect and work off their backlog.
 func (f *Fault) withRecovery() Span { return Span{f.From, f.To + min(f.Length()+second, maxRecovery)} }
 
-// explains reports whether a fault accounts for a harm. A short failover doesn't explain a long wait.
-func (f *Fault) explains(h *Harm) bool {
+// explains reports whether a fault accounts for a harm. It must cover most of the harm's time, and be large enough for
+// it: a short failover explains neither a long wait nor a stuck holder, and slow commits don't explain a crash.
+func (j *judgment) explains(f *Fault, h *Harm) bool {
 	if f.Kind == Deadlock {
 		return f.Overlaps(h.Span) && slices.Contains(f.Keys, h.Key)
 	}
-	return float64(f.withRecovery().Shared(h.Span).Length()) >= most*float64(h.Length())
+	during := f.withRecovery()
+	if float64(during.Shared(h.Span).Length()) < most*float64(h.Length()) {
+		return false
+	}
+	delay := during.Length()
+	if f.Kind == SlowCommits {
+		delay = commitsPerHold * j.longestCommit(h.widened(maxRecovery))
+	}
+	if h.Symptom.IsWaiting() {
+		return h.Behind.Held <= delay
+	}
+	return h.Length() <= 2*delay // a holder survives for about half of its lease
+}
+
+func (j *judgment) longestCommit(during Span) (longest int64) {
+	for _, c := range j.Commits {
+		if c.Overlaps(during) {
+			longest = max(longest, c.Longest)
+		}
+	}
+	return longest
 }
 
 // isRecordedAs reports whether the server has recorded a kind of fault as a harm's cause.
@@ -48,7 +73,7 @@ func (j *judgment) isCausedBy(kind CauseKind, h *Harm) bool {
 	if h.hasOwnCause() {
 		return false
 	}
-	explains := func(f Fault) bool { return f.Kind == kind && f.explains(h) }
+	explains := func(f Fault) bool { return f.Kind == kind && j.explains(&f, h) }
 	return j.isRecordedAs(kind, h) || slices.ContainsFunc(j.Faults, explains)
 }
 
@@ -104,12 +129,25 @@ func (j *judgment) splitOffFaults(symptom Symptom, harms []*Harm) (others []*Har
 		for _, s := range clustersOf(taken, symptom.pause()) {
 			own := endedIn(taken, s)
 			if symptom == Lost || isSubstantial(Timeout, own) {
-				found = append(found, j.episodeOf(symptom, callsOf(own)))
-				lastOf(found).Cause.Kind = kind
+				found = append(found, j.faultEpisode(kind, own))
+				continue
+			}
+			for _, h := range own { // too few for an episode, but they may belong to another one
+				delete(kindOf, h)
 			}
 		}
 	}
 	return having(""), found
+}
+
+// faultEpisode returns the episode of a fault's harms. It is over with an outage, because the server judges again.
+func (j *judgment) faultEpisode(kind CauseKind, harms []*Harm) *Episode {
+	e := j.episodeOf(harms[0].Symptom, callsOf(harms))
+	e.Cause.Kind = kind
+	if kind == Outage {
+		e.CurrentUntil = 0
+	}
+	return e
 }
 
 // markShared marks the episodes of one pattern that count only a part of a symptom's harm in their time, because they

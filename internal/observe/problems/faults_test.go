@@ -105,3 +105,43 @@ func TestMissedRunsKeepTheirRowInAnOutage(t *testing.T) {
 	s.fault(Outage, 100, 160)
 	s.wantShares(t, "1 missed_run")
 }
+
+func TestSlowCommitsTakeOnlyHarmOfTheirOwnSize(t *testing.T) {
+	for longest, want := range map[int64][]string{
+		400:  {"1 lost", "3 timeout"},
+		8000: {"1 lost by slow_commits", "3 timeout by slow_commits"},
+	} {
+		var s scene
+		s.fault(SlowCommits, 0, 600)
+		s.Commits = []Commit{{s.Faults[0].Span, longest}}
+		stuck, crashed := s.hold("batch", "bin:1", 100, 130), s.hold("web", "bin:2", 400, 460)
+		crashed.Ending, crashed.Lease, crashed.Renewals = Expired, 30*second, 1
+		for at := 120.0; at < 126; at += 2 {
+			s.harm(Timeout, "picker", "bin:1", at, at+2).Behind = Grant{Token: stuck.Token, Held: 25 * second}
+		}
+		s.wantShares(t, want...)
+	}
+}
+
+func TestHarmsThatAreTooFewForAFaultStayWithTheirProblem(t *testing.T) {
+	var s scene
+	s.fault(Outage, 150, 152)
+	for _, at := range []float64{140, 150, 151, 160} {
+		s.harm(Timeout, "picker", "bin:1", at, at+1)
+	}
+	s.wantShares(t, "4 timeout")
+}
+
+func TestTheHarmOfAnOutageIsOverWithIt(t *testing.T) {
+	for kind, want := range map[CauseKind]bool{Outage: false, SlowCommits: true} {
+		var s scene
+		s.fault(kind, 100, 130)
+		for at := 101.0; at < 130; at += 3 {
+			s.harm(Timeout, "picker", "bin:1", at, at+2)
+		}
+		s.Now = start + 140*second
+		if found, _ := Judge(&s.Input); found[0].IsCurrent(s.Now) != want {
+			t.Errorf("%s: got %+v", kind, found[0])
+		}
+	}
+}

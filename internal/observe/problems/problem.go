@@ -13,7 +13,7 @@ const margin = 30 * second
 
 // Problem is harm with one cause, or a harmless change. It is one row of the list.
 type Problem struct {
-	ID string
+	ID string // is the same in all parts that are cut from one result of Group
 	// Parts has the episodes of each symptom. The first one leads the row, and the others follow by their gravity.
 	Parts []Part
 }
@@ -82,11 +82,7 @@ func Group(episodes []*Episode) (list []*Problem) {
 		ofProgram[e.Cause.Program] = append(ofProgram[e.Cause.Program], m)
 	}
 	for _, own := range members {
-		p := problemOf("", own)
-		p.ID = slices.MinFunc(p.Parts[0], func(a, b *Episode) int {
-			return cmp.Or(cmp.Compare(a.From, b.From), byGravity(a, b))
-		}).ID
-		list = append(list, p)
+		list = append(list, problemOf(lastOf(own).ID, own))
 	}
 	return list
 }

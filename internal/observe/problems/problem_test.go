@@ -44,8 +44,8 @@ func TestTheHarmThatBeganFirstLeadsUnlessThereIsASafetyFinding(t *testing.T) {
 		"an earlier change":    {blamed(Timeout, Blocker, "web-1", 60, 90, 5), blamed(RateChanged, Shift, "", 0, 100, 50)},
 	} {
 		p := onlyProblem(t, c.lead, c.other)
-		if p.Main() != c.lead || p.ID != c.lead.ID {
-			t.Errorf("%s: %s leads, and the ID is that of the leading episode: %t", name, p.Main().Symptom, p.ID == c.lead.ID)
+		if p.Main() != c.lead || p.Fact(0).Identity != c.lead.ID {
+			t.Errorf("%s: got %+v", name, p.Fact(0))
 		}
 	}
 }
@@ -58,7 +58,7 @@ func TestTheLargestEpisodeGivesTheCause(t *testing.T) {
 	} {
 		first, later := blamed(Timeout, Blocker, "web-1", 0, 100, sizes[0]), blamed(Timeout, Blocker, "web-2", 640, 641, sizes[1])
 		p := onlyProblem(t, first, later)
-		if got := p.Fact(start + hour).Summary; !strings.HasPrefix(got, want) || p.ID != first.ID {
+		if got := p.Fact(start + hour).Summary; !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

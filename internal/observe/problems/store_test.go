@@ -334,11 +334,27 @@ func TestALinkFollowsARepeatThatGetsAnotherCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, first, repeat := NewStore(10), episode(Timeout, "a", 12), episode(Timeout, "a", 3, 2)
 		s.Record(verdict(first, repeat))
-		id := s.Problems()[0].ID
+		id := first.firstID()
 		repeat.Cause = Cause{Kind: Cooldown}
 		s.Record(verdict(first, repeat))
 		if got := s.Find(id, repeat.Span).Main().Cause.Kind; got != Cooldown {
 			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestTodaysLinkOutlastsTheOldestRepeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(10)
+		s.Record(verdict(episode(FailedRun, "a", 1)))
+		time.Sleep(Kept*time.Millisecond - time.Hour)
+		today := episode(FailedRun, "a", 1)
+		s.Record(verdict(today))
+		id := s.Problems()[0].Fact(0).Identity
+		time.Sleep(2 * time.Hour)
+		s.Record(verdict())
+		if s.Find(id, today.Span) == nil {
+			t.Error("the link no longer opens")
 		}
 	})
 }
