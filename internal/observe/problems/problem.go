@@ -255,9 +255,11 @@ func (p Part) main() *Episode {
 	return slices.MaxFunc(p, func(a, b *Episode) int { return cmp.Compare(a.size(), b.size()) })
 }
 
-func (p Part) began() int64 {
-	return slices.MinFunc(p, func(a, b *Episode) int { return cmp.Compare(a.began(), b.began()) }).began()
+func (p Part) first() *Episode {
+	return slices.MinFunc(p, func(a, b *Episode) int { return cmp.Compare(a.began(), b.began()) })
 }
+
+func (p Part) began() int64 { return p.first().began() }
 
 // total adds up the episodes' counts.
 func (p Part) total() (sum Count, atLeast bool) {

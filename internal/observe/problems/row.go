@@ -15,7 +15,7 @@ import (
 // Fact returns the problem's row. Its numbers are those of the leading symptom, and its detail has the others.
 func (p *Problem) Fact(now int64) recent.Fact {
 	f := p.Parts[0].Fact()
-	f.Identity, f.Current = p.Main().ID, p.IsCurrent(now)
+	f.Identity, f.Current = p.Parts[0].first().ID, p.IsCurrent(now)
 	f.Summary = strings.TrimSpace(f.Summary + " " + p.StillHappening(now))
 	for _, part := range p.Parts[1:] {
 		effect := part.Fact()

@@ -350,7 +350,7 @@ func TestTodaysLinkOutlastsTheOldestRepeat(t *testing.T) {
 		time.Sleep(Kept*time.Millisecond - time.Hour)
 		today := episode(FailedRun, "a", 1)
 		s.Record(verdict(today))
-		id := s.Problems()[0].Fact(0).Identity
+		id := s.Problems()[0].In(today.Span, func(*Episode) bool { return false }).Fact(0).Identity
 		time.Sleep(2 * time.Hour)
 		s.Record(verdict())
 		if s.Find(id, today.Span) == nil {
