@@ -46,7 +46,8 @@ type problemRow struct {
 	HasPage bool `json:"has_page,omitempty"`
 	Concern *struct {
 		Lines []struct {
-			Name string `json:"name,omitempty"`
+			Name    string `json:"name,omitempty"`
+			Message string `json:"message"`
 		} `json:"lines"`
 	} `json:"concern,omitempty"`
 

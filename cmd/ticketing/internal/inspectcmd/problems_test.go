@@ -13,13 +13,17 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/internal/observe/requests"
 )
 
 func TestStatusPrintsTheRowsOfOverviewWithWholeKeys(t *testing.T) {
 	key := strings.Repeat("k", 128)
 	var hour problemList
 	err := json.Unmarshal([]byte(`{"rows": [
-		{"kind": "job", "title": "Job failed", "where": "backup", "summary": "printed below", "current": true, "concern": {}},
+		{"kind": "job", "title": "Job failed", "where": "backup", "summary": "Printed below.", "current": true,
+		 "concern": {"lines": [{"message": "printed below"}]}},
+		{"kind": "rejected", "title": "Requests rejected", "summary": "web-1 sent a burst.", "from_ms": 2000, "to_ms": 4000,
+		 "concern": {"lines": [{"name": "limit/waiters", "message": "waiters limit reached"}]}},
 		{"title": "Locks expired", "where": "`+key+`", "who": "web-*", "summary": "It was \u001b[2J.", "to_ms": 61000, "count": 2, "unit": "lock"},
 		{"title": "Fewer requests", "where": "order:*", "summary": "They fell.", "neutral": true, "to_ms": 1000}
 	], "gaps": [{"from_ms": 0, "to_ms": 5000, "text": "Records are missing."}]}`), &hour)
@@ -31,6 +35,8 @@ func TestStatusPrintsTheRowsOfOverviewWithWholeKeys(t *testing.T) {
 	want := `
 PROBLEMS IN THE LAST HOUR (UTC)
 now       Job failed: backup
+00:00:04  Requests rejected, from 00:00:02
+          web-1 sent a burst.
 00:01:01  Locks expired:
           ` + key + `
           (web-*), 2 locks
@@ -55,6 +61,18 @@ func TestStatusOfABusyHealthyServerSaysWhatWasNotChecked(t *testing.T) {
 	want := "\nNO PROBLEMS FOUND IN THE LAST HOUR, PARTLY CHECKED (UTC)\n00:00:00  to 00:00:05: Holds weren't checked.\n"
 	if got.String() != want {
 		t.Errorf("got:%s\nwant:%s", &got, want)
+	}
+}
+
+func TestStatusDoesNotCountAFailedTryAsATimeout(t *testing.T) {
+	hour := problemList{Requests: new(requests.Report)}
+	hour.Requests.Counted = 60_000
+	total := &hour.Requests.Total
+	total.Requests, total.FailedTries, total.Timeouts, total.Rejected = 100, 40, 2, 1
+	var got strings.Builder
+	hour.printRequests(&got)
+	if !strings.HasSuffix(got.String(), "of which 3 timed out or were rejected\n") {
+		t.Errorf("got %q", &got)
 	}
 }
 
@@ -111,7 +129,7 @@ func TestStatusListsTheProblemsOfAPastRangeWithTheirLinks(t *testing.T) {
 		first, last := dateAndTime(p.from+60_000), dateAndTime(p.to)
 		r := p.run("status", "--strict")
 		wantWords(t, r, exitcode.OK, "healthy: locks are granted Asked the node at a.example:5226. PROBLEMS FROM "+first+" TO "+last,
-			last+" Timeouts: stock, since "+first+" export held it. https://locks.example.com/"+p.link(),
+			last+" Timeouts: stock, from "+first+" export held it. https://locks.example.com/"+p.link(),
 			dateAndTime(p.from)+" to "+first+": The records begin later.")
 		if strings.Contains(r.Stdout, "Node down") {
 			t.Errorf("a problem that began after the range is listed: %v", r)

@@ -127,12 +127,12 @@ func (p *listPrinter) rows(heading string, rows []problemRow, most int) {
 }
 
 func (p *listPrinter) row(r *problemRow) {
-	last, headline := p.clock(r.To), r.headline()
+	last, start, headline := p.clock(r.To), ", from ", r.headline()
 	if r.Current {
-		last = "now"
+		last, start = "now", ", since "
 	}
 	if r.From > 0 && p.clock(r.From) != last {
-		headline += ", since " + p.clock(r.From)
+		headline += start + p.clock(r.From)
 	}
 	p.beside(last, headline)
 	if !p.hasHealth || !r.isPartOfHealth() {
@@ -143,13 +143,15 @@ func (p *listPrinter) row(r *problemRow) {
 	}
 }
 
-// isPartOfHealth reports whether the status prints the row's text anyway, together with its advice.
+// isPartOfHealth reports whether the status prints the row's text anyway, together with its advice. It doesn't if the
+// row has a cause that the warning lacks, such as the client whose burst has led to rejections.
 func (r *problemRow) isPartOfHealth() bool {
-	if r.Concern == nil {
+	if r.Concern == nil || len(r.Concern.Lines) == 0 {
 		return false
 	}
-	isNotice := len(r.Concern.Lines) > 0 && r.Concern.Lines[0].Name != ""
-	return isNotice || r.Kind == "deadlock" || slices.Contains(kindsOfJobs, r.Kind)
+	first := r.Concern.Lines[0]
+	isPrinted := first.Name != "" || r.Kind == "deadlock" || slices.Contains(kindsOfJobs, r.Kind)
+	return isPrinted && strings.HasPrefix(strings.ToLower(r.Summary), strings.ToLower(first.Message))
 }
 
 func (r *problemRow) headline() string {
@@ -191,7 +193,7 @@ func (l *problemList) printRequests(w io.Writer) {
 	}
 	total := &l.Requests.Total
 	fmt.Fprintf(w, "requests\t%d in %s, of which %d timed out or were rejected\n",
-		total.Requests, view.Measured(l.Requests.Counted), total.Failed())
+		total.Requests, view.Measured(l.Requests.Counted), total.Timeouts+total.Rejected)
 	if total.Wait.Max > 0 {
 		fmt.Fprintf(w, "wait time\tp99 %s, longest %s\n", view.Measured(total.Wait.P99), view.Measured(total.Wait.Max))
 	}

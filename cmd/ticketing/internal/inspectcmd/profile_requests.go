@@ -67,10 +67,11 @@ func outcomesText(r *requests.Report) string {
 	}
 	text += ", and " + cli.Plural(int(total.Expired), "lock") + " expired."
 	if total.FailedTries > 0 {
-		text += " " + triesText(uint64(total.FailedTries)) + " found the lock held and didn't wait."
+		text += fmt.Sprintf(" Another %d ended in a failed try.", total.FailedTries)
 	}
 	if others := total.Skipped + total.Cancelled; others > 0 {
-		text += fmt.Sprintf(" Another %d ended without the lock (%d skipped, %d cancelled).", others, total.Skipped, total.Cancelled)
+		text += fmt.Sprintf(" %d ended without the lock for other reasons (%d skipped, %d cancelled).",
+			others, total.Skipped, total.Cancelled)
 	}
 	return text
 }

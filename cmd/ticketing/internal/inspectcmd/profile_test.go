@@ -133,7 +133,7 @@ func TestProfileCountsTriesApartFromFailures(t *testing.T) {
 	r := &requests.Report{Period: requests.Period{Counted: 60_000}}
 	r.Total.Outcomes = requests.Outcomes{Requests: 120, FailedTries: 9, Timeouts: 2, Rejected: 1}
 	text := profileText(nil, r, new(problemList), "")
-	wantInProfile(t, text, "3 of 120 requests timed out or were rejected (2 timeouts, 1 rejected)", "9 failed tries")
+	wantInProfile(t, text, "3 of 120 requests timed out or were rejected (2 timeouts, 1 rejected)", "9 ended in a failed try")
 }
 
 func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
