@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chartRange, figuresOf, hasBeforeAndAfter, shadedTimes, timelineKeys } from '../static/js/problems/evidence.js';
+import {
+  adviceOf,
+  chartRange,
+  figuresOf,
+  hasBeforeAndAfter,
+  shadedTimes,
+  timelineKeys,
+} from '../static/js/problems/evidence.js';
 
 const minute = 60000;
 const minutes = (from, to) => ({ from: from * minute, to: to * minute });
@@ -53,4 +60,11 @@ test('a renamed key is drawn beside the old one, and a deadlock has the keys of 
   const renamed = { row: {}, symptom: 'unprotected', keys: ['old'], culprit: { key: 'new' } };
   assert.deepEqual(timelineKeys(renamed), ['old', 'new']);
   assert.deepEqual(timelineKeys({ row: { kind: 'deadlock' }, keys: ['a', 'b'], culprit: {} }), ['a', 'b']);
+});
+
+test('a page says only once which limit to raise', () => {
+  const concern = { lines: [{ hint: 'Raise it.' }, { hint: 'Raise it.' }, {}] };
+  assert.deepEqual(adviceOf({ row: { kind: 'rejected', concern }, advice: 'Ask less.' }), ['Ask less.']);
+  assert.deepEqual(adviceOf({ row: { kind: 'rejected', concern } }), ['Raise it.']);
+  assert.deepEqual(adviceOf({ row: { kind: 'job', concern }, advice: 'Ask less.' }), ['Raise it.', 'Ask less.']);
 });

@@ -13,7 +13,7 @@ import { chosenRange } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { ProblemChart } from '../problems/chart.js';
-import { lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
+import { adviceOf, lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
 import { KeyTimeline } from '../problems/key-timeline.js';
 import { NodesThen } from '../problems/nodes.js';
 import { problemLink, prose } from '../problems/row.js';
@@ -135,7 +135,7 @@ function Verdict({ of: { row, harm, cause, present = [], times, holds_gone: hold
 
 /** @param {Props} props */
 function NextSteps({ of: page }) {
-  const { row, advice, keys = [], pattern, logs, log_url: logURL } = page;
+  const { row, keys = [], pattern, logs, log_url: logURL } = page;
   const { concern } = row;
   const { from, to } = explainedTime(page);
   /** @type {Record<string, string>} */
@@ -145,8 +145,7 @@ function NextSteps({ of: page }) {
   const hasHistory = links.some(([, address]) => address.startsWith('#/history'));
   if (isOfKeys && !hasHistory) links.push(['Show the history', evidenceLink('/history', subject, from, to)]);
   if (isOfKeys && row.kind !== 'job') links.push(['Show the traces', evidenceLink('/traces', subject, from, to)]);
-  const hints = concern?.lines.map((line) => line.hint) ?? [];
-  const texts = [...new Set([...hints, advice])].flatMap((text) => (text ? html`<p>${prose(text)}</p>` : []));
+  const texts = adviceOf(page).map((text) => html`<p>${prose(text)}</p>`);
   const exact = (/** @type {number} */ time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`;
   return html`<section class="card next-steps">
     <header><h2>What to do</h2><${Explain} topic=${concern?.lines[0].topic} /></header>

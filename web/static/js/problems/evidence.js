@@ -1,4 +1,4 @@
-// Chooses the times, the keys and the figures that a problem's page draws. No side effects.
+// Chooses the times, the keys, the figures and the advice that a problem's page shows. No side effects.
 
 /** @typedef {{from: number, to: number}} Span */
 
@@ -78,4 +78,13 @@ export function hasBeforeAndAfter({ series, from, step_ms: step }, field, start)
   const isKnown = (/** @type {Api.RequestPoint} */ point) => point[field === 'requests' ? 'counted_ms' : field] > 0;
   const first = Math.max(0, Math.floor((start - from) / step));
   return series.slice(0, first).some(isKnown) && series.slice(first).some(isKnown);
+}
+
+/**
+ * Returns the advice of the warning and of the cause. For rejections, both would say which limit to raise.
+ * @param {Pick<Api.ProblemPage, 'row' | 'advice'>} page
+ */
+export function adviceOf({ row, advice }) {
+  const lines = row.kind === 'rejected' && advice ? [] : (row.concern?.lines ?? []);
+  return [...new Set([...lines.map((line) => line.hint), advice])].flatMap((text) => text || []);
 }
