@@ -65,12 +65,11 @@ func (p *Problem) Explanation() Explanation {
 		Comparison: e.Cause.comparison(), Pattern: e.Pattern, Effects: p.effects(),
 		Symptom: e.Symptom, Measure: e.Cause.Measure, Also: e.Cause.Also,
 	}
-	for _, one := range main {
-		x.Keys = union(x.Keys, one.Keys...)
+	for _, one := range slices.Concat(Part{e}, main) { // the names begin with those that the cause is about
+		x.Keys, x.Clients = union(x.Keys, one.Keys...), union(x.Clients, one.Clients...)
 	}
 	for _, one := range slices.Backward(main) {
 		x.Times, x.Counts = append(x.Times, one.Span), append(x.Counts, one.Counts...)
-		x.Clients = union(x.Clients, one.Clients...)
 	}
 	x.Times = united(x.Times, margin)
 	x.Last, x.Explained = lastOf(x.Times), e.Span

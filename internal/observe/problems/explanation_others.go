@@ -26,9 +26,11 @@ type Other struct {
 // machine. The one that began closest to this problem comes first. own has the IDs of the page's own problems.
 func (x *Explanation) AddOthers(all []*Problem, own []string) {
 	var found []Other
+	earliestFirst := func(a, b *Episode) int { return cmp.Compare(a.From, b.From) }
 	for _, p := range where(all, func(p *Problem) bool { return !slices.Contains(own, p.ID) }) {
-		for _, e := range slices.Concat(p.Parts...) {
-			if coincide(e.Span, x.Explained) {
+		for _, part := range p.Parts {
+			coinciding := where(part, func(e *Episode) bool { return coincide(e.Span, x.Explained) })
+			for _, e := range slices.SortedStableFunc(slices.Values(coinciding), earliestFirst) {
 				program, key := cmp.Or(e.Cause.Program, cmp.Or(e.Programs...)), cmp.Or(cmp.Or(e.Keys...), e.Pattern)
 				found = append(found, Other{program, e.ID, Part{e}.title(), e.place(), key, e.Span})
 			}

@@ -123,3 +123,23 @@ func TestTheSuspectIsNeverAVictimFromAnotherProgram(t *testing.T) {
 		}
 	}
 }
+
+func TestABurstIsNamedAfterItsMainKeyAndNotAfterALaterBystander(t *testing.T) {
+	rejected := func(key string, from, n int64) *Episode {
+		span := Span{from * second, (from + 4) * second}
+		return &Episode{
+			Symptom: Rejected, Span: span, Pattern: key, Keys: []string{key}, Counts: []Count{{Span: span, N: n}},
+			Cause: Cause{Kind: Crowd, Culprit: Culprit{Program: "sale"}},
+		}
+	}
+	burst := &Problem{ID: "burst", Parts: []Part{{rejected("gateway", 103, 4), rejected("sale", 100, 15)}}}
+	if got := burst.Explanation().Keys; !slices.Equal(got, []string{"sale", "gateway"}) {
+		t.Errorf("its page has the keys %q", got)
+	}
+
+	x := Explanation{Explained: Span{100 * second, 110 * second}}
+	x.AddOthers([]*Problem{burst}, nil)
+	if len(x.Others) != 1 || x.Others[0].Where != "sale" {
+		t.Errorf("another page has %+v", x.Others)
+	}
+}
