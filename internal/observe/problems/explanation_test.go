@@ -84,6 +84,10 @@ func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
 	add("before", 950, 960)
 	add("culprit", 1000, 1300)
 	add("own", 1000, 1300)
+	for _, kind := range []CauseKind{Outage, SlowCommits, Deadlock} {
+		add("victim of "+string(kind), 1000, 1300)
+		lastOf(all).Main().Cause.Kind = kind
+	}
 
 	x := Explanation{Explained: Span{1000 * second, 1300 * second}, Culprit: Culprit{Program: "culprit"}}
 	x.AddOthers(all, []string{"own"})
