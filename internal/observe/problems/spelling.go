@@ -14,7 +14,7 @@ import (
 
 const (
 	// spellingPlaces is for how many keys a TwinFinder remembers the last hold, and maxTwins how many holds it keeps.
-	spellingPlaces = 4096
+	spellingPlaces = 2048
 	maxTwins       = 1024
 )
 
@@ -22,19 +22,27 @@ const (
 // zeros of their numbers. It runs for every hold.
 func spokenForm(key string) (hash uint64) {
 	const fnvPrime = 1099511628211
-	add := func(r rune) { hash = (hash ^ uint64(r)) * fnvPrime }
 	var isInNumber, isPastZeros, isInWord bool
 	for _, r := range key {
-		isDigit := '0' <= r && r <= '9'
-		if isDigit && !isInNumber {
-			add('#') // so that "1:23" differs from "12:3"
+		switch {
+		case 'a' <= r && r <= 'z':
+			hash = (hash ^ uint64(r)) * fnvPrime
+			isInNumber, isInWord = false, true
+		case '0' <= r && r <= '9':
+			if !isInNumber {
+				hash = (hash ^ '#') * fnvPrime // so that "1:23" differs from "12:3"
+			}
+			isPastZeros = isInNumber && isPastZeros || r != '0'
+			if isPastZeros {
+				hash = (hash ^ uint64(r)) * fnvPrime
+			}
+			isInNumber, isInWord = true, true
+		case r == ':', r == '/', r == '_', r == '.', r == '-' && isInWord: // any other '-' is a sign
+			isInNumber, isInWord = false, false
+		default:
+			hash = (hash ^ uint64(unicode.ToLower(r))) * fnvPrime
+			isInNumber, isInWord = false, true
 		}
-		isPastZeros = isDigit && (isPastZeros || r != '0')
-		isSeparator := r == ':' || r == '/' || r == '_' || r == '.' || r == '-' && isInWord // or else it is a sign
-		if isPastZeros || !isDigit && !isSeparator {
-			add(unicode.ToLower(r))
-		}
-		isInNumber, isInWord = isDigit, !isSeparator
 	}
 	return hash
 }
@@ -82,22 +90,23 @@ func (f *TwinFinder) Fill(in *Input) {
 	in.Twins = f.twins
 }
 
-// twinPairs returns the pairs of twins that reach into the revisable time.
+// twinPairs returns the pairs of twins that reach into the revisable time. It adds those of long holds, which a
+// TwinFinder may have forgotten, or not seen yet.
 func (j *judgment) twinPairs() (pairs [][2]*Call) {
-	calls := where(append(callsOf(j.Holds), j.Twins...), func(c *Call) bool { return c.To >= j.Now-Revisable })
-	forms, firstKey := make([]uint64, len(calls)), make(map[uint64]string, len(calls))
 	contested := map[uint64][]*Call{}
-	for i, c := range calls {
-		forms[i] = spokenForm(c.Key)
-		if key, isKnown := firstKey[forms[i]]; !isKnown {
-			firstKey[forms[i]] = c.Key
-		} else if key != c.Key {
-			contested[forms[i]] = nil
+	for _, c := range j.Twins {
+		contested[spokenForm(c.Key)] = append(contested[spokenForm(c.Key)], c)
+	}
+	recent := where(j.Holds, func(h *Hold) bool { return h.To >= j.Now-Revisable })
+	hasLongHold := map[uint64]bool{}
+	for _, h := range recent {
+		if h.IsOpen || h.Length() >= second {
+			hasLongHold[spokenForm(h.Key)] = true
 		}
 	}
-	for i, c := range calls {
-		if list, isContested := contested[forms[i]]; isContested {
-			contested[forms[i]] = append(list, c)
+	for _, h := range recent {
+		if form := spokenForm(h.Key); hasLongHold[form] {
+			contested[form] = append(contested[form], &h.Call)
 		}
 	}
 
