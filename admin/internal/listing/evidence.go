@@ -40,7 +40,7 @@ type Evidence struct {
 
 // Judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
 func (e *Evidence) Judge(at, now int64) *problems.Verdict {
-	in := &problems.Input{Now: at, Cleared: map[uint64]bool{}}
+	in := &problems.Input{Now: at, Cleared: map[problems.Suspicion]bool{}}
 	recent := problems.Span{From: at - problems.Revisable, To: at}
 	in.Earlier = filtered(e.Store.Episodes(), func(s *problems.Episode) bool { return s.MayGoOn(at) })
 	e.past = e.Past(at-problems.Lookback, at)

@@ -46,13 +46,15 @@ func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 // sign of life, one program has only handed its lock to another.
 func (e *Evidence) addForeignReleases(in *problems.Input, newestFirst []history.Event) {
 	stale := map[uint64]*history.Event{}
+	for i := range newestFirst { // a stale request has the time of its arrival, which can precede the release's commit
+		if event := &newestFirst[i]; event.Kind == events.NotCurrent {
+			stale[event.Token] = event
+		}
+	}
 	for i := range newestFirst {
 		event := &newestFirst[i]
 		by, late := event.Details.For(event.Kind).ReleasedBy, stale[event.Token]
-		switch {
-		case event.Kind == events.NotCurrent:
-			stale[event.Token] = event
-		case by != events.Client{} && late != nil && late.Client == event.Client:
+		if by != (events.Client{}) && late != nil && late.Client == event.Client {
 			other := grouping.Client(lock.Holder{Name: by.Client, Addr: by.Address})
 			in.Harms = append(in.Harms, &problems.Harm{
 				Call:    e.callOf(event.Key, holderOf(event), event.Token, event.At/1000, late.At/1000),
@@ -106,9 +108,13 @@ func (e *Evidence) addLateRequests(in *problems.Input, unread problems.Span) {
 		h := expired[r.Token]
 		h.Loss = cmp.Or(lossOf(r.Loss()), h.Loss, problems.Loss{Why: problems.CameLate})
 		if workEnded := r.To/1000 - int64(r.Waited); r.Waited > 0 && workEnded < h.To {
-			in.Cleared[r.Token] = true
+			in.Cleared[overlapOf(r.Token)] = true
 		}
 	}
+}
+
+func overlapOf(token uint64) problems.Suspicion {
+	return problems.Suspicion{Symptom: problems.Overlap, Token: token}
 }
 
 // addTwins adds the holds that overlapped one with another spelling of their key.
@@ -124,7 +130,9 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 	oldest, end := 1000*(in.Now-problems.Lookback), 1000*in.Now+999
 	from := max(e.searchedTo, oldest)
 	found, until := e.History.Overlaps(from, end, e.Holdings)
-	isKept := func(o history.Event) bool { return oldest <= o.At && o.At <= from && !in.Cleared[o.Token] }
+	isKept := func(o history.Event) bool {
+		return oldest <= o.At && o.At <= from && !in.Cleared[overlapOf(o.Token)]
+	}
 	e.overlaps, e.searchedTo = append(filtered(e.overlaps, isKept), found...), min(until, end-1000*recordDelay)
 	if excess := len(e.overlaps) - maxOverlaps; excess > 0 {
 		e.missing = append(e.missing, problems.Span{From: e.overlaps[0].At / 1000, To: e.overlaps[excess].At / 1000})
@@ -136,10 +144,11 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 	for i := range e.overlaps {
 		o := &e.overlaps[i]
 		other := grouping.Client(lock.Holder{Name: o.Late.Overlap.Client, Addr: o.Late.Overlap.Address})
-		loss := lossOf(o.Late.Loss, o.Late.LossTime)
+		known := &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other}
+		known.Loss = lossOf(o.Late.Loss, o.Late.LossTime)
 		in.Harms = append(in.Harms, &problems.Harm{
 			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At/1000),
-			Symptom: problems.Overlap, Known: &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other, Loss: loss},
+			Symptom: problems.Overlap, Known: known,
 		})
 	}
 }

@@ -65,13 +65,15 @@ func TestOnlyWorkThatHadEndedInTimeRefutesAnOverlap(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLosses()
 			l.expire(1)
-			next := lock.Holder{Name: "other php[1]"}
-			l.after(time.Second, events.Event{Kind: events.Released, Token: 2, Held: 900 * time.Millisecond, Holder: next})
+			next := events.Event{Kind: events.Released, Token: 2, Held: 900 * time.Millisecond}
+			next.Holder.Name = "other php[1]"
+			l.after(time.Second, next)
 			l.after(time.Second, events.Event{Kind: events.NotCurrent, Token: 1, Text: "renewal"})
 			if got := l.judged(problems.Overlap); len(got) != 1 || got[0].Cause.Since == 0 {
 				t.Fatalf("got %+v", got)
 			}
-			l.after(0, events.Event{Kind: events.NotCurrent, Token: 1, Text: "release", Details: &events.Details{Idle: idle}})
+			said := &events.Details{Idle: idle}
+			l.after(0, events.Event{Kind: events.NotCurrent, Token: 1, Text: "release", Details: said})
 			if got := l.judged(problems.Overlap); len(got) != want {
 				t.Errorf("idle for %d ms: got %+v", idle, got)
 			}

@@ -162,7 +162,7 @@ func (e *Evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlie
 		}
 	}
 	if r.Token != 0 {
-		in.Cleared[r.Token] = true
+		in.Cleared[problems.Suspicion{Symptom: problems.RanAtOnce, Token: r.Token}] = true
 	}
 }
 

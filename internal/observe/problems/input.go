@@ -50,8 +50,8 @@ type Input struct {
 	Faults     []Fault
 	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
 	Commits    []Commit
-	Twins      []*Call         // holds that overlapped one with another spelling of their key, whether or not Holds has them
-	Cleared    map[uint64]bool // the tokens of the holds and runs that are known to have overlapped with no other
+	Twins      []*Call            // holds that overlapped one with another spelling of their key, whether or not Holds has them
+	Cleared    map[Suspicion]bool // those that the records have disproved
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]int64 // by client
 	Earlier    []*Episode       // the stored ones that may still go on
@@ -62,6 +62,12 @@ type Input struct {
 type Commit struct {
 	Span
 	Longest int64
+}
+
+// Suspicion is that the hold or run with a token has a safety symptom.
+type Suspicion struct {
+	Symptom Symptom
+	Token   uint64
 }
 
 // Call is a request or a hold, with the dimensions by which calls are compared.

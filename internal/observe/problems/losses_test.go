@@ -66,12 +66,19 @@ func TestALossHasItsRecordedReason(t *testing.T) {
 		cause, advice string
 		since         int64
 	}{
-		{Loss{ReachedMaximum, 20_000}, "web reached its maximum hold time after 20 s, and lost its lock.", "maximum", 100},
-		{Loss{GotNoAnswer, 7000}, "web lost its lock, because no server answered its renewals for 7 s.", "network", 120},
+		{
+			Loss{ReachedMaximum, 20_000}, "web reached its maximum hold time after 20 s, and lost its lock.",
+			"raise the holder's maximum", 100,
+		},
+		{
+			Loss{GotNoAnswer, 7000}, "web lost its lock, because no server answered its renewals for 7 s.",
+			"network", 120,
+		},
 		{Loss{StoodStill, 0}, "web lost its lock, because its process stood still.", "CPU limit", 120},
 		{
 			Loss{Why: CameLate},
-			"web renewed once, but then the renewals stopped and its lease of 10 s expired, although it was still running.",
+			"web renewed once, but then the renewals stopped and its lease of 10 s expired, " +
+				"although it was still running.",
 			"doesn't renew", 120,
 		},
 		{Loss{}, "web renewed once, but then the renewals stopped and its lease of 10 s expired.", "crashed", 120},
@@ -106,7 +113,9 @@ func TestTheReasonIsThatOfMostOfTheCulpritsLosses(t *testing.T) {
 }
 
 func TestAnOutageTakesNoLossThatItsHolderExplainsOtherwise(t *testing.T) {
-	for why, want := range map[LossReason]CauseKind{"": Outage, GotNoAnswer: Outage, ReachedMaximum: NoRenewal, StoodStill: NoRenewal} {
+	for why, want := range map[LossReason]CauseKind{
+		"": Outage, GotNoAnswer: Outage, ReachedMaximum: NoRenewal, StoodStill: NoRenewal,
+	} {
 		var s scene
 		h := s.expire("web", 1, 100, 110)
 		h.Loss.Why = why
@@ -123,8 +132,14 @@ func TestAFailedRunExplainsItsEndingAndItsHosts(t *testing.T) {
 		ending        Cause
 		cause, advice string
 	}{
-		{"a", Cause{Reason: "signalled", Code: 9}, "On a, the last run was ended by SIGKILL (signal 9) after 2 s.", "memory"},
-		{"a", Cause{Reason: "signalled", Code: 30}, "On a, the last run was ended by signal 30 after 2 s.", "--keep-output"},
+		{
+			"a", Cause{Reason: "signalled", Code: 9},
+			"On a, the last run was ended by SIGKILL (signal 9) after 2 s.", "memory",
+		},
+		{
+			"a", Cause{Reason: "signalled", Code: 30},
+			"On a, the last run was ended by signal 30 after 2 s.", "--keep-output",
+		},
 		{
 			"a a", Cause{Reason: "failed", Code: 137},
 			"All failures were on a, and the last run ended with exit code 137 after 2 s, " +

@@ -46,7 +46,7 @@ func (j *judgment) intervalOf(holds []*Hold) int64 {
 		return 0
 	}
 	for _, e := range j.Earlier {
-		if e.Symptom == Repeated && e.place() == holds[0].Key {
+		if e.Symptom == Repeated && e.Cause.Was > 0 && e.place() == holds[0].Key {
 			return int64(e.Cause.Was)
 		}
 	}
@@ -86,8 +86,8 @@ func isIrregular(holds []*Hold, interval int64) bool {
 	return !first.IsRun && irregular > 1 && regular < clearlyMost*(regular+irregular)
 }
 
-// heldInTurn reports whether a program has waited for its own long holds of a key that was unused before, as when a queue
-// delivers a slow task again. Only the program knows whether they did the same work, so it is no safety finding.
+// heldInTurn reports whether a program has waited for its own long holds of a key that was unused before, as when a
+// queue delivers a slow task again. Only the program knows whether they did the same work, so it is no safety finding.
 func (c *comparison) heldInTurn(blockers blame, harms []*Harm) (cause Cause, isFound bool) {
 	key, program := mainValue(blockers, byKey, nearlyAll), mainValue(harms, byProgram, nearlyAll)
 	isOfOtherUse := func(h *Hold) bool { return h.To < c.From || h.Program != program || h.IsRun || h.Slots > 1 }

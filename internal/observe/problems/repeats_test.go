@@ -78,9 +78,9 @@ func TestARunThatIsClearedRefutesOnlyItsOwnOverlap(t *testing.T) {
 	inFakeTime(t, "two runs at once", func(t *testing.T, r *replay) {
 		r.harm(RanAtOnce, "a", "job", 10, 10).Known = &Cause{Kind: NoLock, Token: 7}
 		r.wantOne(t, 30, NoLock, false)
-		r.Harms, r.Cleared = nil, map[uint64]bool{8: true}
+		r.Harms, r.Cleared = nil, map[Suspicion]bool{{RanAtOnce, 8}: true, {Overlap, 7}: true}
 		r.wantOne(t, 60, NoLock, false)
-		r.Cleared[7] = true
+		r.Cleared[Suspicion{RanAtOnce, 7}] = true
 		r.wantNone(t, 90)
 	})
 }

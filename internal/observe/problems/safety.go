@@ -89,7 +89,7 @@ func (f *follower) follow(e *Episode) {
 		e.CurrentUntil = e.To + min(interval, maxSuspicion) + Period + Step
 		isRefuted = len(holds) > 0 && isIrregular(holds, interval)
 	default:
-		isRefuted = f.Cleared[e.Cause.Token] && e.size() == 1
+		isRefuted = f.Cleared[Suspicion{e.Symptom, e.Cause.Token}] && e.size() == 1
 	}
 	e.Withdrawn = isRefuted && e.Noticed >= f.Now-Lookback
 }

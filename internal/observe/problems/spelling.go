@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
@@ -16,6 +17,8 @@ const (
 	// spellingPlaces is for how many keys a TwinFinder remembers the last hold, and maxTwins how many holds it keeps.
 	spellingPlaces = 2048
 	maxTwins       = 1024
+	// leastLongID is the length from which two IDs don't differ only in their case by chance.
+	leastLongID = 7
 )
 
 // spokenForm returns a hash that is the same for keys which differ only in their case, their separators and the leading
@@ -48,7 +51,38 @@ func spokenForm(key string) (hash uint64) {
 }
 
 // areTwins reports whether two holds, whose keys have one spoken form, should have excluded each other.
-func areTwins(a, b *Call) bool { return a.Key != b.Key && a.Process != b.Process && a.Overlaps(b.Span) }
+func areTwins(a, b *Call) bool {
+	areRivals := a.Key != b.Key && a.Namespace == b.Namespace && a.Process != b.Process && a.Overlaps(b.Span)
+	return areRivals && meaningOf(a.Key) == meaningOf(b.Key)
+}
+
+var (
+	keySegment = lazy.MustCompile(`[^:/]+`)
+	// keyWord includes a dot before a word, because the zeros of a fraction count.
+	keyWord = lazy.MustCompile(`\.?[^-_.]+`)
+	// randomWord has a digit too near its start to be a name with a number.
+	randomWord = lazy.MustCompile(`^\D{0,3}\d`)
+)
+
+// meaningOf is stricter and slower than spokenForm. It keeps the zeros within an ID, and the case of an ID that is short
+// or has both cases, because such an ID can be in base 62.
+func meaningOf(key string) string {
+	var meaning strings.Builder
+	for _, segment := range keySegment.FindAllString(key, -1) {
+		for _, word := range keyWord.FindAllString(segment, -1) {
+			word, followsDot := strings.CutPrefix(word, ".")
+			hasOneCase := word == strings.ToLower(word) || word == strings.ToUpper(word)
+			switch {
+			case strings.Trim(word, "0123456789") == "" && !followsDot:
+				word = strings.TrimLeft(word, "0")
+			case !randomWord.MatchString(word), hasOneCase && len(segment) >= leastLongID:
+				word = strings.ToLower(word)
+			}
+			meaning.WriteString(word)
+		}
+	}
+	return meaning.String()
+}
 
 // TwinFinder compares each hold with the last one of a similar key, because a sample of a busy pattern would rarely
 // have both. Its zero value is ready for use.

@@ -12,10 +12,16 @@ func TestOnlyCaseSeparatorsAndLeadingZerosAreSpelling(t *testing.T) {
 		{"order:4711", "Order/4711"}: true, {"order:4711", "order:00004711"}: true, {"user_id:7", "userId7"}: true,
 		{"x:0a1b2c3d-00ff", "x:0A1B2C3D-00FF"}: true, {"ärger", "Ärger"}: true, {"shard:0", "shard:00"}: true,
 		{"a:1:23", "a:12:3"}: false, {"a:10", "a:1"}: false, {"a:101", "a:11"}: false, {"shard:0", "shard"}: false,
-		{"chat:-5", "chat:5"}: false, {"pay:1:2", "pay:2:1"}: false,
+		{"chat:-5", "chat:5"}: false, {"pay:1:2", "pay:2:1"}: false, {"link:3fa", "link:3fA"}: false,
+		{"link:3fa", "link:3FA"}: false, {"v:3fAxxxxxxx", "v:3faxxxxxxx"}: false, {"tile:52.05", "tile:52.5"}: false,
+		{"bucket:01a2", "bucket:1a02"}: false, {"Shard7", "shard7"}: true, {"Order-47", "order.47"}: true,
 	} {
-		if got := spokenForm(pair[0]) == spokenForm(pair[1]); got != want {
+		a, b := Call{Key: pair[0], Process: "a"}, Call{Key: pair[1], Process: "b"}
+		if got := spokenForm(a.Key) == spokenForm(b.Key) && areTwins(&a, &b); got != want {
 			t.Errorf("%q: got %v", pair, got)
+		}
+		if b.Namespace = "other/"; areTwins(&a, &b) {
+			t.Errorf("%q: they are twins across namespaces", pair)
 		}
 	}
 }

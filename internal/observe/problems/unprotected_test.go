@@ -89,7 +89,8 @@ func TestAChangedKeyIsCurrentWhileBothKeysAreInUse(t *testing.T) {
 			first := r.wantOne(t, 1050, KeyChanged, true)
 			r.wantOne(t, 3600, KeyChanged, true)
 			last := r.wantOne(t, 3690, KeyChanged, false)
-			if last.ID != first.ID || last.Cause.Client != "new" || last.From != first.From || last.To < start+3590*second {
+			isSame := last.ID == first.ID && last.Cause.Client == "new" && last.From == first.From
+			if !isSame || last.To < start+3590*second {
 				t.Errorf("%+v became %+v", first, last)
 			}
 		})
