@@ -122,7 +122,24 @@ func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
 func (j *judgment) waitedForCommits(h *Hold, usual int64) bool {
 	excess := h.Length() - usual
 	explains := func(c Commit) bool { return 2*float64(c.Longest) >= clearlyMost*float64(excess) && c.Overlaps(h.Span) }
-	return excess >= holdMargin && slices.ContainsFunc(j.Commits, explains)
+	return excess >= holdMargin && slices.ContainsFunc(j.delays, explains)
+}
+
+// delaysOf returns by how much each commit time exceeded the median of the earlier ones. A disk that is always slow
+// is already a part of the usual hold.
+func delaysOf(commits []Commit) (delays []Commit) {
+	var earlier []int64 // sorted
+	byStart := func(a, b Commit) int { return cmp.Compare(a.From, b.From) }
+	for _, c := range slices.SortedFunc(slices.Values(commits), byStart) {
+		var usual int64
+		if len(earlier) > 0 {
+			usual = earlier[(len(earlier)-1)/2]
+		}
+		delays = append(delays, Commit{c.Span, c.Longest - usual})
+		at, _ := slices.BinarySearch(earlier, c.Longest)
+		earlier = slices.Insert(earlier, at, c.Longest)
+	}
+	return delays
 }
 
 // holdsOf divides a pattern's holds during the span into the culprit's and those of its program's other clients.

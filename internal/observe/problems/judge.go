@@ -27,6 +27,7 @@ type judgment struct {
 	waits   map[string][]*Harm // by process
 	blocked map[string][]*Hold // the holds of each key for which somebody has waited
 	named   map[uint64]*Hold   // by token, those that the server has named as a wait's cause
+	delays  []Commit           // each has only its excess over the usual commit
 }
 
 // Judge returns the episodes that reach into the revisable time, the gravest first. New ones have no IDs yet, and
@@ -58,7 +59,7 @@ func Judge(in *Input) (found []*Episode, omitted []Span) {
 func newJudgment(in *Input) *judgment {
 	holds := slices.Clone(in.Holds)
 	slices.SortFunc(holds, byEnd)
-	j := &judgment{Input: in, holds: groupBy(holds, byPattern)}
+	j := &judgment{Input: in, holds: groupBy(holds, byPattern), delays: delaysOf(in.Commits)}
 
 	harms := slices.Clone(in.Harms)
 	for _, list := range j.holds {

@@ -52,7 +52,7 @@ func evidenceOfRise(before, during tally, least float64) float64 {
 }
 
 // rises returns the times in which the marked calls were a much larger share of all calls than before.
-// It is the only test for "unusual": errors, failed tries, waits, hold times and settings all use it.
+// Errors, failed tries, short waits, hold times and settings all use it.
 func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
 	first := (j.Now - Lookback) / Step
 	steps := make([]tally, Lookback/Step+1)

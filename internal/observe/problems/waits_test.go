@@ -227,20 +227,23 @@ func TestStragglersChangeNeitherTheCauseNorItsFigures(t *testing.T) {
 
 func TestSlowCommitsAreNotBlamedOnTheProgram(t *testing.T) {
 	const ofProgram = "The holds of shop took 1.3 s instead of 40 ms."
-	for commit, want := range map[Commit]string{
-		{Span{start + 600*second, start + 660*second}, 600}: "The server's commits were slow at that time.",
-		{Span{start + 600*second, start + 660*second}, 200}: ofProgram,
-		{Span{start + 500*second, start + 590*second}, 600}: ofProgram,
+	for longest, want := range map[[3]int64]string{ // long before, just before, and meanwhile
+		{5, 5, 600}:     "The server's commits were slow at that time.",
+		{5, 5, 200}:     ofProgram,
+		{5, 600, 5}:     ofProgram,
+		{600, 600, 600}: ofProgram,
 	} {
 		var s scene
 		s.work("shop", oldPods, "bin:1", 0, 600, 3, 0.04)
 		s.slowDown(oldPods, 600, 1.3)
-		s.Commits = []Commit{commit}
+		for i, from := range []int64{start, start + 500*second, start + 600*second} {
+			s.Commits = append(s.Commits, Commit{Span{from, from + minute}, longest[i]})
+		}
 		s.wantCause(t, 700, want)
 		found, _ := Judge(&s.Input)
 		isChange := len(where(found, func(e *Episode) bool { return e.Symptom == HoldsChanged })) > 0
 		if isChange != (want == ofProgram) {
-			t.Errorf("with commits of %d ms, longer holds are listed: %v", commit.Longest, isChange)
+			t.Errorf("with commits of %v ms, longer holds are listed: %v", longest, isChange)
 		}
 	}
 }

@@ -79,9 +79,9 @@ func (p Part) Harm() string {
 		return "The job needed attention."
 	case atLeast:
 		count = "at least " + count
-	case len(p) == 1 && p[0].hasTotals() && p[0].IsTotalRough:
+	case len(p) == 1 && p[0].hasTotals() && p[0].IsTotalRough && sum.Of > sum.N:
 		count = fmt.Sprintf("%d of about %s", sum.N, recent.Count(int(sum.Of), w.unit))
-	case len(p) == 1 && p[0].hasTotals() && sum.Of > 1:
+	case len(p) == 1 && p[0].hasTotals() && !p[0].IsTotalRough && sum.Of > 1:
 		count = fmt.Sprintf("%d of %s", sum.N, recent.Count(int(sum.Of), w.unit))
 	}
 	text := capitalized(strings.Replace(w.harm, "N", count, 1))
