@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -198,4 +199,22 @@ func TestARangeWithoutAnEndHasTheProblemsWhoseStartIsUnknown(t *testing.T) {
 		r := p.Run("status", "--since", fmt.Sprint("@", p.from/1000), "--node", "a.example:5226")
 		wantWords(t, r, exitcode.OK, "now Long waits: stock", fmt.Sprintf("id=w&during=%d-%d", now+2000, now+2001))
 	})
+}
+
+func TestAListSaysHowManyRowsItLeavesOutOrThatItHasNone(t *testing.T) {
+	style := listStyle{zone: time.UTC, namesRange: true, onlyLocks: true, most: 2}
+	l := problemList{From: 1000, To: 9000, Now: 9000}
+	for rows, want := range map[int]string{
+		0: "\nNO LOCK PROBLEMS FOUND FROM 00:00:01 TO 00:00:09 (UTC)\n",
+		2: "  They failed.\n",
+		5: "  They failed.\n          The console lists 3 more.\n",
+	} {
+		row := problemRow{Row: recent.Row{Brief: recent.Brief{Title: "Timeouts", Summary: "They failed."}}}
+		l.Rows = slices.Repeat([]problemRow{row}, rows)
+		var got strings.Builder
+		l.print(&got, style)
+		if !strings.HasSuffix(got.String(), want) || strings.Count(got.String(), "Timeouts") != min(rows, 2) {
+			t.Errorf("%d rows: got %q", rows, &got)
+		}
+	}
 }
