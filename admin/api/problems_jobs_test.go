@@ -53,3 +53,17 @@ func TestOnlyAFailedRunWithOutputSaysToReadIt(t *testing.T) {
 		})
 	}
 }
+
+func TestAFailedRunThatMadeOthersWaitCountsOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		c, token := w.startRun("backup")
+		w.acquire(w.pod("report"), "backup", 2*time.Second)
+		time.Sleep(5 * time.Second)
+		w.endRun(c, "backup", token, wire.Options{Outcome: wire.OutcomeFailed, Exit: 1})
+		time.Sleep(5 * time.Second)
+		if got := w.rowTitled("Job failed"); got.Count != 1 {
+			t.Errorf("got %q", got.line())
+		}
+	})
+}

@@ -28,7 +28,8 @@ func (s *Store) Evidence(from, to int64) (found Evidence) {
 	topics := []Topic{TopicWait, TopicRejection, TopicFailure, TopicLost}
 	for _, e := range log {
 		isOfEndedGrant := e.Kind == events.Released || e.Kind == events.NotCurrent
-		isWanted := e.Key != "" && (isOfEndedGrant || slices.Contains(topics, e.Topic()))
+		isCopy := e.Kind == kindHold // of a failed run or a lost lock, which has an event of its own
+		isWanted := e.Key != "" && !isCopy && (isOfEndedGrant || slices.Contains(topics, e.Topic()))
 		if isWanted && from <= e.ended() && e.ended() <= to {
 			found.Events = append(found.Events, *e)
 		}
