@@ -26,7 +26,8 @@ func (s *Stores) StartCollecting(locks *service.Service, serves func() bool, hea
 
 // lastLeader returns when a leader was last seen serving before a leadership of this node, or zero.
 //
-// The history owns the outages. Raft's last contact is more exact, but unknown after a restart, and a vote renews it too.
+// The history owns the outages. Raft's last contact is more exact, but unknown after a restart, and a vote renews
+// it too.
 func (s *Stores) lastLeader(leadership, heard time.Time) time.Time {
 	outage, found := s.History.OutageUntil(leadership)
 	if ended := s.History.Outages(leadership.Add(-time.Second).UnixMicro()); len(ended) > 0 {

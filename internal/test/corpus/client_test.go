@@ -116,7 +116,7 @@ func (c *process) restart() {
 	c.mu.Unlock()
 	for _, g := range held {
 		if g.terms.options.Job {
-			g.finishRun(terminated)
+			c.stage.spawn(func() { g.finishRun(terminated) })
 			continue
 		}
 		g.abandon(lost)

@@ -176,38 +176,24 @@ func (o *outcome) objection(t *truth) string {
 	return ""
 }
 
-// shortened returns the workload without its background and with less time around its fault.
-func (w workload) shortened() workload {
-	length := min(w.length, 16*time.Minute)
-	return w.beside().timed(min(w.lead, time.Minute), length, min(w.tail, 30*time.Second))
-}
-
 func hasRaceDetector() bool {
 	info, ok := debug.ReadBuildInfo()
 	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
-func TestEachStoryDoesWhatItDeclares(t *testing.T) {
-	for _, w := range workloads() {
-		isTooSlow := len(w.stories) > 1 || hasRaceDetector() && w.name != "outage"
-		if isTooSlow {
-			continue
+func TestTheSeedDecidesEverythingThatTheClientsDo(t *testing.T) {
+	w := usual(story{"batch", blockingBatch}).timed(0, time.Minute, 0)
+	recordOf := func(seed uint64) (requests []string) {
+		o := w.play(t, undisturbed, seed)
+		for _, l := range o.ledgers {
+			for _, r := range l.requests {
+				requests = append(requests, fmt.Sprint(r.from.UnixNano(), r.to.UnixNano(), r.key, r.pod.host))
+			}
 		}
-		t.Run(w.name, func(t *testing.T) {
-			o := w.shortened().play(t, undisturbed, 1)
-			checkTruth(t, &o, 1)
-		})
+		return requests
 	}
-}
-
-func TestTheSeedDecidesNamesAndTimes(t *testing.T) {
-	w := usual(story{"batch", blockingBatch}).beside().timed(0, time.Minute, 0)
-	truthOf := func(seed uint64) string { // goroutines that start together draw in any order, so counts can differ
-		found := w.play(t, undisturbed, seed).truths[0]
-		return fmt.Sprint(found.staged, found.cause.culprits()[0].host)
-	}
-	first, again, other := truthOf(1), truthOf(1), truthOf(2)
-	if first != again || first == other {
-		t.Errorf("seed 1 gave %q and %q, and seed 2 gave %q", first, again, other)
+	first := recordOf(1)
+	if !slices.Equal(first, recordOf(1)) || slices.Equal(first, recordOf(2)) {
+		t.Error("seed 1 must give the same requests each time, and seed 2 others")
 	}
 }

@@ -30,8 +30,10 @@ func meaningsOf(r *row, unit string) [][]symptom {
 
 var (
 	failedTitle = regexp.MustCompile(`(?i)error|fail`)
-	// shareOfAll matches "4 of 11 requests".
-	shareOfAll = regexp.MustCompile(`(\d[\d,]*) of (\d[\d,]*) (request|hold|run)s`)
+	// shareOfAll matches "4 of 11 requests" and "4 of about 900 requests".
+	shareOfAll = regexp.MustCompile(`(\d[\d,]*) of (about )?(\d[\d,]*) (request|hold|run)s`)
+	// explainedShare matches "That explains 10 of 15".
+	explainedShare = regexp.MustCompile(`explains (\d[\d,]*) of`)
 )
 
 // bounds are the lowest and the highest number that the ledger allows.
@@ -122,25 +124,56 @@ func (o *outcome) countAll(s *scope, unit string) (b bounds) {
 // figure is a number in a row.
 type figure struct {
 	count   int
-	of      int // 0 unless it is a share
+	of      int  // 0 unless it is a share
+	isRough bool // the total is an estimate
 	unit    string
 	atLeast bool
 }
 
-// figuresOf returns a row's count, and the first share in its summary. Later ones may describe a baseline.
+// figuresOf returns a row's count, and the first share in its summary. Later ones describe a baseline, or only
+// the latest repeat.
 func figuresOf(r *row) (list []figure) {
 	if r.Count > 0 {
 		list = append(list, figure{count: r.Count, unit: r.Unit, atLeast: r.AtLeast})
 	}
-	if match := shareOfAll.FindStringSubmatch(r.Summary); match != nil {
-		list = append(list, figure{count: numberIn(match[1]), of: numberIn(match[2]), unit: match[3]})
+	whole, _, _ := strings.Cut(r.Summary, "Still happening:")
+	if match := shareOfAll.FindStringSubmatch(whole); match != nil {
+		share := figure{count: numberIn(match[1]), of: numberIn(match[3]), isRough: match[2] != "", unit: match[4]}
+		list = append(list, share)
 	}
 	return list
 }
 
 func numberIn(text string) int {
-	n, _ := strconv.Atoi(strings.ReplaceAll(text, ",", "")) // shareOfAll has checked it
+	n, _ := strconv.Atoi(strings.ReplaceAll(text, ",", "")) // a regular expression has checked it
 	return n
+}
+
+// fitsTotal allows an estimate to be off by a quarter.
+func (f figure) fitsTotal(b bounds) bool {
+	if f.isRough {
+		b = bounds{b.low - b.low/4, b.high + b.high/4}
+	}
+	return b.allow(f.of, false)
+}
+
+// overstatedShare describes a culprit that is said to explain more timeouts than it had a part in, or returns "".
+func (o *outcome) overstatedShare(r *row) string {
+	match := explainedShare.FindStringSubmatch(r.Summary)
+	if match == nil || r.Title != "Timeouts" {
+		return ""
+	}
+	isBlamed := func(p *pod) bool { return mentions(r.Summary, p.program.word) }
+	during, blocked := r.span(o.readAt).widened(countMargin), 0
+	for _, l := range o.ledgers {
+		for _, h := range l.harms {
+			blocked += oneIf(h.symptom == timedOut && h.overlaps(during) && slices.ContainsFunc(h.by, isBlamed))
+		}
+	}
+	if numberIn(match[1]) <= blocked {
+		return ""
+	}
+	return fmt.Sprintf("it says that the culprit explains %s timeouts, but it blocked only %d", match[1], blocked)
 }
 
 // isRight reports whether any reading of a row makes a figure true.
@@ -148,7 +181,7 @@ func (o *outcome) isRight(f figure, scopes []scope, meanings [][]symptom) bool {
 	for i := range scopes {
 		s := &scopes[i]
 		hasCount := func(symptoms []symptom) bool { return o.countHarms(s, symptoms).allow(f.count, f.atLeast) }
-		hasTotal := f.of == 0 || o.countAll(s, f.unit).allow(f.of, false)
+		hasTotal := f.of == 0 || f.fitsTotal(o.countAll(s, f.unit))
 		if hasTotal && slices.ContainsFunc(meanings, hasCount) {
 			return true
 		}

@@ -82,6 +82,7 @@ func (p *pod) watch(key string, period, d time.Duration) {
 		})
 	}
 	report()
+	s.addHold(&call{span{began, began.Add(d)}, key, p})
 	s.spawn(func() { s.workOn(key, key, p, d) })
 	for time.Since(began) < d {
 		s.sleep(min(reportPause, d-time.Since(began)))

@@ -1,7 +1,6 @@
 package corpus
 
 import (
-	"fmt"
 	"strings"
 	"time"
 )
@@ -85,24 +84,4 @@ func secondBlocker(s *stage) *truth {
 	s.at(s.begin, func() { first.pick().hold(keys.known[0], within(time.Minute), time.Until(s.finish)) })
 	s.at(s.begin.Add(40*time.Second), func() { second.pick().hold(keys.known[1], within(time.Minute), half) })
 	return &truth{symptom: timedOut, cause: cause{programs: []*program{first}, onPage: []*program{second}}}
-}
-
-// jobPerTenant is a Kubernetes CronJob whose pods each work for one tenant. At first, there is only one. All tenants
-// have the same IDs.
-func jobPerTenant(s *stage) *truth {
-	job, prefix, tenants := s.programOn(deployment, 0), s.key(), []string{"NL-ZAP", "AT-ALP", "DE-VLT", "FR-ION"}
-	s.every(3*time.Minute, func(tick time.Time) {
-		job.replicaSet = fmt.Sprint(tick.Unix() / 60)
-		p, tenant := job.add(), tenants[0]
-		if tick.After(s.begin) {
-			tenant = tenants[s.between(1, len(tenants)-1)]
-		}
-		for location := range s.between(25, 60) {
-			key := fmt.Sprintf("%s/%s/location/LOC%d", prefix, tenant, 100_000+7*location)
-			p.hold(key, within(5*time.Second), s.typically(400*ms))
-		}
-		p.exit()
-	})
-	s.noteChange()
-	return nil
 }

@@ -93,9 +93,7 @@ func (c *process) acquire(key string, t terms) *grant {
 
 	g := &grant{process: c, token: a.Token, terms: t, leaseEnd: time.Now().Add(t.lease)}
 	g.hold = &call{span{time.Now(), time.Now().Add(forever)}, key, c.pod}
-	c.stage.mu.Lock()
-	c.stage.ledger.holds[key] = append(c.stage.ledger.holds[key], g.hold)
-	c.stage.mu.Unlock()
+	c.stage.addHold(g.hold)
 	c.mu.Lock()
 	c.held = append(c.held, g)
 	c.mu.Unlock()

@@ -285,6 +285,26 @@ func namedArticles(s *stage) *truth {
 	return nil
 }
 
+// jobPerTenant is a Kubernetes CronJob whose pods each work for one tenant. At first, there is only one. All tenants
+// have the same IDs.
+func jobPerTenant(s *stage) *truth {
+	job, prefix, tenants := s.programOn(deployment, 0), s.key(), []string{"NL-ZAP", "AT-ALP", "DE-VLT", "FR-ION"}
+	s.every(3*time.Minute, func(tick time.Time) {
+		job.replicaSet = fmt.Sprint(tick.Unix() / 60)
+		p, tenant := job.add(), tenants[0]
+		if tick.After(s.begin) {
+			tenant = tenants[s.between(1, len(tenants)-1)]
+		}
+		for location := range s.between(25, 60) {
+			key := fmt.Sprintf("%s/%s/location/LOC%d", prefix, tenant, 100_000+7*location)
+			p.hold(key, within(5*time.Second), s.typically(400*ms))
+		}
+		p.exit()
+	})
+	s.noteChange()
+	return nil
+}
+
 // healthyJobs has six jobs on three hosts. Some run on one host, some on whichever is first, and some without a lock.
 func healthyJobs(s *stage) *truth {
 	periods := []time.Duration{time.Minute, 5 * time.Minute}

@@ -1,6 +1,7 @@
 package corpus
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -14,8 +15,9 @@ const spokenTime = `(\d[\d.]* (?:ms|s|min|h)\b(?: \d+ (?:s|min)\b)?)`
 // These match the hold times in a summary, and the usual time if it follows.
 var (
 	usualTime   = `(?:(?: on average)?,? instead of (?:the usual )?` + spokenTime + `)?`
-	typicalHold = regexp.MustCompile(`(?i)holds (?:of .*? )?took ` + spokenTime + usualTime)
-	singleHold  = regexp.MustCompile(`kept one hold on .*? for ` + spokenTime + usualTime)
+	typicalHold = regexp.MustCompile(`(?i)(?:holds (?:of .*? )?took|typical hold took|held \S+ for about) ` +
+		spokenTime + usualTime)
+	singleHold = regexp.MustCompile(`kept (?:one hold|\d+ holds) on .*? for (?:about )?` + spokenTime + usualTime)
 )
 
 // fitsTime reports whether a stated time is within a quarter of a measured one. It also allows for a commit.
@@ -39,7 +41,7 @@ type timedHold struct {
 // list was read.
 func (o *outcome) holdsOf(r *row) (onKeys []timedHold, ofPrograms map[*program][]timedHold) {
 	ofPrograms = map[*program][]timedHold{}
-	hasKey := matcherOf(append([]string{r.Where}, r.Keys...)...)
+	hasKey := r.keyMatcher()
 	harms := map[string][]span{}
 	for _, l := range o.ledgers {
 		for _, h := range l.harms {
@@ -174,7 +176,8 @@ func misfit(text string, measured []time.Duration) string {
 	if slices.ContainsFunc(measured, func(d time.Duration) bool { return fitsTime(stated, d) }) {
 		return ""
 	}
-	closest := slices.MinFunc(measured, func(a, b time.Duration) int { return int((a - stated).Abs() - (b - stated).Abs()) })
+	byDistance := func(a, b time.Duration) int { return cmp.Compare((a - stated).Abs(), (b - stated).Abs()) }
+	closest := slices.MinFunc(measured, byDistance)
 	return fmt.Sprintf("it says that holds took %s, but the closest that the clients measured is %v", text,
 		closest.Round(ms))
 }

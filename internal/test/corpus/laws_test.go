@@ -14,6 +14,10 @@ const (
 	trueNumber law = "number"
 	trueTense  law = "tense"
 	sameLink   law = "link"
+
+	// These are aims, which a row may miss by saying less.
+	namedCause law = "finding"
+	cleanList  law = "list"
 )
 
 var laws = []law{trueCause, trueNumber, trueTense, sameLink}
@@ -40,6 +44,7 @@ func (v *verdict) checkRows(o *outcome) {
 		r := &o.rows[i]
 		v.addMistake(o, trueCause, r, o.wrongCause(r))
 		v.addCounts(o, r)
+		v.addMistake(o, trueNumber, r, o.overstatedShare(r))
 		v.addMistake(o, trueNumber, r, o.wrongHoldTime(r))
 		if o.isStale(r) {
 			v.addMistake(o, trueTense, r, "it is marked as current, but has ended")
@@ -82,9 +87,11 @@ func (o *outcome) isStale(r *row) bool {
 		about = append(about, o.added)
 	}
 	hasEnded := func(t *truth) bool { return !t.ongoing && o.readAt.Sub(t.span().to) > staleAfter }
-	// The return to normal is a change of its own, which may go on.
+	// The return to normal is a change of its own, which may go on, and can even do harm.
 	isReturn := func(t *truth) bool { return r.span(o.readAt).from.After(t.staged.to.Add(-time.Minute)) }
-	if r.Neutral && all(about, isReturn) {
+	hasKey, lately := r.keyMatcher(), span{o.readAt.Add(-staleAfter), o.readAt}
+	isHarmedLately := o.hasHarm(lately, func(h harm) bool { return h.symptom == waited && hasKey(h.key) })
+	if all(about, isReturn) && (r.Neutral || r.Kind == "waits" && isHarmedLately) {
 		return false
 	}
 	return r.Current && len(about) > 0 && all(about, hasEnded)
@@ -154,7 +161,7 @@ func (o *outcome) falseClaim(r *row, isAboutStory bool) string {
 			}
 		}
 	}
-	hasKey := matcherOf(append([]string{r.Where}, r.Keys...)...)
+	hasKey := r.keyMatcher()
 	isListedHarm := func(h harm) bool {
 		isOnPurpose := h.symptom == ranOut || h.symptom == stoodBy
 		return !isOnPurpose && (len(r.Keys) == 0 || hasKey(h.key))

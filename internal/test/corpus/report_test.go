@@ -82,30 +82,32 @@ func fraction(part, whole int) string {
 // writeReport writes each shortcoming, and then the totals.
 func writeReport(w io.Writer, verdicts []verdict) {
 	for i := range verdicts {
-		for _, text := range verdicts[i].shortcomings() {
-			fmt.Fprintf(w, "%s: %s\n", verdicts[i].name(), text)
+		for _, m := range verdicts[i].shortcomings() {
+			fmt.Fprintf(w, "%s: %s\n", verdicts[i].name(), m)
 		}
 	}
 	writeTotals(w, verdicts)
 }
 
-func (v *verdict) shortcomings() (list []string) {
+// shortcomings returns the mistakes, and the aims that were missed.
+func (v *verdict) shortcomings() (list []mistake) {
 	for _, f := range v.Findings {
 		if f.Grade != named && !f.NoTrace {
-			list = append(list, fmt.Sprintf("not named: %s is %s", f.Story, f.Grade))
+			list = append(list, mistake{Law: namedCause, Text: fmt.Sprintf("the cause of %s isn't named (%s)", f.Story, f.Grade)})
 		}
 	}
 	if v.IsHealthy && !v.IsClean {
-		list = append(list, "not clean")
+		list = append(list, mistake{Law: cleanList, Text: "a healthy workload has a row"})
 	}
-	for _, m := range v.Mistakes {
-		text := fmt.Sprintf("wrong %s: %s", m.Law, m.Text)
-		if m.OfAlert {
-			text += " (an open alert)"
-		}
-		list = append(list, text)
+	return append(list, v.Mistakes...)
+}
+
+func (m mistake) String() string {
+	text := fmt.Sprintf("wrong %s: %s", m.Law, m.Text)
+	if m.OfAlert {
+		text += " (an open alert)"
 	}
-	return list
+	return text
 }
 
 // writeTotals writes a line for each disturbance, and one for all of them.
@@ -170,8 +172,8 @@ func writeDetails(w io.Writer, o *outcome, v *verdict) {
 			writeRow(w, &one.rows[i], one.readAt)
 		}
 	}
-	for _, text := range v.shortcomings() {
-		fmt.Fprintln(w, text)
+	for _, m := range v.shortcomings() {
+		fmt.Fprintln(w, m)
 	}
 }
 

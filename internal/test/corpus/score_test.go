@@ -64,6 +64,10 @@ func matcherOf(patterns ...string) func(key string) bool {
 	return regexp.MustCompile("^(" + strings.Join(choices, "|") + ")$").MatchString
 }
 
+func (r *row) keyMatcher() func(key string) bool {
+	return matcherOf(append([]string{r.Where}, r.Keys...)...)
+}
+
 func (r *row) namesProgram(p *program) bool {
 	text := r.text()
 	return mentions(text, p.word) || slices.ContainsFunc(p.pods, r.namesPod)

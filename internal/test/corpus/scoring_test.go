@@ -135,6 +135,8 @@ func TestACountMustFitTheKeysThatItsRowNames(t *testing.T) {
 		{row{Where: "order:*", Count: 6, Unit: "lock"}, true},
 		{row{Where: "order:1", Summary: "4 of 10 requests timed out, against 0 of 99 requests before."}, false},
 		{row{Where: "order:1", Summary: "4 of 20 requests timed out."}, true},
+		{row{Where: "order:1", Summary: "4 of about 12 requests timed out."}, false},
+		{row{Where: "order:1", Summary: "4 of about 20 requests timed out."}, true},
 		{row{Where: "order:*", Count: 6, Unit: "request", Summary: "6 of 1,020 requests timed out."}, true},
 	} {
 		v := score(example(test.row))
@@ -156,6 +158,65 @@ func TestCurrentMeansStillHappening(t *testing.T) {
 			if got := mistakesOf(o, trueTense); (len(got) > 0) != (isOngoing != isCurrent) {
 				t.Errorf("ongoing %t, current %t: got %+v", isOngoing, isCurrent, got)
 			}
+		}
+	}
+}
+
+func TestAHoldTimeMustBeOneThatTheClientsMeasured(t *testing.T) {
+	for summary, isWrong := range map[string]bool{
+		"The holds of batch took 2 s instead of 100 ms.":    false,
+		"The holds of batch took 3 s instead of 100 ms.":    true,
+		"The holds of batch took 2 s instead of 274 ms.":    true,
+		"batch kept one hold on order:1 for 1.9 s.":         false,
+		"batch kept one hold on order:1 for 1 min 2 s.":     true,
+		"batch held order:1 for about 655 ms at a time.":    true,
+		"batch blocked them. That explains 6 of 6.":         false,
+		"shop blocked them. That explains 4 of 6 timeouts.": true,
+	} {
+		o := example(aboutOrders(summary))
+		l, before := o.ledgers[0], firstDay.Add(-5*time.Minute)
+		batch := l.programs[1].pods[0]
+		l.holds = map[string][]*call{"order:1": {
+			{span{before, before.Add(100 * ms)}, "order:1", batch},
+			{span{firstDay.Add(5 * time.Second), firstDay.Add(7 * time.Second)}, "order:1", batch},
+		}}
+		if got := mistakesOf(o, trueNumber); (len(got) > 0) != isWrong {
+			t.Errorf("%q: got %+v", summary, got)
+		}
+	}
+}
+
+func TestALinkMustKeepItsProblemAndItsCause(t *testing.T) {
+	other := aboutOrders(wholeCause)
+	other.Where, other.Summary = "cart:*", "Requests timed out."
+	pages := example(aboutOrders(wholeCause), aboutOrders("Requests timed out."), other).rows
+	for last, isWrong := range map[*row]bool{&pages[0]: false, &pages[1]: true, &pages[2]: true, nil: true} {
+		o, early := example(), pages[0]
+		early.HasPage, early.page, early.lastPage = true, &pages[0], last
+		o.earlier = []reading{{readAt: firstDay.Add(time.Minute), rows: []row{early}}}
+		if got := mistakesOf(o, sameLink); (len(got) > 0) != isWrong {
+			t.Errorf("%+v: got %+v", last, got)
+		}
+	}
+}
+
+func TestAPageHasTheTenseOfItsRow(t *testing.T) {
+	r := aboutOrders(wholeCause)
+	r.HasPage, r.page = true, &row{Current: true}
+	if got := mistakesOf(example(r), trueTense); len(got) != 1 {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestADisturbanceMayExplainOnlyARowOfItsOwn(t *testing.T) {
+	stall := span{firstDay.Add(5 * time.Second), firstDay.Add(9 * time.Second)}
+	for end, isWrong := range map[time.Time]bool{stall.to: false, firstDay.Add(time.Minute): true} {
+		r := aboutOrders("The commits were slow.")
+		r.From, r.To = stall.from.UnixMilli(), end.UnixMilli()
+		o := example(r)
+		o.added = &truth{ofServer: true, staged: stall, cause: cause{mechanisms: []mechanism{slowDisk}}}
+		if got := mistakesOf(o, trueCause); (len(got) > 0) != isWrong {
+			t.Errorf("until %v: got %+v", end, got)
 		}
 	}
 }

@@ -202,6 +202,7 @@ func (s *server) handOver(pause time.Duration) {
 
 // answerPeer answers a follower's request for the records.
 func (m *member) answerPeer(_ context.Context, _ replica.Member, _ string, query url.Values, into any) error {
+	time.Sleep(100 * time.Microsecond) // on the network, so the leader has done the work of the same tick
 	if m.isDead.Load() {
 		return errors.New("connection refused")
 	}

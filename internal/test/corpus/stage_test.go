@@ -260,6 +260,12 @@ func (s *stage) hasNewVersion() bool {
 	return slices.ContainsFunc(s.ledger.programs, func(p *program) bool { return p.version > 0 })
 }
 
+func (s *stage) addHold(h *call) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ledger.holds[h.key] = append(s.ledger.holds[h.key], h)
+}
+
 // note records a harm that has lasted until now.
 func (s *stage) note(what symptom, key string, victim *pod, since time.Time, by ...*pod) {
 	s.mu.Lock()
