@@ -124,7 +124,7 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 
 	openJob := func() {
 		w.to("/job?key=etl")
-		w.await("document.querySelector('.job-page .problem-list')") // it loads last, and moves the chart
+		w.await("document.querySelector('.job-page .durations')")
 	}
 
 	subtest("the header leads to a failing job, whose bars are durations", func(t *testing.T) {
