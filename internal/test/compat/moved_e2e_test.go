@@ -16,6 +16,8 @@ var moved = map[string]string{
 	"internal/kept":     "internal/base/statefile",
 	"internal/certs":    "internal/base/certs",
 	"internal/scope":    "internal/base/scope",
+
+	"internal/contention": "internal/observe/contention",
 }
 
 var (
