@@ -124,7 +124,7 @@ func TestDemoShowsEachScene(t *testing.T) {
 	d.visit("/job?key=backup-database", says("main tbody", `succeeded.*failed with exit code 1`))
 
 	t.Log("a burst closes admission")
-	explainsRejections := says("[data-kind=rejected]", `too many waiters.*\d+ attempts`)
+	explainsRejections := says("[data-kind=rejected]", `rejected \d+ .*too many waiters`)
 	d.visit("/history?q=flash-sale", says("main tbody tr", `web-1 flash-sale was rejected.*waiters`))
 	d.visit("/", explainsRejections)
 	d.visit("/traces?result=busy", "document.querySelector('.trace-chart .failure') && "+says(".why", `rejected`))
