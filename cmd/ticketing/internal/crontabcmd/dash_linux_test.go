@@ -43,13 +43,17 @@ func TestCheckNoticesWhereTheRealDashDiffersFromBash(t *testing.T) {
 		`[ $((10#$(date +\%d) \% 1)) = 0 ]`, "echo $((2 ** 3))", "echo $((i++))", "printf -v a b", "trap : SIGTERM",
 		`[ -n "$HOSTNAME" ] && echo ran`, "[ $UID -ge 0 ]",
 	}
-	notes := []string{"echo $((RANDOM + 1 > 1 || RANDOM > 0))", "echo ${UID}", "echo a{b,c}", "echo {1..3}", "echo -e a"}
+	notes := []string{
+		"echo $((RANDOM + 1 > 1 || RANDOM > 0))", "echo ${UID}", "echo a{b,c}", "echo {1..3}", "echo -e a", "true & disown",
+	}
 	same := []string{
 		"[ a = a ]", "[ == = == ]", "[ a != == ]", "[ -v = -v ]", "[ -d / -a -d / ]", "[ a -o b ]", "[ -v ]", "echo a == b",
 		"/usr/bin/test a == a", "env test a == a", "bash -c '[ a == a ] && echo {a,b}'", "awk 'BEGIN { print 1 == 1 }'",
 		`echo '${A:1} $RANDOM {a,b}' "{a,b} <<< |&" \$UID`, `echo ${A:-a/b} ${A#a} ${A\%c} ${#A} ${B:+a,b}`,
 		"((echo a) && (echo b))", "echo a >&2 2>&1", "echo $((1 - -1)) $((A_RANDOM + 1))", "HOSTNAME=a; echo $HOSTNAME",
 		"find / -maxdepth 0 -exec echo {} +", "echo source let a+=b", "{ echo a,b; }", "trap : TERM", "echo -n a",
+		"d10=08; echo $((${d10#0} + 1))", "set -- 08; echo $((${1#0} + 1))", `printf '\%s\%\%(ok)' 5`,
+		"SHELL=/bin/bash flock file -c '[ a == a ]'", "env SHELL=/bin/bash flock file -c 'source /dev/null'",
 	}
 
 	for _, group := range []struct {

@@ -23,12 +23,14 @@ type bashism struct {
 var dashPatterns = sync.OnceValue(func() (p struct {
 	toFileAndErrors, arrayOrAppend, echoOptions, bashSignal *regexp.Regexp
 	bashParameter, bashArithmetic, bashVariable, readsFile  *regexp.Regexp
+	inBraces                                                *regexp.Regexp
 }) {
 	p.toFileAndErrors = regexp.MustCompile(`^>&["']?[A-Za-z/.~]`)
 	p.arrayOrAppend = regexp.MustCompile(`^[A-Za-z_]\w*(=\(|\+=)`)
 	p.echoOptions = regexp.MustCompile(`^-n?e`)
 	p.bashSignal = regexp.MustCompile(`^-?SIG[A-Z]|^ERR$`)
 	p.bashParameter = regexp.MustCompile(`\$\{(![A-Za-z_]|#?\w+(\[|[/^,@]|:[^-=?+]))`)
+	p.inBraces = regexp.MustCompile(`\$\{[^{}]*\}`)
 	p.bashArithmetic = regexp.MustCompile(`\d#|\*\*|[A-Za-z_]\w*(\+\+|--)\s*[^\s\w($]`)
 	// A variable that only bash sets, unless a default follows.
 	p.bashVariable = regexp.MustCompile(
@@ -123,7 +125,8 @@ func (s *dashSearch) script(code script, env *environment) {
 func (s *dashSearch) launched(c command, env *environment) {
 	instead, isOfBash := bashWord(c.name())
 	if isOfBash && env.hasDash() && !strings.Contains(c.programs()[len(c.programs())-1].text, "/") {
-		s.found(bashism{what: c.name(), instead: instead, breaksEntry: true})
+		followsTheJob := c.name() == "disown" // which is running by then
+		s.found(bashism{what: c.name(), instead: instead, breaksEntry: !followsTheJob})
 	}
 	shell, code, inner := c.innerShell(env)
 	if inner == nil || code.isUnknown {
@@ -207,7 +210,7 @@ func (c command) bashArguments() bashism {
 		return bashism{what: "pipefail, except in its latest versions"}
 	case name == "echo" && dashPatterns().echoOptions.MatchString(args[0]):
 		return bashism{what: "echo -e", instead: "printf"}
-	case name == "printf" && (args[0] == "-v" || strings.Contains(args[0], "%(")):
+	case name == "printf" && (args[0] == "-v" || strings.Contains(strings.ReplaceAll(args[0], "%%", ""), "%(")):
 		return bashism{what: "printf -v or %( )T", instead: "$(printf ...) or $(date ...)", breaksEntry: true}
 	case (name == "kill" || name == "trap") && slices.ContainsFunc(args, dashPatterns().bashSignal.MatchString):
 		return bashism{what: "ERR, or signal names with SIG", instead: "a name such as TERM", breaksEntry: true}
@@ -255,13 +258,14 @@ func (s *dashSearch) expansion(text string, env *environment) {
 	}
 	variable := dashPatterns().bashVariable.FindStringSubmatch(text)
 	hasCommand := isArithmetic && strings.Contains(text[1:], "$(") // whose arguments can look like operators
+	formula := dashPatterns().inBraces.ReplaceAllString(text, "x") // the # in ${1#0} is no operator either
 	switch {
 	case !env.hasDash():
 	case dashPatterns().bashParameter.MatchString(text):
 		s.found(bashism{what: "this kind of ${ }", breaksEntry: true})
-	case isArithmetic && strings.Contains(text, "10#"):
+	case isArithmetic && strings.Contains(formula, "10#"):
 		s.found(bashism{what: "10# in $(( ))", instead: "the number without leading zeros", breaksEntry: true})
-	case isArithmetic && !hasCommand && dashPatterns().bashArithmetic.MatchString(text):
+	case isArithmetic && !hasCommand && dashPatterns().bashArithmetic.MatchString(formula):
 		s.found(bashism{what: "#, **, ++ or -- in $(( ))", breaksEntry: true})
 	case strings.HasPrefix(text, "$'"):
 		s.found(bashism{what: "$' ', except in its latest versions", instead: "printf"})

@@ -374,7 +374,7 @@ var (
 )
 
 // innerShell returns the shell and the script of a command such as sh -c SCRIPT, and that shell's environment, or nil.
-// With flock -c, the shell is the line's own, and its word is zero.
+// With flock -c, the shell is the one in SHELL, and its word is zero.
 func (c command) innerShell(outer *environment) (shell, script word, env *environment) {
 	programs := c.programs()
 	at := slices.IndexFunc(c.words, func(w word) bool { return shortSwitches.MatchString(w.raw) && strings.HasSuffix(w.raw, "c") })
@@ -382,6 +382,11 @@ func (c command) innerShell(outer *environment) (shell, script word, env *enviro
 		return shell, script, nil
 	}
 	env = outer
+	for _, w := range c.words[:at] {
+		if name, isShell := strings.CutPrefix(w.text, "SHELL="); isShell {
+			env = env.with("SHELL", name)
+		}
+	}
 	if c.name() != "flock" {
 		shell = programs[len(programs)-1]
 		env = env.with("SHELL", shell.text)
