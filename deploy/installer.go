@@ -3,6 +3,7 @@ package deploy
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"debug/elf"
 	"encoding/base64"
@@ -125,12 +126,18 @@ var userName = lazy.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,63}$`)
 // that is nil. If user is set, that account of the machine owns the file.
 // During a rotation, the script installs the client's old token, except on a machine that already has the new one.
 func (b *Bundle) ClientInstaller(name, user string, program []byte) ([]byte, error) {
-	return b.ClientInstallerWithNewToken(name, user, "", program)
+	return b.ClientInstallerWithNewToken(name, user, NewToken{}, program)
 }
 
-// ClientInstallerWithNewToken is ClientInstaller for a rotation whose new token the nodes are known to accept. The script
-// installs that token on every machine. An empty token stands for the one in the client's file.
-func (b *Bundle) ClientInstallerWithNewToken(name, user, token string, program []byte) ([]byte, error) {
+// NewToken is what the nodes have said about a client's unfinished rotation. The zero value stands for nothing.
+type NewToken struct {
+	Token      string
+	IsAccepted bool // by all nodes that have answered
+}
+
+// ClientInstallerWithNewToken is ClientInstaller for a rotation that the nodes know, even if the bundle doesn't.
+// If they accept the new token, the script installs it on every machine.
+func (b *Bundle) ClientInstallerWithNewToken(name, user string, next NewToken, program []byte) ([]byte, error) {
 	in, s, err := b.newInstaller(program)
 	if err != nil {
 		return nil, err
@@ -147,12 +154,12 @@ func (b *Bundle) ClientInstallerWithNewToken(name, user, token string, program [
 
 	namespaces := s.keyNamespaces()
 	in.Client, in.User, in.Key = name, user, jobKey(namespaces, name)
-	in.HasNewToken = token != ""
+	tokens, _ := b.tokens() // a bundle without the nodes' files has no rotation
+	token := cmp.Or(next.Token, tokens[name+newSuffix])
+	in.HasNewToken = next.IsAccepted
 	if in.HasNewToken {
 		err = in.addClientFile(clientfile.Name, file.Data, token)
 	} else {
-		tokens, _ := b.tokens() // a bundle without the nodes' files has no rotation
-		token = tokens[name+newSuffix]
 		err = in.addClientFiles(file.Data, token)
 	}
 	if err != nil {

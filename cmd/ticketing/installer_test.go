@@ -150,3 +150,24 @@ func TestABundleFromBeforeARotationDoesNotPutTheOldTokenBack(t *testing.T) {
 		}
 	})
 }
+
+func TestAHostKeepsANewTokenThatNeitherTheBundleNorOneNodeHas(t *testing.T) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		c.replace("alice/cluster.toml", consoleOn, "")
+		c.exits(0, "generate render @alice --apply")
+		c.exits(0, "generate pull @bob")
+		c.replace("bob/cluster.toml", "", consoleOn)
+		c.exits(0, "generate render @bob --apply")
+
+		c.stop("a")
+		host := t.TempDir()
+		file := filepath.Join(host, "etc/ticketing-client/app.json")
+		fromConsole := c.mustChange(edit.RotateToken, "app").Secret.Text
+		clitest.NoErrors(t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(fromConsole), 0o600))
+		c.stop("b", "c")
+		c.start("a", "b", "c") // so node a finds nobody to catch up with
+
+		c.installs(0, installApp, host, c.newToken("app"), "keeps the new token")
+		c.installs(0, installApp, t.TempDir(), c.read("alice/clients/app/token"), "installs the old token of app")
+	})
+}

@@ -36,10 +36,10 @@ func (t clientTokens) has(token string) bool {
 }
 
 // checkClient is the check for a client's installer. Unless the bundle must be current, an outdated one is refused only
-// if the client's token was revoked. newToken is that of an unfinished rotation, if all nodes that answer accept it.
+// if the client's token was revoked. It returns the new token if the client has an unfinished rotation.
 func (s *bundleSurvey) checkClient(
 	ctx context.Context, client string, mustBeCurrent bool,
-) (newToken string, err error) {
+) (deploy.NewToken, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTime)
 	defer cancel()
 	own := tokensOf(s.cluster.bundle)
@@ -49,7 +49,7 @@ func (s *bundleSurvey) checkClient(
 	outdated, _ := s.outdated()
 	if outdated == "" || mustBeCurrent {
 		if err := s.checkRevision(); err != nil {
-			return "", err
+			return deploy.NewToken{}, err
 		}
 	} else if own[client] != "" { // the installer reports an unknown client
 		warnOutdated(s.p, s.dir)
@@ -57,19 +57,19 @@ func (s *bundleSurvey) checkClient(
 		if err != nil {
 			reason := cli.Indented(cli.Printable(err.Error()))
 			fmt.Fprintf(s.p.Stderr, "warning: cannot check whether the client's token was revoked: %s\n", reason)
-			return "", nil
+			return deploy.NewToken{}, nil
 		}
 		if !tokens.has(own[client]) {
-			return "", outdatedFault(s.dir, outdated, "The cluster doesn't accept this client's token.")
+			return deploy.NewToken{}, outdatedFault(s.dir, outdated, "The cluster doesn't accept this client's token.")
 		}
 		known[id], newest = tokens, tokens
 	}
 
-	newToken = newest[client+config.NextTokenSuffix]
-	if newToken == "" || !s.allAccept(ctx, newToken, known) {
-		return "", nil
+	token := newest[client+config.NextTokenSuffix]
+	if token == "" {
+		return deploy.NewToken{}, nil
 	}
-	return newToken, nil
+	return deploy.NewToken{Token: token, IsAccepted: s.allAccept(ctx, token, known)}, nil
 }
 
 // allAccept reports whether a node has answered, and all that have are known to accept a token. It adds to known.

@@ -112,35 +112,35 @@ func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string,
 // from before that was turned on. Scripts rely on such bundles, so only a client's revoked token and a withdrawn
 // operator are refused. A node's installer does its own check on the node.
 //
-// newToken is the client's new token if it has an unfinished rotation, and the nodes accept that token.
+// newToken is the client's new token if it has an unfinished rotation.
 func (f *installerFlags) checkBundle(
 	ctx context.Context, p *cli.Program, dir string, b *deploy.Bundle, s deploy.Spec,
-) (newToken string, err error) {
+) (newToken deploy.NewToken, err error) {
 	check := f.check
 	staysOffline := f.client == "" && !s.ConsoleChanges || s.Target == deploy.TargetCompose
 	check.skip = check.skip || staysOffline
 	if f.client == "" {
-		return "", check.run(ctx, p, dir, b)
+		return newToken, check.run(ctx, p, dir, b)
 	}
 
 	survey, err := check.survey(ctx, p, dir, b)
 	if err != nil {
-		return "", err
+		return newToken, err
 	}
 	if survey != nil {
 		defer survey.cluster.close()
 		newToken, err = survey.checkClient(ctx, f.client, s.ConsoleChanges)
 	}
-	if err == nil && newToken == "" {
-		warnOfOldToken(p, b, f.client)
+	if err == nil && !newToken.IsAccepted {
+		warnOfOldToken(p, b, f.client, newToken)
 	}
 	return newToken, err
 }
 
-// warnOfOldToken warns if a client has two tokens.
-func warnOfOldToken(p *cli.Program, b *deploy.Bundle, client string) {
+// warnOfOldToken warns if a client has two tokens, in the bundle or on the nodes.
+func warnOfOldToken(p *cli.Program, b *deploy.Bundle, client string, newToken deploy.NewToken) {
 	contents, err := b.Contents()
-	isRotating := err == nil && slices.Contains(contents.Tokens, client+config.NextTokenSuffix)
+	isRotating := newToken.Token != "" || err == nil && slices.Contains(contents.Tokens, client+config.NextTokenSuffix)
 	if isRotating {
 		fmt.Fprintf(p.Stderr, "warning: this installs the old token of %s, because the nodes haven't confirmed the new one.\n"+
 			"  A host that already has the new token keeps it. The other hosts need it before you finish the rotation.\n",
