@@ -43,3 +43,23 @@ func TestAChangeOutlastsItsBaselineForAnHour(t *testing.T) {
 		}
 	}
 }
+
+func TestHoldsAreShorterOnlyIfTheyUsedToTakeSeveralRoundTrips(t *testing.T) {
+	for usual, want := range map[float64]int64{0.04: 0, 0.1: 120} {
+		var s scene
+		s.work("shop", oldPods, "bin:%d", 0, 600, 1, usual)
+		s.work("shop", oldPods, "bin:%d", 600, 720, 1, 0.01)
+		if got := s.count(730, HoldsChanged); got != want {
+			t.Errorf("after holds of %v s, %d are listed as shorter", usual, got)
+		}
+	}
+}
+
+func TestHoldsThatGoOnHaveNoLengthToCompare(t *testing.T) {
+	var s scene
+	s.work("shop", oldPods, "bin:%d", 0, 600, 1, 0.1)
+	for _, h := range s.work("shop", oldPods, "bin:%d", 600, 660, 1, 0) {
+		h.To, h.IsOpen = start+700*second, true
+	}
+	s.wantRows(t, 700)
+}

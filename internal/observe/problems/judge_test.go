@@ -2,6 +2,7 @@ package problems
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 )
@@ -124,4 +125,64 @@ func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {
 	s.wantRows(t, 100,
 		"1 lock ended without a release in time. "+
 			"The server granted no locks at that time, because of an outage or a failover.")
+}
+
+func TestTheOrderOfTheInputDoesNotMatter(t *testing.T) {
+	var s scene
+	s.work("shop", oldPods, "bin:1", 0, 600, 3, 0.1)
+	s.slowDown(oldPods, 600, 2)
+	s.Now = start + 700*second
+	want, _ := Judge(&s.Input)
+	slices.Reverse(s.Holds)
+	slices.Reverse(s.Harms)
+	if got, _ := Judge(&s.Input); len(want) == 0 || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %d episodes that differ from the %d of the sorted input", len(got), len(want))
+	}
+}
+
+// count judges the scene, and returns how many harms its episodes with a symptom have.
+func (s *scene) count(now int64, symptom Symptom) (n int64) {
+	s.Now = start + 1000*now
+	found, _ := Judge(&s.Input)
+	for _, e := range where(found, func(e *Episode) bool { return e.Symptom == symptom }) {
+		n += e.size()
+	}
+	return n
+}
+
+func TestARiseTakesThreeFailedTries(t *testing.T) {
+	for tries, want := range map[int]int64{2: 0, 3: 3} {
+		var s scene
+		s.work("shop", []string{"shop"}, "bin:1", 0, 600, 2, 0.1)
+		for i := range tries {
+			s.harm(FailedTry, "shop", "bin:1", float64(601+i), float64(601+i)).MayBeRoutine = true
+		}
+		if got := s.count(630, FailedTry); got != want {
+			t.Errorf("of %d failed tries, %d are listed", tries, got)
+		}
+	}
+}
+
+func TestARiseTakesSixErrors(t *testing.T) {
+	for errors, want := range map[int]int64{5: 0, 6: 6} {
+		var s scene
+		for _, h := range s.work("shop", oldPods, "bin:1", 0, 610, 1, 0.1)[600:][:errors] {
+			h.Ending = Errored
+		}
+		if got := s.count(630, Errors); got != want {
+			t.Errorf("of %d errors, %d are listed", errors, got)
+		}
+	}
+}
+
+func TestErrorsCountEvenIfHalfOfTheHoldsAlwaysFailed(t *testing.T) {
+	var s scene
+	for i, h := range s.work("shop", []string{"shop"}, "bin:1", 0, 900, 1, 0.1) {
+		if i%2 == 0 || i >= 600 && i%6 != 1 {
+			h.Ending = Errored
+		}
+	}
+	if got := s.count(900, Errors); got < 240 {
+		t.Errorf("%d of the last 250 errors are listed", got)
+	}
 }

@@ -261,11 +261,10 @@ func (p Part) first() *Episode {
 
 func (p Part) began() int64 { return p.first().began() }
 
-// total adds up the episodes' counts.
+// total adds up the episodes' counts. The sum has no span.
 func (p Part) total() (sum Count, atLeast bool) {
-	sum.Span = p[0].Span
 	for _, e := range p {
-		sum.Span, atLeast = sum.covering(e.Span), atLeast || e.AtLeast
+		atLeast = atLeast || e.AtLeast
 		for _, c := range e.Counts {
 			sum.N, sum.Of = sum.N+c.N, sum.Of+c.Of
 		}

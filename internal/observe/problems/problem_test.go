@@ -108,3 +108,14 @@ func TestRepeatedCrashesOnKeysWithNamesAreOneProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestARowNamesTheCallSiteIfItIsKnown(t *testing.T) {
+	for _, source := range []string{"", "cart.go:17"} {
+		e := blamed(Timeout, Blocker, "web-1", 0, 100, 5)
+		e.Cause.Source = source
+		detail := onlyProblem(t, e).Fact(0).Detail
+		if strings.Contains(detail, "The lock was acquired in "+source) != (source != "") {
+			t.Errorf("%q: got %q", source, detail)
+		}
+	}
+}

@@ -109,3 +109,17 @@ func TestATaskThatIsDeliveredAgainKeepsOneCause(t *testing.T) {
 		}
 	}
 }
+
+func TestStartsAtOddTimesDisproveAnIntervalUnlessTheyAreAJobs(t *testing.T) {
+	for isRun, want := range map[bool]int64{false: 0, true: 1} {
+		var s scene
+		s.tick("a", 0, 100, 200, 300, 400, 450, 490)
+		s.tick("b", 410)
+		for _, h := range s.Holds {
+			h.IsRun = isRun
+		}
+		if got := s.count(510, Repeated); got != want {
+			t.Errorf("a job: %v: got %d repeats", isRun, got)
+		}
+	}
+}

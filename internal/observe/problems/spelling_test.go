@@ -82,8 +82,12 @@ func TestASecondSpellingKeepsItsCulpritWhileBothAreInUse(t *testing.T) {
 		first := r.wantOne(t, 930, Spelling, true)
 		r.wantOne(t, 1140, Spelling, true)
 		r.wantOne(t, 3570, Spelling, true)
-		if last := r.wantOne(t, 3690, Spelling, false); last.ID != first.ID || last.Cause.Program != "batch" {
+		last := r.wantOne(t, 3690, Spelling, false)
+		if last.ID != first.ID || last.Cause.Program != "batch" {
 			t.Errorf("%+v became %+v", first, last)
+		}
+		if len(last.Counts) != 1 || last.Counts[0].Span != last.Span {
+			t.Errorf("one state that lasted for %v has the times %v", last.Span, last.Counts)
 		}
 	})
 }

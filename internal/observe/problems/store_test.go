@@ -232,6 +232,7 @@ func TestUnjudgedTimesAreThoseBetweenTheJudgedOnes(t *testing.T) {
 	c := Coverage{Judged: []Span{{10, 20}, {30, 40}, {70, 80}}}
 	for asked, want := range map[Span][]Span{
 		{0, 50}: {{0, 10}, {20, 30}, {40, 50}}, {12, 18}: nil, {15, 25}: {{20, 25}}, {90, 95}: {{90, 95}},
+		{10, 20}: nil,
 	} {
 		if got := c.Unjudged(asked); !slices.Equal(got, want) {
 			t.Errorf("%v: got %v, want %v", asked, got, want)
@@ -357,4 +358,20 @@ func TestTodaysLinkOutlastsTheOldestRepeat(t *testing.T) {
 			t.Error("the link no longer opens")
 		}
 	})
+}
+
+func TestATotalStaysRoughIfAnyPartOfItWasSampled(t *testing.T) {
+	for _, isRough := range [][2]bool{{true, false}, {false, true}, {false, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := NewStore(10)
+			early, late := episode(Timeout, "a", 20, 10), episode(Timeout, "a", 10, 1)
+			early.IsTotalRough, late.IsTotalRough = isRough[0], isRough[1]
+			s.Record(verdict(early))
+			s.Record(verdict(late))
+			wantStored(t, s, "timeout a 3")
+			if got := s.Episodes()[0].IsTotalRough; got != (isRough[0] || isRough[1]) {
+				t.Errorf("%v: got %v", isRough, got)
+			}
+		})
+	}
 }

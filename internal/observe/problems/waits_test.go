@@ -370,3 +370,43 @@ func TestANewLeaderImprovesACauseOnlyWhileItCanCompare(t *testing.T) {
 		}
 	}
 }
+
+func TestARolloutIsNotNamedIfItsLaterClientsBeganWell(t *testing.T) {
+	for firstLength, want := range map[float64]bool{2: true, 0.1: false} {
+		s := &scene{Input{Rollouts: []rollouts.Rollout{{At: start + 600*second, Program: "shop"}}}}
+		s.work("shop", oldPods, "bin:1", 0, 600, 3, 0.1)
+		s.work("shop", newPods[1:], "bin:%d", 605, 650, 0.5, firstLength)
+		s.work("shop", newPods[1:], "bin:%d", 650, 660, 0.5, 2)
+		s.slowDown(newPods[:1], 600, 2)
+		if c := s.episode(t, 700, Timeout).Cause; (c.Rollout != 0) != want {
+			t.Errorf("its first holds took %v s: got %+v", firstLength, c)
+		}
+	}
+}
+
+func TestHoldsAreCalledSlowOnlyIfTheSampleHasTheirLength(t *testing.T) {
+	var s scene
+	s.work("shop", []string{"shop"}, "bin:1", 0, 660, 3, 0.1)
+	for at := 600.0; at < 660; at += 15 {
+		unsampled := &Hold{Call: callOf("shop", "bin:1", at, at+2)}
+		unsampled.Token = uint64(at)
+		s.behind(unsampled, "shop", at+0.5, 1)
+	}
+	s.wantCause(t, 700, "Nothing stands out, and a typical hold took 100 ms.")
+}
+
+func TestTimeoutsAfterAReleaseAreExplainedByItsCooldown(t *testing.T) {
+	var s scene
+	s.hold("mailer", "bin:1", 0, 1).Cooldown = minute
+	for at := 10.0; at < 40; at += 10 {
+		s.harm(Timeout, "web", "bin:1", at, at+2)
+	}
+	s.wantCause(t, 100, "mailer left a cooldown of 1 min.")
+}
+
+func TestASingleRequestHasNoTotal(t *testing.T) {
+	var s scene
+	s.hold("export", "bin:1", 0, 30)
+	s.harm(Timeout, "web", "bin:1", 5, 20)
+	s.wantRows(t, 100, "1 request timed out. export kept one hold on bin:1 for 30 s.")
+}
