@@ -155,6 +155,13 @@ func TestACorrectedLineNeverTurnsAnErrorIntoASuccess(t *testing.T) {
 	}
 }
 
+func TestACorrectedLineStillWaitsForItsPreparation(t *testing.T) {
+	file := parsedCrontab(t, dashMachine(), "@daily sleep 60 & wait; job; other\n")
+	if line := correctedLine(file.Check(crontab.CheckOptions{})); !strings.Contains(line, "wait; job") {
+		t.Errorf("got %q", line)
+	}
+}
+
 func TestALineWhoseExitCodeIsRightGetsNoNote(t *testing.T) {
 	for _, command := range []string{
 		"cd /srv && job >>log 2>&1", "sleep 30; cd /srv; job;", "a && b", "echo text | mail root", "job || exit 1", "job || job",
