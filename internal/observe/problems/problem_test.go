@@ -119,3 +119,11 @@ func TestARowNamesTheCallSiteIfItIsKnown(t *testing.T) {
 		}
 	}
 }
+
+func TestTheVictimsOfTheLargestEpisodeComeFirst(t *testing.T) {
+	large, later := blamed(Timeout, Blocker, "web-1", 0, 100, 52), blamed(Timeout, Blocker, "web-1", 640, 641, 4)
+	large.Programs, later.Programs = []string{"sale"}, []string{"payments"}
+	if got := onlyProblem(t, large, later).Fact(0).Who; got != "sale and 1 more" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -69,6 +69,7 @@ func (p Part) Fact() recent.Fact {
 	_, f.AtLeast = p.total()
 
 	var clients []string
+	f.Keys, f.Programs = e.Keys, e.Programs
 	for _, one := range p {
 		f.Keys, f.Programs = union(f.Keys, one.Keys...), union(f.Programs, one.Programs...)
 		clients = union(clients, one.Clients...)
