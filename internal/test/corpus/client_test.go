@@ -163,6 +163,11 @@ func (c *process) send(r request) service.Answer {
 }
 
 func (c *process) sendOnce(locks *service.Service, r request) (a service.Answer) {
+	select {
+	case <-c.exited:
+		runtime.Goexit()
+	default:
+	}
 	if !locks.Serves() {
 		return a
 	}
