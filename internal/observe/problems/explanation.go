@@ -121,7 +121,7 @@ func (p *Problem) effects() (list []Effect) {
 }
 
 func (c *Cause) comparison() *Comparison {
-	if measureTitles[c.Measure] == "" || c.Was == 0 && c.Others == 0 && c.Measure != ErrorShare {
+	if measureTitles[c.Measure] == "" {
 		return nil
 	}
 	bar := func(label string, value float64) Bar {

@@ -25,9 +25,13 @@ func TestTheComparisonPutsTheCulpritBesideWhatIsUsual(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	alone := Cause{Kind: Shift, Measure: ErrorShare, Is: 1}
-	if got := alone.comparison(); got != nil {
-		t.Errorf("got %+v, although there is nothing to compare with", got)
+	for _, alone := range []Cause{
+		{Kind: Shift, Measure: ErrorShare, Is: 1}, {Kind: LongHold, Measure: HoldTime, Is: 2000},
+		{Kind: ShortLimit, Was: 150},
+	} {
+		if got := alone.comparison(); got != nil {
+			t.Errorf("got %+v, although %+v has nothing to compare", got, alone)
+		}
 	}
 }
 
@@ -145,5 +149,19 @@ func TestABurstIsNamedAfterItsMainKeyAndNotAfterALaterBystander(t *testing.T) {
 	x.AddOthers([]*Problem{burst}, nil)
 	if len(x.Others) != 1 || x.Others[0].Where != "sale" {
 		t.Errorf("another page has %+v", x.Others)
+	}
+}
+
+func TestEachStoredFactGathersOnlyItsOwnRepeats(t *testing.T) {
+	var stored []*Episode
+	for i, node := range []string{"a", "b", "b"} {
+		f, at := recent.Fact{Kind: "node"}, int64(3-i)*hour
+		f.Name("Node down", node, "time")
+		f.Add(recent.Occurrence{From: at, To: at, Count: 1})
+		stored = append(stored, EpisodeOf(&f))
+	}
+	got := FactsOf(stored, Span{To: 3 * hour})
+	if len(got) != 2 || got[0].IsRepeated || !got[1].IsRepeated || len(got[1].Occurrences) != 2 {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -186,3 +186,30 @@ func TestErrorsCountEvenIfHalfOfTheHoldsAlwaysFailed(t *testing.T) {
 		t.Errorf("%d of the last 250 errors are listed", got)
 	}
 }
+
+func TestAShareMustRiseByFivePercentagePoints(t *testing.T) {
+	for pause, want := range map[float64]int64{4: 0, 1: 200} {
+		var s scene
+		for _, h := range s.work("shop", []string{"shop"}, "bin:1", 0, 800, 1, 0.1) {
+			h.Weight = 10
+		}
+		for at := 600.0; at < 800; at += pause {
+			s.harm(FailedTry, "shop", "bin:1", at, at).MayBeRoutine = true
+		}
+		if got := s.count(800, FailedTry); got != want {
+			t.Errorf("with a failed try every %v s, %d are listed", pause, got)
+		}
+	}
+}
+
+func TestAClientIsNotBlamedForBeingBusy(t *testing.T) {
+	for busyPause, want := range map[float64]string{1: "", 4: "old-1"} {
+		var s scene
+		blamed := s.work("shop", oldPods[:1], "bin:1", 0, 100, busyPause, 0.1)[:8]
+		blamed = append(blamed, s.work("shop", oldPods[1:], "bin:1", 0, 100, 4, 0.1)[:2]...)
+		c := comparison{judgment: newJudgment(&s.Input), Span: Span{start, start + 100*second}}
+		if got := c.culpritOf(callsOf(blamed)); got.Client != want || got.Program != "shop" {
+			t.Errorf("with a hold every %v s: got %+v", busyPause, got)
+		}
+	}
+}

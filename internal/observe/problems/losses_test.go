@@ -163,3 +163,15 @@ func TestAFailedRunExplainsItsEndingAndItsHosts(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOverlapSaysForHowLongAndWithWhom(t *testing.T) {
+	var s scene
+	lost := s.expire("web", 1, 100, 110)
+	late := s.harm(Overlap, "web", "bin:1", 110, 114)
+	late.Token, late.Known = lost.Token, &Cause{LateBy: 4 * second, OtherClient: "batch"}
+	const want = "web didn't renew in time, so its lease of 10 s expired; " +
+		"its code ran for another 4 s, while batch had the lock."
+	if got := s.onlyProblem(t).Parts[0].Cause(); got != want {
+		t.Errorf("got %q", got)
+	}
+}

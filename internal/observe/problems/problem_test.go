@@ -74,6 +74,8 @@ func TestAFailingJobIsDescribedByItsLastRun(t *testing.T) {
 func TestARowIsCurrentWhileAnyHarmGoesOnAndNamesIt(t *testing.T) {
 	overlap := func() *Episode { return blamed(Overlap, NoRenewal, "web-1", 10, 11, 1) }
 	timeouts := func() *Episode { return blamed(Timeout, Blocker, "web-1", 0, 100, 52) }
+	unexplained := blamed(Errors, "", "", 50, 150, 5)
+	unexplained.Cause, unexplained.CurrentUntil = Cause{}, start+hour
 	for name, c := range map[string]struct {
 		lead, other *Episode
 		isCurrent   bool
@@ -86,6 +88,9 @@ func TestARowIsCurrentWhileAnyHarmGoesOnAndNamesIt(t *testing.T) {
 		"a small repeat by another pod": {
 			timeouts(), current(blamed(Timeout, Blocker, "web-2", 280, 300, 4)),
 			true, "Still happening: 4 requests timed out. web-2 held bin:1 for about 5 s at a time.",
+		},
+		"a harm without a culprit": {
+			timeouts(), unexplained, true, "Still happening: 5 holds ended in an error.",
 		},
 		"the leading harm": {current(blamed(Timeout, Blocker, "web-1", 0, 300, 9)), blamed(Wait, "", "", 0, 300, 9), true, ""},
 		"only a change":    {timeouts(), current(blamed(RateChanged, Shift, "", 0, 300, 9)), false, ""},
@@ -125,5 +130,45 @@ func TestTheVictimsOfTheLargestEpisodeComeFirst(t *testing.T) {
 	large.Programs, later.Programs = []string{"sale"}, []string{"payments"}
 	if got := onlyProblem(t, large, later).Fact(0).Who; got != "sale and 1 more" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestRepeatsOfTwoProgramsAreOneProblemOnlyIfTheServerCausedThem(t *testing.T) {
+	for kind, want := range map[CauseKind]int{Outage: 1, SlowCommits: 1, NoRenewal: 2} {
+		first, later := blamed(Lost, kind, "web-1", 0, 30, 1), blamed(Lost, kind, "batch-1", 600, 630, 1)
+		later.Cause.Program = "batch"
+		if got := Group([]*Episode{later, first}); len(got) != want {
+			t.Errorf("%s: got %d problems", kind, len(got))
+		}
+	}
+}
+
+func TestARowNamesItsOnlyVictimOrElseTheirProgram(t *testing.T) {
+	for want, clients := range map[string][]string{"shop-1": {"shop-1"}, "shop": {"shop-1", "shop-2"}} {
+		e := blamed(Timeout, Blocker, "web-1", 0, 100, 5)
+		e.Clients, e.Programs = clients, []string{"shop"}
+		if got := onlyProblem(t, e).Fact(0).Who; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestARowNamesTheAdminWhoEndedItsProblem(t *testing.T) {
+	timeouts, forced := blamed(Timeout, "", "web-1", 0, 100, 50), blamed(Revoked, ByAdmin, "web-1", 40, 100, 1)
+	forced.Cause.Admin = "alice"
+	p := onlyProblem(t, timeouts, forced)
+	if got := p.Fact(0).Admins; p.Main() != timeouts || !slices.Equal(got, []string{"alice"}) {
+		t.Errorf("got %q for a row of the symptom %s", got, p.Main().Symptom)
+	}
+}
+
+func TestTheRowsOfAJobLinkToItsPage(t *testing.T) {
+	for symptom, want := range map[Symptom]bool{
+		FailedRun: true, MissedRun: true, JobAlert: true, RanAtOnce: true, Timeout: false,
+	} {
+		link := onlyProblem(t, blamed(symptom, "", "web-1", 0, 100, 1)).Fact(0).Links[0]
+		if (link.Text == "Show the job") != want {
+			t.Errorf("%s: got %+v", symptom, link)
+		}
 	}
 }

@@ -91,3 +91,17 @@ func TestASecondSpellingKeepsItsCulpritWhileBothAreInUse(t *testing.T) {
 		}
 	})
 }
+
+func TestALaterOverlapOfTwoSpellingsContinuesTheStoredFinding(t *testing.T) {
+	inFakeTime(t, "the first holds are no longer recorded", func(t *testing.T, r *replay) {
+		r.spell("a", "order:47", 100, 101)
+		r.spell("b", "order:047", 100.5, 102)
+		first := r.wantOne(t, 120, Spelling, true)
+		r.Holds = nil
+		r.spell("a", "order:48", 400, 401)
+		r.spell("b", "order:048", 400.5, 402)
+		if last := r.wantOne(t, 420, Spelling, true); last.ID != first.ID {
+			t.Errorf("%+v became %+v", first, last)
+		}
+	})
+}

@@ -410,3 +410,45 @@ func TestASingleRequestHasNoTotal(t *testing.T) {
 	s.harm(Timeout, "web", "bin:1", 5, 20)
 	s.wantRows(t, 100, "1 request timed out. export kept one hold on bin:1 for 30 s.")
 }
+
+func TestAHoldsBlameIsOnlyTheWaitingThatItCaused(t *testing.T) {
+	var s scene
+	h := s.hold("export", "bin:1", 0, 30)
+	h.Weight, s.Now = 50, start+minute
+	waits := s.behind(h, "web", 1, 2)
+	if got := weightOf(newJudgment(&s.Input).blockersOf(waits...)); got != 2*second {
+		t.Errorf("got %v ms", got)
+	}
+}
+
+func TestAQueuedWriterIsNamedIfItKeptMostReadersOut(t *testing.T) {
+	const held = "export kept one hold on bin:1 for 30 s"
+	for count, want := range map[int]string{
+		1: held + ".",
+		4: held + ", and the queued writer import kept other readers out.",
+	} {
+		var s scene
+		for _, w := range s.behind(s.hold("export", "bin:1", 0, 30), "web", 1, 5)[:count] {
+			w.Known.Writer = "import"
+		}
+		s.wantCause(t, 100, want)
+	}
+}
+
+func TestTheWaitLimitIsNotBlamedIfHoldsEndWithTheirWaiters(t *testing.T) {
+	for length, want := range map[float64]bool{2.1: false, 4: true} {
+		var s scene
+		for i, h := range s.work("wallet", oldPods[:1], "bin:%d", 0, 40, 10, length) {
+			s.behind(h, oldPods[1], float64(10*i+1), 1)[0].as("wallet")
+		}
+		if c := s.episode(t, 100, Timeout).Cause; (c.Kind == ShortLimit) != want {
+			t.Errorf("holds of %v s: got %+v", length, c)
+		}
+	}
+}
+
+func TestWithoutABaselineNoHoldIsSlowerThanUsual(t *testing.T) {
+	var s scene
+	s.slowDown(oldPods, 0, 0.5)
+	s.wantCause(t, 100, "Nothing stands out, and a typical hold took 500 ms.")
+}

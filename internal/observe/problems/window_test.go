@@ -72,3 +72,14 @@ func TestQuickHoldsDoNotCrowdOutThoseThatMatterForWaiting(t *testing.T) {
 		}
 	}
 }
+
+func TestAWindowTakesCallsFromTheEndOfItsGap(t *testing.T) {
+	w := Window{Since: start}
+	w.Add(holdAt(start-1, "order", "web", Released), false)
+	w.Add(holdAt(start, "order", "web", Released), false)
+	in := Input{Now: start + minute}
+	w.Fill(&in)
+	if len(in.Holds) != 1 || in.Holds[0].To != start {
+		t.Errorf("got %+v", in.Holds)
+	}
+}
