@@ -153,14 +153,14 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 	}
 }
 
-// actionBehind returns who has forced a release, and why.
+// actionBehind returns who has forced a release, and why. Of several actions that fit, the closest in time counts.
 func (v *review) actionBehind(released *history.Event) *problems.Cause {
-	cause := &problems.Cause{Kind: problems.ByAdmin}
+	cause, closest := &problems.Cause{Kind: problems.ByAdmin}, actionSlack
 	for _, a := range v.actions {
 		hasKey := a.Action == "release-all" || a.Action == "force-release" && a.key == released.Key
 		delay := time.UnixMilli(a.From).Sub(time.UnixMicro(released.At))
-		if hasKey && -time.Second < delay && delay < actionSlack {
-			cause.Admin, cause.Reason = a.User, a.Reason
+		if hasKey && -time.Second < delay && delay.Abs() < closest {
+			cause.Admin, cause.Reason, closest = a.User, a.Reason, delay.Abs()
 		}
 	}
 	return cause

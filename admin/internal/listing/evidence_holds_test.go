@@ -9,7 +9,9 @@ import (
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/internal/observe/recent"
 )
 
 // losses records events of the key "k", and judges them. It needs a synctest bubble.
@@ -78,5 +80,59 @@ func TestOnlyWorkThatHadEndedInTimeRefutesAnOverlap(t *testing.T) {
 				t.Errorf("idle for %d ms: got %+v", idle, got)
 			}
 		})
+	}
+}
+
+func TestAListingHasOnlyTheProblemsOfItsRange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, began := newLosses(), time.Now().UnixMilli()
+		l.expire(1)
+		l.judged(problems.Lost)
+		time.Sleep(10 * time.Minute)
+		now := time.Now().UnixMilli()
+		for from, want := range map[int64]int{began: 1, now - 60_000: 0} {
+			if got := l.Listing(problems.Span{From: from, To: now}, scope.Scope{}, now).judged; len(got) != want {
+				t.Errorf("the last %d ms have %d problems", now-from, len(got))
+			}
+		}
+	})
+}
+
+func TestAReleaseByAnotherClientCountsOnlyIfTheHolderStillUsedItsLock(t *testing.T) {
+	for sender, want := range map[string]int{"web php[1]": 1, "other php[1]": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			released := history.Event{Kind: events.Released, Key: "k", Token: 1, Client: "web php[1]"}
+			released.Details = &events.Details{ReleasedBy: events.Client{Client: "other php[1]"}}
+			stale := history.Event{Kind: events.NotCurrent, Key: "k", Token: 1, Client: sender}
+			l := newLosses()
+			l.judged(problems.Revoked)
+			var in problems.Input
+			l.addForeignReleases(&in, []history.Event{stale, released})
+			if len(in.Harms) != want {
+				t.Errorf("after a stale request from %s, got %d harms", sender, len(in.Harms))
+			}
+		})
+	}
+}
+
+func TestAForcedReleaseNamesTheAdminWhoCausedIt(t *testing.T) {
+	did := func(user, what, key string, second int) action {
+		return action{events.Operator{User: user, Action: what}, recent.Occurrence{From: atSecond(second)}, key}
+	}
+	forced := did("alice", "force-release", "k", 100)
+	for name, c := range map[string]struct {
+		actions []action
+		want    string
+	}{
+		"of its key":        {[]action{forced}, "alice"},
+		"of another key":    {[]action{did("alice", "force-release", "other", 100)}, ""},
+		"of many keys":      {[]action{did("bob", "release-all", "", 105)}, "bob"},
+		"long afterward":    {[]action{did("bob", "release-all", "", 200)}, ""},
+		"two in succession": {[]action{forced, did("bob", "release-all", "", 110)}, "alice"},
+	} {
+		v := review{actions: c.actions}
+		if got := v.actionBehind(&history.Event{Key: "k", At: 1000 * atSecond(100)}).Admin; got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }

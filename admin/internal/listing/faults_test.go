@@ -151,3 +151,14 @@ func TestADeadlockTakesOnlyTheWaitsForItsKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestAFaultsLossesFollowItsFirstLineAndKeepTheOthers(t *testing.T) {
+	for detail, want := range map[string]string{"Down.": "Down. Lost.", "Down.\nWaits.": "Down. Lost.\nWaits."} {
+		var e entry
+		e.Detail = detail
+		e.addSentence("Lost.")
+		if e.Detail != want {
+			t.Errorf("got %q, want %q", e.Detail, want)
+		}
+	}
+}

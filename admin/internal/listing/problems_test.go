@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -113,4 +114,42 @@ func TestAStallNamesItsNode(t *testing.T) {
 
 func oneLine(name, message string) []diagnosis.Notice {
 	return []diagnosis.Notice{{Name: name, Message: message}}
+}
+
+// listingWithCurrent returns a listing with one problem on the key "cart" that is still going on.
+func listingWithCurrent(symptom problems.Symptom, cause problems.CauseKind) *Listing {
+	e := harmAt(symptom, cause, "cart")
+	e.CurrentUntil = e.To + 60_000
+	return &Listing{Report: recent.Report{To: 3_600_000}, Now: e.To, judged: problems.Group([]*problems.Episode{e})}
+}
+
+func concernAbout(kind, key string) diagnosis.Concern {
+	return diagnosis.Concern{Kind: kind, Key: key, Lines: oneLine("", "it is stuck")}
+}
+
+func TestAStuckQueueKeepsItsKindAndGetsTheEnginesExplanation(t *testing.T) {
+	now := diagnosis.Attention{Items: []diagnosis.Concern{concernAbout("queue", "cart")}}
+	got := listingWithCurrent(problems.Timeout, problems.LongHold).Problems(&now)
+	if len(got) != 1 || got[0].Kind != "queue" || got[0].Title != "Timeouts" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestOnlyAQueueIsLeftOutIfAnotherRowAlreadyExplainsIt(t *testing.T) {
+	for kind, want := range map[string]int{"queue": 1, "deadlock": 2} {
+		now := diagnosis.Attention{Items: []diagnosis.Concern{concernAbout("queue", "cart"), concernAbout(kind, "cart")}}
+		if got := listingWithCurrent(problems.Timeout, problems.Deadlock).Problems(&now); len(got) != want {
+			t.Errorf("%s: got %+v", kind, got)
+		}
+	}
+}
+
+func TestThePageOfANodeThatIsDownAgainMarksItsEarlierAbsence(t *testing.T) {
+	l := &Listing{Report: recent.Report{To: 200}, Now: 200}
+	l.Facts = []recent.Fact{pastFact("node", 50, recent.Brief{Title: "Node down", Where: "a", Summary: "It was away."})}
+	now := diagnosis.Attention{Items: []diagnosis.Concern{concernAbout("nodes", "a")}}
+	want := []problems.Effect{{Title: "Earlier", Where: "a", Text: "It was away."}}
+	if got := l.entriesWith(&now)[0].explanation(l.Now).Effects; !slices.Equal(got, want) {
+		t.Errorf("got %+v", got)
+	}
 }
