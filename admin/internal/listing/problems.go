@@ -273,7 +273,7 @@ func (e *entry) continues(past *entry, now int64) bool {
 	case "deadlock":
 		return past.Current && main.Cause.Kind == problems.Deadlock && sharesKey
 	case "job", "line", "machine", "machines":
-		isOfState := e.Title == past.Title && e.judged == nil // the latest row comes first
+		isOfState := (e.Title == past.Title || past.Current) && e.judged == nil // the latest row comes first
 		if e.concern.Incident != nil {
 			isOfState = past.judged.End() >= e.concern.Incident.Since.UnixMilli()
 		}

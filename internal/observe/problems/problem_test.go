@@ -172,3 +172,11 @@ func TestTheRowsOfAJobLinkToItsPage(t *testing.T) {
 		}
 	}
 }
+
+func TestACulpritThatHadAPartInEachWaitIsNotSaidToExplainNone(t *testing.T) {
+	e := blamed(Wait, Blocker, "web-1", 0, 100, 1)
+	e.Cause.Of = 1
+	if got := (Part{e}).Cause(); !strings.HasSuffix(got, "That explains only part of the waiting.") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -128,6 +128,8 @@ func (e *Episode) shareText() string {
 	switch c := &e.Cause; {
 	case c.Of == 0:
 		return ""
+	case c.Explains == 0:
+		return " That explains only part of the waiting."
 	case c.Of == e.size():
 		return fmt.Sprintf(" That explains %d of %d.", c.Explains, c.Of)
 	default:

@@ -16,7 +16,7 @@ var reported = map[string]string{
 
 // limits has the workloads that fall short for a reason that README.md gives, with the shortcomings that they may have.
 var limits = map[string][]law{
-	"hoarded-shards": {namedCause, trueNumber}, "flapping-leader": {namedCause}, "stuck-start-time": {trueCause},
+	"hoarded-shards": {namedCause, trueNumber}, "flapping-leader": {namedCause},
 }
 
 // sampledDisturbance depends only on the workload's name, so a new story doesn't change the other plays.
