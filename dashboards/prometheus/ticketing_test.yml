@@ -176,7 +176,7 @@ tests:
       - {series: 'ticketing_raft_quorum{job="ticketing-lost"}', values: 2x24}
       - {series: 'ticketing_raft_voters{job="ticketing-lost"}', values: 3x24}
     alert_rule_test:
-      - {eval_time: 9m, alertname: TicketingQuorumAtRisk, exp_alerts: []} # not for five minutes: a restart
+      - {eval_time: 8m, alertname: TicketingQuorumAtRisk, exp_alerts: []} # a restart; at 9m, Prometheus 2 and 3 differ
       - eval_time: 15m
         alertname: TicketingQuorumAtRisk
         exp_alerts:
