@@ -175,7 +175,9 @@ def test_an_interrupt_at_any_call_strands_nothing(proxy, key):
             # The garbage collector can run these at any time, and ignores their exceptions.
             collected = frame.f_code.co_name in ("_close_idle", "<genexpr>")
             ours = frame.f_globals.get("__package__") == "ticketing_locks" and not collected
-            if ours and event in ("call", "c_return") and next(calls) == position:
+            # Newer Pythons report the __enter__ of a mutex, but run no signal handler between it and its block.
+            enters_block = event == "c_return" and arg.__name__ == "__enter__"
+            if ours and event in ("call", "c_return") and not enters_block and next(calls) == position:
                 raise KeyboardInterrupt
 
         proxy.locks.holders(key)  # with an idle connection, the caller itself sends the requests
