@@ -228,14 +228,15 @@ func (e *entry) absorb(past *entry, now int64) bool {
 	if !e.continues(past, now) {
 		return false
 	}
-	isExplainedBetter := past.judged != nil && (e.Kind == "queue" || e.concern.Lines[0].Kind == diagnosis.KindRefusedWork)
+	isOfLoad := e.Kind == "queue" || e.Kind == "quota" || e.concern.Lines[0].Kind == diagnosis.KindRefusedWork
+	isExplainedBetter := past.judged != nil && isOfLoad
 	beganOtherwise := past.judged != nil && e.Kind == "job" && past.Title != e.Title
 	switch {
 	case e.judged != nil, past.judged == nil && len(e.Occurrences) > 0 && e.concern.Incident == nil:
 		e.Detail += "\n" + past.Summary
 	case isExplainedBetter: // it keeps its tense, because the warning about rejections outlasts them
 		past.Detail = strings.TrimSpace(e.Summary + "\n" + past.Detail)
-		if e.Kind == "queue" {
+		if e.Kind == "queue" || e.Kind == "quota" {
 			past.Kind = e.Kind
 		}
 		past.AddLinks(e.Links)

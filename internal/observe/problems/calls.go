@@ -55,7 +55,10 @@ func callsOf[T caller](list []T) []*Call {
 	return calls
 }
 
-func byEnd[T caller](a, b T) int { return cmp.Compare(a.call().To, b.call().To) }
+// byEnd breaks ties by the token, so that a row describes the same hold in each judgment.
+func byEnd[T caller](a, b T) int {
+	return cmp.Or(cmp.Compare(a.call().To, b.call().To), cmp.Compare(a.call().Token, b.call().Token))
+}
 
 func lastOf[T any](list []T) T { return list[len(list)-1] }
 

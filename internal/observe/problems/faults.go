@@ -87,11 +87,12 @@ func (j *judgment) faultBehind(harms []*Harm) CauseKind {
 	return ""
 }
 
-// faultOf returns the kind of the server's fault that takes a single harm, or "". Harm that may be routine would also
-// have happened without the fault, so for that the time alone isn't enough.
+// faultOf returns the kind of the server's fault that takes a single harm, or "". A failed try or a short timeout
+// may well have happened without the fault, so for that the time alone isn't enough.
 func (j *judgment) faultOf(h *Harm) CauseKind {
+	isTry := h.MayBeRoutine && h.Length() < second
 	for _, kind := range []CauseKind{Outage, SlowCommits} {
-		if j.isRecordedAs(kind, h) || !h.MayBeRoutine && j.isCausedBy(kind, h) {
+		if j.isRecordedAs(kind, h) || !isTry && j.isCausedBy(kind, h) {
 			return kind
 		}
 	}

@@ -145,3 +145,16 @@ func TestTheHarmOfAnOutageIsOverWithIt(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBacklogOfARecoveryDoesNotContinueAnEarlierQueue(t *testing.T) {
+	var s scene
+	for at := 0.0; at < 599; at++ {
+		s.hold("web", "bin:1", at, at+0.2)
+		isQueued := 200 <= at && at < 300 || 360 <= at && at < 365
+		if isQueued {
+			s.harm(Wait, "web", "bin:1", at-2, at).MayBeRoutine = true
+		}
+	}
+	s.fault(Outage, 320, 358)
+	s.wantShares(t, "100 wait", "5 wait by outage")
+}

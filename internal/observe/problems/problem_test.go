@@ -180,3 +180,16 @@ func TestACulpritThatHadAPartInEachWaitIsNotSaidToExplainNone(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestARowNamesTheGraverHarmThatFollowed(t *testing.T) {
+	timeouts := blamed(Timeout, "", "web-1", 0, 100, 50)
+	for other, want := range map[*Episode]string{
+		blamed(Lost, NoRenewal, "web-1", 40, 100, 6): " Later: 6 locks ended without a release in time.",
+		blamed(Wait, "", "web-1", 0, 100, 6):         "",
+	} {
+		p := onlyProblem(t, timeouts, other)
+		if got := strings.TrimPrefix(p.Fact(start+hour).Summary, p.Parts[0].Fact().Summary); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -16,7 +16,7 @@ import (
 func (p *Problem) Fact(now int64) recent.Fact {
 	f := p.Parts[0].Fact()
 	f.Identity, f.Current = p.Parts[0].first().ID, p.IsCurrent(now)
-	f.Summary = strings.TrimSpace(f.Summary + " " + p.StillHappening(now))
+	f.Summary = strings.TrimSpace(f.Summary + " " + cmp.Or(p.StillHappening(now), p.graverEnding()))
 	for _, part := range p.Parts[1:] {
 		effect := part.Fact()
 		f.AddNames(&effect)
@@ -42,6 +42,15 @@ func (p *Problem) StillHappening(now int64) string {
 		text += " " + ongoing.Parts[0].Cause()
 	}
 	return text
+}
+
+// graverEnding names a harm that is graver than the one that leads the row, such as the locks that were lost when
+// somebody killed a stuck holder. It returns "" if there is none.
+func (p *Problem) graverEnding() string {
+	if len(p.Parts) == 1 || p.Parts[1][0].rank() > p.Parts[0][0].rank() {
+		return ""
+	}
+	return "Later: " + p.Parts[1].Harm()
 }
 
 // whichTime returns what comes before the cause of one among several repeats, or "" if there are no repeats.
