@@ -57,7 +57,14 @@ func callsOf[T caller](list []T) []*Call {
 
 // byEnd breaks ties by the token, so that a row describes the same hold in each judgment.
 func byEnd[T caller](a, b T) int {
-	return cmp.Or(cmp.Compare(a.call().To, b.call().To), cmp.Compare(a.call().Token, b.call().Token))
+	return a.call().compareEnds(b.call())
+}
+
+func (c *Call) compareEnds(other *Call) int {
+	if c.To != other.To {
+		return cmp.Compare(c.To, other.To)
+	}
+	return cmp.Compare(c.Token, other.Token)
 }
 
 func lastOf[T any](list []T) T { return list[len(list)-1] }

@@ -58,7 +58,7 @@ func Judge(in *Input) (found []*Episode, omitted []Span) {
 
 func newJudgment(in *Input) *judgment {
 	holds := slices.Clone(in.Holds)
-	slices.SortFunc(holds, byEnd)
+	slices.SortFunc(holds, func(a, b *Hold) int { return a.compareEnds(&b.Call) }) // byEnd is slower
 	j := &judgment{Input: in, holds: groupBy(holds, byPattern), delays: delaysOf(in.Commits)}
 
 	harms := slices.Clone(in.Harms)
