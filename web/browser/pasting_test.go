@@ -37,13 +37,16 @@ func TestTheSearchAndTheRangeTakeWhatPeoplePaste(t *testing.T) {
 	w.to("/history?from=2026-02-30&to=now")
 	w.awaitText("2026-02-30 is not a valid date.")
 
-	w.click(".range .current")
-	w.fill("input[name=range]", "2026-03-01 03:15:00-05:00 to 04:15"+enter)
+	typeRange := func(text string) {
+		w.await("!document.querySelector('dialog')")
+		w.click(".range .current")
+		w.await("document.querySelector('dialog[open]')")
+		w.fill("input[name=range]", text+enter)
+	}
+	typeRange("2026-03-01 03:15:00-05:00 to 04:15")
 	w.await("location.hash === " + js(hash))
-	w.click(".range .current")
-	w.fill("input[name=range]", `time=2026-03-01T08:15:00.000Z level=WARN msg="job run failed"`+enter)
+	typeRange(`time=2026-03-01T08:15:00.000Z level=WARN msg="job run failed"`)
 	w.await(fmt.Sprintf("location.hash.includes('incident=%d')", from.UnixMilli()))
-	w.click(".range .current")
-	w.fill("input[name=range]", "01/03/2026"+enter)
+	typeRange("01/03/2026")
 	w.await(says("dialog .wrong", "could be swapped"))
 }
