@@ -105,7 +105,8 @@ func faultBehind(e *problems.Episode, detected []*entry) *entry {
 		if isOfDeadlock && !slices.ContainsFunc(e.Keys, hasItsKey) {
 			continue
 		}
-		isOfKind := faultKindOf(&fault.Fact) == e.Cause.Kind || fault.SlowsCommits && e.Cause.Kind == problems.SlowCommits
+		hasItsCommits := fault.SlowsCommits && e.Cause.Kind == problems.SlowCommits // as an outage can have
+		isOfKind := faultKindOf(&fault.Fact) == e.Cause.Kind || hasItsCommits
 		if isOfKind && fault.precedes(e) && (found == nil || fault.Kind == "outage") {
 			found = fault
 		}

@@ -193,3 +193,11 @@ func TestARowNamesTheGraverHarmThatFollowed(t *testing.T) {
 		}
 	}
 }
+
+func TestACulpritsShareNeverHasMoreHarmsThanItsRow(t *testing.T) {
+	e := blamed(Wait, Blocker, "web-1", 0, 100, 31)
+	e.Cause.Explains, e.Cause.Of = 28, 32
+	if got := (Part{e}).Cause(); !strings.HasSuffix(got, "That explains about 87% of them.") {
+		t.Errorf("got %q", got)
+	}
+}

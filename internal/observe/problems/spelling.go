@@ -64,8 +64,8 @@ var (
 	randomWord = lazy.MustCompile(`^\D{0,3}\d`)
 )
 
-// meaningOf is stricter and slower than spokenForm. It keeps the zeros within an ID, and the case of an ID that is short
-// or has both cases, because such an ID can be in base 62.
+// meaningOf is stricter and slower than spokenForm. It keeps the zeros within an ID, and the case of an ID that is
+// short or has both cases, because such an ID can be in base 62.
 func meaningOf(key string) string {
 	var meaning strings.Builder
 	for _, segment := range keySegment.FindAllString(key, -1) {

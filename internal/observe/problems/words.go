@@ -132,6 +132,8 @@ func (e *Episode) shareText() string {
 		return " That explains only part of the waiting."
 	case c.Of == e.size():
 		return fmt.Sprintf(" That explains %d of %d.", c.Explains, c.Of)
+	case c.Of > e.size(): // the row leaves out the waits that go on, or those outside its range
+		return fmt.Sprintf(" That explains about %d%% of them.", 100*c.Explains/c.Of)
 	default:
 		return fmt.Sprintf(" That explains %d of the %d that were examined.", c.Explains, c.Of)
 	}

@@ -56,7 +56,8 @@ func (s *Stores) GateChanged(g service.Gate, closed bool) { s.Events.GateChanged
 // RunEnded implements service.RunObserver.
 func (s *Stores) RunEnded(e *service.RunEvent) { s.RunTraced(e, "") }
 
-// AttemptRefused implements service.RefusalObserver. Both stores count a rejection that the client has retried, so that they agree.
+// AttemptRefused implements service.RefusalObserver. Both stores count a rejection that the client has retried,
+// so that they agree.
 func (s *Stores) AttemptRefused(e *service.AcquireEvent) {
 	s.Events.Acquired(e, "")
 	s.Requests.Acquired(e)

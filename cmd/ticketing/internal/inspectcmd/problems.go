@@ -108,7 +108,8 @@ func askOlderServer(ctx context.Context, r *admincli.Remote, query url.Values) (
 	}
 	l.Gaps = slices.DeleteFunc(report.Gaps, func(g recent.Gap) bool { return g.From > to || g.To < from })
 	if from < report.From {
-		l.Gaps = append(l.Gaps, recent.Gap{From: from, To: min(to, report.From), Text: "The server runs an older version."})
+		gap := recent.Gap{From: from, To: min(to, report.From), Text: "The server runs an older version."}
+		l.Gaps = append(l.Gaps, gap)
 	}
 	return l, nil
 }

@@ -14,7 +14,8 @@ import (
 type bashism struct {
 	what    string
 	instead string // what to write for dash, or ""
-	// breaksEntry is set if dash reports an error, or decides a condition differently. Otherwise, the job may still run.
+	// breaksEntry is set if dash reports an error, or decides a condition differently. Otherwise, the job may
+	// still run.
 	breaksEntry bool
 	inOwnShell  bool // it is in the script of a shell that the entry names, so SHELL has no effect
 }
