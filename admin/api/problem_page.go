@@ -75,7 +75,7 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// adviceOnOutput returns the advice for a failed run. Reading its output is no advice if the page shows it, or if
+// adviceOnOutput returns the advice for a failed run. It omits the hint about output if the page shows it, or if
 // there is none.
 func (a *API) adviceOnOutput(page *problemPage) string {
 	kept, _ := a.Runs.Find(page.Row.Run.Key, page.Row.Run.Token)

@@ -87,7 +87,7 @@ func isIrregular(holds []*Hold, interval int64) bool {
 }
 
 // heldInTurn reports whether a program has waited for its own long holds of a key that was unused before, as when a
-// queue delivers a slow task again. Only the program knows whether they did the same work, so it is no safety finding.
+// queue delivers a slow task again. Only the program knows whether they did the same work, so it isn't a safety finding.
 func (c *comparison) heldInTurn(blockers blame, harms []*Harm) (cause Cause, isFound bool) {
 	key, program := mainValue(blockers, byKey, nearlyAll), mainValue(harms, byProgram, nearlyAll)
 	isOfOtherUse := func(h *Hold) bool { return h.To < c.From || h.Program != program || h.IsRun || h.Slots > 1 }

@@ -109,7 +109,7 @@ func (f *TwinFinder) Add(h *Call) {
 	last.Call, last.form = *h, form
 }
 
-// detached returns a copy whose texts are no part of a large block of records.
+// detached returns a copy whose texts aren't part of a large block of records.
 func (c *Call) detached() Call {
 	kept := *c
 	for _, text := range []*string{&kept.Key, &kept.Pattern, &kept.Process, &kept.Client, &kept.Source} {

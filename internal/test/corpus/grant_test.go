@@ -17,7 +17,7 @@ type terms struct {
 	wait    time.Duration // 0 is a try
 	lease   time.Duration // 0 is defaultLease
 	minimum time.Duration
-	maximum time.Duration // for how long the lock is renewed; 0 is no limit
+	maximum time.Duration // for how long the lock is renewed; 0 means no limit
 	standby bool          // the wait is on purpose
 	options wire.Options
 

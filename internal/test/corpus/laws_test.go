@@ -54,7 +54,7 @@ func (v *verdict) checkRows(o *outcome) {
 		}
 		if r.page != nil && r.page.Current != r.Current {
 			text := fmt.Sprintf("its page has current=%t, unlike the row", r.page.Current)
-			v.addMistake(o, trueTense, &row{Title: r.Title}, text) // an open alert is no excuse
+			v.addMistake(o, trueTense, &row{Title: r.Title}, text) // an open alert doesn't excuse this
 		}
 	}
 	for _, t := range o.truths {

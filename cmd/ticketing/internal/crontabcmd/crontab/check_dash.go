@@ -259,7 +259,7 @@ func (s *dashSearch) expansion(text string, env *environment) {
 	}
 	variable := dashPatterns().bashVariable.FindStringSubmatch(text)
 	hasCommand := isArithmetic && strings.Contains(text[1:], "$(") // whose arguments can look like operators
-	formula := dashPatterns().inBraces.ReplaceAllString(text, "x") // the # in ${1#0} is no operator either
+	formula := dashPatterns().inBraces.ReplaceAllString(text, "x") // the # in ${1#0} isn't an operator either
 	switch {
 	case !env.hasDash():
 	case dashPatterns().bashParameter.MatchString(text):
