@@ -31,6 +31,7 @@ type Activity struct {
 	Entries       []ActivityEntry         `json:"entries"`
 	Next          string                  `json:"next"`
 	Counts        map[history.Topic]int   `json:"counts"`
+	Cases         map[history.Topic]int   `json:"cases,omitempty"`
 	Buckets       []map[history.Topic]int `json:"buckets"`
 	Outages       []Outage                `json:"outages"`
 	Omitted       int                     `json:"omitted"`
@@ -97,7 +98,8 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	found := a.Memory.History.Activity(q)
 	f := Activity{
 		From: q.From / 1000, To: q.To / 1000, CompleteSince: found.Since / 1000, Entries: []ActivityEntry{},
-		Counts: found.Counts, Buckets: found.Buckets[:], Outages: outagesOf(inRange), Omitted: found.Omitted,
+		Counts: found.Counts, Cases: found.Cases, Buckets: found.Buckets[:],
+		Outages: outagesOf(inRange), Omitted: found.Omitted,
 		FailuresCompleteSince: found.FailuresSince / 1000, OmittedFailures: found.OmittedFailures,
 		BucketsFrom: found.BucketsFrom / 1000, BucketsTo: found.BucketsTo / 1000, Gaps: gapsOf(found.Gaps), FailedTries: found.Tries,
 	}

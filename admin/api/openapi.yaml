@@ -5501,7 +5501,7 @@ components:
         previous: {$ref: "#/components/schemas/RequestFigures"}
     RequestFigures:
       description: >-
-        a call counts once, and each rejection that its library has retried counts as another request.
+        a call counts once, even if its library has retried it after a rejection.
         `commit` is the server's time for a grant, which `wait` and `hold` leave out
       type: object
       additionalProperties: false
@@ -5837,9 +5837,13 @@ components:
         counts:
           type: object
           additionalProperties: {type: integer}
+          description: "the number of entries per topic in the whole range. All filters apply except `kind`"
+        cases:
+          type: object
+          additionalProperties: {type: integer}
           description: >-
-            the number of events per topic in the whole range. A pile-up counts as its waits, and a limit's change
-            doesn't count. All filters apply except `kind`
+            like `counts`, but a pile-up counts as its waits, and a limit's change doesn't count. Absent if there are
+            no entries, and before 0.10.0
         buckets_from_ms:
           type: integer
           description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"

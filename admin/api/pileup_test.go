@@ -40,7 +40,10 @@ func TestAPileUpOpensToItsWaiters(t *testing.T) {
 		w.get("/activity?group=1&q=checkout&"+then, &a)
 		e := a.Entries[0].Event
 		want := PileUp{Waiters: 300, Timeouts: 300, Longest: 20_000, Listed: 250, From: at - 20_000}
-		if len(a.Entries) != 1 || a.Counts["wait"] != 300 || e.Text != "reindex held shop/stock for 22 s, and 300 waited" || *e.PileUp != want || e.At != at {
+		if a.Counts["wait"] != 1 || a.Cases["wait"] != 300 {
+			t.Errorf("got the counts %v and the cases %v", a.Counts, a.Cases)
+		}
+		if len(a.Entries) != 1 || e.Text != "reindex held shop/stock for 22 s, and 300 waited" || *e.PileUp != want || e.At != at {
 			t.Fatalf("got %+v, %+v", a.Entries, e.PileUp)
 		}
 

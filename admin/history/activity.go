@@ -103,7 +103,8 @@ type Activity struct {
 	Events  []Event                // the newest first
 	More    int64                  // as in a Timeline
 	Since   int64                  // as in a Timeline, but only for the topics of the query
-	Counts  map[Topic]int          // the cases of all pages, whatever the query's topics
+	Counts  map[Topic]int          // the entries of all pages, whatever the query's topics
+	Cases   map[Topic]int          // like Counts, but with each wait of a pile-up, and without a limit's changes
 	Buckets [Buckets]map[Topic]int // the entries of all pages
 	Omitted int                    // unusual events of the query's key, or of all keys, that were only counted
 
@@ -142,9 +143,10 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 	matches := func(e *Event) bool { return !e.isBackground() && (q.Text == "" || q.hasText(e)) }
 	all := r.entries(inRange, matches)
 
-	a.Counts = map[Topic]int{}
+	a.Counts, a.Cases = map[Topic]int{}, map[Topic]int{}
 	for i := range all {
-		a.Counts[all[i].Topic()] += all[i].cases()
+		a.Counts[all[i].Topic()]++
+		a.Cases[all[i].Topic()] += all[i].cases()
 	}
 	if len(q.Topics) > 0 {
 		all = slices.DeleteFunc(all, func(e Event) bool { return !slices.Contains(q.Topics, e.Topic()) })

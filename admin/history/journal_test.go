@@ -227,7 +227,8 @@ func TestAClosingLimitIsListedButIsNoRejection(t *testing.T) {
 		l := locks{Store: New(mib)}
 		l.add(events.Event{Kind: events.Gate, Text: "waiters: limit reached", Unusual: true})
 		l.add(events.Event{Kind: events.Busy, Key: "k", Holder: client("web"), Text: "waiters", Unusual: true})
-		if got := groupedActivity(l.Store); len(got.Events) != 2 || got.Counts[TopicRejection] != 1 {
+		got := groupedActivity(l.Store)
+		if len(got.Events) != 2 || got.Counts[TopicRejection] != 2 || got.Cases[TopicRejection] != 1 {
 			t.Errorf("got %+v", got)
 		}
 	})

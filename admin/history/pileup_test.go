@@ -73,7 +73,7 @@ func TestAPileUpIsOneEntryWithExactCounts(t *testing.T) {
 			if p.Timeouts != (waiters-1)/10 || p.Longest != 21_500 || p.Listed != min(waiters, listedMax+1) {
 				t.Errorf("got %+v", p)
 			}
-			if all.Counts[TopicWait] != waiters || all.Buckets[Buckets-1][TopicWait] != 1 || all.Omitted != 0 {
+			if all.Counts[TopicWait] != 1 || all.Buckets[Buckets-1][TopicWait] != 1 || all.Omitted != 0 {
 				t.Errorf("got the counts %v, the bucket %v, and %d omitted", all.Counts, all.Buckets[Buckets-1], all.Omitted)
 			}
 

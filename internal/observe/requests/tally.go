@@ -97,8 +97,7 @@ type grant struct {
 
 var keySeed = maphash.MakeSeed()
 
-// Acquired counts a call, or a rejected attempt after which the call went on.
-// Like Released and Expired, it runs under the service's lock.
+// Acquired counts a call. Like Released and Expired, it runs under the service's lock.
 func (s *Store) Acquired(e *service.AcquireEvent) {
 	kind := outcome.Of(e)
 	if kind == outcome.Continued || e.Reclaimed { // the leader that made a reclaimed grant may have counted it

@@ -56,12 +56,9 @@ func (s *Stores) GateChanged(g service.Gate, closed bool) { s.Events.GateChanged
 // RunEnded implements service.RunObserver.
 func (s *Stores) RunEnded(e *service.RunEvent) { s.RunTraced(e, "") }
 
-// AttemptRefused implements service.RefusalObserver. Both stores count a rejection that the client has retried,
-// so that they agree.
-func (s *Stores) AttemptRefused(e *service.AcquireEvent) {
-	s.Events.Acquired(e, "")
-	s.Requests.Acquired(e)
-}
+// AttemptRefused implements service.RefusalObserver. Only the history has a rejection that the client has retried,
+// because the admin API promises that the request counts have each call once.
+func (s *Stores) AttemptRefused(e *service.AcquireEvent) { s.Events.Acquired(e, "") }
 
 // ReleaseRepeated implements service.RepeatObserver.
 func (s *Stores) ReleaseRepeated(e *service.RepeatEvent) { s.Runs.Repeated(e) }

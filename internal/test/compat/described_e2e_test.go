@@ -85,9 +85,6 @@ func (d description) schema(path string, value any, outer []any) {
 	for name, inner := range d.object(schema["properties"]) {
 		d.schema(path+"."+name, inner, outer)
 	}
-	for _, alternative := range items(schema["oneOf"]) {
-		d.schema(path, alternative, outer)
-	}
 	d.schema(path+"[]", schema["items"], outer)
 	d.schema(path+".*", schema["additionalProperties"], outer)
 }

@@ -77,7 +77,7 @@ export const measures = [
   {
     id: 'rejected',
     name: 'Rejected',
-    help: 'Requests that a limit or a rule of the server turned away, including each retry',
+    help: 'Requests that a limit or a rule of the server turned away, not counting retries',
     ...share((f) => f.rejected),
     detail: (f) => f.rejected,
     optional: true,

@@ -61,7 +61,7 @@ export function History() {
   if (!loading) last.current = paged.pages;
   const activity = last.current.at(0);
   const { entries, onlyLogged } = activity ? storedEntries(last.current, logs.data) : { entries: [], onlyLogged: [] };
-  const counts = { ...activity?.counts, action: (activity?.counts.action ?? 0) + onlyLogged.length };
+  const counts = { ...(activity?.cases ?? activity?.counts), action: (activity?.counts.action ?? 0) + onlyLogged.length };
 
   /** @param {Api.Activity} shown */
   const chart = (shown) => {
