@@ -155,13 +155,23 @@ type eventJSON struct {
 	Dropped uint64 `json:"dropped"`
 }
 
+// shownKind returns the word for the event's kind.
+func (e *eventJSON) shownKind() events.Kind {
+	// A standby's timeout has no wait limit either, and neither has any timeout of a server before 0.8.0.
+	didNotWait := e.WaitLimit == 0 && !e.Standby && view.Millis(e.Waited) < time.Second
+	switch {
+	case e.Kind == events.Interrupted: // an ordinary end of an HTTP poll; the word is that of a stopped run
+		return "waiting"
+	case e.Kind == events.Timeout && didNotWait:
+		return "failed try"
+	}
+	return e.Kind
+}
+
 // line returns the event as a line of text.
 func (e *eventJSON) line(now time.Time) string {
 	var b strings.Builder
-	kind := e.Kind
-	if kind == events.Interrupted { // an ordinary end of an HTTP poll; the word is that of a stopped run
-		kind = "waiting"
-	}
+	kind := e.shownKind()
 	fmt.Fprintf(&b, "%s  %-8s", now.Add(-view.Millis(e.Ago)).Format("15:04:05.000"), kind)
 	if e.Kind == "dropped" {
 		fmt.Fprintf(&b, "  %d events not shown: too many per second", e.Dropped)

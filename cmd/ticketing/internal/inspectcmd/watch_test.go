@@ -61,6 +61,21 @@ func TestWatch(t *testing.T) {
 	})
 }
 
+func TestWatchTellsAFailedTryFromATimeout(t *testing.T) {
+	for fields, want := range map[string]string{
+		`"waited_ms":2`:                     "failed try",
+		`"waited_ms":50,"wait_limit_ms":50`: "timeout",
+		`"waited_ms":500,"standby":true`:    "timeout",
+		`"waited_ms":30000`:                 "timeout",
+	} {
+		var out strings.Builder
+		err := printEvents(&out, strings.NewReader(`{"kind":"timeout","key":"k",`+fields+"}"), false)
+		if err != nil || !strings.Contains(out.String(), "  "+want+" ") {
+			t.Errorf("%s: got %q and %v, want %s", fields, &out, err, want)
+		}
+	}
+}
+
 // The server sends a heartbeat every 15 s. If it hangs, watch closes the stream.
 func TestWatchDetectsAHangingServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
