@@ -66,7 +66,10 @@ paths:
   /v1/renew:
     post:
       operationId: renew
-      summary: Extend the lease of one lock, or of many. A renewal never makes a lock expire sooner.
+      summary: Extend a lease. A renewal never makes a lock expire sooner.
+      description: >-
+        To renew many locks at once, send a `RenewMany` instead. The response is then a `RenewResults`, and you must check
+        the result for each lock. These schemas aren't listed as alternatives, so that generated clients keep their types.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
         - {$ref: "#/components/parameters/KeepAlive"}
@@ -77,21 +80,15 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              oneOf:
-                - {$ref: "#/components/schemas/Renew"}
-                - {$ref: "#/components/schemas/RenewMany"}
+            schema: {$ref: "#/components/schemas/Renew"}
       responses:
         "200":
-          description: "The lease is renewed. If the request had `locks`, you must check the result for each of them."
+          description: The lease is renewed.
           headers:
             Ticketing-Identity: {$ref: "#/components/headers/Identity"}
           content:
             application/json:
-              schema:
-                oneOf:
-                  - {$ref: "#/components/schemas/Renewed"}
-                  - {$ref: "#/components/schemas/RenewResults"}
+              schema: {$ref: "#/components/schemas/Renewed"}
         "410": {$ref: "#/components/responses/NotCurrent"}
         4XX: {$ref: "#/components/responses/Rejected"}
         "503": {$ref: "#/components/responses/Unavailable"}

@@ -38,20 +38,39 @@ func TestCurlExamplesPrintWhatTheManualShows(t *testing.T) {
 }
 
 func TestServerConformsToItsOpenAPIFile(t *testing.T) {
-	bin, root := testenv.Venv(t, "schemathesis==4.32.5", "hypothesis==6.177.3"), testenv.Root(t)
+	bin := testenv.Venv(t, "schemathesis==4.32.5", "hypothesis==6.177.3")
 	c := newTestCluster(t, 1) // a single server rejects the header Ticketing-Cluster
 	c.flags[0]["http-listen"] = "127.0.0.1:0"
 	c.startAll()
 	n := c.nodes[0]
 	env := append([]string{"SCHEMATHESIS_HOOKS=generator", "PYTHONPATH=" + filepath.Dir(write(t, t.TempDir(), "generator.py", []byte(generatorHooks)))}, noProxy...)
 	// The schema can't say that lengths are in bytes, or which fields need each other. So valid data may be rejected.
-	out := testenv.Run(t, t.TempDir(), env, filepath.Join(bin, "schemathesis"), "run", filepath.Join(root, "docs/openapi.yaml"),
+	out := testenv.Run(t, t.TempDir(), env, filepath.Join(bin, "schemathesis"), "run", openAPIWithBatches(t),
 		"--url", fmt.Sprint("http://", n.HTTPAddr()), "--seed", "1", "--max-examples", "15", "--generation-database", "none",
 		"--phases", "examples,coverage,fuzzing", "--checks", "all", "--exclude-checks", "positive_data_acceptance",
 		"--generation-with-security-parameters", "false", "--suppress-health-check", "all", "--request-timeout", "60", "--max-response-time", "60", "--no-color")
 	if t.Log(out); !strings.Contains(out, "Tested: 6") {
 		t.Error("not all operations were tested")
 	}
+}
+
+// openAPIWithBatches returns the path of a copy of the OpenAPI file in which /v1/renew has the schemas of both its forms.
+// The file itself mentions those of a batch only in a description.
+func openAPIWithBatches(t *testing.T) string {
+	data, err := os.ReadFile("../../docs/openapi.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := string(data)
+	ref := func(name string) string { return `{$ref: "#/components/schemas/` + name + `"}` }
+	for single, batch := range map[string]string{"Renew": "RenewMany", "Renewed": "RenewResults"} {
+		schema := "schema: " + ref(single)
+		if strings.Count(text, schema) != 1 {
+			t.Fatalf("want one body with %s", schema)
+		}
+		text = strings.Replace(text, schema, "schema: {oneOf: ["+ref(single)+", "+ref(batch)+"]}", 1)
+	}
+	return write(t, t.TempDir(), "openapi.yaml", []byte(text))
 }
 
 // generatorHooks make schemathesis send valid durations, and only short ones. They leave out a valid identity,
