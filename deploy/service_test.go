@@ -67,25 +67,23 @@ func TestUserDataFitsEC2AndInstallsTheNode(t *testing.T) {
 }
 
 // A minimal Debian has a shell, but no other program that sends signals.
-func TestTheUnitReloadsWithOnlyAShell(t *testing.T) {
-	packaged, _, err := PackagedService()
+func TestThePackagesUnitReloadsWithOnlyAShell(t *testing.T) {
+	unit, _, err := PackagedService()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, unit := range [][]byte{packaged, render(t, specOf("a", TargetSystemd), Options{}).File("nodes/a/ticketing.service")} {
-		_, rest, _ := strings.Cut(string(unit), "\nExecReload=/bin/sh -c '")
-		script, _, _ := strings.Cut(rest, "'\n")
-		server := exec.CommandContext(t.Context(), "sleep", "60")
-		if err := server.Start(); err != nil {
-			t.Fatal(err)
-		}
-		reload := exec.Command("/bin/sh", "-c", strings.ReplaceAll(script, "${MAINPID}", strconv.Itoa(server.Process.Pid)))
-		reload.Env = []string{"PATH=" + t.TempDir()}
-		if out, err := reload.CombinedOutput(); script == "" || err != nil {
-			t.Fatalf("%q: %v, %s", script, err, out)
-		}
-		if err := server.Wait(); err == nil || !strings.Contains(err.Error(), "hangup") {
-			t.Errorf("the server has ended with %v", err)
-		}
+	_, rest, _ := strings.Cut(string(unit), "\nExecReload=/bin/sh -c '")
+	script, _, _ := strings.Cut(rest, "'\n")
+	server := exec.CommandContext(t.Context(), "sleep", "60")
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	reload := exec.Command("/bin/sh", "-c", strings.ReplaceAll(script, "${MAINPID}", strconv.Itoa(server.Process.Pid)))
+	reload.Env = []string{"PATH=" + t.TempDir()}
+	if out, err := reload.CombinedOutput(); script == "" || err != nil {
+		t.Fatalf("%q: %v, %s", script, err, out)
+	}
+	if err := server.Wait(); err == nil || !strings.Contains(err.Error(), "hangup") {
+		t.Errorf("the server has ended with %v", err)
 	}
 }

@@ -5,6 +5,7 @@ package compat
 import (
 	"bytes"
 	"log/slog"
+	"path"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -64,6 +65,22 @@ func TestBundlesOfAllReleasesCanBeAppliedAndPulled(t *testing.T) {
 		plan := apply(must(deploy.RemoveClient(pulled, "batch", deploy.Options{})).Bundle)
 		if len(plan.Added) > 0 || !slices.Equal(plan.Revoked, []api.BundleCredential{{Kind: api.ClientCredential, Name: "batch"}}) {
 			t.Errorf("got the plan %+v", plan)
+		}
+	})
+}
+
+// An apply can't install units or variables, so a change would make it exit with 8 after an upgrade.
+func TestRegeneratingTheLastVersionsBundlesKeepsTheirUnitsAndVariables(t *testing.T) {
+	withFiles(t, released.Latest, func(t *testing.T) {
+		for _, dir := range []string{"company", "changing", "networked", "provided", "traced"} {
+			written := must(deploy.Load(dir))
+			rendered := change(t, dir, render).Bundle
+			for _, f := range written.Files {
+				needsInstaller := slices.Contains([]string{".service", ".timer", ".env"}, path.Ext(f.Path))
+				if needsInstaller && !bytes.Equal(rendered.File(f.Path), f.Data) {
+					t.Errorf("%s/%s has changed", dir, f.Path)
+				}
+			}
 		}
 	})
 }
