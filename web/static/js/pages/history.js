@@ -61,7 +61,8 @@ export function History() {
   if (!loading) last.current = paged.pages;
   const activity = last.current.at(0);
   const { entries, onlyLogged } = activity ? storedEntries(last.current, logs.data) : { entries: [], onlyLogged: [] };
-  const counts = { ...(activity?.cases ?? activity?.counts), action: (activity?.counts.action ?? 0) + onlyLogged.length };
+  const cases = activity?.cases ?? activity?.counts; // a leader of 0.9.0 has only the latter
+  const counts = { ...cases, action: (cases?.action ?? 0) + onlyLogged.length };
 
   /** @param {Api.Activity} shown */
   const chart = (shown) => {
