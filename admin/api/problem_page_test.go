@@ -39,6 +39,7 @@ func (w *world) wantSamePage(row problemRow) problemPage {
 	w.t.Helper()
 	page := w.pageOf(row)
 	got := page.Row
+	row.Who = cmp.Or(row.Who, got.Who) // the page may add a client
 	isSame := got.line() == row.line() && got.Severe == row.Severe && reflect.DeepEqual(got.Concern, row.Concern)
 	if !row.HasPage || !isSame {
 		w.t.Errorf("the row %s has the page %s", row.line(), got.line())
@@ -225,6 +226,9 @@ func TestThePageOfAFailingJobIsCurrentUntilItRecovers(t *testing.T) {
 		page := w.wantSamePage(row)
 		if page.Row.Concern.Pause == nil || len(page.Present) > 0 || page.Advice != "" {
 			t.Errorf("got %+v, want the failure once, and a pause", page)
+		}
+		if page.Row.Who != "web" {
+			t.Errorf("the page names the client %q", page.Row.Who)
 		}
 
 		last := w.failWith("backup", "")

@@ -41,6 +41,9 @@ func (s *Sources) Page(id string, during problems.Span, attention *diagnosis.Att
 	}
 
 	p := &Page{Problem: e.problem(e.From, e.To), Explanation: e.explanation(now)}
+	if p.Who == "" && e.judged != nil { // the row of a job's alert names no client, but scripts read it here
+		p.Who = e.judged.Fact(now).Who
+	}
 	x := &p.Explanation
 	p.LacksHolds = len(e.Keys) > 0 && x.Explained.To < s.holdsSince(now)
 	if e.From != 0 {
