@@ -56,6 +56,15 @@ func TestThePipelineOfAnInstallerFailsLikeItsCommand(t *testing.T) {
 	})
 }
 
+func TestAPrintedInstallerEqualsASavedOne(t *testing.T) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		c.exits(0, installApp+" --out @script")
+		if c.run(installApp).Stdout != clitest.ReadFile(t, c.path("script")) {
+			t.Error("the scripts differ")
+		}
+	})
+}
+
 // firstWrite keeps what a command would have printed if it had been killed after its first write.
 type firstWrite struct{ text string }
 
@@ -138,9 +147,8 @@ func TestABundleFromBeforeARotationDoesNotPutTheOldTokenBack(t *testing.T) {
 		clitest.NoErrors(t, os.WriteFile(file, []byte(c.mustChange(edit.RotateToken, "app").Secret.Text), 0o600))
 		token := c.newToken("app")
 		c.installs(0, installApp, byInstaller, token, "this bundle is outdated")
-		for _, host := range []string{byInstaller, byHand} {
-			c.installs(exitcode.Error, installApp+" --skip-check", host, token, "got another token")
-		}
+		c.installs(0, installApp+" --skip-check", byInstaller, token, "keeps the token of a rotation")
+		c.installs(exitcode.Error, installApp+" --skip-check", byHand, token, "got another token")
 
 		t.Log("an installer still repairs a damaged token, and installs another client under the same name")
 		clitest.NoErrors(t, os.WriteFile(file, []byte(strings.Replace(clitest.ReadFile(t, file), token, "tkc_", 1)), 0o600))

@@ -159,7 +159,7 @@ func (f *installerFlags) programFile(s deploy.Spec) (string, error) {
 
 func (f *installerFlags) write(p *cli.Program, script []byte) error {
 	if f.out != "" {
-		return bundles.Fault(f.out, writeNew(f.out, script, installerMode))
+		return bundles.Fault(f.out, writeNew(f.out, wholeScript(script), installerMode))
 	}
 	return endScript(p.Stdout, script)
 }

@@ -46,6 +46,11 @@ func endScript(stdout io.Writer, installer []byte) error {
 	return cli.Printed(err)
 }
 
+// wholeScript returns what beginScript and endScript print together, so that a saved installer equals a printed one.
+func wholeScript(installer []byte) []byte {
+	return append([]byte(scriptStart+scriptGoesOn), installer...)
+}
+
 // FailInstaller prints a script that exits with code, if a failed command line was meant to print an installer.
 // cmd is the command in which the line has ended.
 func FailInstaller(p *cli.Program, cmd *cobra.Command, args []string, code int) {
