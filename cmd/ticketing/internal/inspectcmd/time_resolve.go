@@ -66,6 +66,9 @@ func (w *writtenTime) resolve(now, start time.Time) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
+	if w.isLastDay {
+		day = day.AddDate(0, 0, 1)
+	}
 	t := w.onDay(day, zone)
 	if w.hasClock && w.doubt == nil {
 		w.doubt = w.clockChange(t)

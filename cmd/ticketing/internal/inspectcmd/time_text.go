@@ -62,6 +62,7 @@ type writtenTime struct {
 
 	year, month, day int    // 0 if absent
 	dayWord, weekday string // "today" or "yesterday", and "mon" to "sun"
+	isLastDay        bool   // the date ends a range, which includes it
 
 	hasClock                    bool
 	hour, minute, second, nanos int
@@ -103,6 +104,7 @@ func readWholeText(text string) ([]writtenTime, error) {
 	}
 	if len(times) == 2 {
 		shareZoneAndHalf(&times[0], &times[1])
+		times[1].isLastDay = times[1].hasDate() && !times[1].hasClock
 	}
 	return times, nil
 }
