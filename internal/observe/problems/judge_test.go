@@ -114,7 +114,7 @@ func TestAFullQueueNamesWhoseWaitersFilledIt(t *testing.T) {
 	}
 	s.harm(Rejected, "payments", "bin:2", 12, 12).Known = RefusalOf("waiters")
 	s.wantRows(t, 100,
-		"The server rejected 1 attempt. The server had too many waiters, mostly from sale waiting for bin:1.")
+		"Counting retries, the server rejected 1 attempt. The server had too many waiters, mostly from sale waiting for bin:1.")
 }
 
 func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {

@@ -30,7 +30,7 @@ var wordings = map[Symptom]wording{
 	FailedRun:      {"job", "Job failed", "run", "N failed"},
 	MissedRun:      {"job", "Runs missed", "run", "N didn't take place"},
 	JobAlert:       {"job", "", "time", "The job needed attention N"},
-	Rejected:       {"rejected", "Requests rejected", "attempt", "The server rejected N"},
+	Rejected:       {"rejected", "Requests rejected", "attempt", "Counting retries, the server rejected N"},
 	Timeout:        {"requests", "Timeouts", "request", "N timed out"},
 	Errors:         {"errors", "Errors", "hold", "N ended in an error"},
 	Cancelled:      {"requests", "Waits cancelled", "wait", "Clients cancelled N of a second or longer"},
