@@ -1,6 +1,7 @@
 // Renews all locks of a client (README.md, "Renewals").
 
 import { Aborter, onAbort } from './abort';
+import { AnswerTimes } from './answer-times';
 import { type Answer, BATCH_REFUSED, type Servers, UNSERVED, isTemporary } from './api';
 import { messageOf } from './errors';
 import { type HeldKey, type Loss, Renewal } from './renewal';
@@ -12,7 +13,7 @@ const MAX_BATCH = 1000; // entries
 const MAX_BATCH_BYTES = 511 * 1024; // of the entries; the rest of the server's limit is for the client's name
 const USUAL_REQUESTS = 64; // at once
 const LOCKS_PER_REQUEST = 32; // a client with many locks may exceed that, if its server is far away
-const MAX_REQUESTS = 1024;
+const MAX_REQUESTS = 1024; // if the server is slow
 const QUEUE_TIME = 1 / 10; // the part of a lease within which the queue should be served
 const NEARLY_DUE = 1 / 6; // of a lease; more than half the time between two renewals, so all locks fall into step
 const SINGLY_FOR = MINUTE; // after a batch was refused
@@ -32,11 +33,12 @@ const UNSENT =
 export class Renewer {
   readonly #open = new Set<Renewal>();
   readonly #standstills = new Standstills();
+  readonly #answerTimes = new AnswerTimes(() => this.#requests > 0);
   #queue: Renewal[] = []; // those that wait for a request to end, the most urgent first
   #requests = 0; // under way
   #singlyUntil = -Infinity;
   #lastAnswer = -Infinity; // when a server last did anything but fail to serve
-  #answerTime = 0; // of the latest request
+  #latestAnswerTime = 0; // including the delays of this process
   #wakeAt = Infinity;
   #cancelTimer = () => {};
 
@@ -107,18 +109,20 @@ export class Renewer {
       renewal.sendAt = Infinity;
       renewal.triedSince = Math.min(renewal.triedSince, time);
     }
-    const tooLate = ({ end }: Renewal) => Number(end < time + PULSE + 2 * this.#answerTime);
+    const tooLate = ({ end }: Renewal) => Number(end < time + PULSE + 2 * this.#latestAnswerTime);
     this.#queue = [...this.#queue, ...renewals].sort((a, b) => tooLate(a) - tooLate(b) || a.end - b.end);
     this.#startRequests();
     if (renewals.length > 0) noteObstacle(this.#queue, UNSENT);
   }
 
-  /** Only the network's delay calls for more connections. A process that is short of CPU time would gain nothing. */
+  /** Only a distant or slow server calls for more connections. A process that lacks CPU time would gain nothing. */
   #requestLimit(): number {
     const roundTrip = this.servers.lateness?.unavoidable ?? 0;
     const lease = this.#queue[0]?.held.lease.length ?? Infinity;
-    const needed = (this.#queue.length * roundTrip) / (lease * QUEUE_TIME);
-    return Math.max(USUAL_REQUESTS, Math.min(needed, this.#open.size / LOCKS_PER_REQUEST, MAX_REQUESTS));
+    const queueTime = lease * QUEUE_TIME;
+    const forDistance = Math.min((this.#queue.length * roundTrip) / queueTime, this.#open.size / LOCKS_PER_REQUEST);
+    const forSlowness = ((this.#queue.length + this.#requests) * this.#answerTimes.fastest) / queueTime;
+    return Math.min(Math.max(USUAL_REQUESTS, forDistance, forSlowness), MAX_REQUESTS);
   }
 
   #startRequests(): void {
@@ -131,6 +135,7 @@ export class Renewer {
   /** Makes one request, and schedules another one for whatever stays undecided. It never rejects. */
   async #run(renewals: Renewal[]): Promise<void> {
     this.#requests++;
+    if (this.#sendsSingly) this.#answerTimes.watch();
     try {
       const undescribed = renewals.filter(({ held }) => held.size === 0);
       await Promise.all(undescribed.map(({ held }) => held.describe()));
@@ -159,7 +164,8 @@ export class Renewer {
       for (let urgent = renewals.find(isOpen); urgent; urgent = renewals.find(isOpen)) {
         const workedSingly = suspicion.sample?.isConfirmed ?? false;
         const limit = Math.max((urgent.end - now()) / 4, MIN_TIMEOUT); // leaves time for other nodes
-        const answer = await request.send(fields, 0, limit);
+        const least = this.#sendsSingly ? 2 * this.#answerTimes.fastest : 0; // a repeat would be answered no sooner
+        const answer = await request.send(fields, 0, limit, least);
         if (!renewals.some(isOpen)) return;
         if (!isTemporary(answer)) return this.#settle(renewals, answer, suspicion);
 
@@ -211,7 +217,8 @@ export class Renewer {
       this.#retry(renewal);
     }
     this.#lastAnswer = now();
-    this.#answerTime = now() - answer.sent;
+    this.#latestAnswerTime = now() - answer.sent;
+    this.#answerTimes.note(answer.sent);
   }
 
   #retry(renewal: Renewal): void {

@@ -44,13 +44,13 @@ export class Request {
     return Math.max(this.servers.urls.length, MIN_ROUND);
   }
 
-  /** Makes one attempt. The server may wait for `poll`, and the answer may be up to `limit` late. */
-  async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT): Promise<Answer> {
+  /** Makes one attempt. The server may wait for `poll`, and the answer gets from `least` to `limit` more. */
+  async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT, least = 0): Promise<Answer> {
     if (this.#final) return this.#final;
     const { operation } = this;
     const { headers, freshHeaders, entries } = this.content;
     const began = now();
-    const timeout = Math.min(this.#timeout(), limit);
+    const timeout = Math.max(Math.min(this.#timeout(), limit), least);
     const slowTimeout = Math.min(this.#slowTimeout(), limit);
     const signal = this.#openAttempt();
     const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late, signal);

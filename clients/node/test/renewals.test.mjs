@@ -138,18 +138,28 @@ test("another cluster's answer to a batch extends no lock", async (t) => {
   assert.match(network.errors[0], /but this client follows/);
 });
 
-test('1,000 locks keep a third of their lease when each answer suddenly takes 2 s', async (t) => {
+test('answers that the process reads late bring no more connections', async (t) => {
   const network = new Network(t);
-  const handles = await network.acquire(1000, { pause: STEP });
-  network.answerTime = () => 2000;
-  while (network.clock < 20_000) {
-    await network.pass(500);
-    const least = Math.min(...handles.map(({ remaining }) => remaining));
-    assert.ok(least > LEASE / 3, `${least} ms left at ${network.clock}`);
-  }
+  await network.acquire(500);
+  network.reply = forBatches(OLD_NODE);
+  network.answerTime = () => 1; // so each takes a step
+  await network.pass(LEASE, 500);
+  assert.deepEqual([network.errors, network.sockets.length], [[], 64]);
 });
 
 for (const [server, reply] of [['a new server'], ['an old server', OLD_NODE]]) {
+  test(`1,000 locks keep a third of their lease when each answer of ${server} suddenly takes 2 s`, async (t) => {
+    const network = new Network(t);
+    network.reply = forBatches(reply);
+    const handles = await network.acquire(1000, { pause: STEP });
+    network.answerTime = () => 2000;
+    while (network.clock < 20_000) {
+      await network.pass(500);
+      const least = Math.min(...handles.map(({ remaining }) => remaining));
+      assert.ok(least > LEASE / 3, `${least} ms left at ${network.clock}`);
+    }
+  });
+
   test(`100 locks survive synchronous steps of a second with ${server}`, async (t) => {
     const network = new Network(t);
     await network.acquire(100);

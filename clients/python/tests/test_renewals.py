@@ -319,7 +319,7 @@ def test_answers_after_a_timeout_count_as_slow_ones(
     proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     durations: list[float] = []
-    monkeypatch.setattr(_concurrency.Concurrency, "note", lambda _, duration: durations.append(duration))
+    monkeypatch.setattr(_concurrency.Concurrency, "note", lambda _, duration, is_slow: durations.append(duration))
     monkeypatch.setattr(_transport, "FIRST_TIMEOUT", TIMEOUT)
     handles = hold(proxy.locks, 8)
     proxy.once["renew"] = refuse(400, "invalid")
@@ -348,14 +348,59 @@ def test_an_answer_ends_the_silence_for_the_locks_that_still_wait(
 
 
 @pytest.mark.parametrize(
-    ("locks", "fastest", "expected"),
-    [(8000, 0.001, 16), (1000, 0.1, 50), (1000, 1, 64), (8000, 0.1, 250), (10**6, 1, 1024)],
+    ("locks", "fastest", "is_slow", "expected"),
+    [
+        (8000, 0.001, False, 16),
+        (1000, 0.1, False, 50),
+        (1000, 1, False, 64),
+        (8000, 0.1, False, 250),
+        (10**6, 1, False, 1024),
+        (1000, 1, True, 500),
+        (8000, 1, True, 1024),
+    ],
 )
-def test_only_slow_answers_and_many_locks_bring_more_connections(locks: int, fastest: float, expected: int) -> None:
+def test_only_slow_answers_and_many_locks_bring_more_connections(
+    locks: int, fastest: float, is_slow: bool, expected: int
+) -> None:
     concurrency = _concurrency.Concurrency()
     for duration in [fastest, 5] * _concurrency.SAMPLES:
-        concurrency.note(duration)
+        concurrency.note(duration, is_slow or duration > fastest)
     assert concurrency.wanted(locks, 2, locks) == expected
+
+
+def test_a_slow_old_server_gets_more_than_the_usual_limit(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_concurrency, "USUAL_LIMIT", 2)
+    monkeypatch.setattr(_concurrency, "SLOW_SAMPLES", 1)
+    monkeypatch.setattr(_transport, "FIRST_TIMEOUT", TIMEOUT)
+    handles = hold(proxy.locks, 20)
+    turns = threading.Semaphore(0)
+    proxy.once["renew"] = refuse(400, "invalid")
+    proxy.always["renew"] = lambda send: turns.acquire(timeout=TIMEOUT) and send()
+    suspend(DUE)
+    eventually(lambda: len(proxy.sent("renew")) == 1 + 2)
+    suspend(2 * LEASE * _renewal.SLOW_PART)
+    (renewer,) = _renewer._process.get().renewers.values()
+    eventually(lambda: all(attempt.is_slow for sender in renewer._senders for attempt in sender.request._pending))
+    turns.release()
+    eventually(lambda: len(proxy.sent("renew")) >= 1 + _concurrency.MIN_SENDERS)
+    turns.release(100)
+    eventually(lambda: are_renewed(handles))
+
+
+def test_an_answer_that_this_process_reads_late_is_not_slow(locks: tl.Locks, key: str, suspend: Suspend) -> None:
+    locks.acquire(key, maximum=None).release()  # leaves a connection
+    with locks._real.request("renew") as request:
+        request.slow_after = 1
+        body = {"key": key, "token": "1", "lease": "1s"}
+        request.post(body)
+        attempt = request.awaited()
+        assert attempt
+        _http.wait_readable([attempt.connection], TIMEOUT)
+        suspend(2)
+        answer = request.send(body)
+    assert (answer.code, answer.is_slow) == ("not_current", False)
 
 
 def test_while_no_node_serves_single_renewals_are_sent_one_at_a_time(

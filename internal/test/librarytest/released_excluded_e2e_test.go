@@ -41,8 +41,6 @@ var excludedTests = map[string][]excludedTest{
 		{"clients/node/test/renewals.test.mjs", "a silent server gets the renewals of only 64 locks, and the others say why they are lost", "It counts single renewals, and would count the refused batch too."},
 		{"clients/node/test/renewals.test.mjs", "one timeout moves all renewals away from a frozen node", "It counts single renewals, and would count the refused batch too."},
 		{"clients/node/test/renewals.test.mjs", "a late renewal isn't repeated while the node is still answering earlier ones", "It counts single renewals, and would count the refused batch too."},
-		{"clients/node/test/renewals.test.mjs", "1,000 locks keep a third of their lease when each answer suddenly takes 2 s", "Its server takes no batches, and single renewals now get only 64 connections."},
-		{"clients/node/test/renewals.test.mjs", "a short lease doesn't wait behind many long ones", "Its server takes no batches, so the short lease now waits for one of 64 connections."},
 		{"clients/node/test/slow-nodes.test.mjs", "", "It replaces the private pool with connections that can't answer a probe."},
 		{"clients/python/tests/test_renewals.py", "", "It tests the private pool of renewers, which the one renewer has replaced."},
 		{"clients/python/tests/test_crowds.py", "test_an_outage_behind_a_proxy_piles_up_no_connections", "It sets a private constant that is gone."},

@@ -18,6 +18,7 @@ PART_PAUSE = 0.05  # replaces it if the leader was lost in the middle of a batch
 MIN_LIMIT = 0.1  # for one attempt, however little of the lease is left
 
 STUCK_PART = 1 / 4  # of a lease; an attempt that takes longer no longer keeps the key from being sent again
+SLOW_PART = 1 / 100  # of a lease; an answer that is still missing by then is slow
 
 
 class Renewal:
@@ -84,14 +85,20 @@ class Sender:
         self.began = 0.0  # the latest attempt
         self._name = name
 
-    def send(self, renewals: Sequence[Renewal], min_limit: float = 0, is_patient: bool = False) -> Answer:
-        """Make one attempt, and pass its results to the renewals. A patient one is overdue only at its limit."""
+    def send(
+        self, renewals: Sequence[Renewal], min_limit: float = 0, is_patient: bool = False, slow_time: float = 0
+    ) -> Answer:
+        """Make one attempt, and pass its results to the renewals. A patient one is overdue only at its limit.
+
+        The timeout begins after `slow_time`, which the server is known to need.
+        """
         least_left = min(renewal.ends_at for renewal in renewals) - now()
         limit = max(least_left / 4, MIN_LIMIT, min_limit)  # leaves time for the other nodes
         body = _Body(self._name, renewals)
         self.began, self.request.fresh_headers = body.began, body.headers.copy
+        self.request.slow_after = renewals[0].lease.length * SLOW_PART
         try:
-            answer = self.request.send(body, hold=limit if is_patient else 0, limit=limit)
+            answer = self.request.send(body, hold=limit if is_patient else slow_time, limit=limit)
         except Exception as error:  # it must not end the renewals for good
             answer = Answer("error", str(error))
         is_for_earlier = answer.asked is not None and answer.asked is not body

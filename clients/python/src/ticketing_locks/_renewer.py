@@ -11,7 +11,7 @@ from operator import attrgetter
 
 from ._answer import NODE_FAILURES, Answer
 from ._batching import Batching
-from ._concurrency import Concurrency, most_senders
+from ._concurrency import Concurrency
 from ._lease import TICK
 from ._renewal import MAX_PAUSE, STUCK_PART, Renewal, Sender
 from ._threads import PerProcess, Thread
@@ -90,7 +90,7 @@ class Renewer:
     def replace_if_stuck(self, renewal: Renewal) -> None:
         """Let a new thread take over if one attempt, or its name lookup, takes too long for this renewal's lease."""
         is_stuck = now() - self._busy_since >= renewal.lease.length * STUCK_PART
-        if is_stuck and len(self._senders) <= most_senders(len(self._members)):
+        if is_stuck and len(self._senders) <= self._concurrency.limit(len(self._members)):
             self._busy_since = math.inf
             with suppress(RuntimeError):  # the interpreter exits, or has too many threads
                 self._start(self._lead)
@@ -171,14 +171,14 @@ class Renewer:
             self._busy_since = now()
             answer = sender.send(renewals, 0, is_patient)
         else:  # in a backlog, the locks have little time left, but an early timeout would only add to it
-            answer = sender.send(renewals, 2 * self._transport.latency, is_patient)
+            answer = sender.send(renewals, 2 * self._transport.latency, is_patient, self._concurrency.slow_time())
         self._note(sender, renewals, answer)
 
         if sender is self._leading:
             self._busy_since = math.inf
         elif sender.request.is_pending():
             for late_answer in sender.listen(renewals):
-                self._note_answer(sender.time_of(late_answer))
+                self._note_answer(sender, late_answer)
             self._times.put(_first_time(renewals))
 
     def _note(self, sender: Sender, renewals: list[Renewal], answer: Answer) -> None:
@@ -186,17 +186,17 @@ class Renewer:
         was_batching = self._batching.is_on()
         self._batching.note(renewals, answer, sender.began, sender.request.has_timed_out)
         if answer.code not in NODE_FAILURES:
-            self._note_answer(sender.time_of(answer))
+            self._note_answer(sender, answer)
         elif self._answered_at < sender.began:
             self._is_failing, self._retry_at = True, min(_first_time(renewals), now() + MAX_PAUSE)
             self._drop_requests(answer, sender.began)
         must_split_again = self._batching.is_on() != was_batching
         self._times.put(-math.inf if must_split_again else _first_time(renewals))
 
-    def _note_answer(self, duration: float) -> None:
+    def _note_answer(self, sender: Sender, answer: Answer) -> None:
         was_failing = self._is_failing
         self._is_failing, self._answered_at = False, now()
-        self._concurrency.note(duration)
+        self._concurrency.note(sender.time_of(answer), answer.is_slow)
         if was_failing:
             for renewal in self._members.copy():
                 renewal.lease.note_answer(renewal.key)
@@ -217,8 +217,9 @@ class Renewer:
         return [renewal for renewal in request if not renewal.is_over()]
 
     def _start_helpers(self, seconds: float) -> None:
-        """Start more senders if the requests that wait would take longer than `seconds`."""
-        wanted = self._concurrency.wanted(len(self._requests), seconds, len(self._members))
+        """Start more senders if the requests that wait or are under way would take longer than `seconds`."""
+        backlog = len(self._requests) + len(self._senders)
+        wanted = self._concurrency.wanted(backlog, seconds, len(self._members))
         with suppress(RuntimeError):  # the interpreter exits, or has too many threads
             for _ in range(NEW_HELPERS):
                 if self._requests and not self._is_failing and len(self._senders) < wanted:

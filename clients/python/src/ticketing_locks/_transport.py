@@ -170,6 +170,7 @@ class _Attempt:
     body: dict[str, Any]
     deadline: float
     response: Response | None = None  # complete, but not judged yet
+    is_slow: bool = False
 
 
 class Request:
@@ -190,6 +191,7 @@ class Request:
         self.was_held_back = False  # the latest attempt has only waited for the probes
         self.has_heard_all = False  # since the last attempt that was sent, the probes of all URLs have failed
         self.wait_end = math.inf  # once it has heard all, an attempt waits for the probes only until then
+        self.slow_after = math.inf  # an answer is slow if it is still missing after this time, or at its timeout
         self.fresh_headers: Callable[[], Headers] | None = None  # called just before each attempt is written
         self._transport, self._config = transport, transport.config
         self._outage = transport.scout.outage
@@ -409,20 +411,22 @@ class Request:
         """Return the answer to the latest attempt, or a final answer to an earlier one."""
         deadline = 0 if latest.response else latest.deadline
         while True:
-            late = now() >= deadline  # read before the sockets, so that a pause of this process is not a timeout
+            clock = now()  # read before the sockets, so that a pause of this process is not blamed on the node
+            look_at = deadline if latest.is_slow else min(deadline, latest.sent + self.slow_after)
             self._breaker.watch(latest.connection.socket)
             try:
-                wait_readable([attempt.connection for attempt in self._pending], max(0, deadline - now()))
+                wait_readable([attempt.connection for attempt in self._pending], max(0, look_at - now()))
             finally:
                 self._breaker.watch(None)
             answer = self._earlier_answer(but=latest) or self._read(latest)
             if answer:
                 return answer
+            latest.is_slow = latest.is_slow or clock >= look_at
             slow_deadline = latest.sent + self._hold + self._patience
             gets_more_time = self._patience > 0 and deadline < slow_deadline and latest.connection.has_input()
             if gets_more_time:
                 deadline = slow_deadline
-            elif late or self._breaker.tripped:
+            elif clock >= deadline or self._breaker.tripped:
                 return self._time_out(latest)
 
     def _time_out(self, latest: _Attempt) -> Answer:
@@ -474,7 +478,7 @@ class Request:
             self._transport.latency = min(clock - attempt.sent, MAX_LATENCY)
         if answer.code not in NODE_FAILURES:
             self._transport.lateness.note(clock - attempt.sent - self._hold, clock)
-        answer.asked = attempt.body
+        answer.asked, answer.is_slow = attempt.body, attempt.is_slow
         return self._judge(node, answer)
 
     def _awaits_leader(self, answer: Answer) -> bool:

@@ -18,17 +18,22 @@ import java.util.function.Consumer;
 final class Renewal implements AutoCloseable {
     private final Transport transport;
     private final Duration silence;
+    private final Duration minTimeout;
     private final boolean isRetry;
     private final Deadline began = Deadline.now();
     private List<Grant> grants;
     /** Null until the request has an address. */
     private Transport.Call call;
 
-    /** The silence is the least time that a node gets for its answer, if the leases allow it. */
-    Renewal(Transport transport, List<Grant> grants, Duration silence, boolean isRetry) {
+    /**
+     * The silence is the least time that a node gets for its answer, if the leases allow it. The minimum timeout
+     * applies even if they don't, because a slow server would answer a repeat no sooner.
+     */
+    Renewal(Transport transport, List<Grant> grants, Duration silence, Duration minTimeout, boolean isRetry) {
         this.transport = transport;
         this.grants = grants;
         this.silence = silence;
+        this.minTimeout = minTimeout;
         this.isRetry = isRetry;
     }
 
@@ -73,7 +78,7 @@ final class Renewal implements AutoCloseable {
         }
 
         call = isBatch() ? prepareBatch(route, surplus) : prepareSingle(route);
-        Duration timeout = Deadline.min(transport.patience(silence), share);
+        Duration timeout = Deadline.max(Deadline.min(transport.patience(silence), share), minTimeout);
         Answer answer = Exchanges.awaitFromWrite(call.exchange(), timeout, timeout)
                 .orElseGet(() -> Exchanges.silence(timeout));
         noteLateness(answer);

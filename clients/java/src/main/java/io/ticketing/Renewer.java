@@ -17,10 +17,6 @@ import java.util.function.Consumer;
  * <p>Its monitor guards all state, and is never held during a request.
  */
 final class Renewer {
-    /** The limit of requests under way. Only single renewals reach it, and it grows for thousands of locks. */
-    static final int USUAL_REQUESTS = 64;
-    static final int LOCKS_PER_REQUEST = 32;
-    static final int MAX_REQUESTS = 1024;
     /** The limit of overdue requests that still listen for their answers. A slow server answers the oldest first. */
     static final int MAX_OVERDUE = 64;
 
@@ -34,11 +30,12 @@ final class Renewer {
     private final Transport transport;
     private final Consumer<Duration> checkWithin;
     private final Batching batching = new Batching();
+    private final Concurrency concurrency = new Concurrency();
     private final Semaphore overdue = new Semaphore(MAX_OVERDUE);
     /** Has at most one entry for each grant. */
     private final Queue<Waiting> queue = new PriorityQueue<>();
     private int requests;
-    private int requestLimit = USUAL_REQUESTS;
+    private int locks;
     /** The time that a request gets for its answer. It doubles with each silence, until a server decides. */
     private Duration silence = Attempts.FIRST_SILENCE;
     /** The longest pause before a retry. It is zero unless the latest request has failed. */
@@ -60,14 +57,9 @@ final class Renewer {
         this.checkWithin = checkWithin;
     }
 
-    /** Returns how many requests a client with this many locks may have under way. */
-    static int requestLimit(int locks) {
-        return Math.min(Math.max(USUAL_REQUESTS, locks / LOCKS_PER_REQUEST), MAX_REQUESTS);
-    }
-
     /** Queues those of the client's grants that are due or nearly due. */
     synchronized void add(Collection<Grant> grants) {
-        requestLimit = requestLimit(grants.size());
+        locks = grants.size();
         double lead = batching.isOn() ? BATCH_LEAD : SINGLE_LEAD;
         for (Grant grant : grants) {
             boolean hasBegun = grant.lease.beginRenewal(lead);
@@ -89,7 +81,7 @@ final class Renewer {
     }
 
     private void startRequests() {
-        while (!queue.isEmpty() && requests < requestLimit) {
+        while (!queue.isEmpty() && requests < concurrency.limit(locks, queue.size() + requests)) {
             Deadline nextStart = lastStart.plus(Duration.ofNanos(pause.toNanos() / 2));
             if (!nextStart.passed()) {
                 checkWithin.accept(nextStart.left());
@@ -99,7 +91,8 @@ final class Renewer {
             if (grants.isEmpty()) {
                 return;
             }
-            Renewal renewal = new Renewal(transport, grants, silence, !pause.isZero());
+            Duration minTimeout = batching.isOn() ? Duration.ZERO : concurrency.slowTime().multipliedBy(2);
+            Renewal renewal = new Renewal(transport, grants, silence, minTimeout, !pause.isZero());
             try {
                 Transport.THREADS.execute(() -> run(renewal));
             } catch (OutOfMemoryError e) { // the system has no thread, so the keeper's next check tries again
@@ -207,6 +200,9 @@ final class Renewer {
             silence = Deadline.max(silence, Attempts.doubled(renewal.silence()));
         } else if (answer.isDecision()) {
             silence = Attempts.FIRST_SILENCE;
+        }
+        if (answer.is(Answer.OK)) {
+            concurrency.noteAnswer(answer.sent().elapsed(), renewal.grants().get(0).hold.terms.lease());
         }
         Duration longer = Deadline.min(Deadline.max(pause.plus(pause), Attempts.FIRST_PAUSE), Attempts.URGENT);
         pause = answer.isTemporary() ? longer : Duration.ZERO;

@@ -195,29 +195,59 @@ class RenewalsTest {
     void singleRenewalsAreLimitedAndTheLeaseThatEndsFirstGoesFirst() throws Throwable {
         node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
         node.faults.put("renew", this::passAfterThaw);
-        hold(4 * Renewer.USUAL_REQUESTS);
+        hold(4 * Concurrency.USUAL_REQUESTS);
         held.add(locks.request("short").lease(ofSeconds(200)).hold());
         locks.transport.noteLateness(Server.TIMEOUT);
         Deadline began = renewAll();
-        Server.await(() -> node.got("renew").size() >= Renewer.USUAL_REQUESTS);
-        assertThat(node.got("renew")).flatMap(Node.Request::keys).hasSize(Renewer.USUAL_REQUESTS).contains("short");
+        Server.await(() -> node.got("renew").size() >= Concurrency.USUAL_REQUESTS);
+        assertThat(node.got("renew")).flatMap(Node.Request::keys).hasSize(Concurrency.USUAL_REQUESTS).contains("short");
         thaw.countDown();
         awaitRenewals(began);
     }
 
     @Test
     void limitOfSingleRenewalsGrowsForThousandsOfLocks() {
-        assertThat(Stream.of(2000, 8000, 100_000).map(Renewer::requestLimit)).containsExactly(64, 250, 1024);
+        assertThat(Stream.of(2000, 8000, 100_000).map(count -> new Concurrency().limit(count, count)))
+                .containsExactly(64, 250, 1024);
+    }
+
+    @Test
+    void limitOfSingleRenewalsIsLiftedOnlyWhileAllAnswersAreSlow() {
+        Concurrency concurrency = new Concurrency();
+        for (int i = 0; i < Concurrency.SAMPLES; i++) {
+            assertThat(concurrency.limit(1000, 400)).isEqualTo(64);
+            concurrency.noteAnswer(ofSeconds(2), ofSeconds(15));
+        }
+        assertThat(concurrency.limit(1000, 400)).isEqualTo(800);
+        assertThat(concurrency.limit(1000, 1000)).isEqualTo(1024);
+
+        concurrency.noteAnswer(ofMillis(100), ofSeconds(15));
+        assertThat(concurrency.limit(1000, 1000)).isEqualTo(64);
+    }
+
+    @Test
+    void slowOldServerGetsMoreThanTheUsualRequests() throws Throwable {
+        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
+        var firstAnswers = new Semaphore(Concurrency.USUAL_REQUESTS);
+        node.faults.put("renew", request -> {
+            boolean answersNow = firstAnswers.tryAcquire();
+            Deadline longAgo = request.sent().plus(ofSeconds(-5));
+            return answersNow ? Answer.parse("renew", 200, "{\"valid_ms\": 240000}", longAgo) : passAfterThaw(request);
+        });
+        hold(4 * Concurrency.USUAL_REQUESTS);
+        locks.transport.noteLateness(Server.TIMEOUT);
+        renewAll();
+        Server.await(() -> node.got("renew").size() >= held.size());
     }
 
     @Test
     void acquiresGiveWayOnlyWhileSingleRenewalsAreBehind() throws Throwable {
         node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
         node.faults.put("renew", this::passAfterThaw);
-        hold(Renewer.USUAL_REQUESTS);
+        hold(Concurrency.USUAL_REQUESTS);
         locks.transport.noteLateness(Server.TIMEOUT);
         renewAll();
-        Server.await(() -> node.got("renew").size() >= Renewer.USUAL_REQUESTS);
+        Server.await(() -> node.got("renew").size() >= Concurrency.USUAL_REQUESTS);
         assertThat(locks.keeper.renewer.isBehind()).isFalse();
 
         Lock late = locks.request("late").lease(ofSeconds(6)).hold();
@@ -273,7 +303,7 @@ class RenewalsTest {
         node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
         node.faults.put("renew", request -> request.keys().contains("k0") ? request.reject(409, code)
                 : request.pass().call());
-        hold(2 * Renewer.USUAL_REQUESTS);
+        hold(2 * Concurrency.USUAL_REQUESTS);
         Deadline began = renewAll();
         Lock failing = held.remove(0);
         awaitRenewals(began);

@@ -172,7 +172,7 @@ class SlowNodesTest {
         Locks locks = Locks.builder().build(List.of(frozen));
         Hold hold = locks.request("k").lease(leaseLeft).hold().hold;
         locks.transport.noteLateness(lateness);
-        try (Renewal renewal = new Renewal(locks.transport, hold.grants(), Attempts.FIRST_SILENCE, false)) {
+        try (var renewal = new Renewal(locks.transport, hold.grants(), Attempts.FIRST_SILENCE, Duration.ZERO, false)) {
             renewal.send(surplus -> { });
         }
         hold.abandon();
