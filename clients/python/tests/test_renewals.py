@@ -382,17 +382,45 @@ def test_a_slow_old_server_gets_more_than_the_usual_limit(
     eventually(lambda: len(proxy.sent("renew")) == 1 + 2)
     suspend(2 * LEASE * _renewal.SLOW_PART)
     (renewer,) = _renewer._process.get().renewers.values()
-    eventually(lambda: all(attempt.is_slow for sender in renewer._senders for attempt in sender.request._pending))
+    eventually(lambda: all(attempt.looks == 2 for sender in renewer._senders for attempt in sender.request._pending))
     turns.release()
     eventually(lambda: len(proxy.sent("renew")) >= 1 + _concurrency.MIN_SENDERS)
     turns.release(100)
     eventually(lambda: are_renewed(handles))
 
 
+@pytest.mark.parametrize("takes_batches", [True, False])
+def test_acquires_give_way_only_to_late_single_renewals(
+    proxy: Proxy, key: str, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, takes_batches: bool
+) -> None:
+    monkeypatch.setattr(_turns, "MAX_BEHIND", 1)
+    monkeypatch.setattr(_renewal, "PROMPT", 10 * LEASE)
+    handles = hold(proxy.locks, 3)
+    if not takes_batches:
+        proxy.always["renew"] = for_batches(refuse(400, "invalid"))
+    suspend(DUE)
+    eventually(lambda: are_renewed(handles))
+    assert not proxy.locks._real.is_behind()
+    suspend(2 * DUE)
+    eventually(lambda: are_renewed(handles))
+
+    may_answer = threading.Event()
+    proxy.requests.clear()
+    proxy.always["acquire"] = lambda send: may_answer.wait(TIMEOUT) and send()
+    with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
+        cleanup.callback(may_answer.set)
+        calls = [pool.submit(proxy.locks.hold(f"{key}/burst/{number}")(list)) for number in range(4)]
+        if not takes_batches:
+            eventually(lambda: len(_turns._lines.get().lines.get(proxy.locks._real.config, ())) == 4)
+        eventually(lambda: len({body["key"] for body in proxy.sent("acquire")}) == (4 if takes_batches else 1))
+    assert [call.result() for call in calls] == [[]] * 4
+    assert not _turns._lines.get().lines
+
+
 def test_an_answer_that_this_process_reads_late_is_not_slow(locks: tl.Locks, key: str, suspend: Suspend) -> None:
     locks.acquire(key, maximum=None).release()  # leaves a connection
     with locks._real.request("renew") as request:
-        request.slow_after = 1
+        request.look_times = [1]
         body = {"key": key, "token": "1", "lease": "1s"}
         request.post(body)
         attempt = request.awaited()
@@ -400,7 +428,7 @@ def test_an_answer_that_this_process_reads_late_is_not_slow(locks: tl.Locks, key
         _http.wait_readable([attempt.connection], TIMEOUT)
         suspend(2)
         answer = request.send(body)
-    assert (answer.code, answer.is_slow) == ("not_current", False)
+    assert (answer.code, answer.looks) == ("not_current", 0)
 
 
 def test_while_no_node_serves_single_renewals_are_sent_one_at_a_time(

@@ -38,7 +38,7 @@ class Answer:
     is_conflict: bool = False  # as in Route
     parts: "tuple[Answer, ...]" = ()  # of a batch, one for each of its locks
     asked: dict[str, Any] | None = None  # the body of the attempt that got this response
-    is_slow: bool = False  # see Request.slow_after
+    looks: int = 0  # at how many of Request.look_times it was still missing
 
     @property
     def lacks_leader(self) -> bool:

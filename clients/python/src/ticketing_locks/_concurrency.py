@@ -18,13 +18,17 @@ class Concurrency:
         self._slow_durations = deque([0.0] * SLOW_SAMPLES, maxlen=SLOW_SAMPLES)  # any other answer counts as 0
 
     def note(self, duration: float, is_slow: bool) -> None:
-        """Note an answer. It is slow if the server made it wait, and not if this process was late to read it."""
+        """Note an answer. Its duration is 0 if only this process has delayed it."""
         self._durations.append(duration)
         self._slow_durations.append(duration if is_slow else 0)
 
     def slow_time(self) -> float:
         """Return the least time that the server has needed lately, or 0 unless it is slow."""
         return min(self._slow_durations.copy())
+
+    def answer_time(self) -> float:
+        """Return the least time for which the server has made a thread wait lately."""
+        return max(min(self._durations.copy()), self.slow_time())
 
     def limit(self, locks: int) -> int:
         """Return the most senders that a client with this many locks may have."""
@@ -34,6 +38,5 @@ class Concurrency:
 
     def wanted(self, backlog: int, seconds: float, locks: int) -> int:
         """Return the number of senders that get through a backlog of requests within `seconds`."""
-        answer_time = max(min(self._durations.copy()), self.slow_time())
-        needed = math.ceil(backlog * answer_time / seconds)
+        needed = math.ceil(backlog * self.answer_time() / seconds)
         return min(max(needed, MIN_SENDERS), self.limit(locks))

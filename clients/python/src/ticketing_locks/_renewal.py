@@ -16,6 +16,7 @@ from ._values import millis, now
 MAX_PAUSE = 0.25  # before a retry
 PART_PAUSE = 0.05  # replaces it if the leader was lost in the middle of a batch
 MIN_LIMIT = 0.1  # for one attempt, however little of the lease is left
+PROMPT = 0.01  # an answer that is there by then hasn't made its thread wait
 
 STUCK_PART = 1 / 4  # of a lease; an attempt that takes longer no longer keeps the key from being sent again
 SLOW_PART = 1 / 100  # of a lease; an answer that is still missing by then is slow
@@ -96,7 +97,7 @@ class Sender:
         limit = max(least_left / 4, MIN_LIMIT, min_limit)  # leaves time for the other nodes
         body = _Body(self._name, renewals)
         self.began, self.request.fresh_headers = body.began, body.headers.copy
-        self.request.slow_after = renewals[0].lease.length * SLOW_PART
+        self.request.look_times = PROMPT, max(renewals[0].lease.length * SLOW_PART, PROMPT)
         try:
             answer = self.request.send(body, hold=limit if is_patient else slow_time, limit=limit)
         except Exception as error:  # it must not end the renewals for good

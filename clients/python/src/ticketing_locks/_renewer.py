@@ -21,6 +21,8 @@ from ._values import now
 # The part of its interval by which a renewal may go early. Single ones must not fall into step, and all be due at once.
 BATCH_EARLY, SINGLE_EARLY = 1 / 2, 1 / 6
 
+CATCH_UP = 1 / 2  # the part of their interval within which the senders should get through all due renewals
+
 NEW_HELPERS = 2  # that a sender starts at once, so that their number doubles while each start waits for the GIL
 
 
@@ -165,7 +167,8 @@ class Renewer:
         renewals = self._take_request()
         if not renewals:
             return
-        self._start_helpers(renewals[0].lease.renewal_interval() / 2)
+        self._start_helpers(renewals[0].lease.renewal_interval() * CATCH_UP)
+        self._note_delay(renewals[0])
         is_patient = self._batching.is_last_chance and len(renewals) > 1
         if sender is self._leading:
             self._busy_since = now()
@@ -180,6 +183,15 @@ class Renewer:
             for late_answer in sender.listen(renewals):
                 self._note_answer(sender, late_answer)
             self._times.put(_first_time(renewals))
+
+    def _note_delay(self, renewal: Renewal) -> None:
+        """Let acquires give way for an interval if a single renewal is late, unless the server is to blame."""
+        if self._batching.is_on() or self._is_failing or self._concurrency.answer_time() > 0:
+            return
+        clock, interval = now(), renewal.lease.renewal_interval()
+        is_late = clock - renewal.lease.renewal_time(renewal.key) > interval * CATCH_UP
+        if is_late:
+            self._transport.behind_until = clock + interval
 
     def _note(self, sender: Sender, renewals: list[Renewal], answer: Answer) -> None:
         """Decide what follows an attempt."""
@@ -196,7 +208,8 @@ class Renewer:
     def _note_answer(self, sender: Sender, answer: Answer) -> None:
         was_failing = self._is_failing
         self._is_failing, self._answered_at = False, now()
-        self._concurrency.note(sender.time_of(answer), answer.is_slow)
+        was_prompt, is_slow = answer.looks == 0, answer.looks == 2  # a Sender looks twice
+        self._concurrency.note(0 if was_prompt else sender.time_of(answer), is_slow)
         if was_failing:
             for renewal in self._members.copy():
                 renewal.lease.note_answer(renewal.key)

@@ -82,6 +82,7 @@ class Transport:
         self.latency = 0.0  # of the last answer that didn't wait for a lock
         self.lateness = Lateness()
         self.old_server_until = 0.0  # until then, acquires leave out the fields that a server has rejected
+        self.behind_until = -math.inf
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
         self._refreshed_at = -math.inf
         self._nodes = Nodes({url.geturl(): Node(url) for url in config.urls})
@@ -116,6 +117,10 @@ class Transport:
         """Let any request use the renewer's connections."""
         for node in self._nodes.copy().values():
             node.unreserve()
+
+    def is_behind(self) -> bool:
+        """Report whether single renewals are so late that acquires must leave CPU time to them."""
+        return self.behind_until > -math.inf and now() < self.behind_until  # saves each acquire a look at the clock
 
     def backlog(self) -> Backlog:
         return _backlogs.get().setdefault(self, Backlog())
@@ -170,7 +175,7 @@ class _Attempt:
     body: dict[str, Any]
     deadline: float
     response: Response | None = None  # complete, but not judged yet
-    is_slow: bool = False
+    looks: int = 0  # in vain, at the times of Request.look_times
 
 
 class Request:
@@ -191,7 +196,7 @@ class Request:
         self.was_held_back = False  # the latest attempt has only waited for the probes
         self.has_heard_all = False  # since the last attempt that was sent, the probes of all URLs have failed
         self.wait_end = math.inf  # once it has heard all, an attempt waits for the probes only until then
-        self.slow_after = math.inf  # an answer is slow if it is still missing after this time, or at its timeout
+        self.look_times: Sequence[float] = ()  # after the write; at each, it notes whether the answer is still missing
         self.fresh_headers: Callable[[], Headers] | None = None  # called just before each attempt is written
         self._transport, self._config = transport, transport.config
         self._outage = transport.scout.outage
@@ -412,7 +417,8 @@ class Request:
         deadline = 0 if latest.response else latest.deadline
         while True:
             clock = now()  # read before the sockets, so that a pause of this process is not blamed on the node
-            look_at = deadline if latest.is_slow else min(deadline, latest.sent + self.slow_after)
+            has_looks_left = latest.looks < len(self.look_times)
+            look_at = min(deadline, latest.sent + self.look_times[latest.looks]) if has_looks_left else deadline
             self._breaker.watch(latest.connection.socket)
             try:
                 wait_readable([attempt.connection for attempt in self._pending], max(0, look_at - now()))
@@ -421,7 +427,7 @@ class Request:
             answer = self._earlier_answer(but=latest) or self._read(latest)
             if answer:
                 return answer
-            latest.is_slow = latest.is_slow or clock >= look_at
+            latest.looks = sum(clock >= min(deadline, latest.sent + time) for time in self.look_times)
             slow_deadline = latest.sent + self._hold + self._patience
             gets_more_time = self._patience > 0 and deadline < slow_deadline and latest.connection.has_input()
             if gets_more_time:
@@ -478,7 +484,7 @@ class Request:
             self._transport.latency = min(clock - attempt.sent, MAX_LATENCY)
         if answer.code not in NODE_FAILURES:
             self._transport.lateness.note(clock - attempt.sent - self._hold, clock)
-        answer.asked, answer.is_slow = attempt.body, attempt.is_slow
+        answer.asked, answer.looks = attempt.body, attempt.looks
         return self._judge(node, answer)
 
     def _awaits_leader(self, answer: Answer) -> bool:
