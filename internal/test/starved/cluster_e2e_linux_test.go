@@ -17,12 +17,12 @@ import (
 
 // startCluster starts three nodes with TLS and the default timers. It also returns the environment of a client at this
 // distance.
-func startCluster(b *testing.B, roundTrip time.Duration) (*testcluster.Cluster, []string) {
+func startCluster(b testing.TB, roundTrip time.Duration) (*testcluster.Cluster, []string) {
 	return startServers(b, roundTrip, testcluster.Options{Prebuilt: os.Getenv("PROGRAM")})
 }
 
 // startServers is startCluster with further options.
-func startServers(b *testing.B, roundTrip time.Duration, options testcluster.Options) (*testcluster.Cluster, []string) {
+func startServers(b testing.TB, roundTrip time.Duration, options testcluster.Options) (*testcluster.Cluster, []string) {
 	options.TLS, options.ProductionTimers = true, true
 	c := testcluster.New(b, options)
 	var addrs, urls []string
@@ -50,7 +50,7 @@ func startServers(b *testing.B, roundTrip time.Duration, options testcluster.Opt
 }
 
 // relay forwards connections with a delay until the benchmark ends, and returns its address.
-func relay(b *testing.B, from, to string, roundTrip time.Duration) string {
+func relay(b testing.TB, from, to string, roundTrip time.Duration) string {
 	listener, err := net.Listen("tcp", from)
 	check(b, err)
 	b.Cleanup(func() { listener.Close() })

@@ -3,7 +3,9 @@
 //
 //	go test -tags e2e -run '^$' -bench Starved/python -benchtime 1x -timeout 30m ./internal/test/starved
 //
-// They read these variables:
+// One test, which only "make releases-test" runs, takes the same programs through an upgrade and a rollback.
+//
+// The benchmarks read these variables:
 //
 //   - LOCKS is the number of locks that a program holds (1000).
 //   - CORES is its CPU limit (0.25). With 0, it has none.

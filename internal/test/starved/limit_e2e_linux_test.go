@@ -90,7 +90,7 @@ func usageOf(pid int) (u usage) {
 	return u
 }
 
-func check(b *testing.B, err error) {
+func check(b testing.TB, err error) {
 	b.Helper()
 	if err != nil {
 		b.Fatal(err)

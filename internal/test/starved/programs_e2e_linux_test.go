@@ -20,7 +20,7 @@ import (
 
 // A builder builds a library's program, and returns its command line. The library is the one in the tree at source,
 // except that Go and Rust always use today's.
-type builder func(b *testing.B, source string) []string
+type builder func(b testing.TB, source string) []string
 
 var libraries = []struct {
 	name  string
@@ -35,7 +35,7 @@ var libraries = []struct {
 }
 
 // librarySource returns the sources that LIBRARY selects.
-func librarySource(b *testing.B) string {
+func librarySource(b testing.TB) string {
 	commit := os.Getenv("LIBRARY")
 	if commit == "" {
 		return testenv.Root(b)
@@ -43,18 +43,18 @@ func librarySource(b *testing.B) string {
 	return released.Source(b, commit)
 }
 
-func buildGo(b *testing.B, _ string) []string {
+func buildGo(b testing.TB, _ string) []string {
 	return []string{testenv.GoProgram(b, "internal/test/starved/holder")}
 }
 
-func buildRust(b *testing.B, _ string) []string {
+func buildRust(b testing.TB, _ string) []string {
 	crate := filepath.Join(testenv.Root(b), "clients/rust")
 	testenv.Run(b, crate, nil, need.Tool(b, "cargo"), "build", "--quiet", "--release", "--locked", "--bin=starved",
 		"--manifest-path=bench/Cargo.toml", "--target-dir=target")
 	return []string{crate + "/target/release/starved"}
 }
 
-func buildJava(b *testing.B, source string) []string {
+func buildJava(b testing.TB, source string) []string {
 	library, classes := testenv.JavaLibrary(b, source), b.TempDir()
 	path := fmt.Sprintf("%s:%s/classes:%[2]s/lib/*", classes, library)
 	program := filepath.Join(testenv.Root(b), "clients/java/bench/Starved.java")
@@ -64,13 +64,13 @@ func buildJava(b *testing.B, source string) []string {
 }
 
 func python(style string) builder {
-	return func(b *testing.B, source string) []string {
+	return func(b testing.TB, source string) []string {
 		program := filepath.Join(testenv.Root(b), "clients/python/bench_starved.py")
 		return []string{"env", "PYTHONPATH=" + source + "/clients/python/src", need.Tool(b, "python3"), program, style}
 	}
 }
 
-func buildNode(b *testing.B, source string) []string {
+func buildNode(b testing.TB, source string) []string {
 	program := filepath.Join(testenv.Root(b), "clients/node/bench/starved.mjs")
 	return []string{need.Tool(b, "node"), program, testenv.NodeLibraryOf(b, source) + "/dist/esm/index.js"}
 }
@@ -83,7 +83,7 @@ const (
 
 // program is a running program of a library.
 type program struct {
-	b        *testing.B
+	b        testing.TB
 	process  *testcluster.Process
 	commands io.Writer
 	output   *os.File
@@ -98,7 +98,7 @@ type result struct {
 	peak         usage
 }
 
-func startProgram(b *testing.B, env, command []string) *program {
+func startProgram(b testing.TB, env, command []string) *program {
 	cmd := exec.Command(command[0], command[1:]...)
 	commands, err := cmd.StdinPipe()
 	check(b, err)

@@ -30,7 +30,7 @@ func buildVersions(b *testing.B, build builder, cores float64, versions ...strin
 // lineup is one program for each version of a library. They run side by side, so the machine's load affects all alike.
 type lineup map[string]*program
 
-func startLineup(b *testing.B, env []string, commands map[string][]string) lineup {
+func startLineup(b testing.TB, env []string, commands map[string][]string) lineup {
 	programs := lineup{}
 	for version, command := range commands {
 		programs[version] = startProgram(b, env, command)

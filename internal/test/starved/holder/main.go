@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"math"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,7 +68,7 @@ func work() {
 
 func (p *program) hold(count int) {
 	for n := range count {
-		keys := []string{fmt.Sprint("shard:", n)}
+		keys := []string{fmt.Sprint("shard:", os.Getpid(), ":", n)}
 		handle, err := p.broker.Lock(context.Background(), keys, client.LockOptions{Maximum: time.Hour})
 		if err != nil {
 			p.failed.Add(1)
