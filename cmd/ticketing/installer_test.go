@@ -159,6 +159,25 @@ func TestABundleFromBeforeARotationDoesNotPutTheOldTokenBack(t *testing.T) {
 	})
 }
 
+func TestAnInstallerDoesNotKeepATokenThatTheNodesHaveReplaced(t *testing.T) {
+	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
+		c.replace("alice/cluster.toml", consoleOn, "")
+		c.exits(0, "generate render @alice --apply")
+		c.exits(0, "generate pull @bob")
+		c.replace("bob/cluster.toml", "", consoleOn)
+		c.exits(0, "generate render @bob --apply")
+		c.mustChange(edit.RotateToken, "app")
+		host, replaced := t.TempDir(), c.newToken("app")
+		c.installs(0, installApp, host, replaced)
+
+		c.stop("a")
+		c.mustChange(edit.RotateToken, "app")
+		c.stop("b", "c")
+		c.start("a", "b", "c") // so node a lacks the second new token
+		c.installs(exitcode.Error, installApp, host, replaced, "got another token")
+	})
+}
+
 func TestAHostKeepsANewTokenThatNeitherTheBundleNorOneNodeHas(t *testing.T) {
 	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		c.replace("alice/cluster.toml", consoleOn, "")
