@@ -163,8 +163,10 @@ export class Renewer {
     try {
       for (let urgent = renewals.find(isOpen); urgent; urgent = renewals.find(isOpen)) {
         const workedSingly = suspicion.sample?.isConfirmed ?? false;
-        const limit = Math.max((urgent.end - now()) / 4, MIN_TIMEOUT); // leaves time for other nodes
-        const least = this.#sendsSingly ? 2 * this.#answerTimes.fastest : 0; // a repeat would be answered no sooner
+        const left = urgent.end - now();
+        const limit = Math.max(left / 4, MIN_TIMEOUT); // leaves time for other nodes
+        // A slow server would answer a repeat no sooner.
+        const least = this.#sendsSingly ? Math.min(2 * this.#answerTimes.fastest, left / 2) : 0;
         const answer = await request.send(fields, 0, limit, least);
         if (!renewals.some(isOpen)) return;
         if (!isTemporary(answer)) return this.#settle(renewals, answer, suspicion);

@@ -398,9 +398,10 @@ def test_acquires_give_way_only_to_late_single_renewals(
     handles = hold(proxy.locks, 3)
     if not takes_batches:
         proxy.always["renew"] = for_batches(refuse(400, "invalid"))
-    suspend(DUE)
-    eventually(lambda: are_renewed(handles))
-    assert not proxy.locks._real.is_behind()
+    with monkeypatch.context() as slow_machine:
+        slow_machine.setattr(_renewer, "CATCH_UP", 100)
+        suspend(DUE)
+        eventually(lambda: are_renewed(handles))
     suspend(2 * DUE)
     eventually(lambda: are_renewed(handles))
 
@@ -415,6 +416,22 @@ def test_acquires_give_way_only_to_late_single_renewals(
         eventually(lambda: len({body["key"] for body in proxy.sent("acquire")}) == (4 if takes_batches else 1))
     assert [call.result() for call in calls] == [[]] * 4
     assert not _turns._lines.get().lines
+
+
+def test_acquires_do_not_give_way_to_renewals_that_an_outage_has_delayed(
+    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_renewal, "PROMPT", 10 * LEASE)
+    handles = hold(proxy.locks, 3)
+    (renewer,) = _renewer._process.get().renewers.values()
+    proxy.once["renew"] = refuse(400, "invalid")
+    proxy.always["renew"] = refuse(503, "no_leader")
+    suspend(DUE)
+    eventually(lambda: renewer._is_failing)
+    suspend(DUE)
+    del proxy.always["renew"]
+    eventually(lambda: are_renewed(handles))
+    assert not proxy.locks._real.is_behind()
 
 
 def test_an_answer_that_this_process_reads_late_is_not_slow(locks: tl.Locks, key: str, suspend: Suspend) -> None:

@@ -65,6 +65,7 @@ class Renewer:
         self._senders: dict[Sender, Thread] = {}
         self._answered_at = -math.inf
         self._is_failing = False  # no node has answered since a failed attempt began, so no helper may send
+        self._recovered_at = -math.inf  # when that last ended
         self._has_ended = False
         self._leading: Sender | None = None  # the sender of the thread that plans
         self._busy_since = math.inf  # when that thread began its current attempt
@@ -174,7 +175,8 @@ class Renewer:
             self._busy_since = now()
             answer = sender.send(renewals, 0, is_patient)
         else:  # in a backlog, the locks have little time left, but an early timeout would only add to it
-            answer = sender.send(renewals, 2 * self._transport.latency, is_patient, self._concurrency.slow_time())
+            slow_time = 0 if self._batching.is_on() else self._concurrency.slow_time()
+            answer = sender.send(renewals, 2 * self._transport.latency, is_patient, slow_time)
         self._note(sender, renewals, answer)
 
         if sender is self._leading:
@@ -189,7 +191,8 @@ class Renewer:
         if self._batching.is_on() or self._is_failing or self._concurrency.answer_time() > 0:
             return
         clock, interval = now(), renewal.lease.renewal_interval()
-        is_late = clock - renewal.lease.renewal_time(renewal.key) > interval * CATCH_UP
+        waiting_since = max(renewal.lease.renewal_time(renewal.key), self._recovered_at)
+        is_late = clock - waiting_since > interval * CATCH_UP
         if is_late:
             self._transport.behind_until = clock + interval
 
@@ -207,6 +210,8 @@ class Renewer:
 
     def _note_answer(self, sender: Sender, answer: Answer) -> None:
         was_failing = self._is_failing
+        if was_failing:  # first, because other threads go on as soon as the failure has ended
+            self._recovered_at = now()
         self._is_failing, self._answered_at = False, now()
         was_prompt, is_slow = answer.looks == 0, answer.looks == 2  # a Sender looks twice
         self._concurrency.note(0 if was_prompt else sender.time_of(answer), is_slow)

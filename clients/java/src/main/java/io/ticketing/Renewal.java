@@ -27,7 +27,7 @@ final class Renewal implements AutoCloseable {
 
     /**
      * The silence is the least time that a node gets for its answer, if the leases allow it. The minimum timeout
-     * applies even if they don't, because a slow server would answer a repeat no sooner.
+     * may take up to half of what they have left, because a slow server would answer a repeat no sooner.
      */
     Renewal(Transport transport, List<Grant> grants, Duration silence, Duration minTimeout, boolean isRetry) {
         this.transport = transport;
@@ -78,7 +78,8 @@ final class Renewal implements AutoCloseable {
         }
 
         call = isBatch() ? prepareBatch(route, surplus) : prepareSingle(route);
-        Duration timeout = Deadline.max(Deadline.min(transport.patience(silence), share), minTimeout);
+        Duration least = Deadline.min(minTimeout, shortestLease().dividedBy(2));
+        Duration timeout = Deadline.max(Deadline.min(transport.patience(silence), share), least);
         Answer answer = Exchanges.awaitFromWrite(call.exchange(), timeout, timeout)
                 .orElseGet(() -> Exchanges.silence(timeout));
         noteLateness(answer);

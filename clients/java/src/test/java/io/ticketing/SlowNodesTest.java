@@ -98,8 +98,9 @@ class SlowNodesTest {
 
     @Test
     void renewalLeavesAFrozenNodeInTimeAlsoAfterLateAnswers() throws Exception {
-        assertThat(firstTimeoutOfARenewal(ZERO, ofSeconds(9))).isLessThanOrEqualTo(ofSeconds(1));
-        assertThat(firstTimeoutOfARenewal(ofSeconds(5), ofSeconds(9))).isLessThanOrEqualTo(Duration.ofMillis(3250));
+        assertThat(firstTimeoutOfARenewal(ZERO, ZERO)).isLessThanOrEqualTo(ofSeconds(1));
+        assertThat(firstTimeoutOfARenewal(ofSeconds(5), ZERO)).isLessThanOrEqualTo(Duration.ofMillis(3250));
+        assertThat(firstTimeoutOfARenewal(ZERO, ofSeconds(10))).isLessThanOrEqualTo(Duration.ofMillis(4500));
     }
 
     @Test
@@ -164,15 +165,16 @@ class SlowNodesTest {
         }
     }
 
-    private static Duration firstTimeoutOfARenewal(Duration lateness, Duration leaseLeft) throws InterruptedException {
+    /** The lease has nine seconds left. */
+    private static Duration firstTimeoutOfARenewal(Duration lateness, Duration minTimeout) throws InterruptedException {
         List<Duration> timeouts = new CopyOnWriteArrayList<>();
         FakeServer server = new FakeServer();
         Endpoint frozen = (operation, json, trace, required) -> operation.equals("renew")
                 ? new Frozen(timeouts, ZERO) : server.exchange(operation, json, trace, required);
         Locks locks = Locks.builder().build(List.of(frozen));
-        Hold hold = locks.request("k").lease(leaseLeft).hold().hold;
+        Hold hold = locks.request("k").lease(ofSeconds(9)).hold().hold;
         locks.transport.noteLateness(lateness);
-        try (var renewal = new Renewal(locks.transport, hold.grants(), Attempts.FIRST_SILENCE, Duration.ZERO, false)) {
+        try (var renewal = new Renewal(locks.transport, hold.grants(), Attempts.FIRST_SILENCE, minTimeout, false)) {
             renewal.send(surplus -> { });
         }
         hold.abandon();
