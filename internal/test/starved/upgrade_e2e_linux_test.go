@@ -43,6 +43,7 @@ func TestBusyProgramsJobsAndProblemsSurviveAnUpgradeAndARollback(t *testing.T) {
 	for _, step := range []struct{ name, program string }{{"upgrade", current}, {"rollback", old}, {"retry", current}} {
 		past = append(past, causeProblems(t, c, "before-"+step.name)...)
 		for _, n := range c.Nodes {
+			lead(t, c, n) // so that the programs lose their leader in the middle of the burst
 			for _, p := range programs {
 				p.send("burst", upgradeBurst)
 			}
