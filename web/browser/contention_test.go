@@ -129,7 +129,7 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 }
 
 // The library retries a rejected request, and the limit's own entries are in History too. Neither may change the count.
-func TestABurstOfRejectionsHasOneCountOnAllPages(t *testing.T) {
+func TestARejectedCallCountsOnceAndItsRetriesAsAttempts(t *testing.T) {
 	s, tokens := startSingle(t, "--max-total-waiters", "1")
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
@@ -167,10 +167,10 @@ func TestABurstOfRejectionsHasOneCountOnAllPages(t *testing.T) {
 			return nil
 		})
 	}
-	awaitCount(".vitals .card", `%% %d rejected`)
-	awaitCount(problemRows, `\D%d requests`)
+	w.await(says(".vitals .card", `% 1 rejected`))
+	awaitCount(problemRows, `\D%d attempts`)
 	w.to("/requests")
-	awaitCount(".conclusion", `, %d rejected`)
+	w.await(says(".conclusion", `, 1 rejected`))
 	w.to("/history")
 	awaitCount("[data-topic=rejection]", `^Rejections %d$`)
 	w.await(says(".history-list", `limit reached`))
