@@ -25,6 +25,10 @@ func (all servers) pileUp(t *testing.T, key string) {
 			return err
 		}
 		t.Cleanup(func() { broker.Close() })
+		// A slow connection would use up part of the wait, and the client would cancel before the server times out.
+		if err = broker.WaitReady(t.Context()); err != nil {
+			return err
+		}
 		_, err = broker.Acquire(t.Context(), key, wait, 250*time.Second, 0)
 		return err
 	}
