@@ -54,7 +54,8 @@ func (r *report) runAll(suites []suite, processors int) {
 	var wg sync.WaitGroup
 	used := make(chan struct{}, processors*wholeProcessor)
 	for _, s := range suites {
-		for range s.share() {
+		share := min(s.share(), cap(used))
+		for range share {
 			used <- struct{}{}
 		}
 		wg.Go(func() {
@@ -62,7 +63,7 @@ func (r *report) runAll(suites []suite, processors int) {
 			if err != nil {
 				r.failSuite(s, failedPackages, err)
 			}
-			for range s.share() {
+			for range share {
 				<-used
 			}
 		})
