@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // path returns a file's key that has too little in common with others to be learned.
@@ -159,4 +160,30 @@ func TestAMergedProgramIsNotReportedAsIdle(t *testing.T) {
 			t.Errorf("got %+v beside %q", r.Total, r.Wider)
 		}
 	})
+}
+
+func TestATallyHasALimitForProgramsPatternsAndContendedKeys(t *testing.T) {
+	tally := newTally()
+	for i := range 2 * maxTallyPrograms {
+		tally.program(grouping.Owner{Program: fmt.Sprint("program", i)}, nil)
+	}
+	if n := len(tally.programs); n > maxTallyPrograms+1 {
+		t.Errorf("the tally has %d programs", n)
+	}
+
+	program := tally.program(grouping.Owner{Program: "program0"}, nil)
+	for i := range 4 * maxPatterns {
+		tally.pattern(program, fmt.Appendf(nil, "prefix%d:key", i))
+	}
+	if n := len(program.patterns); n > 2*maxPatterns+1 {
+		t.Errorf("the tally has %d patterns", n)
+	}
+
+	client := tally.client(tally.pattern(program, []byte("k")), "web")
+	for i := range 4 * maxContendedKeys {
+		tally.addContendedKey(contendedKey{client: client, key: fmt.Sprint("k", i)}, &counts{})
+	}
+	if n := len(tally.contendedKeys); n > maxContendedKeys+1 {
+		t.Errorf("the tally has %d contended keys", n)
+	}
 }
