@@ -33,7 +33,8 @@ func (s *story) manage(m *machine) {
 		s.checkRotated()
 		s.must(applyBundle + " --dry-run; as ops appliance download backup")
 		s.awaitText(overTCP.text, "has superseded it")
-		s.await(unpackSupport + "sed -n '/has superseded it/,$p' support/log.txt | " + contacted)
+		s.await(unpackSupport + "sed -n '/has superseded it/,$p' support/log.txt | " + contacted +
+			" || { tail -n 100 support/log.txt; false; }")
 	})
 }
 
