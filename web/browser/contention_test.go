@@ -128,7 +128,8 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 	w.await(namesIn(".blockers") + " === 'api-0 checkout' && " + namesIn(".busiest") + " === 'cart:7'")
 }
 
-// The library retries a rejected request, and the limit's own entries are in History too. Neither may change the count.
+// Overview's card and Requests count a call once. The problem's row and History count its retries too, but not the
+// limit's own entries.
 func TestARejectedCallCountsOnceAndItsRetriesAsAttempts(t *testing.T) {
 	s, tokens := startSingle(t, "--max-total-waiters", "1")
 	w := openTab(t)
