@@ -52,7 +52,7 @@ build/debian.tar:
 crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root; CRONIE=FILE names cronie's crond
 	CI=1 go test -tags e2e,crons -count=1 -run '^TestOthers' ./cmd/ticketing/internal/crontabcmd
 
-releases-test: ## test upgrades, rollbacks and clients with every earlier version, as root; CI builds only the last two
+releases-test: ## test upgrades, rollbacks and clients with every earlier version, as root; CI builds only the latest
 	CI=1 go run ./internal/test/runtests releases
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates

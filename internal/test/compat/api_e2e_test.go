@@ -5,9 +5,7 @@ package compat
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -20,75 +18,46 @@ const apidiffAt = "golang.org/x/exp/cmd/apidiff@v0.0.0-20260908205506-85c1c2202a
 
 const module = "github.com/ticketing-io/ticketing"
 
-// versions are the constants that may rise. A program that limits a backup to MaxBackup must be able to read those of each level.
-var versions = []string{"./core/lock.Level", "./core/lock.MaxBackup", "./core/node.MaxBackup"}
-
-var removal = regexp.MustCompile(`^package (\S+): removed$`)
-
-var valueChange = regexp.MustCompile(`^(\S+): value changed from (\d+) to (\d+)$`)
+// documented are the packages that the manual shows to users. All others may change.
+var documented = []string{"client", "client/fence", "client/clienttest"}
 
 // since returns a release and all later ones.
 func since(release string) []string { return released.All[slices.Index(released.All, release):] }
 
-// moduleAPI is a copy of the module, and the file to which apidiff has written its API.
-type moduleAPI struct{ dir, export string }
-
-func readAPI(t *testing.T, apidiff, dir string) moduleAPI {
+// readAPI returns the file to which apidiff has written the API of a package in a copy of the module.
+func readAPI(t *testing.T, apidiff, dir, pkg string) string {
 	export := filepath.Join(t.TempDir(), "api")
-	execute(t, dir, "env", "GOGC=400", apidiff, "-m", "-w", export, module)
-	return moduleAPI{dir, export}
+	execute(t, dir, "env", "GOGC=400", apidiff, "-w", export, "./"+pkg)
+	return export
 }
 
-// breaks returns the incompatible changes between two copies of the module.
-func breaks(t *testing.T, apidiff string, before, after moduleAPI) (found []string) {
-	packages := importable(t, before.dir)
-	for line := range strings.Lines(execute(t, after.dir, apidiff, "-m", "-incompatible", before.export, after.export)) {
-		line = strings.TrimPrefix(strings.TrimSpace(line), "- ")
-		if m := removal.FindStringSubmatch(line); m != nil && !slices.Contains(packages, m[1]) {
-			continue
-		}
-		if isOnlyMoved(line) {
-			continue
-		}
-		m := valueChange.FindStringSubmatch(line)
-		if m == nil || !slices.Contains(versions, m[1]) || must(strconv.Atoi(m[3])) < must(strconv.Atoi(m[2])) {
-			found = append(found, line)
-		}
-	}
-	return found
+// breaks returns the incompatible changes of a package between two copies of the module.
+func breaks(t *testing.T, apidiff, before, after, pkg string) string {
+	return execute(t, after, apidiff, "-incompatible", readAPI(t, apidiff, before, pkg), readAPI(t, apidiff, after, pkg))
 }
 
-// sample returns a module with these files.
-func sample(t *testing.T, files map[string]string) string {
+// sample returns a module whose package client has these declarations.
+func sample(t *testing.T, declarations string) string {
 	dir := t.TempDir()
 	check(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o644))
-	for name, text := range files {
-		check(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755))
-		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
-	}
+	check(t, os.Mkdir(filepath.Join(dir, "client"), 0o755))
+	check(t, os.WriteFile(filepath.Join(dir, "client/client.go"), []byte("package client\n"+declarations), 0o644))
 	return dir
 }
 
-// importable returns the packages of a module that are neither programs nor only tests.
-func importable(t *testing.T, dir string) []string {
-	return strings.Fields(execute(t, dir, "go", "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./..."))
-}
-
-// Of the preview, only package client was meant for use: see testdata/98929e1/client.go.
-func TestGoPackagesStayCompatible(t *testing.T) {
+func TestGoLibraryStaysCompatible(t *testing.T) {
 	t.Parallel()
 	apidiff := testenv.GoTool(t, apidiffAt)
-	today := readAPI(t, apidiff, root)
-	for _, release := range released.ToRun(released.V0_1) {
-		then := readAPI(t, apidiff, released.Source(t, release))
-		for _, line := range breaks(t, apidiff, then, today) {
-			t.Errorf("since %s: %s", release, line)
+	release := released.Source(t, released.Latest)
+	for _, pkg := range documented {
+		if found := breaks(t, apidiff, release, root, pkg); found != "" {
+			t.Errorf("%s:\n%s", pkg, found)
 		}
 	}
 
-	older := readAPI(t, apidiff, sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 1"}))
-	newer := readAPI(t, apidiff, sample(t, map[string]string{"core/lock/lock.go": "package lock\nconst Level = 2\nfunc Added() {}"}))
-	if forth, back := breaks(t, apidiff, older, newer), breaks(t, apidiff, newer, older); len(forth) != 0 || len(back) != 2 {
-		t.Errorf("a higher version and a new function: %q; the reverse: %q", forth, back)
+	older, newer := sample(t, ""), sample(t, "func Added() {}")
+	forth, back := breaks(t, apidiff, older, newer, "client"), breaks(t, apidiff, newer, older, "client")
+	if forth != "" || !strings.Contains(back, "Added: removed") {
+		t.Errorf("a new function: %q; the reverse: %q", forth, back)
 	}
 }

@@ -1,11 +1,10 @@
-// Package compat has the tests that keep today's program compatible with the releases:
+// Package compat has the tests that keep today's program compatible with the latest release, and with the files of all releases:
 //
 //   - names_e2e_test.go: commands, flags, keys, variables, routes, JSON fields and metrics
 //   - locks_e2e_test.go, described_e2e_test.go: the part of these names that the HTTP APIs have
 //   - stored_e2e_test.go, history_test.go: configuration, credentials, audit logs, bundles, the history, runs, incidents and the profile
 //   - libraries_e2e_test.go: the APIs of the Python, Java and Node libraries
-//   - api_e2e_test.go: the API of all importable Go packages
-//   - exports_e2e_test.go, internal_e2e_test.go: a new exported Go name is listed in new_exports.txt, and uses no internal type
+//   - api_e2e_test.go: the API of the Go library
 //
 // The released programs wrote the files in testdata/COMMIT, through record.sh. Never change them. For the
 // Rust library, see clients/rust/tests.

@@ -15,12 +15,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// withLibraries are the releases that have libraries for Python and Java.
-var withLibraries = since(released.V0_2)
-
-// withNode are the releases that have a library for Node.
-var withNode = since(released.V0_4)
-
 // apiBreaks returns the facts of a released API that today's lacks, and the new required arguments of its
 // functions. An argument may become optional.
 func apiBreaks(before, today []string) (found []string) {
@@ -39,11 +33,9 @@ func apiBreaks(before, today []string) (found []string) {
 	return found
 }
 
-func checkAPI(t *testing.T, some []string, file string, today []string) {
-	for _, release := range some {
-		for _, line := range apiBreaks(recorded(t, release, file), today) {
-			t.Errorf("since %s: %s", release, line)
-		}
+func checkAPI(t *testing.T, file string, today []string) {
+	for _, line := range apiBreaks(recorded(t, released.Latest, file), today) {
+		t.Error(line)
 	}
 }
 
@@ -53,7 +45,7 @@ func pythonAPI(t *testing.T, source string) []string {
 
 func TestPythonLibraryStaysCompatible(t *testing.T) {
 	t.Parallel()
-	checkAPI(t, withLibraries, "python.txt", pythonAPI(t, root))
+	checkAPI(t, "python.txt", pythonAPI(t, root))
 }
 
 func TestChangesOfThePythonLibraryAreNoticed(t *testing.T) {
@@ -107,7 +99,7 @@ func javaAPI(t *testing.T, source string) (facts []string) {
 
 func TestJavaLibraryStaysCompatible(t *testing.T) {
 	t.Parallel()
-	checkAPI(t, withLibraries, "java.txt", javaAPI(t, testenv.Root(t)))
+	checkAPI(t, "java.txt", javaAPI(t, testenv.Root(t)))
 }
 
 func nodeAPI(t *testing.T, source string) []string {
@@ -121,13 +113,13 @@ func declaredAPI(t *testing.T, library string) []string {
 
 func TestNodeLibraryStaysCompatible(t *testing.T) {
 	t.Parallel()
-	checkAPI(t, withNode, "node.txt", nodeAPI(t, testenv.Root(t)))
+	checkAPI(t, "node.txt", nodeAPI(t, testenv.Root(t)))
 }
 
 func TestChangesOfTheNodeLibraryAreNoticed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	execute(t, testenv.NodeLibraryOf(t, released.Source(t, released.V0_4)), "cp", "-r", "package.json", "dist", dir)
+	execute(t, testenv.NodeLibraryOf(t, released.Source(t, released.Latest)), "cp", "-r", "package.json", "dist", dir)
 	replace := func(name, from, to string) {
 		file := filepath.Join(dir, "dist", name)
 		check(t, os.WriteFile(file, []byte(strings.Replace(read(t, file), from, to, 1)), 0o644))
@@ -135,7 +127,7 @@ func TestChangesOfTheNodeLibraryAreNoticed(t *testing.T) {
 	replace("lock.d.ts", "check()", "check(added: number, optional?: number)")
 	replace("terms.d.ts", "slots?:", "optional?: number; count:")
 
-	got := apiBreaks(recorded(t, released.V0_4, "node.txt"), declaredAPI(t, dir))
+	got := apiBreaks(recorded(t, released.Latest, "node.txt"), declaredAPI(t, dir))
 	slices.Sort(got)
 	want := []string{
 		"missing: member ticketing-locks.HoldOptions.slots number",

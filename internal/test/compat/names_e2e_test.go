@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,18 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// contradicted matches the names of 98929e1 whose place 35354a9 gave to something else. CHANGELOG.md
-// says what to change. No later release gets such a list.
-var contradicted = regexp.MustCompile(strings.Join([]string{
-	`^field members (add|remove) \.done string`,
-	`^field generate verify \.skipped\[\]`, // the list is always empty
-	`^field /admission \.limits\.`,
-	`^metric ticketing_admission_(limit|in_use|transitions_total)\{gate=`,
-	`^metric ticketing_(hold_seconds_\w+\{end=|releases_total\{result=|traces_recorded_total\{why=|build_info\{go,)`,
-	`^metric ticketing_(acquires|connections_closed)_total\{\w+="(gone|moved)"`,
-}, "|"))
-
-// The names may only grow: each release adds its list, and today's program must have all of them.
+// Today's program must have all names of the latest release.
 func TestReleasedNamesStillWork(t *testing.T) {
 	t.Parallel()
 	if dir := os.Getenv("RECORD"); dir != "" { // by record.sh
@@ -43,11 +31,9 @@ func TestReleasedNamesStillWork(t *testing.T) {
 		return
 	}
 	o := observe(t, testenv.Program(t), root)
-	for _, release := range released.All {
-		for _, name := range recorded(t, release, "names.txt") {
-			if !o.has(name) && (release != released.Preview || !contradicted.MatchString(name)) {
-				t.Errorf("release %s has this, but today's program doesn't: %s", release, name)
-			}
+	for _, name := range recorded(t, released.Latest, "names.txt") {
+		if !o.has(name) {
+			t.Errorf("the latest release has this, but today's program doesn't: %s", name)
 		}
 	}
 	for _, name := range []string{
@@ -57,17 +43,6 @@ func TestReleasedNamesStillWork(t *testing.T) {
 			t.Errorf("the test would not notice the removal of: %s", name)
 		}
 	}
-
-	watch := o.start("watch --key watched --json")
-	testenv.Await(t, "an event of watch --key", func() bool {
-		o.run("acquire other --wait 0s")
-		o.run("acquire watched --wait 0s")
-		return strings.Count(watch.Stdout(), `"key":"watched"`) > 1
-	})
-	if strings.Contains(watch.Stdout(), `"key":"other"`) {
-		t.Error("watch --key shows other keys")
-	}
-	execute(t, ".", "go", "run", "./testdata/"+released.Preview+"/client.go", o.addr)
 }
 
 // recorded returns the lines of a list that record.sh has written.

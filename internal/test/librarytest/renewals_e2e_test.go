@@ -33,12 +33,10 @@ const (
 	smallBody = 512
 )
 
-// Each library has three clients at once, because the test spends its time waiting for a lease to pass.
+// Each library has two clients at once, because the test spends its time waiting for a lease to pass.
 func TestManyLocksAreRenewedTogetherOrElseSingly(t *testing.T) {
 	t.Parallel()
 	single := testcluster.Start(t, testcluster.Options{Single: true})
-	mixed, upgraded := startHalfUpgraded(t)
-	t.Run("old leader", func(t *testing.T) { renewFullBatch(t, upgraded) })
 
 	for _, l := range loadLanguages(t) {
 		if !slices.Contains(httpLanguages, l.name) {
@@ -47,19 +45,16 @@ func TestManyLocksAreRenewedTogetherOrElseSingly(t *testing.T) {
 		t.Run(l.name, func(t *testing.T) {
 			t.Parallel()
 			driver := startLibraryDriver(t, buildLibrary(t, l), append(os.Environ(), single.Env()...))
-			plain := &renewalProxy{nodes: single.Nodes}
-			strict := &renewalProxy{nodes: single.Nodes, maxBody: smallBody}
-			balanced := &renewalProxy{nodes: []*testcluster.Node{upgraded, mixed.Running(upgraded)[0]}}
+			plain := &renewalProxy{node: single.Nodes[0]}
+			strict := &renewalProxy{node: single.Nodes[0], maxBody: smallBody}
 			holds := slices.Concat(
 				plain.holdMany(driver, single, "plain"),
 				strict.holdMany(driver, single, "strict"),
-				balanced.holdMany(driver, mixed, "balanced"),
 			)
 			leaseOver := time.After((manyLease + 1) * time.Second)
 
 			testenv.Await(t, "a few requests that renew all locks", plain.hasRenewedAllTogether)
 			testenv.Await(t, "a batch that the proxy refuses", strict.hasRefusal)
-			testenv.Await(t, "a batch that the old node refuses", balanced.hasRefusal)
 			<-leaseOver
 			for _, driver.actor = range holds {
 				driver.send("return")
@@ -71,8 +66,9 @@ func TestManyLocksAreRenewedTogetherOrElseSingly(t *testing.T) {
 	}
 }
 
-// renewFullBatch checks that a follower gets a result for each entry, although its leader doesn't know batches.
-func renewFullBatch(t *testing.T, follower *testcluster.Node) {
+func TestAFullBatchWorksWithALeaderThatDoesntKnowBatches(t *testing.T) {
+	t.Parallel()
+	follower := startHalfUpgraded(t)
 	var grant struct{ Token string }
 	answer := follower.Post("acquire", `{"key": "k", "lease": "250s", "wait": "30s"}`)
 	check(t, json.Unmarshal([]byte(answer.Body), &grant))
@@ -85,25 +81,23 @@ func renewFullBatch(t *testing.T, follower *testcluster.Node) {
 	})
 }
 
-// startHalfUpgraded returns a cluster of version 0.9.0, which has no batches, and its one upgraded follower.
-func startHalfUpgraded(t *testing.T) (c *testcluster.Cluster, upgraded *testcluster.Node) {
-	c = testcluster.Start(t, testcluster.Options{Program: released.Program(t, released.V0_9)})
-	upgraded = c.Follower()
+// startHalfUpgraded starts a cluster of version 0.9.0, which has no batches, and returns its one upgraded follower.
+func startHalfUpgraded(t *testing.T) *testcluster.Node {
+	c := testcluster.Start(t, testcluster.Options{Program: released.Program(t, released.V0_9)})
+	upgraded := c.Follower()
 	upgraded.Kill()
 	upgraded.Program = testenv.Program(t)
 	upgraded.Start()
 	upgraded.AwaitReady()
-	return c, upgraded
+	return upgraded
 }
 
-// renewalProxy is an HTTP proxy for one client, which notes its renewals. It sends batches to its nodes in turn, and
-// other requests too.
+// renewalProxy is an HTTP proxy for one client, which notes its renewals.
 type renewalProxy struct {
-	nodes   []*testcluster.Node
+	node    *testcluster.Node
 	maxBody int // 0 for no limit
 
 	mu       sync.Mutex
-	turns    [2]int     // of other requests, and of batches
 	batches  [][]string // the keys of each batch
 	refusals int        // of batches
 }
@@ -113,7 +107,7 @@ func (p *renewalProxy) holdMany(driver *libraryDriver, c *testcluster.Cluster, n
 	t := driver.t
 	server := httptest.NewServer(p)
 	t.Cleanup(server.Close)
-	file := clientfile.File{Token: c.Token(), Addresses: []string{p.nodes[0].Addr}, URLs: []string{server.URL}}
+	file := clientfile.File{Token: c.Token(), Addresses: []string{p.node.Addr}, URLs: []string{server.URL}}
 	path := save(t, t.TempDir(), clientfile.Name, string(file.Encode()))
 	for i := range manyLocks {
 		driver.hold(fmt.Sprint(driver.name, "/", name, "/", i), manyLease, "client="+path)
@@ -135,9 +129,8 @@ func (p *renewalProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	node := p.nextNode(keys != nil)
 	proxy := httputil.ReverseProxy{
-		Rewrite:  func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", node.HTTP },
+		Rewrite:  func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", p.node.HTTP },
 		ErrorLog: log.New(io.Discard, "", 0),
 		ModifyResponse: func(response *http.Response) error {
 			p.note(keys, response.StatusCode)
@@ -155,18 +148,6 @@ func keysOfBatch(body []byte) (keys []string) {
 		keys = append(keys, entry.Key)
 	}
 	return keys
-}
-
-func (p *renewalProxy) nextNode(isBatch bool) *testcluster.Node {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	turn := &p.turns[0]
-	if isBatch {
-		turn = &p.turns[1]
-	}
-	node := p.nodes[*turn%len(p.nodes)]
-	*turn++
-	return node
 }
 
 // note records the status of a batch. It ignores other requests, which have no keys.

@@ -3,7 +3,6 @@
 package released_test
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -16,15 +15,14 @@ import (
 func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
-	type pairing struct{ release, server, source string }
-	pairings := map[string]pairing{}
-	for _, release := range released.ToRun(released.V0_2) {
-		pairings["libraries of "+release] = pairing{release, current, released.Source(t, release)}
-		pairings["server of "+release] = pairing{release, released.Program(t, release), testenv.Root(t)}
+	type pairing struct{ server, source string }
+	pairings := map[string]pairing{
+		"released libraries": {current, released.Source(t, released.Latest)},
+		"released server":    {released.Program(t, released.Latest), testenv.Root(t)},
 	}
+	programs := filepath.Join("testdata", released.V0_9) // the last release that added to the libraries' APIs
 	for name, c := range pairings {
 		t.Run(name, func(t *testing.T) {
-			programs := filepath.Join("testdata", c.release)
 			single, api := newSingle(t, t.TempDir()), testenv.FreeAddr(t)
 			single[0].Set("http.listen", api)
 			single.start(c.server)
@@ -42,9 +40,6 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 				target := testenv.JavaLibrary(t, c.source)
 				use(t, "java", "-XX:TieredStopAtLevel=1", "-cp", target+"/classes:"+target+"/lib/*", "Client.java")
 			})
-			if _, err := os.Stat(filepath.Join(programs, "client.cjs")); err != nil {
-				return // the release has no library for Node
-			}
 			t.Run("Node", func(t *testing.T) {
 				use(t, "env", "NODE_LIBRARY="+testenv.NodeLibraryOf(t, c.source), need.Tool(t, "node"), "client.cjs")
 			})

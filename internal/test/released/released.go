@@ -30,21 +30,22 @@ const (
 	V0_7    = "a3fa30f8"
 	V0_8    = "22365ad0"
 	V0_9    = "f7f39a67"
+	V0_10   = "59537c45"
 )
 
-// Latest is the newest release. Its library tests run against today's libraries, and exported names that it lacks count as new.
-const Latest = V0_9
+// Latest is the newest release. Programs that follow its manual must keep working, and a cluster upgrades from it.
+const Latest = V0_10
 
 // All has every release, the oldest first.
-var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9}
+var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10}
 
 // Exhaustive reports whether "make releases-test" runs the tests. It sets RELEASES to "all".
 func Exhaustive() bool { return os.Getenv("RELEASES") == "all" }
 
-// Runs reports whether tests may compile and run a commit. So that CI doesn't get slower with each release, those before the last
-// two are left to "make releases-test". A test needs this function only to go on without such a release, instead of being skipped.
+// Runs reports whether tests may compile and run a commit. Releases before the latest are left to "make releases-test".
+// A test needs this function only to go on without such a release, instead of being skipped.
 func Runs(commit string) bool {
-	isOld := slices.Contains(All[:len(All)-2], commit)
+	isOld := slices.Contains(All, commit) && commit != Latest
 	return !isOld || Exhaustive()
 }
 
@@ -184,7 +185,7 @@ func Source(t testing.TB, commit string) string {
 	t.Helper()
 	_, isBenchmark := t.(*testing.B)
 	if !isBenchmark && !Runs(commit) {
-		t.Skip("needs a version before the last two, so only make releases-test runs it")
+		t.Skip("needs a version before the latest release, so only make releases-test runs it")
 	}
 	return cached(t, commit, func(dir string) { extract(t, archiveOf(t, commit), "-xf", dir) })
 }

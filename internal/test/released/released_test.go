@@ -7,14 +7,12 @@ import (
 	"testing"
 )
 
-func TestOnlyTheLastTwoReleasesRunByDefault(t *testing.T) {
-	previous := All[len(All)-2]
+func TestOnlyTheLatestReleaseRunsByDefault(t *testing.T) {
 	for _, c := range []struct {
 		setting, first string
 		want           []string
 	}{
-		{"", V0_1, []string{previous, Latest}},
-		{"", previous, []string{previous, Latest}},
+		{"", V0_1, []string{Latest}},
 		{"", Latest, []string{Latest}},
 		{"all", V0_1, All[1:]},
 	} {
@@ -30,7 +28,7 @@ func TestAskingForAnOlderReleaseSkipsTheTest(t *testing.T) {
 	for name, get := range map[string]func(testing.TB, string) string{"Source": Source, "Program": Program} {
 		r := &skipRecorder{TB: t}
 		var asking sync.WaitGroup
-		asking.Go(func() { get(r, All[len(All)-3]) })
+		asking.Go(func() { get(r, All[len(All)-2]) })
 		asking.Wait()
 		if !r.isSkipped {
 			t.Errorf("%s didn't skip the test", name)

@@ -2,7 +2,7 @@ package main
 
 import "slices"
 
-// exhaustive is the function that decides whether a test may use versions before the last two.
+// exhaustive is the function that decides whether a test may use versions before the latest release.
 const exhaustive = modulePrefix + "internal/test/released.Exhaustive"
 
 // releaseSuites returns a suite for each package with tests that do more if they may use every earlier version.

@@ -95,15 +95,10 @@ func TestConsoleCertificateWithoutTheNodesAddress(t *testing.T) {
 	}
 	h.await(get(address, "own.pem"), "served")
 
-	t.Log("0.8.0 would serve it at the address too, so apply refuses")
-	restartWith(released.Program(t, released.V0_8))
+	t.Log("a node chooses its certificate by the name, also after a restart")
 	h.run(issueConsoleCertificate)
 	h.run("cat console.pem issuing.pem > locks/nodes/a/tls/admin.pem; cp console.key locks/nodes/a/tls/admin-key.pem")
-	h.exits(exitcode.Refused, "ticketing generate render locks --apply", "not valid for host "+address, "upgrade node a")
-
-	t.Log("a newer node chooses by the name, also after a restart")
-	restartWith("/usr/local/bin/ticketing")
-	h.exits(0, "ticketing apply locks")
+	h.exits(0, "ticketing generate render locks --apply")
 	h.run(get("a.example.com", "root.pem") + " && " + get(address, "own.pem"))
 	restartWith("/usr/local/bin/ticketing")
 	h.run(get("a.example.com", "root.pem"))

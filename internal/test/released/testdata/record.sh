@@ -271,7 +271,8 @@ fill_journal() {
 give_up() {
   local token mark='Ticketing-Gave-Up: true'
   token=$(grant doubted '"lease": "30s"')
-  post release "\"key\": \"doubted\", \"token\": \"$token\"" -H "$mark" >&2
+  post release "\"key\": \"doubted\", \"token\": \"$token\"" -H "$mark" -H 'Ticketing-Loss: stalled' \
+    -H 'Ticketing-Loss-Ms: 31000' >&2
 
   token=$(grant dropped '"lease": "2s"')
   sleep 4
