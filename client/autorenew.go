@@ -35,18 +35,24 @@ type autoRenewal struct {
 	delay    renewalDelay
 }
 
-// renewalInterval returns the time between two renewals of a lease, for the option RenewAfter.
-func renewalInterval(lease, renewAfter time.Duration) (time.Duration, *fault) {
+// renewalInterval returns the time between two renewals of a lease. A job's long default lease is renewed as often as
+// the usual one, because renewals bring the news of a stop or a forced release.
+func (o *HoldOptions) renewalInterval(lease time.Duration) (time.Duration, *fault) {
 	lease = time.Duration(seconds(lease)) * time.Second
 	shortest, longest := lease/20, lease/3
-	switch {
+	if lease == o.defaultLease() {
+		shortest = DefaultHoldLease / 20
+	}
+	switch renewAfter := o.RenewAfter; {
+	case renewAfter == 0 && o.Lease == 0:
+		return DefaultHoldLease / 3, nil
 	case renewAfter == 0:
 		return longest, nil
 	case renewAfter < shortest || renewAfter > longest:
 		why := fmt.Sprintf("RenewAfter must be a twentieth to a third of the lease of %s, not %s", lease, renewAfter)
 		return 0, &fault{kind: ErrUnsupportedDuration, detail: why}
 	}
-	return renewAfter, nil
+	return o.RenewAfter, nil
 }
 
 // startRenewing starts to renew t. The first renewal has a random delay, so that locks that

@@ -90,6 +90,7 @@ type Broker struct {
 	drained    chan struct{} // closed when Close has no more locks to release
 	isDrained  bool
 	unreleased int
+	unreported int // successes that Close has given up
 
 	nextSweep      time.Duration // when the sweeper runs next
 	nextLeaseCheck time.Duration // when expireTickets runs next

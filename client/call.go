@@ -89,6 +89,7 @@ type call struct {
 	errored  bool           // release: the work of Hold has returned an error
 	released *Ticket        // release: nil if the caller only has the token
 	isLate   bool           // release: its lock is already lost
+	isReport bool           // release: it goes on in the background, to prevent a repeat
 	fields   *wire.Fields   // query: those of the request, and then those of the answer
 	trace    *traceParent   // acquire, release; nil outside a trace
 

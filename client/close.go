@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -17,6 +18,9 @@ const closeTimeout = releaseTimeout
 // its context end, and its locks are released when it returns. Likewise, Close ends the context of each open [Handle],
 // and waits for its Release. If some locks couldn't be released, the error says how many, and they
 // stay held until their leases expire.
+//
+// Close also gives up on the successes that Hold is still reporting in the background after ErrNotRecorded or
+// ErrNoCooldown. Its error then matches ErrNotRecorded.
 func (b *Broker) Close() error {
 	b.mu.Lock()
 	first := !b.closing
@@ -50,6 +54,9 @@ func (b *Broker) close() {
 	b.failRemaining()
 	if left := b.unreleased + b.heldCount; left > 0 {
 		b.closeErr = fmt.Errorf("close: locks not released: %d; they stay locked until their leases expire", left)
+	}
+	if b.unreported > 0 {
+		b.closeErr = errors.Join(b.closeErr, fmt.Errorf("close: %w; runs: %d", ErrNotRecorded, b.unreported))
 	}
 	b.unlock()
 

@@ -42,7 +42,7 @@ func TestRenewalsNameTheLineThatAcquiredTheLock(t *testing.T) {
 			b.Hold(ctx, []string{key}, HoldOptions{}, renew)
 		},
 		"Job": func(ctx context.Context, b *Broker) {
-			job, _ := b.Job(ctx, keyOnThisLine(), HoldOptions{}, work)
+			job, _ := b.Job(ctx, keyOnThisLine(), HoldOptions{EveryCall: true}, work)
 			job()
 		},
 	} {

@@ -35,7 +35,8 @@ var (
 	// never ErrHeld.
 	ErrPeriodOver = fmt.Errorf("%w: the period ended without a known success", ErrTimeout)
 	// ErrNotRecorded means that work with HoldOptions.Schedule, OncePer or Overdue succeeded, but no server confirmed
-	// that it recorded the success. Don't repeat the work, but expect that another process may run the job again.
+	// that it recorded the success. Don't repeat the work. The broker keeps reporting it (see ReportTimeout), so
+	// another process can run the job again only if that fails too.
 	ErrNotRecorded = errors.New("the work succeeded, but no server confirmed the report, so the job may run again")
 	// ErrInterrupted means that a job's work returned nil after its context had ended, so the work may be incomplete.
 	// The run doesn't count as a success, so another host can repeat it and no cooldown starts. The error also matches

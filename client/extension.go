@@ -89,7 +89,7 @@ func (s *session) mayExtend(c *call) bool {
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
 func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
-	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.with.Cooldown}
+	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.cooldownAt(now)}
 	x.Outcome, x.Exit = uint64(c.with.Outcome), uint64(c.with.Code)
 	if c.with.Outcome == Interrupted && s.level < wire.ScheduleLevel {
 		x.Outcome = wire.OutcomeSignalled

@@ -8,18 +8,23 @@ import (
 	"reflect"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
-// DefaultHoldLease is the default lease of Hold. After a holder dies, other clients wait at
-// most this long for its locks.
-const DefaultHoldLease = 15 * time.Second
+// DefaultHoldLease is the default lease of Hold without a Schedule or OncePer. After a holder dies, other clients wait
+// at most this long for its locks.
+const DefaultHoldLease = period.ShortestLease
 
 // HoldOptions configure Hold. With the zero value, Hold waits for the locks until the
 // context ends.
 type HoldOptions struct {
-	// Lease is how long the locks stay held after this process dies or loses its connection, from 1 to 250 seconds. The
-	// default is DefaultHoldLease. It doesn't limit how long work may take, because Hold renews the lease. The locks
-	// survive a server outage of about two thirds of the lease.
+	// Lease is how long the locks stay held after this process dies or loses its connection, from 1 to 250 seconds. It
+	// doesn't limit how long work may take, because Hold renews the lease. The locks survive a server outage of about
+	// two thirds of the lease.
+	//
+	// The default is DefaultHoldLease. So that a job survives a server's reboot, Schedule and OncePer raise it to a
+	// quarter of the job's interval, up to 120 seconds.
 	Lease time.Duration
 	// Wait is the maximum time to wait for the locks, and isn't rounded. With 0, Hold waits until ctx ends. If a
 	// cluster hasn't answered when Wait is over, Hold tries for up to 3 more seconds to get past a node that doesn't
@@ -37,8 +42,8 @@ type HoldOptions struct {
 	// ErrNested. Set it in a detached process, which the enclosing "ticketing run" doesn't wait for.
 	WaitForParent bool
 	// RenewAfter is how much of the lease may pass before Hold renews it, from a twentieth to a third of Lease. The
-	// default is a third. If your work needs a long time to stop, renew earlier, so that it still survives outages of
-	// the same length.
+	// default is a third, or 5 seconds without a Lease. If your work needs a long time to stop, renew earlier, so that
+	// it still survives outages of the same length.
 	RenewAfter time.Duration
 	// Watch makes Hold notice within 2 seconds when an admin stops the work or releases the lock by force. Without it,
 	// the context of work ends only at the next renewal. After the first 500 milliseconds of work, Watch costs one
@@ -51,6 +56,9 @@ type HoldOptions struct {
 	// Minimum keeps each lock unavailable to others for at least this long after it was acquired, up to 7 days. It
 	// applies even if work fails or this process dies, but not if Hold returns without calling work.
 	Minimum time.Duration
+	// EveryCall lets [Broker.Job] accept options without Schedule, OncePer, Cooldown and Minimum. Each call on each
+	// host then runs work, one at a time. Hold ignores it.
+	EveryCall bool
 
 	// Schedule is the job's cron schedule, such as "0 2 * * 1-5" or "@daily". It lets work succeed once for each
 	// scheduled time, even if several hosts start the job. It needs exactly one key. Hold starts no timer, so give a
@@ -143,8 +151,8 @@ type HoldOptions struct {
 //
 // Hold renews the locks until work returns, however long that takes. The context of work is derived from ctx. It also
 // ends shortly before a lock can be lost, which happens if no server answers for most of a lease. work must stop then,
-// and Hold returns ErrLost. context.Cause returns the reason. If work doesn't stop in time, only fencing (package
-// fence) protects the data.
+// and Hold returns ErrLost. context.Cause returns the reason, which is also logged at once, to Config.Logger or else to
+// [log/slog.Default]. If work doesn't stop in time, only fencing (package fence) protects the data.
 //
 // The context also ends if an admin asks the holder of one of the locks to stop, which Hold notices by the next
 // renewal. The context's cause and the error of Hold are then a [StopError]. The locks stay held until work returns.
@@ -218,7 +226,10 @@ func (h *holder) hold(ctx context.Context, keys []string, work func(context.Cont
 	end := panicked
 	defer func() { err = h.finish(caller, ctx, locks, end) }() // runs after a panic too
 	defer cancel(nil)
-	defer cancelWhenLostOrStopped(locks, cancel)()
+	defer cancelWhenLostOrStopped(locks, func(cause error) {
+		cancel(cause)
+		h.logLoss(caller, cause)
+	})()
 	defer h.watchAll(locks)()
 	h.warnOfJob(false)
 	result := work(ctx, inOrder(locks, keys))
@@ -240,7 +251,20 @@ func (h *holder) finish(caller, ctx context.Context, locks []*Ticket, end ending
 		t.errored.Store(end.err != nil)
 	}
 	atRelease := h.release(caller, context.WithoutCancel(caller), locks, h.options.releaseAfter(end))
-	return h.options.errorAfter(end, cmp.Or(lost, atRelease))
+	failure := cmp.Or(lost, atRelease)
+	h.logLoss(caller, failure)
+	return h.options.errorAfter(end, failure)
+}
+
+// logLoss logs the first err that is a loss. A handle and "ticketing run" report their losses themselves.
+func (h *holder) logLoss(ctx context.Context, err error) {
+	lost, isLost := errors.AsType[*lostError](err)
+	if !isLost || h.forHandle || h.forCommand {
+		return
+	}
+	h.lossLogged.Do(func() {
+		h.b.loudLogger().ErrorContext(ctx, "lock was lost", "key", lost.key, "error", lost.cause)
+	})
 }
 
 // cancelWhenLostOrStopped calls cancel when one of the locks is asked to stop. Until stop is called, it also

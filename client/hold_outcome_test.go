@@ -1,13 +1,18 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // answering serves a session. It answers acquires with op, and confirms renewals and releases.
@@ -134,6 +139,39 @@ func TestLossNamesRevokedToken(t *testing.T) {
 		wantText(l, h.err, "no longer accepts the client token")
 		wantKinds(l, b.WaitReady(h.ctx), "authentication refused")
 	})
+}
+
+func TestALossIsLoggedOnceWhileTheWorkGoesOn(t *testing.T) {
+	for _, forCommand := range []bool{false, true} {
+		inLab(t, func(l *lab) {
+			var log bytes.Buffer
+			b, _, p := l.open(func(c *Config) {
+				c.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelError}))
+			})
+			want := 1
+			ctx := l.Context()
+			if forCommand {
+				want, ctx = 0, clienthook.WithStart(ctx, &clienthook.Start{})
+			}
+			wantLogged := func() {
+				synctest.Wait()
+				if got := strings.Count(log.String(), `msg="lock was lost" key=job`); got != want {
+					l.Errorf("got %d messages, want %d: %s", got, want, &log)
+				}
+			}
+
+			finish := make(chan error)
+			call := l.begin(func(_ context.Context, a *attempt) {
+				a.err = b.Hold(ctx, []string{"job"}, HoldOptions{}, func(context.Context, []*Ticket) error { return <-finish })
+			})
+			p.send(grant(p.acquire("job"), 7))
+			l.sleep(DefaultHoldLease)
+			wantLogged()
+			close(finish)
+			call.wantError("lost", "not current")
+			wantLogged()
+		})
+	}
 }
 
 func TestHoldErrorHasTheTimeOfAllAttempts(t *testing.T) {

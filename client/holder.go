@@ -41,9 +41,11 @@ type holder struct {
 	deadline   time.Duration // end of the attempts, including those in the grace
 	graceStart time.Duration // end of HoldOptions.Wait, or never
 
-	logger *slog.Logger // for warnings about the job
+	logger     *slog.Logger // for warnings about the job
+	lossLogged sync.Once
 
 	forHandle       bool          // it is a call of Lock
+	forCommand      bool          // the caller is "ticketing run"
 	forScheduler    bool          // it is the call of a Job
 	assumedEnd      time.Duration // with a Job's schedule: when the wait must end at the earliest; 0 after an answer
 	assumesDeadline bool          // deadline is assumedEnd
@@ -65,11 +67,9 @@ type holder struct {
 }
 
 func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
-	h := &holder{b: b, keys: slices.Sorted(slices.Values(keys)), options: o, lease: o.Lease, deadline: never, graceStart: never}
+	h := &holder{b: b, keys: slices.Sorted(slices.Values(keys)), options: o, deadline: never, graceStart: never}
 	h.logger = b.cfg.Logger
-	if h.lease == 0 {
-		h.lease = DefaultHoldLease
-	}
+	h.lease = cmp.Or(o.Lease, o.defaultLease())
 	invalid := func(key string, f *fault) error { return &callError{op: "hold", key: key, fault: *f} }
 	if len(keys) == 0 {
 		return nil, invalid("", &fault{kind: ErrInvalidKey, detail: "no keys"})
@@ -90,7 +90,7 @@ func newHolder(b *Broker, keys []string, o HoldOptions) (*holder, error) {
 	if f != nil {
 		return nil, invalid(h.keys[0], f)
 	}
-	h.interval, f = renewalInterval(h.lease, o.RenewAfter)
+	h.interval, f = o.renewalInterval(h.lease)
 	if f != nil {
 		return nil, invalid(h.keys[0], f)
 	}
@@ -216,6 +216,9 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 	t.shared, t.scheduled = !h.options.exclusive(), h.options.scheduled()
 	if h.options.Schedule != "" && h.answer.Tick != 0 {
 		t.tick = h.timeOf(h.answer.Tick)
+	}
+	if h.options.periodic() && h.ownPeriodEnd() != 0 {
+		t.periodEnd = h.timeOf(h.ownPeriodEnd())
 	}
 	if k.sentOn != nil && (k.minimum > 0 || h.options.isJob()) {
 		if h.voidable == nil {

@@ -57,6 +57,7 @@ func (h *holder) linkToCommand(ctx context.Context) {
 	if start == nil {
 		return
 	}
+	h.forCommand = true
 	h.site = callSite{} // it isn't the user's code
 	h.dropGrace()       // scripts rely on --wait
 	if h.terms != nil {

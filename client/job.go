@@ -33,8 +33,12 @@ const (
 // that the schedule's minute field allows, unless Wait or Try is set. This limits only the wait, never the work. When
 // ctx ends, running work is cancelled, and later calls do nothing.
 //
-// Job fails if the key or an option is invalid, or if ScheduledAt or StartedAt is set. Only a server checks the text of
-// a schedule, so an invalid schedule is logged at each call instead.
+// options must say what keeps other hosts from repeating a run: Schedule, OncePer, Cooldown or Minimum. With only the
+// last two, the function skips the run if the key is unavailable, unless Wait is set. To run work in each call on each
+// host, set EveryCall instead.
+//
+// Job fails without one of these, if the key or an option is invalid, or if ScheduledAt or StartedAt is set. Only a
+// server checks the text of a schedule, so an invalid schedule is logged at each call instead.
 func (b *Broker) Job(
 	ctx context.Context, key string, options HoldOptions, work func(ctx context.Context, lock *Ticket) error,
 ) (func(), error) {
@@ -44,6 +48,15 @@ func (b *Broker) Job(
 	}
 	if _, err := newHolder(b, []string{key}, options); err != nil {
 		return nil, err
+	}
+	switch {
+	case options.periodic():
+	case options.Cooldown > 0 || options.Minimum > 0:
+		options.Try = options.Try || options.Wait == 0 // a waiter would repeat the run when the cooldown ends
+	case !options.EveryCall:
+		f := invalidOptions("every host would run this job; set Schedule, OncePer, Cooldown or Minimum, " +
+			"or EveryCall if you want that")
+		return nil, &callError{op: "hold", key: key, fault: *f}
 	}
 
 	site := unwind()

@@ -63,6 +63,33 @@ func TestAnInvalidJobFailsBeforeItsFirstTick(t *testing.T) {
 	})
 }
 
+func TestAJobMustSayHowOftenItRuns(t *testing.T) {
+	for name, c := range map[string]struct {
+		options HoldOptions
+		runs    int
+	}{
+		"nothing":    {HoldOptions{Try: true, Record: true, Overdue: Day}, 0},
+		"period":     {hourly, 1},
+		"cooldown":   {HoldOptions{Cooldown: time.Minute}, 1},
+		"minimum":    {HoldOptions{Minimum: time.Minute}, 1},
+		"every call": {HoldOptions{EveryCall: true}, 2},
+	} {
+		inCluster(t, func(l *lab, _ *cluster, b *Broker) {
+			runs := 0
+			job, err := b.Job(l.Context(), "k", c.options, func(context.Context, *Ticket) error { runs++; return nil })
+			if c.runs == 0 {
+				wantText(l, err, "EveryCall")
+				return
+			}
+			job()
+			job()
+			if runs != c.runs {
+				l.Errorf("%s: got %d runs, want %d", name, runs, c.runs)
+			}
+		})
+	}
+}
+
 func TestTheErrorForAnInvalidKeyNamesKeyFor(t *testing.T) {
 	inCluster(t, func(l *lab, _ *cluster, b *Broker) {
 		err := l.holdKeys(b, HoldOptions{}, "a b").join().err

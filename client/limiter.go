@@ -174,6 +174,9 @@ func (b *Broker) afterOutcome(c *call, now time.Duration) {
 		b.limiter(c).abandoned--
 	case forCompensation:
 		b.compensations--
+		if c.isReport && b.closing && c.fault != nil && c.fault.kind != ErrNotCurrent {
+			b.unreported++
+		}
 		b.note(note{Event: Event{Kind: EventCompensation, Key: c.key, Node: c.nodeAddr(), Took: now - c.began, Err: c.error(now)}})
 	case forClose:
 		if c.fault != nil && c.fault.kind != ErrNotCurrent {

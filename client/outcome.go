@@ -26,8 +26,8 @@ const (
 	Interrupted Outcome = wire.OutcomeInterrupted
 )
 
-// ReportTimeout is how long Hold tries to record the success of a job. It can exceed the lease, because
-// leases don't advance while no node serves.
+// ReportTimeout is how long Hold waits for a server to record the success of a job. After that, the broker keeps trying
+// in the background until the job's period or cooldown is over, for at most 7 days, or until it is closed.
 const ReportTimeout = 30 * time.Second
 
 // outcomeOf returns the outcome of work that has returned err. stopped is the error of its context at that

@@ -147,9 +147,16 @@ func (b *Broker) releaseInBackground(t *Ticket) {
 	b.endTicket(t)
 	now := b.clock.mono()
 	t.endWork(now)
-	if c := b.newCompensation(t.key, backgroundReleaseTimeout, now); c != nil {
+	with := t.releaseOptions()
+	var c *call
+	if t.preventsRepeat(with) {
+		c = b.newReport(t, with, now)
+	} else {
+		c = b.newCompensation(t.key, backgroundReleaseTimeout, now)
+	}
+	if c != nil {
 		c.token = t.token
-		c.setRelease(t, t.releaseOptions(), t.trace)
+		c.setRelease(t, with, t.trace)
 		b.admit(c, now)
 	}
 }
@@ -165,7 +172,12 @@ func (b *Broker) compensate(key string, token uint64, now time.Duration) {
 
 // newCompensation returns a release for the caller to complete and admit, or nil if there is no room.
 func (b *Broker) newCompensation(key string, within, now time.Duration) *call {
-	if b.compensations >= maxCompensations || b.closed {
+	return b.newBackgroundRelease(key, within, now, maxCompensations)
+}
+
+// newBackgroundRelease is newCompensation with the number of pending ones from which there is no room.
+func (b *Broker) newBackgroundRelease(key string, within, now time.Duration, room int) *call {
+	if b.compensations >= room || b.closed {
 		b.dropped++
 		b.note(note{Event: Event{Kind: EventCompensationDropped, Key: key}})
 		return nil

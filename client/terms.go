@@ -13,6 +13,8 @@ import (
 // periodic reports whether the job succeeds once in each period.
 func (o *HoldOptions) periodic() bool { return o.OncePer != 0 || o.Schedule != "" }
 
+func (o *HoldOptions) defaultLease() time.Duration { return period.Lease(o.Schedule, o.OncePer) }
+
 // scheduled reports whether the job depends on its record.
 func (o *HoldOptions) scheduled() bool { return o.periodic() || o.Overdue != 0 }
 

@@ -50,6 +50,7 @@ type Ticket struct {
 	stoppable bool          // the server accepts stop requests for it
 	forHandle bool          // Lock has acquired it
 	tick      time.Time     // of its job's schedule
+	periodEnd time.Time     // of its job's schedule or period
 	state     atomic.Uint32 // holds a ticketState
 
 	// The end of the lease on both clocks of the broker, in nanoseconds. It only increases,
@@ -113,6 +114,10 @@ func (t *Ticket) Exclusive() bool { return !t.shared }
 // process that runs the job for that time gets the same value, so you can store it in a unique column to write only
 // once. Without HoldOptions.Schedule, it is the zero time.
 func (t *Ticket) Tick() time.Time { return t.tick }
+
+// PeriodEnd returns when the job's next run is due, in the job's time zone. Without HoldOptions.Schedule or OncePer, it
+// is the zero time.
+func (t *Ticket) PeriodEnd() time.Time { return t.periodEnd }
 
 // Lost reports whether the client knows that the lock is lost, expired or released. An admin's request to stop doesn't
 // end the lock, and neither does Detach. A false result doesn't guarantee that a following write is safe, because the

@@ -92,7 +92,7 @@ func holdOptions(given map[string]string) client.HoldOptions {
 		Slots: number("slots"), Shared: given["shared"] != "",
 		Record: given["job"] != "", Cooldown: seconds("cooldown"), Minimum: seconds("minimum"),
 		Schedule: strings.ReplaceAll(given["schedule"], "_", " "), OncePer: seconds("period"),
-		Again: given["again"] != "",
+		Again: given["again"] != "", EveryCall: given["every-call"] != "",
 	}
 	if options.Schedule != "" || options.OncePer > 0 {
 		options.Location = time.UTC

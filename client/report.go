@@ -1,0 +1,43 @@
+package client
+
+import (
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+// Leases don't advance while no node serves, so a success that arrives after a long outage still keeps the waiting
+// hosts from repeating the run.
+
+const (
+	// longestReport limits how long the client tries to report a success.
+	longestReport = wire.MaxCooldown
+	// maxReports replaces maxCompensations for such reports, so that plain releases can't take their room.
+	maxReports = 2 * maxCompensations
+)
+
+// preventsRepeat reports whether other hosts may repeat the work of t unless this release arrives.
+func (t *Ticket) preventsRepeat(with ReleaseOptions) bool {
+	return with.Cooldown > 0 || with.Outcome == Succeeded && !t.periodEnd.IsZero()
+}
+
+// newReport is newCompensation for a release that prevents a repeat. It lasts until the run's period and its cooldown
+// are over. Callers hold b.mu, as for cooldownAt.
+func (b *Broker) newReport(t *Ticket, with ReleaseOptions, now time.Duration) *call {
+	useful := max(time.Until(t.periodEnd), with.Cooldown, backgroundReleaseTimeout)
+	c := b.newBackgroundRelease(t.key, min(useful, longestReport), now, maxReports)
+	if c != nil {
+		c.isReport = true
+	}
+	return c
+}
+
+// cooldownAt returns the cooldown to send at now. The server counts it from the arrival, so a late release leaves out
+// the time since the work ended. Only whole minutes count, so that quick retries are identical.
+func (c *call) cooldownAt(now time.Duration) time.Duration {
+	if c.released == nil || c.released.workEnded == 0 {
+		return c.with.Cooldown
+	}
+	passed := (now - c.released.workEnded).Truncate(time.Minute)
+	return max(c.with.Cooldown-passed, 0)
+}
