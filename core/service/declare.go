@@ -19,6 +19,10 @@ var inMemoryDeclarationFields = failure(wire.CodeInMemory, "this server keeps it
 func (s *Service) Declare(c *Session, id uint64, key string, x *wire.Fields) {
 	r := &jobRequest{session: c, id: id, key: key}
 	r.command = lock.Command{Kind: lock.KindDeclare, Key: key, Declaration: &lock.Declaration{File: x.File, Version: x.Version}}
+	if x.FindSimilar {
+		s.findSimilarJobs(r, x)
+		return
+	}
 	j, goesOn := s.beginDeclaration(r, x.Waited)
 	if !goesOn {
 		return

@@ -34,6 +34,8 @@ const (
 	MaxBody = 2048
 	// MaxReleaseBody is that of OpLong. Only a request with an Output needs it.
 	MaxReleaseBody = MaxBody + MaxOutput
+	// MaxSimilar is the longest list of similar jobs in bytes. With the key, it fits into MaxBody.
+	MaxSimilar = 1800
 	// MaxReplyBody is that of a reply. Only OpObserve exceeds MaxBody.
 	MaxReplyBody = 32 << 10
 	// MaxLongWait is the longest wait of an extended acquire.

@@ -60,6 +60,7 @@ var fields = [...]field{
 	{22, "run", "W", math.MaxUint64},
 	{23, "file", "J", MaxFile},
 	{24, "ago", "W", uint64(MaxLongWait)},
+	{25, "find_similar", "J", 1},
 	{128, "waited", "AWJ", uint64(MaxLongWait)},
 	{129, "trace", "ARKW", 0},
 	{130, "level", "", math.MaxUint32},
@@ -115,6 +116,7 @@ var fields = [...]field{
 	{180, "idle", "R", math.MaxInt64},
 	{181, "loss", "R", math.MaxUint64}, // a later client's reason must not fail its release
 	{182, "loss_time", "R", math.MaxInt64},
+	{183, "similar", "", MaxSimilar},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -168,6 +170,8 @@ func (b *body) value(tag byte) any {
 		return &b.File
 	case 24:
 		return &b.Ago
+	case 25:
+		return &b.FindSimilar
 	case 128:
 		return &b.Waited
 	case 129:
@@ -278,6 +282,8 @@ func (b *body) value(tag byte) any {
 		return (*uint64)(&b.Loss)
 	case 182:
 		return &b.LossTime
+	case 183:
+		return &b.Similar
 	}
 	panic("wire: a field has no value")
 }
@@ -392,6 +398,8 @@ func (b *body) missingForDeclare() string {
 	switch {
 	case b.File == "" || b.Version == 0:
 		return "a file and a version"
+	case b.key == "" && b.FindSimilar:
+		return "a key"
 	case b.key != "" && (b.Schedule == "" || b.Zone == ""):
 		return "a schedule and a zone"
 	}

@@ -130,6 +130,9 @@ type Declaration struct {
 	Watched   bool   // the job's runs hold no lock
 	Caveat    string // a code for why the job's exit code isn't that of its work; ignored below FleetLevel
 	Withdrawn string // reply to a request without a key: the key that was withdrawn, or "" if none is left
+
+	FindSimilar bool   // don't store the declaration, but list the jobs that could be the same under another key
+	Similar     string // reply to that: their keys, separated by spaces
 }
 
 // Tokens is an encoded list of tokens.

@@ -109,7 +109,7 @@ func newCrontabWrap(p *cli.Program) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&flags.install, "install", false, "back up the old crontab, install the new one, and register its jobs with the server")
 	cmd.Flags().Var(cli.ListFlag{To: &flags.lock, Kind: "LINE"}, "lock",
-		"give this entry a lock, so that only one of your hosts runs it\nLINE is the entry's line number, program or key; can be repeated")
+		"give this entry a lock, so that only one of your hosts runs it\nLINE is the entry's line number, program or key, and NUMBER=KEY also chooses the key; can be repeated")
 	cli.TextVar(cmd.Flags(), &flags.prefix, "prefix", "TEXT", "prefix for the names (keys) of the new jobs, such as billing/")
 	addPassedFlags(cmd)
 	flags.add(cmd)
@@ -136,6 +136,11 @@ func (f *wrapFlags) wrap(ctx context.Context, p *cli.Program, cmd *cobra.Command
 	}
 
 	if f.declare {
+		spacingNotes, err := f.checkSpacing(ctx, p, file, wrapped, f.locks())
+		if err != nil {
+			return "", err
+		}
+		notes = append(notes, spacingNotes...)
 		err = f.declareFile(ctx, p, in, wrapped, p.Stderr)
 		if err != nil {
 			return "", err
@@ -150,6 +155,9 @@ func (f *wrapFlags) wrap(ctx context.Context, p *cli.Program, cmd *cobra.Command
 	return wrapped.String(), nil
 }
 
+// locks returns the values of --lock.
+func (f *wrapFlags) locks() []string { return cli.SplitList(strings.Join(f.lock, ",")) }
+
 // wrapFile returns the crontab as the flags want it, and the notes about it.
 func (f *wrapFlags) wrapFile(p *cli.Program, cmd *cobra.Command, file *crontab.File) (*crontab.File, []crontab.Finding, error) {
 	options, err := wrapOptions(&f.client, p)
@@ -157,7 +165,7 @@ func (f *wrapFlags) wrapFile(p *cli.Program, cmd *cobra.Command, file *crontab.F
 		return nil, nil, cli.NewFault(exitcode.Usage, err, "", "Check the connection flags, and the files that they name.")
 	}
 	options.LeaveManaged = f.install
-	options.Prefix, options.Lock = input.Trim(f.prefix), cli.SplitList(strings.Join(f.lock, ","))
+	options.Prefix, options.Lock = input.Trim(f.prefix), f.locks()
 	if len(f.lock) > 0 && len(options.Lock) == 0 {
 		return nil, nil, cli.UsageFault(cmd, errors.New("--lock is empty: give an entry's line number, program or key"))
 	}

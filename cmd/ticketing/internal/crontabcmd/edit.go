@@ -192,15 +192,28 @@ func (e *edit) declarerFor(file *crontab.File) (declarer, error) {
 	return declarer{e, server}, err
 }
 
-func (d declarer) declare(ctx context.Context, file *crontab.File, to io.Writer) error {
-	var flags crontabFlags
+// clientFlags returns flags that lead to the server, and a program without variables that could change that.
+func (d declarer) clientFlags() (*crontabFlags, *cli.Program, error) {
+	flags := new(crontabFlags)
 	cmd := new(cobra.Command)
 	flags.client.Add(cmd)
-	err := cmd.ParseFlags(d.server)
+	return flags, &cli.Program{Stderr: io.Discard}, cmd.ParseFlags(d.server)
+}
+
+func (d declarer) declare(ctx context.Context, file *crontab.File, to io.Writer) error {
+	flags, p, err := d.clientFlags()
 	if err != nil {
 		return err
 	}
-	return flags.declareFile(ctx, &cli.Program{Stderr: io.Discard}, d.in, file, to)
+	return flags.declareFile(ctx, p, d.in, file, to)
+}
+
+func (d declarer) checkSpacing(ctx context.Context, after *crontab.File, locks []string) ([]crontab.Finding, error) {
+	flags, p, err := d.clientFlags()
+	if err != nil {
+		return nil, err
+	}
+	return flags.checkSpacing(ctx, p, d.before, after, locks)
 }
 
 // commandLine returns a command below crontab that has the same crontab and server. It has no client token.

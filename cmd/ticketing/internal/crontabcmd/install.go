@@ -32,6 +32,11 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 		if err != nil && !errors.Is(err, client.ErrUnsupported) {
 			return withAdvice(err, needsServer, "Check the server and the connection flags, and try again.")
 		}
+		spacingNotes, err := server.checkSpacing(ctx, wrapped, f.locks())
+		if err != nil {
+			return err
+		}
+		notes = append(notes, spacingNotes...)
 	}
 
 	isCopy := wrapped.Source.Path != "" && !wrapped.Source.System

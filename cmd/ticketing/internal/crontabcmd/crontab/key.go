@@ -35,11 +35,16 @@ func shortHash(text string) string {
 
 // checkPrefix returns an error if keys can't start with a prefix.
 func checkPrefix(prefix string) error {
-	valid := len(prefix) <= MaxPrefix && wire.ValidKey(prefix+"k") && Writable(prefix) && !strings.HasPrefix(prefix, "-")
+	valid := len(prefix) <= MaxPrefix && isPlainKey(prefix+"k")
 	if !valid {
 		return fmt.Errorf("invalid --prefix %q: use up to %d bytes without spaces, such as billing/", prefix, MaxPrefix)
 	}
 	return nil
+}
+
+// isPlainKey reports whether a key is valid, and can stand in a crontab without being read as a flag.
+func isPlainKey(key string) bool {
+	return wire.ValidKey(key) && Writable(key) && !strings.HasPrefix(key, "-")
 }
 
 // newKey returns the key of a job that is not wrapped yet.

@@ -1,6 +1,7 @@
 package crontab
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -15,13 +16,16 @@ func lockError(f Finding) error {
 // but one with another command must be named too.
 func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error {
 	named := map[string][]*plan{} // by their keys without the machine
-	for _, name := range names {
+	chosen := map[string]string{} // the keys that the user has given to some of those
+	for _, value := range names {
+		name, key := SplitLock(value)
 		found, err := f.plansNamed(name, plans, left)
 		if err != nil {
 			return err
 		}
 		shared := f.machine.withoutMachine(found[0].key)
 		named[shared] = append(named[shared], found...)
+		chosen[shared] = cmp.Or(key, chosen[shared])
 	}
 
 	isNamed := map[[2]string]bool{} // by the key and the work
@@ -49,8 +53,10 @@ func (f *File) lock(plans []*plan, names []string, left map[*line]Finding) error
 			return lockError(*p.finding("its key is only known when it runs", "Write a key that is the same on all hosts."))
 		case shared == "" || !Writable(shared):
 			return lockError(*p.finding("no valid key is left without the host name", "Write a key that is the same on all hosts."))
+		case chosen[shared] != "" && !isPlainKey(chosen[shared]):
+			return lockError(*p.finding(fmt.Sprintf("%q can't be its key", chosen[shared]), "Use up to 128 bytes without spaces."))
 		}
-		p.key, p.locks = shared, true
+		p.key, p.locks = cmp.Or(chosen[shared], shared), true
 		locked = append(locked, p)
 	}
 
@@ -130,4 +136,15 @@ func (f *File) overlaps(lines []*line) (findings []Finding) {
 		}
 	}
 	return findings
+}
+
+// SplitLock divides a value of --lock such as "3=backup" into a line's number and the key that it chooses for that line.
+// Any other value is only a name.
+func SplitLock(value string) (name, key string) {
+	name, key, _ = strings.Cut(value, "=")
+	isNumber := name != "" && strings.Trim(name, "0123456789") == ""
+	if !isNumber || key == "" {
+		return value, ""
+	}
+	return name, key
 }
