@@ -4,8 +4,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // White space is part of a key's hash, so two hosts can have different keys for one command. The server knows only the
@@ -18,8 +16,7 @@ const maxSpacings = 20_000
 // gapFillers are what people put between two words, the most likely first.
 var gapFillers = []string{" ", "  ", "", "\t", "   ", "    ", " \t", "\t\t"}
 
-// commandPart matches a run of the shell's operators, or the text up to the next operator or blank.
-var commandPart = lazy.MustCompile(`[;&|<>()]+|[^;&|<>() \t]+`)
+const operatorBytes = ";&|<>()"
 
 // LockedEntry is an entry that uses a lock, and whose key Wrap has made.
 type LockedEntry struct {
@@ -119,13 +116,19 @@ func changeGaps(gaps []string, first, changes int, visit func() bool) (goesOn bo
 }
 
 // splitAtGaps returns the parts of a command, and the white space between them, which may be empty.
+// A part is a run of the shell's operators, or the text up to the next operator or blank.
 func splitAtGaps(code string) (parts, gaps []string) {
-	for _, part := range commandPart.FindAllString(code, -1) {
-		gap, rest, _ := strings.Cut(code, part)
-		if len(parts) > 0 {
-			gaps = append(gaps, gap)
+	for code != "" {
+		length := len(code) - len(strings.TrimLeft(code, operatorBytes))
+		if length == 0 {
+			length = strings.IndexAny(code+" ", operatorBytes+blanks)
 		}
-		parts, code = append(parts, part), rest
+		rest := strings.TrimLeft(code[length:], blanks)
+		parts = append(parts, code[:length])
+		if rest != "" {
+			gaps = append(gaps, code[length:len(code)-len(rest)])
+		}
+		code = rest
 	}
 	return parts, gaps
 }
