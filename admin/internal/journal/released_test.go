@@ -61,3 +61,15 @@ func TestJournalsOfReleasesKeepWhatHoldersSaidOfLostLocks(t *testing.T) {
 		}
 	}
 }
+
+func TestJournalsOfReleasesKeepWhyALockWasLost(t *testing.T) {
+	for _, rec := range released.Newest(released.V0_10) {
+		hasReason := func(r Record) bool {
+			reason, lasted := r.Loss()
+			return reason != 0 && lasted == 31000
+		}
+		if got := all(openRecorded(t, rec), Filter{Key: "doubted"}); !slices.ContainsFunc(got, hasReason) {
+			t.Errorf("%s: got %+v", rec.Name, got)
+		}
+	}
+}

@@ -289,6 +289,15 @@ func TestHistoriesKeepLostLocksWaitLimitsAndQueuedWriters(t *testing.T) {
 	})
 }
 
+func TestHistoriesKeepWhyALockWasLost(t *testing.T) {
+	withKeptFile(t, released.V0_10+"-level11", "history", func(t *testing.T, _ released.Recording, dir string) {
+		store := history.New(64 << 20)
+		history.Open(store, dir, logTo(t)).Close(t.Context())
+		facts := reencoded[savedHistory](t, store.Part(history.Cursor{})).facts()
+		wantAll(t, facts, []object{{"key": "doubted", "details": object{"loss": "stalled", "loss_ms": 31000.0}}})
+	})
+}
+
 func TestRunsKeepTheirScheduledTime(t *testing.T) {
 	withKeptFile(t, released.V0_8+"-level11", "runs", func(t *testing.T, _ released.Recording, dir string) {
 		isRepeated := func(run object) bool {

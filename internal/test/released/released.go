@@ -140,6 +140,17 @@ var Recordings = []Recording{
 	{V0_9 + "-level9", 9},
 	{V0_9 + "-level10", 10},
 	{V0_9 + "-level11", 11},
+	{V0_10 + "-level1", 1},
+	{V0_10 + "-level2", 2},
+	{V0_10 + "-level3", 3},
+	{V0_10 + "-level4", 4},
+	{V0_10 + "-level5", 5},
+	{V0_10 + "-level6", 6},
+	{V0_10 + "-level7", 7},
+	{V0_10 + "-level8", 8},
+	{V0_10 + "-level9", 9},
+	{V0_10 + "-level10", 10},
+	{V0_10 + "-level11", 11},
 }
 
 // Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
@@ -314,6 +325,18 @@ var sums = map[string]string{
 	V0_9 + "-level9":  "eecf584e85ccd3e5174f963938cf9b1249ececdbc03ad0359bdf88bc28532278",
 	V0_9 + "-level10": "20ac2ac0d9351721b5b088869ad8e1a6d53f64740741c1b556b9d318f8311b82",
 	V0_9 + "-level11": "70ad0b8857530d058206262dbee5d149276fe9fbcecb24ba571c3681f1accd20",
+
+	V0_10 + "-level1":  "a7a1aacadec1d3d5ba8f544ccb821fd5e52baa61ba0fc2f60d451eff38dd87a9",
+	V0_10 + "-level2":  "2328688a0344a18ba558b7948a68ddd6d59c5d833aa1c75bc8aa5a525e033aef",
+	V0_10 + "-level3":  "6ba82ee855ead82029d681b792d91067ba5c567fc00db38314ba170373eb40fd",
+	V0_10 + "-level4":  "a8f62528a7e30de7d7c269811f7cbdfa3d9dabb2cb7df0a7c2be679bba129724",
+	V0_10 + "-level5":  "87fc96ec79ace7d984db6a8441f0cb7f87e33c8ad6a848849cc9fe47ee5f4bb4",
+	V0_10 + "-level6":  "8c6b6fddcf6a02f9c6a4202e51a4841a0c5f4815918dee57e7e164b2f8b86cf6",
+	V0_10 + "-level7":  "60d03603e74ac84414f044d1c0c91efd1a9ee65b20d1884e9e7269f1033e65eb",
+	V0_10 + "-level8":  "f6202a89682e469a800e715e2004582257e6e8af6e93db26fbe7c090324400bf",
+	V0_10 + "-level9":  "e0fb3eb80ade5fef6da916ba3bf4fd98ea43c4947ad766b84ea36bdc728447c9",
+	V0_10 + "-level10": "35a88ebd486f164a8047e6870d33c83d603e595ccae8fb6b823463dfdcca3659",
+	V0_10 + "-level11": "66449ddd8d55de64e940a90477aa4790fe86875c3d9b87508af35c834cefaf4d",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.
