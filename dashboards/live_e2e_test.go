@@ -72,7 +72,7 @@ func TestPanelsShowARealCluster(t *testing.T) {
 func TestPanelsShowARealSingleServer(t *testing.T) {
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
-	c := startConfigured(t, "")
+	c := startConfigured(t, "in_memory = true")
 	p := startPrometheus(t, read(t, rulesFile), c.nodes)
 	c.runJob("invoices", 3)
 	p.awaitAlerts("TicketingJobFailing")

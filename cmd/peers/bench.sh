@@ -41,7 +41,7 @@ time_commands() {
 
 build .
 mapfile -t plain < <("$peers" ports 4)
-serve memory "${plain[0]}" "$ticketing" serve --listen "${plain[0]}" --admin-listen "${plain[2]}" --http-listen "${plain[3]}"
+serve memory "${plain[0]}" "$ticketing" serve --in-memory --listen "${plain[0]}" --admin-listen "${plain[2]}" --http-listen "${plain[3]}"
 serve redis-memory "${plain[1]}" redis-server --bind 127.0.0.1 --port "${plain[1]#*:}" --save '' --appendonly no --dir "$work"
 start_one_node
 

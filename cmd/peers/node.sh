@@ -21,7 +21,7 @@ npm install --prefix "$work/bench" --loglevel error --prefer-offline --ignore-sc
 redlock=$(node -p 'require("./clients/node/bench/package.json").dependencies.redlock')
 
 mapfile -t addrs < <("$peers" ports 3)
-serve ticketing "${addrs[0]}" "$ticketing" serve --http-listen "${addrs[0]}" --listen "${addrs[2]}"
+serve ticketing "${addrs[0]}" "$ticketing" serve --in-memory --http-listen "${addrs[0]}" --listen "${addrs[2]}"
 serve redis "${addrs[1]}" redis-server --bind 127.0.0.1 --port "${addrs[1]#*:}" --save '' --appendonly no --dir "$work"
 bounded node "$work/bench/bench.mjs" "${addrs[@]:0:2}" "$rounds" "$seconds"
 

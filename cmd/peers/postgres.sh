@@ -54,7 +54,7 @@ rate() {
 build .
 render_bundle 2 # only for the credentials of the server in memory
 memory_file=$TICKETING_CLIENT_FILE
-serve memory "${client[2]}" "$ticketing" serve --listen "${client[2]}" --admin-listen 127.0.0.1:0 \
+serve memory "${client[2]}" "$ticketing" serve --in-memory --listen "${client[2]}" --admin-listen 127.0.0.1:0 \
   --tls-cert "$cert" --tls-key "$key" --client-tokens-file "$bundle/nodes/n2/tokens"
 render_bundle 1
 start_node 1

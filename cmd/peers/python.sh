@@ -19,7 +19,7 @@ use_redis_py "$work/python"
 versions=$("${python[@]}" -c 'import platform, redis; print(f"Python {platform.python_version()}, redis-py {redis.__version__}")')
 build .
 mapfile -t addrs < <("$peers" ports 3)
-serve ticketing "${addrs[0]}" "$ticketing" serve --http-listen "${addrs[0]}" --listen "${addrs[2]}"
+serve ticketing "${addrs[0]}" "$ticketing" serve --in-memory --http-listen "${addrs[0]}" --listen "${addrs[2]}"
 serve redis "${addrs[1]}" redis-server --bind 127.0.0.1 --port "${addrs[1]#*:}" --save '' --appendonly no --dir "$work"
 bounded "${python[@]}" clients/python/bench.py "${addrs[@]:0:2}" "$rounds" "$seconds"
 

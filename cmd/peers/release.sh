@@ -36,7 +36,8 @@ start() {
   local n ports members='' program=${programs[$2]}/ticketing
   mapfile -t ports < <("$peers" ports 9)
   if [[ $1 == single ]]; then
-    launch "$2" "$program" serve --listen "${ports[0]}" --admin-listen "${ports[1]}"
+    # A released program may lack the flag --in-memory.
+    TICKETING_IN_MEMORY=true launch "$2" "$program" serve --listen "${ports[0]}" --admin-listen "${ports[1]}"
     addrs[$2]=${ports[0]}
     pid_at[${ports[0]}]=${pids[$2]} admin_at[${ports[0]}]=${ports[1]}
   else

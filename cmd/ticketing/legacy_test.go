@@ -42,17 +42,3 @@ func TestOldFlagsStillNeedTheirConfirmation(t *testing.T) {
 		}
 	}
 }
-
-func TestBothVariablesNameTheCredentialsFile(t *testing.T) {
-	t.Chdir(t.TempDir())
-	for want, env := range map[string][]string{
-		"old":  {"ADMIN_CREDENTIALS_FILE=old"},
-		"new":  {"TICKETING_ADMIN_CREDENTIALS_FILE=new"},
-		"wins": {"TICKETING_ADMIN_CREDENTIALS_FILE=wins", "ADMIN_CREDENTIALS_FILE=loses"},
-	} {
-		r := clitest.Run(t, env, "admin", "credential", "add", "alice", "--role", "admin")
-		if _, err := os.Stat(want); err != nil || strings.Contains(r.Stderr, "deprecated") == (want == "new") {
-			t.Errorf("%v: %v: %v", env, err, r)
-		}
-	}
-}

@@ -21,13 +21,9 @@ func (c *Config) AuditFile(env func(string) (string, bool)) string {
 	if err != nil {
 		return ""
 	}
-	name := "audit-" + port + ".jsonl"
-	for _, place := range []struct{ variable, below string }{
-		{"STATE_DIRECTORY", ""}, {"XDG_STATE_HOME", "ticketing"}, {"HOME", ".local/state/ticketing"},
-	} {
-		if dir, ok := env(place.variable); ok && filepath.IsAbs(dir) {
-			return filepath.Join(dir, place.below, name)
-		}
+	dir := StateDir(env)
+	if dir == "" {
+		return ""
 	}
-	return ""
+	return filepath.Join(dir, "audit-"+port+".jsonl")
 }

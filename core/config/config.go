@@ -40,7 +40,8 @@ const (
 type Config struct {
 	Listen           string     `toml:"listen" value:"HOST:PORT" help:"address to listen on for clients; leave out the host, as in :5225, to listen on all interfaces"`
 	Advertise        string     `toml:"advertise" value:"HOST:PORT" help:"address at which clients reach this cluster node; needed only if cluster.members doesn't list that address"`
-	DataDir          string     `toml:"data_dir" value:"DIR" help:"directory in which a server that isn't part of a cluster stores its locks; without it, a restart loses all locks"`
+	DataDir          string     `toml:"data_dir" value:"DIR" help:"directory in which a server that isn't part of a cluster stores its locks; defaults to a directory for its address and port below ~/.local/state/ticketing"`
+	InMemory         bool       `toml:"in_memory" help:"keep the locks only in memory, for tests and benchmarks; after a restart, the server can grant a lock that is still held"`
 	ClientTokens     []Token    `toml:"client_tokens" value:"TOKEN,..." reload:"true" secret:"true" help:"secrets that the server accepts from clients; if any are set, every client must present one of them"`
 	ClientTokensFile string     `toml:"client_tokens_file" value:"FILE" reload:"true" help:"file that lists the secrets accepted from clients, one per line, written as TOKEN or NAME TOKEN"`
 	MaxWaiters       int        `toml:"max_waiters" value:"N" env:"MAX_WAITERS" help:"maximum number of clients that can wait for one lock, 1 to 16384"`
@@ -62,6 +63,9 @@ type Config struct {
 	Namespaces []Namespace
 	// Receivers are the sections [[webhook.receiver]]. Only the file has them too.
 	Receivers []Receiver
+
+	// DefaultMarker is the Place.Marker of a default data directory, and otherwise empty.
+	DefaultMarker string
 
 	// sources has the keys that are set. A section in the file is a key too.
 	sources map[string]source
@@ -87,7 +91,7 @@ type Admin struct {
 	CredentialsFile string   `toml:"credentials_file" value:"FILE" reload:"true" help:"file that lists who may sign in, with each user's name and role, and the hash and expiry time of their admin token"`
 	AllowedHosts    []string `toml:"allowed_hosts" value:"HOST,..." help:"additional host names under which the console and the admin API may be reached; requests for unknown names are rejected"`
 	PublicURL       string   `toml:"public_url" value:"URL" reload:"true" help:"URL at which people open the console, used for links in notifications and dashboards; defaults to the server's own address"`
-	AuditFile       string   `toml:"audit_file" value:"FILE" help:"file in which admin actions are logged; defaults to audit.jsonl in the data directory; a server without a data directory uses a directory such as ~/.local/state/ticketing"`
+	AuditFile       string   `toml:"audit_file" value:"FILE" help:"file in which admin actions are logged; defaults to audit.jsonl in the data directory; a server in memory uses a directory such as ~/.local/state/ticketing"`
 	HistoryMemory   int      `toml:"history_memory" value:"MIB" help:"memory in MiB for the history of past locks that the console shows, 8 to 1024"`
 	OutputMemory    int      `toml:"output_memory" value:"MIB" help:"memory in MiB for past job runs and the output that they saved with --keep-output, 4 to 256"`
 	LogURL          string   `toml:"log_url" value:"URL" reload:"true" help:"URL template that the console uses to link from a job run or a problem to your own log system; the server fills in {key}, {token}, {client}, {host}, {trace_id}, {start}, {end}, {start_ms} and {end_ms}"`

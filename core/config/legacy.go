@@ -25,26 +25,6 @@ func (c *checker) renameOldKeys(document map[string]any, lines map[string]int) {
 	}
 }
 
-// loadOldEnv applies the variables without the prefix. Like all variables, they override the file.
-func (c *checker) loadOldEnv(lookup func(string) (string, bool)) {
-	for _, a := range legacy.Variables {
-		value, _ := lookup(a.Old)
-		if value == "" {
-			continue
-		}
-		k := c.keys[slices.IndexFunc(c.keys, func(k Key) bool { return k.Env == a.New })]
-		at := source{place: "environment " + a.Old}
-		if forAnotherProgram(k, value) {
-			c.warnings = append(c.warnings, Note{Key: k.Name, Source: at.String(), Text: "invalid value ignored, because it may be meant for another program; use " + a.New})
-			continue
-		}
-		c.oldNames = append(c.oldNames, a)
-		if newer, _ := lookup(a.New); newer == "" {
-			c.set(k, at, value)
-		}
-	}
-}
-
 // loadOldFlags applies the renamed flags.
 func (c *checker) loadOldFlags(flags map[string]string) {
 	for _, a := range legacy.Flags["serve"] {
@@ -58,13 +38,6 @@ func (c *checker) loadOldFlags(flags map[string]string) {
 			c.set(k, source{place: "flag --" + a.Old}, value)
 		}
 	}
-}
-
-// forAnotherProgram reports whether LOG_LEVEL or LOG_FORMAT has a value such as "trace". Many programs
-// read these two, and commit 35354a9 started in spite of them. No other variable is safe to ignore.
-func forAnotherProgram(k Key, value string) bool {
-	_, err := parseLevel(value)
-	return k.Name == "log_level" && err != nil || k.Name == "log_format" && value != LogText && value != LogJSON
 }
 
 // warnOldNames adds one warning for all old names in use.

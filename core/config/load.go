@@ -26,6 +26,9 @@ type Sources struct {
 	Elsewhere bool
 	// Merged is nil unless Data was put together from several files.
 	Merged Merged
+	// DefaultPlace is called for a valid configuration of a single server that has neither data_dir nor in_memory.
+	// If it is nil, DataDir stays empty, which suits commands that don't use the data.
+	DefaultPlace func(listen string) (Place, error)
 }
 
 // source is where a value was set.
@@ -65,17 +68,20 @@ func Load(from Sources) (Config, Warnings, error) {
 		c.warnExposed("client_tokens", from.File)
 	}
 	if from.Env != nil {
-		c.loadOldEnv(from.Env)
 		c.loadEnv(from.Env)
 	}
 	c.loadOldFlags(from.Flags)
 	c.loadFlags(from.Flags)
+	if from.Env != nil {
+		c.refuseUnprefixed(from.Env)
+	}
 	c.loadHTTPFile(from.File)
 	c.loadTokens()
 	c.check()
 	c.notifications()
 	c.webhookTargets(!from.Elsewhere)
 	c.oidc(!from.Elsewhere)
+	c.storage(from.DefaultPlace)
 	c.namespaces(from.PlannedTokens, cmp.Or(from.AddToken, "add the token"))
 	c.warnLiteralPaths()
 	c.warnOldNames()

@@ -265,7 +265,7 @@ func TestManyFaultsAreTruncated(t *testing.T) {
 	}
 }
 
-// Only documented and old variables work without the prefix, and the prefix wins. Others could
+// Only the variables of the protocol work without the prefix, and the prefix wins. Others could
 // belong to another program.
 func TestVariablesWithoutPrefix(t *testing.T) {
 	var others []string

@@ -56,7 +56,7 @@ func (c *checker) namespaces(planned []string, addToken string) {
 	}
 	if slices.ContainsFunc(c.Namespaces, func(n Namespace) bool { return n.MaxLocks+n.MaxWaiters > 0 }) {
 		keys := wire.MaxKeysSingle
-		if c.Clustered() || c.Durable() {
+		if !c.InMemory {
 			keys = wire.MaxKeysCluster
 		}
 		c.warnQuotas("max_locks", keys, "move namespaces to another cluster", func(n Namespace) int { return n.MaxLocks })

@@ -64,19 +64,19 @@ func TestMistakesInNamespacesAreErrors(t *testing.T) {
 func TestNamespaceWarnings(t *testing.T) {
 	const rest = `§prefix="";max_locks=1;max_waiters=1;§prefix="a";`
 	for text, want := range map[string]string{
-		`§prefix="a";clients=["web"]`:                                "",
-		`§prefix="a";clients=["Billing"]`:                            `no client token has the name "Billing"`,
-		`§prefix="a";observers=["wbe"]`:                              `no client token has the name "wbe"`,
-		`§prefix="a";clients=["client_tokens_file:3"]`:               "no client token has the name",
-		`§prefix="a";clients=[]`:                                     "nobody can acquire",
-		`§prefix="a";clients=["web"];§prefix="ab"`:                   "not inherited",
-		`§prefix="a";observers=["web"];§prefix="ab"`:                 "not inherited",
-		`§prefix="a";max_locks=1;max_waiters=1`:                      "keys outside the namespaces",
-		rest + `max_locks=1`:                                         `max_waiters is not set for "a"`,
-		rest + `max_locks=49151;max_waiters=12286`:                   "",
-		rest + `max_locks=1;max_waiters=12287`:                       "the total of max_waiters is 12288",
-		`data_dir="d";` + rest + `max_locks=49150;max_waiters=12286`: "",
-		`data_dir="d";` + rest + `max_locks=49151;max_waiters=1`:     "lower it to 49151",
+		`§prefix="a";clients=["web"]`:                                  "",
+		`§prefix="a";clients=["Billing"]`:                              `no client token has the name "Billing"`,
+		`§prefix="a";observers=["wbe"]`:                                `no client token has the name "wbe"`,
+		`§prefix="a";clients=["client_tokens_file:3"]`:                 "no client token has the name",
+		`§prefix="a";clients=[]`:                                       "nobody can acquire",
+		`§prefix="a";clients=["web"];§prefix="ab"`:                     "not inherited",
+		`§prefix="a";observers=["web"];§prefix="ab"`:                   "not inherited",
+		`§prefix="a";max_locks=1;max_waiters=1`:                        "keys outside the namespaces",
+		rest + `max_locks=1`:                                           `max_waiters is not set for "a"`,
+		`in_memory=true;` + rest + `max_locks=49151;max_waiters=12286`: "",
+		rest + `max_locks=1;max_waiters=12287`:                         "the total of max_waiters is 12288",
+		`data_dir="d";` + rest + `max_locks=49150;max_waiters=12286`:   "",
+		rest + `max_locks=49151;max_waiters=1`:                         "lower it to 49151",
 	} {
 		_, warnings, err := loadRules(t, text)
 		if err != nil || (want == "") != (warnings == nil) || !strings.Contains(warnings.String(), want) {

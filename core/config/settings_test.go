@@ -70,9 +70,9 @@ func TestReference(t *testing.T) {
 		unprefixed = append(unprefixed, "`"+alias.Old+"`")
 	}
 	b.WriteString("\n## Variables without the prefix\n\n" +
-		"The server also reads the following older environment variables, whose names don't start with `TICKETING_`. They override the\n" +
-		"configuration file, so a variable such as `LOG_LEVEL` that you set for another program can affect Ticketing too. If a setting's\n" +
-		"`TICKETING_` variable is set as well, that one wins. To see which variables are in effect, run `ticketing check-config FILE --env`.\n\n" +
+		"Apart from `MAX_WAITERS`, `MAX_TOTAL_WAITERS` and `MAX_CONNECTIONS`, a setting's variable starts with `TICKETING_`. The server refuses to\n" +
+		"start if one of the following is set without its `TICKETING_` form, because ignoring it could leave the server open or split a cluster.\n" +
+		"The error names the right spelling. To check beforehand, run `ticketing check-config FILE --env`.\n\n" +
 		strings.Join(unprefixed, ", ") + "\n")
 	golden(t, page, b.String())
 }

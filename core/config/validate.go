@@ -200,7 +200,8 @@ func (c *checker) admin() {
 // access checks that other machines need a client token, and other nodes a certificate.
 // Without them, the setting insecure is required.
 func (c *checker) access() {
-	anybody := len(c.ClientTokens) == 0 && c.ClientTokensFile == "" && !c.invalid["client_tokens"]
+	anybody := len(c.ClientTokens) == 0 && c.ClientTokensFile == "" &&
+		!c.invalid["client_tokens"] && !c.invalid["client_tokens_file"]
 	clients := reachable(c.Listen) && anybody
 	if clients {
 		c.open("listen", c.Listen, "without a client token", "client_tokens_file")

@@ -19,7 +19,8 @@ var noProxy = []string{"no_proxy=*", "NO_PROXY=*"}
 
 func TestCurlExamplesPrintWhatTheManualShows(t *testing.T) {
 	need.Tool(t, "curl")
-	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0"})
+	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0", "data-dir": t.TempDir()})
+	testenv.Await(t, "the server", func() bool { return n.Ready() == nil })
 	manual, err := os.ReadFile("../../docs/reference/http-api.md")
 	examples := regexp.MustCompile(`(?m)^\$ curl -s 127\.0\.0\.1:5227(/.*)\n(.*\n)`).FindAllStringSubmatch(string(manual), -1)
 	if len(examples) != 4 {

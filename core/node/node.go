@@ -165,7 +165,7 @@ func Start(ctx context.Context, cfg config.Config, o Options) (*Node, error) {
 		return n, nil
 	}
 	n.serve(listener)
-	n.log.Info("locks are kept in memory and are lost on restart; use --data-dir to keep them")
+	n.log.Info("locks are kept in memory and are lost on restart; to keep them, start the server without --in-memory")
 	return n, nil
 }
 

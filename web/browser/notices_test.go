@@ -51,7 +51,7 @@ func TestLostGrantsHaveABannerButNeedNoAttention(t *testing.T) {
 	w.signIn(s, tokens["admin"])
 	w.awaitText(`for the key "digest"`)
 	w.openConcern(`for the key "digest"`)
-	w.await(says(".next-steps", "Use --data-dir"))
+	w.await(says(".next-steps", "without --in-memory"))
 	if text := w.text(); strings.Contains(strings.ToLower(text), "needs attention") {
 		t.Errorf("got %s", text)
 	}

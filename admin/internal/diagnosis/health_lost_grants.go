@@ -21,7 +21,7 @@ const (
 		"If data was lost, two holders may have overlapped, and jobs may have run twice. If you expected none of this, " +
 		"check the data directory, and that this client has the right addresses." + hintEnd
 	hintLostInMemory = hintTypo + "the server has lost its locks in a restart, because it keeps them in memory. " +
-		"After a restart, two holders may have overlapped. Use --data-dir to keep the locks." + hintEnd
+		"After a restart, two holders may have overlapped. To keep the locks, start it without --in-memory." + hintEnd
 )
 
 // addLostGrants adds an advisory if clients have recently asked any member for lost grants.

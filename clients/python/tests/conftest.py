@@ -77,6 +77,8 @@ def serve(directory, *flags):
     log = directory / "log"
     command = [PROGRAM, "serve", "--listen=127.0.0.1:0", "--http-listen=127.0.0.1:0", "--log-format=json"]
     command += ["--admin-listen=127.0.0.1:0", *flags]
+    if not any("data-dir" in str(flag) for flag in flags):
+        command.append("--in-memory")
     env = os.environ | {"HOME": str(directory), "XDG_RUNTIME_DIR": str(directory)}
 
     def address():

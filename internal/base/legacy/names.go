@@ -16,15 +16,13 @@ var Keys = []Alias{
 	{"trace.slow", "trace.slow_threshold"},
 }
 
-// Variables are the renamed environment variables. Newer settings have no name without the prefix.
+// Variables are the environment variables that a server refuses unless the current name is set too. They are no aliases.
+// LOG_LEVEL, LOG_FORMAT and INSECURE are missing, because many programs read them, and it is safe to ignore them.
 var Variables = []Alias{
 	{"LISTEN", "TICKETING_LISTEN"},
 	{"ADVERTISE", "TICKETING_ADVERTISE"},
 	{"CLIENT_TOKENS", "TICKETING_CLIENT_TOKENS"},
 	{"CLIENT_TOKENS_FILE", "TICKETING_CLIENT_TOKENS_FILE"},
-	{"INSECURE", "TICKETING_INSECURE"},
-	{"LOG_LEVEL", "TICKETING_LOG_LEVEL"},
-	{"LOG_FORMAT", "TICKETING_LOG_FORMAT"},
 	{"TLS_CERT", "TICKETING_TLS_CERT"},
 	{"TLS_KEY", "TICKETING_TLS_KEY"},
 	{"TLS_CLIENT_CA", "TICKETING_TLS_CLIENT_CA"},

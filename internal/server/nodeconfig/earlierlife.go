@@ -25,21 +25,22 @@ func (m *Manager) HasServed() bool { return m.started.Load().signOfService() != 
 
 func (l *Loaded) earlierLife(now time.Time) string {
 	if l.installation.file == "" {
-		return ""
+		return l.signOfService()
 	}
 	return cmp.Or(l.signOfService(), l.installation.signOfAge(now))
 }
 
 // signOfService returns a sign that this installation has had other data, or "".
 func (l *Loaded) signOfService() string {
+	marker := l.markerPath()
+	served, err := os.Stat(marker)
+	if err == nil && served.Size() > 0 {
+		return "this machine has served before (" + marker + ")"
+	}
+
 	in := l.installation
 	if in.file == "" {
 		return ""
-	}
-
-	served, err := os.Stat(in.path(revision.ServedFile))
-	if err == nil && served.Size() > 0 {
-		return "this machine has served before (" + in.path(revision.ServedFile) + ")"
 	}
 	// This also covers installations whose unit doesn't let the server write ServedFile.
 	lostTwin := in.expectsTwin(l.store) && l.Unconfirmed() == dataDiscarded

@@ -28,6 +28,7 @@ func serve(t *testing.T, flags ...string) *testcluster.Node {
 	n.Config = save(t, n.Dir, "ticketing.toml", `namespace = [{prefix = "theirs/", clients = ["them"]}]`)
 	n.Set("client_tokens_file", save(t, n.Dir, "tokens", "us "+token+"\nthem another-token-than-that-of-the-tests\n"))
 	n.Set("http.listen", n.HTTP)
+	n.Set("in_memory", true) // a flag --data-dir overrides this
 	n.Start()
 	n.AwaitReady()
 	return n

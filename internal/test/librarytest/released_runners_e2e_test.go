@@ -154,7 +154,11 @@ func (r *releasedRun) runNodeTests(env []string, flags ...string) {
 func runReleasedPython(r *releasedRun) {
 	bin, site := r.venv("requirements-test.txt"), r.t.TempDir()
 	testenv.Run(r.t, site, nil, bin+"/pip", "install", "--no-index", "--no-build-isolation", "--target", site, r.library+"/clients/python")
-	r.runPytest(bin, []string{"PYTHONPATH=" + site, "TICKETING_PROGRAM=" + testenv.Program(r.t)})
+	// These tests expect a server without a data directory to run in memory, which needs a setting since 0.11.0.
+	program := filepath.Join(r.t.TempDir(), "ticketing")
+	script := "#!/bin/sh\ncase $* in *data-dir*) ;; serve*) export TICKETING_IN_MEMORY=true ;; esac\nexec '" + testenv.Program(r.t) + "' \"$@\"\n"
+	check(r.t, os.WriteFile(program, []byte(script), 0o700))
+	r.runPytest(bin, []string{"PYTHONPATH=" + site, "TICKETING_PROGRAM=" + program})
 }
 
 func runReleasedPythonIntegration(r *releasedRun) {

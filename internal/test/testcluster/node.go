@@ -2,10 +2,14 @@ package testcluster
 
 import (
 	"os/exec"
+	"regexp"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
+
+// choosesStorage matches the flags and variables that decide where a server keeps its locks.
+var choosesStorage = regexp.MustCompile(`^(--(config|data-dir|cluster-)|TICKETING_(DATA_DIR|IN_MEMORY|CLUSTER_))`)
 
 // Node is a node of a Cluster, or a server of its own.
 type Node struct {
@@ -21,6 +25,9 @@ type Node struct {
 	Flags     []string
 	Variables []string // NAME=VALUE; the node inherits none
 	Wrapper   []string // a command that ends by executing its arguments, such as unshare
+	// InMemory makes Start set TICKETING_IN_MEMORY, unless the node has a configuration file, a data directory or
+	// cluster settings. Otherwise the default data directory is below Dir.
+	InMemory bool
 
 	cluster *Cluster
 	host    *host // nil on loopback
@@ -41,6 +48,9 @@ func (n *Node) Start() {
 
 	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Env = n.env()
+	if n.InMemory && !slices.ContainsFunc(slices.Concat(line, n.Variables), choosesStorage.MatchString) {
+		cmd.Env = append(cmd.Env, "TICKETING_IN_MEMORY=true") // released programs would reject the flag
+	}
 	n.Process = run(n.cluster.t, n.ID, cmd, n.host)
 }
 

@@ -32,7 +32,7 @@ func KnownEnv() []string {
 	for _, k := range config.Keys() {
 		names = append(names, k.Env)
 	}
-	for _, v := range slices.Concat(ClientEnv, AdminEnv, JobEnv) {
+	for _, v := range slices.Concat(ClientEnv, AdminEnv, JobEnv, ServeEnv) {
 		names = append(names, v.Name)
 	}
 	return names

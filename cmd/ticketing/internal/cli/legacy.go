@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -69,15 +68,6 @@ func translate(cmd *cobra.Command, args []string) (_ []string, used []legacy.Ali
 		err = fs.Set("key", "")
 	}
 	return args, used, err
-}
-
-// GetenvOrOld is getenv for a variable that has an old name too.
-func (p *Program) GetenvOrOld(name string) string {
-	old := legacy.Former(legacy.Variables, name)
-	if p.Getenv(old) != "" {
-		fmt.Fprintln(p.Stderr, "warning:", legacy.Warning([]legacy.Alias{{Old: old, New: name}}))
-	}
-	return cmp.Or(p.Getenv(name), p.Getenv(old))
 }
 
 // PrintWithOldFields is PrintJSON for a command whose fields had other names.

@@ -1,6 +1,9 @@
 package cli
 
-import "github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+import (
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
+	"github.com/ticketing-io/ticketing/internal/server/datadir"
+)
 
 // CredentialsFileEnv is the variable of the setting admin.credentials_file.
 const CredentialsFileEnv = "TICKETING_ADMIN_CREDENTIALS_FILE"
@@ -38,7 +41,10 @@ var ZoneEnv = []EnvVar{
 var CredentialsEnv = []EnvVar{{CredentialsFileEnv, "the server's credentials file, which lists the admin tokens"}}
 
 // ServeEnv are the environment variables of serve that aren't settings.
-var ServeEnv = []EnvVar{{"GOGC", "tunes Go's garbage collector; without it, a server that stores a lot collects more often"}}
+var ServeEnv = []EnvVar{
+	{"GOGC", "tunes Go's garbage collector; without it, a server that stores a lot collects more often"},
+	{datadir.ContainerEnv, "the container image's default data directory; unless it is empty, the server insists on a mounted volume"},
+}
 
 // CredentialEnv is the environment variable that contains the admin credential.
 const CredentialEnv = "TICKETING_ADMIN_CREDENTIAL"

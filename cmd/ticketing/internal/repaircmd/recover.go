@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/server/datadir"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
 
@@ -69,7 +70,11 @@ func newRecover(p *cli.Program) *cobra.Command {
 		case peers != "":
 			return cli.UsageFault(cmd, errors.New("not a cluster: set --config to the configuration of a cluster node. For a single server, omit --peers"))
 		case cfg.DataDir == "":
-			return cli.UsageFault(cmd, errors.New("nothing to recover: set --data-dir for a single server, or --config and --peers for a cluster node"))
+			dir := usedDefaultDir(cmd.Context(), p, cfg)
+			if dir == "" {
+				return cli.UsageFault(cmd, errors.New("nothing to recover: set --data-dir for a single server, or --config and --peers for a cluster node"))
+			}
+			return recoverSingle(p, dir, waive)
 		default:
 			return recoverSingle(p, cfg.DataDir, waive)
 		}
@@ -85,6 +90,18 @@ func newRecover(p *cli.Program) *cobra.Command {
 			cfg.Cluster.NodeID, votersText(voters), gracePeriodText(waive), recoveryEndsRollback, next)
 	}
 	return cmd
+}
+
+// usedDefaultDir returns the default data directory for a single server's configuration, or "" if none exists.
+func usedDefaultDir(ctx context.Context, p *cli.Program, cfg config.Config) string {
+	place, err := datadir.Find(ctx, cfg.Listen, p.LookupEnv)
+	if err != nil || cfg.InMemory {
+		return ""
+	}
+	if _, err := os.Stat(place.DataDir); err != nil {
+		return ""
+	}
+	return place.DataDir
 }
 
 func votersText(n int) string {

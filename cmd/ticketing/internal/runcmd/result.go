@@ -163,13 +163,13 @@ func (r *runner) forgottenAdvice(cause error) string {
 	}
 	if errors.Is(cause, client.ErrDataLost) {
 		return `The server has restarted, and has lost its data. ` +
-			`A server without a data directory forgets its locks when it restarts, so use "ticketing serve --data-dir DIR".`
+			`A server with --in-memory forgets its locks when it restarts.`
 	}
 	if r.domain == client.DomainCluster {
 		return r.withKey("An admin has probably released it. To see who and why: ticketing history KEY")
 	}
 	return `An admin has released it, or the server has restarted. ` +
-		`A server without a data directory forgets its locks when it restarts, so use "ticketing serve --data-dir DIR".`
+		`A server with --in-memory forgets its locks when it restarts.`
 }
 
 // lostWhileRunning returns the fault for a lock that turned out to be lost only after the command had

@@ -77,7 +77,7 @@ func TestTheCheckForAServerIsNoFailedHandshake(t *testing.T) {
 	t.Parallel()
 	clitest.NeedsRoot(t, "curl")
 	script := `export XDG_RUNTIME_DIR=` + t.TempDir() + ` ` + testenv.StateEnv(t) + `
-		"$0" serve >/dev/null 2>&1 & server=$!
+		"$0" serve --in-memory >/dev/null 2>&1 & server=$!
 		trap 'kill $server; wait' EXIT
 		"$0" run ready -- true 2>&1 </dev/null | cat
 		"$0" run k -- true
@@ -94,7 +94,7 @@ func TestCronGetsNoOutputDuringAShortRestart(t *testing.T) {
 		"$0" run c --watch-only -- true & watched=$!
 		"$0" acquire d >/dev/null & acquire=$!
 		sleep 0.5
-		"$0" serve >log 2>&1 & server=$!
+		"$0" serve --in-memory >log 2>&1 & server=$!
 		trap 'kill $server; wait' EXIT
 		wait $plain && wait $try && wait $watched && wait $acquire`)
 	if r != (clitest.Result{}) {

@@ -35,10 +35,10 @@ func (f *credentialFlags) name(cmd *cobra.Command, p *cli.Program) (string, erro
 	if f.file != "" {
 		return f.file, nil
 	}
-	if name := p.GetenvOrOld(cli.CredentialsFileEnv); name != "" {
+	if name := p.Getenv(cli.CredentialsFileEnv); name != "" {
 		return name, nil
 	}
-	return "", cli.UsageFault(cmd, errors.New("missing credentials file: set --file FILE"))
+	return "", cli.UsageFault(cmd, errors.New("missing credentials file: set --file FILE or "+cli.CredentialsFileEnv))
 }
 
 func newAdmin(p *cli.Program) *cobra.Command {

@@ -1,6 +1,7 @@
 package servecmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,8 +15,10 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/server/datadir"
 	"github.com/ticketing-io/ticketing/internal/server/instance"
 	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/internal/server/support"
 )
 
 func newCheckConfig(p *cli.Program) *cobra.Command {
@@ -28,7 +31,8 @@ func newCheckConfig(p *cli.Program) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.sources = config.Sources{File: args[0]}
 			if withEnv {
-				c.sources.Env = p.LookupEnv
+				store := &storage{env: p.LookupEnv}
+				c.sources.Env, c.sources.DefaultPlace = p.LookupEnv, store.finder(cmd.Context())
 			}
 			if asJSON {
 				return c.printJSON(p)
@@ -53,11 +57,21 @@ type configCheck struct {
 // load returns the configuration with all warnings that a server would log, and that of a pause at its next start.
 func (c *configCheck) load(p *cli.Program) (*nodeconfig.Loaded, error) {
 	l, err := loadAsService(p, c.sources, c.user)
-	if err == nil {
-		l.Warnings = append(l.Warnings, instance.CheckManages(&l.Config, l.Credentials)...)
-		l.Warnings = append(l.Warnings, l.PauseWarnings()...)
+	if c.sources.Env == nil { // the server may have another environment
+		l.Warnings = append(l.Warnings, config.UnprefixedVariables(p.LookupEnv)...)
 	}
-	return l, err
+	if err != nil {
+		return l, err
+	}
+	l.Warnings = append(l.Warnings, instance.CheckManages(&l.Config, l.Credentials)...)
+	l.Warnings = append(l.Warnings, l.PauseWarnings()...)
+	if c.sources.Env == nil {
+		return l, nil
+	}
+	if err := datadir.CheckMount(support.DataDir(&l.Config), c.sources.Env); err != nil {
+		return l, config.Faults{{Text: err.Error() + "; mount a named volume or a host directory there"}}
+	}
+	return l, nil
 }
 
 func (c *configCheck) printText(p *cli.Program) error {
@@ -135,8 +149,10 @@ func printSummary(w io.Writer, file string, cfg config.Config) error {
 		fmt.Fprintf(t, "grant\t%s\n", g)
 	}
 	fmt.Fprintf(t, "log\t%s, %s\n", strings.ToLower(cfg.LogLevel.String()), cfg.LogFormat)
-	if cfg.Durable() {
-		fmt.Fprintf(t, "data directory\t%s\n", cfg.DataDir)
+	if cfg.InMemory {
+		fmt.Fprint(t, "data directory\tnone; the locks are only in memory\n")
+	} else if !cfg.Clustered() {
+		fmt.Fprintf(t, "data directory\t%s\n", cmp.Or(cfg.DataDir, "in the state directory of the server's user"))
 	}
 	if cfg.Clustered() {
 		one := cfg.Cluster

@@ -20,7 +20,7 @@ func TestServerSurvivesTheReaderOfItsLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := clitest.Address(testenv.FreeAddr(t))
-	cmd := clitest.Command(nil, "serve", "--listen", string(s), "--admin-listen", "127.0.0.1:0", "--admin-audit-file", clitest.WriteFile(t, "audit", ""), "--log-level", "debug")
+	cmd := clitest.Command(nil, "serve", "--in-memory", "--listen", string(s), "--admin-listen", "127.0.0.1:0", "--admin-audit-file", clitest.WriteFile(t, "audit", ""), "--log-level", "debug")
 	cmd.Stderr = w
 	server := testcluster.Run(t, cmd)
 	w.Close()

@@ -203,7 +203,7 @@ func (c teams) reloadTheRules() {
 func TestNamingATokenKeepsItsLocks(t *testing.T) {
 	t.Parallel()
 	rules, tokens := clitest.WriteFile(t, "ticketing.toml", ""), clitest.WriteFile(t, "tokens", "the-token-of-billing\n")
-	s := clitest.StartServer(t, "--config", rules, "--client-tokens-file", tokens)
+	s := clitest.StartServer(t, "--in-memory", "--config", rules, "--client-tokens-file", tokens)
 	b, err := client.New(client.Config{Addrs: []string{s.Addr}, Token: "the-token-of-billing"})
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 func TestReloadSignalsTheServerOnlyWithAValidConfiguration(t *testing.T) {
 	t.Parallel()
 	file := clitest.WriteFile(t, "ticketing.toml", "")
-	s := clitest.StartServer(t, "--config", file)
+	s := clitest.StartServer(t, "--in-memory", "--config", file)
 	config := "[admin]\nlisten = '" + s.Admin + "'\n"
 	if r := clitest.Run(t, nil, "reload", "--config", clitest.WriteFile(t, "invalid.toml", config+"typo = 1\n")); r.Code != exitcode.Error || !strings.Contains(r.Stderr, "typo") {
 		t.Errorf("invalid configuration: %s", r)

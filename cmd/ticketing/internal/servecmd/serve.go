@@ -97,8 +97,12 @@ func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, sources 
 		go limitGarbage(running)
 	}
 
+	store := &storage{env: sources.Env}
+	defer store.close()
+	sources.DefaultPlace = store.finder(ctx)
+
 	for {
-		s := &serving{version: p.Version, stdout: p.Stdout, links: links, stderr: stderr, unknownEnv: p.UnknownEnv(), sources: sources, received: received}
+		s := &serving{storage: store, version: p.Version, stdout: p.Stdout, links: links, stderr: stderr, unknownEnv: p.UnknownEnv(), sources: sources, received: received}
 		if err := s.start(ctx); err != nil {
 			return err
 		}
@@ -121,6 +125,7 @@ type serving struct {
 	links, stderr *logqueue.Queue // links leads to stdout
 	unknownEnv    config.Warnings
 	sources       config.Sources
+	storage       *storage
 	received      <-chan os.Signal
 
 	files  *nodeconfig.Manager
@@ -152,6 +157,9 @@ func (s *serving) start(ctx context.Context) error {
 		s.stderr.ReportWith(newLogger)
 		s.log = newLogger(s.stderr)
 		nodeconfig.LogWarnings(s.log, slices.Concat(s.unknownEnv, l.Warnings))
+		if err := s.storage.open(&l.Config, s.log); err != nil {
+			return nil, nil, err
+		}
 		c.Node, c.Outbound, c.Logger, c.Marker = l.Config, l.Outbound, s.log, l.Marker()
 		c.FromBundle = !l.Revision.IsZero()
 		c.NewEditor = func(call edit.Call) edit.Editor {

@@ -124,7 +124,7 @@ func TestConfigurationHashChangesAfterAReload(t *testing.T) {
 		}
 	}
 	write("log_level = \"info\"\n")
-	s := clitest.StartServer(t, "--config", file)
+	s := clitest.StartServer(t, "--in-memory", "--config", file)
 	hash := func() string {
 		_, scrape := clitest.Get(t, s.Admin, "/metrics")
 		return regexp.MustCompile(`ticketing_config_info\{hash="([0-9a-f]+)"\} 1`).FindString(scrape)

@@ -80,7 +80,7 @@ export function Upgrade({ onAct }) {
 function Single({ nodes, durable }) {
   const says = durable
     ? 'Locks are stored on disk and survive a restart. A cluster of three nodes also survives the loss of a node.'
-    : html`Locks are kept in memory and are lost on restart. To keep them, run <code>ticketing serve --data-dir DIR</code>.`;
+    : html`Locks are kept in memory and are lost on restart. To keep them, start the server without <code>--in-memory</code>.`;
   const rows = [{ id: nodes.data?.nodes[0].id ?? '' }];
   return html`<section class="card flush node-list blocks">
     <header><h2>Single server</h2><span>${says}</span></header>

@@ -1,0 +1,135 @@
+package datadir
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+func only(name, value string) func(string) (string, bool) {
+	return func(asked string) (string, bool) { return map[string]string{name: value}[asked], asked == name }
+}
+
+// open returns the place of a server that has started. done stops it.
+func open(t *testing.T, home, listen string) (d *Default, done func()) {
+	t.Helper()
+	d, err := Find(t.Context(), listen, only("HOME", home))
+	if err != nil {
+		t.Fatal(err)
+	}
+	done, err = d.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(done)
+	return d, done
+}
+
+func exists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
+}
+
+func TestServersWithTheSameClientsShareAPlace(t *testing.T) {
+	for _, starts := range []string{
+		"127.0.0.1:7 localhost:7 LOCALHOST:07 [::ffff:127.0.0.1]:7",
+		"127.0.0.1:7 :7 192.0.2.1:7 [::1]:7",
+		"[::]:7 0.0.0.0:7 127.0.0.1:7",
+		"[::1]:7 [0:0::1]:7",
+	} {
+		home, addresses := t.TempDir(), strings.Fields(starts)
+		first, _ := open(t, home, addresses[0])
+		for _, listen := range addresses[1:] {
+			if d, _ := open(t, home, listen); d.Place != first.Place || d.Neighbors != nil {
+				t.Errorf("%s: got %+v for %s, want %+v", starts, d, listen, first)
+			}
+		}
+	}
+}
+
+func TestServersThatCanRunSideBySideStayApart(t *testing.T) {
+	home := t.TempDir()
+	first, _ := open(t, home, "127.0.0.1:7")
+	otherPort, _ := open(t, home, "127.0.0.1:17")
+	otherHost, _ := open(t, home, "127.0.0.2:7")
+	if otherPort.DataDir == first.DataDir || otherPort.Neighbors != nil {
+		t.Errorf("another port: got %+v", otherPort)
+	}
+	if otherHost.DataDir == first.DataDir || strings.Join(otherHost.Neighbors, " ") != first.DataDir {
+		t.Errorf("another host: got %+v", otherHost)
+	}
+
+	_, err := Find(t.Context(), ":7", only("HOME", home))
+	if err == nil || !strings.Contains(err.Error(), first.DataDir+", "+otherHost.DataDir) {
+		t.Errorf("a server with the clients of both: got %v", err)
+	}
+}
+
+func TestPlacesForPortZeroLeaveNothingBehind(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs flock")
+	}
+	home := t.TempDir()
+	fixed, _ := open(t, home, "127.0.0.1:7")
+	running, _ := open(t, home, "127.0.0.1:0")
+	stopped, stop := open(t, home, "127.0.0.1:0")
+	stop()
+	killed := filepath.Join(filepath.Dir(fixed.dir), temporaryPrefix+"KILLED")
+	starting := filepath.Join(filepath.Dir(fixed.dir), temporaryPrefix+"STARTING")
+	for _, dir := range []string{killed, starting} {
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, dir := range []string{fixed.dir, running.dir, killed} {
+		if err := os.Chtimes(dir, time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	open(t, home, "127.0.0.1:0")
+	for dir, want := range map[string]bool{
+		fixed.dir: true, running.dir: true, starting: true, stopped.dir: false, killed: false,
+	} {
+		if exists(dir) != want {
+			t.Errorf("%s exists: got %v, want %v", dir, !want, want)
+		}
+	}
+}
+
+func TestOnlyMountsThatOutliveAContainerCount(t *testing.T) {
+	dir := realPath(filepath.Join(t.TempDir(), "my data"))
+	line := func(root, point, kind string) string {
+		return "2 1 8:1 " + root + " " + strings.ReplaceAll(point, " ", `\040`) + " rw shared:1 - " + kind + " none rw\n"
+	}
+	root, anonymous := line("/", "/", "overlay"), line("/volumes/"+strings.Repeat("0f", 32)+"/_data", dir, "ext4")
+	named := line("/var/lib/docker/volumes/locks/_data", dir, "ext4")
+	for table, want := range map[string]string{
+		root + named: "",
+		named + root: "",
+		root + line("/", filepath.Dir(dir), "xfs"): "",
+		root + line("/of-the-host", dir, "tmpfs"):  "",
+		root + line("/", dir, "tmpfs") + named:     "",
+		root:                                       "no volume",
+		root + line("/", dir[:len(dir)-1], "ext4"): "no volume",
+		root + line("/", dir+"/log", "ext4"):       "no volume",
+		root + named + line("/", dir, "tmpfs"):     "tmpfs",
+		root + anonymous:                           "anonymous",
+		root + line("/pods/1/volumes/kubernetes.io~empty-dir/data", dir, "ext4"): "anonymous",
+	} {
+		err := checkMountIn(table, dir)
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q, for\n%s", err, want, table)
+		}
+	}
+
+	if err := os.MkdirAll(filepath.Join(dir, "log"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := checkMountIn(root+anonymous, dir); err != nil {
+		t.Errorf("the anonymous volume of an earlier container: %v", err)
+	}
+}
