@@ -103,7 +103,7 @@ func (m *maker) putLoneManifest(name string, v podsView) error {
 	if earlierImage != m.s.Image {
 		text = bytes.ReplaceAll(text, strconv.AppendQuote(nil, earlierImage), strconv.AppendQuote(nil, m.s.Image))
 	}
-	m.putEdit(name, modeOpen, generated, text)
+	m.putEdit(name, modeOpen, generated, withReaderInMemory(text))
 
 	words := strings.FieldsFunc(string(m.out.text(name)), func(r rune) bool { return strings.ContainsRune(" \t\r\n\"',{}", r) })
 	for _, value := range []string{m.s.Namespace, m.s.Image} {
@@ -113,6 +113,16 @@ func (m *maker) putLoneManifest(name string, v podsView) error {
 		}
 	}
 	return nil
+}
+
+// withReaderInMemory updates an edited backup-reader.yaml from before 0.11.0, whose server the image would refuse
+// because it has no data volume. It leaves a manifest alone that sets variables.
+func withReaderInMemory(text []byte) []byte {
+	const args, env = "\n      args: [serve]", "\n      env: [{name: TICKETING_IN_MEMORY, value: \"true\"}]"
+	if bytes.Contains(text, []byte("env:")) {
+		return text
+	}
+	return bytes.Replace(text, []byte(args), []byte(env+args), 1)
 }
 
 // isKubernetesPart reports whether a file is one of the manifests that each render replaces.

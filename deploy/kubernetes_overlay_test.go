@@ -119,10 +119,14 @@ func TestEditedBackupReaderGetsANewImage(t *testing.T) {
 	s := specOf("abc", TargetKubernetes)
 	s.Image = "example.com/ticketing:1"
 	e := editBundle(t, s)
-	e.replace(reader, "spec:\n", "spec:\n"+toleration)
+	const inMemory = `      env: [{name: TICKETING_IN_MEMORY, value: "true"}]` + "\n" // 0.10.0 didn't write this
+	e.write(reader, []byte(strings.NewReplacer("spec:\n", "spec:\n"+toleration, inMemory, "").Replace(string(e.b.File(reader)))))
 	e.replace(SpecFile, "ticketing:1", "ticketing:2")
 	e.renew()
 	text := string(e.b.File(reader))
+	if !strings.Contains(text, inMemory) {
+		t.Errorf("the new image would refuse to start this pod:\n%s", text)
+	}
 	if !strings.Contains(text, toleration) || !strings.Contains(text, "ticketing:2") || e.b.Warnings != nil {
 		t.Errorf("got warnings %v and\n%s", e.b.Warnings, text)
 	}

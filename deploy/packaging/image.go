@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/internal/server/datadir"
 )
 
 // image writes a container image for all architectures as an archive in OCI layout.
@@ -101,7 +102,7 @@ func (r *release) imageFor(arch string) (v1.Image, error) {
 }
 
 // containerConfig returns how containers run: as an unprivileged user. Only the data directory changes, so
-// the rest can be read-only.
+// the rest can be read-only. It declares no volume, because each new container would get an empty, anonymous one.
 func (r *release) containerConfig() v1.Config {
 	user := strconv.Itoa(containerUser)
 	return v1.Config{
@@ -111,8 +112,8 @@ func (r *release) containerConfig() v1.Config {
 		Env: []string{
 			"PATH=/usr/bin",
 			"XDG_RUNTIME_DIR=" + dataDir, // for the socket that commands in the container use
+			datadir.ContainerEnv + "=" + dataDir,
 		},
-		Volumes: map[string]struct{}{dataDir: {}},
 		Healthcheck: &v1.HealthConfig{
 			Test: []string{"CMD", "/usr/bin/ticketing", "status", "--alive"}, Interval: 10 * time.Second, Timeout: 5 * time.Second, Retries: 3,
 		},

@@ -124,16 +124,42 @@ func TestContainers(t *testing.T) {
 			}
 		}
 		p.stop(t, "server")
-		p.run(t, "start", "server")
+		p.run(t, "rm", "--volumes", "server")
+		p.run(t, container(args...)...)
 		p.awaitHealth(t, r, "server")
-		if out := p.run(t, "exec", "server", "ticketing", "locks", "list"); !strings.Contains(out, strings.TrimSpace(string(fence))) {
-			t.Errorf("the lock is lost after a restart:\n%s", out)
+		testenv.Await(t, "the new container to have the lock of the one that it replaces", func() bool {
+			out, _ := p.try("exec", "server", "ticketing", "locks", "list")
+			return strings.Contains(out, strings.TrimSpace(string(fence)))
+		})
+	})
+
+	// The container that replaces one of these would grant its locks again.
+	t.Run("no named volume", func(t *testing.T) {
+		for want, args := range map[string][]string{
+			"no volume is mounted at the data directory " + dataDir: {"--read-only=false", image},
+			"-v locks:" + dataDir: {image, "serve"},
+			"-v locks:/data":      {"--volume", "other:" + dataDir, image, "serve", "--data-dir", "/data"},
+			"anonymous volume":    {"--volume", dataDir, image},
+			"tmpfs":               {"--tmpfs", dataDir, image},
+		} {
+			options := []string{"--rm", "--network", "none", "--timeout", "60", "--env", "TICKETING_CLIENT_TOKENS=a-token-for-this-test"}
+			out, err := p.try(container(append(options, args...)...)...)
+			if err == nil || !strings.Contains(out, want) || !strings.Contains(out, "--in-memory") {
+				t.Errorf("%v: want an error with %q, got %v\n%s", args, want, err, out)
+			}
 		}
+		p.run(t, container("--rm", "--network", "none", image, "version")...)
+	})
+
+	t.Run("in memory", func(t *testing.T) {
+		args := []string{"--detach", "--name", "memory", "--env", "TICKETING_CLIENT_TOKENS=a-token-for-this-test", image}
+		p.run(t, container(slices.Concat(args, r.containerConfig().Cmd, []string{"--in-memory"})...)...)
+		p.awaitHealth(t, r, "memory")
 	})
 
 	// The pod of backup-reader.yaml has no configuration and nothing to write to.
 	t.Run("backup reader", func(t *testing.T) {
-		p.run(t, container("--detach", "--name", "reader", "--image-volume", "ignore", image, "serve")...)
+		p.run(t, container("--detach", "--name", "reader", "--env", "TICKETING_IN_MEMORY=true", image, "serve")...)
 		p.awaitHealth(t, r, "reader")
 	})
 
@@ -186,7 +212,7 @@ func TestContainers(t *testing.T) {
 	})
 }
 
-// documentedOptions returns the settings and the ports of the manual's "docker run". It publishes them on free local ports.
+// documentedOptions returns the settings, the volume and the ports of the manual's "docker run", on free local ports.
 func documentedOptions(t *testing.T) (args []string) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/start/install.md")
@@ -198,6 +224,9 @@ func documentedOptions(t *testing.T) (args []string) {
 	}
 	for _, setting := range regexp.MustCompile(` -e (\w+=\S+)`).FindAllStringSubmatch(string(page), -1) {
 		args = append(args, "--env", setting[1])
+	}
+	for _, volume := range regexp.MustCompile(` -v (\w+:/\S+) --`).FindAllStringSubmatch(string(page), -1) {
+		args = append(args, "--volume", volume[1])
 	}
 	for _, port := range regexp.MustCompile(` -p \S+:(\d+)`).FindAllStringSubmatch(string(page), -1) {
 		args = append(args, "--publish", "127.0.0.1::"+port[1])
