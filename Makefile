@@ -21,7 +21,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 run: build ## start a server that only this machine can reach, with its data in .data
-	TICKETING_DATA_DIR=$${TICKETING_DATA_DIR-.data} TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve
+	TICKETING_DATA_DIR=$${TICKETING_DATA_DIR-.data} TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve --print-link
 
 demo: build devcluster ## start three nodes and an example shop that uses them, and print the console's address and admin token
 	@exec bin/devcluster -demo -program $(BIN) $(ARGS)

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -82,22 +83,49 @@ func withCookie(c *http.Cookie) func(*http.Request) {
 	return func(r *http.Request) { r.AddCookie(&http.Cookie{Name: c.Name, Value: c.Value}) }
 }
 
+// browser has what a browser keeps of a session.
+type browser struct {
+	*http.Cookie
+	secret string
+}
+
+// browserAfter returns what a browser keeps of the answer to a sign-in, or nil if it has begun no session.
+func (w *testServer) browserAfter(answer *httptest.ResponseRecorder) *browser {
+	var form struct{ Secret string }
+	if json.Unmarshal(answer.Body.Bytes(), &form) != nil {
+		form.Secret = strings.TrimPrefix(answer.Header().Get("Location"), "./#/signin?secret=")
+	}
+	for _, cookie := range answer.Result().Cookies() {
+		if cookie.Name == w.access.cookie && cookie.Value != "" {
+			return &browser{cookie, form.Secret}
+		}
+	}
+	return nil
+}
+
+func withSession(b *browser) func(*http.Request) {
+	return func(r *http.Request) {
+		withCookie(b.Cookie)(r)
+		r.Header.Set(secretHeader, b.secret)
+	}
+}
+
 func withHeader(name, value string) func(*http.Request) {
 	return func(r *http.Request) { r.Header.Set(name, value) }
 }
 
-// signIn returns the session cookie of a user with this role.
-func (w *testServer) signIn(role Role) *http.Cookie {
+// signIn returns the session of a user with this role.
+func (w *testServer) signIn(role Role, change ...func(*http.Request)) *browser {
 	w.t.Helper()
-	answer := w.ask("POST", "/api/v1/session", fmt.Sprintf(`{"token":%q}`, w.tokens[role]))
+	answer := w.ask("POST", "/api/v1/session", fmt.Sprintf(`{"token":%q}`, w.tokens[role]), change...)
 	if answer.Code != http.StatusOK || len(answer.Result().Cookies()) != 1 {
 		w.t.Fatalf("sign-in: got %d %s", answer.Code, answer.Body)
 	}
-	return answer.Result().Cookies()[0]
+	return w.browserAfter(answer)
 }
 
-func (w *testServer) signedIn(cookie *http.Cookie) bool {
-	return w.ask("GET", "/who", "", withCookie(cookie)).Code == http.StatusOK
+func (w *testServer) signedIn(cookie *browser) bool {
+	return w.ask("GET", "/who", "", withSession(cookie)).Code == http.StatusOK
 }
 
 func hasEnded(ended <-chan struct{}) bool {
@@ -195,7 +223,7 @@ func TestOpenWebSocketKeepsSessionActive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestServer(t, Config{})
 		cookie := w.signIn(Viewer)
-		w.ask("GET", "/watch", "", withCookie(cookie))
+		w.ask("GET", "/watch", "", withSession(cookie))
 		time.Sleep(3 * time.Hour)
 		synctest.Wait()
 		w.wantEnded(false)
@@ -216,8 +244,8 @@ func TestOpenWebSocketKeepsSessionActive(t *testing.T) {
 func TestSignOutEndsOnlyThatSession(t *testing.T) {
 	w := newTestServer(t, Config{})
 	cookie, other := w.signIn(Viewer), w.signIn(Viewer)
-	w.ask("GET", "/watch", "", withCookie(cookie))
-	answer := w.ask("DELETE", "/api/v1/session", "", withCookie(cookie))
+	w.ask("GET", "/watch", "", withSession(cookie))
+	answer := w.ask("DELETE", "/api/v1/session", "", withSession(cookie))
 	if answer.Code != http.StatusOK || answer.Result().Cookies()[0].MaxAge >= 0 {
 		t.Errorf("%d %+v", answer.Code, answer.Result().Cookies())
 	}
@@ -231,7 +259,7 @@ func TestSignOutEndsOnlyThatSession(t *testing.T) {
 // Removing or changing a credential ends its sessions and WebSockets, but no others.
 func TestChangedCredentialsEndTheirSessions(t *testing.T) {
 	w := newTestServer(t, Config{})
-	cookies := map[Role]*http.Cookie{}
+	cookies := map[Role]*browser{}
 	for _, role := range []Role{Viewer, Operator, Admin} {
 		cookies[role] = w.signIn(role)
 	}
@@ -268,7 +296,7 @@ func TestCredentialsExpire(t *testing.T) {
 		cookie := w.signIn(Viewer)
 		w.ask("GET", "/watch", "", withToken(token))
 		bearerEnded := w.ended
-		w.ask("GET", "/watch", "", withCookie(cookie))
+		w.ask("GET", "/watch", "", withSession(cookie))
 		time.Sleep(time.Minute - time.Second)
 		w.wantEnded(false)
 
@@ -291,7 +319,7 @@ func TestRemovedCredentialStartsNoSession(t *testing.T) {
 	w := newTestServer(t, Config{})
 	h := w.access.find(w.tokens[Admin])
 	w.access.SetCredentials(w.access.config.Credentials[:1])
-	if answer := httptest.NewRecorder(); w.access.begin(answer, httptest.NewRequest("POST", "/", nil), h) || len(answer.Result().Cookies()) > 0 {
+	if answer := httptest.NewRecorder(); w.access.begin(answer, httptest.NewRequest("POST", "/", nil), h) != "" || len(answer.Result().Cookies()) > 0 {
 		t.Error("a removed credential started a session")
 	}
 	local := newTestServer(t, Config{Local: true})
@@ -299,7 +327,7 @@ func TestRemovedCredentialStartsNoSession(t *testing.T) {
 	h = local.access.redeem(local.access.code)
 	list, _ := credentials(t)
 	local.access.SetCredentials(list)
-	if local.access.begin(httptest.NewRecorder(), httptest.NewRequest("POST", "/", nil), h) {
+	if local.access.begin(httptest.NewRecorder(), httptest.NewRequest("POST", "/", nil), h) != "" {
 		t.Error("the one-time link started a session although credentials exist")
 	}
 	w.access.Close()
@@ -368,15 +396,15 @@ func TestOneTimeLink(t *testing.T) {
 			t.Error("a HEAD request used the link")
 		}
 		answer := w.ask("GET", path, "")
-		if answer.Code != http.StatusSeeOther || answer.Header().Get("Location") != "./" || !w.signedIn(answer.Result().Cookies()[0]) {
+		if answer.Code != http.StatusSeeOther || !w.signedIn(w.browserAfter(answer)) {
 			t.Errorf("%d %v", answer.Code, answer.Header())
 		}
 		if answer := w.ask("GET", path, ""); len(answer.Result().Cookies()) > 0 {
 			t.Error("the link worked twice")
 		}
 		again := w.ask("GET", path, "", withCookie(answer.Result().Cookies()[0]))
-		if again.Header().Get("Location") != "./" || len(again.Result().Cookies()) > 0 {
-			t.Errorf("opening the link again while signed in redirects to %q, want ./", again.Header().Get("Location"))
+		if again.Header().Get("Location") != "./#/signin" || len(again.Result().Cookies()) > 0 {
+			t.Errorf("the used link with the session's cookie redirects to %q, want no secret", again.Header().Get("Location"))
 		}
 		late := strings.TrimPrefix(w.access.Link("http://localhost:5280"), "http://localhost:5280")
 		time.Sleep(linkTime + time.Second)

@@ -32,12 +32,9 @@ func newScreen(t *testing.T) (w *testServer, code func() string) {
 // fromSocket makes a request look as if it came through the local socket.
 func fromSocket(r *http.Request) { r.Header.Set("Test-Via", ViaSocket) }
 
-func (w *testServer) trySignIn(token string) (cookie *http.Cookie) {
+func (w *testServer) trySignIn(token string) *browser {
 	answer := w.ask("POST", "/api/v1/session", fmt.Sprintf(`{"token":%q}`, token))
-	if cookies := answer.Result().Cookies(); len(cookies) > 0 {
-		return cookies[0]
-	}
-	return nil
+	return w.browserAfter(answer)
 }
 
 // A code signs in one browser. Users may type it in lower case and without the hyphen.

@@ -48,7 +48,7 @@ func entra(request url.Values, now int64) claims {
 }
 
 func TestSigningInAgainWorksOrSaysThatItProvesNothing(t *testing.T) {
-	const fresh, stale = `{"outcome":"signed_in","fresh":true}`, `{"outcome":"signed_in"}`
+	const fresh, stale = `{"outcome":"signed_in","fresh":true,`, `{"outcome":"signed_in","secret"`
 	p := openidtest.Start(t)
 	w := nodeOf(t, p, Config{})
 	expired := func(_ url.Values, now int64) claims { return claims{"auth_time": now, "exp": now - 1} }
@@ -80,7 +80,7 @@ func TestSigningInAgainWorksOrSaysThatItProvesNothing(t *testing.T) {
 		token["sub"] = "root"
 
 		got, cookie := w.finish(trip{started.Result().Cookies()[0], p.Authorize(form.URL, token)})
-		isFresh := cookie != nil && w.freshFor(withCookie(cookie)) > 0
+		isFresh := cookie != nil && w.freshFor(withSession(cookie)) > 0
 		if !strings.Contains(got, test.want) || isFresh != (test.want == fresh) {
 			t.Errorf("%s: got %s, and fresh is %v", test.name, got, isFresh)
 		}

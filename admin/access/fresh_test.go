@@ -22,7 +22,7 @@ func (w *testServer) freshFor(change func(*http.Request)) (left time.Duration) {
 
 func TestASignInIsFreshForFiveMinutesOnAllNodes(t *testing.T) {
 	inCluster(t, func(t *testing.T, _ *testCluster, a, b *testServer) {
-		session := withCookie(a.signIn(Admin))
+		session := withSession(a.signIn(Admin))
 		for _, want := range []time.Duration{3 * time.Minute, time.Minute, 0} {
 			pass(2 * time.Minute)
 			if home, other := a.freshFor(session), b.freshFor(session); home != want || other != want {
@@ -59,7 +59,7 @@ func TestOnlyAnAuthenticationAtTheProviderIsFresh(t *testing.T) {
 		}
 		asksAgain := strings.Contains(form.URL, "max_age=300") && strings.Contains(form.URL, "prompt=login")
 		_, cookie := w.finish(trip{started.Result().Cookies()[0], p.Authorize(form.URL, claims{"sub": "root", "auth_time": test.authTime})})
-		isFresh := w.freshFor(withCookie(cookie)) > 0
+		isFresh := w.freshFor(withSession(cookie)) > 0
 		if isFresh != test.want || asksAgain != (test.prompt == "login") {
 			t.Errorf("%+v: fresh is %v after %s", test, isFresh, form.URL)
 		}

@@ -57,6 +57,7 @@ func (a *Access) Handler(next http.Handler) http.Handler {
 			answer.Refuse(w, a.foreignOrigin(origin, r.Host))
 			return
 		}
+		r = withSecretInHeader(r)
 		p, blocked := a.authenticate(r)
 		if blocked {
 			tooMany(w)

@@ -55,12 +55,12 @@ func TestCrossOriginRequestsAreRejected(t *testing.T) {
 		{"Origin", "http://localhost:5280", false}, {"Origin", "http://localhost:5281", true}, {"Origin", "https://evil.example", true}, {"Origin", "null", true},
 		{"X-Nothing", "", false},
 	} {
-		answer := w.ask("POST", "/who", "", withCookie(cookie), withHeader(test.header, test.value))
+		answer := w.ask("POST", "/who", "", withSession(cookie), withHeader(test.header, test.value))
 		if refused := answer.Code == http.StatusForbidden; refused != test.refused {
 			t.Errorf("%s: %s got status %d", test.header, test.value, answer.Code)
 		}
 	}
-	if answer := w.ask("GET", "/who", "", withCookie(cookie), withHeader("Sec-Fetch-Site", "cross-site")); answer.Code != http.StatusOK {
+	if answer := w.ask("GET", "/who", "", withSession(cookie), withHeader("Sec-Fetch-Site", "cross-site")); answer.Code != http.StatusOK {
 		t.Errorf("cross-site GET: got status %d, want 200", answer.Code)
 	}
 }

@@ -155,8 +155,9 @@ const (
 
 type outcomeForm struct {
 	Outcome string    `json:"outcome"`
-	Sent    *sentForm `json:"sent,omitempty"`  // with outcomeNoGrant
-	Fresh   bool      `json:"fresh,omitempty"` // see FreshFor
+	Sent    *sentForm `json:"sent,omitempty"`   // with outcomeNoGrant
+	Fresh   bool      `json:"fresh,omitempty"`  // see FreshFor
+	Secret  string    `json:"secret,omitempty"` // with outcomeSignedIn; see pair
 }
 
 // finishSignIn checks the provider's answer, and starts a session if a grant matches.
@@ -198,14 +199,15 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s := &session{user: user, person: who, freshUntil: freshUntil(sent.Authenticated)}
-	if err := a.beginSession(w, r, s); err != nil {
+	secret, err := a.beginSession(w, r, s)
+	if err != nil {
 		a.refuseSignIn(w, r, &answer.Problem{
 			Status: http.StatusConflict, Code: answer.Rejected, Message: "sign-in failed: " + err.Error(), Hint: providerHint,
 		})
 		return
 	}
 	log.Info("signed in to the console", "role", user.Role.String())
-	answer.JSON(w, outcomeForm{Outcome: outcomeSignedIn, Fresh: s.freshFor() > 0})
+	answer.JSON(w, outcomeForm{Outcome: outcomeSignedIn, Fresh: s.freshFor() > 0, Secret: secret})
 }
 
 // refusalCode matches what is shown of a refusal without an attempt. Anybody can write such an answer into a link,

@@ -62,20 +62,15 @@ func (w *testServer) visit(p *openidtest.Provider, token claims) trip {
 	return trip{started.Result().Cookies()[0], p.Authorize(form.URL, token)}
 }
 
-// finish returns the answer, and the session's cookie or nil.
-func (w *testServer) finish(t trip, change ...func(*http.Request)) (string, *http.Cookie) {
+// finish returns the answer, and the session or nil.
+func (w *testServer) finish(t trip, change ...func(*http.Request)) (string, *browser) {
 	change = append(change, withCookie(t.cookie))
 	answer := w.ask("POST", "/api/v1/session/provider/finish", fmt.Sprintf(`{"answer":%q}`, t.answer.Encode()), change...)
-	for _, cookie := range answer.Result().Cookies() {
-		if cookie.Name == w.access.cookie && cookie.Value != "" {
-			return answer.Body.String(), cookie
-		}
-	}
-	return answer.Body.String(), nil
+	return answer.Body.String(), w.browserAfter(answer)
 }
 
 // rights returns the role and the namespaces of a session.
-func (w *testServer) rights(cookie *http.Cookie) string {
+func (w *testServer) rights(cookie *browser) string {
 	if cookie == nil {
 		return "none"
 	}
@@ -83,7 +78,7 @@ func (w *testServer) rights(cookie *http.Cookie) string {
 		Role    string
 		Manages []string
 	}{Role: "none"}
-	if err := json.Unmarshal(w.ask("GET", "/api/v1/session", "", withCookie(cookie)).Body.Bytes(), &form); err != nil {
+	if err := json.Unmarshal(w.ask("GET", "/api/v1/session", "", withSession(cookie)).Body.Bytes(), &form); err != nil {
 		w.t.Fatal(err)
 	}
 	return strings.Join(append([]string{form.Role}, form.Manages...), " ")
@@ -232,7 +227,7 @@ func TestASessionEndsWithItsGrant(t *testing.T) {
 		w := nodeOf(t, p, Config{})
 		local := w.signIn(Viewer)
 		_, session := w.finish(w.visit(p, claims{"groups": "billing"}))
-		w.ask("GET", "/watch", "", withCookie(session))
+		w.ask("GET", "/watch", "", withSession(session))
 		w.access.SetProvider(test.next)
 		if w.signedIn(session) == test.ends || hasEnded(w.ended) != test.ends || !w.signedIn(local) {
 			t.Errorf("%s: signed in: %v, socket ended: %v", name, w.signedIn(session), hasEnded(w.ended))

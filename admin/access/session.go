@@ -1,9 +1,7 @@
 package access
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -24,11 +22,6 @@ const maxSessions = 64
 // maxProviderSessions limits the sessions of all users of the provider together, whose number has no limit.
 const maxProviderSessions = 4096
 
-// sessionKey is the hash of a cookie's value. A memory dump therefore contains no valid cookie.
-type sessionKey [sha256.Size]byte
-
-func keyOf(cookie string) sessionKey { return sha256.Sum256([]byte(cookie)) }
-
 // session is a signed-in browser. It has either a credential or a person.
 type session struct {
 	user    User // without Address and Via
@@ -40,35 +33,50 @@ type session struct {
 	ended   chan struct{}
 	timer   *time.Timer
 
-	freshUntil time.Time // see FreshFor
+	freshUntil time.Time         // see FreshFor
+	cookieHash [sha256.Size]byte // see sharesCookie; zero in a copy
 
 	// Only for the copy of another node's session.
 	home      string
 	confirmed time.Time // when the home was last asked
 }
 
-// begin starts a session for a credential. It returns false if the credential has been removed in the meantime.
-func (a *Access) begin(w http.ResponseWriter, r *http.Request, h *holder) bool {
+// begin starts a session for a credential. It returns the page's secret, or "" if h is nil, may not use the console, or
+// has been removed in the meantime.
+func (a *Access) begin(w http.ResponseWriter, r *http.Request, h *holder) (secret string) {
+	if h == nil || h.Role < Viewer {
+		return ""
+	}
 	s := &session{user: h.user(), by: h}
 	usesCode := h.Name == ScreenName || h.Hash == linkCredential.Hash
 	if !usesCode {
 		s.freshUntil = time.Now().Add(freshTime)
 	}
-	return a.beginSession(w, r, s) == nil
+	secret, err := a.beginSession(w, r, s)
+	if err != nil {
+		return ""
+	}
+	return secret
 }
 
-// beginSession starts a session and sets its cookie. It ends the browser's earlier sessions, which a sign-out
-// could no longer reach.
-func (a *Access) beginSession(w http.ResponseWriter, r *http.Request, s *session) error {
-	secret := make([]byte, tokenBytes)
-	rand.Read(secret) // never fails
-	value := base64.RawURLEncoding.EncodeToString(secret)
-	if err := a.add(keyOf(value), s); err != nil {
-		return err
+// beginSession starts a session, sets its cookie, and returns the page's secret. It ends the page's earlier sessions,
+// which a sign-out might not reach.
+func (a *Access) beginSession(w http.ResponseWriter, r *http.Request, s *session) (secret string, err error) {
+	p := a.newPair(r)
+	s.cookieHash = p.cookieHash()
+	if err := a.add(p.key(), s); err != nil {
+		return "", err
 	}
-	a.endSessionsOf(w, r)
-	a.setCookie(w, a.cookie, value, sessionTime)
-	return nil
+
+	a.endByKey(a.pairOf(r).key(), "")
+	for _, cookie := range a.foreignCookies(r) {
+		// The console at another port may need the cookie. But requests would keep waiting for a dead home.
+		if err := a.endForeignSession(cookie); err != nil {
+			a.deleteCookie(w, cookie.name)
+		}
+	}
+	a.setCookie(w, a.cookie, p.cookie, sessionTime)
+	return p.secret, nil
 }
 
 func (a *Access) add(key sessionKey, s *session) error {
@@ -150,10 +158,8 @@ func (a *Access) endSession(key sessionKey, s *session) {
 
 // sessionOf returns the session of a request and marks it as used. It returns nil if there is none.
 func (a *Access) sessionOf(r *http.Request) *session {
-	if cookie, err := r.Cookie(a.cookie); err == nil {
-		if s := a.use(keyOf(cookie.Value), ""); s != nil {
-			return s
-		}
+	if s := a.use(a.pairOf(r).key(), ""); s != nil {
+		return s
 	}
 	return a.foreignSessionOf(r)
 }
@@ -187,16 +193,12 @@ func (a *Access) endByKey(key sessionKey, home string) bool {
 	return true
 }
 
-// endSessionsOf ends the sessions of a request on all nodes. It leaves this node's cookie to the caller.
-func (a *Access) endSessionsOf(w http.ResponseWriter, r *http.Request) {
-	if cookie, err := r.Cookie(a.cookie); err == nil {
-		a.endByKey(keyOf(cookie.Value), "")
-	}
-	a.endForeignSessions(w, r)
-}
-
-// leave ends the sessions of a request and deletes their cookies.
+// leave ends the sessions of a request on all nodes, and deletes their cookies.
 func (a *Access) leave(w http.ResponseWriter, r *http.Request) {
-	a.endSessionsOf(w, r)
+	a.endByKey(a.pairOf(r).key(), "")
+	for _, cookie := range a.foreignCookies(r) {
+		_ = a.endForeignSession(cookie) // the session then ends when it is idle
+		a.deleteCookie(w, cookie.name)
+	}
 	a.deleteCookie(w, a.cookie)
 }

@@ -76,7 +76,8 @@ func (a *Access) foreignCookies(r *http.Request) (list []foreignCookie) {
 		home, isSession := strings.CutPrefix(cookie.Name, a.cookieName(sessionCookie))
 		isListed := slices.ContainsFunc(list, func(c foreignCookie) bool { return c.home == home })
 		if isSession && home != a.config.Suffix && !isListed && a.config.Cluster.Has(home) {
-			list = append(list, foreignCookie{name: cookie.Name, home: home, key: keyOf(cookie.Value)})
+			sent := pair{cookie: cookie.Value, secret: r.Header.Get(secretHeader)}
+			list = append(list, foreignCookie{name: cookie.Name, home: home, key: sent.key()})
 		}
 	}
 	return list
@@ -195,7 +196,7 @@ func (a *Access) askHome(l lane, method string, key sessionKey) error {
 	return a.send(ctx, method, l.home, key, &struct{}{})
 }
 
-// send names the session by its key, so the cookie itself stays on this node.
+// send names the session by its key, so the cookie and the secret stay on this node.
 func (a *Access) send(ctx context.Context, method, home string, key sessionKey, into any) error {
 	return a.config.Cluster.Send(ctx, home, method, sharedPath, url.Values{"session": {hex.EncodeToString(key[:])}}, into)
 }
@@ -233,21 +234,19 @@ func (a *Access) startConfirming(key sessionKey, s *session) bool {
 	return true
 }
 
-// endForeignSessions ends a request's sessions on other nodes, and deletes their cookies. It also tells the home about a
-// cookie that this node rejects, because the home may have other grants, or may just have been slow.
-func (a *Access) endForeignSessions(w http.ResponseWriter, r *http.Request) {
-	for _, cookie := range a.foreignCookies(r) {
-		a.deleteCookie(w, cookie.name)
-		a.mu.Lock()
-		a.noteMiss(cookie.key)
-		a.mu.Unlock()
-		hadCopy := a.endByKey(cookie.key, cookie.home)
+// endForeignSession ends a session on another node, and fails if that node doesn't answer. It also tells the home about
+// a session that this node rejects, because the home may have other grants, or may just have been slow.
+func (a *Access) endForeignSession(cookie foreignCookie) error {
+	a.mu.Lock()
+	a.noteMiss(cookie.key)
+	a.mu.Unlock()
+	hadCopy := a.endByKey(cookie.key, cookie.home)
 
-		err := a.askHome(lane{home: cookie.home}, http.MethodDelete, cookie.key)
-		if err != nil && hadCopy { // otherwise strangers could flood the log
-			a.log.Warn("cannot end a console session on its node; it ends there when it is idle", "node", cookie.home, "error", err)
-		}
+	err := a.askHome(lane{home: cookie.home}, http.MethodDelete, cookie.key)
+	if err != nil && hadCopy { // otherwise strangers could flood the log
+		a.log.Warn("cannot end a console session on its node; it ends there when it is idle", "node", cookie.home, "error", err)
 	}
+	return err
 }
 
 // showShared describes one of this node's own sessions to another node, and counts that as a use.

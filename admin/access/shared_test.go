@@ -57,14 +57,16 @@ func (c *testCluster) Send(ctx context.Context, node, method, path string, query
 }
 
 // admit starts a session as if the provider had signed in a member of billing. It returns nil at the limit.
-func (w *testServer) admit(subject string) *http.Cookie {
+func (w *testServer) admit(subject string) *browser {
 	p := w.access.currentProvider()
 	who := p.personOf(&openid.User{Subject: subject, Name: "alice", Groups: []string{"billing"}})
 	answer := httptest.NewRecorder()
-	if w.access.beginSession(answer, httptest.NewRequest("POST", "/", nil), &session{user: p.userOf(who), person: who}) != nil {
+	s := &session{user: p.userOf(who), person: who}
+	secret, err := w.access.beginSession(answer, httptest.NewRequest("POST", "/", nil), s)
+	if err != nil {
 		return nil
 	}
-	return answer.Result().Cookies()[0]
+	return &browser{answer.Result().Cookies()[0], secret}
 }
 
 func pass(d time.Duration) {
@@ -110,8 +112,8 @@ func TestASignOutReachesAllNodes(t *testing.T) {
 	for _, at := range []string{"a", "b", "c"} {
 		inCluster(t, func(t *testing.T, c *testCluster, a, b *testServer) {
 			cookie := a.admit("1")
-			b.ask("GET", "/watch", "", withCookie(cookie))
-			deleted := c.nodes[at].ask("DELETE", "/api/v1/session", "", withCookie(cookie)).Result().Cookies()[0]
+			b.ask("GET", "/watch", "", withSession(cookie))
+			deleted := c.nodes[at].ask("DELETE", "/api/v1/session", "", withSession(cookie)).Result().Cookies()[0]
 			if a.signedIn(cookie) || c.nodes[at].signedIn(cookie) || deleted.Name != cookie.Name || deleted.MaxAge >= 0 {
 				t.Errorf("still signed in after a sign-out on %s, which set %v", at, deleted)
 			}
@@ -126,9 +128,9 @@ func TestASignOutReachesAllNodes(t *testing.T) {
 func TestANewSessionEndsTheBrowsersEarlierOne(t *testing.T) {
 	inCluster(t, func(t *testing.T, _ *testCluster, a, b *testServer) {
 		earlier := a.admit("1")
-		answer := b.ask("POST", "/api/v1/session", fmt.Sprintf(`{"token":%q}`, b.tokens[Admin]), withCookie(earlier))
-		if cookies := answer.Result().Cookies(); a.signedIn(earlier) || len(cookies) != 2 || a.rights(cookies[1]) != "admin" {
-			t.Errorf("got the cookies %v; the earlier session has the rights %s", cookies, a.rights(earlier))
+		later := b.signIn(Admin, withSession(earlier))
+		if a.signedIn(earlier) || a.rights(later) != "admin" {
+			t.Errorf("the earlier session has the rights %s, and the later one %s", a.rights(earlier), a.rights(later))
 		}
 	})
 }
@@ -137,7 +139,7 @@ func TestUseOnAnyNodeCountsUntilTheSessionsTimeIsOver(t *testing.T) {
 	inCluster(t, func(t *testing.T, _ *testCluster, a, b *testServer) {
 		idle, clicking, watching := a.admit("1"), a.admit("2"), a.admit("3")
 		b.signedIn(idle)
-		b.ask("GET", "/watch", "", withCookie(watching))
+		b.ask("GET", "/watch", "", withSession(watching))
 		for range 2 {
 			pass(idleTime - time.Second)
 			if !b.signedIn(clicking) {
@@ -157,7 +159,7 @@ func TestUseOnAnyNodeCountsUntilTheSessionsTimeIsOver(t *testing.T) {
 func TestASessionEndsWithItsHome(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *testCluster, a, b *testServer) {
 		cookie := a.admit("1")
-		b.ask("GET", "/watch", "", withCookie(cookie))
+		b.ask("GET", "/watch", "", withSession(cookie))
 		c.frozen.Store(true)
 		pass(confirmTime + homeTime)
 		if !hasEnded(b.ended) {
@@ -179,7 +181,7 @@ func TestASessionEndsWithItsHome(t *testing.T) {
 func TestUnknownCookiesCostLittle(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *testCluster, a, b *testServer) {
 		for i := range maxMisses + 1 {
-			b.signedIn(&http.Cookie{Name: "ticketing-a", Value: fmt.Sprint(i)})
+			b.signedIn(&browser{Cookie: &http.Cookie{Name: "ticketing-a", Value: fmt.Sprint(i)}})
 		}
 		if len(b.access.misses) > maxMisses || len(b.access.sessions) > 0 {
 			t.Errorf("got %d misses and %d sessions", len(b.access.misses), len(b.access.sessions))
@@ -187,9 +189,9 @@ func TestUnknownCookiesCostLittle(t *testing.T) {
 
 		c.asked.Store(0)
 		c.frozen.Store(true)
-		b.signedIn(&http.Cookie{Name: "ticketing-stranger", Value: "x"})
+		b.signedIn(&browser{Cookie: &http.Cookie{Name: "ticketing-stranger", Value: "x"}})
 		for i := range 20 {
-			go b.signedIn(&http.Cookie{Name: "ticketing-a", Value: fmt.Sprint("new", i)})
+			go b.signedIn(&browser{Cookie: &http.Cookie{Name: "ticketing-a", Value: fmt.Sprint("new", i)}})
 		}
 		synctest.Wait()
 		if asked := c.asked.Load(); asked != maxQuestions {
@@ -214,7 +216,7 @@ func TestAUserOfTheProviderDisplacesOnlyOwnSessions(t *testing.T) {
 			t.Error("the wrong session has ended")
 		}
 		for i := range maxProviderSessions - maxSessions - 1 {
-			a.access.sessions[keyOf(fmt.Sprint(i))] = &session{person: &person{}, timer: time.NewTimer(0), ended: make(chan struct{})}
+			a.access.sessions[pair{cookie: fmt.Sprint(i)}.key()] = &session{person: &person{}, timer: time.NewTimer(0), ended: make(chan struct{})}
 		}
 		if a.admit("late") != nil || !a.signedIn(a.signIn(Admin)) {
 			t.Error("the limit must stop users of the provider, and only them")
@@ -228,14 +230,14 @@ func TestASignOutReachesTheHomeFromANodeThatRejectsTheSession(t *testing.T) {
 		c.frozen.Store(true)
 		b.signedIn(afterStall)
 		c.frozen.Store(false)
-		b.ask("DELETE", "/api/v1/session", "", withCookie(afterStall))
+		b.ask("DELETE", "/api/v1/session", "", withSession(afterStall))
 		if a.signedIn(afterStall) {
 			t.Error("a session survived its sign-out, because its home had just been slow")
 		}
 
 		withoutGrant := a.admit("2")
 		b.access.SetProvider(providerWith())
-		b.ask("DELETE", "/api/v1/session", "", withCookie(withoutGrant))
+		b.ask("DELETE", "/api/v1/session", "", withSession(withoutGrant))
 		if a.signedIn(withoutGrant) {
 			t.Error("a session survived its sign-out on a node without its grant")
 		}
@@ -246,7 +248,7 @@ func TestASignOutReachesTheHomeFromANodeThatRejectsTheSession(t *testing.T) {
 func TestManyCopiesTakeFewStreams(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *testCluster, a, b *testServer) {
 		for i := range 100 {
-			b.ask("GET", "/watch", "", withCookie(a.admit(fmt.Sprint(i))))
+			b.ask("GET", "/watch", "", withSession(a.admit(fmt.Sprint(i))))
 		}
 		c.asked.Store(0)
 		c.frozen.Store(true)

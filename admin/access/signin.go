@@ -17,7 +17,7 @@ import (
 // maxSignIn is the limit for the body of a sign-in request in bytes.
 const maxSignIn = 1 << 10
 
-// linkTime is how long the one-time link is valid. It is limited, because the log contains the link.
+// linkTime is how long the one-time link is valid. It is limited, because the link stays in a terminal's scrollback.
 const linkTime = 24 * time.Hour
 
 // localName is the name of a user on this machine whose real name is unknown.
@@ -50,7 +50,8 @@ type sessionForm struct {
 	Manages   Manages `json:"manages,omitzero"`
 	Identity  string  `json:"identity,omitempty"`
 	Via       string  `json:"via"`
-	ExpiresIn int64   `json:"expires_in_ms"` // when the session ends at the latest; 0 without a session
+	ExpiresIn int64   `json:"expires_in_ms"`    // when the session ends at the latest; 0 without a session
+	Secret    string  `json:"secret,omitempty"` // only in the answer to a sign-in; see pair
 }
 
 func (a *Access) show(w http.ResponseWriter, r *http.Request) {
@@ -86,6 +87,13 @@ func readSignIn(r *http.Request, limit int) ([]byte, *answer.Problem) {
 
 // signIn starts a session for a valid token, or for the code on an appliance's screen.
 func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
+	if isFromOlderPage(r) {
+		answer.Refuse(w, &answer.Problem{
+			Status: http.StatusBadRequest, Code: answer.BadRequest,
+			Message: "this page is from an older version of the server", Hint: "Reload the page, and sign in again.",
+		})
+		return
+	}
 	address := addressOf(r)
 	var form struct {
 		Token string `json:"token"`
@@ -112,7 +120,8 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 	if h == nil {
 		h = a.redeemCode(form.Token)
 	}
-	if h == nil || h.Role < Viewer || !a.begin(w, r, h) {
+	secret := a.begin(w, r, h)
+	if secret == "" {
 		if a.limiter.failed(address) {
 			tooMany(w)
 			return
@@ -128,6 +137,7 @@ func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
 	a.log.Info("signed in to the console", "user", h.Name, "role", h.Role.String(), "remote", address)
 	answer.JSON(w, sessionForm{
 		User: h.Name, Role: h.Role.String(), Manages: h.Manages, Via: ViaSession, ExpiresIn: sessionTime.Milliseconds(),
+		Secret: secret,
 	})
 }
 
@@ -142,12 +152,21 @@ func answerDone(w http.ResponseWriter) {
 	}{true})
 }
 
-// Link returns a new one-time sign-in link and invalidates the previous one. It returns "" if the
-// server has credentials or accepts connections from other machines.
+// OffersLinks reports whether users sign in with one-time links. They do if the server has no credentials, and only
+// this machine can connect.
+func (a *Access) OffersLinks() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.offersLinks()
+}
+
+func (a *Access) offersLinks() bool { return a.config.Local && len(a.config.Credentials) == 0 }
+
+// Link returns a new one-time sign-in link and invalidates the previous one. It returns "" unless OffersLinks.
 func (a *Access) Link(base string) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.config.Local || len(a.config.Credentials) > 0 {
+	if !a.offersLinks() {
 		return ""
 	}
 	a.code, a.codeEnds = rand.Text(), time.Now().Add(linkTime)
@@ -185,25 +204,24 @@ func (a *Access) followLink(w http.ResponseWriter, r *http.Request) {
 		return // HEAD: a link preview must not use up the link
 	}
 	address := addressOf(r)
-	if h := a.redeem(r.URL.Query().Get("code")); h == nil || !a.begin(w, r, h) {
-		if Of(r.Context()).Role != None { // the link was opened twice: its first use has already signed in this browser
-			toConsole(w, "")
-			return
-		}
+	h := a.redeem(r.URL.Query().Get("code"))
+	secret := a.begin(w, r, h)
+	if secret == "" {
 		if a.limiter.failed(address) {
 			tooMany(w)
 			return
 		}
-		toConsole(w, "#/signin") // the console explains that the link is invalid
+		toConsole(w, "#/signin") // the console explains that the link is invalid, unless it is signed in
 		return
 	}
 	a.log.Info("signed in to the console with the one-time link", "remote", address)
-	toConsole(w, "")
+	toConsole(w, "#/signin?secret="+secret) // a browser sends a fragment to no server
 }
 
 // toConsole redirects to a page of the console. The address is relative, because a reverse proxy may
 // serve the console under a path. http.Redirect would make it absolute.
 func toConsole(w http.ResponseWriter, page string) {
+	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Location", "./"+page)
 	w.WriteHeader(http.StatusSeeOther)
 }

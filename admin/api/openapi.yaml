@@ -35,6 +35,7 @@ servers:
 security:
   - bearer: []
   - session: []
+    sessionSecret: []
 paths:
   /node:
     get:
@@ -1690,7 +1691,7 @@ paths:
               schema: {$ref: "#/components/schemas/Session"}
         default: {$ref: "#/components/responses/Problem"}
     post:
-      summary: "Sign in with an admin token and set a session cookie"
+      summary: "Sign in with an admin token, set a session cookie, and get the session's secret"
       x-role: none
       x-node: local
       security: []
@@ -1814,7 +1815,7 @@ paths:
           in: query
           required: true
           schema: {type: string}
-          description: "SHA-256 of the cookie, in hexadecimal"
+          description: "SHA-256 of the cookie followed by the secret, in hexadecimal"
       responses:
         "200":
           description: "the session, in a format that can change between versions"
@@ -1831,7 +1832,7 @@ paths:
           in: query
           required: true
           schema: {type: string}
-          description: "SHA-256 of the cookie, in hexadecimal"
+          description: "SHA-256 of the cookie followed by the secret, in hexadecimal"
       responses:
         "200":
           description: "OK"
@@ -3262,6 +3263,13 @@ components:
       in: cookie
       name: __Host-ticketing
       description: "session cookie of a browser; its name ends in the node id or port"
+    sessionSecret:
+      type: apiKey
+      in: header
+      name: Ticketing-Session
+      description: >-
+        the `secret` from the sign-in, without which the cookie is ignored; a WebSocket can offer the subprotocol
+        `ticketing.session.SECRET` instead
   responses:
     Problem:
       description: error
@@ -3827,6 +3835,9 @@ components:
         fresh:
           type: boolean
           description: "true if the prompt was `login`, and the provider has proved a sign-in from the last five minutes"
+        secret:
+          type: string
+          description: "the value for the header `Ticketing-Session`, if the outcome is `signed_in`"
     Claims:
       type: object
       description: "what the identity provider sent about a user"
@@ -3867,6 +3878,9 @@ components:
           description: "issuer and subject of a provider's user"
         via: {type: string}
         expires_in_ms: {type: integer}
+        secret:
+          type: string
+          description: "the value for the header `Ticketing-Session`; only in the response to a sign-in"
     Node:
       type: object
       patternProperties:

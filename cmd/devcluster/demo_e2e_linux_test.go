@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -122,9 +123,12 @@ func TestDemoNeverKillsTheConsole(t *testing.T) {
 	}
 	jar, _ := cookiejar.New(nil) // never fails
 	browser := &http.Client{Jar: jar, Timeout: testenv.Patience}
+	var session struct{ Secret string }
 	visit := func(url string) {
 		t.Helper()
-		answer, err := browser.Get(url)
+		request, _ := http.NewRequest(http.MethodGet, url, nil) // the URL is valid
+		request.Header.Set("Ticketing-Session", session.Secret)
+		answer, err := browser.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +143,10 @@ func TestDemoNeverKillsTheConsole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer.Body.Close()
+	defer answer.Body.Close()
+	if err := json.NewDecoder(answer.Body).Decode(&session); err != nil {
+		t.Fatal(err)
+	}
 	visit(base + "/api/v1/session")
 
 	configs, _ := filepath.Glob(filepath.Join(d.temporary, "*", "nodes", console, "ticketing.toml")) // the pattern is valid

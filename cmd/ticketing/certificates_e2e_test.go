@@ -100,7 +100,7 @@ func noVariables(string) (string, bool) { return "", false }
 
 func (c *agingCluster) start(id string) {
 	node, err := instance.Start(context.Background(), instance.Config{
-		Node: c.config(id), Env: noVariables, Stdout: io.Discard, Level: new(slog.LevelVar),
+		Node: c.config(id), Env: noVariables, Level: new(slog.LevelVar),
 		Logger: slog.New(slog.NewTextHandler(&c.log, nil)).With("at", id),
 	})
 	c.check(err)

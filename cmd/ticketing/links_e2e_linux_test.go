@@ -41,7 +41,7 @@ func wantLinksOpen(t *testing.T, output string) {
 
 func TestPrintedLinksOpen(t *testing.T) {
 	t.Parallel()
-	s, env := clitest.ConsoleServer(t)
+	s, env := clitest.ConsoleServer(t, "--print-link")
 	wantLinksOpen(t, s.AwaitStdout("/signin"))
 	wantLinksOpen(t, s.AwaitLog("serving console"))
 	wantLinksOpen(t, clitest.Run(t, env, "admin", "link").Stdout)

@@ -55,14 +55,14 @@ crontab -u alice - <<'END'` + "\n" + existingCrontab + "END")
 	}
 
 	cookies := filepath.Join(t.TempDir(), "cookies")
-	browse := func(url string) string {
+	browse := func(url, option, value string) string {
 		return tool(t, "nsenter", "--target", m.pid, "--net", "curl", "--silent", "--show-error", "--fail", "--noproxy", "*",
-			"--cookie", cookies, "--cookie-jar", cookies, url)
+			"--cookie", cookies, "--cookie-jar", cookies, option, value, url)
 	}
-	browse(link[0])
+	_, secret, _ := strings.Cut(browse(link[0], "--write-out", "%header{location}"), "secret=")
 	jobsPage := func() (byProgram map[string]jobs.Job) {
 		var list jobs.List
-		err := json.Unmarshal([]byte(browse(link[1]+"/api/v1/jobs")), &list)
+		err := json.Unmarshal([]byte(browse(link[1]+"/api/v1/jobs", "--header", "Ticketing-Session: "+secret)), &list)
 		if err != nil {
 			t.Fatal(err)
 		}

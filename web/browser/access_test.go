@@ -7,7 +7,7 @@ import (
 
 // The server's one-time link signs in only the first user who opens it.
 func TestOneTimeLinkWorksOnce(t *testing.T) {
-	s := startAlone(t)
+	s := startAlone(t, "--print-link")
 	link := signInLink(t, s)
 	w := openTab(t)
 	w.open(link)
@@ -16,6 +16,9 @@ func TestOneTimeLinkWorksOnce(t *testing.T) {
 	if at := eval[string](w, "location.href"); at != s.AdminURL+"/" {
 		t.Errorf("address after sign-in: got %s, want the overview", at)
 	}
+	again := w.another()
+	again.open(link)
+	again.await("document.querySelector('.frame[data-feed=open]') && location.hash === ''")
 	other := openTab(t)
 	other.expects("/api/v1/session")
 	other.open(link)
@@ -37,7 +40,7 @@ func TestViewerHasNoActions(t *testing.T) {
 	}
 	w.to("/audit")
 	w.awaitText("You need the operator role to see who performed an action")
-	if status := awaitPromise(w, `fetch('/api/v1/actions/force-release', {method: 'POST', body: JSON.stringify({key: 'held', token: '1', reason: 'x'})}).then((r) => r.status)`); status != 403 {
+	if status := awaitPromise(w, fetchInSession+`('/api/v1/actions/force-release', {method: 'POST', body: JSON.stringify({key: 'held', token: '1', reason: 'x'})}).then((r) => r.status)`); status != 403 {
 		t.Errorf("action by a viewer: got status %d, want 403", status)
 	}
 }
@@ -49,7 +52,7 @@ func TestSignOut(t *testing.T) {
 	w.signIn(s, tokens["operator"])
 	w.button("Sign out")
 	w.await(`document.querySelector('input[name="token"]')`)
-	if status := awaitPromise(w, `fetch('/api/v1/node').then((r) => r.status)`); status != 401 {
+	if status := awaitPromise(w, fetchInSession+`('/api/v1/node').then((r) => r.status)`); status != 401 {
 		t.Errorf("request after sign-out: got status %d, want 401", status)
 	}
 	w.expects("/api/v1/")

@@ -189,7 +189,7 @@ func TestConsoleCreatesBundleForAdmins(t *testing.T) {
 	viewer.to("/deploy")
 	viewer.awaitText("Only users with the admin role can create keys and tokens")
 	viewer.expects("403")
-	if status := awaitPromise(viewer, `fetch('/api/v1/deploy/bundle', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{"spec":{"name":"x"},"reason":"y"}'}).then((r) => r.status)`); status != 403 {
+	if status := awaitPromise(viewer, fetchInSession+`('/api/v1/deploy/bundle', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{"spec":{"name":"x"},"reason":"y"}'}).then((r) => r.status)`); status != 403 {
 		t.Errorf("bundle for a viewer: got status %d, want 403", status)
 	}
 }

@@ -185,7 +185,7 @@ func TestSignInThroughARealProvider(t *testing.T) {
 	const everyNode = `(async () => {
 		const nodes = new Set();
 		while (nodes.size < 3) {
-			const answer = await fetch('api/v1/node');
+			const answer = await ` + fetchInSession + `('api/v1/node');
 			if (!answer.ok) return answer.status;
 			nodes.add((await answer.json()).id);
 		}
@@ -200,7 +200,7 @@ func TestSignInThroughARealProvider(t *testing.T) {
 	type line struct{ User, Node string }
 	var audit struct{ Lines []line }
 	testenv.Await(t, "a follower forwards the action", func() bool {
-		awaitPromise(w, `fetch('api/v1/actions/force-release', {method: 'POST',
+		awaitPromise(w, fetchInSession+`('api/v1/actions/force-release', {method: 'POST',
 			body: JSON.stringify({key: 'billing/nightly', token: '1', reason: 'a test'})}).then((r) => r.status)`)
 		err := get(c.Nodes[0], c.tokens["admin"], "/audit", &audit)
 		return err == nil && slices.ContainsFunc(audit.Lines, func(l line) bool { return l.Node != "" })

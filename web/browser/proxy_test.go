@@ -176,7 +176,7 @@ func TestTheRecipeWorksWithTheTLSOfABundle(t *testing.T) {
 }
 
 func TestConsoleWorksUnderAPathOfNginx(t *testing.T) {
-	s := startAlone(t)
+	s := startAlone(t, "--print-link")
 	console := startNginx(t, s)
 	w := openTab(t)
 	w.open(strings.Replace(signInLink(t, s), s.AdminURL+"/", console, 1))
@@ -203,10 +203,9 @@ func TestRejectedWebSocketShowsItsReason(t *testing.T) {
 	s := c.Follower()
 	w := openTab(t)
 	w.expects("/api/v1/feed")
-	w.signIn(s, c.tokens["viewer"]) // cookies ignore the port
-	w.open(startNginx(t, s, "proxy_set_header Upgrade"))
+	w.signInAt(startNginx(t, s, "proxy_set_header Upgrade"), c.tokens["viewer"])
 	w.awaitText("forward the Upgrade and Connection headers")
-	w.open(startNginx(t, s, "proxy_set_header Host"))
+	w.signInAt(startNginx(t, s, "proxy_set_header Host"), c.tokens["viewer"])
 	w.awaitText(fmt.Sprintf("the server received the host %q", s.Admin))
 	w.awaitText("proxy_set_header Host $http_host")
 	s.AwaitLog("console WebSocket rejected")

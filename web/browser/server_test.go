@@ -128,7 +128,7 @@ func awaitPrinted(t testing.TB, p *testcluster.Process, pattern string) (found s
 	return found
 }
 
-// signInLink returns the one-time sign-in link that a server has printed.
+// signInLink returns the one-time sign-in link that a server with --print-link has printed.
 func signInLink(t testing.TB, s *testcluster.Node) string {
 	t.Helper()
 	return awaitPrinted(t, s.Process, `http://\S+/signin\?\S+`)

@@ -150,7 +150,7 @@ func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	p.await(`!document.querySelector('.settings').innerText.includes('no record')`)
 
 	t.Log("the page's data contains no secret")
-	p.do(evaluate(`fetch('api/v1/settings').then((r) => r.text()).then((text) => { window.answer = text; })`))
+	p.do(evaluate(fetchInSession + `('api/v1/settings').then((r) => r.text()).then((text) => { window.answer = text; })`))
 	p.await("window.answer?.includes('chat')")
 	for _, secret := range []string{token, receiverSecret, readSecret(t, c.bundle, "clients/app/token"), "sha256"} {
 		if answer := eval[string](b, "answer"); strings.Contains(answer, secret) {

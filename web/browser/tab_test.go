@@ -234,12 +234,24 @@ const (
 // signIn opens the console of a server and signs in with the form.
 func (b *tab) signIn(s *testcluster.Node, token string) {
 	b.t.Helper()
-	b.expects("/api/v1/session") // the first request fails without a session
-	b.open(s.AdminURL + "/")
-	b.fill(`input[name="token"]`, token)
-	b.click(`button[type="submit"]`)
+	b.signInAt(s.AdminURL+"/", token)
 	b.await("document.querySelector('.frame[data-feed=open]')")
 }
+
+// signInAt opens a console and submits its form.
+func (b *tab) signInAt(console, token string) {
+	b.t.Helper()
+	b.expects("/api/v1/session") // the first request fails without a session
+	b.open(console)
+	b.fill(`input[name="token"]`, token)
+	b.click(`button[type="submit"]`)
+}
+
+// fetchInSession is a JavaScript function like fetch, which adds the session's secret as the console does.
+const fetchInSession = `(async (address, init = {}) => {
+	const { readSecret } = await import(new URL('js/signin/secret.js', location.href));
+	return fetch(address, {...init, headers: {...init.headers, 'Ticketing-Session': readSecret()}});
+})`
 
 // to opens a page of the console.
 func (b *tab) to(path string) {

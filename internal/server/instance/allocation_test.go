@@ -8,7 +8,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
-	"io"
 	"log/slog"
 	"net"
 	"testing"
@@ -32,7 +31,7 @@ func connectToDefaults(tb testing.TB) *pairClient {
 	cfg.Listen, cfg.Admin.Listen = "127.0.0.1:0", "127.0.0.1:0"
 	noEnv := func(string) (string, bool) { return "", false }
 	i, err := Start(tb.Context(), Config{
-		Node: cfg, Env: noEnv, Stdout: io.Discard, Logger: slog.New(slog.DiscardHandler), Level: new(slog.LevelVar),
+		Node: cfg, Env: noEnv, Logger: slog.New(slog.DiscardHandler), Level: new(slog.LevelVar),
 	})
 	if err != nil {
 		tb.Fatal(err)

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -57,14 +56,13 @@ type console struct {
 	stopWatching context.CancelFunc
 }
 
-// startConsole starts the console. It returns a one-time sign-in link, or "" if credentials are
-// configured. If the default admin address is in use, the server continues without a console: its
+// startConsole starts the console. If the default admin address is in use, the server continues without a console: its
 // locks matter more, and commands can still manage the server.
-func startConsole(ctx context.Context, i *Instance) (c *console, link string, err error) {
+func startConsole(ctx context.Context, i *Instance) (*console, error) {
 	cfg := &i.Node
 	choice, err := nodeconfig.ConsoleCertificates(cfg, i.FromBundle)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	var tlsConfig *tls.Config
 	if choice != nil {
@@ -72,11 +70,11 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	}
 	credentials, err := nodeconfig.Credentials(cfg)
 	if err != nil {
-		return nil, "", fmt.Errorf("admin.credentials_file: %w", err)
+		return nil, fmt.Errorf("admin.credentials_file: %w", err)
 	}
 	provider, err := providerOf(cfg, i.Outbound)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	ln, err := admin.Listen(ctx, cfg.Admin.Listen, tlsConfig != nil && len(credentials) > 0)
 	addr := cfg.Admin.Listen
@@ -84,11 +82,11 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	case err == nil:
 		addr = ln.Addr().String()
 	case cfg.AdminChosen() || cfg.Admin.CredentialsFile != "" || provider != nil:
-		return nil, "", err
+		return nil, err
 	default:
 		i.Logger.Warn("cannot serve the console, metrics and health checks", "error", err)
 	}
-	c = &console{log: i.Logger, addr: addr, events: i.stores.Events, fromBundle: i.FromBundle}
+	c := &console{log: i.Logger, addr: addr, events: i.stores.Events, fromBundle: i.FromBundle}
 	c.logManages(cfg, credentials)
 	c.openAudit(cfg, i.Env)
 	local := loopback.Is(addr)
@@ -104,7 +102,7 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 	c.build(i)
 	c.serveCommands(ctx, i, addr)
 	if ln == nil {
-		return c, "", nil
+		return c, nil
 	}
 	c.admin = admin.New(admin.Config{
 		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Caveat: i.expiredCaveat, Access: c.access, API: c.forward.Handler(c.handler()),
@@ -116,9 +114,19 @@ func startConsole(ctx context.Context, i *Instance) (c *console, link string, er
 			c.log.Error("admin server failed: console, metrics and health checks are unavailable", "error", err)
 		}
 	})
-	first := c.access.Link(base) // before the log, or it could invalidate a link that a script has asked for
+	link := ""
+	if i.Links != nil {
+		link = c.access.Link(base) // before the log, or it could invalidate a link that a script has asked for
+	}
 	i.Logger.Info("serving console, metrics and health checks", "console", base+"/", "metrics", base+"/metrics")
-	return c, first, nil
+	switch {
+	case link != "":
+		fmt.Fprintf(i.Links, "\n  Sign in to the console with this one-time link:\n\n    %s\n\n", link)
+	case c.access.OffersLinks():
+		i.Logger.Info("to get a sign-in link for the console, run this command here as root or as the server's user",
+			"command", "ticketing admin link --admin "+base)
+	}
+	return c, nil
 }
 
 // openAudit opens the audit log. If that fails, the console is read-only, and each action tries to
@@ -355,12 +363,4 @@ func consoleHosts(cfg *config.Config, choice *certs.Choice) []string {
 		hosts = append(hosts, certs.Served(choice.Own).DNSNames...)
 	}
 	return hosts
-}
-
-// printLink prints the one-time sign-in link. It goes to standard output and not to the log, because
-// logs are stored and sent to other machines.
-func printLink(w io.Writer, link string) {
-	if link != "" {
-		fmt.Fprintf(w, "\n  Sign in to the console with this one-time link:\n\n    %s\n\n", link)
-	}
 }

@@ -53,7 +53,7 @@ type Config struct {
 	Update    func(io.Reader) error // receives updates on an appliance; nil elsewhere
 	Appliance api.Appliance         // nil elsewhere
 	Env       func(string) (string, bool)
-	Stdout    io.Writer // receives the one-time sign-in link
+	Links     io.Writer // receives the one-time sign-in link; nil if none may be printed
 	Traces    io.Writer // receives the traces of the exporter "console"; it may block, or be nil
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
@@ -176,12 +176,11 @@ func (i *Instance) watch(ctx context.Context) error {
 		sources.Replica = i.replicaMetrics
 	}
 	i.telemetry.Watch(sources)
-	c, link, err := startConsole(ctx, i)
+	c, err := startConsole(ctx, i)
 	if err != nil {
 		return err
 	}
 	i.console = c
-	printLink(i.Stdout, link)
 	return i.startWebhook()
 }
 

@@ -2,7 +2,6 @@ package instance
 
 import (
 	"context"
-	"io"
 	"log/slog"
 	"testing"
 	"time"
@@ -18,7 +17,7 @@ func TestAPlannedRestartIsNoExpiredLock(t *testing.T) {
 	cfg := config.Default()
 	cfg.Listen, cfg.Admin.Listen = "127.0.0.1:0", "127.0.0.1:0"
 	noEnv := func(string) (string, bool) { return "", false }
-	i, err := Start(t.Context(), Config{Node: cfg, Env: noEnv, Stdout: io.Discard, Logger: slog.New(slog.DiscardHandler), Level: new(slog.LevelVar)})
+	i, err := Start(t.Context(), Config{Node: cfg, Env: noEnv, Logger: slog.New(slog.DiscardHandler), Level: new(slog.LevelVar)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,5 @@
 // Requests to the server, except for the feed.
+import { keepSecret, readSecret } from './signin/secret.js';
 
 /** The error of a failed request, with the server's message and hint. */
 export class Problem extends Error {
@@ -23,6 +24,8 @@ const answerTime = 20000,
   uploadTime = 600000,
   silenceTime = 140000;
 
+const secretHeader = 'Ticketing-Session';
+
 const unreachable = { code: 'unreachable', message: 'the server is unreachable', hint: 'Retrying automatically.' };
 const unanswered = {
   code: 'unanswered',
@@ -38,6 +41,7 @@ const unanswered = {
  */
 async function ask(method, path, read, body, { headers, signal } = {}) {
   signal ??= AbortSignal.timeout(body instanceof Blob ? uploadTime : answerTime);
+  headers = { [secretHeader]: readSecret(), ...headers };
   /** @type {RequestInit} */
   const init = { method, headers, credentials: 'same-origin', cache: 'no-store', signal };
   if (body instanceof Blob) {
@@ -184,6 +188,34 @@ export async function probeFeed() {
   return new Problem(0, { code: 'no_feed', message: `no live updates: ${message}`, hint });
 }
 
+/**
+ * Posts a request that may begin a session, and keeps the session's secret.
+ * @param {'/session' | '/session/provider/finish'} path @param {object} body
+ * @returns {Promise<unknown>}
+ */
+export async function signIn(path, body) {
+  const answer = await ask('POST', path, (r) => r.json(), body);
+  const hasBegun = path === '/session' || answer.outcome === 'signed_in';
+  if (hasBegun) keepSecret(answer.secret);
+  return answer;
+}
+
+/**
+ * Keeps a secret if it belongs to a session, and reports whether it does. Anybody can write a wrong one into a link.
+ * @param {string} secret
+ */
+export async function adoptSecret(secret) {
+  try {
+    await ask('GET', '/session', () => {}, undefined, { headers: { [secretHeader]: secret } });
+  } catch (err) {
+    if (!(err instanceof Problem)) throw err;
+    return false;
+  }
+  keepSecret(secret);
+  return true;
+}
+
 export async function signOut() {
   await ask('DELETE', '/session', () => {});
+  keepSecret();
 }

@@ -13,6 +13,7 @@ import { Rail, currentPlace } from './navigation.js';
 import { PageFilter } from './search.js';
 import { TeamFilter, awaitsTeam } from './team.js';
 import { OutcomeDialog, unreadOutcome } from './settings/change.js';
+import { returnFromLink } from './signin/link.js';
 import { returnFromProvider, stopAutomaticSignIn } from './signin/provider.js';
 import { SignIn } from './pages/signin.js';
 
@@ -98,7 +99,7 @@ function App() {
   const [help, setHelp] = useState(false);
   useEffect(() => {
     onHelp(() => setHelp(true));
-    returnFromProvider().then(loadSession);
+    returnFromLink().then(returnFromProvider).then(loadSession);
   }, []);
   if (session.value === undefined) return html`<div class="loading" role="status">Connecting to the server…</div>`;
   if (session.value === null) return html`<${SignIn}/>`;

@@ -3,6 +3,7 @@ import { signal, computed } from '../vendor/signals.mjs';
 import { Feed, protocols } from './feed.js';
 import { get, probeFeed, Problem } from './api.js';
 import { chosenRange, incidentParams, rangeNames } from './parts/range.js';
+import { secretProtocol } from './signin/secret.js';
 
 /** @typedef {{user: string, role: string, manages?: string[], identity?: string, via: string, expires_in_ms: number}} Session */
 
@@ -51,7 +52,7 @@ export const feed = new Feed(
     open: () => {
       const at = new URL('api/v1/feed', location.href);
       at.protocol = at.protocol === 'https:' ? 'wss:' : 'ws:';
-      return new WebSocket(at, protocols);
+      return new WebSocket(at, [...protocols, secretProtocol()]);
     },
     now: () => performance.now(),
     random: () => Math.random(),

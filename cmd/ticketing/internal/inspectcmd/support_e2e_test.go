@@ -22,7 +22,7 @@ func TestSupportArchiveHasNoSecrets(t *testing.T) {
 		"OTEL_EXPORTER_OTLP_ENDPOINT=http://user:" + header + "@127.0.0.1:1/" + header,
 	}
 	tokens := clitest.WriteFile(t, "tokens", "web "+tokenInFile+"\n")
-	s := clitest.StartServerWith(t, variables, "--client-tokens-file", tokens, "--trace-sample-ratio", "1")
+	s := clitest.StartServerWith(t, variables, "--client-tokens-file", tokens, "--trace-sample-ratio", "1", "--print-link")
 	env := s.Env("TICKETING_TOKEN=" + tokenInFile)
 	clitest.AcquireToken(t, env, "order-42")
 	clitest.AcquireToken(t, env, tokenInFile) // an argument in the wrong place

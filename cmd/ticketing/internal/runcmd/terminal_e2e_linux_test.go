@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -29,7 +27,7 @@ type terminalSession struct {
 // environment.
 func onTerminal(t *testing.T, s clitest.Service, shell ...string) *terminalSession {
 	t.Helper()
-	keys, screen := openTerminal(t)
+	keys, screen := clitest.OpenTerminal(t)
 	folder := t.TempDir()
 	if err := os.Symlink(clitest.Binary, filepath.Join(folder, "ticketing")); err != nil {
 		t.Fatal(err)
@@ -44,27 +42,6 @@ func onTerminal(t *testing.T, s clitest.Service, shell ...string) *terminalSessi
 	ts := &terminalSession{t: t, keys: keys}
 	go ts.watch()
 	return ts
-}
-
-// openTerminal creates a terminal and returns the side of the user and the side of the programs.
-func openTerminal(t *testing.T) (person, programs *os.File) {
-	t.Helper()
-	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Skipf("needs terminals: %v", err)
-	}
-	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
-		t.Fatal(err)
-	}
-	n, err := unix.IoctlGetInt(int(person.Fd()), unix.TIOCGPTN)
-	if err != nil {
-		t.Fatal(err)
-	}
-	programs, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", n), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return person, programs
 }
 
 func (ts *terminalSession) watch() {

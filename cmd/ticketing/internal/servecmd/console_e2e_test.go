@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -36,15 +35,6 @@ func TestStatusOfAServerWithoutCredentials(t *testing.T) {
 	s.Stop()
 	if list, err := os.ReadDir(sockets); err != nil || len(list) != 0 {
 		t.Errorf("stopped server: got files %v, %v, want none", list, err)
-	}
-}
-
-// The sign-in link is printed only to standard output, because logs are stored and sent to other machines.
-func TestSignInLinkIsNotLogged(t *testing.T) {
-	t.Parallel()
-	s, _ := clitest.ConsoleServer(t)
-	if link := regexp.MustCompile(`signin\?code=\w+`).FindString(s.Log()); link != "" {
-		t.Errorf("the log contains %s", link)
 	}
 }
 

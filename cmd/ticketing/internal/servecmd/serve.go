@@ -44,6 +44,7 @@ const drainTime = 15 * time.Second
 
 func newServe(p *cli.Program) *cobra.Command {
 	var file string
+	var printLink bool
 	cmd := &cobra.Command{
 		Use:               "serve",
 		Short:             "Run the lock server",
@@ -52,7 +53,7 @@ func newServe(p *cli.Program) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			stderr := logqueue.New(p.Stderr)
 			p.Stderr, p.AtExit = stderr, stderr.Close // the message of a failure must neither overtake the log nor hang
-			return serve(cmd.Context(), p, stderr, config.Sources{
+			return serve(cmd.Context(), p, stderr, printLink, config.Sources{
 				File:  file,
 				Env:   p.LookupEnv,
 				Flags: cli.GivenFlags(cmd.Flags()),
@@ -61,6 +62,8 @@ func newServe(p *cli.Program) *cobra.Command {
 	}
 	cmd.Flags().SortFlags = false
 	cli.TextVar(cmd.Flags(), &file, "config", "FILE", "configuration file in TOML format")
+	cmd.Flags().BoolVar(&printLink, "print-link", false,
+		"print the console's one-time sign-in link even if the output may be stored, as in a pipe or a container")
 	AddKeyFlags(cmd.Flags())
 	return cmd
 }
@@ -81,14 +84,18 @@ func AddKeyFlags(fs *pflag.FlagSet) {
 }
 
 // serve runs a server until it receives TERM or INT, or until it fails.
-func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, sources config.Sources) error {
+func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, printLink bool, sources config.Sources) error {
 	received := make(chan os.Signal, signals.Queue)
 	// There is no signal.Stop: while the process exits, a second signal would otherwise kill it and
 	// change the exit code.
 	signal.Notify(received, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	signals.SurvivePipes() // keep the locks even if nothing reads the log
-	links := logqueue.New(p.Stdout)
-	defer links.Close()
+	var links io.Writer
+	if printLink || isUnloggedTerminal(p.Stdout) {
+		queue := logqueue.New(p.Stdout)
+		defer queue.Close()
+		links = queue
+	}
 	collectorErr := setCollectorVariables(p, sources.File)
 	_, hasOwnGCPercent := p.LookupEnv("GOGC")
 	if !hasOwnGCPercent {
@@ -120,13 +127,14 @@ func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, sources 
 // serving is one run of a server. A restart after "ticketing apply" begins another one in the same process, so it
 // needs no supervisor, and the same program runs again.
 type serving struct {
-	version       string
-	stdout        io.Writer
-	links, stderr *logqueue.Queue // links leads to stdout
-	unknownEnv    config.Warnings
-	sources       config.Sources
-	storage       *storage
-	received      <-chan os.Signal
+	version    string
+	stdout     io.Writer
+	links      io.Writer // leads to stdout; nil if no sign-in link may be printed
+	stderr     *logqueue.Queue
+	unknownEnv config.Warnings
+	sources    config.Sources
+	storage    *storage
+	received   <-chan os.Signal
 
 	files  *nodeconfig.Manager
 	server *instance.Instance
@@ -137,7 +145,7 @@ type serving struct {
 func (s *serving) start(ctx context.Context) error {
 	c := instance.Config{
 		File: s.sources.File, Version: s.version, Revision: cli.Revision(), Generator: bundles.NewGenerator(s.version), Update: appliance.Updates(s.version),
-		Env: s.sources.Env, Stdout: s.links, Traces: s.stdout, Level: new(slog.LevelVar),
+		Env: s.sources.Env, Links: s.links, Traces: s.stdout, Level: new(slog.LevelVar),
 	}
 	if abs, err := filepath.Abs(c.File); err == nil && c.File != "" {
 		c.File = abs

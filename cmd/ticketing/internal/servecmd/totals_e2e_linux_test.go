@@ -61,12 +61,18 @@ func awaitCopiedTotals(c *clitest.Cluster, n *testcluster.Node, texts ...string)
 	c.T.Helper()
 	jar, _ := cookiejar.New(nil)
 	browser := &http.Client{Timeout: testenv.Patience, Jar: jar}
+	secret := ""
 	read := func(link string) string {
-		answer, err := browser.Get(link)
+		request, _ := http.NewRequest(http.MethodGet, link, nil) // the URL is valid
+		request.Header.Set("Ticketing-Session", secret)
+		answer, err := browser.Do(request)
 		if err != nil {
 			c.T.Fatal(err)
 		}
 		defer answer.Body.Close()
+		if given, isSignIn := strings.CutPrefix(answer.Request.URL.Fragment, "/signin?secret="); isSignIn {
+			secret = given
+		}
 		body, _ := io.ReadAll(answer.Body)
 		return string(body)
 	}

@@ -1,7 +1,7 @@
 // The page for a browser without a session: the identity provider, if there is one, and the form for a token or code.
 import { useState, useEffect } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
-import { get, post, Problem } from '../api.js';
+import { get, Problem, signIn } from '../api.js';
 import { Explain } from '../explain.js';
 import { currentPage, loadSession } from '../state.js';
 import { NoGrant } from '../signin/no-grant.js';
@@ -57,7 +57,7 @@ function CredentialForm({ isSecond, wantsCode }) {
   const submit = async (event) => {
     event.preventDefault();
     try {
-      await post('/session', { token: token.trim() });
+      await signIn('/session', { token: token.trim() });
       if (isSecond) stopAutomaticSignIn();
       if (currentPage().path === '/signin') location.hash = '#/';
       await loadSession();
@@ -101,8 +101,7 @@ export function SignIn() {
     This sign-in link has expired or was already used. <small>To get a new one, run ticketing admin link on the server.</small>
   </div>`;
   const aboutLinks = html`<p class="muted">
-    A server without admin tokens prints a one-time sign-in link when it starts,
-    and <code>ticketing admin link</code> prints a new one.
+    If the server has no admin tokens, run <code>ticketing admin link</code> on its host to get a one-time sign-in link.
   </p>`;
   return html`<main class="signin" id="main">
     ${brand} ${currentPage().path === '/signin' && usedLink}

@@ -1,6 +1,6 @@
 // The sign-in through an identity provider: the way there, and the way back to the page that the user wanted.
 import { signal } from '../../vendor/signals.mjs';
-import { post, Problem } from '../api.js';
+import { post, Problem, signIn } from '../api.js';
 import { loadSession, notify, route, session } from '../state.js';
 import { maySignInAutomatically, recentAutomatic } from './automatic.js';
 
@@ -42,7 +42,7 @@ function changeTrip(change) {
   }
 }
 
-// The choice is a cookie, because it must apply wherever the session does. Cookies ignore ports, unlike localStorage.
+// The choice is a cookie, so that it applies to all nodes on one host. Cookies ignore ports, unlike localStorage.
 // It is not strict, because it must be readable in a page that the provider or a notification has opened.
 const choiceCookie = 'ticketing.automatic=';
 const choiceSeconds = 365 * 24 * 3600;
@@ -121,7 +121,7 @@ export async function returnFromProvider() {
   const answer = location.hash.slice(callback.length);
   showPage(readTrip()?.page ?? '');
   try {
-    const finished = await post('/session/provider/finish', { answer });
+    const finished = await signIn('/session/provider/finish', { answer });
     const { outcome, sent, fresh } = /** @type {Api.SignInOutcome} */ (finished);
     progress.value = { sent };
     if (outcome !== 'signed_in') return;
