@@ -54,6 +54,9 @@ var (
 	// ErrJobsFull means that the server has reached its limit of jobs, and can't record a new one. Hold didn't call
 	// work.
 	ErrJobsFull = errors.New("too many jobs")
+	// ErrNoTakeover means that "ticketing run" had to stop a run for the same scheduled time or period, which must not be
+	// repeated without HoldOptions.Again. For example, its work may still be running. Hold didn't call work.
+	ErrNoTakeover = errors.New("no takeover")
 	// ErrDenied means that the key's namespace doesn't allow the request for this client token.
 	ErrDenied = errors.New("denied")
 	// ErrOverQuota means that the key's namespace has reached its limit of locks or waiters. The lock
@@ -161,6 +164,7 @@ var codeKinds = map[string]error{
 	wire.CodeSchedule:    ErrSchedule,
 	wire.CodeClock:       ErrClock,
 	wire.CodeJobsFull:    ErrJobsFull,
+	wire.CodeNoTakeover:  ErrNoTakeover,
 	wire.CodeCrowded:     errCrowded,
 }
 

@@ -180,7 +180,7 @@ type HoldOptions struct {
 //	ErrConfig                  the configuration works with no server, or leads to two clusters
 //	ErrUnsupported             the server can't provide one of the options
 //	ErrDenied, ErrOverQuota    the key's namespace rejects the acquire
-//	ErrSchedule, ErrZone, ErrClock, ErrJobsFull
+//	ErrSchedule, ErrZone, ErrClock, ErrJobsFull, ErrNoTakeover
 //	ErrInvalidKey, ErrInvalidOptions, ErrUnsupportedDuration, ErrClosed
 func (b *Broker) Hold(ctx context.Context, keys []string, options HoldOptions, work func(ctx context.Context, locks []*Ticket) error) (err error) {
 	h, err := newHolder(b, keys, options)

@@ -43,8 +43,9 @@ type ReleaseOptions struct {
 func (o ReleaseOptions) check(key string, shared bool) error {
 	f := checkCooldown("Cooldown", o.Cooldown)
 	takesCode := o.Outcome == Succeeded || o.Outcome == Failed || o.Outcome == Signalled || o.Outcome == Interrupted
+	barsTakeover := o.Outcome == TimedOut && (o.Code == wire.ExitRemoteWork || o.Code == wire.ExitStoppedChildren)
 	switch {
-	case o.Outcome > Interrupted || o.Code != 0 && !takesCode:
+	case o.Outcome > Interrupted || o.Code != 0 && !takesCode && !barsTakeover:
 		f = invalidOptions("unknown Outcome, or a Code without Succeeded, Failed, Signalled or Interrupted")
 	case shared && o.Cooldown > 0:
 		f = invalidOptions("Cooldown needs an exclusive lock")

@@ -69,6 +69,7 @@ var outcomes = []struct {
 	{ErrClock, "clock", true},
 	{ErrSchedule, "schedule", true},
 	{ErrJobsFull, "jobs_full", true},
+	{ErrNoTakeover, "no_takeover", true},
 	{ErrBusy, "busy", false},
 	{ErrCancelled, "cancelled", false},
 	{ErrInsufficientLease, "insufficient_lease", false},

@@ -720,6 +720,8 @@ components:
             - `zone` (422), `clock` (422), `schedule` (422): The server rejected the job's time zone, your current time or the
               job's schedule.
             - `jobs_full` (422): The server has no room to record another job.
+            - `no_takeover` (422): `ticketing run` had to stop a run for the same scheduled time or period, and that run is
+              repeated only with `again`.
             - `in_memory` (422): The request needs a server that has a data directory.
             - `level` (422): The request needs a feature that stays off until an admin finalizes the upgrade.
             - `unsupported` (422): The server, or its cluster's leader, runs a version that is too old for the request.

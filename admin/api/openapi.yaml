@@ -4467,7 +4467,9 @@ components:
       description: "of a release: its library had counted the lock as lost, usually because it couldn't renew it"
     StillRunning:
       type: boolean
-      description: "with `gave_up`: the holder's work may not have ended when the release was sent"
+      description: >-
+        the holder's work may not have ended when the release was sent, either because it had lost the lock (`gave_up`), or
+        because it could stop only a command such as ssh
     Loss:
       type: string
       description: >-

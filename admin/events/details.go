@@ -25,7 +25,7 @@ type Details struct {
 	Errored bool   `json:"errored,omitempty"` // the holder's block ended with an error; false doesn't mean that it succeeded
 
 	GaveUp       bool   `json:"gave_up,omitempty"`       // the holder had counted the lock as lost when it sent its release
-	StillRunning bool   `json:"still_running,omitempty"` // with GaveUp: its work may not have ended by then
+	StillRunning bool   `json:"still_running,omitempty"` // its work may not have ended by its release
 	Loss         Loss   `json:"loss,omitempty"`          // with GaveUp: why, if the release says so
 	Idle         uint32 `json:"idle_ms,omitempty"`       // of a late release: its work had ended at least this long before
 	WaitLimit    int64  `json:"wait_limit_ms,omitempty"` // of a timeout: the wait that the client had asked for
@@ -75,7 +75,7 @@ func (d *Details) withRemarks(e *service.End) *Details {
 // withLoss adds what a release says about a lost lock to new details, which may be nil.
 func (d *Details) withLoss(e *service.ReleaseEvent) *Details {
 	all := d.For("")
-	all.GaveUp, all.StillRunning = e.GaveUp, e.GaveUp && e.Idle == 0
+	all.GaveUp, all.StillRunning = e.GaveUp, all.StillRunning || e.GaveUp && e.Idle == 0
 	all.Loss, all.LossTime = Loss(e.Loss), uint32(min(e.LossTime.Milliseconds(), math.MaxUint32))
 	if e.Late != nil {
 		all.Idle = uint32(min(e.Late.Idle.Milliseconds(), math.MaxUint32))

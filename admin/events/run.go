@@ -31,12 +31,12 @@ func (r *Recorder) RunTraced(e *service.RunEvent, trace string) {
 
 // ReportDetails returns new details that have an outcome, with its exit code or signal.
 func ReportDetails(r lock.Report) *Details {
-	d := &Details{Outcome: r.Ending.String()}
+	d := &Details{Outcome: r.Ending.String(), StillRunning: r.Leftover() == lock.RemoteWork}
 	switch r.Ending {
 	case lock.Failed:
 		d.ExitCode = r.Code
 	case lock.Signalled, lock.Interrupted:
-		d.Signal = r.Code
+		d.Signal = r.ExitOrSignal()
 	}
 	return d
 }

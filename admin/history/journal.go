@@ -68,7 +68,7 @@ func (s *Store) markLoss(r *journal.Record, d *events.Details) {
 		r.Mark(journal.GaveUp)
 		r.SetLoss(uint8(d.Loss), d.LossTime)
 	}
-	if d.StillRunning {
+	if d.GaveUp && d.StillRunning { // the mark is evidence of an overlap after a lost lock
 		r.Mark(journal.StillRunning)
 	}
 	if mayRevealOverlap(r) {

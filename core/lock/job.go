@@ -99,7 +99,7 @@ func (e Ending) failure() bool { return e != 0 && !e.Success() && e != Finished 
 // Report is an ending with its detail.
 type Report struct {
 	Ending Ending
-	Code   uint32 // Succeeded, Failed: the exit code, if there is one; Signalled, Interrupted: the signal
+	Code   uint32 // Succeeded, Failed: the exit code, if there is one; Signalled, Interrupted: the signal; see also Leftover
 }
 
 // Run is one grant of a job's key, a watched run, or a missed period. The zero Run means none.

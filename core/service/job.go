@@ -130,6 +130,9 @@ func (s *Service) admitRun(w *waiter, taken bool) verdict {
 	if why := s.table.periodRefusal(j, o); why != 0 {
 		return busy(why)
 	}
+	if _, barred := j.BarredBy(&o.Schedule); barred {
+		return busy(RefusedTakeover)
+	}
 	if taken && s.table.isNews(j, o) {
 		s.noteTaken(w, j)
 	}
@@ -202,17 +205,19 @@ func (t *table) periodDone(w *waiter) bool {
 	return w.hasPeriod() && t.job(w.key).Prevents(&w.options.Schedule) == lock.Skipped
 }
 
-// skipDone answers the waiters whose period a success has completed. They may be behind others, or behind
-// a cooldown.
-func (s *Service) skipDone(key string) {
+// endFutileWaits answers the waiters whose period is done or barred. They may be behind others, or behind a cooldown.
+func (s *Service) endFutileWaits(key string) {
 	q := s.queues.find(key)
 	if q == nil || !q.periods {
 		return
 	}
 	for w := q.waiters.first(); w != nil; {
 		next := w.inQueue.next()
-		if s.table.periodDone(w) {
+		switch {
+		case s.table.periodDone(w):
 			s.finish(w, skipped)
+		case s.table.isBarred(w):
+			s.finish(w, busy(RefusedTakeover))
 		}
 		w = next
 	}

@@ -29,6 +29,8 @@ func TestTheWireAndTheTableAgree(t *testing.T) {
 	want := []int64{int64(lock.Succeeded), int64(lock.Failed), int64(lock.Signalled), int64(lock.TimedOut), int64(lock.CutShort), lock.MaxZone, lock.MaxNote, lock.Unlimited, lock.JobLevel, lock.ShareLevel, lock.ScheduleLevel, lock.MaxPlanText}
 	got = append(got, wire.PauseLevel, wire.MaxBy, wire.MaxReason, wire.WatchLevel, wire.MaxFile)
 	want = append(want, lock.PauseLevel, lock.MaxBy, lock.MaxReason, lock.WatchLevel, lock.MaxFile)
+	got = append(got, wire.ExitRemoteWork, wire.ExitStoppedChildren)
+	want = append(want, int64(lock.RemoteWork), int64(lock.StoppedChildren))
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

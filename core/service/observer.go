@@ -168,6 +168,7 @@ const (
 	RefusedJobs        // the table of job records is full
 	RefusedInMemory    // a period needs a data directory
 	RefusedSchedule    // the schedule or its zone is invalid
+	RefusedTakeover    // a run of the same period was stopped, and must not be repeated
 	RefusedLevel       // the cluster's feature level is too low for the acquire
 )
 
@@ -180,7 +181,7 @@ var refusalNames = [...]string{
 	RefusedDraining: "draining", RefusedGracePeriod: "grace_period", RefusedNotProposed: "not_proposed", RefusedDropped: "dropped",
 	RefusedCrowded: wire.CodeCrowded, RefusedDenied: wire.CodeDenied, RefusedLockQuota: "lock_quota", RefusedWaiterQuota: "waiter_quota",
 	RefusedZone: wire.CodeZone, RefusedClock: wire.CodeClock, RefusedJobs: wire.CodeJobsFull, RefusedInMemory: wire.CodeInMemory,
-	RefusedSchedule: wire.CodeSchedule, RefusedLevel: wire.CodeLevel,
+	RefusedSchedule: wire.CodeSchedule, RefusedTakeover: wire.CodeNoTakeover, RefusedLevel: wire.CodeLevel,
 }
 
 // Refusals returns all reasons.

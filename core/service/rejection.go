@@ -70,6 +70,8 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 			"try later, or ask an admin to raise it", rules.Prefix, rules.MaxWaiters)
 	case RefusedZone, RefusedClock, RefusedSchedule:
 		return t.explainPeriodRefusal(w.key, w.options, why)
+	case RefusedTakeover:
+		return t.noTakeover(w)
 	case RefusedJobs:
 		return jobsFullFields
 	case RefusedInMemory:

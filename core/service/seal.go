@@ -118,6 +118,9 @@ func (s *Service) sealGrants() {
 		switch {
 		case s.queues.regrouping(w, s.clock.now):
 			s.queues.blockForRegroup(q)
+		case s.mayBecomeBarred(w):
+			q.leaving = 0
+			s.queues.block(q, 0, never)
 		case q.shared:
 			s.sealShared(q)
 		default:

@@ -148,8 +148,8 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 		s.profile.grantEnded(request.key, request.token, r.Held)
 		s.grantEnded(request.key, end)
 		delete(s.sources, request.token)
-		if request.ext != nil && request.ext.report.Ending.Success() {
-			s.skipDone(request.key)
+		if x := request.ext; x != nil && (x.report.Ending.Success() || x.report.Leftover() != 0) {
+			s.endFutileWaits(request.key)
 		}
 	case lock.Cooling:
 		s.events.repeat(request)
@@ -203,6 +203,7 @@ func (s *Service) recheckQueues() {
 	s.profile.readAllHolders()
 	s.adoptWatchedRuns()
 	for _, q := range s.queues.byKey {
+		s.endFutileWaits(q.key)
 		s.skipPaused(q)
 		s.reschedule(q)
 	}

@@ -35,7 +35,7 @@ func (s *Service) sealShared(q *queue) {
 // sealFirst applies the rule to the first waiter of a queue. It returns false if that has to stay.
 func (s *Service) sealFirst(q *queue, f *forecast) (more bool) {
 	w := q.waiters.first()
-	if w == nil || s.flight.full() || s.queues.regrouping(w, s.clock.now) {
+	if w == nil || s.flight.full() || s.queues.regrouping(w, s.clock.now) || s.mayBecomeBarred(w) {
 		return false
 	}
 	if w.reclaims {

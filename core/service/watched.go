@@ -97,7 +97,7 @@ func (s *Service) settleWatch(r *jobRequest, result *lock.Result) *wire.Fields {
 		s.noteSign(&r.command)
 	}
 	if result.Job && run.Ending.Success() {
-		s.skipDone(r.key)
+		s.endFutileWaits(r.key)
 	}
 	return s.table.answerToReport(r, &run)
 }

@@ -98,6 +98,8 @@ const (
 	CodeSchedule = "schedule"
 	// CodeJobsFull means that the table of job records is full.
 	CodeJobsFull = "jobs_full"
+	// CodeNoTakeover means that a run of the same period has ended with ExitRemoteWork or ExitStoppedChildren.
+	CodeNoTakeover = "no_takeover"
 	// CodeInMemory means that the server would forget a period's success when it restarts.
 	CodeInMemory = "in_memory"
 	// CodeOutdated means that the job's record was removed after the watched run began, or that the record can't tell

@@ -55,6 +55,12 @@ const (
 	OutcomeInterrupted // below ScheduleLevel, send OutcomeSignalled
 )
 
+// A client adds one of these to Options.Exit if it has stopped the work, and no other run may start in the same period.
+const (
+	ExitRemoteWork      = 1 << 16 // the work was started elsewhere, and may still be running
+	ExitStoppedChildren = 2 << 16 // the command had succeeded, but its child processes didn't end in time
+)
+
 // Options are the fields for jobs, shared locks and observers. Times are Unix milliseconds.
 type Options struct {
 	Period    time.Duration // acquire: the job succeeds once per period of this nominal length

@@ -127,7 +127,7 @@ func lateAdvice(j *lock.Job, now time.Time) []Step {
 func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 	finished := func(r lock.Run) bool { return r.Ending == lock.Finished }
 	neverReports := !j.HasReported() && slices.ContainsFunc(j.Runs, finished)
-	runsForDays := isService(j) && j.WarnAfter > crashWindow // other jobs may only lack their first success
+	runsForDays := isService(j) && j.WarnAfter > ServiceAfter // other jobs may only lack their first success
 	switch {
 	case !j.NeedsSuccess():
 		return []Step{{Text: "This state ends when the next run releases its lock."}}
@@ -148,7 +148,14 @@ func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 	if failure.Again && isDone(j, failure) {
 		first.Text = "A rerun with --again failed, but the earlier success still counts. " + first.Text
 	}
-	return []Step{first, howToRun("To try again now", j, failure, now)}
+	purpose := "To try again now"
+	switch failure.Leftover() {
+	case lock.RemoteWork:
+		purpose = "No other host takes over. Check that the work has ended. To try again after that"
+	case lock.StoppedChildren:
+		purpose = "No other host repeats the run. Check the work of its child processes. To try again after that"
+	}
+	return []Step{first, howToRun(purpose, j, failure, now)}
 }
 
 // howToRun names the flags that run the period of an entry.
@@ -157,7 +164,8 @@ func failingAdvice(j *lock.Job, failure lock.Run, now time.Time) []Step {
 // It names the zone, because an operator's shell lacks the crontab's CRON_TZ.
 func howToRun(purpose string, j *lock.Job, r lock.Run, now time.Time) Step {
 	flags := "--scheduled-at " + Time(cmp.Or(r.For, r.Start)).Format(time.RFC3339)
-	if unix(now) >= r.PeriodEnd || isDone(j, r) {
+	barsPeriod := func(other lock.Run) bool { return other.BarsTakeover() && other.PeriodEnd == r.PeriodEnd }
+	if unix(now) >= r.PeriodEnd || isDone(j, r) || slices.ContainsFunc(j.Runs, barsPeriod) {
 		flags = "--again " + flags
 	}
 	if r.PlanID != 0 && r.PlanID == j.Plan.ID {

@@ -118,7 +118,7 @@ func (f *Run) explainLoss(c Causes) {
 	if lossEndings[at] == lock.Failed { // a library reports both alike, and an outage holds back either report
 		detail = "it failed by itself, or " + detail
 	}
-	f.explain(endingTexts[lossEndings[at]], detail)
+	f.explain(endingTexts[lossEndings[at]], detail+f.leftover)
 }
 
 func (f *Run) explainSilence(c Causes) {

@@ -44,7 +44,8 @@ type Run struct {
 	Watched   bool      `json:"watched,omitempty"` // it held no lock, and Token is only its number
 	LostIn    *Outage   `json:"lost_in,omitempty"` // the outage that it fell victim to; see Explain
 
-	lateAt time.Duration // with Outage: when the time to ask for its first tick ended
+	lateAt   time.Duration // with Outage: when the time to ask for its first tick ended
+	leftover string        // the end of Text: see leftoverText
 }
 
 var endingTexts = map[lock.Ending]string{
@@ -99,7 +100,7 @@ func RunOf(r lock.Run, now time.Time) *Run {
 	if r == (lock.Run{}) {
 		return nil
 	}
-	f := &Run{Outcome: r.Ending.String(), Text: endingTexts[r.Ending], Code: r.Code, Start: Time(r.Start), End: Time(r.End), PeriodEnd: Time(r.PeriodEnd)}
+	f := &Run{Outcome: r.Ending.String(), Text: endingTexts[r.Ending], Code: r.ExitOrSignal(), Start: Time(r.Start), End: Time(r.End), PeriodEnd: Time(r.PeriodEnd)}
 	f.Tick = Time(ScheduledTime(&r))
 	if r.Paused {
 		f.Outcome, f.Text, f.End = OutcomePaused, "skipped: the job was paused", time.Time{}
@@ -130,10 +131,12 @@ func RunOf(r lock.Run, now time.Time) *Run {
 		f.Text = fmt.Sprintf("failed with exit code %d, which usually means that its command could not be started", r.Code)
 	case r.Ending == lock.Failed && r.Code != 0, r.Ending == lock.Succeeded && r.Code != 0:
 		f.Text += fmt.Sprintf(" with exit code %d", r.Code)
-	case r.Ending == lock.Signalled && r.Code != 0:
-		f.Text = fmt.Sprintf("ended by signal %d", r.Code)
-	case r.Ending == lock.Interrupted && r.Code != 0:
-		f.Text = fmt.Sprintf("interrupted by signal %d before it had finished", r.Code)
+	case r.Ending == lock.Signalled && f.Code != 0:
+		f.Text = fmt.Sprintf("ended by signal %d", f.Code)
+	case r.Ending == lock.Interrupted && f.Code != 0:
+		f.Text = fmt.Sprintf("interrupted by signal %d before it had finished", f.Code)
+	case r.Leftover() == lock.StoppedChildren:
+		f.explain(f.Text, "its command had succeeded, but left child processes that didn't end")
 	case f.Watched && watchedDetails[r.Ending] != "":
 		f.explain(f.Text, watchedDetails[r.Ending])
 	case endingDetails[r.Ending] != "":
@@ -143,7 +146,17 @@ func RunOf(r lock.Run, now time.Time) *Run {
 	if f.Stopped != nil {
 		f.addStop(&r)
 	}
+	f.leftover = leftoverText(&r)
+	f.extend(f.leftover)
 	return f
+}
+
+// leftoverText returns what follows the text of a run whose work may go on, or "".
+func leftoverText(r *lock.Run) string {
+	if r.Leftover() != lock.RemoteWork {
+		return ""
+	}
+	return "; its work may still be running on another host or in a container"
 }
 
 // ScheduledTime returns the time that a run counts for, if its schedule or --scheduled-at names one. Otherwise it returns 0.

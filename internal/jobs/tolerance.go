@@ -18,7 +18,9 @@ const (
 // waitsForNextRun reports whether the unfinished work is one failed period of a frequent job, whose next run may still succeed in time.
 func (s *situation) waitsForNextRun(work []unfinishedWork, m *Memory) bool {
 	last := &work[len(work)-1]
-	isOther := func(d unfinishedWork) bool { return d.state != Failing || d.PeriodEnd != last.PeriodEnd }
+	isOther := func(d unfinishedWork) bool {
+		return d.state != Failing || d.PeriodEnd != last.PeriodEnd || d.BarsTakeover()
+	}
 	isFrequent := last.PeriodEnd != 0 && cmp.Or(last.Period, last.PeriodEnd-last.For) <= frequentPeriod
 	isSingle := !slices.ContainsFunc(work, isOther) && m.Open() == nil && !s.slow
 	isFirstInGap := m.Tolerated == last.PeriodEnd || (last.PeriodEnd-m.Tolerated).Abs() >= toleratedFailureGap

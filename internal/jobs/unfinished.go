@@ -103,6 +103,9 @@ func succeededElsewhere(j *lock.Job, r *lock.Run) bool {
 // failureDue returns the Unix time until which a failed run waits for a retry. If several machines can run a scheduled job,
 // a further one may start until its LateAfter has passed.
 func failureDue(j *lock.Job, r *lock.Run) time.Duration {
+	if r.BarsTakeover() {
+		return r.End
+	}
 	due := retryDue(j, r)
 	site := SiteOf(j)
 	keyNamesMachine := site.Machine != "" && site.Line != j.Key

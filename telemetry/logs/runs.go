@@ -68,11 +68,11 @@ func (r *Runs) write() {
 func (f *failedRun) attributes() []any {
 	list := []any{"key", f.key, "outcome", f.Ending.String()}
 	switch {
-	case f.Code == 0:
+	case f.ExitOrSignal() == 0:
 	case f.Ending == lock.Failed:
 		list = append(list, "exit_code", f.Code)
 	default:
-		list = append(list, "signal", f.Code)
+		list = append(list, "signal", f.ExitOrSignal())
 	}
 	list = append(list, "client", f.Holder, "run", f.Token, "watched", f.Watch != 0)
 	list = append(list, "ended", time.Unix(0, int64(f.End)).UTC(), "duration", (f.End - f.Start).Round(time.Millisecond))

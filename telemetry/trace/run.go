@@ -128,11 +128,11 @@ func (t *Tracer) runTrace(q *request) *Trace {
 		span.Attributes = append(span.Attributes, errorTypeAttr.String(run.Ending.String()))
 	}
 	switch {
-	case run.Code == 0: // the holder didn't report one
+	case run.ExitOrSignal() == 0: // the holder didn't report one
 	case run.Ending == lock.Failed:
 		span.Attributes = append(span.Attributes, processExitAttr.Int64(int64(run.Code)))
 	case run.Ending == lock.Signalled, run.Ending == lock.Interrupted:
-		span.Attributes = append(span.Attributes, processExitAttr.Int64(signalExit+int64(run.Code)))
+		span.Attributes = append(span.Attributes, processExitAttr.Int64(signalExit+int64(run.ExitOrSignal())))
 	}
 	span.Attributes = appendReport(span.Attributes, run.Report)
 	span.Attributes = q.loss.appendTo(span.Attributes)

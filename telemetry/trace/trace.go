@@ -269,8 +269,8 @@ func appendReport(list []attribute.KeyValue, r lock.Report) []attribute.KeyValue
 		return list
 	case r.Code != 0 && r.Ending == lock.Failed:
 		list = append(list, exitCodeAttr.Int64(int64(r.Code)))
-	case r.Code != 0 && r.Ending == lock.Signalled:
-		list = append(list, signalAttr.Int64(int64(r.Code)))
+	case r.ExitOrSignal() != 0 && r.Ending == lock.Signalled:
+		list = append(list, signalAttr.Int64(int64(r.ExitOrSignal())))
 	}
 	return append(list, workAttr.String(r.Ending.String()))
 }

@@ -24,6 +24,7 @@ var rejectionTexts = map[string]string{
 	service.RefusedJobs.String():        "all job records were in use",
 	service.RefusedInMemory.String():    "scheduled jobs need a server that was started with --data-dir",
 	service.RefusedSchedule.String():    "the job's schedule or time zone was invalid",
+	service.RefusedTakeover.String():    "a run for the same scheduled time had been stopped, and must not be repeated",
 	service.RefusedLevel.String():       "the cluster's feature level was too low",
 }
 

@@ -43,6 +43,7 @@ const reasons = {
   schedule: ['Invalid schedule', 'The schedule or its time zone is invalid.'],
   jobs_full: ['Too many jobs', 'The server has reached its limit of jobs.'],
   in_memory: ['No data directory', 'Scheduled jobs need a server with a data directory.'],
+  no_takeover: ['No takeover', 'A run for the same scheduled time was stopped, and must not be repeated.'],
   level: [
     'Feature level too low',
     'The request uses a feature that the cluster hasn’t enabled yet. Upgrade all nodes, then finalize the upgrade.',

@@ -24,7 +24,7 @@ var rejectionNames = map[string]string{
 	"acquires": "too many acquires", "keys": "too many keys", "waiters": "too many waiters", "key_waiters": "queue full",
 	"draining": "node draining", "crowded": "few connections left", "not_proposed": "not replicated", "zone": "wrong time zone",
 	"clock": "wrong clock", "schedule": "invalid schedule", "jobs_full": "too many jobs", "in_memory": "no data directory",
-	"level": "feature level too low",
+	"no_takeover": "no takeover", "level": "feature level too low",
 }
 
 func spaced(name string) string { return strings.ReplaceAll(name, "_", " ") }

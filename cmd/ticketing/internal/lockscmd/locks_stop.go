@@ -53,6 +53,8 @@ type stopResult struct {
 	Ended   bool        `json:"ended"`             // the grant or the watched run has ended
 	End     string      `json:"end,omitempty"`     // how, if the history knows it; of a watched run, its outcome
 	Pause   *jobs.Pause `json:"pause,omitempty"`
+	// StillRunning means that the holder could stop only its own end of the work, such as ssh.
+	StillRunning bool `json:"still_running,omitempty"`
 
 	successor string // who holds the key now, if it is held exclusively
 	isJob     bool
@@ -244,7 +246,7 @@ func (s *stopResult) update(k *api.KeyDetails) {
 	s.Ended = !slices.ContainsFunc(k.Holders, func(h table.Form) bool { return h.Token == s.Token })
 	for _, past := range k.Grants {
 		if past.Token == s.Token {
-			s.End = past.End
+			s.End, s.StillRunning = past.End, past.StillRunning
 		}
 	}
 	if s.Ended && k.Row.Held && k.Row.Holders == 0 {
@@ -252,13 +254,13 @@ func (s *stopResult) update(k *api.KeyDetails) {
 	}
 }
 
-// workHasEnded reports whether the holder has released its lock, or the watched run has reported its end. After any
-// other end, the work may continue.
+// workHasEnded reports whether the holder has released its lock after the end of all its work, or the watched run has
+// reported its end. After any other end, the work may continue.
 func (s *stopResult) workHasEnded() bool {
 	if s.Watched {
 		return s.reportedItsEnd()
 	}
-	return s.Ended && s.End == string(events.Released)
+	return s.Ended && s.End == string(events.Released) && !s.StillRunning
 }
 
 func (s *stopResult) askedText() string {
@@ -281,6 +283,9 @@ func (s *stopResult) text(hints cli.Hints) string {
 		lines = append(lines, "it no longer holds the lock; the history doesn't say whether it has released it: check on its host")
 	case s.workHasEnded():
 		lines = append(lines, "the work has ended, and the lock is released")
+	case s.End == string(events.Released):
+		lines = append(lines, "the command was stopped, and the lock is released, but its work may still be running",
+			"Check the host or the container in which the command has started it.")
 	default:
 		lines = append(lines, "the lock has ended without a release ("+cli.Printable(s.End)+"): check on its host that the work has ended")
 	}

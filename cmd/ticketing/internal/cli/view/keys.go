@@ -92,6 +92,9 @@ func GrantFacts(d *events.Details) (list []string) {
 	case d.Outcome != "":
 		list = append(list, strings.ReplaceAll(d.Outcome, "_", " "))
 	}
+	if d.StillRunning && !d.GaveUp {
+		list = append(list, "its work may have continued elsewhere")
+	}
 	if by := d.ReleasedBy; by != (events.Client{}) {
 		list = append(list, "released by "+cmp.Or(by.Client, "another client")+" @ "+by.Address)
 	}
