@@ -31,20 +31,31 @@ type backlog struct {
 // destination if results wait, and returns the line about them, or "". It creates no store, and returns within half a second.
 func (m Machine) Resume() string {
 	line, _ := within(resumeTime, func(say func(string) bool) {
-		for _, dir := range m.Dirs {
-			s, err := openStore(dir)
-			if err != nil {
-				continue
-			}
-			defer s.close()
-			config := withAbsolutePaths(m.Client)
-			order := Order{dir: dir, destination: destinationOf(config), client: config, clock: m.clock}
-			b := backlog{machine: &m, store: s, order: order, now: m.clock.now()}
-			b.settle("", say)
+		s, order := m.openExisting()
+		if s == nil {
 			return
 		}
+		defer s.close()
+		releases := backlog{machine: &m, store: s, order: order.ofReleases()}
+		if len(s.results(releases.order.destination)) > 0 {
+			_ = releases.startSender() // the next run tries again
+		}
+		b := backlog{machine: &m, store: s, order: order, now: m.clock.now()}
+		b.settle("", say)
 	})
 	return line
+}
+
+// openExisting returns the store with an order for the client's destination, or nil if there is no store.
+func (m *Machine) openExisting() (*store, Order) {
+	for _, dir := range m.Dirs {
+		s, err := openStore(dir)
+		if err == nil {
+			config := withAbsolutePaths(m.Client)
+			return s, Order{dir: dir, destination: destinationOf(config), client: config, clock: m.clock}
+		}
+	}
+	return nil, Order{}
 }
 
 // settle starts a sender if one is needed, and says the run's own line together with what the store adds.

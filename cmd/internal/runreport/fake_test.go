@@ -231,6 +231,6 @@ func (w *world) take(name string, r wire.Request, out chan<- []byte) {
 	w.arrivals = append(w.arrivals, arrival{*r.Ext, name, r.Key, time.Now()})
 	if !w.mute {
 		answer := &wire.Fields{Intervention: wire.Intervention{Stop: w.stop}}
-		out <- wire.Reply{Op: wire.OpWatch, Owner: r.Owner, Text: r.Key, Ext: answer}.Append(nil)
+		out <- wire.Reply{Op: r.Op, Owner: r.Owner, Text: r.Key, Token: r.Token, Ext: answer}.Append(nil)
 	}
 }

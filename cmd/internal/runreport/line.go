@@ -39,6 +39,7 @@ func (e followerError) Error() string { return fmt.Sprintf("not the leader, whic
 var (
 	errTooOld      = finalError{errors.New("the server is too old for watched runs; upgrade it")}
 	errNotACluster = finalError{errors.New("this is a single server, but several addresses are configured; use one address, or a cluster")}
+	errLockEnded   = finalError{errors.New("the run no longer held its lock when the result arrived")}
 	errOutOfOrder  = errors.New(`the server is out of service; "ticketing status" shows the reason`)
 	errCrowded     = errors.New("the server keeps its last connections for locks")
 )
@@ -132,13 +133,14 @@ func levelAdvice(needed, level uint64) string {
 	return fmt.Sprintf(`feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, needed, level)
 }
 
-// report sends one report under a client's name, and returns the answer. After an error that is not final, close the line.
-func (l *line) report(ctx context.Context, name, key string, x wire.Fields) (answer *wire.Fields, err error) {
+// report sends one report or release under a client's name, and returns the answer. After an error that is not final, close the line.
+func (l *line) report(ctx context.Context, name string, request wire.Request) (answer *wire.Fields, err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	l.lastID++
+	request.Owner = l.lastID
 	err = l.during(ctx, func() error {
-		l.write(wire.Request{Op: wire.OpIdentify, Key: name}, wire.Request{Op: wire.OpWatch, Owner: l.lastID, Key: key, Ext: &x})
+		l.write(wire.Request{Op: wire.OpIdentify, Key: name}, request)
 		answer, err = l.readAnswer()
 		return err
 	})
@@ -155,8 +157,10 @@ func (l *line) readAnswer() (*wire.Fields, error) {
 		case err != nil:
 			return nil, err
 		case r.Ext == nil || r.Owner != l.lastID: // news about the cluster, which the answer will show too
-		case r.Op == wire.OpWatch:
+		case r.Op == wire.OpWatch, r.Op == wire.OpRelease:
 			return new(*r.Ext), nil
+		case r.Op == wire.OpNotCurrent:
+			return nil, errLockEnded
 		case r.Ext.Code == wire.CodeCrowded:
 			return nil, errCrowded
 		case r.Op == wire.OpFailed:

@@ -1,6 +1,6 @@
 // Package runreport reports the runs of "ticketing run --watch-only", which hold no lock, to the server. It sends regular updates
 // while a job runs, and the result when the job ends. If no server accepts the result in time, the package saves it on disk and
-// delivers it later. DESIGN.md explains the rules.
+// delivers it later. It does the same for the result of a run with a lock. DESIGN.md explains the rules.
 //
 // The package has no global state, so a test or benchmark can simulate many hosts in one process:
 //

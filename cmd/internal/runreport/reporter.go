@@ -300,7 +300,7 @@ func (r *Reporter) readTerms(to *servers) (wire.Options, error) {
 }
 
 func (r *Reporter) report(ctx context.Context, x wire.Fields) (*wire.Fields, error) {
-	answer, err := r.line.report(ctx, r.machine.Client.Name, r.run.Key, x)
+	answer, err := r.line.report(ctx, r.machine.Client.Name, wire.Request{Op: wire.OpWatch, Key: r.run.Key, Ext: &x})
 	if err == nil && r.run.Warning != nil {
 		r.warn(r.run.Warning(answer))
 	}
@@ -325,8 +325,8 @@ func (r *Reporter) fields(p *progress, at moment) wire.Fields {
 
 // result may be called when the run has ended.
 func (r *Reporter) result(p *progress) *result {
-	x, output := r.fields(p, r.ended), r.outcome.Output
-	x.Outcome, x.Exit = uint64(r.outcome.Outcome), uint64(r.outcome.Code)
-	x.Output = output[max(len(output)-wire.MaxOutput, 0):]
-	return &result{name: r.machine.Client.Name, key: r.run.Key, fields: x, ended: r.ended, origin: p.cluster().Origin}
+	last := &result{name: r.machine.Client.Name, key: r.run.Key, ended: r.ended, origin: p.cluster().Origin}
+	last.fields = r.fields(p, r.ended)
+	last.setOutcome(r.outcome)
+	return last
 }

@@ -8,11 +8,16 @@ import (
 	"hash/crc32"
 	"time"
 
+	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// format is the number of the store's files (docs/internals/formats.md).
-const format = 1
+// The numbers of the store's formats (docs/internals/formats.md). Only a release has the second, so that older
+// versions can read all other files.
+const (
+	format        = 1
+	releaseFormat = 2
+)
 
 var (
 	errDamaged = errors.New("the file is damaged")
@@ -23,15 +28,33 @@ var (
 type result struct {
 	name   string // of the run's client
 	key    string
+	token  uint64      // of its lock; 0 for a watched run
 	fields wire.Fields // as of the run's end
 	ended  moment
 	origin uint64 // of its cluster, or 0
+}
+
+// setOutcome enters how the run has ended.
+func (r *result) setOutcome(o client.ReleaseOptions) {
+	r.fields.Outcome, r.fields.Exit = uint64(o.Outcome), uint64(o.Code)
+	r.fields.Output = o.Output[max(len(o.Output)-wire.MaxOutput, 0):]
+}
+
+// request returns a watched run's report or a lock's release, with these fields.
+func (r *result) request(x wire.Fields) wire.Request {
+	if r.token != 0 {
+		return wire.Request{Op: wire.OpRelease, Key: r.key, Token: r.token, Ext: &x}
+	}
+	return wire.Request{Op: wire.OpWatch, Key: r.key, Ext: &x}
 }
 
 // fieldsAt returns what a cluster gets at a later moment.
 //
 // Clock continues from the run's end. So the server checks the clock that has chosen the run's tick, even if it was set since.
 func (r *result) fieldsAt(now moment, to cluster, resent bool) wire.Fields {
+	if r.token != 0 {
+		return r.releaseAt(now)
+	}
 	x, ago := r.fields, min(now.since(r.ended), wire.MaxLongWait)
 	if x.Start != 0 {
 		x.Clock = wireClock(r.ended.Wall.Add(ago))
@@ -53,8 +76,11 @@ type storedResult struct {
 }
 
 func (r *result) encode() []byte {
-	frame := wire.Request{Op: wire.OpWatch, Key: r.key, Ext: &r.fields}.Append(nil)
-	return encodeFile(storedResult{Name: r.name, Ended: r.ended, Origin: r.origin, Request: frame})
+	stored := storedResult{Name: r.name, Ended: r.ended, Origin: r.origin, Request: r.request(r.fields).Append(nil)}
+	if r.token != 0 {
+		return encodeAs(releaseFormat, stored)
+	}
+	return encodeFile(stored)
 }
 
 func decodeResult(data []byte) (*result, error) {
@@ -68,17 +94,24 @@ func decodeResult(data []byte) (*result, error) {
 	decoder.Extend()
 	decoder.Feed(stored.Request)
 	request, complete := decoder.Next()
-	isResult := complete && request.Op == wire.OpWatch && request.Ext.Code == "" && request.Ext.Outcome != 0
+	isRelease := request.Op == wire.OpRelease && request.Token != 0 && request.Ext != nil
+	isResult := complete && (request.Op == wire.OpWatch || isRelease) && request.Ext.Code == "" && request.Ext.Outcome != 0
 	if !isResult || !wire.ValidName(stored.Name) {
 		return nil, errDamaged
 	}
-	return &result{name: stored.Name, key: request.Key, fields: *request.Ext, ended: stored.Ended, origin: stored.Origin}, nil
+	r := &result{name: stored.Name, key: request.Key, fields: *request.Ext, ended: stored.Ended, origin: stored.Origin}
+	if isRelease {
+		r.token = request.Token
+	}
+	return r, nil
 }
 
 // encodeFile returns two lines: the format and a checksum, and the value in JSON.
-func encodeFile(value any) []byte {
+func encodeFile(value any) []byte { return encodeAs(format, value) }
+
+func encodeAs(number int, value any) []byte {
 	body, _ := json.Marshal(value) // it has only plain fields
-	return fmt.Appendf(nil, "ticketing-report %d %08x\n%s\n", format, crc32.ChecksumIEEE(body), body)
+	return fmt.Appendf(nil, "ticketing-report %d %08x\n%s\n", number, crc32.ChecksumIEEE(body), body)
 }
 
 // decodeFile fails with errDamaged or errNewer.
@@ -87,10 +120,10 @@ func decodeFile(data []byte, value any) error {
 	var number int
 	var sum uint32
 	_, err := fmt.Sscanf(string(head), "ticketing-report %d %x", &number, &sum)
-	if number > format {
+	if number > releaseFormat {
 		return errNewer
 	}
-	if err != nil || number != format || sum != crc32.ChecksumIEEE(body) {
+	if err != nil || number < format || sum != crc32.ChecksumIEEE(body) {
 		return errDamaged
 	}
 

@@ -95,7 +95,7 @@ func (s *sender) deliverAll(ctx context.Context, failures int) {
 
 	for len(s.waiting()) > 0 && ctx.Err() == nil {
 		if failures > 0 {
-			sleep(ctx, backoff(failures, firstPause, longestPause))
+			sleep(ctx, s.pauseAfter(failures))
 		}
 		failures++
 		err := s.attempt(ctx)
@@ -188,7 +188,7 @@ func (s *sender) send(ctx context.Context, l *line, e entry) error {
 		return finalError{fmt.Errorf("%w: restore its backup within an hour", errOtherCluster)}
 	case !l.owns(r.origin):
 		return s.store.drop(e, notRecorded(r, errOtherCluster))
-	case !l.isNew():
+	case !l.isNew() && r.token == 0:
 		return s.store.drop(e, notRecorded(r, "it came late, which needs "+levelAdvice(wire.FleetLevel, l.Level)))
 	}
 
@@ -196,7 +196,7 @@ func (s *sender) send(ctx context.Context, l *line, e entry) error {
 	if err != nil {
 		return err
 	}
-	answer, err := l.report(ctx, r.name, r.key, r.fieldsAt(s.clock.now(), l.cluster, e == sent))
+	answer, err := l.report(ctx, r.name, r.request(r.fieldsAt(s.clock.now(), l.cluster, e == sent)))
 	switch {
 	case isFinal(err):
 		return s.store.drop(sent, notRecorded(r, err))

@@ -216,7 +216,7 @@ func TestASenderSendsNoResultOfOtherCredentials(t *testing.T) {
 func TestAResultThatIsStoredAtAnyStepOfTheSenderIsDelivered(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		s := mustOpen(t, w.Dirs[0])
-		mustWrite(t, s.dir()+"/0-0-d"+kindResult, []byte("ticketing-report 2"))
+		mustWrite(t, s.dir()+"/0-0-d"+kindResult, []byte("ticketing-report 3"))
 		second := Order{dir: s.dir(), destination: "d", client: w.Client, clock: w.now}
 		for step := 0; ; step++ {
 			w.arrivals = nil

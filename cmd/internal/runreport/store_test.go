@@ -129,7 +129,7 @@ func TestDamagedAndNewerFilesCostALineAndHoldNothingUp(t *testing.T) {
 		w.job("a", "the file is damaged")
 		w.job("b", "")
 
-		mustWrite(t, path(2), []byte("ticketing-report 2 anything"))
+		mustWrite(t, path(2), []byte("ticketing-report 3 anything"))
 		w.setDown(true)
 		w.job("c", "a newer version")
 		w.setDown(false)

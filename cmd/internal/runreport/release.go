@@ -1,0 +1,115 @@
+package runreport
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	// releaseSuffix follows a destination in the files of its releases. They have their own sender, because the one for
+	// watched runs may sleep for longer than a lease.
+	releaseSuffix = "-release"
+	// storeTime limits HandOver.
+	storeTime = 5 * time.Second
+)
+
+// Release is the result of a run with a lock that no server has confirmed.
+type Release struct {
+	Key   string
+	Token uint64
+	With  client.ReleaseOptions
+	Ago   time.Duration // since the run ended
+}
+
+// HandOver stores a release, and starts a sender for it.
+func (m Machine) HandOver(release Release) error {
+	why, inTime := within(storeTime, func(say func(string) bool) {
+		err := m.handOver(release)
+		if err != nil {
+			say(err.Error())
+			return
+		}
+		say("")
+	})
+	switch {
+	case !inTime:
+		return fmt.Errorf("save the result: the disk did not respond within %s", storeTime)
+	case why != "":
+		return fmt.Errorf("leave the result to a background process: %s", why)
+	}
+	return nil
+}
+
+func (m *Machine) handOver(release Release) error {
+	to, err := readServers(m.Client, nil)
+	if err != nil {
+		return err
+	}
+	s, err := createStore(m.Dirs)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+
+	r := &result{name: m.Client.Name, key: release.Key, token: release.Token, ended: m.clock.now()}
+	r.ended.Wall, r.ended.Uptime = r.ended.Wall.Add(-release.Ago), r.ended.Uptime-release.Ago
+	r.setOutcome(release.With)
+	r.fields.Cooldown = release.With.Cooldown
+	order := m.order(s, to).ofReleases()
+	order.unsynced, err = s.put(order.destination, r, true)
+	if err != nil {
+		return err
+	}
+	return m.StartSender(order)
+}
+
+// SendReleases delivers the stored releases that have no sender in this process, until stop is called. It doesn't block.
+func (m Machine) SendReleases() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		s, order := m.openExisting()
+		if s == nil {
+			return
+		}
+		defer s.close()
+		helper := &sender{Order: order.ofReleases(), store: s}
+		if len(s.results(helper.destination)) > 0 {
+			_ = helper.run(ctx, 0) // Resume starts a sender for what is left
+		}
+	}()
+	return func() {
+		cancel()
+		await(ended, resumeTime) // it may have the lock that the next sender needs
+	}
+}
+
+func (o Order) ofReleases() Order {
+	o.destination += releaseSuffix
+	return o
+}
+
+// pauseAfter returns the pause of a sender after this many failures in a row. A lease goes on as soon as a server is
+// back, so a release must arrive within seconds.
+func (s *sender) pauseAfter(failures int) time.Duration {
+	if strings.HasSuffix(s.destination, releaseSuffix) && !s.trouble.Final {
+		return backoff(failures, quickInterval, longestQuickPause)
+	}
+	return backoff(failures, firstPause, longestPause)
+}
+
+// releaseAt returns the fields of a stored release for a later moment.
+func (r *result) releaseAt(now moment) wire.Fields {
+	x, ago := r.fields, min(now.since(r.ended), wire.MaxLongWait).Truncate(time.Millisecond)
+	x.Cooldown = max(x.Cooldown-ago, 0)
+	if x.Exit&wire.ExitRemoteWork == 0 { // otherwise the work may have overlapped the next holder's
+		x.Idle = ago
+	}
+	return x
+}

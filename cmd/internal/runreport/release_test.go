@@ -1,0 +1,52 @@
+//go:build linux || darwin
+
+package runreport
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+)
+
+// handOver leaves the success of a run that has ended 30 seconds ago to a sender, while the server is down.
+func (w *world) handOver() {
+	w.setDown(true)
+	with := client.ReleaseOptions{Outcome: client.Succeeded, Cooldown: 2 * time.Hour}
+	if err := w.HandOver(Release{Key: "locked", Token: 7, With: with, Ago: 30 * time.Second}); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func TestAReleaseArrivesSecondsAfterALongOutage(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.handOver()
+		w.pass(time.Hour)
+		w.setDown(false)
+		w.pass(longestQuickPause)
+		w.wantResults("locked")
+		if got := w.results()[0]; got.Idle < time.Hour+30*time.Second || got.Idle+got.Cooldown != 2*time.Hour || w.senders != 0 {
+			t.Errorf("got %+v, and %d senders", got, w.senders)
+		}
+	})
+}
+
+func TestTheNextRunSendsAReleaseWhoseSenderHasDied(t *testing.T) {
+	for name, nextRun := range map[string]func(*world) (stop func()){
+		"while it waits": func(w *world) func() { return w.SendReleases() },
+		"at its end":     func(w *world) func() { w.Resume(); return func() {} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(t *testing.T, w *world) {
+				w.handOver()
+				w.pass(time.Minute)
+				w.kill()
+				w.setDown(false)
+				stop := nextRun(w)
+				defer stop()
+				w.pass(longestQuickPause)
+				w.wantResults("locked")
+			})
+		})
+	}
+}
