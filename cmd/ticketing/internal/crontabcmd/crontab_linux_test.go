@@ -203,7 +203,7 @@ func TestCheckNamesTheLineAndTheCure(t *testing.T) {
 		run + "true":                                  {"line 1: invalid arguments of run: expected KEY", "--help"},
 		run + "-- /missing":                           {"line 1: the program can't start: /missing doesn't exist", "Install it"},
 		run + `-- "$SHELL" -c 'cd / && ./missing'`:    {"line 1: the program can't start: /missing", "Install it"},
-		run + `-- "${SHELL:-/bin/sh}" -c 'ls &'`:      {"line 1: the command puts a program into the background", "--wait-children"},
+		run + `--kill-after 5s -- sh -c 'ls &'`:       {"line 1: the command puts a program into the background", "--wait-children"},
 		run + `-- "${SHELL:-/bin/sh}" -c 'ls 50'% >a`: {"line 1: cron ends the command", "move the quote"},
 		"@daily RUN k --schedule '0 25' -- true":      {"line 1: invalid schedule", "--schedule @daily"},
 		"@daily /missing/ticketing run k -- true":     {"line 1: the program can't start: /missing/ticketing", "Install it"},

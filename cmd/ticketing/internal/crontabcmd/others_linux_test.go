@@ -128,10 +128,10 @@ func TestLockingADispatcherWarnsAndWaitsForItsTasks(t *testing.T) {
 	if notes != "" {
 		t.Errorf("watched: got %s", notes)
 	}
-	earlier := strings.Replace(got, "--wait-children ", "", 1)
-	findings := findingsText(parsedCrontab(t, crontabMachine(), earlier).Check(crontab.CheckOptions{}))
+	limited := strings.Replace(got, "--wait-children ", "--kill-after 5s ", 1)
+	findings := findingsText(parsedCrontab(t, crontabMachine(), limited).Check(crontab.CheckOptions{}))
 	if !strings.Contains(findings, "Add --wait-children") {
-		t.Errorf("locked by 0.4.0: got %s", findings)
+		t.Errorf("with --kill-after: got %s", findings)
 	}
 }
 

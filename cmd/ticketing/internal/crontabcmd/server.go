@@ -36,7 +36,8 @@ func parseRunArguments(args []string, getenv func(string) string) (crontab.Run, 
 
 	run := crontab.Run{
 		Schedule: f.Schedule, LateAfter: f.LateAfter, Watched: f.WatchOnly, Again: f.Again,
-		WaitsForChildren: f.WaitChildren, HasOtherPeriod: f.OncePer > 0 || f.Cooldown > 0, AcceptsOne: slices.Contains(f.SuccessCodes, 1),
+		WaitsForChildren: f.WaitChildren, LimitsChildren: fs.Changed("kill-after"),
+		HasOtherPeriod: f.OncePer > 0 || f.Cooldown > 0, AcceptsOne: slices.Contains(f.SuccessCodes, 1),
 	}
 	run.Note = f.Note
 	if fs.NArg() > 0 && fs.ArgsLenAtDash() != 0 {

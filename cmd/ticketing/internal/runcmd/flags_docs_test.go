@@ -29,7 +29,7 @@ func TestTheTableOfJobFlagsAgreesWithRun(t *testing.T) {
 			t.Fatalf("the table lacks --%s", flag)
 		}
 		cells := strings.Split(row[1], " | ")
-		skips, silent, pauseCode, warns, report := cells[0], cells[1], cells[2], cells[3], cells[4]
+		skips, silent, pauseCode, warns := cells[0], cells[1], cells[2], cells[3]
 
 		r := &runner{p: &cli.Program{Stderr: io.Discard}, key: "k"}
 		cmd := new(cobra.Command)
@@ -46,7 +46,6 @@ func TestTheTableOfJobFlagsAgreesWithRun(t *testing.T) {
 			"silent": (silent == "yes") == r.flags.WaitsSilently(),
 			"pause":  (pauseCode == "120") == failsInPause,
 			"warns":  (warns == "yes") == r.flags.IsJob(),
-			"report": (report == "at least 30 seconds") == r.flags.Scheduled(),
 		} {
 			if !agrees {
 				t.Errorf("--%s: the column %q is wrong: %s", flag, column, row[0])

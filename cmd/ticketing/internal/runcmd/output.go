@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
@@ -15,6 +16,8 @@ func (r *runner) keptOutput(output []byte, err error) string {
 		return ""
 	case err == nil:
 		return string(output)
+	case r.program() == "": // the error would repeat the word
+		err = errors.New("the first word of the command is not a program")
 	case len(output) > 0 && output[len(output)-1] != '\n':
 		output = append(output, '\n')
 	}

@@ -65,7 +65,7 @@ func TestRunWarnsWhenTheCooldownFails(t *testing.T) {
 	if code := r.Wait(); code != 0 {
 		t.Errorf("exit code %d, want 0", code)
 	}
-	r.AwaitLog("may run it again")
+	r.AwaitLog("The job can run again")
 }
 
 // A waiting run reconnects after a restart of the server.

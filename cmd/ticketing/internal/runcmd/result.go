@@ -15,8 +15,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
@@ -32,22 +32,37 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 		return unkillableFault(end.Left, cli.Advice{Means: "They may continue while another client holds the lock.", Todo: "Check these processes: they may be blocked on a disk or network, or belong to another user."})
 	}
 	report := reportOf(end)
-	succeeded := report.Outcome == client.Succeeded || report.Outcome == client.CutShort
+	succeeded := isSuccess(report)
 	if !succeeded {
 		report.Output = r.keptOutput(end.Output, lostOutput(end))
 	}
 	if succeeded && r.flags.IsJob() {
 		return r.recordSuccess(lock, report, end.Exit)
 	}
+	isRemote := r.leavesRemoteWork(end)
+	if isRemote {
+		report = withRemoteWork(report)
+	}
+	if end.ChildrenOverran {
+		report.Cooldown = r.flags.Cooldown
+	}
+	if r.flags.Periodic() && (isRemote || end.ChildrenOverran) || report.Cooldown > 0 {
+		return r.finishWithoutTakeover(lock, end, report)
+	}
 	held := lock.Remaining() > 0
-	stoppedForLease := end.Cause == supervisor.NotRenewed || end.Cause == supervisor.Forgotten || end.Cause == supervisor.Suspended
 	var release error
-	if stoppedForLease {
+	if isStoppedForLease(end) {
 		releaseLost(lock, end, plan, report)
 	} else {
 		release = lock.ReleaseWith(context.Background(), report) // takes at most 5 s
 	}
 	lock.Detach() // the broker must not try the release again
+	if isRemote {
+		r.warnOfRemoteWork(cli.Advice{Means: "Another client can get the lock meanwhile."})
+	}
+	if end.ChildrenOverran {
+		return r.childrenFault(end)
+	}
 	if end.Cause != supervisor.Exited {
 		return r.endedByRun(end, context.Cause(lock.Context()))
 	}
@@ -55,6 +70,14 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 		r.reportInterrupt(end)
 	}
 	return r.ended(held, end.Exit, release)
+}
+
+func isSuccess(report client.ReleaseOptions) bool {
+	return report.Outcome == client.Succeeded || report.Outcome == client.CutShort
+}
+
+func isStoppedForLease(end supervisor.End) bool {
+	return end.Cause == supervisor.NotRenewed || end.Cause == supervisor.Forgotten || end.Cause == supervisor.Suspended
 }
 
 // lateReleaseTimeout is how long run tries to tell the server that a command has outlasted its lock.
@@ -88,6 +111,8 @@ func (r *runner) reportInterrupt(end supervisor.End) {
 // reportOf returns the outcome of a command.
 func reportOf(end supervisor.End) client.ReleaseOptions {
 	switch {
+	case end.ChildrenOverran:
+		return client.ReleaseOptions{Outcome: client.TimedOut, Code: wire.ExitStoppedChildren}
 	case end.Cause == supervisor.TimedOut:
 		return client.ReleaseOptions{Outcome: client.TimedOut}
 	case end.Interrupt != 0 || end.Cause != supervisor.Exited:
@@ -103,23 +128,14 @@ func reportOf(end supervisor.End) client.ReleaseOptions {
 }
 
 // recordSuccess releases the lock with the outcome and the cooldown. A server without cooldowns gets a
-// renewal instead. It tries at least until the lease expires, unless a signal arrives. exit is the
-// code of the command.
+// renewal instead. exit is the code of the command.
 func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, exit int) error {
-	ctx, stop := signals.CancelOn(context.Background(), r.signals)
-	defer stop()
-	limit := max(lock.Remaining(), time.Second)
-	if r.flags.Scheduled() {
-		limit = max(limit, client.ReportTimeout)
-	}
 	with.Cooldown = r.flags.Cooldown
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	err := lock.Report(ctx, with)
+	err := r.deliver(lock, with)
 	key, token := lock.Detach()
 	renewal := errors.Is(err, client.ErrUnsupported) && r.flags.Cooldown <= runflags.MaxLease && !r.flags.Scheduled()
 	if renewal {
-		err = r.broker.Renew(ctx, key, token, r.flags.Cooldown)
+		err = r.broker.Renew(context.Background(), key, token, r.flags.Cooldown)
 	}
 	switch {
 	case err == nil && renewal && lockcli.WholeSeconds(r.flags.Cooldown) < lockcli.WholeSeconds(r.flags.Lease):
@@ -129,6 +145,9 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, 
 		return &cli.ExitCodeError{Code: exit}
 	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):
 		return r.lostWhileRunning(err)
+	case errors.Is(err, errHandedOver):
+		return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, fmt.Errorf("no server has confirmed the success yet, so %w", err),
+			"The command succeeded. The job can run again only if the lease expires before the result arrives.", r.handedOverTodo())}
 	case r.flags.Scheduled():
 		return &cli.ExitCodeError{Code: exit, Warning: &cli.Fault{Exit: exit, Err: fmt.Errorf("no server confirmed the success: %w", err),
 			Advice: lockcli.OutcomeOf(client.ErrNotRecorded).Acquire}}
@@ -274,27 +293,6 @@ func (d *dialErrors) err() (all error) {
 
 func (r *runner) warn(err error, a cli.Advice) {
 	(&cli.Fault{Err: err, Advice: a}).Print(r.p.Stderr, "ticketing run")
-}
-
-// reportChildren names the processes that outlived the command and did not finish.
-func (r *runner) reportChildren(end supervisor.End) {
-	const todo = `To let them finish, end the script with "wait", or use --wait-children or a longer --kill-after.`
-	if end.CutShort {
-		means := "Their work may be incomplete."
-		if r.flags.Periodic() && reportOf(end).Outcome == client.CutShort {
-			means += " The run counts as a success that was cut short, and is not repeated."
-		}
-		r.warn(fmt.Errorf("stopped processes that the command left running: %s", supervisor.List(end.Stopped)),
-			cli.Advice{Means: means, Todo: todo + " Start a daemon with setsid."})
-	}
-	if len(end.Killed) > 0 {
-		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.KillAfter, supervisor.List(end.Killed)),
-			cli.Advice{Means: "Their clean-up may be incomplete.", Todo: "Use a longer --kill-after."})
-	}
-	if len(end.Spared) > 0 && end.Cause == supervisor.Exited {
-		r.warn(fmt.Errorf("processes continue without the lock: %s", supervisor.List(end.Spared)),
-			cli.Advice{Means: "They started their own session, so they may be daemons.", Todo: todo + " Redirect the output of a daemon."})
-	}
 }
 
 // unkillableFault returns the fault for processes that can't be killed.

@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,8 +85,9 @@ type runner struct {
 	flags       runflags.Flags
 	key         string
 	argv        []string
-	startedAt   time.Time       // before anything that can be slow
-	period      schedule.Period // zero without --schedule
+	startedAt   time.Time          // before anything that can be slow
+	ticks       *schedule.Schedule // nil without --schedule
+	period      schedule.Period    // zero without --schedule
 	start       clienthook.Start
 	span        runSpan
 	cronDiffers *schedule.Schedule // the schedule as Kubernetes reads it, if that has other days
@@ -117,6 +119,8 @@ func (r *runner) run(ctx context.Context) error {
 	}
 	defer broker.Close()
 	r.broker = broker
+	stopDelivery := r.deliverEarlier()
+	defer stopDelivery()
 
 	r.signals = make(chan os.Signal, signals.Queue)
 	signals.Catch(r.signals, supervisor.PassedOn)
@@ -154,7 +158,18 @@ func (r *runner) run(ctx context.Context) error {
 }
 
 // processName returns the name under which operators see this run.
-func (r *runner) processName() string { return client.ProcessName(filepath.Base(r.argv[0])) }
+func (r *runner) processName() string { return client.ProcessName(cmp.Or(r.program(), "run")) }
+
+// program returns the file name of the command, or "" if its first word may contain a secret.
+func (r *runner) program() string {
+	if name := label.Program(r.argv[0]); name != "" {
+		return name
+	}
+	if _, err := supervisor.LookPath(r.argv[0]); err != nil {
+		return ""
+	}
+	return filepath.Base(r.argv[0])
+}
 
 // label returns what people should call the job, or "".
 func (r *runner) label() string { return label.ForRun(r.key, r.flags.Note, r.argv) }
@@ -169,6 +184,9 @@ func (r *runner) holdOptions() client.HoldOptions {
 	// The default of a third is too late to survive an outage of half a lease, because run needs the last
 	// fifth to stop the command.
 	o.RenewAfter = lockcli.WholeSeconds(r.flags.Lease) / 4
+	if !r.flags.LeaseGiven { // so that an outage may last for most of a long default
+		o.RenewAfter = client.DefaultHoldLease / 4
+	}
 	r.limitWait(&o)
 	if !o.Shared {
 		o.Slots = r.flags.Slots
@@ -193,7 +211,11 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	j := r.newJob(slices.Concat(withoutClientToken(r.p.Env), r.jobEnviron(lock)))
 	j.Token, j.Remaining, j.Lost, j.Plan = lock.Token(), lock.Remaining, lock.Expired(), plan
 	j.GiveUp = func() { clienthook.GiveUp(lock) }
-	j.WaitChildren, j.WatchKeys = r.flags.WaitChildren, r.flags.IsJob()
+	j.WatchKeys = r.flags.IsJob()
+	r.setChildren(j)
+	if r.flags.Periodic() && label.IsRemote(r.argv) { // TERM doesn't reach its work, so its exit code proves nothing
+		j.FinishesOnTerm = false
+	}
 	j.Stop, j.Signals = stopRequested, r.signals
 	j.Stuck = func(left []int) {
 		a := cli.Advice{

@@ -37,7 +37,7 @@ func (r *runner) findTick() error {
 		return cli.NewFault(exitcode.RunError, err, notStarted, "")
 	}
 
-	r.cronDiffers = ticks.InKubernetes()
+	r.ticks, r.cronDiffers = ticks, ticks.InKubernetes()
 
 	canBeEarly := f.ScheduledAt.IsZero() && !f.Again
 	if canBeEarly {

@@ -51,7 +51,7 @@ var OfRun = []Meaning{
 	{"0-255", "the exit code of your job's command, or 128+n if signal n killed that command"},
 	{"120", "held: the lock didn't become free in time, or the job is paused; the command was not started"},
 	{"121", "unavailable: no server could grant the lock in time; the command was not started"},
-	{"122", "stopped: the command ran longer than --timeout, or an admin asked it to stop"},
+	{"122", "stopped: the command or its child processes ran too long, or an admin asked it to stop"},
 	{"123", "lost: the lock was lost while the command ran, and the command was stopped"},
 	{"124", "error: invalid usage, rejected client token, or another error; the command was not started"},
 	{"125", "not executable: the command could not be started"},

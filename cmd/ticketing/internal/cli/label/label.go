@@ -6,6 +6,7 @@
 package label
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -27,6 +28,7 @@ var (
 	madeKey    = lazy.MustCompile(`-[0-9a-f]{8}(@[\w.-]+)?$`)
 	assignment = lazy.MustCompile(`^[A-Za-z_]\w*\+?=`)
 	fileName   = lazy.MustCompile(`^\w[\w.+-]{0,47}$`)
+	plainPath  = lazy.MustCompile(`^[\w./][\w./+-]*$`)
 	scriptName = lazy.MustCompile(`\.(sh|bash|py|php|phar|rb|pl|js|mjs|cjs|ts|jar|R|lua)$`)
 	// interpreterName matches such a name with a version, or as a variable: python3.12, $PHP or ${PHP_BIN}.
 	interpreterName = lazy.MustCompile(`(?i)^(?:\$\{?)?(php|python|ruby|perl|node)(?:js|-cli|_bin)?[\d.]*\}?$`)
@@ -46,6 +48,15 @@ func ForRun(key, note string, command []string) string {
 
 // Of returns the label of a program with its arguments, or "".
 func Of(command []string) string { return ofCommand(command, 0) }
+
+// Program returns the file name in the first word of a command, or "" unless that word is a plain path. A mistyped
+// command can have its arguments or a variable there.
+func Program(word string) string {
+	if !plainPath.MatchString(word) || nameOf(word) == "" {
+		return ""
+	}
+	return path.Base(word)
+}
 
 // ofScript names the commands of a shell's script that do its work.
 func ofScript(text string, depth int) string {
@@ -79,7 +90,8 @@ func ofCommand(words []string, depth int) string {
 	if name == "" {
 		return ""
 	}
-	inner := launched(name, args, depth+1)
+	l := launched(name, args)
+	inner := cmp.Or(ofScript(l.script, depth+1), ofCommand(l.command, depth+1))
 	if inner != "" {
 		return inner
 	}

@@ -32,50 +32,56 @@ var (
 	moduleName  = lazy.MustCompile(`^[a-z_]+(\.[a-z_]+\d?)*$`)
 )
 
-// launched returns the label of what a program starts with its arguments, or "" if that isn't certain.
-func launched(name string, args []string, depth int) string {
+// launch is what a launcher starts: a command or a shell's script. It is zero if that isn't certain.
+type launch struct {
+	command []string
+	script  string
+}
+
+// launched returns what a program starts with its arguments.
+func launched(name string, args []string) launch {
 	l, isLauncher := launchers[name]
 	if !isLauncher {
-		return ""
+		return launch{}
 	}
 	args = l.skip(args)
 	if len(args) == 0 {
-		return ""
+		return launch{}
 	}
 	sub := name + " " + args[0]
 	_, hasSub := launchers[sub]
 	if hasSub {
-		return launched(sub, args[1:], depth)
+		return launched(sub, args[1:])
 	}
 	for range l.operands {
 		if len(args) > 0 && !isOption(args[0]) {
 			args = l.skip(args[1:])
 		}
 	}
-	return l.labelOf(args, depth)
+	return l.launchOf(args)
 }
 
-// labelOf returns the label for the arguments after the launcher's options and operands.
-func (l launcher) labelOf(args []string, depth int) string {
+// launchOf interprets the arguments after the launcher's options and operands.
+func (l launcher) launchOf(args []string) launch {
 	if len(args) == 0 {
-		return ""
+		return launch{}
 	}
 	first, rest := args[0], args[1:]
 	takesScript := has(l.shell, first) || l.shell != "" && shellOption.MatchString(first)
 	isFile := isRecognized(first) || strings.HasPrefix(first, "/")
 	switch {
 	case takesScript && len(rest) > 0:
-		return ofScript(rest[0], depth)
+		return launch{script: rest[0]}
 	case has(l.module, first) && len(rest) > 0 && (moduleName.MatchString(rest[0]) || isRecognized(rest[0])):
-		return ofCommand(rest, depth)
+		return launch{command: rest}
 	case isOption(first):
-		return ""
+		return launch{}
 	case l.starts == aShellText:
-		return ofScript(strings.Join(args, " "), depth)
+		return launch{script: strings.Join(args, " ")}
 	case l.starts == aProgram, l.starts == aFile && isFile, l.starts == maybeData && isRecognized(first):
-		return ofCommand(args, depth)
+		return launch{command: args}
 	}
-	return ""
+	return launch{}
 }
 
 var (

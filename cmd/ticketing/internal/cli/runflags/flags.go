@@ -46,6 +46,7 @@ type Flags struct {
 	Minimum        time.Duration
 	Timeout        time.Duration
 	KillAfter      time.Duration
+	KillAfterGiven bool
 	WaitChildren   bool
 	FinishesOnTerm bool
 	Schedule       string
@@ -70,7 +71,8 @@ func (f *Flags) Add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	// "run --help" has one line for each flag, so it shows a usage only up to its line break.
 	fs.BoolVar(&f.WatchOnly, WatchOnlyFlag, false, "run without a lock, and only report the result")
-	cli.DurationVar(fs, &f.Lease, "lease", client.DefaultHoldLease, "how long a dead host keeps the lock\n1s to 250s")
+	cli.DurationVar(fs, &f.Lease, "lease", client.DefaultHoldLease, "how long a dead host keeps the lock\n"+
+		"1s to 250s; with --schedule or --once-per, the default is a quarter of the time between runs, from 15s to 2m")
 	fs.Var(waitFlag{&f.Wait}, "wait", "how long to wait for the lock")
 	fs.BoolVar(&f.try, "try", false, "give up at once if the lock is held")
 	cli.DurationVar(fs, &f.Cooldown, "cooldown", 0, "after a success, skip further runs for this long\n"+
@@ -79,9 +81,9 @@ func (f *Flags) Add(cmd *cobra.Command) {
 		"this applies even if the command fails or crashes; up to 7d")
 	cli.DurationVar(fs, &f.Timeout, "timeout", 0, "stop the command after this time (default no limit)")
 	cli.DurationVar(fs, &f.KillAfter, "kill-after", DefaultKillAfter, "time between SIGTERM and SIGKILL\n"+
-		"child processes also get this long to finish after the command exits")
+		"if you set it, child processes get only this long after the command exits, and the run can still succeed")
 	fs.BoolVar(&f.WaitChildren, "wait-children", false, "wait for child processes without a time limit\n"+
-		"the lock stays held until they have all exited")
+		"without it, they are stopped at the next scheduled time, or else after an hour")
 	fs.BoolVar(&f.FinishesOnTerm, "finishes-on-term", false, "count exit code 0 as a success even after SIGTERM\n"+
 		"use this if your command always finishes its work")
 	fs.Func("success-codes", "exit `CODES` besides 0 that mean success, such as 1,24", f.addSuccessCodes)
@@ -200,7 +202,10 @@ func (f *Flags) SkipsIfHeld() bool { return f.Cooldown > 0 && !f.Periodic() }
 
 // Check returns an error for invalid values. It also derives the values that depend on which flags were given.
 func (f *Flags) Check(given func(flag string) bool) error {
-	f.WaitGiven, f.LeaseGiven = given("wait"), given("lease")
+	f.WaitGiven, f.LeaseGiven, f.KillAfterGiven = given("wait"), given("lease"), given("kill-after")
+	if !f.LeaseGiven {
+		f.Lease = period.Lease(f.Schedule, f.OncePer)
+	}
 	f.NoOverdue = given("overdue") && f.Overdue == 0 && f.Exclusive()
 	if f.try {
 		f.Wait = 0

@@ -19,6 +19,7 @@ type Run struct {
 	Watched          bool
 	Again            bool
 	WaitsForChildren bool
+	LimitsChildren   bool // by --kill-after
 	AcceptsOne       bool // --success-codes has 1
 	HasOtherPeriod   bool // --once-per or --cooldown
 	// Server has the flags that lead to the same server, also for what variables have set. It is empty for the default.

@@ -199,15 +199,15 @@ func (l *line) machineNote() *Finding {
 func (l *line) childrenProblem() *Finding {
 	c := l.job.call
 	switch {
-	case c.err != nil || c.Watched || c.WaitsForChildren:
+	case c.err != nil || c.Watched || c.WaitsForChildren || !c.LimitsChildren:
 		return nil
 	case l.job.isDispatcher():
-		return l.finding("the command can start tasks in the background, and run stops them soon after the command has ended",
+		return l.finding("the command can start tasks in the background, and --kill-after stops them soon after the command has ended",
 			"Add --wait-children.")
 	case !c.script().leavesChildren():
 		return nil
 	}
-	return l.finding("the command puts a program into the background, and run stops it soon after the command has ended",
+	return l.finding("the command puts a program into the background, and --kill-after stops it soon after the command has ended",
 		"Remove the &, or add --wait-children.")
 }
 

@@ -36,6 +36,7 @@ type guardOrder struct {
 	Foreground bool          // the command gets the terminal of stdin
 	Argv       [][]byte      // the command, as bytes because it may be invalid UTF-8
 	Outputs    [][]byte      // see family.outputs
+	SpareAfter time.Duration // how long after the command's end Outputs count
 	Stderr     int           // the descriptor of run's stderr if the guard's own is captured, or 0
 }
 
@@ -122,7 +123,7 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 		return 0, notStarted(err)
 	}
 	report{commandStarted, command}.send(control)
-	w := &watch{control: control, command: command}
+	w := &watch{control: control, command: command, spareAfter: order.SpareAfter}
 	w.family = family{group: command, outputs: stringsOf(order.Outputs), alone: func() bool { return true }}
 	lost := make(chan struct{})
 	go func() {
@@ -148,6 +149,9 @@ type watch struct {
 	command   int // its PID; 0 after its end
 	exit      int
 	searchDue <-chan time.Time
+
+	spareAfter time.Duration // see guardOrder
+	endedAt    time.Duration // of the command, by bootTime
 }
 
 // untilEmpty returns true when the guard has no descendants, or false when lost is closed.
@@ -165,7 +169,11 @@ func (w *watch) untilEmpty(changes, interrupts <-chan os.Signal, lost <-chan str
 			}
 		case <-w.searchDue:
 			reaping = nil // the search needs the zombies as evidence
-			go func() { found <- hasOnlyDaemons(w.family.outputs) }()
+			outputs := w.family.outputs
+			if bootTime()-w.endedAt >= w.spareAfter {
+				outputs = nil
+			}
+			go func() { found <- hasOnlyDaemons(outputs) }()
 		case only := <-found:
 			reaping, pause = changes, min(2*pause, maxSearchPause)
 			w.family.signalGroup(0)
@@ -189,6 +197,7 @@ func (w *watch) reap() bool {
 		case pid != w.command:
 		case !status.Stopped():
 			w.command, w.exit, w.searchDue = 0, shellStatus(status), time.After(firstSearchPause)
+			w.endedAt = bootTime()
 			report{commandEnded, int(status)}.send(w.control)
 		case status.StopSignal() == syscall.SIGTSTP:
 			w.family.signalGroup(unix.SIGCONT)

@@ -19,6 +19,7 @@ const flushTime = time.Second
 func (a *attempt) noteInterrupt(sig syscall.Signal) {
 	stopsWork := sig == unix.SIGINT || sig == unix.SIGQUIT || sig == unix.SIGTERM && !a.FinishesOnTerm
 	inTime := a.exitedAt == 0 || bootTime() <= a.exitedAt+broadcastWindow
+	a.end.Disturbed = a.end.Disturbed || inTime && sig != 0
 	if stopsWork && inTime && a.end.Interrupt == 0 {
 		a.end.Interrupt = sig
 	}

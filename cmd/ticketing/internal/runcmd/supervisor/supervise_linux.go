@@ -14,8 +14,11 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 )
 
-// explainAfter is the time after which a user at a terminal learns that run waits for children.
-const explainAfter = 2 * time.Second
+// The times after which run names the children that it waits for.
+const (
+	explainAfter           = 10 * time.Second
+	explainOnTerminalAfter = 2 * time.Second
+)
 
 // phase is the state of a job. It only advances.
 type phase int
@@ -38,14 +41,15 @@ type supervisor struct {
 	script  *script        // nil unless a TERM has spared the shells
 	tasks   sync.WaitGroup // work that must not delay a KILL
 
-	phase     phase
-	aborted   bool      // the command did not finish: a signal asked it to stop, or killed it
-	term      *delivery // the TERM that the command received through run, if any
-	sawINT    bool      // run itself received INT
-	explained bool      // the user knows why FinishesOnTerm has not helped
-	explainAt time.Duration
-	termAt    time.Duration // end of the phase waiting
-	killAt    time.Duration // end of the phase stopping, or of the time that a stop leaves a script
+	phase      phase
+	awaitsWork bool      // the phase waiting is that of AwaitWork
+	aborted    bool      // the command did not finish: a signal asked it to stop, or killed it
+	term       *delivery // the TERM that the command received through run, if any
+	sawINT     bool      // run itself received INT
+	explained  bool      // the user knows why FinishesOnTerm has not helped
+	explainAt  time.Duration
+	termAt     time.Duration // end of the phase waiting
+	killAt     time.Duration // end of the phase stopping, or of the time that a stop leaves a script
 }
 
 // supervise returns when the job has ended. The result is in s.end.
@@ -70,6 +74,9 @@ func (s *supervisor) supervise() {
 				return
 			}
 			if s.onReport(r) {
+				if r.event == onlyDaemonsLeft {
+					s.listSpared()
+				}
 				s.acceptFinishedWork()
 				s.checkLease()
 				s.guard.kill() // it would kill the daemons when run exits
@@ -101,6 +108,10 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 		s.stop(s.guard.lossOf(left))
 		s.GiveUp()
 	case now >= s.timeoutAt:
+		if s.awaitsWork && s.phase == waiting {
+			s.listChildren()
+			s.end.ChildrenOverran = s.end.CutShort
+		}
 		s.stop(TimedOut)
 	}
 	if left <= s.Plan.Kill {
@@ -112,12 +123,11 @@ func (s *supervisor) advance() (sleep time.Duration, over bool) {
 	s.followScript()
 	if now >= s.explainAt {
 		s.explainAt = endless
-		if children := s.family.children(); len(children) > 0 {
-			s.notify("the command has ended; waiting for " + List(children))
-		}
+		s.explainWait()
 	}
 	if now >= s.termAt {
 		s.listChildren()
+		s.end.ChildrenOverran = s.awaitsWork && s.end.CutShort
 		s.terminate()
 	}
 	if now >= s.killAt {
@@ -199,14 +209,41 @@ func (s *supervisor) onExit(status syscall.WaitStatus) {
 		return
 	}
 	s.phase = waiting
-	if !s.aborted && !isInit() { // no daemon can outlive process 1
+	if !s.aborted {
 		s.family.spareDaemons()
 	}
-	if s.aborted || !s.WaitChildren {
+	switch {
+	case s.aborted || s.Children == CleanUp:
 		s.termAt = after(min(s.KillAfter, (s.killAt-s.exitedAt)/2)) // after a stop, TERM must precede its KILL
+	case s.Children == AwaitWork:
+		s.awaitsWork, s.termAt, s.explainAt = true, after(s.ChildrenTime()), after(explainAfter)
 	}
 	if isTerminal(s.Stderr) {
-		s.explainAt = after(explainAfter)
+		s.explainAt = after(explainOnTerminalAfter)
+	}
+}
+
+// explainWait names the children that the job waits for. Possible daemons are about to get a message of their own,
+// unless a user is watching.
+func (s *supervisor) explainWait() {
+	children := describe(s.family.scan().running)
+	if isTerminal(s.Stderr) {
+		children = s.family.children()
+	}
+	if len(children) > 0 {
+		s.notify("the command has ended; waiting for " + List(children))
+	}
+}
+
+// listSpared records the daemons that a finished job leaves, if they deserve a message. With process 1, they all end.
+func (s *supervisor) listSpared() {
+	switch {
+	case isInit():
+		below := descendants()
+		isOther := func(p process) bool { return kin(below, p, s.guard.pid) != descendant }
+		s.end.Spared = describe(slices.DeleteFunc(slices.Collect(maps.Values(below)), isOther))
+	case s.awaitsWork:
+		s.end.Spared = describe(s.family.scan().attached(s.family.outputs))
 	}
 }
 
@@ -276,6 +313,7 @@ func (s *supervisor) onStop() {
 	spared := s.spareScript()
 	if spared {
 		s.end.Cause, s.aborted, s.killAt = Stopped, true, after(s.KillAfter)
+		s.end.Disturbed = true
 	} else {
 		s.stop(Stopped)
 	}
@@ -285,6 +323,7 @@ func (s *supervisor) onStop() {
 // stop ends the job with all its descendants.
 func (s *supervisor) stop(cause Cause) {
 	s.end.Cause, s.family.sessions, s.mayFinish = cause, nil, false
+	s.end.Disturbed = s.end.Disturbed || s.exitedAt == 0
 	if s.phase != stopping {
 		s.terminate()
 	}
@@ -330,6 +369,7 @@ func (s *supervisor) notify(message string) { s.tasks.Go(func() { s.Notify(messa
 func (s *supervisor) checkLease() {
 	if left := s.left(s.guard); s.end.Cause == Exited && left <= s.Plan.Kill {
 		s.end.Cause = s.guard.lossOf(left)
+		s.end.Disturbed = s.end.Disturbed || s.end.Signal == int(unix.SIGKILL)
 	}
 }
 
@@ -337,6 +377,7 @@ func (s *supervisor) checkLease() {
 func (s *supervisor) guardEnded() {
 	<-s.guard.done
 	s.end.Exit, s.end.GoodExit, s.family.sessions = s.guard.exit, false, nil
+	s.end.Disturbed = s.end.Disturbed || s.exitedAt == 0
 	s.checkLease()
 	switch {
 	case s.end.Cause != Exited, s.end.Exit == exitcode.RunNotStarted: // the guard has printed the reason

@@ -57,8 +57,9 @@ type Job struct {
 	Remaining      func() time.Duration // time until the lease expires; grows with each renewal
 	Plan           Plan
 	Timeout        time.Duration        // limit for the command; 0 means unlimited
-	KillAfter      time.Duration        // the longest time between TERM and KILL, and for children to finish
-	WaitChildren   bool                 // the children of a finished command have unlimited time
+	KillAfter      time.Duration        // the longest time between TERM and KILL
+	Children       Children             // what becomes of those that outlive the command
+	ChildrenTime   func() time.Duration // with AwaitWork: their limit, as of the command's end
 	FinishesOnTerm bool                 // the command completes its work after TERM, so TERM does not interrupt it
 	SuccessCodes   []int                // exit codes that mean success, besides 0
 	WatchKeys      bool                 // Ctrl-C is an interrupt also if the terminal sends it only to the command
@@ -70,6 +71,18 @@ type Job struct {
 	Signals        <-chan os.Signal     // forwarded to the command
 	Stuck          func(left []int)     // called once when processes can't be killed
 }
+
+// Children says how long Run waits for the children of a command that has ended by itself. It never waits for a daemon.
+//
+// A process in another session that still writes to the job's output may be a daemon, or work that su has started. It
+// gets KillAfter, and is then spared.
+type Children int
+
+const (
+	CleanUp   Children = iota // they get KillAfter
+	AwaitWork                 // they get ChildrenTime, and stopping them is a failure
+	AwaitAll                  // they have no limit, and neither do possible daemons
+)
 
 // Cause is why a command ended.
 type Cause int
@@ -100,6 +113,12 @@ type End struct {
 	// Interrupt is the TERM, INT or QUIT that arrived before the command exited, or 0. The work is then
 	// incomplete, whatever Exit is.
 	Interrupt syscall.Signal
+
+	// Disturbed means that the command didn't end by itself: run has stopped it, or an interrupt has arrived before its end.
+	Disturbed bool
+
+	// ChildrenOverran means that the command has succeeded, but that a time limit has ended the wait of AwaitWork.
+	ChildrenOverran bool
 
 	// The children that outlived the command, as "NAME[PID]".
 	CutShort bool     // run stopped some, even if it could not list them

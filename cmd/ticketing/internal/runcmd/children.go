@@ -1,0 +1,85 @@
+package runcmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
+	"github.com/ticketing-io/ticketing/internal/jobs"
+)
+
+// childrenTime is how long the children of a finished command may work if the job has no schedule.
+const childrenTime = time.Hour
+
+// setChildren tells a job how long to wait for the children of its finished command.
+func (r *runner) setChildren(j *supervisor.Job) {
+	isService := !r.flags.Scheduled() && r.flags.WarnAfter > jobs.ServiceAfter // its standby must take over soon
+	switch {
+	case r.flags.WaitChildren:
+		j.Children = supervisor.AwaitAll
+	case r.flags.KillAfterGiven, isService:
+		j.Children = supervisor.CleanUp
+	default:
+		j.Children, j.ChildrenTime = supervisor.AwaitWork, func() time.Duration { return r.timeForChildren(time.Now()) }
+	}
+}
+
+// timeForChildren returns how long the children of a command that has just ended may work. A command that ends right
+// before a scheduled time still leaves them --kill-after.
+func (r *runner) timeForChildren(now time.Time) time.Duration {
+	if r.ticks == nil {
+		return childrenTime
+	}
+	from := now
+	if r.period.Tick.After(now) { // the run has started early
+		from = r.period.Tick
+	}
+	return max(r.ticks.Next(from).Sub(now), r.flags.KillAfter)
+}
+
+// childrenFault returns the fault for a command that has succeeded, but whose children had to be stopped.
+func (r *runner) childrenFault(end supervisor.End) *cli.Fault {
+	limit := "within an hour"
+	switch {
+	case end.Cause == supervisor.TimedOut:
+		limit = fmt.Sprintf("within --timeout %s", r.flags.Timeout)
+	case r.ticks != nil:
+		limit = "by the next scheduled time"
+	}
+	err := fmt.Errorf("stopped processes that the command left running, because they didn't end %s: %s",
+		limit, supervisor.List(end.Stopped))
+	return cli.NewFault(exitcode.RunTooLong, err, "Their work may be incomplete, so the run is not a success.",
+		"If they need more time, use --wait-children. Otherwise, end them in the script, or start a daemon with setsid.")
+}
+
+// reportChildren names the processes that outlived the command and did not finish, unless childrenFault does.
+func (r *runner) reportChildren(end supervisor.End) {
+	if end.CutShort && !end.ChildrenOverran {
+		a := cli.Advice{Means: "Their work may be incomplete."}
+		if r.flags.Periodic() && isSuccess(reportOf(end)) {
+			a.Means += " The run counts as a success that was cut short, and is not repeated."
+		}
+		if r.flags.KillAfterGiven && !r.flags.WaitChildren {
+			a.Todo = "To let them finish, remove --kill-after, or add --wait-children. Start a daemon with setsid."
+		}
+		r.warn(fmt.Errorf("stopped processes that the command left running: %s", supervisor.List(end.Stopped)), a)
+	}
+	if len(end.Killed) > 0 {
+		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.KillAfter, supervisor.List(end.Killed)),
+			cli.Advice{Means: "Their clean-up may be incomplete.", Todo: "Use a longer --kill-after."})
+	}
+	if len(end.Spared) == 0 || end.Cause != supervisor.Exited {
+		return
+	}
+	what := "processes continue without the lock"
+	todo := `To let them finish, end the script with "wait", or use --wait-children. Redirect the output of a daemon.`
+	if os.Getpid() == 1 {
+		what, todo = "processes end with the container", `To let them finish, end the script with "wait".`
+	}
+	r.warn(errors.New(what+": "+supervisor.List(end.Spared)),
+		cli.Advice{Means: "They started their own session, so they may be daemons.", Todo: todo})
+}

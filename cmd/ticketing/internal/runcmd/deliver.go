@@ -1,0 +1,92 @@
+package runcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/internal/runreport"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+)
+
+// handOverTime is how long run itself tries to report a result that prevents a repeat.
+const handOverTime = 30 * time.Second
+
+// errHandedOver marks a result that no server has confirmed yet, and that a sender goes on reporting.
+var errHandedOver = errors.New("a background process keeps reporting it")
+
+// deliver releases the lock with a result that keeps other hosts from repeating the job. If no server answers, it
+// leaves the result to a sender, and returns errHandedOver. A signal does that at once.
+//
+// Where a sender can't be started or may not survive, run keeps trying until the lease is over.
+func (r *runner) deliver(lock *client.Ticket, with client.ReleaseOptions) error {
+	ctx, stop := signals.CancelOn(context.Background(), r.signals)
+	defer stop()
+	ended := time.Now()
+	reportFor := func(limit time.Duration) error {
+		ctx, cancel := context.WithDeadline(ctx, ended.Add(limit))
+		defer cancel()
+		return lock.Report(ctx, with)
+	}
+
+	longest := max(lock.Remaining(), time.Second)
+	if r.flags.Scheduled() {
+		longest = max(longest, handOverTime)
+	}
+	limit := min(longest, handOverTime)
+	if r.senderRisk() != "" {
+		limit = longest
+	}
+	err := reportFor(limit)
+	if !isUnanswered(err) {
+		return err
+	}
+
+	notHandedOver := r.handOver(runreport.Release{Key: r.key, Token: lock.Token(), With: with, Ago: time.Since(ended)})
+	if notHandedOver == nil {
+		return fmt.Errorf("%w: %w", errHandedOver, err)
+	}
+	if limit < longest && ctx.Err() == nil {
+		err = reportFor(longest)
+	}
+	if isUnanswered(err) {
+		return errors.Join(err, notHandedOver)
+	}
+	return err
+}
+
+// isUnanswered reports whether a release has ended without a server's decision.
+func isUnanswered(err error) bool {
+	decided := errors.Is(err, client.ErrNotCurrent) || errors.Is(err, client.ErrUnsupported)
+	gaveUp := errors.Is(err, client.ErrTimeout) || errors.Is(err, client.ErrCancelled)
+	return !decided && (gaveUp || errors.Is(err, client.ErrIndeterminate) || errors.Is(err, client.ErrNotConnected))
+}
+
+func (r *runner) handOver(release runreport.Release) error {
+	m, err := r.machine()
+	if err != nil {
+		return err
+	}
+	return m.HandOver(release)
+}
+
+// deliverEarlier sends the results of earlier runs that have lost their sender, until stop is called. After a reboot
+// of this host, such a result may be all that keeps this run from repeating the job.
+func (r *runner) deliverEarlier() (stop func()) {
+	m, err := r.machine()
+	if err != nil || !r.flags.IsJob() {
+		return func() {}
+	}
+	return m.SendReleases()
+}
+
+// handedOverTodo returns the advice for a result with errHandedOver.
+func (r *runner) handedOverTodo() string {
+	todo := r.withKey("To see what was recorded: ticketing jobs KEY")
+	if risk := r.senderRisk(); risk != "" {
+		return "The result may stay undelivered until the next run, because " + risk + ". " + todo
+	}
+	return todo
+}
