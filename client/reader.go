@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
@@ -294,6 +295,9 @@ func (s *session) handleError(reason string, now time.Duration) {
 	if errors.Is(err, ErrAuthFailed) && s.noToken {
 		err.kind = markedError{ErrAuthFailed, clienthook.ErrNoToken}
 		err.detail = fmt.Sprintf("%s (%s)", clienthook.ErrNoToken, reason)
+	}
+	if errors.Is(err, ErrAuthFailed) && s.noToken && s.tokenHint == "" && !clienthook.IsCommand(&s.b.cfg) {
+		err.detail += ": " + clientfile.HowToGet // the commands have advice of their own
 	}
 	if errors.Is(err, ErrAuthFailed) && s.tokenHint != "" {
 		err.detail += "; check the client token: " + s.tokenHint

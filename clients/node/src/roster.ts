@@ -12,6 +12,9 @@ const CHECK_TIMEOUT = 3 * SECOND;
 const CHECK_INTERVAL = 10 * SECOND; // before a URL that didn't answer is checked again
 const URGENT_INTERVAL = 250; // the same while requests fail; they also wait this long for a check
 const MAX_CHECKS = 32; // URLs that are checked at once
+const HOW_TO_GET =
+  "set TICKETING_CLIENT_FILE to a client file from the server's admin; " +
+  "for the package's server, root can copy /etc/ticketing/client.json";
 
 export const CLUSTER_REQUIRED = { 'Ticketing-Cluster': 'required' };
 
@@ -91,7 +94,7 @@ export class Roster {
     const { name, problem, newest } = this.settings;
     const reason = problem || (newest === this.#inUse ? '' : 'its new URLs have not shown the cluster in use');
     if (reason) return `the server rejects the client token from an earlier version of ${name}: ${reason}`;
-    if (!this.token) return `the server requires a client token, but ${name} has none`;
+    if (!this.token) return `the server requires a client token, but ${name} has none: ${HOW_TO_GET}`;
     return `the server rejects the client token: ${name} may be outdated, or for another cluster`;
   }
 

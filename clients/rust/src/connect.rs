@@ -33,6 +33,8 @@ pub(crate) const REDIAL_PAUSE: Duration = Duration::from_millis(250);
 /// The limit of each additional attempt, so at most four are in progress.
 pub(crate) const REDIAL_TIME: Duration = Duration::from_secs(1);
 
+const NO_TOKEN: &str = "none is set; set TICKETING_CLIENT_FILE to a client file from the server's admin; \
+    for the package's server, root can copy /etc/ticketing/client.json";
 const OUTDATED_CLIENT_FILE: &str = "the client file may be outdated, or for another cluster";
 const EMPTY_TOKEN_FILE: &str = "its file is empty, or is a pipe that can be read only once";
 
@@ -95,7 +97,8 @@ async fn handshake(config: &Config, addr: &str, at_risk: impl Fn() -> bool) -> R
         stream.flush().await.map_err(|err| not_connected("handshake", &err))?;
         let empty = (token.is_empty() && config.has_token_file).then_some(EMPTY_TOKEN_FILE);
         let outdated = config.file.as_ref().map(|_| OUTDATED_CLIENT_FILE);
-        Ok((stream, empty.or(outdated).or_else(|| token_hint(&String::from_utf8_lossy(&token)))))
+        let missing = token.is_empty().then_some(NO_TOKEN);
+        Ok((stream, empty.or(outdated).or(missing).or_else(|| token_hint(&String::from_utf8_lossy(&token)))))
     })
     .await?;
     let waiting = "the server is not ready: it is out of service, or a cluster node waits until it knows the leader";

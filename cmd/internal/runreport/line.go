@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
@@ -209,7 +210,7 @@ func (l *line) endedBy(r wire.Reply) error {
 	case wire.Reason(r.Text) != wire.AuthFailed || isReady:
 		return fmt.Errorf("the server closed the connection with error %q", r.Text)
 	case l.link.NoToken && l.link.TokenHint == "":
-		return finalError{fmt.Errorf("%w: %w", client.ErrAuthFailed, clienthook.ErrNoToken)}
+		return finalError{fmt.Errorf("%w: %w: %s", client.ErrAuthFailed, clienthook.ErrNoToken, clientfile.HowToGet)}
 	case l.link.TokenHint != "":
 		return finalError{fmt.Errorf("%w; check the client token: %s", client.ErrAuthFailed, l.link.TokenHint)}
 	}

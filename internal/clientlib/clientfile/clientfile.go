@@ -21,6 +21,11 @@ const (
 	Name = "client.json"
 	// Env is the environment variable that names the file.
 	Env = "TICKETING_CLIENT_FILE"
+	// Packaged is the client file for the server of the Debian and RPM packages. Only root can read it.
+	Packaged = "/etc/ticketing/" + Name
+	// HowToGet is the advice for a client that has no client token.
+	HowToGet = "set " + Env + " to a client file from the server's admin; " +
+		"for the package's server, root can copy " + Packaged
 	// Format is the format that Encode writes, and the highest that Parse reads.
 	Format = 1
 	// MaxSize is the limit of a file, in bytes as stored.

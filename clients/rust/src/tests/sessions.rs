@@ -59,6 +59,7 @@ async fn a_rejected_token_fails_at_once() {
     assert_eq!(waiting.await.unwrap().unwrap_err().kind(), ErrorKind::AuthenticationFailed);
     assert!(!broker.wait_ready(secs(60)).await);
     assert_eq!(broker.ready().unwrap_err().kind(), ErrorKind::AuthenticationFailed);
+    assert!(broker.ready().unwrap_err().to_string().contains("TICKETING_CLIENT_FILE"));
     node.quiet(secs(3)).await;
     let mut peer = node.session("\n").await; // the token was added
     settle().await;
