@@ -38,7 +38,7 @@ func TestTroubleshootingHasEachExitCode(t *testing.T) {
 
 // Each variable that the commands' source names is in "ticketing help environment", or is a setting of serve.
 func TestHelpHasEachVariable(t *testing.T) {
-	listed := append(cli.KnownEnv(), "SUDO_USER", "INVOCATION_ID") // sudo and systemd set them, not the user
+	listed := append(cli.KnownEnv(), "HOME", "SUDO_USER", "INVOCATION_ID") // the system sets them, not the user
 	for _, table := range help.EnvTables(newRoot(clitest.NewProgram())) {
 		for _, v := range table.Variables {
 			listed = append(listed, v.Name)

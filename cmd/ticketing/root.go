@@ -51,7 +51,7 @@ func newProgram() *cli.Program {
 		AllCommands: sync.OnceValue(func() *cobra.Command { return newRoot(new(cli.Program)) }),
 
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Env: os.Environ(),
-		Version: strings.TrimSpace(version), Installed: settings.InstalledFile,
+		Version: strings.TrimSpace(version), Installed: settings.InstalledFile, ClientDir: lockcli.ClientDir,
 	}
 }
 

@@ -28,6 +28,8 @@ type Program struct {
 	// Installed is the configuration file of the server that is installed on this machine. Commands
 	// that manage a server use it, if it exists, unless a flag names another server.
 	Installed string
+	// ClientDir has the client files that are installed on this machine. If it is "", commands look for none.
+	ClientDir string
 	// Dial connects to a cluster node. If it is nil, commands use the link between the nodes.
 	Dial func(ctx context.Context, addr, id string) (net.Conn, error)
 	// FindLocal connects to the local socket of a server. If it is nil, commands use access.FindLocal.

@@ -267,6 +267,7 @@ func (r *runner) jobEnviron(lock *client.Ticket) []string {
 		"TICKETING_KEY=" + lock.Key(),
 		"TICKETING_FENCE=" + token,
 		cli.HoldingEnv + "=" + strings.Join(append(slices.Clip(r.holding), token), ","),
+		r.flags.Client.ForNested(r.p),
 	}
 	if r.start.Traced.Load() {
 		env = append(env, r.span.environ())

@@ -3,6 +3,7 @@ package lockcli
 import (
 	"errors"
 	"io/fs"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -27,7 +28,9 @@ func Advise(p *cli.Program, cmd *cobra.Command, err error) {
 func adviseOnToken(p *cli.Program, f *cli.Fault) {
 	tokenRejected := OutcomeOf(f.Err).Err == client.ErrAuthFailed && f.Exit != exitcode.RunLost
 	inheritsToken := p.Getenv(cli.TokenEnv) != "" || p.Getenv("TICKETING_TOKEN_FILE") != "" || p.Getenv(clientfile.Env) != ""
-	inJobWithoutToken := p.Getenv("TICKETING_FENCE") != "" && !inheritsToken
+	parent, _ := parentOf(p) // a damaged one has no token
+	parentHasFile := parent.ClientFile != "" || parent.TokenFile != ""
+	inJobWithoutToken := p.Getenv("TICKETING_FENCE") != "" && !inheritsToken && !parentHasFile
 	if tokenRejected && inJobWithoutToken {
 		f.Todo = JobTokenTodo
 	}
@@ -39,10 +42,16 @@ func adviseOnSource(p *cli.Program, cmd *cobra.Command, f *cli.Fault) {
 	flags := cmd.Flags()
 	hasFile := flags.Changed("client-file") || isSet(clientfile.Env) && !flags.Changed("addr")
 	hasAddress := flags.Changed("addr") || isSet("TICKETING_ADDR")
+	if !hasFile && !hasAddress {
+		parent, _ := parentOf(p) // a damaged one names nothing
+		hasFile, hasAddress = parent.ClientFile != "", len(parent.Addrs) > 0
+	}
 	unreachable := f.Todo == unreachableTodo
 	unreadable := errors.Is(f.Err, client.ErrConfig) && errors.Is(f.Err, fs.ErrPermission)
 
 	switch {
+	case hasFile && unreadable && strings.Contains(f.Err.Error(), clientfile.Packaged):
+		f.Todo = "Run this as root. " + CopyPackagedTodo
 	case hasFile && unreadable:
 		f.Todo = "Run this as the owner of the client file. To give the file to another account, install it again:\n" +
 			"ticketing generate installer BUNDLE --client NAME --user ACCOUNT"

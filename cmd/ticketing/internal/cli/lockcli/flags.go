@@ -92,9 +92,25 @@ func warnOfIdentity(p *cli.Program, next func(client.Event)) func(client.Event) 
 	}
 }
 
-// Config chooses between a client file and the separate settings. It never mixes them, so that a file's token
-// goes only to the file's servers (docs/internals/CLIENT.md, "The client file").
+// Config returns the configuration for the server that the command names. If it names none, that is the server of an
+// enclosing run, or else the default address, unless that would be a guess.
 func (f *Flags) Config(p *cli.Program) (client.Config, error) {
+	if f.NamesServer(p) {
+		return f.OwnConfig(p)
+	}
+	if p.Getenv(parentEnv) != "" {
+		return f.parentConfig(p)
+	}
+	err := CheckDefaultAddr(p)
+	if err != nil {
+		return client.Config{}, err
+	}
+	return f.OwnConfig(p)
+}
+
+// OwnConfig chooses between a client file and the separate settings. It never mixes them, so that a file's token
+// goes only to the file's servers (docs/internals/CLIENT.md, "The client file").
+func (f *Flags) OwnConfig(p *cli.Program) (client.Config, error) {
 	inherited := input.Path(p.Getenv(clientfile.Env))
 	switch {
 	case f.File != "":

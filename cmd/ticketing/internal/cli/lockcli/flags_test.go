@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
@@ -15,14 +13,7 @@ import (
 // clientConfig returns the configuration for a command line and an environment.
 func clientConfig(t *testing.T, env []string, args ...string) client.Config {
 	t.Helper()
-	var flags Flags
-	cmd := &cobra.Command{Use: "test", Run: func(*cobra.Command, []string) {}}
-	flags.Add(cmd)
-	cmd.SetArgs(args)
-	if err := cmd.Execute(); err != nil {
-		t.Fatal(err)
-	}
-	cfg, err := flags.Config(clitest.NewProgram(env...))
+	cfg, err := parsedFlags(t, strings.Join(args, " ")).Config(clitest.NewProgram(env...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,11 +14,16 @@ import (
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
-// UsesDefaultAddr reports whether neither a flag nor a variable names a server.
-func (f *Flags) UsesDefaultAddr(p *cli.Program) bool {
+// NamesServer reports whether a flag or a public variable names a server.
+func (f *Flags) NamesServer(p *cli.Program) bool {
 	hasFile := f.File != "" || input.Trim(p.Getenv(clientfile.Env)) != ""
 	hasAddress := len(f.addrs) > 0 || input.Trim(p.Getenv("TICKETING_ADDR")) != ""
-	return !hasFile && !hasAddress
+	return hasFile || hasAddress
+}
+
+// UsesDefaultAddr reports whether neither the command nor an enclosing run names a server.
+func (f *Flags) UsesDefaultAddr(p *cli.Program) bool {
+	return !f.NamesServer(p) && p.Getenv(parentEnv) == ""
 }
 
 // WarnOfNoServer changes cfg so that a person at a terminal is told if the first connection to the default address is refused.

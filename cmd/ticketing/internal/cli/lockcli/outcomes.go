@@ -7,6 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 	"github.com/ticketing-io/ticketing/internal/clientlib/follow"
 )
@@ -154,7 +155,12 @@ const TokenTodo = "Use a current client.json. Or pass the client token with --to
 
 // noTokenTodo is the advice for a server that requires a client token if the command has none.
 const noTokenTodo = "Use the client.json from the server's admin with --client-file or TICKETING_CLIENT_FILE.\n" +
-	"Or set the token with --token-file, TICKETING_TOKEN_FILE or TICKETING_TOKEN."
+	"Or set the token with --token-file, TICKETING_TOKEN_FILE or TICKETING_TOKEN.\n" +
+	"For the package's server, root uses " + clientfile.Packaged + ". " + CopyPackagedTodo
+
+// CopyPackagedTodo says how a user other than root gets the client token of the package's server.
+const CopyPackagedTodo = "Other users need their own copy:\n" +
+	`sudo install -m 600 -o "$USER" ` + clientfile.Packaged + " ~/ticketing.json"
 
 // JobTokenTodo replaces TokenTodo inside a job that has no client token.
 const JobTokenTodo = "ticketing run does not pass TICKETING_TOKEN on to its command. Put the server's token in a file, and set TICKETING_TOKEN_FILE or --token-file."
@@ -174,12 +180,15 @@ func OutcomeOf(err error) Outcome {
 	return unknownError
 }
 
-// withCauseAdvice corrects the advice if the client token is missing, or if a server was reached but can't be used.
+// withCauseAdvice corrects the advice if the client token or the server's name is missing, or if a server was reached but can't be used.
 func (o Outcome) withCauseAdvice(err error) Outcome {
 	var cause, todo string
 	switch {
 	case o.Err == client.ErrAuthFailed && errors.Is(err, clienthook.ErrNoToken):
 		cause, todo = "The server requires a client token, and this command has none.", noTokenTodo
+	case errors.Is(err, errUnnamedServer):
+		cause = "The server on this machine could grant a lock that the other one has given to somebody else."
+		todo = "Add one of these flags. Variables such as " + clientfile.Env + " work too, but sudo and cron don't pass them on."
 	case o.Err != client.ErrNotConnected:
 		return o
 	case errors.Is(err, follow.ErrMixedList):
