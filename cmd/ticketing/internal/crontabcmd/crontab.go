@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 func newCrontab(p *cli.Program) *cobra.Command {
@@ -40,9 +42,8 @@ func (f *crontabFlags) add(cmd *cobra.Command) {
 
 // addSource adds all flags but --declare.
 func (f *crontabFlags) addSource(cmd *cobra.Command) {
-	fs := cmd.Flags()
-	cli.TextVar(fs, &f.user, "user", "NAME", "user whom the crontab belongs to (default: you)")
-	fs.BoolVar(&f.system, "system", false, "the entries have a user field, as in /etc/crontab (default: detected automatically)")
+	cli.TextVar(cmd.Flags(), &f.user, "user", "NAME", "user whom the crontab belongs to (default: you)")
+	cmd.Flags().BoolVar(&f.system, "system", false, "the entries have a user field, as in /etc/crontab (default: detected automatically)")
 	cli.NotBoth(cmd, "user", "system")
 	f.client.Add(cmd)
 }
@@ -53,6 +54,7 @@ func (f *crontabFlags) parse(p *cli.Program, cmd *cobra.Command, in *crontabInpu
 	if err != nil {
 		return nil, cli.NewFault(exitcode.Error, err, "", "")
 	}
+	machine.ClientDir = p.ClientDir
 	file, err := crontab.Parse(string(in.text), crontab.Source{Path: in.path, System: f.system, User: input.Trim(f.user)}, machine)
 	if errors.Is(err, crontab.ErrFormat) {
 		return nil, cli.NewFault(exitcode.Usage, err, "",
@@ -161,8 +163,14 @@ func (f *wrapFlags) locks() []string { return cli.SplitList(strings.Join(f.lock,
 // wrapFile returns the crontab as the flags want it, and the notes about it.
 func (f *wrapFlags) wrapFile(p *cli.Program, cmd *cobra.Command, file *crontab.File) (*crontab.File, []crontab.Finding, error) {
 	options, err := wrapOptions(&f.client, p)
+	if errors.Is(err, fs.ErrPermission) && strings.Contains(err.Error(), clientfile.Packaged) {
+		return nil, nil, cli.NewFault(exitcode.Usage, err, "", "Only root can use this file. "+lockcli.CopyPackagedTodo)
+	}
 	if err != nil {
 		return nil, nil, cli.NewFault(exitcode.Usage, err, "", "Check the connection flags, and the files that they name.")
+	}
+	if !hasSettings(&f.client, p) {
+		options.Server = serverOfEntries(file)
 	}
 	options.LeaveManaged = f.install
 	options.Prefix, options.Lock = input.Trim(f.prefix), f.locks()

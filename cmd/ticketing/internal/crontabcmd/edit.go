@@ -184,7 +184,7 @@ type declarer struct {
 func (e *edit) declarerFor(file *crontab.File) (declarer, error) {
 	jobs, _ := file.Declared() // declare reports the error
 	if isSet(&e.flags.client) || len(jobs) == 0 {
-		cfg, err := e.flags.client.Config(&cli.Program{Env: e.p.Env, Stderr: io.Discard})
+		cfg, err := namedConfig(&e.flags.client, &cli.Program{Env: e.p.Env, Stderr: io.Discard})
 		server, _ := flagsFor(cfg)
 		return declarer{e, server}, err
 	}

@@ -5,12 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
 )
+
+// accessTime is how long wrap --install waits for a server to accept or refuse the entries' client token.
+const accessTime = 3 * time.Second
 
 // wrapInPlace is wrap --install. It declares last, so that the server never expects a job that was not installed.
 func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
@@ -18,7 +24,19 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 	if err != nil {
 		return err
 	}
+	notes = withUnconnected(notes, wrapped)
+	refusal := refuseUnconnected(notes)
+	if refusal != nil && wrapped.String() == e.before.String() {
+		e.printNotes(notes)
+		return refusal
+	}
 	server, serverErr := e.declarerFor(wrapped)
+	if serverErr == nil {
+		err = server.checkAccess(ctx)
+		if err != nil {
+			return err
+		}
+	}
 
 	// A locked job doesn't start without its server, so that must answer first. Declaring the old lines also lets
 	// the second declaration withdraw their watched keys.
@@ -64,7 +82,46 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 	case err != nil:
 		return withAdvice(err, undeclared, "Correct that, and then run: "+server.commandLine("wrap --install"))
 	}
-	return nil
+	return refusal
+}
+
+// withUnconnected adds a note for each entry under run whose user couldn't connect, unless it has one.
+func withUnconnected(notes []crontab.Finding, file *crontab.File) []crontab.Finding {
+	for _, finding := range file.Unconnected() {
+		isSame := func(note crontab.Finding) bool { return note.Line == finding.Line && note.CannotConnect }
+		if !slices.ContainsFunc(notes, isSame) {
+			notes = append(notes, finding)
+		}
+	}
+	return notes
+}
+
+// refuseUnconnected returns an error if a note says that an entry's user couldn't connect.
+func refuseUnconnected(notes []crontab.Finding) error {
+	if !slices.ContainsFunc(notes, func(note crontab.Finding) bool { return note.CannotConnect }) {
+		return nil
+	}
+	return cli.NewFault(exitcode.Error, errors.New("some entries couldn't connect to their server"),
+		"These entries are left as they are.", "Follow the advice above, and run this command again.")
+}
+
+// checkAccess fails if the server refuses the entries' client token, or requires one that they lack. A server that
+// doesn't answer is no obstacle, because watched jobs run without it.
+func (d declarer) checkAccess(ctx context.Context) error {
+	broker, err := connectWith(d.server)
+	if err != nil {
+		return nil // the declaration reports it
+	}
+	defer broker.Close()
+	ctx, cancel := context.WithTimeout(ctx, accessTime)
+	defer cancel()
+	err = broker.WaitReady(ctx)
+	if !errors.Is(err, client.ErrAuthFailed) {
+		return nil
+	}
+	outcome := lockcli.OutcomeOf(err)
+	return cli.NewFault(outcome.Exit, fmt.Errorf("check the entries' access to their server: %w", err),
+		"Locked jobs couldn't start, and watched jobs wouldn't be recorded.", outcome.Acquire.Todo)
 }
 
 // withAdvice returns an error with its exit code, but other advice.

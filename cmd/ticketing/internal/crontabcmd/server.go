@@ -62,15 +62,24 @@ func parseRunArguments(args []string, getenv func(string) string) (crontab.Run, 
 	for _, v := range cli.ClientEnv {
 		inCron.Env = append(inCron.Env, v.Name+"="+getenv(v.Name))
 	}
-	cfg, err := f.Client.Config(inCron)
+	cfg, err := namedConfig(&f.Client, inCron)
 	run.Server, run.Files = flagsFor(cfg)
 	run.ClientFile = cfg.ClientFile
 	return run, err
 }
 
+// namedConfig returns the configuration of the flags and their variables. It has the default address only if they name it.
+func namedConfig(f *lockcli.Flags, p *cli.Program) (client.Config, error) {
+	cfg, err := f.OwnConfig(p)
+	if !f.NamesServer(p) {
+		cfg.Addrs = nil
+	}
+	return cfg, err
+}
+
 // flagsFor returns the client flags that give a configuration, and the files among them.
 func flagsFor(cfg client.Config) (flags, files []string) {
-	if !slices.Equal(cfg.Addrs, []string{lockcli.DefaultAddr}) && len(cfg.Addrs) > 0 {
+	if len(cfg.Addrs) > 0 {
 		flags = append(flags, "--addr", strings.Join(cfg.Addrs, ","))
 	}
 	switch cfg.TLS.Mode {
@@ -106,14 +115,29 @@ func isSet(f *lockcli.Flags) bool { return f.File != "" || f.SeparateFlag() != "
 
 // namesServer reports whether the flags or their variables set anything but the default.
 func namesServer(f *lockcli.Flags, p *cli.Program) bool {
-	cfg, _ := f.Config(&cli.Program{Env: p.Env, Stderr: io.Discard})
+	cfg, _ := namedConfig(f, &cli.Program{Env: p.Env, Stderr: io.Discard})
 	flags, _ := flagsFor(cfg)
-	return len(flags) > 0
+	return len(flags) > 0 && !slices.Equal(flags, []string{"--addr", lockcli.DefaultAddr})
+}
+
+// hasSettings reports whether the command has any client flag or variable.
+func hasSettings(f *lockcli.Flags, p *cli.Program) bool {
+	return isSet(f) || p.Getenv(clientfile.Env) != "" || lockcli.SeparateVariable(p) != ""
+}
+
+// serverOfEntries returns the client flags that all wrapped entries have, or nil. It never returns a client token,
+// which a variable may have set, because every user could see it among the arguments.
+func serverOfEntries(file *crontab.File) []string {
+	flags, err := file.Server()
+	if err != nil || slices.Contains(flags, "--token") {
+		return nil
+	}
+	return flags
 }
 
 // wrapOptions returns the options that lead wrapped lines to the server of this command.
 func wrapOptions(f *lockcli.Flags, p *cli.Program) (o crontab.Options, err error) {
-	cfg, err := f.Config(p)
+	cfg, err := namedConfig(f, p)
 	if err != nil {
 		return o, err
 	}
@@ -143,6 +167,9 @@ func wrapOptions(f *lockcli.Flags, p *cli.Program) (o crontab.Options, err error
 
 // checkClientConfig reads the files of a configuration, and contacts no server.
 func checkClientConfig(cfg client.Config) error {
+	if cfg.ClientFile == "" && len(cfg.Addrs) == 0 {
+		cfg.Addrs = []string{lockcli.DefaultAddr}
+	}
 	cfg.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
 	broker, err := client.New(cfg)
 	if err != nil {
@@ -191,23 +218,35 @@ func (f *crontabFlags) declareFile(ctx context.Context, p *cli.Program, in *cron
 
 // connect returns a broker for the server of the command's own flags and variables, or else for that of the lines.
 func (f *crontabFlags) connect(p *cli.Program, file *crontab.File) (*client.Broker, error) {
-	named := func(c *client.Config) { c.Name = client.ProcessName("crontab") }
-	if isSet(&f.client) || p.Getenv(clientfile.Env) != "" || lockcli.SeparateVariable(p) != "" {
-		return f.client.Connect(p, named)
+	if hasSettings(&f.client, p) {
+		return f.client.Connect(p, nameBroker)
 	}
 	args, err := file.Server()
 	if err != nil {
 		return nil, err
 	}
-	var ofLines lockcli.Flags
-	cmd := new(cobra.Command)
-	ofLines.Add(cmd)
-	err = cmd.ParseFlags(args)
+	if !crontab.NamesServer(args) {
+		err = lockcli.CheckDefaultAddr(p)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return ofLines.Connect(&cli.Program{Stderr: io.Discard}, named) // a token among them is on no command line
+	return connectWith(args)
 }
+
+// connectWith returns a broker for the client flags of an entry.
+func connectWith(args []string) (*client.Broker, error) {
+	var flags lockcli.Flags
+	cmd := new(cobra.Command)
+	flags.Add(cmd)
+	err := cmd.ParseFlags(args)
+	if err != nil {
+		return nil, err
+	}
+	return flags.Connect(&cli.Program{Stderr: io.Discard}, nameBroker) // a token among them is on no command line
+}
+
+func nameBroker(c *client.Config) { c.Name = client.ProcessName("crontab") }
 
 func declareFault(ctx context.Context, err error) *cli.Fault {
 	o := lockcli.OutcomeOf(err)

@@ -22,7 +22,7 @@ type Run struct {
 	LimitsChildren   bool // by --kill-after
 	AcceptsOne       bool // --success-codes has 1
 	HasOtherPeriod   bool // --once-per or --cooldown
-	// Server has the flags that lead to the same server, also for what variables have set. It is empty for the default.
+	// Server has the flags that lead to the same server, also for what variables have set. It is empty if nothing is set.
 	Server []string
 	// Files are the files that Server names. ClientFile is one of them, or "".
 	Files      []string

@@ -17,6 +17,8 @@ type Finding struct {
 	Problem string
 	Cure    string // a sentence, or ""
 	IsNote  bool   // the job runs, but the reader may expect more
+
+	CannotConnect bool // the entry's user couldn't connect to the server
 }
 
 func (l *line) finding(problem, cure string) *Finding {
@@ -129,7 +131,7 @@ func (l *line) callProblem() *Finding {
 			return l.finding(err.Error(), fmt.Sprintf("Write --schedule %s --zone %s.", written(l.job.times), l.job.env.cronZone()))
 		}
 	}
-	return l.clientProblem()
+	return cmp.Or(l.clientProblem(), l.unnamedServerProblem())
 }
 
 // clientProblem returns why the line's user can't use the files that lead to the server, or nil.
@@ -141,8 +143,7 @@ func (l *line) clientProblem() *Finding {
 	for _, file := range c.Files {
 		problem := at.file(file, mayRead)
 		if problem != "" {
-			const cure = "Correct the path, or install a client file for this user: ticketing generate installer BUNDLE --client NAME --user %s"
-			return l.finding("run can't reach its server: "+problem, fmt.Sprintf(cure, l.job.user))
+			return l.cannotConnect("run can't reach its server: "+problem, l.job.clientFileCure(file))
 		}
 	}
 	file := at.resolve(c.ClientFile)
@@ -151,14 +152,23 @@ func (l *line) clientProblem() *Finding {
 	}
 	_, err := clientfile.Read(file)
 	if err != nil {
-		return l.finding("run can't reach its server: "+err.Error(), "Install the client file again.")
+		return l.cannotConnect("run can't reach its server: "+err.Error(), "Install the client file again.")
 	}
 	return nil
 }
 
+// clientFileCure says how the job's user gets a file that they can't read.
+func (j *job) clientFileCure(file string) string {
+	if file == clientfile.Packaged && !isMissing(file) {
+		return fmt.Sprintf("Give the user a copy, and name that instead: sudo install -m 600 -o %[1]s %[2]s ~%[1]s/ticketing.json",
+			j.user, file)
+	}
+	return "Correct the path, or install a client file for this user: ticketing generate installer BUNDLE --client NAME --user " + j.user
+}
+
 func (l *line) serverProblem(o CheckOptions) *Finding {
 	c := l.job.call
-	if !o.HasServer || len(c.Server) > 0 || c.err != nil || c.isUnknown() {
+	if !o.HasServer || len(c.Server) > 0 || c.err != nil || c.isUnknown() || l.unnamedServerProblem() != nil {
 		return nil
 	}
 	return l.finding("the entry has no connection flags and cron doesn't pass on your variables, so the job would connect to this host without a client token",

@@ -93,7 +93,8 @@ func (f *File) declared(group []*line) (Declared, error) {
 // ErrServer means that the lines don't show which server to use.
 var ErrServer = errors.New("cannot tell which server the entries use")
 
-// Server returns the flags of run that lead to the server of the declared lines. They are empty for the default.
+// Server returns the flags of run that lead to the server of the declared lines. They name the default server
+// only if all of these lines do.
 //
 // Root may check the crontab of another user. So it fails for a file that the line's own user can't read, whose
 // content would go to a server of that user's choice.
@@ -120,8 +121,10 @@ func (f *File) Server() (flags []string, err error) {
 			return nil, fmt.Errorf("%w: the client's files of line %d can't be checked", ErrServer, l.number)
 		case first == nil:
 			first, flags = l, own
-		case !slices.Equal(flags, own):
+		case !sameServer(flags, own):
 			return nil, fmt.Errorf("%w: the lines %d and %d have different client flags", ErrServer, first.number, l.number)
+		case !NamesServer(own):
+			flags = own
 		}
 	}
 	return flags, nil

@@ -24,10 +24,13 @@ type Machine struct {
 	Variables map[string]string // that all jobs get
 	Now       time.Time
 	ParseRun  RunParser
+	ClientDir string // as in cli.Program
 
 	accounts  map[string]*account // nil for a name that has none
 	schedules map[[2]string]parsedSchedule
 	tests     map[fileTest]bool
+
+	otherServers map[string][]string // by home directory
 }
 
 type account struct {

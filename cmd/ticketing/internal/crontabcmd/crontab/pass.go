@@ -35,14 +35,9 @@ func (f *File) Pass(flags []Flag, o Options) (*File, []Finding, error) {
 	})
 }
 
-// PassServer is Pass for o.Server. Only lines that use the default server get these flags.
+// PassServer is Pass for o.Server. Only lines that use the default server get these flags, in place of their own.
 func (f *File) PassServer(o Options) (*File, []Finding, error) {
-	moved, notes, err := f.addFlags(o, func(c *call) []string {
-		if len(c.Server) > 0 {
-			return nil
-		}
-		return o.Server
-	})
+	moved, notes, err := f.addFlags(o, func(c *call) []string { return c.flagsToMove(o.Server) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -62,7 +57,7 @@ func (f *File) MovesLock(before *File) bool {
 
 func (l *line) movesLock(old *line) bool {
 	wasLocked := old.job != nil && old.job.call != nil && !old.job.call.Watched
-	return wasLocked && l.job.call != nil && !slices.Equal(l.job.call.Server, old.job.call.Server)
+	return wasLocked && l.job.call != nil && !sameServer(l.job.call.Server, old.job.call.Server)
 }
 
 // addFlags gives each line under run the arguments that lacking returns for it.
@@ -113,12 +108,23 @@ func (l *line) withFlags(args []string) (string, *Finding) {
 
 	j := *l.job
 	j.command = j.command[:c.dashes] + writtenAll(args...) + " " + j.command[c.dashes:]
+	if NamesServer(args) {
+		j.command = withoutWords(j.command, c.serverWords())
+	}
 	if j.padding+len(j.command) > MaxCommand {
 		return "", l.finding(fmt.Sprintf("the command would exceed cron's limit of %d bytes", MaxCommand), "Move it into a script.")
 	}
 	j.readCommand()
 	changed := &line{number: l.number, job: &j}
 	return j.command, changed.callProblem()
+}
+
+// withoutWords returns a command without some of its words, which are in the order of their positions.
+func withoutWords(command string, words []word) string {
+	for _, w := range slices.Backward(words) {
+		command = command[:w.start] + strings.TrimLeft(command[w.end:], blanks)
+	}
+	return command
 }
 
 // writtenAll returns values as words of a crontab's command.

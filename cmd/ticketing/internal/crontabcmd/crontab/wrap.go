@@ -223,16 +223,32 @@ func (o Options) givesServer(p *plan) bool {
 	if !p.isNew {
 		return p.locks && len(p.job.call.Server) == 0
 	}
-	env := p.job.env
-	byVariables, _ := env.machine.ParseRun([]string{"key", "--", "true"}, env.get)
-	return !o.ServerIsDefault || len(byVariables.Server) == 0
+	return !o.ServerIsDefault || len(p.ownServer()) == 0
 }
 
-func (o Options) serverFlags(p *plan) (words []string) {
-	if !o.givesServer(p) {
-		return nil
+// ownServer returns the client flags that the line has already, also through the crontab's variables.
+func (p *plan) ownServer() []string {
+	if !p.isNew {
+		return p.job.call.Server
 	}
-	for _, flag := range o.Server {
+	env := p.job.env
+	byVariables, _ := env.machine.ParseRun([]string{"key", "--", "true"}, env.get)
+	return byVariables.Server
+}
+
+// serverFlags returns the client flags that the line gets. A locked line names even the default server, so that it
+// keeps running when a client file is installed later. If there is one already, only the user can choose.
+func (o Options) serverFlags(p *plan) (words []string) {
+	var flags []string
+	if o.givesServer(p) {
+		flags = o.Server
+	}
+	isChosen := NamesServer(o.Server) && sameServer(o.Server, p.ownServer())
+	isOnlyChoice := len(p.job.otherServers()) == 0 && !p.job.mayHaveHiddenVariables()
+	if p.locks && !NamesServer(flags) && !NamesServer(p.ownServer()) && (isChosen || isOnlyChoice) {
+		flags = slices.Concat(defaultAddr, flags)
+	}
+	for _, flag := range flags {
 		words = append(words, written(flag))
 	}
 	return words
@@ -261,7 +277,7 @@ func (o Options) checkServers(plans []*plan, left map[*line]Finding) error {
 			continue
 		}
 		own := p.job.call.Server
-		isMeant := slices.Equal(own, o.Server) || o.ServerIsDefault && len(own) > 0
+		isMeant := sameServer(own, o.Server) || o.ServerIsDefault && len(own) > 0
 		differs := p.finding("its client flags differ from those of this command, so it may use another server",
 			"Change them in the entry or in this command.")
 		switch {
@@ -344,10 +360,14 @@ func (f *File) flawOf(p *plan, command string, schedules []*schedule.Schedule) *
 			return l.finding(problem, "Install ticketing where all users can run it, such as in /usr/local/bin.")
 		}
 	}
+	problem := l.callProblem()
 	if p.locks && l.hasComparableSchedule() {
-		return cmp.Or(l.callProblem(), l.zoneProblem())
+		problem = cmp.Or(problem, l.zoneProblem())
 	}
-	return l.callProblem()
+	if p.locks && !NamesServer(j.call.Server) {
+		problem = cmp.Or(problem, l.finding("the entry names no server", "Name it with --client-file or --addr."))
+	}
+	return problem
 }
 
 // notes returns what a user should know about a file that the plans have made.
