@@ -29,15 +29,15 @@ var (
 )
 
 // A user with sudo types the first commands of docs/start/cron-tutorial.md. The machine's own cron then starts the jobs.
-func TestFourCommandsLeadFromACrontabToTheJobsPage(t *testing.T) {
+func TestFiveCommandsLeadFromACrontabToTheJobsPage(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/start/cron-tutorial.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, section, _ := strings.Cut(string(manual), "## Watch your crontab\n")
 	commands := strings.Split(strings.TrimSpace(firstCommands.FindString(section)), "\n")
-	if len(commands) != 4 {
-		t.Fatalf("want four commands, got %q", commands)
+	if len(commands) != 5 {
+		t.Fatalf("want five commands, got %q", commands)
 	}
 
 	m := boot(t, "crontab", "10.78.0.22")

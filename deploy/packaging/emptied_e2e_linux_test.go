@@ -28,10 +28,10 @@ func (m *machine) wantWait(sign string) {
 func TestPackagedServerWaitsAfterLosingItsData(t *testing.T) {
 	m := boot(t, "emptied", "10.78.0.31")
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), m.root+packageFile)
-	m.run("dpkg --install " + packageFile + " && systemctl start ticketing && ticketing acquire job --lease 250s")
+	m.run("dpkg --install " + packageFile + " && systemctl start ticketing && ticketing acquire job --lease 250s" + withToken)
 
 	m.run("systemctl stop ticketing; find /var/lib/ticketing -mindepth 1 -delete; systemctl start ticketing")
-	m.run("! ticketing acquire job --try")
+	m.run("! ticketing acquire job --try" + withToken)
 	m.wantWait("has served before")
 }
 

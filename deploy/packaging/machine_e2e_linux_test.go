@@ -20,6 +20,9 @@ const timeout = 3 * time.Minute
 // debian is the root file system of all machines. "make dist-test" creates it.
 const debian = "../../build/debian.tar"
 
+// withToken gives a command the client token of the package's server.
+const withToken = " --client-file /etc/ticketing/client.json"
+
 // network connects all machines.
 const network = "ticketing"
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/goreleaser/nfpm/v2"
 	_ "github.com/goreleaser/nfpm/v2/deb" // registers the format
@@ -15,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/deploy/internal/notices"
+	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 const (
@@ -55,6 +57,10 @@ func (r *release) packagedFiles() error {
 	if err != nil {
 		return err
 	}
+	variables, err := variablesCheck()
+	if err != nil {
+		return err
+	}
 	changes := fmt.Sprintf("ticketing (%s) stable; urgency=medium\n\n  * See CHANGELOG.md in the source code.\n\n -- %s  %s\n",
 		r.version, maintainer, r.date.Format("Mon, 02 Jan 2006 15:04:05 -0700"))
 	license := fmt.Sprintf("Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\nSource: %s\n"+
@@ -62,7 +68,7 @@ func (r *release) packagedFiles() error {
 		"Files: *\nCopyright: 2026 The Ticketing authors\nLicense: Apache-2.0\n On Debian systems, the license is in /usr/share/common-licenses/Apache-2.0.\n", homepage, notices.Path)
 	for name, data := range map[string][]byte{
 		"ticketing.service": service, "ticketing.conf": sysusers, "copyright": []byte(license), "changelog.gz": compressed([]byte(changes)),
-		"check-level": check,
+		"check-level": check, "check-variables": variables, "preinstall": preinstall(check, variables),
 	} {
 		if err := os.WriteFile(filepath.Join(r.work, name), data, 0o644); err != nil {
 			return err
@@ -89,6 +95,28 @@ func levelCheck() ([]byte, error) {
 	return bytes.ReplaceAll(script, []byte("@LEVEL@"), fmt.Append(nil, lock.Level)), err
 }
 
+// variablesCheckPath is where scripts/postinstall.sh finds the result of variablesCheck.
+const variablesCheckPath = "/usr/share/ticketing/check-variables"
+
+// variablesCheck returns the script that refuses a version which wouldn't start with the service's variables.
+func variablesCheck() ([]byte, error) {
+	var pairs []string
+	for _, v := range legacy.Variables {
+		pairs = append(pairs, v.Old+"="+v.New)
+	}
+	script, err := os.ReadFile("scripts/checkvariables.sh")
+	return bytes.ReplaceAll(script, []byte("@VARIABLES@"), []byte(strings.Join(pairs, " \\\n    "))), err
+}
+
+// preinstall returns a script that runs the checks in turn, each in a subshell, until one fails.
+func preinstall(checks ...[]byte) []byte {
+	script := []byte("#!/bin/sh\nset -e\n")
+	for _, check := range checks {
+		script = fmt.Appendf(script, "(\n%s)\n", bytes.TrimPrefix(check, []byte("#!/bin/sh\n")))
+	}
+	return script
+}
+
 // compressed returns data in the format of gzip. The result depends only on the data.
 func compressed(data []byte) []byte {
 	var b bytes.Buffer
@@ -107,7 +135,7 @@ func (r *release) pack(format, arch string) error {
 			Depends:  []string{"systemd"},
 			Contents: r.contents(r.program(arch)),
 			Scripts: nfpm.Scripts{
-				PreInstall: filepath.Join(r.work, "check-level"), PostInstall: "scripts/postinstall.sh",
+				PreInstall: filepath.Join(r.work, "preinstall"), PostInstall: "scripts/postinstall.sh",
 				PreRemove: "scripts/preremove.sh", PostRemove: "scripts/postremove.sh",
 			},
 			RPM: nfpm.RPM{Summary: summary, BuildHost: "localhost"},
@@ -138,6 +166,7 @@ func (r *release) contents(program string) files.Contents {
 		{Source: program, Destination: "/usr/bin/ticketing", FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Source: "ticketing.toml", Destination: "/usr/share/ticketing/ticketing.toml"},
 		{Source: work("check-level"), Destination: levelCheckPath, FileInfo: &files.ContentFileInfo{Mode: 0o755}},
+		{Source: work("check-variables"), Destination: variablesCheckPath, FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Source: work("ticketing.service"), Destination: "/usr/lib/systemd/system/ticketing.service"},
 		{Source: work("ticketing.conf"), Destination: "/usr/lib/sysusers.d/ticketing.conf"},
 		{Source: work("man1/*.1.gz"), Destination: "/usr/share/man/man1/"},

@@ -97,7 +97,8 @@ func TestPackageOnASingleServer(t *testing.T) {
 				tool(t, "cp", found[0], filepath.Join(m.root, "srv", map[bool]string{true: "old", false: "new"}[dir == old]))
 			}
 			install := func(file string) string { return m.run(fmt.Sprintf(format.install, "/srv/"+file)) }
-			lifecycle(m, install, format.remove)
+			refuse := func(file string) string { return m.run("! " + fmt.Sprintf(format.install, "/srv/"+file)) }
+			lifecycle(m, install, refuse, format.remove)
 			if format.purge == "" {
 				return
 			}
@@ -115,7 +116,7 @@ func TestPackageOnASingleServer(t *testing.T) {
 var rpmArch = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
 // lifecycle installs, upgrades, removes and reinstalls a package.
-func lifecycle(m *machine, install func(file string) string, remove string) {
+func lifecycle(m *machine, install, refuse func(file string) string, remove string) {
 	t := m.t
 	const config = "/etc/ticketing/ticketing.toml"
 	pid := func() string { return m.run("systemctl show --property MainPID --value ticketing") }
@@ -145,16 +146,32 @@ func lifecycle(m *machine, install func(file string) string, remove string) {
 	m.run("systemd-analyze security --threshold=20 ticketing.service")
 	m.run("systemctl enable --now ticketing")
 	awaitHealthy()
-	m.run("ticketing acquire long-job --lease 250s")
+	m.run("! ticketing acquire long-job --lease 250s")
+	m.run("ticketing acquire long-job --lease 250s" + withToken)
+	const tokenFiles = "cd /etc/ticketing && sha256sum client.json local-tokens && stat -c '%U %G %a' client.json local-tokens"
+	token := m.run(tokenFiles)
+	if !strings.HasSuffix(token, "root root 600\nroot ticketing 640\n") {
+		t.Errorf("got the files\n%s", token)
+	}
 
 	// Only a first installation serves HTTP. Without its file, this one is like that of 0.6.0.
 	const findHTTP = "grep ' 0100007F:146B 00000000:0000 0A ' /proc/net/tcp" // a listener on 127.0.0.1:5227
 	m.run(findHTTP)
 	m.run("rm /etc/ticketing/ticketing.http-listen")
 
+	// An upgrade is refused while the next start would fail for a variable.
+	before := pid()
+	m.run(`mkdir /etc/systemd/system/ticketing.service.d
+printf '[Service]\nEnvironment="TLS_KEY=a b"\n' > /etc/systemd/system/ticketing.service.d/old.conf
+echo LISTEN=:5225 > /etc/ticketing/local.env && systemctl daemon-reload`)
+	out = refuse("new")
+	if !strings.Contains(out, "TICKETING_TLS_KEY") || !strings.Contains(out, "TICKETING_LISTEN") || pid() != before {
+		t.Errorf("with old variables, the upgrade has printed:\n%s", out)
+	}
+	m.run("rm -r /etc/systemd/system/ticketing.service.d /etc/ticketing/local.env && systemctl daemon-reload")
+
 	// An upgrade restarts the server, and asks no questions about an edited configuration.
 	m.run("echo '# edited' >> " + config)
-	before := pid()
 	if out := install("new"); pid() == before {
 		t.Errorf("the old version is still running after the upgrade:\n%s", out)
 	}
@@ -182,6 +199,9 @@ systemctl daemon-reload && systemctl restart ticketing`)
 	install("new")
 	m.run("systemctl start ticketing")
 	held("after a removal")
+	if got := m.run(tokenFiles); got != token {
+		t.Errorf("the client token has changed: got\n%swant\n%s", got, token)
+	}
 	m.run("if " + findHTTP + "; then exit 1; fi")
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
 // standInInstall ignores the group, which this machine doesn't have.
@@ -19,15 +20,15 @@ done
 exec /usr/bin/install "$@"
 `
 
-func TestOnlyAFirstInstallationServesHTTP(t *testing.T) {
+func TestOnlyAFirstInstallationServesHTTPAndOnlyNewSettingsNeedAToken(t *testing.T) {
 	const file, released = "/etc/ticketing/ticketing.toml", `data_dir = "/var/lib/ticketing"`
 	packaged, err := os.ReadFile("ticketing.toml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	settings := regexp.MustCompile(`(?m)^ *[^# \n].*`).FindAllString(string(packaged), -1)
-	if !slices.Equal(settings, []string{released}) {
-		t.Errorf("the installers of released bundles refuse to replace the settings %q", settings)
+	if !slices.Equal(settings, []string{released, `client_tokens_file = "/etc/ticketing/local-tokens"`}) {
+		t.Errorf("the installers of bundles refuse to replace the settings %q", settings)
 	}
 
 	for name, c := range map[string]struct{ args, existing, want string }{
@@ -47,9 +48,25 @@ func TestOnlyAFirstInstallationServesHTTP(t *testing.T) {
 		}
 		m := newRemoval(t, files)
 		m.sh(strings.Fields("scripts/postinstall.sh " + c.args)...)
+		m.sh("-c", `sed -i "s,\"/etc/,\"$DPKG_ROOT/etc/," "$DPKG_ROOT$0"`, file)
 		got, _, err := config.Load(config.Sources{File: m.root + file})
 		if err != nil || got.HTTP.Listen != c.want {
 			t.Errorf("%s: got %q and %v, want %q", name, got.HTTP.Listen, err, c.want)
+		}
+
+		client, err := clientfile.Read(m.root + clientfile.Packaged)
+		if c.existing != "" {
+			if err == nil || len(got.ClientTokens) > 0 {
+				t.Errorf("%s: existing settings got a client token", name)
+			}
+			continue
+		}
+		if err != nil || len(got.ClientTokens) != 1 || string(got.ClientTokens[0].Secret()) != client.Token {
+			t.Errorf("%s: the server has %v, and not only the client file's token: %v", name, got.ClientTokens, err)
+		}
+		modes := m.sh("-c", `cd "$DPKG_ROOT/etc/ticketing" && stat -c %a client.json local-tokens`)
+		if modes != "600\n640\n" {
+			t.Errorf("%s: got the modes %q", name, modes)
 		}
 	}
 }

@@ -40,8 +40,8 @@ func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
 	original := m.enter(crontabs)
 	awaitTick(false)
 
-	m.enter("apt install ./*.deb", "systemctl enable --now ticketing")
-	step("wrap --install")
+	m.enter("apt install ./*.deb", "systemctl enable --now ticketing", "install -m 600 -o alice /etc/ticketing/client.json /srv")
+	step("wrap --install --client-file /srv/client.json")
 	awaitTick(true)
 	m.await("[ $(ticketing jobs | grep -c '@.*succeeded') = 2 ]")
 
@@ -53,7 +53,7 @@ func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
 	awaitTick(false)
 	m.shows("ticketing jobs | grep -c 'no longer expected'", "2")
 
-	step("wrap --install")
+	step("wrap --install --client-file /srv/client.json")
 	upgrade := m.enter("dpkg --install *.deb")
 	if strings.Contains(upgrade, "no longer run") {
 		t.Errorf("an upgrade warns:\n%s", upgrade)

@@ -13,13 +13,14 @@ func TestALateResultOutlastsItsSystemdUnit(t *testing.T) {
 	m := boot(t, "results", "10.78.0.23")
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), m.root+"/srv/ticketing.deb")
 	m.run("dpkg --install /srv/ticketing.deb && systemctl enable --now ticketing")
+	m.run("install -m 644 /etc/ticketing/client.json /srv")
 	m.run(`cat > /etc/systemd/system/job@.service <<'END'
 [Service]
 Type=oneshot
 DynamicUser=yes
 User=job
 StateDirectory=job
-ExecStart=ticketing run %i --watch-only -- true
+ExecStart=ticketing run %i --watch-only --client-file /srv/client.json -- true
 StandardError=truncate:/srv/printed
 END`)
 	watch := func(key string) string { return m.run("systemctl start job@" + key + " && cat /srv/printed") } // fails if the unit does

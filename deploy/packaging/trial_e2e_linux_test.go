@@ -24,6 +24,7 @@ const (
 
 	home          = "/mnt" // of the shell that enters the commands
 	useClientFile = "export TICKETING_CLIENT_FILE=/etc/ticketing-client/app.json"
+	useTrial      = "export TICKETING_CLIENT_FILE=/etc/ticketing/client.json"
 	mainPID       = "systemctl show --property MainPID --value ticketing"
 	installNode   = "ticketing generate installer locks a | sh"
 )
@@ -60,7 +61,7 @@ func tryLocks(t *testing.T) (commands []string) {
 // enter runs lines in a login shell of root. A pipe fails if any part does.
 func (m *machine) enter(lines ...string) string {
 	m.t.Helper()
-	return m.run("cat > /run/lines <<'END'\n" + strings.Join(lines, "\n") + "\nEND\nexport HOME=" + home + "; cd; bash -le -o pipefail /run/lines")
+	return m.run("cat > /run/lines <<'END'\n" + strings.Join(lines, "\n") + "\nEND\nexport USER=root HOME=" + home + "; cd; bash -le -o pipefail /run/lines")
 }
 
 func (m *machine) follow(page, heading string) string {
@@ -140,14 +141,14 @@ func TestCronTutorialOnOneMachineAndUninstall(t *testing.T) {
 	m.enter(`ln -s /bin/true /opt/backup.sh; printf '0 2 * * * /opt/backup.sh\n* * * * * /bin/true\n' | crontab -`)
 	m.follow(cronGuide, "Watch your crontab")
 	m.follow(cronGuide, "See why a job failed")
-	m.enter(tryLocks(t)...)
+	m.enter(append([]string{useTrial}, tryLocks(t)...)...)
 	for _, heading := range []string{"Get a message when a job fails", "Find out when the server is dead"} {
 		commands := printed(t, cronGuide, heading)
 		m.enter(commands[:len(commands)-1]...) // without the test message, for which this machine has no receiver
 	}
 	m.await("ticketing status | grep 'default (slack).*heartbeat'")
-	m.enter("ticketing run report --once-per 24h -- true")
-	first := m.acquire("held")
+	m.enter(useTrial, "ticketing run report --once-per 24h -- true")
+	first := m.acquire("held", useTrial)
 
 	t.Log("the node takes over")
 	m.enter("sed -i '/^webhook[.]/d' /etc/ticketing/ticketing.toml")
@@ -201,7 +202,7 @@ func (m *machine) wantUntouched(pid string) {
 
 func TestNodeOutlivesTheRPMAndRunsTheProgramOfItsInstaller(t *testing.T) {
 	m := bootOnly(t, "erased", "10.78.0.42")
-	m.acquire("held", "rpm --upgrade --nodeps *.rpm", "systemctl enable --now ticketing",
+	m.acquire("held", "rpm --upgrade --nodeps *.rpm", "systemctl enable --now ticketing", useTrial,
 		"echo '@daily /bin/true' | ticketing crontab wrap | crontab -")
 	m.enter("ticketing generate init locks --host a.example.com --target systemd --data-dir /srv/locks",
 		installNode, "ticketing generate installer locks --client app | sh")
@@ -221,7 +222,7 @@ func TestNodeOutlivesTheRPMAndRunsTheProgramOfItsInstaller(t *testing.T) {
 
 func TestPackagedNodeTakesOverAndMovesItsData(t *testing.T) {
 	m := bootOnly(t, "moved", "10.78.0.43")
-	m.acquire("held", "dpkg --install *.deb", "systemctl enable --now ticketing")
+	m.acquire("held", "dpkg --install *.deb", "systemctl enable --now ticketing", useTrial)
 	m.enter("ticketing generate init locks --host a.example.com --target deb",
 		"ticketing generate installer locks a --program *.deb | sh", "ticketing generate installer locks --client app | sh")
 	m.wantHeld()
@@ -236,7 +237,7 @@ func TestPackagedNodeTakesOverAndMovesItsData(t *testing.T) {
 // The trial's lock gets no second holder, and the cluster reports no loss.
 func TestLargerClusterSetsTheTrialAside(t *testing.T) {
 	a, b := bootOnly(t, "aside-a", "10.78.0.44"), bootOnly(t, "aside-b", "10.78.0.45")
-	a.acquire("held", "dpkg --install *.deb", "systemctl enable --now ticketing")
+	a.acquire("held", "dpkg --install *.deb", "systemctl enable --now ticketing", useTrial)
 	a.enter("ticketing generate init locks --host 10.78.0.44 --host 10.78.0.45 --target deb", installNode,
 		"ls /var/lib/ticketing-trial.*/node.json")
 	tool(t, "cp", "-a", a.root+home+"/locks/nodes/b", b.root+home)

@@ -11,6 +11,38 @@ runs_from_package() {
     readlink "/proc/$(systemctl show --property MainPID --value ticketing)/exe" | grep -q '^/usr/bin/ticketing'
 }
 
+# create_client_token writes a random client token for the server, and a client file with it that only root can read.
+create_client_token() {
+  token=$(od -An -N32 -tx1 /dev/urandom | tr -d ' \n')
+  [ ${#token} = 64 ]
+  install -m 600 /dev/null "$etc/client.json"
+  install -g ticketing -m 640 /dev/null "$etc/local-tokens"
+  cat > "$etc/client.json" << END
+{
+  "format": 1,
+  "name": "local",
+  "addresses": ["127.0.0.1:5225"],
+  "urls": ["http://127.0.0.1:5227"],
+  "token": "$token"
+}
+END
+  echo "local $token" > "$etc/local-tokens"
+  sync "$etc/client.json" "$etc/local-tokens"
+  echo "ticketing: clients need the client token in /etc/ticketing/client.json, which only root can read"
+}
+
+# list_unnamed_servers prints the crontab entries that this version refuses to connect, each with its fix.
+list_unnamed_servers() {
+  for file in "$root"/etc/crontab "$root"/etc/cron.d/* \
+    "$root"/var/spool/cron/* "$root"/var/spool/cron/crontabs/* "$root"/var/spool/cron/tabs/*; do
+    if [ -f "$file" ] && grep -qs ticketing "$file"; then
+      found=$(timeout 30 "$root/usr/bin/ticketing" crontab check "$file" 2> /dev/null |
+        grep -a -A 1 --no-group-separator '^line .*the entry names no server') || continue
+      printf 'ticketing: WARNING: change these entries in %s:\n%s\n' "${file#"$root"}" "$found"
+    fi
+  done
+}
+
 case $1 in
   configure) upgrade=${2:-} ;;
   1) upgrade= ;;
@@ -25,12 +57,16 @@ if ! [ -e "$etc/ticketing.toml" ]; then
   if [ -z "$upgrade" ]; then
     (umask 022 && echo 127.0.0.1:5227 > "$etc/ticketing.http-listen")
   fi
+  if ! [ -s "$etc/local-tokens" ]; then
+    create_client_token
+  fi
   install -m 644 "$root/usr/share/ticketing/ticketing.toml" "$etc/ticketing.toml"
 fi
 # The server notes here that it has served. If it loses its data, it then waits for its earlier locks to expire.
 if ! [ -e "$etc/has-served" ]; then
   install -g ticketing -m 660 /dev/null "$etc/has-served"
 fi
+list_unnamed_servers >&2
 [ -d "$root/run/systemd/system" ] || exit 0
 
 if [ -n "$upgrade" ]; then
@@ -43,7 +79,8 @@ elif [ -z "$upgrade" ]; then
   echo "ticketing: to start the server: systemctl enable --now ticketing"
 elif systemctl is-active --quiet ticketing; then
   # Waits for the other members of a cluster, so that only one of them restarts at a time.
-  if /usr/bin/ticketing drain --in-turn --config /etc/ticketing/ticketing.toml --reason "package upgrade"; then
+  if "$root/usr/share/ticketing/check-variables" settings &&
+    /usr/bin/ticketing drain --in-turn --config /etc/ticketing/ticketing.toml --reason "package upgrade"; then
     systemctl restart ticketing || echo "ticketing: the new version did not start. Its log: journalctl -u ticketing" >&2
   else
     echo "ticketing: a restart is due: the old version is still running, for the reason above" >&2

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -117,7 +116,7 @@ func TestCronTutorialLeadsToATestMessage(t *testing.T) {
 	h := newHosts(t, guideServer, guideChat)
 	messages := serveChat(h)
 	h.installProgram()
-	startPackagedServer(h)
+	startPackagedServer(h, guideServer)
 	follow := func(heading string) (lastOutput string) {
 		for _, line := range printedCommands(t, clitest.SectionOf(guide, heading)) {
 			lastOutput = h.run(onServer + "bash -o pipefail <<'END'\n" + line + "\nEND")
@@ -141,18 +140,6 @@ func TestCronTutorialLeadsToATestMessage(t *testing.T) {
 	h.run(strings.Replace(toBundle[0], "/locks |", "/other |", 1))
 	h.exits(0, toBundle[1], "takes over", "Node a is running")
 	h.exits(0, onServer+"cat /etc/ticketing/webhook-url", "/other")
-}
-
-// startPackagedServer does on guideServer what the package and "systemctl enable --now" do. /usr/bin is read-only there.
-func startPackagedServer(h *hosts) {
-	h.t.Helper()
-	service, sysusers, err := deploy.PackagedService()
-	clitest.NoErrors(h.t, err)
-	h.write(guideServer, "/etc/systemd/system/ticketing.service", strings.ReplaceAll(string(service), "/usr/bin/", "/usr/local/bin/"))
-	h.write(guideServer, "/etc/sysusers.d/ticketing.conf", string(sysusers))
-	h.write(guideServer, "/etc/ticketing/ticketing.toml", clitest.Document(h.t, "deploy/packaging/ticketing.toml"))
-	h.run("scp /usr/local/bin/ticketing root@" + guideServer + ":/usr/local/bin/ticketing")
-	h.run("ssh root@" + guideServer + " 'systemd-sysusers /etc/sysusers.d/ticketing.conf && systemctl enable --now ticketing'")
 }
 
 // printedCommands returns the commands in the indented blocks of a text. A pipe, a here-document and a continued line
