@@ -30,7 +30,7 @@ func problemOf(err error) *answer.Problem {
 	case refusal != nil:
 		return rejected("").WithHint(answer.NothingChanged, "")
 	case errors.Is(err, node.ErrSingle):
-		p := rejected("To manage members, run a cluster. To save snapshots, start the server with --data-dir.")
+		p := rejected("To manage members, run a cluster. To save snapshots, start the server without --in-memory.")
 		p.Message = "not a cluster: this is a single server"
 		return p
 	case errors.Is(err, node.ErrSnapshotInProgress):

@@ -17,7 +17,7 @@ func TestWhereTheLocksAreKept(t *testing.T) {
 		"directory":           {Sources{Data: []byte(disk)}, "/file"},
 		"memory":              {Sources{Data: []byte(memory)}, "memory"},
 		"variable over file":  {Sources{Data: []byte(disk), Env: env("TICKETING_IN_MEMORY", "1")}, "memory"},
-		"flag over variable":  {Sources{Env: env("TICKETING_IN_MEMORY", "1"), Flags: flags{"data-dir": "/flag"}}, "/flag"},
+		"flag wins":           {Sources{Env: env("TICKETING_IN_MEMORY", "1"), Flags: flags{"data-dir": "/x"}}, "/x"},
 		"both in a file":      {Sources{Data: []byte(memory + disk)}, "set only one"},
 		"both flags":          {Sources{Flags: flags{"in-memory": "true", "data-dir": "/flag"}}, "set only one"},
 		"memory in a cluster": {Sources{Data: []byte(memory + "[cluster]")}, "in_memory: only valid for a single"},

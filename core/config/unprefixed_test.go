@@ -13,7 +13,8 @@ func TestUnprefixedVariablesAreRefusedWithoutTheirTwin(t *testing.T) {
 	for _, a := range legacy.Variables {
 		c, _, err := Load(Sources{Env: env(a.Old, value, a.New, "")})
 		faults, _ := errors.AsType[Faults](err)
-		if len(faults) != 1 || faults[0].Source != "environment "+a.Old || !strings.Contains(faults[0].Text, a.New+",") {
+		if len(faults) != 1 || faults[0].Source != "environment "+a.Old ||
+			!strings.Contains(faults[0].Text, a.New+",") {
 			t.Fatalf("%s: got %v", a.Old, err)
 		}
 		if c.Hash() != Default().Hash() || strings.Contains(err.Error(), value) {

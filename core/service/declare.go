@@ -12,7 +12,7 @@ import (
 )
 
 var inMemoryDeclarationFields = failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would forget which jobs it expects: "+
-	"start it with --data-dir")
+	"start it without --in-memory")
 
 // Declare handles a declaration: a file of the client's machine starts the job with this key. Without a key, it withdraws
 // one job that an earlier version of the file has declared (docs/internals/PROTOCOL.md, section 6). It blocks like a probe.

@@ -76,7 +76,7 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 		return jobsFullFields
 	case RefusedInMemory:
 		return failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would repeat the job: "+
-			"start it with --data-dir")
+			"start it without --in-memory")
 	case RefusedLevel:
 		return t.levelTooLow(t.claimKind(&w.terms))
 	}

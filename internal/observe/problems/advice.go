@@ -22,7 +22,7 @@ var rejectionTexts = map[string]string{
 	service.RefusedZone.String():        "the host's time zone differed from the job's",
 	service.RefusedClock.String():       "the server's clock disagreed with the host's, or with the job's record",
 	service.RefusedJobs.String():        "all job records were in use",
-	service.RefusedInMemory.String():    "scheduled jobs need a server that was started with --data-dir",
+	service.RefusedInMemory.String():    "scheduled jobs need a server that was started without --in-memory",
 	service.RefusedSchedule.String():    "the job's schedule or time zone was invalid",
 	service.RefusedTakeover.String():    "a run for the same scheduled time had been stopped, and must not be repeated",
 	service.RefusedLevel.String():       "the cluster's feature level was too low",

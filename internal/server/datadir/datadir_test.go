@@ -103,7 +103,8 @@ func TestPlacesForPortZeroLeaveNothingBehind(t *testing.T) {
 func TestOnlyMountsThatOutliveAContainerCount(t *testing.T) {
 	dir := realPath(filepath.Join(t.TempDir(), "my data"))
 	line := func(root, point, kind string) string {
-		return "2 1 8:1 " + root + " " + strings.ReplaceAll(point, " ", `\040`) + " rw shared:1 - " + kind + " none rw\n"
+		point = strings.ReplaceAll(point, " ", `\040`)
+		return "2 1 8:1 " + root + " " + point + " rw shared:1 - " + kind + " none rw\n"
 	}
 	root, anonymous := line("/", "/", "overlay"), line("/volumes/"+strings.Repeat("0f", 32)+"/_data", dir, "ext4")
 	named := line("/var/lib/docker/volumes/locks/_data", dir, "ext4")

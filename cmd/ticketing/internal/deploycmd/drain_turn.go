@@ -45,7 +45,7 @@ func (t *restartTurn) await(ctx context.Context, c *admincli.Call, reason string
 	}
 	if !node.Durable {
 		return cli.NewFault(exitcode.Refused, errors.New("this server keeps its locks in memory: a restart would lose them"),
-			"The server was not drained.", "Restart it when no job needs its lock. To keep locks over a restart, set data_dir.")
+			"The server was not drained.", "Restart it when no job needs its lock. To keep locks over a restart, start it without --in-memory.")
 	}
 	if !node.Clustered {
 		return nil

@@ -39,7 +39,8 @@ func (s *storage) open(cfg *config.Config, log *slog.Logger) (err error) {
 	dir := support.DataDir(cfg)
 	if err := datadir.CheckMount(dir, s.env); err != nil {
 		return cli.NewFault(exitcode.Error, err,
-			"The server was not started, because a new container would grant locks that are still held.", mountTodo(cfg))
+			"The server was not started, because a new container would grant locks that are still held.",
+			mountTodo(cfg))
 	}
 	if s.place == nil || s.done != nil {
 		return nil
@@ -70,9 +71,11 @@ func (s *storage) close() {
 
 // mountTodo says how to give a container a data directory that outlives it.
 func mountTodo(cfg *config.Config) string {
-	todo := "Mount a named volume, a host directory or a persistent volume there, as in: -v locks:" + support.DataDir(cfg)
+	todo := "Mount a named volume, a host directory or a persistent volume there, as in: -v locks:" +
+		support.DataDir(cfg)
 	if cfg.Clustered() {
 		return todo
 	}
-	return todo + "\nTo forget all locks at each restart instead, pass --in-memory to serve, or set TICKETING_IN_MEMORY=true."
+	return todo + "\nTo forget all locks at each restart instead, pass -e TICKETING_IN_MEMORY=true, " +
+		"which has the same effect as serve --in-memory."
 }
