@@ -93,7 +93,7 @@ func TestAHundredLinesGetLabelsAndNoSecretIsSent(t *testing.T) {
 	toDeclared, declaration := tap(t, declared.Addr)
 	toStarted, reports := tap(t, started.Addr)
 
-	wrapped := piped(t, text, nil, "crontab", "wrap", "--user", "root", "--lock", "1", "--lock", "22")
+	wrapped := piped(t, text, nil, "crontab", "wrap", "--user", "root", "--lock", "1", "--lock", "22", "--addr", toStarted)
 	piped(t, wrapped.Stdout, declared.Env("TICKETING_ADDR="+toDeclared), "crontab", "check", "--user", "root", "--declare")
 	var keys []string
 	for line := range strings.Lines(wrapped.Stdout) {
@@ -102,7 +102,7 @@ func TestAHundredLinesGetLabelsAndNoSecretIsSent(t *testing.T) {
 		}
 		args := harmlessRun(t, line)
 		keys = append(keys, args[1])
-		clitest.Run(t, started.Env("TICKETING_ADDR="+toStarted), args...)
+		clitest.Run(t, started.Env(), args...)
 	}
 	if len(keys) != 100 {
 		t.Fatalf("got %d lines: %v", len(keys), wrapped)
