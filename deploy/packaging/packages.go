@@ -105,7 +105,7 @@ func variablesCheck() ([]byte, error) {
 		pairs = append(pairs, v.Old+"="+v.New)
 	}
 	script, err := os.ReadFile("scripts/checkvariables.sh")
-	return bytes.ReplaceAll(script, []byte("@VARIABLES@"), []byte(strings.Join(pairs, " \\\n    "))), err
+	return bytes.ReplaceAll(script, []byte("@VARIABLES@"), []byte(strings.Join(pairs, " "))), err
 }
 
 // preinstall returns a script that runs the checks in turn, each in a subshell, until one fails.

@@ -31,8 +31,8 @@ is_set() {
 
 # check_names fails if a variable is set whose new name is not.
 check_names() {
-  result=0
-  for pair in @VARIABLES@; do
+  result=0 pairs='@VARIABLES@' # each is OLD=NEW
+  for pair in $pairs; do
     old=${pair%=*} new=${pair#*=}
     if is_set "$old" && ! is_set "$new"; then
       echo "ticketing: this version doesn't start while the service has the variable $old. Rename it to $new" >&2
