@@ -21,6 +21,7 @@ const (
 	NotFound        Code = "not_found"
 	StaleToken      Code = "stale_token" // the key has a new grant with another token
 	InProgress      Code = "in_progress" // a grant of the key is in progress
+	StillHeld       Code = "still_held"  // a release has begun, and waits for the holder
 	Rejected        Code = "rejected"    // not possible in the current state
 	Unavailable     Code = "unavailable" // this node is not the leader, and could not reach it
 	NoLeader        Code = "no_leader"
@@ -52,6 +53,8 @@ type Problem struct {
 	UnknownRoute bool `json:"unknown_route,omitempty"`
 	// RemovedNode is the node that could not forward the request, because the leader rejects it as removed.
 	RemovedNode string `json:"removed_node,omitempty"`
+	// Left is set with StillHeld: the milliseconds until the lease ends.
+	Left int64 `json:"left_ms,omitempty"`
 	// Undoes has one line for each change that a refused upload would undo.
 	Undoes string `json:"undoes,omitempty"`
 }

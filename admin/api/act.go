@@ -20,7 +20,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
-	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
 // Limits of an action.
@@ -53,6 +52,9 @@ type action struct {
 	PauseMs json.Number `json:"pause_ms"`
 	ForMs   json.Number `json:"for_ms"`
 
+	now       string // "1" if a release doesn't wait for the holders
+	isPending bool   // a release has begun, and still waits for holders
+
 	manyKeys bool   // the action selects its keys, by Prefix and Client
 	released string // the number of locks, once the action has released them
 	excluded string // the number of selected locks outside the user's namespaces, if any
@@ -71,7 +73,7 @@ func (a *action) target() map[string]string {
 		"prefix": a.Prefix, "cooldowns": a.Cooldowns, "up_to_token": a.UpToToken, "released": a.released,
 		"excluded": a.excluded, "pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
 		"added": a.added, "revoked": a.revoked, "confirm": a.Confirm, "machine": a.Machine,
-		"receiver": a.Receiver, "failed": a.failed, "change": a.change, "pending": a.pending,
+		"now": a.now, "receiver": a.Receiver, "failed": a.failed, "change": a.change, "pending": a.pending,
 	} {
 		if value != "" {
 			t[name] = value
@@ -184,6 +186,9 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 			line.Outcome = audit.Unknown
 		}
 	}
+	if body.isPending {
+		line.Outcome = audit.Pending
+	}
 	a.Logger.Warn("operator action", "action", name, "user", user.Name, "outcome", line.Outcome, "reason", body.Reason)
 	event := actionEvent(&line)
 	event.Operator.User = user.Name // only the audit log has the whole identity
@@ -238,30 +243,6 @@ func (a *API) parseID(name, text string) (uint64, error) {
 	return n, nil
 }
 
-// forceRelease releases a key if it still has the given token.
-func (a *API) forceRelease(w http.ResponseWriter, r *http.Request) error {
-	body, err := readAction(w, r, "key", "token")
-	if err != nil {
-		return err
-	}
-	token, err := parseToken(body.Token)
-	if err != nil {
-		return err
-	}
-	if !validKey(body.Key) {
-		return badRequest(messageInvalidKey)
-	}
-	return a.do(w, r, "force-release", body, func(ctx context.Context) error {
-		// The holder may have finished since the operator looked. Without its cooldown, the job would run again.
-		if a.Locks.Key(body.Key).Cooldown > 0 {
-			return answer.Problem{
-				Status: http.StatusConflict, Code: answer.StaleToken, Message: "the key is no longer held: it is cooling down",
-			}.WithHint(answer.NothingReleased, jobs.WithKey("To make the key available now: ticketing locks end-cooldown KEY", body.Key))
-		}
-		return a.release(ctx, body.Key, token)
-	})
-}
-
 // endCooldown ends the cooldown of a key. With a token, it only ends the one after that grant.
 func (a *API) endCooldown(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "token")
@@ -314,16 +295,7 @@ func (a *API) release(ctx context.Context, key string, token uint64) error {
 	case o.err != nil:
 		return lockProblem(o.err)
 	case !o.released:
-		k := a.Locks.Key(key)
-		message := "the key is no longer held"
-		if k.Holders > 0 {
-			message = "this grant has ended, but others still hold the key"
-		} else if k.Held {
-			message = "the key has a new grant: its token is now " + decimal(k.Token)
-		}
-		return answer.Problem{
-			Status: http.StatusConflict, Code: answer.StaleToken, Message: message,
-		}.WithHint(answer.NothingReleased, "Check the key again.")
+		return a.staleToken(key)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func TestForceReleaseNeedsTheCurrentToken(t *testing.T) {
 		if status, code := w.act("force-release", `{"key":"k","token":"99","reason":"why"}`); status != http.StatusConflict || code != "stale_token" {
 			t.Errorf("wrong token: got %d %s", status, code)
 		}
-		if status, code := w.act("force-release", "\ufeff"+`{"key":"k","token":"100","reason":"why"}`); status != http.StatusOK {
+		if status, code := w.act("force-release?now=1", "\ufeff"+`{"key":"k","token":"100","reason":"why"}`); status != http.StatusOK {
 			t.Errorf("current token: got %d %s", status, code)
 		}
 		if list := answers.list(); len(list) != 2 || list[1].Outcome != service.Granted || list[1].Token != 101 {
@@ -192,6 +192,7 @@ func TestInvalidActions(t *testing.T) {
 		{"drain", `{"reason":"` + strings.Repeat("é", 501) + `"}`},
 		{"drain", `{"reason":"why","key":"k"}`},
 		{"force-release", `{"key":"k","reason":"why"}`},
+		{"force-release?now=yes", `{"key":"k","token":"1","reason":"why"}`},
 		{"force-release", `{"key":"k","token":"0","reason":"why"}`},
 		{"force-release", `{"key":"k","token":"-1","reason":"why"}`},
 		{"force-release", `{"key":"k","token":1,"reason":"why"}`},

@@ -28,7 +28,7 @@ func (w *world) eventful() time.Time {
 	w.acquire(c, "web/cart", 0)
 	w.acquire(c, "web/cart", 30*time.Second)
 	time.Sleep(2 * time.Minute) // its lease expires
-	w.act("force-release", `{"key":"web/cart","token":"5","reason":"stuck, again: see chat"}`)
+	w.act("force-release?now=1", `{"key":"web/cart","token":"5","reason":"stuck, again: see chat"}`)
 	time.Sleep(time.Minute)
 	return began
 }

@@ -45,6 +45,8 @@ type Locks interface {
 	Stats() service.Stats
 	DropWaiter(key string, id uint64) error
 	ForceRelease(key string, token uint64, done func(released bool, err error))
+	Evict(key string, token uint64) (service.Eviction, error)
+	Evicts(key string, token uint64) bool
 	Open(sink service.Sink, holder lock.Holder) *service.Session
 	Acquire(c *service.Session, a service.Acquire)
 	Leave(c *service.Session)
@@ -233,8 +235,8 @@ func (a *API) routes() []route {
 	post := func(path string, h handler, parameters ...string) route {
 		return route{http.MethodPost, path, access.Admin, parameters, h, needsLocks, false, false}
 	}
-	act := func(name string, h handler) route {
-		return post("/actions/"+name, h)
+	act := func(name string, h handler, parameters ...string) route {
+		return post("/actions/"+name, h, parameters...)
 	}
 	return []route{
 		get("/node", a.node).with(needsNothing).unlimited(),
@@ -278,8 +280,8 @@ func (a *API) routes() []route {
 		only(access.Admin, get("/settings", a.inventory)).with(needsNothing).unlimited(),
 		get("/openapi.yaml", a.describe).with(needsNothing).unlimited(),
 		get("/feed", a.feed).with(needsStream).unlimited(),
-		act("force-release", a.forceRelease).forTeams(),
-		act("release-all", a.releaseAll).forTeams(),
+		act("force-release", a.forceRelease, "now").forTeams(),
+		act("release-all", a.releaseAll, "now").forTeams(),
 		act("end-cooldown", a.endCooldown).forTeams(),
 		act("reset-job", a.resetJob).forTeams(),
 		act("forget-job", a.forgetJob).forTeams(),

@@ -105,7 +105,7 @@ func TestADeadlockNamesTheReleaseThatEndsIt(t *testing.T) {
 		t.Errorf("a deadlock hides a problem of the server: %+v", h)
 	}
 	w.node.state.GracePeriod = 0
-	w.act("force-release", `{"key":"`+h.Deadlocks[0].Key+`","token":"`+h.Deadlocks[0].Token+`","reason":"a test"}`)
+	w.act("force-release?now=1", `{"key":"`+h.Deadlocks[0].Key+`","token":"`+h.Deadlocks[0].Token+`","reason":"a test"}`)
 	if h := w.api.Health(); h.State != StateHealthy {
 		t.Errorf("after the release: %+v", h)
 	}

@@ -184,7 +184,7 @@ func TestAProblemsPageNamesAnAdminOnlyToOperators(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSituation(t)
 		w.acquire(w.pod("planner"), "plan", 0)
-		w.act("force-release", fmt.Sprintf(`{"key":"plan","token":"%d","reason":"stale"}`, w.service.Key("plan").Token))
+		w.act("force-release?now=1", fmt.Sprintf(`{"key":"plan","token":"%d","reason":"stale"}`, w.service.Key("plan").Token))
 		time.Sleep(time.Minute)
 		path := "/problem?id=" + w.wantRows("", "earlier | Released by force").Rows[0].ID
 		for role, maySee := range map[access.Role]bool{access.Operator: true, access.Viewer: false} {

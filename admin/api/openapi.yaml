@@ -1881,9 +1881,24 @@ paths:
       description: >-
         Set `token` to the holder's fencing token. If that holder no longer has the lock, or the key is in a cooldown, nothing is
         released and the request fails with 409 `stale_token`.
+
+        The server refuses further renewals, and frees the lock when the holder has released it or its lease has ended. The request
+        succeeds only then. If that takes over a second, it fails with 409 `still_held`, and the release goes on. Repeat the request
+        until it succeeds or fails with `stale_token`, which both mean that the grant is gone. Each repeat waits for up to 10 seconds.
+        Keep repeating after a 502 or 503, because a new leader doesn't know about the release.
       x-role: admin
       x-node: leader
       x-teams: true
+      parameters:
+        - name: now
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to release at once, even though a holder may still be working. Servers before version 0.11.0 always
+            release at once and reject this parameter, so send 0 if you may reach one
       requestBody:
         required: true
         content:
@@ -1912,10 +1927,21 @@ paths:
       description: >-
         Call GET /release-preview first, and then send the same filters here, with `up_to_token` from the preview. Locks granted
         after the preview aren't released, so the request is safe to retry. If you don't have the admin role, only keys in the
-        namespaces that you manage are released.
+        namespaces that you manage are released. Each lock is freed as in /actions/force-release, so repeat the request until
+        `remaining` is 0.
       x-role: admin
       x-node: leader
       x-teams: true
+      parameters:
+        - name: now
+          in: query
+          required: false
+          schema:
+            type: string
+            enum: ["0", "1"]
+          description: >-
+            set to 1 to release at once, even though a holder may still be working. Servers before version 0.11.0 always
+            release at once and reject this parameter, so send 0 if you may reach one
       requestBody:
         required: true
         content:
@@ -3785,6 +3811,7 @@ components:
             - not_found
             - stale_token
             - in_progress
+            - still_held
             - rejected
             - unavailable
             - no_leader
@@ -3810,6 +3837,9 @@ components:
         unknown_route:
           type: boolean
           description: "true if the code is `not_found` because the server doesn't have this route"
+        left_ms:
+          type: integer
+          description: "with `still_held`: the time until the holder's lease ends"
         undoes:
           type: string
           description: "with `refuse_older`: what the file would undo, with one sentence on each line"
@@ -4358,6 +4388,9 @@ components:
         remaining:
           type: integer
           description: "the number of locks left when the request ran out of time. If it is above 0, repeat the request"
+        left_ms:
+          type: integer
+          description: "if the release waits for holders, the time until the last of their leases ends"
         excluded:
           type: integer
           description: "the number of matching locks that are left alone because you don't manage their namespaces"
@@ -4660,7 +4693,7 @@ components:
               description: "versions up to 0.3.0 send only `user` and `target`"
             outcome:
               type: string
-              enum: [done, rejected, unknown]
+              enum: [done, pending, rejected, unknown]
             reason: {type: string}
             pause_ms:
               type: integer
@@ -5916,7 +5949,7 @@ components:
             name: {type: string}
             outcome:
               type: string
-              enum: [done, rejected, unknown]
+              enum: [done, pending, rejected, unknown]
             reason: {type: string}
             user:
               type: string
@@ -7519,7 +7552,7 @@ components:
         reason: {type: string}
         outcome:
           type: string
-          enum: [requested, done, rejected, unknown]
+          enum: [requested, done, pending, rejected, unknown]
           description: "requested is written before the action starts, one of the others after it"
         error: {type: string}
         previous: {type: string}

@@ -119,7 +119,7 @@ func TestAllHoldersOfAKeyAreShown(t *testing.T) {
 			t.Errorf("got %+v", c.Held)
 		}
 		for _, want := range []string{"done", "others still hold"} {
-			if got := w.as(access.Admin, http.MethodPost, "/actions/force-release", `{"key":"k","token":"199","reason":"why"}`).Body.String(); !strings.Contains(got, want) {
+			if got := w.as(access.Admin, http.MethodPost, "/actions/force-release?now=1", `{"key":"k","token":"199","reason":"why"}`).Body.String(); !strings.Contains(got, want) {
 				t.Errorf("got %s, want %q", got, want)
 			}
 		}

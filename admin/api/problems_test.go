@@ -209,7 +209,7 @@ func TestOnlyOperatorsSeeAnAdminsNameAndARunsOutput(t *testing.T) {
 		w.failWith("backup", "host key changed")
 		w.acquire(w.pod("planner"), "plan", 0)
 		time.Sleep(20 * time.Second)
-		w.act("force-release", fmt.Sprintf(`{"key":"plan","token":"%d","reason":"looked stale"}`, w.service.Key("plan").Token))
+		w.act("force-release?now=1", fmt.Sprintf(`{"key":"plan","token":"%d","reason":"looked stale"}`, w.service.Key("plan").Token))
 		time.Sleep(time.Minute)
 		for _, role := range []access.Role{access.Operator, access.Viewer} {
 			got := w.as(role, http.MethodGet, "/problems", "").Body.String()

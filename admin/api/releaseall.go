@@ -37,9 +37,10 @@ type ReleasePreview struct {
 
 // ReleasedAll is the answer to POST /actions/release-all.
 type ReleasedAll struct {
-	Released  int `json:"released"`
-	Remaining int `json:"remaining"`          // when the time was up; the same request continues
-	Excluded  int `json:"excluded,omitempty"` // matching locks outside the user's namespaces
+	Released  int   `json:"released"`
+	Remaining int   `json:"remaining"`          // when the time was up; the same request continues
+	Left      int64 `json:"left_ms,omitempty"`  // until the last lease of the remaining locks ends
+	Excluded  int   `json:"excluded,omitempty"` // matching locks outside the user's namespaces
 }
 
 // selection selects the locks that match both a prefix and a client. One may be empty.
@@ -68,10 +69,15 @@ func (a *API) eachSelected(s selection, each func(*service.Key)) (excluded int) 
 	for _, c := range a.Connections.OpenConnections() {
 		withToken[lock.Holder{Name: c.Name, Addr: c.Address}] = c.Client == s.client
 	}
+	hadToken := map[lock.Holder]bool{} // a holder may disconnect while its release waits
+	for _, c := range a.Connections.ClosedConnections() {
+		hadToken[lock.Holder{Name: c.Name, Addr: c.Address}] = c.Client == s.client
+	}
 	a.scan(s.prefix, func(_ *service.Key, locks []service.Key) {
 		for i := range locks {
 			k := &locks[i]
 			ofClient := s.client == "" || isClient(k.Holder, s.client) || withToken[k.Holder]
+			ofClient = ofClient || hadToken[k.Holder] && a.Locks.Evicts(k.Key, k.Token)
 			matches := ofClient && (k.Held || s.cooldowns)
 			switch {
 			case !matches:
@@ -121,7 +127,7 @@ type selectedLock struct {
 
 // releaseAll releases the locks of a preview.
 func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
-	body, err := readAction(w, r, "prefix", "client", "cooldowns", "up_to_token")
+	body, err := readRelease(w, r, "prefix", "client", "cooldowns", "up_to_token")
 	if err != nil {
 		return err
 	}
@@ -134,47 +140,84 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("up_to_token must be the one from GET /release-preview")
 	}
 	s.permit, body.manyKeys = new(a.permitOf(r, access.Admin)), true
-	var result ReleasedAll
-	err = a.perform(r, "release-all", body, func(ctx context.Context) (err error) {
-		result, err = a.releaseSelected(ctx, s, highest)
-		body.released = strconv.Itoa(result.Released)
-		if result.Excluded > 0 {
-			body.excluded = strconv.Itoa(result.Excluded)
+	defer a.forgetUsage()
+	var (
+		result          ReleasedAll
+		toEvict, atOnce []selectedLock
+	)
+	result.Excluded = a.eachSelected(s, func(k *service.Key) {
+		switch {
+		case k.Token > highest:
+		case k.Held && body.now == "":
+			toEvict = append(toEvict, selectedLock{k.Key, k.Token})
+		default:
+			atOnce = append(atOnce, selectedLock{k.Key, k.Token})
 		}
-		return err
 	})
+
+	onlyWaits := len(atOnce) == 0 && a.onlyWaits(r, body, toEvict)
+	if onlyWaits {
+		err = a.evictAll(r.Context(), toEvict, holderWait, &result)
+		if err != nil {
+			return err
+		}
+		toEvict = nil
+	}
+	if !onlyWaits || result.Remaining == 0 {
+		err = a.perform(r, "release-all", body, func(ctx context.Context) error {
+			err := a.releaseSelected(ctx, toEvict, atOnce, s.cooldowns, &result)
+			body.released, body.isPending = strconv.Itoa(result.Released), err == nil && result.Left > 0
+			if result.Excluded > 0 {
+				body.excluded = strconv.Itoa(result.Excluded)
+			}
+			return err
+		})
+	}
 	if err == nil {
 		answer.JSON(w, result)
 	}
 	return err
 }
 
-func (a *API) releaseSelected(ctx context.Context, s selection, highest uint64) (ReleasedAll, error) {
-	defer a.forgetUsage()
-	start := time.Now()
-	var locks []selectedLock
-	excluded := a.eachSelected(s, func(k *service.Key) {
-		if k.Token <= highest {
-			locks = append(locks, selectedLock{k.Key, k.Token})
-		}
-	})
-	result := ReleasedAll{Remaining: len(locks), Excluded: excluded}
-	if err := a.checkServing(); err != nil {
-		return result, err
+// evictAll adds the progress of some evictions to result.
+func (a *API) evictAll(ctx context.Context, grants []selectedLock, wait time.Duration, result *ReleasedAll) error {
+	p, err := a.evict(ctx, grants, wait)
+	if err != nil {
+		return lockProblem(err)
 	}
-	for batch := range slices.Chunk(locks, releaseBatch) {
-		released, err := a.releaseTogether(ctx, batch, s.cooldowns)
+	result.Released += p.ended
+	result.Remaining += p.held
+	if p.held > 0 {
+		result.Left = max(1, p.left.Milliseconds())
+	}
+	return nil
+}
+
+// releaseSelected evicts some locks, releases others at once, and adds the progress to result.
+func (a *API) releaseSelected(ctx context.Context, toEvict, atOnce []selectedLock, cooldowns bool, result *ReleasedAll) error {
+	start := time.Now()
+	if err := a.checkServing(); err != nil {
+		return err
+	}
+	if err := a.evictAll(ctx, toEvict, firstHolderWait, result); err != nil {
+		return err
+	}
+	result.Remaining += len(atOnce)
+	for batch := range slices.Chunk(atOnce, releaseBatch) {
+		released, err := a.releaseTogether(ctx, batch, cooldowns)
 		result.Released += released
 		if err != nil {
-			p := unknown(fmt.Sprintf("stopped after releasing at least %d of %d locks: %v", result.Released, len(locks), err))
+			total := len(toEvict) + len(atOnce)
+			p := unknown(fmt.Sprintf("stopped after releasing at least %d of %d locks: %v", result.Released, total, err))
 			p.Hint = "Repeat the request to release the rest. It releases no newer locks."
-			return result, p
+			return p
 		}
-		if result.Remaining -= len(batch); time.Since(start) > releaseTime {
+		result.Remaining -= len(batch)
+		if time.Since(start) > releaseTime {
 			break
 		}
 	}
-	return result, nil
+	return nil
 }
 
 // releaseTogether requests all releases before it waits, so that they share commits.

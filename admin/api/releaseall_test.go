@@ -36,7 +36,7 @@ func (w *world) withLimits(keys, waiters int) *world {
 }
 
 func (w *world) releaseAll(fields, token string) string {
-	return w.as(access.Admin, http.MethodPost, "/actions/release-all", `{`+fields+`,"reason":"leak","up_to_token":"`+token+`"}`).Body.String()
+	return w.as(access.Admin, http.MethodPost, "/actions/release-all?now=1", `{`+fields+`,"reason":"leak","up_to_token":"`+token+`"}`).Body.String()
 }
 
 func wantAll(t *testing.T, got any, wants ...string) {
@@ -68,7 +68,7 @@ func TestTheAdviceForAFullTableFreesIt(t *testing.T) {
 			t.Fatalf("got %+v", p)
 		}
 		wantAll(t, w.releaseAll(`"prefix":"shop/cart/","client":"h shop"`, p.UpToToken), `{"released":58981,"remaining":0}`)
-		wantAll(t, w.api.Audit.Last(1), "alice", "release-all", "client:h shop prefix:shop/cart/ released:58981 up_to_token:"+p.UpToToken, "leak done")
+		wantAll(t, w.api.Audit.Last(1), "alice", "release-all", "client:h shop now:1 prefix:shop/cart/ released:58981 up_to_token:"+p.UpToToken, "leak done")
 		var u Usage
 		if w.get("/usage", &u); u.Locks.Total != 2 || strings.Contains(fmt.Sprint(w.api.Health()), "limit") {
 			t.Errorf("got %+v, %+v", u, w.api.Health())

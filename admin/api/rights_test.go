@@ -27,7 +27,7 @@ type right struct {
 	// prepare gives a new key the state in which the request succeeds, and returns the request's body or query.
 	// It is nil if the route changes or reveals nothing of a key that a viewer can't see.
 	prepare func(w *world, key string) string
-	// For a route without prepare. A POST has a broken body by default.
+	// query is for a POST, or a route without prepare. body is for the latter, and broken by default.
 	query, body string
 }
 
@@ -98,8 +98,8 @@ var rights = map[string]right{
 	"GET backups":         {role: access.Admin},
 
 	"GET run/output":             {role: access.Operator, teams: true, prepare: withOutput},
-	"POST actions/force-release": {role: access.Admin, teams: true, prepare: withHolder},
-	"POST actions/release-all":   {role: access.Admin, teams: true, prepare: withLocksBelow},
+	"POST actions/force-release": {role: access.Admin, teams: true, prepare: withHolder, query: "?now=1"},
+	"POST actions/release-all":   {role: access.Admin, teams: true, prepare: withLocksBelow, query: "?now=1"},
 	"POST actions/end-cooldown":  {role: access.Admin, teams: true, prepare: withCooldown},
 	"POST actions/stop":          {role: access.Admin, teams: true, prepare: withHolder},
 	"POST actions/pause-job":     {role: access.Admin, teams: true, prepare: withJobToPause},
@@ -294,6 +294,8 @@ func (f *front) tryKey(w *world, who person, name, key string, allowed bool) {
 	request, body := requestOf(name), rights[name].prepare(w, key)
 	if strings.HasPrefix(name, http.MethodGet) {
 		request, body = request+body, ""
+	} else {
+		request += rights[name].query
 	}
 	before := w.stateOf(key)
 	status, text := f.ask(who, request, body)

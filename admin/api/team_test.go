@@ -67,7 +67,7 @@ func TestABulkReleaseEndsOnlyTheLocksOfManagedNamespaces(t *testing.T) {
 			}
 
 			body := fmt.Sprintf(`{%q:%q,"up_to_token":"9999","reason":"a test"}`, c.field, c.value)
-			status, text := f.ask(viewer, "POST "+prefix+"/actions/release-all", body)
+			status, text := f.ask(viewer, "POST "+prefix+"/actions/release-all?now=1", body)
 			released := slices.DeleteFunc(slices.Clone(all), func(key string) bool { return w.service.Key(key).Held })
 			namesExcluded := status != http.StatusOK || strings.Contains(text, fmt.Sprintf(`"excluded":%d`, c.excluded))
 			if status != c.status || !slices.Equal(released, c.released) || !namesExcluded {

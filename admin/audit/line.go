@@ -19,6 +19,7 @@ import (
 const (
 	Requested = "requested"
 	Done      = "done"
+	Pending   = "pending"  // a release has begun, and waits for holders
 	Rejected  = "rejected" // nothing was changed
 	Unknown   = "unknown"  // the action may have been carried out
 )

@@ -94,6 +94,13 @@ func concernsFirstStart(r *http.Request) bool {
 	return r.URL.Path == prefix+"actions/waive-grace-period" || r.URL.Path == prefix+"actions/restore-snapshot"
 }
 
+// lacksNow reports whether a release doesn't say if it should wait for the holders. A leader up to version 0.10.0
+// would release at once, but it rejects the parameter now.
+func lacksNow(r *http.Request) bool {
+	isRelease := r.URL.Path == prefix+"actions/force-release" || r.URL.Path == prefix+"actions/release-all"
+	return isRelease && !r.URL.Query().Has("now")
+}
+
 // changes reports whether a request may change something.
 func changes(r *http.Request) bool { return r.Method != http.MethodGet && r.Method != http.MethodHead }
 

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/http/httputil"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -173,6 +174,9 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, to *route, who
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.Host = "http", to.leader.ID, ""
 			p.Out.Header = forwardHeaders(p.Out.Header, who)
+			if lacksNow(r) {
+				p.Out.URL.RawQuery = strings.TrimPrefix(p.Out.URL.RawQuery+"&now=0", "&")
+			}
 			if kindOf(r) == snapshot { // this node needs interim answers, even if its client wants none
 				p.Out.Header.Set(answer.PreferHeader, answer.PreferProcessing)
 			}

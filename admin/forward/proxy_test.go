@@ -37,7 +37,7 @@ func TestFollowerForwardsToTheLeader(t *testing.T) {
 		if want := (User{Name: "Zoë & Söhne", Role: "admin", Address: "pipe", Node: "n2"}); one.who != want {
 			t.Errorf("user: got %+v, want %+v", one.who, want)
 		}
-		if one.method != "POST" || one.path != "/api/v1/actions/force-release?x=1&y=%2F" || one.body != `{"key":"k"}` || one.forwardedBy != "n2" {
+		if one.method != "POST" || one.path != "/api/v1/actions/force-release?x=1&y=%2F&now=0" || one.body != `{"key":"k"}` || one.forwardedBy != "n2" {
 			t.Errorf("request: got %+v", one)
 		}
 		if one.header.Get("Content-Type") != "application/json" {

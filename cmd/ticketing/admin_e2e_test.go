@@ -27,7 +27,7 @@ func TestCommandsNeedOnlyTheConfiguration(t *testing.T) {
 		{"locks list", token, exitcode.OK},
 		{"locks release k --token 1", "", exitcode.Refused},
 		{"locks show k", token, exitcode.OK},
-		{"locks release k --token " + token, "released", exitcode.OK},
+		{"locks release k --now --token " + token, "released", exitcode.OK},
 		{"locks show k", "not held", exitcode.OK},
 		{"connections list", "0 connections", exitcode.OK},
 		{"connections list --all-nodes", "PORT  NODE", exitcode.OK},

@@ -30,7 +30,7 @@ func TestChanges(t *testing.T) {
 		{"remove", "members remove c", "remove-member id=c"},
 		{"transfer-leader", "members transfer-leader", "transfer to="},
 		{"transfer-leader-to", "members transfer-leader b", "transfer to=b"},
-		{"locks-release", "locks release order-42 --token 7", "force-release key=order-42 token=7"},
+		{"locks-release", "locks release order-42 --token 7", "force-release?now=0 key=order-42 token=7"},
 		{"locks-drop-waiter", "locks drop-waiter order-42 17-x", "drop-waiter key=order-42 waiter=17-x"},
 		{"connections-close", "connections close 12-x", "close-connection connection=12-x"},
 		{"drain", "drain", "drain"},

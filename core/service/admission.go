@@ -27,6 +27,8 @@ func (s *Service) admit(w *waiter, p *prospect) verdict {
 		return busy(RefusedSchedule)
 	case p.own && w.attempt == 1:
 		return superseded
+	case w.claimed() && s.evictions.byClaim[w.claim] != nil: // a resend would renew the lease
+		return busy(RefusedDropped)
 	case p.own: // it takes no further room
 		return undecided
 	}

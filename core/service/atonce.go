@@ -35,9 +35,9 @@ func (s *Service) grantAtOnce(w *waiter) verdict {
 	return granted(r)
 }
 
-// canReleaseAtOnce reports whether a release concerns no waiter, and can have an entry of its own.
+// canReleaseAtOnce reports whether a release concerns no waiter and no eviction, and can have an entry of its own.
 func (s *Service) canReleaseAtOnce(r *tokenRequest) bool {
-	return s.immediate && s.queues.find(r.key) == nil && s.canApplyAtOnce()
+	return s.immediate && s.queues.find(r.key) == nil && s.evictions.find(r.key, r.token) == nil && s.canApplyAtOnce()
 }
 
 func (s *Service) releaseAtOnce(r *tokenRequest) {

@@ -111,7 +111,7 @@ func (f *flight) addOrder(cmd lock.Command, done func(lock.Result, error)) {
 func (f *flight) releases(key string, token uint64) bool {
 	for i := range f.proposals {
 		r := &f.proposals[i].request
-		if r.token == token && r.key == key && !r.renews() && !r.revoke {
+		if r.token == token && r.key == key && !r.renews() && !r.revoke && !r.void {
 			return true
 		}
 	}

@@ -1,6 +1,10 @@
 package service
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
 
 // Errors of DropWaiter. In both cases, nothing has changed.
 var (
@@ -38,9 +42,10 @@ func (s *Service) DropWaiter(key string, id uint64) error {
 // MaxForcedReleases bounds the undecided forced releases. Half of an entry remains for clients.
 const MaxForcedReleases = maxCommands / 2
 
-// ForceRelease ends a grant or a cooldown by its exact token for an operator. It does not count towards the
-// limit of releases in flight. It calls done exactly once, like ProposeCommand. released is false if the
-// token was not current. err can be ErrUnknown, ErrNotServing or ErrTooManyCommands.
+// ForceRelease ends a grant or a cooldown at once, by its exact token. Unlike Evict, it doesn't wait for the holder.
+// It does not count towards the limit of releases in flight. It calls done exactly once, like ProposeCommand.
+// released is false if the token was not current.
+// err can be ErrUnknown, ErrNotServing or ErrTooManyCommands.
 func (s *Service) ForceRelease(key string, token uint64, done func(released bool, err error)) {
 	s.lock(nil)
 	defer s.unlock()
@@ -52,10 +57,20 @@ func (s *Service) ForceRelease(key string, token uint64, done func(released bool
 	default:
 		g, _ := s.table.proposer.Current(key, s.clock.now)
 		r := tokenRequest{key: key, token: token, since: s.clock.now, forced: done, wasHeld: !g.Cooling}
-		r.revoke = g.WallEnd != 0 || s.table.job(key) != nil
+		r.revoke = s.table.needsRevoke(key)
 		s.spendClaim(&r)
 		s.proposeTokenRequest(&r)
 	}
+}
+
+// needsRevoke reports whether an admin's release must also void a minimum, end a cooldown or reach a job's record.
+// Otherwise, a plain release does the same at any feature level.
+func (t *table) needsRevoke(key string) (needs bool) {
+	t.read(func(m *lock.Machine) {
+		g, _ := m.Current(key)
+		needs = g.WallEnd != 0 || m.Job(key) != nil
+	})
+	return needs
 }
 
 // releasedMeanwhile reports whether the holder's own release precedes a forced one that is being sealed.

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
-// Errors of Stop, Pause and Resume. In all cases, nothing has changed.
+// Errors of Stop, Pause, Resume and Evict. In all cases, nothing has changed.
 var (
 	// ErrLevel means that the feature level is below lock.PauseLevel.
 	ErrLevel = fmt.Errorf(`stop and pause need feature level %d: upgrade all nodes, then run "ticketing upgrade finalize"`, lock.PauseLevel)

@@ -31,6 +31,8 @@ type tokenRequest struct {
 	attempt uint32            // of an undelivered grant with a claim
 	revoke  bool              // the release voids a minimum, and ends a cooldown
 	wasHeld bool              // a forced release found no cooldown when it arrived
+	evicted bool              // it is a holder's release that ends an eviction
+	void    bool              // an eviction refuses it; it still passes the table, so that answers keep their order
 }
 
 // tokenTerms are what the extension adds to a release or renewal.
@@ -56,6 +58,9 @@ func undelivered(key string, token uint64, attempt uint32, now time.Duration) *t
 func (r *tokenRequest) isUndelivered() bool {
 	return r.token != 0 && r.session == nil && r.forced == nil
 }
+
+// byAdmin reports whether an admin has caused a release.
+func (r *tokenRequest) byAdmin() bool { return r.forced != nil || r.evicted }
 
 func (r *tokenRequest) renews() bool { return r.renew != 0 }
 

@@ -142,7 +142,7 @@ func (r *reporter) release(request *tokenRequest, result *lock.Result) *End {
 	e := r.describeRelease(request, result)
 	if !e.Current {
 		e.Late = r.lateRequest(request, result)
-	} else if e.GaveUp {
+	} else if e.GaveUp && !e.Forced {
 		e.Late = givenUp(e)
 	}
 	r.observer.ReleaseDecided(e)
@@ -155,12 +155,12 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 	*e = ReleaseEvent{}
 	e.Key, e.Token, e.Namespace = request.key, request.token, request.space.rules
 	e.Current = result.Status == lock.Released
-	e.Forced = e.Current && request.forced != nil
+	e.Forced = e.Current && request.byAdmin()
 	e.Owner, e.Holder, e.Slots, e.Renewals = result.Owner, result.Holder, result.Slots, result.Renewals
 	e.Held, e.Cooldown = result.Held, result.Left
 	e.Lease, e.Unrenewed = result.Lease, result.Unrenewed
 	e.Job, e.Stopped = result.Job, result.Stop != nil
-	neverBegan := request.revoke && request.forced == nil // the grant was cancelled or undelivered
+	neverBegan := request.revoke && !request.byAdmin() // the grant was cancelled or undelivered
 	e.EndsRun = e.Job && !neverBegan && r.runs != nil
 	e.At, e.Took, e.Entry = r.clock.timeOf(r.clock.now), r.clock.now-request.since, r.entry
 	if request.ext != nil {

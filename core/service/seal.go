@@ -58,8 +58,12 @@ func (s *Service) nextEntry() time.Duration {
 // when the outcomes of all earlier entries are known. So the grants of a key come after all its
 // releases, and an exclusive key has at most one.
 func (s *Service) seal() {
-	s.flight.begin(s.clock.now)
 	s.flight.sealedAt = s.clock.now
+	sealed := s.sealEvictions()
+	if sealed {
+		return
+	}
+	s.flight.begin(s.clock.now)
 	if s.table.nextOverdue() <= s.clock.now {
 		s.flight.addOrder(s.table.overdueCommand(), nil)
 	}
@@ -74,11 +78,12 @@ func (s *Service) sealTokenRequests() {
 	n := min(len(s.backlog.tokenRequests), s.flight.room())
 	for i := range n {
 		r := &s.backlog.tokenRequests[i]
+		s.applyEviction(r)
 		if r.revoke && r.wasHeld {
 			r.revoke = !s.releasedMeanwhile(r)
 		}
 		s.table.writeTokenRequest(s.flight.addTokenRequest(r), r)
-		if r.kind() == lock.KindRelease {
+		if r.kind() == lock.KindRelease && !r.void {
 			s.prepareHandOver(r)
 		}
 	}

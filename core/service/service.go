@@ -52,26 +52,27 @@ type Service struct {
 	// ends, the node starts to drain or an entry is settled.
 	cond sync.Cond
 
-	clock    clock          // the time of the current call
-	role     role           // whether this node serves
-	table    table          // the grants, as of the last applied entry
-	sessions sessions       // the open connections
-	records  spares[waiter] // for the next acquires
-	queues   queues         // the undecided acquires, by key
-	claims   claims         // the same by claim
-	cancels  cancelIndex    // the same by session, key and owner
-	watches  watches        // the unanswered requests for the holders of a key
-	signs    signs          // the watched runs in progress
-	sources  sources        // where the holders have acquired their grants
-	losses   losses         // explains grants that are not current
-	backlog  backlog        // the commands that wait for the next entry
-	flight   flight         // the entry in flight
-	usage    usage          // all that counts towards a limit or a quota
-	marks    marks          // the keys that changed, for the console
-	events   reporter       // tells the Observer
-	profile  profiler       // tells the contention profile
-	out      outbox         // what the current call sends after it unlocks
-	timer    timer          // wakes the service when something is due
+	clock     clock          // the time of the current call
+	role      role           // whether this node serves
+	table     table          // the grants, as of the last applied entry
+	sessions  sessions       // the open connections
+	records   spares[waiter] // for the next acquires
+	queues    queues         // the undecided acquires, by key
+	claims    claims         // the same by claim
+	cancels   cancelIndex    // the same by session, key and owner
+	watches   watches        // the unanswered requests for the holders of a key
+	evictions evictions      // the grants that an admin is ending
+	signs     signs          // the watched runs in progress
+	sources   sources        // where the holders have acquired their grants
+	losses    losses         // explains grants that are not current
+	backlog   backlog        // the commands that wait for the next entry
+	flight    flight         // the entry in flight
+	usage     usage          // all that counts towards a limit or a quota
+	marks     marks          // the keys that changed, for the console
+	events    reporter       // tells the Observer
+	profile   profiler       // tells the contention profile
+	out       outbox         // what the current call sends after it unlocks
+	timer     timer          // wakes the service when something is due
 }
 
 // Config configures a Service.
@@ -113,7 +114,8 @@ func newService(p Proposer, c Config) *Service {
 	s.claims = newClaims()
 	s.cancels = make(cancelIndex)
 	s.losses = losses{observer: c.Losses, table: &s.table, out: &s.out}
-	s.watches = newWatches(&s.table, &s.usage, &s.losses, &s.out)
+	s.evictions = newEvictions()
+	s.watches = newWatches(&s.table, &s.usage, &s.losses, &s.evictions, &s.out)
 	s.events = newReporter(c.Observer, &s.table, &s.clock)
 	s.sources = make(sources)
 	s.events.sources = s.sources

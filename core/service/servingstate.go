@@ -133,6 +133,7 @@ func (s *Service) stepDown() {
 	s.watches.refuseAll()
 	s.signs = signs{}
 	clear(s.sources)
+	s.evictions.removeAll()
 	requests, orders, ofJobs := s.backlog.takeAll()
 	for i := range requests {
 		s.abandonTokenRequest(&requests[i], ErrNotServing)

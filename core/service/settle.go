@@ -21,6 +21,7 @@ func (s *Service) settle(out *lock.Outcome) {
 		s.profile.grantEnded(g.Key, g.Token, out.Now-g.Since)
 		s.grantEnded(g.Key, end)
 		delete(s.sources, g.Token)
+		s.evictions.remove(g.Token)
 	}
 	for _, key := range out.Cooled {
 		s.profile.vacancyChanged(key)
@@ -148,6 +149,7 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 		s.profile.grantEnded(request.key, request.token, r.Held)
 		s.grantEnded(request.key, end)
 		delete(s.sources, request.token)
+		s.evictions.remove(request.token)
 		if x := request.ext; x != nil && (x.report.Ending.Success() || x.report.Leftover() != 0) {
 			s.endFutileWaits(request.key)
 		}
@@ -168,7 +170,9 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 }
 
 func (s *Service) settleRenewal(request *tokenRequest, r *lock.Result) {
-	s.events.renewal(request, r)
+	if !request.void { // that one isn't late, so it must not look like an overlap
+		s.events.renewal(request, r)
+	}
 	if r.Status != lock.Renewed {
 		s.answerTokenRequest(request, NotCurrent, nil)
 		return
@@ -199,6 +203,7 @@ func (s *Service) grantExtended(key string, token uint64, deadline time.Duration
 func (s *Service) recheckQueues() {
 	s.flight.lost = false
 	clear(s.sources) // the lost entry may have ended any grant
+	s.evictions.removeEnded(&s.table)
 	s.marks.missAll()
 	s.profile.readAllHolders()
 	s.adoptWatchedRuns()

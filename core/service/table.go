@@ -146,7 +146,10 @@ func (t *table) claimKind(x *terms) lock.Kind {
 // writeTokenRequest makes an empty command a release or renewal.
 func (t *table) writeTokenRequest(cmd *lock.Command, r *tokenRequest) {
 	cmd.Kind, cmd.Key, cmd.Token, cmd.Lease, cmd.Attempt = r.kind(), r.key, r.token, r.renew, r.attempt
-	if r.ext == nil {
+	if r.void { // no grant has this token
+		cmd.Kind, cmd.Token, cmd.Lease = lock.KindRelease, 0, 0
+	}
+	if r.ext == nil || r.void || r.evicted {
 		return
 	}
 	cmd.Claim = r.ext.claim

@@ -28,13 +28,13 @@ type watch struct {
 func (w *watch) confirmedBy(f *flight) bool { return w.Order() < f.number }
 
 // hasNews reports whether the table has something that the observer doesn't know.
-func (w *watch) hasNews(m *lock.Machine) bool {
+func (all *watches) hasNews(w *watch, m *lock.Machine) bool {
 	if w.token == 0 {
 		version, _ := m.Version(w.key)
 		return version != w.version
 	}
 	g, held := m.Grant(w.key, w.token)
-	return !held || g.Stop != nil
+	return !held || g.Stop != nil || all.evictions.find(w.key, w.token) != nil
 }
 
 func (w *watch) refusal(code string) *Answer {
@@ -57,14 +57,15 @@ type watches struct {
 	byKey map[string]*watchers
 	ends  due.Queue[*watch]
 
-	table  *table
-	usage  *usage
-	losses *losses
-	out    *outbox
+	table     *table
+	usage     *usage
+	losses    *losses
+	evictions *evictions
+	out       *outbox
 }
 
-func newWatches(t *table, u *usage, l *losses, out *outbox) watches {
-	return watches{byKey: make(map[string]*watchers), table: t, usage: u, losses: l, out: out}
+func newWatches(t *table, u *usage, l *losses, e *evictions, out *outbox) watches {
+	return watches{byKey: make(map[string]*watchers), table: t, usage: u, losses: l, evictions: e, out: out}
 }
 
 // Observe answers with the holders of a key when their version is not x.Version, or x.Wait has passed. It
@@ -73,8 +74,8 @@ func (s *Service) Observe(c *Session, id uint64, key string, x *wire.Fields, cro
 	s.watch(&watch{session: c, id: id, key: key, version: x.Version}, x.Wait, crowded)
 }
 
-// WatchGrant answers when the grant with this token has been asked to stop or has ended, or x.Wait has passed. It
-// blocks like a probe. A crowded server accepts it, because a holder keeps its connection anyway.
+// WatchGrant answers when the grant with this token has been asked to stop, is being evicted or has ended, or x.Wait
+// has passed. It blocks like a probe. A crowded server accepts it, because a holder keeps its connection anyway.
 func (s *Service) WatchGrant(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
 	s.watch(&watch{session: c, id: id, key: key, token: token}, x.Wait, false)
 }
@@ -121,7 +122,7 @@ func (all *watches) add(w *watch, wait time.Duration, f *flight) {
 	all.usage.countObserver(w.key, 1)
 
 	var news bool
-	all.table.read(func(m *lock.Machine) { news = w.hasNews(m) })
+	all.table.read(func(m *lock.Machine) { news = all.hasNews(w, m) })
 	end := all.table.clock.now
 	if !news && wait > 0 {
 		end = (end + wait + watchGrain - 1).Truncate(watchGrain)
@@ -190,7 +191,7 @@ func (all *watches) announce(key string, f *flight) {
 	var informed []*watch
 	all.table.read(func(m *lock.Machine) {
 		for w := range same.all() {
-			if w.hasNews(m) {
+			if all.hasNews(w, m) {
 				informed = append(informed, w)
 			}
 		}
@@ -199,10 +200,27 @@ func (all *watches) announce(key string, f *flight) {
 		if w.confirmedBy(f) {
 			all.answerOne(w, f)
 		} else {
-			all.ends.Remove(w)
-			all.ends.Add(w, all.table.clock.now, w.Order())
+			all.endWait(w)
 		}
 	}
+}
+
+// hurry lets the next entry answer the watches of a grant.
+func (all *watches) hurry(key string, token uint64) {
+	same := all.byKey[key]
+	if same == nil {
+		return
+	}
+	for w := range same.all() {
+		if w.token == token {
+			all.endWait(w)
+		}
+	}
+}
+
+func (all *watches) endWait(w *watch) {
+	all.ends.Remove(w)
+	all.ends.Add(w, all.table.clock.now, w.Order())
 }
 
 func (all *watches) answerOne(w *watch, f *flight) {
@@ -247,6 +265,10 @@ func (all *watches) grantFields(w *watch) *wire.Fields {
 	all.table.read(func(m *lock.Machine) { g, held = m.Grant(w.key, w.token) })
 	if !held {
 		return all.losses.explain(w.session, w.key, w.token)
+	}
+	if e := all.evictions.find(w.key, w.token); e != nil {
+		e.told = true
+		return noFields
 	}
 	return withStop(heldFields, g.Stop)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -135,6 +136,27 @@ func TestForcedReleaseRejectsStaleToken(t *testing.T) {
 	if err := again.Release(t.Context()); err != nil {
 		t.Errorf("the second grant was released: %v", err)
 	}
+}
+
+// By default, the dialog shows the remaining time, and reports success only when the holder has released the lock.
+func TestForcedReleaseWaitsForTheHolder(t *testing.T) {
+	s, tokens := startSingle(t)
+	ticket := acquire(t, connect(t, s.Addr), "slow", 100*time.Second)
+	w := openTab(t)
+	w.expects("409")
+	w.signIn(s, tokens["admin"])
+	w.to("/key?key=slow")
+	w.button("Force release…")
+	w.fill(`dialog input[name="typed"]`, "slow")
+	w.fill(`dialog input[name="reason"]`, "a test")
+	save(t, filepath.Join(artefacts, "release.png"), w.screenshot())
+	w.button("Release lock")
+	w.await(`/Waiting up to \d+ s for the work to stop/.test(document.querySelector('dialog').innerText)`)
+	save(t, filepath.Join(artefacts, "release-waiting.png"), w.screenshot())
+	if err := ticket.Release(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	w.awaitText("Lock released.")
 }
 
 // After a forced release, the next waiter gets the key, the former holder's release is not

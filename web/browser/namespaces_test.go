@@ -73,6 +73,7 @@ namespace = [
 		t.Fatal(err)
 	}
 	newer := acquire(t, shop, "shop/cart/newer", lease)
+	w.click("dialog [name=now]")
 	w.fill("dialog [name=typed]", "39")
 	w.fill("dialog [name=reason]", "a leak")
 	w.button("Release 39 locks")

@@ -132,11 +132,12 @@ func save(t testing.TB, name string, png []byte) {
 	}
 }
 
-// forceRelease releases a lock on the page of its key.
+// forceRelease releases a lock at once on the page of its key.
 func forceRelease(b *tab, key, reason string) {
 	b.t.Helper()
 	b.to("/key?key=" + key)
 	b.button("Force release…")
+	b.click("dialog [name=now]")
 	b.fill(`dialog input[name="typed"]`, key)
 	b.fill(`dialog input[name="reason"]`, reason)
 	b.button("Release lock")

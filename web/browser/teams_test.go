@@ -118,6 +118,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w.button("Release all…")
 	w.awaitText("Outside your namespaces, 1 lock stays.")
 	save(t, filepath.Join(artefacts, "team-release-all.png"), w.screenshot())
+	w.click("dialog [name=now]")
 	w.fill("dialog [name=typed]", "1")
 	w.fill("dialog [name=reason]", "a leak")
 	w.button("Release 1 lock")

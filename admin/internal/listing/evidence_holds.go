@@ -2,8 +2,10 @@ package listing
 
 import (
 	"cmp"
+	"math"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/admin/internal/journal"
@@ -154,12 +156,17 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 }
 
 // actionBehind returns who has forced a release, and why. Of several actions that fit, the closest in time counts.
+// One that has waited for the holder can be a whole lease earlier.
 func (v *review) actionBehind(released *history.Event) *problems.Cause {
-	cause, closest := &problems.Cause{Kind: problems.ByAdmin}, actionSlack
+	cause, closest := &problems.Cause{Kind: problems.ByAdmin}, time.Duration(math.MaxInt64)
 	for _, a := range v.actions {
 		hasKey := a.Action == "release-all" || a.Action == "force-release" && a.key == released.Key
 		delay := time.UnixMilli(a.From).Sub(time.UnixMicro(released.At))
-		if hasKey && -time.Second < delay && delay.Abs() < closest {
+		lead := time.Second
+		if a.Outcome == audit.Pending {
+			lead += wire.MaxLease * time.Second
+		}
+		if hasKey && -lead < delay && delay < actionSlack && delay.Abs() < closest {
 			cause.Admin, cause.Reason, closest = a.User, a.Reason, delay.Abs()
 		}
 	}

@@ -252,7 +252,7 @@ func forcedByAdmin(s *stage) *truth {
 			work = 150 * time.Second
 			s.at(tick.Add(s.about(80*time.Second)), func() {
 				body := map[string]any{"key": key, "token": fmt.Sprint(g.token), "reason": "looks stuck"}
-				s.act("oncall", "force-release", body)
+				s.act("oncall", "force-release?now=1", body)
 			})
 		}
 		g.work(work)

@@ -48,7 +48,8 @@ var runnerSteps = map[string]runnerStep{
 	"rival try":     (*play).rivalTry,
 
 	"operator stop":    func(p *play, key, _ string) string { return p.actOnHolder("stop", key) },
-	"operator release": func(p *play, key, _ string) string { return p.actOnHolder("force-release", key) },
+	"operator release": func(p *play, key, _ string) string { return p.actOnHolder("force-release?now=1", key) },
+	"operator evict":   func(p *play, key, _ string) string { return p.actOnHolder("force-release", key) },
 	"operator pause": func(p *play, key, _ string) string {
 		return p.act("pause-job", object{"key": key, "for_ms": time.Hour.Milliseconds()})
 	},

@@ -51,7 +51,7 @@ func TestATeamHasNoRightsUnderALeaderOfTheLastRelease(t *testing.T) {
 			t.Log("transfer:", err)
 			return false
 		})
-		out, err := try(t, current, "locks", "release-all", "--prefix", step.key, "--up-to-token", "18446744073709551615",
+		out, err := try(t, current, "locks", "release-all", "--now", "--prefix", step.key, "--up-to-token", "18446744073709551615",
 			"--reason", "a test", "--admin", all[2].AdminURL, "--credential-file", token)
 		if got := fmt.Sprint(out, err); !strings.Contains(got, step.want) {
 			t.Errorf("%+v: got %s", step, got)

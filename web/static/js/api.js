@@ -5,7 +5,8 @@ import { keepSecret, readSecret } from './signin/secret.js';
 export class Problem extends Error {
   /**
    * @param {number} status
-   * @param {{code: string, message: string, hint: string, leader?: {id: string, admin: string}, undoes?: string}} error
+   * @param {{code: string, message: string, hint: string, leader?: {id: string, admin: string}, undoes?: string,
+   *   left_ms?: number}} error
    */
   constructor(status, error) {
     super(error.message);
@@ -14,6 +15,7 @@ export class Problem extends Error {
     this.code = error.code;
     this.hint = error.hint;
     this.leader = error.leader;
+    this.leftMs = error.left_ms;
     this.undoes = error.undoes?.split('\n');
   }
 }

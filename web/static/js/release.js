@@ -1,8 +1,10 @@
-// The release of all locks of a client or a prefix, after a preview.
-import { useState } from '../vendor/hooks.mjs';
+// An admin's release of one lock, or of all locks of a client or a prefix after a preview.
+import { useEffect, useRef, useState } from '../vendor/hooks.mjs';
 import { html, Key, Name, Loading, Trouble } from './ui.js';
 import { ActionDialog, Dialog } from './dialog.js';
-import { count, keyText } from './format.js';
+import { post, Problem } from './api.js';
+import { count, duration, keyText, whoText } from './format.js';
+import { notify, tick } from './state.js';
 import { useApi } from './parts/data.js';
 
 /** @typedef {{prefix: string} | {client: string}} Selection */
@@ -12,6 +14,133 @@ const listed = 4;
 
 /** @param {number} n */
 const locks = (n) => `${count(n)} lock${n === 1 ? '' : 's'}`;
+
+/** How long a release that has begun is repeated without an answer from a leader, and the pause in between, in ms. */
+const failoverTime = 30000,
+  retryTime = 500;
+/** How long a release waits for holders, in ms. After a failover, a holder may renew the longest lease once more. */
+const releaseTime = 2 * 250000 + failoverTime;
+const outageCodes = ['unknown', 'unanswered', 'unavailable', 'no_leader'];
+
+/**
+ * Sends a release once, and returns its progress. wasAwaited is how many locks remained after the previous request.
+ * @typedef {(path: string, body: object, wasAwaited: number) => Promise<Api.ReleasedAll>} Step
+ */
+
+/** @type {Step} */
+async function releaseOneStep(path, body, wasAwaited) {
+  try {
+    await post(path, body);
+  } catch (err) {
+    if (!(err instanceof Problem)) throw err;
+    if (err.code === 'still_held') return { released: 0, remaining: 1, left_ms: err.leftMs };
+    const endedBetweenRequests = err.code === 'stale_token' && wasAwaited > 0;
+    if (!endedBetweenRequests) throw err;
+  }
+  return { released: 1, remaining: 0 };
+}
+
+/** @type {Step} */
+const releaseAllStep = async (path, body) => /** @type {Api.ReleasedAll} */ (await post(path, body));
+
+/**
+ * Repeats a release until no lock remains, also through a failover, and returns the number of released locks.
+ * @param {(wasAwaited: number) => Promise<Api.ReleasedAll>} step
+ * @param {(leftMs: number) => void} onWait
+ */
+async function repeat(step, onWait) {
+  const began = performance.now();
+  let released = 0;
+  let remaining = 0;
+  let answered = -Infinity;
+  while (performance.now() - began < releaseTime) {
+    try {
+      const progress = await step(remaining);
+      released += Math.max(progress.released, remaining - progress.remaining);
+      remaining = progress.remaining;
+      if (remaining === 0) return released;
+      answered = performance.now();
+      onWait(progress.left_ms ?? 0);
+    } catch (err) {
+      if (!(err instanceof Problem)) throw err;
+      if (err.message === 'unknown parameter: "now"') throw oldLeader();
+      if (!outageCodes.includes(err.code) || performance.now() - answered > failoverTime) throw err;
+      await new Promise((resolve) => setTimeout(resolve, retryTime));
+    }
+  }
+  throw new Problem(409, { code: 'still_held', message: 'a holder has not stopped yet', hint: 'Repeat the release.' });
+}
+
+const oldLeader = () =>
+  new Problem(409, {
+    code: 'rejected',
+    message: 'the leader’s version is too old to wait for a lock’s holder',
+    hint: 'Nothing was released. Finish the upgrade first, or stop the holder and use the leader’s own console.',
+  });
+
+/**
+ * The dialog of a release. If it is closed early, the release goes on, and a notice gives the result.
+ * @param {Omit<import('./dialog.js').Action<number>, 'send'> & {step: Step, onClose: () => void, onDone: () => void}} props
+ */
+function ReleaseDialog({ step, onClose, ...action }) {
+  const [now, setNow] = useState(false);
+  const [freeAt, setFreeAt] = useState(0);
+  const isOpen = useRef(true);
+  useEffect(
+    () => () => {
+      isOpen.current = false;
+    },
+    [],
+  );
+  /** @param {string} path @param {object} body */
+  const send = async (path, body) => {
+    try {
+      return await repeat(
+        (wasAwaited) => step(`${path}?now=${Number(now)}`, body, wasAwaited),
+        (leftMs) => setFreeAt(now ? 0 : performance.now() + leftMs),
+      );
+    } catch (err) {
+      if (!isOpen.current && err instanceof Problem) notify(`The release is not confirmed: ${err.message}.`, true);
+      throw err;
+    } finally {
+      setFreeAt(0);
+    }
+  };
+  const close = () => isOpen.current && onClose();
+  const choice = html`<label class="check">
+      <input type="checkbox" name="now" checked=${now} onChange=${() => setNow(!now)} />
+      Release at once, without waiting
+    </label>
+    ${now && html`<p class="wrong">Make sure that the work has stopped, or two clients can work at the same time.</p>`}`;
+  return html`<${ActionDialog} ...${action} send=${send} cancel=${freeAt ? 'Close' : 'Cancel'} onClose=${close}>
+    ${freeAt ? html`<${Waiting} until=${freeAt} />` : choice}
+  </${ActionDialog}>`;
+}
+
+/** @param {{until: number}} props by performance.now() */
+function Waiting({ until }) {
+  tick.value;
+  const left = duration(Math.max(0, until - performance.now()));
+  return html`<p role="timer" aria-live="off">
+    <b>Waiting up to ${left} for the work to stop.</b> Renewals are refused, even if you close this dialog.
+  </p>`;
+}
+
+/** @param {{of: Api.Row, onClose: () => void, onDone: () => void}} props of: the grant */
+export function ReleaseOne({ of: grant, onClose, onDone }) {
+  const { key, token } = grant;
+  const canStop = grant.stoppable && !grant.stop;
+  const says = html`<p><${Key} of=${key} whole link=${false} /></p>
+    <p>
+      <b>${whoText(grant)}</b> holds this lock with fencing token <code>${token}</code>. The server refuses its next
+      renewal, and frees the lock when the holder has stopped or its lease of ${duration(grant.lease_ms)} has run out.
+    </p>
+    ${canStop && html`<p><b>Try Stop first:</b> it gives this holder time to clean up.</p>`}
+    <p class="muted">Other holders and later ones keep their locks.</p>`;
+  return html`<${ReleaseDialog} title="Force release" path="/actions/force-release" body=${{ key, token }} says=${says}
+    typed=${keyText(key)} typedName="key" button="Release lock" done="Lock released." step=${releaseOneStep}
+    onClose=${onClose} onDone=${onDone} />`;
+}
 
 /** A button with its dialog. @param {{of: Selection, onDone: () => void}} props */
 export function ReleaseAllButton({ of, onDone }) {
@@ -44,12 +173,11 @@ export function ReleaseAll({ of, onClose, onDone }) {
       <${Parts} name="Prefixes" list=${data.prefixes} total=${total} />
     </dl>
     ${renewed > 0 && html`<p class="wrong">Holders have renewed ${count(renewed)} of them, and are probably still working.</p>`}
-    <p><b>Stop the holders first.</b> The next waiters get these locks at once.</p>`;
-  const done = (/** @type {Api.ReleasedAll} */ r) =>
-    `Released ${locks(r.released)}.${r.remaining ? ` ${count(r.remaining)} remain: repeat the release.` : ''}`;
-  return html`<${ActionDialog} title=${title} path="/actions/release-all" body=${{ ...of, up_to_token: data.up_to_token }}
+    <p>The server refuses further renewals, and frees each lock when its holder has stopped or its lease has run out.</p>`;
+  const done = (/** @type {number} */ released) => `Released ${locks(released)}.`;
+  return html`<${ReleaseDialog} title=${title} path="/actions/release-all" body=${{ ...of, up_to_token: data.up_to_token }}
     says=${says} typed=${String(total)} typedName=${`number ${total}`} button=${`Release ${locks(total)}`} done=${done}
-    onClose=${onClose} onDone=${onDone} />`;
+    step=${releaseAllStep} onClose=${onClose} onDone=${onDone} />`;
 }
 
 /** Returns the words that follow "locks". @param {Selection} selection */

@@ -15,7 +15,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 )
 
@@ -108,29 +107,6 @@ func listKeys(ctx context.Context, r *admincli.Remote, query url.Values) (api.Ke
 		}
 		query.Set("after", page.Next)
 	}
-}
-
-func newLocksRelease(p *cli.Program) *cobra.Command {
-	var token string
-	cmd := &cobra.Command{
-		Use:   "release KEY --token N",
-		Short: "Release a lock by force",
-		Args:  cli.ExactArgs("KEY"),
-	}
-	cli.TextVar(cmd.Flags(), &token, "token", "N", "the holder's fencing token, as shown by \"ticketing locks show\"")
-	return admincli.ChangeCommand(p, cmd, admincli.Change{
-		Action: "force-release",
-		Fields: func(args []string) (admincli.Fields, error) {
-			if token == "" {
-				return nil, errors.New("missing --token. To see it: " + view.CommandFor("locks show", args[0]))
-			}
-			if _, err := lockcli.ParseToken(token); err != nil {
-				return nil, fmt.Errorf("invalid --token %q: use the number that \"ticketing locks show\" prints", token)
-			}
-			return admincli.Fields{"key": args[0], "token": token}, nil
-		},
-		Done: `released "{key}", token {token}`,
-	})
 }
 
 func newLocksEndCooldown(p *cli.Program) *cobra.Command {

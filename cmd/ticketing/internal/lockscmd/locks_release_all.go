@@ -2,7 +2,6 @@ package lockscmd
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
@@ -13,7 +12,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 )
@@ -21,7 +19,7 @@ import (
 func newLocksReleaseAll(p *cli.Program) *cobra.Command {
 	var (
 		prefix, client, token string
-		cooldowns             bool
+		cooldowns, now        bool
 	)
 	cmd := &cobra.Command{
 		Use:   "release-all",
@@ -35,6 +33,7 @@ func newLocksReleaseAll(p *cli.Program) *cobra.Command {
 		"really release the locks; N comes from the preview, and because each new lock gets a higher number, locks granted since then are kept")
 	fs.BoolVar(&cooldowns, "cooldowns", false,
 		"also end the cooldowns (waiting times after a run) of the keys under --prefix, so that their jobs can run again at once; not with --client")
+	fs.BoolVar(&now, "now", false, "free the locks at once, even though their holders may still be working")
 	cli.NotBoth(cmd, "client", "cooldowns")
 	reason := admincli.ReasonFlag(cmd)
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
@@ -53,7 +52,7 @@ func newLocksReleaseAll(p *cli.Program) *cobra.Command {
 			return cli.UsageFault(cmd, fmt.Errorf("invalid --up-to-token %q: leave it out for a preview, which prints it", token))
 		}
 		of["up_to_token"], of["reason"] = token, reason()
-		return releasePreviewed(ctx, c, of)
+		return releasePreviewed(ctx, c, of, now)
 	})
 }
 
@@ -78,7 +77,7 @@ func previewRelease(ctx context.Context, c *admincli.Call, of admincli.Fields) e
 		fmt.Fprintf(&b, "WARNING: holders have renewed %d of them, and are probably still working\n", p.Renewed)
 	}
 	printUsage(&b, "LOCKS", p.UsageSummary)
-	fmt.Fprintf(&b, "\nNothing was released. Stop the holders, then repeat the command with: --up-to-token %s", cli.Printable(p.UpToToken))
+	fmt.Fprintf(&b, "\nNothing was released. To release these locks, repeat the command with: --up-to-token %s", cli.Printable(p.UpToToken))
 	return c.Show(p, b.String())
 }
 
@@ -91,24 +90,29 @@ func excludedText(n int) string {
 }
 
 // releasePreviewed repeats the action until no locks remain. Each request has a time limit.
-func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields) error {
-	body, err := json.Marshal(of)
-	if err != nil {
-		return err
-	}
-	request := adminclient.Request{Path: "/actions/release-all", Body: body, Change: true, Timeout: adminclient.RequestTimeout}
-	for total := 0; ; {
+func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields, now bool) error {
+	release := newForcedRelease(c, "release-all", of, now)
+	for total, awaited := 0, 0; ; {
 		var r api.ReleasedAll
-		if err := c.Ask(ctx, &request, adminclient.Decode(&r)); err != nil {
-			return err
+		if err := release.ask(ctx, &r); err != nil {
+			return release.explain(err)
 		}
-		if total += r.Released; r.Remaining == 0 {
-			if total == 0 && r.Excluded == 0 {
-				return c.Show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
+		total += max(r.Released, awaited-r.Remaining) // some may have ended between two requests
+		awaited = 0
+		switch {
+		case r.Left > 0:
+			awaited = r.Remaining
+			who := fmt.Sprintf("the holders of %d of %d locks", r.Remaining, total+r.Remaining)
+			if err := release.noteWait(who, r.Left); err != nil {
+				return err
 			}
+		case r.Remaining > 0:
+			fmt.Fprintf(c.Cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)
+		case total == 0 && r.Excluded == 0:
+			return c.Show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
+		default:
 			r.Released = total
 			return c.Show(r, fmt.Sprintf("released locks: %d%s", total, excludedText(r.Excluded)))
 		}
-		fmt.Fprintf(c.Cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)
 	}
 }

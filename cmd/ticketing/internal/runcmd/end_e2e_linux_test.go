@@ -99,7 +99,7 @@ func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {
 	s, admin := clitest.ConsoleServer(t)
 	r := startRun(t, s, "k", "--lease", "250s", "--", "sh", "-c", "echo token=$TICKETING_FENCE; exec sleep 600")
 	token := fmt.Sprint(r.announced("token"))
-	if forced := clitest.Run(t, admin, "locks", "release", "k", "--token", token); forced.Code != 0 {
+	if forced := clitest.Run(t, admin, "locks", "release", "k", "--now", "--token", token); forced.Code != 0 {
 		t.Fatal(forced)
 	}
 	testenv.Await(t, "the late release in the history", func() bool {

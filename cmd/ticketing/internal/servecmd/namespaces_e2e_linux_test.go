@@ -171,7 +171,7 @@ func (c teams) releaseTheLeak() {
 	c.ask(&preview, "locks", "release-all", "--prefix", "shop/cart/")
 	var result api.ReleasedAll
 	start := time.Now()
-	c.ask(&result, "locks", "release-all", "--prefix", "shop/cart/", "--up-to-token", preview.UpToToken)
+	c.ask(&result, "locks", "release-all", "--prefix", "shop/cart/", "--now", "--up-to-token", preview.UpToToken)
 	c.T.Logf("released %d locks in %v", result.Released, time.Since(start))
 	if preview.Total != floodLocks-1 || result.Released != preview.Total {
 		c.T.Errorf("previewed %d locks and released %d, want %d", preview.Total, result.Released, floodLocks-1)

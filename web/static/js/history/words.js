@@ -221,6 +221,7 @@ function describeAction(action, line) {
   const who = user ? keyText(user) : 'An admin';
   const sentences = {
     done: `${who} ${deeds[name] ?? `used ${name}`}`,
+    pending: `${who} began a forced release, which waited for the work to stop`,
     rejected: `${who} tried ${name}, which was rejected`,
     unknown: `${who} tried ${name}, with an unknown result`,
     requested: `${who} began ${name}, and the audit log has no result`,

@@ -17,6 +17,7 @@ import { useRecording } from '../lanes/record.js';
 import { rangeText } from '../parts/range.js';
 import { Problems } from '../problems/list.js';
 import { RelatedKeys } from '../related-keys.js';
+import { ReleaseOne } from '../release.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 
 /** How often the key's state is requested without an event, in ms. Joining the queue causes no event. */
@@ -32,7 +33,11 @@ export function KeyPage() {
   const goneTrace = currentPage().query.has('trace');
   const [skip, setSkip] = useState(0);
   const answer = useApi('/key', { key, skip_holders: skip || undefined }, pollInterval);
-  const [dialog, openDialog] = useAction(answer.reload);
+  const [actionDialog, openDialog] = useAction(answer.reload);
+  const [releasing, release] = useState(/** @type {Api.Row | null} */ (null));
+  const dialog = releasing
+    ? html`<${ReleaseOne} of=${releasing} onClose=${() => release(null)} onDone=${answer.reload} />`
+    : actionDialog;
   useEffect(() => {
     if (answer.data?.holders?.length === 0) setSkip(0);
   }, [answer.data]);
@@ -47,7 +52,7 @@ export function KeyPage() {
   const content = answered(answer, (d) => {
     const holders = d.row.holders
       ? html`<${Holders} of=${d} at=${at} skip=${skip} onSkip=${setSkip} onStopped=${reload}
-          onRelease=${(/** @type {Api.Row} */ grant) => openDialog(releaseOne(key, grant))} />`
+          onRelease=${release} />`
       : html`<section class="card">
           <header><h2>${d.row.cooldown_ms ? 'Cooling down' : 'Holder'}</h2></header>
           <${d.row.cooldown_ms ? Cooldown : Holder} of=${d} at=${at} />
@@ -76,7 +81,7 @@ export function KeyPage() {
   return html`<${Title} title=${keyText(key)} head=${head} question=${data && presentText(data)}>
       ${data?.job && html`<a class="button" href=${href('/job', { key })}>Show job</a>`}
       <${StopButton} of=${hasOneHolder ? stopTarget(data, data.row) : undefined} onDone=${reload} />
-      ${mayRelease && button('Force release…', release(key, data))}
+      ${mayRelease && html`<button type="button" class="danger" onClick=${() => release(data.row)}>Force release…</button>`}
       ${mayEndCooldown && button('End cooldown…', endCooldown(key, data))}
     </${Title}>
     ${goneTrace && html`<p class="banner">The server no longer has this trace, so this page shows the lock at that time.</p>`}
@@ -135,48 +140,6 @@ function stopTarget({ row, job, pause }, grant) {
     stoppable: grant.stoppable,
     job,
     pause,
-  };
-}
-
-/** @param {string} key @param {Api.Key} d */
-function release(key, d) {
-  const learns = d.row.renewals
-    ? 'The holder learns about the release at its next renewal'
-    : 'The holder is not notified';
-  const canStop = d.row.stoppable && !d.row.stop;
-  return {
-    title: 'Force release',
-    path: '/actions/force-release',
-    body: { key, token: d.row.token },
-    typed: keyText(key),
-    typedName: 'key',
-    button: 'Release lock',
-    done: d.queue_total ? 'Lock released. The next waiter gets it.' : 'Lock released.',
-    says: html`<p><${Key} of=${key} whole link=${false}/></p>
-      <p>
-        <b>${whoText(d.holder)}</b> holds this lock with fencing token <code>${d.row.token}</code>.${' '}
-        ${learns}, so it may keep working. Only a resource that checks fencing tokens will reject its writes.${' '}
-        ${d.queue_total > 0 && 'The next waiter gets the lock immediately.'}
-      </p>
-      ${canStop && html`<p><b>Try Stop first:</b> this holder can be asked to end its work, so that holders never overlap.</p>`}
-      <p class="muted">If the fencing token has changed in the meantime, nothing is released.</p>`,
-  };
-}
-
-/** @param {string} key @param {Api.Row} grant one that is not exclusive */
-function releaseOne(key, grant) {
-  return {
-    title: 'Force release',
-    path: '/actions/force-release',
-    body: { key, token: grant.token },
-    typed: keyText(key),
-    typedName: 'key',
-    button: 'Release lock',
-    done: 'Lock released.',
-    says: html`<p><${Key} of=${key} whole link=${false}/></p>
-      <p>This releases the lock held by <b>${whoText(grant)}</b> with fencing token <code>${grant.token}</code>.
-        Other holders keep theirs.</p>
-      <p><b>Stop this holder first.</b> It may still be working, and fencing doesn’t cover semaphores and shared locks.</p>`,
   };
 }
 

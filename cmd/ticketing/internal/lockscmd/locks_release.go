@@ -1,0 +1,175 @@
+package lockscmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/wire"
+)
+
+const (
+	// releaseWait bounds the wait for holders. After a failover, a holder may renew the longest lease once more.
+	releaseWait = 2*wire.MaxLease*time.Second + failoverWait
+	// failoverWait is how long a release that has begun is repeated without an answer from a leader.
+	failoverWait = 30 * time.Second
+)
+
+func newLocksRelease(p *cli.Program) *cobra.Command {
+	var (
+		token string
+		now   bool
+	)
+	cmd := &cobra.Command{
+		Use:   "release KEY --token N",
+		Short: "Release a lock by force",
+		Args:  cli.ExactArgs("KEY"),
+	}
+	cli.TextVar(cmd.Flags(), &token, "token", "N", "the holder's fencing token, as shown by \"ticketing locks show\"")
+	cmd.Flags().BoolVar(&now, "now", false, "free the lock at once, even though its holder may still be working")
+	reason := admincli.ReasonFlag(cmd)
+	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
+		key := c.Args[0]
+		if token == "" {
+			return cli.UsageFault(cmd, errors.New("missing --token. To see it: "+view.CommandFor("locks show", key)))
+		}
+		if _, err := lockcli.ParseToken(token); err != nil {
+			err = fmt.Errorf("invalid --token %q: use the number that \"ticketing locks show\" prints", token)
+			return cli.UsageFault(cmd, err)
+		}
+		r := newForcedRelease(c, "force-release", admincli.Fields{"key": key, "token": token, "reason": reason()}, now)
+		if err := r.releaseOne(ctx); err != nil {
+			return err
+		}
+		text := fmt.Sprintf(`released "%s", token %s`, cli.Printable(key), cli.Printable(token))
+		return c.Show(map[string]any{"done": true, "key": key, "token": token}, text)
+	})
+}
+
+// forcedRelease repeats an admin's release until the locks are free. Each request waits only for a few seconds, and
+// a new leader knows nothing of the earlier ones.
+type forcedRelease struct {
+	call   *admincli.Call
+	action string
+	fields admincli.Fields
+	now    bool
+
+	deadline   time.Time
+	answeredAt time.Time // when a leader last said that it waits for holders; zero before that
+}
+
+func newForcedRelease(c *admincli.Call, action string, fields admincli.Fields, now bool) *forcedRelease {
+	return &forcedRelease{call: c, action: action, fields: fields, now: now, deadline: time.Now().Add(releaseWait)}
+}
+
+func (r *forcedRelease) hasBegun() bool { return !r.answeredAt.IsZero() }
+
+func (r *forcedRelease) releaseOne(ctx context.Context) error {
+	for {
+		err := r.ask(ctx, new(json.RawMessage))
+		p, isProblem := errors.AsType[*answer.Problem](err)
+		switch {
+		case isProblem && p.Code == answer.StillHeld:
+			err = r.noteWait("the holder", p.Left)
+			if err != nil {
+				return err
+			}
+		case isProblem && p.Code == answer.StaleToken && r.hasBegun(): // it has ended between two requests
+			return nil
+		default:
+			return r.explain(err)
+		}
+	}
+}
+
+// noteWait shows for how many more milliseconds holders may keep their locks. It fails after releaseWait.
+func (r *forcedRelease) noteWait(who string, left int64) error {
+	advice := ""
+	if !r.hasBegun() {
+		advice = "\nIf the work has certainly stopped, you can release at once with --now."
+	}
+	r.answeredAt = time.Now()
+	if r.answeredAt.After(r.deadline) {
+		return r.explain(fmt.Errorf("still waiting for %s after %s", who, releaseWait))
+	}
+	rounded := (time.Duration(left)*time.Millisecond + time.Second).Truncate(time.Second)
+	fmt.Fprintf(r.call.Cmd.ErrOrStderr(), "renewals are refused; waiting up to %s for %s to stop%s\n", rounded, who, advice)
+	return nil
+}
+
+// explain keeps an error from claiming that nothing was changed.
+func (r *forcedRelease) explain(err error) error {
+	if err == nil || !r.hasBegun() {
+		return err
+	}
+	return cli.NewFault(exitcode.Indeterminate, err,
+		"The release has begun, and goes on unless the leader changes or the server restarts.",
+		"Repeat the command to wait for its end.")
+}
+
+// ask sends the request. Once the release has begun, it repeats the request through a failover.
+func (r *forcedRelease) ask(ctx context.Context, into any) error {
+	for {
+		err := r.askOnce(ctx, into)
+		if !isOutage(err) || time.Since(r.answeredAt) > failoverWait {
+			return err
+		}
+		select {
+		case <-time.After(adminclient.RetryInterval):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// isOutage reports whether a request has failed because no leader has answered it.
+func isOutage(err error) bool {
+	p, isProblem := errors.AsType[*answer.Problem](err)
+	if isProblem {
+		return p.Code == answer.Unknown || adminclient.IsNoLeader(err)
+	}
+	return errors.As(err, new(*adminclient.RequestError))
+}
+
+// askOnce always sends the parameter now. A leader up to version 0.10.0 rejects that, and can only release at once.
+func (r *forcedRelease) askOnce(ctx context.Context, into any) error {
+	body, err := json.Marshal(r.fields)
+	if err != nil {
+		return err
+	}
+	request := adminclient.Request{
+		Path: "/actions/" + r.action, Query: url.Values{"now": {"0"}}, Body: body,
+		Change: true, Timeout: adminclient.RequestTimeout,
+	}
+	if r.now {
+		request.Query.Set("now", "1")
+	}
+	err = r.call.Ask(ctx, &request, adminclient.Decode(into))
+	if r.now && leaderCannotWait(err) {
+		request.Query = nil
+		err = r.call.Ask(ctx, &request, adminclient.Decode(into))
+	}
+	if !leaderCannotWait(err) {
+		return err
+	}
+	return cli.NewFault(exitcode.Refused, errors.New("the leader's version is too old to wait for a lock's holder"),
+		answer.NothingReleased,
+		"Finish the upgrade first. Or stop the holder yourself, and repeat the command with --now, and with --node set to the leader.")
+}
+
+func leaderCannotWait(err error) bool {
+	p, isProblem := errors.AsType[*answer.Problem](err)
+	return isProblem && p.Message == `unknown parameter: "now"`
+}
