@@ -1,6 +1,7 @@
 package access
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"strings"
@@ -95,4 +96,20 @@ func TestAPageFromBeforeAnUpgradeIsToldToReload(t *testing.T) {
 		t.Errorf("got %d %s", answer.Code, answer.Body)
 	}
 	w.signIn(Admin, fromPage, withHeader(secretHeader, ""))
+}
+
+// A node of version 0.10.0 names a session by the hash of its cookie alone.
+func TestSessionsInARollingUpgrade(t *testing.T) {
+	inCluster(t, func(t *testing.T, _ *testCluster, a, b *testServer) {
+		h := a.access.find(a.tokens[Admin])
+		if err := a.access.add(sha256.Sum256([]byte("older")), &session{user: h.user(), by: h}); err != nil {
+			t.Fatal(err)
+		}
+		if !b.signedIn(&browser{Cookie: &http.Cookie{Name: a.access.cookie, Value: "older"}}) {
+			t.Error("a node rejects the session of an older one")
+		}
+		if a.access.use(sha256.Sum256([]byte(a.signIn(Admin).Value)), "") != nil {
+			t.Error("an older node would accept the cookie alone")
+		}
+	})
 }
