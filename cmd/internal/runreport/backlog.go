@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/ticketing-io/ticketing/cmd/internal/background"
 )
 
 const (
@@ -51,7 +53,7 @@ func (m *Machine) openExisting() (*store, Order) {
 	for _, dir := range m.Dirs {
 		s, err := openStore(dir)
 		if err == nil {
-			config := withAbsolutePaths(m.Client)
+			config := background.WithAbsolutePaths(m.Client)
 			return s, Order{dir: dir, destination: destinationOf(config), client: config, clock: m.clock}
 		}
 	}

@@ -5,11 +5,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/cmd/internal/background"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
@@ -31,32 +30,15 @@ func readServers(config client.Config, known *clientfile.File) (*servers, error)
 		return nil, err
 	}
 
-	s := &servers{config: withAbsolutePaths(config), broker: broker}
+	s := &servers{config: background.WithAbsolutePaths(config), broker: broker}
 	s.file = s.linker().File()
-	if s.file != nil && known == nil && !canBeReadAgain(s.config.ClientFile) {
+	if s.file != nil && known == nil && !background.CanBeReadAgain(s.config.ClientFile) {
 		s.config.ClientFile = os.DevNull // from now on, only its known content counts
 	}
 	return s, nil
 }
 
 func (s *servers) linker() clienthook.Linker { return clienthook.LinkerOf(s.broker) }
-
-func withAbsolutePaths(c client.Config) client.Config {
-	for _, path := range []*string{&c.ClientFile, &c.TokenFile, &c.TLS.CAFile, &c.TLS.CertFile, &c.TLS.KeyFile} {
-		absolute, err := filepath.Abs(*path)
-		if err == nil && *path != "" {
-			*path = absolute
-		}
-	}
-	return c
-}
-
-// canBeReadAgain reports whether another process would find the same file under this path.
-func canBeReadAgain(path string) bool {
-	info, err := os.Stat(path)
-	isDescriptor := path == "/dev/stdin" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/")
-	return err == nil && info.Mode().IsRegular() && !isDescriptor
-}
 
 // destination names the servers and the source of the credentials. Results with one destination share a sender.
 func (s *servers) destination() string {

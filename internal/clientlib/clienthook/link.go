@@ -36,7 +36,10 @@ func SetManual(c Config, known *clientfile.File) {
 // IsManual reports whether SetManual was called.
 func IsManual(c Config) bool { return c.hook().manual }
 
-// KnownFile returns the file that SetManual was given, or nil.
+// SetKnownFile sets what replaces a client file that can no longer be read. It may be nil.
+func SetKnownFile(c Config, known *clientfile.File) { c.hook().known = known }
+
+// KnownFile returns the file that SetManual or SetKnownFile was given, or nil.
 func KnownFile(c Config) *clientfile.File { return c.hook().known }
 
 // Linker opens single connections with the settings of a manual broker.
@@ -49,7 +52,7 @@ type Linker interface {
 	Open(ctx context.Context, addr string) (Link, error)
 }
 
-// LinkerOf returns the Linker of a manual broker.
+// LinkerOf returns the Linker of a broker. Only that of a manual one may open connections.
 func LinkerOf[Options any](b Broker[Options]) Linker { return b.hook().links }
 
 // Link is a connection whose next frame is the ready frame.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"strconv"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/lockscmd/caller"
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
@@ -35,7 +38,14 @@ func newAcquire(p *cli.Program) *cobra.Command {
 				return cli.NewFault(exitcode.Error, errors.New("cannot print the fencing token: stdout is closed"), "Nothing was acquired.", "Check where the output goes.")
 			}
 			lockcli.WarnOfKey(p, args[0])
-			broker, err := flags.Connect(p)
+			var renew *renewal
+			var changes []func(*client.Config)
+			if !cmd.Flags().Changed("lease") {
+				times.lease, renew = client.DefaultLease, new(renewal)
+				renew.shell, renew.noShell = caller.Find()
+				changes = append(changes, renew.keepConfig)
+			}
+			broker, err := flags.Connect(p, changes...)
 			if err != nil {
 				return lockcli.AcquireFault(cmd.Context(), err)
 			}
@@ -43,13 +53,13 @@ func newAcquire(p *cli.Program) *cobra.Command {
 			if try {
 				times.wait = 0
 			}
-			return acquire(cmd.Context(), p, broker, args[0], times, asJSON)
+			return acquire(cmd.Context(), p, broker, args[0], times, renew, asJSON)
 		},
 	}
 	fs := cmd.Flags()
 	cli.DurationVar(fs, &times.wait, "wait", lockcli.DefaultWait, "how long to wait for the lock, up to 255s")
 	fs.BoolVar(&try, "try", false, "give up at once if the lock is held; same as --wait 0s")
-	cli.DurationVar(fs, &times.lease, "lease", client.DefaultLease, "time until the lock expires unless it is renewed, 1s to 250s")
+	cli.DurationVar(fs, &times.lease, "lease", 0, "don't renew the lock in the background, but let it expire after this time, 1s to 250s")
 	cli.NotBoth(cmd, "try", "wait")
 	cli.JSONFlag(cmd, &asJSON)
 	flags.Add(cmd)
@@ -67,9 +77,13 @@ type grantJSON struct {
 	Domain    string      `json:"domain"`
 	Lease     cli.Seconds `json:"lease"`
 	Remaining cli.Seconds `json:"remaining"`
+	Renewing  bool        `json:"renewing"`
 }
 
-func acquire(ctx context.Context, p *cli.Program, broker *client.Broker, key string, times acquireTimes, asJSON bool) error {
+// acquire acquires a lock and prints its token. renew is nil if the user has chosen a lease.
+func acquire(
+	ctx context.Context, p *cli.Program, broker *client.Broker, key string, times acquireTimes, renew *renewal, asJSON bool,
+) error {
 	ctx, stop := signals.Interruptible(lockcli.InTrace(ctx, p))
 	defer stop()
 	ticket, err := broker.Acquire(ctx, key, times.wait, times.lease, 0)
@@ -78,6 +92,14 @@ func acquire(ctx context.Context, p *cli.Program, broker *client.Broker, key str
 		f.Todo = jobs.WithKey(f.Todo, key)
 		return f
 	}
+	isRenewing := false
+	if renew != nil {
+		err := renew.start(p, broker, ticket)
+		isRenewing = err == nil
+		if err != nil {
+			warnOfNoRenewal(p, err)
+		}
+	}
 	grant := grantJSON{
 		Key:       key,
 		Token:     strconv.FormatUint(ticket.Token(), 10),
@@ -85,6 +107,7 @@ func acquire(ctx context.Context, p *cli.Program, broker *client.Broker, key str
 		Domain:    ticket.Domain().String(),
 		Lease:     cli.Seconds(lockcli.WholeSeconds(times.lease)),
 		Remaining: cli.Seconds(ticket.Remaining()),
+		Renewing:  isRenewing,
 	}
 	if asJSON {
 		err = cli.PrintJSON(p.Stdout, grant)
@@ -97,6 +120,26 @@ func acquire(ctx context.Context, p *cli.Program, broker *client.Broker, key str
 	}
 	ticket.Detach()
 	return nil
+}
+
+// warnOfNoRenewal prints nothing if the warning would end up in the token, as under "ssh -t".
+func warnOfNoRenewal(p *cli.Program, because error) {
+	if isSameFile(p.Stdout, p.Stderr) {
+		return
+	}
+	fmt.Fprintf(p.Stderr, "warning: the lock is not renewed in the background, and expires in %s: %s\n"+
+		"  Choose a lease with --lease, and extend it with \"ticketing renew\".\n",
+		client.DefaultLease, cli.Printable(because.Error()))
+}
+
+func isSameFile(a, b io.Writer) bool {
+	stat := func(w io.Writer) (info os.FileInfo) {
+		if f, isFile := w.(*os.File); isFile {
+			info, _ = f.Stat() // nil after an error
+		}
+		return info
+	}
+	return os.SameFile(stat(a), stat(b))
 }
 
 // releaseUnprinted releases a lock whose token could not be printed because of an error.

@@ -58,7 +58,8 @@ func TestAcquireReleasesTheLockIfItCannotPrintTheToken(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	var stderr bytes.Buffer
-	code := clitest.Execute(t.Context(), &cli.Program{Stdout: brokenWriter{}, Stderr: &stderr, Env: s.Env()}, Commands, "acquire", "k")
+	code := clitest.Execute(t.Context(), &cli.Program{Stdout: brokenWriter{}, Stderr: &stderr, Env: s.Env()}, Commands,
+		"acquire", "k", "--lease", "30s") // a renewer would be a copy of this test
 	if code != exitcode.Error || !strings.Contains(stderr.String(), "was released") {
 		t.Errorf("exit code %d: %s", code, stderr.String())
 	}

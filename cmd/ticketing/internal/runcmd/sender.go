@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/cmd/internal/background"
 	"github.com/ticketing-io/ticketing/cmd/internal/runreport"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -47,7 +48,7 @@ func isSocket(f *os.File) bool {
 func sendResults(ctx context.Context, socket *os.File) error {
 	untilTerm, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 	defer stop()
-	nameSender()
+	background.NameProcess()
 	order, err := runreport.DecodeOrder(socket)
 	if err != nil {
 		return err

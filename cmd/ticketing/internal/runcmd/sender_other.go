@@ -13,5 +13,3 @@ func (r *runner) startSender(runreport.Order) error { return errors.New("run req
 
 // senderRisk returns "", because the error of startSender says it all.
 func (r *runner) senderRisk() string { return "" }
-
-func nameSender() {}
