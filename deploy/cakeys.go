@@ -19,7 +19,7 @@ import (
 
 // The directory Options.CAKeys has the keys of the CAs outside the bundle.
 //
-// A key is found by its certificate, not by its name, and no file there is ever replaced or removed.
+// A key is found by its certificate, not by its name, and no key there is ever replaced or removed.
 // So an interrupted change loses no key, and several clusters can share the directory.
 
 // keySuffix ends the name of each file with a private key.
@@ -115,6 +115,7 @@ func (b *Bundle) storeCAKeys() error {
 	if err := os.Mkdir(b.caKeysDir, modeDir); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("store the CA keys: %w", err)
 	}
+	_ = ignoreKeys(b.caKeysDir) // a read-only drive can still lend its keys
 
 	for _, key := range b.caKeys {
 		isSame := func(other []byte) bool { return bytes.Equal(input.CleanPEM(other), input.CleanPEM(key.Data)) }

@@ -89,7 +89,7 @@ func TestTheCAKeysNeverEnterTheBundle(t *testing.T) {
 	other := editBundle(t, specOf("a"))
 	other.apply(Renew(other.load(), online))
 	e.apply(Renew(e.load(), online))
-	keys, err := os.ReadDir(online.CAKeys)
+	keys, err := filepath.Glob(filepath.Join(online.CAKeys, "*"+keySuffix))
 	if err != nil || len(keys) != 5 || other.load().HasCAKeys() {
 		t.Errorf("got %v, %v", keys, err)
 	}

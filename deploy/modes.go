@@ -12,7 +12,7 @@ var hasFileModes = runtime.GOOS != "windows"
 
 // restoreModes gives each file its mode from the manifest, because installers carry the modes to Linux. Unlisted files count as secret.
 func (b *Bundle) restoreModes() {
-	modes := map[string]fs.FileMode{manifestFile: modeOpen}
+	modes := map[string]fs.FileMode{manifestFile: modeOpen, ignoreFile: modeOpen}
 	m, _ := parseManifest(b.File(manifestFile)) // a damaged one lists nothing
 	for _, item := range m.Files {
 		mode, err := strconv.ParseUint(item.Mode, 8, 32)

@@ -113,6 +113,7 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	m.noteUntidyCAs()
 	err = m.manifest(version)
 	m.saveEdits()
+	m.putIgnoreFile()
 	m.saveRemovedSecrets()
 	return m.out, err
 }

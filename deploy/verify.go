@@ -98,7 +98,7 @@ func (v *verifier) manifest() {
 		return
 	}
 	v.listed = m
-	known := map[string]bool{manifestFile: true}
+	known := map[string]bool{manifestFile: true, ignoreFile: true}
 	for _, item := range m.Files {
 		known[item.Path] = true
 		i, ok := v.b.find(item.Path)
