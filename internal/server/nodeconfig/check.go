@@ -187,7 +187,8 @@ func checkOperator(old, next *Loaded, chain []*x509.Certificate) error {
 }
 
 func (l *Loaded) withdraws(operator *x509.Certificate) bool {
-	return l.CredentialRevision().Withdrawn.Covers(operatorName(operator), operator.NotBefore)
+	name, start := operatorName(operator), operator.NotBefore
+	return l.CredentialRevision().Withdrawn.Covers(name, start) || l.hasForgottenOperator(name, start)
 }
 
 func operatorName(c *x509.Certificate) string {

@@ -33,6 +33,8 @@ type Loaded struct {
 	overlay      *overlay          // nil if only the installed files count
 	contents     map[string][]byte // of the files in use, by their names; see remember
 	hasCopies    bool              // contents has the merged files as install.sh copied them
+	revocations  []revocation      // those in revokedFile
+	replaced     string            // the ID of the revision that an installation has knowingly replaced; may be empty
 
 	// Only a pod has these.
 	refusals        []string // why it doesn't use a mounted Secret
@@ -87,13 +89,24 @@ func load(sources config.Sources) (*Loaded, error) {
 		l.received, unreadable = l.store.readFiles(l.record)
 	}
 	justInstalled := found == nil && l.installation.hasTwin(l.store)
-	if unreadable != nil && !justInstalled {
+	hasLostFiles := unreadable != nil && !justInstalled
+	if hasLostFiles {
 		l.record = l.installation.newRecord()
 		l.record.Unconfirmed = filesLost
-		l.warn("using only the installed files, because those from ticketing apply cannot be read: %v", unreadable)
 	}
+	if found != nil && l.installation.supersedes(found) { // installers and appliances go back only if an admin insists
+		l.replaced = l.store.credentialRevisionOf(found)
+	}
+	l.revocations, _ = l.installation.readRevocations() // rememberRevocations reports the error
 	if l.record.changesFiles() {
 		return l.with(l.record)
+	}
+
+	if len(l.forgotten()) > 0 {
+		l, installedErr = l.with(l.record)
+	}
+	if hasLostFiles {
+		l.warn("using only the installed files, because those from ticketing apply cannot be read: %v", unreadable)
 	}
 
 	next, err := l.keeping(found)
@@ -129,6 +142,7 @@ func (l *Loaded) with(r *record) (*Loaded, error) {
 	next := &Loaded{
 		Config: l.Config, Revision: l.installation.revision,
 		sources: l.sources, installation: l.installation, store: l.store, record: r, refusals: l.refusals,
+		revocations: l.revocations, replaced: l.replaced,
 	}
 	err := next.loadMerged()
 	if _, ok := errors.AsType[config.Faults](err); err != nil && !ok {
@@ -160,8 +174,10 @@ func (l *Loaded) loadMerged() (err error) {
 		return err
 	}
 	l.mergeLists()
+	dropped := l.dropForgotten()
 	err = l.load(sources)
 	l.noteUnusedLists()
+	l.noteForgotten(dropped)
 
 	if l.Received() && !l.Config.Cluster.AllowApply {
 		l.warn("the files from ticketing apply stay in effect until install.sh runs, but versions before 0.3.0 ignore them")
@@ -182,6 +198,7 @@ func (l *Loaded) load(sources config.Sources) (err error) {
 		fault.Key, fault.Source = "admin.credentials_file", sources.File
 		return config.Faults{fault}
 	}
+	l.Credentials = slices.DeleteFunc(l.Credentials, IsRemoval) // see standIn
 	if err := l.loadOutbound(); err != nil {
 		return config.Faults{faultOf(err)}
 	}
@@ -194,7 +211,7 @@ func faultOf(err error) config.Note {
 }
 
 // Credentials returns the admin credentials of a configuration, or none if it has no file for them. The result has
-// no Removal.
+// no Removal, except as a standIn.
 func Credentials(cfg *config.Config) ([]access.Credential, error) {
 	file := cfg.Admin.CredentialsFile
 	if file == "" {

@@ -149,6 +149,7 @@ func (m *Manager) use(l *Loaded, err error) error {
 		m.log.Warn("an older revision was installed: credentials that were revoked since then work again",
 			"revision", l.CredentialRevision().String(), "before", before.CredentialRevision().String())
 	}
+	m.rememberRevocations(before, l)
 	m.settle(l)
 	return nil
 }

@@ -132,7 +132,7 @@ func (l *Loaded) secrets() []secret {
 	add := func(kind, name, id string, rights any) {
 		list = append(list, secret{api.BundleCredential{Kind: kind, Name: name}, id, rights})
 	}
-	for _, t := range l.Config.ClientTokens {
+	for _, t := range l.clientTokens() {
 		add(api.ClientCredential, t.Name(), sumOf(t.Secret()), nil)
 	}
 	for _, c := range l.Credentials {

@@ -46,7 +46,7 @@ func (l *Loaded) refusalOf(bundle installation, merged map[string][]byte) *Refus
 	}
 
 	if l.installation.isAppliance() {
-		r.Cure += ` To install anyway, upload the file with "ticketing appliance configure".`
+		r.Cure += ` To install anyway, upload the file with "ticketing appliance configure --replace".`
 	} else {
 		r.Cure += " To install anyway: ticketing generate installer BUNDLE " + next.Config.Cluster.NodeID + " | ssh root@HOST sh -s -- --replace"
 	}
@@ -74,9 +74,11 @@ func (l *Loaded) rotatedClients(merged map[string][]byte) (names []string) {
 
 // hasSecret reports whether a list has the secret of a token, under any name.
 func hasSecret(list []entry, token entry) bool {
-	secretOf := func(e entry) string { return e.text[strings.LastIndex(e.text, " ")+1:] }
 	return slices.ContainsFunc(list, func(e entry) bool { return secretOf(e) == secretOf(token) })
 }
+
+// secretOf returns the secret of a client token, with the end of its line.
+func secretOf(token entry) string { return token.text[strings.LastIndex(token.text, " ")+1:] }
 
 // takesApplyOf reports whether both configurations allow apply, and whether it could connect to the running node.
 func (l *Loaded) takesApplyOf(next *Loaded) bool {

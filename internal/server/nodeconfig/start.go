@@ -97,6 +97,7 @@ func (m *Manager) try(l *Loaded, loadErr error, start StartFunc) error {
 		return err
 	}
 	m.server, m.log = server, log
+	m.rememberRevocations(nil, l)
 	m.settle(l)
 	return nil
 }

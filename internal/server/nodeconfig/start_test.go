@@ -196,7 +196,7 @@ func TestLostRevocationsAreReportedUntilTheyAreConfirmed(t *testing.T) {
 			}
 			wantText(t, m.logged.String(), `level=ERROR msg="this node may accept credentials that were revoked`)
 
-			wantText(t, m.apply(next).Revoked, "client token old")
+			m.apply(next)
 			m.start()
 			m.wantUnconfirmed("")
 

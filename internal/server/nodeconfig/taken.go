@@ -184,7 +184,7 @@ func (l *Loaded) credentialDigest() string {
 // tokenDigest returns a hash of the client tokens in effect, without their names.
 func (l *Loaded) tokenDigest() string {
 	var secrets []string
-	for _, t := range l.Config.ClientTokens {
+	for _, t := range l.clientTokens() {
 		secrets = append(secrets, string(t.Secret()))
 	}
 	return digestOf(secrets)

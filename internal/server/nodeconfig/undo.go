@@ -37,7 +37,9 @@ func (m *Manager) Undoes(files map[string][]byte) ([]string, error) {
 	if err != nil {
 		return append(list, unknown), nil
 	}
-	next, err := running.with(r)
+	replacing := *running
+	replacing.replaced = own.ID
+	next, err := replacing.with(r)
 	if err := CheckUpload(running, next, err, certs.Now()); err != nil {
 		return nil, next.withBundleNames(err)
 	}

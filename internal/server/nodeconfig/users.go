@@ -59,5 +59,5 @@ func MergedUsers(file string) (list []access.Credential, isMerged bool, err erro
 		return nil, false, nil
 	}
 	list, err = access.Parse(text)
-	return list, true, err
+	return slices.DeleteFunc(list, IsRemoval), true, err
 }

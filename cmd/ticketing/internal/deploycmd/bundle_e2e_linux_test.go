@@ -194,7 +194,8 @@ func TestNodeTakesABundleAndRestartsByItself(t *testing.T) {
 	clitest.NoErrors(t, os.WriteFile(b.path("nodes/a/tls/node-key.pem"), b.files["tls/node-key.pem"], 0o600))
 	b.start()
 	b.onNode("status", "node a may accept credentials that were revoked")
-	b.want(b.apply(operatorCertificate), `"name":"old"`)
+	b.server.AwaitLog("the node rejects the client token old")
+	b.want(b.apply(operatorCertificate), `"done":true`)
 	if r := clitest.Run(t, nil, "status", "--config", b.path("nodes/a/ticketing.toml")); strings.Contains(r.Stdout, "revoked") {
 		t.Error(r)
 	}

@@ -43,7 +43,7 @@ func installLine(bundle, id string) string {
 // refuses fails the test unless a line exits with 1, prints all parts, and leaves the files of a host as they are.
 func (h *hosts) refuses(host, line string, parts ...string) {
 	h.t.Helper()
-	list := "echo 'find /etc/ticketing* /etc/systemd/system /usr/local/bin -type f ! -name has-served -printf \"%p %s %C@\\n\"' | ssh root@" + host + " sh"
+	list := "echo 'find /etc/ticketing* /etc/systemd/system /usr/local/bin -type f ! -name has-served ! -name revoked -printf \"%p %s %C@\\n\"' | ssh root@" + host + " sh"
 	before := h.run(list)
 	h.exits(1, line, append(parts, "othing was changed")...)
 	if after := h.run(list); after != before {
@@ -61,6 +61,56 @@ func (h *hosts) accepts(bundle, client string) {
 func (h *hosts) rejects(bundle, client string) {
 	h.t.Helper()
 	h.await(fmt.Sprintf("! ticketing run probe --wait 5s --client-file %s/clients/%s/client.json -- true", bundle, client), "token")
+}
+
+func TestRemovedCredentialsStayRevokedAfterALossOfData(t *testing.T) {
+	t.Parallel()
+	h := newHosts(t, "a")
+	h.installProgram()
+	h.run(`scp /usr/local/bin/ticketing root@a:/usr/local/bin/ticketing
+		ticketing generate init locks --target systemd --host a --admin ops --admin eve; cp -a locks old`)
+	h.run(installLine("locks", "a"))
+	const asEve = "ticketing jobs --bundle old --cert old/admins/eve/operator.pem --key old/admins/eve/operator-key.pem " +
+		"--ca old/admins/eve/cluster-ca.pem"
+	h.await(asEve, "")
+	h.run(`ticketing generate add-client locks billing; ticketing generate remove-client locks app
+		ticketing generate remove-admin locks eve; ticketing apply locks`)
+
+	check := func() {
+		t.Helper()
+		const status = "ticketing locks list --admin https://a:5280 --ca old/admins/ops/ca.pem --credential-file old/admins/"
+		h.await("! "+status+"eve/admin-token", "not accepted")
+		h.exits(1, asEve, "withdrawn")
+		h.await("! ticketing run probe --try --client-file old/clients/app/client.json -- true", "token")
+	}
+	h.loseData("a")
+	h.await("ticketing waive-grace-period no-lease-is-live --bundle locks", "")
+	check()
+	h.run(installLine("old", "a"))
+	check()
+	h.await("ticketing apply locks", "")
+	h.accepts("locks", "billing")
+	h.exits(0, "ssh root@a cat /etc/systemd/system/ticketing.service.d/revoked.conf", "ReadWritePaths=-/etc/ticketing/revoked")
+}
+
+func TestAnInstallerChecksTheServicesVariablesFirst(t *testing.T) {
+	t.Parallel()
+	h := installedHosts(t, "a")
+	const localEnv, dropIn = "/etc/ticketing/local.env", "/etc/systemd/system/ticketing.service.d/own.conf"
+	install := installLine("locks", "a") + " -s -- --restart"
+	pid := h.run("ssh root@a systemctl show --property MainPID --value ticketing")
+
+	h.write("a", localEnv, "LOG_LEVEL=debug\nGOMEMLIMIT=1GiB\nCLIENT_TOKENS = 'hunter2'")
+	h.refuses("a", install, "rename the variable to TICKETING_CLIENT_TOKENS")
+	h.write("a", localEnv, "")
+	h.write("a", "/etc/own.env", "CLUSTER_ELECTION=2s\n")
+	h.write("a", dropIn, "[Service]\nEnvironment=A=1 \\\n  \"TLS_CERT=/a b\"\nEnvironmentFile=-/etc/own.env\n")
+	h.refuses("a", install, "TICKETING_TLS_CERT", "TICKETING_CLUSTER_ELECTION_TIMEOUT")
+	h.exits(0, "ssh root@a systemctl show --property MainPID --value ticketing", pid)
+
+	t.Log("variables that have a twin, are unset, or are only in the admin's shell do no harm")
+	h.write("a", dropIn, "[Service]\nEnvironment=TLS_CERT=a LISTEN=:1 TICKETING_LISTEN=:1 ADVERTISE=\nUnsetEnvironment=TLS_CERT\n")
+	h.run("ticketing generate installer locks a --no-program | ssh root@a TLS_KEY=other sh -s -- --check")
 }
 
 func TestAnInstallerFromAnOutdatedCopyRevivesNoToken(t *testing.T) {
