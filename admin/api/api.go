@@ -310,6 +310,7 @@ func (a *API) routes() []route {
 		post("/bundle/pulled", a.confirmPull).with(needsNothing),
 		act("restart-node", a.restartNode).with(needsNothing),
 		only(access.Admin, get("/backups", a.backups)).with(needsNothing).unlimited(),
+		only(access.Admin, get("/trial-token", a.trialToken)).with(needsNothing).unlimited(),
 		act("download-backup", a.downloadBackup).with(needsNothing),
 		act("restart-appliance", a.restartAppliance).with(needsNothing),
 		get("/appliances", a.appliances).with(needsNothing).unlimited(),

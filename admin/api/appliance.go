@@ -23,15 +23,12 @@ const ConfigureTime = 2 * time.Minute
 // Appliance is the machine of a server that runs on the appliance's disk image.
 type Appliance interface {
 	// Configure validates, stores and applies a node's appliance.iso. Its error is an *answer.Problem.
-	Configure(ctx context.Context, image []byte) (Configured, error)
+	// Unless mayUndo is true, it refuses a file that doesn't descend from the node's revision. See answer.Problem.Undoes.
+	Configure(ctx context.Context, image []byte, mayUndo bool) (Configured, error)
+	// TrialToken returns the client token of an appliance without a bundle, and otherwise "".
+	TrialToken() (string, error)
 	// Backups returns the directory with the daily backups. It may not exist yet.
 	Backups() fs.FS
-}
-
-// undoGuard is an Appliance that recognizes outdated files.
-type undoGuard interface {
-	// ConfigureUnlessOlder is Configure, but it refuses a file that doesn't descend from the node's revision. See answer.Problem.Undoes.
-	ConfigureUnlessOlder(ctx context.Context, image []byte) (Configured, error)
 }
 
 // Configured is the answer to a new configuration.
@@ -82,18 +79,11 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	if a.Appliance == nil {
 		return noAppliance("Change its files and reload it instead.")
 	}
-	configure := a.Appliance.Configure
-	if r.URL.Query().Has("refuse_older") {
-		guard := a.optional().undoGuard
-		if guard == nil {
-			return badRequest("this appliance doesn't support refuse_older")
-		}
-		configure = guard.ConfigureUnlessOlder
-	}
+	mayUndo := r.URL.Query().Get("refuse_older") == "0"
 	of.ID = fmt.Sprintf("sha256:%x", sha256.Sum256(image))
 	var result Configured
 	err = a.perform(r, "configure-appliance", of, func(ctx context.Context) (err error) {
-		result, err = configure(ctx, image)
+		result, err = a.Appliance.Configure(ctx, image, mayUndo)
 		if len(result.Undone) > 0 {
 			of.ID += " (" + result.Undone[0] + ")"
 		}
@@ -103,6 +93,23 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 		answer.JSON(w, result)
 	}
 	return err
+}
+
+// trialToken answers with the client token that an appliance has generated. No other place shows it.
+func (a *API) trialToken(w http.ResponseWriter, _ *http.Request) error {
+	const hint = "Its client tokens are in its bundle, or in the file that client_tokens_file names."
+	if a.Appliance == nil {
+		return noAppliance(hint)
+	}
+	token, err := a.Appliance.TrialToken()
+	if err != nil {
+		return fmt.Errorf("read the client token: %w", err)
+	}
+	if token == "" {
+		return &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "this appliance is not a trial", Hint: hint}
+	}
+	answer.JSON(w, map[string]string{"token": token})
+	return nil
 }
 
 func (a *API) backups(w http.ResponseWriter, _ *http.Request) error {

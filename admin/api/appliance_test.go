@@ -13,10 +13,15 @@ import (
 	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 )
 
-type fakeAppliance struct{ configured int }
+type fakeAppliance struct {
+	configured int
+	mayUndo    bool
+}
 
-func (f *fakeAppliance) Configure(context.Context, []byte) (Configured, error) {
-	f.configured++
+func (*fakeAppliance) TrialToken() (string, error) { return "tkc_trial", nil }
+
+func (f *fakeAppliance) Configure(_ context.Context, _ []byte, mayUndo bool) (Configured, error) {
+	f.configured, f.mayUndo = f.configured+1, mayUndo
 	return Configured{Done: true}, nil
 }
 
@@ -45,6 +50,29 @@ func TestConfigureNeedsAnApplianceAndTheAuditLog(t *testing.T) {
 	send("image", http.StatusInternalServerError)
 	if machine.configured != 1 {
 		t.Errorf("configured %d times, want once", machine.configured)
+	}
+}
+
+func TestAnOlderFileNeedsAnExplicitRequest(t *testing.T) {
+	w, machine := newWorld(t), &fakeAppliance{}
+	w.api.Appliance = machine
+	w.rewire()
+	for query, want := range map[string]bool{"": false, "&refuse_older=1": false, "&refuse_older=0": true} {
+		if status, _ := w.act("configure-appliance?reason=test"+query, "image"); status != http.StatusOK || machine.mayUndo != want {
+			t.Errorf("%q: got %d, %v, want %v", query, status, machine.mayUndo, want)
+		}
+	}
+}
+
+func TestOnlyAnAdminGetsATrialsClientToken(t *testing.T) {
+	w := newWorld(t)
+	w.api.Appliance = &fakeAppliance{}
+	w.rewire()
+	for _, role := range []access.Role{access.Viewer, access.Operator, access.Admin} {
+		got := w.as(role, http.MethodGet, "/trial-token", "").Body.String()
+		if strings.Contains(got, "tkc_trial") != (role == access.Admin) {
+			t.Errorf("%v: got %s", role, got)
+		}
 	}
 }
 

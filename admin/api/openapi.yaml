@@ -2605,8 +2605,8 @@ paths:
           in: query
           schema:
             type: string
-            enum: ["1"]
-          description: "refuse a file that lacks the node's latest changes, and list them in the error's `undoes`"
+            enum: ["1", "0"]
+          description: "a file that lacks the node's latest changes is refused, and the error's `undoes` lists them; `0` applies it anyway"
       requestBody:
         required: true
         content:
@@ -3047,6 +3047,18 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Backups"}
+        default: {$ref: "#/components/responses/Problem"}
+  /trial-token:
+    get:
+      summary: "Get the client token of an appliance that has no bundle yet"
+      x-role: admin
+      x-node: local
+      responses:
+        "200":
+          description: "OK"
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/TrialToken"}
         default: {$ref: "#/components/responses/Problem"}
   /actions/download-backup:
     post:
@@ -3762,6 +3774,12 @@ components:
           enum: [installing, waiting, failed, fell_back]
         build: {type: string}
         error: {type: string}
+    TrialToken:
+      type: object
+      additionalProperties: false
+      required: [token]
+      properties:
+        token: {type: string}
     Backups:
       type: object
       additionalProperties: false
@@ -3842,7 +3860,7 @@ components:
           description: "with `still_held`: the time until the holder's lease ends"
         undoes:
           type: string
-          description: "with `refuse_older`: what the file would undo, with one sentence on each line"
+          description: "for an outdated appliance.iso: what the file would undo, with one sentence on each line"
         removed_node:
           type: string
           description: >-

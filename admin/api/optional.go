@@ -33,7 +33,6 @@ type optionalParts struct {
 	connectionLimiter connectionLimiter
 	restartable       restartable
 	inspectable       inspectable
-	undoGuard         undoGuard
 	editor            edit.Editor
 	backupLog         *backups.Log
 
@@ -69,7 +68,6 @@ func (a *API) optionalParts() optionalParts {
 	p.connectionLimiter, _ = c.Connections.(connectionLimiter)
 	p.restartable, _ = c.Appliance.(restartable)
 	p.inspectable, _ = c.Appliance.(inspectable)
-	p.undoGuard, _ = c.Appliance.(undoGuard)
 	p.backupLog, _ = c.BackupLog.(*backups.Log)
 
 	if b, ok := c.Bundles.(interface{ Editor() edit.Editor }); ok {

@@ -21,7 +21,7 @@ var trueInAnOutage = []string{
 	"/actions/test-receiver",
 	"/clients", "/actions/close-connection", "/actions/drain", "/actions/waive-grace-period", "/deploy/check", "/deploy/bundle",
 	"/actions/install-update", "/actions/configure-appliance", "/backups", "/actions/download-backup", "/actions/restart-appliance",
-	"/settings", "/bundle/pulled",
+	"/settings", "/bundle/pulled", "/trial-token",
 	"/bundle", "/actions/apply-bundle", "/actions/pull-bundle", "/actions/restart-node", "/appliances", "/nodes", "/actions/download-support",
 	"/settings/changes", "/settings/preview", "/settings/description", "/settings/downloaded", "/actions/change-settings",
 	"/actions/finish-settings", "/actions/download-description", "/actions/receive-settings",

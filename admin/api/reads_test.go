@@ -23,7 +23,7 @@ import (
 var neverWait = []string{
 	"/node", "/overview", "/cluster", "/nodes", "/appliances", "/admission", // health
 	"/memory", "/notified", // copying between nodes
-	"/config", "/settings", "/settings/changes", "/bundle", "/backups", // for admins' actions
+	"/config", "/settings", "/settings/changes", "/bundle", "/backups", "/trial-token", // for admins' actions
 	"/key", "/job", "/connections", // for the commands and actions that stop a holder or close a connection
 	"/events", "/feed", "/openapi.yaml",
 }

@@ -96,6 +96,7 @@ var rights = map[string]right{
 	"GET notified":        {role: access.Admin},
 	"GET settings":        {role: access.Admin},
 	"GET backups":         {role: access.Admin},
+	"GET trial-token":     {role: access.Admin},
 
 	"GET run/output":             {role: access.Operator, teams: true, prepare: withOutput},
 	"POST actions/force-release": {role: access.Admin, teams: true, prepare: withHolder, query: "?now=1"},

@@ -49,6 +49,7 @@ var kinds = map[string]kind{
 	"actions/download-support":    localKind,
 	"actions/test-receiver":       localKind,
 	"backups":                     localKind,
+	"trial-token":                 localKind,
 	"actions/download-backup":     localKind,
 	"actions/restart-appliance":   localKind,
 	"actions/install-update":      localKind,

@@ -27,7 +27,7 @@ func TestCluster(t *testing.T) {
 const holdOnce = `
 import sys
 from ticketing_locks import Locks
-with Locks(sys.argv[1]).hold("trial", wait=60) as lock:
+with Locks(sys.argv[1], token_file=(sys.argv + [None])[2]).hold("trial", wait=60) as lock:
     print("fencing token", lock.token)
 `
 
@@ -38,14 +38,16 @@ func (s *story) tryOut(m *machine) {
 		m.start()
 		m.awaitScreen("healthy: locks are granted")
 		m.awaitScreen("Addresses    none")
-		m.awaitScreen("This is an open trial")
+		m.awaitScreen("This is a trial")
 	})
 	s.step("an address is typed", answerTime, func() {
 		m.typeLine(fmt.Sprintf("address %s/24 %s %s", s.host, s.address(1), s.server(1)))
 		m.awaitScreen("https://" + s.host + ":5280/")
 	})
 	s.check("Python acquires a lock over HTTP", answerTime, func() {
-		s.must(s.python(holdOnce)+" http://$host:5227", "fencing token")
+		s.must("! "+s.python(holdOnce)+" http://$host:5227", "client token")
+		s.saveTrialToken(m.code())
+		s.must(s.python(holdOnce)+" http://$host:5227 trial-token", "fencing token")
 		s.checkPorts(5225, 5227, 5280)
 	})
 	s.check("the guest agent only reports", answerTime, func() { s.checkAgent(m) })
@@ -121,7 +123,7 @@ func (s *story) formCluster(a *machine) {
 	s.step("the cluster grants locks", bootTime, func() {
 		s.await("sleep 5; locks/clients/app/acquire.sh order-42 --try -- true") // after the trial's leases have ended
 		a.awaitScreen("of a cluster")
-		for _, text := range []string{"with the code", "open trial", s.address(5)} {
+		for _, text := range []string{"with the code", "is a trial", s.address(5)} {
 			if strings.Contains(a.screen(), text) {
 				s.t.Errorf("the screen still shows %q:\n%s", text, a.screen())
 			}

@@ -36,7 +36,7 @@ func newSimulated(t *testing.T) *simulated {
 	// The ports of an appliance are fixed, so it gets a loopback address of its own.
 	host := fmt.Sprintf("127.77.%d.%d", rand.N(256), 1+rand.N(254))
 	s := &simulated{operator{t, dir, testenv.Program(t), host, testenv.Patience}, func() {}}
-	s.must(`mkdir -p stubs dev/disk/by-label run/appliance/volume var/lib/ticketing-update var/lib/ticketing-backup usr/share/ticketing
+	s.must(`mkdir -p stubs dev/disk/by-label run/appliance/volume var/lib/ticketing-update var/lib/ticketing-revoked var/lib/ticketing-backup usr/share/ticketing
 		openssl genpkey -algorithm ed25519 | openssl pkey -pubout > usr/share/ticketing/update-key.pem
 		for name in mount umount udevadm hostname systemctl journalctl; do
 			printf '#!/bin/sh\necho "$*" | tee -a "$DESTDIR/calls"\n' > stubs/$name
@@ -74,13 +74,19 @@ func (s *simulated) bootUntil(script string) {
 	s.powerOff()
 	setup, _ := filepath.Abs("files/usr/lib/appliance/setup")
 	s.must(inside + "rm -rf calls run/systemd run/*.conf; '" + setup + "'")
+	s.serve("--cluster-data-dir var/lib/ticketing")
+	s.await("cat server.log; " + script)
+}
+
+// serve starts the server with further flags.
+func (s *simulated) serve(flags string) {
+	s.t.Helper()
 	ctx, cancel := context.WithCancel(s.t.Context())
-	server := s.command(ctx, inside+"exec ticketing serve --config etc/ticketing/ticketing.toml --cluster-data-dir var/lib/ticketing 2> server.log")
+	server := s.command(ctx, inside+"exec ticketing serve --config etc/ticketing/ticketing.toml "+flags+" 2> server.log")
 	if err := server.Start(); err != nil {
 		s.t.Fatal(err)
 	}
 	s.powerOff = func() { cancel(); server.Wait() }
-	s.await("cat server.log; " + script)
 }
 
 func TestManageSimulated(t *testing.T) {
@@ -235,7 +241,7 @@ func TestSimulatedApplianceSaysWhatAnOlderISOUndoes(t *testing.T) {
 	uploadInConsole := func(bundle string) string {
 		return `sed 's/^/Authorization: Bearer /' locks/admins/ops/admin-token | curl -sS --noproxy '*' --cacert locks/admins/ops/ca.pem \
 			-H @- -H 'Content-Type: application/octet-stream' --data-binary @` + bundle + `/nodes/a/appliance.iso \
-			"https://$host:5280/api/v1/actions/configure-appliance?reason=test&refuse_older=1"`
+			"https://$host:5280/api/v1/actions/configure-appliance?reason=test"`
 	}
 
 	t.Log("a newer file revokes a token, and brings a company's certificate for the console")
@@ -249,11 +255,49 @@ func TestSimulatedApplianceSaysWhatAnOlderISOUndoes(t *testing.T) {
 	s.must(uploadInConsole("first"), `"undoes"`, "to revision 1", `app\" becomes valid`, `billing\" stops working`, "tls/admin.pem")
 	s.must("cp -a first diverged; ticketing generate add-client diverged other; "+uploadInConsole("diverged"), "another copy")
 	s.must("ticketing generate render cluster.toml --out foreign; "+uploadInConsole("foreign"), "lose contact with its cluster")
+	s.must("! as ops appliance configure first/nodes/a/appliance.iso", `"app" becomes valid`, "Nothing was changed", "--replace")
 	s.must("locks/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true")
 
-	s.must("as ops appliance configure first/nodes/a/appliance.iso", `"app" becomes valid`, "applied:")
+	s.must("as ops appliance configure --replace first/nodes/a/appliance.iso", `"app" becomes valid`, "applied:")
 	s.must(`grep '"done"' var/lib/ticketing/audit.jsonl`, "to revision 1")
 	s.must("first/clients/app/acquire.sh key -- true")
+}
+
+func TestSimulatedApplianceKeepsARevocationThroughAReset(t *testing.T) {
+	s := newSimulated(t)
+	s.render("", "")
+	s.attach("first")
+	s.boot()
+	s.must("ticketing generate add-client locks billing; ticketing generate remove-client locks app --apply")
+
+	s.powerOff()
+	s.must("rm -r etc/ticketing; find var/lib/ticketing -mindepth 1 -delete")
+	s.boot() // with the first ISO
+	s.await("! first/clients/app/acquire.sh key --try -- true 2> refusal; grep 'client token' refusal")
+	s.must("cat server.log", "the node rejects the client token app")
+	s.must("configure", "applied: tokens")
+}
+
+func TestSimulatedTrialServesOnlyWithTheTokenFromItsConsole(t *testing.T) {
+	s := newSimulated(t)
+	setup, _ := filepath.Abs("files/usr/lib/appliance/setup")
+	s.must(inside + "ln -s /bin/true stubs/chgrp; '" + setup + "'; cp etc/ticketing/tokens before; '" + setup + "'")
+	s.must("cmp before etc/ticketing/tokens")
+	s.serve("--data-dir var/lib/ticketing --listen $host:5225 --http-listen $host:5227 --admin-listen $host:5280")
+
+	const curl = "curl --silent --show-error --noproxy '*' --insecure "
+	s.await(curl + `--fail --unix-socket "$(find . -name 'admin-*.sock')" -X POST http://localhost/api/v1/session/code > code`)
+	s.must(curl+"https://$host:5280/api/v1/trial-token -w '%{http_code}'", "401")
+	code, err := s.try(`cut -d '"' -f 4 code`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.saveTrialToken(strings.TrimSpace(code))
+
+	s.await("TICKETING_TOKEN=$(cat trial-token) ticketing run order-42 --addr $host:5225 -- true")
+	s.must("! ticketing run order-42 --addr $host:5225 -- true", "token")
+	s.must(curl+`--json '{"key":"order-42"}' http://$host:5227/v1/acquire -w '%{http_code}'`, "401")
+	s.must("! grep -f trial-token server.log")
 }
 
 // postsToWebhook turns the webhook on. The receiver rejects the post, which status must show.

@@ -38,7 +38,7 @@ func (s *story) rebuild(build, kernelOptions string) {
 
 // The beginnings of client commands for a trial and for a configured appliance.
 const (
-	trialClient = "TICKETING_ADDR=$host:5225 ticketing "
+	trialClient = "TICKETING_ADDR=$host:5225 TICKETING_TOKEN=$(cat trial-token) ticketing "
 	appClient   = "TICKETING_CLIENT_FILE=locks/clients/app/client.json ticketing "
 )
 
@@ -67,23 +67,28 @@ func updateTrial(t *testing.T) {
 		s.checkPorts(5225, 5280)
 	})
 	s.step("the update keeps the locks", updateTime, func() {
+		s.must("touch trial-token") // 0.6.0 needs none
 		s.keepsLock(trialClient, func() {
 			s.must(fmt.Sprintf(`post() { curl --silent --show-error --noproxy '*' --insecure --cookie jar --cookie-jar jar "$@"; }
 				post --json '{"token":%q}' "https://$host:5280/api/v1/session"
 				post --header 'Content-Type: application/octet-stream' --data-binary @"$(echo %s.update)" \
 					"https://$host:5280/api/v1/actions/install-update?reason=test"`, m.code(), today), `"done":true`)
-			m.awaitScreen("This is an open trial")
+			m.awaitScreen("This is a trial")
+			s.saveTrialToken(m.code())
 		})
 	})
-	s.check("the update opens no port", answerTime, func() { s.checkPorts(5225, 5280) })
+	s.check("the update opens no port, and requires the client token", answerTime, func() {
+		s.checkPorts(5225, 5280)
+		s.must("! ticketing acquire stranger --try --addr $host:5225", "token")
+	})
 	s.check("a power failure during writes keeps the locks", bootTime, func() {
 		s.keepsLock(trialClient, func() {
-			writes := s.background("bench", "exec ticketing bench --addr $host:5225 --duration 1m")
+			writes := s.background("bench", "exec ticketing bench --addr $host:5225 --token-file trial-token --duration 1m")
 			time.Sleep(10 * time.Second)
 			m.pullPower()
 			writes.Process.Kill()
 			m.start()
-			m.awaitScreen("This is an open trial")
+			m.awaitScreen("This is a trial")
 		})
 	})
 	s.step("the first ISO starts a grace period", bootTime, func() {
@@ -102,7 +107,7 @@ func updateTrial(t *testing.T) {
 	s.check("a factory reset brings back the trial", bootTime, func() {
 		s.must("rm a.iso")
 		m.typeLine("factory reset")
-		m.awaitScreen("This is an open trial")
+		m.awaitScreen("This is a trial")
 		m.code()
 		s.checkPorts(5225, 5227, 5280)
 	})

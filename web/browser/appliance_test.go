@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,7 +19,7 @@ import (
 // refuseAsOlder answers like a node with a newer revision. The test's nodes don't come from a bundle.
 const refuseAsOlder = `{
 	const send = fetch, error = {code: 'rejected', message: 'outdated', hint: '', undoes: 'The old client token <app> becomes valid.'};
-	window.fetch = async (url, init) => String(url).includes('refuse_older') ? Response.json({error}, {status: 409}) : send(url, init);
+	window.fetch = async (url, init) => String(url).includes('refuse_older=1') ? Response.json({error}, {status: 409}) : send(url, init);
 	true;
 }`
 
@@ -108,11 +109,19 @@ func TestManageAnAppliance(t *testing.T) {
 	b.awaitText("Node n1 is waiting for its turn to restart.")
 }
 
-func TestATrialLeadsToTheDeployPage(t *testing.T) {
+func TestATrialShowsItsClientTokenAndLeadsToTheDeployPage(t *testing.T) {
 	t.Parallel()
 	needBrowser(t)
 	root := t.TempDir()
 	if err := os.MkdirAll(root+"/var/lib/ticketing-update", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	setup := exec.Command(testenv.Program(t), "on-appliance", "setup", root+"/etc/ticketing")
+	if out, err := setup.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	line, err := os.ReadFile(root + "/etc/ticketing/tokens")
+	if err != nil {
 		t.Fatal(err)
 	}
 	file, tokens := makeCredentials(t)
@@ -123,7 +132,9 @@ func TestATrialLeadsToTheDeployPage(t *testing.T) {
 
 	b := openTab(t)
 	b.signIn(s, tokens["admin"])
-	b.awaitText("This appliance is an open trial.")
+	b.awaitText("This appliance is a trial.")
+	b.awaitText("TICKETING_TOKEN=" + strings.Fields(string(line))[1] + " ticketing run")
+	b.accessible(t, loadAxe(t), themes[0])
 	b.do(evaluate(`document.querySelector('.banner.trial a').click()`))
 	b.await(`document.querySelector('[name=target]')?.value === 'appliance'`)
 }

@@ -119,7 +119,8 @@ func (b *booted) lengthenTimeouts() {
 
 func TestBootedTrial(t *testing.T) {
 	b := openBooted(t, "Sign-in code")
-	b.awaitText("This appliance is an open trial.")
+	b.awaitText("This appliance is a trial.")
+	b.awaitText("TICKETING_TOKEN=tkc_")
 	b.picture("overview")
 	b.click(`.banner.trial a[href="#/deploy"]`)
 	b.await("document.querySelector('[name=target]')?.value === 'appliance'")

@@ -140,7 +140,7 @@ func TestAnUploadNeedsTheNodesKey(t *testing.T) {
 	}
 	m := &Machine{Undoes: func(map[string][]byte) ([]string, error) { return nil, nil }}
 	for _, mayUndo := range []bool{true, false} {
-		if _, err := m.configure(t.Context(), image, mayUndo); err == nil || !strings.Contains(err.Error(), "lacks the node's key") {
+		if _, err := m.Configure(t.Context(), image, mayUndo); err == nil || !strings.Contains(err.Error(), "lacks the node's key") {
 			t.Errorf("got %v, want a refusal", err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/internal/backups"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
@@ -55,16 +56,6 @@ var errBusy = nodeconfig.Rejected("another configuration is being applied")
 // Backups returns the directory of ticketing-backup.service.
 func (*Machine) Backups() fs.FS { return os.DirFS(path(backupDir)) }
 
-// Configure has root store a volume, and reloads the server.
-func (m *Machine) Configure(ctx context.Context, image []byte) (api.Configured, error) {
-	return m.configure(ctx, image, true)
-}
-
-// ConfigureUnlessOlder is Configure, but it refuses a volume that would undo changes, and lists them.
-func (m *Machine) ConfigureUnlessOlder(ctx context.Context, image []byte) (api.Configured, error) {
-	return m.configure(ctx, image, false)
-}
-
 // uploadedFiles returns the files of an upload. These must include the node's key, which shows that the sender has the
 // bundle. Otherwise root would keep the installed key, and a stolen admin session could replace all credentials.
 func uploadedFiles(image []byte) (map[string][]byte, error) {
@@ -78,7 +69,9 @@ func uploadedFiles(image []byte) (map[string][]byte, error) {
 	return v.Files, nil
 }
 
-func (m *Machine) configure(ctx context.Context, image []byte, mayUndo bool) (api.Configured, error) {
+// Configure has root store a volume, and reloads the server. Unless mayUndo is true, it refuses a volume that would undo
+// changes, and lists them.
+func (m *Machine) Configure(ctx context.Context, image []byte, mayUndo bool) (api.Configured, error) {
 	if !m.busy.TryLock() {
 		return api.Configured{}, errBusy
 	}
@@ -95,6 +88,7 @@ func (m *Machine) configure(ctx context.Context, image []byte, mayUndo bool) (ap
 		return api.Configured{}, nodeconfig.Rejected(withCure(err).Error())
 	case undone != nil:
 		refusal := nodeconfig.Rejected("this file lacks the node's latest changes")
+		refusal = refusal.WithHint(answer.NothingChanged, "Send the file from the newest bundle.")
 		refusal.Undoes = strings.Join(undone, "\n")
 		return api.Configured{}, refusal
 	}

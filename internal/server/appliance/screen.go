@@ -76,8 +76,8 @@ func (s *Status) advice() string {
 	var lines []string
 	if s.Trial {
 		lines = append(lines,
-			"This is an open trial: anyone on the network can acquire locks, unencrypted.",
-			"For production, sign in and create an ISO file on the Deploy page.",
+			"This is a trial without encryption. Sign in to get its client token.",
+			"For production, create an ISO file on the Deploy page.",
 			"",
 			"To set a static address, type: "+addressUsage,
 			"                  for example: "+addressExample)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -59,7 +60,7 @@ func TestTheScreenWithoutANetwork(t *testing.T) {
 func TestOnlyATrialsScreenLeadsToTheNextStep(t *testing.T) {
 	for _, trial := range []bool{true, false} {
 		text := (&Status{Trial: trial}).Text()
-		for _, part := range []string{"open trial", "Deploy page", addressExample} {
+		for _, part := range []string{"client token", "Deploy page", addressExample} {
 			if strings.Contains(text, part) != trial {
 				t.Errorf("want %q only on a trial:%s", part, text)
 			}
@@ -82,6 +83,37 @@ func TestSetup(t *testing.T) {
 	}
 	if sum, err := Fingerprint(cfg.Admin.Cert); err != nil || !cfg.Durable() || strings.Count(sum, ":") != 31 {
 		t.Errorf("got fingerprint %q, %v", sum, err)
+	}
+}
+
+func TestATrialOfAnEarlierVersionGetsOneClientTokenAndKeepsItsSettings(t *testing.T) {
+	t.Setenv("DESTDIR", t.TempDir())
+	dir, file := path(configDir), filepath.Join(path(configDir), "ticketing.toml")
+	const earlier = "listen = ':5225'\ninsecure = true\n[admin]\nlisten = '127.0.0.1:5281'\n"
+	if err := errors.Join(setUpConsole(dir, time.Now()), os.WriteFile(file, []byte(earlier), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+
+	var tokens [2]string
+	for i := range tokens {
+		if err := Setup(dir, time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		tokens[i], _ = new(Machine).TrialToken()
+	}
+	cfg, _, err := config.Load(config.Sources{File: file})
+	if err != nil || len(cfg.ClientTokens) != 1 || cfg.Admin.Listen != "127.0.0.1:5281" {
+		t.Fatalf("got %v, %q, %v", cfg.ClientTokens, cfg.Admin.Listen, err)
+	}
+	if want := string(cfg.ClientTokens[0].Secret()); tokens != [2]string{want, want} {
+		t.Errorf("got %q, want %q", tokens, want)
+	}
+
+	if err := os.Remove(filepath.Join(dir, "console.pem")); err != nil {
+		t.Fatal(err)
+	}
+	if token, _ := new(Machine).TrialToken(); token != "" {
+		t.Error("an appliance with a bundle shows its tokens")
 	}
 }
 

@@ -4,6 +4,7 @@
 package appliance
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -17,9 +18,12 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/internal/base/durable"
+	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 )
 
 // settings is the configuration of an appliance without a bundle.
@@ -30,9 +34,51 @@ var settings []byte
 // validity is how long the console's own certificate is valid.
 const validity = 10 * 365 * 24 * time.Hour
 
-// Setup writes the configuration of a single server to a directory, with a new certificate for its console.
-// The only credential has a token that nobody knows: users sign in with the code on the screen.
+const (
+	// tokensFile has a trial's only client token.
+	tokensFile    = "tokens"
+	tokensSetting = "client_tokens_file = \"" + tokensFile + "\"\n"
+	tokenName     = "trial "
+)
+
+// Setup writes the configuration of a single server to a directory, unless it has one. It adds a client token
+// if the configuration has none, as that of an earlier version.
 func Setup(dir string, now time.Time) error {
+	file := filepath.Join(dir, nodeconfig.SettingsFile)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		text, err = settings, setUpConsole(dir, now)
+	}
+	if err != nil || bytes.Contains(text, []byte(tokensSetting)) {
+		return err
+	}
+
+	err = replaceFile(filepath.Join(dir, tokensFile), 0o640, []byte(tokenName+"tkc_"+rand.Text()+"\n"))
+	if err != nil {
+		return err
+	}
+	return replaceFile(file, 0o644, append([]byte(tokensSetting), text...)) // last: it shows that the setup is complete
+}
+
+func replaceFile(name string, mode fs.FileMode, data []byte) error {
+	return durable.Replace(name, func(file *os.File) error {
+		_, err := file.Write(data)
+		return errors.Join(err, file.Chmod(mode))
+	})
+}
+
+// TrialToken returns the client token that Setup has generated, or "" if the appliance has a bundle.
+func (*Machine) TrialToken() (string, error) {
+	if !IsTrial() {
+		return "", nil
+	}
+	line, err := os.ReadFile(filepath.Join(path(configDir), tokensFile))
+	return strings.TrimSpace(strings.TrimPrefix(string(line), tokenName)), err
+}
+
+// setUpConsole writes a new certificate for the console. The only credential has a token that nobody knows: users
+// sign in with the code on the screen.
+func setUpConsole(dir string, now time.Time) error {
 	certificate, key, err := selfSigned(now)
 	if err != nil {
 		return fmt.Errorf("create the console's certificate: %w", err)
@@ -49,13 +95,12 @@ func Setup(dir string, now time.Time) error {
 		return err
 	}
 	write := func(name string, mode fs.FileMode, data []byte) error {
-		return os.WriteFile(filepath.Join(dir, name), data, mode)
+		return replaceFile(filepath.Join(dir, name), mode, data)
 	}
 	return errors.Join(
 		write("console.pem", 0o644, certificate),
 		write("console-key.pem", 0o640, key),
 		write("admin-credentials", 0o640, credentials),
-		write("ticketing.toml", 0o644, settings), // last: it shows that the setup is complete
 	)
 }
 

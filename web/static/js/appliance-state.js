@@ -1,9 +1,10 @@
 // Shows the trial notice and each appliance's state to users of all roles.
 import { html, Badge } from './ui.js';
+import { Copy } from './deploy/preview.js';
 import { bytes, clock, day } from './format.js';
 import { answered, useApi } from './parts/data.js';
 import { table } from './parts/table.js';
-import { thisNode } from './state.js';
+import { hasRole, thisNode } from './state.js';
 
 /** With fewer free bytes than this, an update may not fit. */
 const lowSpace = 512 * 2 ** 20;
@@ -17,18 +18,25 @@ export function Trial() {
   if (!isTrial()) return null;
   return html`<section class="banner trial" aria-label="Trial">
     <div>
-      <b>This appliance is an open trial.</b>
+      <b>This appliance is a trial.</b>
       <small>
-        Anyone on the network can acquire locks, and those connections aren’t encrypted.
+        Its clients share one client token, and their connections aren’t encrypted.
         For production, create an ISO file on the Deploy page, attach it to this machine, and restart it.
       </small>
-      <small>
-        To try a lock first, build the ticketing command on your Linux computer, and run${' '}
-        <code>ticketing run order-42 --addr ${location.hostname}:5225 -- sleep 20</code>
-      </small>
+      ${hasRole('admin') && html`<${TrialToken} />`}
     </div>
     <a class="button" href="#/deploy">Set up for production</a>
   </section>`;
+}
+
+function TrialToken() {
+  return answered(useApi('/trial-token', {}, 0), ({ token }) => {
+    const command = `TICKETING_TOKEN=${token} ticketing run order-42 --addr ${location.hostname}:5225 -- sleep 20`;
+    return html`<small>Client token</small>
+      <div class="copyable"><code>${token}</code><${Copy} text=${token} /></div>
+      <small>To try a lock, build the ticketing command on your Linux computer, and run this:</small>
+      <div class="copyable"><code>${command}</code><${Copy} text=${command} /></div>`;
+  });
 }
 
 export function Appliances() {

@@ -114,7 +114,7 @@ export function ActionDialog({
       let answer;
       if (upload && uploaded) {
         const query = new URLSearchParams({ reason: sent.reason });
-        if (upload.mayBeOlder && !mayUndo) query.set('refuse_older', '1');
+        if (upload.mayBeOlder) query.set('refuse_older', mayUndo ? '0' : '1');
         answer = await post(`${path}?${query}`, await checked(uploaded, upload));
       } else if (file) save(await download(path, sent), file);
       else answer = await send(path, sent);

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -79,6 +80,7 @@ func newApplianceConfigure(p *cli.Program) *cobra.Command {
 		Short: "Apply new tokens, certificates and settings without a restart",
 		Args:  cli.ExactArgs("FILE"),
 	}
+	replace := cmd.Flags().Bool("replace", false, "also apply an outdated file, which can bring back revoked tokens")
 	reason := admincli.ReasonFlag(cmd)
 	return applianceCommand(p, cmd, func(ctx context.Context, c *admincli.Call) error {
 		data, err := input.ReadBytes(c.Args[0], volume.MaxSize)
@@ -88,10 +90,20 @@ func newApplianceConfigure(p *cli.Program) *cobra.Command {
 		if err != nil {
 			return cli.NewFault(exitcode.Error, err, "Nothing was changed.", "Use the file nodes/ID/appliance.iso of the bundle.")
 		}
+		query := url.Values{"reason": {reason()}, "refuse_older": {"1"}} // a node of 0.10.0 refuses only on request
+		if *replace {
+			query.Set("refuse_older", "0")
+		}
 		var result api.Configured
 		err = c.Ask(ctx, &adminclient.Request{
-			Path: "/actions/configure-appliance", Query: url.Values{"reason": {reason()}}, Body: data, Kind: "application/octet-stream", Change: true, Timeout: api.ConfigureTime + adminclient.RequestTimeout,
+			Path: "/actions/configure-appliance", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Timeout: api.ConfigureTime + adminclient.RequestTimeout,
 		}, adminclient.Decode(&result))
+		if refusal, ok := errors.AsType[*answer.Problem](err); ok && refusal.Undoes != "" {
+			undoes := cli.Printable(strings.ReplaceAll(refusal.Undoes, "\n", " "))
+			return cli.NewFault(exitcode.Error, errors.New("this file lacks the node's latest changes"),
+				"Nothing was changed. The file would do this: "+undoes,
+				"Send the file from the newest bundle. To apply this one anyway, add --replace.")
+		}
 		if err != nil {
 			return err
 		}

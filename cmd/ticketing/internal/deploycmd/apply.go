@@ -192,7 +192,7 @@ func installAdvice(target, dir string, n config.Member, options string) string {
 func replaceAdvice(target, dir string, n config.Member) string {
 	advice := installAdvice(target, dir, n, " -s -- --replace")
 	if target == deploy.TargetAppliance {
-		advice += `. If it refuses the file, upload it with "ticketing appliance configure"`
+		advice += `. If it refuses the file, upload it with "ticketing appliance configure --replace"`
 	}
 	return advice
 }

@@ -66,7 +66,7 @@ var wideQueries = map[string][]string{
 }
 
 // mayLack has the routes for which this server has nothing to show.
-var mayLack = []string{"/appliances", "/backups", "/notified", "/traces/{id}"}
+var mayLack = []string{"/appliances", "/backups", "/notified", "/traces/{id}", "/trial-token"}
 
 // fillBusyHistory is like fillHistory, but each key has all its last holders, and ordinary holds fill the journal.
 func (s *sizedServer) fillBusyHistory() {
