@@ -66,6 +66,10 @@ fi
 if ! [ -e "$etc/has-served" ]; then
   install -g ticketing -m 660 /dev/null "$etc/has-served"
 fi
+# A node lists here the tokens that must stay revoked if it loses its data.
+if ! [ -e "$etc/revoked" ]; then
+  cp --attributes-only --preserve=mode,ownership "$etc/has-served" "$etc/revoked"
+fi
 list_unnamed_servers >&2
 [ -d "$root/run/systemd/system" ] || exit 0
 
