@@ -1,5 +1,6 @@
 // The locks that are held now, and those that were released last. Most locks are too short to be seen while they are held.
 import { html, Empty, Key, KeyState, Result, TimeLeft, Who } from './ui.js';
+import { isTrial } from './appliance-state.js';
 import { count, duration } from './format.js';
 import { renewalNote, timed } from './feed-rows.js';
 import { feed, href, outage, overview, serverNow, tick } from './state.js';
@@ -47,6 +48,9 @@ export function LeaseLeft({ of: row }) {
 /** Explains how to acquire the first lock. @param {{title?: string}} props */
 export function NoLocks({ title = 'No locks yet' }) {
   if (onlyMine()) return html`<${Empty} title="No recent locks in your namespaces" />`;
+  if (isTrial()) {
+    return html`<${Empty} title=${title}><p>To acquire a lock, use the command at the top of Overview.</p><//>`;
+  }
   return html`<${Empty} title=${title}>
     <p>To acquire a lock, run this in the directory that contains the program:</p>
     <code class="command">./ticketing run nightly-report -- sleep 30</code>
