@@ -26,8 +26,11 @@ func newGenerateMerge(p *cli.Program) *cobra.Command {
 machine at ROOT. It writes the files to install into OUT, and changes nothing else. install.sh runs
 this command. Without --replace, it refuses an older or diverged revision, and the end of a rotation.`,
 		Args: cli.ExactArgs("DIR", "ROOT", "OUT"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, root, out := args[0], args[1], args[2]
+			if err := checkVariables(cmd.Context(), root); err != nil {
+				return err
+			}
 			plan, err := nodeconfig.PlanInstall(dir, filepath.Join(root, settings.InstalledFile), root)
 			if err == nil && plan.Refusal != nil && !replace {
 				return cli.NewFault(exitcode.Error, errors.New(plan.Refusal.Reason), "Nothing was changed.", plan.Refusal.Cure)

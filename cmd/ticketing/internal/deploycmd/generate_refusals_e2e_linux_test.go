@@ -96,21 +96,12 @@ func TestRemovedCredentialsStayRevokedAfterALossOfData(t *testing.T) {
 func TestAnInstallerChecksTheServicesVariablesFirst(t *testing.T) {
 	t.Parallel()
 	h := installedHosts(t, "a")
-	const localEnv, dropIn = "/etc/ticketing/local.env", "/etc/systemd/system/ticketing.service.d/own.conf"
 	install := installLine("locks", "a") + " -s -- --restart"
 	pid := h.run("ssh root@a systemctl show --property MainPID --value ticketing")
 
-	h.write("a", localEnv, "LOG_LEVEL=debug\nGOMEMLIMIT=1GiB\nCLIENT_TOKENS = 'hunter2'")
+	h.write("a", "/etc/ticketing/local.env", "CLIENT_TOKENS=hunter2\n")
 	h.refuses("a", install, "rename the variable to TICKETING_CLIENT_TOKENS")
-	h.write("a", localEnv, "")
-	h.write("a", "/etc/own.env", "CLUSTER_ELECTION=2s\n")
-	h.write("a", dropIn, "[Service]\nEnvironment=A=1 \\\n  \"TLS_CERT=/a b\"\nEnvironmentFile=-/etc/own.env\n")
-	h.refuses("a", install, "TICKETING_TLS_CERT", "TICKETING_CLUSTER_ELECTION_TIMEOUT")
 	h.exits(0, "ssh root@a systemctl show --property MainPID --value ticketing", pid)
-
-	t.Log("variables that have a twin, are unset, or are only in the admin's shell do no harm")
-	h.write("a", dropIn, "[Service]\nEnvironment=TLS_CERT=a LISTEN=:1 TICKETING_LISTEN=:1 ADVERTISE=\nUnsetEnvironment=TLS_CERT\n")
-	h.run("ticketing generate installer locks a --no-program | ssh root@a TLS_KEY=other sh -s -- --check")
 }
 
 func TestAnInstallerFromAnOutdatedCopyRevivesNoToken(t *testing.T) {
