@@ -133,6 +133,10 @@ func (s *Service) admitRun(w *waiter, taken bool) verdict {
 	if _, barred := j.BarredBy(&o.Schedule); barred {
 		return busy(RefusedTakeover)
 	}
+	if o.run.inOtherZone != nil {
+		s.noteZoneConflict(w, j)
+		return busy(RefusedZone)
+	}
 	if taken && s.table.isNews(j, o) {
 		s.noteTaken(w, j)
 	}

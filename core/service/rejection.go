@@ -91,6 +91,9 @@ func (t *table) explainPeriodRefusal(key string, o *options, why Refusal) *wire.
 	case RefusedSchedule:
 		return failure(wire.CodeSchedule, "%v", o.run.invalid)
 	}
+	if o.run.inOtherZone != nil {
+		return o.run.inOtherZone.explain(o.Plan.Zone)
+	}
 	stored := "another one"
 	if j := t.job(key); j != nil {
 		stored = j.Zone

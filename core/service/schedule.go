@@ -24,6 +24,8 @@ type jobRun struct {
 	ticks  *schedule.Schedule // nil without a schedule
 	period schedule.Period
 
+	inOtherZone *otherZoneRun // the run that it would repeat, or nil
+
 	age time.Duration // of a watched run, the time since its start; 0 for an acquire
 
 	unattended bool // see wire.Options
@@ -73,6 +75,9 @@ func (o *options) setTick(x *wire.Options, job jobView) error {
 	o.run.ticks, o.run.period = ticks, period
 	o.Tick, o.End, o.Earliest = unixOf(period.Tick), unixOf(period.Next), unixOf(ticks.Earliest(period.Tick))
 	o.run.onOtherDay = isOnOtherDay(ticks, period, start, plan.LateAfter)
+	if !x.Again {
+		o.run.inOtherZone = job.runInOtherZone(ticks.Zone(), period)
+	}
 	return nil
 }
 

@@ -184,7 +184,7 @@ func TestBothMachinesOfAConflictAreWarned(t *testing.T) {
 	withMachines(t, func(w *world, a, b *machine) {
 		w.sleep(time.Second)
 		berlin := func() wire.Fields {
-			x := cron("@daily")
+			x := cron("30 0 * * *")
 			x.Zone = "Europe/Berlin"
 			return x
 		}

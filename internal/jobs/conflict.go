@@ -23,6 +23,9 @@ func (f *Job) conflictReason(j *lock.Job) string {
 		return driftReason(j)
 	case a.Host == b.Host:
 		return fmt.Sprintf("%s has started it with '%s' in %s, then with '%s' in %s, then with the first again", a.Host, a.Text, a.Zone, b.Text, b.Zone)
+	case a.Text == b.Text:
+		const text = "%s has '%s' in %s, but %s has it in %s"
+		return fmt.Sprintf(text, a.Host, a.Text, a.Zone, b.Host, b.Zone)
 	}
 	const text = "%s has '%s' in %s, but %s has '%s' in %s: the job runs on both schedules until the hosts agree"
 	return fmt.Sprintf(text, a.Host, a.Text, a.Zone, b.Host, b.Text, b.Zone)

@@ -120,7 +120,7 @@ func jobInfoOf(r *request, x *wire.Fields) (info jobInfo) {
 	}
 	switch {
 	case x.Conflict:
-		const format = "%s uses the schedule %q in %s, so the job runs at the times of both schedules: " +
+		const format = "%s uses the schedule %q in %s, so the job can run at the times of both schedules: " +
 			"give all hosts the same schedule and zone, or give each job its own key"
 		info.Warning = fmt.Sprintf(format, x.OtherHolder, x.OtherSchedule, x.OtherZone)
 	case r.Period != 0 && x.OtherSchedule != "":

@@ -18,7 +18,7 @@ var cures = map[client.WarningKind]string{
 	client.WarnOtherPeriod: "If these are two jobs, give each its own key. To change how often a job runs without skipping a run, use --schedule.",
 	client.WarnEarlyStart:  "If this run was meant for the next period, use --schedule, which allows a job to start slightly early.",
 	client.WarnOffSchedule: "If cron started it, check --schedule and --zone, or raise --late-after.",
-	client.WarnConflict: "For now, the job runs on both schedules. Use the same --schedule and --zone on all hosts, or give each job its own key.\n" +
+	client.WarnConflict: "The job can run on both schedules. Use the same --schedule and --zone on all hosts, or give each job its own key.\n" +
 		"The conflict ends once a time in the other schedule passes and no host starts the job. " +
 		"To end it now, which also forgets the last success: ticketing jobs reset KEY",
 	client.WarnCronTZ: "If your cron honors CRON_TZ, use --schedule, or pass the same time zone to --zone. " +

@@ -1,0 +1,94 @@
+package service
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
+)
+
+// Hosts in different time zones reach "02:00" at different ticks, so the table would let each run the job. The leader
+// refuses the later one before it proposes anything. It refuses only a local time for which another host has a run, so
+// no run is lost when a job moves to another zone, whatever its hosts are called.
+
+// otherZoneRun is a run that another host has started in another time zone, and that has succeeded or still goes on.
+type otherZoneRun struct {
+	run  lock.Run
+	plan lock.Plan // of the run
+}
+
+// runInOtherZone returns the run that a request for a period would repeat, or nil. It may read a time zone from disk.
+func (v jobView) runInOtherZone(here *time.Location, period schedule.Period) *otherZoneRun {
+	j := v.record
+	if j == nil {
+		return nil
+	}
+	for _, run := range []lock.Run{j.Running, j.Done()} {
+		tick := unixOf(period.Tick)
+		overlaps := tick != run.For && tick < run.PeriodEnd && run.For < unixOf(period.Next)
+		isOwn := lock.Holder{Name: run.Holder}.Host() == v.host
+		if !overlaps || isOwn || run.Again {
+			continue
+		}
+		plans := append([]lock.Plan{j.Plan}, j.Replaced...)
+		i := slices.IndexFunc(plans, func(p lock.Plan) bool { return p.ID != 0 && p.ID == run.PlanID })
+		if i < 0 {
+			continue
+		}
+		there, err := schedule.LoadZone(plans[i].Zone)
+		if err != nil { // only an earlier leader knew it
+			continue
+		}
+		if repeatsLocalTime(period.Tick.In(here), time.Unix(0, int64(run.For)).In(there)) {
+			return &otherZoneRun{run: run, plan: plans[i]}
+		}
+	}
+	return nil
+}
+
+// repeatsLocalTime reports whether two zones differ, and the clocks of the first show no later time than those of the
+// second did.
+func repeatsLocalTime(tick, other time.Time) bool {
+	if offsetOf(tick) == offsetOf(tick.In(other.Location())) {
+		return false
+	}
+	// If the clocks jump over a scheduled time, its tick is at the jump.
+	offset := min(offsetOf(tick), offsetOf(tick.Add(-time.Second)))
+	return !tick.Add(offset).After(other.Add(offsetOf(other)))
+}
+
+func offsetOf(t time.Time) time.Duration {
+	_, seconds := t.Zone()
+	return time.Duration(seconds) * time.Second
+}
+
+// noteZoneConflict puts the job of a refused acquire into conflict, which alerts. The table enters a conflict when a
+// replaced schedule comes back, so one note has the refused schedule, and the next that of the run.
+func (s *Service) noteZoneConflict(w *waiter, j *lock.Job) {
+	if j == nil {
+		return
+	}
+	now, other := s.table.clock.wall(), w.options.run.inOtherZone
+	refused := w.options.Plan
+	rival := j.Rival(now)
+	isKnown := rival != nil && rival.Same(&refused) && rival.Tick >= refused.Tick
+	if isKnown {
+		return
+	}
+	for _, plan := range []lock.Plan{refused, other.plan} {
+		plan.Since, plan.Rival = j.Plan.Since, false
+		// With the period of the run, the note enters no tick as missed.
+		asked := lock.Schedule{Plan: plan, Start: other.run.For, End: other.run.PeriodEnd}
+		asked.Tick, asked.Earliest = other.run.For, other.run.For
+		options := &lock.Options{Job: true, Schedule: asked}
+		s.backlog.addNote(lock.Command{Kind: lock.KindAsk, Key: w.key, Wall: now, Options: options})
+	}
+}
+
+func (r *otherZoneRun) explain(zone string) *wire.Fields {
+	return failure(wire.CodeZone, "this host's time zone is %s, but %s has already started the job for this "+
+		"scheduled time in %s: use one time zone on all of the job's hosts",
+		zone, lock.Holder{Name: r.run.Holder}.Host(), r.plan.Zone)
+}
