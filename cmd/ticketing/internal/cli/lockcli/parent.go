@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
+	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // parentEnv is the private variable in which a run that holds a lock passes its server to the commands below it.
@@ -51,7 +52,7 @@ func parentOf(p *cli.Program) (parent parentServer, err error) {
 	if value == "" {
 		return parent, nil
 	}
-	err = json.Unmarshal([]byte(value), &parent)
+	err = safedecode.Settings.JSON([]byte(value), &parent)
 	if err != nil || parent.ClientFile == "" && len(parent.Addrs) == 0 {
 		return parent, fmt.Errorf("%w: %s is damaged: name the server with --client-file or --addr",
 			client.ErrConfig, parentEnv)
