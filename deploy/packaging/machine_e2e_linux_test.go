@@ -21,7 +21,7 @@ const timeout = 3 * time.Minute
 const debian = "../../build/debian.tar"
 
 // withToken gives a command the client token of the package's server.
-const withToken = " --client-file /etc/ticketing/client.json"
+const withToken = " --client-file /etc/ticketing/local-client.json"
 
 // network connects all machines.
 const network = "ticketing"

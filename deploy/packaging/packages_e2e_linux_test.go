@@ -148,7 +148,7 @@ func lifecycle(m *machine, install, refuse func(file string) string, remove stri
 	awaitHealthy()
 	m.run("! ticketing acquire long-job --lease 250s")
 	m.run("ticketing acquire long-job --lease 250s" + withToken)
-	const tokenFiles = "cd /etc/ticketing && sha256sum client.json local-tokens && stat -c '%U %G %a' client.json local-tokens"
+	const tokenFiles = "cd /etc/ticketing && sha256sum local-client.json local-tokens && stat -c '%U %G %a' local-client.json local-tokens"
 	token := m.run(tokenFiles)
 	if !strings.HasSuffix(token, "root root 600\nroot ticketing 640\n") {
 		t.Errorf("got the files\n%s", token)

@@ -64,7 +64,7 @@ func TestOnlyAFirstInstallationServesHTTPAndOnlyNewSettingsNeedAToken(t *testing
 		if err != nil || len(got.ClientTokens) != 1 || string(got.ClientTokens[0].Secret()) != client.Token {
 			t.Errorf("%s: the server has %v, and not only the client file's token: %v", name, got.ClientTokens, err)
 		}
-		modes := m.sh("-c", `cd "$DPKG_ROOT/etc/ticketing" && stat -c %a client.json local-tokens`)
+		modes := m.sh("-c", `cd "$DPKG_ROOT/etc/ticketing" && stat -c %a local-client.json local-tokens`)
 		if modes != "600\n640\n" {
 			t.Errorf("%s: got the modes %q", name, modes)
 		}

@@ -40,7 +40,7 @@ func TestNoTickIsLostFromInstallationToRemoval(t *testing.T) {
 	original := m.enter(crontabs)
 	awaitTick(false)
 
-	m.enter("apt install ./*.deb", "systemctl enable --now ticketing", "install -m 600 -o alice /etc/ticketing/client.json /srv")
+	m.enter("apt install ./*.deb", "systemctl enable --now ticketing", "install -m 600 -o alice /etc/ticketing/local-client.json /srv/client.json")
 	step("wrap --install --client-file /srv/client.json")
 	awaitTick(true)
 	m.await("[ $(ticketing jobs | grep -c '@.*succeeded') = 2 ]")

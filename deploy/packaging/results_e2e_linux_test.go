@@ -13,7 +13,7 @@ func TestALateResultOutlastsItsSystemdUnit(t *testing.T) {
 	m := boot(t, "results", "10.78.0.23")
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), m.root+"/srv/ticketing.deb")
 	m.run("dpkg --install /srv/ticketing.deb && systemctl enable --now ticketing")
-	m.run("install -m 644 /etc/ticketing/client.json /srv")
+	m.run("install -m 644 /etc/ticketing/local-client.json /srv/client.json")
 	m.run(`cat > /etc/systemd/system/job@.service <<'END'
 [Service]
 Type=oneshot

@@ -50,7 +50,7 @@ func TestASystemdTimerRunsAJob(t *testing.T) {
 	tool(t, "cp", built(t, "_"+runtime.GOARCH+".deb"), m.root+"/srv/ticketing.deb")
 	tool(t, "cp", "../../docs/examples/nightly-report.service", "../../docs/examples/nightly-report.timer", m.root+"/etc/systemd/system")
 	m.run(`dpkg --install /srv/ticketing.deb && systemctl enable --now ticketing
-mkdir /etc/ticketing-client && install -m 644 /etc/ticketing/client.json /etc/ticketing-client/app.json
+mkdir /etc/ticketing-client && install -m 644 /etc/ticketing/local-client.json /etc/ticketing-client/app.json
 printf '#!/bin/sh\necho $TICKETING_TICK >> /srv/ticks\nif [ -e /srv/hang ]; then exec sleep 600; fi\n' > /opt/report.sh && chmod +x /opt/report.sh`)
 	warnings := m.run("systemd-analyze verify nightly-report.timer nightly-report.service")
 	if strings.Contains(warnings, "nightly-report") {

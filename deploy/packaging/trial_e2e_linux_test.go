@@ -24,7 +24,7 @@ const (
 
 	home          = "/mnt" // of the shell that enters the commands
 	useClientFile = "export TICKETING_CLIENT_FILE=/etc/ticketing-client/app.json"
-	useTrial      = "export TICKETING_CLIENT_FILE=/etc/ticketing/client.json"
+	useTrial      = "export TICKETING_CLIENT_FILE=/etc/ticketing/local-client.json"
 	mainPID       = "systemctl show --property MainPID --value ticketing"
 	installNode   = "ticketing generate installer locks a | sh"
 )

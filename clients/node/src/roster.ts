@@ -14,7 +14,7 @@ const URGENT_INTERVAL = 250; // the same while requests fail; they also wait thi
 const MAX_CHECKS = 32; // URLs that are checked at once
 const HOW_TO_GET =
   "set TICKETING_CLIENT_FILE to a client file from the server's admin; " +
-  "for the package's server, root can copy /etc/ticketing/client.json";
+  "for the package's server, root can copy /etc/ticketing/local-client.json";
 
 export const CLUSTER_REQUIRED = { 'Ticketing-Cluster': 'required' };
 

@@ -34,7 +34,7 @@ pub(crate) const REDIAL_PAUSE: Duration = Duration::from_millis(250);
 pub(crate) const REDIAL_TIME: Duration = Duration::from_secs(1);
 
 const NO_TOKEN: &str = "none is set; set TICKETING_CLIENT_FILE to a client file from the server's admin; \
-    for the package's server, root can copy /etc/ticketing/client.json";
+    for the package's server, root can copy /etc/ticketing/local-client.json";
 const OUTDATED_CLIENT_FILE: &str = "the client file may be outdated, or for another cluster";
 const EMPTY_TOKEN_FILE: &str = "its file is empty, or is a pipe that can be read only once";
 

@@ -134,7 +134,7 @@ func jobInfoOf(r *request, x *wire.Fields) (info jobInfo) {
 var (
 	unauthorized = problem{Code: codeUnauthorized, Message: `the client token is missing, wrong or revoked: send "Authorization: Bearer TOKEN", unless the server has no tokens. ` +
 		`The token is in a client file, which a library finds through TICKETING_CLIENT_FILE. ` +
-		`Ask the server's admin for one; for the package's server, root can copy /etc/ticketing/client.json`}
+		`Ask the server's admin for one; for the package's server, root can copy /etc/ticketing/local-client.json`}
 	unknown    = problem{Code: codeUnknown, Message: "the request was interrupted, and may have taken effect: repeat it, an acquire with the same claim"}
 	draining   = problem{Code: codeNoLeader, Message: "the node has stopped serving: repeat the request, at another node if possible"}
 	waiting    = problem{Code: codeWaiting, Message: "the claim still waits: repeat the request at once, or cancel it"}

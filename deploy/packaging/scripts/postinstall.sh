@@ -15,9 +15,9 @@ runs_from_package() {
 create_client_token() {
   token=$(od -An -N32 -tx1 /dev/urandom | tr -d ' \n')
   [ ${#token} = 64 ]
-  install -m 600 /dev/null "$etc/client.json"
+  install -m 600 /dev/null "$etc/local-client.json"
   install -g ticketing -m 640 /dev/null "$etc/local-tokens"
-  cat > "$etc/client.json" << END
+  cat > "$etc/local-client.json" << END
 {
   "format": 1,
   "name": "local",
@@ -27,8 +27,8 @@ create_client_token() {
 }
 END
   echo "local $token" > "$etc/local-tokens"
-  sync "$etc/client.json" "$etc/local-tokens"
-  echo "ticketing: clients need the client token in /etc/ticketing/client.json, which only root can read"
+  sync "$etc/local-client.json" "$etc/local-tokens"
+  echo "ticketing: clients need the client token in /etc/ticketing/local-client.json, which only root can read"
 }
 
 # list_unnamed_servers prints the crontab entries that this version refuses to connect, each with its fix.

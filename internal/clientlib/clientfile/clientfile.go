@@ -22,7 +22,7 @@ const (
 	// Env is the environment variable that names the file.
 	Env = "TICKETING_CLIENT_FILE"
 	// Packaged is the client file for the server of the Debian and RPM packages. Only root can read it.
-	Packaged = "/etc/ticketing/" + Name
+	Packaged = "/etc/ticketing/local-client.json"
 	// HowToGet is the advice for a client that has no client token.
 	HowToGet = "set " + Env + " to a client file from the server's admin; " +
 		"for the package's server, root can copy " + Packaged

@@ -212,8 +212,9 @@ class _FromSettings:
     def explain_rejection(self, token: str) -> str:
         if not token:
             return (
-                "the server requires a client token: set TICKETING_TOKEN_FILE, or set TICKETING_CLIENT_FILE to a client "
-                "file from the server's admin; for the package's server, root can copy /etc/ticketing/client.json"
+                "the server requires a client token: set TICKETING_TOKEN_FILE, or set TICKETING_CLIENT_FILE to "
+                "a client file from the server's admin; "
+                "for the package's server, root can copy /etc/ticketing/local-client.json"
             )
         return f"the server rejects the client token: {token_hint(token) or 'it may be for another server, or revoked'}"
 

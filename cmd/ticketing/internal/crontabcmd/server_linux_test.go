@@ -65,7 +65,7 @@ func TestOnlyEntriesOfTheDefaultServerMoveToAnother(t *testing.T) {
 	for _, c := range []struct{ own, server, want string }{
 		{localAddr, "--addr b:1", "--addr b:1"},
 		{"--client-file=" + local, "--client-file " + remote, "--client-file " + remote},
-		{"--client-file /etc/ticketing/client.json", "--addr b:1", "--addr b:1"},
+		{"--client-file /etc/ticketing/local-client.json", "--addr b:1", "--addr b:1"},
 		{"--try", localAddr, "--try " + localAddr},
 		{localAddr, "--client-file /missing", localAddr},
 		{"--client-file " + remote, "--addr b:1", "--client-file " + remote},

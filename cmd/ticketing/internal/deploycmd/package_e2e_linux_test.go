@@ -60,15 +60,15 @@ func TestAfterInstallingThePackageNobodyCannotMakeRootsBackupSkip(t *testing.T) 
 	startPackagedServer(h, packageHost)
 	const (
 		backup   = "ticketing run backup --once-per week "
-		withFile = "--client-file /etc/ticketing/client.json "
-		howTo    = "/etc/ticketing/client.json ~/ticketing.json"
+		withFile = "--client-file /etc/ticketing/local-client.json "
+		howTo    = "/etc/ticketing/local-client.json ~/ticketing.json"
 	)
 
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+"-- true")), "requires a client token", howTo)
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+withFile+"-- true")), "permission denied", howTo)
-	h.exits(0, on(packageHost, as("nobody", backup+"--watch-only -- echo ran")), "ran\n", "root can copy /etc/ticketing/client.json")
+	h.exits(0, on(packageHost, as("nobody", backup+"--watch-only -- echo ran")), "ran\n", "root can copy /etc/ticketing/local-client.json")
 	h.exits(0, on(packageHost, as("nobody", `curl -s --json '{"key": "backup"}' http://127.0.0.1:5227/v1/acquire`)),
-		"unauthorized", "root can copy /etc/ticketing/client.json")
+		"unauthorized", "root can copy /etc/ticketing/local-client.json")
 	h.exits(exitcode.RunError, on(packageHost, backup+"-- true"), "requires a client token") // nothing searches for the file
 	h.exits(0, on(packageHost, backup+withFile+"-- echo saved"), "saved")
 
@@ -92,8 +92,8 @@ func TestCronTutorialWorksForAUserWhoIsNotRoot(t *testing.T) {
 	)
 
 	h.exits(exitcode.Error, asAlice(wrap), "requires a client token", "sudo install", changed)
-	h.exits(exitcode.Usage, asAlice(wrap+" --client-file /etc/ticketing/client.json"), "sudo install", changed)
-	h.exits(exitcode.Error, on(packageHost, wrap+" --user alice --client-file /etc/ticketing/client.json"),
+	h.exits(exitcode.Usage, asAlice(wrap+" --client-file /etc/ticketing/local-client.json"), "sudo install", changed)
+	h.exits(exitcode.Error, on(packageHost, wrap+" --user alice --client-file /etc/ticketing/local-client.json"),
 		"the user alice may not read", "~alice/ticketing.json", changed)
 
 	guide := clitest.Document(t, "docs/start/cron-tutorial.md")
@@ -112,7 +112,7 @@ func TestCronTutorialWorksForAUserWhoIsNotRoot(t *testing.T) {
 	h.run("ticketing generate init locks --host " + packageHost + " --target systemd")
 	h.exits(0, "ticketing generate installer locks a --no-program | ssh root@"+packageHost+" sh", "takes over", "Node a is running")
 	h.run("ticketing generate installer locks --client app --user alice --no-program | ssh root@" + packageHost + " sh")
-	h.exits(0, on(packageHost, "test ! -e /etc/ticketing/client.json; test ! -e /etc/ticketing/local-tokens"))
+	h.exits(0, on(packageHost, "test ! -e /etc/ticketing/local-client.json; test ! -e /etc/ticketing/local-tokens"))
 	h.exits(0, asAlice(wrap+" --lock echo --client-file /etc/ticketing-client/app.json"), "declared 2 jobs")
 	h.exits(1, asAlice("crontab -l | grep ticketing.json"))
 }
@@ -123,7 +123,7 @@ func TestForgettingTheClientFileUnderSudoDoesNotLeadToTheTrial(t *testing.T) {
 	const (
 		file    = "/etc/ticketing-client/app.json"
 		open    = "data_dir = \"/var/lib/ticketing\"\n"
-		sudo    = "export TICKETING_CLIENT_FILE=" + file + "; env -i PATH=$PATH HOME=/root "
+		sudo    = "export TICKETING_CLIENT_FILE=" + file + "; env -i PATH=$PATH "
 		entries = "@daily root /usr/local/bin/ticketing run nightly --schedule @daily -- true\n" +
 			"@daily root /usr/local/bin/ticketing run named --schedule @daily --client-file " + file + " -- true\n"
 	)
