@@ -27,7 +27,7 @@ func checkVariables(t *testing.T, script []byte, arg string, files map[string]st
 }
 
 func TestAnUpgradeIsRefusedForAVariableWithoutThePrefix(t *testing.T) {
-	const local = "etc/ticketing/local.env"
+	const local, unit = "etc/ticketing/local.env", "etc/systemd/system/ticketing.service"
 	level, levelErr := levelCheck()
 	variables, err := variablesCheck()
 	err = errors.Join(err, levelErr)
@@ -46,7 +46,7 @@ func TestAnUpgradeIsRefusedForAVariableWithoutThePrefix(t *testing.T) {
 		{map[string]string{"drop-in": `"A=b LISTEN=c" TLS_KEY=a`, local: "TICKETING_TLS_KEY=a"}, ""},
 		{map[string]string{"drop-in": "LISTEN=a", local: "LISTEN=\n# TLS_KEY=a\n"}, ""},
 		{map[string]string{local: "LOG_LEVEL=debug\nLOG_FORMAT=json\nINSECURE=1\nMAX_WAITERS=5\n"}, ""},
-		{map[string]string{local: "LISTEN=a", "etc/systemd/system/ticketing.service": "ExecStart=/usr/local/bin/ticketing"}, ""},
+		{map[string]string{local: "LISTEN=a", unit: "ExecStart=/usr/local/bin/ticketing"}, ""},
 	} {
 		for _, arg := range []string{"upgrade", "2"} {
 			said, err := checkVariables(t, preinstall(level, variables), arg, c.files)

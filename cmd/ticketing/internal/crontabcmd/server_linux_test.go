@@ -51,7 +51,8 @@ TICKETING_CLIENT_FILE=`+file+`
 
 	const problem = "the entry names no server, and a client file for another server is installed, so its "
 	for _, want := range []string{
-		"line 1: " + problem + "job doesn't start\n", "line 2: " + problem + "runs aren't recorded\n", "line 3: note: " + problem, file,
+		"line 1: " + problem + "job doesn't start\n", "line 2: " + problem + "runs aren't recorded\n",
+		"line 3: note: " + problem, file,
 	} {
 		if !strings.Contains(got, want) || strings.Count(got, problem) != 3 {
 			t.Errorf("want %q, and three entries, in\n%s", want, got)

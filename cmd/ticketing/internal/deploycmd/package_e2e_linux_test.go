@@ -30,8 +30,9 @@ func unpack(h *hosts, host string) {
 	h.t.Helper()
 	service, sysusers, err := deploy.PackagedService()
 	clitest.NoErrors(h.t, err)
+	unit := strings.ReplaceAll(string(service), "/usr/bin/", "/usr/local/bin/")
 	for file, text := range map[string]string{
-		"/etc/systemd/system/ticketing.service":           strings.ReplaceAll(string(service), "/usr/bin/", "/usr/local/bin/"),
+		"/etc/systemd/system/ticketing.service":           unit,
 		"/etc/sysusers.d/ticketing.conf":                  string(sysusers),
 		"/opt/package/usr/share/ticketing/ticketing.toml": clitest.Document(h.t, "deploy/packaging/ticketing.toml"),
 		"/opt/package/postinstall":                        clitest.Document(h.t, "deploy/packaging/scripts/postinstall.sh"),
@@ -39,7 +40,8 @@ func unpack(h *hosts, host string) {
 		h.write(host, file, text)
 	}
 	h.run("scp /usr/local/bin/ticketing root@" + host + ":/usr/local/bin/ticketing")
-	h.run(on(host, "chmod -R a+rX /opt/package /usr/local/bin; ln -s /etc /var /opt/package; ln -s /usr/local/bin /opt/package/usr"))
+	h.run(on(host, "chmod -R a+rX /opt/package /usr/local/bin\n"+
+		"ln -s /etc /var /opt/package; ln -s /usr/local/bin /opt/package/usr"))
 }
 
 // configure is the package's own script for a first installation. An upgrade adds the previous version.
@@ -66,16 +68,19 @@ func TestAfterInstallingThePackageNobodyCannotMakeRootsBackupSkip(t *testing.T) 
 
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+"-- true")), "requires a client token", howTo)
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+withFile+"-- true")), "permission denied", howTo)
-	h.exits(0, on(packageHost, as("nobody", backup+"--watch-only -- echo ran")), "ran\n", "root can copy /etc/ticketing/local-client.json")
+	h.exits(0, on(packageHost, as("nobody", backup+"--watch-only -- echo ran")),
+		"ran\n", "root can copy /etc/ticketing/local-client.json")
 	h.exits(0, on(packageHost, as("nobody", `curl -s --json '{"key": "backup"}' http://127.0.0.1:5227/v1/acquire`)),
 		"unauthorized", "root can copy /etc/ticketing/local-client.json")
-	h.exits(exitcode.RunError, on(packageHost, backup+"-- true"), "requires a client token") // nothing searches for the file
+	// Nothing searches for the file.
+	h.exits(exitcode.RunError, on(packageHost, backup+"-- true"), "requires a client token")
 	h.exits(0, on(packageHost, backup+withFile+"-- echo saved"), "saved")
 
-	h.exits(0, on(packageHost, "cp -a /etc/ticketing /opt/before; "+configure+" 0.11.0; diff -r /etc/ticketing /opt/before"))
+	h.exits(0, on(packageHost, "cp -a /etc/ticketing /opt/before; "+
+		configure+" 0.11.0; diff -r /etc/ticketing /opt/before"))
 }
 
-// The user alice types the tutorial's first commands, and later moves her jobs to a node that replaces the package's server.
+// The user alice types the tutorial's first commands, and later moves her jobs to a node that replaces that server.
 func TestCronTutorialWorksForAUserWhoIsNotRoot(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "crontab")
@@ -110,7 +115,8 @@ func TestCronTutorialWorksForAUserWhoIsNotRoot(t *testing.T) {
 	h.exits(0, asAlice(`(crontab -l; echo @hourly /bin/sync) | crontab -; `+wrap), "declared 2 jobs")
 
 	h.run("ticketing generate init locks --host " + packageHost + " --target systemd")
-	h.exits(0, "ticketing generate installer locks a --no-program | ssh root@"+packageHost+" sh", "takes over", "Node a is running")
+	h.exits(0, "ticketing generate installer locks a --no-program | ssh root@"+packageHost+" sh",
+		"takes over", "Node a is running")
 	h.run("ticketing generate installer locks --client app --user alice --no-program | ssh root@" + packageHost + " sh")
 	h.exits(0, on(packageHost, "test ! -e /etc/ticketing/local-client.json; test ! -e /etc/ticketing/local-tokens"))
 	h.exits(0, asAlice(wrap+" --lock echo --client-file /etc/ticketing-client/app.json"), "declared 2 jobs")
@@ -137,13 +143,13 @@ func TestForgettingTheClientFileUnderSudoDoesNotLeadToTheTrial(t *testing.T) {
 	h.run("ticketing generate installer locks --client app --no-program | ssh root@" + packageHost + " sh")
 
 	said := h.run(on(packageHost, configure+" 0.10.0; systemctl enable --now ticketing"))
-	wantParts(t, said, "/etc/cron.d/jobs", "line 1: the entry names no server", "--client-file "+file, "--addr 127.0.0.1:5225")
+	choices := []string{"--client-file " + file, "--addr 127.0.0.1:5225"}
+	wantParts(t, said, append(choices, "/etc/cron.d/jobs", "line 1: the entry names no server")...)
 	if strings.Contains(said, "line 2") || h.run(on(packageHost, "cat /etc/ticketing/ticketing.toml")) != open {
 		t.Errorf("the upgrade has listed too much, or has changed the settings:\n%s", said)
 	}
 
 	h.run("ticketing acquire backup --lease 250s --wait 60s --client-file locks/clients/app/client.json")
-	choices := []string{"--client-file " + file, "--addr 127.0.0.1:5225"}
 	h.exits(exitcode.RunError, on(packageHost, sudo+"ticketing run backup -- true"), choices...)
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", "ticketing run backup -- true")), choices...)
 	h.exits(exitcode.Usage, on(packageHost, sudo+"ticketing acquire backup --lease 1s"), choices...)
