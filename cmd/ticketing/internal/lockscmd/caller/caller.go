@@ -47,6 +47,18 @@ func (p *process) name() string {
 	return strings.ToLower(strings.Trim(filepath.Base(p.program), "-.0123456789"))
 }
 
+// onlyAcquires reports whether p is a shell that was started for this one command, as by "su -c" or make. Some shells
+// replace themselves with such a command, but dash waits for it, like a wrapper.
+func (p *process) onlyAcquires() bool {
+	arguments := strings.Split(p.commandLine, "\x00")
+	if len(arguments) < 3 || arguments[1] != "-c" {
+		return false
+	}
+	script := arguments[2]
+	isOneCommand := !strings.ContainsAny(script, ";&|(`\n")
+	return strings.HasSuffix(p.name(), "sh") && isOneCommand && strings.Contains(script, " acquire ")
+}
+
 // Shell is the calling shell: the shell's process, or several if it may be any of them.
 type Shell []ID
 
@@ -63,9 +75,10 @@ func find(parent int, read func(pid int) (*process, error)) (Shell, error) {
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("cannot find the calling shell: %w", err)
+		case slices.Contains(wrappers, p.name()), p.onlyAcquires(): // it ends with this process
 		case slices.Contains(interpreters, p.name()):
 			forks = append(forks, p)
-		case !slices.Contains(wrappers, p.name()):
+		default:
 			return nil, fmt.Errorf("the calling program %q is not a known shell", filepath.Base(p.program))
 		}
 		parent = p.parent

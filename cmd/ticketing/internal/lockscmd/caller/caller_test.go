@@ -18,6 +18,8 @@ func TestFind(t *testing.T) {
 		{"a worker of a loop", "sh loop>pipe:2, sh loop>pipe:1, sh loop>pipe:1", "[1 2]"},
 		{"a worker with a log file", "sh loop>/log, sh loop>tty", "[1]"},
 		{"wrappers of another user", "timeout 9>, sudo>, sudo>, bash job>, bash job>, -zsh>", "[4 5]"},
+		{"a shell for this command", "sh \x00-c\x00ticketing acquire k>pipe:1, su>, bash job>tty", "[3]"},
+		{"a shell with more work", "sh \x00-c\x00ticketing acquire k && work>tty, bash>tty", "[1]"},
 		{"an interpreter", "/usr/bin/python3.13 job>tty, bash>tty", "[1]"},
 		{"a service", "timeout 9>null, /usr/sbin/cron>null, sh>null", `the calling program "cron" is not a known shell`},
 		{"no parent", "sudo>tty", "cannot find the calling shell: it has ended"},
