@@ -150,11 +150,16 @@ func (s *session) handleFailure(r wire.Reply, now time.Duration) {
 	}
 	f := &fault{kind: ErrProtocol, detail: fmt.Sprintf("%q", r.Ext.Code+": "+r.Ext.Message)}
 	if kind := codeKinds[r.Ext.Code]; kind != nil {
-		quoted := strconv.Quote(r.Ext.Message) // escapes control characters
-		f = &fault{kind: kind, detail: strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)}
+		f = &fault{kind: kind, detail: printable(r.Ext.Message)}
 	}
 	c.timeline.answer(now)
 	s.b.finish(c, f, now)
+}
+
+// printable escapes the control characters in a server's message.
+func printable(message string) string {
+	quoted := strconv.Quote(message)
+	return strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`)
 }
 
 // refusal returns the outcome of an acquire with the answer T or B.
@@ -167,6 +172,8 @@ func refusal(r wire.Reply) *fault {
 		return &fault{kind: ErrHeld, detail: "the key is cooling down for another " + x.Cooldown.String()}
 	case r.Op == wire.OpBusy && x.Code == wire.CodeCrowded:
 		return &fault{kind: ErrBusy, cause: errCrowded}
+	case r.Op == wire.OpBusy && x.Message != "":
+		return &fault{kind: ErrBusy, detail: fmt.Sprintf("reason %q; %s", x.Code, printable(x.Message))}
 	case r.Op == wire.OpBusy:
 		return &fault{kind: ErrBusy, detail: fmt.Sprintf("reason %q; try again later", x.Code)}
 	}

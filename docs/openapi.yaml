@@ -706,7 +706,7 @@ components:
             - `not_current` (410): You tried to renew or release a lock that you no longer hold.
             - `superseded` (410): This acquire request is outdated, because you have since retried it, canceled it, or finished
               with the lock.
-            - `busy` (429): The server has reached a limit, which the field `reason` names.
+            - `busy` (429): The server has reached a limit or is in a grace period, as the field `reason` says.
             - `over_quota` (429): The lock's namespace has reached its quota.
             - `no_leader` (503): The cluster had no leader that could accept the request.
             - `unknown` (503): The request may or may not have taken effect.

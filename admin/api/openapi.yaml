@@ -2252,12 +2252,13 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/waive-grace-period:
     post:
-      summary: "Skip the wait after a start with an empty data directory"
+      summary: "Skip the wait after a crash, or after a start with an empty data directory"
       description: >-
         A node that starts with an empty data directory may wait for earlier locks to expire before it grants new ones. This
         request ends that wait, and `confirm` is your statement that no client still uses an earlier lock. An empty node handles
         the request itself, without a leader, on behalf of all members that form a new cluster with it. The request also
         acknowledges that the earlier records are lost, and you can still send it for that purpose after the wait has ended.
+        During the grace period after a crash, the request only ends that period.
       x-role: admin
       x-node: leader
       requestBody:

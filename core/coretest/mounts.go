@@ -3,26 +3,30 @@ package coretest
 import (
 	"bytes"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-// markerStore is a node's marker, which is outside its disk. A crashed process can't write it.
-type markerStore struct{ run *run }
+// smallFile is a file of a node that the faults of its Disk don't affect. A crashed process can't write it.
+type smallFile struct {
+	run     *run
+	content *atomic.Pointer[[]byte]
+}
 
-func (s markerStore) Read() ([]byte, error) {
-	if data := s.run.node.marker.Load(); data != nil {
+func (s smallFile) Read() ([]byte, error) {
+	if data := s.content.Load(); data != nil {
 		return *data, nil
 	}
 	return nil, nil
 }
 
-func (s markerStore) Write(data []byte) error {
+func (s smallFile) Write(data []byte) error {
 	if s.run.dead.Load() {
 		return errCrashed
 	}
-	s.run.node.marker.Store(new(bytes.Clone(data)))
+	s.content.Store(new(bytes.Clone(data)))
 	return nil
 }
 

@@ -27,7 +27,8 @@ type Node struct {
 	listed    atomic.Pointer[[]replica.Member] // its cluster.members; at first empty for a node that was added
 	wasAdded  bool                             // to a running cluster
 	movedTo   atomic.Pointer[string]           // see address
-	marker    atomic.Pointer[[]byte]           // see markerStore
+	marker    atomic.Pointer[[]byte]           // its marker file
+	alive     atomic.Pointer[[]byte]           // its signs of life
 	stopped   atomic.Bool                      // by the operator: Start does nothing
 	destroyed atomic.Bool
 	level     uint32      // of its program; 0 for the newest. It changes only while the node is stopped
@@ -105,7 +106,7 @@ func (n *Node) Start() {
 	o := n.options()
 	r.notes = o.Notes.(*watchedNotes)
 	o.Transport, o.Observer, o.WallClock, o.Ask = r.openTransport, observer{r}, r.readClock, r.ask
-	o.Marker = markerStore{r}
+	o.Marker, o.Alive = smallFile{r, &n.marker}, smallFile{r, &n.alive}
 	o.Fatal = func(err error) { n.cluster.wg.Go(func() { r.exit(err) }) }
 	made, err := replica.New(o)
 	if err != nil {

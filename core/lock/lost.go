@@ -38,6 +38,6 @@ func (i *issued) excludes(token uint64) bool {
 // replicas may differ in it.
 func (m *Machine) Lost(key string, token uint64) bool {
 	g := m.current(key, token)
-	inDoubt := g != nil && g.DueAt() <= m.clock.doubtEnd
+	inDoubt := g != nil && g.DueAt() <= m.clock.doubtEnd && m.GraceCauses() != AfterCrash // a crash alone shows no loss
 	return inDoubt || m.issued.excludes(token)
 }

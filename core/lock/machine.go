@@ -41,6 +41,8 @@ type Machine struct {
 	outcome   *Outcome      // of the current entry; nil between entries
 	staged    parts         // of a backup so far
 	decoded   *Machine      // staged, if DecodeStaged has read it; else nil
+
+	graceCauses GraceCause // of the last grace period; see GraceCauses
 }
 
 // grant is a row of the lock table. Snapshots share it with the machine, so it never

@@ -59,6 +59,7 @@ type Recovery struct {
 func (m *Machine) Recover(grace time.Duration) { m.recover(&Recovery{Grace: grace, Jump: TokenJump}) }
 
 func (m *Machine) recover(r *Recovery) {
+	m.noteGraceCause(r)
 	m.eraseClaims()
 	lost := r.Skipped - min(r.Skipped, m.tokens.skipped)
 	m.tokens.skip(addTokens(lost, r.Jump))

@@ -56,8 +56,10 @@ type State struct {
 	Term      uint64         // raft's current term
 	Serving   bool           // it handles requests itself; false while it drains. See Outage
 	LastTerm  uint64         // term of the last log entry
-	// GracePeriod is the remaining time without grants after a restore or a recovery.
+	// GracePeriod is the remaining time without grants after a restore, a recovery or a crash.
 	GracePeriod time.Duration
+	// AfterCrash means that the only cause of that grace period is data that may be outdated.
+	AfterCrash bool
 	// Wait is nil unless a cluster node waits for the grace period before its first start.
 	Wait *replica.Wait
 	// Level is the replicated feature level; 0 if the locks are only in memory.
@@ -121,13 +123,17 @@ func (n *Node) state() State {
 	records := Records{Founding: st.Storage != replica.HasState || st.Delayed, LostData: st.LostData, LostAt: st.LostAt, Replaced: st.Replaced}
 	records.Undone = st.Undone
 	if n.cluster.single {
-		return State{Role: Single, Durable: true, Records: records, Serving: serving, Reason: reason, GracePeriod: st.GracePeriod, Level: st.Level, ReloadFailed: failed}
+		return State{
+			Role: Single, Durable: true, Records: records, Serving: serving, Reason: reason, Level: st.Level, ReloadFailed: failed,
+			GracePeriod: st.GracePeriod, AfterCrash: st.AfterCrash,
+		}
 	}
 	role := st.Role
 	return State{
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
 		Serving: serving && role == replica.Leader, Reason: reason, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
 		Superseded: st.Successor != nil && role == replica.Stopped, Wait: st.Wait, Records: records, SlowDiskHandOver: st.SlowDiskHandOver,
+		AfterCrash: st.AfterCrash,
 	}
 }
 
@@ -180,7 +186,7 @@ func (n *Node) Finalize(ctx context.Context) error {
 	return n.cluster.replica.Finalize(ctx)
 }
 
-// WaiveGracePeriod accepts a start on empty data directories (replica.Replica.WaiveGracePeriod).
+// WaiveGracePeriod accepts a start on empty data directories, or after a crash (replica.Replica.WaiveGracePeriod).
 func (n *Node) WaiveGracePeriod() error {
 	if n.cluster == nil {
 		return &replica.Refusal{Text: "a server that keeps its locks in memory has no grace period"}

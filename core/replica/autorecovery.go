@@ -14,8 +14,8 @@ import (
 // Invariant: the evidence for a recovery lasts until that recovery is committed. So if a leader fails between two
 // entries, the next leader finds what is still due.
 
-// maxRecoveryRounds limits the decisions in one attempt to serve. Two are enough, unless new evidence arrives meanwhile.
-const maxRecoveryRounds = 4
+// maxRecoveryRounds limits the decisions in one attempt to serve. Three are enough, unless new evidence arrives meanwhile.
+const maxRecoveryRounds = 5
 
 var errRecoveryStillDue = errors.New("another recovery is due")
 
@@ -45,11 +45,17 @@ func (ri *raftInstance) firstEpochRecovery(level []lock.Command) []lock.Command 
 // raft may have rejected that request and kept this leader. No further recovery in this term would change that.
 func (ri *raftInstance) recoverAutomatically(epoch uint64) (uint64, error) {
 	hasRecoveredTail := false
+	term := ri.raft.CurrentTerm()
+	isInDoubt := term != ri.judgedTerm && ri.wasElectedInDoubt(term)
 	for range maxRecoveryRounds {
 		e := ri.collectEvidence()
 		e.isTorn = e.isTorn && !hasRecoveredTail
+		if isInDoubt {
+			e.isInDoubt, e.longestLease = true, ri.r.longestLease()
+		}
 		d := decideRecovery(e)
 		if d.cause == noRecovery {
+			ri.judgedTerm = term
 			return epoch, ri.raiseCounter(d.counter)
 		}
 
@@ -60,6 +66,7 @@ func (ri *raftInstance) recoverAutomatically(epoch uint64) (uint64, error) {
 		}
 		ri.r.logRecovery(e, d)
 		hasRecoveredTail = hasRecoveredTail || d.cause.concernsTail()
+		isInDoubt = isInDoubt && d.cause != outdatedData
 	}
 	return 0, errRecoveryStillDue
 }
@@ -79,6 +86,9 @@ func (ri *raftInstance) commitRecovery(d recoveryDecision) (uint64, error) {
 	}
 
 	entry := ri.epochEntry(ri.r.recoveryCommands(d)...)
+	if d.cause == outdatedData {
+		entry = ri.crashEpochEntry(d.recovery)
+	}
 	out, err := ri.apply(lock.AppendEntry(nil, &entry), func() {})
 	if err != nil {
 		return 0, fmt.Errorf("commit a recovery: %w", err)
@@ -137,7 +147,7 @@ func (r *Replica) logRecovery(e recoveryEvidence, d recoveryDecision) {
 	case d.cause == skippedElsewhere:
 		r.log.Warn("raised the fencing tokens above those that were granted with an earlier data directory")
 	}
-	if d.cause.concernsTail() && e.level < lock.RecoveryLevel {
+	if !e.isFirstEpoch && e.level < lock.RecoveryLevel {
 		r.log.Warn("the recovery raised the feature level; a rollback is no longer possible", "level", lock.RecoveryLevel)
 	}
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -16,6 +17,7 @@ const (
 	lostEntries                    // the log may lack committed entries, because it is torn or older than the marker
 	interruptedWrite               // a power cut tore a write that was never acknowledged
 	skippedElsewhere               // the log is complete, but a member has skipped more tokens with other data
+	outdatedData                   // the leader owes its election to data that may be an old copy
 )
 
 // concernsTail reports whether the recovery makes the leader's tail intact.
@@ -42,6 +44,9 @@ func decideRecovery(e recoveryEvidence) recoveryDecision {
 	switch d.cause {
 	case noRecovery:
 		d.counter = e.regainedCounter()
+		return d
+	case outdatedData: // probably nothing is lost, and if it is, the tokens still follow the clock
+		d.recovery = lock.CrashRecovery(graceAfterCrash(e.longestLease, e.fullGrace))
 		return d
 	case discardedLocks:
 		mustWait = !e.leasesEnded
@@ -86,6 +91,8 @@ func (e recoveryEvidence) cause() recoveryCause {
 		return lostEntries
 	case e.markerSkipped > e.skipped && !wouldEndRollback:
 		return skippedElsewhere
+	case e.isInDoubt:
+		return outdatedData
 	}
 	return noRecovery
 }
@@ -98,6 +105,11 @@ func (e recoveryEvidence) causeAtFirstEpoch() recoveryCause {
 		return unfinishedWait
 	}
 	return noRecovery
+}
+
+// graceAfterCrash returns the length of the grace period for outdated data. longestLease is 0 if it is unknown.
+func graceAfterCrash(longestLease, fullGrace time.Duration) time.Duration {
+	return min(cmp.Or(longestLease, fullGrace), fullGrace)
 }
 
 // everSkipped returns how many tokens may have been skipped before the end of the log was lost.

@@ -39,6 +39,10 @@ type recoveryEvidence struct {
 	lostSeveralWrites bool   // a voter may have lost more than its last write
 	undoneRank        uint64 // the highest rank in the marker of a voter that has older data, or 0
 	markerSkipped     uint64 // the most skipped tokens that a member's marker or a founder has reported
+
+	// From the leader's electors. recoverAutomatically adds these, because it has to ask for them.
+	isInDoubt    bool          // see wasElectedInDoubt
+	longestLease time.Duration // 0 if unknown
 }
 
 // collectEvidence reads the evidence from memory. The node must have applied all committed entries.

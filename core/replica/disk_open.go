@@ -50,7 +50,7 @@ func (ri *raftInstance) openFiles() (*Stores, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the data directory: %w", err)
 	}
-	return &Stores{Log: s.Log, Stable: s.Stable, Snapshots: s.Snapshots, Close: s.Close}, nil
+	return &Stores{Log: s.Log, Stable: s.Stable, Snapshots: s.Snapshots, Close: s.Close, LeftOpen: s.LeftOpen}, nil
 }
 
 func (r *Replica) storeOptions(damaged func(error)) store.Options {

@@ -26,6 +26,8 @@ type Stores struct {
 	Repair func() error
 	// Unsynced is true if a power cut has interrupted that write, so that it was never acknowledged.
 	Unsynced bool
+	// LeftOpen is true if the stores were not closed after their last use.
+	LeftOpen bool
 }
 
 // logStore is the log of a raft instance. The first failed write ends the raft instance, and every later one

@@ -129,7 +129,7 @@ type campaign struct {
 // without knowing what that means.
 func (c campaign) mayAsk(id raft.ServerID, n note) bool {
 	if n.Tail != TailRecovering {
-		return n.Tail == TailIntact
+		return n.Tail == TailIntact && !c.ri.abstains.Load()
 	}
 	if since := c.ri.ballots.outdone.Load(); since != nil && time.Since(*since) < outdoneTimeout {
 		return false // with the newer log, less is lost
@@ -159,7 +159,11 @@ func (c campaign) RequestVote(id raft.ServerID, a raft.ServerAddress, args *raft
 	if n.Tail != TailIntact {
 		request.Candidate = []byte(n.candidacy()) //lint:ignore SA1019 see recoveringCandidate
 	}
-	return c.Transport.RequestVote(id, a, &request, resp)
+	err := c.Transport.RequestVote(id, a, &request, resp)
+	if err == nil && resp.Granted {
+		c.ri.electors.add(args.Term, id)
+	}
+	return err
 }
 
 // recordBallot records that this node campaigns in a term. It returns the note that decides the kind of the
@@ -221,10 +225,19 @@ func (ri *raftInstance) watchTail() {
 	}
 }
 
-// catchUp makes the tail intact if this node has applied the whole log that its leader had at some time.
-// The commit index isn't enough: the leader may still count an acknowledgement of a lost entry. catchUp takes
-// and returns the leader's status at that time.
+// catchUp makes the tail intact if this node has caught up. It takes and returns the goal of approach.
 func (ri *raftInstance) catchUp(leader string, goal Status) (Status, error) {
+	goal, hasCaughtUp := ri.approach(leader, goal)
+	if !hasCaughtUp {
+		return goal, nil
+	}
+	return goal, ri.mendTail(goal.Term)
+}
+
+// approach reports whether this node has applied the whole log that its leader had at some time while it served.
+// The commit index isn't enough: the leader may still count an acknowledgement of a lost entry. approach takes
+// and returns the leader's status at that time.
+func (ri *raftInstance) approach(leader string, goal Status) (_ Status, hasCaughtUp bool) {
 	valid := func() bool { return goal.Role == Leader && goal.Ready && goal.Term == ri.raft.CurrentTerm() }
 	if leader == ri.r.opts.NodeID {
 		if !valid() {
@@ -235,10 +248,7 @@ func (ri *raftInstance) catchUp(leader string, goal Status) (Status, error) {
 			goal = a.status
 		}
 	}
-	if !valid() || ri.raft.AppliedIndex() < goal.Last {
-		return goal, nil
-	}
-	return goal, ri.mendTail(goal.Term)
+	return goal, valid() && ri.raft.AppliedIndex() >= goal.Last
 }
 
 // mendTail makes the tail intact, unless this node has taken part in a recovery after the given term.

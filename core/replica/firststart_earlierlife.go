@@ -98,10 +98,13 @@ func (r *Replica) learnFromFounders(answers []answer) {
 // its records are given up. It ends the wait of an empty node, and that of the members which start a cluster with it.
 // That needs no leader, and also works before the wait has begun.
 //
-// After the first start, it ends the report of lost records, which only the leader can do. Without such a report, or
-// during a grace period, it returns a *Refusal.
+// After the first start, it ends a grace period after a crash, or else the report of lost records. Only the leader can do
+// either. If there is neither, or during any other grace period, it returns a *Refusal.
 func (r *Replica) WaiveGracePeriod() error {
 	st := r.Status()
+	if st.AfterCrash {
+		return r.endGraceAfterCrash()
+	}
 	onlyLossIsLeft := !st.LostAt.IsZero() && st.GracePeriod == 0
 	if onlyLossIsLeft {
 		return r.acceptLoss()

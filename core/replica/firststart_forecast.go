@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+
+	"github.com/hashicorp/raft"
 )
 
 // ForecastPause returns a warning if the next start with these options will cause a grace period, and otherwise "". It
@@ -26,7 +28,13 @@ func ForecastPause(o Options) (string, error) {
 		return "", err
 	}
 
-	cause := r.causeOfPause()
+	cause, grace := r.causeOfPause(), o.Timers.gracePeriod(false)
+	alive := readAliveRecord(aliveIn(o.DataDir))
+	isInDoubt := r.note.HadState && r.note.Plan == nil && alive.afterStart(r.wallClock(), raft.Log{}, false).InDoubt
+	if cause == "" && isInDoubt {
+		cause = "the server did not stop cleanly, and its data may be outdated"
+		grace = graceAfterCrash(alive.longestLease(), grace)
+	}
 	if cause == "" {
 		return "", nil
 	}
@@ -37,7 +45,7 @@ func ForecastPause(o Options) (string, error) {
 	}
 	const warning = "expect a grace period at the next start%s: %s. " +
 		"No locks are granted for %.0f seconds, and running jobs can lose theirs"
-	return fmt.Sprintf(warning, condition, cause, o.Timers.gracePeriod(false).Seconds()), nil
+	return fmt.Sprintf(warning, condition, cause, grace.Seconds()), nil
 }
 
 // causeOfPause returns why this node can't serve at once, or "". It uses the same tests as a start.

@@ -23,6 +23,7 @@ type fsm struct {
 	learned  func(lock.Lineage) error // stores a new lineage; may be nil
 	batched  func(*lock.Machine)      // called after each batch, before its responses and without a lock; may be nil
 	hints    *hints
+	longest  *longestLease
 	progress *atomic.Uint64 // see Replica.progress
 	applied  atomic.Uint64  // index of the last entry that was applied; 0 before the first
 	lastStep atomic.Uint64  // index of the last applied entry for which movesCounter is true
@@ -41,7 +42,10 @@ type fsm struct {
 }
 
 func newFSM(o Observer, broken func(error), changed func()) *fsm {
-	return &fsm{observer: o, broken: broken, changed: changed, hints: new(hints), progress: new(atomic.Uint64), growth: newGrowth(), machine: lock.New()}
+	return &fsm{
+		observer: o, broken: broken, changed: changed, hints: new(hints), longest: new(longestLease),
+		progress: new(atomic.Uint64), growth: newGrowth(), machine: lock.New(),
+	}
 }
 
 // Apply applies one entry. It returns a *lock.Outcome, or an error if this node can't
@@ -142,6 +146,7 @@ func (f *fsm) apply(l *raft.Log) any {
 		f.broken(f.failed)
 		return f.failed
 	}
+	f.longest.observe(&f.entry, out)
 	if movesCounter(&f.entry) {
 		f.lastStep.Store(l.Index)
 	}
@@ -168,7 +173,8 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	if f.failed != nil {
 		return nil, f.failed
 	}
-	if f.machine.Restoring() {
+	// A snapshot would lack the staged parts, or the cause of the grace period.
+	if f.machine.Restoring() || f.machine.GraceCauses()&lock.AfterCrash != 0 {
 		return nil, raft.ErrNothingNewToSnapshot // raft tries again later
 	}
 	return snapshot{f.machine.Snapshot(), f.growth.snapshotTaken()}, nil

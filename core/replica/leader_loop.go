@@ -217,14 +217,24 @@ func (ri *raftInstance) begin(change uint64) error {
 	}
 	ri.transferring.Store(false)
 	ri.r.log.Info("this node is now the leader", "term", ri.raft.CurrentTerm(), "epoch", epoch)
-	if grace := ri.r.Status().GracePeriod; grace > 0 {
-		ri.r.log.Warn("grace period after a restore or recovery: no locks are granted yet", "remaining", grace.Round(time.Second))
-	}
+	ri.r.logGracePeriod()
 	if since := ri.r.Status().LostAt; !since.IsZero() {
 		ri.r.log.Error("the earlier job records, pauses and cooldowns are lost; \"ticketing status\" says how to restore them", "since", since)
 	}
 	ri.r.serve(epoch, self)
 	return nil
+}
+
+func (r *Replica) logGracePeriod() {
+	st := r.Status()
+	remaining := st.GracePeriod.Round(time.Second)
+	switch {
+	case st.AfterCrash:
+		r.log.Warn("grace period after a crash, because the data may be outdated: no locks are granted or renewed yet", "remaining", remaining,
+			"advice", "Wait. If the disks were not rolled back to a snapshot, you can end the wait: ticketing waive-grace-period no-lease-is-live")
+	case st.GracePeriod > 0:
+		r.log.Warn("grace period after a restore or recovery: no locks are granted yet", "remaining", remaining)
+	}
 }
 
 var errLeadershipChanged = fmt.Errorf("%w any more", ErrNotLeader)

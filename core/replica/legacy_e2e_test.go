@@ -28,10 +28,10 @@ func TestClustersOfReleasesReachOneState(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := &mesh{transports: make(map[string]*raft.InmemTransport)}
 				defer m.end(t)
-				m.start(t, members[1], members, below(dir))
-				m.start(t, members[2], members, below(dir))
+				m.start(t, members[1], members, rightAfterTheCrash(t, below(dir)))
+				m.start(t, members[2], members, rightAfterTheCrash(t, below(dir)))
 				leader := m.leader(t)
-				m.start(t, members[0], members, below(dir))
+				m.start(t, members[0], members, rightAfterTheCrash(t, below(dir)))
 				added := meshMember(fmt.Sprint("new", round)) // it receives the old entries from the leader
 				m.start(t, added, members, nil)
 				time.Sleep(3 * time.Second)

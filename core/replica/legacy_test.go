@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -51,6 +52,15 @@ func below(dir string) func(*Options) {
 // singleIn makes a node of a mesh a single server with a real data directory.
 func singleIn(dir string) func(*Options) {
 	return func(o *Options) { *o = Options{Single: true, DataDir: dir} }
+}
+
+// rightAfterTheCrash gives a node's recorded data a recent sign of life, because most recordings end with kill -9.
+func rightAfterTheCrash(t *testing.T, change func(*Options)) func(*Options) {
+	return func(o *Options) {
+		change(o)
+		record := aliveRecord{Format: aliveFormat, At: time.Now(), Term: math.MaxUint64}
+		noError(t, aliveIn(o.DataDir).Write(record.encode()))
+	}
 }
 
 // checkRecordedLocks checks that a node has exactly the locks in a list of released.Files, and these features.
@@ -316,7 +326,7 @@ func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
 	for _, rec := range released.Recordings[1:] { // the preview stored only clusters
 		t.Run(rec.Name, func(t *testing.T) {
 			dir := released.Files(t, rec.Name, "single", "single.held")
-			inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
+			inMesh(t, 1, rightAfterTheCrash(t, singleIn(filepath.Join(dir, "single"))), func(t *testing.T, m *mesh) {
 				checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"), featuresAt(rec.Level))
 				if level := string(contentOf(t, dir, "single", levelFile)); level != fmt.Sprintln(rec.Level) {
 					t.Errorf("got level %q after the upgrade, want %d", level, rec.Level)
@@ -324,6 +334,18 @@ func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSingleServerOfAReleaseKeepsItsLocksLongAfterItsCrash(t *testing.T) {
+	rec := released.Recordings[len(released.Recordings)-1]
+	dir := released.Files(t, rec.Name, "single", "single.held")
+	inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
+		if st := m.leader(t).Status(); !st.AfterCrash || st.GracePeriod < GracePeriod-time.Minute {
+			t.Errorf("got status %+v", st)
+		}
+		want := slices.DeleteFunc(featuresAt(rec.Level), func(line string) bool { return line == "claimed: has the claim" })
+		checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"), want)
+	})
 }
 
 func TestBackupsOfReleasesRestore(t *testing.T) {

@@ -60,7 +60,7 @@ func healthOf(a answer, minApplied uint64) Health {
 		return Diverged
 	case a.status.Role == Stopped || a.status.Role == Removed:
 		return OutOfService
-	case a.status.Tail != TailIntact:
+	case a.status.Tail != TailIntact, a.status.InDoubt:
 		return Behind
 	case a.status.Draining:
 		return Draining
@@ -183,6 +183,7 @@ func (r *Replica) updatePeer(a answer, minApplied uint64) (wasReachable bool) {
 	now := time.Now()
 	if s.err = a.err; a.err == nil {
 		s.status, s.at = a.status, now
+		r.alive.longest.raise(a.status.LongestLease) // this node may have skipped entries with a snapshot
 	}
 	health := healthOf(a, minApplied)
 	if s.differs && s.status.State != nil {

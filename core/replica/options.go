@@ -70,6 +70,8 @@ type Options struct {
 	Stores func() (*Stores, error)
 	// Notes stores the node's note; nil for a file in DataDir.
 	Notes Notes
+	// Alive stores the node's signs of life; nil for a file in DataDir. With Stores, nil means that it keeps none.
+	Alive Notes
 	// Ask requests the Status of another node. It must return when ctx ends.
 	Ask func(ctx context.Context, m Member) (Status, error)
 	// Fatal is called when the node can't continue: the process should exit. It must not

@@ -46,6 +46,7 @@ type raftInstance struct {
 	fsm        *fsm
 	leadership leadership
 	ballots    ballots
+	electors   electors
 	pace       pace
 	replies    replies       // of the proposing loop
 	polling    bool          // the proposing loop has taken over Options.Poller; only that loop uses it
@@ -59,6 +60,7 @@ type raftInstance struct {
 	configuring sync.Mutex // held while raft's configuration changes
 
 	reachedFailed time.Time // when recordReached last failed; zero after a success
+	judgedTerm    uint64    // the last term whose election needs no further grace period; of the leading loop
 
 	awaitedReturn atomic.Pointer[string] // the last result of firstAbsentNode, for Status
 	// absentFounder says which member the first epoch is waiting for, or is nil.
@@ -67,6 +69,7 @@ type raftInstance struct {
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
 	leaving         atomic.Bool   // the node is about to stop, and starts no more elections
+	abstains        atomic.Bool   // its data is in doubt, and it leaves the election to the others
 	progress        atomic.Bool   // see progressed
 	enqueueTimeouts atomic.Int32  // in a row
 	failing         sync.Once
@@ -126,6 +129,8 @@ func (r *Replica) runInstance() error {
 	ri.wg.Go(ri.followMove)
 	ri.wg.Go(ri.watchSilence)
 	ri.wg.Go(ri.watchTail)
+	ri.wg.Go(ri.watchDoubt)
+	ri.wg.Go(ri.keepAlive)
 	ri.wg.Go(ri.boundLog)
 	unobserve := ri.observe()
 	r.leaderNews.announce() // raft may have found a leader already
@@ -139,6 +144,7 @@ func (r *Replica) runInstance() error {
 	isCleanStop := err == nil && errors.Is(ri.err, errStopped)
 	if isCleanStop {
 		r.outrankCopies()
+		r.recordCleanStop()
 	}
 	return errors.Join(ri.err, err)
 }
@@ -154,6 +160,10 @@ func (ri *raftInstance) open() error {
 		return err
 	}
 	ri.stores = stores
+	if err := r.judgeAge(stores); err != nil {
+		return err
+	}
+	ri.abstains.Store(r.alive.isInDoubt())
 	if err := stores.convertLegacy(); err != nil {
 		return err
 	}
@@ -188,7 +198,7 @@ func (ri *raftInstance) open() error {
 	}
 	ri.fsm = newFSM(r.opts.Observer, ri.fail, ri.leadership.poke)
 	ri.fsm.hints, ri.fsm.progress, ri.fsm.learned = &r.hints, &r.progress, r.learnLineage
-	ri.fsm.batched = ri.recordReached
+	ri.fsm.batched, ri.fsm.longest = ri.recordReached, &r.alive.longest
 	notify := make(chan bool)
 	cfg := r.raftConfig()
 	cfg.NotifyCh = notify
@@ -236,9 +246,9 @@ func (ri *raftInstance) openTransport(guard Guard) (Transport, error) {
 	return newTransport(ri.r.opts.Link, ri.r.opts.Self.Raft, guard, ri.r.Identity, newRaftLogger(ri.r.log)), nil
 }
 
-// MayVote implements Guard: a node without a configuration or an intact tail may not vote.
+// MayVote implements Guard: a node without a configuration or an intact tail may not vote, nor may one that abstains.
 func (ri *raftInstance) MayVote() bool {
-	return len(ri.servers()) > 0 && ri.r.tail() == TailIntact
+	return len(ri.servers()) > 0 && ri.r.tail() == TailIntact && !ri.abstains.Load()
 }
 
 // servers returns the members in raft's newest configuration.

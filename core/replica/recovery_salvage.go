@@ -125,6 +125,9 @@ func (r *Replica) rebuild(m *lock.Machine, remains store.Remains, aside string, 
 	if err := store.Rebuild(r.storeOptions(func(error) {}), aside, m.Snapshot(), raft.Configuration{Servers: singleServers()}, next); err != nil {
 		return err
 	}
+	if err := forgetCrash(r.opts.DataDir); err != nil {
+		return err
+	}
 	return r.updateNote(func(n *note) {
 		n.Salvaging = false
 		if level.Level >= lock.IdentityLevel {

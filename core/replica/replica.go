@@ -32,6 +32,7 @@ type Replica struct {
 	tokenClock tokenClock
 	process    uint64 // see Status.Process
 	age        originAge
+	alive      liveness
 
 	leasesEnded atomic.Bool // no lease of an earlier life is live; see firststart_earlierlife.go
 	restoring   atomic.Bool // a valid backup waits for the first start; see firststart_founding.go
@@ -147,6 +148,9 @@ func (r *Replica) openDataDir() error {
 	r.lock = file
 	if r.opts.Notes == nil {
 		r.opts.Notes = placedNotes{noteInDir{filepath.Join(dir, noteFile)}, &r.place}
+	}
+	if r.opts.Alive == nil {
+		r.opts.Alive = placedNotes{aliveIn(dir), &r.place}
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ type mistake string
 
 const (
 	noSign        mistake = "It starts on an empty directory, and finds"
-	copyOfLastRun mistake = "A node crashes, and you roll its data back to a copy that was made since its last start."
+	copyOfLastRun mistake = "A node crashes, and you roll its data back to a copy that was made since its last start"
 	noMarker      mistake = "Older data comes back, and `has-served` is missing or damaged, or was emptied or rolled back"
 )
 

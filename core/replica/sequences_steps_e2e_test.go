@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -101,6 +102,16 @@ var adminSteps = []adminStep{
 			h.disks, h.mistake = h.liveCopy, noMarker
 		}
 	}},
+	{name: "roll back to old data", change: func(h *host) {
+		if h.liveCopy.data != nil {
+			h.returnTo(h.liveCopy.data.aged())
+		}
+	}},
+	{name: "roll back to an old host", change: func(h *host) {
+		if h.liveCopy.data != nil {
+			h.disks = disks{h.liveCopy.data.aged(), h.liveCopy.marker}
+		}
+	}},
 	{name: "reinstall", change: func(h *host) {
 		h.unmounted, h.disks, h.wasReinstalled = h.data, disks{}, true
 	}},
@@ -194,6 +205,16 @@ func (v volume) lastSegment() (last string) {
 		}
 	}
 	return last
+}
+
+// aged returns the copy as it would be if it had been made the night before, and the server had been idle since.
+func (v volume) aged() volume {
+	record := decodeAliveRecord(v[aliveFile])
+	record.At = record.At.Add(-12 * time.Hour)
+	record.Term = math.MaxUint64 // or the log's recent entries would look like those of a later run
+	v = maps.Clone(v)
+	v[aliveFile] = record.encode()
+	return v
 }
 
 func (v volume) without(isLost func(name string) bool) volume {

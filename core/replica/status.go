@@ -60,7 +60,7 @@ type Status struct {
 	Next        uint64        `json:"next_token"`
 	Epoch       uint64        `json:"epoch"`
 	Time        time.Duration `json:"time_ns"`         // replicated
-	GracePeriod time.Duration `json:"grace_period_ns"` // remaining time without grants after a restore
+	GracePeriod time.Duration `json:"grace_period_ns"` // remaining time without grants
 	Level       uint32        `json:"level"`           // the cluster's feature level
 	Supports    uint32        `json:"supports_level"`  // this program's
 
@@ -119,6 +119,11 @@ type Status struct {
 	// SlowVote means that it is storing a term or a vote on a slow disk. Versions before 0.8.0 don't send it.
 	SlowVote bool `json:"slow_vote,omitempty"`
 
+	// For data that may be outdated. Versions before 0.11.0 send none of them.
+	InDoubt      bool          `json:"in_doubt,omitempty"`         // its own data may be outdated
+	LongestLease time.Duration `json:"longest_lease_ns,omitempty"` // that it knows of
+	AfterCrash   bool          `json:"after_crash,omitempty"`      // such data is the only cause of GracePeriod
+
 	Facts      *facts.Facts `json:"facts,omitempty"`       // set by core/node
 	LostGrants *LostGrants  `json:"lost_grants,omitempty"` // set by core/node
 
@@ -151,6 +156,7 @@ func (r *Replica) Status() Status {
 	st.Skipped = r.hints.granted.value.Load()
 	st.Reached = r.hints.granted.reached.Load()
 	st.AppointedTerm, st.SlowDiskHandOver = r.slowDisk.appointed.Load(), r.slowDisk.handedOver.Load()
+	st.InDoubt, st.LongestLease = r.alive.isInDoubt(), r.alive.longest.get()
 	st.Strangers = r.ownStrangers()
 	st.Displacement = r.Displacement()
 	if f := r.fsm.Load(); f != nil {
@@ -161,6 +167,7 @@ func (r *Replica) Status() Status {
 		st.LostAt = st.Founding.lostAt(m)
 		if until, ok := m.GraceUntil(); ok {
 			st.GracePeriod = until - m.Now()
+			st.AfterCrash = m.GraceCauses() == lock.AfterCrash
 		}
 	})
 	if ri == nil {

@@ -153,7 +153,7 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 		a.Ext = supersededFields
 		return
 	case Busy:
-		a.Ext = &wire.Fields{Code: why.String()}
+		a.Ext = s.table.busyFields(why)
 		if w.claimed() {
 			a.Ext.Stamp = s.claims.stampOf(w.stamp)
 		}

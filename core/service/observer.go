@@ -155,7 +155,7 @@ const (
 	RefusedWaiters                        // GateWaiters is closed
 	RefusedKeyWaiters                     // Limits.WaitersPerKey is reached
 	RefusedDraining                       // the node is draining or stopped serving
-	RefusedGracePeriod                    // the grace period after a restore is not over
+	RefusedGracePeriod                    // the grace period is not over
 	RefusedNotProposed                    // raft did not accept the entry
 	RefusedDropped                        // an operator removed the waiter
 	RefusedCrowded                        // the waiter would occupy one of the last connections

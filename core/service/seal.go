@@ -71,6 +71,7 @@ func (s *Service) seal() {
 	s.sealSilentRuns() // after the reports, so that a result that has arrived counts
 	s.sealTokenRequests()
 	s.sealGrants()
+	s.table.voidRenewals(&s.flight.entry)
 }
 
 // sealTokenRequests adds the releases and renewals to the entry, as many as fit.

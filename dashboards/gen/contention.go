@@ -79,7 +79,7 @@ func rejections() *dashboard.Panel {
 		caption{"key_limit", "one key's queue is full (key_limit)", warning},
 		caption{"crowded", "too many connections (crowded)", "dark-orange"},
 		caption{"not_proposed", "the cluster didn't accept the write (not_proposed)", "dark-purple"},
-		caption{"grace_period", "grace period after a restore", "light-blue"},
+		caption{"grace_period", "grace period", "light-blue"},
 		caption{"draining", "the node is stopping", quiet},
 		caption{"dropped", "an admin removed the waiter", "light-purple"},
 		caption{"denied", "access denied", "purple"},

@@ -32,7 +32,13 @@ func (s *Server) healthOfNodes() Health {
 			return h // the message names the members that are missing
 		}
 	}
-	if s.State.GracePeriod > 0 {
+	if s.State.AfterCrash {
+		h.add(StateUnavailable, causeGracePeriod, explain.PowerCut,
+			"Wait. If the disks were rolled back to a snapshot, clients may still hold locks that the data lacks. "+
+				"If they weren't, you can end the wait: ticketing waive-grace-period "+Waiver,
+			"grace period after a crash, because the data may be outdated: no locks are granted or renewed for %s",
+			s.State.GracePeriod.Round(time.Second))
+	} else if s.State.GracePeriod > 0 {
 		h.add(StateUnavailable, causeGracePeriod, explain.GracePeriod,
 			"Wait. Earlier holders may still be working, so acquires fail as busy until then.",
 			"grace period after a restore or recovery: no locks are granted for %s", s.State.GracePeriod.Round(time.Second))

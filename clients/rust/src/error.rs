@@ -226,12 +226,13 @@ impl Error {
         Self::new(kind, why).because(ErrorKind::DataLost)
     }
 
-    /// A `B` with this code.
-    pub(crate) fn busy(code: &str) -> Self {
+    /// A `B` with this code and message.
+    pub(crate) fn busy(code: &str, message: &str) -> Self {
         match code {
             "" => Self::new(ErrorKind::Busy, "try again later"),
             "crowded" => Self { crowded: true, ..Self::new(ErrorKind::Busy, CROWDED) },
-            _ => Self::new(ErrorKind::Busy, format!("reason {code:?}; try again later")),
+            _ if message.is_empty() => Self::new(ErrorKind::Busy, format!("reason {code:?}; try again later")),
+            _ => Self::new(ErrorKind::Busy, format!("reason {code:?}: {message:?}")),
         }
     }
 

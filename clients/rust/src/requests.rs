@@ -503,7 +503,7 @@ impl State {
                 Some(pause) => Error::paused(sent.timer.elapsed(), pause),
                 None => Error::held(sent.timer.elapsed(), Duration::from_millis(fields.cooldown)),
             }),
-            b'B' => Err(Error::busy(fields.code)),
+            b'B' => Err(Error::busy(fields.code, fields.message)),
             b'D' => Err(Error::new(ErrorKind::Done, "")),
             _ => Err(failure(&fields)),
         };
@@ -518,7 +518,7 @@ impl State {
         let (call, fields) = call.zip(reply.extended).ok_or_else(|| unexpected(reply))?;
         let outcome = match reply.op {
             b'O' => Holders::from_reply(&fields).ok_or_else(|| unexpected(reply)),
-            b'B' => Err(Error::busy(fields.code)),
+            b'B' => Err(Error::busy(fields.code, fields.message)),
             _ => Err(failure(&fields)),
         };
         events.push(Event::Answer(Answer::Observed(call, outcome)));

@@ -292,7 +292,9 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 		if a.Ext.Code == service.RefusedDraining.String() || a.Ext.Code == service.RefusedNotProposed.String() {
 			return draining
 		}
-		return busy(a.Ext.Code)
+		p := busy(a.Ext.Code)
+		p.Message = cmp.Or(a.Ext.Message, p.Message)
+		return p
 	case service.Failed:
 		if a.Ext.Code == wire.CodeSuperseded {
 			return superseded

@@ -37,6 +37,7 @@ const (
 	Notifications = "notifications"
 	OutOfService  = "out-of-service"
 	Overlap       = "overlap"
+	PowerCut      = "power-cut"
 	Problems      = "problems"
 	Queue         = "queue"
 	Quorum        = "quorum"
@@ -88,6 +89,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Notifications, cures + "#i-got-no-notification"},
 	{OutOfService, cures + "#out-of-service"},
 	{Overlap, "docs/observe/console.md#check-whether-work-overlapped"},
+	{PowerCut, cures + "#after-a-power-cut"},
 	{Problems, cures},
 	{Queue, cures + "#why-did-this-job-wait"},
 	{Quorum, runbook + "#ticketingquorumatrisk"},

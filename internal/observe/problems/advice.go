@@ -15,7 +15,7 @@ var rejectionTexts = map[string]string{
 	service.RefusedWaiters.String():     "the server had too many waiters",
 	service.RefusedKeyWaiters.String():  "a key had too many waiters",
 	service.RefusedCrowded.String():     "too few connections were free",
-	service.RefusedGracePeriod.String(): "the grace period after a restore wasn't over",
+	service.RefusedGracePeriod.String(): "the grace period after a restore or a crash wasn't over",
 	service.RefusedDenied.String():      "the namespace doesn't allow the client token",
 	service.RefusedLockQuota.String():   "the namespace's lock quota was reached",
 	service.RefusedWaiterQuota.String(): "the namespace's waiter quota was reached",

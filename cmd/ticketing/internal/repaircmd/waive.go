@@ -12,7 +12,7 @@ import (
 func newWaive(p *cli.Program) *cobra.Command {
 	return admincli.ChangeCommand(p, &cobra.Command{
 		Use:   "waive-grace-period " + waiver,
-		Short: "Skip the wait after a start with empty data directories",
+		Short: "Skip the wait after a crash, or a start without data",
 		Args:  cli.ExactArgs(waiver),
 	}, admincli.Change{
 		Action: "waive-grace-period",
@@ -22,6 +22,6 @@ func newWaive(p *cli.Program) *cobra.Command {
 			}
 			return admincli.Fields{"confirm": waiver}, nil
 		},
-		Done: "grace period waived: the server goes on without its earlier locks and records",
+		Done: "grace period waived: the server goes on with the locks and records that it has",
 	})
 }

@@ -66,7 +66,9 @@ type Store struct {
 	Log       *Log
 	Stable    Stable
 	Snapshots *Snapshots
-	mark      *markFile
+	// LeftOpen means that the last process did not close the store, or that this is a copy of an open one.
+	LeftOpen bool
+	mark     *markFile
 }
 
 // Open verifies and opens the log and the snapshots, or creates them. It repairs what a crash can leave
@@ -101,12 +103,13 @@ func open(o Options, rebuilding bool) (_ *Store, err error) {
 	if err := o.Place.remember(o.Dir); err != nil {
 		return nil, err
 	}
+	found := mark.get()
 	meta, err := openMetadata(LogDir(o.Dir), mark, len(snapshots) > 0 && !rebuilding)
 	if err != nil {
 		return nil, err
 	}
 	meta.place = o.Place
-	s := &Store{mark: mark}
+	s := &Store{mark: mark, LeftOpen: found.Format != 0 && !found.Closed}
 	files := logFiles{Options: o, dir: LogDir(o.Dir), vfs: segmentFiles{fs.New()}, meta: meta, mark: mark, marked: meta.marked}
 	if len(snapshots) > 0 {
 		files.snapshot = snapshots[0].Index

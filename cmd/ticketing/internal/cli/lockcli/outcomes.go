@@ -37,8 +37,8 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "No server is reachable. The lock was not released; it is free when its lease expires.", Todo: unreachableTodo}},
 	{client.ErrBusy, "busy", exitcode.Busy, exitcode.RunUnavailable,
 		cli.Advice{
-			Means: "The server has reached a limit, is shutting down, or is in its grace period after a restore. Nothing was acquired.",
-			Todo:  `Try again in a few seconds. "ticketing status" names the limit.`,
+			Means: "The server has reached a limit, is shutting down, or is in its grace period after a restore or a crash. Nothing was acquired.",
+			Todo:  `Try again in a few seconds. "ticketing status" says why.`,
 		},
 		cli.Advice{Means: "The server has reached a limit or is shutting down. Nothing was released.", Todo: "Try again in a few seconds."}},
 	{client.ErrClientCapacity, "client_capacity", exitcode.Error, exitcode.RunError,
