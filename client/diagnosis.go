@@ -89,8 +89,9 @@ func (c *call) addDiagnosis(x *wire.Fields) {
 	}
 }
 
-// releaseLost tells the server, once, that the work under a lost lock has ended.
-func (b *Broker) releaseLost(t *Ticket) {
+// releaseLost tells the server, once, that the work under a lost lock has ended. It drops the options, unless
+// they report remote work: the server still has the lock while an admin's release waits, and can bar a takeover.
+func (b *Broker) releaseLost(t *Ticket, options ReleaseOptions) {
 	if !t.owesRelease || b.closed {
 		return
 	}
@@ -102,7 +103,11 @@ func (b *Broker) releaseLost(t *Ticket) {
 		return
 	}
 	c.token, c.isLate = t.token, true
-	c.setRelease(t, ReleaseOptions{}, t.trace)
+	leavesRemoteWork := options.Outcome != Succeeded && options.Code&wire.ExitRemoteWork != 0
+	if !leavesRemoteWork {
+		options = ReleaseOptions{}
+	}
+	c.setRelease(t, options, t.trace)
 	if b.closing {
 		b.hurry(c)
 	}

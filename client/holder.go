@@ -380,7 +380,7 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 			t.endWork(h.b.clock.mono())
 		}
 		if !t.awaitsRelease() {
-			h.b.releaseLost(t)
+			h.b.releaseLost(t, ReleaseOptions{})
 			continue
 		}
 		if t.setReleaseOptions(with); away && !closing {
@@ -412,7 +412,7 @@ func (h *holder) release(caller, ctx context.Context, locks []*Ticket, with Rele
 func (h *holder) releaseOne(caller, ctx context.Context, t *Ticket, with ReleaseOptions) error {
 	if !t.awaitsRelease() {
 		h.b.mu.Lock()
-		h.b.releaseLost(t) // a renewal's answer may have arrived just now
+		h.b.releaseLost(t, ReleaseOptions{}) // a renewal's answer may have arrived just now
 		h.b.unlock()
 		if h.mustRecord(with) && (t.releaseOptions().Outcome == 0 || t.currentState() != ticketReleased) {
 			return h.unconfirmed(with, "the ticket ended without a confirmed outcome")

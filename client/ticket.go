@@ -351,7 +351,7 @@ func (r *ticketRelease) attempt(ctx context.Context) error {
 		return nil
 	case ticketNotCurrent:
 		t.b.mu.Lock()
-		t.b.releaseLost(t)
+		t.b.releaseLost(t, options)
 		t.b.unlock()
 		f := notCurrent(t.dataLost.Load(), t.mayBeReleased.Load())
 		return &callError{op: "release", key: t.key, fault: *f}

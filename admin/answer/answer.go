@@ -46,7 +46,7 @@ type Problem struct {
 	Hint    string `json:"hint"`
 	Leader  *Peer  `json:"leader,omitempty"` // with Elsewhere: the leader to ask instead
 
-	// Effect and Remedy are the two parts of a Hint that begins by saying that nothing was done. See WithHint.
+	// Effect and Remedy are the two parts of a Hint that begins by saying what was done, if anything. See WithHint.
 	Effect string `json:"effect,omitempty"`
 	Remedy string `json:"remedy,omitempty"`
 	// UnknownRoute is set with NotFound if the server lacks the route, and not the thing that the request names.

@@ -3849,7 +3849,7 @@ components:
           description: "what to do about it"
         effect:
           type: string
-          description: "if `hint` begins by saying that nothing was done, that first sentence"
+          description: "if `hint` begins by saying what was done, if anything, that first sentence"
         remedy:
           type: string
           description: "the rest of `hint`, if `effect` is present"

@@ -146,11 +146,11 @@ func (a *API) evictEach(grants []selectedLock) (held []<-chan struct{}, left tim
 }
 
 func stillHeld(left time.Duration) *answer.Problem {
-	return &answer.Problem{
+	seconds := math.Ceil(left.Seconds())
+	return answer.Problem{
 		Status: http.StatusConflict, Code: answer.StillHeld, Left: max(1, left.Milliseconds()),
-		Message: fmt.Sprintf("the lock can't be renewed, but its holder may use it for another %.0fs", math.Ceil(left.Seconds())),
-		Hint:    "Repeat the request to wait until the lock is free.",
-	}
+		Message: fmt.Sprintf("the lock can't be renewed, but its holder may use it for another %.0fs", seconds),
+	}.WithHint("The release has begun.", "Repeat the request to wait until the lock is free.")
 }
 
 // staleToken says what has become of a key whose grant has already ended.

@@ -166,7 +166,7 @@ func (r *forcedRelease) askOnce(ctx context.Context, into any) error {
 	}
 	return cli.NewFault(exitcode.Refused, errors.New("the leader's version is too old to wait for a lock's holder"),
 		answer.NothingReleased,
-		"Finish the upgrade first. Or stop the holder yourself, and repeat the command with --now, and with --node set to the leader.")
+		"Finish the upgrade first. Or stop the holder yourself, and send the command to the leader itself with --now.")
 }
 
 func leaderCannotWait(err error) bool {

@@ -129,6 +129,16 @@ func TestNoHostTakesOverWorkBehindSSH(t *testing.T) {
 	}
 }
 
+func TestNoHostTakesOverFromSSHAfterAnAdminsRelease(t *testing.T) {
+	t.Parallel()
+	c := clitest.StartCluster(t, 1, 0)
+	first := startRun(t, c, weekly("k", "--", fakeSSH(t), "-c", "echo token=$TICKETING_FENCE; exec sleep 100")...)
+	token := fmt.Sprint(first.announced("token"))
+	waiter := startRun(t, c, weekly("k", "--", "echo", "repeated")...)
+	c.MustOperate(c.Serving(), "locks", "release", "k", "--token", token)
+	wantNoTakeover(t, waiter.result(), "may still be running")
+}
+
 func TestAStandbyTakesOverFromSSHButStopSaysThatTheWorkMayGoOn(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
