@@ -48,6 +48,8 @@ def call_of(keys, *words):
     given = dict(word.split("=", 1) for word in words)
     options = {name: int(given[word]) for word, name in NUMBERS.items() if word in given}
     options |= {name: True for name in ("shared", "job", "again", "stoppable") if name in given}
+    if "every-call" in given:
+        options["every_call"] = True
     if given.get("period") == "604800":
         options["once_per"] = "week"
     if "schedule" in given:

@@ -37,7 +37,7 @@ def await_exit():
         time.sleep(0.01)
     print("exiting")
 
-job = locks.hold(key).for_scheduler(work)
+job = locks.hold(key, every_call=True).for_scheduler(work)
 {}
 sys.stdin.read()
 """
@@ -77,7 +77,7 @@ def short_polls(monkeypatch):
     [
         ("pool.submit(job); pool.submit(job)", 2),
         ("threading.Thread(target=job).start()", 1),
-        ("pool.submit(asyncio.run, locks.hold(key).for_scheduler(work_async)())", 1),
+        ("pool.submit(asyncio.run, locks.hold(key, every_call=True).for_scheduler(work_async)())", 1),
     ],
 )
 def test_a_waiting_job_is_skipped_at_the_exit(proxy, key, other, code, calls):
@@ -109,7 +109,7 @@ def test_a_waiting_job_does_not_start_after_the_exit_has_begun(proxy, locks, key
 @pytest.mark.parametrize(
     "code",
     [
-        "pool.submit(locks.hold(key).for_scheduler(lambda: (await_exit(), work())))",
+        "pool.submit(locks.hold(key, every_call=True).for_scheduler(lambda: (await_exit(), work())))",
         "pool.submit(await_exit); pool.submit(job)",
     ],
 )

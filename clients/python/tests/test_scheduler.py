@@ -4,14 +4,51 @@ import json
 from datetime import datetime, timedelta, timezone
 
 import pytest
-from conftest import ROOT, fails
+from conftest import ROOT, eventually, fails, refuse
 
-from ticketing_locks._next_tick import shortest_gap
+from ticketing_locks import Unconfirmed, _claim, _tenure
+from ticketing_locks._gap import shortest_gap
 
 
 def test_the_shortest_gaps_are_those_of_the_server():
     cases = json.loads((ROOT / "internal/calendar/schedule/testdata/shortest_gaps.json").read_text())
     assert [shortest_gap(case["schedule"]) for case in cases] == [case["minutes"] for case in cases]
+
+
+def test_the_default_leases_are_those_of_the_other_libraries(locks):
+    for case in json.loads((ROOT / "clients/testdata/default-leases.json").read_text()):
+        period = "week" if case.get("period") == 604800 else case.get("period")
+        tenure = locks.hold("k", schedule=case.get("schedule"), once_per=period)._prepare()
+        assert tenure.lease.length == case["lease"], case
+        assert tenure.lease.renewal_interval() < 5
+
+
+@pytest.mark.parametrize("options", [{"once_per": "week"}, {"cooldown": 3600}])
+def test_a_success_is_reported_for_longer_than_other_releases(proxy, key, monkeypatch, options):
+    monkeypatch.setattr(_claim, "RELEASE_RETRIES", 0)
+    monkeypatch.setattr(_tenure, "REPORT_WAIT", 0.05)
+    monkeypatch.setattr(_tenure, "RELEASE_WAIT", 0.05)
+    proxy.always["release"] = refuse(503, "busy")
+    pytest.raises(Unconfirmed, proxy.locks.hold(key, **options)(list))
+    eventually(lambda: len(proxy.sent("release")) > 2)
+    del proxy.always["release"]
+    eventually(lambda: not proxy.locks.holders(key))
+    assert proxy.locks.hold(key, wait=0, **options).or_skip(pytest.fail)() is None
+
+
+def test_a_late_report_does_not_prolong_its_cooldown(proxy, key, monkeypatch):
+    def take_ten_minutes(send):
+        clock = _claim.now
+        monkeypatch.setattr(_claim, "now", lambda: clock() + 630)
+        return refuse(503, "busy")(send)
+
+    def refuse_first(send):
+        proxy.once["release"] = take_ten_minutes
+        return refuse(503, "busy")(send)
+
+    proxy.once["release"] = refuse_first
+    proxy.locks.hold(key, cooldown=3600)(list)()
+    assert [body["cooldown"] for body in proxy.sent("release")] == ["3600000ms", "3600000ms", "3000000ms"]
 
 
 def test_tasks_for_two_periods_both_run_in_one(locks, key):

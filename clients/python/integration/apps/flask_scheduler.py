@@ -14,7 +14,7 @@ app = Flask(__name__)
 locks = Locks()
 
 
-@locks.hold(KEY, job=True).for_scheduler
+@locks.hold(KEY, job=True, every_call=True).for_scheduler
 def report():
     provider.call(KEY)
 

@@ -41,6 +41,7 @@ HANDLE_TRY_TIMEOUT = 3  # the same for a handle
 LATE_TURN = 2.3  # how long after its wait a call can still get its turn; the rest of the grace is for the answer
 CALLBACK_WAIT = 1  # how long a release waits for the callbacks of on_end
 RELEASE_RETRIES = 300  # in the background, because leases don't expire while no node serves
+MAX_REPORT = 7 * DAY  # a success is repeated for longer, while it can keep other hosts from repeating the run
 MIN_IDLE = 0.1  # a release that is this late says when the work ended
 OWN_CANCEL = 1  # how long a claim's own thread repeats its cancel, before that joins the client's backlog
 GRACE_PAUSE = 0.1  # between two rounds of attempts after the wait
@@ -640,10 +641,17 @@ class Claim(Driver):
 
     def _release(self, grant: Grant) -> Answer:
         fields = self._release_fields(grant)
-        answer = self._deliver("release", fields, now() + RELEASE_RETRIES, self._releasing)
+        answer = self._deliver("release", fields, now() + self._release_time(grant), self._releasing)
         if answer.code == "invalid" and fields.get("outcome") == "interrupted":  # unknown to servers of 0.2.0
             answer = self._deliver("release", fields | {"outcome": "signalled"}, now() + RELEASE_RETRIES)
         return answer
+
+    def _release_time(self, grant: Grant) -> float:
+        """Return how long a release is repeated: a success until its period and its cooldown are over."""
+        if self._lease.lost_key or not self._lease.ending.succeeded:
+            return RELEASE_RETRIES
+        period_left = (grant.period_end - datetime.now(timezone.utc)).total_seconds() if grant.period_end else 0
+        return min(max(RELEASE_RETRIES, period_left, self._options.cooldown), MAX_REPORT)
 
     def _cancel(self) -> None:
         """Cancel the claim. If no server answers soon, leave that to the client's backlog."""
@@ -659,7 +667,7 @@ class Claim(Driver):
         self._transport.backlog().deliver(go_on)
 
     def _deliver(self, op: str, fields: dict[str, Any], deadline: float, posted: Request | None = None) -> Answer:
-        unanswered = False
+        began, unanswered = now(), False
         with posted or self._final_request(op) as request:
             while True:
                 if self._lease.inherited():  # under gevent, this thread survives a fork
@@ -675,6 +683,8 @@ class Claim(Driver):
                 unanswered |= answer.code == "unknown" and not request.was_held_back
                 self._lease.obstacle = answer.message
                 time.sleep(request.pause(1))
+                if "cooldown" in fields:
+                    fields["cooldown"] = millis(_rest_of(self._options.cooldown, now() - began))
         if op == "release" and answer.code == "not_current" and not answer.body.get("lost"):
             return self._explain_not_current(answer, now() - first_sent, unanswered)
         return answer
@@ -688,6 +698,11 @@ class Claim(Driver):
         if known is not None and maybe_by_copy and not self._lease.loss():
             log.warning("lock %r: release not confirmed: the leader changed; the lock is free", self.key)
         return Answer("gone", answer.message)
+
+
+def _rest_of(cooldown: float, passed: float) -> float:
+    """The server counts a cooldown from its arrival. Only whole minutes are left out, so quick retries are alike."""
+    return max(0, cooldown - passed // 60 * 60)
 
 
 def _release_headers(lease: Lease, key: str) -> Headers:

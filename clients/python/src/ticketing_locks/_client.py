@@ -17,7 +17,7 @@ from ._handle import Handle, acquire_handle, acquire_handle_async
 from ._hold import Hold
 from ._input import File
 from ._observe import Holder, Observer, look
-from ._options import Options, calendar_fields, checked_options, handle_options, period_length
+from ._options import DEFAULT_LEASE, Options, calendar_fields, checked_options, handle_options, period_length
 from ._source import Source, find_source
 from ._tenure import Tenure
 from ._threads import settle
@@ -25,7 +25,6 @@ from ._trace import current_traceparent, trace_headers
 from ._transport import Transport
 from ._values import Duration, checked_key, checked_keys
 
-DEFAULT_LEASE = 15
 MAX_NAME = 128
 _SERVICE_NAME = re.compile(r"(?!unknown_service)[A-Za-z0-9][A-Za-z0-9._:/@ -]{0,63}")
 
@@ -113,7 +112,7 @@ class Locks:
         key: Keys | KeyFunction,
         *,
         wait: Duration | None = None,
-        lease: Duration = DEFAULT_LEASE,
+        lease: Duration | None = None,
         slots: int = 1,
         shared: bool = False,
         note: str = "",
@@ -131,12 +130,16 @@ class Locks:
         alert_after: int = 1,
         keep_output: bool = False,
         stoppable: bool | None = None,
+        every_call: bool = False,
     ) -> Hold:
         """Hold a lock during a `with` or `async with` block, or during each call of a decorated function.
 
         The block starts once the lock is acquired. The library renews the lock while the block runs, and releases it at
         the end. If the lock was lost in the meantime, the end of the block raises `LockLost`. Python can't interrupt a
         thread, so call `lock.check()` regularly in a long `with` block. A lost lock cancels an `async with` block.
+
+        If a timeout or a cancellation has ended the block's wait for `asyncio.to_thread`, the block ends at once, but
+        the lock stays held until that thread's function returns.
 
         All durations are seconds or `timedelta` objects.
 
@@ -149,7 +152,9 @@ class Locks:
                 an outage it keeps looking for a server for up to 30 seconds. In a request handler, use a short positive
                 wait instead.
             lease: How long the lock stays held if this process dies, from 1 to 250 seconds. The library renews the
-                lease, so it doesn't limit how long your work may take.
+                lease, so it doesn't limit how long your work may take. The default is 15 seconds. So that a job
+                survives a server's reboot, `schedule` and `once_per` raise it to a quarter of the job's interval, up to
+                120 seconds.
             slots: Makes the lock a semaphore that this many callers can hold at the same time.
             shared: Acquires a shared (read) lock. Any number of callers can hold it together, but not with an exclusive
                 holder.
@@ -183,6 +188,8 @@ class Locks:
                 when it checks its lock, and an `async with` block can't be stopped. With True, a stop also cancels an
                 `async with` block and ends a wait for an inner lock, so the block must wait for the threads and
                 processes that it has started. With False, the work can't be stopped.
+            every_call: Lets `for_scheduler` accept a job without `schedule`, `once_per`, `cooldown` and `minimum`. Each
+                call on each host then runs the job, one at a time.
 
         Raises:
             Held: The lock was still unavailable when `wait` ran out.
@@ -210,6 +217,7 @@ class Locks:
             alert_after,
             keep_output,
             stoppable,
+            every_call,
         )
         if not callable(keys):
             options.check_keys(keys)

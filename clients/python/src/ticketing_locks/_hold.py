@@ -7,11 +7,10 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable, Coroutine, Sequence
-from dataclasses import replace
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast, overload
 
-from . import _generators, _nesting
+from . import _abandoned, _generators, _nesting
 from ._calls import KeyFunction, check_complete, keys_of_call, with_arguments
 from ._errors import AlreadyDone, Error, Held, LockLost, Paused, Stopped
 from ._lock import Lock
@@ -76,12 +75,12 @@ class Hold:
         self._tenure = self._tenure_of(self._keys)
         return self._tenure
 
-    def _report(self, error: BaseException | None) -> None:
-        """Raise the result of the release, unless the block is interrupted or already knows of a loss."""
+    def _report(self, error: BaseException | None, check: Callable[[Exception | None], None]) -> None:
+        """Let `check` raise the hold's result, unless the block is interrupted or already knows of a loss."""
         if isinstance(error, LockLost) and not isinstance(error, Stopped):
             return
         if error is None or isinstance(error, Exception):
-            self._tenure.check_result(error)
+            check(error)
 
     def __enter__(self) -> Lock:
         tenure = self._prepare()
@@ -99,7 +98,7 @@ class Hold:
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         _nesting.leave(self._tenure, self._entry, error)
         self._tenure.finish(self._tenure.ending(error))
-        self._report(error)
+        self._report(error, self._tenure.check_result)
 
     if not TYPE_CHECKING:
         __exit__ = _WatchedExit(__exit__)
@@ -121,16 +120,23 @@ class Hold:
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         try:
             _nesting.leave(self._tenure, self._entry, error)
-            self._tenure.end_work(self._tenure.ending(error, self._stopper.told_to_stop()))
+            ending = self._tenure.ending(error, self._stopper.told_to_stop())
+            calls = _abandoned.running_calls(lambda context: _nesting.is_inside(context, self._tenure))
+            if calls:
+                self._tenure.finish_after(calls, ending)
+            else:
+                self._tenure.end_work(ending)
         except BaseException:  # from a signal handler; the lock would be renewed for ever
             self._tenure.end()
             raise
         error = self._stopper.close(error)
-        if isinstance(error, GeneratorExit):
+        if calls:
+            self._report(error, lambda error: self._tenure.check_work(ending, error))
+        elif isinstance(error, GeneratorExit):
             self._tenure.end()
-            return
-        await self._tenure.finish_async()
-        self._report(error)
+        else:
+            await self._tenure.finish_async()
+            self._report(error, self._tenure.check_result)
 
     def __call__(self, function: Callable[P, R]) -> Callable[P, R]:
         """Hold the lock during each call of a function or coroutine function."""
@@ -161,6 +167,10 @@ class Hold:
     def for_scheduler(self, function: Callable[P, Any]) -> Callable[P, Any]:
         """Decorate a job that a scheduler calls, so that an error never ends the schedule.
 
+        The hold must say what keeps other hosts from repeating a run: `schedule`, `once_per`, `cooldown` or `minimum`.
+        With only the last two, `wait` defaults to 0. To run the job in each call on each host, pass `every_call=True`
+        instead. Without one of these, this method raises ValueError.
+
         If the job is held, paused or already done, or if any other `Exception` occurs, the call logs that and returns
         None. It stops waiting for the lock just before the job's next scheduled time or period, and when the program
         exits. Work that has already started may finish, so allow for it in gunicorn's --graceful-timeout.
@@ -170,7 +180,7 @@ class Hold:
         thread waits for it, as `asyncio.run` does for threads, and RQ or a process pool for workers. Use an async job
         or a `wait` limit there.
         """
-        return self._decorate(function, replace(self._options, for_scheduler=True), Hold._logging)
+        return self._decorate(function, self._options.of_scheduler(), Hold._logging)
 
     # Each of these reports whether a decorated call returns None instead of raising an exception.
 
@@ -185,9 +195,10 @@ class Hold:
 
     def _logging(self, error: Exception) -> bool:
         key = cast(Sequence[str], self._keys)[0]
+        is_routine = isinstance(error, Held) and self._options.wait == 0
         if self._has_run():
             log.error("lock %r: the job ended with an error: %s", key, error, exc_info=error)
-        elif isinstance(error, Paused | AlreadyDone):  # the claim has warned of a pause, and of a doubtful skip
+        elif is_routine or isinstance(error, Paused | AlreadyDone):  # the claim has warned of a pause or a doubt
             log.info("skipped: %s", error)
         else:
             log.warning("lock %r: the job did not run: %s", key, error.message if isinstance(error, Error) else error)

@@ -61,8 +61,10 @@ class Lease:
 
     def __init__(self, length: float) -> None:
         self.length = length
+        self.pace = math.inf  # see Options
         self.is_handle = False  # the program has received a handle for it
         self.ended = False  # the work is over, or will never start
+        self.is_left = False  # the block has ended, but the lock stays held for a thread that it has left running
         self.ending = INTERRUPTED  # how the work ended
         self.obstacle = ""  # why the last request failed
         self.lost_key = ""
@@ -86,6 +88,11 @@ class Lease:
         self._mutex = threading.RLock()
         self.listeners: list[Callable[[], object]] = []
 
+    @property
+    def process(self) -> int:
+        """The ID of the process that has acquired the lock."""
+        return self._pid
+
     def inherited(self) -> bool:
         return self._pid != os.getpid()
 
@@ -106,7 +113,7 @@ class Lease:
         return (self._ends[key] if key else self._first_end) - now()
 
     def renewal_interval(self) -> float:
-        return min(self.length * (1 / 3 - MARGIN), MAX_INTERVAL)
+        return min(min(self.length, self.pace) * (1 / 3 - MARGIN), MAX_INTERVAL)
 
     def renewal_time(self, key: str) -> float:
         """Return when a key is due for its next renewal."""
@@ -178,12 +185,12 @@ class Lease:
     def known_end(self) -> str:
         """Return why the lock has ended, or "". A forked child knows only what happened before the fork."""
         loss = self._loss if self.inherited() else self.loss()
-        if loss or not self.ended:
+        if loss or not (self.ended or self.is_left):
             return loss
         return "its handle was released" if self.is_handle else "its block has ended"
 
     def must_stop(self) -> bool:
-        return self.over() or self.stop is not None
+        return self.over() or self.is_left or self.stop is not None
 
     def ask_to_stop(self, stop: Stop) -> bool:
         """Report whether this is the first request that reaches the work in time."""

@@ -91,7 +91,7 @@ class Lock:
     @property
     def ended(self) -> bool:
         """True if the lock is lost or released, or an admin has asked the work to stop. All work must then end."""
-        return bool(self.stopped) or self._lease.over()
+        return bool(self.stopped) or self._lease.must_stop()
 
     @property
     def lost(self) -> bool:
@@ -101,7 +101,7 @@ class Lock:
         stays false after a block that finishes normally.
         """
         broken_off = self._lease.ending.broken_off if self._lease.ended else bool(self.stopped)
-        return broken_off or bool(self._lease.loss())
+        return broken_off or self._lease.is_left or bool(self._lease.loss())
 
     def check(self) -> None:
         """Raise `LockLost` if the lock is lost or released, or its subclass `Stopped` if an admin has stopped the work.
@@ -111,7 +111,7 @@ class Lock:
         stop = self.stopped
         if stop and not self._lease.loss():
             raise stop_error(stop)
-        if self._lease.over():
+        if self._lease.over() or self._lease.is_left:
             raise LockLost(self._lease.lost_key or self.key, f"lost: {self._lease.loss() or self._lease.known_end()}")
 
     def sleep(self, duration: Duration) -> None:
@@ -172,6 +172,6 @@ class Lock:
             raise ValueError(f"invalid exit {exit!r}: use a whole number from 0 to {MAX_EXIT}")
         if not self._work.is_job:
             raise ValueError("only a job has an outcome: pass job=True to hold")
-        if self._lease.ended:
+        if self._lease.ended or self._lease.is_left:
             raise RuntimeError("the outcome is already reported: call report inside the block")
         self._work.reported = Ending(outcome, exit)

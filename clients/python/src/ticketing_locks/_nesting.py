@@ -4,7 +4,7 @@ import asyncio
 import re
 import threading
 import weakref
-from contextvars import ContextVar, Token
+from contextvars import Context, ContextVar, Token
 
 from ._errors import Nested
 from ._input import variable
@@ -41,6 +41,11 @@ def current_lock() -> Lock:
         "this thread or task holds no lock; a new thread, or the endpoint of a def dependency, doesn't inherit one: "
         "pass the Lock to it"
     )
+
+
+def is_inside(context: Context, tenure: Tenure) -> bool:
+    """Report whether a context was copied in a hold's block."""
+    return tenure in context.get(_entered, ())
 
 
 def enter(tenure: Tenure) -> Entry:

@@ -7,9 +7,15 @@ from datetime import datetime, timezone
 from functools import lru_cache
 from typing import Any
 
+from ._gap import shortest_gap
 from ._input import trim, variable
 from ._values import DAY, MAX_REMEMBERED, Duration, local_zone, millis, seconds
 
+# In seconds.
+DEFAULT_LEASE = 15
+MAX_JOB_LEASE = 120  # the longest default; it outlasts an ordinary reboot of a single server
+
+LEASES_IN_INTERVAL = 4  # leaves most of a job's interval to the host that takes over from a dead one
 MAX_NOTE = 256
 MAX_ALERT_AFTER = 1000
 MAX_SLOTS = 2**32 - 1
@@ -28,6 +34,19 @@ class Options:
     for_scheduler: bool = False  # the wait ends before the scheduler's next call
     is_handle: bool = False
     maximum: float = math.inf  # of a handle
+    pace: float = math.inf  # a longer lease is renewed as often as one of this length
+    every_call: bool = False
+
+    def of_scheduler(self) -> "Options":
+        """Return the options for `for_scheduler`, which must keep other hosts from repeating a run."""
+        has_rest = self.cooldown or "minimum" in self.fields
+        if not (self.periodic or has_rest or self.every_call):
+            raise ValueError(
+                "every host would run this job: pass schedule, once_per, cooldown or minimum, "
+                "or every_call=True if you want that"
+            )
+        would_outwait_rest = has_rest and not self.periodic and self.wait == math.inf
+        return replace(self, for_scheduler=True, wait=0 if would_outwait_rest else self.wait)
 
     def due_at(self, scheduled_at: datetime) -> "Options":
         return replace(self, fields=self.fields | due_fields(scheduled_at))
@@ -54,7 +73,7 @@ def checked_options(
     calendar: tuple[tuple[str, Any], ...],
     period: float,
     wait: Duration | None,
-    lease: Duration,
+    lease: Duration | None,
     slots: int,
     shared: bool,
     note: str,
@@ -66,6 +85,7 @@ def checked_options(
     alert_after: int,
     keep_output: bool,
     stoppable: bool | None,
+    every_call: bool,
 ) -> Options:
     """Return the options for the arguments of `Locks.hold`. `calendar` has the items of `calendar_fields`."""
     cooldown = seconds("cooldown", cooldown, 0, 7 * DAY)
@@ -82,7 +102,25 @@ def checked_options(
     if "zone" in fields:
         fields["skip_paused"] = True
 
-    return Options(_lease_seconds(lease), _wait_seconds(wait), cooldown, period, fields, keep_output, bool(stoppable))
+    return Options(
+        lease=default_lease(fields.get("schedule"), period) if lease is None else _lease_seconds(lease),
+        wait=_wait_seconds(wait),
+        cooldown=cooldown,
+        period=period,
+        fields=fields,
+        keep_output=keep_output,
+        stop_breaks_off=bool(stoppable),
+        pace=DEFAULT_LEASE if lease is None else math.inf,  # renewals bring the news of a stop or a forced release
+        every_call=every_call,
+    )
+
+
+def default_lease(schedule: str | None, period: float) -> float:
+    """Return the lease of a hold that names none. Without once_per, `period` is infinite."""
+    interval = 60 * shortest_gap(schedule) if schedule else period
+    if interval == math.inf:
+        return DEFAULT_LEASE
+    return min(max(interval // LEASES_IN_INTERVAL, DEFAULT_LEASE), MAX_JOB_LEASE)
 
 
 @lru_cache(MAX_REMEMBERED, typed=True)

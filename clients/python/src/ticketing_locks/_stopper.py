@@ -80,6 +80,7 @@ class Stopper:
 
     def close(self, error: BaseException | None) -> BaseException | None:
         """Return the block's exception, or None if that is only the cancellation after a loss or a stop."""
+        self._has_stopped = True  # the lock can outlast its block
         if self._generator:
             _generators.forget(self._generator)
             self._generator = None

@@ -4,17 +4,22 @@ import asyncio
 import dataclasses
 import logging
 import math
+import os
 import threading
 from collections.abc import Iterator, Sequence
+from concurrent.futures import Future
 from datetime import datetime, timezone
+from typing import Any, NoReturn
 
+from ._abandoned import after_all
 from ._answer import Answer
 from ._claim import HANDLE_TRY_TIMEOUT, NOT_SENT, TRY_TIMEOUT, Caller, Claim
-from ._errors import Held, LockLost, Nested, PeriodOver, Stopped, Unavailable, Unconfirmed
+from ._errors import Error, Held, LockLost, Nested, PeriodOver, Stopped, Unavailable, Unconfirmed
 from ._exit import is_exiting, outlives_main_thread
 from ._lease import Check, Lease, stop_error
 from ._lock import Grant, Lock, Work
 from ._next_tick import WaitLimit
+from ._observe import look
 from ._options import Options, for_task
 from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, is_error, output_of
 from ._pools import spare_thread
@@ -43,6 +48,10 @@ EXIT_PATIENCE = 5  # how long a scheduler's call looks for a server if the progr
 HURRIED_WAIT = 0.3  # replaces LATE_ANSWER and CLEANUP_WAIT just before a scheduler's next call
 
 NOT_REENTRANT = "locks are not reentrant: call the inner function directly, or use another key"
+FORKED = (
+    "this process was forked inside the block, and the lock ended with its parent's block or process: "
+    "acquire the lock after forking or becoming a daemon"
+)
 SKIPPED_AT_EXIT = "skipped, because the program is exiting and the job would have to wait for its lock"
 
 
@@ -58,7 +67,7 @@ class Tenure:
         self, transport: Transport, options: Options, keys: Sequence[str], name: str, trace: Headers, source: Source
     ) -> None:
         self.transport, self.options, self.keys = transport, options, keys
-        self.lease = transport.new_lease(options.lease)
+        self.lease = self._new_lease()
         self.lock: Lock | None = None
         self.left_context = False  # only work that outlives the block still has this hold in its context
         self.outer_leases: list[Lease] = []  # of the enclosing holds whose stop ends the wait
@@ -72,6 +81,11 @@ class Tenure:
         self._claims: list[Claim] = []
         self._work: Work | None = None
         self._ended = False
+
+    def _new_lease(self) -> Lease:
+        lease = self.transport.new_lease(self.options.lease)
+        lease.pace = self.options.pace
+        return lease
 
     # Acquire.
 
@@ -197,7 +211,7 @@ class Tenure:
             yield self._finished
             if self._ended or self.lease.inherited() or now() >= self._deadline:
                 raise failure
-            self._claims, self.lease = [], self.transport.new_lease(self.options.lease)
+            self._claims, self.lease = [], self._new_lease()
 
     def _explain_timeout(self, acquired: int, asked_at: float) -> str:
         """Return why the time ran out during the request for a key, which began at `asked_at`."""
@@ -299,6 +313,25 @@ class Tenure:
         self._ended = True
         self.lease.end(ending)
 
+    def finish_after(self, calls: Sequence[Future[Any]], ending: Ending) -> None:
+        """Tell the threads that the block has left running to end, and keep the lock until they have."""
+        log.warning("lock %r stays held until a cancelled call of asyncio.to_thread has returned", self.keys[0])
+        loop_thread = threading.get_ident()
+
+        def finish() -> None:
+            if threading.get_ident() == loop_thread:  # they have just ended, and the loop must not wait
+                self.end(ending)
+                return
+            self.finish(ending)  # in the pool's thread, so that the program's exit waits for the release
+            try:
+                self.check_result()
+            except Error as error:
+                log.warning("%s", error)
+
+        self.lease.is_left = True
+        after_all(calls, finish)
+        self.lease.notify()
+
     def start_late_releases(self) -> None:
         """Prepare the `finish` of a lost handle, whose claims have ended without a release."""
         self._claims += [claim.start_late_release() for claim in self._claims]
@@ -357,9 +390,12 @@ class Tenure:
     def check_result(self, error: Exception | None = None) -> None:
         """Raise LockLost, Unconfirmed or Stopped after the release. `error` is the block's own exception."""
         lease = self.lease
+        if lease.inherited():
+            self._check_parents_lock(error)
+            return
         unconfirmed = [claim for claim in self._claims if not claim.release or claim.release.code != "ok"]
         is_plain = not (unconfirmed or lease.stop or lease.lost_key)
-        if is_plain or lease.inherited():
+        if is_plain:
             return
         silence = Answer("unknown", lease.obstacle or "no server answered")
         answers = {claim.key: claim.release or silence for claim in self._claims}
@@ -367,9 +403,7 @@ class Tenure:
         losses = [(lease.lost_key or self.keys[0], lease.loss())] if lease.loss() else []
         losses += [(key, answer.message) for key, answer in answers.items() if answer.code == "not_current"]
         for key, reason in losses:
-            if error is None:
-                raise LockLost(key, f"lost: {reason}")
-            raise LockLost(key, f"lost: {reason}; the block raised {error!r}") from error
+            _raise_loss(key, reason, error)
 
         needs_record = lease.ending.succeeded and (self.options.cooldown or self.options.periodic)
         for key, answer in answers.items():
@@ -378,5 +412,33 @@ class Tenure:
             if answer.code not in ("ok", "gone"):
                 log.warning("lock %r may stay locked until its lease expires: %s", key, answer.message)
 
-        if lease.stop and lease.ending.stopped and not isinstance(error, Stopped):
+        self.check_work(lease.ending, error)
+
+    def check_work(self, ending: Ending, error: Exception | None) -> None:
+        """Raise LockLost or Stopped, as far as the library knows without a release."""
+        lease = self.lease
+        if lease.loss():
+            _raise_loss(lease.lost_key or self.keys[0], lease.loss(), error)
+        if lease.stop and ending.stopped and not isinstance(error, Stopped):
             raise stop_error(lease.stop) from error
+
+    def _check_parents_lock(self, error: Exception | None) -> None:
+        """Raise LockLost in a forked child that leaves the block, unless its parent still has the lock."""
+        if self.options.is_handle or not self.lock:
+            return
+        if os.getppid() != self.lease.process:
+            _raise_loss(self.keys[0], FORKED, error)
+        for key, token in self.lock.tokens.items():
+            try:
+                holders = look(self.transport, key).holders
+            except Error as failure:
+                _raise_loss(key, f"cannot tell whether the parent process still holds it: {failure.message}", error)
+            if all(holder.token != token for holder in holders):
+                _raise_loss(key, FORKED, error)
+
+
+def _raise_loss(key: str, reason: str, error: Exception | None) -> NoReturn:
+    """`error` is the block's own exception."""
+    if error is None:
+        raise LockLost(key, f"lost: {reason}")
+    raise LockLost(key, f"lost: {reason}; the block raised {error!r}") from error

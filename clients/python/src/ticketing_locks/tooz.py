@@ -8,9 +8,10 @@ from typing import Any
 import tooz
 from tooz import coordination, locking, utils
 
-from ._client import DEFAULT_LEASE, Locks
+from ._client import Locks
 from ._errors import Error, Held, LockLost, Unavailable
 from ._lease import SHUT_DOWN
+from ._options import DEFAULT_LEASE
 from ._outcome import SUCCEEDED, Ending, ending_of, is_error
 from ._tenure import Tenure
 from ._values import key_for

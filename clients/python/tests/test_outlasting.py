@@ -1,0 +1,101 @@
+"""Work that goes on after its block: a thread whose await was cancelled, or a forked child."""
+
+import asyncio
+import threading
+from contextlib import suppress
+
+import pytest
+from conftest import TIMEOUT, eventually, run_python
+
+import ticketing_locks as tl
+
+
+class Work:
+    """A function for a thread, which runs until the test lets it return."""
+
+    def __init__(self) -> None:
+        self.started, self.may_return = threading.Event(), threading.Event()
+
+    def __call__(self) -> None:
+        self.started.set()
+        self.may_return.wait(TIMEOUT)
+
+    async def time_out(self) -> None:
+        call = asyncio.ensure_future(asyncio.to_thread(self))
+        await asyncio.to_thread(self.started.wait, TIMEOUT)
+        await asyncio.wait_for(call, 0.001)
+
+
+@pytest.mark.parametrize(("caught", "outcome"), [((), "timed_out"), (asyncio.TimeoutError, "succeeded")])
+def test_a_thread_keeps_the_lock_after_a_timeout(proxy, key, caught, outcome):
+    work = Work()
+
+    async def main() -> None:
+        with suppress(asyncio.TimeoutError):
+            async with proxy.locks.hold(key, job=True, lease=3) as lock:
+                with suppress(caught):
+                    await work.time_out()
+        try:
+            assert lock.lost and lock.ended
+            pytest.raises(tl.LockLost, lock.check)
+            await asyncio.to_thread(eventually, lambda: proxy.sent("renew"))
+            assert not proxy.sent("release")
+        finally:
+            work.may_return.set()
+
+    asyncio.run(main())
+    assert [body["outcome"] for body in proxy.sent("release")] == [outcome]
+
+
+def test_a_stop_or_a_loss_is_raised_although_a_thread_goes_on(fake_locks, locks):
+    async def main(end, error: type[Exception]) -> None:
+        work = Work()
+        try:
+            with pytest.raises(error):
+                async with locks.hold(error.__name__, job=True, stoppable=True):
+                    await asyncio.to_thread(lambda: (end(error.__name__), work()))
+            assert not fake_locks.outcomes(error.__name__)
+        finally:
+            work.may_return.set()
+
+    asyncio.run(main(fake_locks.stop, tl.Stopped))
+    asyncio.run(main(fake_locks.lose, tl.LockLost))
+    assert fake_locks.outcomes("Stopped") == ["interrupted"]
+
+
+def test_other_threads_do_not_delay_the_release(locks, key):
+    earlier, background = Work(), Work()
+
+    async def main() -> None:
+        with suppress(asyncio.TimeoutError):
+            await earlier.time_out()
+        with suppress(asyncio.TimeoutError):
+            async with locks.hold(key):
+                task = asyncio.ensure_future(asyncio.to_thread(background))
+                await asyncio.to_thread(background.started.wait, TIMEOUT)
+                await asyncio.wait_for(asyncio.sleep(TIMEOUT), 0.001)
+        holders = locks.holders(key)
+        earlier.may_return.set()
+        background.may_return.set()
+        await task
+        assert not holders
+
+    asyncio.run(main())
+
+
+@pytest.mark.parametrize("parent", ["os._exit(0)", "sys.exit(0)", "pass"])
+def test_a_child_that_outlasts_its_parents_block_learns_of_the_loss(server, key, parent):
+    code = f"""if True:
+        import os, sys, time, ticketing_locks
+        locks, key, process = ticketing_locks.Locks(), sys.argv[1], os.getpid()
+        try:
+            with locks.hold(key):
+                if os.fork():
+                    {parent}
+                else:
+                    while os.getppid() == process and locks.holders(key):
+                        time.sleep(0.01)
+            os.wait()
+        except ticketing_locks.LockLost as error:
+            print(error)"""
+    assert "acquire the lock after forking" in run_python(server, code, key)
