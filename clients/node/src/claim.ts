@@ -30,6 +30,7 @@ const MIN_PERIOD_WAIT = 2 * SECOND; // for finding a server at the very end of a
 const FIRST_OUTAGE_WARNING = 2 * SECOND;
 const FIRST_WAIT_WARNING = 10 * SECOND;
 const DELIVERY = 5 * MINUTE; // for a release or cancel, because leases don't expire while no node serves
+const MAX_REPORT = 7 * DAY; // for a success, which is sent while it can keep other hosts from repeating the run
 const MIN_IDLE = 100; // a release that is this late says when the work ended
 const MAX_HOLDING = 16;
 
@@ -55,6 +56,13 @@ export interface Call {
   startedAt: number;
   /** Its place among the unanswered acquires. It outlasts a grant, or a burst's calls would get one key each. */
   start?: Place;
+}
+
+/** How the work has ended. */
+interface Ending {
+  isSuccess: boolean;
+  hasErrored: boolean;
+  wasCutOff: boolean;
 }
 
 /** Makes room for the client's next acquire. */
@@ -83,6 +91,7 @@ export class Claim {
   #grantedAt = 0;
   #renewal?: Renewal; // the latest
   #hasErrored = false; // the work has thrown
+  #cooldown = 0; // that the release starts
   #gaveUp = false; // the key was lost before the work ended
   #returnedAt?: number; // by performance.now; unset while any part of the work may still run
   #mayHold = false; // an attempt may have been granted
@@ -145,11 +154,15 @@ export class Claim {
   }
 
   /** Returns "ok", "not_current" for a loss, "gone" if the lock ended after the work, or a failure. */
-  release(fields: Fields, hasErrored: boolean, wasCutOff: boolean): Promise<Answer> {
+  release(fields: Fields, { isSuccess, hasErrored, wasCutOff }: Ending): Promise<Answer> {
     this.#hasErrored = hasErrored;
     this.#gaveUp = this.lease.isLost(this.key);
     if (!wasCutOff) this.#returnedAt = performance.now();
-    return this.#deliver('release', { token: this.#token, ...fields }, now() + DELIVERY);
+    const { isPeriodic, options } = this.call.terms;
+    this.#cooldown = isSuccess ? (options.cooldown ?? 0) : 0;
+    const periodLeft = isSuccess && isPeriodic ? this.#periodEnd - Date.now() : 0;
+    const time = Math.min(Math.max(DELIVERY, periodLeft, this.#cooldown), MAX_REPORT);
+    return this.#deliver('release', { token: this.#token, ...fields }, now() + time);
   }
 
   #waited(): number {
@@ -363,6 +376,7 @@ export class Claim {
   async #deliver(operation: 'release' | 'cancel', own: Fields, deadline: number): Promise<Answer> {
     const { client, trace } = this.call;
     const fields = { key: this.key, name: client.name, ...own };
+    const workEnd = now();
     const headers = this.#hasErrored ? { ...trace, 'Ticketing-Errored': 'true' } : trace;
     const freshHeaders = () => this.#endHeaders();
     const request = new Request(client.servers, operation, undefined, { headers, freshHeaders });
@@ -370,7 +384,7 @@ export class Claim {
     let answer: Answer;
     for (;;) {
       const began = now();
-      answer = await request.send(fields);
+      answer = await request.send({ ...fields, ...cooldownField(this.#cooldown, began - workEnd) });
       const mayHaveArrived = !answer.isUnsent && (answer.code === 'unknown' || !isTemporary(answer));
       if (mayHaveArrived) firstSent ??= began;
       if (!isTemporary(answer) || now() >= deadline) break;
@@ -409,6 +423,12 @@ export class Claim {
     if (mayBeByCopy && !this.lease.loss()) this.#warn('release not confirmed: the leader changed; the lock is free');
     return { ...answer, code: 'gone' };
   }
+}
+
+/** The server counts a cooldown from its arrival. Only whole minutes are left out, so quick retries are alike. */
+function cooldownField(cooldown: number, passed: number): Fields {
+  const rest = cooldown - Math.floor(passed / MINUTE) * MINUTE;
+  return rest > 0 ? { cooldown: duration(rest) } : {};
 }
 
 function lossHeaders(loss: Loss | undefined): Headers {

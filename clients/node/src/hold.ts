@@ -3,6 +3,7 @@
 import { inspect } from 'node:util';
 import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, failure } from './api';
+import type { Children } from './children';
 import { type Call, Claim, leaveStarts, timeLeft, timeWaited } from './claim';
 import { type Client, traceHeaders } from './client';
 import { LockLostError, PeriodOverError, StoppedError, UnavailableError, UnconfirmedError } from './errors';
@@ -10,8 +11,8 @@ import { Lease } from './lease';
 import { Lock, type Outcome, type Tenure } from './lock';
 import { Nesting, enclose, tokensOf } from './nesting';
 import type { Source } from './source';
-import { type Terms, duration } from './terms';
-import { SECOND, now, within } from './time';
+import type { Terms } from './terms';
+import { SECOND, TICK, after, now, within } from './time';
 
 // How long the caller waits for a release or cancel. Afterwards, that goes on in the background.
 const RELEASE_WAIT = 5 * SECOND;
@@ -19,6 +20,7 @@ const REPORT_WAIT = 30 * SECOND; // it completes a period or starts a cooldown
 const CLEANUP_WAIT = SECOND; // the result is already an error
 const URGENT_WAIT = 250; // no server has answered the acquire either, or the next tick is near
 
+const CHILD_WARNING = 10 * SECOND; // about an aborted child process that keeps the lock
 const PROMPT_GRANT = SECOND; // a run that gets its grant this fast may start, although its period has just ended
 const MAX_OUTPUT = 4096; // bytes
 const MAX_CAUSES = 8; // that are searched for an abort
@@ -42,9 +44,28 @@ export interface Acquired {
 export function hold<T>(client: Client, terms: Terms, work: Work<T>, source: Source): Promise<T> {
   return acquireAll(client, terms, source, async (acquired) => {
     const result = await run(acquired, work);
+    if (acquired.tenure.children?.isAnyRunning) await awaitChildren(acquired, acquired.tenure.children);
     acquired.leave();
     return finish(acquired, result);
   });
+}
+
+/** Aborts the lock's signal, and keeps the lock until the aborted child processes have exited or the lock is lost. */
+async function awaitChildren({ call, tenure }: Acquired, children: Children): Promise<void> {
+  const { lease } = tenure;
+  const [key] = call.terms.keys;
+  lease.cancel(new LockLostError(key, 'released', releasedMessage(call.terms)));
+  const cancelWarning = after(CHILD_WARNING, () => {
+    const processes = children.stopping.join(', ');
+    lease.warn(`lock ${JSON.stringify(key)} stays held until these aborted child processes have exited: ${processes}`);
+  });
+  let haveExited: boolean | undefined;
+  while (!haveExited && !lease.loss()) haveExited = await within(TICK, children.stopped());
+  cancelWarning();
+}
+
+function releasedMessage({ isHandle }: Terms): string {
+  return `released: await all work ${isHandle ? 'before you call release' : 'inside the function of hold'}`;
 }
 
 /** @internal Acquires all keys or none. It calls `use` itself, so that nothing can abort after its last check. */
@@ -59,7 +80,7 @@ export async function acquireAll<T>(
   const nesting = new Nesting(client, terms.keys);
   for (;;) {
     signal?.throwIfAborted();
-    const lease = new Lease(terms.lease, client.warn);
+    const lease = new Lease(terms.lease, client.warn, terms.pace);
     const ignoreSignal = onAbort(signal, () => lease.cancel(signal?.reason));
     const claims = inByteOrder(terms.keys).map((key) => new Claim(call, lease, key));
     const tenure: Tenure = { lease, grants: new Map() };
@@ -89,8 +110,7 @@ export async function acquireAll<T>(
 
     function leave() {
       ignoreSignal();
-      const advice = terms.isHandle ? 'before you call release' : 'inside the function of hold';
-      lease.end(terms.keys[0], `released: await all work ${advice}`);
+      lease.end(terms.keys[0], releasedMessage(terms));
       client.leases.delete(lease);
     }
   }
@@ -165,7 +185,6 @@ function outcomeOf({ lease, reported }: Tenure, { settled, interruption }: Resul
 
 function releaseFields({ isJob, options }: Terms, outcome: Outcome, { settled }: Result<unknown>): Fields {
   const fields: Fields = isJob ? { outcome } : {};
-  if (isSuccess(outcome) && options.cooldown) fields.cooldown = duration(options.cooldown);
   if (settled.status === 'rejected' && options.keepOutput) {
     // The message is at the start of a stack trace.
     fields.output = Buffer.from(inspect(settled.reason))
@@ -188,7 +207,8 @@ export async function finish<T>({ call, tenure, claims }: Acquired, result: Resu
   const needsRecord = isSuccess(outcome) && Boolean(terms.isPeriodic || terms.options.cooldown);
   const usualWait = needsRecord ? REPORT_WAIT : RELEASE_WAIT;
   const release = async (claim: Claim): Promise<Answer & { key: string }> => {
-    const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, claim.release(fields, hasErrored, wasCutOff));
+    const delivery = claim.release(fields, { isSuccess: isSuccess(outcome), hasErrored, wasCutOff });
+    const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, delivery);
     return { key: claim.key, ...(answer ?? failure('unknown', lease.obstacle || 'no server answered')) };
   };
   const answers = await Promise.all(claims.map(release));

@@ -29,6 +29,8 @@ export class Lease {
   constructor(
     readonly length: number,
     readonly warn: (message: string) => void,
+    /** The lease is renewed as often as one of this length. */
+    readonly pace = length,
   ) {}
 
   /** Aborts when the wait or the work must end. */

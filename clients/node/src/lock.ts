@@ -1,4 +1,5 @@
 import type { Body } from './api';
+import type { Children } from './children';
 import { LockLostError } from './errors';
 import type { Lease } from './lease';
 
@@ -15,6 +16,8 @@ export interface Tenure {
   lease: Lease;
   grants: Map<string, Body>;
   reported?: Outcome;
+  /** Unset until the work starts a child process. */
+  children?: Children;
   /** Work that ends with this error has stopped by itself. */
   thrownByCheck?: unknown;
 }
@@ -58,7 +61,8 @@ export class Lock {
 
   /**
    * Aborts when the lock is lost, an admin stops the work, the `signal` that you passed to `hold` aborts, or the work
-   * has ended. Pass it to `fetch`, streams and child processes.
+   * has ended. Pass it to `fetch`, streams and child processes. `hold` keeps the lock until a child that was aborted
+   * has exited.
    */
   get signal(): AbortSignal {
     return this.#tenure.lease.signal.toAbortSignal();

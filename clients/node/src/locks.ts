@@ -11,7 +11,7 @@ import { checkKey } from './key';
 import { type Observation, observe } from './observe';
 import { type ConnectOptions, SEPARATE_OPTIONS, Settings, serviceName } from './settings';
 import { Source, takeEarlyTurn } from './source';
-import { type AcquireOptions, type HoldOptions, Terms, checkIsObject, handleTerms } from './terms';
+import { type AcquireOptions, type HoldOptions, Terms, checkIsObject, handleTerms, schedulerTerms } from './terms';
 import { MINUTE, SECOND, keepAlive } from './time';
 
 const DEFAULT_POLL = 10 * SECOND; // it fits a proxy's timeout of 15 s
@@ -130,18 +130,20 @@ export class Locks {
 
   /**
    * Returns a function that runs `work` as a job under the lock `key`. Give that function to your scheduler on every
-   * host, and set `schedule` or `oncePer` so that only one of the hosts does the work.
+   * host.
+   *
+   * The options must say what keeps other hosts from repeating a run: `schedule`, `oncePer`, `cooldown` or `minimum`.
+   * With only the last two, `wait` defaults to 0. To run the job in each call on each host, set `everyCall` instead.
    *
    * The returned function never rejects. It skips the run if the job has already succeeded, is paused, or is held by
    * another client for the whole `wait`, and it logs every failure. To handle the errors yourself, use `hold`.
    *
-   * `scheduled` itself throws if an option is invalid. However, only the server checks the values in a schedule and its
-   * time zone, so such a mistake is logged at the first run.
+   * `scheduled` itself throws if an option is invalid or missing. However, only the server checks the values in a
+   * schedule and its time zone, so such a mistake is logged at the first run.
    */
   scheduled(key: string, options: HoldOptions, work: Work<unknown>): () => Promise<void> {
     checkWork(work);
-    checkIsObject(options);
-    const terms = new Terms(key, { ...options, job: true });
+    const terms = schedulerTerms(key, options);
     const source = new Source();
     source.capture(Locks.prototype.scheduled);
     let calls = 0;

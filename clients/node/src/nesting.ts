@@ -4,7 +4,9 @@
 // request's context on to another. So such a call waits like any other, and only a long wait counts as nested.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { ChildProcess } from 'node:child_process';
 import type { Body } from './api';
+import { Children, watchChildren } from './children';
 import type { Client } from './client';
 import { HeldError, NestedError } from './errors';
 import type { Lease } from './lease';
@@ -33,8 +35,16 @@ let running = 0;
 const isRunning = ({ tenure }: Hold) => !tenure.lease.ended.aborted;
 const runningHolds = () => (context.getStore() ?? []).filter(isRunning);
 
+function adopt(child: ChildProcess): void {
+  for (const { tenure } of runningHolds()) {
+    tenure.children ??= new Children();
+    tenure.children.add(child);
+  }
+}
+
 /** Calls the work of a hold, so that the calls which it starts can find that hold. */
 export function enclose<T>(hold: Hold, work: () => T): T {
+  if (IS_NODE) watchChildren(adopt);
   running++;
   hold.tenure.lease.ended.listen(() => {
     running--;

@@ -7,7 +7,7 @@ import type { Source } from './source';
 import { duration } from './terms';
 import { now } from './time';
 
-const DUE_WITH = 2 / 3; // the part of a lease that is left when its renewal is due
+const DUE_AFTER = 1 / 3; // the part of a lease's pace after which its renewal is due
 
 /** Why a lock was lost, as its release reports it. */
 export interface Loss {
@@ -72,7 +72,7 @@ export class Renewal {
     private readonly onClose: () => void,
   ) {
     this.end = held.lease.endOf(held.key);
-    this.due = this.end - held.lease.length * DUE_WITH;
+    this.due = this.end - held.lease.length + held.lease.pace * DUE_AFTER;
     this.sendAt = this.due;
     this.decision = new Promise((resolve) => (this.#resolve = resolve));
   }

@@ -98,7 +98,7 @@ export class Renewer {
   /** An early renewal saves a request only as a part of a batch. */
   #nearlyDue(time: number): Renewal[] {
     const maxAdvance = this.#sendsSingly ? PULSE : Infinity;
-    const advanceOf = ({ lease }: HeldKey) => Math.min(lease.length * NEARLY_DUE, maxAdvance);
+    const advanceOf = ({ lease }: HeldKey) => Math.min(lease.pace * NEARLY_DUE, maxAdvance);
     return [...this.#open].filter(({ sendAt, held }) => sendAt <= time + advanceOf(held));
   }
 

@@ -17,8 +17,11 @@ export interface HoldOptions {
    */
   wait?: number;
   /**
-   * How long the lock stays held if this process dies, from 1,000 to 250,000 milliseconds. The default is 15 seconds.
-   * The library renews the lease for you, so it doesn't limit how long your work may take.
+   * How long the lock stays held if this process dies, from 1,000 to 250,000 milliseconds. The library renews the
+   * lease for you, so it doesn't limit how long your work may take.
+   *
+   * The default is 15 seconds. So that a job survives a server's reboot, `schedule` and `oncePer` raise it to a quarter
+   * of the job's interval, up to 120 seconds.
    */
   lease?: number;
   /** Aborting this signal ends the wait for the lock. If the work has started, it also aborts `lock.signal`. */
@@ -84,6 +87,11 @@ export interface HoldOptions {
   keepOutput?: boolean;
   /** Keeps the lock unavailable for this many milliseconds after the work has succeeded. The limit is 7 days. */
   cooldown?: number;
+  /**
+   * Lets `scheduled` accept a job without `schedule`, `oncePer`, `cooldown` and `minimum`. Each call on each host then
+   * runs the job, one at a time.
+   */
+  everyCall?: boolean;
 }
 
 /** The options of `acquire`. All durations are in milliseconds. */
@@ -103,6 +111,8 @@ export interface AcquireOptions extends Pick<HoldOptions, 'lease' | 'slots' | 's
 }
 
 const DEFAULT_LEASE = 15 * SECOND;
+const MAX_JOB_LEASE = 120 * SECOND; // the longest default; it outlasts an ordinary reboot of a single server
+const LEASES_IN_INTERVAL = 4; // leaves most of a job's interval to the host that takes over from a dead one
 const EARLY = 6 * SECOND; // how early a scheduler may fire
 const SIX_FIELDS = /^\s*[\d*][^\s;]*(\s+[^\s;]+){5}/; // the form of node-cron and NestJS; the server checks the rest
 const PERIODS = { minute: MINUTE, hour: HOUR, day: DAY, week: 7 * DAY };
@@ -129,6 +139,7 @@ const RULES: Record<keyof HoldOptions, string | [number, number]> = {
   alertAfter: [1, 1000],
   keepOutput: 'boolean',
   cooldown: [0, 7 * DAY],
+  everyCall: 'boolean',
 };
 
 const HANDLE_OPTIONS = ['maximum', 'wait', 'lease', 'signal', 'slots', 'shared', 'note'];
@@ -151,6 +162,18 @@ export function handleTerms(keys: string | readonly string[], options: Partial<A
   return new Terms(keys, common, maximum);
 }
 
+/** Checks the arguments of `scheduled`, which must keep other hosts from repeating a run. */
+export function schedulerTerms(key: string, options: HoldOptions): Terms {
+  checkIsObject(options);
+  const terms = new Terms(key, { ...options, job: true });
+  if (terms.isPeriodic) return terms;
+  // A waiter would repeat the run when the cooldown ends.
+  if (options.cooldown || options.minimum) return new Terms(key, { ...terms.options, wait: options.wait ?? 0 });
+  const advice = 'pass schedule, oncePer, cooldown or minimum, or everyCall: true if you want that';
+  rejectIf(!options.everyCall, `every host would run this job: ${advice}`);
+  return terms;
+}
+
 /** @internal */
 export function checkMaximum(maximum: unknown): asserts maximum is number {
   if (typeof maximum === 'number' && maximum > 0) return;
@@ -163,6 +186,8 @@ export class Terms {
   readonly keys: [string, ...string[]];
   readonly options: HoldOptions;
   readonly lease: number;
+  /** A long default lease is renewed like the usual one, because renewals bring the news of a stop or a loss. */
+  readonly pace: number;
   readonly wait: number;
   readonly maximum: number;
   readonly isHandle: boolean;
@@ -185,7 +210,8 @@ export class Terms {
     for (const [name, value] of Object.entries({ ...options, oncePer: this.#period })) checkOption(name, value);
 
     this.options = { ...options };
-    this.lease = options.lease ?? DEFAULT_LEASE;
+    this.lease = options.lease ?? defaultLease(schedule ? shortestGap(schedule) * MINUTE : (this.#period ?? 0));
+    this.pace = options.lease ?? DEFAULT_LEASE;
     this.wait = options.wait ?? Infinity;
     this.maximum = maximum ?? Infinity;
     this.isHandle = maximum !== undefined;
@@ -251,6 +277,11 @@ export class Terms {
     rejectIf(shared && slots > 1, 'use either slots or shared');
     rejectIf(!isExclusive && (this.isJob || minimum), 'a job and a minimum need an exclusive lock');
   }
+}
+
+function defaultLease(interval: number): number {
+  const share = Math.floor(interval / LEASES_IN_INTERVAL / SECOND) * SECOND;
+  return Math.min(Math.max(share, DEFAULT_LEASE), MAX_JOB_LEASE);
 }
 
 function rejectIf(isMistake: unknown, mistake: string): void {

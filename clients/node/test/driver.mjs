@@ -80,6 +80,7 @@ function optionsOf(given, signal) {
     cooldown: time(given.cooldown),
     minimum: time(given.minimum),
     stoppable: flag(given.stoppable),
+    everyCall: flag(given['every-call']),
   };
 }
 

@@ -74,7 +74,8 @@ test('a call is nested if the enclosing hold still runs after 4 s, and frees its
 test('each run of a job that skips a nested try logs that', async (t) => {
   const warn = t.mock.fn();
   const fake = new FakeLocks({ logger: { warn } });
-  for (const key of ['a', 'a', 'b']) await fake.hold(key, fake.scheduled(key, { wait: 0 }, assert.fail));
+  const options = { wait: 0, everyCall: true };
+  for (const key of ['a', 'a', 'b']) await fake.hold(key, fake.scheduled(key, options, assert.fail));
   assert.equal(warn.mock.callCount(), 3);
 });
 

@@ -226,6 +226,7 @@ test("the acquire, a renewal and the release carry OpenTelemetry's active span",
 test('mistakes in options fail at once', async () => {
   const job = (options) => () => locks.scheduled('k', options, () => {});
   assert.throws(job({ shedule: '* * * * *' }), /unknown option shedule/);
+  assert.throws(job({}), /every host would run this job/);
   assert.throws(job({ lease: 30 }), /milliseconds/);
   assert.throws(() => new Locks({ clientFile, token: 's3cret' }), /cannot be used together/);
   assert.throws(() => new Locks({ urls: 'http://locks.example:5227', token: 's3cret' }), /use https/);

@@ -138,3 +138,28 @@ test('a client gets through to starved nodes, whose handshakes and answers take 
   network.handshakeTime = network.answerTime = () => 3000;
   assert.equal(await network.run(network.locks.hold('k', { wait: 60_000 }, () => 'held')), 'held');
 });
+
+test('a success is reported while it can prevent a repeat, without prolonging its cooldown', async (t) => {
+  const network = new Network(t, ONE_URL);
+  const beginOutage = () => void (network.reply = () => NO_LEADER);
+  const hold = network.locks.hold('k', { cooldown: 3_600_000 }, beginOutage);
+  await assert.rejects(network.run(hold), { name: 'UnconfirmedError' });
+  await network.pass(600_000, 1000);
+  network.reply = () => undefined;
+  await network.pass(3000);
+  assert.equal(network.sent('release').at(-1).cooldown, '3000000ms');
+});
+
+test("a scheduled job's lock is renewed as often as any other, and survives a reboot", async (t) => {
+  const network = new Network(t, ONE_URL);
+  const hold = network.locks.hold('k', { oncePer: 'day', zone: 'UTC' }, async (lock) => {
+    await new Promise((resolve) => setTimeout(resolve, 100_000));
+    lock.check();
+  });
+  await network.pass(5000);
+  assert.equal(network.renewals[0].lease, '120000ms');
+  network.reply = () => NO_LEADER;
+  await network.pass(90_000, 500);
+  network.reply = () => undefined;
+  await network.run(hold);
+});

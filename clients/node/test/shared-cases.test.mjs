@@ -9,7 +9,7 @@ import { keyFor } from 'ticketing-locks';
 import { FakeLocks } from 'ticketing-locks/testing';
 import { parseClientFile, readText } from '../dist/client-file.js';
 import { Choice, NONE, objection } from '../dist/identity.js';
-import { shortestGap } from '../dist/terms.js';
+import { Terms, shortestGap } from '../dist/terms.js';
 import { serviceName } from '../dist/settings.js';
 
 const load = (path) => JSON.parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
@@ -64,6 +64,13 @@ test('which URLs of a replaced file it takes', () => {
 test('the shortest gap of a schedule', () => {
   for (const { schedule, minutes } of load('internal/calendar/schedule/testdata/shortest_gaps.json')) {
     assert.equal(shortestGap(schedule), minutes, schedule);
+  }
+});
+
+test('the default lease', () => {
+  for (const { schedule, period, lease } of load('clients/testdata/default-leases.json')) {
+    const terms = new Terms('k', { schedule, oncePer: period && period * 1000 });
+    assert.deepEqual([terms.lease, terms.pace], [lease * 1000, 15_000], schedule ?? period);
   }
 });
 

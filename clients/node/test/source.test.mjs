@@ -26,7 +26,7 @@ async function sourceOf(call, filename) {
 
 test('each form names the line of its caller', async () => {
   const limit = Error.stackTraceLimit;
-  for (const call of ['hold("k", work)', 'hold("k", {}, work)', 'scheduled("k", {}, work)\n()']) {
+  for (const call of ['hold("k", work)', 'hold("k", {}, work)', 'scheduled("k", { everyCall: true }, work)\n()']) {
     assert.equal(await sourceOf(`locks.${call}`, '/srv/orders.js'), 'orders.js%3A2');
   }
   assert.equal(Error.stackTraceLimit, limit);
@@ -58,7 +58,10 @@ test('a stack trace that cannot be taken costs only the source', async (t) => {
 });
 
 test('evaluated code has no source', async () => {
-  assert.equal(await sourceOf(`eval('locks.scheduled("k", {}, work)')()`, '/srv/orders.js'), undefined);
+  assert.equal(
+    await sourceOf(`eval('locks.scheduled("k", { everyCall: true }, work)')()`, '/srv/orders.js'),
+    undefined,
+  );
 });
 
 test('a busy process does not name the code around a framework that awaits the hold', async () => {
