@@ -9,6 +9,7 @@ import io.ticketing.AlreadyDoneException;
 import io.ticketing.Lock;
 import io.ticketing.LockRequest;
 import io.ticketing.Locks;
+import io.ticketing.Outcome;
 import io.ticketing.PausedException;
 import io.ticketing.TicketingException;
 import java.nio.file.Path;
@@ -92,6 +93,7 @@ final class Holder {
             case "period" -> request.oncePer(seconds(value)).zone(ZoneOffset.UTC);
             case "at" -> request.scheduledAt(Instant.EPOCH.plus(seconds(value)));
             case "again" -> request.again();
+            case "every-call" -> request.everyCall();
             case "cooldown" -> request.cooldown(seconds(value));
             case "minimum" -> request.minimum(seconds(value));
             case "stoppable" -> request.stoppable(Boolean.parseBoolean(value));
@@ -106,12 +108,19 @@ final class Holder {
                 return ran ? "ok" : whySkipped();
             }
             case "block" -> {
+                boolean needsOutcome = Stream.of("schedule", "period", "cooldown").anyMatch(options::containsKey);
+                if (needsOutcome) {
+                    request.defaultOutcome(Outcome.FAILED);
+                }
                 Optional<Lock> granted = wait.isPresent() ? request.tryHold(wait.get()) : Optional.of(request.hold());
                 if (granted.isEmpty()) {
                     return whySkipped();
                 }
                 try (Lock lock = granted.get()) {
                     work(lock);
+                    if (needsOutcome) {
+                        lock.close(Outcome.SUCCEEDED);
+                    }
                 }
                 return "ok";
             }

@@ -8,7 +8,7 @@ import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 public class UserCode {
     /** Wraps the work for a scheduler. */
     public static Runnable job(LockRequest request, Runnable work) {
-        return request.asRunnable(lock -> work.run());
+        return request.everyCall().asRunnable(lock -> work.run());
     }
 
     /** Runs the work under the lock that Spring acquires. */

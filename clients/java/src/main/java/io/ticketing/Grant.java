@@ -3,12 +3,17 @@ package io.ticketing;
 import com.google.gson.JsonObject;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /** One key of a {@link Hold}, from its grant to its release. */
 final class Grant {
     /** How long a release goes on in the background, because leases don't expire while no node serves. */
     private static final Duration BACKGROUND_TIME = Duration.ofMinutes(5);
+    /** The same at most for a success, which is sent while it can keep other hosts from repeating the run. */
+    private static final Duration MAX_REPORT_TIME = Duration.ofDays(7);
+    private static final Duration MINUTE = Duration.ofMinutes(1);
 
     final Hold hold;
     final Claim claim;
@@ -72,6 +77,7 @@ final class Grant {
      * "not_current" means that the lock was lost.
      */
     Answer release(Outcome outcome, String output, Duration cooldown, Deadline deadline) {
+        Deadline began = Deadline.now();
         JsonObject body = request();
         if (outcome != null) {
             body.addProperty("outcome", outcome.wireName());
@@ -88,17 +94,39 @@ final class Grant {
             return result.isLost() ? result : explainEnd(result, attempts);
         }
         if (attempts.canRetry(result)) {
-            releaseLater(body, diagnosis);
+            Deadline end = Deadline.after(backgroundTime(outcome, cooldown));
+            releaseLater(() -> keepDelivering(body, diagnosis, cooldown, began, end));
         }
         return result;
     }
 
+    /** Returns how long a release goes on in the background: until its cooldown and a success's period are over. */
+    Duration backgroundTime(Outcome outcome, Duration cooldown) {
+        Duration periodLeft = answer.time("period_end").filter(end -> outcome == Outcome.SUCCEEDED)
+                .map(end -> Duration.between(Instant.now(), end)).orElse(Duration.ZERO);
+        return Deadline.min(Deadline.max(BACKGROUND_TIME, Deadline.max(periodLeft, cooldown)), MAX_REPORT_TIME);
+    }
+
+    private void releaseLater(Runnable release) {
+        transport.cancels.add(release, () -> Transport.LOG.log(Level.WARNING,
+                "release \"{0}\": too many releases are waiting; the key is free within a lease", key()));
+    }
+
     /** Leaves out the output, because a proxy's filter may be the reason why no answer came. */
-    private void releaseLater(JsonObject body, Diagnosis diagnosis) {
-        Deadline deadline = Deadline.after(BACKGROUND_TIME);
-        transport.cancels.add(() -> deliver(transport.attempts(Attempts.NORMAL), body, null, diagnosis, deadline),
-                () -> Transport.LOG.log(Level.WARNING,
-                        "release \"{0}\": too many releases are waiting; the key is free within a lease", key()));
+    private void keepDelivering(JsonObject body, Diagnosis diagnosis, Duration cooldown, Deadline began, Deadline end) {
+        Attempts attempts = transport.attempts(Attempts.NORMAL);
+        Answer result;
+        do {
+            if (body.has("cooldown")) {
+                body.addProperty("cooldown", Durations.millis(restOf(cooldown, began.elapsed())));
+            }
+            result = deliver(attempts, body, null, diagnosis, Deadline.earlier(end, Deadline.after(MINUTE)));
+        } while (attempts.canRetry(result) && !end.passed());
+    }
+
+    /** The server counts a cooldown from its arrival. Only whole minutes are left out, so quick retries are alike. */
+    static Duration restOf(Duration cooldown, Duration passed) {
+        return Deadline.max(cooldown.minus(passed.truncatedTo(ChronoUnit.MINUTES)), Duration.ZERO);
     }
 
     private Answer deliver(Attempts attempts, JsonObject body, String output, Diagnosis diagnosis, Deadline deadline) {

@@ -43,6 +43,8 @@ final class Hold {
     private volatile Stop stop;
     /** The work has ended, so a request to stop comes too late. */
     private boolean isWorkOver;
+    /** The caller has left. That ends the work as a stop does, and the lock stays held until the work has ended. */
+    private boolean isLeft;
     private volatile boolean closed;
     /** The failure of the work, for the release. It is null without keepOutput. */
     private volatile String output;
@@ -144,7 +146,7 @@ final class Hold {
     }
 
     synchronized boolean mayWork() {
-        return isHeld() && stop == null;
+        return isHeld() && stop == null && !isLeft;
     }
 
     synchronized Optional<Stop> stop() {
@@ -158,6 +160,13 @@ final class Hold {
         }
         stop = request;
         Transport.warnLater("hold \"" + request.key() + "\": " + request.describe());
+        ended.countDown();
+        notifyListeners();
+    }
+
+    /** Tells work that has outlasted its caller to end. */
+    synchronized void leave() {
+        isLeft = true;
         ended.countDown();
         notifyListeners();
     }
@@ -189,8 +198,9 @@ final class Hold {
         if (loss != null) {
             return loss.exception(cause);
         }
+        String reason = closed ? "the lock has been released" : "the call that holds the lock was interrupted";
         return stop != null ? stop.exception(cause)
-                : new TicketingException("hold", terms.keys().get(0), "closed", "the lock has been released", cause);
+                : new TicketingException("hold", terms.keys().get(0), "closed", reason, cause);
     }
 
     synchronized String state() {
@@ -319,13 +329,13 @@ final class Hold {
         return terms.leaseWithin(maximum.left());
     }
 
-    /** Logs the loss of a grant, if the hold has ended by one. After the maximum, it also releases the key. */
+    /** Logs the loss of a grant, if the hold has ended by one. It also releases the key if the maximum should. */
     void reportLoss(Grant grant) {
         Loss lost = loss();
         if (lost != null && lost.key().equals(grant.key())) {
             Transport.warnLater("hold \"" + lost.key() + "\": lock lost: " + lost.reason());
         }
-        if (lost != null && lost.isTimeout()) {
+        if (lost != null && lost.isTimeout() && terms.releasesAtMaximum()) {
             grant.giveUp(lost.cause());
             grant.release(Outcome.TIMED_OUT, null, Duration.ZERO, Deadline.after(RELEASE_TIME));
         }

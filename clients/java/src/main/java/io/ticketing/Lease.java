@@ -129,10 +129,10 @@ final class Lease {
         confirmed = answer.sent();
         serverEnd = answer.leaseEnd();
         end = terms.usableEnd(serverEnd);
-        // Two thirds of the lease are left for the next renewal, also if this answer took long.
-        long whole = Math.min(end.nanos() - confirmed.nanos(), terms.lease().toNanos());
-        interval = Duration.ofNanos(Math.max(whole, 0) / 3);
-        due = end.plus(interval.plus(interval).negated());
+        // At least two thirds of the lease are left for the next renewal, also if this answer took long.
+        long whole = Math.max(Math.min(end.nanos() - confirmed.nanos(), terms.lease().toNanos()), 0);
+        interval = Duration.ofNanos(Math.min(whole, terms.pace().toNanos()) / 3);
+        due = end.plus(interval.minusNanos(whole));
         isStale = false;
         retry = null;
         unansweredSince = null;

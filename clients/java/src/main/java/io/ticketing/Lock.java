@@ -173,15 +173,20 @@ public final class Lock implements AutoCloseable {
      * Releases the lock, which takes about 10 seconds at most. If no server answers, the library logs a warning, and
      * keeps trying in the background for 5 minutes. Calling this method again does nothing.
      *
-     * <p>For a job with a period or a schedule, this method records the run as failed and logs a warning, because it
-     * can't know how the work ended. Use {@link #close(Outcome)} to report a success.
+     * <p>This method can't know how the work ended, so it reports the {@link LockRequest#defaultOutcome}, if there is
+     * one. Use {@link #close(Outcome)} to report another.
      *
      * @throws TicketingException with the code {@code lost} if the lock was lost, so that another client may have
      *     worked at the same time, or with the code {@code stopped} if an admin has asked the work to stop
      */
     @Override
     public void close() {
-        closeWithCooldown(Duration.ZERO);
+        Outcome outcome = hold.terms.defaultOutcome();
+        if (outcome == null) {
+            closeWithCooldown(Duration.ZERO);
+        } else {
+            close(outcome);
+        }
     }
 
     /**
@@ -190,7 +195,8 @@ public final class Lock implements AutoCloseable {
      * admin has stopped is reported as interrupted.
      *
      * @throws TicketingException in the same cases as {@link #close()}, and with the code {@code not_recorded} if the
-     *     job has a period, a schedule or {@code overdue}, and no server confirmed its success within 30 seconds
+     *     job has a period, a schedule or {@code overdue}, and no server confirmed its success within 30 seconds. The
+     *     library then keeps reporting it in the background, until the period is over or the process ends.
      */
     public void close(Outcome outcome) {
         hold.endWork();
@@ -214,13 +220,14 @@ public final class Lock implements AutoCloseable {
      */
     public void closeWithCooldown(Duration cooldown) {
         checkCooldown(cooldown);
-        boolean needsOutcome = hold.terms.period() != null;
-        if (needsOutcome && hold.mayWork()) {
+        Outcome outcome = hold.terms.defaultOutcome();
+        // Without a default, only a job that closes its own lock inside run has a period.
+        boolean lacksOutcome = outcome == null && hold.terms.period() != null;
+        if (lacksOutcome && hold.mayWork()) {
             Transport.LOG.log(Level.WARNING, "release \"{0}\": the lock was closed without an outcome, so the run "
-                    + "counts as failed, and another instance may repeat it: after a success, call "
-                    + "close(Outcome.SUCCEEDED), or use run instead of hold", key());
+                    + "counts as failed, and another instance may repeat it: leave the close to run", key());
         }
-        hold.close(needsOutcome ? Outcome.FAILED : null, cooldown);
+        hold.close(lacksOutcome ? Outcome.FAILED : outcome, cooldown);
     }
 
     /**

@@ -24,6 +24,11 @@ import java.util.function.Consumer;
 public final class LockRequest {
     private static final Duration MIN_LEASE = Duration.ofSeconds(1);
     private static final Duration MAX_LEASE = Duration.ofSeconds(250);
+    private static final Duration DEFAULT_LEASE = Duration.ofSeconds(15);
+    /** The longest default. It outlasts an ordinary reboot of a single server. */
+    private static final Duration MAX_JOB_LEASE = Duration.ofSeconds(120);
+    /** Leaves most of a job's interval to the host that takes over from a dead one. */
+    private static final int LEASES_IN_INTERVAL = 4;
     private static final Duration MAX_OVERDUE = Duration.ofDays(400);
     private static final Duration MAX_WARN_AFTER = Duration.ofDays(365);
     private static final int MAX_ALERT_AFTER = 1000;
@@ -33,7 +38,8 @@ public final class LockRequest {
     private final List<String> keys;
     /** The options that only the server needs. */
     private final JsonObject options = new JsonObject();
-    private Duration lease = Duration.ofSeconds(15);
+    /** Null unless the program has set one. */
+    private Duration lease;
     private Duration minimum = Duration.ZERO;
     private Duration maximum = Deadline.FOREVER;
     private Duration cooldown = Duration.ZERO;
@@ -45,6 +51,9 @@ public final class LockRequest {
     private Consumer<Pause> onPause = pause -> { };
     private boolean stoppable;
     private boolean keepsOutput;
+    private boolean releasesAtMaximum;
+    private boolean runsEveryCall;
+    private Outcome defaultOutcome;
     private Duration oncePer;
     private ZoneId zone;
     private Instant scheduledAt;
@@ -85,7 +94,10 @@ public final class LockRequest {
 
     /**
      * Sets how long the lock stays held if this process dies or can't reach the server, from 1 to 250 seconds. The
-     * default is 15 seconds. The library renews the lease, so it doesn't limit how long your work may take.
+     * library renews the lease, so it doesn't limit how long your work may take.
+     *
+     * <p>The default is 15 seconds. So that a job survives a server's reboot, {@link #schedule} and {@link #oncePer}
+     * raise it to a quarter of the job's interval, up to 120 seconds.
      */
     public LockRequest lease(Duration time) {
         lease = Durations.check(named("lease"), time, MIN_LEASE, MAX_LEASE);
@@ -129,11 +141,20 @@ public final class LockRequest {
     }
 
     /**
-     * Releases the lock this long after you acquired it, even if the work is still running. The lock then counts as
-     * lost.
+     * Limits how long you may hold the lock. After this time, it counts as lost and isn't renewed anymore. It becomes
+     * free when the work has ended, or otherwise when its lease runs out.
      */
     public LockRequest maximum(Duration time) {
         maximum = Durations.checkNotNegative(named("maximum"), time);
+        return this;
+    }
+
+    /**
+     * Frees the lock exactly at its {@link #maximum}, even if the work is still running or this process has died. The
+     * next holder may then work at the same time.
+     */
+    public LockRequest releaseAtMaximum() {
+        releasesAtMaximum = true;
         return this;
     }
 
@@ -271,6 +292,26 @@ public final class LockRequest {
         return this;
     }
 
+    /**
+     * Lets {@link #asRunnable} accept a job without {@link #schedule}, {@link #oncePer}, {@link #cooldown} and
+     * {@link #minimum}. Each call on each host then runs the job, one at a time.
+     */
+    public LockRequest everyCall() {
+        runsEveryCall = true;
+        return this;
+    }
+
+    /**
+     * Sets the outcome that {@link Lock#close()} reports. A try-with-resources block can't see how its work ended, so
+     * {@link #hold} and {@link #tryHold} need this for a job with a schedule, a period or a cooldown. Usually, pass
+     * {@link Outcome#FAILED}, and call {@code lock.close(Outcome.SUCCEEDED)} wherever the work has succeeded.
+     * {@link #run} and {@link #call} are simpler, because they report the outcome themselves.
+     */
+    public LockRequest defaultOutcome(Outcome outcome) {
+        defaultOutcome = Objects.requireNonNull(outcome);
+        return this;
+    }
+
     /** Replaces {@link Locks.Builder#retryTime} for this request. */
     public LockRequest retryTime(Duration time) {
         retryTime = Durations.checkNotNegative(named("retry time"), time);
@@ -305,9 +346,22 @@ public final class LockRequest {
      * @throws AlreadyDoneException if the job has already succeeded for this scheduled time or period
      * @throws PausedException if the job has a period or a schedule, and an admin has paused it
      * @throws TicketingException if retrying can't help, for example because the server denies access to the key
+     * @throws IllegalArgumentException if the job has a schedule, a period or a cooldown, but no
+     *     {@link #defaultOutcome}
      */
     public Lock hold() throws InterruptedException {
-        return acquire(Deadline.FOREVER).orElseThrow();
+        requireOutcome();
+        return acquire();
+    }
+
+    private void requireOutcome() {
+        require(defaultOutcome != null || !isPeriodic() && cooldown.isZero(),
+                "close() can't see whether the job has succeeded, so another host would repeat it: use run or call, "
+                + "or set defaultOutcome(Outcome.FAILED) and call lock.close(Outcome.SUCCEEDED) after the work");
+    }
+
+    private boolean isPeriodic() {
+        return oncePer != null || options.has("schedule");
     }
 
     /**
@@ -326,6 +380,11 @@ public final class LockRequest {
      * @throws TicketingException for every other failure, for example if access is denied or no server is reachable
      */
     public Optional<Lock> tryHold(Duration wait) throws InterruptedException {
+        requireOutcome();
+        return acquireOrSkip(wait);
+    }
+
+    private Optional<Lock> acquireOrSkip(Duration wait) throws InterruptedException {
         try {
             return acquire(Durations.checkNotNegative(named("wait"), wait));
         } catch (AlreadyDoneException | PausedException e) {
@@ -336,7 +395,8 @@ public final class LockRequest {
     /**
      * Acquires the lock as {@link #hold} does, calls the work in this thread, and returns its result. It then releases
      * the lock and reports the work's {@link Outcome}. If the work returns a {@link java.util.concurrent.Future}, the
-     * call waits for that future first.
+     * call waits for that future first. An interrupt cancels it. Because that doesn't stop the work behind a plain
+     * {@link java.util.concurrent.CompletableFuture}, its lock stays held until it is complete.
      *
      * <p>If the lock is lost during the work, the library interrupts the thread. The call then throws a
      * {@link TicketingException} with the code {@code lost} in place of the exception that the interrupt caused. Any
@@ -353,7 +413,7 @@ public final class LockRequest {
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
         Objects.requireNonNull(work);
-        return Runner.call(hold(), work);
+        return Runner.call(acquire(), work);
     }
 
     /**
@@ -366,7 +426,7 @@ public final class LockRequest {
         Objects.requireNonNull(task);
         Lock lock;
         try {
-            lock = hold();
+            lock = acquire();
         } catch (AlreadyDoneException e) {
             return false;
         }
@@ -381,7 +441,7 @@ public final class LockRequest {
     /** Like {@link #run}, but also returns false if the lock stays held for the whole wait, or the job is paused. */
     public <E extends Exception> boolean tryRun(Duration wait, Task<E> task) throws E, InterruptedException {
         Objects.requireNonNull(task);
-        Optional<Lock> granted = tryHold(wait);
+        Optional<Lock> granted = acquireOrSkip(wait);
         if (granted.isEmpty()) {
             return false;
         }
@@ -391,15 +451,20 @@ public final class LockRequest {
     /**
      * Returns a {@link Runnable} that you can give to a scheduler. Each call runs the task as {@link #run} does.
      *
+     * <p>The request must say what keeps other hosts from repeating a run: {@link #schedule}, {@link #oncePer},
+     * {@link #cooldown} or {@link #minimum}. With only the last two, a call doesn't wait for the lock. To run the task
+     * in each call on each host, use {@link #everyCall} instead.
+     *
      * <p>The runnable never throws, because an exception would end the schedule of a
      * {@link java.util.concurrent.ScheduledExecutorService}. It logs each failure instead, and keeps the thread's
      * interrupt flag set after an interrupt. With a period or a schedule, it stops waiting for the lock 1 second before
      * the next call is due, even if no server answers.
      *
-     * @throws IllegalArgumentException from this method itself, if the request's options conflict
+     * @throws IllegalArgumentException from this method itself, if the request's options conflict or lack one of those
      */
     public Runnable asRunnable(Task<?> task) {
-        return asRunnable(Deadline.FOREVER, task);
+        boolean wouldOutwaitRest = hasRest() && !isPeriodic();
+        return asRunnable(wouldOutwaitRest ? Duration.ZERO : Deadline.FOREVER, task);
     }
 
     /** Like {@link #asRunnable(Task)}, but each call waits for at most this time. */
@@ -407,8 +472,14 @@ public final class LockRequest {
         Objects.requireNonNull(task);
         Durations.checkNotNegative(named("wait"), wait);
         terms(); // checks the options
+        require(isPeriodic() || hasRest() || runsEveryCall, "every host would run this job: "
+                + "set schedule, oncePer, cooldown or minimum, or everyCall if you want that");
         Throwable origin = new Throwable("the job was defined here");
         return () -> runForScheduler(wait, task, origin);
+    }
+
+    private boolean hasRest() {
+        return !cooldown.isZero() || !minimum.isZero();
     }
 
     private void runForScheduler(Duration wait, Task<?> task, Throwable origin) {
@@ -470,9 +541,25 @@ public final class LockRequest {
         }
 
         boolean mustRecord = period != null || !overdue.isZero();
-        Terms terms = new Terms(keys, fields, lease, minimum, maximum, cooldown, period, mustRecord, keepsOutput);
+        Duration pace = lease != null ? lease : DEFAULT_LEASE; // renewals bring the news of a stop or a forced release
+        Terms terms = new Terms(keys, fields, leaseOrDefault(), pace, minimum, maximum, releasesAtMaximum, cooldown,
+                period, mustRecord, keepsOutput, defaultOutcome);
         require(!terms.isShared() || cooldown.isZero(), "a cooldown needs an exclusive lock");
         return terms;
+    }
+
+    private Duration leaseOrDefault() {
+        if (lease != null) {
+            return lease;
+        }
+        Duration interval = options.has("schedule") ? Crontab.shortestGap(options.get("schedule").getAsString())
+                : Objects.requireNonNullElse(oncePer, Duration.ZERO);
+        Duration share = Duration.ofSeconds(interval.toSeconds() / LEASES_IN_INTERVAL);
+        return Deadline.min(Deadline.max(share, DEFAULT_LEASE), MAX_JOB_LEASE);
+    }
+
+    private Lock acquire() throws InterruptedException {
+        return acquire(Deadline.FOREVER).orElseThrow();
     }
 
     private Optional<Lock> acquire(Duration wait) throws InterruptedException {
@@ -545,6 +632,7 @@ public final class LockRequest {
 
     @Override
     public String toString() {
-        return "LockRequest[keys=" + keys + ", lease=" + Durations.show(lease) + ", options=" + options + "]";
+        return "LockRequest[keys=" + keys + ", lease=" + Durations.show(leaseOrDefault())
+                + ", options=" + options + "]";
     }
 }

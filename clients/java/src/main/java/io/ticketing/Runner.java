@@ -1,8 +1,10 @@
 package io.ticketing;
 
 import io.ticketing.internal.ReactiveResults;
+import java.lang.System.Logger.Level;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +22,8 @@ final class Runner {
     private boolean isWorking = true;
     /** The lock ended or was stopped during the work, and the worker was interrupted for that. */
     private volatile boolean wasStopped;
+    /** The returned future, if an interrupt has ended the wait for it and nothing can stop its work. */
+    private CompletableFuture<?> outlasting;
 
     private Runner(Lock lock) {
         this.lock = lock;
@@ -53,7 +57,12 @@ final class Runner {
         } catch (CancellationException e) {
             return Outcome.INTERRUPTED;
         } catch (InterruptedException e) {
-            future.cancel(true);
+            boolean ignoresCancel = future.getClass() == CompletableFuture.class;
+            if (ignoresCancel && lock.hold.mayWork()) {
+                outlasting = (CompletableFuture<?>) future;
+            } else {
+                future.cancel(true);
+            }
             throw e;
         }
     }
@@ -142,6 +151,10 @@ final class Runner {
         lock.hold.endWork();
         endWork();
         lock.noteFailure(failure);
+        if (outlasting != null) {
+            closeWhenComplete(outlasting);
+            return;
+        }
         TicketingException end = null;
         try {
             lock.close(Outcome.of(failure));
@@ -155,5 +168,20 @@ final class Runner {
         if (end != null && !saysSoAlready) {
             failure.addSuppressed(end);
         }
+    }
+
+    /** Tells the future's work to end, and leaves the close to another thread. */
+    private void closeWhenComplete(CompletableFuture<?> future) {
+        Transport.LOG.log(Level.WARNING,
+                "hold \"{0}\": interrupted; the lock stays held until the returned future is complete", lock.key());
+        lock.handOff();
+        lock.hold.leave();
+        future.whenCompleteAsync((result, error) -> {
+            try {
+                lock.close(Outcome.INTERRUPTED);
+            } catch (TicketingException e) {
+                Transport.LOG.log(Level.WARNING, e.getMessage());
+            }
+        }, Transport.THREADS);
     }
 }

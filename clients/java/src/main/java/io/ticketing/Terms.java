@@ -9,19 +9,29 @@ import java.util.List;
  *
  * @param keys in the caller's order
  * @param options the fields that are the same in each attempt for each key
+ * @param pace a longer lease is renewed as often as one of this length
+ * @param releasesAtMaximum whether the maximum frees the keys although the work goes on
  * @param cooldown follows a success
  * @param period null without a period and a schedule
  * @param mustRecord whether somebody depends on the record of a success
  * @param keepsOutput whether the release carries the work's exception
+ * @param defaultOutcome what a close without an outcome reports, or null
  */
-record Terms(List<String> keys, JsonObject options, Duration lease, Duration minimum, Duration maximum,
-        Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput) {
+record Terms(List<String> keys, JsonObject options, Duration lease, Duration pace, Duration minimum, Duration maximum,
+        boolean releasesAtMaximum, Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput,
+        Outcome defaultOutcome) {
     static final Duration MAX_COOLDOWN = Duration.ofDays(7);
 
     /** How far a lease reaches beyond the maximum, so that a living holder ends its lock itself. */
     private static final Duration OVERHANG = Duration.ofSeconds(3);
     /** The holder learns of a loss when a twentieth of the lease is left, but not more than this. */
     private static final Duration MAX_MARGIN = Duration.ofSeconds(1);
+
+    /** Returns terms with the usual pace, without a release at the maximum, and without a default outcome. */
+    Terms(List<String> keys, JsonObject options, Duration lease, Duration minimum, Duration maximum,
+            Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput) {
+        this(keys, options, lease, lease, minimum, maximum, false, cooldown, period, mustRecord, keepsOutput, null);
+    }
 
     /** Reports whether others can hold the keys at the same time. */
     boolean isShared() {
@@ -30,7 +40,7 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration min
 
     /** Returns the lease to ask for while this much of the maximum is left. */
     String leaseWithin(Duration left) {
-        return Durations.millis(Deadline.min(lease, left.plus(OVERHANG)));
+        return Durations.millis(releasesAtMaximum ? Deadline.min(lease, left.plus(OVERHANG)) : lease);
     }
 
     /** Returns until when a holder may rely on a lease. */

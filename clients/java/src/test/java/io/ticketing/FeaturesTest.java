@@ -33,7 +33,7 @@ class FeaturesTest {
     void periodIsDoneOnlyAfterASuccess(Locks locks) throws Exception {
         Instant due = Instant.now();
         LockRequest job = locks.request(key).oncePer(ofDays(7)).zone(ZoneOffset.UTC).scheduledAt(due);
-        job.overdue(ofDays(8)).hold().close();
+        job.overdue(ofDays(8)).defaultOutcome(Outcome.FAILED).hold().close();
         assertThrows(IOException.class, () -> job.run(lock -> {
             throw new IOException();
         }));
@@ -53,7 +53,7 @@ class FeaturesTest {
     void cooldownFollowsOnlyASuccess(Locks locks) throws Exception {
         List<Duration> left = new ArrayList<>();
         LockRequest job = locks.request(key).cooldown(ofHours(1)).onCooldown(left::add);
-        job.hold().close(Outcome.FAILED);
+        job.defaultOutcome(Outcome.FAILED).hold().close();
         assertThat(job.tryRun(Lock::check)).isTrue();
         assertThat(job.tryRun(Lock::check)).isFalse();
         assertThat(left).hasSize(1);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
@@ -41,7 +42,7 @@ class JobsTest {
         LockRequest job = locks.request(key).schedule("@daily").zone(UTC).lateAfter(ofHours(1)).scheduledAt(tick);
         assertThat(job.call(Lock::tick)).hasValue(tick);
 
-        AlreadyDoneException done = assertThrows(AlreadyDoneException.class, job::hold);
+        AlreadyDoneException done = assertThrows(AlreadyDoneException.class, () -> job.call(Lock::key));
         assertThat(done.expected()).isTrue();
         assertThat(done.succeededFor()).hasValue(tick);
         assertThat(done.periodEnd()).isEqualTo(tick.plus(ofDays(1)));
@@ -65,7 +66,7 @@ class JobsTest {
                 .token(System.getenv("TICKETING_TOKEN")).build();
         Instant tick = inTokyo.request(key).schedule("0 2 1 1 *").call(Lock::tick).orElseThrow();
         assertThat(tick.atZone(ZoneId.of("Asia/Tokyo")).getHour()).isEqualTo(2);
-        fails("schedule", () -> inTokyo.request(key).schedule("0 0 2 * * *").hold());
+        fails("schedule", () -> inTokyo.request(key).schedule("0 0 2 * * *").run(Lock::check));
     }
 
     @Test
@@ -93,6 +94,19 @@ class JobsTest {
             fails("too_late", () -> locks.request(blocker.key()).startBy(Instant.now().plusMillis(200)).hold());
         }
         locks.hold(key).close();
+    }
+
+    @Test
+    void successIsReportedWhileItCanPreventARepeat() throws Exception {
+        locks.request(key).schedule("@yearly").zone(UTC).run(lock -> {
+            Grant grant = lock.hold.grant(key);
+            Duration left = Duration.between(Instant.now(), grant.answer.time("period_end").orElseThrow());
+            Duration least = Deadline.min(left, ofDays(7)).minusMinutes(1);
+            assertThat(grant.backgroundTime(Outcome.SUCCEEDED, Duration.ZERO)).isBetween(least, ofDays(7));
+            assertThat(grant.backgroundTime(Outcome.FAILED, Duration.ZERO)).hasMinutes(5);
+            assertThat(grant.backgroundTime(null, ofHours(2))).hasHours(2);
+        });
+        assertThat(Grant.restOf(ofHours(1), Duration.ofSeconds(630))).hasMinutes(50);
     }
 
     @Test

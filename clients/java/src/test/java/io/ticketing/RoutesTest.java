@@ -74,7 +74,7 @@ class RoutesTest {
             Server.await(() -> proxy.sent("renew").size() > 1);
             Proxy.pass(exchange, status, body);
         });
-        try (Lock lock = proxied.request(key).lease(ofSeconds(60)).maximum(ofSeconds(30)).hold()) {
+        try (Lock lock = proxied.request(key).lease(ofSeconds(60)).maximum(ofSeconds(30)).releaseAtMaximum().hold()) {
             lock.extend(ofHours(1)); // renews at once, for the whole lease
             Server.await(() -> lock.remaining().compareTo(ofSeconds(33)) > 0);
         }

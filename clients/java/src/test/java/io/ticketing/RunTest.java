@@ -106,6 +106,32 @@ class RunTest {
     }
 
     @Test
+    void maximumDoesNotFreeTheKeyUnderTheWork() {
+        fails("lost", () -> request.maximum(ofMillis(20)).run(lock -> {
+            assertThrows(InterruptedException.class, RunTest::block);
+            lock.hold.reportLoss(lock.hold.grant("k")); // as the keeper does after the interrupt
+            assertThat(fake.isHeld("k")).isTrue();
+        }));
+        assertThat(fake.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void interruptKeepsTheLockForAFutureThatIgnoresCancels() throws Exception {
+        CompletableFuture<Void> work = new CompletableFuture<>();
+        List<Lock> given = new ArrayList<>();
+        assertThrows(InterruptedException.class, () -> request.call(lock -> {
+            given.add(lock);
+            Thread.currentThread().interrupt();
+            return work;
+        }));
+        fails("closed", given.get(0)::check);
+        assertThat(fake.isHeld("k")).isTrue();
+        work.complete(null);
+        Server.await(() -> !fake.isHeld("k"));
+        assertThat(fake.outcomes("k")).containsExactly(Outcome.INTERRUPTED);
+    }
+
+    @Test
     void closeInAnotherThreadStopsTheWork() {
         fails("closed", () -> request.run(lock -> {
             Transport.THREADS.execute(lock::close);

@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,12 +62,40 @@ class RunnableTest {
     }
 
     @Test
-    void onlyACloseWithoutAnOutcomeIsLogged() throws Exception {
-        try (Lock lock = weekly.hold()) {
-            lock.close(Outcome.FAILED);
+    void blockThatCouldEndWithoutAnOutcomeIsRefused() {
+        LockRequest cooling = fake.locks().request(key).cooldown(Duration.ofHours(1));
+        for (LockRequest job : List.of(weekly, cooling, fake.locks().request(key).schedule("@daily"))) {
+            assertThat(assertThrows(IllegalArgumentException.class, job::hold)).hasMessageContaining("defaultOutcome");
+            assertThrows(IllegalArgumentException.class, job::tryHold);
         }
-        assertThat(Checks.logged(key)).isEmpty();
-        weekly.hold().close();
-        assertThat(Checks.logged(key)).singleElement().asString().contains("WARNING", "close(Outcome.SUCCEEDED)");
+        assertThat(fake.outcomes(key)).isEmpty();
+    }
+
+    @Test
+    void closeReportsTheDefaultOutcome() throws Exception {
+        weekly.defaultOutcome(Outcome.FAILED).hold().close();
+        weekly.defaultOutcome(Outcome.SUCCEEDED).hold().close();
+        assertThat(weekly.tryHold()).isEmpty();
+        assertThat(fake.outcomes(key)).containsExactly(Outcome.FAILED, Outcome.SUCCEEDED);
+    }
+
+    @Test
+    void defaultLeasesMatchTheVectors() throws Exception {
+        var vectors = JsonParser.parseString(Files.readString(Path.of("../testdata/default-leases.json")));
+        assertThat(vectors.getAsJsonArray()).isNotEmpty();
+        for (JsonElement element : vectors.getAsJsonArray()) {
+            JsonObject vector = element.getAsJsonObject();
+            LockRequest request = new FakeLocks().locks().request(key);
+            if (vector.has("schedule")) {
+                request.schedule(vector.get("schedule").getAsString());
+            }
+            if (vector.has("period")) {
+                request.oncePer(Duration.ofSeconds(vector.get("period").getAsLong())).again();
+            }
+            request.run(lock -> {
+                assertThat(lock.hold.terms.lease()).as("%s", vector).hasSeconds(vector.get("lease").getAsLong());
+                assertThat(lock.hold.grant(key).lease.untilRenewal()).isLessThanOrEqualTo(Duration.ofSeconds(5));
+            });
+        }
     }
 }

@@ -83,9 +83,11 @@ class SettingsTest {
                 .withMessage("invalid minimum of \"k\": 27d; use 0s to 7d");
         assertThatIllegalArgumentException().isThrownBy(() -> locks.request("k").oncePer(ofDays(2)));
         assertThatIllegalArgumentException().isThrownBy(() -> locks.requestAll("k", "k"));
-        assertThatIllegalArgumentException().isThrownBy(locks.requestAll("a", "b").oncePer(ofDays(1))::hold);
+        assertThatIllegalArgumentException().isThrownBy(
+                () -> locks.requestAll("a", "b").oncePer(ofDays(1)).run(Lock::check));
         assertThatIllegalArgumentException().isThrownBy(locks.request("k").again()::hold);
-        assertThatIllegalArgumentException().isThrownBy(locks.request("k").shared().cooldown(ofHours(1))::hold);
+        assertThatIllegalArgumentException().isThrownBy(
+                () -> locks.request("k").shared().cooldown(ofHours(1)).run(Lock::check));
     }
 
     @Test

@@ -107,7 +107,7 @@ class StopTest {
 
     @Test
     void stoppedBlockStartsNoCooldown() throws Exception {
-        Lock leader = locks.request(key).stoppable(true).cooldown(ofHours(1)).hold();
+        Lock leader = locks.request(key).stoppable(true).cooldown(ofHours(1)).defaultOutcome(Outcome.FAILED).hold();
         stopAndRenew(leader);
         assertThat(leader.awaitEnd(Server.TIMEOUT)).isTrue();
         assertThat(leader.isHeld()).isFalse();
@@ -131,7 +131,7 @@ class StopTest {
     void pausedJobIsSkippedAtOnceAndItsPeriodStaysOpen() throws Exception {
         List<Pause> pauses = new ArrayList<>();
         LockRequest daily = locks.request(key).oncePer(ofDays(1)).zone(UTC).scheduledAt(Instant.now())
-                .warnAfter(ofMinutes(90)).alertAfter(3).onPause(pauses::add);
+                .warnAfter(ofMinutes(90)).alertAfter(3).onPause(pauses::add).defaultOutcome(Outcome.FAILED);
         daily.hold().close(Outcome.FAILED);
         assertThat(job().get("warn_after_ms").getAsLong()).isEqualTo(ofMinutes(90).toMillis());
         assertThat(job().get("alert_after").getAsInt()).isEqualTo(3);
@@ -259,7 +259,7 @@ class StopTest {
 
     @Test
     void fakeStopsPausesAndKeepsOutputs() throws Exception {
-        LockRequest daily = stoppable(fake.locks()).oncePer(ofDays(1)).keepOutput();
+        LockRequest daily = stoppable(fake.locks()).oncePer(ofDays(1)).keepOutput().defaultOutcome(Outcome.FAILED);
         fails("stopped", () -> daily.run(lock -> {
             fake.stop(key, "a test");
             lock.check();

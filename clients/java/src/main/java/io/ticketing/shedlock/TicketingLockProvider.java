@@ -239,7 +239,7 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     }
 
     private LockRequest request(String name, Duration atMost) {
-        return locks.request(key(name)).lease(lease).maximum(atMost).retryTime(retryTime());
+        return locks.request(key(name)).lease(lease).maximum(atMost).releaseAtMaximum().retryTime(retryTime());
     }
 
     private String key(String name) {
