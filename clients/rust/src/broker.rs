@@ -148,7 +148,8 @@ impl TicketBroker {
 
     /// Releases all held locks, trying for at most 5 seconds, and closes all connections. Work that runs under
     /// [`hold`](Self::hold) is dropped. Pending acquires fail with [`ErrorKind::Closed`], or with
-    /// [`ErrorKind::Indeterminate`] if the server doesn't answer.
+    /// [`ErrorKind::Indeterminate`] if the server doesn't answer. The successes that are still being reported in the
+    /// background get the same 5 seconds.
     ///
     /// Call this at the end of `main`, because shutting down the runtime cancels releases that are still running in the
     /// background.

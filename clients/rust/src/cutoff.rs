@@ -59,6 +59,12 @@ fn assumed_end(period: &Period) -> Option<u64> {
     Some((this_minute + u64::from(gap)) * MINUTE)
 }
 
+/// Returns the least time between two runs, as far as the library can tell without a server.
+pub(crate) fn interval(period: &Period) -> Duration {
+    let gap = period.timing.schedule.as_deref().map(|schedule| Duration::from_mins(shortest_gap(schedule).into()));
+    gap.or(period.timing.once_per).unwrap_or_default()
+}
+
 /// Returns the fewest minutes between two ticks, as far as the first field tells: 1 to 60.
 pub(crate) fn shortest_gap(schedule: &str) -> u8 {
     let minutes = minutes_of(schedule).unwrap_or_default();

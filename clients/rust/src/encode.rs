@@ -164,7 +164,7 @@ impl Change {
             Action::Release { cooldown, outcome, ref output, ref trace, work, .. } if self.extended => {
                 let too_new = outcome == Outcome::Interrupted && server.level < SCHEDULE_LEVEL;
                 let outcome = if too_new { Outcome::Signalled } else { outcome };
-                let (cooldown, outcome) = (millis(cooldown), outcome as u64);
+                let (cooldown, outcome) = (millis(work.rest_of(cooldown)), outcome as u64);
                 let room = if server.level >= PAUSE_LEVEL { MAX_OUTPUT } else { 0 };
                 let output = &output.as_bytes()[output.len().saturating_sub(room)..];
                 let frame = Frame { kind: b'R', id, key, token, cooldown, outcome, output, ..Frame::default() };

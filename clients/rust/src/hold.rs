@@ -14,6 +14,7 @@ use crate::{
     kept::{Kept, first_of, first_stopped},
     key::check_key,
     limit::Limit,
+    log,
     loss::Loss,
     parent,
     requests::Action,
@@ -27,6 +28,12 @@ use crate::{
 
 /// The default lease of a hold. After a holder dies, others wait at most this long.
 const DEFAULT_LEASE: Duration = Duration::from_secs(15);
+/// The longest default lease of a job. It outlasts an ordinary reboot of a single server.
+const MAX_JOB_LEASE: Duration = Duration::from_mins(2);
+/// Leaves most of a job's interval to the host that takes over from a dead one.
+const LEASES_IN_INTERVAL: u64 = 4;
+/// How long a success is reported at most, while it can keep other hosts from repeating the run.
+const MAX_REPORT_TIME: Duration = Duration::from_hours(7 * 24);
 /// How long `try_once` retries while no server gives a certain answer.
 const TRY_TIME: Duration = Duration::from_secs(30);
 /// How long the report of a success is awaited. Without it, the job runs again.
@@ -54,7 +61,7 @@ tokio::task_local! {
 pub struct Hold {
     broker: TicketBroker,
     pub(crate) keys: Vec<String>,
-    lease: Duration,
+    lease: Option<Duration>,
     wait: Option<Duration>,
     once: bool,
     source: Source,
@@ -80,7 +87,7 @@ impl Hold {
         Self {
             broker,
             keys,
-            lease: DEFAULT_LEASE,
+            lease: None,
             wait: None,
             once: false,
             source,
@@ -91,10 +98,25 @@ impl Hold {
     }
 
     /// Sets how long the locks stay held after this process dies or loses its connection, from 1 to 250 seconds. The
-    /// default is 15 seconds. The library renews the lease, so it doesn't limit how long your work may take.
+    /// library renews the lease, so it doesn't limit how long your work may take.
+    ///
+    /// The default is 15 seconds. So that a job survives a server's reboot, [`schedule`](crate::Job::schedule) and
+    /// [`once_per`](crate::Job::once_per) raise it to a quarter of the job's interval, up to 120 seconds.
     pub fn lease(mut self, lease: Duration) -> Self {
-        self.lease = lease;
+        self.lease = Some(lease);
         self
+    }
+
+    fn lease_or_default(&self) -> Duration {
+        self.lease.unwrap_or_else(|| {
+            let interval = self.terms.period.as_ref().map_or(Duration::ZERO, cutoff::interval);
+            Duration::from_secs(interval.as_secs() / LEASES_IN_INTERVAL).clamp(DEFAULT_LEASE, MAX_JOB_LEASE)
+        })
+    }
+
+    /// Has the hold give up at once if a lock is held, unless the caller has chosen a wait.
+    pub(crate) fn try_by_default(&mut self) {
+        self.once |= self.wait.is_none();
     }
 
     /// Sets how long to wait for the locks. By default there is no limit. If a cluster hasn't answered when the wait is
@@ -251,11 +273,29 @@ impl Hold {
             let loss = if gave_up { renewals.why_lost() } else { Loss::default() };
             ticket.plan_release(cooldown, outcome, &output);
             ticket.note_end(WorkEnd { errored, gave_up, loss, returned: returned_at });
+            if outcome == Outcome::Succeeded {
+                ticket.later_time = self.report_time();
+            }
         }
+        let result = result.inspect_err(|err| self.log_loss(err)); // now, because the caller may drop the release
         let released = self.release(kept).await;
+        if !is_lost && let Err(err) = &released {
+            self.log_loss(err);
+        }
         match (result, released) {
             (Err(stopped), Err(lost)) if stopped.kind() == ErrorKind::Stopped => Err(lost),
             (result, released) => result.and_then(|returned| released.map(|()| returned)),
+        }
+    }
+
+    /// How long a success is reported in the background: until its period and its cooldown are over.
+    fn report_time(&self) -> Duration {
+        self.terms.until_period_end().unwrap_or_default().max(self.terms.cooldown).clamp(LATER_TIME, MAX_REPORT_TIME)
+    }
+
+    fn log_loss(&self, err: &Error) {
+        if err.kind() == ErrorKind::Lost && !self.terms.for_scheduler {
+            log::always("lock was lost", &self.keys.join(","), err);
         }
     }
 
@@ -271,7 +311,7 @@ impl Hold {
 
     /// Returns the keys in the order in which they are acquired, so that two callers can't deadlock.
     fn check(&self) -> Result<Vec<Arc<str>>, Error> {
-        check_lease(self.lease)?;
+        check_lease(self.lease_or_default())?;
         check_cooldown("minimum", self.terms.minimum)?;
         check_cooldown("cooldown", self.terms.cooldown)?;
         self.terms.check(self.keys.len())?;
@@ -357,7 +397,9 @@ impl Hold {
                 stopped = first_stopped(kept, Duration::ZERO) => return Err(stopped),
             };
             ticket.set_source(self.source);
-            kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease)?));
+            // A long default lease is renewed like the usual one, because renewals bring the news of a stop or a loss.
+            let pace = check_lease(self.lease.unwrap_or(DEFAULT_LEASE))?;
+            kept.push(Kept::new(&self.broker, ticket, check_lease(self.lease_or_default())?, pace));
         }
         if self.terms.period_ended_during_wait() {
             let err = Error::new(ErrorKind::Timeout, "the lock was granted after the end of the period");
@@ -385,7 +427,7 @@ impl Hold {
         let mut behind = Duration::ZERO;
         // An attempt without the claim and with an unknown result may hold the lock, or a grant that was given back.
         let mut may_be_own = gave_back;
-        let lease = check_lease(self.lease)?;
+        let lease = check_lease(self.lease_or_default())?;
         let mut last: Option<Error> = None;
         // A server has answered the last attempt.
         let mut decided = false;
@@ -430,7 +472,7 @@ impl Hold {
                     continue;
                 }
                 ErrorKind::Indeterminate if self.once && !claimed && behind.is_zero() => {
-                    behind = (self.lease + ELECTION_TIME).min(TURN);
+                    behind = (self.lease_or_default() + ELECTION_TIME).min(TURN);
                     *limit = limit.extended_to(pause + behind);
                 }
                 ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Indeterminate | ErrorKind::InsufficientLease => {}
@@ -487,7 +529,7 @@ impl Hold {
 
     /// How long before the end of a lease the work is dropped.
     fn margin(&self) -> Duration {
-        self.lease / 20
+        self.lease_or_default() / 20
     }
 
     /// Waits until the lease of a lock is about to end.
@@ -530,11 +572,11 @@ impl Hold {
             }
             let broker = self.broker.clone();
             releases.spawn(async move {
-                let (key, ending) = (ticket.shared_key().clone(), ticket.ending.clone());
+                let (key, ending, later_time) = (ticket.shared_key().clone(), ticket.ending.clone(), ticket.later_time);
                 let err = ticket.end_grant(if recording { RECORD_TIME } else { RELEASE_TIME }).await.err()?;
                 let failed = |kind, why: String| Error::new(kind, why).during("hold", &key, None, Duration::ZERO);
                 if err.kind() != ErrorKind::NotCurrent {
-                    broker.release_later(key.clone(), ending, LATER_TIME);
+                    broker.release_later(key.clone(), ending, later_time);
                 } else if err.is(ErrorKind::DataLost) {
                     return Some(Error::data_lost(ErrorKind::Lost).during("hold", &key, None, Duration::ZERO));
                 } else if !err.is(ErrorKind::Indeterminate) {

@@ -11,7 +11,8 @@ use crate::{Error, ErrorKind, Hold, Lock, Warning, period::Timing, skip, warning
 #[must_use = "nothing happens before `run`"]
 pub struct Job {
     pub(crate) hold: Hold,
-    timing: Timing,
+    pub(crate) timing: Timing,
+    pub(crate) runs_every_call: bool,
     on_warning: Box<dyn Fn(&Warning) + Send + Sync>,
     is_interrupted: Box<dyn Fn() -> bool + Send + Sync>,
 }
@@ -23,7 +24,13 @@ impl Hold {
     /// appears on the console's Jobs page.
     pub fn job(mut self) -> Job {
         self.terms.reports = true;
-        Job { hold: self, timing: Timing::default(), on_warning: Box::new(|_| {}), is_interrupted: Box::new(|| false) }
+        Job {
+            hold: self,
+            timing: Timing::default(),
+            runs_every_call: false,
+            on_warning: Box::new(|_| {}),
+            is_interrupted: Box::new(|| false),
+        }
     }
 }
 
@@ -107,6 +114,13 @@ impl Job {
         self
     }
 
+    /// Lets [`run_or_skip`](Self::run_or_skip) accept a job without a schedule, a period, a cooldown and a minimum.
+    /// Each call on each host then runs the job, one at a time.
+    pub fn every_call(mut self) -> Self {
+        self.runs_every_call = true;
+        self
+    }
+
     /// Calls a function for each setting that can make the job miss a run. The warnings also go to `tracing`.
     pub fn on_warning(mut self, on_warning: impl Fn(&Warning) + Send + Sync + 'static) -> Self {
         self.on_warning = Box::new(on_warning);
@@ -133,7 +147,8 @@ impl Job {
     /// - [`ErrorKind::Paused`]: an admin has paused the job. With a schedule or a period, `run` doesn't wait for the
     ///   pause to end.
     /// - [`ErrorKind::PeriodOver`]: the period ended before the work could start. Report this as a failure.
-    /// - [`ErrorKind::NotRecorded`]: `work` succeeded, but no server confirmed that within 30 seconds.
+    /// - [`ErrorKind::NotRecorded`]: `work` succeeded, but no server confirmed that within 30 seconds. The broker
+    ///   keeps reporting it until the period is over, for at most 7 days, or until it is closed.
     /// - [`ErrorKind::Interrupted`]: `work` returned `Ok`, but the function of [`interrupted_if`](Self::interrupted_if)
     ///   returned true.
     /// - `Schedule`, `Zone`, `Clock` or `JobsFull`: `work` was not called.

@@ -48,22 +48,23 @@ impl Drop for Renewals {
 }
 
 impl Kept {
-    pub fn new(broker: &TicketBroker, ticket: Ticket, lease: u8) -> Self {
+    /// The lease is renewed as often as one of the length `pace`. Both are in seconds.
+    pub fn new(broker: &TicketBroker, ticket: Ticket, lease: u8, pace: u8) -> Self {
         ticket.keep();
         let (broker, lock) = (broker.clone(), (*ticket).clone());
-        let interval = Duration::from_secs(lease.into()) / 3;
+        let (length, interval) = (Duration::from_secs(lease.into()), Duration::from_secs(pace.into()) / 3);
         // The first renewal comes at a random time, so that locks that were acquired together aren't
         // renewed together for ever.
-        let start = lock.end().timer - 3 * interval;
+        let start = lock.end().timer - length;
         let first = start + interval.mul_f64(0.3 + 0.7 * fastrand::f64());
-        let delay = Mutex::new(Delay::new(&lock, 2 * interval, first));
+        let delay = Mutex::new(Delay::new(&lock, length - interval, first));
         let renewer = Arc::new(Renewer { broker, lock, lease, interval, delay });
         let task = tokio::spawn(renewer.clone().renew(first)).abort_handle();
         Self { ticket, renewals: Renewals { task, renewer } }
     }
 }
 
-/// Renews a lock after each third of its lease, so that two renewals can fail before it is lost.
+/// Renews a lock after at most a third of its lease, so that two renewals can fail before it is lost.
 struct Renewer {
     broker: TicketBroker,
     lock: Lock,
@@ -86,7 +87,7 @@ impl Renewer {
             match renewed {
                 Ok(start) => {
                     at = start.timer + interval.mul_f64(0.9 + 0.1 * fastrand::f64());
-                    *self.delay() = Delay::new(lock, 2 * *interval, at);
+                    *self.delay() = Delay::new(lock, Duration::from_secs((*lease).into()) - *interval, at);
                 }
                 Err(_) if lock.remaining().is_zero() => break,
                 Err(_) => {

@@ -27,7 +27,7 @@ impl Timing {
     /// Returns the period of a run that starts now, or `None` if the job has no periods.
     pub fn period(self) -> Result<Option<Period>, Error> {
         self.check()?;
-        if self.once_per.is_none() && self.schedule.is_none() {
+        if !self.is_periodic() {
             return Ok(None);
         }
         let step = self.once_per.map(check_length).transpose()?;
@@ -46,13 +46,16 @@ impl Timing {
         Ok(Some(Period { timing: self, called_at, start, end, zone, calendar, over: end.map(moment_of) }))
     }
 
+    pub fn is_periodic(&self) -> bool {
+        self.once_per.is_some() || self.schedule.is_some()
+    }
+
     fn check(&self) -> Result<(), Error> {
         let invalid = |why| Err(Error::new(ErrorKind::InvalidOptions, why));
-        let periodic = self.once_per.is_some() || self.schedule.is_some();
         let needs_period = self.scheduled_at.is_some() || self.zone.is_some() || self.again;
         if self.once_per.is_some() && self.schedule.is_some() {
             invalid("use either schedule or once_per")
-        } else if needs_period && !periodic {
+        } else if needs_period && !self.is_periodic() {
             invalid("scheduled_at, zone and again need schedule or once_per")
         } else if self.late_after.is_some() && self.schedule.is_none() {
             invalid("late_after needs schedule")

@@ -15,6 +15,11 @@ impl Job {
     /// Runs the job for a scheduler, and logs problems instead of returning them. It returns the work's value if the
     /// work succeeded, and otherwise `None`.
     ///
+    /// The job must say what keeps other hosts from repeating a run: [`schedule`](Self::schedule),
+    /// [`once_per`](Self::once_per), [`cooldown`](Self::cooldown) or [`minimum`](crate::Hold::minimum). With only the
+    /// last two, the call doesn't wait for the lock by default. To run the work in each call on each host, use
+    /// [`every_call`](Self::every_call) instead. **Without one of these, the call logs that and skips the work.**
+    ///
     /// It skips the run if the job has already succeeded for this scheduled time or period. It logs a pause, an admin's
     /// stop, a lost lock, an outage, an `Err` and a panic. The messages go to `tracing`, or to standard error if there
     /// is no subscriber.
@@ -29,6 +34,15 @@ impl Job {
     ) -> Option<T> {
         self.hold.terms.for_scheduler = true;
         let key = self.hold.keys.first().cloned().unwrap_or_default();
+        let only_cools_down = self.hold.terms.cools_down() && !self.timing.is_periodic();
+        if only_cools_down {
+            self.hold.try_by_default(); // a waiter would repeat the run when the cooldown ends
+        } else if !self.timing.is_periodic() && !self.runs_every_call {
+            let why = "every host would run it; set schedule, once_per, cooldown or minimum, or else every_call";
+            log::always("job is invalid, and never runs", &key, &why);
+            return None;
+        }
+
         let mut has_started = false;
         let logged_work = |locks| {
             has_started = true;
@@ -36,6 +50,7 @@ impl Job {
         };
         match self.run(logged_work).await {
             Ok(result) => result.ok(),
+            Err(err) if only_cools_down && err.is(ErrorKind::Held) && !err.is(ErrorKind::Paused) => None,
             Err(err) => {
                 log_error(&key, &err, has_started);
                 None

@@ -78,7 +78,7 @@ impl Terms {
         }
     }
 
-    fn cools_down(&self) -> bool {
+    pub fn cools_down(&self) -> bool {
         !self.minimum.is_zero() || !self.cooldown.is_zero()
     }
 
@@ -133,7 +133,13 @@ impl Terms {
 
     /// The time until the period ends the wait. With a schedule, that is unknown until a server has answered.
     pub fn period_left(&self) -> Option<Duration> {
-        let period = self.period.as_ref().filter(|period| !period.timing.again)?;
+        self.period.as_ref().filter(|period| !period.timing.again)?;
+        self.until_period_end()
+    }
+
+    /// Like [`period_left`](Self::period_left), but also for a repeated run, whose wait outlasts its period.
+    pub fn until_period_end(&self) -> Option<Duration> {
+        let period = self.period.as_ref()?;
         period.over.or(self.answer().over).map(|over| over.remaining())
     }
 

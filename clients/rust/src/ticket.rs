@@ -23,6 +23,8 @@ pub struct Ticket {
     pub(crate) in_use: bool,
     /// The request that ends the grant.
     pub(crate) ending: Action,
+    /// How long that request is repeated in the background if it must arrive.
+    pub(crate) later_time: Duration,
 }
 
 impl Ticket {
@@ -45,7 +47,7 @@ impl Ticket {
             }
         }
         broker.held().insert(grant.token, lock.clone());
-        Self { lock, broker, armed: true, in_use: false, ending }
+        Self { lock, broker, armed: true, in_use: false, ending, later_time: LATER_TIME }
     }
 
     /// Has the grant end with a release that has this cooldown, outcome and output.
@@ -196,7 +198,7 @@ impl Drop for Ticket {
             }
             // The end of the lease can't replace a cooldown, an outcome or a cancel. A hold's release outlasts an outage too.
             let must_arrive = self.ending.needs_claim_level() || self.ending.has_outcome() || self.is_kept();
-            self.release_in_background(if must_arrive { LATER_TIME } else { RELEASE_TIME });
+            self.release_in_background(if must_arrive { self.later_time } else { RELEASE_TIME });
         }
     }
 }

@@ -21,6 +21,13 @@ pub(crate) struct WorkEnd {
 }
 
 impl WorkEnd {
+    /// What is left of a cooldown, which the server counts from the release's arrival. Only whole minutes are left out,
+    /// so that quick retries are alike.
+    pub fn rest_of(self, cooldown: Duration) -> Duration {
+        let minutes = self.returned.map_or(0, |returned| returned.elapsed().as_secs() / 60);
+        cooldown.saturating_sub(Duration::from_mins(minutes))
+    }
+
     /// The milliseconds since the work returned, or 0 to say nothing. Rounding up would hide an overlap.
     pub fn idle(self) -> u64 {
         match self.returned.map(|returned| returned.elapsed()) {

@@ -105,6 +105,7 @@ fn job(hold: Hold, options: &Options) -> Job {
         ("period", _) => job.once_per(seconds(value)).zone("UTC"),
         ("at", _) => job.scheduled_at(UNIX_EPOCH + seconds(value)),
         ("again", "true") => job.again(),
+        ("every-call", "true") => job.every_call(),
         ("cooldown", _) => job.cooldown(seconds(value)),
         _ => job,
     })

@@ -61,3 +61,43 @@ async fn a_named_tick_replaces_the_assumption_and_the_wait_ends_before_it() {
         assert!(secs(left - 60) < waited && waited <= secs(left - 1), "{waited:?} of {left} s");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_default_lease_is_that_of_all_libraries_and_is_renewed_after_5_seconds() {
+    let cases = std::fs::read("../testdata/default-leases.json").unwrap();
+    for case in serde_json::from_slice::<Vec<serde_json::Value>>(&cases).unwrap() {
+        let (broker, _node, mut peer) = open_at(6).await;
+        let job = match (case["schedule"].as_str(), case["period"].as_u64()) {
+            (Some(schedule), _) => broker.hold(["k"]).job().schedule(schedule).zone("UTC"),
+            (_, Some(period)) => broker.hold(["k"]).job().once_per(secs(period)).zone("UTC").again(),
+            _ => broker.hold(["k"]).job().cooldown(secs(1)),
+        };
+        let run = tokio::spawn(job.run(|_| std::future::pending::<Result<(), ()>>()));
+        assert_eq!(case["lease"], peer.answer('A', "k", b'A').await.fields().lease / 1000, "{case}");
+        let granted = Instant::now();
+        peer.next('K', "k").await;
+        assert!(granted.elapsed() <= secs(5), "{case}");
+        run.abort();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_success_is_reported_after_a_long_outage_without_prolonging_its_cooldown() {
+    let net = Net::default();
+    let mut node = net.node(HERE);
+    let broker = net.builder(&[HERE]).connect().unwrap();
+    let mut peer = node.session_at("\n", 6).await;
+    let work = async |_| {
+        tokio::time::sleep(secs(1)).await;
+        Ok::<_, ()>(())
+    };
+    let run = tokio::spawn(broker.hold(["k"]).job().cooldown(secs(3600)).run(work));
+    peer.answer('A', "k", b'A').await;
+    drop((peer, node));
+    assert!(run.await.unwrap().unwrap_err().is(crate::ErrorKind::NoCooldown));
+
+    tokio::time::sleep(secs(600)).await;
+    let mut node = net.node(HERE);
+    let release = node.session_at("\n", 6).await.answer('R', "k", b'R').await.fields();
+    assert_eq!((release.outcome, release.cooldown), (1, 50 * 60_000));
+}
