@@ -281,6 +281,7 @@ func (p *play) complete(letter string, command []string) []string {
 		p.calledAt = time.Now()
 		p.asked[letter] = strings.Split(command[1], ",")
 		command = withDefault(command, "lease", fmt.Sprint(scenarioLongLease))
+		command = slices.DeleteFunc(command, func(word string) bool { return word == "lease=default" })
 		return withDefault(command, "form", p.lane.form)
 	case "begin", "connect":
 		return append(command, p.lane.access, p.db.url)

@@ -28,5 +28,29 @@ var neverRun = []excludedTest{
 // excludedTests lists, for each release, the tests that today's libraries need not pass: those that use private names which have
 // changed, and those of a behavior that was changed on purpose. Any other failure is a break of compatibility.
 var excludedTests = map[string][]excludedTest{
-	released.V0_10: {},
+	released.V0_10: {
+		{"client/diagnosis_test.go", "TestRenewalsNameTheLineThatAcquiredTheLock", wrapperNeedsSchedule},
+		{"clients/node/test/handlers.test.mjs", "each run of a job that skips a nested try logs that", wrapperNeedsSchedule},
+		{"clients/node/test/source.test.mjs", "each form names the line of its caller", wrapperNeedsSchedule},
+		{"clients/node/test/source.test.mjs", "evaluated code has no source", wrapperNeedsSchedule},
+		{"clients/node/test/locks.test.mjs", "the guide's examples run, and their process then ends", wrapperNeedsSchedule},
+		{"clients/python/tests/test_exit.py", "", wrapperNeedsSchedule},
+		{"clients/python/integration/test_apscheduler.py", "", wrapperNeedsSchedule},
+		{javaTests + "SourceTest.java", "runnableNamesTheLineThatCreatedIt", wrapperNeedsSchedule},
+		{javaTests + "FeaturesTest.java", "periodIsDoneOnlyAfterASuccess", blockNeedsOutcome},
+		{javaTests + "FeaturesTest.java", "cooldownFollowsOnlyASuccess", blockNeedsOutcome},
+		{javaTests + "JobsTest.java", "scheduleRunsOncePerTick", blockNeedsOutcome},
+		{javaTests + "JobsTest.java", "zoneOfAScheduleComesFromCronTz", blockNeedsOutcome},
+		{javaTests + "RunnableTest.java", "onlyACloseWithoutAnOutcomeIsLogged", blockNeedsOutcome},
+		{javaTests + "StopTest.java", "stoppedBlockStartsNoCooldown", blockNeedsOutcome},
+		{javaTests + "StopTest.java", "pausedJobIsSkippedAtOnceAndItsPeriodStaysOpen", blockNeedsOutcome},
+		{javaTests + "StopTest.java", "fakeStopsPausesAndKeepsOutputs", blockNeedsOutcome},
+	},
 }
+
+const (
+	javaTests = "clients/java/src/test/java/io/ticketing/"
+
+	wrapperNeedsSchedule = "It gives a scheduler's wrapper no schedule, period, cooldown or minimum, which is refused."
+	blockNeedsOutcome    = "It calls hold for a job with a schedule, a period or a cooldown, which needs defaultOutcome."
+)
