@@ -14,6 +14,7 @@ import (
 // constantPackages are the directories whose constants readConstants finds. Their package names differ.
 var constantPackages = []string{
 	"admin/access", "admin/feed", "admin/history", "client", "deploy", "core/config", "core/internal/httpapi", "core/link",
+	"internal/calendar/period",
 	"core/lock", "core/replica", "core/replica/internal/store", "core/service", "core/wire", "internal/observe/contention",
 	"internal/jobs/incidents", "internal/base/diskspace", "cmd/internal/runreport",
 }

@@ -62,6 +62,7 @@ var limitRows = map[string]string{
 // limitSentences has the figures outside of those tables, by the start of their line.
 var limitSentences = map[string]string{
 	"The default lease is":         "client.DefaultHoldLease",
+	"For a scheduled job, the":     "period.ShortestLease, period.LongestLease",
 	"With ticketing acquire":       "client.DefaultLease == httpapi.defaultLease",
 	"The server starts to reject":  "service.RejectPercent, service.AcceptPercent",
 	"A cluster therefore grants":   "(wire.MaxKeysCluster*service.RejectPercent+99)/100",

@@ -268,7 +268,7 @@ func TestRunReportsALockThatTheServerForgot(t *testing.T) {
 		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
 	}
 	r.AwaitLog("the server no longer has it")
-	r.AwaitLog("--data-dir")
+	r.AwaitLog("--in-memory")
 }
 
 // run removes the client token from the environment of its command, but keeps the name of the token file.
