@@ -151,9 +151,11 @@ func TestCronTutorialOnOneMachineAndUninstall(t *testing.T) {
 	first := m.acquire("held", useTrial)
 
 	t.Log("the node takes over")
+	m.enter("systemctl stop cron") // a run before its entry has moved would leave a sender that waits for the trial
 	m.enter("sed -i '/^webhook[.]/d' /etc/ticketing/ticketing.toml")
 	t.Log(m.follow(cronGuide, "Install the server and connect the hosts"))
 	t.Log(m.follow(cronGuide, "Lock the backup"))
+	m.enter("systemctl start cron")
 	m.wantHeld()
 	m.shows("ticketing jobs", "report")
 	if next := m.acquire("next", useClientFile); next <= first {
