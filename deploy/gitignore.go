@@ -16,14 +16,15 @@ const ignoreFile = ".gitignore"
 
 // The generator owns the lines between these two. Those above and below are the user's.
 const (
-	ignoreStart = "# Start of the rules from \"ticketing generate\": git gets only the listed files, which have no secrets.\n"
-	ignoreEnd   = "# End of the generated rules. To commit a file of your own, add a line such as !/my-patch.yaml below.\n"
+	ignoreStart = "# Start of the generated rules. Git gets only the listed files, which have no secrets.\n"
+	ignoreEnd   = "# End of the generated rules. To commit your own file, add a line like !/my-patch.yaml below.\n"
 )
 
 // isForGit reports whether a generated file belongs into a repository. Other files without secrets stay out too,
 // because they are useless without the secrets, and admins may paste passwords into them.
 func isForGit(name string) bool {
-	return slices.Contains([]string{SpecFile, kustomizationFile, "setup.yaml"}, name) || strings.HasPrefix(name, "kubernetes/")
+	isManifest := name == kustomizationFile || name == "setup.yaml" || strings.HasPrefix(name, "kubernetes/")
+	return name == SpecFile || isManifest
 }
 
 // ignoreRules returns an allow list. It names each file, so that whatever is added later stays out.
@@ -55,7 +56,8 @@ func (m *maker) putIgnoreFile() {
 		above = strings.ReplaceAll(earlier, ignoreStart, "")
 	}
 	if !isComplete && earlier != "" {
-		const text = "has new rules at its end, which keep the secrets out of git. Move your lines that start with ! below them"
+		const text = "has new rules at its end, which keep the secrets out of git. " +
+			"If you have lines that start with !, move them below the new rules"
 		m.out.Notes = append(m.out.Notes, Note{ignoreFile, text})
 	}
 	m.out.put(ignoreFile, modeOpen, []byte(above+m.ignoreRules()+below))

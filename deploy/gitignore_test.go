@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,6 +23,19 @@ func stage(t *testing.T, dir string) []string {
 		t.Fatal(err)
 	}
 	return strings.Fields(string(out))
+}
+
+// The console's Deploy page sends such an archive.
+func TestAnUnpackedArchiveKeepsItsSecretsOutOfGit(t *testing.T) {
+	var archive bytes.Buffer
+	if err := render(t, specOf("a", TargetAppliance), Options{}).Archive(&archive, "locks", testTime); err != nil {
+		t.Fatal(err)
+	}
+	m := newTestMachine(t)
+	m.mustRun(archive.Bytes(), "tar", "-xzmC", m.root)
+	if got := stage(t, m.root); !slices.Equal(got, []string{"locks/.gitignore", "locks/cluster.toml"}) {
+		t.Errorf("git has %q", got)
+	}
 }
 
 func TestTheRulesForGitKeepTheUsersLines(t *testing.T) {

@@ -61,7 +61,8 @@ func TestRevocationsOutlastTheDataDirectory(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := running(t)
-			between := m.first.add(tokensFile, billing).add(SettingsFile, "[[namespace]]\nprefix = 'a/'\nclients = ['billing']\n")
+			const namespace = "[[namespace]]\nprefix = 'a/'\nclients = ['billing']\n"
+			between := m.first.add(tokensFile, billing).add(SettingsFile, namespace)
 			newest := between.revoke("old").revoke("billing").withoutUser("eve")
 			m.apply(between)
 			m.apply(newest)
@@ -153,7 +154,8 @@ func TestARotatedTokenIsRevokedOnlyWhenItsRotationEnds(t *testing.T) {
 
 func TestANodeWhoseInstalledTokensAreAllRevokedStartsClosed(t *testing.T) {
 	m := running(t)
-	next := m.first.revoke("app").revoke("old").add(tokensFile, billing).with(filesOf(t, foreign, "a", m.data), credentialsFile)
+	next := m.first.revoke("app").revoke("old").add(tokensFile, billing).
+		with(filesOf(t, foreign, "a", m.data), credentialsFile)
 	m.apply(next)
 
 	m.discardData()

@@ -65,10 +65,10 @@ func TestGitAddBesideABundleStagesNoSecret(t *testing.T) {
 				flags = ""
 			case deploy.TargetKubernetes:
 				flags = ""
-				want = append(want, "locks/kubernetes/base/cluster.yaml", "locks/kubernetes/base/kustomization.yaml",
-					"locks/kubernetes/monitoring/kustomization.yaml", "locks/kubernetes/monitoring/prometheus-rule.yaml",
-					"locks/kubernetes/monitoring/service-monitor.yaml", "locks/kubernetes/secrets/kustomization.yaml",
-					"locks/kustomization.yaml", "locks/setup.yaml")
+				want = append(want, strings.Fields(`locks/kubernetes/base/cluster.yaml
+					locks/kubernetes/base/kustomization.yaml locks/kubernetes/monitoring/kustomization.yaml
+					locks/kubernetes/monitoring/prometheus-rule.yaml locks/kubernetes/monitoring/service-monitor.yaml
+					locks/kubernetes/secrets/kustomization.yaml locks/kustomization.yaml locks/setup.yaml`)...)
 			}
 			if target != "" {
 				flags += " --target " + target
@@ -80,9 +80,10 @@ func TestGitAddBesideABundleStagesNoSecret(t *testing.T) {
 
 			// The bundle is one of an earlier version, its CA keys move out, and its user adds files.
 			err := os.Remove(g.path("locks/.gitignore"))
-			for _, name := range []string{"webhook-url", "notes.txt", "kubernetes/secrets/plain.yaml", "nodes/a/cluster.toml"} {
+			secret := []byte("https://chat.example/hunter2\n")
+			for name := range strings.FieldsSeq("webhook-url notes kubernetes/secrets/own.yaml nodes/a/cluster.toml") {
 				err = errors.Join(err, os.MkdirAll(filepath.Dir(g.path("locks/"+name)), 0o700))
-				err = errors.Join(err, os.WriteFile(g.path("locks/"+name), []byte("https://chat.example/hunter2\n"), 0o600))
+				err = errors.Join(err, os.WriteFile(g.path("locks/"+name), secret, 0o600))
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -96,7 +97,8 @@ func TestGitAddBesideABundleStagesNoSecret(t *testing.T) {
 			}
 			secrets := g.secrets()
 			caKey := strings.Split(g.read("keys/cluster-ca-key.pem"), "\n")[1]
-			for _, known := range []string{caKey, strings.TrimSpace(g.read("locks/admins/admin/admin-token")), "hunter2"} {
+			token := strings.TrimSpace(g.read("locks/admins/admin/admin-token"))
+			for _, known := range []string{caKey, token, "hunter2"} {
 				if !slices.Contains(secrets, known) {
 					t.Fatal("the search misses a secret")
 				}

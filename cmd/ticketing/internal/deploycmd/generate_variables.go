@@ -33,7 +33,8 @@ func checkVariables(ctx context.Context, root string) error {
 		return nil
 	}
 	return cli.NewFault(exitcode.Error, errors.New("the server would not start:\n  "+strings.Join(lines, "\n  ")),
-		"Nothing was changed.", `Correct the variables, and install again. "systemctl cat ticketing" shows where they are set.`)
+		"Nothing was changed.",
+		`Correct the variables, and install again. "systemctl cat ticketing" shows where they are set.`)
 }
 
 // serviceVariables returns the variables of the service's next start. It reads the files, because systemd may not
@@ -43,7 +44,7 @@ func serviceVariables(ctx context.Context, root string) map[string]string {
 	if root == "/" {
 		ctx, cancel := context.WithTimeout(ctx, systemctlTime)
 		defer cancel()
-		out, _ := exec.CommandContext(ctx, "systemctl", "show-environment").Output() // install.sh reports a missing systemd
+		out, _ := exec.CommandContext(ctx, "systemctl", "show-environment").Output() // systemd may not be running
 		assignments = strings.Split(string(out), "\n")
 	}
 

@@ -22,7 +22,7 @@ func TestMergeRefusesTheServicesVariablesWithoutThePrefix(t *testing.T) {
 	}{
 		"file":     {map[string]string{env: "A=1\nCLIENT_TOKENS = 'hunter2'"}, "TICKETING_CLIENT_TOKENS"},
 		"drop-in":  {map[string]string{dropIn: "Environment=A=1 \\\n \"TLS_CERT=/a b\"\n"}, "TICKETING_TLS_CERT"},
-		"own file": {map[string]string{dropIn: "EnvironmentFile=-/own\n", "own": "TRACE_SLOW=2s\n"}, "TICKETING_TRACE_SLOW_THRESHOLD"},
+		"own file": {map[string]string{dropIn: "EnvironmentFile=-/own\n", "own": "LISTEN=:1\n"}, "TICKETING_LISTEN"},
 		"twin":     {files: map[string]string{env: "LISTEN=:1\n", dropIn: "Environment=TICKETING_LISTEN=:1\n"}},
 		"emptied":  {files: map[string]string{env: "LISTEN=\"\"\n", dropIn: "Environment=LISTEN=:1\n"}},
 		"unset":    {files: map[string]string{env: "LISTEN=:1\n", dropIn: "UnsetEnvironment=LISTEN\n"}},
