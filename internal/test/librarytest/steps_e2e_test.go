@@ -39,6 +39,9 @@ type runnerStep func(p *play, argument, want string) string
 // runnerSteps are the steps that don't go to the driver. clients/cases/README.md lists them.
 var runnerSteps = map[string]runnerStep{
 	"rival acquire": func(p *play, key, _ string) string { return p.rivalAcquire(object{"key": key}).result() },
+	"rival wait": func(p *play, key, _ string) string {
+		return p.rivalAcquire(object{"key": key, "wait": "8s"}).result()
+	},
 	"rival run": func(p *play, key, _ string) string {
 		return p.rivalAcquire(object{"key": key, "schedule": p.schedule, "zone": "UTC"}).result()
 	},
@@ -163,6 +166,9 @@ func (p *play) act(action string, request object) string {
 	r := p.askAsOperator("actions/"+action, request)
 	if r.Error.Code == "rejected" {
 		return "refused"
+	}
+	if r.Error.Code == "still_held" {
+		return r.Error.Code
 	}
 	return r.result()
 }
