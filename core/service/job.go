@@ -133,9 +133,9 @@ func (s *Service) admitRun(w *waiter, taken bool) verdict {
 	if _, barred := j.BarredBy(&o.Schedule); barred {
 		return busy(RefusedTakeover)
 	}
-	if o.run.inOtherZone != nil {
-		s.noteZoneConflict(w, j)
-		return busy(RefusedZone)
+	v := s.checkZone(w)
+	if v.ends() {
+		return v
 	}
 	if taken && s.table.isNews(j, o) {
 		s.noteTaken(w, j)
@@ -209,7 +209,8 @@ func (t *table) periodDone(w *waiter) bool {
 	return w.hasPeriod() && t.job(w.key).Prevents(&w.options.Schedule) == lock.Skipped
 }
 
-// endFutileWaits answers the waiters whose period is done or barred. They may be behind others, or behind a cooldown.
+// endFutileWaits answers the waiters whose period is done or barred, or has a run in another time zone. They may be
+// behind others, or behind a cooldown.
 func (s *Service) endFutileWaits(key string) {
 	q := s.queues.find(key)
 	if q == nil || !q.periods {
@@ -222,6 +223,11 @@ func (s *Service) endFutileWaits(key string) {
 			s.finish(w, skipped)
 		case s.table.isBarred(w):
 			s.finish(w, busy(RefusedTakeover))
+		default:
+			v := s.checkZone(w)
+			if v.ends() {
+				s.finish(w, v)
+			}
 		}
 		w = next
 	}

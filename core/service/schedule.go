@@ -24,7 +24,7 @@ type jobRun struct {
 	ticks  *schedule.Schedule // nil without a schedule
 	period schedule.Period
 
-	inOtherZone *otherZoneRun // the run that it would repeat, or nil
+	inOtherZone *otherZoneRun // the run for which checkZone has refused it, or nil
 
 	age time.Duration // of a watched run, the time since its start; 0 for an acquire
 
@@ -75,9 +75,6 @@ func (o *options) setTick(x *wire.Options, job jobView) error {
 	o.run.ticks, o.run.period = ticks, period
 	o.Tick, o.End, o.Earliest = unixOf(period.Tick), unixOf(period.Next), unixOf(ticks.Earliest(period.Tick))
 	o.run.onOtherDay = isOnOtherDay(ticks, period, start, plan.LateAfter)
-	if !x.Again {
-		o.run.inOtherZone = job.runInOtherZone(ticks.Zone(), period)
-	}
 	return nil
 }
 

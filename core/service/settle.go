@@ -108,6 +108,9 @@ func (s *Service) settleAcquire(w *waiter, r *lock.Result) {
 		} else {
 			s.queues.block(q, r.Token, deadline)
 		}
+		if r.Job { // at its release, the next grant would be in the same entry
+			s.endFutileWaits(q.key)
+		}
 	case lock.Exhausted, lock.InGracePeriod:
 		s.queues.markReady(q) // the next waiter gets the same result
 	default:

@@ -13,22 +13,44 @@ import (
 // refuses the later one before it proposes anything. It refuses only a local time for which another host has a run, so
 // no run is lost when a job moves to another zone, whatever its hosts are called.
 
-// otherZoneRun is a run that another host has started in another time zone, and that has succeeded or still goes on.
+// otherZoneRun is a run that another host has started in another time zone, and that must not be repeated.
 type otherZoneRun struct {
 	run  lock.Run
 	plan lock.Plan // of the run
 }
 
-// runInOtherZone returns the run that a request for a period would repeat, or nil. It may read a time zone from disk.
-func (v jobView) runInOtherZone(here *time.Location, period schedule.Period) *otherZoneRun {
-	j := v.record
+// checkZone refuses an acquire that would repeat a run from another time zone, and puts its job into conflict. It runs
+// when the acquire arrives, and again when a run starts while it waits.
+func (s *Service) checkZone(w *waiter) verdict {
+	hasSchedule := w.hasPeriod() && w.options.run.ticks != nil
+	if !hasSchedule || w.options.Again {
+		return undecided
+	}
+	r, j := w.options.run, s.table.job(w.key)
+	r.inOtherZone = runInOtherZone(j, w.session.holder.Host(), r.ticks.Zone(), r.period)
+	if r.inOtherZone == nil {
+		return undecided
+	}
+	s.noteZoneConflict(w, j)
+	return busy(RefusedZone)
+}
+
+// runInOtherZone returns the run that a host's request for a period would repeat, or nil. j may be nil. Only a run that
+// overlaps the period makes it load a time zone, which is then cached.
+func runInOtherZone(j *lock.Job, host string, here *time.Location, period schedule.Period) *otherZoneRun {
 	if j == nil {
 		return nil
 	}
-	for _, run := range []lock.Run{j.Running, j.Done()} {
+	runs := []lock.Run{j.Running, j.Done()}
+	for i := range j.Runs {
+		if j.Runs[i].BarsTakeover() {
+			runs = append(runs, j.Runs[i])
+		}
+	}
+	for _, run := range runs {
 		tick := unixOf(period.Tick)
 		overlaps := tick != run.For && tick < run.PeriodEnd && run.For < unixOf(period.Next)
-		isOwn := lock.Holder{Name: run.Holder}.Host() == v.host
+		isOwn := lock.Holder{Name: run.Holder}.Host() == host
 		if !overlaps || isOwn || run.Again {
 			continue
 		}
@@ -67,9 +89,6 @@ func offsetOf(t time.Time) time.Duration {
 // noteZoneConflict puts the job of a refused acquire into conflict, which alerts. The table enters a conflict when a
 // replaced schedule comes back, so one note has the refused schedule, and the next that of the run.
 func (s *Service) noteZoneConflict(w *waiter, j *lock.Job) {
-	if j == nil {
-		return
-	}
 	now, other := s.table.clock.wall(), w.options.run.inOtherZone
 	refused := w.options.Plan
 	rival := j.Rival(now)

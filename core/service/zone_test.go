@@ -101,3 +101,40 @@ func TestASecondZoneMayMakeUpForAFailure(t *testing.T) {
 		a.succeed(again)
 	})
 }
+
+func TestASecondZoneDoesNotTakeOverAStoppedRun(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		const daily = "0 2 * * *"
+		w.sleep(2 * time.Hour)
+		a.ask(cronIn("UTC", daily), Granted)
+		a.stop(wire.OutcomeTimedOut, wire.ExitRemoteWork)
+		w.commitAll()
+		a.answer(Released)
+		w.sleepUntil(7 * time.Hour)
+		w.commitAll()
+		w.wantZoneConflict(b.ask(cronIn(newYork, daily), Failed), newYork)
+		w.sleepUntil(31 * time.Hour)
+		w.commitAll()
+		b.succeed(cronIn(newYork, daily))
+	})
+}
+
+func TestOnlyOneOfTwoZonesThatArriveTogetherRuns(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		w.sleep(8 * time.Hour)
+		inUTC, inNewYork := cronIn("UTC", "0 2 * * *"), cronIn(newYork, "0 2 * * *")
+		inUTC.Wait, inNewYork.Wait = time.Hour, time.Hour
+		a.send(1, "k", inUTC) // in flight, so the record doesn't have it yet
+		b.send(2, "k", inNewYork)
+		b.send(3, "k", inUTC)
+		w.commitAll()
+		b.wantBrief("F2:zone")
+		a.report(1, wire.OutcomeSucceeded, 0)
+		a.wantBrief("A1 R0")
+		b.wantBrief("D3")
+		if w.s.Job("k").Rival(unixOf(time.Now())) == nil {
+			t.Error("the job is not in conflict")
+		}
+		w.check()
+	})
+}
