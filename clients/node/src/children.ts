@@ -46,10 +46,10 @@ export class Children {
   }
 
   /** Resolves when no aborted child is running. */
-  stopped(): Promise<true> {
+  stopped(): Promise<void> {
     return new Promise((resolve) => {
       this.#onExit = () => {
-        if (this.#aborted.size === 0) resolve(true);
+        if (this.#aborted.size === 0) resolve();
       };
       this.#onExit();
     });

@@ -12,7 +12,7 @@ import { Lock, type Outcome, type Tenure } from './lock';
 import { Nesting, enclose, tokensOf } from './nesting';
 import type { Source } from './source';
 import type { Terms } from './terms';
-import { SECOND, TICK, after, now, within } from './time';
+import { SECOND, after, now, within } from './time';
 
 // How long the caller waits for a release or cancel. Afterwards, that goes on in the background.
 const RELEASE_WAIT = 5 * SECOND;
@@ -50,17 +50,19 @@ export function hold<T>(client: Client, terms: Terms, work: Work<T>, source: Sou
   });
 }
 
-/** Aborts the lock's signal, and keeps the lock until the aborted child processes have exited or the lock is lost. */
+/**
+ * Aborts the lock's signal, and waits until the aborted child processes have exited. A loss doesn't end that wait,
+ * because the release would free a key that the server still keeps, as it does while an admin's release waits.
+ */
 async function awaitChildren({ call, tenure }: Acquired, children: Children): Promise<void> {
   const { lease } = tenure;
   const [key] = call.terms.keys;
   lease.cancel(new LockLostError(key, 'released', releasedMessage(call.terms)));
   const cancelWarning = after(CHILD_WARNING, () => {
     const processes = children.stopping.join(', ');
-    lease.warn(`lock ${JSON.stringify(key)} stays held until these aborted child processes have exited: ${processes}`);
+    lease.warn(`lock ${JSON.stringify(key)} is not released until these aborted children have exited: ${processes}`);
   });
-  let haveExited: boolean | undefined;
-  while (!haveExited && !lease.loss()) haveExited = await within(TICK, children.stopped());
+  await children.stopped();
   cancelWarning();
 }
 

@@ -35,6 +35,18 @@ test('so does one that the end of the work aborts', async () => {
   assert.ok(hasExited(child));
 });
 
+test('so does one that a loss aborts', async () => {
+  const fake = new FakeLocks({ logger: { warn() {} } });
+  let child;
+  const hold = fake.hold('k', async (lock) => {
+    child = spawn('sh', SLOW_TO_STOP, { signal: lock.signal });
+    child.stdout.once('data', () => fake.lose('k'));
+    await once(child, 'error');
+  });
+  await assert.rejects(hold, { code: 'lost' });
+  assert.ok(hasExited(child));
+});
+
 test('a child that nothing has aborted does not delay the release', async (t) => {
   const caller = new AbortController();
   let helper;
