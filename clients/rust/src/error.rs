@@ -102,6 +102,9 @@ pub enum ErrorKind {
     /// Another client may have held it at the same time. Test for this kind with [`Error::is`], because the error's
     /// [`kind`](Error::kind) is `NotCurrent` or `Lost`.
     DataLost,
+    /// `ticketing run` had to stop a run for the same scheduled time or period, which must not be repeated without
+    /// [`again`](crate::Job::again). For example, its work may still be running. Your work didn't run.
+    NoTakeover,
 }
 
 impl fmt::Display for ErrorKind {
@@ -140,6 +143,7 @@ impl fmt::Display for ErrorKind {
             Self::Stopped => "stopped by an operator",
             Self::Paused => "the job is paused",
             Self::DataLost => "the server has lost its data",
+            Self::NoTakeover => "no takeover",
         })
     }
 }
@@ -251,6 +255,7 @@ impl Error {
             "clock" => ErrorKind::Clock,
             "schedule" => ErrorKind::Schedule,
             "jobs_full" => ErrorKind::JobsFull,
+            "no_takeover" => ErrorKind::NoTakeover,
             "invalid" => ErrorKind::InvalidOptions,
             _ => return Self::new(ErrorKind::Protocol, format!("{code:?}: {message:?}")),
         };

@@ -151,7 +151,7 @@ impl Job {
     ///   keeps reporting it until the period is over, for at most 7 days, or until it is closed.
     /// - [`ErrorKind::Interrupted`]: `work` returned `Ok`, but the function of [`interrupted_if`](Self::interrupted_if)
     ///   returned true.
-    /// - `Schedule`, `Zone`, `Clock` or `JobsFull`: `work` was not called.
+    /// - `Schedule`, `Zone`, `Clock`, `JobsFull` or `NoTakeover`: `work` was not called.
     pub async fn run<T, E, F: Future<Output = Result<T, E>>>(
         self,
         work: impl FnOnce(Vec<Lock>) -> F,

@@ -11,6 +11,16 @@ use tracing::{dispatcher, subscriber::NoSubscriber};
 pub(crate) fn always(message: &str, key: &str, reason: &dyn Display) {
     tracing::warn!(key, %reason, "{message}");
     if dispatcher::get_default(|current| current.is::<NoSubscriber>()) {
-        drop(writeln!(stderr(), "ticketing: {message}: key {key:?}: {reason}")); // eprintln would panic on a closed pipe
+        print(message, key, reason);
     }
+}
+
+/// Logs a mistake in the program as an error. It also goes to standard error, because a subscriber may drop it.
+pub(crate) fn mistake(message: &str, key: &str, reason: &dyn Display) {
+    tracing::error!(key, %reason, "{message}");
+    print(message, key, reason);
+}
+
+fn print(message: &str, key: &str, reason: &dyn Display) {
+    drop(writeln!(stderr(), "ticketing: {message}: key {key:?}: {reason}")); // eprintln would panic on a closed pipe
 }

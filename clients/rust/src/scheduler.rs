@@ -18,7 +18,8 @@ impl Job {
     /// The job must say what keeps other hosts from repeating a run: [`schedule`](Self::schedule),
     /// [`once_per`](Self::once_per), [`cooldown`](Self::cooldown) or [`minimum`](crate::Hold::minimum). With only the
     /// last two, the call doesn't wait for the lock by default. To run the work in each call on each host, use
-    /// [`every_call`](Self::every_call) instead. **Without one of these, the call logs that and skips the work.**
+    /// [`every_call`](Self::every_call) instead. **Without one of these, the work never runs.** Each call then logs an
+    /// error, and also prints it to standard error.
     ///
     /// It skips the run if the job has already succeeded for this scheduled time or period. It logs a pause, an admin's
     /// stop, a lost lock, an outage, an `Err` and a panic. The messages go to `tracing`, or to standard error if there
@@ -39,7 +40,7 @@ impl Job {
             self.hold.try_by_default(); // a waiter would repeat the run when the cooldown ends
         } else if !self.timing.is_periodic() && !self.runs_every_call {
             let why = "every host would run it; set schedule, once_per, cooldown or minimum, or else every_call";
-            log::always("job is invalid, and never runs", &key, &why);
+            log::mistake("job is invalid, and never runs", &key, &why);
             return None;
         }
 

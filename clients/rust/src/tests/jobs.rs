@@ -152,6 +152,7 @@ async fn rejections_are_neither_retried_nor_held() {
         ("clock", ErrorKind::Clock),
         ("schedule", ErrorKind::Schedule),
         ("jobs_full", ErrorKind::JobsFull),
+        ("no_takeover", ErrorKind::NoTakeover),
         ("in_memory", ErrorKind::Unsupported),
     ] {
         let run = start(minutely(&broker));

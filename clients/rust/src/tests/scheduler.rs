@@ -1,8 +1,17 @@
 //! When the call of a scheduler stops waiting. The table in clients/cases has its other rules.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::{
+    sync::mpsc::{Sender, channel},
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 use tokio::time::Instant;
+use tracing::{Event, Level, Subscriber, subscriber::set_default};
+use tracing_subscriber::{
+    Layer,
+    layer::{Context, SubscriberExt},
+    registry,
+};
 
 use super::lab::{HERE, Net, open_at, secs};
 use crate::{
@@ -100,4 +109,23 @@ async fn a_success_is_reported_after_a_long_outage_without_prolonging_its_cooldo
     let mut node = net.node(HERE);
     let release = node.session_at("\n", 6).await.answer('R', "k", b'R').await.fields();
     assert_eq!((release.outcome, release.cooldown), (1, 50 * 60_000));
+}
+
+/// Sends the level of each event.
+struct Levels(Sender<Level>);
+
+impl<S: Subscriber> Layer<S> for Levels {
+    fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
+        self.0.send(*event.metadata().level()).unwrap();
+    }
+}
+
+/// The default filter of `tracing_subscriber` drops warnings.
+#[tokio::test(start_paused = true)]
+async fn a_job_that_never_runs_is_logged_as_an_error() {
+    let (broker, _node, _peer) = open_at(6).await;
+    let (sender, levels) = channel();
+    let _subscriber = set_default(registry().with(Levels(sender)));
+    assert_eq!(broker.hold(["k"]).job().run_or_skip(async |_| Ok::<_, String>(())).await, None);
+    assert!(levels.try_iter().any(|level| level == Level::ERROR));
 }
