@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonObject;
 import java.lang.System.Logger.Level;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -24,11 +23,6 @@ import java.util.function.Consumer;
 public final class LockRequest {
     private static final Duration MIN_LEASE = Duration.ofSeconds(1);
     private static final Duration MAX_LEASE = Duration.ofSeconds(250);
-    private static final Duration DEFAULT_LEASE = Duration.ofSeconds(15);
-    /** The longest default. It outlasts an ordinary reboot of a single server. */
-    private static final Duration MAX_JOB_LEASE = Duration.ofSeconds(120);
-    /** Leaves most of a job's interval to the host that takes over from a dead one. */
-    private static final int LEASES_IN_INTERVAL = 4;
     private static final Duration MAX_OVERDUE = Duration.ofDays(400);
     private static final Duration MAX_WARN_AFTER = Duration.ofDays(365);
     private static final int MAX_ALERT_AFTER = 1000;
@@ -430,7 +424,7 @@ public final class LockRequest {
         } catch (AlreadyDoneException e) {
             return false;
         }
-        return runUnder(lock, task);
+        return Runner.run(lock, task);
     }
 
     /** Like {@link #run}, but returns false at once if the lock is held. */
@@ -445,7 +439,7 @@ public final class LockRequest {
         if (granted.isEmpty()) {
             return false;
         }
-        return runUnder(granted.get(), task);
+        return Runner.run(granted.get(), task);
     }
 
     /**
@@ -475,28 +469,12 @@ public final class LockRequest {
         require(isPeriodic() || hasRest() || runsEveryCall, "every host would run this job: "
                 + "set schedule, oncePer, cooldown or minimum, or everyCall if you want that");
         Throwable origin = new Throwable("the job was defined here");
-        return () -> runForScheduler(wait, task, origin);
+        String job = "job \"" + String.join("\", \"", keys) + "\": ";
+        return () -> Runner.runForScheduler(job, () -> acquireForScheduler(job, wait, origin), task);
     }
 
     private boolean hasRest() {
         return !cooldown.isZero() || !minimum.isZero();
-    }
-
-    private void runForScheduler(Duration wait, Task<?> task, Throwable origin) {
-        String job = "job \"" + String.join("\", \"", keys) + "\": ";
-        try {
-            Optional<Lock> granted = acquireForScheduler(job, wait, origin);
-            if (granted.isPresent()) {
-                runUnder(granted.get(), task);
-            }
-        } catch (InterruptedException e) {
-            Transport.LOG.log(Level.WARNING, job + "interrupted");
-            Thread.currentThread().interrupt();
-        } catch (TicketingException e) {
-            Transport.LOG.log(Level.WARNING, job + "this call ended without a success: " + e.getMessage(), e);
-        } catch (Throwable e) {
-            Transport.LOG.log(Level.ERROR, job + "failed: " + e, e);
-        }
     }
 
     /** Returns nothing if the call is skipped, and the log then has the reason. */
@@ -523,13 +501,6 @@ public final class LockRequest {
         }
     }
 
-    private static <E extends Exception> boolean runUnder(Lock granted, Task<E> task) throws E, InterruptedException {
-        return Runner.call(granted, lock -> {
-            task.run(lock);
-            return true;
-        });
-    }
-
     private Terms terms() {
         JsonObject fields = options.deepCopy();
         Period period = choosePeriod(fields);
@@ -541,7 +512,7 @@ public final class LockRequest {
         }
 
         boolean mustRecord = period != null || !overdue.isZero();
-        Duration pace = lease != null ? lease : DEFAULT_LEASE; // renewals bring the news of a stop or a forced release
+        Duration pace = lease != null ? lease : Terms.DEFAULT_LEASE; // renewals bring the news of a stop or a loss
         Terms terms = new Terms(keys, fields, leaseOrDefault(), pace, minimum, maximum, releasesAtMaximum, cooldown,
                 period, mustRecord, keepsOutput, defaultOutcome);
         require(!terms.isShared() || cooldown.isZero(), "a cooldown needs an exclusive lock");
@@ -549,13 +520,7 @@ public final class LockRequest {
     }
 
     private Duration leaseOrDefault() {
-        if (lease != null) {
-            return lease;
-        }
-        Duration interval = options.has("schedule") ? Crontab.shortestGap(options.get("schedule").getAsString())
-                : Objects.requireNonNullElse(oncePer, Duration.ZERO);
-        Duration share = Duration.ofSeconds(interval.toSeconds() / LEASES_IN_INTERVAL);
-        return Deadline.min(Deadline.max(share, DEFAULT_LEASE), MAX_JOB_LEASE);
+        return lease != null ? lease : Terms.defaultLease(options, oncePer);
     }
 
     private Lock acquire() throws InterruptedException {
@@ -599,25 +564,13 @@ public final class LockRequest {
                     + "so the job can be reported although no run is missing", keys.get(0));
         }
 
-        ZoneId calendar = zone != null ? zone : defaultZone(hasSchedule);
+        ZoneId calendar = zone != null ? zone : Period.defaultZone(hasSchedule ? locks.cronZone : null);
         Instant start = scheduledAt != null ? scheduledAt : Objects.requireNonNullElseGet(startedAt, Instant::now);
         // Only a schedule tells the two apart, and servers before 0.3.0 know only scheduled_at.
         boolean mayBeEarly = hasSchedule && scheduledAt == null;
         fields.addProperty("zone", Period.nameOf(calendar));
         fields.addProperty(mayBeEarly ? "started_at" : "scheduled_at", Period.format(start));
         return new Period(oncePer, start, calendar, fields.has("again"));
-    }
-
-    private ZoneId defaultZone(boolean hasSchedule) {
-        if (!hasSchedule || locks.cronZone == null) {
-            return ZoneId.systemDefault();
-        }
-        try {
-            return ZoneId.of(locks.cronZone);
-        } catch (DateTimeException e) {
-            throw new IllegalArgumentException(
-                    "unknown zone " + Text.quote(locks.cronZone) + " in CRON_TZ: use a name such as Europe/Berlin", e);
-        }
     }
 
     private String named(String option) {

@@ -1,6 +1,7 @@
 package io.ticketing;
 
 import com.google.gson.JsonObject;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -46,6 +47,16 @@ final class Period {
     static boolean isValid(Duration length) {
         boolean wholeSeconds = length.getNano() == 0 && length.toSeconds() > 0;
         return length.equals(WEEK) || wholeSeconds && DAY.toSeconds() % length.toSeconds() == 0;
+    }
+
+    /** Returns the zone that CRON_TZ names, or the JVM's if that is null. */
+    static ZoneId defaultZone(String cronZone) {
+        try {
+            return cronZone == null ? ZoneId.systemDefault() : ZoneId.of(cronZone);
+        } catch (DateTimeException e) {
+            throw new IllegalArgumentException(
+                    "unknown zone " + Text.quote(cronZone) + " in CRON_TZ: use a name such as Europe/Berlin", e);
+        }
     }
 
     /** Returns the name by which a server knows a zone. Java has names of its own for fixed offsets. */

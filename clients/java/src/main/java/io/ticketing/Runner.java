@@ -3,6 +3,8 @@ package io.ticketing;
 import io.ticketing.internal.ReactiveResults;
 import java.lang.System.Logger.Level;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -44,6 +46,30 @@ final class Runner {
         }
         runner.closeWith(outcome);
         return result;
+    }
+
+    static <E extends Exception> boolean run(Lock granted, LockRequest.Task<E> task) throws E, InterruptedException {
+        return call(granted, lock -> {
+            task.run(lock);
+            return true;
+        });
+    }
+
+    /** Runs a task if it gets its lock, and logs each failure with the job's prefix. It never throws. */
+    static void runForScheduler(String job, Callable<Optional<Lock>> acquire, LockRequest.Task<?> task) {
+        try {
+            Optional<Lock> granted = acquire.call();
+            if (granted.isPresent()) {
+                run(granted.get(), task);
+            }
+        } catch (InterruptedException e) {
+            Transport.LOG.log(Level.WARNING, job + "interrupted");
+            Thread.currentThread().interrupt();
+        } catch (TicketingException e) {
+            Transport.LOG.log(Level.WARNING, job + "this call ended without a success: " + e.getMessage(), e);
+        } catch (Throwable e) {
+            Transport.LOG.log(Level.ERROR, job + "failed: " + e, e);
+        }
     }
 
     /** Keeps the lock until a returned future is complete. Its exception stays in it, for the caller. */

@@ -3,6 +3,7 @@ package io.ticketing;
 import com.google.gson.JsonObject;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The checked options of one call of a {@link LockRequest}.
@@ -21,7 +22,12 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration pac
         boolean releasesAtMaximum, Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput,
         Outcome defaultOutcome) {
     static final Duration MAX_COOLDOWN = Duration.ofDays(7);
+    static final Duration DEFAULT_LEASE = Duration.ofSeconds(15);
 
+    /** The longest default. It outlasts an ordinary reboot of a single server. */
+    private static final Duration MAX_JOB_LEASE = Duration.ofSeconds(120);
+    /** Leaves most of a job's interval to the host that takes over from a dead one. */
+    private static final int LEASES_IN_INTERVAL = 4;
     /** How far a lease reaches beyond the maximum, so that a living holder ends its lock itself. */
     private static final Duration OVERHANG = Duration.ofSeconds(3);
     /** The holder learns of a loss when a twentieth of the lease is left, but not more than this. */
@@ -31,6 +37,14 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration pac
     Terms(List<String> keys, JsonObject options, Duration lease, Duration minimum, Duration maximum,
             Duration cooldown, Period period, boolean mustRecord, boolean keepsOutput) {
         this(keys, options, lease, lease, minimum, maximum, false, cooldown, period, mustRecord, keepsOutput, null);
+    }
+
+    /** Returns the lease of a request that names none. The period is null without oncePer. */
+    static Duration defaultLease(JsonObject options, Duration oncePer) {
+        Duration interval = options.has("schedule") ? Crontab.shortestGap(options.get("schedule").getAsString())
+                : Objects.requireNonNullElse(oncePer, Duration.ZERO);
+        Duration share = Duration.ofSeconds(interval.toSeconds() / LEASES_IN_INTERVAL);
+        return Deadline.min(Deadline.max(share, DEFAULT_LEASE), MAX_JOB_LEASE);
     }
 
     /** Reports whether others can hold the keys at the same time. */
