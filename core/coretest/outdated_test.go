@@ -21,7 +21,7 @@ func inSceneWithHolder(t *testing.T, do func(s scene, token uint64)) {
 		restartAll(s.existing())
 		s.settle()
 		token := s.ask(func(c *Client) *Operation { return c.Acquire(within(s.t, settleTime), "held", 0, heldLease) }).Token
-		time.Sleep(2 * time.Second)
+		s.Run(2 * time.Second)
 		do(s, token)
 	})
 }
@@ -60,20 +60,20 @@ func (s scene) wantNoGrace() {
 func TestGracePeriodOfAClusterOutlastsAFailover(t *testing.T) {
 	inSceneWithHolder(t, func(s scene, token uint64) {
 		stopAll(s.existing())
-		time.Sleep(longOutage)
+		s.Run(longOutage)
 		restartAll(s.existing())
 		restarted := time.Now()
 		if got := s.wantCrashGrace(token); got != heldLease || time.Since(restarted) > 5*time.Second {
 			t.Errorf("got a grace period of %v, after %v", got, time.Since(restarted))
 		}
 
-		time.Sleep(5 * time.Second)
+		s.Run(5 * time.Second)
 		s.Leader().stop()
 		left := s.wantCrashGrace(token)
 		if left < heldLease-6*time.Second || left > heldLease-4*time.Second {
 			t.Errorf("after the failover, %v are left", left)
 		}
-		time.Sleep(left)
+		s.Run(left)
 		s.grant()
 	})
 }
@@ -81,10 +81,10 @@ func TestGracePeriodOfAClusterOutlastsAFailover(t *testing.T) {
 func TestDoubtOutlastsAStartWithoutAMajority(t *testing.T) {
 	inSceneWithHolder(t, func(s scene, token uint64) {
 		stopAll(s.existing())
-		time.Sleep(longOutage)
+		s.Run(longOutage)
 		for _, n := range s.existing() {
 			n.restart()
-			time.Sleep(time.Minute)
+			s.Run(time.Minute)
 			n.stop()
 		}
 		restartAll(s.existing()[:2])
@@ -94,7 +94,7 @@ func TestDoubtOutlastsAStartWithoutAMajority(t *testing.T) {
 
 func TestIdleClusterRestartsWithoutAGracePeriod(t *testing.T) {
 	inSceneWithHolder(t, func(s scene, _ uint64) {
-		time.Sleep(heldLease + longOutage)
+		s.Run(heldLease + longOutage)
 		stopAll(s.existing())
 		restartAll(s.existing())
 		s.wantNoGrace()
@@ -105,7 +105,7 @@ func TestIdleClusterRestartsWithoutAGracePeriod(t *testing.T) {
 func (s scene) withOldFollower() (old *Node, others []*Node) {
 	old = s.follower()
 	old.stop()
-	time.Sleep(longOutage)
+	s.Run(longOutage)
 	return old, slices.DeleteFunc(s.existing(), func(n *Node) bool { return n == old })
 }
 
@@ -125,7 +125,7 @@ func TestOldNodeLeavesTheElectionToARecentMajority(t *testing.T) {
 		old, others := s.withOldFollower()
 		stopAll(others)
 		restartAll([]*Node{old, others[0]})
-		time.Sleep(5 * time.Second)
+		s.Run(5 * time.Second)
 		others[1].restart()
 		s.wantNoGrace()
 	})

@@ -59,9 +59,10 @@ func TestGracePeriodAfterALongPowerCutIsExplainedAndCanBeWaived(t *testing.T) {
 	n := c.Nodes[0]
 	expiring := acquire(t, c, "expiring", 250*time.Second)
 	released := acquire(t, c, "released", 250*time.Second)
-	if got := n.Post("renew", `{"key": "released", "token": "%d", "lease": "250s"}`, released); got.Status != 200 {
-		t.Fatalf("renewal: got %s", got.Body)
+	if got := c.Command("run", "paused-job", "--once-per", "day", "--", "true"); got.Code != 0 {
+		t.Fatalf("ticketing run: got %s", got.Output)
 	}
+	operate(t, c, n, "jobs", "pause", "paused-job", "--for", "2h", "--reason", "migration")
 	copies := lastNightsCopies(t, c)
 	c.Kill()
 	n.RevertData(copies[0])
@@ -71,7 +72,7 @@ func TestGracePeriodAfterALongPowerCutIsExplainedAndCanBeWaived(t *testing.T) {
 	n.AwaitLog(why)
 	awaitInStatus(t, c, n, why)
 	operate(t, c, n, "status", "--alive")
-	if got := c.Command("run", "free", "--try", "--", "true"); !strings.Contains(got.Output, why) {
+	if got := c.Command("run", "free", "--wait", "1s", "--", "true"); !strings.Contains(got.Output, why) {
 		t.Errorf("ticketing run: got %s", got.Output)
 	}
 	if got := n.Post("acquire", `{"key": "free", "lease": "5s"}`); got.Code != "busy" || !strings.Contains(got.Body, "for another ") {
@@ -83,6 +84,11 @@ func TestGracePeriodAfterALongPowerCutIsExplainedAndCanBeWaived(t *testing.T) {
 	}
 	if got := n.Post("release", `{"key": "released", "token": "%d"}`, released); got.Status != 200 {
 		t.Errorf("release: got %s", got.Body)
+	}
+
+	c.Command("run", "watched-job", "--watch-only", "--", "true")
+	for key, want := range map[string]string{"watched-job": "succeeded", "paused-job": "migration"} {
+		awaitResult(t, c, n, []string{"jobs", key}, func(r testcluster.Result) bool { return strings.Contains(r.Output, want) })
 	}
 
 	operate(t, c, n, "waive-grace-period", "no-lease-is-live")
