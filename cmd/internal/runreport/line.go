@@ -40,7 +40,7 @@ func (e followerError) Error() string { return fmt.Sprintf("not the leader, whic
 var (
 	errTooOld      = finalError{errors.New("the server is too old for watched runs; upgrade it")}
 	errNotACluster = finalError{errors.New("this is a single server, but several addresses are configured; use one address, or a cluster")}
-	errLockEnded   = finalError{errors.New("the run no longer held its lock when the result arrived")}
+	errLockEnded   = finalError{errors.New("its lock had already ended")}
 	errOutOfOrder  = errors.New(`the server is out of service; "ticketing status" shows the reason`)
 	errCrowded     = errors.New("the server keeps its last connections for locks")
 )

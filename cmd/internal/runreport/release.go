@@ -104,6 +104,13 @@ func (s *sender) pauseAfter(failures int) time.Duration {
 	return backoff(failures, firstPause, longestPause)
 }
 
+// mayNotBeRecorded returns the note for a release with errLockEnded. An earlier attempt whose answer was lost may be
+// what has ended the lock.
+func mayNotBeRecorded(r *result) string {
+	return fmt.Sprintf(`the result of %q from %s may not be recorded, because %v; "ticketing jobs" shows whether it is`,
+		r.key, r.ended.Wall.Format(time.RFC3339), errLockEnded)
+}
+
 // releaseAt returns the fields of a stored release for a later moment.
 func (r *result) releaseAt(now moment) wire.Fields {
 	x, ago := r.fields, min(now.since(r.ended), wire.MaxLongWait).Truncate(time.Millisecond)

@@ -3,17 +3,21 @@
 package runreport
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 )
 
+// heldToken is the only fencing token whose release the fake server accepts.
+const heldToken = 7
+
 // handOver leaves the success of a run that has ended 30 seconds ago to a sender, while the server is down.
 func (w *world) handOver() {
 	w.setDown(true)
 	with := client.ReleaseOptions{Outcome: client.Succeeded, Cooldown: 2 * time.Hour}
-	if err := w.HandOver(Release{Key: "locked", Token: 7, With: with, Ago: 30 * time.Second}); err != nil {
+	if err := w.HandOver(Release{Key: "locked", Token: heldToken, With: with, Ago: 30 * time.Second}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -27,6 +31,19 @@ func TestAReleaseArrivesSecondsAfterALongOutage(t *testing.T) {
 		w.wantResults("locked")
 		if got := w.results()[0]; got.Idle < time.Hour+30*time.Second || got.Idle+got.Cooldown != 2*time.Hour || w.senders != 0 {
 			t.Errorf("got %+v, and %d senders", got, w.senders)
+		}
+	})
+}
+
+func TestAReleaseOfAnEndedLockMayHaveBeenRecordedEarlier(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		release := Release{Key: "locked", Token: heldToken + 1, With: client.ReleaseOptions{Outcome: client.Succeeded}}
+		if err := w.HandOver(release); err != nil {
+			t.Fatal(err)
+		}
+		w.pass(longestQuickPause)
+		if line := w.Resume(); !strings.Contains(line, "may not be recorded") || w.senders != 0 {
+			t.Errorf("got %q, and %d senders", line, w.senders)
 		}
 	})
 }

@@ -198,6 +198,8 @@ func (s *sender) send(ctx context.Context, l *line, e entry) error {
 	}
 	answer, err := l.report(ctx, r.name, r.request(r.fieldsAt(s.clock.now(), l.cluster, e == sent)))
 	switch {
+	case errors.Is(err, errLockEnded):
+		return s.store.drop(sent, mayNotBeRecorded(r))
 	case isFinal(err):
 		return s.store.drop(sent, notRecorded(r, err))
 	case err != nil:
