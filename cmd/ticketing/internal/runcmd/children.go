@@ -12,8 +12,12 @@ import (
 	"github.com/ticketing-io/ticketing/internal/jobs"
 )
 
-// childrenTime is how long the children of a finished command may work if the job has no schedule.
-const childrenTime = time.Hour
+const (
+	// childrenTime is how long the children of a finished command may work if it has failed, or has no schedule.
+	childrenTime = time.Hour
+	// releaseMargin is the time for the release after the children were killed, and for a host whose clock is ahead.
+	releaseMargin = 5 * time.Second
+)
 
 // setChildren tells a job how long to wait for the children of its finished command.
 func (r *runner) setChildren(j *supervisor.Job) {
@@ -24,13 +28,14 @@ func (r *runner) setChildren(j *supervisor.Job) {
 	case r.flags.KillAfterGiven, isService:
 		j.Children = supervisor.CleanUp
 	default:
-		j.Children, j.ChildrenTime = supervisor.AwaitWork, func() time.Duration { return r.timeForChildren(time.Now()) }
+		j.Children = supervisor.AwaitWork
+		j.ChildrenTime = func(succeeded bool) time.Duration { return r.timeForChildren(time.Now(), succeeded) }
 	}
 }
 
 // timeForChildren returns how long the children of a command that has just ended may work. A command that ends right
 // before a scheduled time still leaves them --kill-after.
-func (r *runner) timeForChildren(now time.Time) time.Duration {
+func (r *runner) timeForChildren(now time.Time, succeeded bool) time.Duration {
 	if r.ticks == nil {
 		return childrenTime
 	}
@@ -38,7 +43,13 @@ func (r *runner) timeForChildren(now time.Time) time.Duration {
 	if r.period.Tick.After(now) { // the run has started early
 		from = r.period.Tick
 	}
-	return max(r.ticks.Next(from).Sub(now), r.flags.KillAfter)
+	// The next run must get the lock before its own wait is over, which with --try is at once.
+	early := max(r.flags.KillAfter+releaseMargin-r.flags.Wait, 0)
+	left := r.ticks.Next(from).Sub(now) - early
+	if !succeeded { // the alert and the takeover wait for the release
+		left = min(left, childrenTime)
+	}
+	return max(left, r.flags.KillAfter)
 }
 
 // childrenFault returns the fault for a command that has succeeded, but whose children had to be stopped.
@@ -48,7 +59,7 @@ func (r *runner) childrenFault(end supervisor.End) *cli.Fault {
 	case end.Cause == supervisor.TimedOut:
 		limit = fmt.Sprintf("within --timeout %s", r.flags.Timeout)
 	case r.ticks != nil:
-		limit = "by the next scheduled time"
+		limit = "in time for the next scheduled run"
 	}
 	err := fmt.Errorf("stopped processes that the command left running, because they didn't end %s: %s",
 		limit, supervisor.List(end.Stopped))

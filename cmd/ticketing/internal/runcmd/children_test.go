@@ -31,10 +31,28 @@ func TestChildrenMayWorkUntilTheNextScheduledTime(t *testing.T) {
 		"an early start":        {daily, -30 * time.Second, -20 * time.Second, 24*time.Hour + 20*time.Second},
 		"an end at the last":    {daily, 0, 24*time.Hour - time.Second, 10 * time.Second},
 		"a run of over one day": {daily, 0, 25 * time.Hour, 23 * time.Hour},
+		"no wait":               {append(daily, "--try"), 0, time.Hour, 23*time.Hour - 15*time.Second},
+		"a short wait":          {append(daily, "--wait=5s"), 0, time.Hour, 23*time.Hour - 10*time.Second},
 	} {
-		if got := runnerWith(t, tick.Add(c.start), c.flags...).timeForChildren(tick.Add(c.end)); got != c.want {
+		if got := runnerWith(t, tick.Add(c.start), c.flags...).timeForChildren(tick.Add(c.end), true); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
+	}
+}
+
+func TestChildrenOfAFailedCommandDelayTheTakeoverByAnHourAtMost(t *testing.T) {
+	tick := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
+	for schedule, want := range map[string]time.Duration{"@monthly": time.Hour, "*/5 * * * *": 5 * time.Minute} {
+		if got := runnerWith(t, tick, "--schedule", schedule, "--zone=UTC").timeForChildren(tick, false); got != want {
+			t.Errorf("%s: got %s, want %s", schedule, got, want)
+		}
+	}
+}
+
+func TestStoppedChildrenOfSSHGiveOnlyOneReasonAgainstATakeover(t *testing.T) {
+	r := &runner{argv: []string{"ssh", "db", "backup"}}
+	if r.leavesRemoteWork(supervisor.End{Started: true, GoodExit: true, Disturbed: true, ChildrenOverran: true}) {
+		t.Error("a release with both reasons is invalid")
 	}
 }
 

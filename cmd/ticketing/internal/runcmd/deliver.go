@@ -75,8 +75,11 @@ func (r *runner) handOver(release runreport.Release) error {
 // deliverEarlier sends the results of earlier runs that have lost their sender, until stop is called. After a reboot
 // of this host, such a result may be all that keeps this run from repeating the job.
 func (r *runner) deliverEarlier() (stop func()) {
+	if !r.flags.IsJob() {
+		return func() {}
+	}
 	m, err := r.machine()
-	if err != nil || !r.flags.IsJob() {
+	if err != nil {
 		return func() {}
 	}
 	return m.SendReleases()

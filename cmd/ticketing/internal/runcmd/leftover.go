@@ -14,7 +14,8 @@ import (
 
 // leavesRemoteWork reports whether a command was ended in a way that doesn't reach its work.
 func (r *runner) leavesRemoteWork(end supervisor.End) bool {
-	return end.Started && end.Disturbed && !isSuccess(reportOf(end)) && label.IsRemote(r.argv)
+	hasSucceeded := isSuccess(reportOf(end)) || end.ChildrenOverran
+	return end.Started && end.Disturbed && !hasSucceeded && label.IsRemote(r.argv)
 }
 
 // withRemoteWork returns a report that says that the work may still be running.

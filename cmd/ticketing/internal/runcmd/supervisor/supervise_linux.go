@@ -216,7 +216,7 @@ func (s *supervisor) onExit(status syscall.WaitStatus) {
 	case s.aborted || s.Children == CleanUp:
 		s.termAt = after(min(s.KillAfter, (s.killAt-s.exitedAt)/2)) // after a stop, TERM must precede its KILL
 	case s.Children == AwaitWork:
-		s.awaitsWork, s.termAt, s.explainAt = true, after(s.ChildrenTime()), after(explainAfter)
+		s.awaitsWork, s.termAt, s.explainAt = true, after(s.ChildrenTime(s.end.GoodExit)), after(explainAfter)
 	}
 	if isTerminal(s.Stderr) {
 		s.explainAt = after(explainOnTerminalAfter)

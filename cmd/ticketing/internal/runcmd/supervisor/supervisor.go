@@ -59,7 +59,7 @@ type Job struct {
 	Timeout        time.Duration        // limit for the command; 0 means unlimited
 	KillAfter      time.Duration        // the longest time between TERM and KILL
 	Children       Children             // what becomes of those that outlive the command
-	ChildrenTime   func() time.Duration // with AwaitWork: their limit, as of the command's end
+	ChildrenTime   ChildrenTime         // only with AwaitWork
 	FinishesOnTerm bool                 // the command completes its work after TERM, so TERM does not interrupt it
 	SuccessCodes   []int                // exit codes that mean success, besides 0
 	WatchKeys      bool                 // Ctrl-C is an interrupt also if the terminal sends it only to the command
@@ -83,6 +83,9 @@ const (
 	AwaitWork                 // they get ChildrenTime, and stopping them is a failure
 	AwaitAll                  // they have no limit, and neither do possible daemons
 )
+
+// ChildrenTime returns the limit for the children of a command that has just ended.
+type ChildrenTime func(succeeded bool) time.Duration
 
 // Cause is why a command ended.
 type Cause int
