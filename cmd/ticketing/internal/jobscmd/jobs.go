@@ -78,7 +78,7 @@ func newJobsReset(p *cli.Program) *cobra.Command {
 	}, admincli.Change{
 		Action: "reset-job",
 		Fields: func(args []string) (admincli.Fields, error) { return admincli.Fields{"key": args[0]}, nil },
-		Done:   `reset "{key}": it can run again in this period`,
+		Done:   `reset "{key}": an earlier success doesn't prevent a run in this period`,
 		Caveat: func(ctx context.Context, c *admincli.Call) string {
 			return cooldownCaveat(ctx, c) + stateCaveat(ctx, c)
 		},
