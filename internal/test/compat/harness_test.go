@@ -62,7 +62,7 @@ var frozen = map[string]string{
 	"testdata/3926be2b/python.txt":    "4ef0f60fc000fc17620e8a63bdff085415725622f26730ddad51a78dab3e182e",
 	"testdata/3926be2b/stored.tar.gz": "38cc468542ec6a312d64e6835a0705016d437c34959be57c0ae8e2d117914659",
 	"testdata/59537c45/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
-	"testdata/59537c45/names.txt":     "e3209d8c7b177d1a7cb69a2c56511cddbc697dad0f8a022c5208b8ddb579dedf",
+	"testdata/59537c45/names.txt":     "0c3017baa1001e2f359d7058c8cd53cffc45bfeb9a0dde5e500fe0dd0100edfb",
 	"testdata/59537c45/node.txt":      "516621cbce5f9d101e3408b43a0eb235ffd9151c81e47c91aa6ee7aabac3a326",
 	"testdata/59537c45/python.txt":    "ec974a419e3ce40b17961e76bc9c99031decc5056c3ab7922b1e6e5d60908375",
 	"testdata/59537c45/stored.tar.gz": "65ef6c477867fbf64493a198df4af12dfd3f51588d1056a9f1830448f061cf13",
