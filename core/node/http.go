@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/internal/handshakes"
@@ -41,9 +42,14 @@ func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, 
 	if cfg.Clustered() {
 		n.http.ServeNodes(n.cluster.link.Locks())
 	}
-	if n.httpListener != nil {
-		n.http.Serve(n.httpListener, func(err error) { n.fail(fmt.Errorf("HTTP API: %w", err)) })
+	listener := n.httpListener
+	if listener == nil {
+		return
 	}
+	if cfg.Durable() && !cfg.Clustered() {
+		listener = startingListener{listener, sync.OnceFunc(n.awaitStart)}
+	}
+	n.http.Serve(listener, func(err error) { n.fail(fmt.Errorf("HTTP API: %w", err)) })
 }
 
 // reportHTTP lists and logs a connection of the HTTP API like those of the lock port.

@@ -159,3 +159,13 @@ func TestHTTPUsesTheCertificatesAndTokensOfTheLockPort(t *testing.T) {
 		t.Errorf("after the reload: got %+v", a)
 	}
 }
+
+func TestTheFirstHTTPRequestWaitsForASingleServerToStart(t *testing.T) {
+	began := time.Now()
+	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0", "data-dir": t.TempDir()})
+	a := postJSON(n, nil, "acquire", `{"key": "k"}`)
+	hasWaitedItsLimit := a.Status == http.StatusServiceUnavailable && time.Since(began) >= 2*time.Second // on a busy host
+	if a.Status != http.StatusOK && !hasWaitedItsLimit {
+		t.Errorf("got %+v after %v", a, time.Since(began))
+	}
+}
