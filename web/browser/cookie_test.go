@@ -66,3 +66,26 @@ func TestTheCookieThatAnotherPortReceivesOpensNothing(t *testing.T) {
 	other.open(strings.Replace(neighbor.URL, "127.0.0.1", "localhost", 1) + "/chat")
 	other.leaveBy("document.querySelector('a').click()", isLive+" && location.hash === '#/keys'")
 }
+
+// A sign-in keeps the page's secret, so a viewer who had planted one would get an admin's session with its cookie.
+func TestALinkCannotPlantTheSecretOfAnotherUsersSession(t *testing.T) {
+	s, tokens := startSingle(t)
+	w := openTab(t)
+	w.signIn(s, tokens["viewer"])
+	const stored = "localStorage.getItem('ticketing-session /') ?? ''"
+	secret := eval[string](w, stored)
+	if secret == "" {
+		t.Fatal("the page has no secret")
+	}
+
+	other := w.another()
+	other.expects("/api/v1/session")
+	w.open("about:blank")
+	other.open(s.AdminURL + "/livez")
+	other.do(evaluate("localStorage.clear()"))
+	other.open(s.AdminURL + "/#/signin?secret=" + secret)
+	other.await("document.querySelector('main.signin, .frame')")
+	if eval[string](other, stored) != "" {
+		t.Error("the page has kept the viewer's secret")
+	}
+}

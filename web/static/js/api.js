@@ -28,6 +28,9 @@ const answerTime = 20000,
 
 const secretHeader = 'Ticketing-Session';
 
+/** The user of a session that began with a one-time link. */
+const linkUser = 'local';
+
 const unreachable = { code: 'unreachable', message: 'the server is unreachable', hint: 'Retrying automatically.' };
 const unanswered = {
   code: 'unanswered',
@@ -203,12 +206,14 @@ export async function signIn(path, body) {
 }
 
 /**
- * Keeps a secret if it belongs to a session, and reports whether it does. Anybody can write a wrong one into a link.
+ * Keeps a secret if it is the stored one or comes from a one-time link, and reports whether it opens a session. Anybody
+ * can write a secret into a link. If a viewer could plant their own, they would know it after an admin's next sign-in.
  * @param {string} secret
  */
 export async function adoptSecret(secret) {
   try {
-    await ask('GET', '/session', () => {}, undefined, { headers: { [secretHeader]: secret } });
+    const { user } = await ask('GET', '/session', (r) => r.json(), undefined, { headers: { [secretHeader]: secret } });
+    if (user !== linkUser && secret !== readSecret()) return false;
   } catch (err) {
     if (!(err instanceof Problem)) throw err;
     return false;
