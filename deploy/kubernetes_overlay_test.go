@@ -138,6 +138,16 @@ func TestEditedBackupReaderGetsANewImage(t *testing.T) {
 	}
 }
 
+// The image puts the socket into /var/lib/ticketing, which is read-only in such a pod.
+func TestAPodWithAnotherDataDirectoryHasItsSocketThere(t *testing.T) {
+	s := specOf("a", TargetKubernetes)
+	s.Nodes[0].DataDir = "/data"
+	text := string(render(t, s, Options{}).File("kubernetes/base/cluster.yaml"))
+	if !strings.Contains(text, `{name: XDG_RUNTIME_DIR, value: "/data"}`) {
+		t.Errorf("got\n%s", text)
+	}
+}
+
 func TestRenderOfAnUnchangedKubernetesBundleChangesNothing(t *testing.T) {
 	s := specOf("abc", TargetKubernetes)
 	first := render(t, s, Options{})

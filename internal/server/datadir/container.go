@@ -87,8 +87,11 @@ func realPath(path string) string {
 	return filepath.Join(realPath(parent), filepath.Base(path))
 }
 
-// hasData reports whether a directory has more than hidden files, such as the local socket.
+// hasData reports whether a directory has more than hidden files and the directory of the local socket, which a server
+// in memory creates too.
 func hasData(dir string) bool {
 	entries, _ := os.ReadDir(dir)
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") })
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		return !strings.HasPrefix(e.Name(), ".") && e.Name() != "ticketing"
+	})
 }

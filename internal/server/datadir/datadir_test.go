@@ -108,6 +108,9 @@ func TestOnlyMountsThatOutliveAContainerCount(t *testing.T) {
 	}
 	root, anonymous := line("/", "/", "overlay"), line("/volumes/"+strings.Repeat("0f", 32)+"/_data", dir, "ext4")
 	named := line("/var/lib/docker/volumes/locks/_data", dir, "ext4")
+	if err := os.MkdirAll(filepath.Join(dir, "ticketing"), 0o700); err != nil { // has only the local socket
+		t.Fatal(err)
+	}
 	for table, want := range map[string]string{
 		root + named: "",
 		named + root: "",
