@@ -11,6 +11,7 @@ import (
 const standInSystemctl = `#!/bin/sh
 case $3 in
   Environment) cat "$DPKG_ROOT/drop-in" ;;
+  UnsetEnvironment) echo A ADVERTISE ;;
   EnvironmentFiles) printf '%s (ignore_errors=yes)\n' /etc/ticketing/local.env '/srv/own file' ;;
 esac
 `
@@ -39,6 +40,7 @@ func TestAnUpgradeIsRefusedForAVariableWithoutThePrefix(t *testing.T) {
 		want  string
 	}{
 		{map[string]string{}, ""},
+		{map[string]string{local: "ADVERTISE=unset-by-the-unit"}, ""},
 		{map[string]string{local: "CLIENT_TOKENS=secret"}, "Rename it to TICKETING_CLIENT_TOKENS"},
 		{map[string]string{local: "LISTEN=secret\nTICKETING_LISTEN=''\n"}, "Rename it to TICKETING_LISTEN"},
 		{map[string]string{"srv/own file": " TRACE_SLOW = \"secret\"\r\n"}, "Rename it to TICKETING_TRACE_SLOW_THRESHOLD"},

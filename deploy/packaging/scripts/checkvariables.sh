@@ -21,6 +21,7 @@ service_environment() {
       cat "$root$file" 2> /dev/null || true
       echo
     done
+    unit_property UnsetEnvironment | tr ' ' '\n' | sed -n '/=/!s/$/=/p'
   } | sed -nE "s/[[:space:]]+$//; s/^[[:blank:]]*([A-Za-z_][A-Za-z0-9_]*)[[:blank:]]*=[[:blank:]]*/\1=/p" |
     sed -E "s/^([^=]*)=(\"(.*)\"|'(.*)')$/\1=\3\4/"
 }
@@ -35,7 +36,7 @@ check_names() {
   for pair in $pairs; do
     old=${pair%=*} new=${pair#*=}
     if is_set "$old" && ! is_set "$new"; then
-      echo "ticketing: this version doesn't start while the service has the variable $old. Rename it to $new" >&2
+      echo "ticketing: this version doesn't start while the service has the variable $old. Rename it to $new, or unset it" >&2
       result=1
     fi
   done
