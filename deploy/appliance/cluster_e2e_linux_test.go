@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // An admin tries one appliance on a network without DHCP, makes a cluster of three on its Deploy page, and patches that cluster.
@@ -46,7 +48,9 @@ func (s *story) tryOut(m *machine) {
 	})
 	s.check("Python acquires a lock over HTTP", answerTime, func() {
 		s.must("! "+s.python(holdOnce)+" http://$host:5227", "client token")
-		s.saveTrialToken(m.code())
+		used := m.code()
+		s.saveTrialToken(used)
+		testenv.Await(s.t, "the screen to show the next code", func() bool { return m.code() != used })
 		s.must(s.python(holdOnce)+" http://$host:5227 trial-token", "fencing token")
 		s.checkPorts(5225, 5227, 5280)
 	})
