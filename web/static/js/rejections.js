@@ -27,7 +27,10 @@ const reasons = {
     'The node was stopping or transferring its leadership.',
     'Clients switch to another node.',
   ],
-  grace_period: ['Grace period', 'After a restore or a crash, the server waits up to 250 seconds before it grants locks.'],
+  grace_period: [
+    'Grace period',
+    'After a restore or a crash, the server waits up to 250 seconds before it grants locks.',
+  ],
   crowded: [
     'Few connections left',
     'The server was keeping its last connections for holders.',
