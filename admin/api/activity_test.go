@@ -104,11 +104,11 @@ func TestOnlyOperatorsSeeWhoActed(t *testing.T) {
 		w.eventful()
 		var f Activity
 		w.get("/activity?kind=action", &f)
-		if got := *f.Entries[0].Action; got != (PastAction{Name: "force-release", Outcome: "rejected", Reason: "stuck, again: see chat", User: "alice", Target: "token 5"}) {
+		if got := *f.Entries[0].Action; got != (PastAction{Name: "force-release", Outcome: "rejected", Reason: "stuck, again: see chat", User: "alice", Target: "now 1, token 5"}) {
 			t.Errorf("got %+v", got)
 		}
 		body := w.as(access.Operator, http.MethodGet, "/timeline", "").Body.String()
-		if !strings.Contains(body, `"operator":{"user":"alice","target":"token 5","action":"force-release","outcome":"rejected","reason":"stuck, again: see chat"}`) {
+		if !strings.Contains(body, `"operator":{"user":"alice","target":"now 1, token 5","action":"force-release","outcome":"rejected","reason":"stuck, again: see chat"}`) {
 			t.Errorf("an operator gets %s", body)
 		}
 		for path, hidden := range map[string]string{"/activity": "alice", "/timeline": "alice", "/activity?q=alice": "stuck"} {
