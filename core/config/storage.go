@@ -5,6 +5,10 @@ import (
 	"strings"
 )
 
+// ContainerEnv is set by the container image. It names the default data directory there, and makes the server insist
+// on a mounted volume.
+const ContainerEnv = "TICKETING_CONTAINER_DATA_DIR"
+
 // Place is where a single server stores its locks if no setting chooses a data directory.
 type Place struct {
 	DataDir string

@@ -17,8 +17,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
-	"github.com/ticketing-io/ticketing/internal/server/datadir"
 )
 
 // image writes a container image for all architectures as an archive in OCI layout.
@@ -112,7 +112,7 @@ func (r *release) containerConfig() v1.Config {
 		Env: []string{
 			"PATH=/usr/bin",
 			"XDG_RUNTIME_DIR=" + dataDir, // for the socket that commands in the container use
-			datadir.ContainerEnv + "=" + dataDir,
+			config.ContainerEnv + "=" + dataDir,
 		},
 		Healthcheck: &v1.HealthConfig{
 			Test: []string{"CMD", "/usr/bin/ticketing", "status", "--alive"}, Interval: 10 * time.Second, Timeout: 5 * time.Second, Retries: 3,

@@ -7,11 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
-
-// ContainerEnv is set by the container image. It names the default data directory there, and turns on CheckMount.
-const ContainerEnv = "TICKETING_CONTAINER_DATA_DIR"
 
 // mountTable lists the mounts of this process, as proc_pid_mountinfo(5) describes.
 const mountTable = "/proc/self/mountinfo"
@@ -32,7 +30,7 @@ type mount struct {
 // CheckMount returns an error if the server runs in the container image, and a container that replaces this one
 // would not find the data directory again. dir is "" for a server in memory.
 func CheckMount(dir string, env func(string) (string, bool)) error {
-	if inImage, _ := env(ContainerEnv); inImage == "" || dir == "" {
+	if inImage, _ := env(config.ContainerEnv); inImage == "" || dir == "" {
 		return nil
 	}
 	table, err := os.ReadFile(mountTable)

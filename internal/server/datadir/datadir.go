@@ -51,7 +51,7 @@ type Default struct {
 
 // Find returns the place for a valid listen address. It changes nothing on disk.
 func Find(ctx context.Context, listen string, env func(string) (string, bool)) (*Default, error) {
-	if dir, _ := env(ContainerEnv); dir != "" {
+	if dir, _ := env(config.ContainerEnv); dir != "" {
 		return &Default{Place: config.Place{DataDir: dir}}, nil
 	}
 	state := config.StateDir(env)

@@ -1,8 +1,8 @@
 package cli
 
 import (
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
-	"github.com/ticketing-io/ticketing/internal/server/datadir"
 )
 
 // CredentialsFileEnv is the variable of the setting admin.credentials_file.
@@ -43,7 +43,7 @@ var CredentialsEnv = []EnvVar{{CredentialsFileEnv, "the server's credentials fil
 // ServeEnv are the environment variables of serve that aren't settings.
 var ServeEnv = []EnvVar{
 	{"GOGC", "tunes Go's garbage collector; without it, a server that stores a lot collects more often"},
-	{datadir.ContainerEnv, "the container image's default data directory; unless it is empty, the server insists on a mounted volume"},
+	{config.ContainerEnv, "the container image's default data directory; unless it is empty, the server insists on a mounted volume"},
 }
 
 // CredentialEnv is the environment variable that contains the admin credential.
