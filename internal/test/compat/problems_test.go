@@ -30,7 +30,7 @@ func lastSavedProblems(t *testing.T, dir string) (episodes []object, coverage ob
 }
 
 func TestProblemsOpen(t *testing.T) {
-	withKeptFile(t, released.V0_9+"-level11", problems.Name, func(t *testing.T, _ released.Recording, dir string) {
+	withKeptFile(t, released.V0_9+"-level11", problems.Name, func(t *testing.T, rec released.Recording, dir string) {
 		parts, _ := savedRecords[json.RawMessage](t, dir, problems.Name)
 		for _, part := range parts {
 			check(t, problems.NewStore(problems.MaxEpisodes).Merge(part))
@@ -42,8 +42,12 @@ func TestProblemsOpen(t *testing.T) {
 
 		opened := reencoded[[]object](t, store.Episodes())
 		wantAll(t, opened, episodes)
+		causeOfTimeouts := object{"kind": "outage"} // they began within 30 seconds after one
+		if rec.Name == released.V0_9+"-level11" {
+			causeOfTimeouts = object{"kind": "long_hold", "key": "held-1"}
+		}
 		wantAll(t, opened, []object{
-			{"symptom": "timeout", "pattern": "held-*", "cause": object{"kind": "long_hold", "key": "held-1"}},
+			{"symptom": "timeout", "pattern": "held-*", "cause": causeOfTimeouts},
 			{"symptom": "failed_run", "pattern": "failing", "cause": object{"kind": "exit", "code": 3.0}},
 			{"symptom": "revoked", "pattern": "forced", "cause": object{"kind": "admin", "reason": "hangs"}},
 			{"symptom": "server", "fact": object{"title": "Job forgotten"}},

@@ -336,7 +336,7 @@ var sums = map[string]string{
 	V0_10 + "-level8":  "f6202a89682e469a800e715e2004582257e6e8af6e93db26fbe7c090324400bf",
 	V0_10 + "-level9":  "e0fb3eb80ade5fef6da916ba3bf4fd98ea43c4947ad766b84ea36bdc728447c9",
 	V0_10 + "-level10": "35a88ebd486f164a8047e6870d33c83d603e595ccae8fb6b823463dfdcca3659",
-	V0_10 + "-level11": "66449ddd8d55de64e940a90477aa4790fe86875c3d9b87508af35c834cefaf4d",
+	V0_10 + "-level11": "30e6cb3dfe8fc436e48631d631ef7d60a5152840a9405c19b273eee062c30c44",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.
