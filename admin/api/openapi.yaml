@@ -1928,7 +1928,7 @@ paths:
         Call GET /release-preview first, and then send the same filters here, with `up_to_token` from the preview. Locks granted
         after the preview aren't released, so the request is safe to retry. If you don't have the admin role, only keys in the
         namespaces that you manage are released. Each lock is freed as in /actions/force-release, so repeat the request until
-        `remaining` is 0.
+        `remaining` is 0. If `client` is the name of a client token, also check `by_client_token` in each response.
       x-role: admin
       x-node: leader
       x-teams: true
@@ -4410,6 +4410,12 @@ components:
         left_ms:
           type: integer
           description: "if the release waits for holders, the time until the last of their leases ends"
+        by_client_token:
+          type: boolean
+          description: >-
+            true if locks remain, and some were selected by the name of a client token. Only the leader's connections have that
+            name, so the next request may miss these locks, for example after a failover. If its `released` and `remaining` add
+            up to less than this `remaining`, the missing locks may still be held
         excluded:
           type: integer
           description: "the number of matching locks that are left alone because you don't manage their namespaces"

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,4 +41,19 @@ func TestAReleaseSucceedsOnlyOnceTheGrantIsGone(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReleaseAllSaysWhenOnlyAConnectionIdentifiesTheHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.acquire(w.sessionOf("", "10.0.0.9:4711"), "k", time.Minute) // its connection has the client token "web"
+		for client, want := range map[string]bool{"web": true, "10.0.0.9": false} {
+			body := `{"reason":"why","up_to_token":"100","client":"` + client + `"}`
+			got := w.as(access.Admin, http.MethodPost, "/actions/release-all", body).Body.String()
+			wantAll(t, got, `"remaining":1`)
+			if strings.Contains(got, `"by_client_token":true`) != want {
+				t.Errorf("client %s: got %s, want by_client_token to be %t", client, got, want)
+			}
+		}
+	})
 }

@@ -41,6 +41,9 @@ type ReleasedAll struct {
 	Remaining int   `json:"remaining"`          // when the time was up; the same request continues
 	Left      int64 `json:"left_ms,omitempty"`  // until the last lease of the remaining locks ends
 	Excluded  int   `json:"excluded,omitempty"` // matching locks outside the user's namespaces
+	// ByClientToken is set if locks remain, and the selection relied on this leader's connections. A later request may
+	// then miss locks that are still held, so only its Released proves that they are gone.
+	ByClientToken bool `json:"by_client_token,omitempty"`
 }
 
 // selection selects the locks that match both a prefix and a client. One may be empty.
@@ -144,13 +147,18 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 	var (
 		result          ReleasedAll
 		toEvict, atOnce []selectedLock
+		byClientToken   bool
 	)
 	result.Excluded = a.eachSelected(s, func(k *service.Key) {
-		switch {
-		case k.Token > highest:
-		case k.Held && body.now == "":
+		if k.Token > highest {
+			return
+		}
+		if s.client != "" && !isClient(k.Holder, s.client) {
+			byClientToken = true
+		}
+		if k.Held && body.now == "" {
 			toEvict = append(toEvict, selectedLock{k.Key, k.Token})
-		default:
+		} else {
 			atOnce = append(atOnce, selectedLock{k.Key, k.Token})
 		}
 	})
@@ -174,6 +182,7 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 		})
 	}
 	if err == nil {
+		result.ByClientToken = byClientToken && result.Remaining > 0
 		answer.JSON(w, result)
 	}
 	return err

@@ -48,16 +48,23 @@ const releaseAllStep = async (path, body) => /** @type {Api.ReleasedAll} */ (awa
  * @param {(wasAwaited: number) => Promise<Api.ReleasedAll>} step
  * @param {(leftMs: number) => void} onWait
  */
-async function repeat(step, onWait) {
+export async function repeat(step, onWait) {
   const began = performance.now();
   let released = 0;
   let remaining = 0;
+  let unconfirmed = 0;
+  let byClientToken = false;
   let answered = -Infinity;
   while (performance.now() - began < releaseTime) {
     try {
       const progress = await step(remaining);
-      released += Math.max(progress.released, remaining - progress.remaining);
+      const missing = Math.max(0, remaining - progress.remaining - progress.released);
+      released += progress.released;
+      if (byClientToken) unconfirmed += missing;
+      else released += missing; // they have ended between two requests
       remaining = progress.remaining;
+      byClientToken = progress.by_client_token ?? false;
+      if (remaining === 0 && unconfirmed > 0) throw lostTrack(unconfirmed);
       if (remaining === 0) return released;
       answered = performance.now();
       onWait(progress.left_ms ?? 0);
@@ -70,6 +77,16 @@ async function repeat(step, onWait) {
   }
   throw new Problem(409, { code: 'still_held', message: 'a holder has not stopped yet', hint: 'Repeat the release.' });
 }
+
+/** @param {number} n how many locks the leader has stopped reporting, without having seen them end */
+const lostTrack = (n) =>
+  new Problem(409, {
+    code: 'unconfirmed',
+    message: `${locks(n)} may still be held`,
+    hint:
+      'The leader can’t match every lock to the client token, for example after a failover. ' +
+      'Check the list of locks, and release what remains by its holder’s name or by its key.',
+  });
 
 const oldLeader = () =>
   new Problem(409, {

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 )
@@ -92,22 +93,33 @@ func excludedText(n int) string {
 // releasePreviewed repeats the action until no locks remain. Each request has a time limit.
 func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields, now bool) error {
 	release := newForcedRelease(c, "release-all", of, now)
-	for total, awaited := 0, 0; ; {
+	var previous api.ReleasedAll
+	for total, unconfirmed := 0, 0; ; {
 		var r api.ReleasedAll
 		if err := release.ask(ctx, &r); err != nil {
 			return release.explain(err)
 		}
-		total += max(r.Released, awaited-r.Remaining) // some may have ended between two requests
-		awaited = 0
+		total += r.Released
+		missing := max(0, previous.Remaining-r.Remaining-r.Released)
+		if previous.ByClientToken {
+			unconfirmed += missing
+		} else if previous.Left > 0 {
+			total += missing // they have ended between two requests
+		}
+		previous = r
 		switch {
 		case r.Left > 0:
-			awaited = r.Remaining
-			who := fmt.Sprintf("the holders of %d of %d locks", r.Remaining, total+r.Remaining)
+			who := fmt.Sprintf("the holders of %d of %d locks", r.Remaining, total+unconfirmed+r.Remaining)
 			if err := release.noteWait(who, r.Left); err != nil {
 				return err
 			}
 		case r.Remaining > 0:
 			fmt.Fprintf(c.Cmd.ErrOrStderr(), "released %d locks so far, %d remain\n", total, r.Remaining)
+		case unconfirmed > 0:
+			return cli.NewFault(exitcode.Indeterminate,
+				fmt.Errorf("cannot confirm the release of %d of %d locks", unconfirmed, total+unconfirmed),
+				"They may still be held. The leader can't match them to the client token, for example after a failover.",
+				`Check "ticketing locks list". If they are held, start again with their holder's name or IP address as --client.`)
 		case total == 0 && r.Excluded == 0:
 			return c.Show(r, "nothing was released: no matching lock has a token up to "+of["up_to_token"]+". To see newer ones, leave out --up-to-token")
 		default:

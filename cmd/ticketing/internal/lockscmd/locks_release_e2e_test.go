@@ -6,7 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -82,5 +85,33 @@ func TestAnAdminsReleaseOutlastsAFailover(t *testing.T) {
 	r := <-result
 	if r.Code != exitcode.OK || !strings.Contains(r.Stderr, "waiting up to") || c.IsHeld("k") {
 		t.Errorf("got %v", r)
+	}
+}
+
+// The second answer is that of a new leader, which finds none of the remaining locks.
+func TestReleaseAllDoesNotCountLocksThatTheLeaderCannotMatch(t *testing.T) {
+	t.Parallel()
+	for byClientToken, want := range map[bool]struct {
+		code int
+		text string
+	}{
+		true:  {exitcode.Indeterminate, "cannot confirm the release of 2 of 3 locks"},
+		false: {exitcode.OK, "released locks: 3"},
+	} {
+		var requests atomic.Int32
+		leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			if r.Method == http.MethodPost && requests.Add(1) == 1 {
+				fmt.Fprintf(w, `{"released":1,"remaining":2,"left_ms":9000,"by_client_token":%t}`, byClientToken)
+				return
+			}
+			fmt.Fprint(w, `{"released":0,"remaining":0}`)
+		}))
+		t.Cleanup(leader.Close)
+		r := clitest.Run(t, []string{"TICKETING_ADMIN=" + leader.URL},
+			"locks", "release-all", "--client", "web", "--up-to-token", "9")
+		if r.Code != want.code || !strings.Contains(r.Stdout+r.Stderr, want.text) {
+			t.Errorf("got %v, want %v", r, want)
+		}
 	}
 }
