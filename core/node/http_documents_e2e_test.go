@@ -27,10 +27,12 @@ func TestCurlExamplesPrintWhatTheManualShows(t *testing.T) {
 		t.Fatalf("got %d examples, %v", len(examples), err)
 	}
 	tokens, token := regexp.MustCompile(`\d{16}`), ""
+	leaseAndWait := regexp.MustCompile(`"valid_ms":3\d{4},`) // a grant adds the time that the request has waited
 	for _, e := range examples {
 		got := testenv.Run(t, "", noProxy, "sh", "-c", fmt.Sprint("curl -s ", n.HTTPAddr(), tokens.ReplaceAllString(e[1], token)))
 		if token == "" {
 			token = tokens.FindString(got)
+			got = leaseAndWait.ReplaceAllString(got, `"valid_ms":30000,`)
 		}
 		if want := tokens.ReplaceAllString(e[2], token); got != want {
 			t.Errorf("%s: got %s, want %s", e[1], got, want)
