@@ -33,9 +33,16 @@ func apiBreaks(before, today []string) (found []string) {
 	return found
 }
 
+// announced are the breaks of the latest release's APIs that have an upgrade step in the changelog.
+var announced = []string{
+	"missing: default ticketing_locks.Locks.hold lease 15", // a scheduled job gets a longer one
+}
+
 func checkAPI(t *testing.T, file string, today []string) {
 	for _, line := range apiBreaks(recorded(t, released.Latest, file), today) {
-		t.Error(line)
+		if !slices.Contains(announced, line) {
+			t.Error(line)
+		}
 	}
 }
 
@@ -130,8 +137,13 @@ func TestChangesOfTheNodeLibraryAreNoticed(t *testing.T) {
 	got := apiBreaks(recorded(t, released.Latest, "node.txt"), declaredAPI(t, dir))
 	slices.Sort(got)
 	want := []string{
+		"missing: base ticketing-locks.AcquireOptions .slots number",
+		"missing: base ticketing-locks.AcquireOptions .slots undefined",
+		"missing: member ticketing-locks.AcquireOptions.slots number",
+		"missing: member ticketing-locks.AcquireOptions.slots undefined",
 		"missing: member ticketing-locks.HoldOptions.slots number",
 		"missing: member ticketing-locks.HoldOptions.slots undefined",
+		"new: required ticketing-locks.Handle.check#0 0",
 		"new: required ticketing-locks.HoldOptions count",
 		"new: required ticketing-locks.Lock.check#0 0",
 	}
