@@ -113,3 +113,27 @@ func TestSessionsInARollingUpgrade(t *testing.T) {
 		}
 	})
 }
+
+func TestASecondSignInReplacesTheCookie(t *testing.T) {
+	inCluster(t, func(t *testing.T, _ *testCluster, a, _ *testServer) {
+		first := a.signIn(Viewer)
+		second := a.signIn(Admin, withSession(first))
+		if second.Value == first.Value || a.signedIn(first) {
+			t.Error("the first session's cookie is still in use")
+		}
+	})
+}
+
+func TestOnlyAnOfferedSecretChangesTheHeaders(t *testing.T) {
+	r := &http.Request{Header: http.Header{}}
+	if got := withSecretInHeader(r).Header; len(got) > 0 {
+		t.Errorf("without a secret: got %v", got)
+	}
+	r.Header.Set(protocolsHeader, "v1, "+secretProtocol+"abc")
+	if got := withSecretInHeader(r).Header; got.Get(secretHeader) != "abc" || got.Get(protocolsHeader) != "v1" {
+		t.Errorf("with a secret: got %v", got)
+	}
+	if r.Header.Get(secretHeader) != "" {
+		t.Error("the caller's request has changed")
+	}
+}

@@ -37,3 +37,9 @@ func TestWhereTheLocksAreKept(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFirstOfSeveralStateDirectoriesCounts(t *testing.T) {
+	if got := StateDir(env("STATE_DIRECTORY", "/var/lib/first:/var/lib/second")); got != "/var/lib/first" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -186,3 +186,38 @@ func TestManyEvictionsLeaveEntriesToClients(t *testing.T) {
 		w.check()
 	})
 }
+
+func TestALeftoverOfAnEvictedRunBarsTheTakeover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := withWaiters(t)
+		e := c.w.evict("k", 1)
+		c.renew("k", 1, time.Minute) // the refusal tells the holder
+		c.w.commitAll()
+		c.take()
+		c.stop(wire.OutcomeInterrupted, wire.ExitRemoteWork+15)
+		c.w.commitAll()
+		c.wantBrief("F2:no_takeover F3:no_takeover R0")
+		c.w.wantEvicted(e, ErrNotCurrent)
+	})
+}
+
+func TestALostEntryEndsOnlyTheEvictionOfTheGrantThatItReleased(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		a, b := w.open(), w.open()
+		a.acquire(1, "k", 0, time.Minute)
+		w.commitAll()
+		b.acquire(2, "other", 0, time.Minute)
+		w.commitAll()
+		e := w.evict("k", 1)
+		w.evict("other", 2)
+		a.release("k", 1)
+		w.lose(true)
+		b.acquire(3, "next", 0, time.Minute)
+		w.commitAll()
+		w.wantEvicted(e, ErrNotCurrent)
+		if !w.s.Evicts("other", 2) {
+			t.Error("the other grant can be renewed again")
+		}
+	})
+}

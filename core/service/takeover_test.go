@@ -93,3 +93,17 @@ func TestALeftoverInALostEntryBarsTheTakeover(t *testing.T) {
 		holder.w.check()
 	})
 }
+
+func TestALeftoverWithoutAGrantDoesNotDelayARun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		stray, c := w.open(), w.open()
+		stray.acquire(1, "other", 0, time.Minute) // in flight, so the next two requests share an entry
+		leftover := wire.Options{Outcome: wire.OutcomeTimedOut, Exit: wire.ExitRemoteWork}
+		w.s.ReleaseWith(stray.session, 0, "k", 0, &wire.Fields{Options: leftover})
+		stray.Flush()
+		c.send(2, "k", everySecond(0))
+		w.commitAll()
+		c.wantBrief("A2")
+	})
+}

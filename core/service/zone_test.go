@@ -138,3 +138,19 @@ func TestOnlyOneOfTwoZonesThatArriveTogetherRuns(t *testing.T) {
 		w.check()
 	})
 }
+
+func TestARepeatByHandDoesNotRefuseASecondZone(t *testing.T) {
+	withMachines(t, func(w *world, a, b *machine) {
+		w.sleep(7 * time.Hour)
+		inUTC, inNewYork := cronIn("UTC", "0 2 * * *"), cronIn(newYork, "0 2 * * *")
+		a.report(a.ask(inUTC, Granted).Token, wire.OutcomeFailed, 0)
+		a.answer(Released)
+		inUTC.Again, inNewYork.Wait = true, time.Hour
+		repeat := a.ask(inUTC, Granted)
+		b.send(9, "k", inNewYork)
+		w.commitAll()
+		a.report(repeat.Token, wire.OutcomeFailed, 0)
+		a.answer(Released)
+		b.wantBrief("A9")
+	})
+}

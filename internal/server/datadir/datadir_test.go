@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/config"
 )
 
 func only(name, value string) func(string) (string, bool) {
@@ -135,5 +137,33 @@ func TestOnlyMountsThatOutliveAContainerCount(t *testing.T) {
 	}
 	if err := checkMountIn(root+anonymous, dir); err != nil {
 		t.Errorf("the anonymous volume of an earlier container: %v", err)
+	}
+}
+
+// A relative place would lose the locks when the server starts in another directory.
+func TestThereIsNoPlaceWithoutAnAbsoluteHome(t *testing.T) {
+	for _, home := range []string{"", "relative"} {
+		d, err := Find(t.Context(), "127.0.0.1:7", only("HOME", home))
+		if err == nil || !strings.Contains(err.Error(), ChooseAnother) {
+			t.Errorf("HOME=%q: got %+v, %v", home, d, err)
+		}
+	}
+}
+
+func TestAContainerWritesNothingToTheWorkingDirectory(t *testing.T) {
+	volume, working := t.TempDir(), t.TempDir()
+	t.Chdir(working)
+	d, err := Find(t.Context(), "127.0.0.1:7", only(config.ContainerEnv, volume))
+	if err != nil {
+		t.Fatal(err)
+	}
+	done, err := d.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer done()
+	entries, err := os.ReadDir(working)
+	if err != nil || len(entries) > 0 || d.Place != (config.Place{DataDir: volume}) {
+		t.Errorf("got %+v and the files %v, %v", d.Place, entries, err)
 	}
 }

@@ -197,3 +197,40 @@ func TestTheFileOfRevocationsIsBoundedAndKeepsTheInstalledTokens(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAWithdrawalAloneOutlastsTheDataDirectory(t *testing.T) {
+	m := running(t)
+	m.apply(m.first.withdraw(eveOperator()))
+	m.discardData()
+	m.start()
+	if !m.Withdrawn(eveOperator()) || m.Withdrawn(m.operator[0]) {
+		t.Error("want only eve's certificate withdrawn")
+	}
+}
+
+func TestARevocationOutlastsLaterRevisions(t *testing.T) {
+	m := running(t)
+	between := m.first.add(tokensFile, billing)
+	revoked := between.revoke("old").revoke("billing")
+	m.apply(between)
+	m.apply(revoked)
+	m.apply(revoked.set("max_waiters = 99"))
+
+	m.discardData()
+	m.start()
+	m.apply(between)
+	m.wantClients("app")
+}
+
+func TestARevokedClientTokenIsRejectedBesideAnEmptyListOfUsers(t *testing.T) {
+	m := running(t)
+	m.apply(m.first.revoke("old"))
+	m.discardData()
+	m.write(filepath.Join(m.etc, credentialsFile), nil)
+
+	l, _ := load(m.sources()) // whether a node may run without users doesn't matter here
+	wantText(t, l.Kept, "client token old (rejected")
+	if len(l.Credentials) > 0 {
+		t.Errorf("got the users %v", l.Credentials)
+	}
+}
