@@ -9,11 +9,11 @@ const exhaustive = modulePrefix + "internal/test/released.Exhaustive"
 // It finds those tests in the source, so that no list can forget one.
 func releaseSuites(packages []goPackage) (suites []suite) {
 	refs := referencesIn(packages, func(p goPackage) []string { return p.allFiles })
-	isExhaustive := func(name string) bool { return name == exhaustive }
+	usesReleases := refs.leadingTo(exhaustive)
 	for _, p := range packages {
 		var tests []string
 		for _, test := range slices.Concat(p.quickTests, p.slowTests) {
-			if !lintTest.MatchString(test) && refs.reaches(isExhaustive, modulePrefix+p.dir+"."+test) {
+			if !lintTest.MatchString(test) && usesReleases[modulePrefix+p.dir+"."+test] {
 				tests = append(tests, test)
 			}
 		}
@@ -26,4 +26,22 @@ func releaseSuites(packages []goPackage) (suites []suite) {
 	}
 	sortLongestFirst(suites)
 	return suites
+}
+
+// leadingTo returns all declarations that lead to a target. It searches once, backward, because a search from each of
+// the thousands of tests would take most of a minute.
+func (refs references) leadingTo(target string) map[string]bool {
+	users := references{}
+	for user, names := range refs {
+		for _, name := range names {
+			users[name] = append(users[name], user)
+		}
+	}
+	found := map[string]bool{}
+	visit := func(name string) (isTarget bool) {
+		found[name] = true
+		return false
+	}
+	users.reaches(visit, target)
+	return found
 }
