@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 // BaseURL returns the URL at which a browser opens a console that listens on an address. conf is nil without TLS.

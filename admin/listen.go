@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 // ErrExposed means that other machines could reach an address without TLS and admin tokens.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 func TestInsecureServerListensOnlyOnLoopback(t *testing.T) {

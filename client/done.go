@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // DoneError describes the earlier success because of which Hold returned ErrDone. Use errors.As to get it. Its times

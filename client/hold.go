@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 )
 
 // DefaultHoldLease is the default lease of Hold without a Schedule or OncePer. After a holder dies, other clients wait

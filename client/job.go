@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // Periods for HoldOptions.OncePer, beside time.Minute and time.Hour.

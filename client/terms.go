@@ -6,8 +6,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // periodic reports whether the job succeeds once in each period.

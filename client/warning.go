@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
 )
 
 // WarningKind says why a job may not run as its author expects.

@@ -6,8 +6,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/collector"
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
+	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 )
 
 // addedFile is a file that the operator adds to the bundle, because the Spec has no secrets. Each node gets a copy.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/revision"
 )
 
 func TestOnlyANewRevisionOfAServiceHasANewDate(t *testing.T) {

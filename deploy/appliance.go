@@ -6,7 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/bundle/volume"
+	"github.com/ticketing-io/ticketing/deploy/bundle/volume"
 )
 
 // volumeFile is the volume from which an appliance configures itself.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 

@@ -1,6 +1,6 @@
 package deploy
 
-import "github.com/ticketing-io/ticketing/internal/bundle/collector"
+import "github.com/ticketing-io/ticketing/deploy/bundle/collector"
 
 // collectorHeaders returns the file with the collector's API key.
 func (s *Spec) collectorHeaders() addedFile {

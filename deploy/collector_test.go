@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/collector"
+	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 )
 
 const (

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
 )
 
-// This file decides what a cluster's description contains. See internal/bundle/description/DESIGN.md.
+// This file decides what a cluster's description contains. See deploy/bundle/description/DESIGN.md.
 
 var (
 	describedName = lazy.MustCompile(`^(cluster\.toml|ca/(cluster|service)-ca(-next|-old)?\.pem|` +

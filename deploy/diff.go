@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/revision"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 )
 
 // Difference is a file that differs between two bundles.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
 
 // This file decides what the console may change. See cmd/ticketing/internal/servecmd/editor/DESIGN.md.

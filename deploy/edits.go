@@ -12,9 +12,9 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/ticketing-io/ticketing/deploy/bundle/threeway"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
-	"github.com/ticketing-io/ticketing/internal/bundle/threeway"
 )
 
 // savedSuffix marks the copy of an edited file that Render replaced or removed. The manifest doesn't

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 )
 
 // Limits of Load.

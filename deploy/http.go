@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 const httpSetting = "http.listen"

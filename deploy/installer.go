@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // kustomizationFile is the name by which kustomize finds the description of a directory. At the top of a bundle, it is the user's overlay.

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/revision"
+	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
-	"github.com/ticketing-io/ticketing/internal/bundle/collector"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Files of every bundle.

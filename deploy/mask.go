@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
 )
 
 // Secrets that Masked hides. Generated tokens are replaced by a fingerprint, so that a changed token is

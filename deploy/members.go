@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 // checkNodes compares the nodes of a Spec with those that the bundle has and had. Only the node with the

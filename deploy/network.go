@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/core/loopback"
-	"github.com/ticketing-io/ticketing/internal/bundle/volume"
+	"github.com/ticketing-io/ticketing/deploy/bundle/volume"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 // network returns the network configuration of an appliance, with the cluster's values where the node has none.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/bundle/collector"
 )
 
 // TLS files in a node's directory.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 )
 
 func TestTheCompanysCAAndProxyReachTheNodesOfEachTarget(t *testing.T) {

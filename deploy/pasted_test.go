@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
 
 // emptyPKCS7 is a PKCS #7 container without content.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 )
 
 const describedAt = "nodes/a/" + description.File

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // Options configures Render.

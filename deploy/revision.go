@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/collector"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/revision"
+	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 )
 
 // revisionFormat is the first format of the manifest whose bundles have revisions.

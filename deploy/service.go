@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
 )
 
 // unit is the data for the templates of a node's service.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // withdrawOperators adds the users who have lost the role admin to the withdrawals of the earlier bundle.

@@ -1,4 +1,4 @@
-// Package docs embeds the pages of the manual in the program, so that internal/manual can serve them in the console. It exports
+// Package docs embeds the pages of the manual in the program, so that admin/manual can serve them in the console. It exports
 // nothing.
 package docs
 

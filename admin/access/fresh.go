@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/openid"
+	"github.com/ticketing-io/ticketing/admin/access/openid"
 )
 
 // freshTime is how long after authenticating an admin may create or download credentials.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/ticketing-io/ticketing/admin/access/openid"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/openid"
 )
 
 // Provider is an OpenID Connect provider, with the rights of its users.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 // contentPolicy lets the console load only files of this server. So a script in the name of a key

@@ -7,11 +7,11 @@ import (
 	"path"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/access/openid"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
-	"github.com/ticketing-io/ticketing/internal/openid"
 )
 
 // A sign-in through the provider has three steps, and another node may answer each:

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/openid"
+	"github.com/ticketing-io/ticketing/admin/access/openid"
 	"github.com/ticketing-io/ticketing/internal/test/openidtest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/openid"
+	"github.com/ticketing-io/ticketing/admin/access/openid"
 )
 
 // testCluster has the nodes a, b and c with the same credentials and grants.

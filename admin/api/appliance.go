@@ -14,7 +14,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
-	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 )
 
 // ConfigureTime is the longest time in which an appliance applies a configuration.
@@ -25,6 +24,8 @@ type Appliance interface {
 	// Configure validates, stores and applies a node's appliance.iso. Its error is an *answer.Problem.
 	// Unless mayUndo is true, it refuses a file that doesn't descend from the node's revision. See answer.Problem.Undoes.
 	Configure(ctx context.Context, image []byte, mayUndo bool) (Configured, error)
+	// MaxImageSize returns the size in bytes of the largest image for Configure.
+	MaxImageSize() int
 	// TrialToken returns the client token of an appliance without a bundle, and otherwise "".
 	TrialToken() (string, error)
 	// Backups returns the directory with the daily backups. It may not exist yet.
@@ -69,15 +70,16 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	if err := allowTime(w, ConfigureTime); err != nil {
 		return err
 	}
-	image, err := io.ReadAll(http.MaxBytesReader(w, r.Body, volume.MaxSize))
+	if a.Appliance == nil {
+		return noAppliance("Change its files and reload it instead.")
+	}
+	limit := a.Appliance.MaxImageSize()
+	image, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(limit)))
 	if _, big := errors.AsType[*http.MaxBytesError](err); big {
-		return tooLarge("configuration", volume.MaxSize)
+		return tooLarge("configuration", limit)
 	}
 	if err != nil {
 		return badRequest("cannot read the request body")
-	}
-	if a.Appliance == nil {
-		return noAppliance("Change its files and reload it instead.")
 	}
 	mayUndo := r.URL.Query().Get("refuse_older") == "0"
 	of.ID = fmt.Sprintf("sha256:%x", sha256.Sum256(image))

@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/bundle/volume"
 )
 
 type fakeAppliance struct {
 	configured int
 	mayUndo    bool
 }
+
+func (*fakeAppliance) MaxImageSize() int { return 100 }
 
 func (*fakeAppliance) TrialToken() (string, error) { return "tkc_trial", nil }
 
@@ -45,7 +46,7 @@ func TestConfigureNeedsAnApplianceAndTheAuditLog(t *testing.T) {
 	w.api.Appliance = machine
 	w.rewire()
 	send("image", http.StatusOK)
-	send(strings.Repeat("x", volume.MaxSize+1), http.StatusRequestEntityTooLarge)
+	send(strings.Repeat("x", machine.MaxImageSize()+1), http.StatusRequestEntityTooLarge)
 	w.api.Audit = nil
 	send("image", http.StatusInternalServerError)
 	if machine.configured != 1 {

@@ -15,13 +15,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/server/stores"
+	"github.com/ticketing-io/ticketing/telemetry/share"
+	"github.com/ticketing-io/ticketing/telemetry/stores"
 )
 
 // keyShapes are keys as real applications form them, with the word that their patterns must keep. See expand.

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/admin/backups"
 )
 
 // backupLog is the part of backups.Log that the API uses.

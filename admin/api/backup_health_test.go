@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/backups"
+	"github.com/ticketing-io/ticketing/admin/backups"
 )
 
 // requestSnapshot downloads a snapshot with an Accept header, and returns the status.

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // factsNode is a node that knows only facts.

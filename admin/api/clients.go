@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // minPeak is how many connections a client must have had to stay in the list after it has left.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/core/contention"
+	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 // Contention is the answer to GET /contention. Its times of day are Unix milliseconds.

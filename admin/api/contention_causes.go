@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+	"github.com/ticketing-io/ticketing/core/contention"
+	"github.com/ticketing-io/ticketing/core/grouping"
 )
 
 // standOutFactor is how many times as much waiting as any other copy of its program a client must cause to be named.

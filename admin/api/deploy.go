@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/core/loopback"
 	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+	"github.com/ticketing-io/ticketing/admin/api/edit"
 )
 
 func TestAChangeIsAuditedWithItsDetailsButWithoutSecrets(t *testing.T) {

@@ -128,9 +128,9 @@ func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
 		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:fact|factOf|factAt|addNotices|addRest)\()"(\w+)"`
 	)
 	for part, kinds := range map[string][]string{
-		"health":    kindsInSource(t, constant, rules+"*.go", "../../internal/backups/*.go"),
+		"health":    kindsInSource(t, constant, rules+"*.go", "../backups/*.go"),
 		"attention": kindsInSource(t, literal, rules+"attention*.go"),
-		"recent":    kindsInSource(t, literal, "../internal/listing/recent*.go", "../../internal/observe/recent/*.go"),
+		"recent":    kindsInSource(t, literal, "../internal/listing/recent*.go", "../../telemetry/recent/*.go"),
 	} {
 		for _, kind := range kinds {
 			isAlwaysNeutral := kind == "usage" || kind == "action" // only /problems has them

@@ -20,8 +20,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/audit"
-	"github.com/ticketing-io/ticketing/admin/charts"
-	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -29,7 +27,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/server/stores"
+	"github.com/ticketing-io/ticketing/telemetry/charts"
+	"github.com/ticketing-io/ticketing/telemetry/share"
+	"github.com/ticketing-io/ticketing/telemetry/stores"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {

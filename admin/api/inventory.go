@@ -5,8 +5,8 @@ import (
 	"net/http"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/inventory"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/inventory"
 )
 
 // inventory answers with this node's settings, and with the activity on all nodes. It doesn't need a leader.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/inventory"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/inventory"
 )
 
 func TestSettingsAddUpTheNodesAndNameThoseThatDoNotAnswer(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // An action for a job can name a machine. It then changes only what belongs to that machine.

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // storedJobs adds records to a lock service.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
 // An audit log is lost with its disk, or moved away, and leaves no trace in the other logs. Two facts outlive it: the

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
 // auditWorld is node n1 of a cluster. Node n2 has an empty log.

@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 func TestNodesShowVersionDiskAndCertificate(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/core/display"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/base/display"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // interventions is the optional part of Locks that stops grants and pauses jobs.

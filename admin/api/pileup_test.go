@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // pileUp records that 300 clients have waited in vain, while reindex held a key for 22 s.

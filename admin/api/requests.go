@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
+	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
 // requestReport answers GET /contention/requests.

@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/server/stores"
+	"github.com/ticketing-io/ticketing/telemetry/stores"
 )
 
 // testTrace is the trace of each acquire and of the failed runs of web.

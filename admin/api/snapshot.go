@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
-	"github.com/ticketing-io/ticketing/internal/backups"
 )
 
 // allowTime extends the deadlines of a request that brings a file to an appliance.

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 const (

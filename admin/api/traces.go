@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+	"github.com/ticketing-io/ticketing/core/grouping"
 )
 
 // Traces gives access to the traces in memory.

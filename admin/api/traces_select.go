@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
+	"github.com/ticketing-io/ticketing/core/grouping"
 )
 
 func (t *Trace) ended() time.Time { return t.Began.Add(t.Took) }

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
 // maxVictims is how many victims the entry of an outage names.

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
+	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
 // Each application is healthy through a failover, and then has an incident. With an odd seed, one more program fills the tables.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 

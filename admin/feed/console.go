@@ -8,7 +8,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // console is one feed. One goroutine reads the requests of the browser, and another one writes.

@@ -14,11 +14,11 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // Row is the state of a key. Rows are immutable: a change creates a new one. All times are

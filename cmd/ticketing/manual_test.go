@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/manual"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/manual"
 )
 
 // Only this package has the whole manual, with the details of the commands.
@@ -75,7 +75,7 @@ func TestMostQuestionsFindARightPageAmongTheFirstThree(t *testing.T) {
 	const leastPercent = 80
 	for _, file := range []string{"questions-from-practice.txt", "questions-of-a-newcomer.txt", "questions-on-details.txt", "questions.txt"} {
 		asked, answered := 0, 0
-		for line := range strings.Lines(clitest.Document(t, "internal/manual/testdata/"+file)) {
+		for line := range strings.Lines(clitest.Document(t, "admin/manual/testdata/"+file)) {
 			question, pages, isQuestion := strings.Cut(line, " | ")
 			if !isQuestion {
 				continue

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 )
 
 const day = 24 * time.Hour

@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/httpapi"
 	"github.com/ticketing-io/ticketing/core/internal/handshakes"
-	"github.com/ticketing-io/ticketing/core/internal/httpapi"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"

@@ -1,5 +1,5 @@
 // Package node assembles the core packages into a working lock server according to its configuration, and starts and stops them
-// in the right order. internal/server/instance adds the console and the telemetry. Start reading at Start.
+// in the right order. cmd/internal/instance adds the console and the telemetry. Start reading at Start.
 package node
 
 import (
@@ -15,8 +15,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/config/facts"
+	"github.com/ticketing-io/ticketing/core/httpapi"
 	"github.com/ticketing-io/ticketing/core/internal/handshakes"
-	"github.com/ticketing-io/ticketing/core/internal/httpapi"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
@@ -24,7 +25,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // Without these, the service would run without claims, jobs and namespaces.

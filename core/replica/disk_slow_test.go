@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+	"github.com/ticketing-io/ticketing/core/config/facts"
 )
 
 // handsOverIfSlow lets a leader judge its disk after all members have proved faster.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/ticketing-io/ticketing/core/loopback"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 )
 
 // A node asks only the members in its list whether a cluster runs, and nobody if it lists only itself. But the

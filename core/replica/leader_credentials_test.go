@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/facts"
+	"github.com/ticketing-io/ticketing/core/config/revision"
 )
 
 // handOver is HandOver with a deadline. Without one, it would wait forever if the node were elected again.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // changeTimeout limits how long raft may take to accept a membership change.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 var inMemoryDeclarationFields = failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would forget which jobs it expects: "+

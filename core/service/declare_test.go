@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 func (m *machine) askToDeclare(key string, x wire.Fields, want Outcome) Answer {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // unattended returns the fields that "ticketing run" sends under cron.

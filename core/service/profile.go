@@ -3,8 +3,8 @@ package service
 import (
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // profiler tells the ledger of the contention profile who waits and who holds.

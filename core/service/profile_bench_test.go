@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // profileBench is a service whose sessions share their last answer.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // marksKept is for how many interrupted claims a leader remembers the start of the wait.

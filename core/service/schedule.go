@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // The leader turns a cron schedule into instants before it proposes anything. So nodes with different

@@ -4,9 +4,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/bootclock"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // maxRound bounds how many waiters or keys are processed while the lock is held once. One round

@@ -3,9 +3,9 @@ package service
 import (
 	"sync/atomic"
 
+	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // Session is a client connection after its handshake.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // withSlowRun begins a run at the slow pace on the leader of a cluster. Its job has no schedule, so nothing else needs an entry.

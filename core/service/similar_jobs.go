@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // findSimilarJobs answers a declaration that has FindSimilar, and stores nothing. It blocks like a probe.

@@ -3,9 +3,9 @@ package service
 import (
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/internal/due"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
 )
 
 // state is where an acquire is on its way from Acquire to finish. DESIGN.md has the diagram.

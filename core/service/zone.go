@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // Hosts in different time zones reach "02:00" at different ticks, so the table would let each run the job. The leader

@@ -10,7 +10,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 )
 
 // Kubernetes gives the schedule of a CronJob to cron.ParseStandard.

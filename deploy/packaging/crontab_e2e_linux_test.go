@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // existingCrontab has a job that succeeds, one that fails, and one that only its declaration makes known.

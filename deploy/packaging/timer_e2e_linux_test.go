@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // job returns the server's record of a job. It is empty if there is none.

@@ -3,7 +3,7 @@ package logs
 import (
 	"io"
 
-	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
 // printable escapes characters that could control a terminal or are invisible.

@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/observe/outcome"
+	"github.com/ticketing-io/ticketing/telemetry/outcome"
 )
 
 // bufferSize is how many requests are counted together. That takes about ten microseconds, while

@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/observe/outcome"
+	"github.com/ticketing-io/ticketing/telemetry/outcome"
 )
 
 // Locks counts acquires, grants and admission. Its methods are called under the service's lock, so

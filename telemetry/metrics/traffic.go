@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/observe/outcome"
+	"github.com/ticketing-io/ticketing/telemetry/outcome"
 )
 
 // percentileBuckets are close enough for percentiles: up to an hour, each is at most 2.5 times the one before.

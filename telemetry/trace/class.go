@@ -3,7 +3,7 @@ package trace
 import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/observe/outcome"
+	"github.com/ticketing-io/ticketing/telemetry/outcome"
 )
 
 // class is a group of traces with its own room in memory, so that frequent ones never push out those that people look for later.

@@ -17,7 +17,7 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"google.golang.org/grpc/credentials"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 )
 
 // errStopping interrupts the SDK's retries when the server stops.

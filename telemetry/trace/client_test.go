@@ -15,7 +15,7 @@ import (
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 )
 
 // trusting returns a network whose CA is a server's certificate.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/volume"
+	"github.com/ticketing-io/ticketing/deploy/bundle/volume"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )

@@ -6,10 +6,10 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // maxIncidents is how many open incidents the attention names. One more item counts the rest.

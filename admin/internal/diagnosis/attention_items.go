@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // Attention lists what is wrong now, the worst first. It has one item for each cause.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/display"
-	"github.com/ticketing-io/ticketing/internal/jobs"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/internal/base/display"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // itemsPerTurn is how many locked jobs, groups or watched jobs are listed before it is the turn of the next kind.

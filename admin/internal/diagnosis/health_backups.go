@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/backups"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/backups"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
 // kindAuditFailing is the Notice.Kind for an audit log that rejects actions, and with them the backups.

@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"fmt"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/core/config/revision"
 )
 
 // KindBehind marks the warning about a node that lacks the newest revision of the cluster's bundle.

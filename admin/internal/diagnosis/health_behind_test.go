@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/facts"
+	"github.com/ticketing-io/ticketing/core/config/revision"
 )
 
 func TestNodesThatAreBehind(t *testing.T) {

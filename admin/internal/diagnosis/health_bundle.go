@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // The values of Notice.Kind for a node that doesn't use all of its bundle.

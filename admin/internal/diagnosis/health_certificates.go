@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/legacy"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // The values of Notice.Kind for certificates and CAs.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // lowSpaceWarnings returns a warning for each node that is low on disk space. An unreachable node keeps its last warning, so that

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
+	"github.com/ticketing-io/ticketing/core/config/facts"
 )
 
 func TestEachNodeWithLowDiskSpaceHasItsOwnWarning(t *testing.T) {

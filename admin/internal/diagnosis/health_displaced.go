@@ -1,8 +1,8 @@
 package diagnosis
 
 import (
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 const hintDataIsBack = "If that is the missing data, mount it on all nodes, stop them all, and then start them. " +

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/internal/usage"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // culprits is the number of clients and of prefixes that a health problem names.

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // KindLostGrants marks the advisory about clients that have locks which the server doesn't know.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
 // kindLostRecords is the Notice.Kind for a server that has served, and has then started on an empty data directory.

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"fmt"
 
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
 // addFailedExport adds a warning if this node's last traces didn't reach the collector. Other nodes don't count, because a former

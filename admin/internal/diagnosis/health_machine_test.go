@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 func TestACollectorAFallbackAndAClockAreShownButNotNotified(t *testing.T) {

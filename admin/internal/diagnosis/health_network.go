@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // cutSettles is how long after a member's return the others may still report it as unreachable: a status

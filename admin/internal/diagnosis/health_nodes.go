@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // healthOfNodes derives the health from the state of this node and the members.

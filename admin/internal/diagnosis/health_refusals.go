@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // KindRefusedWork marks the problem of a limit that has recently refused work.

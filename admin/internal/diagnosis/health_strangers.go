@@ -1,9 +1,9 @@
 package diagnosis
 
 import (
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
 )
 
 // KindStranger is the Notice.Kind of the warning about a node that belongs to another cluster, or to another life of this one.

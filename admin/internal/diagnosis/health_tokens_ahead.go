@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
 // kindTokensAhead marks the advisory about fencing tokens that are ahead of the clock.

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
 // kindUndone is the Notice.Kind for a cluster that has gone back to older data than it had served.

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"errors"
 
-	"github.com/ticketing-io/ticketing/internal/manual/explain"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
 // WebhookFailure is the last request to a receiver, which has failed. None of its texts contains a secret.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // Present is the current state of the server, its locks and its jobs.

@@ -3,11 +3,11 @@ package diagnosis
 import (
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/backups"
+	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/backups"
-	"github.com/ticketing-io/ticketing/internal/bundle/facts"
 )
 
 // Server is what a node knows about itself and its cluster at one moment.

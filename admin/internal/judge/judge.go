@@ -1,5 +1,5 @@
 // Package judge decides when the leader looks for problems, and for which time.
-// internal/observe/problems/DESIGN.md explains it.
+// telemetry/problems/DESIGN.md explains it.
 package judge
 
 import (
@@ -11,7 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // The durations of a Judge, in ms.

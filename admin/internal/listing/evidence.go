@@ -5,12 +5,12 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/admin/internal/journal"
+	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/history/journal"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 const (

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // addWaits adds a wait, or those that the history has only counted.

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // lanesMargin is the least time that NodeLanes shows on each side of a problem, in ms.

@@ -3,7 +3,7 @@ package listing
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // sameTime is how far apart two measurements of one moment can be, in ms.

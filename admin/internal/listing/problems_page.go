@@ -7,7 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // maxAbsorbed is how many of the rows that a concern has absorbed its page describes.

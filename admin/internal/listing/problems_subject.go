@@ -3,8 +3,8 @@ package listing
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // The areas into which problems fall.

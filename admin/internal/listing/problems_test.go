@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // pastFact returns a fact that happened once, at a Unix time in ms.

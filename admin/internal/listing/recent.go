@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // maxPlaces is in how many places one kind of deadlock, action or change gets a fact.

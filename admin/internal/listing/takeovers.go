@@ -3,10 +3,10 @@ package listing
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/events"
-	"github.com/ticketing-io/ticketing/admin/history"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 const (

@@ -3,8 +3,8 @@ package usage
 import (
 	"net"
 
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // ClientOf returns the name under which a holder is counted: all runs of a program have the same.

@@ -1,4 +1,4 @@
-// Limits the handshakes with URLs that have no leader (core/internal/httpapi/DESIGN.md).
+// Limits the handshakes with URLs that have no leader (core/httpapi/DESIGN.md).
 
 import { SECOND, now } from './time';
 

@@ -62,7 +62,7 @@ test('which URLs of a replaced file it takes', () => {
 });
 
 test('the shortest gap of a schedule', () => {
-  for (const { schedule, minutes } of load('internal/calendar/schedule/testdata/shortest_gaps.json')) {
+  for (const { schedule, minutes } of load('core/calendar/schedule/testdata/shortest_gaps.json')) {
     assert.equal(shortestGap(schedule), minutes, schedule);
   }
 });

@@ -11,7 +11,7 @@ from ticketing_locks._gap import shortest_gap
 
 
 def test_the_shortest_gaps_are_those_of_the_server():
-    cases = json.loads((ROOT / "internal/calendar/schedule/testdata/shortest_gaps.json").read_text())
+    cases = json.loads((ROOT / "core/calendar/schedule/testdata/shortest_gaps.json").read_text())
     assert [shortest_gap(case["schedule"]) for case in cases] == [case["minutes"] for case in cases]
 
 

@@ -1,4 +1,4 @@
-//! Time zones and their periods, by the rules of the Go package internal/calendar/period. Times are Unix seconds.
+//! Time zones and their periods, by the rules of the Go package core/calendar/period. Times are Unix seconds.
 
 use std::{env, fs, path::Path, time::Duration};
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/httpapi"
 	"github.com/ticketing-io/ticketing/core/internal/handshakes"
-	"github.com/ticketing-io/ticketing/core/internal/httpapi"
 	"github.com/ticketing-io/ticketing/core/internal/testca"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/server"

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // turn is what a client has logged about one wait and the hold after it.

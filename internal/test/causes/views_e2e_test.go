@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // view has the causes that one page or command shows, by the token that ended the wait.

@@ -15,15 +15,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/history"
+	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/internal/base/statefile"
-	"github.com/ticketing-io/ticketing/internal/jobs/incidents"
-	"github.com/ticketing-io/ticketing/internal/jobs/runs"
-	"github.com/ticketing-io/ticketing/internal/observe/contention"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/jobs/incidents"
+	"github.com/ticketing-io/ticketing/telemetry/jobs/runs"
+	"github.com/ticketing-io/ticketing/telemetry/requests"
+	"github.com/ticketing-io/ticketing/telemetry/statefile"
 )
 
 // savedRecords returns the content of each record in a file of package statefile, and their format.

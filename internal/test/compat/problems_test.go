@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/base/statefile"
-	"github.com/ticketing-io/ticketing/internal/observe/problems"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
+	"github.com/ticketing-io/ticketing/telemetry/statefile"
 )
 
 // savedProblem is a row of the file .problems, without today's types.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/deploy"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/bundle/outbound"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 

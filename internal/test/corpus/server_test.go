@@ -19,8 +19,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/audit"
-	"github.com/ticketing-io/ticketing/admin/charts"
-	"github.com/ticketing-io/ticketing/admin/share"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/local"
@@ -29,9 +27,11 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	port "github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/internal/jobs/board"
-	"github.com/ticketing-io/ticketing/internal/observe/recent"
-	"github.com/ticketing-io/ticketing/internal/server/stores"
+	"github.com/ticketing-io/ticketing/telemetry/charts"
+	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
+	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/share"
+	"github.com/ticketing-io/ticketing/telemetry/stores"
 )
 
 // usualSync is how long a healthy disk takes for one log entry.

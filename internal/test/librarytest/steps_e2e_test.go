@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 const (

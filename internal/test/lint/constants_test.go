@@ -13,10 +13,10 @@ import (
 
 // constantPackages are the directories whose constants readConstants finds. Their package names differ.
 var constantPackages = []string{
-	"admin/access", "admin/feed", "admin/history", "client", "deploy", "core/config", "core/internal/httpapi", "core/link",
-	"internal/calendar/period",
-	"core/lock", "core/replica", "core/replica/internal/store", "core/service", "core/wire", "internal/observe/contention",
-	"internal/jobs/incidents", "internal/base/diskspace", "cmd/internal/runreport",
+	"admin/access", "admin/feed", "telemetry/history", "client", "deploy", "core/config", "core/httpapi", "core/link",
+	"core/calendar/period",
+	"core/lock", "core/replica", "core/replica/internal/store", "core/service", "core/wire", "core/contention",
+	"telemetry/jobs/incidents", "internal/base/diskspace", "cmd/internal/runreport",
 }
 
 var timeUnits = map[string]time.Duration{

@@ -23,11 +23,11 @@ const (
 )
 
 // goLibrary is what the Go library may link of this project, because it becomes a part of its users' programs.
-var goLibrary = []string{"client", "core/wire", "internal/clientlib", "internal/calendar", "internal/base"}
+var goLibrary = []string{"client", "core/wire", "internal/clientlib", "core/calendar", "internal/base"}
 
 // belowTheLog is what the packages that handle requests may import besides each other. None of it links Raft or connects nodes.
 var belowTheLog = []string{
-	"core/lock", "core/wire", "core/loopback", "core/internal", "internal/observe/contention", "internal/observe/grouping", "internal/calendar", "internal/base",
+	"core/lock", "core/wire", "internal/base/loopback", "core/internal", "core/contention", "core/grouping", "core/calendar", "internal/base",
 }
 
 // narrowed lists the packages that may import less than their place in the tree of docs/internals/architecture.md would allow, with all
@@ -44,23 +44,23 @@ var narrowed = map[string][]string{
 	// The generator checks settings, but runs no node.
 	"deploy": {
 		"deploy", "dashboards", "internal",
-		"core/config", "core/display", "core/link", "core/lock", "core/loopback", "core/service", "core/wire",
+		"core/config", "internal/base/display", "core/link", "core/lock", "internal/base/loopback", "core/service", "core/wire",
 	},
-	"core/config": {"core/link", "core/loopback", "core/wire", "internal/base"},
+	"core/config": {"core/link", "internal/base/loopback", "core/wire", "internal/base"},
 
 	// These packages read the lock table, and must not depend on the client library or on a running node.
-	"internal/jobs":    {"internal/jobs", "core/service", "core/lock", "core/display", "internal/calendar", "internal/observe/grouping", "internal/base"},
-	"internal/backups": {"core/lock", "internal/base"},
+	"telemetry/jobs": {"telemetry/jobs", "core/service", "core/lock", "internal/base/display", "core/calendar", "core/grouping", "internal/base"},
+	"admin/backups":  {"core/lock", "internal/base"},
 
 	// The manual and the sign-in know nothing about locks.
-	"internal/manual": {"internal/manual", "docs", "dashboards", "internal/base"},
-	"internal/openid": {"core/loopback", "internal/base"},
+	"admin/manual":        {"admin/manual", "docs", "dashboards", "internal/base"},
+	"admin/access/openid": {"internal/base/loopback", "internal/base"},
 
 	// These reach the log only through service.Proposer, so they work without Raft, as in client/clienttest.
-	"core/internal/httpapi": slices.Concat(belowTheLog, []string{"core/server", "core/service"}),
-	"core/server":           slices.Concat(belowTheLog, []string{"core/service"}),
-	"core/service":          belowTheLog,
-	"core/local":            belowTheLog,
+	"core/httpapi": slices.Concat(belowTheLog, []string{"core/server", "core/service"}),
+	"core/server":  slices.Concat(belowTheLog, []string{"core/service"}),
+	"core/service": belowTheLog,
+	"core/local":   belowTheLog,
 
 	"client":            goLibrary,
 	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
@@ -82,10 +82,10 @@ var onlyIn = map[string][]string{
 	"go.opentelemetry.io/otel/sdk":        {"telemetry"},
 	"go.opentelemetry.io/otel/exporters":  {"telemetry"},
 	"github.com/prometheus/client_golang": {"telemetry"},
-	"github.com/yuin/goldmark":            {"internal/manual"},
-	"github.com/kljensen/snowball":        {"internal/manual"},
-	"github.com/coreos/go-oidc":           {"internal/openid"},
-	"golang.org/x/oauth2":                 {"internal/openid"},
+	"github.com/yuin/goldmark":            {"admin/manual"},
+	"github.com/kljensen/snowball":        {"admin/manual"},
+	"github.com/coreos/go-oidc":           {"admin/access/openid"},
+	"golang.org/x/oauth2":                 {"admin/access/openid"},
 	"github.com/gorilla/websocket":        {"admin"},
 	module + "/core/coretest":             {"core/coretest"},
 	module + "/internal/test":             {"internal/test", clitest},
@@ -260,16 +260,16 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{commands + "/runcmd", module + "/" + commands + "/crontabcmd", false},
 		{commands + "/cli/help", module + "/" + commands + "/runcmd", false},
 		{commands + "/runcmd", module + "/" + clitest, false},
-		{"internal/server/instance", module + "/" + commands + "/cli", false},
-		{"internal/server/instance", module + "/deploy", false},
-		{"internal/server/nodeconfig", module + "/internal/server/instance", false},
+		{"cmd/internal/instance", module + "/" + commands + "/cli", false},
+		{"cmd/internal/instance", module + "/deploy", false},
+		{"deploy/nodeconfig", module + "/internal/server/instance", false},
 		{"admin/api", module + "/internal/server/notify", false},
 		{"core/service", module + "/internal/jobs", false},
 		{"core/service", module + "/core/replica", false},
 		{"core/server", module + "/core/link", false},
-		{"internal/jobs", module + "/client", false},
+		{"telemetry/jobs", module + "/client", false},
 		{"core/internal/due", module + "/internal/base/bootclock", false},
-		{"internal/observe/contention", module + "/core/service", false},
+		{"core/contention", module + "/core/service", false},
 		{"core/lock", module + "/internal/base/bootclock", false},
 		{"internal/base/bootclock", module + "/core/wire", false},
 		{"internal/base/input", module + "/internal/calendar/period", false},

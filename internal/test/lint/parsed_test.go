@@ -9,9 +9,9 @@ import (
 // that print the text. In cmd/ticketing, TestHelpHasWhatInstallersLookFor and TestVersion cover the help and the version.
 var parsedTexts = []struct{ source, text, parser string }{
 	{"cmd/ticketing/internal/servecmd/", `restart the server to apply`, "install.sh, in the output of reload"},
-	{"internal/server/nodeconfig/", `could not start with the settings`, "install.sh, in the output of check-config"},
+	{"deploy/nodeconfig/", `could not start with the settings`, "install.sh, in the output of check-config"},
 	{"core/replica/", `expect a grace period`, "install.sh and the package, in the output of check-config"},
-	{"internal/server/nodeconfig/", `"WARNING: the node has revision`, "install.sh, in the output of generate merge"},
+	{"deploy/nodeconfig/", `"WARNING: the node has revision`, "install.sh, in the output of generate merge"},
 	{"admin/api/", `"unknown parameter: "`, "ticketing jobs and the console, to recognize an older server"},
 	{"admin/api/", `"endpoint not found: "`, "the admin commands, to recognize an older server"},
 	{"admin/api/", `"nobody`, "the console, to see that no notifications are set up"},
@@ -20,9 +20,9 @@ var parsedTexts = []struct{ source, text, parser string }{
 	{"admin/forward/", ` from node %s: `, "ticketing status, to see which node was removed"},
 	{"core/link/", `this node was removed from the cluster`, "ticketing status, to see that a node was removed"},
 	{"core/replica/", `this node was removed from the cluster`, "ticketing status, to see that a node was removed"},
-	{"internal/jobs/", `": the server was unavailable from about "`, "every node, in stored job records"},
-	{"internal/backups/", `"the daily backups have stopped"`, "the next leader, in stored notifications"},
-	{"internal/server/notify/", `has started without records, and the cluster may have lost its data`, "the next leader, in stored notifications"},
+	{"telemetry/jobs/", `": the server was unavailable from about "`, "every node, in stored job records"},
+	{"admin/backups/", `"the daily backups have stopped"`, "the next leader, in stored notifications"},
+	{"admin/notify/", `has started without records, and the cluster may have lost its data`, "the next leader, in stored notifications"},
 }
 
 // Rewording one of these texts would silently break a released version that runs alongside this one.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/openid"
+	"github.com/ticketing-io/ticketing/admin/access/openid"
 )
 
 // The only client of a Provider.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 const (

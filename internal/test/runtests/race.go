@@ -28,7 +28,7 @@ var withoutRace = map[string]string{
 
 // atAnySpeed are packages with expensive tests in fake time that also pass if they get hardly any CPU time. They can run in the background.
 // A package with a short timeout in real time, as for a TLS handshake, doesn't belong here.
-var atAnySpeed = []string{"core/service", "internal/jobs/board", "internal/server/nodeconfig", "internal/server/notify"}
+var atAnySpeed = []string{"core/service", "telemetry/jobs/board", "deploy/nodeconfig", "admin/notify"}
 
 // arithmetic are the packages of the standard library that the race detector slows down most, in every TLS handshake and every
 // bundle. The detector leaves them alone, but still watches their callers, such as crypto/tls and compress/gzip.

@@ -75,7 +75,7 @@ var longest = []string{
 // waiting are the slow suites that mostly wait for leases, elections or scrapes, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"dashboards", "internal/test/mistakes", "internal/server/notify", commands + "crontabcmd", "internal/calendar/schedule", "core/internal/httpapi",
+	"dashboards", "internal/test/mistakes", "admin/notify", commands + "crontabcmd", "core/calendar/schedule", "core/httpapi",
 	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "cmd/devcluster", "core/replica",
 }
 

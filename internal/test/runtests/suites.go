@@ -53,7 +53,7 @@ var atOnce = max(4, runtime.GOMAXPROCS(0))
 
 // longestQuick are the packages whose quick tests take longest. They start first, so that none runs alone at the end.
 var longestQuick = []string{
-	"deploy", "core/replica", "core/node", "core/coretest", "internal/server/notify", "internal/server/nodeconfig", "core/server", "core/service",
+	"deploy", "core/replica", "core/node", "core/coretest", "admin/notify", "deploy/nodeconfig", "core/server", "core/service",
 }
 
 // placeIn returns the position of a directory in a list. All that aren't listed share the last position.

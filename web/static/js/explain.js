@@ -1,4 +1,4 @@
-// Links to the manual. The server knows the section for each topic (internal/manual/explain).
+// Links to the manual. The server knows the section for each topic (admin/manual/explain).
 import { html } from './ui.js';
 
 /** @param {{topic?: string, children?: Content}} props Without a topic, as from an older leader, there is no link. */

@@ -133,7 +133,7 @@ export function keyParts(key) {
 
 // The characters to escape: control and format characters (such as direction marks), separators, unassigned, private
 // and blank characters, and combining accents of no particular script. Thai and Hindi vowel signs, for example, are
-// not escaped. Keep this in sync with core/display.
+// not escaped. Keep this in sync with internal/base/display.
 const hidden =
   /[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Cn}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]|(?=\p{M})\p{Script=Inherited}/u;
 
@@ -165,7 +165,7 @@ export function whoText(who) {
   return name || who.address || 'unknown';
 }
 
-/** Returns a client's name without its process ID, like admin/events. @param {string} name */
+/** Returns a client's name without its process ID, like telemetry/events. @param {string} name */
 export function programOf(name) {
   return name.replace(/(.)\[\d+\]$/s, '$1');
 }

@@ -88,7 +88,7 @@ addEventListener('keydown', (event) => {
   }
 });
 
-/** Goes to a section's new place if the address has its old anchor (internal/manual/moved.go). */
+/** Goes to a section's new place if the address has its old anchor (admin/manual/moved.go). */
 function followSignpost() {
   const links = /** @type {NodeListOf<HTMLAnchorElement>} */ (document.querySelectorAll('.signpost a'));
   const link = [...links].find((a) => `#${a.parentElement?.id}` === location.hash);

@@ -25,7 +25,7 @@ fn start(job: Job) -> JoinHandle<Result<Result<(), ()>, Error>> {
 #[test]
 fn periods_match_the_vectors() {
     let all: Value =
-        serde_json::from_str(include_str!("../../../../internal/calendar/period/testdata/periods.json")).unwrap();
+        serde_json::from_str(include_str!("../../../../core/calendar/period/testdata/periods.json")).unwrap();
     let time = |text: &Value| text.as_str().unwrap().parse::<jiff::Timestamp>().unwrap();
     let period = |length, vector: &Value| {
         let (scheduled_at, zone) = (time(&vector["start"]).try_into().ok(), vector["zone"].as_str().map(Into::into));

@@ -18,7 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/installed"
-	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 

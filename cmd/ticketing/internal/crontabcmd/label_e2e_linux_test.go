@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // tap returns the address of a proxy to a server, and what clients have sent to it.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/test/need"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 func dashMachine() *crontab.Machine {

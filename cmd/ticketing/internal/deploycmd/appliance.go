@@ -19,9 +19,9 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/snapshotfile"
+	"github.com/ticketing-io/ticketing/deploy/bundle/volume"
+	"github.com/ticketing-io/ticketing/deploy/machine"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/bundle/volume"
-	"github.com/ticketing-io/ticketing/internal/server/appliance"
 )
 
 func newAppliance(p *cli.Program) *cobra.Command {
@@ -53,7 +53,7 @@ func newApplianceUpdate(p *cli.Program) *cobra.Command {
 			return c.Show(map[string]any{"done": true}, "accepted: the appliance installs the update and restarts")
 		}
 
-		build, err := appliance.BuildOf(bytes.NewReader(data))
+		build, err := machine.BuildOf(bytes.NewReader(data))
 		if err != nil {
 			return cli.NewFault(exitcode.Indeterminate, err, "The appliance has accepted the update.", "Check the console's Cluster page.")
 		}

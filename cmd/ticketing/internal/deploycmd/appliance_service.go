@@ -20,7 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/internal/server/appliance"
+	"github.com/ticketing-io/ticketing/deploy/machine"
 )
 
 // newApplianceService returns the commands that the appliance's services run.
@@ -31,13 +31,13 @@ func newApplianceService(p *cli.Program) *cobra.Command {
 		Short: "Store the appliance.iso on standard input",
 		Args:  cli.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return appliance.Configure(cmd.Context(), cmd.InOrStdin(), p.Stdout)
+			return machine.Configure(cmd.Context(), cmd.InOrStdin(), p.Stdout)
 		},
 	}, &cobra.Command{
 		Use:   "services",
 		Short: "Apply the time servers and the syslog server",
 		Args:  cli.ExactArgs(),
-		RunE:  func(cmd *cobra.Command, _ []string) error { return appliance.ApplyServices(cmd.Context()) },
+		RunE:  func(cmd *cobra.Command, _ []string) error { return machine.ApplyServices(cmd.Context()) },
 	})
 	return cmd
 }
@@ -48,7 +48,7 @@ func newApplianceInstall() *cobra.Command {
 		Short: "Install the update that the server has received",
 		Args:  cli.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			version, err := appliance.InstallReceived(cmd.Context())
+			version, err := machine.InstallReceived(cmd.Context())
 			if err == nil {
 				fmt.Fprintf(cmd.OutOrStdout(), "installed version %s; it starts with the next boot\n", version)
 			}
@@ -62,7 +62,7 @@ func newApplianceSetup() *cobra.Command {
 		Use:   "setup DIR",
 		Short: "Write the configuration of an appliance without a bundle",
 		Args:  cli.ExactArgs("DIR"),
-		RunE:  func(_ *cobra.Command, args []string) error { return appliance.Setup(args[0], time.Now()) },
+		RunE:  func(_ *cobra.Command, args []string) error { return machine.Setup(args[0], time.Now()) },
 	}
 }
 
@@ -74,7 +74,7 @@ func newApplianceScreen(p *cli.Program) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var screens []io.Writer
 			for _, name := range args {
-				terminal, err := appliance.OpenTerminal(name)
+				terminal, err := machine.OpenTerminal(name)
 				if err != nil {
 					continue // the machine doesn't have it
 				}
@@ -85,7 +85,7 @@ func newApplianceScreen(p *cli.Program) *cobra.Command {
 			if len(screens) == 0 {
 				return errors.New("cannot open any of the terminals")
 			}
-			appliance.Show(cmd.Context(), screens, func() appliance.Status { return applianceStatus(cmd, p) })
+			machine.Show(cmd.Context(), screens, func() machine.Status { return applianceStatus(cmd, p) })
 			return nil
 		},
 	}
@@ -95,10 +95,10 @@ func newApplianceScreen(p *cli.Program) *cobra.Command {
 const setupProblem = "/run/appliance/problem"
 
 // applianceStatus returns what the screen shows.
-func applianceStatus(cmd *cobra.Command, p *cli.Program) appliance.Status {
+func applianceStatus(cmd *cobra.Command, p *cli.Program) machine.Status {
 	s := serverStatus(cmd, p)
-	_, s.Built = appliance.Build()
-	s.Trial, s.TypedAddress = appliance.IsTrial(), appliance.HasTypedAddress()
+	_, s.Built = machine.Build()
+	s.Trial, s.TypedAddress = machine.IsTrial(), machine.HasTypedAddress()
 	if problem, err := os.ReadFile(setupProblem); err == nil {
 		s.Problems = append(s.Problems, "the setup from the volume TICKETING failed:")
 		s.Problems = append(s.Problems, strings.Split(strings.TrimSpace(cli.Printable(string(problem))), "\n")...)
@@ -107,19 +107,19 @@ func applianceStatus(cmd *cobra.Command, p *cli.Program) appliance.Status {
 }
 
 // serverStatus returns the status of the server. If it doesn't answer, the reason is a problem.
-func serverStatus(cmd *cobra.Command, p *cli.Program) appliance.Status {
+func serverStatus(cmd *cobra.Command, p *cli.Program) machine.Status {
 	ctx, cancel := context.WithTimeout(cmd.Context(), adminclient.RequestTimeout)
 	defer cancel()
-	s := appliance.Status{Version: p.Version, Health: "starting"}
+	s := machine.Status{Version: p.Version, Health: "starting"}
 	s.Name, _ = os.Hostname()
-	s.Addresses, _ = appliance.Addresses()
+	s.Addresses, _ = machine.Addresses()
 	cfg, err := settings.Load(p, p.Installed)
 	if err != nil {
 		s.Problems = []string{err.Error()}
 		return s
 	}
 	_, s.AdminPort, _ = net.SplitHostPort(cfg.Admin.Listen)
-	s.Fingerprint, _ = appliance.Fingerprint(appliance.ConsoleCertificate(&cfg, s.Addresses))
+	s.Fingerprint, _ = machine.Fingerprint(machine.ConsoleCertificate(&cfg, s.Addresses))
 	r, err := (&admincli.Flags{}).Connect(cmd, p)
 	if err != nil {
 		s.Problems = []string{err.Error()}

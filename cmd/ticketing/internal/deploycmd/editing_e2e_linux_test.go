@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/api/edit"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/bundle/edit"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 // newGenerateMerge returns the command behind install.sh. Scripts call it in earlier and later versions of the

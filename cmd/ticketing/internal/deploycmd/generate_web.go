@@ -14,11 +14,11 @@ import (
 	"github.com/ticketing-io/ticketing/admin"
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/manual"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/core/loopback"
-	"github.com/ticketing-io/ticketing/internal/manual"
+	"github.com/ticketing-io/ticketing/internal/base/loopback"
 	"github.com/ticketing-io/ticketing/web"
 )
 

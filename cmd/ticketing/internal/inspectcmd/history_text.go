@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/admin/events"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // datedSpan is the range above which times have their dates.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
+	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
 // The text of the requests has at most this many rows, and names this many gaps.

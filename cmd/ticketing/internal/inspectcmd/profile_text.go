@@ -11,8 +11,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
-	"github.com/ticketing-io/ticketing/internal/observe/grouping"
-	"github.com/ticketing-io/ticketing/internal/observe/requests"
+	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
 // shownCauses is how many causes of waiting, keys or blockers a table has.

@@ -10,10 +10,10 @@ import (
 	"text/tabwriter"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/internal/server/support"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 // running returns the settings of the running server.

@@ -16,15 +16,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/admin/events"
+	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/internal/server/support"
+	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 const (

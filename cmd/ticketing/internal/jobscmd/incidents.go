@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // printOpenIncident prints the rows that say whether a pager has the job. A server up to 0.4.0 doesn't know that.

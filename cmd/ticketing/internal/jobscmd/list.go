@@ -12,8 +12,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/core/display"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/base/display"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // jobPage is the number of jobs in a request. Each comes with its runs.

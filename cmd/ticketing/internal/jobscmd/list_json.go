@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // jsonRows collects the output of jobs --json. It can't print a job on arrival, because the jobs arrive in the order of

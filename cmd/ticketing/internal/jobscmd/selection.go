@@ -13,8 +13,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/core/display"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/internal/base/display"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // selection names the jobs of a jobChange without KEY. With both fields, a job must match both.

@@ -16,7 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
-	"github.com/ticketing-io/ticketing/core/display"
+	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
 func newHolder(p *cli.Program) *cobra.Command {

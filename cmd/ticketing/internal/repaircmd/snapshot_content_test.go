@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
-	"github.com/ticketing-io/ticketing/internal/backups"
 )
 
 // snapshotWithJobs returns a backup from a day of November 2026. With the origin 0, it has a format without a time.

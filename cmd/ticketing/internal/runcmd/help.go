@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/help"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 )
 
 // StopTimes lists for some leases when run signals its command if no server answers.

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // awaitJob waits until "ticketing jobs" shows a job in a certain way.

@@ -24,8 +24,8 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 

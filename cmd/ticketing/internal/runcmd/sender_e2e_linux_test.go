@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/jobs"
 	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // watchTrue runs a watched job that succeeds at once, and returns what run has printed.

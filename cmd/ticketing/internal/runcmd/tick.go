@@ -9,9 +9,9 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // shortestTickWait is the least that must be left of a period to wait in it. A run that starts later tries

@@ -14,7 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
 )
 
 // brokerWithoutServer returns a broker whose connections all fail, without touching the network.

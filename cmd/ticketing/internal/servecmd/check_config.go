@@ -11,14 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/cmd/internal/datadir"
+	"github.com/ticketing-io/ticketing/cmd/internal/instance"
+	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/settings"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/server/datadir"
-	"github.com/ticketing-io/ticketing/internal/server/instance"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/internal/server/support"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 func newCheckConfig(p *cli.Program) *cobra.Command {

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
-	"github.com/ticketing-io/ticketing/internal/bundle/collector"
+	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 )
 
 // setCollectorVariables sets the OTEL_* variables from the files beside a configuration file, which may be "".

@@ -1,5 +1,5 @@
 // Package servecmd implements "ticketing serve", and the commands that work with a server's local configuration: check-config,
-// reload, admin and webhook. The server itself is in internal/server.
+// reload, admin and webhook. The server itself is in cmd/internal/instance.
 package servecmd
 
 import (

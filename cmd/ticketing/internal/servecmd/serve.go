@@ -19,6 +19,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/cmd/internal/instance"
+	"github.com/ticketing-io/ticketing/cmd/internal/logqueue"
+	"github.com/ticketing-io/ticketing/cmd/internal/systemd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/bundles"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -28,12 +32,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/bundle/edit"
-	"github.com/ticketing-io/ticketing/internal/server/appliance"
-	"github.com/ticketing-io/ticketing/internal/server/instance"
-	"github.com/ticketing-io/ticketing/internal/server/logqueue"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
-	"github.com/ticketing-io/ticketing/internal/server/systemd"
+	"github.com/ticketing-io/ticketing/deploy/machine"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
 
@@ -144,16 +144,16 @@ type serving struct {
 // start starts the server, with its previous settings if it can't use received ones.
 func (s *serving) start(ctx context.Context) error {
 	c := instance.Config{
-		File: s.sources.File, Version: s.version, Revision: cli.Revision(), Generator: bundles.NewGenerator(s.version), Update: appliance.Updates(s.version),
+		File: s.sources.File, Version: s.version, Revision: cli.Revision(), Generator: bundles.NewGenerator(s.version), Update: machine.Updates(s.version),
 		Env: s.sources.Env, Links: s.links, Traces: s.stdout, Level: new(slog.LevelVar),
 	}
 	if abs, err := filepath.Abs(c.File); err == nil && c.File != "" {
 		c.File = abs
 	}
-	if appliance.Here() {
-		machine := &appliance.Machine{ConfigFile: c.File}
-		s.files = nodeconfig.NewManager(s.sources, machine)
-		machine.Reload, machine.Undoes, c.Appliance = s.files.Reload, s.files.Undoes, machine
+	if machine.Here() {
+		host := &machine.Machine{ConfigFile: c.File}
+		s.files = nodeconfig.NewManager(s.sources, host)
+		host.Reload, host.Undoes, c.Appliance = s.files.Reload, s.files.Undoes, host
 	} else {
 		s.files = nodeconfig.NewManager(s.sources, nil)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 // serviceUser runs the service of the packages and of install.sh.

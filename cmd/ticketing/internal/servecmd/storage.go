@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/cmd/internal/datadir"
+	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/server/datadir"
-	"github.com/ticketing-io/ticketing/internal/server/support"
 )
 
 // storage is the default place of one process. It is chosen once, so that a reload finds the same one.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/revision"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 )
 
 // Source is the part of the nodes' admin API that Fetch needs.

@@ -11,8 +11,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/revision"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 )
 
 // describingNode is a node of a Source.

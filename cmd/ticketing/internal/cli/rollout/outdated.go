@@ -3,7 +3,7 @@ package rollout
 import (
 	"fmt"
 
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/revision"
 )
 
 // Outdates returns what the node has that a bundle with a revision lacks, and what that means. The message continues

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/core/link"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
 )
 
 // scenario is a change of a cluster.

@@ -15,10 +15,10 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
+	"github.com/ticketing-io/ticketing/core/calendar/period"
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/calendar/period"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 // Fault returns a fault that lists all errors in a configuration.

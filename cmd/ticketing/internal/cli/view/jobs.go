@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // PauseText describes a pause without the word "paused".

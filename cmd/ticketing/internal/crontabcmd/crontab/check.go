@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 

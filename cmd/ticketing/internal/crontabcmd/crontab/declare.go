@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // Declared is a job that a crontab starts.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 func TestTheServerFindsTheMachineOfAKey(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 )
 
 const localtimeFile = "/etc/localtime"

@@ -3,7 +3,7 @@ package crontab
 import (
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // Run records a line's exit code. This file finds the lines whose exit code isn't that of their work, and writes a

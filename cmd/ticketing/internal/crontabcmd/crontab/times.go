@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
 )
 
 // Package schedule rejects some times that cron takes, such as 30 February. So this file decides which make cron ignore a file.

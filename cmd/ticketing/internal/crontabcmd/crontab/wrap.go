@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/internal/calendar/schedule"
+	"github.com/ticketing-io/ticketing/core/calendar/schedule"
 )
 
 // Options say how Wrap changes a crontab.

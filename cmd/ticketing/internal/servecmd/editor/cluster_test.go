@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/core/config/revision"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 // fakeFiles implements the methods of Files that only read.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/bundle/edit"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/api/edit"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
-	"github.com/ticketing-io/ticketing/internal/bundle/edit"
-	"github.com/ticketing-io/ticketing/internal/bundle/revision"
+	"github.com/ticketing-io/ticketing/core/config/revision"
 )
 
 // This file keeps a node that has missed an apply from blocking a change, and reports revocations without effect.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/internal/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/bundle/edit"
-	"github.com/ticketing-io/ticketing/internal/server/nodeconfig"
+	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/deploy/bundle/description"
+	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
 // fakeCluster has the nodes a, b and c. The console runs on c, which never fails.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/api/edit"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
-	"github.com/ticketing-io/ticketing/internal/bundle/edit"
 )
 
 // summary returns the lines of a preview. They are the generator's, except where those would name files, quote lists,

@@ -1,0 +1,125 @@
+package notify
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/manual/explain"
+	"github.com/ticketing-io/ticketing/core/config"
+)
+
+var (
+	chatAndPager = []config.Target{receiver("chat", config.FormatSlack), receiver("pager", config.FormatPagerDuty)}
+	wellAgain    = api.Health{State: api.StateHealthy}
+)
+
+// nodeIs returns the health of three nodes, of which one is in a state that a restart has too.
+func nodeIs(id, state string) api.Health {
+	return api.Health{State: api.StateDegraded, Problems: []api.Notice{
+		{Name: "node/" + id, Message: "node " + id + " is " + state, Hint: "The hint for " + state, Node: id, Away: true},
+		{Name: "quorum", Message: "2 of 3 voters are healthy", Hint: "Don't restart any.", Topic: explain.Quorum},
+	}}
+}
+
+// wantSilence lets time pass, and expects no request to any receiver.
+func (w *world) wantSilence(d time.Duration) {
+	w.t.Helper()
+	w.during(d)
+	if len(w.requests) > 0 {
+		w.t.Fatalf("got %q", w.requests)
+	}
+}
+
+func TestASlowRollingRestartInAnApplyTellsNobody(t *testing.T) {
+	inWorld(t, chatAndPager, func(w *world) {
+		for _, id := range []string{"b", "c", "d"} {
+			for _, state := range []string{"unreachable", "starting", "behind"} {
+				w.health = nodeIs(id, state)
+				w.health.Warnings = []api.Notice{
+					{Name: api.KindRestartDue, Message: "node d needs a restart", Hint: "Restart it.", Kind: api.KindRestartDue},
+					{Name: api.KindBehind, Message: "node d is behind", Hint: "Apply.", Kind: api.KindBehind},
+				}
+				w.wantSilence(15 * time.Second)
+			}
+		}
+		w.health = wellAgain
+		w.wantSilence(2 * time.Minute)
+	})
+}
+
+func TestAnInterruptedApplyIsToldAfterFiveMinutes(t *testing.T) {
+	inWorld(t, chatAndPager, func(w *world) {
+		w.health.Warnings = []api.Notice{{Name: api.KindRestartDue, Message: "node b needs a restart", Kind: api.KindRestartDue}}
+		w.wantSilence(rolloutTime - time.Second)
+		incidents{}.want(w, 5*time.Second, "needs a restart")
+		if len(decoded[slackMessage](w, "chat")) != 1 {
+			t.Errorf("got %q", w.requests)
+		}
+	})
+}
+
+func TestADeadNodeIsOneIncidentAfterAMinuteUnderAnyLeader(t *testing.T) {
+	inWorld(t, chatAndPager, func(w *world) {
+		open := incidents{}
+		w.start("b")
+		w.health = nodeIs("c", "unreachable")
+		w.wantSilence(restartTime - time.Second)
+		open.want(w, 5*time.Second, "node c is unreachable")
+		if len(decoded[slackMessage](w, "chat")) != 1 {
+			t.Errorf("got %q", w.requests)
+		}
+
+		w.leader = "b"
+		w.wantSilence(2 * time.Minute)
+		w.health = nodeIs("c", "starting")
+		open.want(w, 2*time.Minute, "node c is unreachable")
+		w.health = wellAgain
+		open.want(w, 15*time.Second)
+	})
+}
+
+func TestTheTimesOfACrashLoopAddUp(t *testing.T) {
+	withPager(t, func(w *world, open incidents) {
+		for range 2 {
+			w.health = nodeIs("c", "unreachable")
+			w.wantSilence(25 * time.Second)
+			w.health = wellAgain
+			w.wantSilence(20 * time.Second)
+		}
+		w.health = nodeIs("c", "unreachable")
+		open.want(w, 15*time.Second, "node c is unreachable")
+	})
+}
+
+func TestARestartHoldsBackNoOtherProblem(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.health = nodeIs("c", "unreachable")
+		w.health.Problems = append(w.health.Problems, api.Notice{Name: "node/b", Message: "node b has diverged", Node: "b"})
+		w.want(3*time.Second, "node b has diverged")
+	})
+}
+
+func TestANodeThatStartsSlowlyReportsNoOutageInItsFirstMinute(t *testing.T) {
+	withPager(t, func(w *world, open incidents) {
+		w.kill("a")
+		w.stopServing()
+		w.start("a")
+		w.wantSilence(restartTime - time.Second)
+		open.want(w, 5*time.Second, "critical: health: unavailable")
+	})
+}
+
+func TestAHarmlessRestartOfTheOnlyNodeIsOneMessageAndNoPage(t *testing.T) {
+	inWorld(t, chatAndPager, func(w *world) {
+		w.kill("a")
+		w.stopServing()
+		w.start("a")
+		w.wantSilence(30 * time.Second)
+		w.serve("a")
+		w.want(3*time.Minute, "no locks were granted for 30s")
+		if len(w.requests) != 1 {
+			t.Errorf("got %q", w.requests)
+		}
+	})
+}

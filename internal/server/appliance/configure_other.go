@@ -1,9 +1,0 @@
-//go:build !linux
-
-package appliance
-
-import "errors"
-
-func exchange(_, _ string) error { return errors.ErrUnsupported }
-
-func groupOf(string) (int, error) { return 0, errors.ErrUnsupported }

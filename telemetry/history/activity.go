@@ -1,0 +1,237 @@
+package history
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history/journal"
+)
+
+// Buckets is into how many parts an Activity divides its range.
+const Buckets = 60
+
+// Topic is a group of kinds of events.
+type Topic string
+
+// The topics.
+const (
+	TopicOutage    Topic = "outage"
+	TopicNode      Topic = "node"
+	TopicLeader    Topic = "leader"
+	TopicDeadlock  Topic = "deadlock"
+	TopicFailure   Topic = "failure"
+	TopicLost      Topic = "lost"
+	TopicWait      Topic = "wait"
+	TopicRejection Topic = "rejection"
+	TopicAction    Topic = "action"
+	TopicOther     Topic = "other"
+)
+
+// Topics lists all topics.
+var Topics = []Topic{
+	TopicOutage, TopicNode, TopicLeader, TopicDeadlock, TopicFailure, TopicLost, TopicWait, TopicRejection, TopicAction, TopicOther,
+}
+
+// Topic returns the topic of an unusual event.
+func (e *Event) Topic() Topic {
+	switch e.Kind {
+	case events.Outage:
+		return TopicOutage
+	case events.Leader:
+		return TopicLeader
+	case events.Started, events.NodeDown, events.NodeUp, events.NodeRemoved:
+		return TopicNode
+	case events.Deadlock, events.DeadlockEnded:
+		return TopicDeadlock
+	case events.Expired, events.Forced: // not NotCurrent: that repeats a release, or follows the event of the loss
+		return TopicLost
+	case events.Granted, events.Timeout, cancelled, disconnected, KindPileUp:
+		return TopicWait
+	case events.Busy, events.Rejected, events.Gate:
+		return TopicRejection
+	case events.Action, events.CooldownEnded:
+		return TopicAction
+	}
+	lacksResult := e.Kind == events.Watched && e.Details.For(e.Kind).Outcome == lock.Finished.String()
+	if isFailure(e.Details) && !lacksResult {
+		return TopicFailure
+	}
+	if e.GaveUp() {
+		return TopicLost
+	}
+	return TopicOther
+}
+
+// cases returns how many cases of its topic an entry stands for. A limit that closes or opens isn't a rejection itself.
+func (e *Event) cases() int {
+	switch e.Kind {
+	case events.Gate:
+		return 0
+	case KindPileUp:
+		return e.PileUp.Waiters
+	}
+	return 1
+}
+
+// ActivityQuery selects the unusual events of the whole server. Empty filters select everything.
+type ActivityQuery struct {
+	From, To    int64    // Unix times in µs; To is later
+	Outages     []Outage // those to list, since only the caller knows of an ongoing one
+	Topics      []Topic
+	Key, Prefix string      // outages match all keys
+	Within      scope.Scope // events without a key are in each scope
+	Text        string      // in lower case
+	Operators   bool        // Text may match Event.Operator
+	Before      int64       // as in a Query
+	Limit       int
+	Trim        bool                       // the buckets cover only the time from the first known moment until now
+	Job         func(key string) *lock.Job // as in a Query
+	Holders     func(key string) []Holding // as in a Query
+	Match       string                     // as in a Query
+	Wildcards   bool                       // a "*" in Text matches any text
+	View
+}
+
+// Activity is the result of an ActivityQuery.
+type Activity struct {
+	Events  []Event                // the newest first
+	More    int64                  // as in a Timeline
+	Since   int64                  // as in a Timeline, but only for the topics of the query
+	Counts  map[Topic]int          // the entries of all pages, whatever the query's topics
+	Cases   map[Topic]int          // like Counts, but with each wait of a pile-up, and without a limit's changes
+	Buckets [Buckets]map[Topic]int // the entries of all pages
+	Omitted int                    // unusual events of the query's key, or of all keys, that were only counted
+
+	FailuresSince   int64 // as in a Timeline
+	OmittedFailures int   // of Omitted: all but waits, rejections and the topic "other"
+
+	BucketsFrom, BucketsTo int64 // Unix times in µs
+
+	Gaps  []Gap  // as in a Timeline
+	Tries uint64 // the known failed tries of the query's keys; 0 if it has topics or a text
+
+	Standbys map[string][]*Event // only from Unusual: the ended waits of standbys by key, at any time; don't change them
+}
+
+// Activity returns what happened in a time range. It filters and sorts without the store's lock, because stored events
+// never change.
+func (s *Store) Activity(q ActivityQuery) Activity {
+	a, r, log, recent := s.activityOf(&q)
+	log = withStates(log, time.Now().UnixMicro())
+	log = withRecorded(log, q.Job, q.Key, q.View)
+	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e.Key) })
+	r.addLog(log, q.From, q.To)
+	for i := range recent {
+		r.add(&recent[i])
+	}
+	if q.ID != "" {
+		for _, hold := range s.namedHold(q.ID, q.hasKey) {
+			r.addRecord(hold)
+		}
+		r.addHolds()
+	}
+	explainLeaders(r.all, s.Terms())
+	r.all = appendOutages(r.all, q.Outages)
+	a.Omitted += r.unlisted(q.From, q.To)
+	inRange := func(e *Event) bool { return e.overlaps(q.From, q.To) }
+	matches := func(e *Event) bool { return !e.isBackground() && (q.Text == "" || q.hasText(e)) }
+	all := r.entries(inRange, matches)
+
+	a.Counts, a.Cases = map[Topic]int{}, map[Topic]int{}
+	for i := range all {
+		a.Counts[all[i].Topic()]++
+		a.Cases[all[i].Topic()] += all[i].cases()
+	}
+	if len(q.Topics) > 0 {
+		all = slices.DeleteFunc(all, func(e Event) bool { return !slices.Contains(q.Topics, e.Topic()) })
+	}
+	for i := range a.Buckets {
+		a.Buckets[i] = map[Topic]int{}
+	}
+	a.BucketsFrom, a.BucketsTo = q.bucketRange(min(a.Since, a.FailuresSince), all)
+	for i := range all {
+		part := float64(all[i].At-a.BucketsFrom) / float64(a.BucketsTo-a.BucketsFrom)
+		a.Buckets[int(min(max(0, part*Buckets), Buckets-1))][all[i].Topic()]++
+	}
+	if q.Group {
+		all = withoutRepeats(all)
+	}
+	a.Events, a.More = page(all, q.Before, q.Limit)
+	nameOutages(a.Events, s.Outages(0))
+	s.explainLosses(a.Events, q.Holders)
+	listsAll := len(q.Topics) == 0 && q.Text == "" && q.target() == ""
+	if listsAll {
+		ofKeys := func(r *journal.Record) bool { return q.hasKey(r.Key) }
+		for _, n := range s.countTries(journal.Filter{Key: q.Key, Span: journal.Span{From: q.From, To: q.To}, Where: ofKeys}) {
+			a.Tries += n
+		}
+	}
+	return a
+}
+
+// bucketRange returns the time that the buckets divide. The history is complete from known on, but it can have older
+// entries, such as the runs in a restored job record. A range about which nothing is known is not trimmed.
+func (q *ActivityQuery) bucketRange(known int64, entries []Event) (from, to int64) {
+	if !q.Trim {
+		return q.From, q.To
+	}
+	first := known
+	for i := range entries {
+		first = min(first, entries[i].At)
+	}
+	from, to = max(q.From, first), min(q.To, time.Now().UnixMicro())
+	if to-from < time.Millisecond.Microseconds() { // the API's times are in ms
+		return q.From, q.To
+	}
+	return from, to
+}
+
+// activityOf reads what Activity needs under the store's lock. recent has the last grants and skips that can have the query's ID.
+func (s *Store) activityOf(q *ActivityQuery) (a Activity, r *reading, log []*Event, recent []Event) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	a.Gaps = gapsIn(s.crashGaps(), q.From, q.To)
+	var o Omissions
+	o.addMinutes(s.minutesOf(q.Key), q.From, q.To)
+	a.Omitted, a.OmittedFailures = o.Omitted, o.OmittedFailures
+	a.Since, a.FailuresSince = s.completeSince(q.Key, q.Topics...), s.completeSince(q.Key, TopicFailure)
+	if k := s.keyOfID(q.ID); k != nil && q.hasKey(k.name) {
+		recent = k.appendEvents(nil)
+	}
+	r, log = s.read(q.View)
+	return a, r, log, recent
+}
+
+func (q *ActivityQuery) hasKey(key string) bool {
+	ofKey := (q.Key == "" || key == q.Key) && strings.HasPrefix(key, q.Prefix) && matchesKey(q.Match, key)
+	return ofKey && (key == "" || q.Within.Contains(key))
+}
+
+func (q *ActivityQuery) finds(text string) bool {
+	if !q.Wildcards {
+		return strings.Contains(strings.ToLower(text), q.Text)
+	}
+	return grouping.Finds(q.Text, text)
+}
+
+func (q *ActivityQuery) hasText(e *Event) bool {
+	has := func(texts ...string) bool { return slices.ContainsFunc(texts, q.finds) }
+	d := e.Details.For(e.Kind)
+	switch {
+	case has(e.Key, e.Client, e.Address, e.Text, string(e.Kind), d.Outcome, d.Note, d.ReleasedBy.Client):
+	case d.Trace == q.Text, e.Token != 0 && strconv.FormatUint(e.Token, 10) == q.Text: // parts of them would match by chance
+	case q.Wildcards && e.Address != "" && has(grouping.ProgramOf(lock.Holder{Name: e.Client, Addr: e.Address})):
+	case e.Cause != nil && has(e.Cause.Client):
+	case e.Behind != nil && has(e.Behind.Client):
+	case e.Operator != nil && q.Operators && has(e.Operator.User, e.Operator.Target):
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,74 @@
+package history
+
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history/journal"
+)
+
+// Hold is a hold that has ended. Its times and durations are in ms.
+type Hold struct {
+	Key             string
+	Token           uint64
+	Client          string // the name with its process ID, or else the IP address
+	From, To        int64
+	Lease, Cooldown int64 // Lease is 0 if it wasn't recorded
+	Waited          int64 // 0 for a short wait
+	Renewals        uint64
+	Slots, ExitCode uint32
+	Errored         bool
+
+	Source, Outcome, Note, ReleasedBy string
+}
+
+// Length returns how long the hold lasted.
+func (h *Hold) Length() int64 { return h.To - h.From }
+
+// Holds returns the holds of some keys that reach into a range of Unix times in ms, the earliest end first. It examines only the last
+// limit holds. since is the time before which that limit or the journal's size has cut the list off, or 0.
+func (s *Store) Holds(isWanted func(key string) bool, from, to int64, limit int) (list []*Hold, since int64) {
+	since = s.HoldsSince() / 1000
+	examined := 0
+	for r := range s.journal.Newest(journal.Filter{Span: journal.Span{From: 1000 * from, To: 1000*to + 999}, Where: isHold}) {
+		if examined == limit {
+			since = max(since, r.To/1000)
+			break
+		}
+		examined++
+		if isWanted(r.Key) {
+			list = append(list, holdOf(r))
+		}
+	}
+	slices.Reverse(list)
+	return list, since
+}
+
+func holdOf(r *journal.Record) *Hold {
+	h := &Hold{
+		Key: r.Key, Token: r.Token, Client: r.Name, From: r.From / 1000, To: r.To / 1000, Waited: int64(r.Waited),
+		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Renewals: r.Renewals, Slots: uint32(r.Slots), ExitCode: uint32(r.ExitCode),
+		Errored: r.Errored, Source: r.Source, Outcome: r.Outcome, Note: r.Note, ReleasedBy: r.ReleaserName,
+	}
+	if h.Client == "" {
+		h.Client = r.Host
+	}
+	return h
+}
+
+// leasesMax is how many ordinary holds of one minute are recorded with their lease. That is enough to notice a changed lease, and
+// takes almost no room in a busy server's journal.
+const leasesMax = 600
+
+// leaseToRecord returns the lease for a hold's record in ms, or 0.
+func (s *Store) leaseToRecord(e *events.Event, at int64) uint64 {
+	if e.Lease != 0 {
+		return uint64(e.Lease.Milliseconds())
+	}
+	s.intake.turn(minuteOf(at))
+	s.intake.now.leases++
+	if s.intake.now.leases > leasesMax {
+		return 0
+	}
+	return uint64(e.PlainLease)
+}

@@ -1,0 +1,64 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/telemetry/events"
+	"github.com/ticketing-io/ticketing/telemetry/history/journal"
+)
+
+// Evidence is what the log and the gaps say about a range. Its times are Unix times in µs.
+type Evidence struct {
+	// Events has the waits with their tallies, the rejections, the failed runs, the lost locks, and the unusual or stale
+	// releases and renewals. The newest comes first. Unlike a query, it doesn't join a client's retries.
+	Events       []Event
+	Omitted      []Gap // the minutes in which more happened than the log takes
+	DroppedUntil int64 // when the log has last dropped an event, or 0
+	JournalGaps  []Gap
+}
+
+// Evidence returns the events that ended between two Unix times in µs, for the diagnosis.
+func (s *Store) Evidence(from, to int64) (found Evidence) {
+	s.mu.Lock()
+	log, minutes := s.log.clone(), s.all.sums()
+	found.DroppedUntil = slices.Max(s.log.lost[:])
+	s.mu.Unlock()
+
+	topics := []Topic{TopicWait, TopicRejection, TopicFailure, TopicLost}
+	for _, e := range log {
+		isOfEndedGrant := e.Kind == events.Released || e.Kind == events.NotCurrent
+		isCopy := e.Kind == kindHold // of a failed run or a lost lock, which has an event of its own
+		isWanted := e.Key != "" && !isCopy && (isOfEndedGrant || slices.Contains(topics, e.Topic()))
+		if isWanted && from <= e.ended() && e.ended() <= to {
+			found.Events = append(found.Events, *e)
+		}
+	}
+	slices.SortFunc(found.Events, func(x, y Event) int { return cmp.Compare(y.At, x.At) })
+	found.Events = lastAttempts(found.Events)
+	for _, m := range minutes {
+		if m.Omitted > 0 && overlapsMinute(m.Minute, from, to) {
+			found.Omitted = append(found.Omitted, Gap{From: startOf(m.Minute), To: startOf(m.Minute+1) - 1})
+		}
+	}
+	found.JournalGaps = gapsIn(s.journalGaps(journal.OfHolds), from, to)
+	return found
+}
+
+// HoldsSince returns the Unix time in µs before which the journal has dropped its holds, or 0.
+func (s *Store) HoldsSince() int64 {
+	if gaps := s.journalGaps(journal.OfHolds); len(gaps) > 0 && gaps[0].isFirst {
+		return gaps[0].To
+	}
+	return 0
+}
+
+// WasInUse reports whether a request or a hold ended in the minutes between two Unix times in µs.
+func (s *Store) WasInUse(from, to int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.all, func(m Minute) bool {
+		hadRequests := m.Released > 0 || m.Expired > 0 || m.Timeout > 0 || m.Busy > 0 || m.Rejected > 0
+		return hadRequests && overlapsMinute(m.Minute, from, to)
+	})
+}

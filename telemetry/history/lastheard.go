@@ -1,0 +1,66 @@
+package history
+
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+)
+
+// silenceBeforeExpiry returns Event.Silence. The outages must be sorted, the oldest first.
+func (e *Event) silenceBeforeExpiry(outages []Outage) int64 {
+	if e.Kind != events.Expired || e.Lease == 0 {
+		return 0
+	}
+	if e.Renewals == 0 {
+		return e.Held
+	}
+	renewed := e.At - 1000*max(e.Unrenewed, e.Lease)
+	for _, o := range slices.Backward(outages) {
+		leaseStoodStill := !o.sameProcess && renewed < o.To && o.To <= e.At
+		if leaseStoodStill {
+			renewed -= o.length()
+		}
+	}
+	return min(e.Held, (e.At-renewed)/1000)
+}
+
+// LastHeard says when the holder of an expired lock last showed that it was alive. It returns a sentence, or "" if that is unknown.
+func (e *Event) LastHeard() string {
+	if e.Silence == 0 {
+		return ""
+	}
+	subject := "Its holder was"
+	if e.Late != nil {
+		subject = "Until then, its holder was"
+	}
+	when := "when it acquired the lock, "
+	if e.Held > e.Silence {
+		when = spoken(e.Held-e.Silence) + " after it acquired the lock, and "
+	}
+	return subject + " last heard from " + when + spoken(e.Silence) + " before the expiry."
+}
+
+// WhyLost says why a holder lost its lock, as its release has reported, even after an expiry. It returns a sentence, or ""
+// if that is unknown.
+func (e *Event) WhyLost() string {
+	d := e.Details.For(e.Kind)
+	if e.Late != nil {
+		d.Loss, d.LossTime = e.Late.Loss, e.Late.LossTime
+	}
+	var text, beforeTime string
+	switch wire.Loss(d.Loss) {
+	case wire.LossMaximum:
+		text, beforeTime = "The holder reached its maximum hold time", " after "
+	case wire.LossNoAnswer:
+		text, beforeTime = "No server answered the holder's renewals", " for "
+	case wire.LossStalled:
+		text, beforeTime = "The holder couldn't renew the lock, because its process stood still", " for "
+	default:
+		return ""
+	}
+	if d.LossTime > 0 {
+		text += beforeTime + spoken(int64(d.LossTime))
+	}
+	return text + "."
+}

@@ -1,0 +1,73 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ticketing-io/ticketing/telemetry/events"
+)
+
+// tokenLag is how far a durable server lets its fencing tokens fall behind its Unix time, in µs.
+const tokenLag = 1e6
+
+// realStart corrects the start of a hold that has lasted through an outage. The lock table's clock stands still between two leaders,
+// so such a hold seems to have begun later than it did. Times are Unix times in µs. The caller must hold the lock.
+//
+// The token and the outages must agree on the correction, because the clock runs on in some outages, and not all tokens are times.
+func (s *Store) realStart(token uint64, start, end int64) int64 {
+	issued := int64(token)
+	if start <= issued+tokenLag {
+		return start
+	}
+	// The last grant before an outage seems to begin when the outage ends, or a little later.
+	if s.unserved(start-shortestOutage, end) == 0 {
+		return start
+	}
+	earliest := start - s.unserved(issued, end)
+	if issued < earliest-maxCorrection {
+		return start
+	}
+	return max(issued, earliest)
+}
+
+// unserved adds up the outages that ended between two Unix times in µs. A new leader's first events arrive before its leadership, so the
+// time after the last leadership counts too.
+func (s *Store) unserved(from, to int64) (sum int64) {
+	for i := len(s.leaderships) - 1; i >= 0 && to > from; i-- {
+		t := &s.leaderships[i]
+		if pause := to - t.Until; pause >= shortestOutage {
+			sum += pause
+		}
+		to = min(to, t.From)
+	}
+	return sum
+}
+
+// withRealLength applies realStart to the end of a hold. It leaves the original event to the watches.
+func (s *Store) withRealLength(e *events.Event, at int64) *events.Event {
+	start := at - e.Held.Microseconds()
+	missing := start - s.realStart(e.Token, start, at)
+	if missing == 0 {
+		return e
+	}
+	longer := *e
+	longer.Held += time.Duration(missing) * time.Microsecond
+	return &longer
+}
+
+// withRealStarts applies realStart to a copy of some current grants.
+func (s *Store) withRealStarts(current []Holding) []Holding {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list, now := slices.Clone(current), time.Now().UnixMicro()
+	for i, h := range list {
+		list[i].Granted = s.realStart(h.Token, h.Granted, now)
+	}
+	return list
+}
+
+// RealStart returns when a current grant began, as a Unix time in µs. Its age lacks the times in which no node served.
+func (s *Store) RealStart(token uint64, age time.Duration) int64 {
+	current := Holding{Holder: Holder{Token: token}, Granted: time.Now().Add(-age).UnixMicro()}
+	return s.withRealStarts([]Holding{current})[0].Granted
+}

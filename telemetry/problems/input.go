@@ -1,0 +1,135 @@
+package problems
+
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/telemetry/rollouts"
+)
+
+const (
+	second = 1000
+	minute = 60 * second
+	hour   = 60 * minute
+
+	// Step is the resolution of comparisons.
+	Step = 10 * second
+	// Period is the longest time between two judgments.
+	Period = 3 * Step
+	// Revisable is for how long a judgment can change. Holds are recorded when they end, so evidence comes late.
+	Revisable = 15 * minute
+	// Lookback is how much time an Input covers: what is revisable, and as much again to compare it with.
+	Lookback = 2 * Revisable
+)
+
+// Span is a range of time that includes both ends.
+type Span struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+// Length returns the span's duration.
+func (s Span) Length() int64 { return s.To - s.From }
+
+// Overlaps reports whether two spans share a moment.
+func (s Span) Overlaps(other Span) bool { return s.From <= other.To && other.From <= s.To }
+
+// Shared returns what two spans have in common. Its length is negative if they don't overlap.
+func (s Span) Shared(other Span) Span { return Span{max(s.From, other.From), min(s.To, other.To)} }
+
+func (s Span) has(at int64) bool          { return s.From <= at && at <= s.To }
+func (s Span) widened(by int64) Span      { return Span{s.From - by, s.To + by} }
+func (s Span) covering(other Span) Span   { return Span{min(s.From, other.From), max(s.To, other.To)} }
+func (s Span) overlapsAny(of []Span) bool { return slices.ContainsFunc(of, s.Overlaps) }
+
+// Input is everything that a judgment knows. Its lists can be in any order.
+type Input struct {
+	Now        int64
+	Holds      []*Hold // since Lookback before Now, and a job's last runs however old they are
+	Harms      []*Harm // those that the holds don't show
+	Faults     []Fault
+	Victims    map[uint64]bool // the tokens of the locks that the history knows to be lost in an outage
+	Commits    []Commit
+	Twins      []*Call            // holds that overlapped one with another spelling of their key, whether or not Holds has them
+	Cleared    map[Suspicion]bool // those that the records have disproved
+	Rollouts   []rollouts.Rollout
+	FirstSeen  map[string]int64 // by client
+	Earlier    []*Episode       // the stored ones that may still go on
+	Incomplete []Span           // in which some records are missing
+}
+
+// Commit has the longest time that the server took to commit a request within a span.
+type Commit struct {
+	Span
+	Longest int64
+}
+
+// Suspicion is that the hold or run with a token has a safety symptom.
+type Suspicion struct {
+	Symptom Symptom
+	Token   uint64
+}
+
+// Call is a request or a hold, with the dimensions by which calls are compared.
+type Call struct {
+	Span
+	Key, Pattern, Namespace string
+	Process                 string // the client's name with its process ID
+	Client, Program         string
+	Source                  string  // the call site, if it is known
+	Token                   uint64  // of the grant, if there was one
+	Weight                  float64 // for how many calls it stands
+	Port                    uint16  // of the client's connection, or 0
+	IsOpen                  bool    // it goes on, so To is now
+}
+
+// Ending says how a hold has ended.
+type Ending uint8
+
+// The endings.
+const (
+	Released Ending = iota // or not yet
+	Errored                // its work raised an error
+	Expired
+	GivenUp // its holder counted the lock as lost
+	Forced
+)
+
+// Hold is the time for which a client had a lock, or a job's run.
+type Hold struct {
+	Call
+	Ending          Ending
+	IsRun           bool
+	Lease, Cooldown int64 // 0 if it isn't known
+	Slots           int64 // 0 if it was exclusive
+	Renewals        int64
+	Loss            Loss
+	Waited          int64 // for the lock; 0 if it was brief
+	HasBlocked      bool  // the server has named it as the cause of a wait
+}
+
+func (h *Hold) isLost() bool { return h.Ending == Expired || h.Ending == GivenUp }
+
+func (h *Hold) hasWaited() bool { return h.Waited > 0 }
+
+// isPlain reports whether the hold's length is that of its work.
+func (h *Hold) isPlain() bool { return h.Ending == Released && !h.IsOpen }
+
+// Harm is one occurrence of a symptom. It counts for the moment at which it ended.
+type Harm struct {
+	Call
+	Symptom Symptom
+	// MayBeRoutine means that healthy programs have it too, so it counts only if it has become more frequent.
+	MayBeRoutine bool
+	Known        *Cause // what the server has recorded about its cause, or nil
+
+	Behind  Grant    // the hold that the server has named as a wait's cause, if any
+	Holding []uint64 // the tokens of the locks that a waiter held; many clients don't report them
+}
+
+// Grant is what the record of a wait says about the hold that caused most of it.
+type Grant struct {
+	Token  uint64
+	Holder lock.Holder
+	Held   int64 // when the wait ended
+}

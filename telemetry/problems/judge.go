@@ -1,0 +1,270 @@
+package problems
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/grouping"
+)
+
+const (
+	// LongWait is the wait that is a problem by itself, however rare it is.
+	LongWait = 10 * second
+	// sustained is how many timeouts or rejections in one episode are a problem.
+	sustained = 3
+	// maxEpisodes limits the result of one judgment.
+	maxEpisodes = 200
+	// maxOverdue limits how long an episode counts as current after its last harm.
+	maxOverdue = 100 * second
+)
+
+// judgment has the Input with its indexes. Each list has the earliest end first.
+type judgment struct {
+	*Input
+	holds   map[string][]*Hold // by pattern
+	harms   map[string][]*Harm // by pattern
+	waits   map[string][]*Harm // by process
+	blocked map[string][]*Hold // the holds of each key for which somebody has waited
+	named   map[uint64]*Hold   // by token, those that the server has named as a wait's cause
+	delays  []Commit           // each has only its excess over the usual commit
+}
+
+// Judge returns the episodes that reach into the revisable time, the gravest first. New ones have no IDs yet, and
+// the stored safety findings that it refutes have Withdrawn set.
+// If there are too many, omitted is the time of the harmful ones that are left out.
+func Judge(in *Input) (found []*Episode, omitted []Span) {
+	j := newJudgment(in)
+	for _, pattern := range slices.Sorted(maps.Keys(j.harms)) {
+		found = append(found, j.harmEpisodes(pattern)...)
+	}
+	for _, holds := range j.holds {
+		found = append(found, j.changes(holds)...)
+	}
+	found = append(found, j.keyChanges()...)
+	found = append(found, j.spellings()...)
+	found = j.followSafetyFindings(found)
+
+	found = where(found, func(e *Episode) bool { return e.To >= in.Now-Revisable })
+	slices.SortFunc(found, byGravity)
+	kept := min(len(found), maxEpisodes)
+	for _, e := range found[kept:] {
+		if !e.IsHarmless() {
+			omitted = append(omitted, e.Span)
+		}
+	}
+	return found[:kept], omitted
+}
+
+func newJudgment(in *Input) *judgment {
+	holds := slices.Clone(in.Holds)
+	slices.SortFunc(holds, func(a, b *Hold) int { return a.compareEnds(&b.Call) }) // byEnd is slower
+	j := &judgment{Input: in, holds: groupBy(holds, byPattern), delays: delaysOf(in.Commits)}
+
+	harms := slices.Clone(in.Harms)
+	for _, list := range j.holds {
+		harms = append(harms, erroredHolds(list)...)
+		harms = append(harms, j.lostHolds(list)...)
+		harms = append(harms, j.repeatedHolds(list)...)
+	}
+	harms = endedIn(harms, Span{in.Now - Lookback, in.Now})
+	slices.SortStableFunc(harms, byEnd)
+	j.harms = groupBy(harms, byPattern)
+
+	waits := where(harms, func(h *Harm) bool { return h.Symptom.IsWaiting() })
+	j.waits = groupBy(waits, byProcess)
+	j.indexBlockers(holds, waits)
+	return j
+}
+
+// harmEpisodes finds and explains the episodes of one pattern.
+func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
+	type finding struct {
+		Span
+		harms []*Harm
+	}
+	var findings []finding
+	var troubled []Span
+	for _, symptom := range gravestFirst {
+		harms := where(j.harms[pattern], func(h *Harm) bool { return h.Symptom == symptom })
+		harms, ofFaults := j.splitOffFaults(symptom, harms)
+		for _, e := range ofFaults {
+			found, troubled = append(found, e), append(troubled, e.Span)
+		}
+		for _, s := range j.timesThatCount(symptom, harms) {
+			if symptom == Errors { // their share needs the total, which the samples have only for whole steps
+				s = Span{s.From / Step * Step, (s.To/Step+1)*Step - 1}
+			}
+			troubled = append(troubled, s)
+			if s.To >= j.Now-Revisable {
+				findings = append(findings, finding{s, endedIn(harms, s)})
+			}
+		}
+	}
+	for _, f := range findings {
+		e := j.episodeOf(f.harms[0].Symptom, callsOf(f.harms))
+		e.Cause = j.explain(&comparison{j, e.Span, troubled}, f.harms)
+		e.AtLeast = e.AtLeast || j.hasNarrowerHarm(e)
+		switch e.Symptom {
+		case Timeout, FailedTry:
+			j.addRequestTotals(e)
+		case Errors:
+			e.Counts = withTotals(e.Counts, endedIn(j.holds[pattern], f.Span))
+			e.Span = e.Counts[0].covering(lastOf(e.Counts).Span)
+		}
+		found = append(found, e)
+	}
+	markShared(found)
+	return found
+}
+
+// hasNarrowerHarm reports whether an episode's pattern also matches harmed keys that have another one, as "order:*"
+// matches "order:*:item:*". A reader takes it to cover them.
+func (j *judgment) hasNarrowerHarm(e *Episode) bool {
+	isAlike := func(h *Harm) bool { return h.Symptom == e.Symptom && e.has(h.To) }
+	for pattern, harms := range j.harms {
+		if pattern != e.Pattern && grouping.Match(e.place(), pattern) && slices.ContainsFunc(harms, isAlike) {
+			return true
+		}
+	}
+	return false
+}
+
+// timesThatCount returns when the harms of one symptom and pattern were a problem.
+func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span) {
+	harms = where(harms, func(h *Harm) bool { return !j.wasElected(h) })
+	certain := where(harms, func(h *Harm) bool { return !h.MayBeRoutine })
+	for _, s := range clustersOf(certain, symptom.pause()) {
+		if isSubstantial(symptom, endedIn(certain, s)) {
+			times = append(times, s)
+		}
+	}
+	routine := where(harms, func(h *Harm) bool { return h.MayBeRoutine })
+	for program, own := range groupBy(routine, byProgram) {
+		holds := having(j.holds[own[0].Pattern], byProgram, program)
+		times = append(times, j.unusualTimes(own, holds)...)
+		if client := mainValue(own, byClient, 0); client != "" { // one of many clients hardly moves its program's share
+			times = append(times, j.unusualTimes(having(own, byClient, client), having(holds, byClient, client))...)
+		}
+		if symptom == Timeout { // only a request that finds its lock taken can time out
+			times = append(times, j.unusualTimes(own, where(holds, (*Hold).hasWaited))...)
+		}
+	}
+	for _, e := range j.Earlier {
+		if len(routine) > 0 && e.Symptom == symptom && e.Pattern == routine[0].Pattern {
+			times = append(times, j.continuation(e, callsOf(routine))...)
+		}
+	}
+	return united(times, symptom.pause())
+}
+
+// continuation returns the time of an episode that has outlasted its baseline, if it has gone on. It does so as long as
+// its harms stay at least half as frequent.
+func (j *judgment) continuation(e *Episode, harms []*Call) []Span {
+	const stretch = 2 * minute
+	s := Span{e.Noticed, e.To}
+	for e.Length() >= Revisable {
+		next := Span{s.To + 1, min(s.To+stretch, j.Now)}
+		more := endedIn(harms, next)
+		if len(more) == 0 || 2*weightOf(more)/float64(next.Length()+1) < float64(e.size())/float64(e.Length()) {
+			break
+		}
+		s.To = lastOf(more).To
+	}
+	if s.To == e.To {
+		return nil
+	}
+	return []Span{s}
+}
+
+// wasElected reports whether a wait was that of a candidate in an election: it waited behind its own program, and then
+// kept the lock for a long time itself. The server knows a standby only if it has waited behind a settled leader.
+func (j *judgment) wasElected(w *Harm) bool {
+	isLeader := func(h *Hold) bool { return h.Token == w.Token && h.Length() >= max(minute, w.Length()) && !h.IsRun }
+	isStranger := func(h *Hold) bool { return h.Program != w.Program }
+	holds := j.blocked[w.Key]
+	isLong := w.Symptom == Wait && !w.MayBeRoutine
+	return isLong && slices.ContainsFunc(holds, isLeader) && !slices.ContainsFunc(holds, isStranger)
+}
+
+// isSubstantial excuses only a timeout or two after a short wait.
+func isSubstantial(symptom Symptom, harms []*Harm) bool {
+	hasLongWait := slices.ContainsFunc(harms, func(h *Harm) bool { return h.Length() >= LongWait })
+	return symptom != Timeout || hasLongWait || weightOf(harms) >= sustained
+}
+
+// unusualTimes returns when harms that may be routine were unusually frequent among some clients' calls.
+func (j *judgment) unusualTimes(harms []*Harm, holds []*Hold) []Span {
+	if weightOf(harms) < sustained {
+		return nil
+	}
+	all := callsOf(where(holds, func(h *Hold) bool { return !h.IsOpen }))
+	gotNoLock := harms[0].Symptom != Wait && harms[0].Symptom != Errors
+	if gotNoLock {
+		all = append(all, callsOf(harms)...)
+	}
+	times := j.rises(callsOf(harms), all, leastRise)
+	if harms[0].Symptom == Errors {
+		times = where(times, func(s Span) bool { return weightOf(endedIn(harms, s)) > leastFailures/2 })
+		times = append(times, mostlyFailing(harms, holds)...)
+	}
+	return times
+}
+
+// episodeOf counts some calls of one pattern, which have the earliest end first.
+func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
+	e := &Episode{
+		Symptom: symptom, Span: spanOf(calls), Namespace: calls[0].Namespace, Pattern: calls[0].Pattern,
+		Keys: namesIn(calls, byKey), Clients: namesIn(calls, byClient), Programs: namesIn(calls, byProgram),
+		Noticed: calls[0].To, CurrentUntil: j.overdueAt(calls),
+	}
+	e.AtLeast = e.overlapsAny(j.Incomplete)
+	var sum float64
+	for i, c := range calls {
+		e.Longest = max(e.Longest, c.Length())
+		e.AtLeast = e.AtLeast || c.IsOpen
+		if i == 0 || c.To/minute != calls[i-1].To/minute {
+			e.Counts, sum = append(e.Counts, Count{Span: c.Span}), 0
+		}
+		if !c.IsOpen { // it will count for the minute in which it ends
+			sum += c.Weight
+		}
+		count := &e.Counts[len(e.Counts)-1]
+		count.Span, count.N = count.covering(c.Span), int64(math.Round(sum))
+	}
+	return e
+}
+
+// overdueAt returns until when an episode may still be going on. One brief burst promises no further harm.
+func (j *judgment) overdueAt(calls []*Call) int64 {
+	last := lastOf(calls)
+	switch {
+	case slices.ContainsFunc(calls, func(c *Call) bool { return c.IsOpen }):
+		return j.Now + Period + Step
+	case last.To-calls[0].To < Step:
+		return 0
+	}
+	var longestPause int64
+	for i := 1; i < len(calls); i++ {
+		longestPause = max(longestPause, calls[i].To-calls[i-1].To)
+	}
+	return last.To + min(2*longestPause+2*Step, maxOverdue)
+}
+
+// explain returns the cause of an episode's harms.
+func (j *judgment) explain(c *comparison, harms []*Harm) Cause {
+	symptom := harms[0].Symptom
+	switch {
+	case symptom.IsWaiting():
+		return c.explainWaits(harms)
+	case symptom == Lost, symptom == Overlap:
+		return c.explainLosses(harms)
+	case symptom == Errors:
+		return c.explainErrors(harms)
+	case symptom == Rejected:
+		return c.explainRejections(harms)
+	case symptom == FailedRun:
+		return c.explainRuns(harms)
+	}
+	return c.recordedCause(harms)
+}

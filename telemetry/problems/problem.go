@@ -1,0 +1,291 @@
+package problems
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/ticketing-io/ticketing/core/grouping"
+)
+
+// margin is how far apart two episodes can be and still happen at the same time.
+const margin = 30 * second
+
+// Problem is harm with one cause, or a harmless change. It is one row of the list.
+type Problem struct {
+	ID string // is the same in all parts that are cut from one result of Group
+	// Parts has the episodes of each symptom. The first one leads the row, and the others follow by their gravity.
+	Parts []Part
+}
+
+// Part has episodes of one symptom, the last one first.
+type Part []*Episode
+
+// causeID is what the causes of repeats have in common.
+type causeID struct {
+	namespace string
+	kind      CauseKind
+	who       string
+}
+
+func (e *Episode) causeID() causeID {
+	c := &e.Cause
+	id := causeID{e.Namespace, c.Kind, c.Program}
+	switch {
+	case e.IsHarmless():
+		id.who += string(c.Measure)
+		if c.Is < c.Was {
+			id.who += "-"
+		}
+	case c.isOfBlocker(), c.Kind == Shift && c.Measure == HoldTime: // more or less of the same
+		id.kind = Blocker
+	case c.Kind == Outage, c.Kind == SlowCommits:
+		id.who = ""
+	case c.Kind == NotStarted:
+		id.who = c.Host()
+	case c.Kind == Refusal, c.Kind == Quota, c.Kind == Crowd:
+		id.kind, id.who = Refusal, c.Reason
+	case c.Kind == Paused, c.Kind == ByAdmin, c.Kind == Incident:
+		id.who = c.Reason
+	}
+	return id
+}
+
+// Group joins episodes, which have the gravest first, to problems. It leaves out the detectors' facts.
+func Group(episodes []*Episode) (list []*Problem) {
+	type member struct {
+		*Episode
+		problem int
+	}
+	var members [][]*Episode // of each problem
+	ofPattern, ofCause, ofProgram := map[string][]member{}, map[causeID][]member{}, map[string][]member{}
+	for _, e := range episodes {
+		if e.Symptom == OfServer {
+			continue
+		}
+		m := member{e, len(members)}
+		belongs := func(other member) bool {
+			mayBelong := e.mayRepeat(other.Episode) || e.isNear(other.Episode) // this is quick
+			return mayBelong && e.belongsWith(other.Episode)
+		}
+		for _, others := range [][]member{ofPattern[e.Pattern], ofCause[e.causeID()], ofProgram[e.Cause.Program]} {
+			if at := slices.IndexFunc(others, belongs); at >= 0 {
+				m.problem = others[at].problem
+				break
+			}
+		}
+		if m.problem == len(members) {
+			members = append(members, nil)
+		}
+		members[m.problem] = append(members[m.problem], e)
+		ofPattern[e.Pattern], ofCause[e.causeID()] = append(ofPattern[e.Pattern], m), append(ofCause[e.causeID()], m)
+		ofProgram[e.Cause.Program] = append(ofProgram[e.Cause.Program], m)
+	}
+	for _, own := range members {
+		list = append(list, problemOf(lastOf(own).ID, own))
+	}
+	return list
+}
+
+func (e *Episode) isNear(other *Episode) bool { return other.widened(margin).Overlaps(e.Span) }
+
+// mayRepeat reports whether two episodes at different times can be one problem. They need the same pattern, except that
+// a program which keeps losing locks may do so on keys that differ in a name, such as "tenant:acme".
+func (e *Episode) mayRepeat(other *Episode) bool {
+	areLosses := e.Symptom == Lost && other.Symptom == Lost && e.Cause.Program != ""
+	return e.Pattern == other.Pattern || areLosses && e.prefix() == other.prefix()
+}
+
+func (e *Episode) prefix() string {
+	g := grouping.Group{Owner: grouping.Owner{Namespace: e.Namespace}, Pattern: e.Pattern}
+	return cmp.Or(g.Prefix(), e.Pattern)
+}
+
+// belongsWith reports whether an episode repeats one that is at least as grave, shares its cause, or is its effect.
+func (e *Episode) belongsWith(graver *Episode) bool {
+	if e.Namespace != graver.Namespace {
+		return false
+	}
+	isSamePattern := e.Pattern == graver.Pattern
+	isCauseComparable := e.Cause.Kind != "" || e.Symptom == graver.Symptom && isSamePattern
+	isSameCause := e.causeID() == graver.causeID() && isCauseComparable
+	areAlike := e.Symptom.IsWaiting() && graver.Symptom.IsWaiting() || e.Symptom.IsOfJob() && graver.Symptom.IsOfJob()
+	isSameHarm := e.Symptom == graver.Symptom || areAlike
+	if isSameCause && isSameHarm && e.mayRepeat(graver) {
+		return true
+	}
+	shared := e.Shared(graver.widened(margin)).Length()
+	if shared < 0 {
+		return false
+	}
+	isWithin := isSamePattern && 2*shared >= e.Length()
+	who, other := &e.Cause.Culprit, &graver.Cause.Culprit
+	isSameProgram := who.Program != "" && who.Program == other.Program
+	isSameClient := who.Client != "" && who.Client == other.Client
+	isSameCulprit := isSameProgram && (isSameClient || who.Rollout != 0 && who.Rollout == other.Rollout)
+	switch {
+	case e.IsHarmless():
+		return isSameCause || isSameProgram && !graver.IsHarmless() || isWithin
+	case isSamePattern && e.Symptom == JobAlert && graver.Symptom.IsOfJob(): // an alert outlasts what it is about
+		return true
+	case graver.Symptom == Overlap && (e.Symptom == Lost || e.Symptom == Revoked): // each overlap begins with one
+		return isSamePattern || isSameCause
+	case e.IsOfFault() != graver.IsOfFault():
+		return isSameCause && isSamePattern
+	case e.Symptom == graver.Symptom && !isSamePattern:
+		return isSameCause && e.Cause.Kind != Exit // two jobs fail for reasons of their own
+	}
+	return isSameCause || isWithin && (isSameCulprit || areAlike || e.Cause.Kind == "")
+}
+
+// PartsOf sorts episodes by their symptoms, the gravest first.
+func PartsOf(episodes []*Episode) (parts []Part) {
+	for _, e := range slices.SortedFunc(slices.Values(episodes), byGravity) {
+		last := len(parts) - 1
+		if last < 0 || parts[last][0].Symptom != e.Symptom {
+			parts, last = append(parts, nil), last+1
+		}
+		parts[last] = append(parts[last], e)
+	}
+	return parts
+}
+
+// problemOf returns the problem that consists of some episodes, or nil if there are none.
+func problemOf(id string, episodes []*Episode) *Problem {
+	parts := PartsOf(episodes)
+	if parts == nil {
+		return nil
+	}
+	at := leadOf(parts)
+	return &Problem{id, slices.Concat(parts[at:at+1], parts[:at], parts[at+1:])}
+}
+
+// leadOf returns which of some parts, the gravest first, leads their row. That is a safety finding, or else the harm
+// that began first, so that a problem's ending doesn't replace its cause.
+func leadOf(parts []Part) int {
+	harms := where(parts, func(p Part) bool { return !p[0].IsHarmless() })
+	if len(harms) == 0 || parts[0][0].Symptom.isSafety() {
+		return 0
+	}
+	first := slices.MinFunc(harms, func(a, b Part) int { return cmp.Compare(a.began(), b.began()) })
+	isDelay := func(p Part) bool { return p[0].Symptom.IsWaiting() || p[0].Symptom == JobAlert }
+	return slices.IndexFunc(harms, func(p Part) bool {
+		beganTogether := p.began()-first.began() < Step
+		isSameDelay := isDelay(p) && isDelay(first) && p.main().Overlaps(first.main().Span) // only a graver degree
+		return beganTogether || isSameDelay
+	})
+}
+
+// Has reports whether a test is true for any of the problem's episodes.
+func (p *Problem) Has(matches func(*Episode) bool) bool {
+	return slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.ContainsFunc(part, matches) })
+}
+
+// Only returns the problem with those of its episodes for which a test is true, or nil if there are none.
+func (p *Problem) Only(matches func(*Episode) bool) *Problem {
+	return problemOf(p.ID, where(slices.Concat(p.Parts...), matches))
+}
+
+// In returns what happened in a span, or nil. With isCurrent, it includes the episodes for which that is true.
+// Each episode is cut to the minutes that reach into the span.
+func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
+	var kept []*Episode
+	for _, e := range slices.Concat(p.Parts...) {
+		counts := where(e.Counts, func(c Count) bool { return c.Overlaps(asked) })
+		switch {
+		case len(counts) == len(e.Counts), len(counts) == 0 && isCurrent(e):
+			kept = append(kept, e)
+		case len(counts) > 0:
+			cut := *e
+			cut.Counts, cut.Span = counts, counts[0].Span
+			for _, c := range counts {
+				cut.Span = cut.covering(c.Span)
+			}
+			kept = append(kept, &cut)
+		}
+	}
+	return problemOf(p.ID, kept)
+}
+
+// During returns the whole episodes that happened at the same time as a span, or nil. It follows the leading one to its
+// end, so it includes the harm that this led to after the span.
+func (p *Problem) During(asked Span) *Problem {
+	first := p.overlapping(asked)
+	if first == nil {
+		return nil
+	}
+	return p.overlapping(Span{asked.From, max(asked.To, first.Parts[0][0].To)})
+}
+
+func (p *Problem) overlapping(asked Span) *Problem {
+	return p.Only(func(e *Episode) bool { return e.Overlaps(asked.widened(margin)) })
+}
+
+// IsCurrent reports whether any of the problem's harms is still happening, or the change if it has none.
+func (p *Problem) IsCurrent(now int64) bool { return p.ongoing(now) != nil }
+
+// ongoing returns the part of the problem that is still happening, or nil.
+func (p *Problem) ongoing(now int64) *Problem {
+	return p.Only(func(e *Episode) bool { return e.IsCurrent(now) && e.IsHarmless() == p.IsHarmless() })
+}
+
+// IsCurrent reports whether the episode is still happening.
+func (e *Episode) IsCurrent(now int64) bool { return now < e.CurrentUntil }
+
+// End returns when the problem's last harm of any kind ended.
+func (p *Problem) End() int64 {
+	return slices.MaxFunc(slices.Concat(p.Parts...), func(a, b *Episode) int { return cmp.Compare(a.To, b.To) }).To
+}
+
+// IsHarmless reports whether the problem is only a change.
+func (p *Problem) IsHarmless() bool { return p.Parts[0][0].IsHarmless() }
+
+// IsSafety reports whether the problem has a safety finding.
+func (p *Problem) IsSafety() bool { return p.Parts[0][0].Symptom.isSafety() }
+
+// Main returns the episode whose cause is the problem's.
+func (p *Problem) Main() *Episode { return p.Parts[0].main() }
+
+// main returns the largest episode, so that a small repeat doesn't replace its cause. Of a job's failures and of
+// changes it returns the last one, because their sentences describe the last run and today's value.
+func (p Part) main() *Episode {
+	if p[0].Symptom == FailedRun || p[0].IsHarmless() {
+		return p[0]
+	}
+	return slices.MaxFunc(p, func(a, b *Episode) int { return cmp.Compare(a.size(), b.size()) })
+}
+
+func (p Part) first() *Episode {
+	return slices.MinFunc(p, func(a, b *Episode) int { return cmp.Compare(a.began(), b.began()) })
+}
+
+func (p Part) began() int64 { return p.first().began() }
+
+// total adds up the episodes' counts. The sum has no span.
+func (p Part) total() (sum Count, atLeast bool) {
+	for _, e := range p {
+		atLeast = atLeast || e.AtLeast
+		for _, c := range e.Counts {
+			sum.N, sum.Of = sum.N+c.N, sum.Of+c.Of
+		}
+	}
+	return sum, atLeast
+}
+
+// places returns each pattern of the episodes, or its only affected key. The most affected one comes first.
+func (p Part) places() (names []string) {
+	nameOf, harms := map[string]string{}, map[string]int64{}
+	for _, e := range p {
+		if name, isKnown := nameOf[e.Pattern]; isKnown && name != e.place() {
+			nameOf[e.Pattern] = e.Pattern
+		} else {
+			nameOf[e.Pattern] = e.place()
+		}
+		harms[e.Pattern] += e.size()
+	}
+	byHarm := func(a, b string) int { return cmp.Or(cmp.Compare(harms[b], harms[a]), cmp.Compare(a, b)) }
+	for _, pattern := range slices.SortedFunc(maps.Keys(harms), byHarm) {
+		names = append(names, nameOf[pattern])
+	}
+	return names
+}

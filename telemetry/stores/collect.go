@@ -1,0 +1,42 @@
+package stores
+
+import (
+	"context"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/contention"
+	"github.com/ticketing-io/ticketing/core/service"
+)
+
+// StartCollecting collects the contention profile and the request counts until Stop. serves reports whether the node
+// grants locks. heardLeader returns Raft's last contact with a leader; it is nil without Raft.
+func (s *Stores) StartCollecting(locks *service.Service, serves func() bool, heardLeader func() time.Time) {
+	s.Profile = contention.New(&s.contention, locks, func(leadership time.Time) time.Time {
+		var heard time.Time
+		if heardLeader != nil {
+			heard = heardLeader()
+		}
+		return s.lastLeader(leadership, heard)
+	})
+	ctx, cancel := context.WithCancel(context.Background())
+	s.stopCollecting = cancel
+	s.collecting.Go(func() { s.Profile.Run(ctx) })
+	s.collecting.Go(func() { s.Requests.Run(ctx, serves) })
+}
+
+// lastLeader returns when a leader was last seen serving before a leadership of this node, or zero.
+//
+// The history owns the outages. Raft's last contact is more exact, but unknown after a restart, and a vote renews
+// it too.
+func (s *Stores) lastLeader(leadership, heard time.Time) time.Time {
+	outage, found := s.History.OutageUntil(leadership)
+	if ended := s.History.Outages(leadership.Add(-time.Second).UnixMicro()); len(ended) > 0 {
+		outage, found = ended[0], true
+	}
+	began := time.UnixMicro(outage.From)
+	confirmed := heard.Sub(began).Abs() < contention.Frozen
+	if !found || confirmed {
+		return heard
+	}
+	return began
+}
