@@ -36,7 +36,7 @@ func (s *Server) handler() http.Handler {
 		mux.Handle("GET /manual", c.Manual)
 		mux.Handle("GET /manual/", c.Manual)
 	}
-	mux.Handle("/api/v1/", withOldParameter(c.API))
+	mux.Handle("/api/v1/", c.API)
 	c.Access.Routes(mux)
 	mux.Handle("/", newFiles(c.Files))
 	return s.delayed(c.Access.Handler(limitBody(limitUnauthenticated(mux))))

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
+	"github.com/ticketing-io/ticketing/core/config"
 )
 
 // This file finds what an edited file keeps from the nodes. It compares values, not lines, because an edit may
@@ -126,11 +126,11 @@ func (s *Spec) settingGaps(i int, wanted, edit map[string]any) (list []string) {
 	chosen := s.chosen(&s.Nodes[i])
 	has := map[string]any{}
 	for name, value := range edit {
-		has[legacy.Current(legacy.Keys, name)] = value
+		has[config.CurrentKey(name)] = value
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
-		want, got := wanted[name], has[legacy.Current(legacy.Keys, name)]
+		want, got := wanted[name], has[config.CurrentKey(name)]
 		isStated := chosen[name] != nil || name == "cluster.data_dir"
 		isListener := path.Ext("."+name) == ".listen"
 		switch {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -44,19 +44,19 @@ type anyNode struct {
 // current returns the Spec with today's keys, which win over the old ones.
 func (a *anySpec) current() Spec {
 	s := a.Spec
-	uses := func(old, current string) { s.oldNames = append(s.oldNames, legacy.Alias{Old: old, New: current}) }
+	uses := func(old, current string) { s.oldNames = append(s.oldNames, config.Rename{Old: old, New: current}) }
 	for _, n := range a.Nodes {
 		s.Nodes = append(s.Nodes, n.Node)
 	}
 	s.ClientTLS = a.ClientTLS.ClientTLS
-	if s.ClientTLS.Mode == legacy.TLSOwn {
+	if s.ClientTLS.Mode == "own" {
 		uses(`mode = "own"`, `mode = "provided"`)
 		s.ClientTLS.Mode = TLSOwn
 	}
 	if a.Acknowledge != nil {
 		uses("acknowledge", "client_tls.allow_plaintext")
 	}
-	fill(&a.ClientTLS.AllowPlaintext, new(slices.Contains(a.Acknowledge, legacy.PlainClients)))
+	fill(&a.ClientTLS.AllowPlaintext, new(slices.Contains(a.Acknowledge, "plain-clients")))
 	s.ClientTLS.AllowPlaintext = *a.ClientTLS.AllowPlaintext
 	if a.NoMetrics {
 		uses("no_metrics", "metrics = false")
@@ -269,7 +269,7 @@ func (m *maker) noteOldForms() {
 				"Read \"A Kubernetes bundle of 0.1.0\" in the manual before you remove it"})
 	}
 	if m.s.oldNames != nil {
-		m.out.Notes = append(m.out.Notes, Note{SpecFile, legacy.Warning(m.s.oldNames)})
+		m.out.Notes = append(m.out.Notes, Note{SpecFile, config.RenameWarning(m.s.oldNames)})
 	}
 	if m.before.lacksRevision() && m.s.takesApply() {
 		m.out.Notes = append(m.out.Notes, Note{applySetting, "is now on, so that operators can change the nodes with \"ticketing apply\". " +

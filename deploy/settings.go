@@ -11,7 +11,6 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 const (
@@ -184,7 +183,8 @@ func (c *checker) settings() {
 		flatten(own, "", n.Settings)
 		fault := func(name, format string, args ...any) {
 			field := "settings." + name
-			if own[name] != nil || own[legacy.Former(legacy.Keys, name)] != nil {
+			isIt := func(key string) bool { return key == name || config.CurrentKey(key) == name }
+			if slices.ContainsFunc(slices.Collect(maps.Keys(own)), isIt) {
 				field = fmt.Sprintf("node[%d].%s", i, field)
 			}
 			if f := (Fault{field, fmt.Sprintf(format, args...)}); !reported[f] {
@@ -222,7 +222,7 @@ func (c *checker) settings() {
 		for _, f := range faults {
 			// Ignore faults about generated settings, which are missing here.
 			if slices.ContainsFunc(names, func(name string) bool {
-				return legacy.Current(legacy.Keys, name) == f.Key || strings.HasPrefix(name, f.Key+".")
+				return config.CurrentKey(name) == f.Key || strings.HasPrefix(name, f.Key+".")
 			}) {
 				fault(f.Key, "%s", headersInSpec.Replace(f.Text))
 			}

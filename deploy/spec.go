@@ -16,7 +16,6 @@ import (
 	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 	"github.com/ticketing-io/ticketing/internal/base/loopback"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
@@ -79,7 +78,7 @@ type Spec struct {
 	Clients  []Client       `toml:"client" json:"client"`
 	Admins   []Admin        `toml:"admin" json:"admin"`
 
-	oldNames []legacy.Alias // that the parsed file used
+	oldNames []config.Rename // that the parsed file used
 }
 
 // Values of Spec.Target.

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // Code is the machine-readable reason of an error.
@@ -89,9 +87,6 @@ func write(w http.ResponseWriter, status int, v any) {
 	data, err := json.Marshal(v)
 	if err != nil {
 		panic(err) // all answers can be encoded
-	}
-	if status != http.StatusOK {
-		data = legacy.AddFields("error", data)
 	}
 	h := w.Header()
 	h.Set("Content-Type", "application/json")

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -178,10 +177,6 @@ func (d *openAPI) check(at string, schema map[string]any, v any) (faults []strin
 func (d *openAPI) checkObject(at string, schema, v map[string]any) (faults []string) {
 	properties, _ := schema["properties"].(map[string]any)
 	further, _ := schema["additionalProperties"].(map[string]any)
-	deprecated, _ := schema["patternProperties"].(map[string]any)
-	for pattern := range deprecated {
-		maps.DeleteFunc(v, func(name string, _ any) bool { return regexp.MustCompile(pattern).MatchString(name) })
-	}
 	for name, value := range v {
 		property, ok := properties[name].(map[string]any)
 		if !ok {

@@ -3816,8 +3816,6 @@ components:
         error: {$ref: "#/components/schemas/ProblemText"}
     ProblemText:
       type: object
-      patternProperties:
-        "^(todo)$": {deprecated: true}
       additionalProperties: false
       required: [code, message, hint]
       properties:
@@ -3932,8 +3930,6 @@ components:
           description: "the value for the header `Ticketing-Session`; only in the response to a sign-in"
     Node:
       type: object
-      patternProperties:
-        "^(why)$": {deprecated: true}
       additionalProperties: false
       required:
         - id
@@ -3982,8 +3978,6 @@ components:
         an admission limit. The server rejects new acquires when in_use reaches reject_at, and accepts them again when
         it falls below accept_below
       type: object
-      patternProperties:
-        "^(use|closed|close_at|open_below|refused)$": {deprecated: true}
       additionalProperties: false
       required: [name, limit, in_use, rejecting, reject_at, accept_below, rejected]
       properties:
@@ -4063,8 +4057,6 @@ components:
         wait_ms: {$ref: "#/components/schemas/Waits"}
     Overview:
       type: object
-      patternProperties:
-        "^(gates|longest)$": {deprecated: true}
       additionalProperties: false
       description: >-
         A node that is out of service sends only the required fields, team and attention. Otherwise locks, limits,
@@ -4421,8 +4413,6 @@ components:
           description: "the number of matching locks that are left alone because you don't manage their namespaces"
     Row:
       type: object
-      patternProperties:
-        "^(under_way)$": {deprecated: true}
       additionalProperties: false
       required:
         - key
@@ -4547,8 +4537,6 @@ components:
       description: "true if the client waits on purpose, to take over if the holder fails"
     Waiter:
       type: object
-      patternProperties:
-        "^(under_way|left_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
       properties:
@@ -4573,8 +4561,6 @@ components:
         standby: {$ref: "#/components/schemas/Standby"}
     LongWait:
       type: object
-      patternProperties:
-        "^(under_way|left_ms)$": {deprecated: true}
       additionalProperties: false
       required: [key, id, position, owner, client, address, waited_ms, remaining_ms, lease_ms, in_progress]
       properties:
@@ -6213,8 +6199,6 @@ components:
           description: "it uses the HTTP API instead of the lock port"
     ClosedConnection:
       type: object
-      patternProperties:
-        "^(lasted_ms)$": {deprecated: true}
       additionalProperties: false
       required:
         - id
@@ -6257,8 +6241,6 @@ components:
           description: "why the handshake failed"
     Connections:
       type: object
-      patternProperties:
-        "^(ended)$": {deprecated: true}
       additionalProperties: false
       required: [open, open_total, limit, closed]
       properties:
@@ -6705,8 +6687,6 @@ components:
           description: "from servers of 0.8.0: only the checks that the text names were left out"
     InFlight:
       type: object
-      patternProperties:
-        "^(use)$": {deprecated: true}
       additionalProperties: false
       required: [in_use, limit]
       properties:
@@ -6714,8 +6694,6 @@ components:
         limit: {type: integer}
     Admission:
       type: object
-      patternProperties:
-        "^(gates|lanes|refused)$": {deprecated: true}
       additionalProperties: false
       required: [limits, in_flight, capacity, rejected]
       properties:
@@ -6742,8 +6720,6 @@ components:
     Member:
       description: "a member of the cluster, as the node that answers sees it"
       type: object
-      patternProperties:
-        "^(why|applied|reachable|healthy_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, raft, client, admin, role, health, health_for_ms, reason, applied_index, lag, supports_level]
       properties:
@@ -7415,8 +7391,6 @@ components:
         last_contact_ms: {type: integer}
     TraceRow:
       type: object
-      patternProperties:
-        "^(took_ms|kept_for)$": {deprecated: true}
       additionalProperties: false
       required: [id, key, outcome, owner, ago_ms, duration_ms, sampling_reason]
       properties:
@@ -7469,8 +7443,6 @@ components:
         span: {type: string}
     Span:
       type: object
-      patternProperties:
-        "^(took_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, parent, name, start_ms, duration_ms, attributes, links, error]
       properties:
@@ -7491,8 +7463,6 @@ components:
         error: {type: string}
     Trace:
       type: object
-      patternProperties:
-        "^(took_ms)$": {deprecated: true}
       additionalProperties: false
       required: [id, key, outcome, duration_ms, ago_ms, spans]
       properties:

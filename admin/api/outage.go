@@ -74,13 +74,13 @@ func (a *API) serve(rt route, w http.ResponseWriter, r *http.Request) error {
 // handleChecked calls the handler of a route, and checks the node's state again before a read answers.
 func (a *API) handleChecked(rt route, w http.ResponseWriter, r *http.Request) error {
 	if rt.method != http.MethodGet || rt.need == needsStream || rt.need == needsNothing {
-		return rt.handle(withOldFields(w, rt.path), r)
+		return rt.handle(w, r)
 	}
 
 	// An outage can begin while the handler reads. Its answer or its "not found" is then wrong.
 	check := func() error { return a.checkNeed(rt.need, r) }
 	checked := &checkedWriter{ResponseWriter: w, check: check}
-	err := rt.handle(withOldFields(checked, rt.path), r)
+	err := rt.handle(checked, r)
 	if err == nil {
 		return checked.err
 	}

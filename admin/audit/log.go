@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -9,8 +10,6 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // recentMax is how many lines are kept in memory for Last.
@@ -60,6 +59,9 @@ func Open(name string) (*Log, error) {
 	return l, nil
 }
 
+// renamedOutcomes has the current names of the outcomes that old lines of a log may have.
+var renamedOutcomes = map[string]string{"asked": "requested", "refused": "rejected"}
+
 // load reads all lines and prepares the file for appending.
 func (l *Log) load(file *os.File) error {
 	// Only the owner may change the mode. A container whose user ID has changed still writes to the file through its group.
@@ -71,7 +73,7 @@ func (l *Log) load(file *os.File) error {
 		return fmt.Errorf("in use by another server: %w", err)
 	}
 	err = eachLine(file, func(line Line, size int) {
-		line.Outcome = legacy.Current(legacy.AuditOutcomes, line.Outcome)
+		line.Outcome = cmp.Or(renamedOutcomes[line.Outcome], line.Outcome)
 		l.remember(line)
 		l.size += int64(size)
 	})

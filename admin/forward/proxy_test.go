@@ -57,7 +57,7 @@ func TestFollowerForwardsToTheLeader(t *testing.T) {
 func TestWhichRequestsAreForwarded(t *testing.T) {
 	for path, forwarded := range map[string]bool{
 		"/api/v1/keys?q=k":              true,
-		"/api/v1/keys?here=0":           true,
+		"/api/v1/keys?other=0":          true,
 		"/api/v1/key?key=here%3D1":      true,
 		"/api/v1/cluster":               true,
 		"/api/v1/actions/transfer":      true,
@@ -69,7 +69,7 @@ func TestWhichRequestsAreForwarded(t *testing.T) {
 		"/api/v1/node":                  false,
 		"/api/v1/session":               false,
 		"/api/v1/actions/drain":         false,
-		"/api/v1/actions/drain?here=0":  false,
+		"/api/v1/actions/drain?other=0": false,
 		"/api/v1/%61ctions/drain":       false,
 		"/api/v1/../v1/actions/drain":   false,
 		"/api/v1/x/../actions/drain":    false,

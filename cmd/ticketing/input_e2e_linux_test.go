@@ -16,7 +16,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -124,7 +124,7 @@ func TestUnknownVariables(t *testing.T) {
 		"TICKETING_SERVICE_HOST=h", "TICKETING_A_SERVICE_PORT_ADMIN=1", "TICKETING_PORT=tcp://h:1", "TICKETING_ADMIN_PORT_5280_TCP_ADDR=h",
 		"TICKETING_FENCE=1", "TICKETING_UID=1", "TICKETING=program", "TICKETING_EMPTY=",
 	}
-	for _, a := range legacy.Variables {
+	for _, a := range config.Unprefixed {
 		quiet = append(quiet, a.Old+"=x", a.New+"=x")
 	}
 	if warnings := clitest.NewProgram(quiet...).UnknownEnv(); warnings != nil {

@@ -70,7 +70,6 @@ func Load(from Sources) (Config, Warnings, error) {
 	if from.Env != nil {
 		c.loadEnv(from.Env)
 	}
-	c.loadOldFlags(from.Flags)
 	c.loadFlags(from.Flags)
 	if from.Env != nil {
 		c.refuseUnprefixed(from.Env)
@@ -84,7 +83,6 @@ func Load(from Sources) (Config, Warnings, error) {
 	c.storage(from.DefaultPlace)
 	c.namespaces(from.PlannedTokens, cmp.Or(from.AddToken, "add the token"))
 	c.warnLiteralPaths()
-	c.warnOldNames()
 	sortNotes(c.warnings)
 	return config, c.warnings, c.err()
 }

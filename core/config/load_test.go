@@ -8,8 +8,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // env returns a lookup for pairs of names and values.
@@ -270,7 +268,7 @@ func TestManyFaultsAreTruncated(t *testing.T) {
 func TestVariablesWithoutPrefix(t *testing.T) {
 	var others []string
 	for _, k := range Keys() {
-		if k.shortEnv == "" && !slices.Contains(legacy.Variables, legacy.Alias{Old: strings.TrimPrefix(k.Env, "TICKETING_"), New: k.Env}) {
+		if k.shortEnv == "" && !slices.Contains(Unprefixed, Rename{Old: strings.TrimPrefix(k.Env, "TICKETING_"), New: k.Env}) {
 			others = append(others, strings.TrimPrefix(k.Env, "TICKETING_"), "1")
 		}
 	}

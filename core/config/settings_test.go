@@ -5,8 +5,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // sectionIntroductions has the paragraph that opens each section of docs/reference/SETTINGS.md. The general settings have no section name.
@@ -66,7 +64,7 @@ func TestReference(t *testing.T) {
 	b.WriteString(fileOnlySections)
 
 	var unprefixed []string
-	for _, alias := range legacy.Variables {
+	for _, alias := range Unprefixed {
 		unprefixed = append(unprefixed, "`"+alias.Old+"`")
 	}
 	b.WriteString("\n## Variables without the prefix\n\n" +

@@ -4,13 +4,11 @@ import (
 	"errors"
 	"strings"
 	"testing"
-
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 func TestUnprefixedVariablesAreRefusedWithoutTheirTwin(t *testing.T) {
 	const value = "0123456789abcdef0123"
-	for _, a := range legacy.Variables {
+	for _, a := range Unprefixed {
 		c, _, err := Load(Sources{Env: env(a.Old, value, a.New, "")})
 		faults, _ := errors.AsType[Faults](err)
 		if len(faults) != 1 || faults[0].Source != "environment "+a.Old ||

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
 )
 
@@ -52,7 +51,6 @@ type checker struct {
 	keys     []Key // with the fields of Config
 	faults   Faults
 	warnings Warnings
-	oldNames []legacy.Alias // in use
 	// invalid has the keys with an invalid value. Further faults of these keys are not reported,
 	// because they would be about the default.
 	invalid map[string]bool

@@ -13,10 +13,10 @@ import (
 	"github.com/goreleaser/nfpm/v2/files"
 	_ "github.com/goreleaser/nfpm/v2/rpm"
 
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/deploy/internal/notices"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 const (
@@ -101,7 +101,7 @@ const variablesCheckPath = "/usr/share/ticketing/check-variables"
 // variablesCheck returns the script that refuses a version which wouldn't start with the service's variables.
 func variablesCheck() ([]byte, error) {
 	var pairs []string
-	for _, v := range legacy.Variables {
+	for _, v := range config.Unprefixed {
 		pairs = append(pairs, v.Old+"="+v.New)
 	}
 	script, err := os.ReadFile("scripts/checkvariables.sh")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // Kind says what happened.
@@ -59,32 +58,6 @@ func (k Kind) OfNode() bool {
 
 // OfDeadlock reports whether this is the beginning or the end of a deadlock.
 func (k Kind) OfDeadlock() bool { return k == Deadlock || k == DeadlockEnded }
-
-// Operator says who carried out an action, and on what. Like the audit log, it needs the role operator.
-type Operator struct {
-	User   string `json:"user"`
-	Target string `json:"target,omitempty"` // beside the key
-
-	// The history stores these inside Target and the event's text, and servers up to 0.3.0 send them so. See Complete.
-	Action  string `json:"action,omitempty"`
-	Outcome string `json:"outcome,omitempty"`
-	Reason  string `json:"reason,omitempty"`
-	Pause   int64  `json:"pause_ms,omitempty"`
-	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
-}
-
-// Complete returns a copy that has all fields, also if the action comes from the history or from an older server.
-// text is that of its event. o may be nil.
-func (o *Operator) Complete(text string) (whole Operator) {
-	if o != nil {
-		whole = *o
-	}
-	if whole.Action == "" {
-		whole.Action, whole.Outcome, whole.Reason = legacy.SplitAction(text)
-		whole.Pause, whole.Token = legacy.SplitPause(whole.Target)
-	}
-	return whole
-}
 
 // Event is something that happened to a lock or to this server.
 type Event struct {

@@ -136,7 +136,7 @@ func (m *Metrics) Gather() ([]*dto.MetricFamily, error) {
 // With the parameter histograms=classic, it avoids protobuf. A Prometheus that receives native
 // histograms drops the classic buckets, and the setting that keeps them depends on its version.
 func (m *Metrics) Handler() http.Handler {
-	scrape := promhttp.HandlerFor(prometheus.GathererFunc(m.gatherWithOldNames), promhttp.HandlerOpts{
+	scrape := promhttp.HandlerFor(m, promhttp.HandlerOpts{
 		Registry:            m.registry,
 		ErrorLog:            scrapeLog{m.log},
 		ErrorHandling:       promhttp.ContinueOnError, // return the other metrics

@@ -8,13 +8,11 @@ const source = new URL('../../admin/api/openapi.yaml', import.meta.url);
 const target = new URL('../api-types.d.ts', import.meta.url);
 
 /**
- * Leaves out what would weaken the types. The fields in patternProperties are deprecated.
- * A description beside a reference would create a copy of the type.
- * @param {unknown} name
+ * Leaves out a description beside a reference, which would create a copy of the type.
+ * @param {unknown} _name
  * @param {unknown} value
  */
-function simplify(name, value) {
-  if (name === 'patternProperties') return undefined;
+function simplify(_name, value) {
   const isReference = typeof value === 'object' && value !== null && '$ref' in value;
   return isReference ? { $ref: String(value.$ref).replace('#/components/schemas/', '#/$defs/') } : value;
 }

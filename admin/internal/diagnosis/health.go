@@ -79,5 +79,5 @@ func ShownHealthOf(s *Server) Health {
 
 // AllowsRestart reports whether a restart neither causes a problem nor makes it worse. It reads only Kind and Message.
 func (n Notice) AllowsRestart() bool {
-	return n.isEndingCertificate() || n.isAboutBundle() || n.IsAboutLimit() || n.Kind == kindLostRecords
+	return n.Kind == KindCertificateEnding || n.isAboutBundle() || n.IsAboutLimit() || n.Kind == kindLostRecords
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // The values of Notice.Kind for certificates and CAs.
@@ -16,13 +15,6 @@ const (
 	KindCertificateEnding  = "certificate_ending" // a warning at first, and a problem in the last days
 	KindCertificateExpired = "certificate_expired"
 )
-
-func (n Notice) isEndingCertificate() bool {
-	if n.Kind == "" {
-		return legacy.SaysCertificateEnds(n.Message)
-	}
-	return n.Kind == KindCertificateEnding
-}
 
 // ending is a group of nodes whose certificates, or whose CAs, are at the same stage.
 type ending struct {

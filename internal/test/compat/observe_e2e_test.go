@@ -133,7 +133,7 @@ var (
 
 // help notes a command with its flags and subcommands.
 func (o *observer) help(command string) {
-	out, _, _ := o.run("help" + command) // since 0.4.0, --help leaves some of them out
+	out, _, _ := o.run("help" + command) // --help leaves some of them out
 	_, usage, _ := strings.Cut(out, "Usage:\n")
 	usage, _, _ = strings.Cut(usage, "\nRules:\n")
 	for _, m := range flagLine.FindAllStringSubmatch(usage, -1) {
@@ -189,7 +189,7 @@ ca = "locks/nodes/%[4]s/tls/cluster-ca.pem"
 // serve starts a cluster of one node, and restores a snapshot into it.
 func (o *observer) serve() {
 	a := o.configure("a")
-	a.Flags = strings.Fields(o.either("serve", " --trace-sample=1", " --trace-sample-ratio=1"))
+	a.Flags = strings.Fields("--trace-sample-ratio=1")
 	a.Start()
 	o.addr, o.admin = a.Addr, a.AdminURL
 	o.env = []string{"TICKETING_ADDR=" + o.addr, "TICKETING_ADMIN=" + o.admin, "TICKETING_ADMIN_CREDENTIAL=" + o.token}
@@ -199,16 +199,8 @@ func (o *observer) serve() {
 	}
 	testenv.Await(o.t, "the server", serving)
 	o.result("snapshot save", "saved"+node)
-	o.result("snapshot restore", "saved"+node+o.either("snapshot restore", " --without-quiet-period=no-lease-is-live", " --without-grace-period=no-lease-is-live"))
+	o.result("snapshot restore", "saved"+node+" --without-grace-period=no-lease-is-live")
 	testenv.Await(o.t, "the restored server", serving)
-}
-
-// either returns the old spelling of a flag, unless the program lacks it, as 35354a9 does.
-func (o *observer) either(command, old, current string) string {
-	if _, _, code := o.run(command + old + " --help"); code == 0 {
-		return old
-	}
-	return current
 }
 
 // use leaves the key k with a past grant, a holder and a waiter.

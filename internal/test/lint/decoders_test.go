@@ -14,7 +14,6 @@ var ownLimits = map[string]string{
 	"internal/base/safedecode":                                "it has the limits",
 	"internal/clientlib/clientfile":                           "the client library must not link the TOML library; a file has 1 MiB and flat fields",
 	"internal/base/jsonbody":                                  "it only looks for a syntax error, and builds no value",
-	"internal/base/legacy/fields.go":                          "it reads what this process has just encoded",
 	"cmd/internal/runreport":                                  "it reads its user's own files of 8 KiB, and a pipe from its parent",
 	"cmd/ticketing/internal/runcmd/supervisor/guard_linux.go": "it reads a pipe from its own parent",
 	"cmd/ticketing/internal/lockscmd/renewer.go":              "it reads a pipe from its own parent",

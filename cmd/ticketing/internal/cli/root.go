@@ -26,7 +26,6 @@ func NewRoot(p *Program, commands ...*cobra.Command) *cobra.Command {
 	root.SetErr(p.Stderr)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return UsageFault(cmd, ExplainFlagError(cmd.Flags(), err)) })
 	root.AddCommand(commands...)
-	acceptOldNames(p, root)
 	return root
 }
 

@@ -36,7 +36,7 @@ func newGenerateVerify(p *cli.Program) *cobra.Command {
 			}
 			if asJSON {
 				result := verifiedJSON{r.Faults == nil, nonNil(r.Faults), nonNil(r.Notes), nonNil(r.Checked), r.Advice, r.Warnings}
-				err = cli.PrintWithOldFields(p.Stdout, "generate verify", result)
+				err = cli.PrintJSON(p.Stdout, result)
 				if err != nil {
 					return err
 				}

@@ -13,7 +13,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -48,7 +47,7 @@ func jobReasonText(j *jobs.Job) string {
 	if j.Text == string(j.State) {
 		return ""
 	}
-	return cli.Printable(cmp.Or(j.Detail, legacy.JobDetail(j.State.Words(), j.Text)))
+	return cli.Printable(cmp.Or(j.Detail, j.Text))
 }
 
 // jobSummaryText returns the details of a job in the list.

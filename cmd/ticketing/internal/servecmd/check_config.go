@@ -198,7 +198,7 @@ func (c *configCheck) printJSON(p *cli.Program) error {
 		return err
 	}
 	result := checkedJSON{err == nil, notesJSON(faults), notesJSON(warnings), c.origins(loaded)}
-	if err := cli.PrintWithOldFields(p.Stdout, "check-config", result); err != nil {
+	if err := cli.PrintJSON(p.Stdout, result); err != nil {
 		return err
 	}
 	if !result.OK {

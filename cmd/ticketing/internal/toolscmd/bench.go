@@ -107,7 +107,7 @@ func runBench(ctx context.Context, p *cli.Program, flags *lockcli.Flags, plan be
 	}
 	result := bench.Run(ctx, plan, brokers, func(err error) string { return lockcli.OutcomeOf(err).Kind }, p.Stderr)
 	if asJSON {
-		err = cli.PrintWithOldFields(p.Stdout, "bench", result)
+		err = cli.PrintJSON(p.Stdout, result)
 	} else {
 		err = printBench(p.Stdout, result)
 	}

@@ -48,7 +48,7 @@ type Call struct {
 // Show prints the result: v with --json, otherwise text.
 func (c *Call) Show(v any, text string) error {
 	if c.AsJSON {
-		return cli.PrintWithOldFields(c.Stdout, cli.ShortPath(c.Cmd), v)
+		return cli.PrintJSON(c.Stdout, v)
 	}
 	return cli.PrintText(c.Stdout, "%s", strings.TrimSuffix(text, "\n"))
 }

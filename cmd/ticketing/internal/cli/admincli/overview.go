@@ -9,7 +9,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/internal/base/legacy"
 )
 
 // LocalQuery is the query that asks a node for its own state, instead of the leader's.
@@ -78,7 +77,7 @@ const RemovedTodo = `Stop this node, and disable its service. To see the cluster
 // of its request to the leader.
 func wasRemoved(view *api.Overview, forwarding error) bool {
 	rejects := func(m api.Member) bool {
-		return m.Health == api.Unreachable && (m.SaysRemoved || legacy.SaysRemoved(m.Reason))
+		return m.Health == api.Unreachable && m.SaysRemoved
 	}
 	return adminclient.IsRemoved(forwarding, view.Node.ID) || slices.ContainsFunc(view.Members, rejects)
 }

@@ -8,9 +8,8 @@ import (
 
 func TestPrecedenceOfOldNames(t *testing.T) {
 	for name, from := range map[string]Sources{
-		"old key":               {Data: []byte(`trace.slow = "3s"`)},
-		"new key over old key":  {Data: []byte("[trace]\nslow_threshold = '3s'\nslow = 'bad'")},
-		"new flag over old one": {Flags: map[string]string{"trace-slow": "bad", "trace-slow-threshold": "3s"}},
+		"old key":              {Data: []byte(`trace.slow = "3s"`)},
+		"new key over old key": {Data: []byte("[trace]\nslow_threshold = '3s'\nslow = 'bad'")},
 	} {
 		c, warnings, err := Load(from)
 		if err != nil || c.Trace.Slow != 3*time.Second || len(warnings) != 1 {

@@ -1,0 +1,56 @@
+package events
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// Operator says who carried out an action, and on what. Like the audit log, it needs the role operator.
+type Operator struct {
+	User   string `json:"user"`
+	Target string `json:"target,omitempty"` // beside the key
+
+	// The history stores these inside Target and the event's text. See Complete.
+	Action  string `json:"action,omitempty"`
+	Outcome string `json:"outcome,omitempty"`
+	Reason  string `json:"reason,omitempty"`
+	Pause   int64  `json:"pause_ms,omitempty"`
+	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
+}
+
+// Complete returns a copy that has all fields, also if the action comes from the history. text is that of its event.
+// o may be nil.
+func (o *Operator) Complete(text string) (whole Operator) {
+	if o != nil {
+		whole = *o
+	}
+	if whole.Action == "" {
+		whole.Action, whole.Outcome, whole.Reason = splitAction(text)
+		whole.Pause, whole.Token = splitPause(whole.Target)
+	}
+	return whole
+}
+
+// splitAction splits the text of an action as the history stores it, such as "stop, done: stuck".
+func splitAction(text string) (name, outcome, reason string) {
+	name, rest, _ := strings.Cut(text, ", ")
+	outcome, reason, _ = strings.Cut(rest, ": ")
+	return name, outcome, reason
+}
+
+var pauseTarget = regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+))?$`)
+
+// splitPause returns the pause in the stored target of an action, and the fencing token of the grant that it stopped.
+// Without a pause, both are zero.
+func splitPause(target string) (ms int64, token string) {
+	match := pauseTarget.FindStringSubmatch(target)
+	if match == nil {
+		return 0, ""
+	}
+	ms, err := strconv.ParseInt(match[1], 10, 64)
+	if err != nil {
+		return 0, ""
+	}
+	return ms, match[2]
+}
