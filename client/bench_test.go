@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -77,4 +78,35 @@ func benchmarkHold(b *testing.B, broker *client.Broker) {
 			}
 		}
 	})
+}
+
+// BenchmarkFailedTry tries a held lock in 64 goroutines that share a broker. The results include the real server's work.
+func BenchmarkFailedTry(b *testing.B) {
+	broker, server := clienttest.Start(b)
+	ctx, keys := context.Background(), []string{"bench"}
+	_, err := server.NewBroker().Acquire(ctx, keys[0], 0, 250*time.Second, 0)
+	if err != nil {
+		b.Fatal(err)
+	}
+	work := func(context.Context, []*client.Ticket) error { return nil }
+	for name, try := range map[string]func() error{
+		"Hold": func() error { return broker.Hold(ctx, keys, client.HoldOptions{Try: true}, work) },
+		"Acquire": func() error {
+			_, err := broker.Acquire(ctx, keys[0], 0, client.DefaultLease, 0)
+			return err
+		},
+	} {
+		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
+			b.SetParallelism(32)
+			b.RunParallel(func(pb *testing.PB) {
+				for pb.Next() {
+					if err := try(); !errors.Is(err, client.ErrHeld) {
+						b.Error(err)
+						return
+					}
+				}
+			})
+		})
+	}
 }

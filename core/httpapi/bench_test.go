@@ -47,6 +47,16 @@ func BenchmarkPair(b *testing.B) {
 	})
 }
 
+// BenchmarkFailedTry measures an acquire that finds its key held, and doesn't wait.
+func BenchmarkFailedTry(b *testing.B) {
+	benchmark(b, func(b *testing.B, c *rawClient) {
+		c.post(b, "acquire", `{"key":"k","name":"web-1 billing[77]","lease":"%ds"}`, 250)
+		for i := 1; b.Loop(); i++ {
+			c.expect(b, "409 Conflict", "acquire", `{"key":"k","name":"web-3","claim":"0123456789abcdef%016x"}`, i)
+		}
+	})
+}
+
 // BenchmarkRenew measures a single renewal, and a full batch.
 func BenchmarkRenew(b *testing.B) {
 	const entry = `{"key":"k","token":"%[1]d","lease":"250s","source":"orders.py:42"}`
@@ -72,12 +82,16 @@ type rawClient struct {
 }
 
 func (c *rawClient) post(b *testing.B, operation, format string, token int) {
+	c.expect(b, "200 OK", operation, format, token)
+}
+
+func (c *rawClient) expect(b *testing.B, status, operation, format string, token int) {
 	const head = "POST /v1/%s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
 	c.body = fmt.Appendf(c.body[:0], format, token)
 	c.request = append(fmt.Appendf(c.request[:0], head, operation, len(c.body)), c.body...)
 	c.conn.Write(c.request)
 	answer, err := c.in.ReadSlice('}')
-	if err != nil || !bytes.Contains(answer, []byte("200 OK")) {
+	if err != nil || !bytes.Contains(answer, []byte(status)) {
 		b.Fatalf("got %s, %v", answer, err)
 	}
 	for _, err = c.in.ReadSlice('\n'); err == bufio.ErrBufferFull; { // the rest of the body
