@@ -748,6 +748,23 @@ components:
           format: int64
           description: >-
             For the error `held`, how many more milliseconds the lock stays unavailable because of a cooldown.
+        holder:
+          type: string
+          description: >-
+            With `holder_count`, the name of the oldest holder among those with the fewest `slots`, unless it has no
+            name. Another client has chosen this text, so escape it before you display it.
+        held_ms:
+          type: integer
+          format: int64
+          minimum: 1
+          description: "With `holder_count`, for how many milliseconds that client has held the lock."
+        holder_count:
+          type: integer
+          format: int64
+          minimum: 1
+          description: >-
+            For the errors `held` and `period_over`, how many clients held the lock when your wait ended. It's missing
+            during a cooldown or a pause, and between two holders.
         lost:
           type: boolean
           description: >-

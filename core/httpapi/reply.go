@@ -89,6 +89,7 @@ type problem struct {
 	Known    *int64       `json:"known_ms,omitempty"`
 	Lost     bool         `json:"lost,omitempty"`
 	Success  *lastSuccess `json:"success,omitempty"`
+	blockerInfo
 	jobInfo
 
 	// During a pause, Reason is that of the operator.
@@ -285,7 +286,7 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 			r.PeriodEnd = a.Ext.PeriodEnd
 			r.endWaitAt(r.PeriodEnd)
 		}
-		p := timeout(r, a.Ext, took)
+		p := timeout(r, a, took)
 		p.jobInfo = jobInfoOf(r, a.Ext)
 		return p
 	case service.Busy:
@@ -322,7 +323,8 @@ func skip(r *request, x *wire.Fields) problem {
 	return p
 }
 
-func timeout(r *request, x *wire.Fields, took time.Duration) problem {
+func timeout(r *request, a *service.Answer, took time.Duration) problem {
+	x := a.Ext
 	skipsPause := r.SkipPaused && x.PausedUntil != 0
 	switch {
 	case skipsPause:
@@ -330,7 +332,7 @@ func timeout(r *request, x *wire.Fields, took time.Duration) problem {
 	case took < r.Wait: // it was cancelled, so the key may be free
 		return superseded
 	}
-	return fullWait(r, x.Cooldown).withPause(x.Intervention)
+	return fullWait(r, x.Cooldown).withBlocker(a.Blocker).withPause(x.Intervention)
 }
 
 // fullWait returns the problem of an acquire that has waited as long as it may.

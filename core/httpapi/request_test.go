@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/jsonbody"
 )
@@ -81,7 +82,7 @@ func TestRepeatedPollStaysInItsPeriod(t *testing.T) {
 			Clock: uint64(now.UnixMilli()), Overdue: 26 * time.Hour, Job: true, Scheduled: true, Holding: wire.Tokens("").With(1<<64 - 1),
 		}
 		r, err := parsed(operations["acquire"], []byte(daily), now)
-		if err != nil || r.Options != want || r.Wait != max(end.Sub(now), 0) || timeout(&r, new(wire.Fields), r.Wait).Code != codePeriodOver {
+		if err != nil || r.Options != want || r.Wait != max(end.Sub(now), 0) || timeout(&r, &service.Answer{Ext: new(wire.Fields)}, r.Wait).Code != codePeriodOver {
 			t.Errorf("at %v: got %+v, %v", now, r, err)
 		}
 	}

@@ -28,8 +28,10 @@ func TestCurlExamplesPrintWhatTheManualShows(t *testing.T) {
 	}
 	tokens, token := regexp.MustCompile(`\d{16}`), ""
 	leaseAndWait := regexp.MustCompile(`"valid_ms":3\d{4},`) // a grant adds the time that the request has waited
+	age := regexp.MustCompile(`for \S+?","holder":"web-1","held_ms":\d+`)
 	for _, e := range examples {
 		got := testenv.Run(t, "", noProxy, "sh", "-c", fmt.Sprint("curl -s ", n.HTTPAddr(), tokens.ReplaceAllString(e[1], token)))
+		got = age.ReplaceAllString(got, `for 4.2s","holder":"web-1","held_ms":4200`)
 		if token == "" {
 			token = tokens.FindString(got)
 			got = leaseAndWait.ReplaceAllString(got, `"valid_ms":30000,`)

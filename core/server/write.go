@@ -41,11 +41,18 @@ var ops = [...]wire.Op{
 	service.Declared:   wire.OpDeclare,
 }
 
-func reply(a *service.Answer) wire.Reply {
+// appendReply appends the frame of an answer.
+func appendReply(dst []byte, a *service.Answer) []byte {
 	if a.Outcome == leaderOutcome && a.Key == "" {
-		return wire.Reply{Op: wire.OpEmpty} // a single server's ready frame
+		return wire.Reply{Op: wire.OpEmpty}.Append(dst) // a single server's ready frame
 	}
-	return wire.Reply{Op: ops[a.Outcome], Token: a.Token, Owner: a.Owner, Text: a.Key, Ext: a.Ext}
+	r := wire.Reply{Op: ops[a.Outcome], Token: a.Token, Owner: a.Owner, Text: a.Key, Ext: a.Ext}
+	if a.Blocker.Count > 0 {
+		x := *a.Ext // other answers may share it
+		x.SetBlocker(a.Blocker)
+		r.Ext = &x
+	}
+	return r.Append(dst)
 }
 
 // Deliver implements service.Sink. It queues a reply.
@@ -205,7 +212,7 @@ func (c *conn) startWrite(buf *[]byte) bool {
 	n := min(len(c.queue), wire.MaxWriteBatch)
 	out := (*buf)[:0]
 	for i := range c.queue[:n] {
-		out = reply(&c.queue[i]).Append(out)
+		out = appendReply(out, &c.queue[i])
 		if f := c.queue[i].Sent; f != nil {
 			c.onSent = append(c.onSent, f)
 		}

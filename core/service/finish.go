@@ -172,7 +172,11 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 		if g.Cooling {
 			a.Ext = &wire.Fields{Cooldown: s.table.cooldownLeft(&g)}
 		}
-		a.Ext = withPause(a.Ext, s.table.pause(w.key))
+		pause := s.table.pause(w.key)
+		a.Ext = withPause(a.Ext, pause)
+		if pause == nil { // otherwise, the end of the hold wouldn't help
+			a.Blocker = s.blocker(w, &g)
+		}
 		if w.hasPeriod() {
 			w.options.run.info.BehindRun = w.options.run.triesOnce && s.isBehindRun(w.key)
 		}

@@ -44,6 +44,8 @@ type Answer struct {
 	Token   uint64       // only for Granted, Released, Renewed, NotCurrent, Watched, and Observed for WatchGrant
 	Owner   uint64       // the owner of an acquire, or the ID of an extended request
 	Ext     *wire.Fields // set for an extended request; it must not be changed
+	// Blocker completes the Ext of TimedOut. It is separate so that a failed try needs no Fields of its own.
+	Blocker wire.Blocker
 	// Sent must be called once the answer has been written, or when it never will be. It may be
 	// nil. It does not block and does not call the service.
 	Sent func()

@@ -163,6 +163,9 @@ type Fields struct {
 	Idle time.Duration
 	// Source says in a renewal which file and line acquired the lock, such as "orders.py:42". It can have any bytes.
 	Source string
+	// HeldBy and HeldFor describe a holder of the key in OpTimeout. See Blocker.
+	HeldBy  string
+	HeldFor time.Duration
 	Options
 	JobInfo
 	Intervention

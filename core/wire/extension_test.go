@@ -59,11 +59,14 @@ type extensionVector struct {
 		Idle     time.Duration
 		Loss     Loss
 		LossTime time.Duration `json:"loss_time"`
+
+		HeldBy  string        `json:"held_by"`
+		HeldFor time.Duration `json:"held_for"`
 	}
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss", "loss_reason"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss", "loss_reason", "blocker"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -115,6 +118,7 @@ func (v *extensionVector) body() body {
 	b.Traced = f.Traced == 1
 	b.GaveUp, b.Idle = f.GaveUp == 1, f.Idle*ms
 	b.Loss, b.LossTime = f.Loss, f.LossTime*ms
+	b.HeldBy, b.HeldFor = f.HeldBy, f.HeldFor*ms
 	b.Label, b.Caveat = f.Label, f.Caveat
 	b.Source, b.Errored = f.Source, f.Errored == 1
 	return b

@@ -117,6 +117,8 @@ var fields = [...]field{
 	{181, "loss", "R", math.MaxUint64}, // a later client's reason must not fail its release
 	{182, "loss_time", "R", math.MaxInt64},
 	{183, "similar", "", MaxSimilar},
+	{184, "held_by", "", MaxKey},
+	{185, "held_for", "", math.MaxInt64},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -284,6 +286,10 @@ func (b *body) value(tag byte) any {
 		return &b.LossTime
 	case 183:
 		return &b.Similar
+	case 184:
+		return &b.HeldBy
+	case 185:
+		return &b.HeldFor
 	}
 	panic("wire: a field has no value")
 }

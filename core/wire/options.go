@@ -94,7 +94,7 @@ type Options struct {
 	Note  string // acquire: for observers
 
 	Version uint64  // observe: the state that the client knows; its reply: the current one; declare: see Declaration
-	Count   uint64  // reply to observe: the number of holders
+	Count   uint64  // reply to observe, OpTimeout: the number of holders
 	Holders Holders // reply to observe: the oldest of them
 }
 
