@@ -12,10 +12,12 @@ FUZZTIME ?= 10s
 ONLY :=
 # The file that build writes.
 BIN ?= bin/ticketing
+# The commit of the last release.
+RELEASED := 59537c45
 # Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 
-.PHONY: help run demo cluster devcluster build packages dist dist-test crons-test releases-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
+.PHONY: help run demo cluster devcluster build packages dist dist-test crons-test upgrade-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -52,37 +54,36 @@ build/debian.tar:
 crons-test: ## test wrapped lines under cronie, supercronic and Ansible, as root; CRONIE=FILE names cronie's crond
 	CI=1 go test -tags e2e,crons -count=1 -run '^TestOthers' ./cmd/ticketing/internal/crontabcmd
 
-releases-test: ## test upgrades, rollbacks and clients with every earlier version, as root; CI builds only the latest
-	CI=1 go run ./internal/test/runtests releases
+upgrade-test: ## upgrade and roll back clusters of the last release with busy programs and a full history, as root
+	CI=1 LONG_UPGRADES=1 go test -tags e2e -count=1 -p 1 -timeout 1h -run 'SurviveAnUpgradeAndARollback$$' \
+		./internal/test/released ./internal/test/starved
 
 appliance: ## build the appliance's disk image in build/appliance, as root on Debian; SIGNING_KEY=FILE signs updates
 	SIGNING_KEY=$(SIGNING_KEY) deploy/appliance/build.sh build/appliance
 
-appliance-test: build build/appliance-0.6.0/ticketing ## boot the appliance's disks in qemu, as root; with four cores, add ARGS=-parallel=2
+appliance-test: build build/appliance-released/ticketing ## boot the appliance's disks in qemu, as root; with four cores, add ARGS=-parallel=2
 	go test -C web/browser -tags appliance -c -o $(abspath build/appliance-test/browser.test)
 	BUILD=$(abspath build) SIGNING_KEY=$(APPLIANCE_KEY) TICKETING=$(abspath $(BIN)) go test -C deploy/appliance -tags appliance -count=1 \
 		-parallel 1 -timeout 3h -v -exec testdata/isolate.sh $(ARGS)
 
-# appliance-test updates an appliance of 0.6.0, which its own sources build with the same key as "make appliance".
+# appliance-test updates an appliance of the last release, which its own sources build with the same key as "make appliance".
 APPLIANCE_KEY = $(abspath $(or $(SIGNING_KEY),build/appliance/test-signing-key.pem))
-build/appliance-0.6.0/ticketing: $(APPLIANCE_KEY)
-	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive 05853055 | tar -x -C "$$source" && cd "$$source" && \
+build/appliance-released/ticketing: $(APPLIANCE_KEY)
+	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive $(RELEASED) | tar -x -C "$$source" && cd "$$source" && \
 		SIGNING_KEY=$< deploy/appliance/build.sh $(abspath $(@D)) && CGO_ENABLED=0 go build -trimpath -o $(abspath $@) ./cmd/ticketing
 
-kubernetes-test: build/kubernetes/guest/disk.raw build/kubernetes/0.4.0/SHA256SUMS ## run bundles on a kubelet in qemu, as root, for up to an hour
+kubernetes-test: build/kubernetes/guest/disk.raw build/kubernetes/released/SHA256SUMS ## run bundles on a kubelet in qemu, as root, for up to an hour
 	cd deploy/packaging && go run . ../../build/kubernetes/today image
-	TODAY=$(abspath build/kubernetes/today) RELEASED=$(abspath build/kubernetes/0.4.0) go test -C deploy/kubelet -tags kubernetes \
+	TODAY=$(abspath build/kubernetes/today) RELEASED=$(abspath build/kubernetes/released) go test -C deploy/kubelet -tags kubernetes \
 		-count=1 -timeout 3h -v -exec "./cluster.sh $(abspath build/kubernetes/guest)" $(ARGS)
 
 build/kubernetes/guest/disk.raw: deploy/kubelet/build.sh $(shell find deploy/kubelet/files -type f)
 	deploy/kubelet/build.sh $(@D)
 
-# kubernetes-test upgrades from 0.4.0, the last release whose bundles need a conversion.
-# Its own sources build it, but only the program and the image for amd64.
-build/kubernetes/0.4.0/SHA256SUMS:
-	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive a8a341c8 | tar -x -C "$$source" && \
-		cd "$$source/deploy/packaging" && sed -i -E 's/, ("arm64"|r\.(documents|packages|nodeLibrary|materials))//g' main.go && \
-		SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D))
+# kubernetes-test upgrades from the last release, whose own sources build its program and its image.
+build/kubernetes/released/SHA256SUMS:
+	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive $(RELEASED) | tar -x -C "$$source" && \
+		cd "$$source/deploy/packaging" && SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D)) image
 
 lint: runtests ## run all linters and type checkers; ONLY=python selects a language
 test: runtests ## run the quick tests, and list the skipped ones; ONLY=core/lock selects a package

@@ -58,20 +58,10 @@ func (p *pagerDuty) await(t *testing.T, texts ...string) {
 
 func TestOpenIncidentsSurviveAnUpgradeAndARollback(t *testing.T) {
 	t.Parallel()
-	var cases sync.WaitGroup // they wait for the same minute, so they don't take turns for the processors
-	for _, release := range released.ToRun(released.V0_5) {
-		cases.Go(func() {
-			t.Run(release, func(t *testing.T) { testUpgradeWithOpenIncidents(t, release) })
-		})
-	}
-	cases.Wait()
-}
-
-func testUpgradeWithOpenIncidents(t *testing.T, release string) {
 	pager := &pagerDuty{open: map[string]string{}}
 	receiver := httptest.NewServer(pager)
 	t.Cleanup(receiver.Close)
-	c := testcluster.New(t, testcluster.Options{Single: true, Program: released.Program(t, release)})
+	c := testcluster.New(t, testcluster.Options{Single: true, Program: released.Program(t, released.Latest)})
 	n := c.Nodes[0]
 	for name, text := range map[string]string{"url": receiver.URL, "key": strings.Repeat("0", 32)} {
 		err := os.WriteFile(filepath.Join(n.Dir, name), []byte(text), 0o600)
@@ -113,7 +103,7 @@ func testUpgradeWithOpenIncidents(t *testing.T, release string) {
 	restartWith(c.Program)
 	run("true", failing[0])
 	pager.await(t, line, machine)
-	restartWith(released.Program(t, release))
+	restartWith(released.Program(t, released.Latest))
 	run("true", failing[1:]...)
 	pager.await(t, machine)
 	restartWith(c.Program)

@@ -10,7 +10,7 @@ import (
 // Patterns for the files of a build, for the shell and without their extension.
 const (
 	today         = `"$BUILD"/appliance/*-appliance`
-	releasedImage = `"$BUILD"/appliance-0.6.0/*-appliance`
+	releasedImage = `"$BUILD"/appliance-released/*-appliance`
 )
 
 // hardware is a disk image, and what a hypervisor runs it on.

@@ -179,7 +179,7 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s.must("! ticketing generate remove-client pulled app --apply", "updated node a", "INCOMPLETE", "ticketing.env")
 	const isRevoked = "pulled/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true"
 	s.must(isRevoked)
-	for _, s.program = range after070(t, s.program) {
+	for _, s.program = range []string{released.Program(t, released.Latest), s.program} {
 		s.boot() // with the first ISO
 		s.must(isRevoked)
 	}
@@ -189,15 +189,6 @@ func TestSimulatedApplianceTakesARevocationWithoutKeys(t *testing.T) {
 	s.attach("locks")
 	s.boot()
 	s.must("ticketing apply pulled", "up to date")
-
-	if !released.Runs(released.V0_7) {
-		return
-	}
-	t.Log("version 0.7.0 takes an ISO that has a description")
-	s.must("ticketing generate add-client locks shop")
-	s.program = released.Program(t, released.V0_7)
-	s.boot()
-	s.must("configure", "applied: tokens")
 }
 
 func TestSimulatedApplianceKeepsARevocationFromItsConsole(t *testing.T) {
@@ -222,7 +213,7 @@ func TestSimulatedApplianceKeepsARevocationFromItsConsole(t *testing.T) {
 	s.powerOff()
 	s.must("ticketing generate pull locks --from download", "REVOKE   client token app")
 	const isRevoked = "locks/clients/billing/acquire.sh key -- true && ! first/clients/app/acquire.sh key -- true"
-	for _, s.program = range after070(t, s.program) {
+	for _, s.program = range []string{released.Program(t, released.Latest), s.program} {
 		s.bootUntil(isRevoked) // with the first ISO
 	}
 
@@ -327,12 +318,4 @@ func (s *simulated) rejectsUnfinishedUpdate() {
 	if response.StatusCode != http.StatusBadRequest {
 		s.t.Errorf("an update of zeros: got %s", response.Status)
 	}
-}
-
-// after070 returns the programs for a rollback and an upgrade: that of 0.7.0, if tests may run it, and then current.
-func after070(t *testing.T, current string) []string {
-	if !released.Runs(released.V0_7) {
-		return []string{current}
-	}
-	return []string{released.Program(t, released.V0_7), current}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Appliances of 0.6.0 update to today's build, and go on from there. They take turns, to leave CPU time for TestCluster.
+// Appliances of 0.10.0 update to today's build, and go on from there. They take turns, to leave CPU time for TestCluster.
 func TestReleased(t *testing.T) {
 	t.Parallel()
 	t.Run("node", updateNode)
@@ -60,14 +60,14 @@ func updateTrial(t *testing.T) {
 	s := newStory(t, "trial", 2)
 	s.startNetwork(s.withDHCP())
 	m := s.newMachine("a", likeProxmox(releasedImage))
-	s.step("0.6.0 boots", bootTime, func() {
+	s.step("0.10.0 boots", bootTime, func() {
 		m.start()
 		m.awaitScreen("healthy: locks are granted")
-		m.awaitScreen("Ticketing 0.6.0")
-		s.checkPorts(5225, 5280)
+		m.awaitScreen("Ticketing 0.10.0")
+		s.checkPorts(5225, 5227, 5280)
 	})
 	s.step("the update keeps the locks", updateTime, func() {
-		s.must("touch trial-token") // 0.6.0 needs none
+		s.must("touch trial-token") // 0.10.0 needs none
 		s.keepsLock(trialClient, func() {
 			s.must(fmt.Sprintf(`post() { curl --silent --show-error --noproxy '*' --insecure --cookie jar --cookie-jar jar "$@"; }
 				post --json '{"token":%q}' "https://$host:5280/api/v1/session"
@@ -78,7 +78,7 @@ func updateTrial(t *testing.T) {
 		})
 	})
 	s.check("the update opens no port, and requires the client token", answerTime, func() {
-		s.checkPorts(5225, 5280)
+		s.checkPorts(5225, 5227, 5280)
 		s.must("! ticketing acquire stranger --try --addr $host:5225", "token")
 	})
 	s.check("a power failure during writes keeps the locks", bootTime, func() {
@@ -118,15 +118,15 @@ func updateNode(t *testing.T) {
 	s := newStory(t, "node", 3)
 	s.startNetwork()
 	m := s.newMachine("a", likeProxmox(releasedImage))
-	s.step("0.6.0 boots", bootTime, func() {
+	s.step("0.10.0 boots", bootTime, func() {
 		old := s.operator
-		old.program = filepath.Join(env(s.t, "BUILD"), "appliance-0.6.0", "ticketing")
+		old.program = filepath.Join(env(s.t, "BUILD"), "appliance-released", "ticketing")
 		old.render(fmt.Sprintf("http = false\ntime_servers = ['time.corp.example']\nsyslog_server = 'udp://%s'", s.server(1)),
 			fmt.Sprintf("address = '%s/24'\ngateway = %q\ndns = [%q]", s.host, s.address(1), s.server(1)))
 		m.attach("first")
 		m.start()
 		m.awaitScreen("leader of a cluster")
-		m.awaitScreen("Ticketing 0.6.0")
+		m.awaitScreen("Ticketing 0.10.0")
 		s.checkPorts(5225, 5226, 5280)
 	})
 	s.step("the update keeps the locks", updateTime, func() {

@@ -5,12 +5,12 @@ package checks
 import (
 	"fmt"
 	"maps"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	core "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
@@ -27,18 +27,18 @@ const (
 	atTheEnd      = `\z`
 )
 
-func generateWith040(t *testing.T, args ...string) {
-	t.Helper()
-	out, err := exec.Command(released.Program(t, released.V0_4), append([]string{"generate"}, args...)...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+// afterRecording is a day on which the recorded certificates are valid.
+var afterRecording = time.Date(2027, time.January, 7, 0, 0, 0, 0, time.UTC)
+
+// bundleOf040 returns a copy of a bundle with three nodes, as "generate init" wrote it.
+func bundleOf040(t *testing.T) string {
+	return filepath.Join(released.Files(t, released.V0_4+"-kubernetes", "fresh"), "fresh/locks")
 }
 
-func bundleOf040(t *testing.T) string {
-	dir := filepath.Join(t.TempDir(), "locks")
-	generateWith040(t, "init", dir, "--nodes", "3", "--target", "kubernetes")
-	return dir
+// frozenBundleOf040 returns that bundle after these steps: the edits "labels" and "claim", a new file webhook-url,
+// and "generate add-node --id d --replace b" of 0.4.0.
+func frozenBundleOf040(t *testing.T) string {
+	return filepath.Join(released.Files(t, released.V0_4+"-kubernetes", "frozen"), "frozen/locks")
 }
 
 // fields returns all values of the objects that a bundle gives, by their paths. It leaves out the names of the immutable Secret.
@@ -152,18 +152,9 @@ patches:
 
 // A field has its edited value, and otherwise that of an unedited bundle.
 func TestConversionKeepsEachEditAndBringsTheRest(t *testing.T) {
-	original := bundleOf040(t)
-	clone := func(t *testing.T) string {
-		dir := filepath.Join(t.TempDir(), "locks")
-		out, err := exec.Command("cp", "-a", original, dir).CombinedOutput()
-		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
-		return dir
-	}
-	unedited := clone(t)
+	unedited := bundleOf040(t)
 	plainBefore := fields(t, unedited)
-	change(t, unedited, render)
+	changeAt(t, afterRecording, unedited, render)
 	plainAfter := fields(t, unedited)
 	if plainAfter["ServiceMonitor locks/kind"] == nil || plainAfter["PrometheusRule locks/kind"] == nil {
 		t.Error("the conversion has turned the monitoring off")
@@ -171,13 +162,13 @@ func TestConversionKeepsEachEditAndBringsTheRest(t *testing.T) {
 
 	for name, edits := range carriedEdits {
 		t.Run(name, func(t *testing.T) {
-			dir := clone(t)
+			dir := bundleOf040(t)
 			for _, e := range edits {
 				edit(t, dir, e.file, e.pattern, e.replacement)
 			}
 			before := fields(t, dir)
 			for range 2 {
-				warnings := change(t, dir, render).Warnings
+				warnings := changeAt(t, afterRecording, dir, render).Warnings
 				if warnings != nil {
 					t.Errorf("got the warnings %v", warnings)
 				}
@@ -236,12 +227,12 @@ func TestEditedBundleGetsAWebhookAnImageAndANode(t *testing.T) {
 
 		write(t, filepath.Join(dir, "webhook-url"), "http://127.0.0.1:9/\n")
 		if wasFrozen {
-			generateWith040(t, "add-node", dir, "--id", "d", "--replace", "b")
+			dir = frozenBundleOf040(t)
 		}
 		edit(t, dir, deploy.SpecFile, `(?m)^image = .*`, "image = 'localhost/ticketing:next'")
-		b := change(t, dir, render)
+		b := changeAt(t, afterRecording, dir, render)
 		if !wasFrozen {
-			b = change(t, dir, replaceB)
+			b = changeAt(t, afterRecording, dir, replaceB)
 		}
 		if b.Warnings != nil || !strings.Contains(read(t, filepath.Join(dir, kustomization)), "# why") {
 			t.Errorf("got the warnings %v, or lost a comment", b.Warnings)
@@ -287,7 +278,7 @@ func TestConversionWarnsOfWhatItCannotCarryUntilThatIsMoved(t *testing.T) {
 	edit(t, dir, kustomization, atTheEnd, "patchesStrategicMerge: ['{apiVersion: v1, kind: Service, metadata: {name: locks-a}}']\n")
 	wanted := []string{"a_extra=nodes/a/extra", "own.pem", "your literals", "the image mine:1", "a fixed name", "undo your patchesStrategic"}
 	for range 2 {
-		warnings := deploy.Faults(change(t, dir, render).Warnings).Error()
+		warnings := deploy.Faults(changeAt(t, afterRecording, dir, render).Warnings).Error()
 		for _, want := range wanted {
 			if !strings.Contains(warnings, want) || strings.Contains(warnings, "hunter2") {
 				t.Errorf("want %q and no secret in\n%s", want, warnings)
@@ -304,7 +295,7 @@ func TestConversionWarnsOfWhatItCannotCarryUntilThatIsMoved(t *testing.T) {
 func TestConversionWarnsOfEditedRules(t *testing.T) {
 	dir := bundleOf040(t)
 	edit(t, dir, "monitoring/prometheus-rule.yaml", `metadata:\n`, "$0  labels: {release: mine}\n")
-	warnings := deploy.Faults(change(t, dir, render).Warnings).Error()
+	warnings := deploy.Faults(changeAt(t, afterRecording, dir, render).Warnings).Error()
 	if !strings.Contains(warnings, "prometheus-rule.yaml.edited") {
 		t.Errorf("got the warnings %q", warnings)
 	}
@@ -316,7 +307,7 @@ func TestConversionKeepsAnEditedNamespaceButNotAnImageThatWasJustReplaced(t *tes
 	edit(t, dir, kustomization, `namespace: .*`, "namespace: mine")
 	edit(t, dir, manifests, `image: .*`, "image: mine:1")
 	edit(t, dir, deploy.SpecFile, `(?m)^image = .*`, "image = 'mine:2'")
-	warnings := change(t, dir, render).Warnings
+	warnings := changeAt(t, afterRecording, dir, render).Warnings
 
 	nodes := nodesOf(t, build(t, dir))
 	image := nodes.Spec.Template.Spec.Containers[0].Image
@@ -328,8 +319,8 @@ func TestConversionKeepsAnEditedNamespaceButNotAnImageThatWasJustReplaced(t *tes
 func TestConversionWithADamagedManifestLeavesNothingToMove(t *testing.T) {
 	dir := bundleOf040(t)
 	write(t, filepath.Join(dir, "MANIFEST.json"), "{")
-	change(t, dir, render)
-	warnings := change(t, dir, render).Warnings
+	changeAt(t, afterRecording, dir, render)
+	warnings := changeAt(t, afterRecording, dir, render).Warnings
 	if warnings != nil {
 		t.Errorf("got the warnings %v", warnings)
 	}
@@ -338,7 +329,7 @@ func TestConversionWithADamagedManifestLeavesNothingToMove(t *testing.T) {
 func TestConversionNamesADeletedServiceThatReturns(t *testing.T) {
 	dir := bundleOf040(t)
 	edit(t, dir, manifests, `# For clients of node c(?s:.*?)\n---\n`, "")
-	notes := deploy.Faults(change(t, dir, render).Notes).Error()
+	notes := deploy.Faults(changeAt(t, afterRecording, dir, render).Notes).Error()
 	if strings.Count(notes, "lacked the Service") != 1 || !strings.Contains(notes, "Service locks-c") {
 		t.Errorf("got the notes %s", notes)
 	}

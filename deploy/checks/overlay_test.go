@@ -50,11 +50,18 @@ func useExamples(t *testing.T, dir, containing string) {
 // change runs a change on the bundle in a directory.
 func change(t *testing.T, dir string, f func(*deploy.Bundle, deploy.Options) (deploy.Change, error)) *deploy.Bundle {
 	t.Helper()
+	return changeAt(t, time.Now(), dir, f)
+}
+
+func changeAt(
+	t *testing.T, now time.Time, dir string, f func(*deploy.Bundle, deploy.Options) (deploy.Change, error),
+) *deploy.Bundle {
+	t.Helper()
 	b, err := deploy.Load(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := f(b, deploy.Options{Now: time.Now()})
+	c, err := f(b, deploy.Options{Now: now})
 	if err == nil {
 		err = c.Bundle.Write(dir)
 	}

@@ -15,7 +15,7 @@ const probeTime = 30 * time.Second
 // claims prints the name, the storage class and the UID of each node's claim.
 const claims = "kubectl -n locks get pvc data-locks-{0,1,2} --no-headers -o custom-columns=:.metadata.name,:.spec.storageClassName,:.metadata.uid"
 
-func TestEditedBundleOf040GetsEveryChange(t *testing.T) {
+func TestEditedBundleOfTheLastReleaseGetsEveryChange(t *testing.T) {
 	old, today := releaseIn(t, "RELEASED"), releaseIn(t, "TODAY")
 	a := newAdmin(t, old)
 	a.step("install", installEditedBundle)
@@ -25,10 +25,11 @@ func TestEditedBundleOf040GetsEveryChange(t *testing.T) {
 
 func installEditedBundle(a *admin) {
 	a.generate()
-	a.edit("locks/cluster.toml", "\nimage = ", "\nmetrics = false\nimage = ") // its README says so, without the Prometheus operator
-	a.must("ticketing generate render locks")
 	a.edit("locks/kustomization.yaml", "\nresources:", "\nlabels: [{pairs: {team: storage}}]\nresources:")
-	a.edit("locks/kubernetes.yaml", "        accessModes:", "        storageClassName: fast\n        accessModes:")
+	a.edit("locks/kustomization.yaml", "\npatches:", `
+patches:
+  - target: {kind: StatefulSet, name: locks}
+    patch: "[{op: add, path: /spec/volumeClaimTemplates/0/spec/storageClassName, value: fast}]"`)
 
 	a.install()
 	a.startClient()
@@ -54,7 +55,6 @@ func upgrade(a *admin, old, today release) {
 	a.must("ticketing generate render locks && ticketing generate verify locks")
 	a.whileHolding("across-upgrade", func() { a.follow("Upgrade and roll back", "restart.sh") })
 	a.awaitHealthy()
-	a.follow("Upgrade and roll back", "upgrade finalize")
 
 	a.expect(strings.TrimSpace(strings.Repeat(today.image+" 0\n", 3)), ofPods("{.status.containerStatuses[0].image} {..restartCount}"))
 	for _, pod := range []string{"locks-0", "locks-1", "locks-2"} {

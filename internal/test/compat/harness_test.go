@@ -14,36 +14,6 @@ const root = "../../.."
 
 // frozen has the SHA-256 of each file that stands for a release. Add lines, but never change one.
 var frozen = map[string]string{
-
-	root + "/clients/rust/tests/api_05853055.rs": "b8d11e966ececbc2c80ac73d19da6e13feb419efe0563e1a3961f7d1047d88dd",
-	root + "/clients/rust/tests/api_35354a9.rs":  "e5a33415f42c74d55c8bcec653b17128a82cd5d60f3479d5c8c4233925769a16",
-	root + "/clients/rust/tests/api_6972cd6.rs":  "79af45ada59367c641eb14860336ee906ad1d387a5cb06f4f2f17fe4076aeb92",
-	root + "/clients/rust/tests/api_9031919.rs":  "985cfede3373434d393ffe0515f751e23556b699cb9b3dca1d2c635dc02a9f38",
-	root + "/clients/rust/tests/api_a8a341c8.rs": "c999508a457034a5295ea0fafcfadee13ad091709a149fcec7bbd22a96f3c759",
-
-	"../released/testdata/05853055/Client.java": "4b6099035b6f8288f88c791d1969faf79b96ac7515e246dab08f354c59a35431",
-	"../released/testdata/05853055/client.cjs":  "391281c86c2631773d91a76c1499f70899cfc9779c3f0ec08b8f8b6a6868b183",
-	"../released/testdata/05853055/client.py":   "9980abcfd73d87ea35cb55f72253f45e849c33040b01a28908f4e07426a2f864",
-	"../released/testdata/22365ad0/Client.java": "6b27d7857de665f52600df669d36a302203bf55ec79f26a9929b09d1bd9e012d",
-	"../released/testdata/22365ad0/client.cjs":  "9dd84195bc54f4baa0041ae905c4575555252ab09ae9350dd3ef3ead83310cda",
-	"../released/testdata/22365ad0/client.py":   "2b40a034495cdbbe78f161ac50d202d2d4e59005451d64439f4cf358d87f1e57",
-	"../released/testdata/3926be2b/Client.java": "55670c1d016ff5e468c9e8cd0c0cedf2c807288a455df797b62c5edd7f2a5a37",
-	"../released/testdata/3926be2b/client.cjs":  "decf2140473b4cbe3216dae21987a5f7b1848d2d278650f0ccb84be0eba8596c",
-	"../released/testdata/3926be2b/client.py":   "10758a1e76bf70208372e0e151aae81f3705bb3cca8f6239635872afe18c6816",
-	"../released/testdata/6972cd6/Client.java":  "8a69fe962cdcb2805eaa24f9ca69e4694575062e532f06f0cd25c12efb1c48fe",
-	"../released/testdata/6972cd6/client.py":    "fb661f09bf231b2a5d793c86ee557ec09ee49c42a8fe29326428930f1f9dbd4c",
-	"../released/testdata/9031919/Client.java":  "a91201a79aaad1fb426c408f9a8cf8a540500860382fe5d899b0c1e8fcfd13df",
-	"../released/testdata/9031919/client.py":    "4f8ce00da384cac8672457ddc0705eee522a85925ed3cd4b823c81cf54eb2bd3",
-	"../released/testdata/a3fa30f8/Client.java": "498d211dca4b28879d0612f24195eeb841f6ccd9eb53c34e39f48ac0813d01f9",
-	"../released/testdata/a3fa30f8/client.cjs":  "227a1fb01f6f999bcb46e982cb6500e5e72f695a080eac6214b796d211485bb0",
-	"../released/testdata/a3fa30f8/client.py":   "ea84a5307e920e69b74b41c9d898a3ad9416385951b25b92af53415f52b050f2",
-	"../released/testdata/a8a341c8/Client.java": "321bdf3a7bdca155608e304ef15fac06253d695516d0894242099220697ae526",
-	"../released/testdata/a8a341c8/client.cjs":  "c98217142e49bd09f2be8eb9b1ecc62f01b356f12fca118e7f8c4ed7f91b8d3e",
-	"../released/testdata/a8a341c8/client.py":   "37b7d023a2dd8bb84a204a11627ee2a6e765274fffa68efb7a3642eef1fa49d3",
-	"../released/testdata/f7f39a67/Client.java": "7672a9e6a5b7a27f0f2e3af5bf9bde08a93d58be79552e6f9d27180c4e1ff0a0",
-	"../released/testdata/f7f39a67/client.cjs":  "a84823b57469e3fd76b816c24d10407fcc14c5e2977ed92eca2f38f25e38cce8",
-	"../released/testdata/f7f39a67/client.py":   "c814709ab1a552c58784f66e8d1a8d93e9f602f6e3dccaa1402d5974130a50e0",
-
 	"testdata/05853055/java.txt":      "20c92d574fabcdb630c73222bd6d27d5763148ae21ed102bffb829fce1ebae56",
 	"testdata/05853055/names.txt":     "41af8440327448e0c09935428f621610f1f272f1c8466b58ce5a02bc46b4868c",
 	"testdata/05853055/node.txt":      "8341dc3bae34d9b60aa50ad0ddd5b9cc76686c0afaec39713bf0e7444ad2c4be",

@@ -174,8 +174,9 @@ const (
 	stoodStill
 )
 
-// reportLoss adds the reason for a loss to a release. loss_test.go sets it.
-var reportLoss = func(*wire.Fields, lossReason, time.Duration) {}
+var lossReasons = map[lossReason]wire.Loss{
+	reachedMaximum: wire.LossMaximum, gotNoAnswer: wire.LossNoAnswer, stoodStill: wire.LossStalled,
+}
 
 // stopRenewing keeps the first reason that it is given.
 func (g *grant) stopRenewing(why lossReason) {
@@ -243,7 +244,7 @@ func (g *grant) addLoss(x *wire.Fields) {
 		reachedMaximum: g.terms.maximum, stoodStill: time.Since(renewalDue), gotNoAnswer: g.leaseEnd.Sub(renewalDue),
 	}
 	if !g.isRevoked {
-		reportLoss(x, g.why, lasted[g.why])
+		x.Loss, x.LossTime = lossReasons[g.why], lasted[g.why].Truncate(ms)
 	}
 }
 

@@ -13,13 +13,11 @@ import (
 	"net/http/httputil"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -64,32 +62,6 @@ func TestManyLocksAreRenewedTogetherOrElseSingly(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestAFullBatchWorksWithALeaderThatDoesntKnowBatches(t *testing.T) {
-	t.Parallel()
-	follower := startHalfUpgraded(t)
-	var grant struct{ Token string }
-	answer := follower.Post("acquire", `{"key": "k", "lease": "250s", "wait": "30s"}`)
-	check(t, json.Unmarshal([]byte(answer.Body), &grant))
-	entries := strings.Repeat(fmt.Sprintf(`{"key": "k", "token": %q, "lease": "4m"},`, grant.Token), 999)
-
-	testenv.Await(t, "a result for each entry", func() bool { // a stall of the machine leaves some undecided
-		body := follower.Post("renew", `{"locks": [%s {"key": "other", "token": "1"}]}`, entries).Body
-		t.Logf("the answer ends with %s", body[max(len(body)-300, 0):])
-		return strings.Count(body, `{"valid_ms":240000}`) == 999 && strings.Count(body, "not_current") == 1
-	})
-}
-
-// startHalfUpgraded starts a cluster of version 0.9.0, which has no batches, and returns its one upgraded follower.
-func startHalfUpgraded(t *testing.T) *testcluster.Node {
-	c := testcluster.Start(t, testcluster.Options{Program: released.Program(t, released.V0_9)})
-	upgraded := c.Follower()
-	upgraded.Kill()
-	upgraded.Program = testenv.Program(t)
-	upgraded.Start()
-	upgraded.AwaitReady()
-	return upgraded
 }
 
 // renewalProxy is an HTTP proxy for one client, which notes its renewals.

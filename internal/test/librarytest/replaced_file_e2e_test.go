@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -34,8 +33,7 @@ func clientFileOf(t *testing.T, c *testcluster.Cluster, nodes ...*testcluster.No
 
 func TestReplacedClientFileInEveryLibrary(t *testing.T) {
 	t.Parallel()
-	t.Run("by origin", func(t *testing.T) { testReplacedFile(t, testenv.Program(t)) })
-	t.Run("by CA, without an identity", func(t *testing.T) { testReplacedFile(t, released.Program(t, released.V0_3)) })
+	testReplacedFile(t, testenv.Program(t))
 }
 
 // The jobs first get the file of another cluster. Then their own cluster grows from one node to three, and loses the first.

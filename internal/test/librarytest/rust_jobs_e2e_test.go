@@ -13,7 +13,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -111,19 +110,4 @@ func TestRustCooldownDoesNotDependOnTheLease(t *testing.T) {
 	startRustJob(t, program, addr, "long", "840").finish(t, "cooling down for another 8")
 	startRustJob(t, program, addr, "short", "1").finish(t, "running")
 	mustAcquire(t, nil, "short", "--addr", addr, "--wait", "30s") // half of the job's lease
-}
-
-func TestRustJobsWithAReleasedServer(t *testing.T) {
-	t.Parallel()
-	program := testenv.RustExample(t, "job")
-	old := testcluster.NewServer(t, released.Program(t, released.V0_1))
-	old.Start()
-	startRustJob(t, program, old.Addr, "k").finish(t, "running")
-
-	withCooldown := startRustJob(t, program, old.Addr, "k", "30")
-	withCooldown.AwaitLog("too old")
-	if code := withCooldown.Wait(); code != 1 {
-		t.Errorf("exit code %d, want 1", code)
-	}
-	mustAcquire(t, nil, "k", "--addr", old.Addr, "--wait", "1s")
 }

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/backups"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -140,18 +139,6 @@ func TestDeadBackupTimerIsReportedUntilAnAdminEndsTheBackups(t *testing.T) {
 		saveByHand()
 		restartDaysLater(t, c, 2)
 		operate(t, c, n, "status", "--strict")
-
-		if !released.Runs(released.V0_6) {
-			return
-		}
-		before := lastBackup(t, c, n)
-		for _, n := range c.Nodes {
-			n.Program = released.Program(t, released.V0_6)
-		}
-		restartDaysLater(t, c, 0)
-		if got := lastBackup(t, c, n); got.StoredAt.IsZero() || !got.StoredAt.Equal(before.StoredAt) {
-			t.Errorf("after a rollback: got %+v, want %+v", got, before)
-		}
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 
 func TestVolumeThatReturnsAfterItsCopyHasServedStartsAGracePeriod(t *testing.T) {
 	t.Parallel()
-	c, n := startWithMarker(t, released.Program(t, released.V0_7))
+	c, n := startWithMarker(t, released.Program(t, released.Latest))
 	grantOf(t, c, "invoices")
 	n.Stop()
 	volume := n.CopyData()
@@ -31,13 +31,11 @@ func TestRollbacksAndUpgradesDoNotLookLikeACopy(t *testing.T) {
 	t.Parallel()
 	c, n := startWithMarker(t, "")
 	token := grantOf(t, c, "invoices")
-	for _, version := range []string{released.V0_7, released.V0_6} {
-		n.Stop()
-		n.Program = released.Program(t, version)
-		wantNoPause(t, c, "with-"+version)
-		c.Kill()
-		n.Program = c.Program
-		wantNoPause(t, c, "after-"+version)
-	}
+	n.Stop()
+	n.Program = released.Program(t, released.Latest)
+	wantNoPause(t, c, "after-the-rollback")
+	c.Kill()
+	n.Program = c.Program
+	wantNoPause(t, c, "after-the-upgrade")
 	wantHolder(t, c, "invoices", token)
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config/revision"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -142,20 +141,4 @@ func growFromOne(t *testing.T) *testcluster.Cluster {
 		operate(t, c, c.Nodes[0], "members", "promote", n.ID)
 	}
 	return c
-}
-
-// The cluster refuses a node of that version. The node must notice it nevertheless, and for good.
-func TestImageOfTheLastReleaseStartsNoSecondCluster(t *testing.T) {
-	t.Parallel()
-	old := released.Program(t, released.V0_3)
-	c := growFromOne(t)
-	first := c.Nodes[0]
-	first.Kill()
-	c.Of(c.Spares...).Leader()
-
-	first.EmptyData()
-	first.Program = old
-	first.Set("cluster.election_timeout", "5s") // so that it listens for long enough on a busy machine
-	first.Start()
-	testenv.Await(t, "the old image to give up", func() bool { return strings.Contains(first.Log(), "This node has lost its data") })
 }

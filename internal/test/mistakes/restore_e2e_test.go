@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -46,53 +45,42 @@ func restoreInto(t *testing.T, c *testcluster.Cluster, backup string) {
 // new cluster, and finds that without a leader.
 func TestForgottenNodeDoesNotUndoARestore(t *testing.T) {
 	t.Parallel()
-	programs := map[string]string{"today's": testenv.Program(t)}
-	if released.Runs(released.V0_3) {
-		programs["0.3.0"] = released.Program(t, released.V0_3)
+	old := testcluster.Start(t, testcluster.Options{Spares: 1, ProductionTimers: true})
+	a, b, forgotten := old.Nodes[0], old.Nodes[1], old.Nodes[2]
+	for _, n := range []*testcluster.Node{a, b, forgotten, a, b, forgotten} { // the elections of some months
+		makeLeader(t, old, n)
 	}
-	for name, program := range programs {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			old := testcluster.Start(t, testcluster.Options{Spares: 1, Program: program, ProductionTimers: true})
-			a, b, forgotten := old.Nodes[0], old.Nodes[1], old.Nodes[2]
-			for _, n := range []*testcluster.Node{a, b, forgotten, a, b, forgotten} { // the elections of some months
-				makeLeader(t, old, n)
-			}
-			saved := grantOf(t, old, "saved")
-			backup := saveBackup(t, old)
-			grantOf(t, old, "only-in-the-old-life")
-			old.Kill()
-			a.EmptyData()
-			b.EmptyData()
+	saved := grantOf(t, old, "saved")
+	backup := saveBackup(t, old)
+	grantOf(t, old, "only-in-the-old-life")
+	old.Kill()
+	a.EmptyData()
+	b.EmptyData()
 
-			restored := old.Of(a, b, old.Spares[0])
-			restoreInto(t, restored, backup)
-			held := grantOf(t, restored, "only-in-the-new-life")
-			forgotten.Start()
-			awaitInStatus(t, restored, a, "node "+forgotten.ID+" is refused")
-			if program == old.Program {
-				testenv.Await(t, "the forgotten node to name its successor", func() bool {
-					return strings.Contains(forgotten.Command("status").Output, namesSuccessor)
-				})
-			}
+	restored := old.Of(a, b, old.Spares[0])
+	restoreInto(t, restored, backup)
+	held := grantOf(t, restored, "only-in-the-new-life")
+	forgotten.Start()
+	awaitInStatus(t, restored, a, "node "+forgotten.ID+" is refused")
+	testenv.Await(t, "the forgotten node to name its successor", func() bool {
+		return strings.Contains(forgotten.Command("status").Output, namesSuccessor)
+	})
 
-			restored.Kill()
-			a.Start()
-			time.Sleep(severalElections) // a and the forgotten node are a majority of the old cluster
-			if answer := forgotten.Post("acquire", `{"key": "only-in-the-new-life"}`); answer.Token != 0 {
-				t.Errorf("the forgotten node grants a held key: %s", answer.Body)
-			}
-			for _, n := range restored.Nodes[1:] {
-				n.Start()
-			}
-			wantHolder(t, restored, "saved", saved)
-			wantHolder(t, restored, "only-in-the-new-life", held)
-			if next := grantOf(t, restored, "next"); next <= held {
-				t.Errorf("got the token %d after %d", next, held)
-			}
-			wantDataOf(t, forgotten, "only-in-the-old-life", "only-in-the-new-life")
-		})
+	restored.Kill()
+	a.Start()
+	time.Sleep(severalElections) // a and the forgotten node are a majority of the old cluster
+	if answer := forgotten.Post("acquire", `{"key": "only-in-the-new-life"}`); answer.Token != 0 {
+		t.Errorf("the forgotten node grants a held key: %s", answer.Body)
 	}
+	for _, n := range restored.Nodes[1:] {
+		n.Start()
+	}
+	wantHolder(t, restored, "saved", saved)
+	wantHolder(t, restored, "only-in-the-new-life", held)
+	if next := grantOf(t, restored, "next"); next <= held {
+		t.Errorf("got the token %d after %d", next, held)
+	}
+	wantDataOf(t, forgotten, "only-in-the-old-life", "only-in-the-new-life")
 }
 
 // The drill has production's CA, and its backup has production's members.

@@ -74,7 +74,7 @@ func TestRestoreDrillBesideProductionDoesNotDisturbIt(t *testing.T) {
 
 func TestRestoreDrillBeforeAnUpgradeCausesNoPause(t *testing.T) {
 	t.Parallel()
-	c, n := startWithMarker(t, released.Program(t, released.V0_6))
+	c, n := startWithMarker(t, released.Program(t, released.Latest))
 	grantOf(t, c, "invoices")
 	runDrill(t, c)
 	n.Stop()
@@ -85,11 +85,11 @@ func TestRestoreDrillBeforeAnUpgradeCausesNoPause(t *testing.T) {
 func TestMountThatReturnsWithAnotherVersionOrConfigurationIsNoticed(t *testing.T) {
 	t.Parallel()
 	type change struct{ from, to, config string }
-	changes := map[string]change{"renamed": {config: "renamed.toml"}}
-	if released.Runs(released.V0_6) {
-		old := released.Program(t, released.V0_6)
-		changes["upgrade"] = change{from: old, config: "ticketing.toml"}
-		changes["rollback"] = change{to: old, config: "ticketing.toml"}
+	old := released.Program(t, released.Latest)
+	changes := map[string]change{
+		"renamed":  {config: "renamed.toml"},
+		"upgrade":  {from: old, config: "ticketing.toml"},
+		"rollback": {to: old, config: "ticketing.toml"},
 	}
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {

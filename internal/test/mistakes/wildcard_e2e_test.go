@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -20,41 +19,26 @@ const secondVote = 700 * time.Millisecond
 // Two nodes were added without a bundle, and have the same cluster.listen. The third must vote for only one of them.
 func TestNodesWithTheSameWildcardAddressGetOneVote(t *testing.T) {
 	t.Parallel()
-	type mix struct{ first, voter, candidates string }
-	current := testenv.Program(t)
-	mixes := map[string]mix{"today's nodes": {current, current, current}}
-	if released.Runs(released.V0_3) {
-		old := released.Program(t, released.V0_3)
-		mixes["old voter"] = mix{old, old, current}
-		mixes["old candidates"] = mix{old, current, old}
+	c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2, Hosts: true, TLS: true, ProductionTimers: true})
+	voter, one, other := c.Nodes[0], c.Spares[0], c.Spares[1]
+	for _, n := range c.Spares {
+		n.Set("cluster.listen", ":5226")
+		n.Set("cluster.election_timeout", "4s") // so its first campaign lasts until the voter answers
+		n.Start()
+		operate(t, c, voter, "members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr)
+		operate(t, c, voter, "members", "promote", n.ID)
 	}
-	for name, programs := range mixes {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c := testcluster.Start(t, testcluster.Options{Size: 1, Spares: 2, Hosts: true, TLS: true, Program: programs.first, ProductionTimers: true})
-			voter, one, other := c.Nodes[0], c.Spares[0], c.Spares[1]
-			for _, n := range c.Spares {
-				n.Program = programs.candidates
-				n.Set("cluster.listen", ":5226")
-				n.Set("cluster.election_timeout", "4s") // so its first campaign lasts until the voter answers
-				n.Start()
-				operate(t, c, voter, "members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr)
-				operate(t, c, voter, "members", "promote", n.ID)
-			}
-			voter.Program = programs.voter
 
-			all := c.Of(voter, one, other)
-			for range closeElections {
-				electClosely(t, all, voter, one, other)
-				time.Sleep(secondVote)
-				if term := termLed(one); term != 0 && term == termLed(other) {
-					t.Fatalf("%s and %s both lead in the term %d", one.ID, other.ID, term)
-				}
-				one.Heal(other)
-			}
-			wantHolder(t, all, "k", grantOf(t, all, "k"))
-		})
+	all := c.Of(voter, one, other)
+	for range closeElections {
+		electClosely(t, all, voter, one, other)
+		time.Sleep(secondVote)
+		if term := termLed(one); term != 0 && term == termLed(other) {
+			t.Fatalf("%s and %s both lead in the term %d", one.ID, other.ID, term)
+		}
+		one.Heal(other)
 	}
+	wantHolder(t, all, "k", grantOf(t, all, "k"))
 }
 
 // electClosely cuts two candidates off from each other, and lets the voter find the requests of both at once.

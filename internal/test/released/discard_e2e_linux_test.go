@@ -23,7 +23,7 @@ for name in mount umount udevadm hostname e2fsck systemctl; do ln -s /bin/true b
 "$ticketing" on-appliance setup etc/ticketing
 `
 
-// A server that has never granted a lock causes no grace period. Release 35354a9 doesn't record that.
+// A server that has never granted a lock causes no grace period.
 func TestDiscardingLocksStartsTheGracePeriod(t *testing.T) {
 	t.Parallel()
 	current := testenv.Program(t)
@@ -48,7 +48,7 @@ func TestDiscardingLocksStartsTheGracePeriod(t *testing.T) {
 			t.Run(way.name+"/"+before, func(t *testing.T) {
 				program := current
 				if before == "old" {
-					program = released.Program(t, released.V0_1)
+					program = released.Program(t, released.Latest)
 				}
 				root := t.TempDir()
 				data := filepath.Join(root, "var/lib/ticketing")

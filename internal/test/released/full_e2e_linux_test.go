@@ -24,9 +24,7 @@ const (
 )
 
 func TestAFullHistoryAndRunningJobsSurviveAnUpgradeAndARollback(t *testing.T) {
-	if !released.Exhaustive() {
-		t.Skip("is slow, so only make releases-test runs it")
-	}
+	released.SkipUnlessUpgradeTest(t)
 	old, current := released.Program(t, released.Latest), testenv.Program(t)
 	firstDir := t.TempDir()
 	all, full := newCluster(t, firstDir), writeFullHistory(t)

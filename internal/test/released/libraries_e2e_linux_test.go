@@ -3,7 +3,6 @@
 package released_test
 
 import (
-	"path/filepath"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/need"
@@ -20,7 +19,7 @@ func TestLibrariesAndServersOfDifferentVersions(t *testing.T) {
 		"released libraries": {current, released.Source(t, released.Latest)},
 		"released server":    {released.Program(t, released.Latest), testenv.Root(t)},
 	}
-	programs := filepath.Join("testdata", released.V0_9) // the last release that added to the libraries' APIs
+	const programs = "testdata/programs"
 	for name, c := range pairings {
 		t.Run(name, func(t *testing.T) {
 			single, api := newSingle(t, t.TempDir()), testenv.FreeAddr(t)

@@ -39,20 +39,12 @@ const Latest = V0_10
 // All has every release, the oldest first.
 var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10}
 
-// Exhaustive reports whether "make releases-test" runs the tests. It sets RELEASES to "all".
-func Exhaustive() bool { return os.Getenv("RELEASES") == "all" }
-
-// Runs reports whether tests may compile and run a commit. Releases before the latest are left to "make releases-test".
-// A test needs this function only to go on without such a release, instead of being skipped.
-func Runs(commit string) bool {
-	isOld := slices.Contains(All, commit) && commit != Latest
-	return !isOld || Exhaustive()
-}
-
-// ToRun returns the releases since first that tests may compile and run.
-func ToRun(first string) []string {
-	since := slices.Clone(All[slices.Index(All, first):])
-	return slices.DeleteFunc(since, func(commit string) bool { return !Runs(commit) })
+// SkipUnlessUpgradeTest skips an upgrade test that takes too long for CI, unless "make upgrade-test" runs it.
+func SkipUnlessUpgradeTest(t *testing.T) {
+	t.Helper()
+	if os.Getenv("LONG_UPGRADES") == "" {
+		t.Skip("is slow, so only make upgrade-test runs it")
+	}
 }
 
 // Recording names the files that a release wrote at a feature level.
@@ -191,12 +183,11 @@ func Includes(value, written any) bool {
 }
 
 // Source returns a directory with the sources of a commit. All tests share it, so they must not change it.
-// It skips the test unless Runs allows the commit. A benchmark can use any commit, because CI runs none.
+// Of the releases, only the latest may be built. Tests of older ones use their recorded files.
 func Source(t testing.TB, commit string) string {
 	t.Helper()
-	_, isBenchmark := t.(*testing.B)
-	if !isBenchmark && !Runs(commit) {
-		t.Skip("needs a version before the latest release, so only make releases-test runs it")
+	if commit != Latest && slices.Contains(All, commit) {
+		t.Fatalf("%s is older than the latest release: record the files that the test needs", commit)
 	}
 	return cached(t, commit, func(dir string) { extract(t, archiveOf(t, commit), "-xf", dir) })
 }
@@ -224,7 +215,7 @@ func archiveOf(t testing.TB, commit string, paths ...string) []byte {
 	return archive
 }
 
-// Program returns the program ticketing of a commit. It skips the test as Source does.
+// Program returns the program ticketing of a commit.
 func Program(t testing.TB, commit string) string {
 	t.Helper()
 	source := Source(t, commit)
@@ -266,6 +257,10 @@ var sums = map[string]string{
 	V0_4 + "-level7": "e93af7d89b21fbb6a6c08d521d0dd1dc62aa19b2238a7b47bea096884e9ec2ee",
 	V0_4 + "-level8": "a6023b4961806c578f8622c38d53950739f6cc755671248904d47f61cd2c030d",
 	V0_4 + "-level9": "73f8e7626b6ef30ed19c163b92d5ce90117ecbb299c98a54a4d413ea951a9041",
+
+	// Crontabs before and after "crontab wrap", and Kubernetes bundles that need a conversion.
+	V0_4 + "-crontabs":   "599d79f60f53ad47dd1ac18fdac6048bddce3ddd9d8dc5af8202bedda6eeec9c",
+	V0_4 + "-kubernetes": "1148c8e20a789686e48fe2cfc92b1cc38d6a490dada85c89685f0b9087e0c67a",
 
 	V0_5 + "-level1":  "a327bb4b60838449817ee3913440a790f0ac298b6e1f14333dd6ee8122d0ca0d",
 	V0_5 + "-level2":  "04ac47dd946ff84a5b2e826f9aeea0e2a9fc85dd7e021bfb27c83b91818cdb3b",

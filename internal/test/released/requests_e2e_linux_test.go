@@ -37,9 +37,9 @@ func (all servers) lockNames(t *testing.T, prefix string) {
 	}
 }
 
-func TestRequestCountsSurviveAMixedClusterAndARollbackTo070(t *testing.T) {
+func TestRequestCountsSurviveAMixedClusterAndARollback(t *testing.T) {
 	t.Parallel()
-	all, current, old := newCluster(t, t.TempDir()), testenv.Program(t), released.Program(t, released.V0_7)
+	all, current, old := newCluster(t, t.TempDir()), testenv.Program(t), released.Program(t, released.Latest)
 	launch(all[0], current)
 	all[1:].start(old)
 	rowOf := func(prefix string) string { return fmt.Sprintf(`"pattern":"%s*","program":"web-* shop"`, prefix) }

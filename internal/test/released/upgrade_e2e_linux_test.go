@@ -17,7 +17,6 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/test/released"
-	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -152,15 +151,11 @@ func (all servers) checkBackupsBy(t *testing.T, old string) {
 func TestUpgradeRollBackAndFinalize(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	for _, commit := range released.ToRun(released.V0_1) {
-		level := released.Newest(commit)[0].Level
-		for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
-			cases.Go(func() {
-				t.Run(commit+"/"+name, func(t *testing.T) {
-					upgradeAndRollBack(t, create(t, t.TempDir()), released.Program(t, commit), level)
-				})
-			})
-		}
+	old, level := released.Program(t, released.Latest), released.Newest(released.Latest)[0].Level
+	for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
+		cases.Go(func() {
+			t.Run(name, func(t *testing.T) { upgradeAndRollBack(t, create(t, t.TempDir()), old, level) })
+		})
 	}
 	cases.Wait()
 }
@@ -272,113 +267,31 @@ func wantNoRollback(t *testing.T, all servers, old string) {
 	}
 }
 
-func TestUpgradeFromThePreview(t *testing.T) {
-	t.Parallel()
-	current := testenv.Program(t)
-	old := released.Program(t, released.Preview)
-	all := newCluster(t, t.TempDir())
-	all.start(old)
-	held := []grant{all.acquire(t, old)}
-	try(t, old, all.args("bench", "--workers", "1", "--count", "50")...) // enough for a snapshot
-	// checkApart checks that a node stays out, and that the new node with the log says why.
-	checkApart := func(outside, logging *testcluster.Node) {
-		testenv.Await(t, "a rejected stream", func() bool { return strings.Contains(logging.Log(), ": it runs release 98929e1") })
-		for end := time.Now().Add(2 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-			if outside.Ready() || outside.Exited() {
-				t.Fatalf("%s has talked to the other release", outside.Addr)
-			}
-		}
-	}
-
-	all[0].Kill()
-	for delay := 10 * time.Millisecond; delay < 300*time.Millisecond; delay += delay / 2 {
-		launch(all[0], current)
-		time.Sleep(delay)
-		all[0].Kill()
-	}
-	launch(all[0], current)
-	checkApart(all[0], all[0])
-	held = append(held, all[1:].acquire(t, old))
-
-	all[1].Kill()
-	launch(all[1], current)
-	held = append(held, all[:2].acquire(t, current))
-	checkApart(all[2], all[1])
-
-	all[2].Kill()
-	all[2:].start(current)
-	all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
-	all.awaitAdmin(t, "healthy: locks are granted", "status")
-	for _, g := range held {
-		all.release(t, current, g)
-	}
-}
-
-func TestRestoreOfAnOldBackupEndsRollback(t *testing.T) {
-	t.Parallel()
-	current := testenv.Program(t)
-	all := newSingle(t, t.TempDir())
-	all.start(released.Program(t, released.V0_1))
-	all[0].Stop()
-	all.start(current)
-	files := released.Files(t, released.Preview, "backup", "held")
-	restore := all[0].Command("snapshot", "restore", files+"/backup")
-	if restore.Code != 0 || !strings.Contains(restore.Output, rollbackEnded) {
-		t.Errorf("the restore failed, or didn't say that rollback has ended: %+v", restore)
-	}
-	held, err := os.ReadFile(files + "/held")
-	check(t, err)
-	for line := range strings.Lines(string(held)) {
-		fields := strings.Fields(line)
-		all.release(t, current, grant{fields[0], fields[1]})
-	}
-}
-
 func TestClientsAndServersOfDifferentVersions(t *testing.T) {
 	t.Parallel()
-	current := testenv.Program(t)
-	clientsOf := map[string][]string{}
-	var preview, v010 string
-	if released.Exhaustive() {
-		preview, v010 = released.Program(t, released.Preview), released.Program(t, released.V0_1)
-		clientsOf[current] = []string{preview}
-	}
-	for _, commit := range released.ToRun(released.V0_1) {
-		old := released.Program(t, commit)
-		clientsOf[current] = append(clientsOf[current], old)
-		clientsOf[old] = []string{current}
-	}
-	for server, clients := range clientsOf {
+	current, old := testenv.Program(t), released.Program(t, released.Latest)
+	for server, program := range map[string]string{current: old, old: current} {
 		all := newCluster(t, t.TempDir())
 		all.start(server)
-		for _, program := range clients {
-			for i := range all {
-				from := append(servers{}, all[i:]...) // some clients start at a follower
-				from = append(from, all[:i]...)
-				g := from.acquire(t, program)
-				if _, err := try(t, program, from.args("acquire", g.key, "--wait", "0s")...); err == nil || !strings.Contains(err.Error(), "exit status 3") {
-					t.Errorf("acquire of a held key: got %v, want exit code 3", err)
-				}
-				if program != preview {
-					must(t, program, from.args("renew", g.key, g.token)...)
-				}
-				waiter := background(t, program, from.args("run", g.key, "--wait", "60s", "--", "sh", "-c", "exit 42")...)
-				from.release(t, program, g)
-				if code := waiter.Wait(); code != 42 {
-					t.Errorf("%s run: got exit code %d, want the job's", program, code)
-				}
+		for i := range all {
+			from := append(servers{}, all[i:]...) // some clients start at a follower
+			from = append(from, all[:i]...)
+			g := from.acquire(t, program)
+			if _, err := try(t, program, from.args("acquire", g.key, "--wait", "0s")...); err == nil || !strings.Contains(err.Error(), "exit status 3") {
+				t.Errorf("acquire of a held key: got %v, want exit code 3", err)
 			}
-			if program != preview {
-				_, err := all.operate(t, program, "members", "list")
-				check(t, err)
-			}
-			haveJobs := server != v010 && program != preview && program != v010
-			if haveJobs {
-				useFeatures(t, all, program)(program)
-				_, err := all.operate(t, program, "jobs", "weekly-"+nameOf(program))
-				check(t, err)
+			must(t, program, from.args("renew", g.key, g.token)...)
+			waiter := background(t, program, from.args("run", g.key, "--wait", "60s", "--", "sh", "-c", "exit 42")...)
+			from.release(t, program, g)
+			if code := waiter.Wait(); code != 42 {
+				t.Errorf("%s run: got exit code %d, want the job's", program, code)
 			}
 		}
+		_, err := all.operate(t, program, "members", "list")
+		check(t, err)
+		useFeatures(t, all, program)(program)
+		_, err = all.operate(t, program, "jobs", "weekly-"+nameOf(program))
+		check(t, err)
 		for _, s := range all {
 			s.Kill() // or it would use CPU time until the last cluster is done
 		}

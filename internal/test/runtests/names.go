@@ -15,13 +15,9 @@ const (
 	racePart      = "race"
 )
 
-// releasesPart is the one part that CI leaves out. It repeats the tests that use earlier versions, this time with all of them.
-const releasesPart = "releases"
-
 var (
 	parts     = []string{lintPart, quickPart, librariesPart, systemPart, racePart}
 	slowParts = []string{librariesPart, systemPart}
-	allParts  = slices.Concat(parts, []string{releasesPart})
 )
 
 // inParts returns the suites that belong to one of these parts.
@@ -49,7 +45,7 @@ func selectSuites(all []suite, names []string) (selected []suite, err error) {
 	if len(names) == 0 {
 		return nil, fmt.Errorf("name at least one suite. %s", namesHint)
 	}
-	known := slices.Concat(allParts, namesOf(all))
+	known := slices.Concat(parts, namesOf(all))
 	for _, name := range names {
 		if !slices.Contains(known, name) {
 			return nil, unknownName(name, known)
@@ -67,7 +63,7 @@ func selectSuites(all []suite, names []string) (selected []suite, err error) {
 	return selected, nil
 }
 
-var namesHint = fmt.Sprintf(`The parts are %s, and "make suites" lists their suites`, strings.Join(allParts, ", "))
+var namesHint = fmt.Sprintf(`The parts are %s, and "make suites" lists their suites`, strings.Join(parts, ", "))
 
 // unknownName returns an error that suggests the names with the same ending.
 func unknownName(name string, known []string) error {

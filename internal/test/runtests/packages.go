@@ -16,7 +16,6 @@ type goPackage struct {
 	dir, module string
 	name        string
 	quickFiles  []string // the Go files that need no build tag, with the tests
-	allFiles    []string // also those that need the tag e2e
 	isOnlySlow  bool     // all its files need the tag e2e
 	quickTests  []string // the names of the tests that need no build tag
 	slowTests   []string // those that the tag e2e adds
@@ -64,7 +63,6 @@ func readPackage(dir string) (p goPackage, found bool, err error) {
 	p.testImports = slices.Concat(quick.TestImports, quick.XTestImports)
 	quickFiles := slices.Concat(quick.TestGoFiles, quick.XTestGoFiles)
 	p.quickFiles = slices.Concat(quick.GoFiles, quick.CgoFiles, quickFiles)
-	p.allFiles = slices.Concat(all.GoFiles, all.CgoFiles, all.TestGoFiles, all.XTestGoFiles)
 	for _, file := range slices.Concat(all.TestGoFiles, all.XTestGoFiles) {
 		tests, err := testsIn(path.Join(dir, file))
 		if err != nil {

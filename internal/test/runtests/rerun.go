@@ -19,7 +19,7 @@ type failedTest struct {
 // planRerun records a failed test if it is slow. A subtest may depend on earlier ones, so it is repeated with its parent.
 func (r *report) planRerun(s suite, test string) {
 	isSubtest := strings.Contains(test, "/")
-	isSlow := slices.Contains(slowParts, s.part) || s.part == releasesPart
+	isSlow := slices.Contains(slowParts, s.part)
 	if isSubtest || !isSlow {
 		return
 	}

@@ -46,7 +46,6 @@ func (r *report) runParts(suites []suite) {
 	r.runAll(slow, processors)
 	r.runAll(inParts(foreground, racePart), 1)
 	wg.Wait()
-	r.runAll(inParts(foreground, releasesPart), processors)
 }
 
 // runAll runs suites in their order, as many at once as fit on this number of processors.

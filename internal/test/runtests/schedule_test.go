@@ -3,8 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -19,23 +17,5 @@ func TestAFailedCommandFailsTheRunInEachPart(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
-	}
-}
-
-func TestTheUpgradeUnderBusyProgramsRunsAlone(t *testing.T) {
-	t.Chdir(t.TempDir())
-	busy := filepath.Join(t.TempDir(), "busy")
-	failIfBusy := []string{"sh", "-c", `mkdir "$0" && sleep 0.1 && rmdir "$0"`, busy}
-	var suites []suite
-	for _, dir := range []string{"before", starvedSuite, "after"} {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		suites = append(suites, newSuite(releasesPart, dir, dir, failIfBusy))
-	}
-	r := &report{out: io.Discard}
-	r.runAll(suites, 4)
-	if err := r.summarize(nil); err != nil {
-		t.Error(err)
 	}
 }

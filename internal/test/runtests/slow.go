@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 )
@@ -60,9 +59,6 @@ var rustSuite = newSuite(librariesPart, "clients/rust", "clients/rust", []string
 // It starts when the suites of the libraries have built them.
 const recipeSuite = "internal/test/recipetest"
 
-// starvedSuite upgrades a cluster under programs with a low priority, which would lose their locks beside another suite.
-const starvedSuite = "internal/test/starved"
-
 // commands has the groups of commands.
 const commands = "cmd/ticketing/internal/"
 
@@ -84,15 +80,12 @@ const (
 	noShare = iota
 	halfProcessor
 	wholeProcessor
-	wholeMachine = math.MaxInt
 )
 
 func (s suite) share() int {
 	switch {
 	case s.dir == recipeSuite:
 		return noShare
-	case s.dir == starvedSuite && s.part == releasesPart:
-		return wholeMachine
 	case slices.Contains(waiting, s.dir):
 		return halfProcessor
 	}

@@ -45,7 +45,7 @@ func allSuites() ([]suite, error) {
 		return nil, err
 	}
 	race, err := raceSuites(packages)
-	return slices.Concat(lintSuites(packages), []suite{quickSuite(packages)}, slowSuites(packages), race, releaseSuites(packages)), err
+	return slices.Concat(lintSuites(packages), []suite{quickSuite(packages)}, slowSuites(packages), race), err
 }
 
 // atOnce is how many tests or packages run together where many of them wait, even on fewer processors.

@@ -30,7 +30,7 @@ func (r *report) addTimes(s suite, start time.Time, state *os.ProcessState) {
 // printTimes prints a line for each suite, and one for each part that has several.
 func (r *report) printTimes() {
 	fmt.Fprintln(r.out, "\nSeconds of each suite, with its builds:\n  start duration CPU time")
-	for _, part := range allParts {
+	for _, part := range parts {
 		total := timing{label: part + " in total", start: time.Since(r.start)}
 		suites := 0
 		for _, t := range r.times {

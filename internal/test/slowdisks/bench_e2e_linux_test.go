@@ -48,7 +48,7 @@ func programs(b *testing.B) (list []program) {
 	}
 	return []program{
 		{"today", testenv.Program(b)},
-		{"0.9.0", released.Program(b, released.V0_9)},
+		{"released", released.Program(b, released.Latest)},
 	}
 }
 
@@ -83,7 +83,7 @@ func scenarios(b *testing.B) (list []scenario) {
 // It reads these variables:
 //
 //   - CASES is a regular expression for names such as 400ms/follower/killed or 2.5s/leader/stays/others-120ms.
-//   - PROGRAMS lists programs that are already built, as in "today=PATH 0.9.0=PATH".
+//   - PROGRAMS lists programs that are already built, as in "today=PATH released=PATH".
 //   - LOGS is a directory for the nodes' logs, whose names begin with their row in the table.
 func BenchmarkSlowDisks(b *testing.B) {
 	versions, cases := programs(b), scenarios(b)

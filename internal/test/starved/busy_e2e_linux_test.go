@@ -29,11 +29,11 @@ var busyPrograms = []struct {
 	{"java", buildJava, 100 * time.Millisecond, 50, callBetweenPauses},
 }
 
-// BenchmarkBusy runs each busy program with today's library and those of two releases, against a single server. It
-// fails if today's median run has more lost locks and failed calls than the worst run of either release.
+// BenchmarkBusy runs each busy program with today's library and that of the last release, against a single server. It
+// fails if today's median run has more lost locks and failed calls than the worst run of that release.
 func BenchmarkBusy(b *testing.B) {
 	runs := setting(b, "RUNS", "5", strconv.Atoi)
-	versions := []string{"0.8.0", "0.9.0", today}
+	versions := []string{lastRelease, today}
 	fmt.Print("\n| program | run | library | failed calls | lost locks | least lease left |\n")
 	fmt.Print("| --- | ---: | --- | ---: | ---: | ---: |\n")
 	for _, busy := range busyPrograms {

@@ -3,7 +3,7 @@
 //
 //	go test -tags e2e -run '^$' -bench Starved/python -benchtime 1x -timeout 30m ./internal/test/starved
 //
-// One test, which only "make releases-test" runs, takes the same programs through an upgrade and a rollback.
+// One test, which only "make upgrade-test" runs, takes the same programs through an upgrade and a rollback.
 //
 // The benchmarks read these variables:
 //
@@ -12,10 +12,9 @@
 //   - WORKERS is the number of its threads or tasks that compute in BenchmarkStarved (4). With 0, it is idle.
 //   - BURST is the number of acquires in that benchmark's burst (2000).
 //   - RUNS is how often BenchmarkBusy runs each program (5).
-//   - STEPS are the rising numbers of locks in BenchmarkOlderServer ("2000 4000 8000").
 //   - ROUND_TRIP is the network delay between the program and the nodes, such as 20ms.
 //   - LIBRARY is a commit whose libraries replace today's, except for Go and Rust.
-//   - PROGRAM is a server that is already built. For BenchmarkOlderServer, it must be version 0.9.0.
+//   - PROGRAM is a server that is already built.
 //
 // Each library has a small program for them. It finds the cluster through TICKETING_CLIENT_FILE, uses the default
 // options, and reads one command per line:

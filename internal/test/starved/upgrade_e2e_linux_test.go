@@ -29,9 +29,7 @@ const (
 )
 
 func TestBusyProgramsJobsAndProblemsSurviveAnUpgradeAndARollback(t *testing.T) {
-	if !released.Exhaustive() {
-		t.Skip("is slow, so only make releases-test runs it")
-	}
+	released.SkipUnlessUpgradeTest(t)
 	old, current := released.Program(t, released.Latest), testenv.Program(t)
 	commands := programsOfBothVersions(t)
 	c, env := startServers(t, 0, testcluster.Options{Program: old})

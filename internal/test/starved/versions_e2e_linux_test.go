@@ -9,10 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-const today = "today"
-
-// commits has the releases with which today's libraries are compared.
-var commits = map[string]string{"0.8.0": released.V0_8, "0.9.0": released.V0_9}
+// The versions of a library.
+const today, lastRelease = "today", "last release"
 
 // buildVersions returns the command line of a library's program for each version. Each has a CPU limit of its own.
 func buildVersions(b *testing.B, build builder, cores float64, versions ...string) map[string][]string {
@@ -20,7 +18,7 @@ func buildVersions(b *testing.B, build builder, cores float64, versions ...strin
 	for _, version := range versions {
 		source := librarySource(b)
 		if version != today {
-			source = released.Source(b, commits[version])
+			source = released.Source(b, released.Latest)
 		}
 		commands[version] = slices.Concat(limited(b, cores), build(b, source))
 	}

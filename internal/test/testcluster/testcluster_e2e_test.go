@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -83,12 +82,6 @@ func TestBareClusterGrowsAndOutlivesItsLeader(t *testing.T) {
 	if result := c.Command("acquire", "k", "--wait=1m"); result.Code != 0 {
 		t.Errorf("acquire: %+v", result)
 	}
-}
-
-func TestOldestReleaseRunsBare(t *testing.T) {
-	t.Parallel()
-	c := Start(t, Options{Bare: true, Program: released.Program(t, released.Preview), ProductionTimers: true})
-	c.Leader().AwaitReady()
 }
 
 func TestServerGetsItsFlagsVariablesAndWrapper(t *testing.T) {

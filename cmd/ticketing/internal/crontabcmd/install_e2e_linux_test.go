@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -168,23 +169,19 @@ func TestAFailedInstallChangesNothing(t *testing.T) {
 	h.says("fails "+install+"; ! /usr/bin/crontab -l | grep ticketing", "has changed since", notChanged)
 }
 
-var wrappedKey = regexp.MustCompile(`ticketing\S* run (\S+) --watch-only `)
+// wrappedKey finds the key of a wrapped entry, without its host.
+var wrappedKey = regexp.MustCompile(`ticketing\S* run (\S+)@\S+ --watch-only `)
 
 func TestKeysEqualThoseOf040AndItsLinesUnwrap(t *testing.T) {
 	t.Parallel()
 	h, s := newCronHome(t), clitest.StartServer(t, "--data-dir", t.TempDir())
-	h.sh(`cp "$0" bin/ticketing-0.4.0`, released.Program(t, released.V0_4))
-	var varied strings.Builder
-	for line := range strings.Lines(clitest.ReadFile(t, "testdata/varied.crontab")) {
-		if strings.HasPrefix(line, "root ") {
-			varied.WriteString("@daily " + line)
-		}
-	}
+	recorded := released.Files(t, released.V0_4+"-crontabs")
 
 	compared := 0
-	for _, text := range []string{varied.String(), randomCrontab(1, 300, "root "), randomCrontab(2, 300, "root\t")} {
+	for _, name := range []string{"varied", "random-1", "random-2"} {
+		text := clitest.ReadFile(t, filepath.Join(recorded, name))
+		old := clitest.ReadFile(t, filepath.Join(recorded, name+".wrapped"))
 		file := h.write("cron.d/a", text)
-		old := h.says("ticketing-0.4.0 crontab wrap cron.d/a").Stdout
 		current := strings.Split(h.says("ticketing crontab wrap cron.d/a").Stdout, "\n")
 		for i, line := range strings.Split(old, "\n") {
 			want, got := wrappedKey.FindStringSubmatch(line), wrappedKey.FindStringSubmatch(current[i])

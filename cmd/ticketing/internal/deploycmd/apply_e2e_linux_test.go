@@ -15,7 +15,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/need"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 const (
@@ -307,16 +306,4 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 	}
 	h.exits(0, "ticketing apply "+winners, "up to date: all 3 nodes")
 	finishJob("b")
-}
-
-func TestApplyRecognizesANodeOfAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	m := newMachines(t)
-	m.add("x")
-	m.run("x", "ticketing generate init locks --nodes 1 && cp -a locks/nodes/a old")
-	m.run("x", `sed -i '/allow_apply/d; /^\[metrics]/d; /max_job_keys/d' old/ticketing.toml`) // 0.2.0 rejects these settings
-	m.start("x", released.Program(t, released.V0_2)+" serve --config old/ticketing.toml")
-	m.await("x", fmt.Sprintf("ticketing apply locks; [ $? = %d ]", exitcode.Refused), func(out string) bool {
-		return strings.Contains(out, "node a runs a release before 0.3.0")
-	})
 }

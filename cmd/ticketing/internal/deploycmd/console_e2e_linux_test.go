@@ -8,7 +8,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/internal/test/need"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 const issueConsoleCertificate = `set -e
@@ -62,15 +61,6 @@ func TestConsoleGetsACompanyCertificate(t *testing.T) {
 	h.run(`sed -i '/-BEGIN/,/-END/d; /^ca = /r old.pem' locks/cluster.toml; ticketing generate render locks`)
 	wantParts(t, h.run("! ticketing generate verify locks"), "unknown authority")
 	h.exits(0, "ticketing generate remove-client locks leaked --apply", "done: all 3 nodes")
-
-	if !released.Runs(released.V0_7) {
-		return
-	}
-	t.Log("0.7.0 serves it too")
-	h.run("ssh root@a.example.com systemctl stop ticketing")
-	h.run("scp " + released.Program(t, released.V0_7) + " root@a.example.com:/usr/local/bin/ticketing")
-	h.run("ssh root@a.example.com systemctl start ticketing")
-	h.await("n=a; "+list+"root.pem && echo listed", "listed")
 }
 
 func TestConsoleCertificateWithoutTheNodesAddress(t *testing.T) {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -16,7 +14,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api/edit"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -76,24 +73,6 @@ func TestAnAdminChangesAClusterInTheConsole(t *testing.T) {
 	c.awaitStatus('c', "NeedsCopy:false")
 	c.run("generate pull DIR --from "+clitest.WriteFile(t, "download", string(download)), "Pulled revision 8", "from the download")
 	c.run("apply DIR", "up to date: all 3 nodes")
-
-	if !released.Runs(released.V0_7) {
-		return
-	}
-	t.Log("a node goes back to 0.7.0")
-	old := clitest.ReadFile(t, c.bundle+"/clients/old/token")
-	c.nodes['c'].Stop()
-	c.nodes['c'].Program = released.Program(t, released.V0_7)
-	c.start("c")
-	c.change('a', edit.Change{Kind: edit.RemoveClient, Name: "old"})
-	c.awaitToken("abc", old, false)
-	unwritable := filepath.Join(t.TempDir(), "dangling")
-	clitest.NoErrors(t, os.Symlink("missing/target", unwritable))
-	const operator = " --cert DIR/admins/ops/operator.pem --key DIR/admins/ops/operator-key.pem --ca DIR/ca/cluster-ca.pem"
-	c.run("generate pull "+unwritable+"/copy --node "+c.raft+operator, "mkdir")
-	c.awaitStatus('a', "Pending:[c] Unreachable:[c] NeedsApply:[] NeedsCopy:true")
-	c.run("generate pull DIR", "REVOKE   client token old")
-	c.awaitStatus('a', "NeedsCopy:false")
 }
 
 // killAfter confirms a change, and kills the console's node as soon as a file of the watched node changes.

@@ -3,12 +3,10 @@
 package deploycmd
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
 // The first admin has the bundle locks. Bob works in the directory bob, which has only his own credentials.
@@ -94,20 +92,4 @@ func TestTwoAdminsShareAClusterByPulling(t *testing.T) {
 			t.Error("a backup or a support archive has a secret")
 		}
 	}
-
-	if !released.Runs(released.V0_7) {
-		return
-	}
-	t.Log("only the program goes back to 0.7.0, and forward again")
-	swap := func(program string) {
-		onEach("ssh root@$n.example.com systemctl stop ticketing")
-		onEach(fmt.Sprintf("scp %s root@$n.example.com:/usr/local/bin/ticketing", program))
-		onEach("ssh root@$n.example.com systemctl start ticketing")
-	}
-	swap(released.Program(t, released.V0_7))
-	nothingIsRevived()
-	h.exits(0, "ticketing apply locks", "up to date: all 3 nodes")
-	h.exits(exitcode.Error, update, "need version 0.8.0")
-	swap("/usr/local/bin/ticketing")
-	h.await(update, "locks is up to date")
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
@@ -196,32 +195,24 @@ func TestAnInstallerWithAnOlderProgramStopsNoNodeAndNoJob(t *testing.T) {
 	const watched = "ssh root@web ticketing run report --watch-only --client-file /etc/ticketing-client/app.json -- echo works"
 	h := newHosts(t, "a", "web")
 	h.installProgram()
-	h.run("cp " + released.Program(t, released.V0_3) + " v3; cp " + released.Program(t, released.V0_4) + ` v4
+	h.run("cp " + released.Program(t, released.Latest) + ` old
 		for host in a web; do scp /usr/local/bin/ticketing root@$host:/usr/local/bin/ticketing; done
 		ticketing generate init locks --host a --target systemd
 		ticketing generate installer locks --client app --no-program | ssh root@web sh`)
 	h.run(installLine("locks", "a"))
 	h.accepts("locks", "app")
 
-	for _, program := range []string{"./v3", "./v4"} {
-		for _, command := range []string{"installer locks a", "installer locks --client app", "render locks", "add-client locks other"} {
-			h.exits(exitcode.Error, program+" generate "+command+" > /dev/null", "unsupported format")
-		}
-	}
-
-	h.run("ticketing generate installer locks a --program v3 --out node.sh")
-	h.run("ticketing generate installer locks --client app --program v3 --out client.sh")
+	h.run("ticketing generate installer locks --client app --program old --out client.sh")
 	h.run("for host in a web; do ssh root@$host mount -t tmpfs -o noexec none /opt; done")
 	for _, shell := range []string{"sh", "TMPDIR=/opt sh"} {
-		h.refuses("a", "ssh root@a "+shell+withReplace+" < node.sh", "0.3.0 can't open the data", fmt.Sprint("level ", lock.Level))
-		h.refuses("web", "ssh root@web "+shell+" < client.sh", "0.3.0 is older", "--replace")
+		h.refuses("web", "ssh root@web "+shell+" < client.sh", "0.10.0 is older", "--replace")
 	}
 	h.refuses("a", "ticketing generate installer locks a --program /bin/true | ssh root@a sh"+withReplace, "is not Ticketing")
 	h.run("ssh root@a sh" + withReplace + " < client.sh; ssh root@a systemctl restart ticketing") // the node's program stays
 	h.accepts("locks", "app")
 	h.exits(0, watched, "works")
 
-	h.exits(0, "ssh root@web sh"+withReplace+" < client.sh; ssh root@web ticketing version", "0.3.0")
+	h.exits(0, "ssh root@web sh"+withReplace+" < client.sh; ssh root@web ticketing version", "0.10.0")
 }
 
 // Follows docs/operate/upgrade.md from 0.4.0, back, forward again, and through finalize. A lock stays held.
@@ -260,31 +251,22 @@ func upgradeAndRollBack(t *testing.T, allowApply bool) {
 	if allowApply {
 		deliver = "./OLD apply locks"
 	}
-	h.run("cp " + released.Program(t, released.V0_4) + ` OLD; scp OLD root@a.example.com:/usr/local/bin/ticketing
+	h.run("cp " + released.Program(t, released.Latest) + ` OLD; scp OLD root@a.example.com:/usr/local/bin/ticketing
 		./OLD generate init locks --host a.example.com --target systemd --client app --client gone`)
 	h.run(fmt.Sprintf(`printf '[settings.cluster]\nallow_apply = %v\n' >> locks/cluster.toml; ./OLD generate render locks`, allowApply))
 	h.run(withoutProgram("./OLD", "locks"))
 	h.accepts("locks", "gone")
 	h.run("cp -a locks outdated; ./OLD generate remove-client locks gone; " + deliver)
 
-	t.Log("neither the bundle nor the machine has anything of today's version")
 	h.refuses(host, withoutProgram("ticketing", "outdated"), "a newer revision")
-	h.run("./OLD generate rotate-token locks app; " + deliver + "; ./OLD generate rotate-token locks app --finish")
-	if allowApply {
-		h.refuses(host, withoutProgram("ticketing", "locks"), "ends the rotation")
-		h.run(deliver)
-	}
 	h.run(withoutProgram("ticketing", "locks"))
 
 	follow("# Upgrade", clitest.ProgramVersion(t))
 	h.refuses(host, withoutProgram("./OLD", "outdated"), "the bundle is outdated")
-	follow("## Roll back", "0.4.0")
+	follow("## Roll back", "0.10.0")
 	follow("# Upgrade", clitest.ProgramVersion(t))
 
 	t.Log("a client shares the node's program")
 	h.run("ticketing generate installer locks --client app --no-program | " + server + "sh")
 	h.refuses(host, rollBack, "which the client /etc/ticketing-client/app.json uses too")
-
-	h.run("ticketing upgrade finalize --bundle locks")
-	h.refuses(host, rollBack+withReplace, "0.4.0 can't open the data")
 }

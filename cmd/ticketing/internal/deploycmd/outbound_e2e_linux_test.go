@@ -16,7 +16,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/internal/test/need"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -148,14 +147,4 @@ func TestANodeBehindACompanysProxyAndCA(t *testing.T) {
 		}
 		h.run("c=locks/" + cert + "; " + line)
 	}
-
-	if !released.Runs(released.V0_7) {
-		return
-	}
-	t.Log("version 0.7.0 starts with these files, and rejects the revoked token")
-	h.run("ssh root@a systemctl stop ticketing; scp " + released.Program(t, released.V0_7) + " root@a:/usr/local/bin/ticketing")
-	h.run("ssh root@a systemctl start ticketing")
-	h.await(useLock, "")
-	h.exits(0, "! ticketing acquire old --wait 5s --client-file leaked/client.json", "token")
-	h.exits(0, "! ticketing webhook test --bundle locks", "too old")
 }

@@ -18,9 +18,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -160,56 +158,4 @@ func TestRunContinuesTheTraceOfItsCaller(t *testing.T) {
 	if n := strings.Count(sent.String(), "vendor=a"); n != 2 {
 		t.Errorf("%d requests have the trace state, want the acquire and the release", n)
 	}
-}
-
-func startReleasedServer(t *testing.T) *clitest.Server {
-	n := testcluster.NewServer(t, released.Program(t, released.V0_1))
-	n.Start()
-	n.AwaitReady()
-	return &clitest.Server{Node: n, T: t}
-}
-
-// Without a watch, only a renewal or the release shows that the lock is gone.
-func TestRunNoticesALossWithAReleasedServer(t *testing.T) {
-	t.Parallel()
-	s := startReleasedServer(t)
-	for _, test := range []struct{ lease, then, message string }{
-		{"15s", "sleep 600", "the server no longer has it"},
-		{"250s", "true", "was lost before the command finished"},
-	} {
-		r := runResult(t, s, "k", "--lease", test.lease, "--", "sh", "-c", `"$0" release k $TICKETING_FENCE; `+test.then, clitest.Binary)
-		if r.Code != exitcode.RunLost || !strings.Contains(r.Stderr, test.message) {
-			t.Errorf("--lease %s: %v", test.lease, r)
-		}
-	}
-}
-
-func TestFlagsOfRunWithAReleasedServer(t *testing.T) {
-	t.Parallel()
-	s := startReleasedServer(t)
-	for i, test := range []struct {
-		flags string
-		want  clitest.Result // with a part of stderr
-	}{
-		{"--cooldown 250s", clitest.Result{Code: 0, Stdout: "ran\n", Stderr: ""}},
-		{"--cooldown 1s --lease 2m", clitest.Result{Code: 0, Stdout: "ran\n", Stderr: "--cooldown 1s is shorter than --lease 2m"}},
-		{"--cooldown 250s --warn-after 1m --keep-output", clitest.Result{Code: 0, Stdout: "ran\n", Stderr: "can't store the time after which a run is slow, or the output"}},
-		{"--cooldown 251s", clitest.Result{Code: exitcode.RunError, Stdout: "", Stderr: "too old"}},
-		{"--minimum 1s", clitest.Result{Code: exitcode.RunError, Stdout: "", Stderr: "too old"}},
-	} {
-		key := fmt.Sprint("k", i)
-		r := runResult(t, s, strings.Fields(key+" --try "+test.flags+" -- echo ran")...)
-		if r.Code != test.want.Code || r.Stdout != test.want.Stdout || !strings.Contains(r.Stderr, test.want.Stderr) || test.want.Stderr == "" && r.Stderr != "" {
-			t.Errorf("%s: got %v, want %v", test.flags, r, test.want)
-		}
-		if r.Code == 0 {
-			clitest.WantHeld(t, s, key)
-		} else {
-			clitest.WantFree(t, s, key)
-		}
-	}
-	if r := clitest.Run(t, s.Env(), "release", "k", clitest.AcquireToken(t, s.Env(), "k"), "--cooldown", "1s"); r.Code != exitcode.Error || !strings.Contains(r.Stderr, "too old") {
-		t.Error(r)
-	}
-	clitest.WantHeld(t, s, "k")
 }

@@ -283,12 +283,3 @@ func TestAnInvalidScheduleStartsNothing(t *testing.T) {
 		t.Errorf("an unknown CRON_TZ: %v", r)
 	}
 }
-
-func TestAScheduleStartsNothingOnAReleasedServer(t *testing.T) {
-	t.Parallel()
-	m := cronMachine{t, startReleasedServer(t).Env()}
-	if r := m.start("k", "--schedule=@daily", startsNow); r.Code != exitcode.RunError || r.Stdout != "" || !strings.Contains(r.Stderr, "too old for schedules") {
-		t.Error(r)
-	}
-	m.runs("k", "--overdue=0s", startsNow)
-}

@@ -17,8 +17,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/need"
-	"github.com/ticketing-io/ticketing/internal/test/released"
-	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
@@ -274,25 +272,6 @@ func TestTheFirstProcessOfAContainerSaysThatItsResultWaits(t *testing.T) {
 		t.Skip("needs PID namespaces")
 	}
 	wantOneLine(t, clitest.ResultOf(t, cmd).Stderr, "may end with this container")
-}
-
-func TestWithServersOf040AResultIsNotStored(t *testing.T) {
-	t.Parallel()
-	node := testcluster.NewServer(t, released.Program(t, released.V0_4), "--data-dir", t.TempDir())
-	node.Variables = clitest.ServerVariables()
-	s := &clitest.Server{Node: node, T: t}
-	s.StartAndWait()
-	testenv.Await(t, "a recorded run", func() bool {
-		return watchTrue(t, s, "k") == "" && clitest.Run(t, s.OperatorEnv(), "jobs", "k").Code == 0
-	})
-	awaitStoreFile(t, "*.cluster")
-
-	s.Kill()
-	wantOneLine(t, watchTrue(t, s, "k"), "is not recorded")
-	left := slices.Concat(storeFiles(t, "*.result"), storeFiles(t, "*.sent"))
-	if len(left) > 0 {
-		t.Errorf("stored: %q", left)
-	}
 }
 
 func TestARunThatGetsNoProcessorAtItsEndKeepsItsResult(t *testing.T) {

@@ -16,7 +16,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/secretvolume"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -176,13 +175,4 @@ func TestARevocationReachesPodsAndOutlastsARollback(t *testing.T) {
 	p.awaitAnswer(spare, "/readyz?voter", http.StatusServiceUnavailable, "no vote")
 	p.await(fast, exitcode.OK, "", "members", "promote", spare.ID)
 	p.awaitAnswer(spare, "/readyz?voter", http.StatusOK, "ok")
-
-	if !released.Runs(released.V0_4) {
-		return
-	}
-	t.Log("0.4.0 uses only the immutable Secret")
-	r := clitest.ResultOf(t, exec.Command(released.Program(t, released.V0_4), "check-config", fast.Config))
-	if r.Code != exitcode.OK || strings.Contains(r.Stdout+r.Stderr, "credentials") {
-		t.Errorf("check-config of 0.4.0: %s", r)
-	}
 }

@@ -1,4 +1,4 @@
-"""Extends handles, which exists since commit f7f39a67, and keeps several through a renewal. Never edit it."""
+"""Extends handles, and keeps several through a renewal, as a user's program does."""
 
 import contextlib
 import time

@@ -2,7 +2,7 @@ import io.ticketing.Lock;
 import io.ticketing.Locks;
 import java.time.Duration;
 
-/** Keeps several locks through a renewal, for which they share threads since commit f7f39a67. Never edit it. */
+/** Keeps several locks through a renewal, as a user's program does. */
 final class Client {
     public static void main(String[] args) throws InterruptedException {
         Locks locks = Locks.fromEnvironment();

@@ -43,15 +43,14 @@ var errRolledBack = errors.New("the holder has rolled back")
 
 // attempt is one transaction of the race.
 type attempt struct {
-	key        int
-	holder     ticket
-	level      sql.IsolationLevel
-	isReleased bool // it uses the fence of 0.5.0
-	isOnce     bool
-	setsRole   bool
-	isHasty    bool // it has a short lock_timeout
-	rollsBack  bool
-	pauseAt    int // the step before which the holder freezes for a while, if it has such a step
+	key       int
+	holder    ticket
+	level     sql.IsolationLevel
+	isOnce    bool
+	setsRole  bool
+	isHasty   bool // it has a short lock_timeout
+	rollsBack bool
+	pauseAt   int // the step before which the holder freezes for a while, if it has such a step
 
 	err       error
 	paidToken uint64 // the greatest token among the key's payments, just after the attempt
@@ -74,21 +73,20 @@ func (a attempt) ending() string {
 	return cmp.Or(byState[sqlState(a.err)], a.err.Error())
 }
 
-// race lets the holders of a few keys pay, with the fence of today or that of 0.5.0.
+// race lets the holders of a few keys pay.
 type race struct {
-	released releasedFence
-	latest   [raceKeys]atomic.Uint64 // the token of each key's current holder
+	latest [raceKeys]atomic.Uint64 // the token of each key's current holder
 }
 
-// In a random race between the fences of 0.5.0 and today, no stale write commits, no current holder loses its session,
-// and today's fence refuses no correct check. SEED repeats the choices, but not the timing.
-func TestRaceWithReleasedFence(t *testing.T) {
+// In a random race, no stale write commits, no current holder loses its session,
+// and the fence refuses no correct check. SEED repeats the choices, but not the timing.
+func TestRandomRaceOfHolders(t *testing.T) {
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SEED"), fmt.Sprint(rand.Uint32())), 10, 64)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("SEED=%d", seed)
-	r := &race{released: readReleasedFence(t)}
+	r := &race{}
 	dsn := postgresDSN(testdb.PostgreSQL(t))
 	db := open(t, "pgx", dsn)
 	execute(t, db, fence.PostgreSQLTable)
@@ -138,7 +136,7 @@ func (r *race) choose(random *rand.Rand) attempt {
 	oneIn := func(n int) bool { return random.IntN(n) == 0 }
 	a := attempt{
 		key: random.IntN(raceKeys), level: allLevels[random.IntN(len(allLevels))], pauseAt: random.IntN(30),
-		isReleased: oneIn(2), isOnce: oneIn(3), setsRole: oneIn(3), isHasty: oneIn(8), rollsBack: oneIn(8),
+		isOnce: oneIn(3), setsRole: oneIn(3), isHasty: oneIn(8), rollsBack: oneIn(8),
 	}
 	if oneIn(2) {
 		r.latest[a.key].Add(1)
@@ -197,8 +195,6 @@ func (r *race) check(ctx context.Context, session *sql.DB, tx *sql.Tx, a attempt
 	switch {
 	case err != nil:
 		return err
-	case a.isReleased:
-		return r.released.check(ctx, tx, a.holder, a.isOnce)
 	case a.isOnce:
 		return impatient(session).ProtectOnce(ctx, fence.SQL(tx), a.holder)
 	default:
