@@ -33,11 +33,15 @@ type evictions struct {
 	byClaim map[lock.Claim]*eviction
 	ends    due.Queue[*eviction]
 
-	lastEntry uint64 // the number of the last entry from sealEvictions
+	lastEntry  uint64        // the number of the last entry from sealEvictions
+	yieldAfter time.Duration // when the clients that such entries hold up get their turn, or never
 }
 
+// maxEvictionDelay is how long a series of entries for evictions may go on while clients wait.
+const maxEvictionDelay = 500 * time.Millisecond
+
 func newEvictions() evictions {
-	return evictions{byToken: make(map[uint64]*eviction), byClaim: make(map[lock.Claim]*eviction)}
+	return evictions{byToken: make(map[uint64]*eviction), byClaim: make(map[lock.Claim]*eviction), yieldAfter: never}
 }
 
 // find returns nil unless the grant is being evicted.
@@ -156,11 +160,20 @@ func (r *tokenRequest) preventsRepeat() bool {
 // built none.
 //
 // The entry is dated just before the first of these leases ended, so that the table records an admin's release and not
-// an expiry. It has no other commands, because a lease that began at that time would end too early. Every other entry
-// is left to the clients, and a lease that ends meanwhile simply expires.
+// an expiry. It has no other commands, because a lease that began at that time would end too early. If such entries
+// keep clients waiting for maxEvictionDelay, the next entry is the clients', and a lease that is over simply expires.
 func (s *Service) sealEvictions() bool {
-	hadLastEntry := s.evictions.lastEntry == s.flight.number
-	if s.evictions.ends.Len() == 0 || hadLastEntry || s.flight.lost {
+	if s.evictions.ends.Len() == 0 || s.flight.lost {
+		return false
+	}
+	clientsWait := !s.backlog.empty() || s.queues.ready.len > 0
+	if !clientsWait || s.evictions.lastEntry != s.flight.number {
+		s.evictions.yieldAfter = never
+	}
+	if clientsWait {
+		s.evictions.yieldAfter = min(s.evictions.yieldAfter, s.clock.now+maxEvictionDelay)
+	}
+	if s.evictions.yieldAfter <= s.clock.now {
 		return false
 	}
 	list, firstEnd := s.takeDueEvictions()

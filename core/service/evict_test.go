@@ -178,13 +178,44 @@ func TestManyEvictionsLeaveEntriesToClients(t *testing.T) {
 		w.wantInFlight("release k0 1")
 		w.sleep(time.Second)
 		w.commit()
+		w.wantInFlight("release k1 2")
+		w.sleep(time.Second)
+		w.commit()
 		w.wantInFlight("grant other to 2")
 		w.commit()
-		if w.s.Evicts("k1", 2) {
+		if w.s.Evicts("k2", 3) {
 			t.Error("the expiry has not ended the eviction")
 		}
 		w.check()
 	})
+}
+
+func TestEvictionsInARowAreAllRecordedAsSuch(t *testing.T) {
+	for name, gap := range map[string]time.Duration{"within a commit": time.Millisecond, "far apart": time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newSlowWorld(t, DefaultLimits(), nil)
+				a := w.open()
+				for i := range 3 {
+					a.acquire(1, fmt.Sprint("k", i), 0, time.Duration(i+1)*gap)
+					w.commitAll()
+					w.evict(fmt.Sprint("k", i), uint64(i+1))
+				}
+				w.sleep(gap)
+				for i := range 3 {
+					w.wantInFlight(fmt.Sprintf("release k%d %d", i, i+1))
+					if gap < maxEvictionDelay { // clients can wait that long
+						a.acquire(2, fmt.Sprint("other", i), time.Minute, time.Hour)
+						w.sleep(gap)
+						w.commit()
+					} else {
+						w.commit()
+						w.sleep(gap)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestALeftoverOfAnEvictedRunBarsTheTakeover(t *testing.T) {
