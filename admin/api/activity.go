@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -22,61 +23,6 @@ import (
 
 // latestTime is the end of the year 9999, in Unix ms.
 const latestTime = 253402300799999
-
-// Activity is the answer to GET /activity. Its times are Unix times in ms.
-type Activity struct {
-	From          int64                   `json:"from_ms"`
-	To            int64                   `json:"to_ms"`
-	CompleteSince int64                   `json:"complete_since_ms"`
-	Entries       []ActivityEntry         `json:"entries"`
-	Next          string                  `json:"next"`
-	Counts        map[history.Topic]int   `json:"counts"`
-	Cases         map[history.Topic]int   `json:"cases,omitempty"`
-	Buckets       []map[history.Topic]int `json:"buckets"`
-	Outages       []Outage                `json:"outages"`
-	Omitted       int                     `json:"omitted"`
-
-	FailuresCompleteSince int64 `json:"failures_complete_since_ms"`
-	OmittedFailures       int   `json:"omitted_failures,omitempty"`
-
-	BucketsFrom int64 `json:"buckets_from_ms"`
-	BucketsTo   int64 `json:"buckets_to_ms"`
-
-	Gaps        []Gap  `json:"gaps,omitempty"`
-	FailedTries uint64 `json:"failed_tries,omitempty"`
-}
-
-// ActivityEntry is one thing that happened.
-type ActivityEntry struct {
-	Topic   history.Topic `json:"topic"`
-	At      int64         `json:"at_ms"`
-	Event   TimelineEvent `json:"event"`
-	Ongoing bool          `json:"ongoing,omitempty"`
-	Run     bool          `json:"run,omitempty"` // GET /run knows its key and token
-	Action  *PastAction   `json:"action,omitempty"`
-}
-
-// PastAction is what an operator did.
-type PastAction struct {
-	Name    string `json:"name"`
-	Outcome string `json:"outcome"`
-	Reason  string `json:"reason"`
-	User    string `json:"user,omitempty"` // only for the role operator, like the audit log
-	Target  string `json:"target,omitempty"`
-	Pause   int64  `json:"pause_ms,omitempty"`
-	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
-}
-
-// Outage is a time in which no node served, in Unix ms.
-type Outage struct {
-	From    int64  `json:"from_ms"`
-	To      int64  `json:"to_ms"`
-	Ongoing bool   `json:"ongoing"`
-	Text    string `json:"text"`
-	ID      string `json:"id,omitempty"` // servers up to 0.3.0 send none
-
-	*OutageVictims // only in the entry of the outage itself, and nil without victims
-}
 
 func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	now := time.Now()
@@ -96,8 +42,8 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 		q.Outages = a.outagesSince(0)
 	}
 	found := a.Memory.History.Activity(q)
-	f := Activity{
-		From: q.From / 1000, To: q.To / 1000, CompleteSince: found.Since / 1000, Entries: []ActivityEntry{},
+	f := apitypes.Activity{
+		From: q.From / 1000, To: q.To / 1000, CompleteSince: found.Since / 1000, Entries: []apitypes.ActivityEntry{},
 		Counts: found.Counts, Cases: found.Cases, Buckets: found.Buckets[:],
 		Outages: outagesOf(inRange), Omitted: found.Omitted,
 		FailuresCompleteSince: found.FailuresSince / 1000, OmittedFailures: found.OmittedFailures,
@@ -108,7 +54,7 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	}
 	for i, form := range a.withVictims(timelineOf(found.Events, now), q.Within) {
 		e := &found.Events[i]
-		entry := ActivityEntry{Topic: e.Topic(), At: e.At / 1000, Event: form, Ongoing: e.Ongoing}
+		entry := apitypes.ActivityEntry{Topic: e.Topic(), At: e.At / 1000, Event: form, Ongoing: e.Ongoing}
 		_, entry.Run = a.Runs.Find(e.Key, e.Token)
 		if e.Kind == events.Watched && !entry.Run {
 			_, entry.Run = recordedRun(a.jobOf(e.Key), e.Token)
@@ -193,9 +139,9 @@ func actionEvent(line *audit.Line) events.Event {
 	}
 }
 
-func pastActionOf(e *history.Event, withOperator bool) *PastAction {
+func pastActionOf(e *history.Event, withOperator bool) *apitypes.PastAction {
 	o := e.Operator.Complete(e.Text)
-	f := &PastAction{Name: o.Action, Outcome: o.Outcome, Reason: o.Reason}
+	f := &apitypes.PastAction{Name: o.Action, Outcome: o.Outcome, Reason: o.Reason}
 	if withOperator {
 		f.User, f.Target, f.Pause, f.Token = o.User, o.Target, o.Pause, o.Token
 	}
@@ -215,12 +161,12 @@ func (a *API) outagesSince(since int64) []history.Outage {
 	return list
 }
 
-func outageOf(o history.Outage) Outage {
-	return Outage{ID: o.ID(), From: o.From / 1000, To: o.To / 1000, Ongoing: o.Ongoing, Text: o.Text}
+func outageOf(o history.Outage) apitypes.Outage {
+	return apitypes.Outage{ID: o.ID(), From: o.From / 1000, To: o.To / 1000, Ongoing: o.Ongoing, Text: o.Text}
 }
 
-func outagesOf(list []history.Outage) []Outage {
-	all := make([]Outage, len(list))
+func outagesOf(list []history.Outage) []apitypes.Outage {
+	all := make([]apitypes.Outage, len(list))
 	for i, o := range list {
 		all[i] = outageOf(o)
 	}

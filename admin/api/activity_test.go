@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -37,7 +38,7 @@ func (w *world) eventful() time.Time {
 func (w *world) topics(query string) string {
 	var all []string
 	for next := ""; ; {
-		var f Activity
+		var f apitypes.Activity
 		w.get("/activity?limit=2&"+query+"&before="+next, &f)
 		for _, e := range f.Entries {
 			all = append(all, string(e.Topic))
@@ -76,12 +77,12 @@ func TestActivityFilters(t *testing.T) {
 			}
 		}
 
-		var f Activity
+		var f apitypes.Activity
 		w.get("/activity?kind=failure", &f)
 		if len(f.Counts) != 6 || !f.Entries[0].Run || f.Buckets[56]["failure"] != 1 || f.Outages[0].To-f.Outages[0].From != 60_000 {
 			t.Errorf("got %+v", f)
 		}
-		var found Search
+		var found apitypes.Search
 		w.get("/search?q="+strings.ToUpper(testTrace), &found)
 		if len(found.Traces) != 2 || found.Traces[0].Key != "billing/Payroll" || !found.Traces[0].Run || found.Traces[1].Key != "web/cart" {
 			t.Errorf("got %+v", found.Traces)
@@ -102,9 +103,9 @@ func TestOnlyOperatorsSeeWhoActed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.eventful()
-		var f Activity
+		var f apitypes.Activity
 		w.get("/activity?kind=action", &f)
-		if got := *f.Entries[0].Action; got != (PastAction{Name: "force-release", Outcome: "rejected", Reason: "stuck, again: see chat", User: "alice", Target: "now 1, token 5"}) {
+		if got := *f.Entries[0].Action; got != (apitypes.PastAction{Name: "force-release", Outcome: "rejected", Reason: "stuck, again: see chat", User: "alice", Target: "now 1, token 5"}) {
 			t.Errorf("got %+v", got)
 		}
 		body := w.as(access.Operator, http.MethodGet, "/timeline", "").Body.String()
@@ -125,7 +126,7 @@ func TestActivityShowsTheCurrentOutage(t *testing.T) {
 		w.eventful()
 		for st, want := range map[node.State]int{follower: 1, fullDisk: 2} {
 			w.node.state = st
-			var f Activity
+			var f apitypes.Activity
 			w.get("/activity?local=1&kind=outage", &f)
 			if len(f.Entries) != want || f.Entries[0].Ongoing != (want == 2) {
 				t.Errorf("%+v: got %+v", st, f.Entries)
@@ -147,15 +148,15 @@ func TestTotalsAreTrueForWhatTheyCover(t *testing.T) {
 			time.Sleep(6 * time.Second)
 		}
 		time.Sleep(30 * time.Second)
-		whole := Totals{Since: 1230_000, Grants: 200, Succeeded: 190, Failed: 10}
+		whole := apitypes.Totals{Since: 1230_000, Grants: 200, Succeeded: 190, Failed: 10}
 		process := whole
 		process.Program = "web"
-		for query, want := range map[string]Totals{
+		for query, want := range map[string]apitypes.Totals{
 			"key=k": whole, "client=web": whole, "client=10.0.0.9": whole, "": whole, "client=web[7]": process,
 			"key=k&since=15m": {Since: 930_000, WholeRange: true, Grants: 150, Succeeded: 143, Failed: 7},
 			"client=other":    {Since: 1230_000},
 		} {
-			var f Timeline
+			var f apitypes.Timeline
 			w.get("/timeline?"+query, &f)
 			if *f.Totals != want {
 				t.Errorf("%s: got %+v, want %+v", query, *f.Totals, want)
@@ -166,7 +167,7 @@ func TestTotalsAreTrueForWhatTheyCover(t *testing.T) {
 
 func TestANewServerHasLostNoHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var f Timeline
+		var f apitypes.Timeline
 		newWorld(t).get("/timeline", &f)
 		if !f.NothingLost {
 			t.Errorf("got %+v", f)
@@ -177,7 +178,7 @@ func TestANewServerHasLostNoHistory(t *testing.T) {
 func TestStoredActionsKeepTheirFormatAndAreDecoded(t *testing.T) {
 	line := audit.Line{User: "alice", Action: "stop", Outcome: audit.Done, Reason: "a, b: c", Target: map[string]string{"key": "k", "token": "5", "pause_ms": "120000"}}
 	event := actionEvent(&line)
-	want := PastAction{Name: "stop", Outcome: "done", Reason: "a, b: c", User: "alice", Target: "pause_ms 120000, token 5", Pause: 120000, Token: "5"}
+	want := apitypes.PastAction{Name: "stop", Outcome: "done", Reason: "a, b: c", User: "alice", Target: "pause_ms 120000, token 5", Pause: 120000, Token: "5"}
 	stored := history.Event{Text: "stop, done: a, b: c", Operator: &events.Operator{User: "alice", Target: want.Target}}
 	if event.Text != stored.Text || *event.Operator != *stored.Operator {
 		t.Errorf("the history's format has changed: got %q, %+v", event.Text, event.Operator)
@@ -190,7 +191,7 @@ func TestStoredActionsKeepTheirFormatAndAreDecoded(t *testing.T) {
 			t.Errorf("%s: got %+v", source, got)
 		}
 	}
-	if got := pastActionOf(&history.Event{Text: "drain, done: old"}, true); *got != (PastAction{Name: "drain", Outcome: "done", Reason: "old"}) {
+	if got := pastActionOf(&history.Event{Text: "drain, done: old"}, true); *got != (apitypes.PastAction{Name: "drain", Outcome: "done", Reason: "old"}) {
 		t.Errorf("without an operator: got %+v", got)
 	}
 }
@@ -207,19 +208,19 @@ func TestTrimmedChartsCoverOnlyTheKnownTime(t *testing.T) {
 			between(began-hour, now+hour):     {began, now},
 			between(began-2*hour, began-hour): {began - 2*hour, began - hour},
 		} {
-			var a Activity
+			var a apitypes.Activity
 			w.get("/activity?"+query, &a)
 			if got := [2]int64{a.BucketsFrom, a.BucketsTo}; got != want {
 				t.Errorf("activity, %s: got %v, want %v", query, got, want)
 			}
-			var c Contention
+			var c apitypes.Contention
 			w.get("/contention?"+query, &c)
 			if got := [2]int64{c.From, c.To}; got != want {
 				t.Errorf("contention, %s: got %v, want %v", query, got, want)
 			}
 		}
 
-		var a Activity
+		var a apitypes.Activity
 		w.get("/activity?since=24h&trim=1&kind=failure", &a)
 		if fifth := a.Buckets[history.Buckets/5]; fifth[history.TopicFailure] != 1 {
 			t.Errorf("got %v, want the failure after one of the five minutes", a.Buckets)

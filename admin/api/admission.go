@@ -5,26 +5,17 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
-type limitForm struct {
-	Name        string `json:"name"`
-	Limit       int    `json:"limit"`
-	Use         int    `json:"in_use"`
-	Rejecting   bool   `json:"rejecting"`
-	RejectAt    int    `json:"reject_at"`
-	AcceptBelow int    `json:"accept_below"`
-	Rejected    uint64 `json:"rejected"`
-}
-
 // limitForms returns the admission limits, with the uses at which the server starts and stops to reject acquires.
-func (a *API) limitForms(st *service.Stats) []limitForm {
+func (a *API) limitForms(st *service.Stats) []apitypes.Limit {
 	refused := a.Refused()
-	var list []limitForm
+	var list []apitypes.Limit
 	for i, g := range st.Gates {
 		name := service.Gate(i).String()
-		f := limitForm{
+		f := apitypes.Limit{
 			Name: name, Limit: g.Limit, Use: g.Use, Rejecting: g.Closed, Rejected: refused[name],
 			RejectAt: percent(service.RejectPercent, g.Limit), AcceptBelow: percent(service.AcceptPercent, g.Limit),
 		}
@@ -45,17 +36,12 @@ func (a *API) totalsSince() time.Time {
 // percent returns a percentage of a limit, rounded up.
 func percent(p, limit int) int { return (p*limit + 99) / 100 }
 
-type laneForm struct {
-	Use   int `json:"in_use"`
-	Limit int `json:"limit"`
-}
-
 type admissionForm struct {
-	Gates   []limitForm         `json:"limits"`
-	Lanes   map[string]laneForm `json:"in_flight"`
-	Limits  map[string]int      `json:"capacity"`
-	Refused map[string]uint64   `json:"rejected"`
-	Since   time.Time           `json:"totals_since"`
+	Gates   []apitypes.Limit         `json:"limits"`
+	Lanes   map[string]apitypes.Lane `json:"in_flight"`
+	Limits  map[string]int           `json:"capacity"`
+	Refused map[string]uint64        `json:"rejected"`
+	Since   time.Time                `json:"totals_since"`
 }
 
 func (a *API) admission(w http.ResponseWriter, _ *http.Request) error {
@@ -63,8 +49,8 @@ func (a *API) admission(w http.ResponseWriter, _ *http.Request) error {
 	ofLockPort := a.Connections.Stats().Limit
 	answer.JSON(w, admissionForm{
 		Gates: a.limitForms(&st),
-		Lanes: map[string]laneForm{
-			"acquires": {st.Acquires, st.Limits.Acquires}, "releases": {st.Releases, st.Limits.Releases},
+		Lanes: map[string]apitypes.Lane{
+			"acquires": {Use: st.Acquires, Limit: st.Limits.Acquires}, "releases": {Use: st.Releases, Limit: st.Limits.Releases},
 		},
 		Limits: map[string]int{
 			"waiters_per_key": st.Limits.WaitersPerKey, "waiters": st.Limits.Waiters, "keys": st.Limits.Keys,

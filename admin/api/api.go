@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/table"
@@ -81,13 +82,6 @@ type Raft struct {
 	Voters, Quorum        int
 }
 
-// Setting is the effective value of a configuration key.
-type Setting struct {
-	Key    string `json:"key"`
-	Value  string `json:"value"` // never a secret
-	Source string `json:"source"`
-}
-
 // Config configures an API.
 type Config struct {
 	Locks       Locks
@@ -104,7 +98,7 @@ type Config struct {
 	Refused     func() map[string]uint64 // rejected acquires since TotalsSince, by reason (service.Refusal)
 	Traces      Traces                   // nil if tracing is disabled
 	Audit       *audit.Log               // nil if it is not configured; actions are then rejected
-	Settings    func() []Setting
+	Settings    func() []apitypes.Setting
 	Ready       func() error
 	Expiring    func() time.Time // for a Node without facts: the end of a certificate that is due, or zero; may be nil
 	Version     string
@@ -131,7 +125,7 @@ type Config struct {
 	// Update verifies an update of the appliance and stores it for installation; nil elsewhere.
 	Update func(io.Reader) error
 	// Namespaces returns the namespaces, sorted by prefix. It may be nil.
-	Namespaces func() []Namespace
+	Namespaces func() []apitypes.Namespace
 	// TotalsSince returns the time from which Refused and Namespaces count. If it is nil, that is the start of the API.
 	TotalsSince func() time.Time
 	// ConfigFile is the absolute path of the file that a reload reads, or "".
@@ -141,7 +135,7 @@ type Config struct {
 	// Receivers returns the webhook's receivers, and whether it has a heartbeat URL. It may be nil.
 	Receivers func() (list []config.Receiver, heartbeat bool)
 	// TestReceivers sends a test notification to a receiver, or to all for "". Its error is an *answer.Problem. It may be nil.
-	TestReceivers func(ctx context.Context, name string) ([]ReceiverTest, error)
+	TestReceivers func(ctx context.Context, name string) ([]apitypes.ReceiverTest, error)
 	// ExportFailure says why the last traces didn't reach the collector, or returns "". It may be nil.
 	ExportFailure func() string
 	// Notified returns what a receiver of the webhook knows, or nil unless its version is greater than after. It may be nil.

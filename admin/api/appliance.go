@@ -10,49 +10,23 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 )
-
-// ConfigureTime is the longest time in which an appliance applies a configuration.
-const ConfigureTime = 2 * time.Minute
 
 // Appliance is the machine of a server that runs on the appliance's disk image.
 type Appliance interface {
 	// Configure validates, stores and applies a node's appliance.iso. Its error is an *answer.Problem.
 	// Unless mayUndo is true, it refuses a file that doesn't descend from the node's revision. See answer.Problem.Undoes.
-	Configure(ctx context.Context, image []byte, mayUndo bool) (Configured, error)
+	Configure(ctx context.Context, image []byte, mayUndo bool) (apitypes.Configured, error)
 	// MaxImageSize returns the size in bytes of the largest image for Configure.
 	MaxImageSize() int
 	// TrialToken returns the client token of an appliance without a bundle, and otherwise "".
 	TrialToken() (string, error)
 	// Backups returns the directory with the daily backups. It may not exist yet.
 	Backups() fs.FS
-}
-
-// Configured is the answer to a new configuration.
-type Configured struct {
-	Done        bool     `json:"done"`
-	Changed     []string `json:"changed"`      // files of the node
-	NeedRestart []string `json:"need_restart"` // settings that are stored, but not in effect yet
-	// NeedInstall are the changed files that take effect only when the machine starts with the ISO attached.
-	NeedInstall []string `json:"need_install,omitempty"`
-	// Undone describes the changes that an outdated file has undone. The first one is the revision change.
-	Undone []string `json:"undone,omitempty"`
-}
-
-// Backups are the daily backups of an appliance, newest first.
-type Backups struct {
-	Backups []Backup `json:"backups"`
-}
-
-// Backup is a stored snapshot.
-type Backup struct {
-	ID    string    `json:"id"` // the weekday
-	Saved time.Time `json:"saved"`
-	Bytes int64     `json:"bytes"`
 }
 
 const backupSuffix = ".snapshot"
@@ -67,7 +41,7 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	if err := checkReason(of.Reason); err != nil {
 		return err
 	}
-	if err := allowTime(w, ConfigureTime); err != nil {
+	if err := allowTime(w, apitypes.ConfigureTime); err != nil {
 		return err
 	}
 	if a.Appliance == nil {
@@ -83,7 +57,7 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	}
 	mayUndo := r.URL.Query().Get("refuse_older") == "0"
 	of.ID = fmt.Sprintf("sha256:%x", sha256.Sum256(image))
-	var result Configured
+	var result apitypes.Configured
 	err = a.perform(r, "configure-appliance", of, func(ctx context.Context) (err error) {
 		result, err = a.Appliance.Configure(ctx, image, mayUndo)
 		if len(result.Undone) > 0 {
@@ -117,12 +91,12 @@ func (a *API) trialToken(w http.ResponseWriter, _ *http.Request) error {
 func (a *API) backups(w http.ResponseWriter, _ *http.Request) error {
 	list, err := a.listBackups()
 	if err == nil {
-		answer.JSON(w, Backups{list})
+		answer.JSON(w, apitypes.Backups{Backups: list})
 	}
 	return err
 }
 
-func (a *API) listBackups() ([]Backup, error) {
+func (a *API) listBackups() ([]apitypes.Backup, error) {
 	if a.Appliance == nil {
 		return nil, noAppliance("Use ticketing snapshot save instead.")
 	}
@@ -130,17 +104,17 @@ func (a *API) listBackups() ([]Backup, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, unreadable(err)
 	}
-	list := []Backup{}
+	list := []apitypes.Backup{}
 	for _, entry := range entries {
 		if id, ok := strings.CutSuffix(entry.Name(), backupSuffix); ok {
 			info, err := entry.Info()
 			if err != nil {
 				return nil, unreadable(err)
 			}
-			list = append(list, Backup{id, info.ModTime().UTC(), info.Size()})
+			list = append(list, apitypes.Backup{ID: id, Saved: info.ModTime().UTC(), Bytes: info.Size()})
 		}
 	}
-	slices.SortFunc(list, func(a, b Backup) int { return b.Saved.Compare(a.Saved) })
+	slices.SortFunc(list, func(a, b apitypes.Backup) int { return b.Saved.Compare(a.Saved) })
 	return list, nil
 }
 
@@ -161,7 +135,7 @@ func (a *API) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(list, func(b Backup) bool { return b.ID == body.ID }) {
+	if !slices.ContainsFunc(list, func(b apitypes.Backup) bool { return b.ID == body.ID }) {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound,
 			Message: "backup not found: " + quoted(body.ID), Hint: "List the backups with: ticketing appliance backups",

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -21,27 +22,13 @@ const (
 // inspectable is an Appliance that reports on itself. It is separate because a released interface can't gain methods.
 type inspectable interface {
 	// State returns all fields except ID, Version and Error.
-	State() ApplianceState
+	State() apitypes.ApplianceState
 	// SupportArchive returns the file that "ticketing support" writes.
 	SupportArchive(ctx context.Context) ([]byte, error)
 }
 
-// ApplianceState describes the machine of one node. Unknown fields are empty.
-type ApplianceState struct {
-	ID        string          `json:"id"` // empty without a bundle
-	Version   string          `json:"version,omitempty"`
-	Build     string          `json:"build,omitempty"`
-	Built     time.Time       `json:"built,omitzero"`
-	FreeBytes *uint64         `json:"free_bytes,omitempty"`
-	DiskBytes uint64          `json:"disk_bytes,omitempty"`
-	Clock     string          `json:"clock,omitempty"` // synchronized or unsynchronized
-	Update    *UpdateProgress `json:"update,omitempty"`
-	Restart   string          `json:"restart,omitempty"` // waiting for its turn, or failed
-	Error     string          `json:"error,omitempty"`   // why the node's state is unknown
-}
-
 type appliancesForm struct {
-	Appliances []ApplianceState `json:"appliances"`
+	Appliances []apitypes.ApplianceState `json:"appliances"`
 }
 
 // appliances answers with the state of each member's machine. It asks the members itself, so it needs no leader.
@@ -52,20 +39,20 @@ func (a *API) appliances(w http.ResponseWriter, r *http.Request) error {
 	}
 	own := machine.State()
 	own.ID, own.Version = a.Node.State().ID, a.Version
-	list := []ApplianceState{own}
+	list := []apitypes.ApplianceState{own}
 	if r.URL.Query().Get("local") != "1" {
 		list = append(list, a.otherAppliances(r.Context(), own.ID)...)
 	}
-	slices.SortFunc(list, func(x, y ApplianceState) int { return strings.Compare(x.ID, y.ID) })
+	slices.SortFunc(list, func(x, y apitypes.ApplianceState) int { return strings.Compare(x.ID, y.ID) })
 	answer.JSON(w, appliancesForm{list})
 	return nil
 }
 
-func (a *API) otherAppliances(ctx context.Context, self string) []ApplianceState {
+func (a *API) otherAppliances(ctx context.Context, self string) []apitypes.ApplianceState {
 	ctx, cancel := context.WithTimeout(ctx, appliancesTime)
 	defer cancel()
 	others := slices.DeleteFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == self })
-	list := make([]ApplianceState, len(others))
+	list := make([]apitypes.ApplianceState, len(others))
 	var wg sync.WaitGroup
 	for i, m := range others {
 		wg.Go(func() {
@@ -78,7 +65,7 @@ func (a *API) otherAppliances(ctx context.Context, self string) []ApplianceState
 }
 
 // askForAppliance returns another node's state, or why that is unknown.
-func (a *API) askForAppliance(ctx context.Context, m replica.Member) ApplianceState {
+func (a *API) askForAppliance(ctx context.Context, m replica.Member) apitypes.ApplianceState {
 	var form appliancesForm
 	err := a.Ask(ctx, m, "/appliances", nil, &form)
 	var why string
@@ -88,13 +75,13 @@ func (a *API) askForAppliance(ctx context.Context, m replica.Member) ApplianceSt
 	case hasStatus(err, http.StatusConflict):
 		why = "it is not an appliance"
 	case err != nil, len(form.Appliances) != 1:
-		return ApplianceState{Error: "it did not answer"}
+		return apitypes.ApplianceState{Error: "it did not answer"}
 	default:
 		return form.Appliances[0]
 	}
-	var other nodeForm
+	var other apitypes.Node
 	_ = a.Ask(ctx, m, "/node", nil, &other) // after an error, the version is unknown too
-	return ApplianceState{Version: other.Version, Error: why}
+	return apitypes.ApplianceState{Version: other.Version, Error: why}
 }
 
 // downloadSupport answers with a support archive of this appliance. It is an action, because the archive contains the log.

@@ -10,12 +10,13 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-func (*fakeAppliance) State() ApplianceState {
-	return ApplianceState{FreeBytes: new(uint64), DiskBytes: 9, Clock: "unsynchronized"}
+func (*fakeAppliance) State() apitypes.ApplianceState {
+	return apitypes.ApplianceState{FreeBytes: new(uint64), DiskBytes: 9, Clock: "unsynchronized"}
 }
 
 func (*fakeAppliance) SupportArchive(context.Context) ([]byte, error) { return []byte("the log"), nil }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 type fakeAppliance struct {
@@ -21,9 +22,9 @@ func (*fakeAppliance) MaxImageSize() int { return 100 }
 
 func (*fakeAppliance) TrialToken() (string, error) { return "tkc_trial", nil }
 
-func (f *fakeAppliance) Configure(_ context.Context, _ []byte, mayUndo bool) (Configured, error) {
+func (f *fakeAppliance) Configure(_ context.Context, _ []byte, mayUndo bool) (apitypes.Configured, error) {
 	f.configured, f.mayUndo = f.configured+1, mayUndo
-	return Configured{Done: true}, nil
+	return apitypes.Configured{Done: true}, nil
 }
 
 func (*fakeAppliance) Backups() fs.FS {
@@ -81,7 +82,7 @@ func TestOnlyCompleteBackupsAreOffered(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
 	w.rewire()
-	var all Backups
+	var all apitypes.Backups
 	if w.get("/backups", &all); len(all.Backups) != 2 || all.Backups[0].ID != "sunday" {
 		t.Errorf("got %v, want sunday and friday", all)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
@@ -62,7 +63,7 @@ func (b *fixedBoard) add(key string, ending lock.Ending, group jobs.Group) *jobs
 	return s
 }
 
-func headlines(f *attention) (list []string) {
+func headlines(f *apitypes.Attention) (list []string) {
 	for _, c := range f.Items {
 		list = append(list, c.Headline)
 	}
@@ -93,7 +94,7 @@ func TestAttentionHasOneItemForEachIncidentOfThePager(t *testing.T) {
 
 		f := w.attention()
 		want := []string{`job "backup" is failing`, `"sync" fails on 490 of 491 hosts`, "host db&1 is silent: 2 jobs are late"}
-		if !slices.Equal(headlines(f), want) || *f.Causes != (causeCounts{Incidents: 3, Jobs: 493}) {
+		if !slices.Equal(headlines(f), want) || *f.Causes != (apitypes.CauseCounts{Incidents: 3, Jobs: 493}) {
 			t.Fatalf("got %q and %+v", headlines(f), f.Causes)
 		}
 		line, machine := f.Items[1], f.Items[2]
@@ -113,7 +114,7 @@ func TestAnOpenIncidentIsShownAlthoughItsJobsStateIsGood(t *testing.T) {
 	inCalmWorld(t, func(t *testing.T, w *world) {
 		w.setNamespaces("billing/", "shop/")
 		w.fixBoard().add("shop/import", lock.Finished, jobs.Group{ID: "shop/import"})
-		var o Overview
+		var o apitypes.Overview
 		err := json.Unmarshal(w.asTeam(billing, "/overview", "").Body.Bytes(), &o)
 		if err != nil {
 			t.Fatal(err)
@@ -160,8 +161,8 @@ func TestOfBadJobsWithoutAnIncidentFiveAreListedAndTheRestCounted(t *testing.T) 
 		f := w.attention()
 		w.wantItems(f, "failing locked-1", "failing locked-2",
 			"failing a-sync@web-000", "failing a-sync@web-001", "failing a-sync@web-002", "301 more")
-		isLoud := func(c concern) bool { return c.Severe || c.Incident != nil }
-		if slices.ContainsFunc(f.Items, isLoud) || *f.Causes != (causeCounts{Others: 306}) {
+		isLoud := func(c apitypes.Concern) bool { return c.Severe || c.Incident != nil }
+		if slices.ContainsFunc(f.Items, isLoud) || *f.Causes != (apitypes.CauseCounts{Others: 306}) {
 			t.Errorf("got %+v and %+v", f.Items, f.Causes)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -35,14 +36,14 @@ func inCalmWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	})
 }
 
-func (w *world) attention() *attention {
-	var o Overview
+func (w *world) attention() *apitypes.Attention {
+	var o apitypes.Overview
 	w.get("/overview", &o)
 	return o.Attention
 }
 
 // wantItems compares the label and the key of each item.
-func (w *world) wantItems(f *attention, want ...string) {
+func (w *world) wantItems(f *apitypes.Attention, want ...string) {
 	w.t.Helper()
 	var got []string
 	for _, c := range f.Items {
@@ -84,7 +85,7 @@ func TestAttentionNamesEachCauseOnceAndTheWorstFirst(t *testing.T) {
 		if !strings.HasPrefix(failing.Links[0].Page, "run?key=pay%26roll&token=") || failing.Pause.Key != "pay&roll" {
 			t.Errorf("got %+v", failing)
 		}
-		hung := stopTarget{Key: "backup", Token: decimal(w.service.Key("backup").Token), Client: "db-1 backup[1]", Stoppable: true, Job: true}
+		hung := apitypes.StopTarget{Key: "backup", Token: decimal(w.service.Key("backup").Token), Client: "db-1 backup[1]", Stoppable: true, Job: true}
 		if *slow.Stop != hung || slow.Lines[1].Message != "2 more runs are waiting for its lock" {
 			t.Errorf("got %+v and %+v", slow, slow.Stop)
 		}
@@ -150,11 +151,11 @@ func TestAJobThatAnOutageHasEndedLinksToItWithOrWithoutAnIncident(t *testing.T) 
 
 func TestAttentionOfATeamHasItsKeysAndTheServer(t *testing.T) {
 	inCalmWorld(t, func(t *testing.T, w *world) {
-		w.api.Namespaces = func() []Namespace {
-			return []Namespace{{Prefix: "billing/"}, {Prefix: "shop/", Locks: Quota{Use: 8, Limit: 10}}}
+		w.api.Namespaces = func() []apitypes.Namespace {
+			return []apitypes.Namespace{{Prefix: "billing/"}, {Prefix: "shop/", Locks: apitypes.Quota{Use: 8, Limit: 10}}}
 		}
-		ofTeam := func() *attention {
-			var o Overview
+		ofTeam := func() *apitypes.Attention {
+			var o apitypes.Overview
 			if err := json.Unmarshal(w.asTeam(billing, "/overview", "").Body.Bytes(), &o); err != nil {
 				t.Fatal(err)
 			}
@@ -188,13 +189,13 @@ func TestAttentionGivesNoAllClearWithoutTheLocks(t *testing.T) {
 func TestAttentionWarnsBeforeALimitRejects(t *testing.T) {
 	w := newWorld(t)
 	w.node.state.ID = "n2"
-	o := Overview{Stats: w.api.Stats()}
-	o.Limits = []limitForm{
+	o := apitypes.Overview{Stats: w.api.Stats()}
+	o.Limits = []apitypes.Limit{
 		{Name: "keys", Limit: 100, Use: 75, AcceptBelow: 75, RejectAt: 90},
 		{Name: "waiters", Limit: 100, Use: 74, AcceptBelow: 75, RejectAt: 90},
 		{Name: "acquires", Limit: 100, Use: 95, AcceptBelow: 75, RejectAt: 90, Rejecting: true},
 	}
 	collected := w.api.collectServer(&o.Stats, nil)
 	present := w.api.collectPresent(&o.Stats, collected, diagnosis.HealthOf(collected), nil)
-	w.wantItems(encodeAttention(diagnosis.AttentionOf(present, scope.Scope{}, "fine")), "limit reached", "near a limit")
+	w.wantItems(diagnosis.AttentionOf(present, scope.Scope{}, "fine"), "limit reached", "near a limit")
 }

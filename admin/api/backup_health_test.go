@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 )
 
@@ -23,7 +24,7 @@ func (w *world) requestSnapshot(accept string) int {
 }
 
 func (w *world) lastBackup() backups.Status {
-	var o Overview
+	var o apitypes.Overview
 	w.get("/overview", &o)
 	return *o.Backup
 }

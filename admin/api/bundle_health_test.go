@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -15,20 +16,20 @@ type nodeA struct{ Node }
 func (nodeA) State() node.State { return node.State{ID: "a"} }
 
 func TestDifferentCredentialsDegradeButAllowARestart(t *testing.T) {
-	for lasted, want := range map[time.Duration]string{3*time.Minute - time.Second: StateHealthy, 3 * time.Minute: StateDegraded} {
+	for lasted, want := range map[time.Duration]string{3*time.Minute - time.Second: apitypes.StateHealthy, 3 * time.Minute: apitypes.StateDegraded} {
 		a := New(Config{Node: nodeA{}, Disagreement: func() ([]string, time.Duration) { return []string{"c"}, lasted }})
-		h := diagnose(*a.collectServer(&Stats{}, nil))
+		h := diagnose(*a.collectServer(&apitypes.Stats{}, nil))
 		if h.State != want || !h.AllowsRestart() {
 			t.Errorf("after %v: got %+v, want %s", lasted, h, want)
 		}
-		if want == StateDegraded && !strings.Contains(h.Problems[0].Message, "node a have differed from those of c for 3m0s") {
+		if want == apitypes.StateDegraded && !strings.Contains(h.Problems[0].Message, "node a have differed from those of c for 3m0s") {
 			t.Errorf("got %+v", h.Problems)
 		}
 	}
 
 	members := []replica.MemberState{{Member: replica.Member{ID: "a"}, Leader: true}, {Namespaces: "other"}}
 	h := diagnose(diagnosis.Server{State: node.State{ID: "a"}, Members: members})
-	if h.State != StateDegraded || !h.AllowsRestart() {
+	if h.State != apitypes.StateDegraded || !h.AllowsRestart() {
 		t.Errorf("with other namespaces: got %+v", h)
 	}
 }

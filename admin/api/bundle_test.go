@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/config/revision"
@@ -20,18 +21,18 @@ type fakeBundles struct {
 	revision *revision.Revision
 }
 
-func (f *fakeBundles) Status() Bundle { return Bundle{Revision: f.revision} }
-func (*fakeBundles) Restored()        {}
+func (f *fakeBundles) Status() apitypes.Bundle { return apitypes.Bundle{Revision: f.revision} }
+func (*fakeBundles) Restored()                 {}
 
 func (f *fakeBundles) Restart(answered <-chan struct{}) error {
 	f.answered = answered
 	return nil
 }
 
-func (f *fakeBundles) Apply(context.Context, BundleRequest, []*x509.Certificate) (plan BundlePlan, err error) {
+func (f *fakeBundles) Apply(context.Context, apitypes.BundleRequest, []*x509.Certificate) (plan apitypes.BundlePlan, err error) {
 	f.applied++
 	for range 256 {
-		plan.Revoked = append(plan.Revoked, BundleCredential{ClientCredential, strings.Repeat("n", 64)})
+		plan.Revoked = append(plan.Revoked, apitypes.BundleCredential{Kind: apitypes.ClientCredential, Name: strings.Repeat("n", 64)})
 	}
 	return plan, nil
 }
@@ -53,7 +54,7 @@ func TestApplyNeedsAnOperatorAndTheAuditLog(t *testing.T) {
 	chain = []*x509.Certificate{{}}
 	send("apply-bundle", dryRun, http.StatusOK)
 	send("apply-bundle", request, http.StatusOK)
-	send("apply-bundle", strings.Repeat(" ", MaxBundleRequest+1), http.StatusRequestEntityTooLarge)
+	send("apply-bundle", strings.Repeat(" ", apitypes.MaxBundleRequest+1), http.StatusRequestEntityTooLarge)
 	lines := w.auditLines()
 	if len(lines) != 4 || lines[1].Outcome != audit.Rejected || !strings.HasSuffix(lines[3].Target["revoked"], "and 244 more") {
 		t.Errorf("audit log: %v", lines)
@@ -103,9 +104,9 @@ func TestRestartKeepsTheMajority(t *testing.T) {
 		"healthy unreachable unreachable": true, // the majority is already lost
 		"behind healthy healthy":          true,
 	} {
-		var members []Member
+		var members []apitypes.Member
 		for i, health := range strings.Fields(healths) {
-			members = append(members, Member{ID: string(rune('a' + i)), Role: "voter", Health: health})
+			members = append(members, apitypes.Member{ID: string(rune('a' + i)), Role: "voter", Health: health})
 		}
 		if err := checkSpare("a", convertAll(members, stateOf)); (err == nil) != allowed {
 			t.Errorf("%s: got %v", healths, err)
@@ -117,7 +118,7 @@ func TestBundleProblemsDegradeHealthButAllowRestarts(t *testing.T) {
 	w := newWorld(t)
 	w.node.state.Facts = &facts.Facts{Returned: "port in use", Unconfirmed: "no data"}
 	h := w.ownHealth()
-	if h.State != StateDegraded || len(h.Problems) != 2 || !h.AllowsRestart() {
+	if h.State != apitypes.StateDegraded || len(h.Problems) != 2 || !h.AllowsRestart() {
 		t.Errorf("got %+v", h)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -32,18 +33,18 @@ func TestCertificatesOfAllNodesAreWatched(t *testing.T) {
 		state, message string
 		restart        bool
 	}{
-		{nil, StateHealthy, "", true}, // an earlier release
-		{ends(certs.UseAdmin, 91), StateHealthy, "", true},
-		{ends(certs.UseAdmin, 90), StateHealthy, "a certificate of node b expires at", true},
-		{ends("cluster_ca", 15), StateHealthy, "a CA of node b expires at", true},
-		{ends(certs.UseCluster, 14), StateDegraded, "a certificate of node b expires at", true},
-		{ends(certs.UseCluster, 0), StateDegraded, "a certificate of node b expired at", false},
+		{nil, apitypes.StateHealthy, "", true}, // an earlier release
+		{ends(certs.UseAdmin, 91), apitypes.StateHealthy, "", true},
+		{ends(certs.UseAdmin, 90), apitypes.StateHealthy, "a certificate of node b expires at", true},
+		{ends("cluster_ca", 15), apitypes.StateHealthy, "a CA of node b expires at", true},
+		{ends(certs.UseCluster, 14), apitypes.StateDegraded, "a certificate of node b expires at", true},
+		{ends(certs.UseCluster, 0), apitypes.StateDegraded, "a certificate of node b expired at", false},
 	} {
 		a := New(Config{Node: factsNode{
 			state:   node.State{ID: "a", Facts: ends(certs.UseCluster, 1000)},
 			members: []replica.MemberState{{Member: replica.Member{ID: "b"}, Facts: c.follower}},
 		}})
-		h := diagnose(*a.collectServer(&Stats{}, a.Node.Members()))
+		h := diagnose(*a.collectServer(&apitypes.Stats{}, a.Node.Members()))
 		notices := append(h.Problems, h.Warnings...)
 		if h.State != c.state || h.AllowsRestart() != c.restart || len(notices) != min(len(c.message), 1) {
 			t.Errorf("%q: got %+v, allows a restart: %t", c.message, h, h.AllowsRestart())
@@ -58,17 +59,17 @@ func TestCertificatesOfAllNodesAreWatched(t *testing.T) {
 }
 
 func TestOnlyHarmlessProblemsAllowARestart(t *testing.T) {
-	ending, down := Notice{Kind: KindCertificateEnding}, Notice{Message: "node b is unreachable"}
-	ofRelease := Notice{Message: "a certificate expires at 2030-01-01T00:00:00Z: connections fail from then on"}
+	ending, down := apitypes.Notice{Kind: apitypes.KindCertificateEnding}, apitypes.Notice{Message: "node b is unreachable"}
+	ofRelease := apitypes.Notice{Message: "a certificate expires at 2030-01-01T00:00:00Z: connections fail from then on"}
 	for i, c := range []struct {
-		health Health
+		health apitypes.Health
 		want   bool
 	}{
-		{Health{State: StateDegraded, Problems: []Notice{ofRelease}}, true},
-		{Health{State: StateDegraded, Problems: []Notice{ending, {}}, Deadlocks: []Deadlock{{}}}, true},
-		{Health{State: StateDegraded, Problems: []Notice{down, ending}}, false},
-		{Health{State: StateUnavailable}, false},
-		{Health{}, false},
+		{apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{ofRelease}}, true},
+		{apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{ending, {}}, Deadlocks: []apitypes.Deadlock{{}}}, true},
+		{apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{down, ending}}, false},
+		{apitypes.Health{State: apitypes.StateUnavailable}, false},
+		{apitypes.Health{}, false},
 	} {
 		if got := c.health.AllowsRestart(); got != c.want {
 			t.Errorf("case %d: got %t", i, got)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -15,15 +16,15 @@ import (
 
 // clientForm is everything that is known about a client.
 type clientForm struct {
-	Name        string            `json:"name"`
-	Tokens      []string          `json:"tokens"`
-	Addresses   []string          `json:"addresses"`
-	Connections []connectionForm  `json:"connections"`
-	Nodes       []nodeConnections `json:"nodes"`
-	Held        []table.Form      `json:"held"`
-	Waiting     []longWaitForm    `json:"waiting"`
-	Refused     int               `json:"refused"`
-	Events      []TimelineEvent   `json:"events"`
+	Name        string                     `json:"name"`
+	Tokens      []string                   `json:"tokens"`
+	Addresses   []string                   `json:"addresses"`
+	Connections []apitypes.Connection      `json:"connections"`
+	Nodes       []apitypes.NodeConnections `json:"nodes"`
+	Held        []table.Form               `json:"held"`
+	Waiting     []apitypes.LongWait        `json:"waiting"`
+	Refused     int                        `json:"refused"`
+	Events      []apitypes.TimelineEvent   `json:"events"`
 }
 
 func (a *API) client(w http.ResponseWriter, r *http.Request) error {
@@ -32,7 +33,7 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("name must be a client's name, the name of its client token, or its address without the port")
 	}
 	now := time.Now()
-	f := clientForm{Name: name, Tokens: []string{}, Addresses: []string{}, Waiting: []longWaitForm{}}
+	f := clientForm{Name: name, Tokens: []string{}, Addresses: []string{}, Waiting: []apitypes.LongWait{}}
 	connected := map[string]bool{} // the addresses of its connections; locks don't contain the name of the client token
 	all, err := a.requestedConnections(r, connectionFilter{client: name})
 	if err != nil {
@@ -52,7 +53,7 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	matches := func(h lock.Holder) bool { return isClient(h, name) || connected[h.Addr] }
 	f.Held = forms(a.Table.HeldBy(matches, table.MaxRows))
 	for _, l := range a.Locks.WaitsOf(matches, table.MaxRows) {
-		f.Waiting = append(f.Waiting, longWaitForm{l.Key, a.waiterOf(&l.Waiter)})
+		f.Waiting = append(f.Waiting, apitypes.LongWait{Key: l.Key, Waiter: a.waiterOf(&l.Waiter)})
 	}
 	q := history.Query{Client: matches, Since: now.Add(-24 * time.Hour).UnixMicro(), Limit: timelineRows, Holders: a.holdingsOf}
 	if !slices.Contains(f.Tokens, name) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -17,13 +18,13 @@ const minPeak = 10
 
 // clientList is the answer to GET /clients.
 type clientList struct {
-	Clients    []*clientRow      `json:"clients"`
-	Total      int               `json:"total"`
-	KnowsLocks bool              `json:"knows_locks"`
-	Nodes      []nodeConnections `json:"nodes"`
-	Failures   []recent.Failure  `json:"failures"`
-	Since      int64             `json:"since_ms"` // of the failures and the peaks
-	Gaps       []recent.Gap      `json:"gaps"`
+	Clients    []*clientRow               `json:"clients"`
+	Total      int                        `json:"total"`
+	KnowsLocks bool                       `json:"knows_locks"`
+	Nodes      []apitypes.NodeConnections `json:"nodes"`
+	Failures   []recent.Failure           `json:"failures"`
+	Since      int64                      `json:"since_ms"` // of the failures and the peaks
+	Gaps       []recent.Gap               `json:"gaps"`
 }
 
 // clientRow is one program on one host.
@@ -95,7 +96,7 @@ func (a *API) locksByClient() (_ map[string]clientLocks, known bool) {
 }
 
 // clientRows puts the clients that use or used a lot first. The others are sorted by name, so that they keep their places.
-func clientRows(nodes []nodeConnections, locks map[string]clientLocks, peaks map[string]recent.Peak) []*clientRow {
+func clientRows(nodes []apitypes.NodeConnections, locks map[string]clientLocks, peaks map[string]recent.Peak) []*clientRow {
 	rows := map[string]*clientRow{}
 	include := func(name string) *clientRow {
 		if rows[name] == nil {
@@ -129,7 +130,7 @@ func clientRows(nodes []nodeConnections, locks map[string]clientLocks, peaks map
 	return list
 }
 
-func withoutClients(nodes []nodeConnections) []nodeConnections {
+func withoutClients(nodes []apitypes.NodeConnections) []apitypes.NodeConnections {
 	nodes = slices.Clone(nodes)
 	for i := range nodes {
 		nodes[i].Clients = nil

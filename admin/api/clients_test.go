@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -35,7 +36,7 @@ func TestClientsHaveTheirLocksAndTheConnectionsOfAllNodes(t *testing.T) {
 		t.Errorf("got %+v of %d", got, list.Total)
 	}
 
-	var all, own ConnectionList
+	var all, own apitypes.ConnectionList
 	var one clientForm
 	w.get("/connections?all_nodes=1", &all)
 	w.get("/connections?all_nodes=1&local=1", &own)
@@ -50,7 +51,7 @@ func TestConnectionsOfANodeThatCannotBeAskedAreUnknown(t *testing.T) {
 	for want, err := range map[string]error{"deadline": context.DeadlineExceeded, "older version": rejectedWith(http.StatusBadRequest)} {
 		w.api.Ask = func(context.Context, replica.Member, string, url.Values, any) error { return err }
 		for _, path := range []string{"/connections?all_nodes=1", "/clients", "/client?name=web&all_nodes=1"} {
-			var got struct{ Nodes []nodeConnections }
+			var got struct{ Nodes []apitypes.NodeConnections }
 			w.get(path, &got)
 			if len(got.Nodes) != 2 || got.Nodes[0].Error != "" || !strings.Contains(got.Nodes[1].Error, want) {
 				t.Errorf("%s: got %+v, want %q for n2", path, got.Nodes, want)
@@ -90,7 +91,7 @@ func TestClosingAFollowersConnectionTwiceIsNotFound(t *testing.T) {
 
 func TestConnectionsAreThoseOfOneNodeByDefault(t *testing.T) {
 	w := newLeaderWorld(t)
-	var list, counts ConnectionList
+	var list, counts apitypes.ConnectionList
 	var one clientForm
 	w.get("/connections", &list)
 	w.get("/client?name=web", &one)

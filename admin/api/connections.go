@@ -12,55 +12,13 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
-
-type connectionForm struct {
-	ID       string `json:"id"`
-	Address  string `json:"address"`
-	Client   string `json:"client"`       // the name that the client sent, else the name of its client token
-	Token    string `json:"client_token"` // the name of its client token
-	Subject  string `json:"subject"`
-	TLS      bool   `json:"tls"`
-	State    string `json:"state"`
-	Age      int64  `json:"age_ms"`
-	Received uint64 `json:"received"`
-	Sent     uint64 `json:"sent"`
-	Pending  int    `json:"pending"`
-	Node     string `json:"node,omitempty"`
-	HTTP     bool   `json:"http,omitempty"`
-}
-
-type endedForm struct {
-	connectionForm
-	Reason string `json:"reason"`
-	Ago    int64  `json:"ago_ms"`
-	Lasted int64  `json:"duration_ms"`
-	Error  string `json:"error,omitempty"`
-}
-
-// ConnectionList is the answer to GET /connections.
-type ConnectionList struct {
-	Open  []connectionForm  `json:"open"`
-	Total int               `json:"open_total"`
-	Limit int               `json:"limit"`
-	Ended []endedForm       `json:"closed"`
-	Nodes []nodeConnections `json:"nodes,omitempty"`
-}
-
-// nodeConnections is one node's part of a ConnectionList.
-type nodeConnections struct {
-	ID    string `json:"id"`
-	Error string `json:"error,omitempty"` // why its connections are unknown
-	Open  int    `json:"open"`
-	Limit int    `json:"limit"`
-	// Clients counts the open connections of the openRows clients that have the most.
-	Clients map[string]int `json:"clients,omitempty"`
-}
 
 // connectionLimiter is the optional part of Connections whose limit includes the HTTP API.
 type connectionLimiter interface{ ConnectionLimit() int }
@@ -103,10 +61,10 @@ func (a *API) connections(w http.ResponseWriter, r *http.Request) error {
 }
 
 // requestedConnections asks the other nodes only with all_nodes=1, because existing programs expect the figures of one node.
-func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (ConnectionList, error) {
+func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (apitypes.ConnectionList, error) {
 	allNodes, err := boolParameter(r.URL.Query(), "all_nodes")
 	if err != nil {
-		return ConnectionList{}, err
+		return apitypes.ConnectionList{}, err
 	}
 	if allNodes {
 		return a.allConnections(r, filter)
@@ -115,15 +73,15 @@ func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (Co
 }
 
 // allConnections returns the connections of all nodes, or with local=1 of this one.
-func (a *API) allConnections(r *http.Request, filter connectionFilter) (ConnectionList, error) {
-	ask := func(ctx context.Context, m *replica.MemberState) ConnectionList {
+func (a *API) allConnections(r *http.Request, filter connectionFilter) (apitypes.ConnectionList, error) {
+	ask := func(ctx context.Context, m *replica.MemberState) apitypes.ConnectionList {
 		return a.askForConnections(ctx, m, filter)
 	}
-	var others []ConnectionList
+	var others []apitypes.ConnectionList
 	if len(a.nodesToAsk(r)) > 0 {
 		err := withoutPlace(r.Context(), func() { others = askOthers(a, r, ask) })
 		if err != nil {
-			return ConnectionList{}, err
+			return apitypes.ConnectionList{}, err
 		}
 	}
 
@@ -133,9 +91,9 @@ func (a *API) allConnections(r *http.Request, filter connectionFilter) (Connecti
 		f.Total += other.Total
 		f.Limit += other.Limit
 	}
-	slices.SortStableFunc(f.Open, func(x, y connectionForm) int { return cmp.Compare(x.Age, y.Age) })
-	slices.SortStableFunc(f.Ended, func(x, y endedForm) int { return cmp.Compare(x.Ago, y.Ago) })
-	slices.SortFunc(f.Nodes, func(x, y nodeConnections) int { return cmp.Compare(x.ID, y.ID) })
+	slices.SortStableFunc(f.Open, func(x, y apitypes.Connection) int { return cmp.Compare(x.Age, y.Age) })
+	slices.SortStableFunc(f.Ended, func(x, y apitypes.ClosedConnection) int { return cmp.Compare(x.Ago, y.Ago) })
+	slices.SortFunc(f.Nodes, func(x, y apitypes.NodeConnections) int { return cmp.Compare(x.ID, y.ID) })
 	return f, nil
 }
 
@@ -148,10 +106,10 @@ func (a *API) nodesToAsk(r *http.Request) []replica.MemberState {
 }
 
 // ownConnections lists all connections of one client, and otherwise the newest openRows.
-func (a *API) ownConnections(filter connectionFilter) ConnectionList {
+func (a *API) ownConnections(filter connectionFilter) apitypes.ConnectionList {
 	open, self, now := a.Connections.OpenConnections(), a.Node.State().ID, time.Now()
-	f := ConnectionList{Open: []connectionForm{}, Total: len(open), Limit: a.connectionLimit(), Ended: []endedForm{}}
-	f.Nodes = []nodeConnections{{ID: self, Open: f.Total, Limit: f.Limit, Clients: recent.CountByClient(open, openRows)}}
+	f := apitypes.ConnectionList{Open: []apitypes.Connection{}, Total: len(open), Limit: a.connectionLimit(), Ended: []apitypes.ClosedConnection{}}
+	f.Nodes = []apitypes.NodeConnections{{ID: self, Open: f.Total, Limit: f.Limit, Clients: recent.CountByClient(open, openRows)}}
 	for _, c := range slices.Backward(open) {
 		hasRoom := len(f.Open) < openRows || filter.client != ""
 		if hasRoom && filter.matches(&c) {
@@ -164,15 +122,15 @@ func (a *API) ownConnections(filter connectionFilter) ConnectionList {
 		}
 		c := a.connectionOf(&e.Connection, self, now)
 		c.State = "ended"
-		f.Ended = append(f.Ended, endedForm{c, string(e.Reason), now.Sub(e.At).Milliseconds(), e.At.Sub(e.Since).Milliseconds(), recent.ErrorText(e.Err)})
+		f.Ended = append(f.Ended, apitypes.ClosedConnection{Connection: c, Reason: string(e.Reason), Ago: now.Sub(e.At).Milliseconds(), Lasted: e.At.Sub(e.Since).Milliseconds(), Error: recent.ErrorText(e.Err)})
 	}
 	return f
 }
 
 // askForConnections returns another node's list, or one that only says why that is unknown.
-func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, filter connectionFilter) ConnectionList {
-	unknown := func(why string) ConnectionList {
-		return ConnectionList{Nodes: []nodeConnections{{ID: m.ID, Error: why}}}
+func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, filter connectionFilter) apitypes.ConnectionList {
+	unknown := func(why string) apitypes.ConnectionList {
+		return apitypes.ConnectionList{Nodes: []apitypes.NodeConnections{{ID: m.ID, Error: why}}}
 	}
 	if m.Health == replica.Unreachable {
 		return unknown("it is unreachable")
@@ -181,7 +139,7 @@ func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, fil
 	if filter.countsOnly {
 		query.Set("counts_only", "1")
 	}
-	var list ConnectionList
+	var list apitypes.ConnectionList
 	err := a.Ask(ctx, m.Member, "/connections", query, &list)
 	switch {
 	case hasStatus(err, http.StatusBadRequest): // it doesn't know the parameters
@@ -210,7 +168,7 @@ func (a *API) closeElsewhere(w http.ResponseWriter, r *http.Request, body *actio
 	}
 	open := all.Open
 	for _, m := range a.nodesToAsk(r) {
-		hasIt := slices.ContainsFunc(open, func(c connectionForm) bool { return c.Node == m.ID && isSameRun(c.ID, body.Connection) })
+		hasIt := slices.ContainsFunc(open, func(c apitypes.Connection) bool { return c.Node == m.ID && isSameRun(c.ID, body.Connection) })
 		if !hasIt {
 			continue
 		}
@@ -240,8 +198,8 @@ func isSameRun(id, other string) bool {
 	return strings.HasSuffix(other, "-"+run)
 }
 
-func (a *API) connectionOf(c *server.Connection, node string, now time.Time) connectionForm {
-	f := connectionForm{
+func (a *API) connectionOf(c *server.Connection, node string, now time.Time) apitypes.Connection {
+	f := apitypes.Connection{
 		ID: a.idOf(c.ID), Address: c.Address, Client: cmp.Or(c.Name, c.Client), Token: c.Client, Subject: c.Subject, TLS: c.TLS, State: "handshake",
 		Age: now.Sub(c.Since).Milliseconds(), Received: c.Received, Sent: c.Sent, Pending: c.Pending, Node: node, HTTP: c.HTTP,
 	}

@@ -7,85 +7,11 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
-
-// Contention is the answer to GET /contention. Its times of day are Unix milliseconds.
-type Contention struct {
-	From       int64           `json:"from"`
-	To         int64           `json:"to"`
-	KnownSince int64           `json:"known_since"`
-	Waiting    Waiting         `json:"waiting"` // without standbys
-	Standbys   Waiting         `json:"standbys"`
-	Top        *TopCause       `json:"top,omitempty"`
-	Causes     []ProgramCause  `json:"causes"`
-	Programs   []ProgramCause  `json:"programs"`        // like Causes, but over all patterns
-	Wider      []string        `json:"wider,omitempty"` // patterns that may have further matching keys, which aren't included
-	Rows       []ContentionRow `json:"rows"`
-	Step       int64           `json:"step_ms"`
-	Series     []float64       `json:"series_ms"`
-	KeysFrom   int64           `json:"keys_from"`
-	Keys       []KeyUse        `json:"keys"`
-}
-
-// Waiting is a sum of waits.
-type Waiting struct {
-	Wait     float64 `json:"wait_ms"`
-	Waits    int64   `json:"waits"`
-	Timeouts int64   `json:"timeouts"`
-}
-
-// Blame names a cause of waiting. An empty Pattern or Holder means "other".
-type Blame struct {
-	Namespace string `json:"namespace"`
-	Pattern   string `json:"pattern"`
-	Cause     string `json:"cause"`
-	Holder    string `json:"holder"`
-}
-
-// ContentionRow is the waiting of one program for one cause. The row without a Waiter has the other programs, and
-// the time that the holder held the keys.
-type ContentionRow struct {
-	Blame
-	Waiter  string `json:"waiter"`
-	Standby bool   `json:"standby"`
-	Waiting
-	Hold  float64 `json:"hold_ms"`
-	Holds int64   `json:"holds"`
-}
-
-// TopCause is the cause of the most waiting.
-type TopCause struct {
-	Blame
-	Share    float64 `json:"share"`
-	MeanHold float64 `json:"mean_hold_ms,omitempty"`
-}
-
-// KeyUse is the use of a key while it was measured.
-type KeyUse struct {
-	Key         string      `json:"key"`
-	Namespace   string      `json:"namespace"`
-	Pattern     string      `json:"pattern"`
-	Measured    float64     `json:"measured_ms"`
-	Utilization float64     `json:"utilization"`
-	MeanHolders float64     `json:"mean_holders"`
-	Wait        float64     `json:"wait_ms"`
-	Grants      int64       `json:"grants"`
-	Timeouts    int64       `json:"timeouts"`
-	Waits       Percentiles `json:"waits"`
-	Holds       Percentiles `json:"holds"`
-}
-
-// Percentiles describe durations.
-type Percentiles struct {
-	Count int64   `json:"count"`
-	P50   float64 `json:"p50_ms"`
-	P90   float64 `json:"p90_ms"`
-	P99   float64 `json:"p99_ms"`
-	Max   float64 `json:"max_ms"`
-}
 
 func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
 	from, to, err := contentionRange(r.URL.Query(), time.Now())
@@ -154,21 +80,21 @@ func contentionRange(v url.Values, now time.Time) (from, to time.Time, err error
 	return time.UnixMilli(first), time.UnixMilli(last), nil
 }
 
-func contentionOf(r *contention.Report) Contention {
-	c := Contention{
+func contentionOf(r *contention.Report) apitypes.Contention {
+	c := apitypes.Contention{
 		From: r.From.UnixMilli(), To: r.To.UnixMilli(), KnownSince: r.KnownSince.UnixMilli(), KeysFrom: r.KeysFrom.UnixMilli(),
-		Step: r.Step.Milliseconds(), Rows: []ContentionRow{}, Series: []float64{}, Keys: []KeyUse{},
+		Step: r.Step.Milliseconds(), Rows: []apitypes.ContentionRow{}, Series: []float64{}, Keys: []apitypes.KeyUse{},
 	}
 	waiting, standbys := r.Totals()
 	c.Waiting, c.Standbys = waitingOf(waiting), waitingOf(standbys)
 	c.Causes = programCauses(r.Rows, waiting, 0)
 	c.Programs = programCauses(withCommonPatterns(r.Rows), waiting, waiting.Wait/2)
 	if top := r.Top(); top.Wait > 0 {
-		c.Top = &TopCause{Blame: blameOf(top.Labels), Share: ratio(top.Wait, waiting.Wait)}
+		c.Top = &apitypes.TopCause{Blame: blameOf(top.Labels), Share: ratio(top.Wait, waiting.Wait)}
 		c.Top.MeanHold = meanHold(top.Counts, waiting.Waits)
 	}
 	for _, row := range r.Rows {
-		c.Rows = append(c.Rows, ContentionRow{
+		c.Rows = append(c.Rows, apitypes.ContentionRow{
 			Blame: blameOf(row.Labels), Waiter: row.Waiter, Standby: row.Standby, Waiting: waitingOf(row.Counts),
 			Hold: fromMicroseconds(row.Hold), Holds: row.Holds,
 		})
@@ -193,12 +119,12 @@ func meanHold(c contention.Counts, waits int64) float64 {
 	return fromMicroseconds(c.Hold / c.Holds)
 }
 
-func blameOf(l contention.Labels) Blame {
-	return Blame{Namespace: l.Namespace, Pattern: l.Pattern, Cause: l.Cause.String(), Holder: l.Holder}
+func blameOf(l contention.Labels) apitypes.Blame {
+	return apitypes.Blame{Namespace: l.Namespace, Pattern: l.Pattern, Cause: l.Cause.String(), Holder: l.Holder}
 }
 
-func waitingOf(c contention.Counts) Waiting {
-	return Waiting{Wait: fromMicroseconds(c.Wait), Waits: c.Waits, Timeouts: c.Timeouts}
+func waitingOf(c contention.Counts) apitypes.Waiting {
+	return apitypes.Waiting{Wait: fromMicroseconds(c.Wait), Waits: c.Waits, Timeouts: c.Timeouts}
 }
 
 // keyUse answers GET /contention/key.
@@ -211,8 +137,8 @@ func (a *API) keyUse(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func keyUseOf(k *contention.KeyUse) KeyUse {
-	return KeyUse{
+func keyUseOf(k *contention.KeyUse) apitypes.KeyUse {
+	return apitypes.KeyUse{
 		Key: k.Key, Namespace: k.Namespace, Pattern: grouping.Pattern(k.Key, k.Namespace),
 		Measured: fromMicroseconds(k.Measured), Utilization: ratio(k.Busy, k.Measured), MeanHolders: ratio(k.Held, k.Measured),
 		Wait: fromMicroseconds(k.Wait), Grants: k.Grants, Timeouts: k.Timeouts,
@@ -220,9 +146,9 @@ func keyUseOf(k *contention.KeyUse) KeyUse {
 	}
 }
 
-func percentilesOf(h *contention.Histogram) Percentiles {
+func percentilesOf(h *contention.Histogram) apitypes.Percentiles {
 	at := func(part float64) float64 { return fromMicroseconds(h.Quantile(part)) }
-	return Percentiles{Count: h.Count, P50: at(0.5), P90: at(0.9), P99: at(0.99), Max: fromMicroseconds(h.Max)}
+	return apitypes.Percentiles{Count: h.Count, P50: at(0.5), P90: at(0.9), P99: at(0.99), Max: fromMicroseconds(h.Max)}
 }
 
 // fromMicroseconds returns milliseconds.

@@ -6,22 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/grouping"
 )
 
 // standOutFactor is how many times as much waiting as any other copy of its program a client must cause to be named.
 const standOutFactor = 2
-
-// ProgramCause is the waiting that the copies of one program have caused on one pattern, or that of another cause.
-type ProgramCause struct {
-	TopCause          // its Holder is a program if Clients is more than 1
-	Clients  int      `json:"clients"`
-	Wait     float64  `json:"wait_ms"`
-	Waiters  []string `json:"waiters"` // programs, the one that has waited longest first
-
-	WaitByWaiter map[string]float64 `json:"wait_by_waiter_ms"`
-}
 
 // causeSum is the sum of some rows of the profile.
 type causeSum struct {
@@ -70,10 +61,10 @@ func longestFirst(waits map[string]int64) []string {
 
 // withCommonPatterns returns the rows without standbys, with one pattern for all those of a holding program or another cause.
 func withCommonPatterns(all []contention.Row) (rows []contention.Row) {
-	groups := map[Blame][]contention.Row{}
+	groups := map[apitypes.Blame][]contention.Row{}
 	for _, row := range all {
 		if !row.Standby {
-			program := Blame{Cause: row.Cause.String(), Holder: grouping.Program(row.Holder)}
+			program := apitypes.Blame{Cause: row.Cause.String(), Holder: grouping.Program(row.Holder)}
 			groups[program] = append(groups[program], row)
 		}
 	}
@@ -95,8 +86,8 @@ func withCommonPatterns(all []contention.Row) (rows []contention.Row) {
 }
 
 // programCauses groups the rows without standbys by program, the largest first. all is their sum.
-func programCauses(rows []contention.Row, all contention.Counts, leastOfClient int64) []ProgramCause {
-	groups := map[Blame][]contention.Row{}
+func programCauses(rows []contention.Row, all contention.Counts, leastOfClient int64) []apitypes.ProgramCause {
+	groups := map[apitypes.Blame][]contention.Row{}
 	for _, row := range rows {
 		if !row.Standby {
 			program := blameOf(row.Labels)
@@ -104,19 +95,19 @@ func programCauses(rows []contention.Row, all contention.Counts, leastOfClient i
 			groups[program] = append(groups[program], row)
 		}
 	}
-	causes := []ProgramCause{}
+	causes := []apitypes.ProgramCause{}
 	for program, group := range groups {
 		for _, s := range sumCauses(group).split(leastOfClient) {
-			top := TopCause{program, ratio(s.Wait, all.Wait), meanHold(s.Counts, all.Waits)}
+			top := apitypes.TopCause{Blame: program, Share: ratio(s.Wait, all.Wait), MeanHold: meanHold(s.Counts, all.Waits)}
 			if len(s.holders) == 1 {
 				top.Holder = s.rows[0].Holder
 			}
 			if s.Wait > 0 {
-				causes = append(causes, ProgramCause{top, len(s.holders), fromMicroseconds(s.Wait), longestFirst(s.waiters), s.waitByWaiter()})
+				causes = append(causes, apitypes.ProgramCause{TopCause: top, Clients: len(s.holders), Wait: fromMicroseconds(s.Wait), Waiters: longestFirst(s.waiters), WaitByWaiter: s.waitByWaiter()})
 			}
 		}
 	}
-	slices.SortFunc(causes, func(a, b ProgramCause) int {
+	slices.SortFunc(causes, func(a, b apitypes.ProgramCause) int {
 		return cmp.Or(cmp.Compare(b.Wait, a.Wait), strings.Compare(a.Pattern, b.Pattern), strings.Compare(a.Holder, b.Holder))
 	})
 	return causes

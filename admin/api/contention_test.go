@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
@@ -32,13 +33,13 @@ func TestContentionNamesTheHolderAndMeasuresTheKey(t *testing.T) {
 			time.Sleep(120 * time.Millisecond)
 		}
 
-		var c Contention
+		var c apitypes.Contention
 		w.get("/contention?since=15m", &c)
-		top := TopCause{Blame{Pattern: "stock/*", Cause: "holder", Holder: "api-0 checkout"}, 1, 480}
-		if c.Top == nil || *c.Top != top || c.Waiting != (Waiting{Wait: 4800, Waits: 10}) || c.KnownSince != start.UnixMilli() {
+		top := apitypes.TopCause{Blame: apitypes.Blame{Pattern: "stock/*", Cause: "holder", Holder: "api-0 checkout"}, Share: 1, MeanHold: 480}
+		if c.Top == nil || *c.Top != top || c.Waiting != (apitypes.Waiting{Wait: 4800, Waits: 10}) || c.KnownSince != start.UnixMilli() {
 			t.Errorf("got %+v with the top cause %+v", c, c.Top)
 		}
-		var k KeyUse
+		var k apitypes.KeyUse
 		w.get("/contention/key?key=stock/42", &k)
 		if k.Measured != 6000 || k.Utilization != 0.8 || k.Waits.Count != 10 || k.Holds.Max != 480 || math.Abs(k.Waits.P50-480) > 60 {
 			t.Errorf("got %+v", k)
@@ -48,7 +49,7 @@ func TestContentionNamesTheHolderAndMeasuresTheKey(t *testing.T) {
 		}
 
 		for _, from := range []time.Time{start.Add(-time.Hour), start.AddDate(-1, 0, 0), start.AddDate(1, 0, 0)} {
-			var other Contention
+			var other apitypes.Contention
 			w.get(fmt.Sprintf("/contention?from=%d&to=%d", from.UnixMilli(), from.Add(time.Minute).UnixMilli()), &other)
 			if other.Top != nil || len(other.Rows) > 0 {
 				t.Errorf("from %v: got %+v", from, other)
@@ -67,7 +68,7 @@ func TestAShortHoldDoesNotExplainOneThatStillLasts(t *testing.T) {
 		time.Sleep(5 * time.Millisecond)
 		w.service.Release(c, "k", 100)
 		time.Sleep(900 * time.Millisecond)
-		var got Contention
+		var got apitypes.Contention
 		w.get("/contention", &got)
 		if got.Top == nil || got.Top.MeanHold != 0 {
 			t.Errorf("got %+v, want no mean hold", got.Top)

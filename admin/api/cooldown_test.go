@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -21,7 +22,7 @@ func (w *world) claim(x wire.Fields) *service.Session {
 }
 
 // wantTimeline checks the kinds of the events of the key k, in any order.
-func (w *world) wantTimeline(want ...string) (t Timeline) {
+func (w *world) wantTimeline(want ...string) (t apitypes.Timeline) {
 	w.t.Helper()
 	time.Sleep(time.Second)
 	synctest.Wait()
@@ -43,7 +44,7 @@ func TestCoolingKeyHasNoHolderAndDoesNotExpire(t *testing.T) {
 		c := w.claim(wire.Fields{Claim: wire.Claim{1}, Attempt: 1, Minimum: 3 * time.Minute})
 		time.Sleep(2 * time.Minute)
 		w.acquire(c, "held", 0)
-		var list KeyList
+		var list apitypes.KeyList
 		w.get("/keys?cooling=1", &list)
 		if want := []table.Form{{Key: "k", Cooldown: 60_000, CooldownToken: "100"}}; !slices.Equal(list.Rows, want) {
 			t.Errorf("got %+v, want %+v", list.Rows, want)
@@ -102,7 +103,7 @@ func TestAllAttemptsOfAClaimAreOneWait(t *testing.T) {
 		w.service.Cancel(attempt(4), "k", 0)
 		attempt(5)
 		waited := time.Since(first).Milliseconds()
-		var k KeyDetails
+		var k apitypes.KeyDetails
 		if w.get("/key?key=k", &k); len(k.Queue) != 1 || !k.Queue[0].Unlimited || k.Queue[0].Waited != waited {
 			t.Errorf("got the queue %+v", k.Queue)
 		}

@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -89,8 +90,8 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
 	w.rewire()
-	w.api.Namespaces = func() []Namespace {
-		return []Namespace{{}, {Clients: []string{"a"}, Observers: []string{"b"}, Wait: &Times{}, Hold: &Times{}, LastDenial: &Denial{}}}
+	w.api.Namespaces = func() []apitypes.Namespace {
+		return []apitypes.Namespace{{}, {Clients: []string{"a"}, Observers: []string{"b"}, Wait: &apitypes.Times{}, Hold: &apitypes.Times{}, LastDenial: &apitypes.Denial{}}}
 	}
 	d := readDescription(t)
 	c, _ := w.session()
@@ -235,7 +236,7 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 				body[field] = "n9"
 			}
 			others := map[string]any{
-				"files": map[string][]byte{"tokens": {1}}, "dry_run": true, "confirm": Waiver, "change": struct{}{}, "description": []byte{1},
+				"files": map[string][]byte{"tokens": {1}}, "dry_run": true, "confirm": apitypes.Waiver, "change": struct{}{}, "description": []byte{1},
 			}
 			if other, ok := others[field]; ok {
 				body[field] = other

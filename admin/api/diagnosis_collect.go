@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -13,7 +14,7 @@ import (
 )
 
 // collectServer reads what the health depends on. It counts the lock table and looks for backups only if a problem will name them.
-func (a *API) collectServer(stats *Stats, members []replica.MemberState) *diagnosis.Server {
+func (a *API) collectServer(stats *apitypes.Stats, members []replica.MemberState) *diagnosis.Server {
 	s := &diagnosis.Server{
 		Now:             time.Now(),
 		State:           a.Node.State(),
@@ -22,7 +23,7 @@ func (a *API) collectServer(stats *Stats, members []replica.MemberState) *diagno
 		Draining:        stats.Node.Draining,
 		Members:         members,
 		Strangers:       a.optional().strangers(),
-		Limits:          convertAll(stats.Limits, func(l limitForm) diagnosis.Limit { return diagnosis.Limit(l) }),
+		Limits:          stats.Limits,
 		Deadlocks:       a.optional().deadlocks(),
 		CertificateTime: certs.Now(),
 		Backup:          a.backupStatus(),
@@ -43,8 +44,8 @@ func (a *API) collectServer(stats *Stats, members []replica.MemberState) *diagno
 	if failure := a.auditFailure.Load(); failure != nil {
 		s.AuditFailure = *failure
 	}
-	if slices.ContainsFunc(s.Limits, diagnosis.Limit.NeedsUsage) {
-		s.Usage = diagnosis.Usage(a.currentUsage())
+	if slices.ContainsFunc(s.Limits, apitypes.Limit.NeedsUsage) {
+		s.Usage = a.currentUsage()
 	}
 	if s.HasLostRecords() {
 		newest, err := backups.Newest(a.backupDir)
@@ -56,7 +57,7 @@ func (a *API) collectServer(stats *Stats, members []replica.MemberState) *diagno
 }
 
 // collectShownServer also reads what only diagnosis.ShownHealthOf needs.
-func (a *API) collectShownServer(stats *Stats, members []replica.MemberState) *diagnosis.Server {
+func (a *API) collectShownServer(stats *apitypes.Stats, members []replica.MemberState) *diagnosis.Server {
 	s := a.collectServer(stats, members)
 	s.LostGrants = recentLostGrants(&s.State, members)
 	if a.WebhookError != nil {
@@ -95,7 +96,7 @@ func recentLostGrants(own *node.State, members []replica.MemberState) (reports [
 }
 
 // collectPresent completes what an overview has already read. The result serves all scopes.
-func (a *API) collectPresent(stats *Stats, s *diagnosis.Server, h diagnosis.Health, statuses []*jobs.Status) *diagnosis.Present {
+func (a *API) collectPresent(stats *apitypes.Stats, s *diagnosis.Server, h apitypes.Health, statuses []*jobs.Status) *diagnosis.Present {
 	p := &diagnosis.Present{
 		Now:         time.Now(),
 		Health:      h,
@@ -104,16 +105,14 @@ func (a *API) collectPresent(stats *Stats, s *diagnosis.Server, h diagnosis.Heal
 		Deadlocks:   s.Deadlocks,
 		Jobs:        statuses,
 		Limits:      s.Limits,
-		Connections: diagnosis.Quota{Use: stats.Connections.Open, Limit: stats.Connections.Limit},
+		Connections: apitypes.Quota{Use: stats.Connections.Open, Limit: stats.Connections.Limit},
 		Key:         a.Locks.Key,
 		IsJob:       a.isJob,
 		Causes:      a.Memory.History.Causes(),
 	}
 	if p.KnowsLocks {
 		p.Waits = a.longestWaits(maxExamined, mayNeedAttention)
-		p.Namespaces = convertAll(a.allNamespaces(), func(n Namespace) diagnosis.Namespace {
-			return diagnosis.Namespace{Prefix: n.Prefix, Locks: n.Locks.collected(), Waiters: n.Waiters.collected()}
-		})
+		p.Namespaces = a.allNamespaces()
 	}
 	return p
 }

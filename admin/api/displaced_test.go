@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -17,7 +18,7 @@ func TestDisplacedServerIsDegradedAndIsNotRestarted(t *testing.T) {
 	w.node.state.Clustered, w.node.state.Displacement.Dir = false, "/var/lib/ticketing"
 
 	h := w.ownHealth()
-	if h.State != StateDegraded || h.AllowsRestart() {
+	if h.State != apitypes.StateDegraded || h.AllowsRestart() {
 		t.Errorf("got %+v", h)
 	}
 	if status, code := w.act("restart-node", `{"reason":"test"}`); status != http.StatusConflict || bundles.answered != nil {

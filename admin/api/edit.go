@@ -11,11 +11,12 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
 // editTime limits a change from the console on all nodes together.
-const editTime = ConfigureTime
+const editTime = apitypes.ConfigureTime
 
 var (
 	errNoEditor = answer.Problem{

@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
@@ -17,7 +18,7 @@ import (
 
 // readFromMember is readStrict for a request that must come with a member's certificate.
 func (a *API) readFromMember(w http.ResponseWriter, r *http.Request, into any) error {
-	if err := readStrict(w, r, MaxBundleRequest, into); err != nil {
+	if err := readStrict(w, r, apitypes.MaxBundleRequest, into); err != nil {
 		return err
 	}
 	user := access.Of(r.Context())

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -215,11 +216,11 @@ var situations = map[string]func(s *situation){
 		s.rewire()
 	},
 	"limits-near": func(s *situation) {
-		list := []Namespace{{Prefix: "billing/", Waiters: Quota{Use: 10, Limit: 10}}}
+		list := []apitypes.Namespace{{Prefix: "billing/", Waiters: apitypes.Quota{Use: 10, Limit: 10}}}
 		for i := range 7 {
-			list = append(list, Namespace{Prefix: fmt.Sprint("shop", i), Locks: Quota{Use: 79 + i, Limit: 100}})
+			list = append(list, apitypes.Namespace{Prefix: fmt.Sprint("shop", i), Locks: apitypes.Quota{Use: 79 + i, Limit: 100}})
 		}
-		s.api.Namespaces = func() []Namespace { return list }
+		s.api.Namespaces = func() []apitypes.Namespace { return list }
 		s.api.Connections = fullConnections{s.conns}
 		s.api.Locks = fullLocks{s.service, 80}
 		s.rewire()

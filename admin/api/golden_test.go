@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 var updateGolden = flag.Bool("update", false, "update the golden files")
@@ -58,7 +60,7 @@ func (w *world) goldenAnswers() (g goldenAnswers) {
 
 	h := w.api.Health()
 	g.Notified = []string{fmt.Sprintf("%s, allows a restart: %t", h.State, h.AllowsRestart())}
-	for rank, notices := range [][]Notice{h.Problems, h.Warnings, h.Advisories} {
+	for rank, notices := range [][]apitypes.Notice{h.Problems, h.Warnings, h.Advisories} {
 		for _, n := range notices {
 			g.Notified = append(g.Notified, fmt.Sprintf("%d %s node=%s away=%t: %s", rank, n.Name, n.Node, n.Away, n.Message))
 		}

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/local"
@@ -77,9 +78,11 @@ func newWorldOf(t testing.TB, historyBytes int, firstToken uint64, serves func()
 		Finalize: func(context.Context) error { return w.node.call("finalize") },
 		Refused:  func() map[string]uint64 { return map[string]uint64{"keys": 3} },
 		Traces:   fakeTraces{}, Audit: log, Ready: func() error { return w.node.ready }, Version: "v1.2.3",
-		Settings: func() []Setting { return []Setting{{"listen", "127.0.0.1:5225", "default"}} },
-		Attend:   func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
-		Feed:     http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),
+		Settings: func() []apitypes.Setting {
+			return []apitypes.Setting{{Key: "listen", Value: "127.0.0.1:5225", Source: "default"}}
+		},
+		Attend: func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
+		Feed:   http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),
 	})
 	w.mux = http.NewServeMux()
 	w.api.Routes(w.mux)
@@ -128,11 +131,11 @@ func (w *world) get(path string, into any) {
 
 // past returns the last ended grant of a key. It must run in a synctest bubble, because it waits
 // until the history has received the event.
-func (w *world) past(key string) pastForm {
+func (w *world) past(key string) apitypes.PastGrant {
 	w.t.Helper()
 	time.Sleep(time.Second)
 	synctest.Wait()
-	var f KeyDetails
+	var f apitypes.KeyDetails
 	if w.get("/key?key="+key, &f); len(f.Grants) == 0 {
 		w.t.Fatalf("no grant of %s has ended", key)
 	}

@@ -7,67 +7,70 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 // diagnose returns the health of a ready server.
-func diagnose(s diagnosis.Server) Health {
+func diagnose(s diagnosis.Server) apitypes.Health {
 	s.Ready = true
-	return encodeHealth(diagnosis.ShownHealthOf(&s))
+	return diagnosis.ShownHealthOf(&s)
 }
 
 // ownHealth returns the health without the fake node's members.
-func (w *world) ownHealth() Health { return diagnose(*w.api.collectServer(&Stats{}, nil)) }
+func (w *world) ownHealth() apitypes.Health {
+	return diagnose(*w.api.collectServer(&apitypes.Stats{}, nil))
+}
 
 // stateOf reverses memberForms.
-func stateOf(m Member) replica.MemberState {
+func stateOf(m apitypes.Member) replica.MemberState {
 	return replica.MemberState{
-		Member: replica.Member{ID: m.ID}, Voter: m.Votes(), Leader: m.Role == RoleLeader, Health: replica.Health(m.Health),
+		Member: replica.Member{ID: m.ID}, Voter: m.Votes(), Leader: m.Role == apitypes.RoleLeader, Health: replica.Health(m.Health),
 		For: time.Duration(m.For) * time.Millisecond, Why: m.Reason, Starting: m.Starting, Empty: m.Empty, Needed: m.Needed,
 	}
 }
 
 // healthOf returns the health that an overview shows beside this node and these members.
-func healthOf(s *Stats, members []Member, gracePeriod time.Duration) Health {
+func healthOf(s *apitypes.Stats, members []apitypes.Member, gracePeriod time.Duration) apitypes.Health {
 	n := s.Node
 	state := node.State{ID: n.ID, Role: replica.Role(n.Role), Clustered: n.Clustered, GracePeriod: gracePeriod}
-	return encodeHealth(diagnosis.HealthOf(&diagnosis.Server{State: state, Ready: n.Ready, Why: n.Why, Members: convertAll(members, stateOf)}))
+	return diagnosis.HealthOf(&diagnosis.Server{State: state, Ready: n.Ready, Why: n.Why, Members: convertAll(members, stateOf)})
 }
 
 func TestHealth(t *testing.T) {
-	a, b, c := Member{ID: "a", Role: RoleLeader, Health: Healthy}, Member{ID: "b", Role: RoleVoter, Health: Healthy}, Member{ID: "c", Role: RoleVoter, Health: Healthy}
-	with := func(m Member, health string, of time.Duration, reason string) Member {
+	a, b, c := apitypes.Member{ID: "a", Role: apitypes.RoleLeader, Health: apitypes.Healthy}, apitypes.Member{ID: "b", Role: apitypes.RoleVoter, Health: apitypes.Healthy}, apitypes.Member{ID: "c", Role: apitypes.RoleVoter, Health: apitypes.Healthy}
+	with := func(m apitypes.Member, health string, of time.Duration, reason string) apitypes.Member {
 		m.Health, m.For, m.Reason = health, of.Milliseconds(), reason
 		return m
 	}
 	for name, test := range map[string]struct {
-		change  func(*Stats)
-		members []Member
+		change  func(*apitypes.Stats)
+		members []apitypes.Member
 		grace   time.Duration
 		want    []string // the state, then a part of each problem
 	}{
-		"a single server":     {want: []string{StateHealthy}},
-		"a healthy cluster":   {members: []Member{a, b, c}, want: []string{StateHealthy}},
-		"an unreachable node": {members: []Member{a, b, with(c, Unreachable, 5*time.Minute, "connection refused")}, want: []string{StateDegraded, "node c is unreachable for 5m0s: connection refused", "2 of 3 voters are healthy"}},
-		"a full disk":         {members: []Member{a, b, with(c, OutOfService, time.Second, "no space left on device")}, want: []string{StateDegraded, "node c is out of service for 1s: no space left on device", "2 of 3 voters"}},
-		"no leader": {func(s *Stats) { s.Node.Ready, s.Node.Why, s.Node.Clustered = false, "no leader", true }, []Member{with(a, Healthy, 0, ""), with(b, Unreachable, 0, "timeout"), with(c, Unreachable, 0, "timeout")}, 0,
-			[]string{StateUnavailable, "no leader: healthy voters: 1 of 3, needed: 2", "node b is unreachable", "node c is unreachable"}},
-		"an election": {func(s *Stats) { s.Node.Ready, s.Node.Why, s.Node.Clustered = false, "no leader", true }, []Member{a, b, with(c, Unreachable, 0, "timeout")}, 0,
-			[]string{StateUnavailable, "no leader", "node c is unreachable"}},
-		"a new cluster": {func(s *Stats) {
+		"a single server":     {want: []string{apitypes.StateHealthy}},
+		"a healthy cluster":   {members: []apitypes.Member{a, b, c}, want: []string{apitypes.StateHealthy}},
+		"an unreachable node": {members: []apitypes.Member{a, b, with(c, apitypes.Unreachable, 5*time.Minute, "connection refused")}, want: []string{apitypes.StateDegraded, "node c is unreachable for 5m0s: connection refused", "2 of 3 voters are healthy"}},
+		"a full disk":         {members: []apitypes.Member{a, b, with(c, apitypes.OutOfService, time.Second, "no space left on device")}, want: []string{apitypes.StateDegraded, "node c is out of service for 1s: no space left on device", "2 of 3 voters"}},
+		"no leader": {func(s *apitypes.Stats) { s.Node.Ready, s.Node.Why, s.Node.Clustered = false, "no leader", true }, []apitypes.Member{with(a, apitypes.Healthy, 0, ""), with(b, apitypes.Unreachable, 0, "timeout"), with(c, apitypes.Unreachable, 0, "timeout")}, 0,
+			[]string{apitypes.StateUnavailable, "no leader: healthy voters: 1 of 3, needed: 2", "node b is unreachable", "node c is unreachable"}},
+		"an election": {func(s *apitypes.Stats) { s.Node.Ready, s.Node.Why, s.Node.Clustered = false, "no leader", true }, []apitypes.Member{a, b, with(c, apitypes.Unreachable, 0, "timeout")}, 0,
+			[]string{apitypes.StateUnavailable, "no leader", "node c is unreachable"}},
+		"a new cluster": {func(s *apitypes.Stats) {
 			s.Node.Ready, s.Node.Why, s.Node.Clustered, s.Node.Role = false, "cluster not started yet: b: timeout", true, "waiting"
 		},
-			[]Member{with(a, NotJoined, 0, ""), with(b, Unreachable, 0, "timeout")}, 0, []string{StateUnavailable, "cluster not started yet: b: timeout"}},
-		"a node that has just failed": {members: []Member{a, b, with(c, Unreachable, time.Millisecond, "timeout")},
-			want: []string{StateDegraded, "node c is unreachable: timeout", "2 of 3 voters"}},
-		"two voters":            {members: []Member{a, b}, want: []string{StateDegraded, "2 of 2 voters are healthy"}},
-		"a node without a vote": {members: []Member{a, b, c, {ID: "d", Role: RoleNonvoter, Health: Healthy}}, want: []string{StateDegraded, "node d has no vote yet"}},
-		"after a restore":       {members: []Member{a, b, c}, grace: 100 * time.Second, want: []string{StateUnavailable, "no locks are granted for 1m40s"}},
+			[]apitypes.Member{with(a, apitypes.NotJoined, 0, ""), with(b, apitypes.Unreachable, 0, "timeout")}, 0, []string{apitypes.StateUnavailable, "cluster not started yet: b: timeout"}},
+		"a node that has just failed": {members: []apitypes.Member{a, b, with(c, apitypes.Unreachable, time.Millisecond, "timeout")},
+			want: []string{apitypes.StateDegraded, "node c is unreachable: timeout", "2 of 3 voters"}},
+		"two voters":            {members: []apitypes.Member{a, b}, want: []string{apitypes.StateDegraded, "2 of 2 voters are healthy"}},
+		"a node without a vote": {members: []apitypes.Member{a, b, c, {ID: "d", Role: apitypes.RoleNonvoter, Health: apitypes.Healthy}}, want: []string{apitypes.StateDegraded, "node d has no vote yet"}},
+		"after a restore":       {members: []apitypes.Member{a, b, c}, grace: 100 * time.Second, want: []string{apitypes.StateUnavailable, "no locks are granted for 1m40s"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := Stats{Node: nodeForm{ID: "a", Ready: true}}
+			s := apitypes.Stats{Node: apitypes.Node{ID: "a", Ready: true}}
 			if test.change != nil {
 				test.change(&s)
 			}
@@ -84,16 +87,16 @@ func TestHealth(t *testing.T) {
 }
 
 func TestAClusterThatWaitsForAFounderNamesTheWayOut(t *testing.T) {
-	s := Stats{Node: nodeForm{Clustered: true, Why: replica.ReasonAbsentFounder + "c: timeout"}}
-	got := healthOf(&s, []Member{{Health: Healthy}, {Health: Healthy}, {Health: Unreachable}}, 0).Problems[0]
+	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: replica.ReasonAbsentFounder + "c: timeout"}}
+	got := healthOf(&s, []apitypes.Member{{Health: apitypes.Healthy}, {Health: apitypes.Healthy}, {Health: apitypes.Unreachable}}, 0).Problems[0]
 	if !strings.Contains(got.Hint, "empty replacement") {
 		t.Errorf("got the hint %q", got.Hint)
 	}
 }
 
 func TestASlowElectionIsNotPromisedWithinSeconds(t *testing.T) {
-	s := Stats{Node: nodeForm{Clustered: true, Why: replica.ReasonSlowElection + "b"}}
-	got := healthOf(&s, []Member{{Health: Healthy}, {Health: Healthy}, {Health: Unreachable}}, 0).Problems[0]
+	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: replica.ReasonSlowElection + "b"}}
+	got := healthOf(&s, []apitypes.Member{{Health: apitypes.Healthy}, {Health: apitypes.Healthy}, {Health: apitypes.Unreachable}}, 0).Problems[0]
 	if !strings.HasSuffix(got.Message, "slow disk on b") || !strings.Contains(got.Hint, "a minute") {
 		t.Errorf("got %q with the hint %q", got.Message, got.Hint)
 	}
@@ -120,9 +123,9 @@ func TestEachFailingReceiverIsAWarning(t *testing.T) {
 }
 
 func TestAVoterWithoutDataIsToBeReplaced(t *testing.T) {
-	s := Stats{Node: nodeForm{ID: "a", Ready: true}}
-	for role, want := range map[string]string{RoleVoter: "--replace c", RoleNonvoter: "Wait."} {
-		got := healthOf(&s, []Member{{ID: "c", Role: role, Health: NotJoined, Empty: true}}, 0)
+	s := apitypes.Stats{Node: apitypes.Node{ID: "a", Ready: true}}
+	for role, want := range map[string]string{apitypes.RoleVoter: "--replace c", apitypes.RoleNonvoter: "Wait."} {
+		got := healthOf(&s, []apitypes.Member{{ID: "c", Role: role, Health: apitypes.NotJoined, Empty: true}}, 0)
 		if !strings.Contains(got.Problems[0].Hint, want) {
 			t.Errorf("%s: got %+v, want %q", role, got.Problems, want)
 		}
@@ -131,15 +134,15 @@ func TestAVoterWithoutDataIsToBeReplaced(t *testing.T) {
 
 func TestAVoterThatHasExitedWithoutDataIsNotToBeStarted(t *testing.T) {
 	for name, test := range map[string]struct {
-		node         nodeForm
+		node         apitypes.Node
 		health, want string
 	}{
-		"before its exit":  {nodeForm{ID: "a", Ready: true}, OutOfService, "--replace c"},
-		"after its exit":   {nodeForm{ID: "a", Ready: true}, Unreachable, "--replace c"},
-		"its own status":   {nodeForm{ID: "c", Role: string(replica.Stopped)}, OutOfService, "--replace c"},
-		"without a leader": {nodeForm{ID: "a", Clustered: true}, Unreachable, "help recover"},
+		"before its exit":  {apitypes.Node{ID: "a", Ready: true}, apitypes.OutOfService, "--replace c"},
+		"after its exit":   {apitypes.Node{ID: "a", Ready: true}, apitypes.Unreachable, "--replace c"},
+		"its own status":   {apitypes.Node{ID: "c", Role: string(replica.Stopped)}, apitypes.OutOfService, "--replace c"},
+		"without a leader": {apitypes.Node{ID: "a", Clustered: true}, apitypes.Unreachable, "help recover"},
 	} {
-		got := healthOf(&Stats{Node: test.node}, []Member{{ID: "c", Role: RoleVoter, Health: test.health, Empty: true}}, 0).Problems
+		got := healthOf(&apitypes.Stats{Node: test.node}, []apitypes.Member{{ID: "c", Role: apitypes.RoleVoter, Health: test.health, Empty: true}}, 0).Problems
 		last := got[len(got)-1]
 		if !strings.Contains(last.Hint, test.want) || !strings.Contains(last.Hint, "mount") || last.Away {
 			t.Errorf("%s: got %+v, want %q", name, got, test.want)
@@ -149,9 +152,9 @@ func TestAVoterThatHasExitedWithoutDataIsNotToBeStarted(t *testing.T) {
 
 // A node of 0.4.0 doesn't say that it starts, but it does say whether it is empty.
 func TestAStartingVoterIsNotToBeReplaced(t *testing.T) {
-	s := Stats{Node: nodeForm{ID: "a", Ready: true}}
+	s := apitypes.Stats{Node: apitypes.Node{ID: "a", Ready: true}}
 	for says, want := range map[bool]string{true: "node c is starting", false: "node c is waiting to join the cluster"} {
-		got := healthOf(&s, []Member{{ID: "c", Role: RoleVoter, Health: NotJoined, Starting: says}}, 0).Problems[0]
+		got := healthOf(&s, []apitypes.Member{{ID: "c", Role: apitypes.RoleVoter, Health: apitypes.NotJoined, Starting: says}}, 0).Problems[0]
 		if got.Message != want || !strings.HasPrefix(got.Hint, "Wait.") {
 			t.Errorf("got %+v, want %q", got, want)
 		}
@@ -168,7 +171,7 @@ func TestACutDegradesTheHealthOnlyIfTheMajorityDependsOnOneNode(t *testing.T) {
 		"any node may stop":    {"", time.Minute, 0, 1},
 		"c has just restarted": {"why", time.Second, 0, 0},
 	} {
-		members := []Member{{ID: "a", Needed: test.needed}, {ID: "b"}, {ID: "c", For: test.back.Milliseconds()}}
+		members := []apitypes.Member{{ID: "a", Needed: test.needed}, {ID: "b"}, {ID: "c", For: test.back.Milliseconds()}}
 		h := diagnose(diagnosis.Server{Cuts: []replica.Cut{{From: "b", To: "c"}}, Members: convertAll(members, stateOf)})
 		if len(h.Problems) != test.problems || len(h.Warnings) != test.warnings || h.AllowsRestart() != (test.problems == 0) {
 			t.Errorf("%s: got %+v", name, h)
@@ -177,12 +180,12 @@ func TestACutDegradesTheHealthOnlyIfTheMajorityDependsOnOneNode(t *testing.T) {
 }
 
 func TestOnlyTheStatesOfARestartAreMarkedAsAway(t *testing.T) {
-	for m, want := range map[*Member]bool{
-		{Health: Draining}: true, {Health: Unreachable}: true, {Health: OutOfService, Starting: true}: true, {Health: Behind}: true,
-		{Health: OutOfService}: false, {Health: Diverged}: false, {Health: NotJoined, Empty: true}: false,
+	for m, want := range map[*apitypes.Member]bool{
+		{Health: apitypes.Draining}: true, {Health: apitypes.Unreachable}: true, {Health: apitypes.OutOfService, Starting: true}: true, {Health: apitypes.Behind}: true,
+		{Health: apitypes.OutOfService}: false, {Health: apitypes.Diverged}: false, {Health: apitypes.NotJoined, Empty: true}: false,
 	} {
-		m.ID, m.Role = "b", RoleVoter
-		got := healthOf(&Stats{Node: nodeForm{ID: "a", Ready: true}}, []Member{*m}, 0).Problems[0]
+		m.ID, m.Role = "b", apitypes.RoleVoter
+		got := healthOf(&apitypes.Stats{Node: apitypes.Node{ID: "a", Ready: true}}, []apitypes.Member{*m}, 0).Problems[0]
 		if got.Node != "b" || got.Away != want {
 			t.Errorf("%+v: got %+v", *m, got)
 		}

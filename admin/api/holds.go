@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/holds"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -24,9 +25,9 @@ const scannedLocksMax = 10_000
 // holdsForm is the answer to GET /holds.
 type holdsForm struct {
 	holds.Span
-	Now  int64        `json:"now_ms,omitempty"` // 0 if the current holds are left out
-	Rows []*holds.Row `json:"rows"`
-	Gaps []Gap        `json:"gaps,omitempty"`
+	Now  int64          `json:"now_ms,omitempty"` // 0 if the current holds are left out
+	Rows []*holds.Row   `json:"rows"`
+	Gaps []apitypes.Gap `json:"gaps,omitempty"`
 }
 
 func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
@@ -66,7 +67,7 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 		}
 
 		for result, want := range map[string]int{"errored": 3, "released": 1} {
-			var listed Timeline
+			var listed apitypes.Timeline
 			w.get("/timeline?key=balance:1&result="+result, &listed)
 			if len(listed.Events) != want {
 				t.Errorf("result=%s: got %d events, want %d", result, len(listed.Events), want)

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -36,9 +37,9 @@ func TestARunWithoutTheLockIsListedLongAfterItLeftTheRecord(t *testing.T) {
 		}
 		w.wantAnswerDescribed("/job", "?key=k")
 
-		var past Timeline
+		var past apitypes.Timeline
 		w.get("/timeline?key=k&limit=500", &past)
-		if !slices.ContainsFunc(past.Events, func(e TimelineEvent) bool { return e.Token == unlocked }) {
+		if !slices.ContainsFunc(past.Events, func(e apitypes.TimelineEvent) bool { return e.Token == unlocked }) {
 			t.Error("the key's timeline lacks the run")
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -48,8 +49,8 @@ func TestJobsAreListedResetAndForgotten(t *testing.T) {
 	if w.get("/jobs?limit=1", &list); list.Total != 3 || len(list.Rows) != 1 || list.Rows[0].Key != "b" {
 		t.Errorf("the failing job must come first: %+v", list)
 	}
-	var o Overview
-	if w.get("/overview", &o); o.Health.State != StateHealthy || o.Jobs.Bad() != 1 {
+	var o apitypes.Overview
+	if w.get("/overview", &o); o.Health.State != apitypes.StateHealthy || o.Jobs.Bad() != 1 {
 		t.Errorf("a failing job is counted, but is not a problem of the server: %v, %v", o.Health, o.Jobs)
 	}
 	for _, c := range []struct {
@@ -87,26 +88,26 @@ func TestADeadlockNamesTheReleaseThatEndsIt(t *testing.T) {
 	w.node.state.ID = "n2" // so no other member has a problem
 	w.deadlock("a", "-b;c")
 	h := w.api.Health()
-	want := Notice{
+	want := apitypes.Notice{
 		Message: `deadlock: web holds "-b;c" and waits for "a", while web holds "a" and waits for "-b;c"`,
 		Hint:    `To end it, stop web, then release its lock: ticketing locks release --token 101 -- '-b;c'`,
 		Name:    "deadlock/101",
 		Topic:   "deadlock",
-		WithoutKeys: &Notice{
+		WithoutKeys: &apitypes.Notice{
 			Message: `deadlock: web holds "(removed)" and waits for "(removed)", while web holds "(removed)" and waits for "(removed)"`,
 			Hint:    `To end it, stop web, then release its lock: ticketing locks release '(removed)' --token 101`,
 		},
 	}
-	if h.State != StateDegraded || !h.OnlyDeadlocks() || !reflect.DeepEqual(h.Problems[0], want) {
+	if h.State != apitypes.StateDegraded || !h.OnlyDeadlocks() || !reflect.DeepEqual(h.Problems[0], want) {
 		t.Fatalf("got %+v", h)
 	}
 	w.node.state.GracePeriod = time.Second
-	if h := w.api.Health(); h.State != StateUnavailable || h.OnlyDeadlocks() {
+	if h := w.api.Health(); h.State != apitypes.StateUnavailable || h.OnlyDeadlocks() {
 		t.Errorf("a deadlock hides a problem of the server: %+v", h)
 	}
 	w.node.state.GracePeriod = 0
 	w.act("force-release?now=1", `{"key":"`+h.Deadlocks[0].Key+`","token":"`+h.Deadlocks[0].Token+`","reason":"a test"}`)
-	if h := w.api.Health(); h.State != StateHealthy {
+	if h := w.api.Health(); h.State != apitypes.StateHealthy {
 		t.Errorf("after the release: %+v", h)
 	}
 }

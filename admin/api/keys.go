@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -15,14 +16,6 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
-
-// KeyList is the answer to GET /keys.
-type KeyList struct {
-	Rows    []table.Form `json:"rows"`
-	Total   int          `json:"total"`
-	Matched int          `json:"matched"`
-	Next    string       `json:"next"`
-}
 
 func (a *API) keys(w http.ResponseWriter, r *http.Request) error {
 	q, limit, err := keyQuery(r)
@@ -37,7 +30,7 @@ func (a *API) keys(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return badRequest(err.Error())
 	}
-	answer.JSON(w, KeyList{Rows: forms(p), Total: p.Total, Matched: p.Matched, Next: p.Next})
+	answer.JSON(w, apitypes.KeyList{Rows: forms(p), Total: p.Total, Matched: p.Matched, Next: p.Next})
 	return nil
 }
 
@@ -62,25 +55,8 @@ func limitOf(text string, usual, most int) (int, error) {
 	return n, nil
 }
 
-type waiterForm struct {
-	ID         string `json:"id"`
-	Position   int    `json:"position"`
-	Owner      string `json:"owner"`
-	Client     string `json:"client"`
-	Address    string `json:"address"`
-	Waited     int64  `json:"waited_ms"`
-	Left       int64  `json:"remaining_ms"`
-	Lease      int64  `json:"lease_ms"`
-	InProgress bool   `json:"in_progress"`
-	Unlimited  bool   `json:"unlimited,omitempty"`
-	Slots      uint32 `json:"slots,omitempty"`
-
-	Cause   *events.ShownCause `json:"cause,omitempty"`
-	Standby bool               `json:"standby,omitempty"`
-}
-
-func (a *API) waiterOf(w *service.Waiter) waiterForm {
-	f := waiterForm{
+func (a *API) waiterOf(w *service.Waiter) apitypes.Waiter {
+	f := apitypes.Waiter{
 		ID: a.idOf(w.ID), Position: w.Position, Owner: decimal(w.Owner), Waited: w.Waited.Milliseconds(),
 		Left: w.Left.Milliseconds(), Lease: w.Lease.Milliseconds(), InProgress: w.InProgress, Unlimited: w.Unlimited(), Slots: w.Slots,
 		Cause: events.CauseOf(&w.Cause).Shown(), Standby: w.Standby,
@@ -90,44 +66,6 @@ func (a *API) waiterOf(w *service.Waiter) waiterForm {
 }
 
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
-
-type holderForm struct {
-	Client     string `json:"client"`
-	Address    string `json:"address"`
-	Subject    string `json:"subject"`
-	Connection string `json:"connection"` // id of its connection, if that is open on this node
-}
-
-type pastForm struct {
-	Token    string `json:"token"`
-	Owner    string `json:"owner"`
-	Client   string `json:"client"`
-	Address  string `json:"address"`
-	End      string `json:"end"`
-	HeldFor  int64  `json:"held_for_ms"`
-	Renewed  uint64 `json:"renewals"`
-	Ago      int64  `json:"ago_ms"`
-	Waited   int64  `json:"waited_ms"`
-	Cooldown int64  `json:"cooldown_ms,omitempty"`
-	events.Details
-}
-
-// KeyDetails is the answer to GET /key.
-type KeyDetails struct {
-	Row    table.Form   `json:"row"`
-	Holder holderForm   `json:"holder"`
-	Queue  []waiterForm `json:"queue"`
-	Total  int          `json:"queue_total"`
-	Grants []pastForm   `json:"grants"`
-	// Holders is a page of the current grants, oldest first. Row and Holder describe the one that sets the limit.
-	Holders []table.Form `json:"holders"`
-	// NextHolder is the parameter after_holder for the next page of Holders. It is empty on the last page.
-	NextHolder string      `json:"next_holder,omitempty"`
-	Job        bool        `json:"job,omitempty"`   // the key has a job record
-	Pause      *jobs.Pause `json:"pause,omitempty"` // while its job is paused
-	// Now is the Unix time that the other times count from. Servers up to 0.5.0 send none.
-	Now int64 `json:"now_ms,omitempty"`
-}
 
 // holderRows is how many current grants of a key an answer contains.
 const holderRows = 100
@@ -169,7 +107,7 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 	}
 	k := a.Locks.Key(key)
 	now := time.Now()
-	f := KeyDetails{Row: table.FormOf(&k), Queue: []waiterForm{}, Grants: []pastForm{}, Holders: []table.Form{}, Now: now.UnixMilli()}
+	f := apitypes.KeyDetails{Row: table.FormOf(&k), Queue: []apitypes.Waiter{}, Grants: []apitypes.PastGrant{}, Holders: []table.Form{}, Now: now.UnixMilli()}
 	grants := a.grantsAfter(&k, after, skip, holderRows+1)
 	if len(grants) > holderRows {
 		grants = grants[:holderRows]
@@ -196,8 +134,8 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 }
 
 // holder returns the holder of a key with the details of its connection, if that is still open.
-func (a *API) holder(h lock.Holder) holderForm {
-	f := holderForm{Client: h.Name, Address: h.Addr}
+func (a *API) holder(h lock.Holder) apitypes.KeyHolder {
+	f := apitypes.KeyHolder{Client: h.Name, Address: h.Addr}
 	for _, c := range a.Connections.OpenConnections() {
 		if c.Address == f.Address {
 			f.Subject, f.Connection = c.Subject, a.idOf(c.ID)
@@ -207,8 +145,8 @@ func (a *API) holder(h lock.Holder) holderForm {
 	return f
 }
 
-func pastOf(h *history.Holding, now time.Time) pastForm {
-	return pastForm{
+func pastOf(h *history.Holding, now time.Time) apitypes.PastGrant {
+	return apitypes.PastGrant{
 		Token: decimal(h.Token), Owner: decimal(h.Owner), Client: h.Client, Address: h.Address, End: string(h.End),
 		HeldFor: (h.Ended - h.Granted) / 1000, Renewed: h.Renewals, Ago: ageOf(h.Ended, now), Waited: h.Waited, Cooldown: int64(h.Cooldown),
 		Details: h.Details.For(h.End),

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -35,7 +36,7 @@ func TestPagesOfHoldersSkipNoneWhileEarlierOnesLeave(t *testing.T) {
 		want = append(want, decimal(k.Token))
 	}
 	for after := ""; ; {
-		var page KeyDetails
+		var page apitypes.KeyDetails
 		w.get("/key?key=pool&after_holder="+after, &page)
 		for _, h := range page.Holders {
 			got = append(got, h.Token)

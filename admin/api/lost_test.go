@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -14,7 +15,7 @@ import (
 func TestLostGrantsAreShownButLeaveTheHealthAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		var before, during, after Overview
+		var before, during, after apitypes.Overview
 		w.get("/overview", &before)
 		w.node.state.LostGrants = &replica.LostGrants{Count: 3, First: time.Now().Add(-time.Minute), Last: time.Now(), Key: "payroll", Client: "web"}
 		w.get("/overview", &during)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
@@ -17,7 +19,7 @@ func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
 		want := func(text string) {
 			t.Helper()
 			h := w.ownHealth()
-			if h.State != StateDegraded || !h.AllowsRestart() || !strings.Contains(h.Problems[0].Message, text) {
+			if h.State != apitypes.StateDegraded || !h.AllowsRestart() || !strings.Contains(h.Problems[0].Message, text) {
 				t.Errorf("want %q in a problem that allows restarts, got %+v", text, h)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
@@ -95,7 +96,7 @@ func (a *API) askForVitals(ctx context.Context, m *replica.MemberState) nodeVita
 	var list nodeList
 	err := a.Ask(ctx, m.Member, "/nodes", nil, &list)
 	if hasStatus(err, http.StatusNotFound) {
-		var other nodeForm
+		var other apitypes.Node
 		_ = a.Ask(ctx, m.Member, "/node", nil, &other) // after an error, the version is unknown too
 		return nodeVitals{
 			ID: m.ID, Version: other.Version, Writes: writesOf(a.optional().measurements.Slots(), m.ID), Certificate: certificateOf(m.Facts),

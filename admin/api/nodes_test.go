@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
@@ -53,7 +54,7 @@ func TestWhatANodeDoesNotSayIsUnknown(t *testing.T) {
 			if path == "/nodes" {
 				return failure
 			}
-			into.(*nodeForm).Version = "0.7.0"
+			into.(*apitypes.Node).Version = "0.7.0"
 			return nil
 		}
 		var got nodeList

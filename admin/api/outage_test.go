@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -126,9 +127,9 @@ func TestOverviewOfAnOutageHasNoFigures(t *testing.T) {
 	for _, fault := range description.check("/overview", map[string]any{"$ref": "#/components/schemas/Overview"}, got) {
 		t.Error(fault)
 	}
-	var o Overview
+	var o apitypes.Overview
 	w.get("/overview", &o)
-	if o.Health.State != StateUnavailable || !strings.Contains(o.Node.Outage, fullDisk.Reason) {
+	if o.Health.State != apitypes.StateUnavailable || !strings.Contains(o.Node.Outage, fullDisk.Reason) {
 		t.Errorf("got %+v, %+v", o.Health, o.Node)
 	}
 }

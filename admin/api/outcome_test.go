@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -61,12 +62,12 @@ func TestOutcomesOfOneProgram(t *testing.T) {
 			t.Errorf("got %+v", got)
 		}
 		for query, want := range map[string]int{"": 5, "&client=db+backup": 12, "&client=db+backup[77]": 2, "&client=db": 0} {
-			var got Timeline
+			var got apitypes.Timeline
 			if w.get("/timeline?since=7d"+query, &got); len(got.Events) != want {
 				t.Errorf("%q: got %d events, want %d", query, len(got.Events), want)
 			}
 		}
-		var found, job, none Search
+		var found, job, none apitypes.Search
 		if w.get("/search?q=k", &found); found.Matched != 1 || found.Keys[0].Last.Outcome != "lost" || fmt.Sprint(found.Programs) != "[{db backup 6}]" {
 			t.Errorf("got %+v", found)
 		}
@@ -102,13 +103,13 @@ func TestHistoryNamesWhoElseReleased(t *testing.T) {
 func TestAllHoldersOfAKeyAreShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.get("/keys", new(KeyList)) // the table now follows the changes
+		w.get("/keys", new(apitypes.KeyList)) // the table now follows the changes
 		for i := range holderRows {
 			w.acquireAs(fmt.Sprint("reader-", i), wire.Options{Slots: lock.Unlimited, Note: fmt.Sprint("port ", i)})
 		}
 		w.acquireAs("strict", wire.Options{Slots: holderRows + 1})
 		w.acquireAs("late", wire.Options{Slots: 2})
-		var k, rest KeyDetails
+		var k, rest apitypes.KeyDetails
 		w.get("/key?key=k", &k)
 		w.get(fmt.Sprint("/key?key=k&skip_holders=", holderRows), &rest)
 		if k.Row.Client != "strict" || k.Row.Holders != holderRows+1 || k.Holders[7].Note != "port 7" || k.Queue[0].Slots != 2 || len(rest.Holders) != 1 {
@@ -123,7 +124,7 @@ func TestAllHoldersOfAKeyAreShown(t *testing.T) {
 				t.Errorf("got %s, want %q", got, want)
 			}
 		}
-		var list KeyList
+		var list apitypes.KeyList
 		w.get("/keys", &list)
 		if got := w.past("k"); got.End != "forced" || got.Note != "port 99" || got.Slots != lock.Unlimited || list.Rows[0].Holders != holderRows {
 			t.Errorf("got %+v and %+v", got, list.Rows)

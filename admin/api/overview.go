@@ -1,19 +1,17 @@
 package api
 
 import (
-	"encoding/json"
 	"net/http"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/backups"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
-	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -29,28 +27,9 @@ const (
 	messageInvalidKey = "key must be 1 to 128 bytes of UTF-8, without spaces or newlines"
 )
 
-type nodeForm struct {
-	ID        string      `json:"id"`
-	Version   string      `json:"version"`
-	Role      string      `json:"role"`
-	Serving   bool        `json:"serving"`
-	Ready     bool        `json:"ready"`
-	Why       string      `json:"reason"`
-	Draining  bool        `json:"draining"`
-	Clustered bool        `json:"clustered"`
-	Durable   bool        `json:"durable"`
-	Leader    answer.Peer `json:"leader"`
-	Term      uint64      `json:"term"`
-	Uptime    int64       `json:"uptime_ms"`
-	Appliance bool        `json:"appliance"`
-	Outage    string      `json:"outage,omitempty"` // why it can't show locks; see node.State.Outage
-
-	ClusterName string `json:"cluster_name,omitempty"` // only in GET /node
-}
-
-func (a *API) nodeForm() nodeForm {
+func (a *API) nodeForm() apitypes.Node {
 	st := a.Node.State()
-	f := nodeForm{
+	f := apitypes.Node{
 		ID: st.ID, Version: a.Version, Role: string(st.Role), Serving: st.Serving, Draining: a.Node.Draining(),
 		Clustered: st.Clustered, Durable: st.Clustered || st.Durable, Leader: answer.Peer{ID: st.Leader.ID, Client: st.Leader.Client, Admin: st.Leader.Admin},
 		Term: st.Term, Uptime: time.Since(a.started).Milliseconds(), Ready: true, Appliance: a.Update != nil,
@@ -73,105 +52,37 @@ func (a *API) node(w http.ResponseWriter, _ *http.Request) error {
 	return nil
 }
 
-type locksForm struct {
-	Held         int   `json:"held"`
-	Waiters      int   `json:"waiters"`
-	LongestQueue int   `json:"longest_queue"`
-	OldestWait   int64 `json:"oldest_wait_ms"`
-	Cooling      int   `json:"cooling"`
-	LongestWait  int64 `json:"longest_wait_ms"` // like OldestWait, but without standbys
-
-	JobRecords     laneForm `json:"job_records,omitzero"`
-	WatchedRecords laneForm `json:"watched_job_records,omitzero"`
-}
-
-// Stats is the current state of the server. The feed sends it once a second.
-type Stats struct {
-	Node        nodeForm       `json:"node"`
-	Locks       locksForm      `json:"locks"`
-	Limits      []limitForm    `json:"limits"`
-	Connections connectionsNow `json:"connections"`
-	Rates       charts.Rates   `json:"rates"`
-	Waits       charts.Waits   `json:"wait_ms"`
-	TotalsSince time.Time      `json:"totals_since,omitzero"` // of the Limits, and of the Namespaces of an Overview
-}
-
-type connectionsNow struct {
-	Open    int `json:"open"`
-	Limit   int `json:"limit"`
-	Pending int `json:"pending"`
-}
-
 // Stats returns the current state of the server.
-func (a *API) Stats() Stats {
+func (a *API) Stats() apitypes.Stats {
 	st, conns := a.Locks.Stats(), a.Connections.Stats()
-	s := Stats{
+	s := apitypes.Stats{
 		Node:        a.nodeForm(),
 		Locks:       a.locksForm(&st),
 		Limits:      a.limitForms(&st),
-		Connections: connectionsNow{conns.Connections, conns.Limit, conns.Pending},
+		Connections: apitypes.ConnectionCounts{Open: conns.Connections, Limit: conns.Limit, Pending: conns.Pending},
 		TotalsSince: a.totalsSince(),
 	}
 	s.Rates, s.Waits = a.Memory.Charts.Now()
 	return s
 }
 
-func (a *API) locksForm(st *service.Stats) locksForm {
-	f := locksForm{
+func (a *API) locksForm(st *service.Stats) apitypes.LockCounts {
+	f := apitypes.LockCounts{
 		Held: st.Held, Waiters: st.Waiters, LongestQueue: st.LongestQueue, Cooling: st.Cooling,
 		OldestWait: st.OldestWait.Milliseconds(), LongestWait: a.longestWait().Milliseconds(),
 	}
 	if st.Jobs > 0 {
-		f.JobRecords = laneForm{st.Jobs, lock.MaxJobs}
+		f.JobRecords = apitypes.Lane{Use: st.Jobs, Limit: lock.MaxJobs}
 	}
 	if st.WatchedJobs > 0 {
-		f.WatchedRecords = laneForm{st.WatchedJobs, lock.MaxWatchedJobs}
+		f.WatchedRecords = apitypes.Lane{Use: st.WatchedJobs, Limit: lock.MaxWatchedJobs}
 	}
 	return f
 }
 
-type longWaitForm struct {
-	Key string `json:"key"`
-	waiterForm
-}
-
-// Overview is the answer to GET /overview.
-type Overview struct {
-	Stats
-	Health       Health          `json:"health"`
-	Members      []Member        `json:"members"`
-	Contended    []table.Form    `json:"contended"`
-	Standbys     []table.Form    `json:"standbys,omitempty"` // their keys are not in Contended and LongestWaits
-	LongestWaits []longWaitForm  `json:"longest_waits"`
-	LongestHeld  []table.Form    `json:"longest_held"`
-	Namespaces   []Namespace     `json:"namespaces,omitempty"` // the fullest
-	Upgrade      *Upgrade        `json:"upgrade,omitempty"`
-	Jobs         jobs.Counts     `json:"jobs,omitempty"`
-	Team         *Team           `json:"team,omitempty"`
-	Attention    *attention      `json:"attention,omitempty"`
-	Notifies     string          `json:"notifies,omitempty"` // who learns of problems, in one line
-	Backup       *backups.Status `json:"backup,omitempty"`   // nil if the locks are only in memory
-}
-
-// MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
-func (o Overview) MarshalJSON() ([]byte, error) {
-	type allFields Overview
-	if o.Node.Ready || o.Node.Outage == "" {
-		return json.Marshal(allFields(o))
-	}
-	return json.Marshal(struct {
-		Node        nodeForm       `json:"node"`
-		Health      Health         `json:"health"`
-		Members     []Member       `json:"members"`
-		Connections connectionsNow `json:"connections"`
-		Team        *Team          `json:"team,omitempty"`
-		Attention   *attention     `json:"attention,omitempty"`
-	}{o.Node, o.Health, o.Members, o.Connections, o.Team, o.Attention})
-}
-
 func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	members := a.Node.Members()
-	f := Overview{Stats: a.Stats(), Members: memberForms(members), Contended: []table.Form{}, LongestWaits: []longWaitForm{}, LongestHeld: []table.Form{}}
+	f := apitypes.Overview{Stats: a.Stats(), Members: memberForms(members), Contended: []table.Form{}, LongestWaits: []apitypes.LongWait{}, LongestHeld: []table.Form{}}
 	user := access.Of(r.Context())
 	var err error
 	f.Team, err = a.teamOf(user, f.Node.Outage != "")
@@ -186,7 +97,7 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	}
 	collected := a.collectShownServer(&f.Stats, members)
 	health := diagnosis.ShownHealthOf(collected)
-	f.Health = encodeHealth(health)
+	f.Health = health
 	f.Upgrade = upgradeOf(&collected.State, f.Members)
 	f.Backup = collected.Backup
 	a.addReceivers(&f)
@@ -196,15 +107,15 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	}
 	f.Namespaces = a.fullestNamespaces()
 	for _, l := range a.longestWaits(longestRows, isContending) {
-		f.LongestWaits = append(f.LongestWaits, longWaitForm{l.Key, a.waiterOf(&l.Waiter)})
+		f.LongestWaits = append(f.LongestWaits, apitypes.LongWait{Key: l.Key, Waiter: a.waiterOf(&l.Waiter)})
 	}
 	for _, k := range a.Locks.LongestHeld(longestRows) {
 		f.LongestHeld = append(f.LongestHeld, table.FormOf(&k))
 	}
 	present := a.collectPresent(&f.Stats, collected, health, all)
-	f.Attention = encodeAttention(diagnosis.AttentionOf(present, scope.Scope{}, "Nothing is wrong."))
+	f.Attention = diagnosis.AttentionOf(present, scope.Scope{}, "Nothing is wrong.")
 	if f.Team != nil {
-		f.Team.Attention = encodeAttention(diagnosis.AttentionOf(present, a.Mine(user), "Nothing is wrong in your namespaces."))
+		f.Team.Attention = diagnosis.AttentionOf(present, a.Mine(user), "Nothing is wrong in your namespaces.")
 	}
 	answer.JSON(w, f)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -34,7 +35,7 @@ func TestAStopWithAPauseIsShownAndAudited(t *testing.T) {
 		t.Fatalf("got status %d", status)
 	}
 
-	var k KeyDetails
+	var k apitypes.KeyDetails
 	w.get("/key?key=report", &k)
 	if !k.Row.Held || !k.Row.Paused || k.Holders[0].Stop.By != "alice" || k.Pause.Until.Sub(k.Pause.Since) != 2*time.Hour {
 		t.Errorf("got %+v", k)
@@ -85,9 +86,9 @@ func TestHealthNamesAlertingJobsButStaysHealthy(t *testing.T) {
 	w.runJob("a", lock.Failed)
 	w.runJob("b", lock.Failed)
 	w.act("pause-job", `{"key":"b","for_ms":3600000,"reason":"a test"}`)
-	var o Overview
+	var o apitypes.Overview
 	w.get("/overview", &o)
-	if o.Health.State != StateHealthy || o.Health.Jobs.Message != "1 job needs attention (1 failing)" {
+	if o.Health.State != apitypes.StateHealthy || o.Health.Jobs.Message != "1 job needs attention (1 failing)" {
 		t.Errorf("got %+v and %+v", o.Health, o.Health.Jobs)
 	}
 }

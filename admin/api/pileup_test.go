@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
@@ -36,10 +37,10 @@ func TestAPileUpOpensToItsWaiters(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 		then := fmt.Sprintf("from=%d&to=%d", at-5000, at+60_000)
 
-		var a Activity
+		var a apitypes.Activity
 		w.get("/activity?group=1&q=checkout&"+then, &a)
 		e := a.Entries[0].Event
-		want := PileUp{Waiters: 300, Timeouts: 300, Longest: 20_000, Listed: 250, From: at - 20_000}
+		want := apitypes.PileUp{Waiters: 300, Timeouts: 300, Longest: 20_000, Listed: 250, From: at - 20_000}
 		if a.Counts["wait"] != 1 || a.Cases["wait"] != 300 {
 			t.Errorf("got the counts %v and the cases %v", a.Counts, a.Cases)
 		}
@@ -49,7 +50,7 @@ func TestAPileUpOpensToItsWaiters(t *testing.T) {
 
 		waiters := map[string]bool{}
 		for next := ""; ; {
-			var page Timeline
+			var page apitypes.Timeline
 			w.get("/timeline?in="+e.ID+"&before="+next, &page)
 			for _, wait := range page.Events {
 				waiters[wait.Client] = true
@@ -76,7 +77,7 @@ func TestAPileUpOpensToItsWaiters(t *testing.T) {
 			then + "&client=checkout":        "200 events, 50 omitted, 300 timeouts",
 			fmt.Sprintf("key=shop/stock&from=%d&to=%d", at-21_500, at-21_000): "1 events, 0 omitted, 0 timeouts", // who held it then
 		} {
-			var f Timeline
+			var f apitypes.Timeline
 			w.get("/timeline?"+query, &f)
 			if got := fmt.Sprintf("%d events, %d omitted, %d timeouts", len(f.Events), f.Omitted, f.Totals.Timeout); got != want {
 				t.Errorf("%s: got %s, want %s", query, got, want)
@@ -108,7 +109,7 @@ func TestAGroupedTimelineListsANodesAbsenceOnce(t *testing.T) {
 			time.Sleep(time.Second)
 			w.api.Memory.History.Add([]events.Event{{At: time.Now(), Kind: kind, Holder: lock.Holder{Name: "a"}, Unusual: true}}, 0)
 		}
-		var f Timeline
+		var f apitypes.Timeline
 		w.get("/timeline?group=1", &f)
 		if len(f.Events) != 2 || f.Events[1].Kind != "node_down" || f.Events[1].HeldFor != 2000 {
 			t.Errorf("got %+v", f.Events)

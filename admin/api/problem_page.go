@@ -61,7 +61,7 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 	if p.Judged != nil {
 		a.addLogs(&page, p.Judged.Main())
 	}
-	rows := []problemRow{encodeProblem(p.Problem)}
+	rows := problemRows([]listing.Problem{p.Problem})
 	permit := a.permitOf(r, access.Operator)
 	a.addRestricted(rows, permit)
 	if !permit.limited() {

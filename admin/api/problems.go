@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
@@ -30,9 +31,9 @@ type problemList struct {
 
 type problemRow struct {
 	recent.Row
-	Concern  *concern    `json:"concern,omitempty"`
-	HasPage  bool        `json:"has_page,omitempty"`
-	OutputOf *recent.Run `json:"output_of,omitempty"`
+	Concern  *apitypes.Concern `json:"concern,omitempty"`
+	HasPage  bool              `json:"has_page,omitempty"`
+	OutputOf *recent.Run       `json:"output_of,omitempty"`
 }
 
 func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
@@ -66,7 +67,7 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	rows := slices.DeleteFunc(l.Problems(now), func(p listing.Problem) bool { return !subject.Selects(&p) })
 	list := problemList{
 		From: l.From, To: l.To, Now: l.Now, Complete: now.Causes != nil, OnlyJobs: counted.onlyJobs,
-		Rows: convertAll(rows, encodeProblem), Gaps: subject.Gaps(l.Gaps),
+		Rows: problemRows(rows), Gaps: subject.Gaps(l.Gaps),
 	}
 	if a.ConsoleURL != nil {
 		list.Console = a.ConsoleURL()
@@ -78,6 +79,18 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 	a.addRestricted(list.Rows, a.permitOf(r, access.Operator))
 	answer.JSON(w, list)
 	return nil
+}
+
+// problemRows keeps nil and empty lists apart, as JSON does.
+func problemRows(list []listing.Problem) []problemRow {
+	if list == nil {
+		return nil
+	}
+	rows := make([]problemRow, len(list))
+	for i, p := range list {
+		rows[i] = problemRow{Row: p.Row, Concern: p.Concern, HasPage: true}
+	}
+	return rows
 }
 
 // addRestricted adds the admins' names and the runs with output, for a user who may see them.
@@ -104,7 +117,7 @@ func problemSubject(v url.Values) (listing.Subject, error) {
 	return s, nil
 }
 
-func (a *API) attentionOf(within scope.Scope) *diagnosis.Attention {
+func (a *API) attentionOf(within scope.Scope) *apitypes.Attention {
 	stats := a.Stats()
 	server := a.collectShownServer(&stats, a.Node.Members())
 	present := a.collectPresent(&stats, server, diagnosis.ShownHealthOf(server), a.jobStatuses())

@@ -293,3 +293,12 @@ func TestAStallStaysInAFixedRangeAfterItsMeasurementsAreGone(t *testing.T) {
 		w.wantRows(fixed, "earlier | Server stood still | a |  | 1")
 	})
 }
+
+// convertAll converts each element of a list.
+func convertAll[From, To any](list []From, convert func(From) To) []To {
+	var converted []To
+	for _, element := range list {
+		converted = append(converted, convert(element))
+	}
+	return converted
+}

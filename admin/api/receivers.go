@@ -4,11 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
 // addReceivers says who learns of a problem. Having no receiver is a choice, so it doesn't change the health.
-func (a *API) addReceivers(o *Overview) {
+func (a *API) addReceivers(o *apitypes.Overview) {
 	if a.Receivers == nil {
 		return
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
@@ -25,9 +26,9 @@ func TestOverviewSaysWhoIsToldAndStaysHealthy(t *testing.T) {
 				"data (teams, some namespaces); no receiver is set for other jobs or the server's health; no heartbeat"},
 		} {
 			w.api.Receivers = func() ([]config.Receiver, bool) { return c.receivers, c.heartbeat }
-			var o Overview
+			var o apitypes.Overview
 			w.get("/overview", &o)
-			isCalm := o.Health.State == StateHealthy && len(o.Health.Warnings) == 0 && o.Attention.AllClear != ""
+			isCalm := o.Health.State == apitypes.StateHealthy && len(o.Health.Warnings) == 0 && o.Attention.AllClear != ""
 			if o.Notifies != c.want || !isCalm {
 				t.Errorf("got %q and %+v, want %q", o.Notifies, o.Health, c.want)
 			}
@@ -42,7 +43,7 @@ func TestATeamSeesOnlyItsOwnReceivers(t *testing.T) {
 		"billing (pagerduty), the receivers of the whole server": {opsReceiver, billingReceiver, dataReceiver},
 	} {
 		a := API{Config: Config{Receivers: func() ([]config.Receiver, bool) { return receivers, true }}}
-		o := Overview{Team: &Team{Manages: []string{"billing/", "shop/"}}}
+		o := apitypes.Overview{Team: &apitypes.Team{Manages: []string{"billing/", "shop/"}}}
 		a.addReceivers(&o)
 		if o.Team.Notifies != want {
 			t.Errorf("got %q, want %q", o.Team.Notifies, want)

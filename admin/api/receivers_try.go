@@ -4,27 +4,14 @@ import (
 	"context"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
-// ReceiverTestTime is the longest time that a test of the receivers takes. It leaves a slow mail server its usual time.
-const ReceiverTestTime = 35 * time.Second
-
-// ReceiverTest is the result of one test notification. None of its texts contains the receiver's secrets.
-type ReceiverTest struct {
-	Receiver string `json:"receiver"`
-	Format   string `json:"format"`           // GET for the heartbeat
-	Status   int    `json:"status,omitempty"` // of HTTP or SMTP; 0 without a response
-	Answer   string `json:"answer,omitempty"`
-	Error    string `json:"error,omitempty"` // empty if the receiver has accepted the notification
-	Advice   string `json:"advice,omitempty"`
-}
-
 type receiverTestsForm struct {
-	Node    string         `json:"node"`
-	Results []ReceiverTest `json:"results"`
+	Node    string                  `json:"node"`
+	Results []apitypes.ReceiverTest `json:"results"`
 }
 
 // testReceiver sends a test notification from this node to one configured receiver, or to all. A receiver's failure is a result,
@@ -34,7 +21,7 @@ func (a *API) testReceiver(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := allowTime(w, ReceiverTestTime); err != nil {
+	if err := allowTime(w, apitypes.ReceiverTestTime); err != nil {
 		return err
 	}
 	form := receiverTestsForm{Node: a.Node.State().ID}
@@ -45,7 +32,7 @@ func (a *API) testReceiver(w http.ResponseWriter, r *http.Request) error {
 				Hint: "Run ticketing webhook test on its machine.",
 			}
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReceiverTestTime)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), apitypes.ReceiverTestTime)
 		defer cancel()
 		form.Results, err = a.TestReceivers(ctx, body.Receiver)
 		body.failed = failedReceivers(form.Results)
@@ -57,7 +44,7 @@ func (a *API) testReceiver(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-func failedReceivers(results []ReceiverTest) string {
+func failedReceivers(results []apitypes.ReceiverTest) string {
 	var names []string
 	for _, result := range results {
 		if result.Error != "" {

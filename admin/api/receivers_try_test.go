@@ -8,14 +8,15 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 func TestOnlyAnAuditedRequestOfAnAdminSendsATestNotification(t *testing.T) {
 	w := newWorld(t)
 	var sent []string
-	w.api.TestReceivers = func(_ context.Context, name string) ([]ReceiverTest, error) {
+	w.api.TestReceivers = func(_ context.Context, name string) ([]apitypes.ReceiverTest, error) {
 		sent = append(sent, name)
-		return []ReceiverTest{{Receiver: name, Format: "slack", Status: 404, Answer: "gone", Error: "HTTP status 404", Advice: "Fix it."}}, nil
+		return []apitypes.ReceiverTest{{Receiver: name, Format: "slack", Status: 404, Answer: "gone", Error: "HTTP status 404", Advice: "Fix it."}}, nil
 	}
 	try := func(role access.Role, field string, want int) {
 		t.Helper()

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -45,12 +46,12 @@ func TestExpiriesAreOneFactFor15Minutes(t *testing.T) {
 			t.Error("the node has measured nothing, but the report has no gap")
 		}
 
-		var linked Activity
+		var linked apitypes.Activity
 		w.get(strings.Replace(got.Facts[0].Link.Page, "history", "/activity", 1), &linked)
 		if len(linked.Entries) != 9 || linked.Entries[0].At < linked.From || linked.Entries[0].At > linked.To {
 			t.Errorf("the link leads to %+v", linked)
 		}
-		var o Overview
+		var o apitypes.Overview
 		w.get("/overview", &o)
 		if strings.Contains(fmt.Sprint(o.Attention.Items, o.Health), "order:") {
 			t.Errorf("the past has changed the attention or the health: %+v", o)
@@ -68,7 +69,7 @@ func TestAForcedReleaseLinksToTheAdminsAction(t *testing.T) {
 		time.Sleep(time.Minute)
 		got := w.wantFacts("", "1 lock ended by force")
 
-		var linked Activity
+		var linked apitypes.Activity
 		w.get(strings.Replace(got.Facts[0].Link.Page, "history", "/activity", 1), &linked)
 		if len(linked.Entries) != 2 {
 			t.Errorf("got %+v, want the lost lock and the action", linked.Entries)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
@@ -24,7 +25,7 @@ func TestEachLimitThatRefusesWorkDegradesTheHealthButAllowsARestart(t *testing.T
 		for _, limit := range limits.All() {
 			w.node.state.LimitsReached = limit
 			h := w.api.Health()
-			if h.State != StateDegraded || len(h.Problems) != 1 || !h.AllowsRestart() {
+			if h.State != apitypes.StateDegraded || len(h.Problems) != 1 || !h.AllowsRestart() {
 				t.Fatalf("%s: got %+v, want one problem that allows a restart", limit, h)
 			}
 			p := h.Problems[0]

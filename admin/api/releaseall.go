@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/usage"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -24,27 +25,6 @@ const (
 	// releaseTime is how long a request starts further batches. The rest of actTime is for the last one.
 	releaseTime = actTime - 6*time.Second
 )
-
-// ReleasePreview is the answer to GET /release-preview.
-type ReleasePreview struct {
-	UsageSummary
-	Cooling int `json:"cooling"` // selected cooldowns
-	Renewed int `json:"renewed"` // grants whose holders are probably still working
-	// UpToToken is the highest selected token. Tokens only rise, so it excludes all later grants.
-	UpToToken string `json:"up_to_token"`
-	Excluded  int    `json:"excluded,omitempty"` // matching locks outside the user's namespaces
-}
-
-// ReleasedAll is the answer to POST /actions/release-all.
-type ReleasedAll struct {
-	Released  int   `json:"released"`
-	Remaining int   `json:"remaining"`          // when the time was up; the same request continues
-	Left      int64 `json:"left_ms,omitempty"`  // until the last lease of the remaining locks ends
-	Excluded  int   `json:"excluded,omitempty"` // matching locks outside the user's namespaces
-	// ByClientToken is set if locks remain, and the selection relied on this leader's connections. A later request may
-	// then miss locks that are still held, so only its Released proves that they are gone.
-	ByClientToken bool `json:"by_client_token,omitempty"`
-}
 
 // selection selects the locks that match both a prefix and a client. One may be empty.
 type selection struct {
@@ -104,7 +84,7 @@ func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
 		s.permit = new(a.permitOf(r, access.Admin))
 	}
 	var (
-		p       ReleasePreview
+		p       apitypes.ReleasePreview
 		tally   usage.Tally
 		highest uint64
 	)
@@ -145,7 +125,7 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 	s.permit, body.manyKeys = new(a.permitOf(r, access.Admin)), true
 	defer a.forgetUsage()
 	var (
-		result          ReleasedAll
+		result          apitypes.ReleasedAll
 		toEvict, atOnce []selectedLock
 		byClientToken   bool
 	)
@@ -189,7 +169,7 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 }
 
 // evictAll adds the progress of some evictions to result.
-func (a *API) evictAll(ctx context.Context, grants []selectedLock, wait time.Duration, result *ReleasedAll) error {
+func (a *API) evictAll(ctx context.Context, grants []selectedLock, wait time.Duration, result *apitypes.ReleasedAll) error {
 	p, err := a.evict(ctx, grants, wait)
 	if err != nil {
 		return lockProblem(err)
@@ -203,7 +183,7 @@ func (a *API) evictAll(ctx context.Context, grants []selectedLock, wait time.Dur
 }
 
 // releaseSelected evicts some locks, releases others at once, and adds the progress to result.
-func (a *API) releaseSelected(ctx context.Context, toEvict, atOnce []selectedLock, cooldowns bool, result *ReleasedAll) error {
+func (a *API) releaseSelected(ctx context.Context, toEvict, atOnce []selectedLock, cooldowns bool, result *apitypes.ReleasedAll) error {
 	start := time.Now()
 	if err := a.checkServing(); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -63,13 +64,13 @@ func TestTheAdviceForAFullTableFreesIt(t *testing.T) {
 		if strings.Contains(fmt.Sprint(hidden), "shop/") {
 			t.Errorf("the form without keys has a prefix: %v", hidden)
 		}
-		var p ReleasePreview
+		var p apitypes.ReleasePreview
 		if w.get("/release-preview?prefix=shop/cart/&client=h+shop", &p); p.Total != 58981 || w.service.Stats().Held != 58983 {
 			t.Fatalf("got %+v", p)
 		}
 		wantAll(t, w.releaseAll(`"prefix":"shop/cart/","client":"h shop"`, p.UpToToken), `{"released":58981,"remaining":0}`)
 		wantAll(t, w.api.Audit.Last(1), "alice", "release-all", "client:h shop now:1 prefix:shop/cart/ released:58981 up_to_token:"+p.UpToToken, "leak done")
-		var u Usage
+		var u apitypes.Usage
 		if w.get("/usage", &u); u.Locks.Total != 2 || strings.Contains(fmt.Sprint(w.api.Health()), "limit") {
 			t.Errorf("got %+v, %+v", u, w.api.Health())
 		}
@@ -107,7 +108,7 @@ func TestAnInterruptedReleaseContinuesAndSparesNewerGrants(t *testing.T) {
 		w := newWorld(t)
 		w.leak("old", "a/", releaseBatch+5)
 		w.leak("waiter", "a/", 3)
-		var p ReleasePreview
+		var p apitypes.ReleasePreview
 		w.get("/release-preview?prefix=a/", &p)
 		w.leak("old", "a/later", 1)
 		w.api.Locks = &slowLocks{w.service, releaseBatch + 2}

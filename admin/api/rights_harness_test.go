@@ -13,6 +13,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin"
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/forward"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -60,9 +61,9 @@ func managing(t testing.TB, prefixes ...string) access.Manages {
 }
 
 func (w *world) setNamespaces(prefixes ...string) {
-	w.api.Namespaces = func() (list []Namespace) {
+	w.api.Namespaces = func() (list []apitypes.Namespace) {
 		for _, prefix := range prefixes {
-			list = append(list, Namespace{Prefix: prefix})
+			list = append(list, apitypes.Namespace{Prefix: prefix})
 		}
 		return list
 	}

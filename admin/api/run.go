@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
@@ -16,22 +17,9 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
-// RunDetails is the answer to GET /run.
-type RunDetails struct {
-	Key       string   `json:"key"`
-	Run       jobs.Run `json:"run"`
-	Job       bool     `json:"job"` // the key has a job record
-	Address   string   `json:"address,omitempty"`
-	Waited    *int64   `json:"waited_ms,omitempty"`
-	TraceID   string   `json:"trace_id,omitempty"`
-	LogURL    string   `json:"log_url,omitempty"`
-	HasOutput bool     `json:"has_output"`
-	Outage    *Outage  `json:"outage,omitempty"` // the one of Run.LostIn
-}
-
 // runForm adds the parts of GET /run that a caller must ask for.
 type runForm struct {
-	RunDetails
+	apitypes.RunDetails
 	OtherStarts *otherStarts `json:"other_starts,omitempty"`
 }
 
@@ -39,12 +27,6 @@ type runForm struct {
 type otherStarts struct {
 	Text  string `json:"text"`
 	Final bool   `json:"final"` // later starts won't change Text
-}
-
-// RunOutput is the answer to GET /run/output.
-type RunOutput struct {
-	Output string `json:"output"` // valid UTF-8, but it can have control characters
-	Bytes  int    `json:"bytes"`  // as sent
 }
 
 // runParameters returns the key and the token that name a run.
@@ -84,7 +66,7 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	now := time.Now()
-	f := RunDetails{
+	f := apitypes.RunDetails{
 		Key: key, Run: *jobs.RunOf(run, now), Job: record != nil,
 		Address: kept.Address, Waited: kept.Waited, TraceID: kept.Trace, HasOutput: len(kept.Output) > 0,
 	}
@@ -138,7 +120,7 @@ func recordedRun(j *lock.Job, token uint64) (run lock.Run, found bool) {
 	return run, false
 }
 
-func (a *API) logURL(f *RunDetails, now time.Time) string {
+func (a *API) logURL(f *apitypes.RunDetails, now time.Time) string {
 	if a.LogURL == nil {
 		return ""
 	}
@@ -166,6 +148,6 @@ func (a *API) runOutput(w http.ResponseWriter, r *http.Request) error {
 			Hint: "A run sends its output if it has --keep-output and doesn't succeed. Newer output replaces older.",
 		}
 	}
-	answer.JSON(w, RunOutput{Output: strings.ToValidUTF8(string(kept.Output), "\uFFFD"), Bytes: len(kept.Output)})
+	answer.JSON(w, apitypes.RunOutput{Output: strings.ToValidUTF8(string(kept.Output), "\uFFFD"), Bytes: len(kept.Output)})
 	return nil
 }

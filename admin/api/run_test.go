@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -65,15 +66,15 @@ func TestRunHasItsDetailsAfterItLeftTheRecord(t *testing.T) {
 		token := w.failWith("a/b", "no such table\xff")
 		check := func() {
 			t.Helper()
-			var f RunDetails
+			var f apitypes.RunDetails
 			w.get("/run?key=a/b&token="+token, &f)
 			right := f.Run.Text == "failed with exit code 3" && f.Run.Client == "web" && f.Job && f.HasOutput && *f.Waited == 0
 			if !right || f.TraceID != testTrace || f.LogURL != "https://logs/?q=a%2Fb&t="+testTrace {
 				t.Errorf("got %+v", f)
 			}
-			var out RunOutput
+			var out apitypes.RunOutput
 			w.get("/run/output?key=a/b&token="+token, &out)
-			if out != (RunOutput{"no such table\uFFFD", 14}) {
+			if out != (apitypes.RunOutput{Output: "no such table\uFFFD", Bytes: 14}) {
 				t.Errorf("got %+v", out)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -17,27 +18,6 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
-
-// Search is the answer to GET /search.
-type Search struct {
-	Keys     []pastKeyForm `json:"keys"`
-	Matched  int           `json:"matched"`
-	Programs []programForm `json:"programs"`
-	Traces   []foundTrace  `json:"traces,omitempty"`
-}
-
-type pastKeyForm struct {
-	Key   string    `json:"key"`
-	Ago   int64     `json:"ago_ms"`
-	Job   bool      `json:"job"`
-	Label string    `json:"label,omitempty"` // of its job
-	Last  *pastForm `json:"last,omitempty"`
-}
-
-type programForm struct {
-	Name   string `json:"name"`
-	Grants int    `json:"grants"`
-}
 
 // search finds keys, patterns, programs, clients, jobs and traces.
 func (a *API) search(w http.ResponseWriter, r *http.Request) error {
@@ -55,7 +35,7 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	}
 	now := time.Now()
 	if onlyRecent {
-		compute := func() Search { return a.searchOf(a.recentKeys(&q, limit, now), limit, now) }
+		compute := func() apitypes.Search { return a.searchOf(a.recentKeys(&q, limit, now), limit, now) }
 		answer.JSON(w, a.released.get(r.URL.RawQuery, q.Within, compute))
 		return nil
 	}
@@ -64,7 +44,7 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	if q.Within == (scope.Scope{}) {
 		f.Programs = a.pastClients(q.Q, limit)
 	}
-	f.Traces = slices.DeleteFunc(a.findInTrace(q.Q, limit), func(t foundTrace) bool { return !q.Within.Contains(t.Key) })
+	f.Traces = slices.DeleteFunc(a.findInTrace(q.Q, limit), func(t apitypes.FoundTrace) bool { return !q.Within.Contains(t.Key) })
 	wantsResults := strings.TrimSpace(q.Q) != "" && !r.URL.Query().Has("match")
 	if wantsResults {
 		f.Results, err = a.searchResults(r.Context(), &q, f.Traces)
@@ -79,13 +59,13 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 
 // searchAnswer adds what only the console reads.
 type searchAnswer struct {
-	Search
+	apitypes.Search
 	Results []*searchResult `json:"results,omitzero"`
 }
 
 // searchOf returns the first keys, each with its last hold.
-func (a *API) searchOf(keys []pastKeyForm, limit int, now time.Time) Search {
-	f := Search{Keys: keys[:min(limit, len(keys))], Matched: len(keys), Programs: []programForm{}}
+func (a *API) searchOf(keys []apitypes.PastKey, limit int, now time.Time) apitypes.Search {
+	f := apitypes.Search{Keys: keys[:min(limit, len(keys))], Matched: len(keys), Programs: []apitypes.FoundProgram{}}
 	for i := range f.Keys {
 		if past := a.Memory.History.Past(f.Keys[i].Key); len(past) > 0 {
 			f.Keys[i].Last = new(pastOf(&past[0], now))
@@ -95,20 +75,20 @@ func (a *API) searchOf(keys []pastKeyForm, limit int, now time.Time) Search {
 }
 
 // pastClients returns the clients whose names contain a text, those with the most grants first.
-func (a *API) pastClients(text string, limit int) []programForm {
-	list := []programForm{}
+func (a *API) pastClients(text string, limit int) []apitypes.FoundProgram {
+	list := []apitypes.FoundProgram{}
 	for name, grants := range a.Memory.History.Programs(text) {
-		list = append(list, programForm{name, grants})
+		list = append(list, apitypes.FoundProgram{Name: name, Grants: grants})
 	}
-	slices.SortFunc(list, func(a, b programForm) int { return cmp.Or(b.Grants-a.Grants, cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(list, func(a, b apitypes.FoundProgram) int { return cmp.Or(b.Grants-a.Grants, cmp.Compare(a.Name, b.Name)) })
 	return list[:min(limit, len(list))]
 }
 
 // recentKeys returns the matching keys whose holds have ended last.
-func (a *API) recentKeys(q *table.Query, limit int, now time.Time) []pastKeyForm {
-	list := []pastKeyForm{}
+func (a *API) recentKeys(q *table.Query, limit int, now time.Time) []apitypes.PastKey {
+	list := []apitypes.PastKey{}
 	for _, use := range a.Memory.History.RecentKeys(keyFilter(q), limit) {
-		k := pastKeyForm{Key: use.Key, Ago: ageOf(use.At, now)}
+		k := apitypes.PastKey{Key: use.Key, Ago: ageOf(use.At, now)}
 		if job := a.jobOf(use.Key); job != nil {
 			k.Job = true
 			k.Label = job.Description.Label
@@ -123,15 +103,15 @@ func keyFilter(q *table.Query) func(key string) bool {
 }
 
 // pastKeys returns the matching keys: an exact match, then jobs, then the others, each the last used first.
-func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
-	found := map[string]pastKeyForm{}
+func (a *API) pastKeys(q *table.Query, now time.Time) []apitypes.PastKey {
+	found := map[string]apitypes.PastKey{}
 	add := func(key string, at int64, job *lock.Job) {
 		isMentioned := job != nil && q.Match != table.Prefix && jobs.Mentions(job, q.Q)
 		matches := q.MatchesKey(key) || isMentioned
 		if !matches || !q.Within.Contains(key) {
 			return
 		}
-		k := pastKeyForm{Key: key, Ago: ageOf(at, now), Job: job != nil}
+		k := apitypes.PastKey{Key: key, Ago: ageOf(at, now), Job: job != nil}
 		if job != nil {
 			k.Label = job.Description.Label
 		}
@@ -146,9 +126,9 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []pastKeyForm {
 	for _, j := range a.allJobs() {
 		add(j.Key, j.Used.Microseconds(), j)
 	}
-	rank := func(k *pastKeyForm) int { return slices.Index([]bool{k.Key == q.Q, k.Job, true}, true) }
-	list := slices.AppendSeq([]pastKeyForm{}, maps.Values(found))
-	slices.SortFunc(list, func(a, b pastKeyForm) int {
+	rank := func(k *apitypes.PastKey) int { return slices.Index([]bool{k.Key == q.Q, k.Job, true}, true) }
+	list := slices.AppendSeq([]apitypes.PastKey{}, maps.Values(found))
+	slices.SortFunc(list, func(a, b apitypes.PastKey) int {
 		return cmp.Or(rank(&a)-rank(&b), cmp.Compare(a.Ago, b.Ago), cmp.Compare(a.Key, b.Key))
 	})
 	return list
@@ -176,15 +156,6 @@ func literalsOf(q *table.Query) []string {
 	return []string{q.Q}
 }
 
-// foundTrace is a key that has a part in a trace.
-type foundTrace struct {
-	ID       string `json:"id"`
-	Key      string `json:"key"`
-	Token    string `json:"token,omitempty"`
-	Run      bool   `json:"run"`       // GET /run knows the token
-	InMemory bool   `json:"in_memory"` // GET /traces/{id} has the spans
-}
-
 // traceID matches a trace ID, alone or in a traceparent header.
 var traceID = lazy.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
 
@@ -197,14 +168,14 @@ func traceIDIn(text string) string {
 }
 
 // findInTrace returns the runs and unusual events of a trace. They are kept much longer than its spans.
-func (a *API) findInTrace(text string, limit int) (found []foundTrace) {
+func (a *API) findInTrace(text string, limit int) (found []apitypes.FoundTrace) {
 	id := traceIDIn(text)
 	if id == "" {
 		return nil
 	}
 	inMemory := a.findTrace(id, "")
 	add := func(key string, token uint64) {
-		f := foundTrace{ID: id, Key: key, InMemory: inMemory != nil}
+		f := apitypes.FoundTrace{ID: id, Key: key, InMemory: inMemory != nil}
 		if token != 0 {
 			f.Token = decimal(token)
 			_, f.Run = a.Runs.Find(key, token)

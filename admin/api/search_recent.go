@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
@@ -15,11 +16,11 @@ type recentKeysCache struct {
 	mu     sync.Mutex
 	query  string
 	within scope.Scope
-	found  Search
+	found  apitypes.Search
 	until  time.Time
 }
 
-func (c *recentKeysCache) get(query string, within scope.Scope, compute func() Search) Search {
+func (c *recentKeysCache) get(query string, within scope.Scope, compute func() apitypes.Search) apitypes.Search {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	began := time.Now()

@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -54,10 +55,10 @@ type resultID struct {
 // searchResult is one thing that the console's search box offers.
 type searchResult struct {
 	resultID
-	Live  bool        `json:"live,omitempty"`
-	At    int64       `json:"at_ms,omitempty"`
-	Label string      `json:"label,omitempty"`
-	Trace *foundTrace `json:"trace,omitempty"`
+	Live  bool                 `json:"live,omitempty"`
+	At    int64                `json:"at_ms,omitempty"`
+	Label string               `json:"label,omitempty"`
+	Trace *apitypes.FoundTrace `json:"trace,omitempty"`
 
 	fit fit
 }
@@ -70,7 +71,7 @@ type resultSet struct {
 }
 
 // searchResults returns everything that a text finds, the best result first.
-func (a *API) searchResults(ctx context.Context, q *table.Query, traces []foundTrace) ([]*searchResult, error) {
+func (a *API) searchResults(ctx context.Context, q *table.Query, traces []apitypes.FoundTrace) ([]*searchResult, error) {
 	text := strings.TrimSpace(q.Q)
 	if strings.Contains(text, " ") { // it isn't a key, so a number in brackets is a process ID
 		text = grouping.Client(lock.Holder{Name: text})

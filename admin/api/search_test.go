@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -61,7 +62,7 @@ func TestOneSearchFindsEverythingWithTheBestFirst(t *testing.T) {
 		if got := w.asTeam(nil, "/search?q=order&limit=8", "").Body.String(); !strings.Contains(got, `"kind":"job"`) {
 			t.Errorf("the keys hide the job: %s", got)
 		}
-		var recent Search
+		var recent apitypes.Search
 		w.get("/search?recent=1&limit=2", &recent)
 		if len(recent.Keys) != 2 || !recent.Keys[0].Job || recent.Keys[1].Key != "order:late" || recent.Keys[1].Last.End != "expired" {
 			t.Errorf("the last keys are %+v", recent.Keys)
@@ -102,14 +103,14 @@ func TestAPatternAddsUpItsKeysAndAProgramItsClients(t *testing.T) {
 			"match=order:*": {1404, 701, 1, 1, 1}, "match=*:69*": {22, 11}, "program=shop-*+app": {1404, 701, 1, 1, 1},
 			"program=*qj7wb*": {2, 0, 0, 1, 1}, "key=order:*": {}, "client=shop-*+app": {},
 		} {
-			var f Timeline
+			var f apitypes.Timeline
 			w.get("/timeline?limit=2000&"+query, &f)
 			if got := [5]uint64{uint64(len(f.Events)), f.Totals.Grants, f.Totals.Expired, f.Totals.FailedTries, f.Totals.Timeout}; got != want {
 				t.Errorf("/timeline?%s: got %v, want %v", query, got, want)
 			}
 		}
 		for query, want := range map[string]int{"match=order:*": 2, "search=Order:*": 2, "search=shop-*+app": 2, "search=order": 3, "q=order:*": 0} {
-			var f Activity
+			var f apitypes.Activity
 			w.get("/activity?"+query, &f)
 			if len(f.Entries) != want {
 				t.Errorf("/activity?%s: got %d entries, want %d", query, len(f.Entries), want)

@@ -4,12 +4,13 @@ import (
 	"net/http"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 func (a *API) config(w http.ResponseWriter, _ *http.Request) error {
 	answer.JSON(w, struct {
-		Settings []Setting `json:"settings"`
-		File     string    `json:"file"`
+		Settings []apitypes.Setting `json:"settings"`
+		File     string             `json:"file"`
 	}{a.Settings(), a.ConfigFile})
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/internal/transfer"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -50,7 +51,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	}
 	after := a.Node.State()
 	raisedLevel := after.Level > before.Level && !before.Records.Founding
-	result := Restored{Done: true, RollbackEnded: raisedLevel, Replaced: after.Records.Replaced, Node: after.ID}
+	result := apitypes.Restored{Done: true, RollbackEnded: raisedLevel, Replaced: after.Records.Replaced, Node: after.ID}
 	result.Correctable = after.Level >= lock.CorrectionLevel
 	if result.Replaced != "" {
 		result.ReplacedJobs = jobsBefore.Jobs + jobsBefore.WatchedJobs
@@ -63,21 +64,6 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	}
 	answer.JSON(t, result)
 	return nil
-}
-
-// Restored is the answer to a restore.
-type Restored struct {
-	Done          bool `json:"done"`
-	RollbackEnded bool `json:"rollback_ended,omitempty"` // the restore has raised the feature level
-	// Revision is the number of the revision whose credentials the leader uses, or 0 without a bundle.
-	Revision int `json:"revision,omitempty"`
-	// Replaced is the file in which Node has saved the state from before the restore, or "" if that was empty.
-	Replaced string `json:"replaced,omitempty"`
-	Node     string `json:"node,omitempty"`
-	// ReplacedJobs is the number of job records in that state.
-	ReplacedJobs int `json:"replaced_jobs,omitempty"`
-	// Correctable means that the cluster accepts another restore until it grants a lock.
-	Correctable bool `json:"correctable,omitempty"`
 }
 
 // snapshot answers with a snapshot of the replicated state. It is an action, because the file

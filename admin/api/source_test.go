@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
@@ -21,7 +22,7 @@ func TestAdminsSeeWhichLineHoldsALock(t *testing.T) {
 		time.Sleep(longQueueWait)
 		synctest.Wait()
 
-		var details KeyDetails
+		var details apitypes.KeyDetails
 		w.get("/key?key=stock", &details)
 		got := []string{details.Row.Source, details.Holders[0].Source}
 		for _, item := range w.attention().Items {

@@ -8,14 +8,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-func queuesOf(items []concern) []concern {
-	return slices.DeleteFunc(slices.Clone(items), func(c concern) bool { return c.Kind != "queue" })
+func queuesOf(items []apitypes.Concern) []apitypes.Concern {
+	return slices.DeleteFunc(slices.Clone(items), func(c apitypes.Concern) bool { return c.Kind != "queue" })
 }
 
 func TestStandbysAreNotContention(t *testing.T) {
@@ -48,7 +49,7 @@ func TestStandbysAreNotContention(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 
-		var o Overview
+		var o apitypes.Overview
 		w.get("/overview", &o)
 		keys := func(rows []table.Form) (list []string) {
 			for _, row := range rows {
@@ -66,7 +67,7 @@ func TestStandbysAreNotContention(t *testing.T) {
 		// Another waiter doesn't turn the wait of a standby into a long one.
 		wait("election", time.Hour)
 		time.Sleep(time.Second)
-		var later Overview
+		var later apitypes.Overview
 		w.get("/overview", &later)
 		if later.Locks.LongestWait != 4000 || len(later.LongestWaits) != 5 || later.LongestWaits[4].Key != "election" {
 			t.Errorf("got %+v and %+v", later.Locks, later.LongestWaits)
@@ -88,11 +89,11 @@ func TestUndeclaredStandbysNeverNeedAttention(t *testing.T) {
 			w.service.Acquire(c, service.Acquire{Key: "leader", Wait: wire.MaxLongWait, Lease: time.Hour, Ext: &x})
 			return c
 		}
-		watch := func(span time.Duration, contended int) (o Overview) {
+		watch := func(span time.Duration, contended int) (o apitypes.Overview) {
 			t.Helper()
 			for range span / (20 * time.Second) {
 				time.Sleep(20 * time.Second)
-				o = Overview{}
+				o = apitypes.Overview{}
 				w.get("/overview", &o)
 				if len(queuesOf(o.Attention.Items)) > 0 || len(o.Contended) != contended || len(o.Standbys) != 1-contended {
 					t.Fatalf("got the items %+v, the contended keys %+v and the standbys %+v", o.Attention.Items, o.Contended, o.Standbys)
@@ -136,10 +137,10 @@ func TestALeaderIsNotBlamedForTheFirstMinutesOfItsStandby(t *testing.T) {
 		}
 		for range 7 * 60 { // the profile takes a longer pause between collections for a frozen process
 			time.Sleep(time.Second)
-			w.get("/contention/key?key=leader", new(KeyUse))
+			w.get("/contention/key?key=leader", new(apitypes.KeyUse))
 		}
 		for _, length := range []time.Duration{time.Minute, 6 * time.Minute} {
-			var c Contention
+			var c apitypes.Contention
 			w.get(fmt.Sprintf("/contention?from=%d&to=%d", start.UnixMilli(), start.Add(length).UnixMilli()), &c)
 			if each := float64(length.Milliseconds()); c.Waiting.Wait != each || c.Standbys.Wait != each {
 				t.Errorf("in the first %s: got the waiting %+v and the standbys %+v", length, c.Waiting, c.Standbys)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
@@ -135,24 +135,12 @@ func (a *API) listedKeys(r *http.Request) (scope.Scope, error) {
 	return a.Mine(access.Of(r.Context())), nil
 }
 
-// Team is the part of an Overview about the namespaces that its user manages.
-type Team struct {
-	Manages   []string     `json:"manages"` // those that exist
-	Others    []string     `json:"others"`  // all other namespaces, which can lie within them
-	Jobs      jobs.Counts  `json:"jobs,omitempty"`
-	Alerts    *jobs.Alerts `json:"alerts,omitempty"`
-	Contended []table.Form `json:"contended,omitempty"`
-	Standbys  []table.Form `json:"standbys,omitempty"`
-	Attention *attention   `json:"attention,omitempty"`
-	Notifies  string       `json:"notifies,omitempty"` // who learns of the problems of its jobs, in one line
-}
-
 // teamOf returns nil for a user who manages nothing. In an outage, it returns only the namespaces.
-func (a *API) teamOf(u access.User, outage bool) (*Team, error) {
+func (a *API) teamOf(u access.User, outage bool) (*apitypes.Team, error) {
 	if !isManager(u) {
 		return nil, nil
 	}
-	t := &Team{Manages: []string{}, Others: []string{}}
+	t := &apitypes.Team{Manages: []string{}, Others: []string{}}
 	all := a.prefixes()
 	for _, prefix := range all {
 		if u.Manages.Has(prefix) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 )
@@ -59,7 +60,7 @@ func TestABulkReleaseEndsOnlyTheLocksOfManagedNamespaces(t *testing.T) {
 			for _, key := range all {
 				w.acquire(session, key, 0)
 			}
-			var preview ReleasePreview
+			var preview apitypes.ReleasePreview
 			_, text := f.ask(viewer, "GET "+prefix+"/release-preview?"+c.field+"="+c.value, "")
 			json.Unmarshal([]byte(text), &preview)
 			if preview.Total != len(c.released) || preview.Excluded != c.excluded {
@@ -172,7 +173,7 @@ func TestListsHaveAllKeysUnlessTheUserAsksForItsOwn(t *testing.T) {
 		}
 
 		data := w.asTeam([]string{"billing/", "gone/"}, "/overview", "").Body.Bytes()
-		var o Overview
+		var o apitypes.Overview
 		json.Unmarshal(data, &o)
 		team := o.Team
 		hasNamespaces := slices.Equal(team.Manages, billing) && slices.Equal(team.Others, []string{"billing/eu/"})

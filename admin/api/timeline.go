@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/input"
@@ -22,115 +23,11 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/share"
 )
 
-// TimelineEvent is a past event. It has the same kinds as live events.
-type TimelineEvent struct {
-	ID       string  `json:"id"`
-	Ago      int64   `json:"ago_ms"`
-	Kind     string  `json:"kind"`
-	Key      string  `json:"key"`
-	Client   string  `json:"client"`
-	Address  string  `json:"address"`
-	Token    string  `json:"token"`
-	Waited   int64   `json:"waited_ms"`
-	HeldFor  int64   `json:"held_for_ms"`
-	Renewals uint64  `json:"renewals"`
-	Holder   *Holder `json:"holder"` // the holder that Cause names, or without a Cause, one at that time; may be nil
-	Text     string  `json:"text"`
-	Cooldown int64   `json:"cooldown_ms,omitempty"`
-	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
-	CooldownAfter *Holder `json:"cooldown_after,omitempty"`
-	Outage        *Outage `json:"outage,omitempty"` // the outage itself, or the one that made a holder lose its lock
-	// Operator is set for an action in GET /timeline, and only for the role operator, like the audit log.
-	Operator *events.Operator `json:"operator,omitempty"`
-	events.Details
-
-	At       int64              `json:"at_ms"` // Unix time
-	Cause    *events.ShownCause `json:"cause,omitempty"`
-	Standby  bool               `json:"standby,omitempty"`
-	PileUp   *PileUp            `json:"pile_up,omitempty"`
-	PileUpID string             `json:"pile_up_id,omitempty"` // of a wait, or of the end of its grant
-	Ongoing  bool               `json:"ongoing,omitempty"`
-	Late     *history.Late      `json:"late,omitempty"`
-	Tries    *history.Tries     `json:"tries,omitempty"`
-
-	Lease      int64 `json:"lease_ms,omitempty"`        // of an expired grant
-	PileUpWait int64 `json:"pile_up_wait_ms,omitempty"` // of the end of a grant whose wait a pile-up replaces
-
-	Silence   int64  `json:"silence_ms,omitempty"` // of an expired grant: since its holder was last heard from
-	LastHeard string `json:"last_heard,omitempty"` // the same as a sentence
-	WhyLost   string `json:"why_lost,omitempty"`   // the reason that the holder gave for losing its lock, as a sentence
-}
-
-// Gap is a time for which the history may lack something, in Unix ms.
-type Gap struct {
-	From int64 `json:"from_ms"`
-	To   int64 `json:"to_ms"`
-}
-
-func gapsOf(list []history.Gap) (gaps []Gap) {
+func gapsOf(list []history.Gap) (gaps []apitypes.Gap) {
 	for _, g := range list {
-		gaps = append(gaps, Gap{From: g.From / 1000, To: (g.To + 999) / 1000})
+		gaps = append(gaps, apitypes.Gap{From: g.From / 1000, To: (g.To + 999) / 1000})
 	}
 	return gaps
-}
-
-// PileUp counts the waits for one key that had one cause.
-type PileUp struct {
-	Waiters  int   `json:"waiters"`
-	Timeouts int   `json:"timeouts"`
-	Longest  int64 `json:"longest_wait_ms"`
-	Listed   int   `json:"listed"`  // the waiters that are known one by one
-	From     int64 `json:"from_ms"` // Unix time at which the first wait began
-}
-
-// Holder is a client that held a key.
-type Holder struct {
-	Client  string `json:"client"`
-	Address string `json:"address"`
-	Token   string `json:"token"`
-}
-
-// Minute counts the events of one minute.
-type Minute struct {
-	Ago       int64  `json:"ago_ms"` // since the start of the minute
-	Granted   uint32 `json:"granted"`
-	Released  uint32 `json:"released"`
-	Expired   uint32 `json:"expired"`
-	Timeout   uint32 `json:"timeout"`
-	Busy      uint32 `json:"busy"`
-	MaxWait   uint32 `json:"max_wait_ms"`
-	Rejected  uint32 `json:"rejected,omitempty"`
-	Succeeded uint32 `json:"succeeded,omitempty"`
-	Failed    uint32 `json:"failed,omitempty"`
-
-	WatchedSucceeded uint32 `json:"watched_succeeded,omitempty"`
-	WatchedFailed    uint32 `json:"watched_failed,omitempty"`
-	FailedTries      uint64 `json:"failed_tries,omitempty"`
-}
-
-// Timeline is the answer to GET /timeline.
-type Timeline struct {
-	From          int64           `json:"from_ms"`
-	CompleteSince int64           `json:"complete_since_ms"`
-	NothingLost   bool            `json:"nothing_lost,omitempty"` // CompleteSince is when recording began, and the range has no gap
-	Events        []TimelineEvent `json:"events"`
-	Minutes       []Minute        `json:"minutes"`
-	Next          string          `json:"next"`
-	Sampled       bool            `json:"sampled,omitempty"` // sample=1 has left events out
-	Totals        *Totals         `json:"totals,omitempty"`
-	Outages       []Outage        `json:"outages,omitempty"`
-
-	// Servers up to 0.3.0 send none of these.
-	Now                   int64 `json:"now_ms"`          // the Unix time that the other times count back from
-	To                    int64 `json:"to_ms,omitempty"` // before now
-	FailuresCompleteSince int64 `json:"failures_complete_since_ms"`
-	Omitted               int   `json:"omitted"`
-	OmittedFailures       int   `json:"omitted_failures,omitempty"`
-
-	// Servers up to 0.6.0 send none of these. They know only the last 16 holders of recently used keys, and no failed tries.
-	Journal           bool  `json:"journal,omitempty"`
-	Gaps              []Gap `json:"gaps,omitempty"`
-	TriesMissingUntil int64 `json:"tries_missing_until_ms,omitempty"` // Unix time
 }
 
 // timelineRowsMax is the largest page of a timeline.
@@ -227,8 +124,8 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	q.Sharing = a.holdingsOf(q.Key)
 	t := a.Memory.History.Timeline(q)
-	f := Timeline{
-		Now: now.UnixMilli(), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []Minute{},
+	f := apitypes.Timeline{
+		Now: now.UnixMilli(), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []apitypes.Minute{},
 		CompleteSince: ageOf(t.Since, now), FailuresCompleteSince: ageOf(t.FailuresSince, now),
 		Omitted: t.Omitted, OmittedFailures: t.OmittedFailures, Journal: true, Gaps: gapsOf(t.Gaps), TriesMissingUntil: t.TriesSince / 1000,
 		NothingLost: t.Since == t.Began && len(t.Gaps) == 0 && t.TriesSince == 0, Sampled: t.Sampled,
@@ -246,7 +143,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	if q.Before == 0 {
 		for _, m := range t.Minutes {
-			f.Minutes = append(f.Minutes, Minute{
+			f.Minutes = append(f.Minutes, apitypes.Minute{
 				Ago: now.UnixMilli() - int64(m.Minute)*time.Minute.Milliseconds(), Granted: m.Granted, Released: m.Released,
 				Expired: m.Expired, Timeout: m.Timeout, Busy: m.Busy, MaxWait: m.MaxWait, Rejected: m.Rejected,
 				Succeeded: m.Succeeded, Failed: m.Failed, WatchedSucceeded: m.WatchedSucceeded, WatchedFailed: m.WatchedFailed,
@@ -257,7 +154,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	}
 	counted := q.Before == 0 && (q.Client == nil || q.Key+q.Match == "")
 	if counted {
-		f.Totals = TotalsOf(f.Minutes, f.From, ageOf(t.Counted, now))
+		f.Totals = apitypes.TotalsOf(f.Minutes, f.From, ageOf(t.Counted, now))
 		name := v.Get("client")
 		if program := events.Program(name); program != name {
 			f.Totals.Program = program
@@ -336,11 +233,11 @@ func (a *API) Holdings(key string) []history.Holding { return a.holdingsOf(key) 
 // ahead.
 func ageOf(at int64, now time.Time) int64 { return max(0, now.UnixMicro()-at) / 1000 }
 
-func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
-	all := make([]TimelineEvent, 0, len(list))
+func timelineOf(list []history.Event, now time.Time) []apitypes.TimelineEvent {
+	all := make([]apitypes.TimelineEvent, 0, len(list))
 	for i := range list {
 		e := &list[i]
-		f := TimelineEvent{
+		f := apitypes.TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
 			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
 			At: e.At / 1000, Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby, Late: e.Late, Tries: e.Tries,
@@ -352,8 +249,8 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 		if e.Kind == events.Expired {
 			f.Lease, f.Silence, f.LastHeard = e.Lease, e.Silence, e.LastHeard()
 		}
-		f.setHolder(e)
-		f.setPileUp(e)
+		setHolder(&f, e)
+		setPileUp(&f, e)
 		if e.Outage != nil {
 			f.Outage = new(outageOf(*e.Outage))
 		}
@@ -363,7 +260,7 @@ func timelineOf(list []history.Event, now time.Time) []TimelineEvent {
 }
 
 // setHolder sets the fields that releases up to 0.3.0 have instead of Cause. Their waits have nothing else.
-func (f *TimelineEvent) setHolder(e *history.Event) {
+func setHolder(f *apitypes.TimelineEvent, e *history.Event) {
 	holder, cooling := e.Behind, e.Cooling
 	if c := e.Cause; c != nil {
 		holder, cooling = &history.Holder{Token: c.Token, Client: c.Client, Address: c.Address}, c.Kind == events.CauseCooldown
@@ -371,7 +268,7 @@ func (f *TimelineEvent) setHolder(e *history.Event) {
 	if holder == nil || holder.Token == 0 {
 		return
 	}
-	h := &Holder{holder.Client, holder.Address, decimal(holder.Token)}
+	h := &apitypes.Holder{Client: holder.Client, Address: holder.Address, Token: decimal(holder.Token)}
 	if cooling {
 		f.CooldownAfter = h
 	} else {
@@ -379,11 +276,11 @@ func (f *TimelineEvent) setHolder(e *history.Event) {
 	}
 }
 
-func (f *TimelineEvent) setPileUp(e *history.Event) {
+func setPileUp(f *apitypes.TimelineEvent, e *history.Event) {
 	switch p := e.PileUp; {
 	case p == nil:
 	case e.Kind == history.KindPileUp:
-		f.PileUp = &PileUp{Waiters: p.Waiters, Timeouts: p.Timeouts, Longest: p.Longest, Listed: p.Listed, From: p.Began / 1000}
+		f.PileUp = &apitypes.PileUp{Waiters: p.Waiters, Timeouts: p.Timeouts, Longest: p.Longest, Listed: p.Listed, From: p.Began / 1000}
 	default:
 		f.PileUpID, f.PileUpWait = p.ID, p.OwnWait
 	}
@@ -397,8 +294,8 @@ type leaderForm struct {
 
 type historyForm struct {
 	charts.Form
-	Leaders []leaderForm `json:"leaders"`
-	Outages []Outage     `json:"outages"`
+	Leaders []leaderForm      `json:"leaders"`
+	Outages []apitypes.Outage `json:"outages"`
 }
 
 func (a *API) history(w http.ResponseWriter, r *http.Request) error {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -23,17 +24,17 @@ func TestTimelineNamesTheHolderOfAWait(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		for _, query := range []string{"key=report", "client=web", "client=10.0.0.9&since=15m", "key=report&client=web&since=1d&sample=1"} {
-			var f Timeline
+			var f apitypes.Timeline
 			w.get("/timeline?"+query, &f)
 			if len(f.Events) == 0 {
 				t.Fatalf("%s: no events", query)
 			}
 			e := f.Events[0]
-			if want := (Holder{"nightly", "10.0.0.1:1", "100"}); e.Holder == nil || *e.Holder != want || e.Client != "web" || e.Waited < 20 || e.Key != "report" {
+			if want := (apitypes.Holder{Client: "nightly", Address: "10.0.0.1:1", Token: "100"}); e.Holder == nil || *e.Holder != want || e.Client != "web" || e.Waited < 20 || e.Key != "report" {
 				t.Errorf("%s: got %+v, holder %+v", query, e, e.Holder)
 			}
 		}
-		var f Timeline
+		var f apitypes.Timeline
 		w.get("/timeline?key=report", &f)
 		if last := f.Events[len(f.Events)-1]; len(f.Events) != 2 || last.Kind != "granted" || last.Client != "nightly" {
 			t.Errorf("the current grant is missing: got %+v", f.Events)
@@ -77,14 +78,14 @@ func TestALateReleaseNamesTheClientThatStillHoldsTheLock(t *testing.T) {
 		w.endRun(frozen, "k", 100, wire.Options{})
 		time.Sleep(time.Second)
 
-		var lost Activity
+		var lost apitypes.Activity
 		w.get("/activity?kind=lost", &lost)
 		late := lost.Entries[0].Event.Late
 		if late == nil || late.Text != "Its release arrived 10 s after the lease had expired. Meanwhile, web had the lock, so their work may have overlapped." {
 			t.Errorf("got %+v", late)
 		}
 		for _, query := range []string{"key=k", "client=web", ""} {
-			var f Timeline
+			var f apitypes.Timeline
 			w.get("/timeline?"+query, &f)
 			if f.Totals.FailedTries != 1 {
 				t.Errorf("%s: got %+v", query, f.Totals)

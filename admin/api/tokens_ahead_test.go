@@ -5,12 +5,14 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 func TestTokensAheadOfTheClockAreShownUntilItCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		var before, during, after Overview
+		var before, during, after apitypes.Overview
 		w.get("/overview", &before)
 		w.node.state.TokenTime = time.Now().Add(9 * time.Hour)
 		w.get("/overview", &during)

@@ -5,30 +5,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-)
-
-// UpdateTime is the longest time for the transfer of an update. It suits a connection with 2 Mbit/s.
-const UpdateTime = 10 * time.Minute
-
-// MaxUpdate is the size of the largest update in bytes. A slot of the appliance is smaller.
-const MaxUpdate = 512 << 20
-
-// UpdateProgress describes an update that an appliance has received, but doesn't run.
-type UpdateProgress struct {
-	State string `json:"state"`
-	Build string `json:"build,omitempty"` // known once the update is installed
-	Error string `json:"error,omitempty"` // with UpdateFailed
-}
-
-// The states of an UpdateProgress.
-const (
-	UpdateInstalling = "installing"
-	UpdateWaiting    = "waiting"   // it starts with the next restart
-	UpdateFailed     = "failed"    // it could not be installed
-	UpdateFellBack   = "fell_back" // it didn't start, so the previous build is running again
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 func tooLarge(what string, limit int) error {
@@ -45,13 +24,13 @@ func (a *API) installUpdate(w http.ResponseWriter, r *http.Request) error {
 	if err := checkReason(of.Reason); err != nil {
 		return err
 	}
-	if r.ContentLength > MaxUpdate {
-		return tooLarge("update", MaxUpdate)
+	if r.ContentLength > apitypes.MaxUpdate {
+		return tooLarge("update", apitypes.MaxUpdate)
 	}
-	if err := allowTime(w, UpdateTime); err != nil {
+	if err := allowTime(w, apitypes.UpdateTime); err != nil {
 		return err
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, MaxUpdate)
+	r.Body = http.MaxBytesReader(w, r.Body, apitypes.MaxUpdate)
 	if err := a.receiveUpdate(w, r, of); err != nil {
 		c := http.NewResponseController(w)
 		duplex := c.EnableFullDuplex() == nil

@@ -6,24 +6,14 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 )
 
-// Upgrade describes an upgrade that is not finalized. Health ignores it, because a rolling upgrade
-// waits for a healthy cluster after each node.
-type Upgrade struct {
-	Level    uint32   `json:"level"`         // the replicated feature level
-	Target   uint32   `json:"target"`        // the newest that a member supports
-	Enables  []string `json:"enables"`       // what the target adds, as far as this node knows
-	Waiting  []string `json:"waiting_for"`   // members not known to support the target; if none, finalizing is due
-	Rollback bool     `json:"can_roll_back"` // false after a restore or a recovery
-	Notice
-}
-
 // upgradeOf returns the upgrade that is not finalized, or nil. Only a serving node knows it.
-func upgradeOf(st *node.State, members []Member) *Upgrade {
-	u := Upgrade{Level: st.Level, Target: lock.Level, Waiting: []string{}}
+func upgradeOf(st *node.State, members []apitypes.Member) *apitypes.Upgrade {
+	u := apitypes.Upgrade{Level: st.Level, Target: lock.Level, Waiting: []string{}}
 	for _, m := range members {
 		u.Target = max(u.Target, m.Level)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/usage"
 	"github.com/ticketing-io/ticketing/core/service"
 )
@@ -18,22 +19,9 @@ const (
 	usageRest = 20
 )
 
-// UsageSummary has the clients and key prefixes with the largest parts of a total.
-type UsageSummary = usage.Summary
-
-// UsagePart is the part of one client or prefix.
-type UsagePart = usage.Part
-
-// Usage is the answer to GET /usage.
-type Usage struct {
-	Locks   UsageSummary `json:"locks"` // grants and cooling keys
-	Cooling int          `json:"cooling"`
-	Waiters UsageSummary `json:"waiters"`
-}
-
 type usageCache struct {
 	sync.Mutex
-	last    Usage
+	last    apitypes.Usage
 	clients map[string]clientLocks // never changes once it is set
 	until   time.Time
 }
@@ -67,7 +55,7 @@ func (a *API) scan(prefix string, each func(k *service.Key, locks []service.Key)
 	})
 }
 
-func (a *API) currentUsage() Usage {
+func (a *API) currentUsage() apitypes.Usage {
 	a.counted.Lock()
 	defer a.counted.Unlock()
 	start := time.Now()
@@ -97,7 +85,7 @@ func (a *API) currentUsage() Usage {
 			}
 		}
 	})
-	a.counted.last = Usage{locks.Summary(), cooling, waiters.Summary()}
+	a.counted.last = apitypes.Usage{Locks: locks.Summary(), Cooling: cooling, Waiters: waiters.Summary()}
 	a.counted.clients = clients
 	a.counted.until = start.Add(max(usageAge, usageRest*time.Since(start)))
 	return a.counted.last

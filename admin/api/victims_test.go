@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -28,12 +29,12 @@ func TestAllAnswersNameTheOutageThatEndedARun(t *testing.T) {
 		w.endRun(c, "signalled", signalled, wire.Options{Outcome: wire.OutcomeInterrupted, Exit: 15})
 		time.Sleep(time.Minute)
 
-		var activity Activity
+		var activity apitypes.Activity
 		var list jobs.List
 		w.get("/activity?kind=outage", &activity)
 		w.get("/jobs?sort=key", &list)
 		outage := activity.Entries[0].Event.Outage
-		victims := []Victim{{"expired", decimal(expired), "web", true}, {"gave-up", decimal(gaveUp), "web", true}}
+		victims := []apitypes.Victim{{Key: "expired", Token: decimal(expired), Client: "web", Run: true}, {Key: "gave-up", Token: decimal(gaveUp), Client: "web", Run: true}}
 		if outage.ID != activity.Entries[0].Event.ID || outage.VictimCount != 2 || !slices.Equal(outage.Victims, victims) {
 			t.Errorf("got %+v with %+v", outage, outage.OutageVictims)
 		}
@@ -44,8 +45,8 @@ func TestAllAnswersNameTheOutageThatEndedARun(t *testing.T) {
 		const cause = ": it could not renew its lease during the outage of 45s at 2000-01-01 00:00:10 UTC"
 		for i, heading := range []string{"lost", "interrupted"} {
 			var job jobs.Job
-			var run RunDetails
-			var timeline Timeline
+			var run apitypes.RunDetails
+			var timeline apitypes.Timeline
 			w.get("/job?key="+victims[i].Key, &job)
 			w.get("/run?key="+victims[i].Key+"&token="+victims[i].Token, &run)
 			w.get("/timeline?key="+victims[i].Key, &timeline)
@@ -81,8 +82,8 @@ func TestALostLockCountsOnceAndARepeatedReleaseNever(t *testing.T) {
 		w.service.Release(c, "expired", expired)
 		time.Sleep(time.Second)
 
-		var activity Activity
-		var timeline Timeline
+		var activity apitypes.Activity
+		var timeline apitypes.Timeline
 		w.get("/activity?kind=lost", &activity)
 		w.get("/timeline", &timeline)
 		if activity.Counts[history.TopicLost] != 1 || activity.Entries[0].Event.Key != "expired" || timeline.Totals.Expired != 1 {

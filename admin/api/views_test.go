@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -110,7 +111,7 @@ func (v views) checkCounts(what string, grants, timeouts int64, calls []clientCa
 }
 
 func (v views) checkHistory(parameter, text string, calls []clientCall) {
-	var line Timeline
+	var line apitypes.Timeline
 	v.get("/timeline?limit=1&"+parameter+"="+url.QueryEscape(text), &line)
 	var gaps []requests.Span
 	for _, g := range line.Gaps {
@@ -158,7 +159,7 @@ func (v views) checkSearch(pattern string, isSeparable bool) {
 		v.checkCounts("requests for "+pattern, r.Total.Granted, r.Total.Timeouts, calls, r.Gaps)
 	}
 
-	var profile Contention
+	var profile apitypes.Contention
 	v.get("/contention?pattern="+url.QueryEscape(pattern), &profile)
 	missing := waitedMillis(calls) - profile.Waiting.Wait
 	mayMiss := len(profile.Wider) > 0 && !isSeparable
@@ -168,7 +169,7 @@ func (v views) checkSearch(pattern string, isSeparable bool) {
 }
 
 func (v views) checkBlame(program string) {
-	var profile Contention
+	var profile apitypes.Contention
 	v.get("/contention", &profile)
 	top := profile.Programs[0]
 	_, command, _ := strings.Cut(program, " ")

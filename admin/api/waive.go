@@ -4,13 +4,9 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/node"
 )
-
-// Waiver is what an operator types to go without a grace period. It makes users confirm the precondition,
-// where a flag without a value could be copied without reading.
-const Waiver = diagnosis.Waiver
 
 // waiveGracePeriod ends the wait of this node's first start, or the report of lost records after it.
 func (a *API) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {
@@ -18,8 +14,8 @@ func (a *API) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if body.Confirm != Waiver {
-		return badRequest("a key could be held twice: if no client still uses an old lock, set confirm to " + Waiver)
+	if body.Confirm != apitypes.Waiver {
+		return badRequest("a key could be held twice: if no client still uses an old lock, set confirm to " + apitypes.Waiver)
 	}
 	return a.do(w, r, "waive-grace-period", body, func(context.Context) error {
 		if a.Waive == nil {

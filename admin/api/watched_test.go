@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -41,7 +42,7 @@ func TestAManagerStopsOneOfSeveralWatchedRuns(t *testing.T) {
 	}
 
 	for token, wantsStop := range map[string]bool{older: true, newer: false} {
-		var f RunDetails
+		var f apitypes.RunDetails
 		w.get("/run?key=billing/a&token="+token, &f)
 		if !f.Run.Watched || f.Run.Outcome != jobs.OutcomeRunning || f.Waited != nil || (f.Run.Stopped != nil) != wantsStop {
 			t.Errorf("%s: got %+v", token, f)
@@ -67,8 +68,8 @@ func TestAWatchedFailureKeepsItsOutputAfterItLeftTheRecord(t *testing.T) {
 	for id := range uint64(lock.MaxRuns) {
 		w.watch("a", 2+id, wire.Options{Outcome: wire.OutcomeFailed})
 	}
-	var f RunDetails
-	var out RunOutput
+	var f apitypes.RunDetails
+	var out apitypes.RunOutput
 	w.get("/run?key=a&token="+token, &f)
 	w.get("/run/output?key=a&token="+token, &out)
 	if !f.Run.Watched || f.Run.Code != 3 || !f.HasOutput || out.Output != "no such table" {

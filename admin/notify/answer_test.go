@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 )
@@ -33,7 +33,7 @@ func TestEachFailingReceiverIsNamedWithItsAnswer(t *testing.T) {
 			t.Fatalf("got %q, and the log:\n%s", got, w.log)
 		}
 		for i, err := range got {
-			f := err.(api.WebhookFailure)
+			f := err.(apitypes.WebhookFailure)
 			fits := strings.HasPrefix(f.Error(), want[i][0]) && strings.HasPrefix(f.Answer(), want[i][1]) && strings.Contains(f.Advice(), want[i][2])
 			if !fits || len(f.Answer()) > maxShownAnswer {
 				t.Errorf("got %q, %q, %q; want %q", f, f.Answer(), f.Advice(), want[i])

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/facts"
@@ -47,7 +47,7 @@ func (w *world) lastIncident(action string) incident {
 }
 
 func (w *world) beginDeadlock() {
-	w.health = api.Health{State: api.StateDegraded, Problems: []api.Notice{
+	w.health = apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{
 		{Name: "deadlock/7", Topic: explain.Deadlock, Message: "deadlock", Hint: "End it."},
 	}}
 }
@@ -60,7 +60,7 @@ func (w *world) openIncident() incident {
 
 func (w *world) closeIncident(open incident) {
 	w.t.Helper()
-	w.health = api.Health{State: api.StateHealthy}
+	w.health = apitypes.Health{State: apitypes.StateHealthy}
 	if closed := w.lastIncident("resolve"); !closed.equal(open) {
 		w.t.Errorf("%v doesn't close %v", closed, open)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -67,13 +67,13 @@ func TestPagerDutyHasOneIncidentForEachLastingProblem(t *testing.T) {
 		}
 		open.want(w, time.Hour, `job "a" is overdue`)
 
-		w.health = degraded(api.Notice{Name: "node/b", Message: "node b is unreachable", Hint: "Start it."})
+		w.health = degraded(apitypes.Notice{Name: "node/b", Message: "node b is unreachable", Hint: "Start it."})
 		open.want(w, 50*time.Second, "overdue")
 		open.want(w, time.Minute, "overdue", "warning: node b is unreachable")
-		w.health = degraded(api.Notice{Name: "deadlock/7", Topic: explain.Deadlock, Message: "deadlock: a cycle"}, w.health.Problems[0])
+		w.health = degraded(apitypes.Notice{Name: "deadlock/7", Topic: explain.Deadlock, Message: "deadlock: a cycle"}, w.health.Problems[0])
 		open.want(w, 3*time.Second, "critical: deadlock", "overdue", "unreachable")
 
-		w.settings.Cluster, w.health = "renamed", api.Health{State: api.StateHealthy}
+		w.settings.Cluster, w.health = "renamed", apitypes.Health{State: apitypes.StateHealthy}
 		w.reload()
 		delete(w.jobs, "a")
 		open.want(w, time.Minute)

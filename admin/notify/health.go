@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
@@ -88,13 +88,13 @@ func (f *finder) ofHealth(greets bool) {
 func (f *finder) hasBackupWarningEnded(s subject) bool {
 	open := f.Open[s.String()]
 	wereStopped := open != nil && strings.Contains(open.Last.Text, backups.StoppedText)
-	areStopped := slices.ContainsFunc(f.view.health.Warnings, func(n api.Notice) bool { return n.Kind == backups.KindStopped })
+	areStopped := slices.ContainsFunc(f.view.health.Warnings, func(n apitypes.Notice) bool { return n.Kind == backups.KindStopped })
 	return wereStopped && !areStopped
 }
 
 // identityOf changes when a problem comes, goes or turns into another kind, such as an unreachable node that has lost its data.
 // It leaves out the texts, whose figures and advice can change all the time.
-func identityOf(h api.Health) string {
+func identityOf(h apitypes.Health) string {
 	parts := []string{h.State}
 	for _, n := range slices.Concat(h.Problems, h.Warnings) {
 		parts = append(parts, fmt.Sprintln(n.Name, n.Topic, n.Away))
@@ -147,7 +147,7 @@ type healthCause struct {
 }
 
 // causesOf groups the problems and warnings by their names. The notice about the quorum joins the first node that is down.
-func (f *finder) causesOf(h api.Health) map[subject]healthCause {
+func (f *finder) causesOf(h apitypes.Health) map[subject]healthCause {
 	causes := map[subject]healthCause{}
 	firstNode := slices.IndexFunc(h.Problems, isOfNode)
 	for _, n := range slices.Concat(h.Problems, h.Warnings) {
@@ -166,7 +166,7 @@ func (f *finder) causesOf(h api.Health) map[subject]healthCause {
 
 // subjectOfNotice returns a pager's subject for a notice. Up to 0.5.0, that had a hash instead of the name. An incident that is
 // still open under that hash keeps it, so that an upgrade alerts nobody again.
-func (f *finder) subjectOfNotice(n api.Notice) subject {
+func (f *finder) subjectOfNotice(n apitypes.Notice) subject {
 	old := subject{topicHealth, shortHash(n.Hint)}
 	switch {
 	case n.Topic == explain.Deadlock:
@@ -180,7 +180,7 @@ func (f *finder) subjectOfNotice(n api.Notice) subject {
 	return subject{old.Topic, n.Name}
 }
 
-func noticeText(n api.Notice) string { return n.Message + ". " + n.Hint }
+func noticeText(n apitypes.Notice) string { return n.Message + ". " + n.Hint }
 
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 

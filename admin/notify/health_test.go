@@ -8,16 +8,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
-func degraded(problems ...api.Notice) api.Health {
-	return api.Health{State: api.StateDegraded, Problems: problems}
+func degraded(problems ...apitypes.Notice) apitypes.Health {
+	return apitypes.Health{State: apitypes.StateDegraded, Problems: problems}
 }
 
 func TestAHealthProblemIsIdentifiedByItsNameAndNotByItsAdvice(t *testing.T) {
 	inWorld(t, allPagers, func(w *world) {
-		keys := api.Notice{Name: "limit/keys", Message: "keys limit reached", Hint: "Release the locks of client a."}
+		keys := apitypes.Notice{Name: "limit/keys", Message: "keys limit reached", Hint: "Release the locks of client a."}
 		w.health = degraded(keys)
 		w.during(pageTime - 5*time.Second)
 		first := w.lastIncident("trigger")
@@ -28,7 +28,7 @@ func TestAHealthProblemIsIdentifiedByItsNameAndNotByItsAdvice(t *testing.T) {
 		keys.Hint = "Release some locks."
 		w.health = degraded(keys)
 		incidents{}.want(w, aWhile)
-		w.health = degraded(keys, api.Notice{Name: "limit/waiters", Message: "waiters limit reached", Hint: keys.Hint})
+		w.health = degraded(keys, apitypes.Notice{Name: "limit/waiters", Message: "waiters limit reached", Hint: keys.Hint})
 		open := incidents{}
 		open.want(w, 2*pageTime, "waiters limit reached")
 		w.health = degraded(keys)
@@ -54,7 +54,7 @@ func TestAHealthProblemOfAReleaseClosesUnderItsOldKey(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		w.health.Warnings = []api.Notice{{Name: "reload", Message: "the last reload failed", Hint: hint}}
+		w.health.Warnings = []apitypes.Notice{{Name: "reload", Message: "the last reload failed", Hint: hint}}
 		w.start("a")
 	}
 

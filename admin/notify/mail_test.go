@@ -21,7 +21,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -173,7 +173,7 @@ func TestAMailNamesItsProblemAndNoneIsSentForNoise(t *testing.T) {
 		w.run("alone", lock.Failed)
 		w.run("alone", lock.Succeeded)
 		w.wantMails(digestTime+5*time.Second, `job "alone"`)
-		w.health = api.Health{State: api.StateDegraded, Problems: []api.Notice{{Message: "the disk is full", Hint: "Free it."}}}
+		w.health = apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{{Message: "the disk is full", Hint: "Free it."}}}
 		w.wantMails(5*time.Second, "health: degraded: the disk is full")
 	})
 }

@@ -21,7 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -40,7 +40,7 @@ type Config struct {
 	FilePrefix string
 	State      func() node.State
 	Members    func() []replica.MemberState
-	Health     func() api.Health
+	Health     func() apitypes.Health
 	Jobs       func() []*jobs.Status // see board.Board.Look
 	Past       func(key string) jobs.Past
 	History    *history.Store

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -201,11 +201,11 @@ func TestChangesOfHealthNeitherWaitNorFlood(t *testing.T) {
 	withChat(t, func(w *world) {
 		w.run("a", lock.Failed)
 		w.want(3*time.Second, "failed")
-		w.health = degraded(api.Notice{Name: "deadlock/7", Message: "deadlock: a cycle", Hint: "Release it."})
+		w.health = degraded(apitypes.Notice{Name: "deadlock/7", Message: "deadlock: a cycle", Hint: "Release it."})
 		w.want(3*time.Second, "deadlock: a cycle. Release it.")
-		w.health.Problems = []api.Notice{{Name: "deadlock/7", Message: "the same with other figures", Hint: "Other advice."}}
+		w.health.Problems = []apitypes.Notice{{Name: "deadlock/7", Message: "the same with other figures", Hint: "Other advice."}}
 		w.want(time.Minute)
-		w.health.Warnings = []api.Notice{{Name: "reload", Message: "a reload failed", Hint: "Correct it."}}
+		w.health.Warnings = []apitypes.Notice{{Name: "reload", Message: "a reload failed", Hint: "Correct it."}}
 		w.want(aWhile, "a reload failed. Correct it.")
 		posts := 0
 		for i := range 100 {
@@ -288,7 +288,7 @@ func TestAFollowerReportsAnOutageAndItsEndEvenAfterARestart(t *testing.T) {
 		w.leader = ""
 		w.want(10 * time.Second)
 		m := w.want(3*time.Second, "node b has had no leader since 2000-01-01T00:03:01Z")[0]
-		if e := m.Events[0]; e.Kind != kindHealth || e.State != api.StateUnavailable {
+		if e := m.Events[0]; e.Kind != kindHealth || e.State != apitypes.StateUnavailable {
 			w.t.Errorf("got %+v", e)
 		}
 		w.kill("b")
@@ -297,7 +297,7 @@ func TestAFollowerReportsAnOutageAndItsEndEvenAfterARestart(t *testing.T) {
 		w.leader = "a"
 		w.start("a")
 		m = w.want(aWhile, "node b had no leader for 1m20s, from 2000-01-01T00:03:01Z to 2000-01-01T00:04:21Z; the leader is a")[0]
-		if e := m.Events[0]; e.State != api.StateHealthy || !strings.Contains(e.URL, "#/history?from=") {
+		if e := m.Events[0]; e.State != apitypes.StateHealthy || !strings.Contains(e.URL, "#/history?from=") {
 			w.t.Errorf("got %+v", e)
 		}
 	})
@@ -338,7 +338,7 @@ func TestAfterADroppedMessageTheReceiverLearnsHowThingsStand(t *testing.T) {
 func TestEachReceiverGetsItsNamespacesAndWaitsForNoOther(t *testing.T) {
 	receivers := []config.Target{receiver("all", config.FormatSlack), receiver("chat", config.FormatSlack, "billing/", "")}
 	inWorld(t, receivers, func(w *world) {
-		w.status["all"], w.health.State = hangs, api.StateDegraded
+		w.status["all"], w.health.State = hangs, apitypes.StateDegraded
 		w.want(3 * time.Second)
 		for _, key := range []string{"billing/a", "billing/eu/a", "data/a", "other"} {
 			w.run(key, lock.Failed)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
@@ -89,7 +89,7 @@ func TestATeamHearsOnlyOfTheReceiversOfItsJobs(t *testing.T) {
 		inWorld(t, receivers, func(w *world) {
 			w.settings.HeartbeatURL = "https://secret.invalid/beat/secret"
 			w.reload()
-			w.status[failing], w.health.State = http.StatusGone, api.StateDegraded
+			w.status[failing], w.health.State = http.StatusGone, apitypes.StateDegraded
 			w.run("billing/a", lock.Failed)
 			w.during(2 * time.Minute)
 			got := w.toldOf(" fails, so ")

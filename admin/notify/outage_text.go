@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
@@ -21,18 +21,18 @@ func outageEvent(v *view, o history.Outage) event {
 
 func missingLeaderEvent(v *view, since time.Time) event {
 	if v.mayHaveLostData() {
-		return event{State: api.StateUnavailable, Text: emptyStartText(v), Since: since.UTC()}
+		return event{State: apitypes.StateUnavailable, Text: emptyStartText(v), Since: since.UTC()}
 	}
 
 	what := "the server has granted no locks"
 	if v.state.Clustered {
 		what = "node " + v.state.ID + " has had no leader"
 	}
-	lines := []string{fmt.Sprintf("health: %s: %s since %s", api.StateUnavailable, what, timeText(since))}
+	lines := []string{fmt.Sprintf("health: %s: %s since %s", apitypes.StateUnavailable, what, timeText(since))}
 	for _, n := range v.health.Problems {
 		lines = append(lines, noticeText(n))
 	}
-	return event{State: api.StateUnavailable, Text: strings.Join(lines, "\n"), Since: since.UTC()}
+	return event{State: apitypes.StateUnavailable, Text: strings.Join(lines, "\n"), Since: since.UTC()}
 }
 
 // repeatedEvent is an open report of a missing leader, for a receiver that may lack it.
@@ -52,7 +52,7 @@ func isEmptyStart(report *event) bool { return strings.Contains(report.Text, emp
 func emptyStartText(v *view) string {
 	end := timeText(v.now.Add(v.state.Wait.Remaining))
 	return strings.Join([]string{
-		fmt.Sprintf("health: %s: node %s %s", api.StateUnavailable, v.state.ID, emptyStartSummary),
+		fmt.Sprintf("health: %s: node %s %s", apitypes.StateUnavailable, v.state.ID, emptyStartSummary),
 		"If the cluster has run before, stop its clients and restore the newest backup now: ticketing snapshot restore FILE. " +
 			"Otherwise it starts empty at " + end + ", and jobs that have already run or were paused can then run again.",
 		"If this is the first installation, do nothing. The cluster starts by itself at that time.",

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
@@ -22,12 +22,12 @@ const (
 )
 
 // holdTime returns how long a notice is held back, because planned work may have caused it. It is 0 for all other notices.
-func holdTime(n api.Notice) time.Duration {
-	hasOtherRules := n.Kind == api.KindUnconfirmed && n.Topic == explain.Rules
+func holdTime(n apitypes.Notice) time.Duration {
+	hasOtherRules := n.Kind == apitypes.KindUnconfirmed && n.Topic == explain.Rules
 	switch {
 	case n.Away:
 		return restartTime
-	case n.Kind == api.KindBehind, n.Kind == api.KindRestartDue, hasOtherRules:
+	case n.Kind == apitypes.KindBehind, n.Kind == apitypes.KindRestartDue, hasOtherRules:
 		return rolloutTime
 	}
 	return 0
@@ -42,7 +42,7 @@ type noticeAge struct {
 }
 
 // settle counts one view, and returns its health without the notices that are still held back.
-func (ages noticeAges) settle(h api.Health, now time.Time) api.Health {
+func (ages noticeAges) settle(h apitypes.Health, now time.Time) apitypes.Health {
 	maps.DeleteFunc(ages, func(_ string, age noticeAge) bool { return now.Sub(age.seenAt) > calmTime })
 	for _, n := range slices.Concat(h.Problems, h.Warnings) {
 		isUncounted := holdTime(n) > 0 && !ages[n.Name].seenAt.Equal(now)
@@ -51,7 +51,7 @@ func (ages noticeAges) settle(h api.Health, now time.Time) api.Health {
 		}
 	}
 
-	isHeld := func(n api.Notice) bool { return time.Duration(ages[n.Name].views)*pollInterval < holdTime(n) }
+	isHeld := func(n apitypes.Notice) bool { return time.Duration(ages[n.Name].views)*pollInterval < holdTime(n) }
 	settled := h
 	settled.Problems = slices.DeleteFunc(slices.Clone(h.Problems), isHeld)
 	settled.Warnings = slices.DeleteFunc(slices.Clone(h.Warnings), isHeld)
@@ -62,12 +62,12 @@ func (ages noticeAges) settle(h api.Health, now time.Time) api.Health {
 	}
 	areAllHeld := len(h.Problems) > 0 && len(settled.Problems) == 0
 	if areAllHeld {
-		settled.State = api.StateHealthy
+		settled.State = apitypes.StateHealthy
 	}
 	return settled
 }
 
-func isOfNode(n api.Notice) bool { return n.Node != "" }
+func isOfNode(n apitypes.Notice) bool { return n.Node != "" }
 
 // isOfQuorum reports whether a notice says that no further node may fail. That is an effect of the nodes' problems, if they have any.
-func isOfQuorum(n api.Notice) bool { return n.Topic == explain.Quorum }
+func isOfQuorum(n apitypes.Notice) bool { return n.Topic == explain.Quorum }

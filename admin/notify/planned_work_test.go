@@ -4,19 +4,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
 var (
 	chatAndPager = []config.Target{receiver("chat", config.FormatSlack), receiver("pager", config.FormatPagerDuty)}
-	wellAgain    = api.Health{State: api.StateHealthy}
+	wellAgain    = apitypes.Health{State: apitypes.StateHealthy}
 )
 
 // nodeIs returns the health of three nodes, of which one is in a state that a restart has too.
-func nodeIs(id, state string) api.Health {
-	return api.Health{State: api.StateDegraded, Problems: []api.Notice{
+func nodeIs(id, state string) apitypes.Health {
+	return apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{
 		{Name: "node/" + id, Message: "node " + id + " is " + state, Hint: "The hint for " + state, Node: id, Away: true},
 		{Name: "quorum", Message: "2 of 3 voters are healthy", Hint: "Don't restart any.", Topic: explain.Quorum},
 	}}
@@ -36,9 +36,9 @@ func TestASlowRollingRestartInAnApplyTellsNobody(t *testing.T) {
 		for _, id := range []string{"b", "c", "d"} {
 			for _, state := range []string{"unreachable", "starting", "behind"} {
 				w.health = nodeIs(id, state)
-				w.health.Warnings = []api.Notice{
-					{Name: api.KindRestartDue, Message: "node d needs a restart", Hint: "Restart it.", Kind: api.KindRestartDue},
-					{Name: api.KindBehind, Message: "node d is behind", Hint: "Apply.", Kind: api.KindBehind},
+				w.health.Warnings = []apitypes.Notice{
+					{Name: apitypes.KindRestartDue, Message: "node d needs a restart", Hint: "Restart it.", Kind: apitypes.KindRestartDue},
+					{Name: apitypes.KindBehind, Message: "node d is behind", Hint: "Apply.", Kind: apitypes.KindBehind},
 				}
 				w.wantSilence(15 * time.Second)
 			}
@@ -50,7 +50,7 @@ func TestASlowRollingRestartInAnApplyTellsNobody(t *testing.T) {
 
 func TestAnInterruptedApplyIsToldAfterFiveMinutes(t *testing.T) {
 	inWorld(t, chatAndPager, func(w *world) {
-		w.health.Warnings = []api.Notice{{Name: api.KindRestartDue, Message: "node b needs a restart", Kind: api.KindRestartDue}}
+		w.health.Warnings = []apitypes.Notice{{Name: apitypes.KindRestartDue, Message: "node b needs a restart", Kind: apitypes.KindRestartDue}}
 		w.wantSilence(rolloutTime - time.Second)
 		incidents{}.want(w, 5*time.Second, "needs a restart")
 		if len(decoded[slackMessage](w, "chat")) != 1 {
@@ -95,7 +95,7 @@ func TestTheTimesOfACrashLoopAddUp(t *testing.T) {
 func TestARestartHoldsBackNoOtherProblem(t *testing.T) {
 	withChat(t, func(w *world) {
 		w.health = nodeIs("c", "unreachable")
-		w.health.Problems = append(w.health.Problems, api.Notice{Name: "node/b", Message: "node b has diverged", Node: "b"})
+		w.health.Problems = append(w.health.Problems, apitypes.Notice{Name: "node/b", Message: "node b has diverged", Node: "b"})
 		w.want(3*time.Second, "node b has diverged")
 	})
 }

@@ -11,16 +11,16 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
 // Try sends a test to the receiver with a name, or for "" to all receivers at once. It calls the heartbeat URL only by its name,
 // because that call says that the server works. If no receiver matches, the error is an *answer.Problem.
-func Try(ctx context.Context, transport http.RoundTripper, s Settings, name string) ([]api.ReceiverTest, error) {
+func Try(ctx context.Context, transport http.RoundTripper, s Settings, name string) ([]apitypes.ReceiverTest, error) {
 	if name == config.HeartbeatName && s.HeartbeatURL != "" {
 		got, err := post(ctx, transport, heartbeatTarget(s.HeartbeatURL), nil)
-		return []api.ReceiverTest{resultOfTest(name, http.MethodGet, got, err)}, nil
+		return []apitypes.ReceiverTest{resultOfTest(name, http.MethodGet, got, err)}, nil
 	}
 	isOther := func(t config.Target) bool { return name != "" && t.Name != name }
 	chosen := slices.DeleteFunc(slices.Clone(s.Receivers), isOther)
@@ -28,7 +28,7 @@ func Try(ctx context.Context, transport http.RoundTripper, s Settings, name stri
 		return nil, receiverNotFound(s.Targets, name)
 	}
 
-	results := make([]api.ReceiverTest, len(chosen))
+	results := make([]apitypes.ReceiverTest, len(chosen))
 	var running sync.WaitGroup
 	for i, t := range chosen {
 		running.Go(func() {
@@ -55,8 +55,8 @@ func receiverNotFound(targets config.Targets, name string) error {
 	return &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: message, Hint: hint}
 }
 
-func resultOfTest(name, format string, got Answer, err error) api.ReceiverTest {
-	result := api.ReceiverTest{Receiver: name, Format: format, Status: got.Status, Answer: got.Body}
+func resultOfTest(name, format string, got Answer, err error) apitypes.ReceiverTest {
+	result := apitypes.ReceiverTest{Receiver: name, Format: format, Status: got.Status, Answer: got.Body}
 	if err != nil {
 		result.Error, result.Advice = err.Error(), got.Advice(format)
 	}

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/outbound"
 )
 
-func tryThrough(t *testing.T, company outbound.Settings, target config.Target) api.ReceiverTest {
+func tryThrough(t *testing.T, company outbound.Settings, target config.Target) apitypes.ReceiverTest {
 	t.Helper()
 	network, err := outbound.Parse(company.Encode())
 	if err != nil {

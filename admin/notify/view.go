@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
@@ -18,14 +18,14 @@ type view struct {
 	now     time.Time
 	state   node.State
 	members []replica.MemberState
-	health  api.Health
+	health  apitypes.Health
 	leads   bool           // this node serves, so it knows all jobs and problems
 	jobs    []*jobs.Status // only if it leads
 	causes  *history.Causes
 	past    func(string) jobs.Past // reads the current state
 
 	// Only a leader has these.
-	settled  api.Health          // without the notices that are held back (planned_work.go)
+	settled  apitypes.Health     // without the notices that are held back (planned_work.go)
 	failures map[string]*failure // by receiver
 	overlaps []overlap           // the oldest first; only in one view per overlapPoll
 }

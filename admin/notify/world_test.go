@@ -19,7 +19,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -43,7 +43,7 @@ type world struct {
 	grace    time.Duration
 	wait     *replica.Wait // of all nodes before their first start
 	isEmpty  bool          // of all nodes
-	health   api.Health
+	health   apitypes.Health
 	jobs     map[string]*lock.Job
 	fleet    *lock.Machine                // replaces jobs, unless it is nil
 	history  *history.Store               // all nodes share it
@@ -88,7 +88,7 @@ func inWorld(t *testing.T, receivers []config.Target, test func(*world)) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
-			t: t, dir: dir, leader: "a", nodes: map[string]*member{}, health: api.Health{State: api.StateHealthy},
+			t: t, dir: dir, leader: "a", nodes: map[string]*member{}, health: apitypes.Health{State: apitypes.StateHealthy},
 			jobs: map[string]*lock.Job{}, status: map[string]int{}, holders: map[string][]history.Holding{},
 			identity: lock.Identity{Origin: 1, Life: 0xabc}, header: http.Header{"Location": {"/login"}}, history: history.New(1 << 20),
 		}
@@ -164,7 +164,7 @@ func (w *world) start(id string) {
 		Holders: func(key string) []history.Holding {
 			return locked(w, func() []history.Holding { return w.holders[key] })()
 		},
-		Health: locked(w, func() api.Health { return w.health }),
+		Health: locked(w, func() apitypes.Health { return w.health }),
 		Jobs:   b.Look, Past: b.Past,
 	}
 	running.Go(func() { n.Run(ctx, c) })

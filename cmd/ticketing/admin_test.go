@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -204,7 +204,7 @@ func TestCommandsTakeTheBundle(t *testing.T) {
 	} {
 		clitest.WithCluster(t, allCommands, func(t *testing.T, f *clitest.FakeCluster) {
 			nodes := map[string]*clitest.FakeNode{"b": f.Node("b"), "c": f.Node("c")}
-			nodes["b"].Answers["/overview"] = api.Overview{Health: api.Health{State: api.StateHealthy}, Members: []api.Member{{ID: "b"}, {ID: "c"}}}
+			nodes["b"].Answers["/overview"] = apitypes.Overview{Health: apitypes.Health{State: apitypes.StateHealthy}, Members: []apitypes.Member{{ID: "b"}, {ID: "c"}}}
 			r := f.Run(words(test.line)...)
 			if r.Code != test.code || !strings.Contains(r.String(), test.text) {
 				t.Errorf("%s: got %v, want exit code %d and %q", test.line, r, test.code, test.text)

@@ -23,8 +23,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/deploycmd"
@@ -254,7 +254,7 @@ func (c *managedCluster) call(ctx context.Context, id, path string, body, into a
 	case path == edit.DescriptionPath:
 		*into.(*edit.Description), err = n.editor.Describe(body.(edit.DescriptionRequest))
 	default:
-		*into.(*api.Bundle) = n.files.Status()
+		*into.(*apitypes.Bundle) = n.files.Status()
 	}
 	return err
 }
@@ -273,7 +273,7 @@ func (n *managedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/bundle":
 		result = n.files.Status()
 	case "/actions/apply-bundle":
-		var request api.BundleRequest
+		var request apitypes.BundleRequest
 		json.NewDecoder(r.Body).Decode(&request) // Apply rejects an empty request
 		result, err = n.files.Apply(r.Context(), request, operator)
 	case "/actions/pull-bundle":
@@ -281,9 +281,9 @@ func (n *managedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		d.Data, err = n.files.Description()
 		result = d
 	case "/cluster":
-		var list api.Cluster
+		var list apitypes.Cluster
 		for _, id := range managedIDs {
-			m := api.Member{ID: id, Raft: id + ".example:5226", Role: api.RoleVoter, Health: api.Healthy}
+			m := apitypes.Member{ID: id, Raft: id + ".example:5226", Role: apitypes.RoleVoter, Health: apitypes.Healthy}
 			list.Members = append(list.Members, m)
 		}
 		result = list

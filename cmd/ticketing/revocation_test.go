@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
@@ -366,7 +366,7 @@ func TestANodeOfAnOlderVersionDoesNotBlockARevocation(t *testing.T) {
 	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		c.console().Call = func(ctx context.Context, id, path string, body, into any) error {
 			err := c.call(ctx, id, path, body, into)
-			state, isState := into.(*api.Bundle)
+			state, isState := into.(*apitypes.Bundle)
 			isOlder := isState && id == "c"
 			if isOlder {
 				state.Copy = "" // as before 0.8.0

@@ -9,12 +9,12 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // State returns the build, the disk space and the clock's state. It leaves out what it can't read.
-func (*Machine) State() api.ApplianceState {
-	s := api.ApplianceState{Update: LastUpdate(), Restart: restartState()}
+func (*Machine) State() apitypes.ApplianceState {
+	s := apitypes.ApplianceState{Update: LastUpdate(), Restart: restartState()}
 	s.Build, s.Built = Build()
 	free, size, err := diskSpace(path(updateDir)) // on the data partition, like the locks
 	if err == nil {

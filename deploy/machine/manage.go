@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/deploy/bundle/volume"
 	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
@@ -71,44 +71,44 @@ func uploadedFiles(image []byte) (map[string][]byte, error) {
 
 // Configure has root store a volume, and reloads the server. Unless mayUndo is true, it refuses a volume that would undo
 // changes, and lists them.
-func (m *Machine) Configure(ctx context.Context, image []byte, mayUndo bool) (api.Configured, error) {
+func (m *Machine) Configure(ctx context.Context, image []byte, mayUndo bool) (apitypes.Configured, error) {
 	if !m.busy.TryLock() {
-		return api.Configured{}, errBusy
+		return apitypes.Configured{}, errBusy
 	}
 	defer m.busy.Unlock()
 
 	files, err := uploadedFiles(image)
 	if err != nil {
-		return api.Configured{}, nodeconfig.Rejected(err.Error())
+		return apitypes.Configured{}, nodeconfig.Rejected(err.Error())
 	}
 	undone, err := m.Undoes(files)
 	switch {
 	case mayUndo: // only root decides
 	case err != nil:
-		return api.Configured{}, nodeconfig.Rejected(withCure(err).Error())
+		return apitypes.Configured{}, nodeconfig.Rejected(withCure(err).Error())
 	case undone != nil:
 		refusal := nodeconfig.Rejected("this file lacks the node's latest changes")
 		refusal = refusal.WithHint(answer.NothingChanged, "Send the file from the newest bundle.")
 		refusal.Undoes = strings.Join(undone, "\n")
-		return api.Configured{}, refusal
+		return apitypes.Configured{}, refusal
 	}
 
 	o, err := storeAsRoot(ctx, image)
 	if !o.Stored {
-		return api.Configured{}, err
+		return apitypes.Configured{}, err
 	}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), api.ConfigureTime) // storing may have used it up
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), apitypes.ConfigureTime) // storing may have used it up
 	defer cancel()
 	restart, reloadErr := m.Reload(ctx)
 	if reloadErr != nil {
 		err = notApplied(errors.Join(reloadErr, err))
 	}
 	if err != nil {
-		return api.Configured{}, err
+		return apitypes.Configured{}, err
 	}
 	changed := append([]string{}, o.Changed...)
-	return api.Configured{Done: true, Changed: changed, Undone: undone, NeedRestart: restart, NeedInstall: o.NeedBoot}, nil
+	return apitypes.Configured{Done: true, Changed: changed, Undone: undone, NeedRestart: restart, NeedInstall: o.NeedBoot}, nil
 }
 
 // imageOf returns the volume of a request. A bundle without the node's keys has none, so the request's files become one.
@@ -181,7 +181,7 @@ func (*Machine) MaxImageSize() int { return volume.MaxSize }
 
 // send passes a volume to Configure.
 func send(conn *net.UnixConn, image []byte) (o outcome, err error) {
-	if err := conn.SetDeadline(time.Now().Add(api.ConfigureTime)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(apitypes.ConfigureTime)); err != nil {
 		return o, err
 	}
 	_, err = conn.Write(image)

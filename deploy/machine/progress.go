@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/durable"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
@@ -23,10 +23,10 @@ const (
 const maxProgress = 64 << 10
 
 // LastUpdate returns what became of the last update. It returns nil if that update is running, or if none was received.
-func LastUpdate() *api.UpdateProgress {
+func LastUpdate() *apitypes.UpdateProgress {
 	// The order matters: the installer writes progressFile before it removes the received file.
 	if _, err := os.Stat(filepath.Join(path(updateDir), updateName)); err == nil {
-		return &api.UpdateProgress{State: api.UpdateInstalling}
+		return &apitypes.UpdateProgress{State: apitypes.UpdateInstalling}
 	}
 	if progress, err := readProgress(); err == nil {
 		return &progress
@@ -35,12 +35,12 @@ func LastUpdate() *api.UpdateProgress {
 	running, installed := readBuild(buildFile), readBuild(installedFile)
 	fellBack := checkNewer(installed, running) == nil
 	if fellBack {
-		return &api.UpdateProgress{State: api.UpdateFellBack, Build: installed}
+		return &apitypes.UpdateProgress{State: apitypes.UpdateFellBack, Build: installed}
 	}
 	return nil
 }
 
-func readProgress() (progress api.UpdateProgress, err error) {
+func readProgress() (progress apitypes.UpdateProgress, err error) {
 	data, err := input.ReadBytes(path(progressFile), maxProgress)
 	if err != nil {
 		return progress, err
@@ -51,14 +51,14 @@ func readProgress() (progress api.UpdateProgress, err error) {
 
 // withProgress calls install, which returns the installed build, and records its progress for LastUpdate.
 func withProgress(install func() (string, error)) (build string, err error) {
-	recordProgress(api.UpdateProgress{State: api.UpdateInstalling})
+	recordProgress(apitypes.UpdateProgress{State: apitypes.UpdateInstalling})
 	build, err = install()
 	if err != nil {
-		recordProgress(api.UpdateProgress{State: api.UpdateFailed, Error: err.Error()})
+		recordProgress(apitypes.UpdateProgress{State: apitypes.UpdateFailed, Error: err.Error()})
 		return "", err
 	}
 
-	recordProgress(api.UpdateProgress{State: api.UpdateWaiting, Build: build})
+	recordProgress(apitypes.UpdateProgress{State: apitypes.UpdateWaiting, Build: build})
 	record(installedFile, func(file *os.File) error {
 		_, err := file.WriteString(build + "\n")
 		return err
@@ -66,7 +66,7 @@ func withProgress(install func() (string, error)) (build string, err error) {
 	return build, nil
 }
 
-func recordProgress(progress api.UpdateProgress) {
+func recordProgress(progress apitypes.UpdateProgress) {
 	record(progressFile, func(file *os.File) error { return json.NewEncoder(file).Encode(progress) })
 }
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 const (
@@ -83,9 +83,9 @@ func TestOnlyANewerBuildIsAccepted(t *testing.T) {
 func TestLastUpdateFollowsARebuild(t *testing.T) {
 	public, private := newKey(t)
 	runFirstBuild(t, public)
-	expect := func(want api.UpdateProgress) {
+	expect := func(want apitypes.UpdateProgress) {
 		t.Helper()
-		var got api.UpdateProgress
+		var got apitypes.UpdateProgress
 		if last := LastUpdate(); last != nil {
 			got = *last
 		}
@@ -97,10 +97,10 @@ func TestLastUpdateFollowsARebuild(t *testing.T) {
 		if err := Updates("1.9.0")(pack(t, newUpdate(private, secondBuild))); err != nil {
 			t.Fatal(err)
 		}
-		expect(api.UpdateProgress{State: api.UpdateInstalling})
+		expect(apitypes.UpdateProgress{State: apitypes.UpdateInstalling})
 		withProgress(func() (string, error) {
 			os.Remove(filepath.Join(path(updateDir), updateName))
-			expect(api.UpdateProgress{State: api.UpdateInstalling})
+			expect(apitypes.UpdateProgress{State: apitypes.UpdateInstalling})
 			return secondBuild, result
 		})
 	}
@@ -109,16 +109,16 @@ func TestLastUpdateFollowsARebuild(t *testing.T) {
 		putFile(t, buildFile, build)
 	}
 
-	expect(api.UpdateProgress{})
+	expect(apitypes.UpdateProgress{})
 	install(errors.New("disk error"))
-	expect(api.UpdateProgress{State: api.UpdateFailed, Error: "disk error"})
+	expect(apitypes.UpdateProgress{State: apitypes.UpdateFailed, Error: "disk error"})
 
 	install(nil)
 	boot(firstBuild)
-	expect(api.UpdateProgress{State: api.UpdateFellBack, Build: secondBuild})
+	expect(apitypes.UpdateProgress{State: apitypes.UpdateFellBack, Build: secondBuild})
 
 	install(nil)
-	expect(api.UpdateProgress{State: api.UpdateWaiting, Build: secondBuild})
+	expect(apitypes.UpdateProgress{State: apitypes.UpdateWaiting, Build: secondBuild})
 	boot(secondBuild)
-	expect(api.UpdateProgress{})
+	expect(apitypes.UpdateProgress{})
 }

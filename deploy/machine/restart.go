@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
@@ -25,7 +25,7 @@ var errRestarting = errors.New("the appliance is about to restart: upload the up
 // RestartInTurn asks root to run "ticketing drain --in-turn", and then to restart the machine.
 func (*Machine) RestartInTurn() error {
 	update := LastUpdate()
-	if update != nil && update.State == api.UpdateInstalling {
+	if update != nil && update.State == apitypes.UpdateInstalling {
 		return nodeconfig.Rejected("the appliance is installing an update, and will then restart by itself")
 	}
 	if err := os.WriteFile(path(restartRequest), nil, 0o600); err != nil {

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/deploy/bundle/volume"
 )
 
@@ -45,7 +45,7 @@ func ApplyServices(ctx context.Context) error {
 	if syslog.Host != "" {
 		syslogText = fmt.Sprintf(syslogConfig, syslog.Protocol, syslog.Host, syslog.Port)
 	}
-	ctx, cancel := context.WithTimeout(ctx, api.ConfigureTime)
+	ctx, cancel := context.WithTimeout(ctx, apitypes.ConfigureTime)
 	defer cancel()
 	return errors.Join(configureUnit(ctx, "systemd-timesyncd", path(timeFile), timeText), configureUnit(ctx, "appliance-syslog", path(syslogFile), syslogText))
 }

@@ -20,7 +20,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/durable"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
@@ -191,7 +191,7 @@ func checkNewer(version, current string) error {
 // versions that are not newer than the current one.
 func receive(from io.Reader, key ed25519.PublicKey, dir, current string) error {
 	return durable.Replace(filepath.Join(dir, updateName), func(file *os.File) error {
-		all := io.TeeReader(io.LimitReader(from, api.MaxUpdate), file)
+		all := io.TeeReader(io.LimitReader(from, apitypes.MaxUpdate), file)
 		return readUpdate(all, key, func(m manifest) error { return checkNewer(m.version, current) }, io.Discard, io.Discard)
 	})
 }

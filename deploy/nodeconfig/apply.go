@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
@@ -21,26 +21,26 @@ const insecureKey = "insecure"
 
 // Apply validates the files of a request from an operator. Unless it is a dry run, it stores them and reloads
 // the server. Its error is an *answer.Problem.
-func (m *Manager) Apply(ctx context.Context, request api.BundleRequest, operator []*x509.Certificate) (api.BundlePlan, error) {
+func (m *Manager) Apply(ctx context.Context, request apitypes.BundleRequest, operator []*x509.Certificate) (apitypes.BundlePlan, error) {
 	if err := m.acquireSoon(); err != nil {
-		return api.BundlePlan{}, m.rejected(err)
+		return apitypes.BundlePlan{}, m.rejected(err)
 	}
 	defer m.release()
 	if err := m.checkAllowed(); err != nil {
-		return api.BundlePlan{}, m.rejected(err)
+		return apitypes.BundlePlan{}, m.rejected(err)
 	}
 	return m.apply(ctx, request, operator)
 }
 
 // apply is Apply for a caller that has acquired the Manager. operator is nil for a change from the console.
-func (m *Manager) apply(ctx context.Context, request api.BundleRequest, operator []*x509.Certificate) (api.BundlePlan, error) {
+func (m *Manager) apply(ctx context.Context, request apitypes.BundleRequest, operator []*x509.Certificate) (apitypes.BundlePlan, error) {
 	defer m.sweep()
 
 	running := m.running.Load()
 	files, keyless := running.withoutKeylessCertificates(request.Files)
 	next, err := m.prepare(files, operator)
 	if err != nil {
-		return api.BundlePlan{}, m.rejected(err)
+		return apitypes.BundlePlan{}, m.rejected(err)
 	}
 	plan := planOf(running, next)
 	if running.lacksDescription(next.Revision, files[description.File]) {
@@ -54,7 +54,7 @@ func (m *Manager) apply(ctx context.Context, request api.BundleRequest, operator
 	}
 
 	if err := m.commit(ctx, next, files); err != nil {
-		return api.BundlePlan{}, err
+		return apitypes.BundlePlan{}, err
 	}
 	plan.Done = true
 	return plan, nil

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
@@ -41,7 +41,7 @@ func TestApplyTakesEffectAndSurvivesARestart(t *testing.T) {
 	m.start()
 	m.wantClients("app billing")
 	status := m.Status()
-	if m.config.MaxWaiters != 7 || status.Source != api.BundleReceived || status.Revision.Number != 5 || len(status.NeedRestart) > 0 {
+	if m.config.MaxWaiters != 7 || status.Source != apitypes.BundleReceived || status.Revision.Number != 5 || len(status.NeedRestart) > 0 {
 		t.Errorf("after a restart: got max_waiters %d and %+v", m.config.MaxWaiters, status)
 	}
 
@@ -318,7 +318,7 @@ func TestMountedBundleIsNotCopied(t *testing.T) {
 	wantText(t, m.apply(next).Revoked, "client token old")
 	m.wantClients("app")
 	stored, _ := os.ReadDir(filepath.Join(m.data, storeDir))
-	if status := m.Status(); status.Source != api.BundleInstalled || status.Revision.Number != 2 || len(stored) != 1 {
+	if status := m.Status(); status.Source != apitypes.BundleInstalled || status.Revision.Number != 2 || len(stored) != 1 {
 		t.Errorf("got %+v and %v", status, stored)
 	}
 

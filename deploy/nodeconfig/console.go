@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
@@ -26,40 +26,40 @@ const maxStagedFiles = 32
 type Render func(own []byte) (map[string][]byte, error)
 
 // ApplyFromConsole is Apply for one step of a change from the console. Its error is an *answer.Problem.
-func (m *Manager) ApplyFromConsole(ctx context.Context, step edit.Step, render Render) (api.BundlePlan, error) {
+func (m *Manager) ApplyFromConsole(ctx context.Context, step edit.Step, render Render) (apitypes.BundlePlan, error) {
 	if err := m.acquireSoon(); err != nil {
-		return api.BundlePlan{}, m.rejected(err)
+		return apitypes.BundlePlan{}, m.rejected(err)
 	}
 	defer m.release()
 	if err := m.checkAllowed(); err != nil {
-		return api.BundlePlan{}, m.rejected(err)
+		return apitypes.BundlePlan{}, m.rejected(err)
 	}
 
 	running := m.running.Load()
 	files, sent, err := running.rendered(render)
 	if err != nil {
-		return api.BundlePlan{}, m.rejected(err)
+		return apitypes.BundlePlan{}, m.rejected(err)
 	}
 	if sent.ID == running.Revision.ID { // other files under the same ID would be a change that nobody can see
-		return api.BundlePlan{}, nil
+		return apitypes.BundlePlan{}, nil
 	}
-	plan, err := m.apply(ctx, api.BundleRequest{Files: files, DryRun: true}, nil)
+	plan, err := m.apply(ctx, apitypes.BundleRequest{Files: files, DryRun: true}, nil)
 	if err != nil {
-		return api.BundlePlan{}, err
+		return apitypes.BundlePlan{}, err
 	}
 	if others := otherEffects(&plan); others != nil {
-		return api.BundlePlan{}, Rejected("it would also change " + strings.Join(others, ", "))
+		return apitypes.BundlePlan{}, Rejected("it would also change " + strings.Join(others, ", "))
 	}
 	if step == edit.Check {
 		return plan, nil
 	}
 	if err := running.stageDescription(sent.ID, files[description.File]); err != nil {
-		return api.BundlePlan{}, Rejected("cannot store the description: " + err.Error())
+		return apitypes.BundlePlan{}, Rejected("cannot store the description: " + err.Error())
 	}
 	if step == edit.Stage {
 		return plan, nil
 	}
-	return m.apply(ctx, api.BundleRequest{Files: files}, nil)
+	return m.apply(ctx, apitypes.BundleRequest{Files: files}, nil)
 }
 
 // rendered returns the files of a change, and their revision.
@@ -79,7 +79,7 @@ func (l *Loaded) rendered(render Render) (files map[string][]byte, sent revision
 
 // otherEffects returns the settings and files in a plan that the console may not change. Even an allowed description can
 // have such effects, because another version of the program may have rendered the files in use.
-func otherEffects(plan *api.BundlePlan) (names []string) {
+func otherEffects(plan *apitypes.BundlePlan) (names []string) {
 	editable := []string{"namespace", "webhook.receiver", "webhook.url_file", "webhook.cluster_name"}
 	for _, s := range plan.Settings {
 		if !slices.Contains(editable, s.Key) {

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/core/config/revision"
@@ -197,11 +197,11 @@ func (m *machine) reload() {
 	}
 }
 
-func (m *machine) send(f files, dryRun bool) (api.BundlePlan, error) {
-	return m.Apply(m.t.Context(), api.BundleRequest{Files: f, DryRun: dryRun}, m.operator)
+func (m *machine) send(f files, dryRun bool) (apitypes.BundlePlan, error) {
+	return m.Apply(m.t.Context(), apitypes.BundleRequest{Files: f, DryRun: dryRun}, m.operator)
 }
 
-func (m *machine) apply(f files) api.BundlePlan {
+func (m *machine) apply(f files) apitypes.BundlePlan {
 	m.t.Helper()
 	plan, err := m.send(f, false)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/config/outbound"
@@ -222,16 +222,16 @@ func (m *Manager) needRestart(l *Loaded) []string {
 
 func sourceOf(l *Loaded) string {
 	if l.Received() {
-		return api.BundleReceived
+		return apitypes.BundleReceived
 	}
-	return api.BundleInstalled
+	return apitypes.BundleInstalled
 }
 
 // Status describes the configuration in effect. For the settings that need a restart, it reads the files, so that
 // the answer doesn't depend on whether a reload has finished.
-func (m *Manager) Status() api.Bundle {
+func (m *Manager) Status() apitypes.Bundle {
 	l := m.running.Load()
-	status := api.Bundle{
+	status := apitypes.Bundle{
 		Node: l.Config.Cluster.NodeID, Allowed: l.Config.Cluster.AllowApply && !l.InPod(), Source: sourceOf(l),
 		Returned: l.Returned(), Unconfirmed: l.Unconfirmed(),
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/deploy/bundle/threeway"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
@@ -76,7 +76,7 @@ func parseTokens(data []byte) ([]entry, error) {
 		if len(fields) == 1 {
 			name = "without a name"
 		}
-		list = append(list, entry{id: fields[0], label: api.ClientCredential + " " + name, text: strings.Join(fields, " ") + "\n"})
+		list = append(list, entry{id: fields[0], label: apitypes.ClientCredential + " " + name, text: strings.Join(fields, " ") + "\n"})
 	}
 	return list, nil
 }
@@ -99,7 +99,7 @@ func parseCredentials(data []byte) ([]entry, error) {
 
 func userEntry(c access.Credential) (entry, error) {
 	text, err := access.Format([]access.Credential{c})
-	return entry{id: c.Name, label: api.AdminCredential + " " + c.Name, text: string(text), credential: c}, err
+	return entry{id: c.Name, label: apitypes.AdminCredential + " " + c.Name, text: string(text), credential: c}, err
 }
 
 // mergeList is threeway.Merge for three versions of tokensFile or credentialsFile. The result has no Removal.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy/bundle/threeway"
 )
@@ -19,12 +19,12 @@ func (l *Loaded) Origins() []config.Setting {
 	tokenOrigin := l.originInList(tokensFile, l.Config.ClientTokensFile)
 	for _, t := range l.Config.ClientTokens {
 		if inFile(t) {
-			list = append(list, config.Setting{Key: api.ClientCredential, Value: t.Name(), Source: tokenOrigin(t.Name(), string(t.Secret()))})
+			list = append(list, config.Setting{Key: apitypes.ClientCredential, Value: t.Name(), Source: tokenOrigin(t.Name(), string(t.Secret()))})
 		}
 	}
 	credentialOrigin := l.originInList(credentialsFile, l.Config.Admin.CredentialsFile)
 	for _, c := range l.Credentials {
-		list = append(list, config.Setting{Key: api.AdminCredential, Value: c.Name + ", " + c.Role.String(), Source: credentialOrigin(c.Name)})
+		list = append(list, config.Setting{Key: apitypes.AdminCredential, Value: c.Name + ", " + c.Role.String(), Source: credentialOrigin(c.Name)})
 	}
 	return list
 }

@@ -8,16 +8,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
 // planOf returns what changes between two configurations, apart from what needs a restart or install.sh.
-func planOf(old, next *Loaded) api.BundlePlan {
-	plan := api.BundlePlan{
+func planOf(old, next *Loaded) apitypes.BundlePlan {
+	plan := apitypes.BundlePlan{
 		Files: changedFiles(old, next), Settings: changedSettings(old, next), Kept: append([]string{}, next.Kept...),
-		Added: []api.BundleCredential{}, Revoked: []api.BundleCredential{}, Changed: []api.BundleCredential{},
+		Added: []apitypes.BundleCredential{}, Revoked: []apitypes.BundleCredential{}, Changed: []apitypes.BundleCredential{},
 	}
 
 	before, after := old.secrets(), next.secrets()
@@ -41,10 +41,10 @@ func planOf(old, next *Loaded) api.BundlePlan {
 }
 
 // withdrawnSince returns the operators who have a certificate that only the second configuration withdraws.
-func withdrawnSince(first, second *Loaded) (list []api.BundleCredential) {
+func withdrawnSince(first, second *Loaded) (list []apitypes.BundleCredential) {
 	for _, w := range second.CredentialRevision().Withdrawn {
 		if !first.CredentialRevision().Withdrawn.Covers(w.Name, w.Through) {
-			list = append(list, api.BundleCredential{Kind: api.OperatorCredential, Name: w.Name})
+			list = append(list, apitypes.BundleCredential{Kind: apitypes.OperatorCredential, Name: w.Name})
 		}
 	}
 	return list
@@ -72,17 +72,17 @@ func (l *Loaded) tidied(name string) []byte {
 	return input.CleanPEM(text)
 }
 
-func changedSettings(old, next *Loaded) []api.SettingChange {
+func changedSettings(old, next *Loaded) []apitypes.SettingChange {
 	before, after := old.values(), next.values()
 	all := maps.Clone(before)
 	maps.Copy(all, after)
-	changes := []api.SettingChange{}
+	changes := []apitypes.SettingChange{}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		if before[key] == after[key] {
 			continue
 		}
 		name, _, _ := strings.Cut(key, " ")
-		changes = append(changes, api.SettingChange{Key: name, From: before[key], To: after[key]})
+		changes = append(changes, apitypes.SettingChange{Key: name, From: before[key], To: after[key]})
 	}
 	return changes
 }
@@ -120,7 +120,7 @@ func (l *Loaded) values() map[string]string {
 
 // secret is something that gives access to a node.
 type secret struct {
-	api.BundleCredential
+	apitypes.BundleCredential
 	id     string // is the same for the same secret
 	rights any    // comparable
 }
@@ -130,20 +130,20 @@ func (s secret) sameSecret(other secret) bool { return s.Kind == other.Kind && s
 func (l *Loaded) secrets() []secret {
 	var list []secret
 	add := func(kind, name, id string, rights any) {
-		list = append(list, secret{api.BundleCredential{Kind: kind, Name: name}, id, rights})
+		list = append(list, secret{apitypes.BundleCredential{Kind: kind, Name: name}, id, rights})
 	}
 	for _, t := range l.clientTokens() {
-		add(api.ClientCredential, t.Name(), sumOf(t.Secret()), nil)
+		add(apitypes.ClientCredential, t.Name(), sumOf(t.Secret()), nil)
 	}
 	for _, c := range l.Credentials {
 		rights := c
 		rights.Name, rights.Expires = "", c.Expires.UTC()
-		add(api.AdminCredential, c.Name, hex.EncodeToString(c.Hash[:]), rights)
+		add(apitypes.AdminCredential, c.Name, hex.EncodeToString(c.Hash[:]), rights)
 	}
 	for _, file := range []string{l.Config.Cluster.CA, l.Config.TLS.ClientCA} {
 		for _, ca := range certs.Authorities(l.pem(file)) {
 			name := l.nameOf(file)
-			add(api.CACredential, ca.Subject.CommonName+" in "+name, name+sumOf(ca.RawSubjectPublicKeyInfo), nil)
+			add(apitypes.CACredential, ca.Subject.CommonName+" in "+name, name+sumOf(ca.RawSubjectPublicKeyInfo), nil)
 		}
 	}
 	return list

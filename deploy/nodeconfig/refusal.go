@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/deploy/bundle/threeway"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
@@ -142,7 +142,7 @@ func (l *Loaded) revived(bundle installation, merged map[string][]byte) (list []
 
 	for _, t := range tokens {
 		if !hasSecret(tokensNow, t) {
-			list = append(list, "the token of the client "+strings.TrimPrefix(t.label, api.ClientCredential+" "))
+			list = append(list, "the token of the client "+strings.TrimPrefix(t.label, apitypes.ClientCredential+" "))
 		}
 	}
 	known := threeway.Texts(usersNow)

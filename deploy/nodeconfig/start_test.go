@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 )
@@ -35,7 +35,7 @@ func TestNodeReturnsToItsPreviousSettingsButNotToRevokedTokens(t *testing.T) {
 			m := newMachine(t)
 			m.mount(m.first)
 			m.start()
-			deliver := func(f files) api.BundlePlan {
+			deliver := func(f files) apitypes.BundlePlan {
 				if mounted {
 					m.mount(f)
 				}

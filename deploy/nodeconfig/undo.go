@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
@@ -54,9 +54,9 @@ func revisionChange(own, sent revision.Revision) string {
 }
 
 // undoneBy describes a plan in sentences, starting with the credentials that it brings back.
-func undoneBy(plan api.BundlePlan) (list []string) {
-	add := func(format string, c api.BundleCredential) {
-		kind := strings.Replace(c.Kind, api.AdminCredential, "admin token", 1)
+func undoneBy(plan apitypes.BundlePlan) (list []string) {
+	add := func(format string, c apitypes.BundleCredential) {
+		kind := strings.Replace(c.Kind, apitypes.AdminCredential, "admin token", 1)
 		list = append(list, fmt.Sprintf(format, kind, c.Name))
 	}
 	for _, c := range plan.Added {

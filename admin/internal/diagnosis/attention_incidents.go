@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -25,14 +26,14 @@ func (s *survey) addIncidents(list []*jobs.Status, now time.Time) {
 		}
 		c := s.groupConcern(t, list, now)
 		c.Severe, c.Headline = true, t.Headline(list)
-		c.Incident = &OpenIncident{ID: t.ID, Since: beginningOf(t), Jobs: len(t.Jobs)}
+		c.Incident = &apitypes.OpenIncident{ID: t.ID, Since: beginningOf(t), Jobs: len(t.Jobs)}
 		s.items = append(s.items, c)
 	}
 
 	if len(groups) > maxIncidents {
-		s.items = append(s.items, Concern{
-			Kind: "job", Label: fmt.Sprintf("%d more", len(groups)-maxIncidents), Severe: true, title: "More incidents",
-			Lines: oneLine("", "only %d of %d open incidents are shown", maxIncidents, len(groups)), Links: []PageLink{showJobs},
+		s.items = append(s.items, apitypes.Concern{
+			Kind: "job", Label: fmt.Sprintf("%d more", len(groups)-maxIncidents), Severe: true, Title: "More incidents",
+			Lines: oneLine("", "only %d of %d open incidents are shown", maxIncidents, len(groups)), Links: []apitypes.PageLink{showJobs},
 		})
 	}
 }
@@ -43,8 +44,8 @@ func beginningOf(t *jobs.IncidentGroup) time.Time {
 }
 
 // groupConcern returns the details of an incident, and what to do.
-func (s *survey) groupConcern(t *jobs.IncidentGroup, list []*jobs.Status, now time.Time) Concern {
-	var c Concern
+func (s *survey) groupConcern(t *jobs.IncidentGroup, list []*jobs.Status, now time.Time) apitypes.Concern {
+	var c apitypes.Concern
 	isSilent := false
 	switch t.Kind {
 	case jobs.OneJob:
@@ -68,7 +69,7 @@ func (s *survey) groupConcern(t *jobs.IncidentGroup, list []*jobs.Status, now ti
 }
 
 // failingLineConcern names the most frequent failure, and leads to a run with it.
-func failingLineConcern(t *jobs.IncidentGroup) Concern {
+func failingLineConcern(t *jobs.IncidentGroup) apitypes.Concern {
 	c := lineConcern(t.Name)
 	c.Label = t.Jobs[0].Incident.State.Words()
 	c.Lines = oneLine(explain.Incidents, "on %s", someOf(t.Machines))
@@ -95,15 +96,15 @@ func failingLineConcern(t *jobs.IncidentGroup) Concern {
 		c.Lines[0].Message += fmt.Sprintf("; a different problem on %d more", len(t.Jobs)-len(alike))
 	}
 	example := keyPage("run", alike[0].Key) + "&token=" + decimal(alike[0].LastFailure.Token)
-	c.Links = append(c.Links, PageLink{"Show a run", example})
-	c.run = recent.Run{Key: alike[0].Key, Token: alike[0].LastFailure.Token}
+	c.Links = append(c.Links, apitypes.PageLink{Text: "Show a run", Page: example})
+	c.Run = recent.Run{Key: alike[0].Key, Token: alike[0].LastFailure.Token}
 	return c
 }
 
 // silenceConcern describes the late jobs of one or many machines. silent has a job of each machine that is still silent.
-func silenceConcern(t *jobs.IncidentGroup, silent []*jobs.Status, now time.Time) Concern {
-	c := Concern{Kind: "machines", Links: []PageLink{{"Show the late jobs", "jobs?state=late"}}}
-	c.Commands = []Command{{"Details:", "ticketing jobs --state late"}}
+func silenceConcern(t *jobs.IncidentGroup, silent []*jobs.Status, now time.Time) apitypes.Concern {
+	c := apitypes.Concern{Kind: "machines", Links: []apitypes.PageLink{{Text: "Show the late jobs", Page: "jobs?state=late"}}}
+	c.Commands = []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --state late"}}
 	flag, names := "--machine NAME", "machines: "+someOf(t.Machines)
 	switch {
 	case t.Kind == jobs.SilentMachine:
@@ -121,7 +122,7 @@ func silenceConcern(t *jobs.IncidentGroup, silent []*jobs.Status, now time.Time)
 	silence := age(now.Sub(jobs.Time(last.Incident.Heard)))
 	c.Label, c.Lines = "silent", oneLine(explain.Incidents, "last heard from %s ago; %s", silence, names)
 	c.Commands = append(c.Commands,
-		Command{"During maintenance:", "ticketing jobs pause " + flag + " --for 2h --reason maintenance"},
-		Command{"If the host is gone for good:", "ticketing jobs forget " + flag})
+		apitypes.Command{Text: "During maintenance:", Command: "ticketing jobs pause " + flag + " --for 2h --reason maintenance"},
+		apitypes.Command{Text: "If the host is gone for good:", Command: "ticketing jobs forget " + flag})
 	return c
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -32,7 +33,7 @@ func (s *survey) addJobs() {
 		}
 	}
 
-	s.counts = &CauseCounts{}
+	s.counts = &apitypes.CauseCounts{}
 	s.addIncidents(list, now)
 	slices.SortFunc(others, compareUrgency)
 	others = inTurns(others, func(j *jobs.Status) []*jobs.Status { return []*jobs.Status{j} })
@@ -81,18 +82,18 @@ func inTurns[T any](causes []T, jobsOf func(T) []*jobs.Status) []T {
 }
 
 // jobConcern describes one job that is in a bad state, or has an open incident.
-func (s *survey) jobConcern(status *jobs.Status, now time.Time) Concern {
+func (s *survey) jobConcern(status *jobs.Status, now time.Time) apitypes.Concern {
 	record := status.Job
 	j := jobs.Explained(record, now, s.Causes)
-	c := Concern{Kind: "job", Label: j.State.Words(), Key: j.Key, who: j.Label}
+	c := apitypes.Concern{Kind: "job", Label: j.State.Words(), Key: j.Key, Who: j.Label}
 	if j.Label != "" {
 		c.Headline = fmt.Sprintf("job %s is %s", jobs.Title(record), c.Label)
 	}
-	c.Commands = []Command{{"Details:", jobs.WithKey("ticketing jobs KEY", j.Key)}}
+	c.Commands = []apitypes.Command{{Text: "Details:", Command: jobs.WithKey("ticketing jobs KEY", j.Key)}}
 	text := cmp.Or(j.Detail, j.Text)
 	topic := explain.State(string(j.State))
-	runLink := func(token string) []PageLink {
-		return []PageLink{{"Show the run", keyPage("run", j.Key) + "&token=" + token}}
+	runLink := func(token string) []apitypes.PageLink {
+		return []apitypes.PageLink{{Text: "Show the run", Page: keyPage("run", j.Key) + "&token=" + token}}
 	}
 	switch {
 	case j.State != jobs.Impossible && jobs.IsSlow(record, now): // the run also explains the ticks that it has blocked
@@ -100,7 +101,7 @@ func (s *survey) jobConcern(status *jobs.Status, now time.Time) Concern {
 		c.Label, topic = jobs.Slow.Words(), explain.State(string(jobs.Slow))
 		c.Lines = slices.Concat(oneLine(topic, "on %s: %s", run.Host, text), s.waitersOf(j.Key))
 		c.Links = runLink(run.Token)
-		c.addSource(s.Key(j.Key), jobs.OldestRun(record).Token)
+		addSource(&c, s.Key(j.Key), jobs.OldestRun(record).Token)
 		if run.Stopped != nil {
 			c.Lines[0].Hint = j.Steps[0].Text
 			break
@@ -108,21 +109,21 @@ func (s *survey) jobConcern(status *jobs.Status, now time.Time) Concern {
 		c.Stop = s.stopTargetOfRun(record)
 	case j.State == jobs.Failing && j.LastFailure != nil && j.LastFailure.Token != "":
 		c.Lines = oneLine(topic, "%s (on %s, %s ago)", text, j.LastFailure.Host, age(now.Sub(j.LastFailure.End)))
-		c.Links, c.run = runLink(j.LastFailure.Token), recent.Run{Key: j.Key, Token: record.LastFailure.Token}
-		c.Pause = &PauseTarget{j.Key, j.Watched}
+		c.Links, c.Run = runLink(j.LastFailure.Token), recent.Run{Key: j.Key, Token: record.LastFailure.Token}
+		c.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
 	case !j.State.Bad():
 		c.Lines = oneLine(explain.Incidents, "its state is now %q, but the incident is still open", j.State.Words())
 		c.Lines[0].Hint = "The incident ends when a run succeeds or, for a service, when it has stayed up for a while."
-		c.Links = []PageLink{{"Show the job", keyPage("job", j.Key)}}
-		c.Pause = &PauseTarget{j.Key, j.Watched}
+		c.Links = []apitypes.PageLink{{Text: "Show the job", Page: keyPage("job", j.Key)}}
+		c.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
 	default:
 		c.Lines = oneLine(topic, "%s", text)
-		c.Links = []PageLink{{"Show what to do", keyPage("job", j.Key)}}
-		c.Pause = &PauseTarget{j.Key, j.Watched}
+		c.Links = []apitypes.PageLink{{Text: "Show what to do", Page: keyPage("job", j.Key)}}
+		c.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
 	}
 	outage := s.outageBehind(status, now)
 	if outage != nil {
-		c.Links = append(c.Links, PageLink{"Show the outage", "history?id=" + outage.ID})
+		c.Links = append(c.Links, apitypes.PageLink{Text: "Show the outage", Page: "history?id=" + outage.ID})
 	}
 	return c
 }
@@ -144,18 +145,18 @@ func (s *survey) outageBehind(j *jobs.Status, now time.Time) *jobs.Outage {
 }
 
 // lineConcern returns an item that leads to a line.
-func lineConcern(line string) Concern {
-	return Concern{
-		Kind: "line", where: line, Links: []PageLink{{"Show its hosts", "jobs?line=" + url.QueryEscape(line)}},
-		Commands: []Command{{"Details:", "ticketing jobs --match " + display.ShellWord(line+"@")}},
+func lineConcern(line string) apitypes.Concern {
+	return apitypes.Concern{
+		Kind: "line", Where: line, Links: []apitypes.PageLink{{Text: "Show its hosts", Page: "jobs?line=" + url.QueryEscape(line)}},
+		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs --match " + display.ShellWord(line+"@")}},
 	}
 }
 
 // machineConcern returns an item that leads to a machine.
-func machineConcern(machine string) Concern {
-	return Concern{
-		Kind: "machine", where: machine, Links: []PageLink{{"Show the host", "jobs?machine=" + url.QueryEscape(machine)}},
-		Commands: []Command{{"Details:", "ticketing jobs " + machineFlag(machine)}},
+func machineConcern(machine string) apitypes.Concern {
+	return apitypes.Concern{
+		Kind: "machine", Where: machine, Links: []apitypes.PageLink{{Text: "Show the host", Page: "jobs?machine=" + url.QueryEscape(machine)}},
+		Commands: []apitypes.Command{{Text: "Details:", Command: "ticketing jobs " + machineFlag(machine)}},
 	}
 }
 

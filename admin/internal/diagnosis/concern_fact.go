@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -20,55 +21,55 @@ const (
 
 // noticeTitles has the title for the cause in a notice's name.
 var noticeTitles = map[string]string{
-	causeNode:           "Node not healthy",
-	causeNonvoter:       "Node without a vote",
-	causeQuorum:         "No fault tolerance",
-	causeSuperseded:     "Cluster replaced",
-	causeNetwork:        "Nodes can't connect",
-	causeDisplaced:      "Data directory changed",
-	causeDataIsBack:     "Earlier data is back",
-	causeDiskSpace:      "Low disk space",
-	causeLimit:          "Limit reached",
-	causeNamespaces:     "Namespaces differ",
-	causeCredentials:    "Credentials differ",
-	causeSecret:         "Secret refused",
-	causeCertificate:    "Certificate expiry",
-	causeCA:             "CA expiry",
-	causeReload:         "Reload failed",
-	causeReceiver:       "Notifications fail",
-	causeCollector:      "Trace export fails",
-	causeUpdate:         "Update rolled back",
-	causeClock:          "Clock not synchronized",
-	kindAuditFailing:    "Audit log fails",
-	kindLostRecords:     "Data loss",
-	kindTokensAhead:     "Fencing tokens ahead",
-	kindUndone:          "Data rolled back",
-	KindBehind:          "Bundle outdated",
-	KindLostGrants:      "Unknown locks in use",
-	KindRestartDue:      "Restart needed",
-	KindReturned:        "Settings rolled back",
-	KindStranger:        "Foreign node",
-	KindUnconfirmed:     "Credentials unconfirmed",
-	backups.KindStopped: "Backups stopped",
+	causeNode:                "Node not healthy",
+	causeNonvoter:            "Node without a vote",
+	causeQuorum:              "No fault tolerance",
+	causeSuperseded:          "Cluster replaced",
+	causeNetwork:             "Nodes can't connect",
+	causeDisplaced:           "Data directory changed",
+	causeDataIsBack:          "Earlier data is back",
+	causeDiskSpace:           "Low disk space",
+	causeLimit:               "Limit reached",
+	causeNamespaces:          "Namespaces differ",
+	causeCredentials:         "Credentials differ",
+	causeSecret:              "Secret refused",
+	causeCertificate:         "Certificate expiry",
+	causeCA:                  "CA expiry",
+	causeReload:              "Reload failed",
+	causeReceiver:            "Notifications fail",
+	causeCollector:           "Trace export fails",
+	causeUpdate:              "Update rolled back",
+	causeClock:               "Clock not synchronized",
+	kindAuditFailing:         "Audit log fails",
+	apitypes.KindLostRecords: "Data loss",
+	kindTokensAhead:          "Fencing tokens ahead",
+	kindUndone:               "Data rolled back",
+	apitypes.KindBehind:      "Bundle outdated",
+	apitypes.KindLostGrants:  "Unknown locks in use",
+	apitypes.KindRestartDue:  "Restart needed",
+	apitypes.KindReturned:    "Settings rolled back",
+	apitypes.KindStranger:    "Foreign node",
+	apitypes.KindUnconfirmed: "Credentials unconfirmed",
+	backups.KindStopped:      "Backups stopped",
 }
 
-// Fact returns the concern as a fact that lasts until now, a Unix time in ms.
-func (c *Concern) Fact(now int64) recent.Fact {
+// FactOf returns a concern as a fact that lasts until now, a Unix time in ms.
+func FactOf(c *apitypes.Concern, now int64) recent.Fact {
 	first := c.Lines[0]
 	cause, subject, _ := strings.Cut(first.Name, "/")
-	if first.hasCause(causeCertificate, causeCA) { // their subject is the urgency
+	if first.HasCause(causeCertificate, causeCA) { // their subject is the urgency
 		subject = ""
 	}
 
 	f := recent.Fact{Kind: c.Kind, Severe: c.Severe}
-	f.Current, f.Summary = true, c.Sentences()[0]
+	f.Current, f.Summary = true, SentencesOf(c)[0]
 	if isOfNodes := c.Kind == "outage" || c.Kind == "nodes"; isOfNodes { // the other lines say which nodes are missing
-		f.Summary = strings.Join(c.Sentences(), " ")
+		f.Summary = strings.Join(SentencesOf(c), " ")
 	}
-	f.Title = cmp.Or(c.title, c.titleOfKind(), noticeTitles[cause], capitalized(c.Label))
-	f.Where, f.Who = cmp.Or(c.where, c.Key, subject), c.who
+	f.Title = cmp.Or(c.Title, titleOfKind(c), noticeTitles[cause], capitalized(c.Label))
+	f.Where, f.Who = cmp.Or(c.Where, c.Key, subject), c.Who
 	f.Place = c.Kind + "/" + cmp.Or(first.Name, f.Where)
-	f.Keys, f.Programs = c.keys, c.programs
+	f.Keys, f.Programs = c.Keys, c.Programs
 	if c.Key != "" && !slices.Contains(f.Keys, c.Key) {
 		f.Keys = append(slices.Clone(f.Keys), c.Key)
 	}
@@ -79,12 +80,12 @@ func (c *Concern) Fact(now int64) recent.Fact {
 	for _, l := range c.Links {
 		f.Links = append(f.Links, recent.Link(l))
 	}
-	f.Run = c.run
+	f.Run = c.Run
 	return f
 }
 
-// Sentences returns what is wrong, the most important first. A group of jobs begins with its headline.
-func (c *Concern) Sentences() (list []string) {
+// SentencesOf returns what is wrong, the most important first. A group of jobs begins with its headline.
+func SentencesOf(c *apitypes.Concern) (list []string) {
 	if isGroup := c.Incident != nil && c.Key == ""; isGroup {
 		list = append(list, c.Headline)
 	}
@@ -101,7 +102,7 @@ func (c *Concern) Sentences() (list []string) {
 	return list
 }
 
-func (c *Concern) titleOfKind() string {
+func titleOfKind(c *apitypes.Concern) string {
 	switch c.Kind {
 	case "outage":
 		return TitleOutage

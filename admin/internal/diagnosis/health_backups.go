@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
@@ -20,14 +21,14 @@ const (
 )
 
 // addBackupWarnings reports what keeps backups from being saved. These are warnings, because locks still work and a restart is safe.
-func (s *Server) addBackupWarnings(h *Health) {
+func (s *Server) addBackupWarnings(h *apitypes.Health) {
 	st := s.Backup
 	if st == nil {
 		return
 	}
 	if st.Stopped {
 		message := backups.StoppedText + ": the last one was stored at " + st.StoredAt.Format(time.RFC3339)
-		h.Warnings = append(h.Warnings, Notice{
+		h.Warnings = append(h.Warnings, apitypes.Notice{
 			Name: backups.KindStopped, Kind: backups.KindStopped, Topic: explain.Backups, Message: message, Hint: hintBackupsStopped,
 		})
 	}
@@ -40,7 +41,7 @@ func (s *Server) addBackupWarnings(h *Health) {
 		who = "node " + s.State.ID
 	}
 	message := fmt.Sprintf("%s rejects backups and all other admin actions, because it cannot write to its audit log: %v", who, s.AuditFailure)
-	h.Warnings = append(h.Warnings, Notice{
+	h.Warnings = append(h.Warnings, apitypes.Notice{
 		Name: kindAuditFailing, Kind: kindAuditFailing, Topic: explain.Backups, Message: message, Hint: hintAuditFailing,
 	})
 }

@@ -3,18 +3,16 @@ package diagnosis
 import (
 	"fmt"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 )
-
-// KindBehind marks the warning about a node that lacks the newest revision of the cluster's bundle.
-const KindBehind = "behind"
 
 const catchUpHint = "If the change was made in the console, finish it in Settings. Otherwise run: ticketing apply BUNDLE"
 
 // behindWarnings returns a warning for each node that lacks the newest revision among the nodes. They are not
 // problems, because nodes differ during every installation, and scripts that restart nodes wait for health.
-func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
+func behindWarnings(nodes []nodeFacts) (warnings []apitypes.Notice) {
 	var newest revision.Revision
 	var newestNode string
 	var inPods bool // a pod of 0.4.0 doesn't say so itself
@@ -36,9 +34,9 @@ func behindWarnings(nodes []nodeFacts) (warnings []Notice) {
 			continue
 		}
 
-		w := Notice{
-			Name:    KindBehind,
-			Kind:    KindBehind,
+		w := apitypes.Notice{
+			Name:    apitypes.KindBehind,
+			Kind:    apitypes.KindBehind,
 			Topic:   explain.Bundle,
 			Message: fmt.Sprintf("node %s is behind: it has revision %s of the bundle, and node %s has %s", n.id, has, newestNode, newest),
 			Hint:    "It may reject new tokens and accept revoked ones. " + catchUpHint,

@@ -6,15 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
-)
-
-// The values of Notice.Kind for a node that doesn't use all of its bundle.
-const (
-	KindReturned    = "settings_returned"
-	KindUnconfirmed = "credentials_unconfirmed"
-	KindRestartDue  = "restart_due"
 )
 
 // maxDisagreement is how long nodes can have different credentials before that is a problem. They do during every
@@ -23,38 +17,38 @@ const maxDisagreement = 3 * time.Minute
 
 // addBundleProblems adds a problem for each node that has returned to its previous settings, or that can't know
 // which credentials were revoked. A restart that is due is only a warning, because restarts wait for health.
-func (s *Server) addBundleProblems(h *Health) {
+func (s *Server) addBundleProblems(h *apitypes.Health) {
 	for _, n := range s.knownFacts() {
 		if slices.ContainsFunc(s.Members, func(m replica.MemberState) bool { return m.ID == n.id && hasLostData(&m) }) {
 			continue // it must be replaced, and an apply wouldn't help it
 		}
 		if n.Returned != "" {
-			h.addNotice(StateDegraded, Notice{
-				Name:    KindReturned,
-				Kind:    KindReturned,
+			h.AddProblem(apitypes.StateDegraded, apitypes.Notice{
+				Name:    apitypes.KindReturned,
+				Kind:    apitypes.KindReturned,
 				Topic:   explain.Apply,
 				Message: "node " + n.id + " could not start with its new settings, and uses earlier ones: " + n.Returned,
 				Hint:    "Correct the setting or its cause, and run ticketing apply again. The node does use its new tokens and certificates.",
 				// An error in the settings can name the prefix of a namespace.
-				WithoutKeys: &Notice{Kind: KindReturned, Message: "node " + n.id + " could not start with its new settings", Hint: "Read its log."},
+				WithoutKeys: &apitypes.Notice{Kind: apitypes.KindReturned, Message: "node " + n.id + " could not start with its new settings", Hint: "Read its log."},
 			})
 		}
 		if len(n.NeedRestart) > 0 {
-			h.Warnings = append(h.Warnings, Notice{
-				Name:    KindRestartDue,
-				Kind:    KindRestartDue,
+			h.Warnings = append(h.Warnings, apitypes.Notice{
+				Name:    apitypes.KindRestartDue,
+				Kind:    apitypes.KindRestartDue,
 				Topic:   explain.Restart,
 				Message: "node " + n.id + " needs a restart to apply " + strings.Join(n.NeedRestart, ", "),
 				Hint:    "If ticketing apply was interrupted, run it again. Otherwise restart one node after the other.",
 			})
 		}
 		if n.Refused != "" {
-			h.addNotice(StateDegraded, refusedSecret(n))
+			h.AddProblem(apitypes.StateDegraded, refusedSecret(n))
 		}
 		if n.Unconfirmed != "" {
-			h.addNotice(StateDegraded, Notice{
-				Name:    KindUnconfirmed,
-				Kind:    KindUnconfirmed,
+			h.AddProblem(apitypes.StateDegraded, apitypes.Notice{
+				Name:    apitypes.KindUnconfirmed,
+				Kind:    apitypes.KindUnconfirmed,
 				Topic:   explain.Bundle,
 				Message: "node " + n.id + " may accept credentials that were revoked, because " + n.Unconfirmed,
 				Hint:    "Run ticketing apply with the newest bundle, even if it has not changed.",
@@ -64,28 +58,28 @@ func (s *Server) addBundleProblems(h *Health) {
 }
 
 // refusedSecret returns the problem of a pod that doesn't use a mounted Secret. Its kind doesn't stop restarts.
-func refusedSecret(n nodeFacts) Notice {
+func refusedSecret(n nodeFacts) apitypes.Notice {
 	what := "node " + n.id + " keeps its previous credentials or certificates, and refuses "
-	return Notice{
+	return apitypes.Notice{
 		Name:    causeSecret,
-		Kind:    KindUnconfirmed,
+		Kind:    apitypes.KindUnconfirmed,
 		Topic:   explain.Credentials,
 		Message: what + "the Secret at " + n.Refused,
 		Hint:    "Revocations in that Secret are not in effect. Correct the newest copy of the bundle, render it, and run kubectl apply -k.",
 		// An error in the settings can name the prefix of a namespace.
-		WithoutKeys: &Notice{Kind: KindUnconfirmed, Message: what + "a Secret", Hint: "Read its log."},
+		WithoutKeys: &apitypes.Notice{Kind: apitypes.KindUnconfirmed, Message: what + "a Secret", Hint: "Read its log."},
 	}
 }
 
 // addDisagreement adds a problem if nodes have had different credentials for too long. Its kind is one that
 // "status --can-restart" of 0.3.0 tolerates too: in Kubernetes, a restart is the cure.
-func (s *Server) addDisagreement(h *Health) {
+func (s *Server) addDisagreement(h *apitypes.Health) {
 	if s.DisagreedFor < maxDisagreement {
 		return
 	}
-	h.addNotice(StateDegraded, Notice{
+	h.AddProblem(apitypes.StateDegraded, apitypes.Notice{
 		Name:  causeCredentials,
-		Kind:  KindUnconfirmed,
+		Kind:  apitypes.KindUnconfirmed,
 		Topic: explain.Credentials,
 		Message: fmt.Sprintf("the credentials of node %s have differed from those of %s for %s: a failover can bring back revoked ones",
 			s.State.ID, strings.Join(s.Disagreeing, ", "), s.DisagreedFor.Round(time.Second)),
@@ -94,10 +88,8 @@ func (s *Server) addDisagreement(h *Health) {
 	})
 }
 
-func (n Notice) isAboutBundle() bool { return n.Kind == KindReturned || n.Kind == KindUnconfirmed }
-
 // addDifferentRules adds a problem for each member that answers and has other namespaces than this leader.
-func (s *Server) addDifferentRules(h *Health) {
+func (s *Server) addDifferentRules(h *apitypes.Health) {
 	self := s.State.ID
 	i := slices.IndexFunc(s.Members, func(m replica.MemberState) bool { return m.Leader && m.ID == self })
 	if i < 0 {
@@ -105,9 +97,9 @@ func (s *Server) addDifferentRules(h *Health) {
 	}
 	for _, m := range s.Members {
 		if m.Health != replica.Unreachable && m.Health != replica.HealthUnknown && m.Namespaces != s.Members[i].Namespaces {
-			h.addNotice(StateDegraded, Notice{
+			h.AddProblem(apitypes.StateDegraded, apitypes.Notice{
 				Name:  causeNamespaces,
-				Kind:  KindUnconfirmed, // it must not stop the restarts that bring the new rules
+				Kind:  apitypes.KindUnconfirmed, // it must not stop the restarts that bring the new rules
 				Topic: explain.Rules,
 				Message: "node " + m.ID + " has different namespace settings from the leader " + self +
 					": a failover would change the rules",
@@ -118,9 +110,9 @@ func (s *Server) addDifferentRules(h *Health) {
 }
 
 // addFailedReloads adds a warning for each node that has rejected its last configuration.
-func (s *Server) addFailedReloads(h *Health) {
+func (s *Server) addFailedReloads(h *apitypes.Health) {
 	warn := func(id, who string) {
-		h.Warnings = append(h.Warnings, Notice{
+		h.Warnings = append(h.Warnings, apitypes.Notice{
 			Name:    noticeName(causeReload, id),
 			Message: "the last reload of " + who + " failed: its previous tokens, certificates and rules stay in effect",
 			Hint:    "Correct the errors in the log of " + who + ", and reload it again. Until then, a restart can fail.",

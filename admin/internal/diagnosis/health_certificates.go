@@ -6,14 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-)
-
-// The values of Notice.Kind for certificates and CAs.
-const (
-	KindCertificateEnding  = "certificate_ending" // a warning at first, and a problem in the last days
-	KindCertificateExpired = "certificate_expired"
 )
 
 // ending is a group of nodes whose certificates, or whose CAs, are at the same stage.
@@ -25,14 +20,14 @@ type ending struct {
 }
 
 // addCertificates reports the certificates and CAs of all nodes that end soon, or have ended.
-func (s *Server) addCertificates(h *Health) {
+func (s *Server) addCertificates(h *apitypes.Health) {
 	for _, e := range endings(s.certificateFacts(), s.CertificateTime) {
 		n := e.notice()
 		n.Name, n.Topic = e.name(), explain.Certificates
 		if e.stage == certs.Ending {
 			h.Warnings = append(h.Warnings, n)
 		} else {
-			h.addNotice(StateDegraded, n)
+			h.AddProblem(apitypes.StateDegraded, n)
 		}
 	}
 }
@@ -92,7 +87,7 @@ func (e *ending) name() string {
 }
 
 // notice describes the group.
-func (e *ending) notice() Notice {
+func (e *ending) notice() apitypes.Notice {
 	what, hint := "a certificate", certs.Cure(e.ca, e.stage)
 	if e.ca {
 		what = "a CA"
@@ -108,9 +103,9 @@ func (e *ending) notice() Notice {
 	at := e.first.UTC().Format(time.RFC3339)
 	switch e.stage {
 	case certs.Expired:
-		return Notice{Kind: KindCertificateExpired, Message: fmt.Sprintf("%s expired at %s: new connections fail", what, at), Hint: hint}
+		return apitypes.Notice{Kind: apitypes.KindCertificateExpired, Message: fmt.Sprintf("%s expired at %s: new connections fail", what, at), Hint: hint}
 	case certs.Urgent:
-		return Notice{Kind: KindCertificateEnding, Message: fmt.Sprintf("%s expires at %s: connections fail from then on", what, at), Hint: hint}
+		return apitypes.Notice{Kind: apitypes.KindCertificateEnding, Message: fmt.Sprintf("%s expires at %s: connections fail from then on", what, at), Hint: hint}
 	}
-	return Notice{Kind: KindCertificateEnding, Message: fmt.Sprintf("%s expires at %s", what, at), Hint: hint}
+	return apitypes.Notice{Kind: apitypes.KindCertificateEnding, Message: fmt.Sprintf("%s expires at %s", what, at), Hint: hint}
 }

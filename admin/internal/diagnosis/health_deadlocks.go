@@ -7,34 +7,27 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
-// Deadlock is a cycle of clients that wait for each other. Releasing Key with Token ends it.
-type Deadlock struct {
-	Notice
-	Key    string
-	Token  string
-	Client string
-}
-
 // deadlockSteps is how many steps of a cycle its sentence names.
 const deadlockSteps = 8
 
 // addDeadlocks adds the clients' deadlocks to the health. It must follow all problems of the server.
-func (s *Server) addDeadlocks(h *Health) {
+func (s *Server) addDeadlocks(h *apitypes.Health) {
 	for _, cycle := range s.Deadlocks {
 		d := DeadlockOf(cycle)
 		h.Deadlocks = append(h.Deadlocks, d)
-		h.addNotice(StateDegraded, d.Notice)
+		h.AddProblem(apitypes.StateDegraded, d.Notice)
 	}
 }
 
 // DeadlockOf describes a cycle. The text stays the same while the cycle lasts.
-func DeadlockOf(cycle service.Deadlock) Deadlock {
+func DeadlockOf(cycle service.Deadlock) apitypes.Deadlock {
 	hidden := slices.Clone(cycle)
 	for i := range hidden {
 		hidden[i].Holds, hidden[i].WaitsFor = hiddenKey, hiddenKey
@@ -45,8 +38,8 @@ func DeadlockOf(cycle service.Deadlock) Deadlock {
 	return d
 }
 
-func describeCycle(cycle service.Deadlock) Deadlock {
-	d := Deadlock{Key: cycle[0].Holds, Token: decimal(cycle[0].Token), Client: nameOf(cycle[0].Holder)}
+func describeCycle(cycle service.Deadlock) apitypes.Deadlock {
+	d := apitypes.Deadlock{Key: cycle[0].Holds, Token: decimal(cycle[0].Token), Client: nameOf(cycle[0].Holder)}
 	d.Message = "deadlock: " + cycleText(cycle)
 	release := d.Client + ", then release its lock: ticketing locks release " + grantArguments(cycle[0])
 	d.Hint = "To end it, stop " + release

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 )
 
 // lowSpaceWarnings returns a warning for each node that is low on disk space. An unreachable node keeps its last warning, so that
 // an outage doesn't look like a fix.
-func lowSpaceWarnings(nodes []nodeFacts) (warnings []Notice) {
+func lowSpaceWarnings(nodes []nodeFacts) (warnings []apitypes.Notice) {
 	for _, n := range nodes {
 		if n.LowSpaceDir == "" {
 			continue
@@ -20,7 +21,7 @@ func lowSpaceWarnings(nodes []nodeFacts) (warnings []Notice) {
 		if n.id != "" {
 			who = "node " + n.id
 		}
-		warnings = append(warnings, Notice{
+		warnings = append(warnings, apitypes.Notice{
 			Name:    noticeName(causeDiskSpace, n.id),
 			Topic:   explain.DiskSpace,
 			Message: fmt.Sprintf("%s is low on disk space: %d MiB free in %s", who, n.LowSpaceMiB, n.LowSpaceDir),
@@ -30,6 +31,6 @@ func lowSpaceWarnings(nodes []nodeFacts) (warnings []Notice) {
 		})
 	}
 	// Each leader lists itself first, and another order would be sent as a new notification.
-	slices.SortFunc(warnings, func(a, b Notice) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(warnings, func(a, b apitypes.Notice) int { return cmp.Compare(a.Name, b.Name) })
 	return warnings
 }

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -10,7 +11,7 @@ const hintDataIsBack = "If that is the missing data, mount it on all nodes, stop
 
 // addDisplaced adds a problem for each node whose data directory is gone. They come first, because the advice
 // for other problems can be a restart.
-func (s *Server) addDisplaced(h *Health) {
+func (s *Server) addDisplaced(h *apitypes.Health) {
 	st := &s.State
 	members := s.Members
 	if !st.Clustered {
@@ -22,7 +23,7 @@ func (s *Server) addDisplaced(h *Health) {
 	}
 
 	others := h.Problems
-	h.Problems = []Notice{}
+	h.Problems = []apitypes.Notice{}
 	for _, m := range members {
 		if m.Displacement.Dir == "" {
 			continue
@@ -33,7 +34,7 @@ func (s *Server) addDisplaced(h *Health) {
 		}
 		lostDataIsBack := m.Displacement.Covered && !st.Records.LostAt.IsZero()
 		if lostDataIsBack {
-			h.add(StateDegraded, causeDataIsBack, explain.LostRecords, hintDataIsBack,
+			h.AddProblemf(apitypes.StateDegraded, causeDataIsBack, explain.LostRecords, hintDataIsBack,
 				"%s started without its data, and its data directory %s now has data again", who, m.Displacement.Dir)
 			continue
 		}
@@ -41,7 +42,7 @@ func (s *Server) addDisplaced(h *Health) {
 		if hasIntactVoter {
 			name = noticeName(causeDisplaced, m.ID)
 		}
-		h.add(StateDegraded, name, explain.Displaced, displacedHint(m.ID, hasIntactVoter),
+		h.AddProblemf(apitypes.StateDegraded, name, explain.Displaced, displacedHint(m.ID, hasIntactVoter),
 			"the data directory %s of %s was deleted, emptied or replaced: a restart loses its locks and records", m.Displacement.Dir, who)
 	}
 	h.Problems = append(h.Problems, others...)

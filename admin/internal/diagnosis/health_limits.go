@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/internal/usage"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/service"
 )
@@ -14,34 +14,8 @@ import (
 // culprits is the number of clients and of prefixes that a health problem names.
 const culprits = 3
 
-// kindLimitReached marks the problem of a limit that rejects acquires.
-const kindLimitReached = "limit_reached"
-
-// Limit is an admission limit and its use.
-type Limit struct {
-	Name        string
-	Limit       int
-	Use         int
-	Rejecting   bool
-	RejectAt    int
-	AcceptBelow int
-	Rejected    uint64
-}
-
-// NeedsUsage reports whether the limit's problem says who fills it. That takes a count of the whole lock table.
-func (l Limit) NeedsUsage() bool {
-	return l.Rejecting && (l.Name == service.GateKeys.String() || l.Name == service.GateWaiters.String())
-}
-
-// Usage says which clients and prefixes have the most locks and waiters.
-type Usage struct {
-	Locks   usage.Summary
-	Cooling int
-	Waiters usage.Summary
-}
-
 // addLimits adds a problem for each limit that rejects acquires, and says who fills it.
-func (s *Server) addLimits(h *Health) {
+func (s *Server) addLimits(h *apitypes.Health) {
 	for _, g := range s.Limits {
 		if !g.Rejecting {
 			continue
@@ -51,14 +25,14 @@ func (s *Server) addLimits(h *Health) {
 		n.Name, n.Topic = noticeName(causeLimit, g.Name), explain.Admission
 		u.Locks.Prefixes, u.Waiters.Prefixes = withHiddenNames(u.Locks.Prefixes), withHiddenNames(u.Waiters.Prefixes)
 		n.WithoutKeys = new(limitNotice(&g, &u))
-		h.addNotice(StateDegraded, n)
+		h.AddProblem(apitypes.StateDegraded, n)
 	}
 }
 
 const hintSlowCommits = "Commits are too slow for the load: check the disks. See the runbook: TicketingAdmissionLimitReached."
 
 // limitNotice describes a limit that rejects acquires.
-func limitNotice(g *Limit, u *Usage) Notice {
+func limitNotice(g *apitypes.Limit, u *apitypes.Usage) apitypes.Notice {
 	who, hint := "", hintSlowCommits
 	switch g.Name {
 	case service.GateKeys.String():
@@ -68,10 +42,10 @@ func limitNotice(g *Limit, u *Usage) Notice {
 		hint = "Stop the client that waits the most, which ends its waits, or find the holder that blocks it: ticketing locks list --contended"
 	}
 	message := fmt.Sprintf("%s limit reached (%d of %d): new acquires fail as busy%s", g.Name, g.Use, g.Limit, who)
-	return Notice{Kind: kindLimitReached, Message: message, Hint: hint}
+	return apitypes.Notice{Kind: apitypes.KindLimitReached, Message: message, Hint: hint}
 }
 
-func withHiddenNames(prefixes []usage.Part) []usage.Part {
+func withHiddenNames(prefixes []apitypes.UsagePart) []apitypes.UsagePart {
 	hidden := slices.Clone(prefixes)
 	for i := range hidden {
 		hidden[i].Name = hiddenKey
@@ -80,9 +54,9 @@ func withHiddenNames(prefixes []usage.Part) []usage.Part {
 }
 
 // culpritsOf names the largest parts.
-func culpritsOf(s usage.Summary) string {
+func culpritsOf(s apitypes.UsageSummary) string {
 	var b strings.Builder
-	name := func(kind string, parts []usage.Part) {
+	name := func(kind string, parts []apitypes.UsagePart) {
 		for i, p := range parts[:min(len(parts), culprits)] {
 			if i == 0 || 10*p.Count >= s.Total {
 				fmt.Fprintf(&b, "; %s '%s' has %d", kind, quotable(p.Name), p.Count)
@@ -95,9 +69,9 @@ func culpritsOf(s usage.Summary) string {
 }
 
 // releaseHint returns advice that ends with a command.
-func releaseHint(u *Usage) string {
+func releaseHint(u *apitypes.Usage) string {
 	const command = "ticketing locks release-all"
-	leads := func(parts []usage.Part) bool {
+	leads := func(parts []apitypes.UsagePart) bool {
 		return len(parts) > 0 && 2*parts[0].Count > u.Locks.Total && quotable(parts[0].Name) == parts[0].Name
 	}
 	flags := ""

@@ -5,12 +5,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
-
-// KindLostGrants marks the advisory about clients that have locks which the server doesn't know.
-const KindLostGrants = "lost_grants"
 
 const (
 	hintTypo = "Either the client sent a fencing token with a typo, which is harmless, or "
@@ -25,7 +23,7 @@ const (
 )
 
 // addLostGrants adds an advisory if clients have recently asked any member for lost grants.
-func (s *Server) addLostGrants(h *Health) {
+func (s *Server) addLostGrants(h *apitypes.Health) {
 	st := &s.State
 	sum := sumOfLostGrants(s.LostGrants)
 	if sum.Count == 0 {
@@ -36,9 +34,9 @@ func (s *Server) addLostGrants(h *Health) {
 	if !st.Clustered && !st.Durable {
 		hint = hintLostInMemory
 	}
-	n := Notice{Kind: KindLostGrants, Message: describeLostGrants(&sum, strconv.Quote(sum.Key)), Hint: hint}
-	n.Name, n.Topic = KindLostGrants, explain.LostGrants
-	n.WithoutKeys = &Notice{Kind: KindLostGrants, Message: describeLostGrants(&sum, hiddenKey), Hint: hint}
+	n := apitypes.Notice{Kind: apitypes.KindLostGrants, Message: describeLostGrants(&sum, strconv.Quote(sum.Key)), Hint: hint}
+	n.Name, n.Topic = apitypes.KindLostGrants, explain.LostGrants
+	n.WithoutKeys = &apitypes.Notice{Kind: apitypes.KindLostGrants, Message: describeLostGrants(&sum, hiddenKey), Hint: hint}
 	h.Advisories = append(h.Advisories, n)
 }
 

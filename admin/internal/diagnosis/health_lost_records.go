@@ -4,22 +4,17 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
-// kindLostRecords is the Notice.Kind for a server that has served, and has then started on an empty data directory.
-const kindLostRecords = "lost_records"
-
 const (
 	hintRestore = "restore the last backup from before the loss: ticketing snapshot restore FILE. That ends all held locks, and none is granted for 250 s. " +
-		"To go on without the records instead: ticketing waive-grace-period " + Waiver
+		"To go on without the records instead: ticketing waive-grace-period " + apitypes.Waiver
 	hintLostData    = "After the wait, jobs can run again or despite a pause. If a mount is missing, stop the server and mount it. If no server has the data, " + hintRestore
 	hintLostRecords = "Jobs can run again or despite a pause, and missed runs are not reported. " +
 		"If a mount is missing, stop the server, wait 250 s for its locks to expire, and mount it. If the data is gone for good, " + hintRestore
 )
-
-// Waiver is what an admin must type to go on without the lost data.
-const Waiver = "no-lease-is-live"
 
 // HasLostRecords reports whether the server has served, and has then started on an empty data directory.
 func (s *Server) HasLostRecords() bool {
@@ -27,7 +22,7 @@ func (s *Server) HasLostRecords() bool {
 }
 
 // addLostRecords adds a problem from the wait of such a start until a restore or a waiver.
-func (s *Server) addLostRecords(h *Health) {
+func (s *Server) addLostRecords(h *apitypes.Health) {
 	st := &s.State
 	if !s.HasLostRecords() {
 		return
@@ -38,8 +33,8 @@ func (s *Server) addLostRecords(h *Health) {
 		what = fmt.Sprintf("the job records, pauses and cooldowns from before %s are lost, because the data directory was empty", st.Records.LostAt.Format(time.RFC3339))
 		hint = hintLostRecords
 	}
-	h.addNotice(StateDegraded, Notice{
-		Name: kindLostRecords, Kind: kindLostRecords, Topic: explain.LostRecords, Message: what + "; " + s.whereBackupIs(), Hint: hint,
+	h.AddProblem(apitypes.StateDegraded, apitypes.Notice{
+		Name: apitypes.KindLostRecords, Kind: apitypes.KindLostRecords, Topic: explain.LostRecords, Message: what + "; " + s.whereBackupIs(), Hint: hint,
 	})
 }
 

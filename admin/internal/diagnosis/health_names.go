@@ -1,8 +1,9 @@
 package diagnosis
 
 import (
-	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // The causes in Notice.Name that have no Notice.Kind of the same value. Pagers identify incidents by a name, so never change one.
@@ -34,13 +35,7 @@ const (
 // noticeName returns a value of Notice.Name. The subject can be "", as the ID of a single server is.
 func noticeName(cause, subject string) string { return strings.TrimSuffix(cause+"/"+subject, "/") }
 
-// hasCause reports whether the notice's name starts with one of the causes.
-func (n Notice) hasCause(causes ...string) bool {
-	cause, _, _ := strings.Cut(n.Name, "/")
-	return slices.Contains(causes, cause)
-}
-
 // isAboutNodes reports whether a notice says that a node is down, or what follows from that.
-func (n Notice) isAboutNodes() bool {
-	return n.hasCause(causeUnavailable, causeGracePeriod, causeNode, causeNonvoter, causeQuorum, causeSuperseded)
+func isAboutNodes(n apitypes.Notice) bool {
+	return n.HasCause(causeUnavailable, causeGracePeriod, causeNode, causeNonvoter, causeQuorum, causeSuperseded)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -16,7 +17,7 @@ const cutHint = "Check DNS and the firewall between these nodes. The log of the 
 
 // addCuts adds a problem for each cut with which one more stopped node can stop the cluster. Other cuts are
 // warnings, so that they delay no restart.
-func (s *Server) addCuts(h *Health) {
+func (s *Server) addCuts(h *apitypes.Health) {
 	for _, cut := range s.Cuts {
 		hasJustReturned := func(m replica.MemberState) bool {
 			return m.ID == cut.To && !m.Leader && m.For < cutSettles
@@ -25,13 +26,13 @@ func (s *Server) addCuts(h *Health) {
 			continue
 		}
 
-		n := Notice{Name: causeNetwork, Message: cut.String(), Hint: cutHint, Topic: explain.Reach}
+		n := apitypes.Notice{Name: causeNetwork, Message: cut.String(), Hint: cutHint, Topic: explain.Reach}
 		needed := slices.IndexFunc(s.Members, func(m replica.MemberState) bool { return m.Needed != "" && m.ID != cut.From && m.ID != cut.To })
 		if needed < 0 {
 			h.Warnings = append(h.Warnings, n)
 			continue
 		}
 		n.Message += ": if node " + s.Members[needed].ID + " stops, the others may elect no leader"
-		h.addNotice(StateDegraded, n)
+		h.AddProblem(apitypes.StateDegraded, n)
 	}
 }

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 // healthOfNodes derives the health from the state of this node and the members.
-func (s *Server) healthOfNodes() Health {
-	h := Health{State: StateHealthy, Problems: []Notice{}}
+func (s *Server) healthOfNodes() apitypes.Health {
+	h := apitypes.Health{State: apitypes.StateHealthy, Problems: []apitypes.Notice{}}
 	healthy, voters := HealthyVoters(s.Members)
 	quorum := voters/2 + 1
 	if !s.Ready {
@@ -27,19 +28,19 @@ func (s *Server) healthOfNodes() Health {
 		if slices.ContainsFunc(s.Members, func(m replica.MemberState) bool { return m.ID == s.State.ID && hasLostData(&m) }) {
 			hint, topic = emptyVoterHint(s.State.ID, true), explain.NodeDown
 		}
-		h.add(StateUnavailable, causeUnavailable, topic, hint, "%s", message)
+		h.AddProblemf(apitypes.StateUnavailable, causeUnavailable, topic, hint, "%s", message)
 		if s.State.Role == replica.Waiting {
 			return h // the message names the members that are missing
 		}
 	}
 	if s.State.AfterCrash {
-		h.add(StateUnavailable, causeGracePeriod, explain.PowerCut,
+		h.AddProblemf(apitypes.StateUnavailable, causeGracePeriod, explain.PowerCut,
 			"Wait. If the disks were rolled back to a snapshot, clients may still hold locks that the data lacks. "+
-				"If they weren't, you can end the wait: ticketing waive-grace-period "+Waiver,
+				"If they weren't, you can end the wait: ticketing waive-grace-period "+apitypes.Waiver,
 			"grace period after a crash, because the data may be outdated: no locks are granted or renewed for %s",
 			s.State.GracePeriod.Round(time.Second))
 	} else if s.State.GracePeriod > 0 {
-		h.add(StateUnavailable, causeGracePeriod, explain.GracePeriod,
+		h.AddProblemf(apitypes.StateUnavailable, causeGracePeriod, explain.GracePeriod,
 			"Wait. Earlier holders may still be working, so acquires fail as busy until then.",
 			"grace period after a restore or recovery: no locks are granted for %s", s.State.GracePeriod.Round(time.Second))
 	}
@@ -55,12 +56,12 @@ func (s *Server) healthOfNodes() Health {
 			if isEmptyVoter {
 				hint = emptyVoterHint(m.ID, s.Ready)
 			}
-			n := Notice{Name: noticeName(causeNode, m.ID), Message: memberProblem(&m), Hint: hint, Topic: memberTopic(m.Health), Node: m.ID}
+			n := apitypes.Notice{Name: noticeName(causeNode, m.ID), Message: memberProblem(&m), Hint: hint, Topic: memberTopic(m.Health), Node: m.ID}
 			n.Away = mayBeRestarting(&m) && !isEmptyVoter
-			h.addNotice(StateDegraded, n)
+			h.AddProblem(apitypes.StateDegraded, n)
 		}
 		if m.Health == replica.Healthy && !votes(&m) {
-			h.add(StateDegraded, noticeName(causeNonvoter, m.ID), explain.NodeDown, "Make it a voter: ticketing members promote "+m.ID,
+			h.AddProblemf(apitypes.StateDegraded, noticeName(causeNonvoter, m.ID), explain.NodeDown, "Make it a voter: ticketing members promote "+m.ID,
 				"node %s has no vote yet", m.ID)
 		}
 	}
@@ -69,7 +70,7 @@ func (s *Server) healthOfNodes() Health {
 		if healthy == voters {
 			hint = "Add a node: a cluster of three tolerates one failure."
 		}
-		h.add(StateDegraded, causeQuorum, explain.Quorum, hint,
+		h.AddProblemf(apitypes.StateDegraded, causeQuorum, explain.Quorum, hint,
 			"%d of %d voters are healthy: if one more fails, no locks are granted", healthy, voters)
 	}
 	return h

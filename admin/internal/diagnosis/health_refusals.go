@@ -5,12 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
-
-// KindRefusedWork marks the problem of a limit that has recently refused work.
-const KindRefusedWork = "refused_work"
 
 // refusalTexts says for each limit what it has done, and what to do.
 var refusalTexts = map[string]struct{ name, effect, hint, topic string }{
@@ -65,7 +63,7 @@ var refusalTexts = map[string]struct{ name, effect, hint, topic string }{
 
 // addRefusals adds a problem for each limit that has recently refused work on any member, and an advisory for a short burst.
 // It leaves out the gates that are still closed, for which addLimits says more.
-func (s *Server) addRefusals(h *Health) {
+func (s *Server) addRefusals(h *apitypes.Health) {
 	st := &s.State
 	nodes := make(map[string][]string) // by limit
 	for _, limit := range strings.Fields(st.LimitsReached) {
@@ -81,26 +79,23 @@ func (s *Server) addRefusals(h *Health) {
 	}
 
 	for _, limit := range limits.All() {
-		isClosedGate := slices.ContainsFunc(s.Limits, func(g Limit) bool { return g.Name == limit && g.Rejecting })
+		isClosedGate := slices.ContainsFunc(s.Limits, func(g apitypes.Limit) bool { return g.Name == limit && g.Rejecting })
 		switch {
 		case isClosedGate:
 		case len(nodes[limit]) > 0:
-			h.addNotice(StateDegraded, refusalNotice(limit, nodes[limit], st.Clustered))
+			h.AddProblem(apitypes.StateDegraded, refusalNotice(limit, nodes[limit], st.Clustered))
 		case len(nodes[limits.Burst(limit)]) > 0:
 			h.Advisories = append(h.Advisories, refusalNotice(limit, nodes[limits.Burst(limit)], st.Clustered))
 		}
 	}
 }
 
-func refusalNotice(limit string, nodes []string, clustered bool) Notice {
+func refusalNotice(limit string, nodes []string, clustered bool) apitypes.Notice {
 	where := ""
 	if clustered {
 		where = " on node " + strings.Join(slices.Sorted(slices.Values(nodes)), ", ")
 	}
 	text := refusalTexts[limit]
 	message := fmt.Sprintf("%s reached%s in the last %.0f minutes: %s", text.name, where, limits.Window.Minutes(), text.effect)
-	return Notice{Name: noticeName(causeLimit, limit), Kind: KindRefusedWork, Topic: text.topic, Message: message, Hint: text.hint}
+	return apitypes.Notice{Name: noticeName(causeLimit, limit), Kind: apitypes.KindRefusedWork, Topic: text.topic, Message: message, Hint: text.hint}
 }
-
-// IsAboutLimit reports whether a notice is about the load. That must not stop the restarts that raise a limit.
-func (n Notice) IsAboutLimit() bool { return n.Kind == kindLimitReached || n.Kind == KindRefusedWork }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
@@ -19,7 +20,7 @@ const hintTokensAhead = "A server has run with a fast clock, or this clock is sl
 
 // addTokensAhead adds an advisory while the fencing tokens are ahead of this node's clock. It is not a warning, because
 // that would fail "status --strict" for up to years, and nobody could end it.
-func (s *Server) addTokensAhead(h *Health) {
+func (s *Server) addTokensAhead(h *apitypes.Health) {
 	st := &s.State
 	lead := st.TokenTime.Sub(s.Now)
 	if lead <= maxQuietLead {
@@ -32,7 +33,7 @@ func (s *Server) addTokensAhead(h *Health) {
 	}
 	message := fmt.Sprintf("the fencing tokens are %v ahead of the clock of %s, which catches up at %s UTC",
 		lead.Round(time.Second), whose, st.TokenTime.UTC().Format(time.DateTime))
-	h.Advisories = append(h.Advisories, Notice{
+	h.Advisories = append(h.Advisories, apitypes.Notice{
 		Name: kindTokensAhead, Kind: kindTokensAhead, Message: message, Hint: hintTokensAhead, Topic: explain.TokensAhead,
 	})
 }

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
@@ -15,7 +16,7 @@ const hintUndone = "If you copied this data here after a trial start that no cli
 	"unmount or replace the older data on each, and start them. This warning ends after 24 hours."
 
 // addUndone adds a warning if any member has recently gone back to older data.
-func (s *Server) addUndone(h *Health) {
+func (s *Server) addUndone(h *apitypes.Health) {
 	undone := s.Undone
 	if undone == nil {
 		return
@@ -29,5 +30,5 @@ func (s *Server) addUndone(h *Health) {
 	case undone.Restore:
 		message = "a restore or recovery was undone at " + at + ": the data from before it is in use again"
 	}
-	h.Warnings = append(h.Warnings, Notice{Name: kindUndone, Kind: kindUndone, Topic: explain.Undone, Message: message, Hint: hintUndone})
+	h.Warnings = append(h.Warnings, apitypes.Notice{Name: kindUndone, Kind: kindUndone, Topic: explain.Undone, Message: message, Hint: hintUndone})
 }

@@ -3,20 +3,12 @@ package diagnosis
 import (
 	"errors"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 )
 
-// WebhookFailure is the last request to a receiver, which has failed. None of its texts contains a secret.
-type WebhookFailure interface {
-	error
-	// Answer returns the start of the response, or "". It can repeat the keys in the request.
-	Answer() string
-	// Advice says what to do.
-	Advice() string
-}
-
 // addFailedWebhook adds a warning for each receiver whose last post has failed.
-func (s *Server) addFailedWebhook(h *Health) {
+func (s *Server) addFailedWebhook(h *apitypes.Health) {
 	err := s.WebhookError
 	if err == nil {
 		return
@@ -32,9 +24,9 @@ func (s *Server) addFailedWebhook(h *Health) {
 	}
 }
 
-func webhookNotice(err error) Notice {
-	n := Notice{Message: "the last notification could not be delivered: " + err.Error(), Hint: "To see why: ticketing webhook test"}
-	failure, ok := errors.AsType[WebhookFailure](err)
+func webhookNotice(err error) apitypes.Notice {
+	n := apitypes.Notice{Message: "the last notification could not be delivered: " + err.Error(), Hint: "To see why: ticketing webhook test"}
+	failure, ok := errors.AsType[apitypes.WebhookFailure](err)
 	if !ok {
 		return n
 	}
@@ -42,5 +34,5 @@ func webhookNotice(err error) Notice {
 	if failure.Answer() == "" {
 		return n
 	}
-	return Notice{Message: n.Message + ": " + failure.Answer(), Hint: n.Hint, WithoutKeys: &n}
+	return apitypes.Notice{Message: n.Message + ": " + failure.Answer(), Hint: n.Hint, WithoutKeys: &n}
 }

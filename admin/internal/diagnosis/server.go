@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -24,8 +25,8 @@ type Server struct {
 	Disagreeing  []string // the members whose credentials differ from this node's
 	DisagreedFor time.Duration
 
-	Limits    []Limit
-	Usage     Usage // only if a limit NeedsUsage
+	Limits    []apitypes.Limit
+	Usage     apitypes.Usage // only if a limit NeedsUsage
 	Deadlocks []service.Deadlock
 
 	CertificateTime time.Time // certs.Now

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
@@ -130,7 +130,7 @@ func BenchmarkListing(b *testing.B) {
 	for b.Loop() {
 		change()
 		month := problems.Span{From: now - problems.Kept, To: now}
-		rows := j.Listing(month, scope.Scope{}, now).Problems(new(diagnosis.Attention))
+		rows := j.Listing(month, scope.Scope{}, now).Problems(new(apitypes.Attention))
 		b.ReportMetric(float64(len(rows)), "rows")
 	}
 }
@@ -139,8 +139,8 @@ func BenchmarkListing(b *testing.B) {
 func BenchmarkPoll(b *testing.B) {
 	now := time.Now().UnixMilli()
 	j, _ := fullStore(now)
-	warning := diagnosis.Concern{Kind: "server", Label: "warning", Lines: []diagnosis.Notice{{Message: "a warning"}}}
-	attention := &diagnosis.Attention{Items: slices.Repeat([]diagnosis.Concern{warning}, 20)}
+	warning := apitypes.Concern{Kind: "server", Label: "warning", Lines: []apitypes.Notice{{Message: "a warning"}}}
+	attention := &apitypes.Attention{Items: slices.Repeat([]apitypes.Concern{warning}, 20)}
 	for _, length := range []time.Duration{time.Hour, 30 * 24 * time.Hour} {
 		during := problems.Span{From: now - length.Milliseconds(), To: now}
 		rows := j.Listing(during, scope.Scope{}, now).Problems(attention)

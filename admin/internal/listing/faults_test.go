@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -38,7 +39,7 @@ func TestAnOutagesRowCountsItsLostLocks(t *testing.T) {
 	} {
 		l := &Listing{Report: recent.Report{To: 3_600_000}, judged: problems.Group(c.harms), episodes: c.harms}
 		l.Facts = []recent.Fact{pastFact("outage", 600_000, recent.Brief{Summary: "Down."})}
-		rows := l.Problems(new(diagnosis.Attention))
+		rows := l.Problems(new(apitypes.Attention))
 		outage := rows[slices.IndexFunc(rows, func(p Problem) bool { return p.Kind == "outage" })]
 		hasNames := slices.Contains(outage.Keys, "cart") && slices.Contains(outage.Programs, "shop")
 		if outage.Summary != c.summary || len(rows) != c.rows || hasNames != (c.summary == cost) {
@@ -103,9 +104,9 @@ func TestTheEndOfAHungRunDoesNotReplaceItsDiagnosis(t *testing.T) {
 	killed.Noticed += 60_000
 	l := &Listing{Report: recent.Report{To: 3_600_000}, Now: 700_000}
 	l.judged = problems.Group([]*problems.Episode{killed, missed})
-	failing := diagnosis.Concern{Kind: "job", Label: "failing", Key: "upload", Severe: true, Lines: oneLine("", "it failed")}
-	failing.Incident = &diagnosis.OpenIncident{Since: time.UnixMilli(600_000)}
-	rows := l.Problems(&diagnosis.Attention{Items: []diagnosis.Concern{failing}})
+	failing := apitypes.Concern{Kind: "job", Label: "failing", Key: "upload", Severe: true, Lines: oneLine("", "it failed")}
+	failing.Incident = &apitypes.OpenIncident{Since: time.UnixMilli(600_000)}
+	rows := l.Problems(&apitypes.Attention{Items: []apitypes.Concern{failing}})
 	row := rows[0]
 	isLedByHang := row.Title == "Runs missed" && strings.HasSuffix(row.Summary, " Now: It failed.")
 	if len(rows) != 1 || !isLedByHang || !row.Current || !row.Severe || row.Run.Key != "upload" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
@@ -16,8 +17,8 @@ import (
 // Problem is a row of the list of problems.
 type Problem struct {
 	recent.Row
-	Concern *diagnosis.Concern // nil unless it is an item of the attention
-	Judged  *problems.Problem  // nil unless the engine has found it
+	Concern *apitypes.Concern // nil unless it is an item of the attention
+	Judged  *problems.Problem // nil unless the engine has found it
 
 	slowsCommits bool
 }
@@ -26,7 +27,7 @@ type Problem struct {
 type entry struct {
 	recent.Fact
 	judged   *problems.Problem
-	concern  *diagnosis.Concern
+	concern  *apitypes.Concern
 	absorbed []*entry // by the concern
 }
 
@@ -151,7 +152,7 @@ func (l *Listing) entries() []*entry {
 }
 
 // Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
-func (l *Listing) Problems(now *diagnosis.Attention) []Problem {
+func (l *Listing) Problems(now *apitypes.Attention) []Problem {
 	list := []Problem{}
 	for _, e := range l.entriesWith(now) {
 		list = append(list, e.problem(l.From, l.To))
@@ -165,11 +166,11 @@ func (e *entry) problem(from, to int64) Problem {
 }
 
 // entriesWith joins the stored problems with the concerns, and orders the rows.
-func (l *Listing) entriesWith(now *diagnosis.Attention) []*entry {
+func (l *Listing) entriesWith(now *apitypes.Attention) []*entry {
 	entries := l.entries()
 	var current []*entry
 	for i := range now.Items {
-		e := &entry{Fact: now.Items[i].Fact(l.Now), concern: &now.Items[i]}
+		e := &entry{Fact: diagnosis.FactOf(&now.Items[i], l.Now), concern: &now.Items[i]}
 		isListed := func(other *entry) bool { return other.judged != nil && e.continues(other, l.Now) }
 		if e.Kind == "queue" && slices.ContainsFunc(current, isListed) {
 			continue
@@ -228,7 +229,7 @@ func (e *entry) absorb(past *entry, now int64) bool {
 	if !e.continues(past, now) {
 		return false
 	}
-	isOfLoad := e.Kind == "queue" || e.Kind == "quota" || e.concern.Lines[0].Kind == diagnosis.KindRefusedWork
+	isOfLoad := e.Kind == "queue" || e.Kind == "quota" || e.concern.Lines[0].Kind == apitypes.KindRefusedWork
 	isExplainedBetter := past.judged != nil && isOfLoad
 	beganOtherwise := past.judged != nil && e.Kind == "job" && past.Title != e.Title
 	switch {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -23,7 +24,7 @@ type Page struct {
 
 // Page returns the page of the row with an ID, or nil. It covers the occurrences that reach into a span, each in full,
 // so a link follows an ongoing problem to its end and ignores later repeats.
-func (s *Sources) Page(id string, during problems.Span, attention *diagnosis.Attention, now int64) *Page {
+func (s *Sources) Page(id string, during problems.Span, attention *apitypes.Attention, now int64) *Page {
 	l := s.listing(during, scope.Scope{}, now, false)
 	var e *entry
 	if p := s.Store.Find(id, during); p != nil {
@@ -69,12 +70,12 @@ func (l *Listing) judgedEntry(p *problems.Problem) *entry {
 
 // concernOf returns the list's row for a concern that has the ID, or that is the present state of the linked part of
 // a judged problem. It returns nil if there is none.
-func (l *Listing) concernOf(id string, linked *entry, attention *diagnosis.Attention) *entry {
+func (l *Listing) concernOf(id string, linked *entry, attention *apitypes.Attention) *entry {
 	for _, e := range l.entriesWith(attention) {
 		if e.concern == nil {
 			continue
 		}
-		own := e.concern.Fact(l.Now)
+		own := diagnosis.FactOf(e.concern, l.Now)
 		if own.ID() == id || e.goesBackTo(linked) {
 			return e
 		}
@@ -171,8 +172,8 @@ func (e *entry) explanation(now int64) problems.Explanation {
 // addConcern adds what a concern says beyond the stored problem. It leads the page if that only counts its alerts,
 // or if there is none.
 func (e *entry) addConcern(x *problems.Explanation, now int64) {
-	x.Present = e.concern.Sentences()
-	own := e.concern.Fact(now)
+	x.Present = diagnosis.SentencesOf(e.concern)
+	own := diagnosis.FactOf(e.concern, now)
 	isGroup := e.concern.Incident != nil && e.concern.Key == ""
 	switch {
 	case e.judged == nil, x.Symptom == problems.JobAlert && own.Title == e.Title:

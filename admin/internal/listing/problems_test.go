@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -28,7 +28,7 @@ func TestACurrentProblemContinuesOnlyOneOfItsKindAndPlace(t *testing.T) {
 		"a node like the key": {"queue", "node", recent.Brief{Title: "Down", Where: "a"}, 2},
 		"the node's disk":     {"nodes", "disk", recent.Brief{Title: "Slow disk", Where: "a"}, 2},
 	} {
-		now := diagnosis.Attention{Items: []diagnosis.Concern{{Kind: test.kind, Key: "a", Lines: oneLine("", "it is stuck")}}}
+		now := apitypes.Attention{Items: []apitypes.Concern{{Kind: test.kind, Key: "a", Lines: oneLine("", "it is stuck")}}}
 		past := recent.Report{To: 200, Facts: []recent.Fact{pastFact(test.pastKind, 50, test.past)}}
 		if got := (&Listing{Report: past, Now: 200}).Problems(&now); len(got) != test.rows {
 			t.Errorf("%s: got %+v", name, got)
@@ -37,10 +37,10 @@ func TestACurrentProblemContinuesOnlyOneOfItsKindAndPlace(t *testing.T) {
 }
 
 func TestEachOpenIncidentHasItsOwnRowSinceItBegan(t *testing.T) {
-	var now diagnosis.Attention
+	var now apitypes.Attention
 	for _, id := range []string{"a", "b"} {
-		incident := &diagnosis.OpenIncident{ID: id, Since: time.UnixMilli(50)}
-		now.Items = append(now.Items, diagnosis.Concern{Kind: "job", Lines: oneLine("", "jobs fail"), Incident: incident})
+		incident := &apitypes.OpenIncident{ID: id, Since: time.UnixMilli(50)}
+		now.Items = append(now.Items, apitypes.Concern{Kind: "job", Lines: oneLine("", "jobs fail"), Incident: incident})
 	}
 	past := recent.Report{To: 200}
 	if got := (&Listing{Report: past, Now: 200}).Problems(&now); got[0].ID == got[1].ID || got[0].From != 50 || got[0].To != 200 {
@@ -80,15 +80,15 @@ func TestAnOutageTakesOverOnlyTheTimeoutsOfItsOwnTime(t *testing.T) {
 	for at, want := range map[int64]int{600_000: 1, 1000: 2} {
 		l := listingWith(problems.Timeout, problems.Outage)
 		l.Facts = []recent.Fact{pastFact("outage", at, recent.Brief{Title: "No leader"})}
-		if got := l.Problems(new(diagnosis.Attention)); len(got) != want {
+		if got := l.Problems(new(apitypes.Attention)); len(got) != want {
 			t.Errorf("at %d: got %+v", at, got)
 		}
 	}
 }
 
 func TestOnlyAWarningAboutALimitTakesOverRejections(t *testing.T) {
-	for kind, want := range map[string]int{diagnosis.KindRefusedWork: 1, diagnosis.KindCertificateEnding: 2} {
-		now := diagnosis.Attention{Items: []diagnosis.Concern{{Lines: []diagnosis.Notice{{Kind: kind, Message: "look"}}}}}
+	for kind, want := range map[string]int{apitypes.KindRefusedWork: 1, apitypes.KindCertificateEnding: 2} {
+		now := apitypes.Attention{Items: []apitypes.Concern{{Lines: []apitypes.Notice{{Kind: kind, Message: "look"}}}}}
 		if got := listingWith(problems.Rejected, problems.Refusal).Problems(&now); len(got) != want {
 			t.Errorf("%s: got %+v", kind, got)
 		}
@@ -99,7 +99,7 @@ func TestARowSaysWhenItsHoldsAreGone(t *testing.T) {
 	for keptSince, want := range map[int64]bool{600_000: false, 600_001: true} {
 		l := listingWith(problems.Timeout, "")
 		l.keptSince = keptSince
-		if got := l.Problems(new(diagnosis.Attention))[0].Detail; strings.Contains(got, "no longer kept") != want {
+		if got := l.Problems(new(apitypes.Attention))[0].Detail; strings.Contains(got, "no longer kept") != want {
 			t.Errorf("since %d: got %q", keptSince, got)
 		}
 	}
@@ -112,8 +112,8 @@ func TestAStallNamesItsNode(t *testing.T) {
 	}
 }
 
-func oneLine(name, message string) []diagnosis.Notice {
-	return []diagnosis.Notice{{Name: name, Message: message}}
+func oneLine(name, message string) []apitypes.Notice {
+	return []apitypes.Notice{{Name: name, Message: message}}
 }
 
 // listingWithCurrent returns a listing with one problem on the key "cart" that is still going on.
@@ -123,12 +123,12 @@ func listingWithCurrent(symptom problems.Symptom, cause problems.CauseKind) *Lis
 	return &Listing{Report: recent.Report{To: 3_600_000}, Now: e.To, judged: problems.Group([]*problems.Episode{e})}
 }
 
-func concernAbout(kind, key string) diagnosis.Concern {
-	return diagnosis.Concern{Kind: kind, Key: key, Lines: oneLine("", "it is stuck")}
+func concernAbout(kind, key string) apitypes.Concern {
+	return apitypes.Concern{Kind: kind, Key: key, Lines: oneLine("", "it is stuck")}
 }
 
 func TestAStuckQueueKeepsItsKindAndGetsTheEnginesExplanation(t *testing.T) {
-	now := diagnosis.Attention{Items: []diagnosis.Concern{concernAbout("queue", "cart")}}
+	now := apitypes.Attention{Items: []apitypes.Concern{concernAbout("queue", "cart")}}
 	got := listingWithCurrent(problems.Timeout, problems.LongHold).Problems(&now)
 	if len(got) != 1 || got[0].Kind != "queue" || got[0].Title != "Timeouts" {
 		t.Errorf("got %+v", got)
@@ -137,7 +137,7 @@ func TestAStuckQueueKeepsItsKindAndGetsTheEnginesExplanation(t *testing.T) {
 
 func TestOnlyAQueueIsLeftOutIfAnotherRowAlreadyExplainsIt(t *testing.T) {
 	for kind, want := range map[string]int{"queue": 1, "deadlock": 2} {
-		now := diagnosis.Attention{Items: []diagnosis.Concern{concernAbout("queue", "cart"), concernAbout(kind, "cart")}}
+		now := apitypes.Attention{Items: []apitypes.Concern{concernAbout("queue", "cart"), concernAbout(kind, "cart")}}
 		if got := listingWithCurrent(problems.Timeout, problems.Deadlock).Problems(&now); len(got) != want {
 			t.Errorf("%s: got %+v", kind, got)
 		}
@@ -147,7 +147,7 @@ func TestOnlyAQueueIsLeftOutIfAnotherRowAlreadyExplainsIt(t *testing.T) {
 func TestThePageOfANodeThatIsDownAgainMarksItsEarlierAbsence(t *testing.T) {
 	l := &Listing{Report: recent.Report{To: 200}, Now: 200}
 	l.Facts = []recent.Fact{pastFact("node", 50, recent.Brief{Title: "Node down", Where: "a", Summary: "It was away."})}
-	now := diagnosis.Attention{Items: []diagnosis.Concern{concernAbout("nodes", "a")}}
+	now := apitypes.Attention{Items: []apitypes.Concern{concernAbout("nodes", "a")}}
 	want := []problems.Effect{{Title: "Earlier", Where: "a", Text: "It was away."}}
 	if got := l.entriesWith(&now)[0].explanation(l.Now).Effects; !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)

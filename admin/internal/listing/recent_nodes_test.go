@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -21,7 +22,7 @@ func newHour() *Past {
 }
 
 func rowsOf(p *Past) []Problem {
-	return (&Listing{Report: reviewOf(p).Report}).Problems(new(diagnosis.Attention))
+	return (&Listing{Report: reviewOf(p).Report}).Problems(new(apitypes.Attention))
 }
 
 // wantRows checks that each row begins with its text. A problem begins with "!".

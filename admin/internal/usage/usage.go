@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 const (
@@ -15,19 +17,6 @@ const (
 	// separators end the parts of a key.
 	separators = "/:-_."
 )
-
-// Part is the use by one client or prefix.
-type Part struct {
-	Name  string `json:"name"`
-	Count int    `json:"count"`
-}
-
-// Summary has the largest parts of a total, the largest first.
-type Summary struct {
-	Total    int    `json:"total"`
-	Clients  []Part `json:"clients"`
-	Prefixes []Part `json:"prefixes"`
-}
 
 // Tally counts locks or waiters. The zero value is empty.
 type Tally struct {
@@ -48,10 +37,10 @@ func (t *Tally) Add(key, client string) {
 
 // Summary returns the result. The count of a prefix includes all keys that start with it, and no prefix
 // starts with another.
-func (t *Tally) Summary() Summary {
-	s := Summary{Total: len(t.keys), Clients: []Part{}, Prefixes: []Part{}}
+func (t *Tally) Summary() apitypes.UsageSummary {
+	s := apitypes.UsageSummary{Total: len(t.keys), Clients: []apitypes.UsagePart{}, Prefixes: []apitypes.UsagePart{}}
 	for name, n := range t.clients {
-		s.Clients = rank(s.Clients, Part{name, n})
+		s.Clients = rank(s.Clients, apitypes.UsagePart{Name: name, Count: n})
 	}
 	slices.Sort(t.keys)
 	var firsts []string
@@ -68,23 +57,23 @@ func (t *Tally) Summary() Summary {
 }
 
 // rank inserts a part into a list of the largest ones.
-func rank(list []Part, p Part) []Part {
-	i, _ := slices.BinarySearchFunc(list, p, func(a, b Part) int { return cmp.Or(b.Count-a.Count, strings.Compare(a.Name, b.Name)) })
+func rank(list []apitypes.UsagePart, p apitypes.UsagePart) []apitypes.UsagePart {
+	i, _ := slices.BinarySearchFunc(list, p, func(a, b apitypes.UsagePart) int { return cmp.Or(b.Count-a.Count, strings.Compare(a.Name, b.Name)) })
 	list = slices.Insert(list, i, p)
 	return list[:min(len(list), rows)]
 }
 
 // narrow returns the longest prefix that covers nearly all of a sorted group. An operator who releases it
 // spares the neighbors of a leak.
-func narrow(group []string, prefix string) Part {
-	p, middle := Part{prefix, len(group)}, group[len(group)/2]
+func narrow(group []string, prefix string) apitypes.UsagePart {
+	p, middle := apitypes.UsagePart{Name: prefix, Count: len(group)}, group[len(group)/2]
 	for p.Name != middle {
 		longer := extend(middle, len(p.Name))
 		n := len(within(group, longer))
 		if 100*n < dominant*len(group) {
 			break
 		}
-		p = Part{longer, n}
+		p = apitypes.UsagePart{Name: longer, Count: n}
 	}
 	return p
 }

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 func TestALeakIsNamedWithoutItsNeighbors(t *testing.T) {
@@ -17,7 +19,7 @@ func TestALeakIsNamedWithoutItsNeighbors(t *testing.T) {
 		for i := range 500 {
 			tally.Add(fmt.Sprintf(format, i), "leaker")
 		}
-		if s := tally.Summary(); s.Total != 502 || s.Prefixes[0] != (Part{want, 500}) || fmt.Sprint(s.Clients) != "[{leaker 500} {app 1}]" {
+		if s := tally.Summary(); s.Total != 502 || s.Prefixes[0] != (apitypes.UsagePart{Name: want, Count: 500}) || fmt.Sprint(s.Clients) != "[{leaker 500} {app 1}]" {
 			t.Errorf("%s: got %v", format, s)
 		}
 	}

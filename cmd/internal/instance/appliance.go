@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 const (
@@ -22,7 +22,9 @@ type applianceFaults struct {
 
 // startApplianceChecks publishes the faults of an appliance. As with the disk space, stop doesn't wait for a hung disk.
 func (i *Instance) startApplianceChecks() (stop func()) {
-	machine, isAppliance := i.Appliance.(interface{ State() api.ApplianceState })
+	machine, isAppliance := i.Appliance.(interface {
+		State() apitypes.ApplianceState
+	})
 	if !isAppliance {
 		return func() {}
 	}
@@ -35,7 +37,7 @@ func (i *Instance) startApplianceChecks() (stop func()) {
 }
 
 // watchAppliance reports each change of the faults until the context ends.
-func watchAppliance(ctx context.Context, state func() api.ApplianceState, report func(applianceFaults)) {
+func watchAppliance(ctx context.Context, state func() apitypes.ApplianceState, report func(applianceFaults)) {
 	var last applianceFaults
 	lastInSync := time.Now()
 	for {
@@ -44,7 +46,7 @@ func watchAppliance(ctx context.Context, state func() api.ApplianceState, report
 			lastInSync = time.Now()
 		}
 		next := applianceFaults{clockUnsynchronized: time.Since(lastInSync) >= clockSyncTime}
-		if s.Update != nil && s.Update.State == api.UpdateFellBack {
+		if s.Update != nil && s.Update.State == apitypes.UpdateFellBack {
 			next.failedBuild = s.Update.Build
 		}
 		if next != last {

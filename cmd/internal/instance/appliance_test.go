@@ -8,17 +8,17 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 func TestAFallbackIsReportedAtOnceAndAClockOnlyAfterItHadTimeToSynchronize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		state := func() api.ApplianceState {
+		state := func() apitypes.ApplianceState {
 			if time.Since(start) < time.Hour {
-				return api.ApplianceState{Clock: "unsynchronized", Update: &api.UpdateProgress{State: api.UpdateFellBack, Build: "2"}}
+				return apitypes.ApplianceState{Clock: "unsynchronized", Update: &apitypes.UpdateProgress{State: apitypes.UpdateFellBack, Build: "2"}}
 			}
-			return api.ApplianceState{Clock: "synchronized", Update: &api.UpdateProgress{State: api.UpdateWaiting, Build: "3"}}
+			return apitypes.ApplianceState{Clock: "synchronized", Update: &apitypes.UpdateProgress{State: apitypes.UpdateWaiting, Build: "3"}}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Hour)
 		defer cancel()

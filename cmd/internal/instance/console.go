@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin"
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/feed"
 	"github.com/ticketing-io/ticketing/admin/forward"
@@ -161,8 +162,8 @@ func (c *console) build(i *Instance) {
 		Contention: i.stores.Profile, Runs: i.stores.Runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
 		ConsoleURL: i.notifier.consoleURL,
 		Refused:    func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,
-		Namespaces: func() []api.Namespace { return i.namespaces(counted.current()) },
-		Audit:      c.audit, Settings: func() []api.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready,
+		Namespaces: func() []apitypes.Namespace { return i.namespaces(counted.current()) },
+		Audit:      c.audit, Settings: func() []apitypes.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready,
 		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
 		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
 		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger, Receivers: i.receivers,

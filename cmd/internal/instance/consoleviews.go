@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/forward"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -55,10 +56,10 @@ func refusedOf(c metrics.Counts) map[string]uint64 {
 	return all
 }
 
-func settingsOf(cfg *config.Config) []api.Setting {
-	var list []api.Setting
+func settingsOf(cfg *config.Config) []apitypes.Setting {
+	var list []apitypes.Setting
 	for _, s := range cfg.Settings() {
-		list = append(list, api.Setting(s))
+		list = append(list, apitypes.Setting(s))
 	}
 	return list
 }

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/notify"
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -68,7 +68,7 @@ func (i *Instance) receivers() (list []config.Receiver, heartbeat bool) {
 }
 
 // testReceivers is api.Config.TestReceivers.
-func (i *Instance) testReceivers(ctx context.Context, name string) ([]api.ReceiverTest, error) {
+func (i *Instance) testReceivers(ctx context.Context, name string) ([]apitypes.ReceiverTest, error) {
 	return notify.Try(ctx, i.network, i.notifier.Settings(), name)
 }
 

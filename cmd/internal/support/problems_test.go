@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
 // withHashedKeys returns an overview as an archive has it.
-func withHashedKeys(t *testing.T, o *api.Overview) string {
+func withHashedKeys(t *testing.T, o *apitypes.Overview) string {
 	t.Helper()
 	HideKeysOfProblems(o)
 	text, err := json.Marshal(o)
@@ -27,8 +28,8 @@ func withHashedKeys(t *testing.T, o *api.Overview) string {
 func TestHashKeysHidesTheKeysOfADeadlockAndKeepsOtherProblems(t *testing.T) {
 	for _, key := range []string{"order", `-order"'<order\`} {
 		d := api.DeadlockOf(service.Deadlock{{Holds: key, WaitsFor: "order-2"}, {Holds: "order-2", WaitsFor: key}})
-		problems := []api.Notice{{Message: "node c is unreachable"}, d.Notice}
-		text := withHashedKeys(t, &api.Overview{Health: api.Health{Problems: problems, Deadlocks: []api.Deadlock{d}}})
+		problems := []apitypes.Notice{{Message: "node c is unreachable"}, d.Notice}
+		text := withHashedKeys(t, &apitypes.Overview{Health: apitypes.Health{Problems: problems, Deadlocks: []apitypes.Deadlock{d}}})
 		if strings.Contains(text, "order") || !strings.Contains(text, "deadlock: ") || !strings.Contains(text, "unreachable") {
 			t.Errorf("got %s", text)
 		}
@@ -41,7 +42,7 @@ func TestHashKeysWithholdsTheProblemsOfAnOlderServerOnlyIfTheyMayNameKeys(t *tes
 		`{"health": {"problems": [{"message": "TEXT"}], "deadlocks": [{"message": "TEXT"}]}}`: false,
 		`{"health": {"problems": [{"hint": "TEXT"}]}, "limits": [{"rejecting": true}]}`:       false,
 	} {
-		var o api.Overview
+		var o apitypes.Overview
 		if err := json.Unmarshal([]byte(answer), &o); err != nil {
 			t.Fatal(err)
 		}
@@ -52,8 +53,8 @@ func TestHashKeysWithholdsTheProblemsOfAnOlderServerOnlyIfTheyMayNameKeys(t *tes
 }
 
 func TestHashKeysHidesTheKeyOfAnAdvisory(t *testing.T) {
-	lost := api.Notice{Message: `lost grants: "order"`, WithoutKeys: &api.Notice{Message: "lost grants"}}
-	text := withHashedKeys(t, &api.Overview{Health: api.Health{Advisories: []api.Notice{lost}}})
+	lost := apitypes.Notice{Message: `lost grants: "order"`, WithoutKeys: &apitypes.Notice{Message: "lost grants"}}
+	text := withHashedKeys(t, &apitypes.Overview{Health: apitypes.Health{Advisories: []apitypes.Notice{lost}}})
 	if strings.Contains(text, "order") || !strings.Contains(text, "lost grants") {
 		t.Errorf("got %s", text)
 	}
@@ -61,7 +62,7 @@ func TestHashKeysHidesTheKeyOfAnAdvisory(t *testing.T) {
 
 func TestHashKeysLeavesOutWhatNeedsAttention(t *testing.T) {
 	const attention = `"attention": {"items": [{"lines": [{"message": "order"}], "links": [{"page": "key?key=order"}]}]}`
-	var o api.Overview
+	var o apitypes.Overview
 	if err := json.Unmarshal([]byte(`{`+attention+`, "team": {`+attention+`}}`), &o); err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
@@ -52,11 +52,11 @@ func (c console) get(into any, path string, query ...string) {
 }
 
 // entries returns all pages of History or of a timeline.
-func (c console) entries(path string, query ...string) (all []api.TimelineEvent) {
+func (c console) entries(path string, query ...string) (all []apitypes.TimelineEvent) {
 	for before := ""; ; {
 		var page struct {
-			Entries []api.ActivityEntry
-			Events  []api.TimelineEvent
+			Entries []apitypes.ActivityEntry
+			Events  []apitypes.TimelineEvent
 			Next    string
 		}
 		c.get(&page, path, append([]string{"before", before}, query...)...)
@@ -89,7 +89,7 @@ func (c console) waits(path string, query ...string) view {
 	return v
 }
 
-func (v view) add(e *api.TimelineEvent) {
+func (v view) add(e *apitypes.TimelineEvent) {
 	if e.Kind == string(events.Granted) && e.Waited > 0 {
 		token, _ := strconv.ParseUint(e.Token, 10, 64)
 		v[token] = e.Cause
@@ -130,7 +130,7 @@ func (c console) queue(key string) (causes []*events.ShownCause, total int) {
 
 // mostCharged returns what the profile blames most for the waiting on a key, such as "holder batch-1 reindex".
 func (c console) mostCharged(key string) (most string) {
-	var profile api.Contention
+	var profile apitypes.Contention
 	c.get(&profile, "/contention")
 	sums := map[string]float64{}
 	for _, row := range profile.Rows {

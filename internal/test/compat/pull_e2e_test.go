@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/deploy"
@@ -49,9 +49,9 @@ func TestBundlesOfAllReleasesCanBeAppliedAndPulled(t *testing.T) {
 		}
 		node := startInstalledNode(t)
 		operator := certs.Authorities([]byte(read(t, "changing/admins/alice/operator.pem")))
-		apply := func(b *deploy.Bundle) api.BundlePlan {
+		apply := func(b *deploy.Bundle) apitypes.BundlePlan {
 			t.Helper()
-			plan, err := node.Apply(t.Context(), api.BundleRequest{Files: must(b.Contents()).Files["a"]}, operator)
+			plan, err := node.Apply(t.Context(), apitypes.BundleRequest{Files: must(b.Contents()).Files["a"]}, operator)
 			check(t, err)
 			return plan
 		}
@@ -63,7 +63,7 @@ func TestBundlesOfAllReleasesCanBeAppliedAndPulled(t *testing.T) {
 			t.Errorf("the pulled bundle changes the node: %+v", plan)
 		}
 		plan := apply(must(deploy.RemoveClient(pulled, "batch", deploy.Options{})).Bundle)
-		if len(plan.Added) > 0 || !slices.Equal(plan.Revoked, []api.BundleCredential{{Kind: api.ClientCredential, Name: "batch"}}) {
+		if len(plan.Added) > 0 || !slices.Equal(plan.Revoked, []apitypes.BundleCredential{{Kind: apitypes.ClientCredential, Name: "batch"}}) {
 			t.Errorf("got the plan %+v", plan)
 		}
 	})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -137,7 +138,7 @@ func (m *member) lead() {
 		Events: m.Events, Memory: m.memory, Runs: m.Runs, Contention: m.Profile, Audit: log, Namespaces: m.namespaces,
 		Refused:  func() map[string]uint64 { return nil },
 		Ready:    func() error { return nil },
-		Settings: func() []api.Setting { return nil },
+		Settings: func() []apitypes.Setting { return nil },
 	})
 	m.mux = http.NewServeMux()
 	a.Routes(m.mux)
@@ -266,9 +267,9 @@ func (m *member) prefixes() (list []string) {
 	return list
 }
 
-func (m *member) namespaces() (list []api.Namespace) {
+func (m *member) namespaces() (list []apitypes.Namespace) {
 	for _, n := range m.locks.Namespaces() {
-		list = append(list, api.Namespace{Prefix: n.Prefix, Locks: api.Quota{Use: n.Locks, Limit: n.MaxLocks}})
+		list = append(list, apitypes.Namespace{Prefix: n.Prefix, Locks: apitypes.Quota{Use: n.Locks, Limit: n.MaxLocks}})
 	}
 	return list
 }

@@ -101,7 +101,7 @@ func TestEachHealthNoticeHasAName(t *testing.T) {
 	report(t, checkNoticeNames(files))
 
 	sample := file{"admin/internal/diagnosis/a.go", []byte(`package diagnosis
-		func a(h *Health) { h.addNotice("", b()); h.Problems = []Notice{{Hint: "x"}} }
+		func a(h *Health) { h.AddProblem("", b()); h.Problems = []Notice{{Hint: "x"}} }
 		func b() Notice { return Notice{Hint: "y"} }`)}
 	found := checkNoticeNames([]parsed{parse(t, sample)})
 	if len(files) == 0 || len(found) != 2 {

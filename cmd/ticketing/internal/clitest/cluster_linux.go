@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/internal/test/need"
@@ -159,17 +159,17 @@ func (c *Cluster) MustOperate(n *testcluster.Node, args ...string) {
 }
 
 // members returns the members by ID.
-func (c *Cluster) members(n *testcluster.Node) (map[string]api.Member, error) {
+func (c *Cluster) members(n *testcluster.Node) (map[string]apitypes.Member, error) {
 	c.T.Helper()
 	r := c.Operate(n, "members", "list", "--json")
 	if r.Code != exitcode.OK {
 		return nil, errors.New(r.String())
 	}
-	var list api.Cluster
+	var list apitypes.Cluster
 	if err := json.Unmarshal([]byte(r.Stdout), &list); err != nil {
 		c.T.Fatalf("%v: %v", err, r)
 	}
-	members := map[string]api.Member{}
+	members := map[string]apitypes.Member{}
 	for _, m := range list.Members {
 		members[m.ID] = m
 	}
@@ -177,7 +177,7 @@ func (c *Cluster) members(n *testcluster.Node) (map[string]api.Member, error) {
 }
 
 // AwaitMembers waits until right returns true for the members. what describes the expected state.
-func (c *Cluster) AwaitMembers(n *testcluster.Node, what string, right func(map[string]api.Member) bool) {
+func (c *Cluster) AwaitMembers(n *testcluster.Node, what string, right func(map[string]apitypes.Member) bool) {
 	c.T.Helper()
 	testenv.Await(c.T, what, func() bool {
 		members, err := c.members(n)

@@ -3,22 +3,22 @@ package clitest
 import (
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 )
 
 // ExampleMembers are the members of ExampleOverview.
-var ExampleMembers = []api.Member{
-	{ID: "a", Raft: "a.example:5226", Client: "a.example:5225", Admin: "a.example:5280", Role: api.RoleLeader, Health: api.Healthy, Applied: 81211, Level: 1},
-	{ID: "b", Raft: "b.example:5226", Client: "b.example:5225", Role: api.RoleVoter, Health: api.Healthy, For: (90 * time.Minute).Milliseconds(), Applied: 81205, Lag: 6, Level: 1},
-	{ID: "c", Raft: "[2001:db8::3]:5226", Client: "[2001:db8::3]:5225", Role: api.RoleVoter, Health: api.Unreachable, For: 721_000, Applied: 40000, Lag: 41211, Level: 1, Reason: "\x1b[31mconnection refused"},
-	{ID: "d", Raft: "d.example:5226", Client: "d.example:5225", Role: api.RoleNonvoter, Health: api.Unheard},
+var ExampleMembers = []apitypes.Member{
+	{ID: "a", Raft: "a.example:5226", Client: "a.example:5225", Admin: "a.example:5280", Role: apitypes.RoleLeader, Health: apitypes.Healthy, Applied: 81211, Level: 1},
+	{ID: "b", Raft: "b.example:5226", Client: "b.example:5225", Role: apitypes.RoleVoter, Health: apitypes.Healthy, For: (90 * time.Minute).Milliseconds(), Applied: 81205, Lag: 6, Level: 1},
+	{ID: "c", Raft: "[2001:db8::3]:5226", Client: "[2001:db8::3]:5225", Role: apitypes.RoleVoter, Health: apitypes.Unreachable, For: 721_000, Applied: 40000, Lag: 41211, Level: 1, Reason: "\x1b[31mconnection refused"},
+	{ID: "d", Raft: "d.example:5226", Client: "d.example:5225", Role: apitypes.RoleNonvoter, Health: apitypes.Unheard},
 }
 
 // ExampleOverview returns the overview of a cluster in which the node c is down.
-func ExampleOverview() *api.Overview {
-	o := &api.Overview{Members: ExampleMembers}
-	o.Health = api.Health{State: api.StateDegraded, Problems: []api.Notice{
+func ExampleOverview() *apitypes.Overview {
+	o := &apitypes.Overview{Members: ExampleMembers}
+	o.Health = apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{
 		{Message: "node c is unreachable for 12m1s: \x1b[31mconnection refused", Hint: "Start the node, or check the network."},
 		{Message: "2 of 3 voters are healthy: if one more fails, no locks are granted", Hint: "Don't restart any of the healthy nodes before another one is healthy again."},
 	}}

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
@@ -39,12 +39,12 @@ func newApplianceUpdate(p *cli.Program) *cobra.Command {
 	cli.DurationVar(cmd.Flags(), &wait, "wait", 0, "how long to wait until the new build runs")
 	reason := admincli.ReasonFlag(cmd)
 	return applianceCommand(p, cmd, func(ctx context.Context, c *admincli.Call) error {
-		data, err := input.ReadBytes(c.Args[0], api.MaxUpdate)
+		data, err := input.ReadBytes(c.Args[0], apitypes.MaxUpdate)
 		if err != nil {
 			return cli.NewFault(exitcode.Error, err, "Nothing was updated.", "Check the name of the file.")
 		}
 		err = c.Ask(ctx, &adminclient.Request{
-			Path: "/actions/install-update", Query: url.Values{"reason": {reason()}}, Body: data, Kind: "application/octet-stream", Change: true, Timeout: api.UpdateTime + adminclient.RequestTimeout,
+			Path: "/actions/install-update", Query: url.Values{"reason": {reason()}}, Body: data, Kind: "application/octet-stream", Change: true, Timeout: apitypes.UpdateTime + adminclient.RequestTimeout,
 		}, adminclient.Decode(new(json.RawMessage)))
 		if err != nil {
 			return err
@@ -94,9 +94,9 @@ func newApplianceConfigure(p *cli.Program) *cobra.Command {
 		if *replace {
 			query.Set("refuse_older", "0")
 		}
-		var result api.Configured
+		var result apitypes.Configured
 		err = c.Ask(ctx, &adminclient.Request{
-			Path: "/actions/configure-appliance", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Timeout: api.ConfigureTime + adminclient.RequestTimeout,
+			Path: "/actions/configure-appliance", Query: query, Body: data, Kind: "application/octet-stream", Change: true, Timeout: apitypes.ConfigureTime + adminclient.RequestTimeout,
 		}, adminclient.Decode(&result))
 		if refusal, ok := errors.AsType[*answer.Problem](err); ok && refusal.Undoes != "" {
 			undoes := cli.Printable(strings.ReplaceAll(refusal.Undoes, "\n", " "))
@@ -135,7 +135,7 @@ func newApplianceBackups(p *cli.Program) *cobra.Command {
 		Short: "List the daily backups of an appliance",
 		Args:  cli.ExactArgs(),
 	}, func(ctx context.Context, c *admincli.Call) error {
-		var all api.Backups
+		var all apitypes.Backups
 		if err := c.Get(ctx, "/backups", nil, &all); err != nil {
 			return err
 		}
@@ -161,7 +161,7 @@ func newApplianceDownload(p *cli.Program) *cobra.Command {
 	cli.TextVar(cmd.Flags(), &day, "day", "WEEKDAY", "which day's backup to download, such as monday (default: the newest)")
 	reason := admincli.ReasonFlag(cmd)
 	return applianceCommand(p, cmd, func(ctx context.Context, c *admincli.Call) error {
-		var all api.Backups
+		var all apitypes.Backups
 		if err := c.Get(ctx, "/backups", nil, &all); err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
@@ -61,7 +61,7 @@ func checkBuild(ctx context.Context, c *admincli.Call, build string, accepted ti
 	var list struct {
 		Appliances []struct {
 			ID, Build string
-			Update    api.UpdateProgress
+			Update    apitypes.UpdateProgress
 		}
 	}
 	err := c.Get(ctx, "/appliances", url.Values{"local": {"1"}}, &list)
@@ -85,16 +85,16 @@ func checkBuild(ctx context.Context, c *admincli.Call, build string, accepted ti
 }
 
 // checkProgress is checkBuild for an appliance that has reported its running build and its last update.
-func checkProgress(build, running string, update api.UpdateProgress) error {
+func checkProgress(build, running string, update apitypes.UpdateProgress) error {
 	if running == build {
 		return nil
 	}
 	switch update.State {
-	case api.UpdateInstalling:
+	case apitypes.UpdateInstalling:
 		return errors.New("the appliance is installing the update")
-	case api.UpdateWaiting:
+	case apitypes.UpdateWaiting:
 		return errors.New("the update is installed, and the appliance restarts when all other nodes are healthy")
-	case api.UpdateFailed:
+	case apitypes.UpdateFailed:
 		return updateFault(fmt.Errorf("the update could not be installed: %s", cli.Printable(update.Error)), running)
 	}
 	return notStarted(build, running)

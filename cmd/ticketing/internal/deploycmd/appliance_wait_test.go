@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
@@ -33,10 +33,10 @@ func TestUpdateWaitsForItsBuild(t *testing.T) {
 		want           string
 	}{
 		"started":            {running: rebuild, code: exitcode.OK, want: "updated: the appliance runs " + rebuild},
-		"fell back":          {running: old, state: api.UpdateFellBack, code: exitcode.Error, want: rebuild + " did not start"},
+		"fell back":          {running: old, state: apitypes.UpdateFellBack, code: exitcode.Error, want: rebuild + " did not start"},
 		"lost power":         {running: old, code: exitcode.Error, want: "runs " + old},
-		"not installed":      {running: old, state: api.UpdateFailed, code: exitcode.Error, want: "could not be installed"},
-		"gets no turn":       {running: old, state: api.UpdateWaiting, code: exitcode.Indeterminate, want: "other nodes are healthy"},
+		"not installed":      {running: old, state: apitypes.UpdateFailed, code: exitcode.Error, want: "could not be installed"},
+		"gets no turn":       {running: old, state: apitypes.UpdateWaiting, code: exitcode.Indeterminate, want: "other nodes are healthy"},
 		"0.6.0 gets no turn": {uptime: 60_000, code: exitcode.Indeterminate, want: "still runs 0.6.0"},
 		"fell back to 0.6.0": {uptime: 3000, code: exitcode.Error, want: rebuild + " did not start"},
 	} {
@@ -46,7 +46,7 @@ func TestUpdateWaitsForItsBuild(t *testing.T) {
 			a.Answers["install-update?reason=test"] = nil
 			a.Answers["/node"] = map[string]any{"id": "a", "version": "0.6.0", "uptime_ms": c.uptime}
 			if c.running != "" {
-				state := map[string]any{"id": "a", "build": c.running, "update": api.UpdateProgress{State: c.state}}
+				state := map[string]any{"id": "a", "build": c.running, "update": apitypes.UpdateProgress{State: c.state}}
 				a.Answers["/appliances?local=1"] = map[string]any{"appliances": []any{state}}
 			}
 			r := f.Run("appliance", "update", updateFile(t, rebuild), "--wait", "9s", "--reason", "test", "--node", "a.example:5226")

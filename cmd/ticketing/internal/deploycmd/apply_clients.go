@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
@@ -39,7 +39,7 @@ func (c *bundleCluster) Clients(ctx context.Context) rollout.Clients {
 }
 
 func (l *clientLister) connections(ctx context.Context) error {
-	var list api.ConnectionList
+	var list apitypes.ConnectionList
 	if err := l.leader.Get(ctx, "/connections", nil, &list); err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (l *clientLister) connections(ctx context.Context) error {
 }
 
 func (l *clientLister) namespaces(ctx context.Context) error {
-	var list api.NamespaceList
+	var list apitypes.NamespaceList
 	err := l.leader.Get(ctx, "/namespaces", nil, &list)
 	for _, n := range list.Namespaces {
 		l.Namespaces = append(l.Namespaces, config.Namespace{Prefix: n.Prefix, Clients: n.Clients, Observers: n.Observers})
@@ -98,7 +98,7 @@ func useOfJob(j *jobs.Job) rollout.Use {
 func (l *clientLister) keys(ctx context.Context) error {
 	query := url.Values{"sort": {"key"}, "limit": {strconv.Itoa(table.MaxRows)}}
 	for {
-		var page api.KeyList
+		var page apitypes.KeyList
 		if err := l.leader.Get(ctx, "/keys", query, &page); err != nil {
 			return err
 		}
@@ -126,7 +126,7 @@ func (l *clientLister) key(ctx context.Context, row *table.Form) error {
 		return nil
 	}
 
-	var details api.KeyDetails
+	var details apitypes.KeyDetails
 	if err := l.leader.Get(ctx, "/key", url.Values{"key": {row.Key}}, &details); err != nil {
 		return err
 	}

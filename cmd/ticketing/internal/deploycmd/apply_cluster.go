@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
@@ -86,7 +86,7 @@ func (c *bundleCluster) node(id string) *adminclient.Client {
 }
 
 // State asks with local=1, because a node of an earlier release would forward the request to its leader.
-func (c *bundleCluster) State(ctx context.Context, id string) (state api.Bundle, err error) {
+func (c *bundleCluster) State(ctx context.Context, id string) (state apitypes.Bundle, err error) {
 	err = c.node(id).Get(ctx, "/bundle", admincli.LocalQuery, &state)
 	if p, ok := errors.AsType[*answer.Problem](err); ok && p.Code == answer.NotFound {
 		return state, rollout.ErrOldRelease
@@ -95,13 +95,13 @@ func (c *bundleCluster) State(ctx context.Context, id string) (state api.Bundle,
 }
 
 // Send gives a node its files.
-func (c *bundleCluster) Send(ctx context.Context, id string, dryRun bool) (plan api.BundlePlan, err error) {
-	body, err := json.Marshal(api.BundleRequest{Files: c.bundle.Files[id], DryRun: dryRun, Reason: c.reason})
+func (c *bundleCluster) Send(ctx context.Context, id string, dryRun bool) (plan apitypes.BundlePlan, err error) {
+	body, err := json.Marshal(apitypes.BundleRequest{Files: c.bundle.Files[id], DryRun: dryRun, Reason: c.reason})
 	if err != nil {
 		return plan, err
 	}
 	request := &adminclient.Request{
-		Path: "/actions/apply-bundle", Body: body, Change: !dryRun, Timeout: api.ConfigureTime + adminclient.RequestTimeout,
+		Path: "/actions/apply-bundle", Body: body, Change: !dryRun, Timeout: apitypes.ConfigureTime + adminclient.RequestTimeout,
 	}
 	err = c.node(id).Ask(ctx, request, adminclient.Decode(&plan))
 	return plan, err
@@ -182,8 +182,8 @@ func (c *bundleCluster) Restart(ctx context.Context, id string) error {
 }
 
 // Members returns the members as the leader sees them.
-func (c *bundleCluster) Members(ctx context.Context) ([]api.Member, error) {
-	var cluster api.Cluster
+func (c *bundleCluster) Members(ctx context.Context) ([]apitypes.Member, error) {
+	var cluster apitypes.Cluster
 	if err := c.leader.Get(ctx, "/cluster", nil, &cluster); err != nil {
 		return nil, err
 	}

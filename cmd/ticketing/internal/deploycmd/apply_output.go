@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
@@ -49,10 +49,10 @@ type applyRevision struct {
 
 // applyNode is a node of the bundle before the first step.
 type applyNode struct {
-	ID        string          `json:"id"`
-	Reachable bool            `json:"reachable"`
-	Revision  applyRevision   `json:"revision,omitzero"`
-	Changes   *api.BundlePlan `json:"changes,omitempty"`
+	ID        string               `json:"id"`
+	Reachable bool                 `json:"reachable"`
+	Revision  applyRevision        `json:"revision,omitzero"`
+	Changes   *apitypes.BundlePlan `json:"changes,omitempty"`
 }
 
 type applyStep struct {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/config/revision"
@@ -189,7 +189,7 @@ func printAffected(b *strings.Builder, plan *rollout.Plan) {
 }
 
 func changesOf(n *rollout.Node) (list []planChange) {
-	credentials := func(verb string, all []api.BundleCredential) {
+	credentials := func(verb string, all []apitypes.BundleCredential) {
 		for _, c := range all {
 			list = append(list, planChange{verb, c.String()})
 		}
@@ -216,7 +216,7 @@ func changesOf(n *rollout.Node) (list []planChange) {
 	return list
 }
 
-func settingText(s api.SettingChange) string {
+func settingText(s apitypes.SettingChange) string {
 	from, to := view.Shortened(s.From, maxShownValue), view.Shortened(s.To, maxShownValue)
 	switch {
 	case from == "":

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -162,23 +162,23 @@ func TestApplyPrefersTheOperatorWithTheLoginName(t *testing.T) {
 }
 
 func TestPlanOfApply(t *testing.T) {
-	changes := api.BundlePlan{
+	changes := apitypes.BundlePlan{
 		Files:       []string{revision.File, "ticketing.toml", "tokens"},
-		Settings:    []api.SettingChange{{Key: "max_waiters", From: "1000", To: "99"}},
-		Added:       []api.BundleCredential{{Kind: api.ClientCredential, Name: "billing"}},
-		Revoked:     []api.BundleCredential{{Kind: api.AdminCredential, Name: "bob"}},
+		Settings:    []apitypes.SettingChange{{Key: "max_waiters", From: "1000", To: "99"}},
+		Added:       []apitypes.BundleCredential{{Kind: apitypes.ClientCredential, Name: "billing"}},
+		Revoked:     []apitypes.BundleCredential{{Kind: apitypes.AdminCredential, Name: "bob"}},
 		NeedRestart: []string{"max_waiters"},
 	}
 	edited := changes
 	edited.Kept = []string{"log_level"}
-	node := func(id string, changes api.BundlePlan, err error) rollout.Node {
-		state := api.Bundle{Revision: &revision.Revision{Number: 6, ID: "six"}}
+	node := func(id string, changes apitypes.BundlePlan, err error) rollout.Node {
+		state := apitypes.Bundle{Revision: &revision.Revision{Number: 6, ID: "six"}}
 		return rollout.Node{Member: config.Member{ID: id, Raft: id + ".example.com:5226"}, State: state, Changes: changes, Err: err}
 	}
 	plan := &rollout.Plan{
-		Nodes: []rollout.Node{node("a", changes, nil), node("b", edited, nil), node("d", api.BundlePlan{}, errors.New("down"))},
-		Members: []api.Member{
-			{ID: "a", Role: api.RoleLeader}, {ID: "b", Role: api.RoleVoter}, {ID: "c", Raft: "c.example.com:5226", Role: api.RoleVoter},
+		Nodes: []rollout.Node{node("a", changes, nil), node("b", edited, nil), node("d", apitypes.BundlePlan{}, errors.New("down"))},
+		Members: []apitypes.Member{
+			{ID: "a", Role: apitypes.RoleLeader}, {ID: "b", Role: apitypes.RoleVoter}, {ID: "c", Raft: "c.example.com:5226", Role: apitypes.RoleVoter},
 		},
 		Steps:    []rollout.Step{{Action: rollout.Update, Node: "a"}, {Action: rollout.Update, Node: "b"}, {Action: rollout.Restart, Node: "b"}},
 		Affected: []rollout.Connection{{Token: "app", Client: "web1:4711", Address: "192.0.2.7:40112"}},

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -113,7 +113,7 @@ func (b *bundleOfOne) ask(certificate, path string, body any) string {
 const operatorCertificate = "admins/ops/operator"
 
 func (b *bundleOfOne) apply(certificate string) string {
-	return b.ask(certificate, "apply-bundle", api.BundleRequest{Files: b.files, Reason: "a test"})
+	return b.ask(certificate, "apply-bundle", apitypes.BundleRequest{Files: b.files, Reason: "a test"})
 }
 
 func (b *bundleOfOne) restart() {

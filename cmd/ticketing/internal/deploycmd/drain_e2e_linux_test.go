@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
@@ -51,7 +51,7 @@ func TestNoRestartWhileAnotherNodeIsDown(t *testing.T) {
 	c := clitest.StartCluster(t, 3, 0)
 	n, down := c.Nodes[0], c.Nodes[2]
 	down.Kill()
-	c.AwaitMembers(n, "a missing member", func(m map[string]api.Member) bool { return m[down.ID].Health == api.Unreachable })
+	c.AwaitMembers(n, "a missing member", func(m map[string]apitypes.Member) bool { return m[down.ID].Health == apitypes.Unreachable })
 	r := c.Operate(n, "drain", "--in-turn", "--timeout", "2s")
 	if r.Code != exitcode.Error || !strings.Contains(r.Stderr, "The node was not drained. It still has to be restarted.") {
 		t.Errorf("got %v", r)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
@@ -15,9 +15,9 @@ func TestOneOfTwoVotersGetsNoTurn(t *testing.T) {
 		"leader": true, "leader follower": false, "follower leader nonvoter": false, "nonvoter leader follower": true, "leader follower follower": true,
 	} {
 		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-			var cluster api.Cluster
+			var cluster apitypes.Cluster
 			for i, role := range strings.Fields(roles) {
-				cluster.Members = append(cluster.Members, api.Member{ID: "abc"[i : i+1], Role: role, Health: api.Healthy})
+				cluster.Members = append(cluster.Members, apitypes.Member{ID: "abc"[i : i+1], Role: role, Health: apitypes.Healthy})
 			}
 			a := f.Node("a")
 			a.Answers["/node"], a.Answers["/cluster"] = map[string]any{"id": "a", "clustered": true, "durable": true}, cluster

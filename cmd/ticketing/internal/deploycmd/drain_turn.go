@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -91,7 +91,7 @@ func takeTurn(ctx context.Context, c *admincli.Call, id, reason string) error {
 // othersHealthy returns an error unless the leader sees that the other members are healthy and can do without
 // this one. A cluster of one voter restarts like a single server.
 func othersHealthy(ctx context.Context, c *admincli.Call, id string) error {
-	var cluster api.Cluster
+	var cluster apitypes.Cluster
 	if err := c.Get(ctx, "/cluster", nil, &cluster); err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func othersHealthy(ctx context.Context, c *admincli.Call, id string) error {
 		case m.ID == id && m.Needed != "":
 			return admincli.NeededError(&m)
 		case m.ID == id:
-		case m.Health != api.Healthy:
+		case m.Health != apitypes.Healthy:
 			m.For = 0 // each attempt would give another text
 			return fmt.Errorf("member %s is %s", m.ID, strings.ToLower(view.HealthOf(&m)))
 		case m.Reason != "":

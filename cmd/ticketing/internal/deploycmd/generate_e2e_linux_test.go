@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -37,15 +37,15 @@ func commandsOf(text, heading string) (list []string) {
 // leaderOf returns the ID of the leader and the number of healthy voters from the output of
 // "members list --json".
 func leaderOf(text string) (leader string, healthy int) {
-	var answer api.Cluster
+	var answer apitypes.Cluster
 	if json.Unmarshal([]byte(text), &answer) != nil {
 		return "", 0
 	}
 	for _, one := range answer.Members {
-		if one.Role == api.RoleLeader {
+		if one.Role == apitypes.RoleLeader {
 			leader = one.ID
 		}
-		if one.Votes() && one.Health == api.Healthy {
+		if one.Votes() && one.Health == apitypes.Healthy {
 			healthy++
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
@@ -40,7 +40,7 @@ func TestMovingADataDirectoryOverwritesNoRecords(t *testing.T) {
 	h.run(onOnlyHost + "'cp /etc/ticketing/has-served marker'")
 	h.run(onOnlyHost + "'systemctl stop ticketing; mv /var/lib/ticketing /var/lib/locks; systemctl start ticketing'")
 	h.refuses(onlyHost, installOnly, "Overwrite neither", "disable --now")
-	h.await(onOnlyHost+"'ticketing waive-grace-period "+api.Waiver+"; ls /var/lib/ticketing'", "node.json")
+	h.await(onOnlyHost+"'ticketing waive-grace-period "+apitypes.Waiver+"; ls /var/lib/ticketing'", "node.json")
 	h.run(onOnlyHost + "systemctl stop ticketing")
 	h.refuses(onlyHost, installOnly, "Overwrite neither")
 	h.run(onOnlyHost + "'cat marker > /etc/ticketing/has-served'") // only to save the grace period after the empty node's service

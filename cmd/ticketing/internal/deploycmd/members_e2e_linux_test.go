@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -25,13 +25,13 @@ func TestReplaceADeadNode(t *testing.T) {
 
 	spare.Start()
 	c.MustOperate(leader, "members", "add", spare.ID, "--raft", spare.Raft, "--client", spare.Addr)
-	c.AwaitMembers(leader, spare.ID+" as a member", func(m map[string]api.Member) bool {
-		return len(m) == 4 && m[dead.ID].Health == api.Unreachable && m[spare.ID].Level > 0
+	c.AwaitMembers(leader, spare.ID+" as a member", func(m map[string]apitypes.Member) bool {
+		return len(m) == 4 && m[dead.ID].Health == apitypes.Unreachable && m[spare.ID].Level > 0
 	})
 	c.MustOperate(leader, "members", "promote", spare.ID)
 	c.MustOperate(leader, "members", "remove", dead.ID)
-	c.AwaitMembers(spare, spare.ID+" as a voter", func(m map[string]api.Member) bool {
-		return len(m) == 3 && m[spare.ID].Role == api.RoleVoter
+	c.AwaitMembers(spare, spare.ID+" as a voter", func(m map[string]apitypes.Member) bool {
+		return len(m) == 3 && m[spare.ID].Role == apitypes.RoleVoter
 	})
 	c.MustOperate(leader, "members", "transfer-leader", spare.ID)
 	c.Of(spare).Leader()
@@ -95,7 +95,7 @@ func TestRemovalThatWouldLoseTheMajorityIsRejected(t *testing.T) {
 	others := c.Running(leader)
 	dead, alive := others[0], others[1]
 	dead.Kill()
-	c.AwaitMembers(leader, dead.ID+" unreachable", func(m map[string]api.Member) bool { return m[dead.ID].Health == api.Unreachable })
+	c.AwaitMembers(leader, dead.ID+" unreachable", func(m map[string]apitypes.Member) bool { return m[dead.ID].Health == apitypes.Unreachable })
 	if r := c.Operate(leader, "members", "remove", alive.ID); r.Code == exitcode.OK {
 		t.Fatalf("removed one of the two healthy nodes: %v", r)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
@@ -28,7 +28,7 @@ func newMembersList(p *cli.Program) *cobra.Command {
 		c.Once = true
 		err := c.Get(ctx, "/cluster", nil, &list.Cluster)
 		if adminclient.IsNoLeader(err) {
-			list.Nodes = adminclient.LocalViews[api.Cluster](ctx, &c.Client, "/cluster")
+			list.Nodes = adminclient.LocalViews[apitypes.Cluster](ctx, &c.Client, "/cluster")
 		}
 		if len(list.Nodes) > 0 {
 			list.Cluster = list.Nodes[0]
@@ -41,8 +41,8 @@ func newMembersList(p *cli.Program) *cobra.Command {
 
 // membersJSON is the output of members list --json.
 type membersJSON struct {
-	api.Cluster
-	Nodes []api.Cluster `json:"nodes,omitempty"` // without a leader: the cluster as each node sees it
+	apitypes.Cluster
+	Nodes []apitypes.Cluster `json:"nodes,omitempty"` // without a leader: the cluster as each node sees it
 }
 
 func (m *membersJSON) text() string {
@@ -63,11 +63,11 @@ func (m *membersJSON) text() string {
 }
 
 // printLogs prints the last log entry of each node. To recover a cluster, you need the newest log.
-func printLogs(b *strings.Builder, nodes []api.Cluster) {
+func printLogs(b *strings.Builder, nodes []apitypes.Cluster) {
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	defer t.Flush()
 	fmt.Fprintln(t, "\nNODE\tLOG TERM\tLAST\tCOMMIT\tAPPLIED")
-	for _, c := range slices.SortedFunc(slices.Values(nodes), func(a, b api.Cluster) int { return cmp.Compare(a.Self, b.Self) }) {
+	for _, c := range slices.SortedFunc(slices.Values(nodes), func(a, b apitypes.Cluster) int { return cmp.Compare(a.Self, b.Self) }) {
 		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%d\n", cli.Printable(c.Self), c.Indexes["last_term"], c.Indexes["last"], c.Indexes["commit"], c.Indexes["applied"])
 	}
 }

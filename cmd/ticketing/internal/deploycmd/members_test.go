@@ -3,7 +3,7 @@ package deploycmd
 import (
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
@@ -11,7 +11,7 @@ func TestMembersList(t *testing.T) {
 	for _, form := range []string{"", "-json"} {
 		t.Run("form"+form, func(t *testing.T) {
 			clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-				f.Node("a").Answers["/cluster"] = api.Cluster{Clustered: true, Self: "a", Leader: "a", Members: clitest.ExampleMembers}
+				f.Node("a").Answers["/cluster"] = apitypes.Cluster{Clustered: true, Self: "a", Leader: "a", Members: clitest.ExampleMembers}
 				args := []string{"members", "list", "--node", "a.example:5226"}
 				if form != "" {
 					args = append(args, "--json")
@@ -29,7 +29,7 @@ func TestMembersListWithoutALeader(t *testing.T) {
 		for i, id := range []string{"b", "a"} {
 			n := f.Node(id)
 			n.Fail(clitest.NoLeader)
-			n.Answers["/cluster?local=1"] = api.Cluster{Clustered: true, Self: id, Members: clitest.ExampleMembers[1:3],
+			n.Answers["/cluster?local=1"] = apitypes.Cluster{Clustered: true, Self: id, Members: clitest.ExampleMembers[1:3],
 				Indexes: map[string]uint64{"last_term": 9, "last": uint64(812 - i), "commit": 811, "applied": 811}}
 		}
 		args := []string{"members", "list", "--node", "a.example:5226", "--node", "b.example:5226", "--node", "c.example:5226"}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -37,7 +37,7 @@ func newUpgradeFinalize(p *cli.Program) *cobra.Command {
 // checkLeaderIsUpgraded refuses under a leader that is older than another member. Such a leader knows no level above its own,
 // so it would report success and change nothing. A newer leader asks the members itself.
 func checkLeaderIsUpgraded(ctx context.Context, c *admincli.Call, _ string) error {
-	var cluster api.Cluster
+	var cluster apitypes.Cluster
 	err := c.Get(ctx, "/cluster", nil, &cluster)
 	if err != nil {
 		return err

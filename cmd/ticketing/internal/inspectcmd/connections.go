@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
@@ -32,7 +32,7 @@ func newConnectionsList(p *cli.Program) *cobra.Command {
 		if allNodes {
 			query.Set("all_nodes", "1")
 		}
-		var list api.ConnectionList
+		var list apitypes.ConnectionList
 		if err := c.Get(ctx, "/connections", query, &list); err != nil {
 			return err
 		}
@@ -42,7 +42,7 @@ func newConnectionsList(p *cli.Program) *cobra.Command {
 	return cmd
 }
 
-func connectionsText(c *api.ConnectionList, allNodes bool) string {
+func connectionsText(c *apitypes.ConnectionList, allNodes bool) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	endRow := func(port, node string) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -34,8 +34,8 @@ var timelineSpans = []struct {
 
 // historyJSON is the output of history --json. Its events have each wait.
 type historyJSON struct {
-	api.Timeline
-	PileUps []api.TimelineEvent `json:"pile_ups,omitempty"`
+	apitypes.Timeline
+	PileUps []apitypes.TimelineEvent `json:"pile_ups,omitempty"`
 }
 
 func newHistory(p *cli.Program) *cobra.Command {
@@ -106,17 +106,17 @@ func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error 
 	if err != nil {
 		return err
 	}
-	pileUps := slices.DeleteFunc(grouped.Events, func(e api.TimelineEvent) bool { return e.PileUp == nil })
+	pileUps := slices.DeleteFunc(grouped.Events, func(e apitypes.TimelineEvent) bool { return e.PileUp == nil })
 	for i := range pileUps {
 		pileUps[i].Ago = max(0, single.Now-pileUps[i].At)
 	}
 	if single.Next != "" { // it doesn't reach further back
 		oldest := single.Events[len(single.Events)-1].Ago
-		pileUps = slices.DeleteFunc(pileUps, func(e api.TimelineEvent) bool { return e.Ago > oldest })
+		pileUps = slices.DeleteFunc(pileUps, func(e apitypes.TimelineEvent) bool { return e.Ago > oldest })
 	}
 	both := single
 	both.Events = slices.Concat(pileUps, single.Events)
-	slices.SortStableFunc(both.Events, func(a, b api.TimelineEvent) int { return cmp.Compare(a.Ago, b.Ago) })
+	slices.SortStableFunc(both.Events, func(a, b apitypes.TimelineEvent) int { return cmp.Compare(a.Ago, b.Ago) })
 	text := timelineText(&both, time.UnixMilli(both.Now))
 	if !both.Journal {
 		text = noJournalNote + text
@@ -128,9 +128,9 @@ func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error 
 type historyReader struct {
 	remote   *admincli.Remote
 	filter   url.Values
-	span     string       // the shortest of timelineSpans that contains the range
-	first    api.Timeline // the first page of span
-	now      time.Time    // by the server's clock, if it tells that
+	span     string            // the shortest of timelineSpans that contains the range
+	first    apitypes.Timeline // the first page of span
+	now      time.Time         // by the server's clock, if it tells that
 	from, to time.Time
 }
 
@@ -169,7 +169,7 @@ func openHistory(ctx context.Context, r *admincli.Remote, filter url.Values, whe
 func (h *historyReader) isOld() bool { return h.first.Now == 0 }
 
 // read returns all pages as one.
-func (h *historyReader) read(ctx context.Context, group bool) (api.Timeline, error) {
+func (h *historyReader) read(ctx context.Context, group bool) (apitypes.Timeline, error) {
 	query := maps.Clone(h.filter)
 	if h.isOld() {
 		query.Set("since", h.span)
@@ -183,7 +183,7 @@ func (h *historyReader) read(ctx context.Context, group bool) (api.Timeline, err
 	if group {
 		query.Set("group", "1")
 	}
-	var all api.Timeline
+	var all apitypes.Timeline
 	if err := h.remote.Get(ctx, "/timeline", query, &all); err != nil {
 		return all, err
 	}
@@ -195,31 +195,33 @@ func (h *historyReader) read(ctx context.Context, group bool) (api.Timeline, err
 }
 
 // readOld cuts the range out of a longer one.
-func (h *historyReader) readOld(ctx context.Context, query url.Values) (api.Timeline, error) {
+func (h *historyReader) readOld(ctx context.Context, query url.Values) (apitypes.Timeline, error) {
 	all := h.first
 	all.From, all.To = h.now.Sub(h.from).Milliseconds(), h.now.Sub(h.to).Milliseconds()
 	if all.To > 0 {
-		all.Events, all.Next = []api.TimelineEvent{}, strconv.FormatInt(h.to.UnixMicro(), 10)
+		all.Events, all.Next = []apitypes.TimelineEvent{}, strconv.FormatInt(h.to.UnixMicro(), 10)
 	}
 	if err := h.addPages(ctx, query, &all); err != nil {
 		return all, err
 	}
 
-	all.Events = slices.DeleteFunc(all.Events, func(e api.TimelineEvent) bool { return e.Ago > all.From })
-	all.Minutes = slices.DeleteFunc(all.Minutes, func(m api.Minute) bool { return m.Ago >= all.From+time.Minute.Milliseconds() || m.Ago < all.To })
-	all.Outages = slices.DeleteFunc(all.Outages, func(o api.Outage) bool { return o.To < h.from.UnixMilli() || all.To > 0 && o.From > h.to.UnixMilli() })
+	all.Events = slices.DeleteFunc(all.Events, func(e apitypes.TimelineEvent) bool { return e.Ago > all.From })
+	all.Minutes = slices.DeleteFunc(all.Minutes, func(m apitypes.Minute) bool { return m.Ago >= all.From+time.Minute.Milliseconds() || m.Ago < all.To })
+	all.Outages = slices.DeleteFunc(all.Outages, func(o apitypes.Outage) bool {
+		return o.To < h.from.UnixMilli() || all.To > 0 && o.From > h.to.UnixMilli()
+	})
 	switch counted := all.Totals; {
 	case counted != nil:
-		all.Totals = api.TotalsOf(all.Minutes, all.From, counted.Since)
+		all.Totals = apitypes.TotalsOf(all.Minutes, all.From, counted.Since)
 		all.Totals.Program = counted.Program
 	case len(all.Minutes) > 0: // from a server before 0.3.0
-		all.Totals = api.TotalsOf(all.Minutes, all.From, all.Minutes[len(all.Minutes)-1].Ago)
+		all.Totals = apitypes.TotalsOf(all.Minutes, all.From, all.Minutes[len(all.Minutes)-1].Ago)
 	}
 	return all, nil
 }
 
 // addPages adds the events of the further pages.
-func (h *historyReader) addPages(ctx context.Context, query url.Values, all *api.Timeline) error {
+func (h *historyReader) addPages(ctx context.Context, query url.Values, all *apitypes.Timeline) error {
 	for all.Next != "" {
 		n := len(all.Events)
 		if h.isOld() && n > 0 && all.Events[n-1].Ago > all.From { // further pages have only older events
@@ -230,7 +232,7 @@ func (h *historyReader) addPages(ctx context.Context, query url.Values, all *api
 			break
 		}
 
-		var page api.Timeline
+		var page apitypes.Timeline
 		query.Set("before", all.Next)
 		if err := h.remote.Get(ctx, "/timeline", query, &page); err != nil {
 			return err

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -79,12 +79,12 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 	second.Kill()
 	check(c.Serving())
 	testenv.Await(t, "all three changes of leader in the history", func() bool {
-		var all api.Timeline
+		var all apitypes.Timeline
 		r := c.Operate(first, "history", "--json")
 		if err := json.Unmarshal([]byte(r.Stdout), &all); err != nil {
 			return false
 		}
-		leaders := slices.DeleteFunc(all.Events, func(e api.TimelineEvent) bool { return e.Kind != "leader" })
+		leaders := slices.DeleteFunc(all.Events, func(e apitypes.TimelineEvent) bool { return e.Kind != "leader" })
 		return len(leaders) >= 3
 	})
 }

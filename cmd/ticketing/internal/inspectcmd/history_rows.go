@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -30,7 +30,7 @@ var rejectionNames = map[string]string{
 func spaced(name string) string { return strings.ReplaceAll(name, "_", " ") }
 
 // eventName returns how a hold or a run has ended, or else the kind of the event.
-func eventName(e *api.TimelineEvent) string {
+func eventName(e *apitypes.TimelineEvent) string {
 	kind := events.Kind(e.Kind)
 	hasOutcome := e.Outcome != "" && (kind == events.Released || kind == events.Watched)
 	switch {
@@ -45,7 +45,7 @@ func eventName(e *api.TimelineEvent) string {
 }
 
 // reasonText returns an event's text, which for some kinds is a name from the API.
-func reasonText(e *api.TimelineEvent) string {
+func reasonText(e *apitypes.TimelineEvent) string {
 	switch events.Kind(e.Kind) {
 	case events.Busy, events.Rejected:
 		return cmp.Or(rejectionNames[e.Text], spaced(e.Text))
@@ -56,13 +56,13 @@ func reasonText(e *api.TimelineEvent) string {
 }
 
 // repeats are the events that share a row, the oldest first.
-type repeats []*api.TimelineEvent
+type repeats []*apitypes.TimelineEvent
 
 // A folding divides events, which have the newest first, into rows, which have the oldest first.
-type folding func([]api.TimelineEvent) []repeats
+type folding func([]apitypes.TimelineEvent) []repeats
 
 // foldNeighbors combines only rows that follow each other and would read the same, so the order of events stays visible.
-func foldNeighbors(list []api.TimelineEvent) (rows []repeats) {
+func foldNeighbors(list []apitypes.TimelineEvent) (rows []repeats) {
 	var previous []string
 	for _, e := range slices.Backward(list) {
 		cells := []string{eventName(&e), e.Key, cmp.Or(e.Client, e.Address), details(&e)}
@@ -76,7 +76,7 @@ func foldNeighbors(list []api.TimelineEvent) (rows []repeats) {
 }
 
 // foldByKey combines whatever happened repeatedly to one client on one key. Late holders, admins' actions and deadlocks stay apart.
-func foldByKey(list []api.TimelineEvent) (rows []repeats) {
+func foldByKey(list []apitypes.TimelineEvent) (rows []repeats) {
 	places := map[[5]string]int{}
 	for _, e := range slices.Backward(list) {
 		subject := [5]string{eventName(&e), e.Key, clientOf(&e), e.Text, fmt.Sprint(e.ExitCode, e.Signal)}
@@ -99,21 +99,21 @@ func foldByKey(list []api.TimelineEvent) (rows []repeats) {
 	return rows
 }
 
-func clientOf(e *api.TimelineEvent) string {
+func clientOf(e *apitypes.TimelineEvent) string {
 	return grouping.Client(lock.Holder{Name: e.Client, Addr: e.Address})
 }
 
 // cells returns the row. If its events differ, it describes the one with the longest wait or hold.
 func (r repeats) cells(at func(ago int64) string) []string {
-	longest := slices.MaxFunc(r, func(a, b *api.TimelineEvent) int {
+	longest := slices.MaxFunc(r, func(a, b *apitypes.TimelineEvent) int {
 		return cmp.Or(cmp.Compare(a.Waited, b.Waited), cmp.Compare(a.HeldFor, b.HeldFor))
 	})
 	first, last := r[0], r[len(r)-1]
 	client, text := cmp.Or(first.Client, first.Address), details(longest)
-	if slices.ContainsFunc(r, func(e *api.TimelineEvent) bool { return e.Client != first.Client }) {
+	if slices.ContainsFunc(r, func(e *apitypes.TimelineEvent) bool { return e.Client != first.Client }) {
 		client = clientOf(first)
 	}
-	if slices.ContainsFunc(r, func(e *api.TimelineEvent) bool { return details(e) != text }) {
+	if slices.ContainsFunc(r, func(e *apitypes.TimelineEvent) bool { return details(e) != text }) {
 		text = "the longest: " + text
 	}
 	if len(r) > 1 {
@@ -123,10 +123,10 @@ func (r repeats) cells(at func(ago int64) string) []string {
 }
 
 // An eventTable prints events, which have the newest first. at formats a time in ms before now.
-type eventTable func(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string)
+type eventTable func(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string)
 
 // archiveTable keeps each event on one line, because a support archive's filter wouldn't recognize a secret that is wrapped.
-func archiveTable(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string) {
+func archiveTable(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	defer w.Flush()
 	fmt.Fprintln(w, "TIME\tEVENT\tKEY\tCLIENT\tADDRESS\tDETAILS")
@@ -140,7 +140,7 @@ func archiveTable(b *strings.Builder, list []api.TimelineEvent, at func(ago int6
 }
 
 func foldedTable(fold folding) eventTable {
-	return func(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string) {
+	return func(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string) {
 		printTimeline(b, fold(list), at)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -19,42 +19,42 @@ import (
 func TestHistoryText(t *testing.T) {
 	now := time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC)
 	long := time.Hour.Milliseconds()
-	nightly := &api.Holder{Client: "nightly", Address: "10.0.0.1:99", Token: "7"}
-	all := api.Timeline{
+	nightly := &apitypes.Holder{Client: "nightly", Address: "10.0.0.1:99", Token: "7"}
+	all := apitypes.Timeline{
 		From: long, CompleteSince: long,
-		Events: []api.TimelineEvent{
-			{Ago: 3000, Kind: "timeout", Key: "report", Client: "cron", Address: "10.0.0.3:1", Waited: 30_000, Holder: &api.Holder{Address: "10.0.0.2:1"}, Text: "3 attempts"},
+		Events: []apitypes.TimelineEvent{
+			{Ago: 3000, Kind: "timeout", Key: "report", Client: "cron", Address: "10.0.0.3:1", Waited: 30_000, Holder: &apitypes.Holder{Address: "10.0.0.2:1"}, Text: "3 attempts"},
 			{Ago: 415_000, Kind: "granted", Key: "report", Client: "web\x1b[2J", Address: "10.0.0.2:1", Waited: 125_000, Holder: nightly},
 			{Ago: 415_000, Kind: "released", Key: "report", Client: "nightly", Address: "10.0.0.1:99", HeldFor: 600_000},
 			{Ago: 420_000, Kind: "granted", Key: "k", Client: "web", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseNoLeader}).Shown()},
 			{Ago: 430_000, Kind: "granted", Key: "election", Client: "web", Waited: 900_000, Standby: true, Holder: nightly},
 			{Ago: 440_000, Kind: "node_down", Client: "n3", HeldFor: 440_000, Ongoing: true},
-			{Ago: 480_000, Kind: "expired", Key: "election", Client: "web", HeldFor: 90_000, Outage: &api.Outage{From: 1000, To: 81_000}},
+			{Ago: 480_000, Kind: "expired", Key: "election", Client: "web", HeldFor: 90_000, Outage: &apitypes.Outage{From: 1000, To: 81_000}},
 			{Ago: 490_000, Kind: "node_up", Client: "n1", HeldFor: 90_000},
 			{Ago: 500_000, Kind: "leader", Client: "n2", Text: "new leader: n2"},
-			{Ago: 580_000, Kind: "outage", HeldFor: 80_000, Text: "n1 stopped serving, and n2 took over", Outage: &api.Outage{}},
+			{Ago: 580_000, Kind: "outage", HeldFor: 80_000, Text: "n1 stopped serving, and n2 took over", Outage: &apitypes.Outage{}},
 		},
-		Minutes: []api.Minute{{Released: 2, Expired: 1, MaxWait: 125_000}, {Released: 4, Succeeded: 3, Failed: 1, Timeout: 2, Busy: 1}},
+		Minutes: []apitypes.Minute{{Released: 2, Expired: 1, MaxWait: 125_000}, {Released: 4, Succeeded: 3, Failed: 1, Timeout: 2, Busy: 1}},
 	}
-	all.Totals = api.TotalsOf(all.Minutes, long, long)
+	all.Totals = apitypes.TotalsOf(all.Minutes, long, long)
 	some := all
 	some.CompleteSince, some.Next, some.Totals = 600_000, "x", nil
 	some.FailuresCompleteSince, some.Omitted, some.OmittedFailures = 900_000, 31, 2
-	clitest.Golden(t, "history", timelineText(&all, now)+"---\n"+timelineText(&some, now)+"---\n"+timelineText(&api.Timeline{}, now))
+	clitest.Golden(t, "history", timelineText(&all, now)+"---\n"+timelineText(&some, now)+"---\n"+timelineText(&apitypes.Timeline{}, now))
 }
 
 // From a server up to 0.3.0, history reads all pages, and shows only the events of the range.
 func TestHistoryPages(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		n := f.Node("a")
-		n.Answers["/timeline?client=web&key=k&since=15m"] = api.Timeline{Events: []api.TimelineEvent{{Ago: 1000, Kind: "granted"}}, Next: "5"}
-		n.Answers["/timeline?before=5&client=web&key=k&since=15m"] = api.Timeline{Events: []api.TimelineEvent{{Ago: 2000, Kind: "timeout"}, {Ago: 700_000, Kind: "released"}}}
+		n.Answers["/timeline?client=web&key=k&since=15m"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{{Ago: 1000, Kind: "granted"}}, Next: "5"}
+		n.Answers["/timeline?before=5&client=web&key=k&since=15m"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{{Ago: 2000, Kind: "timeout"}, {Ago: 700_000, Kind: "released"}}}
 		r := f.Run("history", "k", "--since", "10m", "--client", "web", "--node", "a.example:5226")
 		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "granted") || !strings.Contains(r.Stdout, "timeout") || strings.Contains(r.Stdout, "released") {
 			t.Errorf("got %v", r)
 		}
 		until := fmt.Sprint(time.Now().Add(-5 * time.Minute).UnixMicro())
-		n.Answers["/timeline?before="+until+"&client=web&key=k&since=15m"] = api.Timeline{Events: []api.TimelineEvent{{Ago: 400_000, Kind: "expired"}}}
+		n.Answers["/timeline?before="+until+"&client=web&key=k&since=15m"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{{Ago: 400_000, Kind: "expired"}}}
 		r = f.Run("history", "k", "--since", "10m", "--until", "5m", "--client", "web", "--node", "a.example:5226")
 		if !strings.Contains(r.Stdout, "expired") || strings.Contains(r.Stdout, "granted") || !strings.HasPrefix(r.Stdout, oldHistoryNote) {
 			t.Errorf("got %v", r)
@@ -73,10 +73,10 @@ func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 		n, now := f.Node("a"), time.Now().Add(-time.Minute).UnixMilli()
 		const sentence = "reindex held k for 22 s, and 300 waited"
 		at := now - 60_000
-		pileUp := api.TimelineEvent{Kind: "pile_up", At: at, Key: "k", Text: sentence, PileUp: &api.PileUp{Waiters: 300, Listed: 250, From: at - 22_000}}
-		wait := api.TimelineEvent{Kind: "granted", At: at, Key: "k", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseHolder, Client: "reindex"}).Shown()}
-		answer := func(omitted int, list ...api.TimelineEvent) api.Timeline {
-			return api.Timeline{Now: now, Events: list, Omitted: omitted}
+		pileUp := apitypes.TimelineEvent{Kind: "pile_up", At: at, Key: "k", Text: sentence, PileUp: &apitypes.PileUp{Waiters: 300, Listed: 250, From: at - 22_000}}
+		wait := apitypes.TimelineEvent{Kind: "granted", At: at, Key: "k", Waited: 9000, Cause: (&events.Cause{Kind: events.CauseHolder, Client: "reindex"}).Shown()}
+		answer := func(omitted int, list ...apitypes.TimelineEvent) apitypes.Timeline {
+			return apitypes.Timeline{Now: now, Events: list, Omitted: omitted}
 		}
 		n.Answers["/timeline?since=1h"], n.Answers["/timeline?key=k&since=15m"] = answer(0), answer(0)
 		n.Answers[fmt.Sprintf("/timeline?from=%d&group=1", now-3600_000)] = answer(0, pileUp)
@@ -104,12 +104,12 @@ func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 }
 
 func TestOutcomesAsText(t *testing.T) {
-	week := api.Timeline{From: 7 * 86400e3, CompleteSince: 7 * 86400e3}
+	week := apitypes.Timeline{From: 7 * 86400e3, CompleteSince: 7 * 86400e3}
 	for i, d := range []events.Details{
 		{Outcome: "succeeded"}, {Outcome: "failed", ExitCode: 3}, {Outcome: "signalled", Signal: 9}, {Outcome: "cut_short"},
 		{ReleasedBy: events.Client{Client: "web", Address: "10.0.0.2:1"}}, {Slots: 5, Note: "two\nlines"},
 	} {
-		week.Events = append(week.Events, api.TimelineEvent{Ago: int64(i) * 86400e3, Kind: "released", Key: "report", HeldFor: 2000, Details: d})
+		week.Events = append(week.Events, apitypes.TimelineEvent{Ago: int64(i) * 86400e3, Kind: "released", Key: "report", HeldFor: 2000, Details: d})
 	}
 	clitest.Golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC)))
 }
@@ -119,10 +119,10 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
 	ms := now.UnixMilli()
 	late := &history.Late{Request: "release", By: 10_000, At: ms - 20_000, Overlap: &history.Overlap{Client: "checkout"}, Text: "Its release arrived late."}
-	got := timelineText(&api.Timeline{
-		Now: ms, From: 900_000, CompleteSince: 900_000, Journal: true, Gaps: []api.Gap{{From: ms - 62_500, To: ms - 60_500}},
-		Totals: &api.Totals{Since: 900_000, FailedTries: 9473},
-		Events: []api.TimelineEvent{
+	got := timelineText(&apitypes.Timeline{
+		Now: ms, From: 900_000, CompleteSince: 900_000, Journal: true, Gaps: []apitypes.Gap{{From: ms - 62_500, To: ms - 60_500}},
+		Totals: &apitypes.Totals{Since: 900_000, FailedTries: 9473},
+		Events: []apitypes.TimelineEvent{
 			{Kind: "failed_tries", At: ms, Key: "k", Tries: &history.Tries{Count: 9473, From: ms - 48_000}},
 			{Kind: "released", Key: "k", Details: events.Details{Errored: true, Source: "orders.py:42"}},
 			{Kind: "expired", Ago: 30_000, At: ms - 30_000, Key: "k", Client: "api", Late: late},
@@ -139,11 +139,11 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 }
 
 func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
-	var all api.Timeline
+	var all apitypes.Timeline
 	for i := range int64(3) {
 		failed := events.Details{Outcome: "failed", ExitCode: 1}
-		rejected := api.TimelineEvent{Ago: 60_000 * i, Kind: "busy", Key: "sale", Client: "web-1 shop[7]", Text: "waiters"}
-		run := api.TimelineEvent{
+		rejected := apitypes.TimelineEvent{Ago: 60_000 * i, Kind: "busy", Key: "sale", Client: "web-1 shop[7]", Text: "waiters"}
+		run := apitypes.TimelineEvent{
 			Ago: 60_000 * i, Kind: "released", Key: "invoices",
 			Client: fmt.Sprintf("office cron[%d]", i), HeldFor: 3000 - 1000*i, Details: failed,
 		}
@@ -151,14 +151,14 @@ func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 	}
 	all.Events[len(all.Events)-1].ExitCode = 137
 	longKey := strings.Repeat("long/", 25)
-	all.Events = append(all.Events, api.TimelineEvent{Ago: 200_000, Kind: "not_current", Key: longKey, Address: "10.0.0.1:99", Text: "release"})
+	all.Events = append(all.Events, apitypes.TimelineEvent{Ago: 200_000, Kind: "not_current", Key: longKey, Address: "10.0.0.1:99", Text: "release"})
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
 	clitest.Golden(t, "history-repeats", historyText(&all, now, foldedTable(foldByKey))+"---\n"+timelineText(&all, now))
 }
 
 func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
 	inTime := &history.Late{Request: "release", By: 2000, InTime: true}
-	for want, e := range map[string]api.TimelineEvent{
+	for want, e := range map[string]apitypes.TimelineEvent{
 		"expired: last heard from 57s before the expiry":    {Kind: "expired", Silence: 57_000, LastHeard: "…", Details: events.Details{Outcome: "lost"}},
 		"expired: release came 2s late, nothing overlapped": {Kind: "expired", Late: inTime},
 		"lost: the holder reached its maximum hold time": {
@@ -173,9 +173,9 @@ func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
 }
 
 func TestManyGapsAreSummedUp(t *testing.T) {
-	timeline := api.Timeline{Now: 500_000, From: 500_000}
+	timeline := apitypes.Timeline{Now: 500_000, From: 500_000}
 	for i := range int64(400) {
-		timeline.Gaps = append(timeline.Gaps, api.Gap{From: 1000 * i, To: 1000*i + 1})
+		timeline.Gaps = append(timeline.Gaps, apitypes.Gap{From: 1000 * i, To: 1000*i + 1})
 	}
 	got := gapTimes(&timeline, func(ago int64) string { return (time.Duration(timeline.Now-ago) * time.Millisecond).String() })
 	if !strings.HasPrefix(got, "in 395 places from 0s to 6m35s, from 6m35s to 6m36s, ") || strings.Count(got, ",") != namedGaps {
@@ -185,9 +185,9 @@ func TestManyGapsAreSummedUp(t *testing.T) {
 
 func TestSupportHidesTheKeysOfAPastDeadlockAndOverlap(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-		deadlock := api.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
-		lost := api.TimelineEvent{Kind: "expired", Key: "payroll", Details: events.Details{Source: "ledger.py:7"}, Late: new(history.Late)}
-		f.Node("a").Answers["/timeline?local=1&since=24h"] = api.Timeline{Events: []api.TimelineEvent{deadlock, lost}}
+		deadlock := apitypes.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
+		lost := apitypes.TimelineEvent{Kind: "expired", Key: "payroll", Details: events.Details{Source: "ledger.py:7"}, Late: new(history.Late)}
+		f.Node("a").Answers["/timeline?local=1&since=24h"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{deadlock, lost}}
 		r := f.Run("support", "--node", "a.example:5226", "--hash-keys", "--output", "-")
 		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
 		if err != nil {
@@ -202,8 +202,8 @@ func TestSupportHidesTheKeysOfAPastDeadlockAndOverlap(t *testing.T) {
 
 func TestSupportHidesASecretThatHistoryWouldWrap(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-		action := api.TimelineEvent{Kind: "action", Text: "PASSWORD=" + strings.Repeat("sesame ", 30)}
-		f.Node("a").Answers["/timeline?local=1&since=24h"] = api.Timeline{Events: []api.TimelineEvent{action}}
+		action := apitypes.TimelineEvent{Kind: "action", Text: "PASSWORD=" + strings.Repeat("sesame ", 30)}
+		f.Node("a").Answers["/timeline?local=1&since=24h"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{action}}
 		r := f.Run("support", "--node", "a.example:5226", "--output", "-")
 		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
 		if err != nil {
@@ -223,7 +223,7 @@ func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
 		"pause_ms 120000, token 5": "by alice, with a pause of 2m, stop, done: stuck",
 		"for_ms 120000":            "by alice, with a pause of 2m, stop, done: stuck",
 	} {
-		e := api.TimelineEvent{Kind: "action", Text: "stop, done: stuck", Operator: &events.Operator{User: "alice", Target: target}}
+		e := apitypes.TimelineEvent{Kind: "action", Text: "stop, done: stuck", Operator: &events.Operator{User: "alice", Target: target}}
 		if got := details(&e); got != want {
 			t.Errorf("%s: got %q, want %q", target, got, want)
 		}
@@ -231,7 +231,7 @@ func TestHistoryNamesTheOperatorAndThePause(t *testing.T) {
 }
 
 func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
-	young := api.Timeline{From: 3600_000, CompleteSince: 600_000, NothingLost: true}
+	young := apitypes.Timeline{From: 3600_000, CompleteSince: 600_000, NothingLost: true}
 	got := timelineText(&young, time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC))
 	if got != "The server has recorded its history since 12:00:00.\nno events are recorded\n" {
 		t.Errorf("got %q", got)
@@ -239,7 +239,7 @@ func TestANewServerSaysSinceWhenItRecords(t *testing.T) {
 }
 
 func TestCountsThatAreGoneAreNotZero(t *testing.T) {
-	past := api.Timeline{From: 7200_000, To: 6600_000, CompleteSince: 9000_000, Totals: api.TotalsOf(nil, 7200_000, 1800_000)}
+	past := apitypes.Timeline{From: 7200_000, To: 6600_000, CompleteSince: 9000_000, Totals: apitypes.TotalsOf(nil, 7200_000, 1800_000)}
 	got := timelineText(&past, time.Date(2030, 5, 1, 14, 0, 0, 0, time.UTC))
 	if got != "The server has counts only since 13:30:00, so this range's totals are unknown.\nno events are recorded\n" {
 		t.Errorf("got %q", got)

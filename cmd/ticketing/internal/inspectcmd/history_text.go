@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -23,12 +23,12 @@ const datedSpan = 24 * time.Hour
 const explainedLosses = 3
 
 // timelineText returns the output of history without --json.
-func timelineText(t *api.Timeline, now time.Time) string {
+func timelineText(t *apitypes.Timeline, now time.Time) string {
 	return historyText(t, now, foldedTable(foldNeighbors))
 }
 
 // historyText begins with the conclusion and with what is unknown. In the table, the newest event comes last, as in a log.
-func historyText(t *api.Timeline, now time.Time, table eventTable) string {
+func historyText(t *apitypes.Timeline, now time.Time, table eventTable) string {
 	var b strings.Builder
 	layout := time.TimeOnly
 	if view.Millis(t.From) > datedSpan {
@@ -53,7 +53,7 @@ func historyText(t *api.Timeline, now time.Time, table eventTable) string {
 }
 
 // countsText returns the totals with the time that they cover, or "".
-func countsText(t *api.Timeline, now time.Time, at func(ago int64) string) string {
+func countsText(t *apitypes.Timeline, now time.Time, at func(ago int64) string) string {
 	switch {
 	case t.Totals == nil:
 		return ""
@@ -72,7 +72,7 @@ func endOfMinute(ago int64, now time.Time) int64 {
 }
 
 // gapsText says what a timeline lacks. at formats a time in ms before now.
-func gapsText(t *api.Timeline, at func(ago int64) string) string {
+func gapsText(t *apitypes.Timeline, at func(ago int64) string) string {
 	var b strings.Builder
 	switch {
 	case t.CompleteSince >= t.From:
@@ -110,8 +110,8 @@ func gapsText(t *api.Timeline, at func(ago int64) string) string {
 const namedGaps = 5
 
 // gapTimes lists the times of a timeline's gaps, rounded outward to seconds.
-func gapTimes(t *api.Timeline, at func(ago int64) string) string {
-	span := func(first, last api.Gap) string {
+func gapTimes(t *apitypes.Timeline, at func(ago int64) string) string {
+	span := func(first, last apitypes.Gap) string {
 		return "from " + at(min(t.From, t.Now-first.From)) + " to " + at(max(0, t.Now-last.To-999))
 	}
 	var list []string
@@ -127,7 +127,7 @@ func gapTimes(t *api.Timeline, at func(ago int64) string) string {
 }
 
 // printLateHolders explains the latest locks whose holders were heard from after they had ended. Possible overlaps come first.
-func printLateHolders(b *strings.Builder, list []api.TimelineEvent, at func(ago int64) string) {
+func printLateHolders(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string) {
 	var overlaps, others []string
 	explained := map[string]bool{}
 	for _, e := range list {
@@ -154,7 +154,7 @@ func printLateHolders(b *strings.Builder, list []api.TimelineEvent, at func(ago 
 }
 
 // lateFacts is the short form of what printLateHolders says.
-func lateFacts(e *api.TimelineEvent) (list []string) {
+func lateFacts(e *apitypes.TimelineEvent) (list []string) {
 	if e.Late == nil || events.Kind(e.Kind) == events.NotCurrent {
 		return nil
 	}
@@ -187,8 +187,8 @@ func triesText(n uint64) string {
 }
 
 // waitersHint names the command that lists the waiters of the largest pile-up, or returns "".
-func waitersHint(list []api.TimelineEvent, now time.Time) string {
-	var largest *api.TimelineEvent
+func waitersHint(list []apitypes.TimelineEvent, now time.Time) string {
+	var largest *apitypes.TimelineEvent
 	for i := range list {
 		e := &list[i]
 		if e.PileUp != nil && (largest == nil || e.PileUp.Waiters > largest.PileUp.Waiters) {
@@ -208,7 +208,7 @@ func waitersHint(list []api.TimelineEvent, now time.Time) string {
 }
 
 // pileUpText returns the server's sentence about a pile-up, and its other counts.
-func pileUpText(e *api.TimelineEvent) string {
+func pileUpText(e *apitypes.TimelineEvent) string {
 	p, text := e.PileUp, e.Text
 	if p.Timeouts > 0 {
 		text += fmt.Sprintf("; %d timed out", p.Timeouts)
@@ -220,9 +220,9 @@ func pileUpText(e *api.TimelineEvent) string {
 }
 
 // waitText says how long an acquire waited, and why.
-func waitText(e *api.TimelineEvent) string {
+func waitText(e *apitypes.TimelineEvent) string {
 	text := "waited " + view.Measured(e.Waited)
-	name := func(h *api.Holder) string { return cmp.Or(h.Client, h.Address, "token "+h.Token) }
+	name := func(h *apitypes.Holder) string { return cmp.Or(h.Client, h.Address, "token "+h.Token) }
 	switch {
 	case e.Standby:
 		return text + " as a standby"
@@ -237,7 +237,7 @@ func waitText(e *api.TimelineEvent) string {
 }
 
 // totalsText returns the counts of a timeline, as the rest of a line that says what they cover.
-func totalsText(t *api.Timeline) string {
+func totalsText(t *apitypes.Timeline) string {
 	sum, text := t.Totals, ""
 	if sum.Program != "" {
 		text = ", for all processes of " + cli.Printable(sum.Program)
@@ -287,7 +287,7 @@ func totalsText(t *api.Timeline) string {
 }
 
 // details returns the last column of an event: outcome, waiting time, time held and text.
-func details(e *api.TimelineEvent) string {
+func details(e *apitypes.TimelineEvent) string {
 	if e.PileUp != nil {
 		return pileUpText(e)
 	}
@@ -349,7 +349,7 @@ func details(e *api.TimelineEvent) string {
 }
 
 // grantFacts leaves out what the event's name already says.
-func grantFacts(e *api.TimelineEvent) []string {
+func grantFacts(e *apitypes.TimelineEvent) []string {
 	list := slices.DeleteFunc(view.GrantFacts(&e.Details), func(fact string) bool { return fact == spaced(e.Outcome) })
 	switch {
 	case e.ExitCode != 0:

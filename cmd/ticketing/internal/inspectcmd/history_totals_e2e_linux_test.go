@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
@@ -21,10 +21,10 @@ import (
 )
 
 // pastOf returns the answer of "history --json", or the zero answer if that fails.
-func pastOf(c *clitest.Cluster, n *testcluster.Node, args ...string) (past api.Timeline) {
+func pastOf(c *clitest.Cluster, n *testcluster.Node, args ...string) (past apitypes.Timeline) {
 	r := c.Operate(n, append([]string{"history", "--json"}, args...)...)
 	if err := json.Unmarshal([]byte(r.Stdout), &past); err != nil || past.Totals == nil {
-		return api.Timeline{Totals: new(api.Totals)}
+		return apitypes.Timeline{Totals: new(apitypes.Totals)}
 	}
 	return past
 }
@@ -69,8 +69,8 @@ func TestHistoryIsTrueAcrossAFailoverAndARestart(t *testing.T) {
 				return got.Grants == runs && got.Failed == runs/20 && got.Succeeded == runs-runs/20
 			})
 		}
-		list := slices.DeleteFunc(pastOf(c, leader, "report").Events, func(e api.TimelineEvent) bool { return e.Token == "" })
-		newestFirst := func(a, b api.TimelineEvent) int {
+		list := slices.DeleteFunc(pastOf(c, leader, "report").Events, func(e apitypes.TimelineEvent) bool { return e.Token == "" })
+		newestFirst := func(a, b apitypes.TimelineEvent) int {
 			return cmp.Or(cmp.Compare(b.Token, a.Token), cmp.Compare(b.Kind, a.Kind))
 		}
 		if len(list) < 32 || !slices.IsSortedFunc(list, newestFirst) {
@@ -90,7 +90,7 @@ func TestHistoryIsTrueAcrossAFailoverAndARestart(t *testing.T) {
 		t.Helper()
 		testenv.Await(t, kind+" "+node+" in the history", func() bool {
 			list := pastOf(c, c.Serving()).Events
-			return len(slices.DeleteFunc(list, func(e api.TimelineEvent) bool { return e.Kind != kind || e.Client != node })) >= least
+			return len(slices.DeleteFunc(list, func(e apitypes.TimelineEvent) bool { return e.Kind != kind || e.Client != node })) >= least
 		})
 	}
 	has("outage", "", 1)

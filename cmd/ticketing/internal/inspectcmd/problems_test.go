@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -88,7 +88,7 @@ func withPastList(t *testing.T, test func(t *testing.T, p pastList)) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		from := time.Now().Add(-48 * time.Hour).UnixMilli()
 		p := pastList{f, f.Node("a"), from, from + 600_000}
-		p.node.Answers["/overview"] = api.Overview{Health: api.Health{State: api.StateHealthy}}
+		p.node.Answers["/overview"] = apitypes.Overview{Health: apitypes.Health{State: apitypes.StateHealthy}}
 		test(t, p)
 	})
 }
@@ -137,12 +137,12 @@ func TestStatusListsTheProblemsOfAPastRangeWithTheirLinks(t *testing.T) {
 		}
 
 		var got struct {
-			Health   api.Health
+			Health   apitypes.Health
 			Problems problemList
 		}
 		err := json.Unmarshal([]byte(p.run("status", "--json").Stdout), &got)
 		rows := got.Problems.Rows
-		if err != nil || got.Health.State != api.StateHealthy || len(rows) != 1 || !strings.HasSuffix(rows[0].Link, p.link()) {
+		if err != nil || got.Health.State != apitypes.StateHealthy || len(rows) != 1 || !strings.HasSuffix(rows[0].Link, p.link()) {
 			t.Errorf("got %+v, %v", got, err)
 		}
 		wantWords(t, p.run("status", "--can-restart"), exitcode.Usage, "can't be used with")
@@ -160,7 +160,7 @@ func TestStatusWithoutALeaderListsWhatTheNodeKnows(t *testing.T) {
 	withPastList(t, func(t *testing.T, p pastList) {
 		delete(p.node.Answers, "/overview")
 		p.node.Fail(clitest.NoLeader)
-		p.node.Answers["/overview?local=1"] = api.Overview{Health: api.Health{State: api.StateUnavailable}}
+		p.node.Answers["/overview?local=1"] = apitypes.Overview{Health: apitypes.Health{State: apitypes.StateUnavailable}}
 		wantWords(t, p.run("status"), exitcode.Error, "UNAVAILABLE", "The problems are unknown")
 		p.answer("local=1&", "")
 		wantWords(t, p.run("status"), exitcode.Error, "UNAVAILABLE", "Timeouts: stock")

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
@@ -34,7 +34,7 @@ func newProfile(p *cli.Program) *cobra.Command {
 		if err != nil {
 			return cli.UsageFault(cmd, err)
 		}
-		var all api.Contention
+		var all apitypes.Contention
 		if err := c.Get(ctx, "/contention", query, &all); err != nil {
 			return err
 		}
@@ -67,7 +67,7 @@ func newProfile(p *cli.Program) *cobra.Command {
 
 // wholeProfile is the output of profile --json.
 type wholeProfile struct {
-	api.Contention
+	apitypes.Contention
 	Requests *requests.Report `json:"requests,omitempty"`
 }
 
@@ -81,12 +81,12 @@ func askLockProblems(ctx context.Context, r *admincli.Remote, query url.Values, 
 }
 
 // getWaitingFor returns the waiting for the keys of a report, or nil if the leader is older than 0.8.0 and can't select keys.
-func getWaitingFor(ctx context.Context, c *admincli.Call, query url.Values, r *requests.Report) (*api.Contention, error) {
+func getWaitingFor(ctx context.Context, c *admincli.Call, query url.Values, r *requests.Report) (*apitypes.Contention, error) {
 	if r == nil || r.Programs == nil {
 		return nil, nil
 	}
 	query.Set("pattern", r.Pattern)
-	waiting := new(api.Contention)
+	waiting := new(apitypes.Contention)
 	err := c.Get(ctx, "/contention", query, waiting)
 	return waiting, err
 }

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
@@ -127,7 +127,7 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 	// A new leader charges the time before its term when no more counts arrive. That can be late on a busy machine.
 	awaitAll := func(n *testcluster.Node) {
 		testenv.Await(t, "the profile is complete", func() bool {
-			var all api.Contention
+			var all apitypes.Contention
 			err := json.Unmarshal([]byte(c.Operate(n, "profile", "--json").Stdout), &all)
 			least := checkout.releasing.Sub(queued) + 2*batch.releasing.Sub(queued)
 			return err == nil && all.Waiting.Waits >= 3 && view.Millis(int64(all.Waiting.Wait)) >= least*99/100

@@ -9,13 +9,13 @@ import (
 
 	"github.com/google/pprof/profile"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 )
 
 // writePprof writes a profile for go tool pprof. It replaces the file, as Go's own tools do.
-func writePprof(name string, c *api.Contention) error {
+func writePprof(name string, c *apitypes.Contention) error {
 	var data bytes.Buffer
 	err := pprofOf(c).Write(&data)
 	if err == nil {
@@ -29,7 +29,7 @@ func writePprof(name string, c *api.Contention) error {
 
 // pprofOf converts a profile. A stack runs from the namespace over the keys and the waiter to the cause. So the
 // causes have the flat times, as the holders of a mutex have in Go's own profile.
-func pprofOf(c *api.Contention) *profile.Profile {
+func pprofOf(c *apitypes.Contention) *profile.Profile {
 	const microseconds, count = "microseconds", "count"
 	server := &profile.Mapping{ID: 1, File: "ticketing", HasFunctions: true}
 	p := &profile.Profile{
@@ -49,7 +49,7 @@ func pprofOf(c *api.Contention) *profile.Profile {
 		}
 		return frames[name]
 	}
-	add := func(r *api.ContentionRow, withWaiter bool, values ...int64) {
+	add := func(r *apitypes.ContentionRow, withWaiter bool, values ...int64) {
 		cause := causeName(r)
 		if r.Cause == "holder" {
 			cause = "holder " + cause
@@ -77,13 +77,13 @@ func pprofOf(c *api.Contention) *profile.Profile {
 	return p.Compact() // which removes the samples that have only zeros
 }
 
-func causeName(r *api.ContentionRow) string {
+func causeName(r *apitypes.ContentionRow) string {
 	if r.Cause == "holder" {
 		return cli.Printable(cmp.Or(r.Holder, "(other holders)"))
 	}
 	return cmp.Or(otherCauses[r.Cause].name, "("+cli.Printable(r.Cause)+")")
 }
 
-func waiterName(r *api.ContentionRow) string {
+func waiterName(r *apitypes.ContentionRow) string {
 	return cli.Printable(cmp.Or(r.Waiter, "(other waiters)"))
 }

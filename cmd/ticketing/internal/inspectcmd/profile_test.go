@@ -8,24 +8,24 @@ import (
 
 	"github.com/google/pprof/profile"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
-func exampleProfile() *api.Contention {
-	checkout := api.Blame{Namespace: "stock/", Pattern: "stock/*", Cause: "holder", Holder: "api-0 checkout"}
-	leader := api.Blame{Pattern: "leader", Cause: "holder", Holder: "a"}
-	c := &api.Contention{
-		Waiting: api.Waiting{Wait: 10_000, Waits: 26, Timeouts: 1}, Standbys: api.Waiting{Wait: 60_000},
-		Top: &api.TopCause{Blame: checkout, Share: 0.71, MeanHold: 480},
-		Rows: []api.ContentionRow{
+func exampleProfile() *apitypes.Contention {
+	checkout := apitypes.Blame{Namespace: "stock/", Pattern: "stock/*", Cause: "holder", Holder: "api-0 checkout"}
+	leader := apitypes.Blame{Pattern: "leader", Cause: "holder", Holder: "a"}
+	c := &apitypes.Contention{
+		Waiting: apitypes.Waiting{Wait: 10_000, Waits: 26, Timeouts: 1}, Standbys: apitypes.Waiting{Wait: 60_000},
+		Top: &apitypes.TopCause{Blame: checkout, Share: 0.71, MeanHold: 480},
+		Rows: []apitypes.ContentionRow{
 			{Blame: checkout, Hold: 4800, Holds: 10},
-			{Blame: checkout, Waiter: "web-1 shop\x1b[2J", Waiting: api.Waiting{Wait: 7100, Waits: 20, Timeouts: 1}},
-			{Blame: leader, Waiter: "b", Standby: true, Waiting: api.Waiting{Wait: 60_000}},
+			{Blame: checkout, Waiter: "web-1 shop\x1b[2J", Waiting: apitypes.Waiting{Wait: 7100, Waits: 20, Timeouts: 1}},
+			{Blame: leader, Waiter: "b", Standby: true, Waiting: apitypes.Waiting{Wait: 60_000}},
 		},
 	}
 	for i, wait := range []float64{1400, 600, 500, 200, 199.5, 0.5} {
-		row := api.ContentionRow{Blame: api.Blame{Cause: "election"}, Waiter: fmt.Sprint("w", i)}
+		row := apitypes.ContentionRow{Blame: apitypes.Blame{Cause: "election"}, Waiter: fmt.Sprint("w", i)}
 		row.Wait, row.Waits = wait, 1
 		c.Rows = append(c.Rows, row)
 	}
@@ -39,8 +39,8 @@ func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 		t.Errorf("from a server before 0.7.0: %s", text)
 	}
 
-	c.Programs = []api.ProgramCause{{TopCause: *c.Top}}
-	c.Causes = []api.ProgramCause{{TopCause: api.TopCause{Blame: api.Blame{Cause: "election"}, Share: 0.29}, Wait: 2900, Waiters: []string{"w\x1b", "v"}}}
+	c.Programs = []apitypes.ProgramCause{{TopCause: *c.Top}}
+	c.Causes = []apitypes.ProgramCause{{TopCause: apitypes.TopCause{Blame: apitypes.Blame{Cause: "election"}, Share: 0.29}, Wait: 2900, Waiters: []string{"w\x1b", "v"}}}
 	r := &requests.Report{Period: requests.Period{Counted: 1000}, Programs: []requests.ProgramRow{{Program: "web-* shop", Patterns: []string{"a:*", "b"}}}}
 	text := profileText(c, r, new(problemList), "")
 	if !strings.HasPrefix(text, first) {
@@ -54,12 +54,12 @@ func TestProfileNamesKeysThatShareNoPattern(t *testing.T) {
 		"demo,deploy": "deploy and demo", "a,b,c,d": "d, c, b and other keys", "a,": "a and other keys",
 		"": "many different keys",
 	} {
-		top := api.TopCause{Blame: api.Blame{Cause: "holder", Holder: "laptop sleep"}, Share: 1}
-		c := &api.Contention{Programs: []api.ProgramCause{{TopCause: top}}}
-		c.Rows = []api.ContentionRow{{Blame: api.Blame{Cause: "holder", Holder: "db backup", Pattern: "x"}}}
+		top := apitypes.TopCause{Blame: apitypes.Blame{Cause: "holder", Holder: "laptop sleep"}, Share: 1}
+		c := &apitypes.Contention{Programs: []apitypes.ProgramCause{{TopCause: top}}}
+		c.Rows = []apitypes.ContentionRow{{Blame: apitypes.Blame{Cause: "holder", Holder: "db backup", Pattern: "x"}}}
 		c.Rows[0].Wait = 1
 		for i, pattern := range strings.Split(patterns, ",") {
-			row := api.ContentionRow{Blame: top.Blame, Waiting: api.Waiting{Wait: float64(i + 1)}}
+			row := apitypes.ContentionRow{Blame: top.Blame, Waiting: apitypes.Waiting{Wait: float64(i + 1)}}
 			row.Pattern = pattern
 			c.Rows = append(c.Rows, row)
 		}
@@ -87,7 +87,7 @@ func wantInProfile(t *testing.T, text string, parts ...string) {
 
 func TestProfileShowsNoZerosForKeysThatItCannotSeparate(t *testing.T) {
 	wider := []string{"crm/**"}
-	text := profileText(&api.Contention{Wider: wider}, &requests.Report{Period: requests.Period{Counted: 1000}, Wider: wider}, new(problemList), "crm/a/*")
+	text := profileText(&apitypes.Contention{Wider: wider}, &requests.Report{Period: requests.Period{Counted: 1000}, Wider: wider}, new(problemList), "crm/a/*")
 	wantInProfile(t, text, "isn't counted separately", "may be counted under crm/**")
 	if strings.Contains(text, "0 requests") {
 		t.Errorf("got %s", text)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/grouping"
@@ -34,7 +34,7 @@ var otherCauses = map[string]struct{ name, subject string }{
 
 // profileText returns the output of profile without --json. pattern is what the user asked for, or empty.
 // An older server may lack the waiting of a pattern, or all requests; c or r is then nil.
-func profileText(c *api.Contention, r *requests.Report, problems *problemList, pattern string) string {
+func profileText(c *apitypes.Contention, r *requests.Report, problems *problemList, pattern string) string {
 	var b strings.Builder
 	hasCause := c != nil && (c.Top != nil || len(c.Causes) > 0)
 	if hasCause {
@@ -58,7 +58,7 @@ func profileText(c *api.Contention, r *requests.Report, problems *problemList, p
 }
 
 // printCauses prints who caused the waiting. It names its time only if that differs from the requests' by more than rounding.
-func printCauses(b *strings.Builder, c *api.Contention, r *requests.Report) {
+func printCauses(b *strings.Builder, c *apitypes.Contention, r *requests.Report) {
 	if c.Waiting.Wait > 0 || c.Waiting.Waits > 0 {
 		fmt.Fprintf(b, "\nClients waited for %s in all, and %s ended.\n", view.Measured(c.Waiting.Wait), cli.Plural(int(c.Waiting.Waits), "wait"))
 	}
@@ -74,7 +74,7 @@ func printCauses(b *strings.Builder, c *api.Contention, r *requests.Report) {
 	var rows [][]string
 	for _, cause := range c.Causes {
 		who := cmp.Or(cause.Holder, otherCauses[cause.Cause].subject, "(other holders)")
-		keys := patternName(&api.ContentionRow{Blame: cause.Blame})
+		keys := patternName(&apitypes.ContentionRow{Blame: cause.Blame})
 		rows = append(rows, []string{keys, who, view.Measured(cause.Wait), percent(cause.Share), firstOf(cause.Waiters, "-")})
 	}
 	printFirstRows(b, []string{"KEYS", "CAUSED BY", "WAITING", "SHARE", "WHO WAITED"}, rows, shownCauses)
@@ -102,7 +102,7 @@ func printFirstRows(b *strings.Builder, headings []string, rows [][]string, limi
 	}
 }
 
-func patternName(r *api.ContentionRow) string {
+func patternName(r *apitypes.ContentionRow) string {
 	if r.Pattern == "" && r.Namespace != "" {
 		return "(other keys in " + cli.Printable(r.Namespace) + ")"
 	}
@@ -110,7 +110,7 @@ func patternName(r *api.ContentionRow) string {
 }
 
 // topSentence says who caused the most waiting.
-func topSentence(c *api.Contention, pattern string) string {
+func topSentence(c *apitypes.Contention, pattern string) string {
 	top := c.Top // a server before 0.7.0 doesn't group the copies of a program
 	if len(c.Causes) > 0 {
 		top = &c.Causes[0].TopCause
@@ -147,7 +147,7 @@ func topSentence(c *api.Contention, pattern string) string {
 }
 
 // keysOf names the keys of a cause that have no pattern in common, those with the most waiting first.
-func keysOf(top *api.TopCause, rows []api.ContentionRow) string {
+func keysOf(top *apitypes.TopCause, rows []apitypes.ContentionRow) string {
 	waits := map[string]float64{}
 	for _, row := range rows {
 		isOfHolder := row.Holder == top.Holder || grouping.Program(row.Holder) == top.Holder

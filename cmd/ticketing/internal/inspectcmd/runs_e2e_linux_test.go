@@ -19,7 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -96,12 +96,12 @@ func TestALockedAndAWatchedFailureAppearAlike(t *testing.T) {
 		listed := regexp.MustCompile(`(?s)\(0 succeeded, 1 failed.*Key ` + key + `.*  failed  .*exit code 3`)
 		testenv.Await(t, "the history of "+key, func() bool { return listed.MatchString(clitest.Run(t, nil, append(history, key)...).Stdout) })
 
-		var failures api.Activity
+		var failures apitypes.Activity
 		clitest.NoErrors(t, json.Unmarshal(getAs(t, s, token, "/api/v1/activity?kind=failure&key="+key), &failures))
 		if len(failures.Entries) != 1 || !failures.Entries[0].Run || failures.Entries[0].Event.Trace != traceID {
 			t.Fatalf("%s: got %+v", key, failures.Entries)
 		}
-		var page api.RunDetails
+		var page apitypes.RunDetails
 		clitest.NoErrors(t, json.Unmarshal(getAs(t, s, token, "/api/v1/run?key="+key+"&token="+failures.Entries[0].Event.Token), &page))
 		if page.Run.Code != 3 || page.Run.Watched != watched || page.TraceID != traceID || page.Address == "" {
 			t.Errorf("%s: got the page %+v", key, page)

@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
@@ -65,7 +65,7 @@ func newStatus(p *cli.Program) *cobra.Command {
 		addLocalNode(o, c.OwnNode)
 		s := status{overview: o, asked: c.AskedText(), hasRange: when.isGiven()}
 		isForScript := c.AsJSON || canRestart
-		isAvailable := o.Health.State != api.StateUnavailable
+		isAvailable := o.Health.State != apitypes.StateUnavailable
 		switch {
 		case when.isGiven():
 			s.problems = *askRange(ctx, c.Remote, query, isAvailable)
@@ -80,8 +80,8 @@ func newStatus(p *cli.Program) *cobra.Command {
 			return admincli.CheckNoneNeeded(o.Members)
 		case o.Health.OnlyDeadlocks() && !strict:
 			return nil
-		case o.Health.State == api.StateHealthy && strict && openIncidents(o)+alertingJobs(o)+len(o.Health.Warnings) > 0:
-			return healthExit(api.StateDegraded)
+		case o.Health.State == apitypes.StateHealthy && strict && openIncidents(o)+alertingJobs(o)+len(o.Health.Warnings) > 0:
+			return healthExit(apitypes.StateDegraded)
 		}
 		return healthExit(o.Health.State)
 	})
@@ -89,7 +89,7 @@ func newStatus(p *cli.Program) *cobra.Command {
 
 // status is the output of the command.
 type status struct {
-	overview *api.Overview
+	overview *apitypes.Overview
 	asked    string // names the server; a support archive leaves it out
 	problems problemList
 	hasRange bool // the user has chosen the time range of the problems
@@ -129,7 +129,7 @@ func askRange(ctx context.Context, r *admincli.Remote, query url.Values, hasLead
 }
 
 // alertingJobs returns the number of jobs that raise an alert.
-func alertingJobs(o *api.Overview) int {
+func alertingJobs(o *apitypes.Overview) int {
 	_, knowsPauses := o.Jobs[jobs.Paused]
 	switch {
 	case o.Health.Jobs != nil:
@@ -158,9 +158,9 @@ func showAlive(ctx context.Context, c *admincli.Call) error {
 // healthExit returns the error with the exit code for a health state, or nil for a healthy server.
 func healthExit(state string) error {
 	switch state {
-	case api.StateHealthy:
+	case apitypes.StateHealthy:
 		return nil
-	case api.StateDegraded:
+	case apitypes.StateDegraded:
 		return &cli.ExitCodeError{Code: exitcode.Degraded}
 	}
 	return &cli.ExitCodeError{Code: exitcode.Error}
@@ -168,12 +168,12 @@ func healthExit(state string) error {
 
 // viewOfRefusedNode returns the view of this machine's node if the cluster that has answered refuses it, and otherwise
 // that answer. Such a node has no leader, so the command has gone on to the addresses of its former members.
-func viewOfRefusedNode(ctx context.Context, r *admincli.Remote, answered *api.Overview) *api.Overview {
+func viewOfRefusedNode(ctx context.Context, r *admincli.Remote, answered *apitypes.Overview) *apitypes.Overview {
 	own := r.OwnNode
 	if own == "" || own == answered.Node.ID || !namesStranger(&answered.Health) {
 		return answered
 	}
-	for _, view := range adminclient.LocalViews[api.Overview](ctx, &r.Client, "/overview") {
+	for _, view := range adminclient.LocalViews[apitypes.Overview](ctx, &r.Client, "/overview") {
 		if view.Node.ID == own && !view.Node.Ready && namesStranger(&view.Health) {
 			r.Answered = r.Servers[0].Name // this machine's node comes first
 			return &view
@@ -182,20 +182,20 @@ func viewOfRefusedNode(ctx context.Context, r *admincli.Remote, answered *api.Ov
 	return answered
 }
 
-func namesStranger(h *api.Health) bool {
-	return slices.ContainsFunc(slices.Concat(h.Problems, h.Warnings), func(n api.Notice) bool { return n.Kind == api.KindStranger })
+func namesStranger(h *apitypes.Health) bool {
+	return slices.ContainsFunc(slices.Concat(h.Problems, h.Warnings), func(n apitypes.Notice) bool { return n.Kind == apitypes.KindStranger })
 }
 
 // addLocalNode adds a problem if the node of this machine is not a member of the cluster. Its status is
 // then missing in the overview.
-func addLocalNode(o *api.Overview, own string) {
-	if own == "" || len(o.Members) == 0 || slices.ContainsFunc(o.Members, func(m api.Member) bool { return m.ID == own }) {
+func addLocalNode(o *apitypes.Overview, own string) {
+	if own == "" || len(o.Members) == 0 || slices.ContainsFunc(o.Members, func(m apitypes.Member) bool { return m.ID == own }) {
 		return
 	}
-	if o.Health.State == api.StateHealthy {
-		o.Health.State = api.StateDegraded
+	if o.Health.State == apitypes.StateHealthy {
+		o.Health.State = apitypes.StateDegraded
 	}
-	o.Health.Problems = append(o.Health.Problems, api.Notice{
+	o.Health.Problems = append(o.Health.Problems, apitypes.Notice{
 		Message: "node " + own + " of this machine is not a member of the cluster",
 		Hint:    "Start it, and add it: ticketing members add " + own,
 	})
@@ -207,7 +207,7 @@ func (s *status) text(hints cli.Hints) string {
 	var b strings.Builder
 	verdict := cmp.Or(view.Verdicts[o.Health.State], cli.Printable(o.Health.State))
 	ofJobs := jobsVerdict(o)
-	if o.Health.State == api.StateHealthy && ofJobs != "" {
+	if o.Health.State == apitypes.StateHealthy && ofJobs != "" {
 		verdict += ", but " + ofJobs
 	}
 	if o.Health.OnlyDeadlocks() {
@@ -243,7 +243,7 @@ func (s *status) text(hints cli.Hints) string {
 }
 
 // printNotableKeys prints the keys with the most waiters, those with standbys, and those that have been held for long.
-func printNotableKeys(b *strings.Builder, o *api.Overview) {
+func printNotableKeys(b *strings.Builder, o *apitypes.Overview) {
 	has := func(list []table.Form, key string) bool {
 		return slices.ContainsFunc(list, func(k table.Form) bool { return k.Key == key })
 	}
@@ -284,7 +284,7 @@ func printNotableKeys(b *strings.Builder, o *api.Overview) {
 func hintText(hint string, hints cli.Hints) string { return hints.Complete(cli.Printable(hint)) }
 
 // printNumbers prints the numbers of an overview: locks, limits, connections and requests.
-func printNumbers(b *strings.Builder, o *api.Overview, hour *problemList, hints cli.Hints) {
+func printNumbers(b *strings.Builder, o *apitypes.Overview, hour *problemList, hints cli.Hints) {
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	defer t.Flush()
 	n := &o.Node
@@ -323,7 +323,7 @@ func printNumbers(b *strings.Builder, o *api.Overview, hour *problemList, hints 
 }
 
 // printAdmission prints one row for all limits, and one more for each that has rejected acquires.
-func printAdmission(w io.Writer, o *api.Overview) {
+func printAdmission(w io.Writer, o *apitypes.Overview) {
 	if len(o.Limits) == 0 {
 		return
 	}
@@ -365,7 +365,7 @@ func backupText(b *backups.Status) string {
 }
 
 // oldestWaitText returns the age of the oldest waiter. Standbys wait for months, so they don't count.
-func oldestWaitText(o *api.Overview) string {
+func oldestWaitText(o *apitypes.Overview) string {
 	if len(o.Standbys) == 0 {
 		return view.Measured(cmp.Or(o.Locks.LongestWait, o.Locks.OldestWait)) // a server of 0.2.0 has only the latter
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 )
@@ -16,10 +16,10 @@ import (
 var kindsOfJobs = []string{"job", "line", "machine", "machines", "victims"}
 
 // hasCauses reports whether the overview knows incidents. That of a server up to 0.4.0 doesn't.
-func hasCauses(o *api.Overview) bool { return o.Attention != nil && o.Attention.Causes != nil }
+func hasCauses(o *apitypes.Overview) bool { return o.Attention != nil && o.Attention.Causes != nil }
 
 // openIncidents returns the number of incidents that a pager has for jobs.
-func openIncidents(o *api.Overview) int {
+func openIncidents(o *apitypes.Overview) int {
 	if !hasCauses(o) {
 		return 0
 	}
@@ -27,7 +27,7 @@ func openIncidents(o *api.Overview) int {
 }
 
 // jobsVerdict says in a few words what is wrong with the jobs, or returns "".
-func jobsVerdict(o *api.Overview) string {
+func jobsVerdict(o *apitypes.Overview) string {
 	open := openIncidents(o)
 	switch {
 	case open == 1:
@@ -41,7 +41,7 @@ func jobsVerdict(o *api.Overview) string {
 }
 
 // printJobProblems prints the overview's items about jobs: each open incident with what to do, and one line for each other problem.
-func printJobProblems(w io.Writer, o *api.Overview, zone *time.Location, hints cli.Hints) {
+func printJobProblems(w io.Writer, o *apitypes.Overview, zone *time.Location, hints cli.Hints) {
 	if !hasCauses(o) {
 		return
 	}
@@ -71,7 +71,7 @@ func printJobProblems(w io.Writer, o *api.Overview, zone *time.Location, hints c
 	}
 }
 
-func printNotices(w io.Writer, notices []api.Notice, hints cli.Hints) {
+func printNotices(w io.Writer, notices []apitypes.Notice, hints cli.Hints) {
 	for _, n := range notices {
 		fmt.Fprintf(w, "   %s\n", cli.Printable(n.Message))
 		if n.Hint != "" {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -15,14 +15,14 @@ import (
 )
 
 // pagedOverview has an open incident, but no job that raises an alert.
-func pagedOverview(t *testing.T) *api.Overview {
+func pagedOverview(t *testing.T) *apitypes.Overview {
 	const answer = `{"health": {"state": "healthy"}, "attention": {"causes": {"incidents": 1, "jobs": 2, "others": 2}, "items": [
 		{"kind": "machine", "severe": true, "headline": "host db\u001b is silent", "incident": {"since": "2027-01-04T02:00:00Z"},
 			"lines": [{"message": "jobs: a, b", "hint": "Check it."}], "commands": [{"text": "Details:", "command": "ticketing jobs"}]},
 		{"kind": "job", "label": "missed", "key": "report", "lines": [{"message": "the job was paused"}]},
 		{"kind": "line", "label": "failing", "headline": "\"sync\" is failing on 2 machines", "lines": [{"message": "on a, b"}]},
 		{"kind": "queue", "label": "1 waiting", "lines": [{"message": "it has waited"}]}]}}`
-	var o api.Overview
+	var o apitypes.Overview
 	err := json.Unmarshal([]byte(answer), &o)
 	if err != nil {
 		t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -17,13 +17,13 @@ import (
 // The first lines and the exit code report whether locks are granted. Texts from the server are escaped
 // before they reach the terminal.
 func TestStatus(t *testing.T) {
-	down := &api.Overview{}
-	down.Health = api.Health{State: api.StateUnavailable, Problems: []api.Notice{{Message: "waiting for the members b, c", Hint: "Start them."}}}
+	down := &apitypes.Overview{}
+	down.Health = apitypes.Health{State: apitypes.StateUnavailable, Problems: []apitypes.Notice{{Message: "waiting for the members b, c", Hint: "Start them."}}}
 	down.Node.Role, down.Node.Uptime = "single", 900
-	well := &api.Overview{Health: api.Health{State: api.StateHealthy}}
+	well := &apitypes.Overview{Health: apitypes.Health{State: apitypes.StateHealthy}}
 	for _, c := range []struct {
 		name string
-		o    *api.Overview
+		o    *apitypes.Overview
 		exit int
 	}{{"degraded", clitest.ExampleOverview(), exitcode.Degraded}, {"unavailable", down, exitcode.Error}, {"healthy", well, exitcode.OK}} {
 		for _, form := range []string{"", "-json"} {
@@ -52,7 +52,7 @@ func TestStatusWithoutALeader(t *testing.T) {
 			n := f.Node(id)
 			n.Fail(clitest.NoLeader)
 			o := clitest.ExampleOverview()
-			o.Health = api.Health{State: api.StateUnavailable, Problems: []api.Notice{{Message: why, Hint: "Start the members that are down."}}}
+			o.Health = apitypes.Health{State: apitypes.StateUnavailable, Problems: []apitypes.Notice{{Message: why, Hint: "Start the members that are down."}}}
 			o.Node.ID, o.Node.Ready, o.Node.Why, o.Node.Role, o.Node.Leader.ID = id, false, why, "candidate", ""
 			o.Contended, o.LongestHeld = nil, nil
 			n.Answers["/overview?local=1"] = o
@@ -64,9 +64,9 @@ func TestStatusWithoutALeader(t *testing.T) {
 // A node that has stopped for a later life of its cluster reports no problems of members, although it knows them.
 func TestStatusOfASupersededNodeKeepsTheProblemsOfOthers(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-		for id, problem := range map[string]api.Notice{"a": {Kind: api.KindStranger, Message: "superseded"}, "b": {Message: "disk failed"}} {
-			o := &api.Overview{Members: []api.Member{{ID: "b", Health: api.OutOfService, Reason: "disk failed"}}}
-			o.Health = api.Health{State: api.StateUnavailable, Problems: []api.Notice{problem}}
+		for id, problem := range map[string]apitypes.Notice{"a": {Kind: apitypes.KindStranger, Message: "superseded"}, "b": {Message: "disk failed"}} {
+			o := &apitypes.Overview{Members: []apitypes.Member{{ID: "b", Health: apitypes.OutOfService, Reason: "disk failed"}}}
+			o.Health = apitypes.Health{State: apitypes.StateUnavailable, Problems: []apitypes.Notice{problem}}
 			o.Node.ID, o.Node.Why = id, problem.Message
 			n := f.Node(id)
 			n.Fail(clitest.NoLeader)
@@ -84,7 +84,7 @@ func TestStatusWhenTheLeaderHasJustFailed(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		n := f.Node("b")
 		n.Fail(&answer.Problem{Status: http.StatusServiceUnavailable, Code: answer.Unavailable, Message: "leader a is unreachable from node b: connection refused"})
-		n.Answers["/overview?local=1"] = &api.Overview{Health: api.Health{State: api.StateHealthy}}
+		n.Answers["/overview?local=1"] = &apitypes.Overview{Health: apitypes.Health{State: apitypes.StateHealthy}}
 		r := f.Run("status", "--node", "b.example:5226")
 		if r.Code != exitcode.Error || !strings.HasPrefix(r.Stdout, "UNAVAILABLE") || !strings.Contains(r.Stdout, "leader a is unreachable") {
 			t.Error(r)
@@ -116,7 +116,7 @@ members = [{ id = "a", raft = "a.example:5226", client = "a.example:5225" }, { i
 
 		view := clitest.ExampleOverview()
 		view.Node.ID = "c"
-		view.Health.Problems = []api.Notice{{Message: "node a is unreachable", Hint: "Start the node."}}
+		view.Health.Problems = []apitypes.Notice{{Message: "node a is unreachable", Hint: "Start the node."}}
 		own := f.Node("c")
 		own.Answers["/overview?local=1"] = view
 		own.Fail(&answer.Problem{
@@ -125,12 +125,12 @@ members = [{ id = "a", raft = "a.example:5226", client = "a.example:5225" }, { i
 		})
 		check("node c was removed from the cluster")
 
-		view.Members = []api.Member{{ID: "a", Health: api.Unreachable, Reason: link.ErrRemoved.Error()}}
+		view.Members = []apitypes.Member{{ID: "a", Health: apitypes.Unreachable, Reason: link.ErrRemoved.Error()}}
 		own.Fail(clitest.NoLeader)
 		check("node c was removed from the cluster")
 
 		// Servers after 0.3.0 send fields, so their words can change.
-		view.Members = []api.Member{{ID: "a", Health: api.Unreachable, Reason: "other words", SaysRemoved: true}}
+		view.Members = []apitypes.Member{{ID: "a", Health: apitypes.Unreachable, Reason: "other words", SaysRemoved: true}}
 		check("node c was removed from the cluster")
 
 		view.Members = nil
@@ -191,14 +191,14 @@ members = [{id="e",raft="e.example:5226",client="e.example:5225"},{id="b",raft="
 }
 
 func TestApplicationsFailStatusOnlyWithStrict(t *testing.T) {
-	deadlocked := func(problems int) api.Overview {
-		return api.Overview{Health: api.Health{State: api.StateDegraded, Problems: make([]api.Notice, problems), Deadlocks: make([]api.Deadlock, 1)}}
+	deadlocked := func(problems int) apitypes.Overview {
+		return apitypes.Overview{Health: apitypes.Health{State: apitypes.StateDegraded, Problems: make([]apitypes.Notice, problems), Deadlocks: make([]apitypes.Deadlock, 1)}}
 	}
-	withJob := func(s jobs.State) api.Overview {
-		return api.Overview{Health: api.Health{State: api.StateHealthy}, Jobs: jobs.Counts{s: 1}}
+	withJob := func(s jobs.State) apitypes.Overview {
+		return apitypes.Overview{Health: apitypes.Health{State: apitypes.StateHealthy}, Jobs: jobs.Counts{s: 1}}
 	}
 	for i, c := range []struct {
-		o             api.Overview
+		o             apitypes.Overview
 		plain, strict int
 	}{{deadlocked(1), exitcode.OK, exitcode.Degraded}, {deadlocked(2), exitcode.Degraded, exitcode.Degraded}, {withJob(jobs.Overdue), exitcode.OK, exitcode.Degraded}, {withJob(jobs.Late), exitcode.OK, exitcode.Degraded}, {withJob(jobs.Finished), exitcode.OK, exitcode.OK}} {
 		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"text/tabwriter"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/core/config"
@@ -17,9 +17,9 @@ import (
 )
 
 // running returns the settings of the running server.
-func (s *supportSource) running(ctx context.Context) ([]api.Setting, error) {
+func (s *supportSource) running(ctx context.Context) ([]apitypes.Setting, error) {
 	var answer struct {
-		Settings []api.Setting `json:"settings"`
+		Settings []apitypes.Setting `json:"settings"`
 	}
 	err := s.get(ctx, "/config", admincli.LocalQuery, &answer)
 	return answer.Settings, err
@@ -49,14 +49,14 @@ func (s *supportSource) configFile(_ context.Context, to io.Writer) error {
 	if len(warnings) > 0 {
 		fmt.Fprintf(to, "WARNINGS\n%v\n\n", warnings)
 	}
-	var settings []api.Setting
+	var settings []apitypes.Setting
 	for _, one := range cfg.Settings() {
-		settings = append(settings, api.Setting(one))
+		settings = append(settings, apitypes.Setting(one))
 	}
 	return writeSettings(to, settings)
 }
 
-func writeSettings(to io.Writer, settings []api.Setting) error {
+func writeSettings(to io.Writer, settings []apitypes.Setting) error {
 	t := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	for _, one := range settings {
 		fmt.Fprintf(t, "%s\t%s\t%s\n", one.Key, cmp.Or(one.Value, "-"), one.Source)
@@ -74,7 +74,7 @@ func (s *supportSource) dataDir(ctx context.Context) string {
 	if err != nil {
 		return "" // config-running.txt has the reason
 	}
-	i := slices.IndexFunc(settings, func(one api.Setting) bool {
+	i := slices.IndexFunc(settings, func(one apitypes.Setting) bool {
 		return (one.Key == "data_dir" || one.Key == "cluster.data_dir") && one.Value != ""
 	})
 	if i < 0 {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -230,7 +230,7 @@ func (s *supportSource) overview(ctx context.Context, to io.Writer) error {
 	if !s.filter.HashKeys {
 		return s.answer("/overview", nil)(ctx, to)
 	}
-	var o api.Overview
+	var o apitypes.Overview
 	if err := s.get(ctx, "/overview", nil, &o); err != nil {
 		return err
 	}

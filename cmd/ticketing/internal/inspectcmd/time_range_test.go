@@ -11,7 +11,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
@@ -194,7 +194,7 @@ func TestProfileAsksAboutAPastTime(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		from := time.Now().Add(-time.Hour)
 		to := from.Add(10 * time.Minute)
-		f.Node("a").Answers["/contention?from="+unixMillis(from)+"&to="+unixMillis(to)] = api.Contention{Waiting: api.Waiting{Waits: 42}}
+		f.Node("a").Answers["/contention?from="+unixMillis(from)+"&to="+unixMillis(to)] = apitypes.Contention{Waiting: apitypes.Waiting{Waits: 42}}
 		r := f.Run("profile", "--since", from.Format("15:04"), "--until", to.Format("15:04"), "--node", "a.example:5226")
 		if !strings.Contains(r.Stdout, "42 waits ended") {
 			t.Errorf("got %v", r)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
@@ -87,7 +87,7 @@ func newJobsReset(p *cli.Program) *cobra.Command {
 
 // cooldownCaveat says what still delays the run of a job that was reset.
 func cooldownCaveat(ctx context.Context, c *admincli.Call) string {
-	var k api.KeyDetails
+	var k apitypes.KeyDetails
 	if err := c.Get(ctx, "/key", url.Values{"key": {c.Args[0]}}, &k); err != nil {
 		return ", unless its key is cooling down"
 	}

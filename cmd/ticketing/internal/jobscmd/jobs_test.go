@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -86,7 +86,7 @@ func TestAViewerIsToldWhichRoleReadsTheOutput(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		a := f.Node("a")
 		a.Answers["/job?key=report"] = jobs.Job{Key: "report", State: jobs.Failing, LastFailure: &jobs.Run{Token: "7"}}
-		a.Answers["/run?key=report&token=7"] = api.RunDetails{HasOutput: true}
+		a.Answers["/run?key=report&token=7"] = apitypes.RunDetails{HasOutput: true}
 		a.Problem = &answer.Problem{Status: http.StatusForbidden, Code: answer.Forbidden, Message: "forbidden"}
 		r := f.Run("jobs", "report", "--node", "a.example:5226")
 		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "need the role operator") {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -18,16 +18,16 @@ import (
 // jobDetails is the output of jobs KEY --json.
 type jobDetails struct {
 	jobs.Job
-	LastFailureOutput *api.RunOutput `json:"last_failure_output,omitempty"`
+	LastFailureOutput *apitypes.RunOutput `json:"last_failure_output,omitempty"`
 }
 
 // lastFailureOutput returns the kept output of a job's last failure, or nil. text shows it, or says why it is missing.
-func lastFailureOutput(ctx context.Context, r *admincli.Remote, j *jobs.Job) (output *api.RunOutput, text string) {
+func lastFailureOutput(ctx context.Context, r *admincli.Remote, j *jobs.Job) (output *apitypes.RunOutput, text string) {
 	if j.LastFailure == nil {
 		return nil, ""
 	}
 	query := url.Values{"key": {j.Key}, "token": {j.LastFailure.Token}}
-	var run api.RunDetails
+	var run apitypes.RunDetails
 	err := r.Get(ctx, "/run", query, &run)
 	if err == nil && run.HasOutput {
 		err = r.Get(ctx, "/run/output", query, &output)
@@ -55,7 +55,7 @@ func lastFailureOutput(ctx context.Context, r *admincli.Remote, j *jobs.Job) (ou
 var colourSequence = lazy.MustCompile(`\x1b\[[0-9;:]*m(?:\x1b\[K)?`)
 
 // outputText marks each line of a job's output, so that none can pass for a line of this command.
-func outputText(o *api.RunOutput) string {
+func outputText(o *apitypes.RunOutput) string {
 	var b strings.Builder
 	if o.Bytes >= wire.MaxOutput {
 		b.WriteString("End of the output of the last failure:\n")

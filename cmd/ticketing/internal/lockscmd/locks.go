@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -58,7 +58,7 @@ func newLocksList(p *cli.Program) *cobra.Command {
 			}
 		}
 		if past {
-			var found api.Search
+			var found apitypes.Search
 			if err := c.Get(ctx, "/search", query, &found); err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ func newLocksList(p *cli.Program) *cobra.Command {
 }
 
 // pastKeysText returns the output of locks list --past without --json.
-func pastKeysText(found *api.Search) string {
+func pastKeysText(found *apitypes.Search) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "KEY\tLAST USED\tLAST HOLDER\tRESULT")
@@ -93,10 +93,10 @@ func pastKeysText(found *api.Search) string {
 }
 
 // listKeys reads all pages of a list of keys.
-func listKeys(ctx context.Context, r *admincli.Remote, query url.Values) (api.KeyList, error) {
-	all := api.KeyList{Rows: []table.Form{}}
+func listKeys(ctx context.Context, r *admincli.Remote, query url.Values) (apitypes.KeyList, error) {
+	all := apitypes.KeyList{Rows: []table.Form{}}
 	for {
-		var page api.KeyList
+		var page apitypes.KeyList
 		if err := r.Get(ctx, "/keys", query, &page); err != nil {
 			return all, err
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -62,7 +62,7 @@ func previewRelease(ctx context.Context, c *admincli.Call, of admincli.Fields) e
 	for name, value := range of {
 		query.Set(name, value)
 	}
-	var p api.ReleasePreview
+	var p apitypes.ReleasePreview
 	if err := c.Get(ctx, "/release-preview", query, &p); err != nil {
 		return err
 	}
@@ -93,9 +93,9 @@ func excludedText(n int) string {
 // releasePreviewed repeats the action until no locks remain. Each request has a time limit.
 func releasePreviewed(ctx context.Context, c *admincli.Call, of admincli.Fields, now bool) error {
 	release := newForcedRelease(c, "release-all", of, now)
-	var previous api.ReleasedAll
+	var previous apitypes.ReleasedAll
 	for total, unconfirmed := 0, 0; ; {
-		var r api.ReleasedAll
+		var r apitypes.ReleasedAll
 		if err := release.ask(ctx, &r); err != nil {
 			return release.explain(err)
 		}

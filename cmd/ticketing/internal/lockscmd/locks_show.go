@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
@@ -35,8 +35,8 @@ func newLocksShow(p *cli.Program) *cobra.Command {
 }
 
 // keyWithAllHolders reads all pages of a key's holders.
-func keyWithAllHolders(ctx context.Context, r *admincli.Remote, key string) (api.KeyDetails, error) {
-	var k api.KeyDetails
+func keyWithAllHolders(ctx context.Context, r *admincli.Remote, key string) (apitypes.KeyDetails, error) {
+	var k apitypes.KeyDetails
 	if err := r.Get(ctx, "/key", url.Values{"key": {key}}, &k); err != nil {
 		return k, err
 	}
@@ -46,7 +46,7 @@ func keyWithAllHolders(ctx context.Context, r *admincli.Remote, key string) (api
 		if !hasCursor {
 			query = url.Values{"key": {key}, "skip_holders": {strconv.Itoa(len(k.Holders))}}
 		}
-		var page api.KeyDetails
+		var page apitypes.KeyDetails
 		if err := r.Get(ctx, "/key", query, &page); err != nil {
 			return k, err
 		}
@@ -59,7 +59,7 @@ func keyWithAllHolders(ctx context.Context, r *admincli.Remote, key string) (api
 }
 
 // keyText returns the output of locks show without --json.
-func keyText(k *api.KeyDetails) string {
+func keyText(k *apitypes.KeyDetails) string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	client := func(name, address string) string {
@@ -133,7 +133,7 @@ func keyText(k *api.KeyDetails) string {
 }
 
 // printSharedKey prints the limit and the holders of a key that is not held exclusively.
-func printSharedKey(t io.Writer, k *api.KeyDetails) {
+func printSharedKey(t io.Writer, k *apitypes.KeyDetails) {
 	row := &k.Row
 	fmt.Fprintf(t, "%s\theld by %d\n", cli.Printable(row.Key), row.Holders)
 	if row.Slots == lock.Unlimited {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -18,5 +18,5 @@ func TestSharedKeysAsText(t *testing.T) {
 	}
 	var list strings.Builder
 	view.PrintKeys(&list, "KEY", holders[1:])
-	clitest.Golden(t, "shared-key", keyText(&api.KeyDetails{Row: holders[1], Holders: holders})+"---\n"+list.String())
+	clitest.Golden(t, "shared-key", keyText(&apitypes.KeyDetails{Row: holders[1], Holders: holders})+"---\n"+list.String())
 }

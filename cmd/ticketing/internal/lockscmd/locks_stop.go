@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -142,7 +142,7 @@ func (f *stopFlags) fields(cmd *cobra.Command, key string) (request admincli.Fie
 }
 
 // choose returns the one holder or watched run that the flags select.
-func (f *stopFlags) choose(k *api.KeyDetails, j *jobs.Job) (table.Form, error) {
+func (f *stopFlags) choose(k *apitypes.KeyDetails, j *jobs.Job) (table.Form, error) {
 	watched := watchedRuns(j)
 	all := slices.Concat(k.Holders, watched)
 	var chosen []table.Form
@@ -241,7 +241,7 @@ func (s *stopResult) checkCommand() string {
 	return view.CommandFor("locks show", s.Key)
 }
 
-func (s *stopResult) update(k *api.KeyDetails) {
+func (s *stopResult) update(k *apitypes.KeyDetails) {
 	s.Pause, s.isJob = k.Pause, k.Job
 	s.Ended = !slices.ContainsFunc(k.Holders, func(h table.Form) bool { return h.Token == s.Token })
 	for _, past := range k.Grants {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
@@ -15,7 +15,7 @@ import (
 )
 
 func TestStopChoosesOneHolder(t *testing.T) {
-	pool := api.KeyDetails{Row: table.Form{Key: "pool", Held: true, Holders: 2}, Holders: []table.Form{
+	pool := apitypes.KeyDetails{Row: table.Form{Key: "pool", Held: true, Holders: 2}, Holders: []table.Form{
 		{Key: "pool", Token: "7", Client: "gpu-1 encode[5]"}, {Key: "pool", Token: "8", Client: "gpu-2\x1b encode[6]"},
 	}}
 	for _, c := range []struct {
@@ -46,7 +46,7 @@ func TestStopChoosesOneHolder(t *testing.T) {
 
 func TestOnlyAReleaseProvesThatTheWorkHasEnded(t *testing.T) {
 	for end, want := range map[string]bool{"released": true, "expired": false, "forced": false, "": false} {
-		var k api.KeyDetails
+		var k apitypes.KeyDetails
 		text := `{"row":{"held":true,"client":"db-2"},"job":true,"holders":[{"token":"8"}],"grants":[{"token":"7","end":"` + end + `"}]}`
 		if err := json.Unmarshal([]byte(text), &k); err != nil {
 			t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -13,7 +13,7 @@ import (
 )
 
 // jobOfKey returns the job of a key. It is empty if the key has no record.
-func jobOfKey(ctx context.Context, r *admincli.Remote, k *api.KeyDetails) (j jobs.Job, err error) {
+func jobOfKey(ctx context.Context, r *admincli.Remote, k *apitypes.KeyDetails) (j jobs.Job, err error) {
 	if !k.Job {
 		return j, nil
 	}

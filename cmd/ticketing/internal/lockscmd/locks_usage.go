@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
@@ -20,8 +20,8 @@ func newLocksUsage(p *cli.Program) *cobra.Command {
 		Args:  cli.ExactArgs(),
 	}, func(ctx context.Context, c *admincli.Call) error {
 		var all struct {
-			api.Usage
-			api.NamespaceList
+			apitypes.Usage
+			apitypes.NamespaceList
 		}
 		for _, path := range []string{"/usage", "/namespaces"} {
 			if err := c.Get(ctx, path, nil, &all); err != nil {
@@ -38,8 +38,8 @@ func newLocksUsage(p *cli.Program) *cobra.Command {
 }
 
 // printUsage prints a table of clients and one of prefixes. Names are complete, because commands take them.
-func printUsage(b *strings.Builder, unit string, s api.UsageSummary) {
-	list := func(title string, parts []api.UsagePart) {
+func printUsage(b *strings.Builder, unit string, s apitypes.UsageSummary) {
+	list := func(title string, parts []apitypes.UsagePart) {
 		if len(parts) == 0 {
 			return
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -47,7 +47,7 @@ func newSnapshotStopExpecting(p *cli.Program) *cobra.Command {
 }
 
 // waiver is the value that --without-grace-period requires.
-const waiver = api.Waiver
+const waiver = apitypes.Waiver
 
 // GracePeriod is the time without grants after a restore or a recovery, for the help.
 var GracePeriod = fmt.Sprintf("%.0fs", replica.GracePeriod.Seconds())
@@ -105,7 +105,7 @@ func newSnapshotRestore(p *cli.Program) *cobra.Command {
 			return cli.NewFault(exitcode.Error, fmt.Errorf("snapshot file %s: format %d: %w", c.Args[0], file.Level, lock.ErrTooNew),
 				"Nothing was restored. The file is intact.", "Use the version of the server that has written it, or a later one, for this command and for the new cluster.")
 		}
-		var result api.Restored
+		var result apitypes.Restored
 		query := url.Values{"reason": {reason()}}
 		if waive {
 			query.Set("without_grace_period", "1")
@@ -135,7 +135,7 @@ func newSnapshotRestore(p *cli.Program) *cobra.Command {
 }
 
 // correctionText returns the lines that say what a restore has replaced, and how to undo or correct it. It may return "".
-func correctionText(r api.Restored) string {
+func correctionText(r apitypes.Restored) string {
 	if r.Replaced == "" && r.Correctable {
 		return "If this is the wrong backup, restore the right one before the first lock is granted.\n"
 	}

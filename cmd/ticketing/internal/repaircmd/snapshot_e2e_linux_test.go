@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
@@ -119,7 +119,7 @@ func TestRecoverTheLastNode(t *testing.T) {
 	c := clitest.StartCluster(t, 3, 1)
 	token := c.Acquire("k", clitest.LongLease)
 	last, spare := c.Nodes[1], c.Nodes[3]
-	c.AwaitMembers(last, last.ID+" healthy", func(m map[string]api.Member) bool { return m[last.ID].Health == api.Healthy })
+	c.AwaitMembers(last, last.ID+" healthy", func(m map[string]apitypes.Member) bool { return m[last.ID].Health == apitypes.Healthy })
 	c.Kill()
 	peers := clitest.WriteFile(t, "peers.json", `[{"id": "`+last.ID+`", "address": "`+last.Raft+`"}]`)
 	env := []string{"TICKETING_CLUSTER_NODE_ID=" + last.ID, "TICKETING_CLUSTER_DATA_DIR=" + last.DataDir, "TICKETING_CLUSTER_LISTEN=" + last.Raft,

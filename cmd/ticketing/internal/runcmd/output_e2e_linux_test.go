@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
@@ -23,7 +23,7 @@ const underCapture = "ticketing run KEY --keep-output --"
 // keptOutput returns the output that "ticketing jobs" shows for the last failure of a job.
 func keptOutput(c *clitest.Cluster, t *testing.T, key string) string {
 	var job struct {
-		LastFailureOutput *api.RunOutput `json:"last_failure_output"`
+		LastFailureOutput *apitypes.RunOutput `json:"last_failure_output"`
 	}
 	if err := json.Unmarshal([]byte(c.Operate(c.Serving(), "jobs", key, "--json").Stdout), &job); err != nil {
 		t.Fatal(err)

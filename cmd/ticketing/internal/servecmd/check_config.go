@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/internal/datadir"
 	"github.com/ticketing-io/ticketing/cmd/internal/instance"
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
@@ -87,18 +87,18 @@ func (c *configCheck) printText(p *cli.Program) error {
 }
 
 // origins returns the values with their sources, unless all come from the named file and nobody has asked.
-func (c *configCheck) origins(l *nodeconfig.Loaded) []api.Setting {
+func (c *configCheck) origins(l *nodeconfig.Loaded) []apitypes.Setting {
 	if !c.withOrigins && !l.Received() && !l.HasTaken() && !l.InPod() && l.Returned() == "" {
 		return nil
 	}
-	var list []api.Setting
+	var list []apitypes.Setting
 	for _, s := range l.Origins() {
-		list = append(list, api.Setting(s))
+		list = append(list, apitypes.Setting(s))
 	}
 	return list
 }
 
-func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []api.Setting) error {
+func printOrigins(w io.Writer, l *nodeconfig.Loaded, origins []apitypes.Setting) error {
 	if origins == nil {
 		return nil
 	}
@@ -175,10 +175,10 @@ func printSummary(w io.Writer, file string, cfg config.Config) error {
 
 // checkedJSON is the output of check-config --json.
 type checkedJSON struct {
-	OK       bool          `json:"ok"`
-	Errors   []noteJSON    `json:"errors"`
-	Warnings []noteJSON    `json:"warnings"`
-	Settings []api.Setting `json:"settings,omitempty"`
+	OK       bool               `json:"ok"`
+	Errors   []noteJSON         `json:"errors"`
+	Warnings []noteJSON         `json:"warnings"`
+	Settings []apitypes.Setting `json:"settings,omitempty"`
 }
 
 type noteJSON struct {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -48,7 +48,7 @@ func TestNodeWithAFullDiskRecovers(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	c.AwaitMembers(c.Nodes[1], full.ID+" healthy again", func(m map[string]api.Member) bool { return m[full.ID].Health == api.Healthy })
+	c.AwaitMembers(c.Nodes[1], full.ID+" healthy again", func(m map[string]apitypes.Member) bool { return m[full.ID].Health == apitypes.Healthy })
 	c.Nodes[1].Kill() // now the recovered node is needed for a majority
 	if !c.IsHeld("k") {
 		t.Error("k is no longer held")

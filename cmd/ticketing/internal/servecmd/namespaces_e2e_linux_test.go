@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
@@ -51,7 +51,7 @@ func TestTeamsShareACluster(t *testing.T) {
 		c.writeRules(n, teamRules)
 	}
 	c.Start()
-	c.awaitStatus(view.Verdicts[api.StateHealthy])
+	c.awaitStatus(view.Verdicts[apitypes.StateHealthy])
 	c.guessedTokenReleasesNothing()
 	c.floodRejectsOnlyItsOwnTeam()
 
@@ -60,7 +60,7 @@ func TestTeamsShareACluster(t *testing.T) {
 	c.MustOperate(old, "drain", "--in-turn")
 	c.StopCleanly(old)
 	old.Start()
-	c.awaitStatus(view.Verdicts[api.StateHealthy])
+	c.awaitStatus(view.Verdicts[apitypes.StateHealthy])
 	c.awaitStatus("49000 of 49000, FULL")
 	c.wantFailure("shop", "max_locks = 49000", "run", "shop/one-more", "--", "true")
 
@@ -152,7 +152,7 @@ func (c teams) floodRejectsOnlyItsOwnTeam() {
 	if r := clitest.Run(c.T, c.as("billing"), "bench", "--prefix", "billing/bench-", "--keys", "4", "--count", "64"); r.Code != exitcode.OK {
 		c.T.Errorf("billing at the height of the flood: %v", r)
 	}
-	var list api.NamespaceList
+	var list apitypes.NamespaceList
 	c.ask(&list, "locks", "usage")
 	b, s := list.Namespaces[1], list.Namespaces[2]
 	if b.Granted < 64 || b.Busy+b.Locks.Rejected+b.Waiters.Rejected > 0 || b.Denied != 1 {
@@ -167,9 +167,9 @@ func (c teams) floodRejectsOnlyItsOwnTeam() {
 }
 
 func (c teams) releaseTheLeak() {
-	var preview api.ReleasePreview
+	var preview apitypes.ReleasePreview
 	c.ask(&preview, "locks", "release-all", "--prefix", "shop/cart/")
-	var result api.ReleasedAll
+	var result apitypes.ReleasedAll
 	start := time.Now()
 	c.ask(&result, "locks", "release-all", "--prefix", "shop/cart/", "--now", "--up-to-token", preview.UpToToken)
 	c.T.Logf("released %d locks in %v", result.Released, time.Since(start))
@@ -196,7 +196,7 @@ func (c teams) reloadTheRules() {
 	c.awaitStatus("node " + c.Running(leader)[0].ID + " has different namespace settings from the leader")
 	clitest.AcquireToken(c.T, c.as("shop"), "common")
 	reload(open, c.Running(leader)...)
-	c.awaitStatus(view.Verdicts[api.StateHealthy])
+	c.awaitStatus(view.Verdicts[apitypes.StateHealthy])
 }
 
 // A server gets its first namespaces together with names for its tokens, while clients hold locks.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
@@ -78,7 +78,7 @@ func socketClient(server *admincli.LocalServer) *adminclient.Client {
 
 // restartNote returns the end of the answer of reload: the changes that the reload can't apply.
 func restartNote(ctx context.Context, server *admincli.LocalServer) string {
-	var status api.Bundle
+	var status apitypes.Bundle
 	if err := socketClient(server).Get(ctx, "/bundle", nil, &status); err != nil {
 		return "; its log names any changes that need a restart" // as with versions before 0.3.0
 	}

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
@@ -32,7 +32,7 @@ func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
 	if r := clitest.Run(t, c.Env(), "acquire", "web/more", "--wait", "0s"); r.Code == exitcode.OK {
 		t.Fatal(r)
 	}
-	usage := func(n *testcluster.Node) (list api.NamespaceList) {
+	usage := func(n *testcluster.Node) (list apitypes.NamespaceList) {
 		testenv.Await(t, "the usage", func() bool {
 			return json.Unmarshal([]byte(c.Operate(n, "locks", "usage", "--json").Stdout), &list) == nil && len(list.Namespaces) == 1
 		})

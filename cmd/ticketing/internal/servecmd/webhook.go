@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/notify"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -24,8 +24,8 @@ import (
 
 // receiverTests is the answer of the action test-receiver.
 type receiverTests struct {
-	Node    string             `json:"node"` // empty unless a cluster's node has sent them
-	Results []api.ReceiverTest `json:"results"`
+	Node    string                  `json:"node"` // empty unless a cluster's node has sent them
+	Results []apitypes.ReceiverTest `json:"results"`
 }
 
 func newWebhook(p *cli.Program) *cobra.Command {
@@ -66,7 +66,7 @@ func newWebhookTest(p *cli.Program) *cobra.Command {
 }
 
 // testFromHere sends the tests itself, with the settings in a server's configuration file.
-func testFromHere(ctx context.Context, p *cli.Program, file, name string) ([]api.ReceiverTest, error) {
+func testFromHere(ctx context.Context, p *cli.Program, file, name string) ([]apitypes.ReceiverTest, error) {
 	loaded, err := nodeconfig.Load(config.Sources{File: file, Env: p.LookupEnv})
 	cli.PrintWarnings(p.Stderr, loaded.Warnings)
 	var targets config.Targets
@@ -99,7 +99,7 @@ func testThroughServer(cmd *cobra.Command, p *cli.Program, flags *admincli.Flags
 	}
 	body, _ := json.Marshal(fields) // strings can't fail
 	request := &adminclient.Request{
-		Path: "/actions/test-receiver", Body: body, Change: true, Timeout: api.ReceiverTestTime + adminclient.RequestTimeout,
+		Path: "/actions/test-receiver", Body: body, Change: true, Timeout: apitypes.ReceiverTestTime + adminclient.RequestTimeout,
 		Query: admincli.LocalQuery, // a node of an earlier version would forward it
 	}
 	err = remote.Ask(cmd.Context(), request, adminclient.Decode(&tests))
@@ -127,7 +127,7 @@ func printTests(p *cli.Program, tests receiverTests) error {
 	return nil
 }
 
-func testText(t api.ReceiverTest) string {
+func testText(t apitypes.ReceiverTest) string {
 	protocol := "HTTP"
 	if t.Format == config.FormatEmail {
 		protocol = "SMTP"

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -68,7 +68,7 @@ func TestAdviceOnConnections(t *testing.T) {
 // membersList is a group with one command that manages a cluster.
 func membersList(p *cli.Program) []*cobra.Command {
 	list := Command(p, &cobra.Command{Use: "list"}, func(ctx context.Context, c *Call) error {
-		return c.Get(ctx, "/cluster", nil, new(api.Cluster))
+		return c.Get(ctx, "/cluster", nil, new(apitypes.Cluster))
 	})
 	return []*cobra.Command{cli.Group("members", "", list)}
 }

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/replica"
@@ -16,14 +16,14 @@ var LocalQuery = url.Values{"local": {"1"}}
 
 // Overview returns the leader's overview. Without a leader, it asks each node for its own state. It then
 // returns the first answer, and adds the problems of the other nodes.
-func Overview(ctx context.Context, r *Remote) (*api.Overview, error) {
+func Overview(ctx context.Context, r *Remote) (*apitypes.Overview, error) {
 	r.Once = true // show problems at once
-	var o api.Overview
+	var o apitypes.Overview
 	err := r.Get(ctx, "/overview", nil, &o)
 	if !adminclient.IsNoLeader(err) {
 		return &o, err
 	}
-	views := adminclient.LocalViews[api.Overview](ctx, &r.Client, "/overview")
+	views := adminclient.LocalViews[apitypes.Overview](ctx, &r.Client, "/overview")
 	if len(views) == 0 {
 		return nil, err
 	}
@@ -31,17 +31,17 @@ func Overview(ctx context.Context, r *Remote) (*api.Overview, error) {
 	if wasRemoved(&o, err) { // its view of the others is outdated, and would blame healthy nodes
 		o.Members = nil
 		o.Node.Outage = link.ErrRemoved.Error()
-		o.Health = api.Health{State: api.StateUnavailable, Problems: []api.Notice{
+		o.Health = apitypes.Health{State: apitypes.StateUnavailable, Problems: []apitypes.Notice{
 			{Message: "node " + o.Node.ID + " was removed from the cluster", Hint: RemovedTodo},
 		}}
 		return &o, nil
 	}
 	// With an expired certificate, the node can't forward a request although it has a leader. Otherwise it has not
 	// yet noticed that its leader failed.
-	expired := slices.ContainsFunc(o.Health.Problems, func(p api.Notice) bool { return p.Kind == api.KindCertificateExpired })
-	if o.Health.State != api.StateUnavailable && !expired {
-		o.Health.State = api.StateUnavailable
-		o.Health.Problems = slices.Insert(o.Health.Problems, 0, api.Notice{Message: err.Error(), Hint: "Wait. The nodes elect a new leader within seconds."})
+	expired := slices.ContainsFunc(o.Health.Problems, func(p apitypes.Notice) bool { return p.Kind == apitypes.KindCertificateExpired })
+	if o.Health.State != apitypes.StateUnavailable && !expired {
+		o.Health.State = apitypes.StateUnavailable
+		o.Health.Problems = slices.Insert(o.Health.Problems, 0, apitypes.Notice{Message: err.Error(), Hint: "Wait. The nodes elect a new leader within seconds."})
 	}
 	known := reportedReasons(&o)
 	for _, other := range views[1:] {
@@ -49,20 +49,20 @@ func Overview(ctx context.Context, r *Remote) (*api.Overview, error) {
 			continue
 		}
 		known = append(known, other.Node.Why)
-		o.Health.Problems = append(o.Health.Problems, api.Notice{Message: "node " + other.Node.ID + ": " + other.Node.Why, Hint: "Read the log of this node."})
+		o.Health.Problems = append(o.Health.Problems, apitypes.Notice{Message: "node " + other.Node.ID + ": " + other.Node.Why, Hint: "Read the log of this node."})
 	}
 	return &o, nil
 }
 
 // reportedReasons returns the reasons of nodes that the problems of a view already name.
-func reportedReasons(view *api.Overview) []string {
+func reportedReasons(view *apitypes.Overview) []string {
 	reasons := []string{view.Node.Why}
-	isSuperseded := slices.ContainsFunc(view.Health.Problems, func(p api.Notice) bool { return p.Kind == api.KindStranger })
+	isSuperseded := slices.ContainsFunc(view.Health.Problems, func(p apitypes.Notice) bool { return p.Kind == apitypes.KindStranger })
 	if isSuperseded || view.Node.Role == string(replica.Waiting) { // it reports no problems of members
 		return reasons
 	}
 	for _, m := range view.Members {
-		namesReason := m.Health != api.Healthy && m.Health != api.Unheard && m.Health != api.Diverged
+		namesReason := m.Health != apitypes.Healthy && m.Health != apitypes.Unheard && m.Health != apitypes.Diverged
 		if namesReason {
 			reasons = append(reasons, m.Reason)
 		}
@@ -75,9 +75,9 @@ const RemovedTodo = `Stop this node, and disable its service. To see the cluster
 
 // wasRemoved reports whether the other nodes reject the node of a local view as removed. forwarding is the error
 // of its request to the leader.
-func wasRemoved(view *api.Overview, forwarding error) bool {
-	rejects := func(m api.Member) bool {
-		return m.Health == api.Unreachable && m.SaysRemoved
+func wasRemoved(view *apitypes.Overview, forwarding error) bool {
+	rejects := func(m apitypes.Member) bool {
+		return m.Health == apitypes.Unreachable && m.SaysRemoved
 	}
 	return adminclient.IsRemoved(forwarding, view.Node.ID) || slices.ContainsFunc(view.Members, rejects)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
@@ -71,7 +71,7 @@ func (r *Rollout) remove(ctx context.Context, id string) error {
 		if m.Needed != "" {
 			return fmt.Errorf("the cluster can't do without node %s now: %s", id, m.Needed)
 		}
-		if m.Role == api.RoleLeader {
+		if m.Role == apitypes.RoleLeader {
 			return r.handOver(ctx, id)
 		}
 		return r.Cluster.Act(ctx, "remove-member", map[string]string{"id": id})

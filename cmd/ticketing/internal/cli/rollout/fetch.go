@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
@@ -15,7 +15,7 @@ import (
 // Source is the part of the nodes' admin API that Fetch needs.
 type Source interface {
 	// State is that of Cluster.
-	State(ctx context.Context, id string) (api.Bundle, error)
+	State(ctx context.Context, id string) (apitypes.Bundle, error)
 	// Description returns the description that a node keeps.
 	Description(ctx context.Context, id string) ([]byte, error)
 }

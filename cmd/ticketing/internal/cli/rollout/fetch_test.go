@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
@@ -29,9 +29,9 @@ type describingPair [2]describingNode
 
 var pairMembers = []config.Member{{ID: "a"}, {ID: "b"}}
 
-func (p describingPair) State(_ context.Context, id string) (api.Bundle, error) {
+func (p describingPair) State(_ context.Context, id string) (apitypes.Bundle, error) {
 	n := p[id[0]-'a']
-	state := api.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Unconfirmed: n.unconfirmed}
+	state := apitypes.Bundle{Node: id, Revision: &n.has, TakenRevision: n.taken, Unconfirmed: n.unconfirmed}
 	if n.credentials != nil {
 		state.Taken = n.credentials.Encode()
 	}

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 const gracePeriod = 250 * time.Second
@@ -24,15 +24,15 @@ type delayed struct {
 
 func (d delayed) waits() bool { return time.Since(d.began) < d.lasts }
 
-func (d delayed) State(ctx context.Context, id string) (api.Bundle, error) {
+func (d delayed) State(ctx context.Context, id string) (apitypes.Bundle, error) {
 	state, err := d.operator.State(ctx, id)
 	if id == d.id && d.waits() {
-		state.FirstStart = &api.FirstStart{Reason: "its files are old", Remaining: max(gracePeriod-time.Since(d.began), 0).Milliseconds()}
+		state.FirstStart = &apitypes.FirstStart{Reason: "its files are old", Remaining: max(gracePeriod-time.Since(d.began), 0).Milliseconds()}
 	}
 	return state, err
 }
 
-func (d delayed) Members(ctx context.Context) ([]api.Member, error) {
+func (d delayed) Members(ctx context.Context) ([]apitypes.Member, error) {
 	if d.waits() && d.member(d.id) != nil {
 		return nil, fmt.Errorf("no leader for %v", time.Since(d.began))
 	}

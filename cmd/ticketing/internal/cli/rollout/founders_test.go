@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // emptied is a cluster whose nodes have lost their data. A node has the members of its installation until it restarts with
@@ -43,18 +43,20 @@ func (e emptied) agree() bool {
 	return true
 }
 
-func (e emptied) State(ctx context.Context, id string) (api.Bundle, error) {
+func (e emptied) State(ctx context.Context, id string) (apitypes.Bundle, error) {
 	state, err := e.operator.State(ctx, id)
 	if e.installed[id] != "" {
 		state.Founders, state.LostData = e.founders(id), e.hasServed
 	}
 	if e.agree() && !e.isCutOff {
-		state.FirstStart = &api.FirstStart{Reason: "restore a backup", Remaining: gracePeriod.Milliseconds()}
+		state.FirstStart = &apitypes.FirstStart{Reason: "restore a backup", Remaining: gracePeriod.Milliseconds()}
 	}
 	return state, err
 }
 
-func (e emptied) Members(context.Context) ([]api.Member, error) { return nil, errors.New("no leader") }
+func (e emptied) Members(context.Context) ([]apitypes.Member, error) {
+	return nil, errors.New("no leader")
+}
 
 func TestApplyPreparesEmptyNodesForARestore(t *testing.T) {
 	type lists = map[string]string

@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // members is the cluster as its leader sees it.
-type members []api.Member
+type members []apitypes.Member
 
 // find returns the member with an ID, or nil.
-func (list members) find(id string) *api.Member {
-	i := slices.IndexFunc(list, func(m api.Member) bool { return m.ID == id })
+func (list members) find(id string) *apitypes.Member {
+	i := slices.IndexFunc(list, func(m apitypes.Member) bool { return m.ID == id })
 	if i < 0 {
 		return nil
 	}
@@ -31,7 +31,7 @@ func (list members) checkHealthy(id string) error {
 	switch {
 	case m == nil:
 		return fmt.Errorf("node %s is not a member", id)
-	case m.Health == api.Healthy:
+	case m.Health == apitypes.Healthy:
 		return nil
 	case m.Reason != "":
 		return fmt.Errorf("node %s is not healthy: %s", id, m.Reason)
@@ -68,8 +68,8 @@ func (list members) checkVoters(b *Bundle) error {
 }
 
 // counts reports whether a member contributes to the majority now.
-func counts(m *api.Member) bool {
-	return m.Votes() && m.Health != api.Unreachable && m.Health != api.OutOfService && m.Health != api.Diverged
+func counts(m *apitypes.Member) bool {
+	return m.Votes() && m.Health != apitypes.Unreachable && m.Health != apitypes.OutOfService && m.Health != apitypes.Diverged
 }
 
 // voters returns the number of voters.
@@ -86,7 +86,7 @@ func (list members) voters() (count int) {
 func (list members) canSpare(id string) bool {
 	healthy := 0
 	for _, m := range list {
-		if m.ID != id && m.Votes() && m.Health == api.Healthy {
+		if m.ID != id && m.Votes() && m.Health == apitypes.Healthy {
 			healthy++
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // Action is the kind of a Step.
@@ -31,9 +31,9 @@ type Step struct {
 
 // Plan is the result of Prepare.
 type Plan struct {
-	Nodes   []Node       // of the bundle, ordered by ID
-	Members []api.Member // nil if no leader answered
-	Steps   []Step       // in their order
+	Nodes   []Node            // of the bundle, ordered by ID
+	Members []apitypes.Member // nil if no leader answered
+	Steps   []Step            // in their order
 	// Refusals forbid all steps.
 	Refusals []Problem
 	// Obstacles allow the steps, but the cluster won't match the bundle afterwards. An unreachable node must not
@@ -207,7 +207,7 @@ func (p *Plan) restarts() {
 		case !n.needsRestart() && !mayNeedOne:
 		case n.State.Returned != "":
 			failed = append(failed, n.ID)
-		case m != nil && m.Role == api.RoleLeader:
+		case m != nil && m.Role == apitypes.RoleLeader:
 			leader = append(leader, n.ID)
 		default:
 			followers = append(followers, n.ID)

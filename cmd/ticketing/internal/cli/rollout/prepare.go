@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/revision"
@@ -50,9 +50,9 @@ type Rollout struct {
 // Node is a node of the bundle, as Prepare found it.
 type Node struct {
 	config.Member
-	State   api.Bundle
-	Err     error          // why it didn't answer
-	Changes api.BundlePlan // empty for a node that is not a member yet
+	State   apitypes.Bundle
+	Err     error               // why it didn't answer
+	Changes apitypes.BundlePlan // empty for a node that is not a member yet
 }
 
 // Revision returns the node's revision, or the zero value if it has none or didn't answer.
@@ -132,7 +132,7 @@ func (r *Rollout) survey(ctx context.Context) []Node {
 }
 
 // Survey asks all nodes at once. The result is ordered by ID, which is the order of the updates.
-func Survey(ctx context.Context, stateOf func(context.Context, string) (api.Bundle, error), members []config.Member) []Node {
+func Survey(ctx context.Context, stateOf func(context.Context, string) (apitypes.Bundle, error), members []config.Member) []Node {
 	nodes := make([]Node, len(members))
 	var wg sync.WaitGroup
 	for i, member := range members {
@@ -149,7 +149,7 @@ func Survey(ctx context.Context, stateOf func(context.Context, string) (api.Bund
 
 // awaitLeader returns the members. It waits for an election unless most nodes are down. The error may be a *firstStart
 // or errOutdatedFounders.
-func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []api.Member, err error) {
+func (r *Rollout) awaitLeader(ctx context.Context, p *Plan) (list []apitypes.Member, err error) {
 	limit := patience
 	if 2*p.Reachable() <= len(p.Nodes) {
 		limit = 0

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // noticeTime is how long the leader may take to notice that a member has restarted.
@@ -94,7 +94,7 @@ func (r *Rollout) beginRestart(ctx context.Context, id, start string) error {
 }
 
 // returned returns the problem of a node that could not start with its files.
-func (b *Bundle) returned(id string, state api.Bundle) *Problem {
+func (b *Bundle) returned(id string, state apitypes.Bundle) *Problem {
 	return &Problem{
 		Node:    id,
 		Message: fmt.Sprintf("node %s could not start with the new settings, and returned to its previous ones: %s", id, state.Returned),

@@ -3,7 +3,7 @@ package rollout
 import (
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // Connection is an open connection of a client.
@@ -25,7 +25,7 @@ func revokedOnAll(nodes []Node) (names []string) {
 	}
 	for _, c := range nodes[0].Changes.Revoked {
 		spares := func(n Node) bool { return !slices.Contains(n.Changes.Revoked, c) }
-		if c.Kind == api.ClientCredential && !slices.ContainsFunc(nodes, spares) {
+		if c.Kind == apitypes.ClientCredential && !slices.ContainsFunc(nodes, spares) {
 			names = append(names, c.Name)
 		}
 	}

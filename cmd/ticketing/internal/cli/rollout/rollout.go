@@ -10,7 +10,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 )
@@ -48,9 +48,9 @@ func (b *Bundle) has(id string) bool {
 // Cluster is the admin API of the nodes. A refusal is an *answer.Problem. The methods may be called concurrently.
 type Cluster interface {
 	// State asks a node of the bundle about itself. It returns ErrOldRelease if the node can't answer that.
-	State(ctx context.Context, id string) (api.Bundle, error)
+	State(ctx context.Context, id string) (apitypes.Bundle, error)
 	// Send gives a node its files. With dryRun, the node only validates them.
-	Send(ctx context.Context, id string, dryRun bool) (api.BundlePlan, error)
+	Send(ctx context.Context, id string, dryRun bool) (apitypes.BundlePlan, error)
 	// HasForeignCA reports whether a node is known to serve clients with a certificate of a CA that the bundle lacks.
 	HasForeignCA(ctx context.Context, id string) bool
 	// KeepsIssuer reports whether a node is known to serve clients with a certificate from the same CA as that in the bundle.
@@ -59,7 +59,7 @@ type Cluster interface {
 	Restart(ctx context.Context, id string) error
 
 	// Members returns the members as the leader sees them.
-	Members(ctx context.Context) ([]api.Member, error)
+	Members(ctx context.Context) ([]apitypes.Member, error)
 	// Clients returns what the leader knows about its clients. It doesn't fail, and takes a few seconds at most,
 	// because it must not keep a token from being revoked.
 	Clients(ctx context.Context) Clients

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/base/display"
@@ -44,7 +44,7 @@ func (r *Rollout) findAffected(ctx context.Context, p *Plan) {
 	}
 	leads := func(n Node) bool {
 		m := members(p.Members).find(n.ID)
-		return m != nil && m.Role == api.RoleLeader
+		return m != nil && m.Role == apitypes.RoleLeader
 	}
 	if i := slices.IndexFunc(nodes, leads); i >= 0 {
 		nodes = nodes[i : i+1]
@@ -114,21 +114,21 @@ func byNamespace(uses []Use, tokens, prefixes []string, loses func(token, key st
 }
 
 // keptTokens returns the names of the tokens that a node accepts before and after its changes.
-func (b *Bundle) keptTokens(changes *api.BundlePlan, open []Connection) []string {
+func (b *Bundle) keptTokens(changes *apitypes.BundlePlan, open []Connection) []string {
 	names := slices.Clone(b.Tokens)
 	for _, c := range open { // a token can have been added on the node
 		names = append(names, c.Token)
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		token := api.BundleCredential{Kind: api.ClientCredential, Name: name}
+		token := apitypes.BundleCredential{Kind: apitypes.ClientCredential, Name: name}
 		isGone := slices.Contains(changes.Revoked, token) && !slices.Contains(b.Tokens, name)
 		return name == "" || isGone || slices.Contains(changes.Added, token)
 	})
 }
 
 // changedPrefixes returns the prefixes of the namespaces that a node would add, change or remove.
-func changedPrefixes(changes *api.BundlePlan) (prefixes []string) {
+func changedPrefixes(changes *apitypes.BundlePlan) (prefixes []string) {
 	for _, s := range changes.Settings {
 		quoted, err := strconv.QuotedPrefix(cmp.Or(s.To, s.From)) // see config.Namespace.String
 		if s.Key == "namespace" && err == nil {
@@ -199,8 +199,8 @@ func (r *Rollout) byCertificate(ctx context.Context, n *Node) (list []Exclusion)
 		add("the nodes' certificates may be from another CA than before", "lacks that CA")
 	}
 
-	isClientCA := func(c api.BundleCredential) bool {
-		return c.Kind == api.CACredential && strings.HasSuffix(c.Name, clientCAs)
+	isClientCA := func(c apitypes.BundleCredential) bool {
+		return c.Kind == apitypes.CACredential && strings.HasSuffix(c.Name, clientCAs)
 	}
 	turnedOff := clientCA.From != "" && clientCA.To == ""
 	switch {
@@ -213,10 +213,10 @@ func (r *Rollout) byCertificate(ctx context.Context, n *Node) (list []Exclusion)
 }
 
 // setting returns the change of a setting, or the zero value.
-func (n *Node) setting(key string) api.SettingChange {
-	i := slices.IndexFunc(n.Changes.Settings, func(s api.SettingChange) bool { return s.Key == key })
+func (n *Node) setting(key string) apitypes.SettingChange {
+	i := slices.IndexFunc(n.Changes.Settings, func(s apitypes.SettingChange) bool { return s.Key == key })
 	if i < 0 {
-		return api.SettingChange{}
+		return apitypes.SettingChange{}
 	}
 	return n.Changes.Settings[i]
 }
@@ -227,12 +227,12 @@ func (r *Rollout) byAddress(p *Plan) (list []Exclusion) {
 	for _, m := range p.Members {
 		stays := slices.ContainsFunc(r.Bundle.Nodes, func(n config.Member) bool { return n.Client == m.Client })
 		isOurs := r.Bundle.has(m.ID) || slices.Contains(r.Bundle.Removed, m.ID)
-		if isOurs && !stays && m.Health != api.Unreachable {
+		if isOurs && !stays && m.Health != apitypes.Unreachable {
 			gone = append(gone, m.Client)
 		}
 	}
 	for _, n := range p.Nodes {
-		isKnown := slices.ContainsFunc(p.Members, func(m api.Member) bool { return m.Client == n.Client })
+		isKnown := slices.ContainsFunc(p.Members, func(m apitypes.Member) bool { return m.Client == n.Client })
 		if p.Members != nil && !isKnown {
 			added = append(added, n.Client)
 		}

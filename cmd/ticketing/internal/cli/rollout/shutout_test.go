@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
@@ -29,13 +29,13 @@ func busyWorld(t *testing.T) *world {
 
 func (f *files) addNamespace(n config.Namespace) {
 	f.Namespaces = append(f.Namespaces, n)
-	f.settings = append(f.settings, api.SettingChange{Key: "namespace", To: n.String()})
+	f.settings = append(f.settings, apitypes.SettingChange{Key: "namespace", To: n.String()})
 }
 
 func TestThePlanNamesWhomAChangeShutsOut(t *testing.T) {
 	const all = "billing/idle billing/nightly=app billing/switched=billing.new billing/kept/x=app closed/http other=old"
 	set := func(key, from, to string) func(*world, *files) {
-		return func(_ *world, f *files) { f.settings = []api.SettingChange{{Key: key, From: from, To: to}} }
+		return func(_ *world, f *files) { f.settings = []apitypes.SettingChange{{Key: key, From: from, To: to}} }
 	}
 	replaceC := func(w *world, f *files) { f.Bundle = w.bundle("a b d", "c").Bundle }
 	for name, c := range map[string]struct {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
 // ServerCertificate is the file with the certificate that clients verify.
@@ -45,6 +45,6 @@ func (r *Rollout) skippedSteps(ctx context.Context, p *Plan) (refusals []Problem
 }
 
 // replacesToken reports whether a client gets another token, and loses its old one at the same time.
-func (n *Node) replacesToken(c api.BundleCredential) bool {
-	return c.Kind == api.ClientCredential && slices.Contains(n.Changes.Revoked, c) && slices.Contains(n.Changes.Added, c)
+func (n *Node) replacesToken(c apitypes.BundleCredential) bool {
+	return c.Kind == apitypes.ClientCredential && slices.Contains(n.Changes.Revoked, c) && slices.Contains(n.Changes.Added, c)
 }

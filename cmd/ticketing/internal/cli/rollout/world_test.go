@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 )
@@ -46,7 +46,7 @@ type world struct {
 }
 
 type fakeNode struct {
-	state    api.Bundle
+	state    apitypes.Bundle
 	err      error     // it doesn't answer
 	upAt     time.Time // end of a restart
 	setting  string    // of those that need a restart, the value in effect
@@ -70,7 +70,7 @@ type files struct {
 	setting  string // "bad" lets no node start
 	token    string // of the client app
 	revokes  bool   // the token with the name old
-	settings []api.SettingChange
+	settings []apitypes.SettingChange
 }
 
 var errDown = errors.New("connection refused")
@@ -95,7 +95,7 @@ func newWorld(t *testing.T, ids string) *world {
 }
 
 func (w *world) install(id string, r revision.Revision) {
-	w.nodes[id] = &fakeNode{state: api.Bundle{Node: id, Allowed: true, Revision: &r, Start: "0"}}
+	w.nodes[id] = &fakeNode{state: apitypes.Bundle{Node: id, Allowed: true, Revision: &r, Start: "0"}}
 }
 
 // bundle returns the next revision with these nodes, and installs those that are new.
@@ -143,18 +143,18 @@ func (w *world) up(id string) bool {
 
 func (w *world) view() (list members) {
 	for _, m := range w.members {
-		one := api.Member{ID: m.id, Raft: m.raft, Client: m.id + ":5225", Role: api.RoleNonvoter, Health: api.Healthy}
+		one := apitypes.Member{ID: m.id, Raft: m.raft, Client: m.id + ":5225", Role: apitypes.RoleNonvoter, Health: apitypes.Healthy}
 		if m.votes {
-			one.Role = api.RoleVoter
+			one.Role = apitypes.RoleVoter
 		}
 		if m.id == w.leader {
-			one.Role = api.RoleLeader
+			one.Role = apitypes.RoleLeader
 		}
 		if time.Now().Before(m.upAt) {
-			one.Health = api.Behind
+			one.Health = apitypes.Behind
 		}
 		if !w.up(m.id) {
-			one.Health = api.Unreachable
+			one.Health = apitypes.Unreachable
 		}
 		list = append(list, one)
 	}
@@ -211,7 +211,7 @@ func (o operator) request(ctx context.Context, id string, handle func() error) e
 	return err
 }
 
-func (o operator) State(ctx context.Context, id string) (state api.Bundle, err error) {
+func (o operator) State(ctx context.Context, id string) (state apitypes.Bundle, err error) {
 	err = o.request(ctx, id, func() error {
 		n := o.nodes[id]
 		state = n.state
@@ -223,7 +223,7 @@ func (o operator) State(ctx context.Context, id string) (state api.Bundle, err e
 	return state, err
 }
 
-func (o operator) Send(ctx context.Context, id string, dryRun bool) (plan api.BundlePlan, err error) {
+func (o operator) Send(ctx context.Context, id string, dryRun bool) (plan apitypes.BundlePlan, err error) {
 	err = o.request(ctx, id, func() error {
 		n, f := o.nodes[id], o.files
 		if n.rejects || o.member(id) == nil || !f.Revision.Descends(*n.state.Revision) {
@@ -233,11 +233,11 @@ func (o operator) Send(ctx context.Context, id string, dryRun bool) (plan api.Bu
 			plan.NeedRestart = []string{"max_waiters"}
 		}
 		if f.token != n.token {
-			plan.Added = []api.BundleCredential{{Kind: api.ClientCredential, Name: "app"}}
+			plan.Added = []apitypes.BundleCredential{{Kind: apitypes.ClientCredential, Name: "app"}}
 			plan.Revoked = plan.Added
 		}
 		if f.revokes && !n.revoked {
-			plan.Revoked = []api.BundleCredential{{Kind: api.ClientCredential, Name: "old"}}
+			plan.Revoked = []apitypes.BundleCredential{{Kind: apitypes.ClientCredential, Name: "old"}}
 		}
 		plan.Settings = f.settings
 		if n.oldCA {
@@ -274,7 +274,7 @@ func (o operator) Restart(ctx context.Context, id string) error {
 	})
 }
 
-func (o operator) Members(ctx context.Context) ([]api.Member, error) {
+func (o operator) Members(ctx context.Context) ([]apitypes.Member, error) {
 	var list members
 	if err := o.request(ctx, "", func() error { list = o.view(); return nil }); err != nil {
 		return nil, err
@@ -290,7 +290,7 @@ func (o operator) Clients(context.Context) Clients {
 
 func (o operator) TakeTurn(ctx context.Context, id string) error {
 	return o.request(ctx, "", func() error {
-		unhealthy := func(m api.Member) bool { return m.ID != id && m.Health != api.Healthy }
+		unhealthy := func(m apitypes.Member) bool { return m.ID != id && m.Health != apitypes.Healthy }
 		if time.Now().Before(o.turnUntil) || slices.ContainsFunc(o.view(), unhealthy) {
 			return errors.New("not this node's turn")
 		}

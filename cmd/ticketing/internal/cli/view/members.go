@@ -6,12 +6,12 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 )
 
 // PrintMembers prints a table of members, and the number of failures that the cluster tolerates.
-func PrintMembers(b *strings.Builder, list []api.Member) {
+func PrintMembers(b *strings.Builder, list []apitypes.Member) {
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "MEMBER\tROLE\tHEALTH\tINDEX\tBEHIND\tLEVEL\tRAFT\tCLIENT\tADMIN")
 	for _, m := range list {
@@ -27,7 +27,7 @@ func PrintMembers(b *strings.Builder, list []api.Member) {
 }
 
 // PrintMembersBriefly is PrintMembers without the details of the log, and with only one address.
-func PrintMembersBriefly(b *strings.Builder, list []api.Member) {
+func PrintMembersBriefly(b *strings.Builder, list []apitypes.Member) {
 	t := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "MEMBER\tROLE\tHEALTH\tRAFT")
 	for _, m := range list {
@@ -37,12 +37,12 @@ func PrintMembersBriefly(b *strings.Builder, list []api.Member) {
 	printTolerance(b, list)
 }
 
-func printTolerance(b *strings.Builder, list []api.Member) {
+func printTolerance(b *strings.Builder, list []apitypes.Member) {
 	voters, healthy := 0, 0
 	for _, m := range list {
 		if m.Votes() {
 			voters++
-			if m.Health == api.Healthy || m.Health == api.Draining {
+			if m.Health == apitypes.Healthy || m.Health == apitypes.Draining {
 				healthy++
 			}
 		}
@@ -52,10 +52,10 @@ func printTolerance(b *strings.Builder, list []api.Member) {
 }
 
 // HealthOf returns the health of a member, and for how long it has been in this state.
-func HealthOf(m *api.Member) string {
+func HealthOf(m *apitypes.Member) string {
 	health := map[string]string{
-		api.Healthy: "healthy", api.Behind: "behind", api.Draining: "draining", api.NotJoined: "waiting to join",
-		api.Unreachable: "UNREACHABLE", api.OutOfService: "OUT OF SERVICE", api.Unheard: "not known yet",
+		apitypes.Healthy: "healthy", apitypes.Behind: "behind", apitypes.Draining: "draining", apitypes.NotJoined: "waiting to join",
+		apitypes.Unreachable: "UNREACHABLE", apitypes.OutOfService: "OUT OF SERVICE", apitypes.Unheard: "not known yet",
 	}[m.Health]
 	if m.Starting {
 		health = "starting"
@@ -68,7 +68,7 @@ func HealthOf(m *api.Member) string {
 
 // Verdicts are the first lines of status by health state.
 var Verdicts = map[string]string{
-	api.StateHealthy:     "healthy: locks are granted",
-	api.StateDegraded:    "DEGRADED: locks are granted, but something needs attention",
-	api.StateUnavailable: "UNAVAILABLE: no locks are granted",
+	apitypes.StateHealthy:     "healthy: locks are granted",
+	apitypes.StateDegraded:    "DEGRADED: locks are granted, but something needs attention",
+	apitypes.StateUnavailable: "UNAVAILABLE: no locks are granted",
 }

@@ -7,12 +7,12 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 )
 
 // PrintNamespaces prints a table of namespaces, if there are any. title is the heading of the first column.
-func PrintNamespaces(b *strings.Builder, title string, list []api.Namespace, since time.Time) {
+func PrintNamespaces(b *strings.Builder, title string, list []apitypes.Namespace, since time.Time) {
 	if len(list) == 0 {
 		return
 	}
@@ -34,7 +34,7 @@ func TotalsSinceText(since time.Time) string {
 	return since.Local().Format(time.DateTime + " MST")
 }
 
-func quotaText(q api.Quota) string {
+func quotaText(q apitypes.Quota) string {
 	switch {
 	case q.Limit == 0:
 		return strconv.Itoa(q.Use)

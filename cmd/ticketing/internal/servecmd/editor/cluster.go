@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/deploy"
@@ -81,7 +81,7 @@ func (e *Editor) surveyNodes(ctx context.Context, nodes []deploy.Node) cluster {
 	return rollout.Survey(ctx, e.stateOf, members)
 }
 
-func (e *Editor) stateOf(ctx context.Context, id string) (state api.Bundle, err error) {
+func (e *Editor) stateOf(ctx context.Context, id string) (state apitypes.Bundle, err error) {
 	if id == e.Self {
 		return e.Files.Status(), nil
 	}
@@ -260,7 +260,7 @@ func (s source) fetch(ctx context.Context) (*rollout.Fetched, error) {
 }
 
 // State repeats the survey's answer, so that a dead node delays a change only once.
-func (s source) State(_ context.Context, id string) (api.Bundle, error) {
+func (s source) State(_ context.Context, id string) (apitypes.Bundle, error) {
 	n := s.nodes[slices.IndexFunc(s.nodes, func(n rollout.Node) bool { return n.ID == id })]
 	return n.State, n.Err
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/api"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
@@ -16,12 +16,12 @@ import (
 // fakeFiles implements the methods of Files that only read.
 type fakeFiles struct {
 	Files
-	state api.Bundle
+	state apitypes.Bundle
 	data  []byte
 	err   error
 }
 
-func (f *fakeFiles) Status() api.Bundle { return f.state }
+func (f *fakeFiles) Status() apitypes.Bundle { return f.state }
 
 func (f *fakeFiles) Description() ([]byte, error) { return f.data, f.err }
 
@@ -29,7 +29,7 @@ func TestOnlyAConfirmedRevisionIsDownloaded(t *testing.T) {
 	data := described(testSpec)
 	own := must(description.Parse(data)).Revision
 	for _, unconfirmed := range []string{"", "it has lost its data"} {
-		files := &fakeFiles{data: data, state: api.Bundle{Node: "a", Revision: &own, Unconfirmed: unconfirmed}}
+		files := &fakeFiles{data: data, state: apitypes.Bundle{Node: "a", Revision: &own, Unconfirmed: unconfirmed}}
 		_, _, err := (&Editor{Self: "a", Files: files}).Download(t.Context())
 		if want := unconfirmed == ""; (err == nil) != want {
 			t.Errorf("%q: got the error %v", unconfirmed, err)
@@ -52,7 +52,7 @@ func TestAFailureIsNotReportedAsEditingBeingOff(t *testing.T) {
 func TestAForkInTakenCredentialsIsReported(t *testing.T) {
 	first := revision.First()
 	second, fork := first.Next(), first.Next()
-	c := cluster{{State: api.Bundle{Revision: &second}}, {State: api.Bundle{Revision: &first, Taken: fork.Encode()}}}
+	c := cluster{{State: apitypes.Bundle{Revision: &second}}, {State: apitypes.Bundle{Revision: &first, Taken: fork.Encode()}}}
 	wantError(t, c.checkFork(), "two changes conflict")
 }
 
@@ -67,6 +67,6 @@ func TestANodeWithoutARevisionIsNotCalledOld(t *testing.T) {
 func TestAnOutdatedNodeDoesNotConfirmTheNewestRevision(t *testing.T) {
 	first := revision.First()
 	second := first.Next()
-	c := cluster{{State: api.Bundle{Revision: &first}}, {State: api.Bundle{Revision: &second, Unconfirmed: "it has lost its data"}}}
+	c := cluster{{State: apitypes.Bundle{Revision: &first}}, {State: apitypes.Bundle{Revision: &second, Unconfirmed: "it has lost its data"}}}
 	wantError(t, c.checkConfirmed(), "no reachable node can confirm")
 }

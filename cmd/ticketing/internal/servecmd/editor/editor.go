@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
 
@@ -25,10 +25,10 @@ const (
 
 // Files is the part of nodeconfig.Manager that an Editor uses.
 type Files interface {
-	Status() api.Bundle
+	Status() apitypes.Bundle
 	Description() ([]byte, error)
 	MarkCopied(revision int) error
-	ApplyFromConsole(ctx context.Context, step edit.Step, render nodeconfig.Render) (api.BundlePlan, error)
+	ApplyFromConsole(ctx context.Context, step edit.Step, render nodeconfig.Render) (apitypes.BundlePlan, error)
 }
 
 // Editor implements edit.Editor. It keeps no state.

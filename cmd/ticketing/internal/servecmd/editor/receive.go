@@ -7,8 +7,8 @@ import (
 	"path"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
@@ -137,7 +137,7 @@ func (e *Editor) ownFiles(b *deploy.Bundle) (map[string][]byte, error) {
 	return files, nil
 }
 
-func namesOf(credentials []api.BundleCredential) (names []string) {
+func namesOf(credentials []apitypes.BundleCredential) (names []string) {
 	for _, c := range credentials {
 		names = append(names, c.String())
 	}

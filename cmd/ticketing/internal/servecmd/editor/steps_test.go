@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
 	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 )
@@ -21,8 +21,8 @@ type fakeCluster struct {
 	updated  string           // the nodes that have committed, in order
 }
 
-func (f *fakeCluster) ApplyFromConsole(_ context.Context, step edit.Step, _ nodeconfig.Render) (api.BundlePlan, error) {
-	return api.BundlePlan{}, f.perform("c", step)
+func (f *fakeCluster) ApplyFromConsole(_ context.Context, step edit.Step, _ nodeconfig.Render) (apitypes.BundlePlan, error) {
+	return apitypes.BundlePlan{}, f.perform("c", step)
 }
 
 func (f *fakeCluster) perform(id string, step edit.Step) error {
@@ -35,7 +35,7 @@ func (f *fakeCluster) perform(id string, step edit.Step) error {
 
 func (f *fakeCluster) call(_ context.Context, id, path string, body, into any) error {
 	switch into := into.(type) {
-	case *api.Bundle:
+	case *apitypes.Bundle:
 		*into = f.state
 		into.Node = id
 	case *edit.Description:
@@ -67,7 +67,7 @@ func TestAChangeStopsAtTheFirstFailureAndNamesTheNodesThatLackIt(t *testing.T) {
 		{failures: failures{"a commit": doubt}, want: "pending [a b c]"},
 		{failures: failures{"b commit": refusal}, updated: "a", want: "pending [b c], &{node b"},
 	} {
-		state := api.Bundle{Node: "c", Revision: &own, Copy: edit.CopyUnknown, Unconfirmed: test.unconfirmed}
+		state := apitypes.Bundle{Node: "c", Revision: &own, Copy: edit.CopyUnknown, Unconfirmed: test.unconfirmed}
 		f := &fakeCluster{fakeFiles: fakeFiles{data: data, state: state}, failures: test.failures}
 		e := &Editor{Self: "c", Files: f, Call: f.call}
 		r, err := e.Apply(t.Context(), edit.Change{Kind: edit.AddClient, Name: "web"}, own.ID+test.outdated, edit.Author{})
