@@ -14,7 +14,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/replica"
-	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
@@ -168,8 +167,8 @@ func (t *Telemetry) NamespaceCounts(current []service.NamespaceUse) []metrics.Na
 // Traces returns the recent traces in memory, or nil if tracing is disabled.
 func (t *Telemetry) Traces() *trace.Ring { return t.tracer.Ring() }
 
-// Service returns the observer for core/service. It is a service.DenialObserver, RefusalObserver, RunObserver and RunTracer too.
-func (t *Telemetry) Service() service.Observer { return serviceObserver{t} }
+// Service returns the observer for core/service.
+func (t *Telemetry) Service() service.Observer { return serviceObserver{Telemetry: t} }
 
 // Acquire counts an acquire and may record its trace. It is the observer's AcquireDecided, but also returns the ID of
 // that trace, or "".
@@ -216,8 +215,8 @@ func (t *Telemetry) Run(e *service.RunEvent) (traceID string) {
 	return traceID
 }
 
-// Server returns the observer for core/server.
-func (t *Telemetry) Server() server.Observer { return t.metrics.Connections }
+// Connections returns the metrics of both client ports.
+func (t *Telemetry) Connections() *metrics.Connections { return t.metrics.Connections }
 
 // Replica returns the observer for core/replica, or nil on a plain single server.
 func (t *Telemetry) Replica() replica.Observer {
@@ -240,7 +239,10 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 }
 
 // serviceObserver passes the events of the service to the metrics and the tracer.
-type serviceObserver struct{ *Telemetry }
+type serviceObserver struct {
+	service.NopObserver
+	*Telemetry
+}
 
 // AcquireDecided counts an acquire and may record its trace.
 func (l serviceObserver) AcquireDecided(e *service.AcquireEvent) (answered func()) {
@@ -269,13 +271,6 @@ func (l serviceObserver) GateChanged(g service.Gate, closed bool) {
 	l.metrics.GateChanged(g, closed)
 	l.gates.Changed(g.String(), closed)
 }
-
-var (
-	_ service.DenialObserver  = serviceObserver{}
-	_ service.RefusalObserver = serviceObserver{}
-	_ service.RunObserver     = serviceObserver{}
-	_ service.RunTracer       = serviceObserver{}
-)
 
 // RunEnded counts a run, logs a failure, and may record its trace.
 func (l serviceObserver) RunEnded(e *service.RunEvent) { l.Run(e) }

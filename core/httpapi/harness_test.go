@@ -59,6 +59,7 @@ func (p *pipes) dial(context.Context, string, string) (net.Conn, error) {
 
 // world is the nodes a, b and c with one real service. a is the first leader.
 type world struct {
+	service.NopObserver
 	t        *testing.T
 	service  *service.Service
 	nodes    map[string]*testNode
@@ -77,8 +78,6 @@ func (w *world) AcquireDecided(e *service.AcquireEvent) func() {
 }
 func (w *world) ReleaseDecided(e *service.ReleaseEvent) { w.releases.Store(e.Key, *e) }
 func (w *world) LeaseRenewed(e *service.RenewEvent)     { w.renewals.Store(e.Key, *e) }
-func (*world) LeaseEnded(*service.LeaseEvent)           {}
-func (*world) GateChanged(service.Gate, bool)           {}
 
 type testNode struct {
 	*world

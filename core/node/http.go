@@ -24,17 +24,13 @@ func (n *Node) listenHTTP(ctx context.Context, addr string) (err error) {
 	return err
 }
 
-// HTTPObserver is the optional part of Options.Server that observes the HTTP API.
-type HTTPObserver = httpapi.Observer
-
 // startHTTP starts the HTTP API. A cluster node without a port for it still answers what the others forward.
 func (n *Node) startHTTP(cfg config.Config, o Options, listenerTLS *tls.Config, adopt func(net.Conn) net.Conn, handshake handshakes.Func) {
 	c := httpapi.Config{
 		Service: n.service, Node: n, Durable: n.cluster != nil, Tokens: tokens(cfg), TLS: n.reloadable(listenerTLS),
 		MaxConnections: cfg.HTTP.MaxConnections, Logger: n.log, Gate: o.Credentials, Refused: n.refusals.Note, Adopt: adopt,
-		Report: n.reportHTTP, Handshake: handshake,
+		Report: n.reportHTTP, Handshake: handshake, Observer: o.HTTP,
 	}
-	c.Observer, _ = o.Server.(HTTPObserver)
 	if cfg.Clustered() {
 		c.Cluster = n.cluster
 	}

@@ -40,9 +40,10 @@ type Options struct {
 	Logger *slog.Logger
 	// Level is the Logger's level, which Reload sets. It may be nil.
 	Level *slog.LevelVar
-	// Service, Server and Replica receive events for metrics and traces. They may be nil.
+	// Service, Server, HTTP and Replica receive events for metrics and traces. They may be nil.
 	Service service.Observer
 	Server  server.Observer
+	HTTP    httpapi.Observer
 	Replica replica.Observer
 	// Profile is service.Config.Profile.
 	Profile bool

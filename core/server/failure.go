@@ -25,18 +25,13 @@ var failures = map[CloseReason]failure{
 	ClosedHandshake:        {slog.LevelInfo, "client handshake failed"},
 }
 
-// clientObserver is the optional part of an Observer that learns whose connection has ended. It gets no health checks.
-type clientObserver interface{ ClientLeft(ClosedConnection) }
-
 // Report lists and logs the end of a connection. The HTTP API calls it too, also for each request with an invalid client token,
 // so that the clients of both ports appear in the same places. Observer.ConnectionClosed counts only those of the lock port.
 func (s *Server) Report(c ClosedConnection) {
 	isCheck := c.isHealthCheck()
 	if !isCheck {
 		s.listClosed(c)
-		if o, ok := s.observer.(clientObserver); ok {
-			o.ClientLeft(c)
-		}
+		s.observer.ClientLeft(c)
 	}
 
 	lasted := c.At.Sub(c.Since)

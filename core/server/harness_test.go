@@ -83,6 +83,7 @@ func (w *testServer) now() time.Duration { return time.Since(w.start) }
 
 // countingObserver counts the events of connections.
 type countingObserver struct {
+	noopObserver
 	mu     sync.Mutex
 	opened int
 	closed map[CloseReason]int

@@ -9,6 +9,8 @@ type Observer interface {
 	ConnectionOpened()
 	// ConnectionClosed is called exactly once for each accepted connection.
 	ConnectionClosed(reason CloseReason, lasted time.Duration)
+	// ClientLeft says whose connection has ended, on either port. It gets no health checks.
+	ClientLeft(ClosedConnection)
 	// AcceptFailed is called when an accept fails, for example because there are no free
 	// file descriptors. The server retries.
 	AcceptFailed(err error)
@@ -18,4 +20,5 @@ type noopObserver struct{}
 
 func (noopObserver) ConnectionOpened()                           {}
 func (noopObserver) ConnectionClosed(CloseReason, time.Duration) {}
+func (noopObserver) ClientLeft(ClosedConnection)                 {}
 func (noopObserver) AcceptFailed(error)                          {}

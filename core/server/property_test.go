@@ -22,6 +22,7 @@ var seedFlag = flag.Uint64("seed", 0, "replay the random test with this seed")
 // released as undelivered.
 type recordingService struct {
 	*service.Service
+	service.NopObserver
 	mu         sync.Mutex
 	granted    map[uint64]string // key by token
 	abandoned  map[uint64]string // key by token
@@ -42,10 +43,6 @@ func (f *recordingService) AcquireDecided(e *service.AcquireEvent) (answered fun
 		f.unanswered--
 	}
 }
-func (*recordingService) ReleaseDecided(*service.ReleaseEvent) {}
-func (*recordingService) LeaseRenewed(*service.RenewEvent)     {}
-func (*recordingService) LeaseEnded(*service.LeaseEvent)       {}
-func (*recordingService) GateChanged(service.Gate, bool)       {}
 
 func (f *recordingService) Abandon(key string, token uint64) {
 	f.mu.Lock()

@@ -16,16 +16,11 @@ const (
 	endedCallsKept = 4096
 )
 
-// RefusalObserver is an Observer that also receives the rejected attempts that did not end a call. So each rejected
-// attempt reaches either AttemptRefused or AcquireDecided.
-type RefusalObserver interface{ AttemptRefused(*AcquireEvent) }
-
 // calls turns the attempts of a claim into one event, because they are all one call in the client's program.
 //
 // Invariant: each new grant is reported at once. open and byAge have the same calls, at most one for a claim.
 type calls struct {
 	observer Observer
-	refusals RefusalObserver // the observer, or nil
 	clock    *clock
 	role     *role
 	claims   *claims
@@ -53,7 +48,6 @@ type endedCall struct {
 
 func newCalls(o Observer, clock *clock, role *role, claims *claims) calls {
 	c := calls{observer: o, clock: clock, role: role, claims: claims, open: make(map[lock.Claim]*openCall)}
-	c.refusals, _ = o.(RefusalObserver)
 	c.ended.kept = endedCallsKept
 	return c
 }
@@ -98,8 +92,8 @@ func (c *calls) invitesResend(e *AcquireEvent) bool {
 
 // skip passes over an attempt that isn't the end of its call.
 func (c *calls) skip(e *AcquireEvent) {
-	if e.Refused != 0 && c.refusals != nil {
-		c.refusals.AttemptRefused(e)
+	if e.Refused != 0 {
+		c.observer.AttemptRefused(e)
 	}
 }
 

@@ -230,7 +230,7 @@ func TestALateSignOfLifeDoesNotMoveItsRunToTheNextTick(t *testing.T) {
 func TestAResentResultIsNotCountedAgainAfterItHasLeftTheRecord(t *testing.T) {
 	withMachines(t, func(w *world, a, _ *machine) {
 		var rec recorder
-		w.s.events.runs = &rec
+		w.reportTo(&rec)
 		sent, unsent := a.begin(wire.Fields{}).store(wire.OutcomeTimedOut), a.begin(wire.Fields{}).store(wire.OutcomeFailed)
 		sent.wantCode("")
 		for range lock.MaxRuns {
@@ -264,7 +264,7 @@ func TestNoLateResultSkipsATickWithoutASuccess(t *testing.T) {
 	for seed := range uint64(40) {
 		withMachines(t, func(w *world, a, b *machine) {
 			f := &lateFleet{w: w, random: rand.New(rand.NewPCG(seed, 70)), watchers: []*machine{a, b}, locker: w.machine("db-3")}
-			w.s.events.runs = &f.events
+			w.reportTo(&f.events)
 			for range 60 {
 				f.playTick()
 			}

@@ -32,9 +32,6 @@ type Denial struct {
 	Holder    lock.Holder
 }
 
-// DenialObserver is an Observer that also receives denials. A denied acquire is an AcquireEvent too.
-type DenialObserver interface{ Denied(*Denial) }
-
 // space is a namespace and its use.
 type space struct {
 	rules  *Namespace // nil for the keys without one

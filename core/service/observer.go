@@ -14,11 +14,37 @@ type Observer interface {
 	// AcquireDecided receives one event for all attempts of a claim on this leader. It can return a function, which is
 	// called once the answer has been written to the connection, or when it never will be.
 	AcquireDecided(*AcquireEvent) (answered func())
+	// AttemptRefused receives the rejected attempts that did not end a call. So each rejected attempt reaches either
+	// AttemptRefused or AcquireDecided.
+	AttemptRefused(*AcquireEvent)
 	ReleaseDecided(*ReleaseEvent)
+	// ReleaseRepeated receives the output of a release that had already taken effect. Its first copy may have gone to a
+	// leader that has died. The output of a watched run arrives in the same way, unless it is part of a RunEvent.
+	ReleaseRepeated(*RepeatEvent)
 	LeaseRenewed(*RenewEvent)
 	LeaseEnded(*LeaseEvent)
+	// RunEnded receives the end of each run of a job, whether it held the lock or was watched.
+	RunEnded(*RunEvent)
+	// Denied receives the requests that a namespace didn't allow. A denied acquire is an AcquireEvent too.
+	Denied(*Denial)
 	GateChanged(gate Gate, closed bool)
+	// ExportsSpan reports whether the span that a client has chosen for its run will be exported, however the run ends.
+	ExportsSpan(span wire.Trace) bool
 }
+
+// NopObserver ignores all events. Embed it in an Observer that needs only some of them.
+type NopObserver struct{}
+
+func (NopObserver) AcquireDecided(*AcquireEvent) func() { return nil }
+func (NopObserver) AttemptRefused(*AcquireEvent)        {}
+func (NopObserver) ReleaseDecided(*ReleaseEvent)        {}
+func (NopObserver) ReleaseRepeated(*RepeatEvent)        {}
+func (NopObserver) LeaseRenewed(*RenewEvent)            {}
+func (NopObserver) LeaseEnded(*LeaseEvent)              {}
+func (NopObserver) RunEnded(*RunEvent)                  {}
+func (NopObserver) Denied(*Denial)                      {}
+func (NopObserver) GateChanged(Gate, bool)              {}
+func (NopObserver) ExportsSpan(wire.Trace) bool         { return false }
 
 // AcquireResult is how an acquire ended.
 type AcquireResult uint8
@@ -224,11 +250,6 @@ type ReleaseEvent struct {
 
 	Late *LateRequest // nil unless the grant is known to have expired, or its holder has given it up
 }
-
-// RepeatObserver is an Observer that also receives the output of releases that had already taken effect. Their first
-// copy may have gone to a leader that has died. They end nothing, so they are not ReleaseEvents. The output of a
-// watched run arrives in the same way, unless it is part of a RunEvent.
-type RepeatObserver interface{ ReleaseRepeated(*RepeatEvent) }
 
 // RepeatEvent is a release with output that was sent again, or the end of a watched run with output.
 type RepeatEvent struct {

@@ -9,6 +9,7 @@ import (
 
 // recorder records all events of an observer.
 type recorder struct {
+	NopObserver
 	acquires   map[uint64]AcquireEvent // by owner
 	releases   []ReleaseEvent
 	repeats    []RepeatEvent
@@ -19,6 +20,9 @@ type recorder struct {
 	duplicates []AcquireEvent
 	answered   map[uint64]int // number of calls of the function from AcquireDecided, by owner
 }
+
+// reportTo replaces the observer of a running service.
+func (w *world) reportTo(o Observer) { w.s.events.observer, w.s.events.calls.observer = o, o }
 
 type gateEvent struct {
 	gate   Gate

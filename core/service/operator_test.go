@@ -160,7 +160,10 @@ func TestDropWaiter(t *testing.T) {
 }
 
 // endRecorder records how grants ended.
-type endRecorder struct{ list []End }
+type endRecorder struct {
+	NopObserver
+	list []End
+}
 
 func (e *endRecorder) first() End {
 	if len(e.list) == 0 {
@@ -169,8 +172,5 @@ func (e *endRecorder) first() End {
 	return e.list[0]
 }
 
-func (e *endRecorder) AcquireDecided(*AcquireEvent) func() { return nil }
-func (e *endRecorder) ReleaseDecided(r *ReleaseEvent)      { e.list = append(e.list, r.End) }
-func (e *endRecorder) LeaseRenewed(*RenewEvent)            {}
-func (e *endRecorder) LeaseEnded(l *LeaseEvent)            { e.list = append(e.list, l.End) }
-func (e *endRecorder) GateChanged(Gate, bool)              {}
+func (e *endRecorder) ReleaseDecided(r *ReleaseEvent) { e.list = append(e.list, r.End) }
+func (e *endRecorder) LeaseEnded(l *LeaseEvent)       { e.list = append(e.list, l.End) }

@@ -11,11 +11,7 @@ import (
 // Invariant: it only reads the state of the service. So the service decides and counts the same with and without an
 // Observer.
 type reporter struct {
-	observer Observer       // may be nil
-	denials  DenialObserver // the observer, or nil
-	repeats  RepeatObserver // the observer, or nil
-	runs     RunObserver    // the observer, or nil
-	tracer   RunTracer      // the observer, or nil
+	observer Observer // may be nil
 	table    *table
 	clock    *clock
 	sources  sources
@@ -30,12 +26,7 @@ type reporter struct {
 }
 
 func newReporter(o Observer, t *table, c *clock) reporter {
-	r := reporter{observer: o, table: t, clock: c, lateGrants: newLateGrants(t)}
-	r.denials, _ = o.(DenialObserver)
-	r.repeats, _ = o.(RepeatObserver)
-	r.runs, _ = o.(RunObserver)
-	r.tracer, _ = o.(RunTracer)
-	return r
+	return reporter{observer: o, table: t, clock: c, lateGrants: newLateGrants(t)}
 }
 
 // startTerm separates what this leader reports from what earlier ones have reported.
@@ -161,7 +152,7 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 	e.Lease, e.Unrenewed = result.Lease, result.Unrenewed
 	e.Job, e.Stopped = result.Job, result.Stop != nil
 	neverBegan := request.revoke && !request.byAdmin() // the grant was cancelled or undelivered
-	e.EndsRun = e.Job && !neverBegan && r.runs != nil
+	e.EndsRun = e.Job && !neverBegan
 	e.At, e.Took, e.Entry = r.clock.timeOf(r.clock.now), r.clock.now-request.since, r.entry
 	if request.ext != nil {
 		e.Trace, e.Report = request.ext.trace, request.ext.report
@@ -183,7 +174,7 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 // repeat reports the output of a release that had already taken effect.
 func (r *reporter) repeat(request *tokenRequest) {
 	hasOutput := request.ext != nil && request.ext.output != ""
-	if r.repeats == nil || !hasOutput {
+	if r.observer == nil || !hasOutput {
 		return
 	}
 	run, recorded := r.table.job(request.key).EndedRun(request.token)
@@ -195,8 +186,8 @@ func (r *reporter) repeat(request *tokenRequest) {
 
 // output reports the output of a run that had already ended.
 func (r *reporter) output(key string, run lock.Run, output string) {
-	if r.repeats != nil && output != "" {
-		r.repeats.ReleaseRepeated(&RepeatEvent{Key: key, Run: run, Output: output})
+	if r.observer != nil && output != "" {
+		r.observer.ReleaseRepeated(&RepeatEvent{Key: key, Run: run, Output: output})
 	}
 }
 
@@ -227,7 +218,7 @@ func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space) *End {
 func (r *reporter) describeExpiry(g *lock.Grant, now time.Duration, p *space) *LeaseEvent {
 	e := &LeaseEvent{Key: g.Key, Slots: g.Slots, Lease: g.Lease, Namespace: p.rules, End: End{
 		Token: g.Token, Owner: g.Owner, Holder: g.Holder, Renewals: g.Renewals, Expired: true, Job: g.Job, Stopped: g.Stop != nil,
-		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry, EndsRun: g.Job && r.runs != nil,
+		At: r.clock.timeOf(r.clock.now), Held: now - g.Since, Lag: now - g.Deadline, Entry: r.entry, EndsRun: g.Job,
 	}}
 	e.Source = r.sources[g.Token]
 	if g.WallEnd != 0 { // it has a minimum
@@ -237,8 +228,8 @@ func (r *reporter) describeExpiry(g *lock.Grant, now time.Duration, p *space) *L
 }
 
 func (r *reporter) denial(c *Session, key string, rules *Namespace, op string) {
-	if r.denials != nil {
-		r.denials.Denied(&Denial{Namespace: rules, Key: key, Op: op, Identity: c.identity, Holder: c.holder})
+	if r.observer != nil {
+		r.observer.Denied(&Denial{Namespace: rules, Key: key, Op: op, Identity: c.identity, Holder: c.holder})
 	}
 }
 

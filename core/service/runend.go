@@ -7,15 +7,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// RunObserver is an Observer that also receives the end of each run of a job, whether it held the lock or was watched.
-type RunObserver interface{ RunEnded(*RunEvent) }
-
-// RunTracer is an Observer that exports the spans of runs.
-type RunTracer interface {
-	// ExportsSpan reports whether the span that a client has chosen for its run will be exported, however the run ends.
-	ExportsSpan(span wire.Trace) bool
-}
-
 // RunEvent is the end of a run. The result of a watched run can arrive days late and out of order. If the table had
 // given that run up, a second event with the same token corrects the first.
 type RunEvent struct {
@@ -66,7 +57,7 @@ func (s *Service) reportRuns(out *lock.Outcome) {
 
 // reportRun reports the end of a run. during is the proposal that the table applied then or next.
 func (s *Service) reportRun(out *lock.Outcome, end *lock.RunEnd, during *proposal) {
-	if s.events.runs == nil {
+	if s.events.observer == nil {
 		return
 	}
 	space := s.usage.spaces.of(end.Key)
@@ -87,7 +78,7 @@ func (s *Service) reportRun(out *lock.Outcome, end *lock.RunEnd, during *proposa
 			e.addRemarks(&release.ext.remarks)
 		}
 	}
-	s.events.runs.RunEnded(e)
+	s.events.observer.RunEnded(e)
 }
 
 // addReport adds what a request knows about a watched run, if it has brought the run's result. r may be nil.
@@ -106,7 +97,7 @@ func (e *RunEvent) addReport(r *jobRequest) {
 
 // resultOutput reports the output in a watched run's result, unless a RunEvent had it.
 func (r *reporter) resultOutput(report *jobRequest, run lock.Run, result *lock.Result) {
-	wasInRunEvent := result.Job && r.runs != nil
+	wasInRunEvent := result.Job
 	if !wasInRunEvent {
 		r.output(report.key, run, report.remarks.output)
 	}
@@ -114,8 +105,8 @@ func (r *reporter) resultOutput(report *jobRequest, run lock.Run, result *lock.R
 
 // withTraced returns the fields of a grant, which tell its client if the span of its run will be exported.
 func (r *reporter) withTraced(x *wire.Fields, w *waiter, v verdict) *wire.Fields {
-	hasSpan := r.tracer != nil && w.span != (wire.Trace{})
-	if !hasSpan || !w.isRun(v) || !r.tracer.ExportsSpan(w.span) {
+	hasSpan := r.observer != nil && w.span != (wire.Trace{})
+	if !hasSpan || !w.isRun(v) || !r.observer.ExportsSpan(w.span) {
 		return x
 	}
 	x = new(*x)

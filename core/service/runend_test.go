@@ -42,7 +42,7 @@ func TestALockedRunEndsInOneEventHoweverItEnds(t *testing.T) {
 func TestAWatchedRunEndsOnceUnlessItsResultCorrectsItsLoss(t *testing.T) {
 	withMachines(t, func(w *world, a, _ *machine) {
 		var rec recorder
-		w.s.events.runs = &rec
+		w.reportTo(&rec)
 		run := a.begin(wire.Fields{Options: wire.Options{Output: "disk full"}})
 		number := run.tell(0).Token
 		w.pass(2 * watchedLease)

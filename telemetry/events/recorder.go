@@ -26,6 +26,7 @@ const shortWait = 100 * time.Millisecond
 // Recorder records events and passes them on from its own goroutine. It is an observer of the
 // service. Its methods are safe for concurrent use.
 type Recorder struct {
+	service.NopObserver
 	store   func(list []Event, lost uint64)
 	filters atomic.Pointer[map[Filter]bool] // of the open watches; nil if there are none
 

@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
-// RunEnded implements service.RunObserver.
+// RunEnded implements service.Observer.
 func (r *Recorder) RunEnded(e *service.RunEvent) { r.RunTraced(e, "") }
 
 // RunTraced records the end of a run as one event: that of its grant, or one of the kind Watched. trace is the ID of its

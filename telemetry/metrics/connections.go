@@ -8,7 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 )
 
-// Connections counts connections. It implements server.Observer.
+// Connections counts the connections of both client ports.
 type Connections struct {
 	accepted, failed prometheus.Counter
 	closed           map[server.CloseReason]prometheus.Counter

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // ours reports whether a metric is from this project and not from a library.
@@ -90,6 +91,8 @@ func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
 }
 func (o observer) ReleaseDecided(e *service.ReleaseEvent) { o.Release(e) }
 func (o observer) LeaseRenewed(e *service.RenewEvent)     { o.Renewal(e) }
+func (observer) ReleaseRepeated(*service.RepeatEvent)     {}
+func (observer) ExportsSpan(wire.Trace) bool              { return false }
 
 // discardSink is a session that ignores its replies.
 type discardSink struct{}

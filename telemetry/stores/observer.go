@@ -2,12 +2,7 @@ package stores
 
 import "github.com/ticketing-io/ticketing/core/service"
 
-var (
-	_ service.Observer        = (*Stores)(nil)
-	_ service.RunObserver     = (*Stores)(nil)
-	_ service.RefusalObserver = (*Stores)(nil)
-	_ service.RepeatObserver  = (*Stores)(nil)
-)
+var _ service.Observer = (*Stores)(nil)
 
 // Acquired records the result of an acquire. Here and below, trace is the ID of its trace, or "".
 func (s *Stores) Acquired(e *service.AcquireEvent, trace string) {
@@ -53,12 +48,12 @@ func (s *Stores) LeaseRenewed(e *service.RenewEvent) { s.Events.LeaseRenewed(e) 
 // GateChanged implements service.Observer.
 func (s *Stores) GateChanged(g service.Gate, closed bool) { s.Events.GateChanged(g, closed) }
 
-// RunEnded implements service.RunObserver.
+// RunEnded implements service.Observer.
 func (s *Stores) RunEnded(e *service.RunEvent) { s.RunTraced(e, "") }
 
-// AttemptRefused implements service.RefusalObserver. Only the history has a rejection that the client has retried,
+// AttemptRefused implements service.Observer. Only the history has a rejection that the client has retried,
 // because the admin API promises that the request counts have each call once.
 func (s *Stores) AttemptRefused(e *service.AcquireEvent) { s.Events.Acquired(e, "") }
 
-// ReleaseRepeated implements service.RepeatObserver.
+// ReleaseRepeated implements service.Observer.
 func (s *Stores) ReleaseRepeated(e *service.RepeatEvent) { s.Runs.Repeated(e) }

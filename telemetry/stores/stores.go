@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/ticketing-io/ticketing/core/contention"
+	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/incidents"
@@ -23,6 +24,8 @@ import (
 // A node calls New, StartCollecting, OpenFiles, StartBoard and Watch in that order. To stop, it ends the board, its
 // service and Watch, and then calls Stop and CloseFiles.
 type Stores struct {
+	service.NopObserver
+
 	History   *history.Store
 	Events    *events.Recorder
 	Runs      *runs.Store

@@ -263,15 +263,17 @@ func TestSlowAndUnknownAcquiresAreAlwaysRecorded(t *testing.T) {
 }
 
 // observer passes the events of a service to a tracer.
-type observer struct{ *Tracer }
+type observer struct {
+	service.NopObserver
+	tracer *Tracer
+}
 
 func (o observer) AcquireDecided(e *service.AcquireEvent) func() {
-	_, answered := o.Acquire(e)
+	_, answered := o.tracer.Acquire(e)
 	return answered
 }
-func (o observer) ReleaseDecided(e *service.ReleaseEvent) { o.Release(e) }
-func (observer) LeaseRenewed(*service.RenewEvent)         {}
-func (observer) GateChanged(service.Gate, bool)           {}
+func (o observer) ReleaseDecided(e *service.ReleaseEvent) { o.tracer.Release(e) }
+func (o observer) LeaseEnded(e *service.LeaseEvent)       { o.tracer.Expired(e) }
 
 // client is a session that releases some of its grants.
 type client struct {
@@ -324,7 +326,7 @@ func TestLinksPointToRecordedTraces(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			links := 0
 			traces := record(t, Config{Sample: 0.2}, func(tr *Tracer) {
-				s := service.New(local.New(rng.Uint64N(1<<40)+1), service.Config{Limits: service.DefaultLimits(), Observer: observer{tr}})
+				s := service.New(local.New(rng.Uint64N(1<<40)+1), service.Config{Limits: service.DefaultLimits(), Observer: observer{tracer: tr}})
 				defer s.Close()
 				var h client
 				c := s.Open(&h, lock.Holder{})

@@ -6,17 +6,14 @@ import (
 	"net/http"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/forward"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
-	"github.com/ticketing-io/ticketing/telemetry/stores"
 )
 
 // Conversions from the types of other packages to those of the console.
@@ -62,68 +59,6 @@ func settingsOf(cfg *config.Config) []apitypes.Setting {
 		list = append(list, apitypes.Setting(s))
 	}
 	return list
-}
-
-// observers passes the service's events to telemetry and to the stores.
-type observers struct {
-	telemetry *telemetry.Telemetry
-	stores    *stores.Stores
-}
-
-func (o observers) AcquireDecided(e *service.AcquireEvent) (answered func()) {
-	trace, answered := o.telemetry.Acquire(e)
-	o.stores.Acquired(e, trace)
-	return answered
-}
-
-func (o observers) ReleaseDecided(e *service.ReleaseEvent) {
-	trace := o.telemetry.Release(e)
-	o.stores.Released(e, trace)
-}
-
-var (
-	_ service.RunObserver    = observers{}
-	_ service.RunTracer      = observers{}
-	_ service.RepeatObserver = observers{}
-)
-
-func (o observers) RunEnded(e *service.RunEvent) {
-	trace := o.telemetry.Run(e)
-	o.stores.RunTraced(e, trace)
-}
-
-func (o observers) ExportsSpan(span wire.Trace) bool {
-	return o.telemetry.Service().(service.RunTracer).ExportsSpan(span)
-}
-
-var _ service.RefusalObserver = observers{}
-
-func (o observers) AttemptRefused(e *service.AcquireEvent) {
-	o.telemetry.Service().(service.RefusalObserver).AttemptRefused(e)
-	o.stores.AttemptRefused(e)
-}
-
-func (o observers) ReleaseRepeated(e *service.RepeatEvent) { o.stores.ReleaseRepeated(e) }
-
-func (o observers) LeaseRenewed(e *service.RenewEvent) {
-	o.stores.LeaseRenewed(e)
-	o.telemetry.Service().LeaseRenewed(e)
-}
-
-func (o observers) LeaseEnded(e *service.LeaseEvent) {
-	if api.IsRestartTurn(e) { // a planned restart must not look like an incident
-		release := service.ReleaseEvent{Key: e.Key, Current: true, End: e.End, Namespace: e.Namespace}
-		release.Expired, release.Lag = false, 0
-		o.ReleaseDecided(&release)
-		return
-	}
-	trace := o.telemetry.Expiry(e)
-	o.stores.Expired(e, trace)
-}
-
-func (o observers) GateChanged(g service.Gate, closed bool) {
-	o.stores.GateChanged(g, closed)
-	o.telemetry.Service().GateChanged(g, closed)
 }
 
 func (i *Instance) clusterName() string { return telemetry.ClusterName(i.config.Load()) }

@@ -7,16 +7,8 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
-
-var _ service.DenialObserver = observers{}
-
-// Denied implements service.DenialObserver.
-func (o observers) Denied(d *service.Denial) {
-	o.telemetry.Service().(service.DenialObserver).Denied(d)
-}
 
 // namespaces returns the namespaces for the console.
 func (i *Instance) namespaces(t totals) (list []apitypes.Namespace) {

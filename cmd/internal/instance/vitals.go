@@ -41,10 +41,6 @@ func (o connectionObserver) ClientLeft(c server.ClosedConnection) {
 	}
 }
 
-func (i *Instance) connectionObserver() server.Observer {
-	return connectionObserver{i.telemetry.Server().(*metrics.Connections), &i.stores.Meter, &i.sightings}
-}
-
 // replicaObserver passes the times of the log to the metrics and to the meter.
 type replicaObserver struct {
 	replica.Observer

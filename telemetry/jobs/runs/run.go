@@ -147,11 +147,6 @@ func (s *Store) Repeated(e *service.RepeatEvent) {
 	s.add(&r)
 }
 
-// Expired does nothing. An earlier release has exported it.
-//
-// Deprecated: Ended records a run whose lease expired.
-func (s *Store) Expired(*service.LeaseEvent, string) {}
-
 // addLateOutput keeps the output of a release that found its grant ended. The lock was lost, or the release of a
 // lock without a record was sent again.
 func (s *Store) addLateOutput(key string, token uint64, output []byte) {
