@@ -69,12 +69,10 @@ func TestGivingUpFreesASwallowedGrant(t *testing.T) {
 	})
 }
 
-// extendedSession is session for a single server with the extension. Level 0 is an older server.
+// extendedSession is session for a single server that answers the hello at once.
 func (n *fakeNode) extendedSession(level uint64) *peer {
 	p := n.session(singleReady)
-	if level > 0 {
-		p.state = &wire.Fields{Level: level, Serving: true}
-	}
+	p.state = &wire.Fields{Level: level, Serving: true}
 	p.pendingRequests()
 	return p
 }

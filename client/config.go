@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"go.opentelemetry.io/otel/trace"
@@ -32,7 +31,6 @@ type Config struct {
 
 	// Addrs are the servers' addresses as host:port. The default port is 5225. One address can lead to a single server,
 	// or to any nodes of one cluster, as a load balancer does. Several addresses must all belong to the same cluster.
-	// With servers up to version 0.1.0, spell them exactly as in the servers' configuration.
 	Addrs []string
 
 	// Token is the client token, the secret that lets a program acquire locks. Set at most one of Token, TokenFile and
@@ -87,16 +85,6 @@ type Config struct {
 	// Dial opens connections, for proxies and tests. Nil means a net.Dialer. Dial must
 	// return when ctx ends, because Close waits for it. The broker adds TLS itself.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
-
-	// MaxSessions has no effect.
-	//
-	// Deprecated: All calls share one session per node.
-	MaxSessions int
-
-	// ReplyGrace has no effect.
-	//
-	// Deprecated: The broker cancels an acquire at its deadline, and keeps the session.
-	ReplyGrace *time.Duration
 
 	configHook
 	file    *clientFile     // nil without a client file

@@ -79,10 +79,6 @@
 //
 // The server's span is a child of the client's. A release whose context has no span continues the trace of its acquire.
 //
-// Servers up to version 0.1.0 record their spans in separate traces. To find them, search for the same ticketing.token,
-// which is unique to each acquired lock. If the acquire didn't get the lock, search for ticketing.key, ticketing.owner
-// and the time. Each broker numbers its acquires from 1, and ticketing.owner is that number.
-//
 // # More
 //
 // docs/libraries/libraries.md describes the behavior that all client libraries share, and docs/internals/PROTOCOL.md the protocol.

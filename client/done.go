@@ -16,7 +16,7 @@ import (
 type DoneError struct {
 	Until time.Time // runs that start earlier are skipped
 
-	// SucceededAt and SucceededBy describe the successful run. Servers before version 0.3.0 don't report them.
+	// SucceededAt and SucceededBy describe the successful run.
 	SucceededAt time.Time
 	SucceededBy string // chosen by that client: escape it before you display it
 
@@ -83,12 +83,10 @@ func (h *holder) doubtOfTick() Warning {
 func (h *holder) doubtOfPeriod() Warning {
 	a, ownEnd := &h.answer, h.terms.PeriodEnd
 	left := h.timeOf(ownEnd).Sub(h.timeOf(h.terms.Start))
-	named := a.SucceededAt != 0
-	expected := a.Expected || !named && a.periodEnd == ownEnd
 	switch {
-	case expected && left <= period.EarlyBy(h.options.OncePer):
+	case a.Expected && left <= period.EarlyBy(h.options.OncePer):
 		return warningf(WarnEarlyStart, "this run started only %s before the next period", duration.Flag(left))
-	case expected:
+	case a.Expected:
 		return Warning{}
 	case h.otherPeriod().Kind != 0:
 		return h.otherPeriod()

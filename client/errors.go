@@ -85,7 +85,7 @@ var (
 	// unknown whether this release freed it or its lease expired.
 	ErrIndeterminate = errors.New("outcome unknown")
 	// ErrUnsupported means that the server can't provide an option. It may be too old, its feature level may be too low
-	// because an upgrade hasn't been finalized, or it may lack the data directory that Schedule and OncePer need. Hold
+	// because an upgrade isn't finished, or it may keep its locks in memory, which rules out Schedule and OncePer. Hold
 	// didn't call work. After a release with this error, the lock is still held.
 	ErrUnsupported = errors.New("not supported by the server")
 	// ErrNoCooldown means that the work of Hold succeeded, but no server confirmed
@@ -121,9 +121,9 @@ var (
 	// with an error. It comes with ErrIndeterminate if the request may have been sent.
 	ErrProtocol = errors.New("protocol error")
 	// ErrConfig means that the configuration is invalid. From calls other than New and Connect, it means that the
-	// configuration works with none of the servers, for example because of a wrong CA certificate, or that the
-	// addresses lead to two different clusters. The error then also matches ErrNotConnected. Nothing was sent, and the
-	// broker keeps trying to connect.
+	// configuration works with none of the servers, for example because of a wrong CA certificate or because they are
+	// too old, or that the addresses lead to two different clusters. The error then also matches ErrNotConnected.
+	// Nothing was sent, and the broker keeps trying to connect.
 	ErrConfig = errors.New("invalid configuration")
 )
 
@@ -194,6 +194,7 @@ var (
 	errCrowded       = errors.New("the server is at its connection limit (max_connections), and keeps its last connections for holders")
 	errStalled       = errors.New("the server does not accept data")
 	errSilent        = errors.New("the server does not respond")
+	errTooOld        = errors.New("the server is too old for this client; upgrade it")
 )
 
 // endedError is the error of a session that the server ended with E.

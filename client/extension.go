@@ -12,7 +12,7 @@ import (
 // handleState handles an S. Callers hold b.mu, as for all functions below.
 func (s *session) handleState(x *wire.Fields, now time.Duration) {
 	first := !s.extended
-	s.extended, s.node.extended, s.node.noProbe = true, true, false
+	s.extended, s.node.extended = true, true
 	if x.Serving {
 		s.level = x.Level
 		s.endNegotiation()
@@ -43,9 +43,9 @@ func (c *call) wantsExtension() bool {
 }
 
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
-// requests a probe, because a server without the extension ignores the hello.
+// requests a probe, because a server that is too old would never answer the hello.
 func (s *session) mustNegotiate(c *call) bool {
-	if s.negotiated || s.node.noProbe || c.claim == nil && !c.wantsExtension() && !s.b.mayBeLost(c) {
+	if s.negotiated || c.claim == nil && !c.wantsExtension() && !s.b.mayBeLost(c) {
 		return false
 	}
 	if s.probe.key == "" {
@@ -66,13 +66,8 @@ var features = [...]string{
 
 // unsupported returns why the server can't do what c asks for, or nil.
 func (s *session) unsupported(c *call) *fault {
-	switch {
-	case c.op == wire.OpObserve && !s.extended:
-		return &fault{kind: ErrUnsupported, detail: "it is too old for observers; upgrade it"}
-	case s.level >= uint64(c.level):
+	if s.level >= uint64(c.level) {
 		return nil
-	case !s.extended:
-		return &fault{kind: ErrUnsupported, detail: "it is too old for " + features[c.level] + "; upgrade it"}
 	}
 	return &fault{kind: ErrUnsupported, detail: fmt.Sprintf(
 		`%s need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, features[c.level], c.level, s.level)}

@@ -90,19 +90,40 @@ func TestCloseKeepsTheCooldown(t *testing.T) {
 }
 
 func TestCooldownsFailEarlyBelowTheirLevel(t *testing.T) {
-	for level, advice := range map[uint64]string{0: "too old", 2: "upgrade finalize"} {
+	for level := uint64(1); level < wire.ClaimLevel; level++ {
 		inLab(t, func(l *lab) {
 			b, _, p := l.openExtended(level)
 			for _, o := range []HoldOptions{{Cooldown: time.Second}, {Minimum: time.Second}} {
 				h := l.holdKeys(b, o, "k")
 				p.wantNoRequests()
 				h.wantError("unsupported")
-				wantText(l, h.err, advice)
+				wantText(l, h.err, "upgrade finalize")
 			}
 			wantKinds(l, b.ReleaseWith(l.Context(), "k", 1, ReleaseOptions{Cooldown: 1}), "unsupported")
 			p.wantNoRequests()
 		})
 	}
+}
+
+func TestAServerThatIsTooOldIsRefusedUntilItIsUpgraded(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, n, p := l.open()
+		p.tooOld = true
+		h := l.holdKeys(b, HoldOptions{}, "k")
+		p.wantNoRequests()
+		p.wantClosed(true)
+		for _, err := range []error{h.join().err, l.acquire(b, "k", time.Minute).join().err} {
+			if !errors.Is(err, ErrConfig) || !errors.Is(err, ErrUnsupported) {
+				l.Errorf("got %v, want ErrConfig and ErrUnsupported", err)
+			}
+			wantText(l, err, "the server is too old")
+		}
+
+		p = n.extendedSession(wire.ClaimLevel)
+		a := l.acquire(b, "k", time.Minute)
+		p.send(grant(p.acquire("k"), 7))
+		a.wantTicket()
+	})
 }
 
 func TestInvalidCooldowns(t *testing.T) {
@@ -157,7 +178,7 @@ func TestAcquireAndReleaseCarryTheTrace(t *testing.T) {
 		level  uint64
 		header string
 		sent   bool
-	}{{3, parent + "01", true}, {2, parent + "00", true}, {0, parent + "01", false}, {3, "invalid", false}} {
+	}{{3, parent + "01", true}, {2, parent + "00", true}, {3, "invalid", false}} {
 		inLab(t, func(l *lab) {
 			n := l.node(testAddr)
 			b := l.broker()

@@ -54,7 +54,12 @@ type peer struct {
 	pending []wire.Request
 	probes  bool         // the test handles probes; by default they are answered automatically
 	names   []string     // names that the client sent
-	state   *wire.Fields // the answer to the hello; nil for a server without the extension
+	state   *wire.Fields // the answer to the hello; by default, it comes as late as possible, and has level 1
+
+	addr      string
+	tooOld    bool // it never answers the hello
+	leads     bool
+	lateState *wire.Fields // the last default answer to the hello
 }
 
 const testAddr = "node-1:5225"
@@ -108,7 +113,7 @@ func (l *lab) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 		return nil, ctx.Err()
 	}
 	client, server := memPipe()
-	p := &peer{l: l, c: server}
+	p := &peer{l: l, c: server, addr: addr}
 	if auto != nil {
 		go auto(p)
 	} else {
@@ -258,9 +263,30 @@ func (p *peer) raw(bytes string) { p.c.Write([]byte(bytes)) }
 func (p *peer) send(replies ...wire.Reply) {
 	var buf []byte
 	for _, r := range replies {
+		if p.owesStateBefore(r) {
+			buf = wire.Reply{Op: wire.OpState, Ext: p.lateState}.Append(buf)
+		}
 		buf = r.Append(buf)
 	}
 	p.c.Write(buf)
+}
+
+// owesStateBefore follows the role that p's replies give it, and reports whether an S must precede r.
+func (p *peer) owesStateBefore(r wire.Reply) bool {
+	var owes bool
+	switch r.Op {
+	case wire.OpEmpty:
+		p.leads = true
+	case wire.OpLeader:
+		p.leads = r.Text == p.addr
+		owes = p.state == nil && p.lateState != nil && p.leads != p.lateState.Serving
+	case wire.OpNotCurrent:
+		owes = r.Token == 0 && p.state == nil && p.lateState == nil && !p.tooOld
+	}
+	if owes {
+		p.lateState = &wire.Fields{Level: 1, Serving: p.leads}
+	}
+	return owes
 }
 
 // read waits for the next request. It returns false at the end of the connection.
@@ -290,8 +316,8 @@ func (p *peer) take(data []byte) {
 			continue
 		}
 		if r.Op == wire.OpIdentify && r.Key == wire.Hello {
+			p.dec.Extend()
 			if p.state != nil {
-				p.dec.Extend()
 				p.send(wire.Reply{Op: wire.OpState, Ext: p.state})
 			}
 			continue

@@ -20,23 +20,14 @@ const (
 	// askInterval is how often sessions are asked for their state while they announce different identities. A frozen
 	// node would otherwise count for as long as its connection stays open.
 	askInterval = time.Second
-	// identityProbeKey is the key of the probe that reveals a leader without the extension.
+	// identityProbeKey is the key of the probe that reveals a leader which is too old.
 	identityProbeKey = "ticketing"
 )
 
-// identified reports whether the identity of s is known, which may be none. Callers hold b.mu, as for all
+// announces reports whether the identity of s serves by the word of its node. Callers hold b.mu, as for all
 // functions below.
-func (s *session) identified() bool { return s.extended || s.negotiated || s.node.noProbe }
-
-// announces reports whether the identity of s serves by the word of its node.
 func (s *session) announces() bool {
-	if s.state != sessionServing && s.state != sessionStandby {
-		return false
-	}
-	if s.extended {
-		return s.announced
-	}
-	return s.identified() && s.leads
+	return s.announced && (s.state == sessionServing || s.state == sessionStandby)
 }
 
 // noteIdentity records what an S announces, and returns whether the identity of s has changed. A node without a leader
@@ -56,7 +47,7 @@ func (b *Broker) sightings() (seen []follow.Sighting) {
 	for s := range b.sessions {
 		// At "upgrade finalize", a follower's S may overtake that of its leader, which must not look like another cluster.
 		leader := b.serving
-		aheadOfLeader := leader != nil && leader.identified() && leader.identity.IsNone() && !s.leads && s.leader == leader.leader
+		aheadOfLeader := leader != nil && leader.extended && leader.identity.IsNone() && !s.leads && s.leader == leader.leader
 		// A session may retire before its first S. The acquires that it took meanwhile must still get their answers.
 		isFirstWord := s.state == sessionRetiring && s.announced && b.takesAnyIdentity()
 		if s.announces() && !aheadOfLeader || isFirstWord {
@@ -121,7 +112,7 @@ func (b *Broker) takesAnyIdentity() bool {
 
 // admits reports whether s may serve if it leads.
 func (b *Broker) admits(s *session) bool {
-	if !s.identified() {
+	if !s.extended {
 		return b.takesAnyIdentity()
 	}
 	return b.decision.HasTarget && s.identity == b.decision.Target
@@ -131,7 +122,7 @@ func (b *Broker) admits(s *session) bool {
 func (b *Broker) follows(s *session) bool { return s.identity == b.following.Followed() }
 
 // isForeign reports whether s is known to belong to another identity than the followed one.
-func (b *Broker) isForeign(s *session) bool { return s.identified() && !b.follows(s) }
+func (b *Broker) isForeign(s *session) bool { return s.extended && !b.follows(s) }
 
 // needsFollowed reports whether only the followed identity may answer c. A watch names its token, like a renewal.
 func (c *call) needsFollowed() bool { return c.byOwner() && c.token == 0 }
@@ -177,9 +168,9 @@ func (b *Broker) recallBlocked(now time.Duration) {
 	})
 }
 
-// askIdentity makes sure that s, which leads, gets identified. A server without the extension ignores the hello.
+// askIdentity makes sure that s, which leads, gets identified or ends. A server that is too old ignores the hello.
 func (s *session) askIdentity() {
-	if !s.identified() && s.probe.key == "" {
+	if !s.extended && s.probe.key == "" {
 		s.probe.key, s.probe.pause = identityProbeKey, longestProbePause
 		s.wakeWriter()
 	}
@@ -187,7 +178,7 @@ func (s *session) askIdentity() {
 
 // askAgain repeats the hello on s while the nodes disagree. It returns since when s owes the answer, or never.
 func (b *Broker) askAgain(s *session, now time.Duration) (owed time.Duration) {
-	if b.decision.Mixed && s.extended && s.announces() && !s.owesState {
+	if b.decision.Mixed && s.announces() && !s.owesState {
 		if now >= s.askedAt+askInterval {
 			s.askedAt, s.owesState, s.helloDue = now, true, true
 			s.wakeWriter()

@@ -319,7 +319,6 @@ func TestAnotherServerIsFollowedAfter250s(t *testing.T) {
 	}{
 		"another origin": {func(n *fakeNode) *peer { return n.join(stranger, testAddr) }, "belongs to another cluster"},
 		"in memory":      {func(n *fakeNode) *peer { return n.join(follow.Identity{}, "") }, "no longer has an identity"},
-		"without an S":   {func(n *fakeNode) *peer { return n.extendedSession(0) }, "no longer has an identity"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(l *lab) {

@@ -37,7 +37,7 @@ func (b *Broker) mayBeLost(c *call) bool {
 }
 
 // saysLost reports whether a grant that s doesn't know was lost with the server's data. x are the fields of the reply,
-// or nil. An old server can't say so, but its lack of the followed identity does.
+// or nil. A server without an identity can't say so, but its lack of the followed one does.
 func (s *session) saysLost(x *wire.Fields) bool {
 	return x != nil && x.Code == wire.CodeLost || s.b.isForeign(s)
 }

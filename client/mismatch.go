@@ -40,10 +40,15 @@ func isTLSRefusal(err error) bool {
 	return ok && alert.Op == "remote error" && alert.Err.Error() != "tls: internal error"
 }
 
+// isLastingMismatch reports whether err is about a kind of server that no load balancer mixes with others.
+func isLastingMismatch(err error) bool {
+	return errors.Is(err, errNotACluster) || errors.Is(err, errTooOld)
+}
+
 // countMismatch records how a connection has ended. ready says whether it had completed its handshake.
 func (sl *slot) countMismatch(err error, ready bool) {
 	switch {
-	case errors.Is(err, errNotACluster): // no load balancer mixes a single server with others
+	case isLastingMismatch(err):
 		sl.mismatches = maxMismatches
 	case !ready && isMismatch(err):
 		sl.mismatches++
@@ -86,8 +91,9 @@ func (b *Broker) markMissingToken() error {
 	return ErrAuthFailed
 }
 
-// markCause returns kind, which then also matches certs.ErrHandshake, certs.ErrExpired, follow.ErrMixedList or
-// clienthook.ErrClosedAtOnce if that keeps the broker from a node. The commands choose their advice by them. Callers hold b.mu.
+// markCause returns kind, which then also matches certs.ErrHandshake, certs.ErrExpired, follow.ErrMixedList,
+// ErrUnsupported or clienthook.ErrClosedAtOnce if that keeps the broker from a node. The commands choose their advice
+// by them. Callers hold b.mu.
 func (b *Broker) markCause(kind error) error {
 	if kind == ErrAuthFailed {
 		return b.markMissingToken()
@@ -106,6 +112,9 @@ func (b *Broker) markCause(kind error) error {
 			}
 			if errors.Is(sl.err, errNotACluster) {
 				result = markedError{kind, follow.ErrMixedList}
+			}
+			if errors.Is(sl.err, errTooOld) {
+				result = markedError{kind, ErrUnsupported}
 			}
 		}
 	}

@@ -27,7 +27,6 @@ type node struct {
 	addr       string
 	configured bool // false if learned from a hint, or no longer in the client file
 	slots      []*slot
-	noProbe    bool // it does not support probes
 	extended   bool // one of its sessions has received an S
 	search     search
 	failedAt   time.Duration // when its last session or dial ended, or 0
@@ -160,7 +159,7 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	if wasRefused {
 		b.refusedAt = now
 	}
-	if sl.rejected || errors.Is(err, errNotACluster) {
+	if sl.rejected || isLastingMismatch(err) {
 		pause = backoffLongest
 	}
 

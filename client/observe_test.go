@@ -72,9 +72,10 @@ func TestObserveEndsWithAFinalError(t *testing.T) {
 	})
 	inLab(t, func(l *lab) {
 		b, _, p := l.open()
+		p.tooOld = true
 		a := l.observeAll(b, "k")
 		p.wantNoRequests()
-		a.wantError("unsupported")
+		wantText(l, a.join().err, "the server is too old")
 	})
 	inLab(t, func(l *lab) {
 		l.node(testAddr).auto = rejectToken

@@ -138,21 +138,6 @@ func TestASkipHasADoubtUnlessItIsCertainlyIntended(t *testing.T) {
 	})
 }
 
-func TestAnOlderServersSkipIsJudgedByItsEnd(t *testing.T) {
-	for until, doubt := range map[time.Duration]WarningKind{time.Hour: 0, Day: WarnOtherPeriod, time.Minute: WarnOtherPeriod} {
-		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(wire.JobLevel)
-			end := time.Now().Add(until)
-			h := l.holdKeys(b, hourly, "k")
-			p.send(extended(answer(wire.OpDone, p.next()), wire.Fields{Options: wire.Options{PeriodEnd: uint64(end.UnixMilli())}}))
-			h.wantError("done")
-			if done, _ := errors.AsType[DoneError](h.err); done.Doubt.Kind != doubt || done.CanRunAgain || !done.Until.Equal(end) {
-				l.Errorf("until %s: got %+v", until, done)
-			}
-		})
-	}
-}
-
 func TestMisleadingSettingsGetAWarning(t *testing.T) {
 	t.Setenv("CRON_TZ", "Pacific/Chatham")
 	inCluster(t, func(l *lab, _ *cluster, b *Broker) {

@@ -41,7 +41,7 @@ func (s *session) appendProbe(buf []byte, now instant) []byte {
 // the oldest waiting acquire, or nil. shortest is the shortest lease that is waited for.
 func (s *session) scheduleProbe(oldest *call, shortest uint8, now time.Duration) (next time.Duration) {
 	p := &s.probe
-	if s.node.noProbe || p.key != "" || oldest == nil {
+	if p.key != "" || oldest == nil {
 		return never
 	}
 	p.pause = probePause(shortest)
@@ -53,9 +53,15 @@ func (s *session) scheduleProbe(oldest *call, shortest uint8, now time.Duration)
 	return now + p.pause
 }
 
-// probeFailed stops probing a server that answered a probe with anything but N.
-func (s *session) probeFailed() {
-	if s.probe.sent {
-		s.node.noProbe = true
+// handleProbeReply handles the N of the current probe. A server answers the hello first, unless it is too old.
+func (s *session) handleProbeReply(now time.Duration) {
+	if !s.extended {
+		s.b.end(s, errTooOld, now)
+		return
 	}
+	p := &s.probe
+	p.floor = p.at
+	p.key, p.sent = "", false
+	s.b.sweepBy(p.dueNext)
+	s.endNegotiation()
 }

@@ -196,15 +196,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 // (docs/internals/PROTOCOL.md, section 2), so the reply belongs to the oldest.
 func (s *session) handleTokenReply(r wire.Reply, now instant) {
 	if p := &s.probe; r.Token == 0 && r.Ext == nil && p.sent && p.key == r.Text {
-		p.floor = p.at
-		p.key, p.sent = "", false
-		s.b.sweepBy(p.dueNext)
-		wasIdentified := s.identified()
-		s.endNegotiation()
-		if !wasIdentified { // it has no extension, and so no identity
-			s.b.review(now.mono)
-			s.b.chooseServing(s, now.mono)
-		}
+		s.handleProbeReply(now.mono)
 		return
 	}
 	c := s.sentPlain(r)
@@ -278,16 +270,12 @@ func (s *session) malformedReply(err error, now time.Duration) {
 	if s.state == sessionEnded {
 		return
 	}
-	s.probeFailed()
 	s.b.end(s, fmt.Errorf("%w: malformed reply: %w", ErrProtocol, err), now)
 }
 
 // handleError ends the session for the reason in the server's E.
 func (s *session) handleError(reason string, now time.Duration) {
 	err := serverError(reason)
-	if errors.Is(err, ErrProtocol) {
-		s.probeFailed()
-	}
 	if errors.Is(err, ErrAuthFailed) && s.readyAt > 0 {
 		s.b.end(s, errTokenRemoved, now) // not ErrAuthFailed, which means that nothing was sent
 		return

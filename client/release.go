@@ -30,8 +30,7 @@ type ReleaseOptions struct {
 	// was: up to 7 days, rounded up to milliseconds. If the server has no cooldowns, the
 	// release fails with ErrUnsupported, and the lock stays held.
 	Cooldown time.Duration
-	// Outcome is how the work ended, for the history and the job's record. A server that is too old
-	// for both releases the lock without it.
+	// Outcome is how the work ended, for the history and the job's record.
 	Outcome Outcome
 	// Code is the exit code with Succeeded and Failed, or the signal with Signalled and Interrupted.
 	Code uint32

@@ -48,7 +48,7 @@ func (b *Broker) advanceRound(now time.Duration) (complete bool) {
 // awaits reports whether n is a configured address that has neither answered nor failed in this round.
 func (r *round) awaits(n *node) bool {
 	s := n.current()
-	answered := s != nil && s.identified()
+	answered := s != nil && s.extended
 	failed := s == nil && n.failedAt >= r.askedAt
 	return n.configured && !answered && !failed
 }

@@ -25,6 +25,9 @@ func startServer() (addr string, stop func()) {
 		mu.Lock()
 		defer mu.Unlock()
 		reply := wire.Reply{Token: r.Token, Owner: r.Owner, Text: r.Key}
+		if r.Ext != nil {
+			reply.Ext = new(wire.Fields)
+		}
 		switch {
 		case r.Op == wire.OpRenew && r.Token == held[r.Key]:
 			reply.Op = wire.OpRenew
@@ -58,6 +61,10 @@ func startServer() (addr string, stop func()) {
 			}
 			dec.Feed(buf[:n])
 			for r, ok := dec.Next(); ok; r, ok = dec.Next() {
+				if r.Key == wire.Hello {
+					dec.Extend()
+					conn.Write(wire.Reply{Op: wire.OpState, Ext: &wire.Fields{Level: 1, Serving: true}}.Append(nil))
+				}
 				if r.Op != wire.OpIdentify && r.Op != wire.OpCancel { // they have no answer
 					conn.Write(decide(r).Append(nil))
 				}

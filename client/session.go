@@ -86,9 +86,9 @@ type session struct {
 	naming     uint64 // the order of that L, or of a single server's ready frame
 	leads      bool   // its node says that it is the leader, or it is a single server
 	heldBack   bool   // it leads, but waits until the decision admits it
-	extended   bool   // an S has arrived
-	level      uint64 // the server's feature level; 0 without the extension
-	negotiated bool   // extended and level are known
+	extended   bool   // an S has arrived, so its identity is known, which may be none
+	level      uint64 // the server's feature level; 0 until it has served
+	negotiated bool   // requests need not wait for the level
 
 	identity  follow.Identity // the last one that its node announced
 	announced bool            // its last S says that this identity serves

@@ -44,7 +44,7 @@ func (b *Broker) whyNotServingLocked() (text string, kind error) {
 // whyStandby returns why s takes no acquires. Callers hold b.mu.
 func (b *Broker) whyStandby(s *session) string {
 	switch {
-	case s.leads && (!s.identified() || b.round.open):
+	case s.leads && (!s.extended || b.round.open):
 		return "connected, but it is not yet known which cluster serves"
 	case s.announces() && b.isForeign(s):
 		return "skipped, because a later life of the cluster serves, or it has no identity"

@@ -120,52 +120,6 @@ func TestShortLeasesAreProbedMoreOften(t *testing.T) {
 	})
 }
 
-func TestServerWithoutProbeSupportIsNotProbedAgain(t *testing.T) {
-	answers := map[string]func(p *peer){
-		"R":             func(p *peer) { p.raw("R" + string(make([]byte, 8)) + "k\n") },
-		"E bad_request": func(p *peer) { p.send(wire.Reply{Op: wire.OpError, Text: "bad_request"}) },
-		"garbage":       func(p *peer) { p.raw("?\n") },
-	}
-	for name, reply := range answers {
-		t.Run(name, func(t *testing.T) {
-			inLab(t, func(l *lab) {
-				b, n, p := l.open()
-				p.probes = true
-				a := l.acquire(b, "k", 60*time.Second)
-				p.acquire("k")
-				p.release("k", 0)
-				reply(p)
-				a.wantError("indeterminate", "protocol violation")
-				next := n.session(singleReady)
-				next.probes = true
-				l.acquire(b, "k", 60*time.Second)
-				next.acquire("k")
-				l.sleep(30 * time.Second)
-				next.wantNoRequests()
-			})
-		})
-	}
-}
-
-// These errors don't mean that the server can't handle probes.
-func TestStoppingServerIsProbedAgain(t *testing.T) {
-	for _, reason := range []string{"not_active", "no_leader"} {
-		inLab(t, func(l *lab) {
-			b, n, p := l.open()
-			p.probes = true
-			l.acquire(b, "k", 60*time.Second)
-			p.acquire("k")
-			p.release("k", 0)
-			p.send(wire.Reply{Op: wire.OpError, Text: reason})
-			next := n.session(singleReady)
-			next.probes = true
-			l.acquire(b, "k", 60*time.Second)
-			next.acquire("k")
-			next.release("k", 0)
-		})
-	}
-}
-
 func TestProbesAreNotLimited(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, _, p := l.open(func(c *Config) { c.MaxPending = 1 })

@@ -35,27 +35,12 @@ func (f *Fence) ProtectOnce(ctx context.Context, tx Tx, ticket Ticket, more ...T
 	return f.protect(ctx, &check{Fence: f, tx: tx.transaction, once: true}, append([]Ticket{ticket}, more...))
 }
 
-// CheckOnce is like [Fence.Check], but lets only one transaction commit under the ticket, as [Fence.Once] does. Prefer
-// [Fence.ProtectOnce], which fails with ErrLate if the check comes too late, while CheckOnce only logs a warning.
-func (f *Fence) CheckOnce(ctx context.Context, tx *sql.Tx, ticket Ticket) error {
-	return f.protect(ctx, &check{Fence: f, tx: SQL(tx).transaction, once: true, lenient: true}, []Ticket{ticket})
-}
-
-// Check checks the fencing token in a transaction that you have begun and will commit yourself. Call it before the
-// first read. After any error, it rolls tx back, so that nothing can be committed without the check.
-//
-// Prefer [Fence.Protect], which fails with ErrLate if the check comes too late, while Check only logs a warning.
-func (f *Fence) Check(ctx context.Context, tx *sql.Tx, ticket Ticket) error {
-	return f.protect(ctx, &check{Fence: f, tx: SQL(tx).transaction, lenient: true}, []Ticket{ticket})
-}
-
 // check is one check of a transaction.
 type check struct {
 	*Fence
 	tx      transaction
 	tickets []Ticket // one for each key, in the order of the keys
 	once    bool     // an equal token is already applied
-	lenient bool     // it is a call of Check or CheckOnce
 }
 
 // protect checks the application's transaction. After an error, it makes sure that none of its writes can commit.
@@ -73,8 +58,7 @@ func (f *Fence) protect(ctx context.Context, c *check, tickets []Ticket) error {
 	if errors.Is(err, ErrApplied) {
 		err = cmp.Or(c.confirmApplied(ctx, tickets), err)
 	}
-	// Callers of CheckOnce may rely on its rollback to free the connection.
-	mayCommit := errors.Is(err, ErrApplied) && !c.lenient && f.dialect.seal != ""
+	mayCommit := errors.Is(err, ErrApplied) && f.dialect.seal != ""
 	if !mayCommit {
 		c.tx.abort(ctx)
 	}
@@ -109,7 +93,7 @@ func (c *check) join(ctx context.Context, tickets []Ticket) error {
 	if err != nil {
 		return failed("check transaction", first, err)
 	}
-	if late != "" && !c.lenient {
+	if late != "" {
 		return lateError(first, late)
 	}
 
@@ -117,16 +101,12 @@ func (c *check) join(ctx context.Context, tickets []Ticket) error {
 		return err
 	}
 
-	if late == "" { // only a write shows a savepoint
-		if late, err = c.findSavepoint(ctx); err != nil {
-			return failed("check transaction", first, err)
-		}
-	}
-	if late != "" && !c.lenient {
-		return lateError(first, late)
+	late, err = c.findSavepoint(ctx) // only a write shows a savepoint
+	if err != nil {
+		return failed("check transaction", first, err)
 	}
 	if late != "" {
-		warnLate(ctx, first, late)
+		return lateError(first, late)
 	}
 	return nil
 }

@@ -18,16 +18,16 @@ var (
 	// may be doing it.
 	ErrStale = errors.New("stale fencing token")
 	// ErrApplied means that a transaction with this ticket was already committed. This one
-	// was not. If you retried after an error, the earlier call succeeded. Only Once,
-	// ProtectOnce and CheckOnce return ErrApplied.
+	// was not. If you retried after an error, the earlier call succeeded. Only Once
+	// and ProtectOnce return ErrApplied.
 	ErrApplied = errors.New("already applied")
 	// ErrIndeterminate means that the commit failed, and the transaction may or may not be
 	// applied. To find out, call Once again with the same ticket: ErrApplied means that it
 	// was applied. After OneOfMany, check the data.
 	ErrIndeterminate = errors.New("outcome of the commit unknown")
-	// ErrSingleProcess means that the server has no data directory and loses its locks when
+	// ErrSingleProcess means that the server keeps its locks only in memory, and loses them when
 	// it restarts. Nothing was sent to the database. See Fence.AllowSingleProcess.
-	ErrSingleProcess = errors.New("the lock server has no data directory")
+	ErrSingleProcess = errors.New("the lock server keeps its locks only in memory")
 	// ErrNotExclusive means that the lock is shared or has several slots. Other clients can hold it at the same time,
 	// so a fence can't protect it. Nothing was sent to the database.
 	ErrNotExclusive = errors.New("the lock is not exclusive")
@@ -36,8 +36,8 @@ var (
 	ErrNoTransaction = errors.New("the database has already ended the transaction")
 	// ErrLate means that the transaction used a table before Protect or ProtectOnce, or that the call is inside a
 	// savepoint. The fence can detect a savepoint only in PostgreSQL. SQLite allows an earlier read, because it rejects
-	// a write after an outdated read by itself. ProtectOnce and CheckOnce also return ErrLate if the transaction has
-	// already checked the fencing token.
+	// a write after an outdated read by itself. ProtectOnce also returns ErrLate if the transaction has already
+	// checked the fencing token.
 	ErrLate = errors.New("the check comes too late")
 )
 
@@ -118,7 +118,8 @@ func (f *Fence) checkTicket(ticket Ticket) error {
 	}
 	if ticket.Domain() != client.DomainCluster && !f.AllowSingleProcess {
 		return fmt.Errorf("fence: %w: key %q, token %d: after a restart it could grant a lock that is still in use; "+
-			"start it with \"ticketing serve --data-dir DIR\", or set AllowSingleProcess to accept the risk", ErrSingleProcess, key, token)
+			"start it without --in-memory (version 0.10.0 needs --data-dir), or set AllowSingleProcess to accept the risk",
+			ErrSingleProcess, key, token)
 	}
 	return nil
 }

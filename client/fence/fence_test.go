@@ -24,7 +24,7 @@ func TestInvalidTicketsAreRejectedBeforeTransaction(t *testing.T) {
 	f := PostgreSQL(nil)
 	work := func(*sql.Tx) error { return nil }
 	err := f.Once(t.Context(), ticket{7, client.DomainSingleProcess}, work)
-	if !errors.Is(err, ErrSingleProcess) || !strings.Contains(err.Error(), "ticketing serve --data-dir DIR") {
+	if !errors.Is(err, ErrSingleProcess) || !strings.Contains(err.Error(), "without --in-memory") {
 		t.Errorf("token of a single process: got %v", err)
 	}
 	if err := f.OneOfMany(t.Context(), ticket{0, client.DomainCluster}, work); err == nil {

@@ -4,13 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
-	"sync"
-	"time"
-
-	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // lateness says why a check may not protect its transaction. It is empty if the check has come first.
@@ -114,44 +108,4 @@ func (c *check) findSavepoint(ctx context.Context) (lateness, error) {
 		return "", err
 	}
 	return inSavepoint, nil
-}
-
-// maxLateWarnings is how many late checks a process logs in a minute. A correct program can have thousands.
-const maxLateWarnings = 60
-
-// lateWarnings is shared by all fences, because programs often make one for each transaction.
-var lateWarnings minuteCount
-
-type minuteCount struct {
-	mu    sync.Mutex
-	since time.Time
-	count int
-}
-
-// add counts an event, and returns the count of the current minute.
-func (m *minuteCount) add() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if time.Since(m.since) >= time.Minute {
-		m.since, m.count = time.Now(), 0
-	}
-	m.count++
-	return m.count
-}
-
-func warnLate(ctx context.Context, ticket Ticket, late lateness) {
-	if count := lateWarnings.add(); count > maxLateWarnings {
-		return
-	}
-	loggerOf(ticket).LogAttrs(ctx, slog.LevelWarn, "fence: late check: an update may be lost",
-		slog.String("key", ticket.Key()), slog.String("reason", string(late)), slog.String("advice", lateAdvice))
-}
-
-// loggerOf returns the logger of a ticket's broker, or else slog's default.
-func loggerOf(ticket Ticket) *slog.Logger {
-	t, ok := ticket.(*client.Ticket)
-	if !ok {
-		return slog.Default()
-	}
-	return clienthook.Logger(t)
 }

@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // lossInterval is how often a check that waits in MySQL or SQLite asks its locks.
@@ -155,4 +158,13 @@ func digits(ticket Ticket) string { return strconv.FormatUint(ticket.Token(), 10
 // milliseconds returns a positive duration as text, in the range of PostgreSQL's timeouts.
 func milliseconds(d time.Duration) string {
 	return strconv.FormatInt(min(max(d.Milliseconds(), 1), math.MaxInt32), 10)
+}
+
+// loggerOf returns the logger of a ticket's broker, or else slog's default.
+func loggerOf(ticket Ticket) *slog.Logger {
+	t, ok := ticket.(*client.Ticket)
+	if !ok {
+		return slog.Default()
+	}
+	return clienthook.Logger(t)
 }

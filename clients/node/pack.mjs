@@ -1,5 +1,5 @@
 // Runs npm pack in a temporary copy, which leaves the clone as it is: node pack.mjs [DIRECTORY].
-// It prints the path of the package. Releases and tests use it, and so does the guide of 0.4.0.
+// It prints the path of the package. Releases and tests use it.
 
 import { execSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';

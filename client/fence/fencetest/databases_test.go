@@ -50,7 +50,6 @@ func TestPostgreSQL(t *testing.T) {
 				levels: allLevels, lostUpdates: true,
 			})
 			db := open(t, driver, dsn)
-			t.Run("late", func(t *testing.T) { testLateWarning(t, db) })
 			t.Run("loss during the wait", func(t *testing.T) { testLossDuringWait(t, db) })
 			t.Run("frozen", func(t *testing.T) { testFrozen(t, open(t, driver, dsn)) })
 		})

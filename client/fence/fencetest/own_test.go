@@ -3,13 +3,9 @@
 package fencetest
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
 	"errors"
-	"log"
-	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -52,25 +48,6 @@ func testSeveralTickets(t *testing.T, db *sql.DB, f *fence.Fence) {
 			t.Errorf("%+v: got %v", step, err)
 		}
 		tx.Commit()
-	}
-}
-
-// A late Check passes, but says so on the standard logger of a program that has configured none.
-func testLateWarning(t *testing.T, db *sql.DB) {
-	var logged bytes.Buffer
-	log.SetOutput(&logged)
-	defer log.SetOutput(os.Stderr)
-	for first, want := range map[string]string{
-		"SELECT 1": "", "SELECT * FROM payments": "already used a table", "SAVEPOINT nested": "inside a savepoint",
-	} {
-		logged.Reset()
-		tx := begin(t, db, first)
-		if err := errors.Join(fence.PostgreSQL(db).Check(t.Context(), tx, ticket{"late", 1}), tx.Commit()); err != nil {
-			t.Errorf("after %s: %v", first, err)
-		}
-		if got := logged.String(); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("after %s: logged %q, want %q", first, got, want)
-		}
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/ticketing-io/ticketing/client/fence"
 )
 
 // createRoles creates two logins without special rights, and two roles to which they can switch.
@@ -53,7 +55,9 @@ func testRoles(t *testing.T, _ *sql.DB, dsn string) {
 			executeIn(t, tx, c.transaction)
 			inside := sessionState(t, tx.QueryRow)
 
-			err := <-inBackground(t, func(ctx context.Context) error { return impatient(session).Check(ctx, tx, ticket{t.Name(), 2}) })
+			err := <-inBackground(t, func(ctx context.Context) error {
+				return impatient(session).Protect(ctx, fence.SQL(tx), ticket{t.Name(), 2})
+			})
 			if c.isEnded {
 				wantTakeover(t, err, thaw())
 				wantState(t, sessionState(t, tx.QueryRow), inside)

@@ -28,7 +28,7 @@ const (
 	someTries = 8 * soon
 )
 
-// How release 0.4.0 marks a holder, and ends a frozen one from a second connection.
+// How a fence with other statements marks a holder, and ends a frozen one from a second connection.
 const (
 	releasedMark = `SELECT pg_try_advisory_xact_lock_shared(1953195520, hashtext($1)) AND
   pg_try_advisory_xact_lock_shared(1953195521, $2) AND pg_try_advisory_xact_lock_shared(1953195522, $3)`
@@ -220,11 +220,11 @@ func testOverlappingChecks(t *testing.T, db *sql.DB, _ string) {
 		var outcome sql.NullString
 		err := tx.QueryRow("SELECT current_setting('ticketing.outcome', true)").Scan(&outcome)
 		if err == nil && outcome.String == "waiting" {
-			t.Log("the other check:", f.Check(t.Context(), tx, ticket{t.Name() + "/free", 1}))
+			t.Log("the other check:", f.Protect(t.Context(), fence.SQL(tx), ticket{t.Name() + "/free", 1}))
 		}
 	}
 
-	err := f.Check(t.Context(), tx, intruder{ticket{t.Name(), 2}, intrude})
+	err := f.Protect(t.Context(), fence.SQL(tx), intruder{ticket{t.Name(), 2}, intrude})
 	if err == nil || tx.Commit() == nil {
 		t.Errorf("the transaction has passed without the row of its key: check returned %v", err)
 	}
@@ -471,14 +471,18 @@ func testDeadlock(t *testing.T, db *sql.DB, _ string) {
 	holders := []ticket{{t.Name() + "/a", 1}, {t.Name() + "/b", 1}}
 	transactions := []*sql.Tx{begin(t, db), begin(t, db)}
 	for i, tx := range transactions {
-		err := f.Check(t.Context(), tx, holders[i])
+		err := f.Protect(t.Context(), fence.SQL(tx), holders[i])
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	first := inBackground(t, func(ctx context.Context) error { return f.Check(ctx, transactions[0], holders[1]) })
-	second := inBackground(t, func(ctx context.Context) error { return f.Check(ctx, transactions[1], holders[0]) })
+	first := inBackground(t, func(ctx context.Context) error {
+		return f.Protect(ctx, fence.SQL(transactions[0]), holders[1])
+	})
+	second := inBackground(t, func(ctx context.Context) error {
+		return f.Protect(ctx, fence.SQL(transactions[1]), holders[0])
+	})
 	err := errors.Join(<-first, <-second)
 	if sqlState(err) != "40P01" {
 		t.Errorf("got %v, want a deadlock", err)

@@ -68,7 +68,7 @@ export const UNSERVED = ['unreachable', 'no_leader', 'unknown'];
 export const NODE_FAILURES = [...UNSERVED, 'other_cluster', ...REFUSALS];
 const TEMPORARY = ['busy', 'superseded', ...NODE_FAILURES];
 
-/** The library's code for a batch that an older node or a proxy doesn't accept. Single renewals may work there. */
+/** The library's code for a batch that a proxy doesn't accept. Single renewals may work there. */
 export const BATCH_REFUSED = 'batch_refused';
 
 /** The failures in a row that count as trying every node behind one URL, which can be a load balancer. */

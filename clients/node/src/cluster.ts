@@ -228,7 +228,7 @@ export class Cluster implements Servers {
       return explainLostData(reply, isForeign);
     }
 
-    // An older server ignores the followed identity.
+    // A proxy may drop the header with the followed identity.
     const isTakenBack = attempt.operation === 'acquire' && (code === 'ok' || code === 'waiting');
     const problem = `the server has the identity ${identity}, but this client follows ${this.followed}`;
     return { ...failure('other_cluster', problem), isTakenBack };

@@ -81,7 +81,7 @@ def test_racing_holders_pay_once(db):
 def test_what_cannot_be_fenced_is_refused(db, locks, key):
     with locks.hold(key, slots=2) as lock:
         pytest.raises(ValueError, pay, db.fence.once(db.connection, lock)).match("exclusive")
-    pytest.raises(ValueError, pay, db.fence.once(db.connection, grant(1, durable=False))).match("data-dir")
+    pytest.raises(ValueError, pay, db.fence.once(db.connection, grant(1, durable=False))).match("without --in-memory")
     with locks.hold(key) as lock, db.fence.once(db.connection, lock) as cursor:
         cursor.execute("INSERT INTO payments VALUES (1)")
         pytest.raises(ValueError, pay, db.fence.one_of_many(db.connection, lock)).match("must begin")
@@ -112,7 +112,7 @@ def test_a_successor_ends_a_frozen_holder(db):
 
 @pytest.mark.parametrize("db", ["psycopg"], indirect=True)
 def test_options(db):
-    guard = fence.PostgreSQL(None, idle_timeout=90, allow_in_memory=True)
+    guard = fence.PostgreSQL(idle_timeout=90, allow_in_memory=True)
     with guard.once(db.connection, grant(1, durable=False)) as cursor:
         assert cursor.execute("SHOW idle_in_transaction_session_timeout").fetchone() == ("90s",)
 

@@ -177,20 +177,18 @@ def test_a_check_in_a_savepoint_protects_only_that_block(owner, db):
 
 
 @only("postgresql driver")
-def test_a_check_in_a_savepoint_of_sql_is_logged(owner, db, caplog):
+def test_a_check_in_a_savepoint_of_sql_is_refused(owner, db):
     deposit(owner, 1, grant(1))
-    assert not caplog.text
     with owner.begin() as tx, tx.savepoint():
-        tx.check(grant(2))
-    assert "inside a savepoint" in caplog.text
-    assert db.tokens() == [2]
+        pytest.raises(ValueError, tx.check, grant(2)).match("inside a savepoint")
+    assert db.tokens() == [1]
 
 
 @only("postgresql session")
-def test_a_connect_function_is_not_called_to_end_a_frozen_holder(owner, db, caplog):
+def test_a_session_ends_a_frozen_holder(owner, db, caplog):
     with closing(db.connect()) as frozen, orm.Session(owner.engine) as session:
         db.fence.check(frozen, grant(1))
-        fence.PostgreSQL(pytest.fail, frozen_after=0.05).check(session, grant(2))
+        fence.PostgreSQL(frozen_after=0.05).check(session, grant(2))
         assert "of a frozen earlier holder" in caplog.text
         session.commit()
         pytest.raises(psycopg.OperationalError, frozen.commit)

@@ -74,7 +74,7 @@ def test_the_command_timeout_of_asyncpg_limits_the_whole_wait(db):
     async def run():
         pool = asyncpg.create_pool(host=db.address, user="test", database="postgres", min_size=1, command_timeout=2)
         async with pool, pool.acquire() as connection, connection.transaction():
-            checking = fence.PostgreSQL(None).check_async(connection, grant(4))
+            checking = fence.PostgreSQL(frozen_after=None).check_async(connection, grant(4))
             with pytest.raises(asyncio.TimeoutError, match="command_timeout"):
                 await asyncio.wait_for(checking, TIMEOUT)
             assert await connection.fetchval("SHOW transaction_read_only") == "on"
@@ -85,12 +85,12 @@ def test_the_command_timeout_of_asyncpg_limits_the_whole_wait(db):
 
 
 @pytest.mark.parametrize("db", ["postgresql"], indirect=True)
-def test_connect_none_ends_no_frozen_holder(db):
+def test_frozen_after_none_ends_no_frozen_holder(db):
     with closing(db.connect()) as frozen, closing(db.connect()) as successor:
         db.fence.check(frozen, grant(3))
         successor.execute("SET lock_timeout = 700")
         with pytest.raises(psycopg.errors.LockNotAvailable):
-            fence.PostgreSQL(None, frozen_after=0.05).check(successor, grant(4))
+            fence.PostgreSQL(frozen_after=None).check(successor, grant(4))
         frozen.commit()
     assert db.tokens() == [3]
 
@@ -110,7 +110,7 @@ def test_a_lock_that_is_lost_during_its_wait_gives_up(db, driver):
         if driver == "asyncpg":
             return asyncio.run(check_in_task(lock))
         with closing(db.connect()) as connection:
-            pytest.raises(fence.Lost, fence.PostgreSQL(None).check, connection, lock)
+            pytest.raises(fence.Lost, fence.PostgreSQL(frozen_after=None).check, connection, lock)
             assert connection.execute("SHOW transaction_read_only").fetchone() == ("on",)
 
     with ThreadPoolExecutor(1) as pool, FakeServer(), closing(db.connect()) as earlier:

@@ -192,13 +192,6 @@ def test_the_work_can_choose_its_outcome(fake_locks, unused):
         pytest.raises(ValueError, lock.report, "ok").match("use one of")
 
 
-def test_an_older_server_gets_an_outcome_that_it_knows(proxy, key):
-    proxy.once["release"] = lambda send: (400, b'{"code": "invalid", "message": "outcome"}')
-    with pytest.raises(KeyboardInterrupt), proxy.locks.hold(key, job=True):
-        raise KeyboardInterrupt
-    assert [body["outcome"] for body in proxy.sent("release")] == ["interrupted", "signalled"]
-
-
 def test_a_loss_shows_the_exception_of_the_job(server, locks, key):
     error = ValueError("disk full")
     with pytest.raises(tl.LockLost, match="disk full") as caught, locks.hold(key) as lock:

@@ -16,7 +16,6 @@ from opentelemetry import trace
 import ticketing_locks as tl
 
 UNUSED = tl.Locks("127.0.0.1:1")
-NEW_FIELDS = {"stoppable", "skip_paused", "warn_after", "alert_after"}
 RENEWAL = 26  # seconds after which a lease of 250 s is renewed
 
 
@@ -167,7 +166,7 @@ def test_only_keep_output_sends_the_end_of_the_traceback(proxy, admin, key):
 @pytest.mark.parametrize(
     "fault",
     [refuse(400, "invalid"), refuse(413, "too_large"), lambda send: (403, b"<h1>blocked</h1>"), lambda send: None],
-    ids=["old server", "long", "filter", "filter that hangs up"],
+    ids=["invalid", "long", "filter", "filter that hangs up"],
 )
 def test_a_rejected_output_does_not_cost_the_release(proxy, locks, key, fault):
     proxy.always["release"] = lambda send: fault(send) if "output" in proxy.sent("release")[-1] else send()
@@ -177,27 +176,12 @@ def test_a_rejected_output_does_not_cost_the_release(proxy, locks, key, fault):
 
 
 @pytest.mark.parametrize(("status", "code"), [(400, "invalid"), (422, "unsupported")])
-def test_an_old_server_gets_acquires_without_the_new_fields(proxy, key, suspend, caplog, status, code):
-    def old_server(send):
-        unknown = sorted(NEW_FIELDS & set(proxy.sent("acquire")[-1]))
-        return (
-            (status, json.dumps({"code": code, "message": f'unknown field "{unknown[0]}"'}).encode())
-            if unknown
-            else send()
-        )
-
-    proxy.always["acquire"] = old_server
-    with proxy.locks.hold(key, once_per="day", zone="UTC", warn_after=60, wait=0):
-        pass
-    with proxy.locks.hold(key):
-        pass
-    assert len(proxy.sent("acquire")) == 3
-    assert "no effect" in caplog.text
-
-    proxy.always.clear()
-    suspend(61)
-    with proxy.locks.hold(key):
-        assert proxy.sent("acquire")[-1]["stoppable"]
+def test_a_server_that_is_too_old_is_named(proxy, key, status, code):
+    body = json.dumps({"code": code, "message": 'unknown field "stoppable"'}).encode()
+    proxy.always["acquire"] = lambda send: (status, body)
+    with pytest.raises(tl.Rejected, match="the server is too old"), proxy.locks.hold(key):
+        pytest.fail("the work has started")
+    assert len(proxy.sent("acquire")) == 1
 
 
 def test_work_does_not_start_under_a_grant_that_is_already_stopped(proxy, locks, admin, key):

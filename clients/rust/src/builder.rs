@@ -89,8 +89,7 @@ impl Builder {
     }
 
     /// Sets the address of a single server, or addresses that lead to the nodes of one cluster, also
-    /// through a load balancer. The default port is 5225. For older servers, spell the addresses
-    /// exactly as in their configuration.
+    /// through a load balancer. The default port is 5225.
     pub fn addrs<I: IntoIterator<Item: Into<String>>>(mut self, addrs: I) -> Self {
         self.addrs = addrs.into_iter().map(Into::into).collect();
         self

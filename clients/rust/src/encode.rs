@@ -31,7 +31,7 @@ impl State {
         if repeats_hello {
             Request { op: b'I', key: HELLO, ..Request::default() }.append(out);
         }
-        // An older server ignores the hello. Only the answer to a probe shows that.
+        // A server that is too old ignores the hello. Only the answer to a probe shows that.
         if !self.server.known && self.probe.key.is_none() {
             self.probe.key = self.key_that_needs_negotiation();
         }
@@ -41,7 +41,7 @@ impl State {
         }
         self.fill_changes(out, now, &mut answers);
         self.fill_acquires(out, now, &mut answers);
-        self.fill_observes(out, &mut answers);
+        self.fill_observes(out);
         for owner in self.cancels.drain(..) {
             if let Some(call) = self.acquires.get(&owner) {
                 Request { op: b'C', owner, key: &call.key, ..Request::default() }.append(out);
@@ -78,15 +78,11 @@ impl State {
         deferred.into_iter().rev().for_each(|change| self.unsent.push_front(change));
     }
 
-    fn fill_observes(&mut self, out: &mut Vec<u8>, answers: &mut Vec<Answer>) {
+    fn fill_observes(&mut self, out: &mut Vec<u8>) {
         while let Some((id, call)) = self.unsent_observes.pop_front_if(|_| self.server.known && out.len() < MAX_WRITE) {
-            if let Err(err) = self.server.require(Feature { name: "observers", level: 0 }) {
-                answers.push(Answer::Observed(call, Err(err)));
-            } else {
-                let (key, version, wait) = (&*call.key, call.version, millis(call.wait));
-                Frame { kind: b'O', id, key, version, wait, ..Frame::default() }.append(out);
-                self.observes.insert(id, call);
-            }
+            let (key, version, wait) = (&*call.key, call.version, millis(call.wait));
+            Frame { kind: b'O', id, key, version, wait, ..Frame::default() }.append(out);
+            self.observes.insert(id, call);
         }
     }
 
@@ -135,7 +131,7 @@ impl Acquire {
                 frame.append(out);
                 self.attempt = frame.attempt;
             }
-            _ if self.trace.is_some() && server.is_extended() => extended(1000 * wait).append(out),
+            _ if self.trace.is_some() => extended(1000 * wait).append(out),
             _ => Request { op: b'A', wait: wait as u8, lease, owner, token: 0, key }.append(out),
         }
         Ok(())
@@ -155,7 +151,7 @@ impl Change {
         if self.action.needs_claim_level() {
             server.require(COOLDOWNS)?;
         }
-        self.extended = self.wants_extension(server) && server.is_extended();
+        self.extended = self.wants_extension(server);
         let (id, key, token) = (self.id, &*self.key, self.action.token());
         match self.action {
             Action::Cancel(ref claim) => {
@@ -188,14 +184,11 @@ impl Change {
 
 impl Server {
     fn require(&self, Feature { name, level }: Feature) -> Result<(), Error> {
-        let why = if !self.is_extended() {
-            format!("it is too old for {name}; upgrade it")
-        } else if self.level < level {
-            let advice = "upgrade all nodes, then run \"ticketing upgrade finalize\"";
-            format!("{name} need feature level {level}, but the level is {}; {advice}", self.level)
-        } else {
+        if self.level >= level {
             return Ok(());
-        };
+        }
+        let advice = "upgrade all nodes, then run \"ticketing upgrade finalize\"";
+        let why = format!("{name} need feature level {level}, but the level is {}; {advice}", self.level);
         Err(Error::new(ErrorKind::Unsupported, why))
     }
 }

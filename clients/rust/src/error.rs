@@ -55,9 +55,8 @@ pub enum ErrorKind {
     /// [`Hold::run`](crate::Hold::run) was called inside the work of a holder of the same lock, so it
     /// would wait for its own caller. Nothing was sent.
     Nested,
-    /// The server can't provide an option or a call. It may be too old, its feature level may be too low because an
-    /// upgrade hasn't been finalized, or it may lack the data directory that schedules and periods need. The request
-    /// had no effect.
+    /// The server can't provide an option or a call. Its feature level may be too low because an upgrade hasn't been
+    /// finished, or it may keep its locks in memory, which rules out schedules and periods. The request had no effect.
     Unsupported,
     /// The work of [`Hold::run_with_cooldown`](crate::Hold::run_with_cooldown) succeeded, but no server
     /// confirmed the cooldown. The job may run again elsewhere.

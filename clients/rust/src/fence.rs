@@ -71,7 +71,7 @@ pub enum FenceError {
     /// A transaction with this ticket was already committed. If you retried after an error, the earlier
     /// attempt succeeded.
     Applied,
-    /// The server has no data directory, and loses its locks when it restarts. See
+    /// The server keeps its locks only in memory, and loses them when it restarts. See
     /// [`Fence::allow_single_process`].
     SingleProcess,
     /// The database failed. You can try again.
@@ -92,8 +92,8 @@ impl fmt::Display for FenceError {
             Self::Stale => f.write_str("stale fencing token: the lock has ended, or a newer holder has written"),
             Self::Applied => f.write_str("already applied: a transaction with this fencing token was committed"),
             Self::SingleProcess => f.write_str(
-                "the lock server has no data directory: start it with \"ticketing serve --data-dir DIR\", \
-                 or call allow_single_process to accept the risk",
+                "the lock server keeps its locks only in memory: start it without --in-memory \
+                 (version 0.10.0 needs --data-dir), or call allow_single_process to accept the risk",
             ),
             Self::NotExclusive => f.write_str("only an exclusive lock can fence: hold it without slots or shared"),
             Self::NoTransaction => f.write_str("the database has already ended the transaction: begin a new one"),

@@ -161,7 +161,7 @@ impl TicketBroker {
                 match outcome {
                     Changed::Done(confirmed) => return Ok(confirmed),
                     Changed::NotCurrent { data_lost } => {
-                        // Another cluster may be too old to say so.
+                        // A server without an identity can't say so.
                         let is_stand_in = !broker.cluster.accepts(session.report().granting);
                         if data_lost || is_stand_in {
                             return Err(Error::data_lost(ErrorKind::NotCurrent));

@@ -79,7 +79,7 @@ pub(crate) struct Question {
 
 /// What a session knows about its node.
 pub(crate) struct Report {
-    /// The node has said what its identity is, or is too old to have one.
+    /// The node has said what its identity is, which may be none.
     pub is_identified: bool,
     pub identity: Option<Identity>,
     pub age: Option<Age>,
@@ -119,12 +119,9 @@ pub(crate) struct Role {
 }
 
 impl Server {
-    pub fn is_extended(&self) -> bool {
-        self.serving.is_some()
-    }
-
+    /// Reports whether an `S` has arrived.
     pub fn is_identified(&self) -> bool {
-        self.known || self.is_extended()
+        self.serving.is_some()
     }
 
     pub fn role(&self) -> Option<Role> {
@@ -426,9 +423,7 @@ impl State {
             b'A' | b'T' | b'B' | b'Q' | b'D' => self.take_for_acquire(reply, events)?,
             b'F' if self.acquires.contains_key(&reply.owner) => self.take_for_acquire(reply, events)?,
             b'N' if reply.token == 0 && reply.extended.is_none() && self.probe.key.as_deref() == Some(reply.text) => {
-                self.probe.key = None;
-                self.probe.floor = self.probe.sent.take();
-                self.end_negotiation(events);
+                self.take_for_probe()?;
             }
             b'R' | b'K' | b'N' | b'F' => self.take_for_change(reply, events)?,
             b'L' => {
@@ -470,12 +465,16 @@ impl State {
         events.push(Event::Identified);
     }
 
-    /// Takes the answer to a request. A server with the extension has sent its `S` before that.
-    fn end_negotiation(&mut self, events: &mut Vec<Event>) {
-        if !self.server.known {
-            self.server.known = true;
-            events.push(Event::Identified);
+    /// A server answers the hello before a probe, unless it is too old.
+    fn take_for_probe(&mut self) -> Result<(), Error> {
+        if !self.server.is_identified() {
+            let why = "the server is too old for this client; upgrade it";
+            return Err(Error::new(ErrorKind::Config, why).mismatched());
         }
+        self.probe.key = None;
+        self.probe.floor = self.probe.sent.take();
+        self.server.known = true;
+        Ok(())
     }
 
     fn take_for_acquire(&mut self, reply: &Reply<'_>, events: &mut Vec<Event>) -> Result<(), Error> {
@@ -508,7 +507,6 @@ impl State {
             _ => Err(failure(&fields)),
         };
         let call = self.acquires.remove(&reply.owner).expect("it was found");
-        self.end_negotiation(events);
         events.push(Event::Answer(Answer::Acquired(call, outcome.map_err(Failed::Rejected))));
         Ok(())
     }

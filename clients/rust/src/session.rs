@@ -66,15 +66,13 @@ pub(crate) struct Route {
     pub addr: Arc<str>,
     /// The server takes longer than expected, so another connection to it should be tried.
     pub suspect: Notify,
-    /// Cleared when a server of this node answers a probe with anything but `N`.
-    probes: AtomicBool,
     /// A server at this address has sent an `S`.
     pub extended: AtomicBool,
 }
 
 impl Route {
     pub fn new(addr: Arc<str>) -> Self {
-        Self { addr, suspect: Notify::new(), probes: true.into(), extended: false.into() }
+        Self { addr, suspect: Notify::new(), extended: false.into() }
     }
 }
 
@@ -88,8 +86,7 @@ pub(crate) struct Session {
 
 impl Session {
     pub fn new(route: Arc<Route>, leader: Option<Arc<str>>, handshake: Duration) -> Self {
-        let mut state = State::new(leader, handshake);
-        state.server.known = !route.probes.load(Ordering::Relaxed); // it might never answer
+        let state = State::new(leader, handshake);
         Self { route, greeted: Notify::new(), wake: Notify::new(), state: Mutex::new(state) }
     }
 
@@ -115,7 +112,7 @@ impl Session {
     /// Asks the node for its state again, if it has ever sent one.
     pub fn ask_again(&self, now: Instant) {
         let mut state = self.state();
-        if state.server.is_extended() && state.question.repeated.is_none() {
+        if state.server.is_identified() && state.question.repeated.is_none() {
             (state.question.unsent, state.question.repeated) = (true, Some(now));
             drop(state);
             self.wake.notify_one();
@@ -349,7 +346,7 @@ impl Session {
         let mut state = self.state();
         state.last_read = Instant::now();
         state.is_suspect = false;
-        let (known, extended) = (state.server.known, state.server.is_extended());
+        let (known, extended) = (state.server.known, state.server.is_identified());
         let (mut used, mut end) = (0, None);
         loop {
             match wire::decode(&input[used..]) {
@@ -372,14 +369,9 @@ impl Session {
         if state.server.known && !known {
             self.wake.notify_one();
         }
-        if state.server.is_extended() && !extended {
+        if state.server.is_identified() && !extended {
             self.route.extended.store(true, Ordering::Relaxed);
-            self.route.probes.store(true, Ordering::Relaxed);
             self.greeted.notify_one();
-        }
-        let probing = state.probe.sent.is_some() && !state.server.is_extended();
-        if probing && end.as_ref().is_some_and(|end| end.is(ErrorKind::Protocol)) {
-            self.route.probes.store(false, Ordering::Relaxed);
         }
         end
     }
@@ -401,7 +393,7 @@ impl Session {
         {
             return (false, Some(Error::new(ErrorKind::Closed, "another connection took over")));
         }
-        if self.route.probes.load(Ordering::Relaxed) && state.ask_probe(now) {
+        if state.ask_probe(now) {
             self.wake.notify_one();
         }
         (pending || owed.is_some() || !state.observes.is_empty(), None)

@@ -23,7 +23,7 @@ const EARLY_SHARE: u32 = 10;
 pub struct Skip {
     /// When the job can run again. Runs that start earlier are skipped.
     pub until: SystemTime,
-    /// When the successful run ended. Servers before version 0.3.0 don't report it.
+    /// When the successful run ended.
     pub succeeded_at: Option<SystemTime>,
     /// The name of the client that ran the job, or an empty string. That client chose the name, so escape it before you
     /// display it.
@@ -87,11 +87,9 @@ fn doubt_of_tick(period: &Period, answer: &JobAnswer) -> Option<Warning> {
 
 fn doubt_of_period(period: &Period, length: Duration, end: u64, answer: &JobAnswer) -> Option<Warning> {
     let left = Duration::from_millis(end - period.start);
-    let older_server = answer.succeeded_at == 0;
-    let expected = answer.expected || older_server && answer.period_end == end;
-    if expected && left <= MAX_EARLY.min(length / EARLY_SHARE) {
+    if answer.expected && left <= MAX_EARLY.min(length / EARLY_SHARE) {
         Some(Warning::new(WarningKind::EarlyStart, format!("this run started only {left:?} before the next period")))
-    } else if expected {
+    } else if answer.expected {
         None
     } else if let Some(other) = other_period(period, answer) {
         Some(other)

@@ -50,8 +50,10 @@ func TestGoLibraryStaysCompatible(t *testing.T) {
 	apidiff := testenv.GoTool(t, apidiffAt)
 	release := released.Source(t, released.Latest)
 	for _, pkg := range documented {
-		if found := breaks(t, apidiff, release, root, pkg); found != "" {
-			t.Errorf("%s:\n%s", pkg, found)
+		for line := range strings.Lines(breaks(t, apidiff, release, root, pkg)) {
+			if found := pkg + " " + strings.TrimSpace(line); !slices.Contains(announced, found) {
+				t.Error(found)
+			}
 		}
 	}
 

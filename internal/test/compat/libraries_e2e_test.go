@@ -33,11 +33,6 @@ func apiBreaks(before, today []string) (found []string) {
 	return found
 }
 
-// announced are the breaks of the latest release's APIs that have an upgrade step in the changelog.
-var announced = []string{
-	"missing: default ticketing_locks.Locks.hold lease 15", // a scheduled job gets a longer one
-}
-
 func checkAPI(t *testing.T, file string, today []string) {
 	for _, line := range apiBreaks(recorded(t, released.Latest, file), today) {
 		if !slices.Contains(announced, line) {

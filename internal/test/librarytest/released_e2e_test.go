@@ -85,11 +85,12 @@ func newReleasedRun(t *testing.T, s releasedSuite, testsServer bool) *releasedRu
 		file := strings.TrimPrefix(name, release+"/")
 		own := slices.DeleteFunc(slices.Clone(excluded), func(e excludedTest) bool { return e.file != file })
 		today, _ := os.ReadFile(filepath.Join(testenv.Root(t), file)) // the file may be gone
-		if slices.ContainsFunc(own, excludedTest.isWholeFile) {
+		isLeftOut := slices.ContainsFunc(own, excludedTest.isWholeFile)
+		r.excluded = append(r.excluded, slices.DeleteFunc(own, excludedTest.isWholeFile)...)
+		if isLeftOut {
 			r.takeFromLibrary(file) // the release's version may no longer compile
 			continue
 		}
-		r.excluded = append(r.excluded, own...)
 		if testsServer || string(today) != load(t, name) {
 			r.files = append(r.files, file)
 		}

@@ -45,12 +45,49 @@ var excludedTests = map[string][]excludedTest{
 		{javaTests + "StopTest.java", "stoppedBlockStartsNoCooldown", blockNeedsOutcome},
 		{javaTests + "StopTest.java", "pausedJobIsSkippedAtOnceAndItsPeriodStaysOpen", blockNeedsOutcome},
 		{javaTests + "StopTest.java", "fakeStopsPausesAndKeepsOutputs", blockNeedsOutcome},
+
+		{"client/fake_test.go", "", playsOldServer},
+		{"client/server_test.go", "", playsOldServer},
+		{"client/extension_test.go", "TestCooldownsFailEarlyBelowTheirLevel", playsOldServer},
+		{"client/extension_test.go", "TestAcquireAndReleaseCarryTheTrace", playsOldServer},
+		{"client/observe_test.go", "TestObserveEndsWithAFinalError", playsOldServer},
+		{"client/period_test.go", "TestAnOlderServersSkipIsJudgedByItsEnd", playsOldServer},
+		{"client/ticket_test.go", "TestServerWithoutProbeSupportIsNotProbedAgain", playsOldServer},
+		{"clients/python/tests/test_endings.py", "test_an_older_server_gets_an_outcome_that_it_knows", playsOldServer},
+		{"clients/python/tests/test_stop.py", "test_an_old_server_gets_acquires_without_the_new_fields", playsOldServer},
+		{javaTests + "StopTest.java", "oldServerGetsRequestsWithoutTheNewFields", playsOldServer},
+		{rustTests + "lab.rs", "", playsOldServer},
+		{rustTests + "acquire.rs", "a_grant_with_too_little_time_left_is_released", playsOldServer},
+		{rustTests + "extension.rs", "old_servers_and_low_levels_get_plain_requests", playsOldServer},
+		{rustTests + "extension.rs", "a_release_continues_the_trace_of_its_acquire", playsOldServer},
+		{rustTests + "observers.rs", "lasting_errors_are_not_a_cut_off", playsOldServer},
+		{rustTests + "schedules.rs", "a_skip_has_a_doubt_unless_it_is_certainly_intended", playsOldServer},
+		{rustTests + "sessions.rs", "an_old_server_gets_one_probe", playsOldServer},
+
+		{"client/fence/fence_test.go", "TestInvalidTicketsAreRejectedBeforeTransaction", advisesDataDir},
+		{"client/fence/fencetest/databases_test.go", "", callsLenientCheck},
+		{"client/fence/fencetest/own_test.go", "", callsLenientCheck},
+		{"client/fence/fencetest/roles_e2e_test.go", "", callsLenientCheck},
+		{"client/fence/fencetest/waits_e2e_test.go", "", callsLenientCheck},
+		{pythonIntegration + "test_fence.py", "test_options", passesConnect},
+		{pythonIntegration + "test_fence_more.py", "test_connect_none_ends_no_frozen_holder", passesConnect},
+		{pythonIntegration + "test_fence_more.py", "test_a_lock_that_is_lost_during_its_wait_gives_up", passesConnect},
+		{pythonIntegration + "test_fence_more.py", "test_the_command_timeout_of_asyncpg_limits_the_whole_wait", passesConnect},
+		{pythonIntegration + "test_fence_check.py", "test_a_connect_function_is_not_called_to_end_a_frozen_holder", passesConnect},
+		{pythonIntegration + "test_fence_check.py", "test_a_check_in_a_savepoint_of_sql_is_logged", checksInSavepoint},
 	},
 }
 
 const (
-	javaTests = "clients/java/src/test/java/io/ticketing/"
+	javaTests         = "clients/java/src/test/java/io/ticketing/"
+	rustTests         = "clients/rust/src/tests/"
+	pythonIntegration = "clients/python/integration/"
 
 	wrapperNeedsSchedule = "It gives a scheduler's wrapper no schedule, period, cooldown or minimum, which is refused."
 	blockNeedsOutcome    = "It calls hold for a job with a schedule, a period or a cooldown, which needs defaultOutcome."
+	playsOldServer       = "Its server behaves like one that is too old for the libraries."
+	advisesDataDir       = "It expects the advice to pass --data-dir, which only servers of 0.10.0 need."
+	callsLenientCheck    = "It calls Fence.Check, itself or through one of its steps. Protect replaces that."
+	passesConnect        = "It passes the argument connect to fence.PostgreSQL. frozen_after=None replaces that."
+	checksInSavepoint    = "It expects a check inside a savepoint to pass, although that protects nothing."
 )

@@ -36,7 +36,7 @@ func openPool(driver, address string) (block, error) {
 			return err
 		}
 		defer tx.Rollback()
-		if err := work(sqlTransaction{tx, guard, driver == "sql-check"}); err != nil {
+		if err := work(sqlTransaction{tx, guard}); err != nil {
 			return err
 		}
 		return tx.Commit()
@@ -69,19 +69,12 @@ func insert(name string) string { return "INSERT INTO case_rows VALUES ('" + nam
 
 // sqlTransaction uses database/sql.
 type sqlTransaction struct {
-	tx      *sql.Tx
-	guard   *fence.Fence
-	lenient bool // it uses Check and CheckOnce
+	tx    *sql.Tx
+	guard *fence.Fence
 }
 
 func (t sqlTransaction) check(ctx context.Context, ticket *client.Ticket, once bool) error {
-	if !t.lenient {
-		return protect(ctx, t.guard, fence.SQL(t.tx), ticket, once)
-	}
-	if once {
-		return t.guard.CheckOnce(ctx, t.tx, ticket)
-	}
-	return t.guard.Check(ctx, t.tx, ticket)
+	return protect(ctx, t.guard, fence.SQL(t.tx), ticket, once)
 }
 
 func (t sqlTransaction) exec(ctx context.Context, statement string) error {

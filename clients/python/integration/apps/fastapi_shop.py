@@ -16,7 +16,7 @@ app = FastAPI()
 LOCK_WAIT = float(os.environ.get("LOCK_WAIT", "2"))  # seconds
 locks = Locks()
 Session = async_sessionmaker(create_async_engine(os.environ["DATABASE_URL"]), expire_on_commit=False)
-guard = fence.PostgreSQL(None)
+guard = fence.PostgreSQL(frozen_after=None)
 
 
 async def order_lock(order_id: str):

@@ -16,6 +16,7 @@ NODE_FAILURES = (*NO_SERVICE, "other_cluster", *REFUSALS)  # another node may su
 TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
 NO_BATCHES = "no_batches"  # a node or a proxy refuses a batch of renewals, but may accept single ones
 
+TOO_OLD = "the server is too old for this client; upgrade it"
 LOST_DATA = "the server has lost its data, or was restored or replaced, and no longer knows this grant"
 
 X509_EXPIRED = 10  # OpenSSL's X509_V_ERR_CERT_HAS_EXPIRED
@@ -66,7 +67,7 @@ def parse_answer(op: str, response: Response, sent: float) -> Answer:
         if status == 200 and body[PROOF[op]] is not None:
             return Answer("ok", "ok", body, sent + body.get("valid_ms", 0) / 1000)
         if status >= 400 and body["code"] != "ok" and (status < 500 or body["code"] in NODE_FAILURES):
-            return Answer(str(body["code"]), str(body["message"]), body)
+            return Answer(str(body["code"]), _explain(str(body["message"])), body)
     except MALFORMED:
         pass
     if status == 400 and b"HTTPS" in response.body:
@@ -135,3 +136,8 @@ def _tls_refusal(error: Exception) -> Answer | None:
     if re.search("WRONG_VERSION_NUMBER|UNKNOWN_PROTOCOL|UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION", reason):
         return Answer("protocol", f"the server doesn't speak this TLS ({reason}): check the port, or use http://")
     return None
+
+
+def _explain(message: str) -> str:
+    """Add advice to a server's message. The library sends no field that a supported server doesn't know."""
+    return f"{message}; {TOO_OLD}" if "unknown field" in message else message

@@ -50,7 +50,6 @@ FIRST_WARNING, NEXT_WARNING = 2, 60  # about a wait without a server
 FIRST_REPORT, MAX_REPORT_INTERVAL = 10, 3600  # about the holders
 LOOK_TIMEOUT = 1  # for asking who holds the key; the claim keeps its place for 2 s
 STUCK_AFTER = 45  # beyond its poll; the timeouts of one attempt add up to less
-OLD_SERVER_MEMORY = 60  # how long a server that rejects NEW_FIELDS counts as not upgraded
 
 TRY_ADVICE = (
     f"; wait=0 looks for a server for up to {TRY_TIMEOUT} seconds: "
@@ -67,9 +66,6 @@ MAX_NAMED_HOLDERS = 3
 
 # These answers prove that the claim has no grant.
 VERDICTS: dict[str, type[Error]] = {"held": Held, "done": AlreadyDone, "period_over": PeriodOver}
-
-# Servers before 0.3.0 reject these fields of an acquire. The lock is the same without them.
-NEW_FIELDS = ("stoppable", "skip_paused", "warn_after", "alert_after")
 
 
 @dataclass(slots=True)
@@ -411,10 +407,6 @@ class Claim(Driver):
                 self.leave_loop_line()
             if self._is_usable(answer):
                 return self._use_grant(answer)
-            if _rejects_new_field(answer, body):
-                self._transport.old_server_until = now() + OLD_SERVER_MEMORY
-                self._drop_new_fields(body)
-                continue
             if answer.code == "waiting":
                 self.was_queued = True
                 lease.obstacle, self._warn_at = "", now() + FIRST_WARNING
@@ -457,17 +449,9 @@ class Claim(Driver):
         if holding:
             body["holding"] = [str(token) for token in holding[-MAX_HOLDING:]]
         if self._options.periodic and "scheduled_at" not in body:
-            # Only started_at lets a run be slightly early for its tick. Servers of 0.2.0 know only scheduled_at.
+            # Only started_at lets a run be slightly early for its tick.
             body["started_at" if "schedule" in body else "scheduled_at"] = self._caller.started_at.isoformat()
-        if self._transport.old_server_until and now() < self._transport.old_server_until:
-            self._drop_new_fields(body)
         return body
-
-    def _drop_new_fields(self, body: dict[str, Any]) -> None:
-        if "warn_after" in body or "alert_after" in body:
-            log.warning("lock %r: warn_after and alert_after have no effect: upgrade the server to 0.3.0", self.key)
-        for name in NEW_FIELDS:
-            body.pop(name, None)
 
     def _set_times(self, body: dict[str, Any]) -> float:
         """Prepare the body for an attempt, and return how long the server may keep that."""
@@ -641,10 +625,7 @@ class Claim(Driver):
 
     def _release(self, grant: Grant) -> Answer:
         fields = self._release_fields(grant)
-        answer = self._deliver("release", fields, now() + self._release_time(grant), self._releasing)
-        if answer.code == "invalid" and fields.get("outcome") == "interrupted":  # unknown to servers of 0.2.0
-            answer = self._deliver("release", fields | {"outcome": "signalled"}, now() + RELEASE_RETRIES)
-        return answer
+        return self._deliver("release", fields, now() + self._release_time(grant), self._releasing)
 
     def _release_time(self, grant: Grant) -> float:
         """Return how long a release is repeated: a success until its period and its cooldown are over."""
@@ -723,14 +704,8 @@ def _release_headers(lease: Lease, key: str) -> Headers:
     return headers
 
 
-def _rejects_new_field(answer: Answer, body: dict[str, Any]) -> bool:
-    """The code is "unsupported" if only the leader is old."""
-    names_one = any(f'unknown field "{name}"' in answer.message for name in NEW_FIELDS if name in body)
-    return names_one and answer.code in ("invalid", "unsupported")
-
-
 def _may_reject_output(answer: Answer, request: Request) -> bool:
-    """A server before 0.3.0 rejects it, and a proxy's filter can do so in any way. The key must still become free."""
+    """A proxy's filter can reject it in any way. The key must still become free."""
     if answer.code == "unknown":  # usual during a fail-over
         return request.failures > request.round and not request.was_held_back
     return answer.code not in ("ok", "not_current", "unreachable", "no_leader", "busy")

@@ -56,9 +56,7 @@ class AlreadyDone(Error):
     succeeded_at: datetime | None = None
     succeeded_by: str = ""
     succeeded_for: datetime | None = None
-    """The scheduled time of the successful run, or else its start. Servers before version 0.3.0 don't
-    report that run.
-    """
+    """The scheduled time of the successful run, or else its start."""
     expected: bool = True
     """False if the skip may be a mistake, so that a run may be missing.
 

@@ -38,7 +38,7 @@ class Identity(NamedTuple):
         return self.origin != other.origin or self.generation == other.generation
 
 
-NO_IDENTITY = Identity()  # of a server in memory, or one before 0.4.0
+NO_IDENTITY = Identity()  # of a server in memory, or a cluster below feature level 8
 
 
 def parse_identity(header: str) -> Identity:

@@ -81,7 +81,6 @@ class Transport:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
         self.lateness = Lateness()
-        self.old_server_until = 0.0  # until then, acquires leave out the fields that a server has rejected
         self.behind_until = -math.inf
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
         self._refreshed_at = -math.inf

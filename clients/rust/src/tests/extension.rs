@@ -24,8 +24,8 @@ async fn only_requests_that_want_the_extension_wait_for_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn old_servers_and_low_levels_get_plain_requests() {
-    for ((broker, _node, mut peer), advice) in [(open().await, "too old"), (open_at(2).await, "upgrade finalize")] {
+async fn low_levels_get_plain_requests() {
+    for (broker, _node, mut peer) in [open_at(1).await, open_at(2).await] {
         let hold = start(broker.hold(["k"]));
         let asked = peer.next('A', "k").await;
         peer.quiet(secs(255)).await;
@@ -38,7 +38,7 @@ async fn old_servers_and_low_levels_get_plain_requests() {
             broker.hold(["k"]).run_with_cooldown(secs(1), async |_| Ok::<(), ()>(())).await.unwrap_err(),
             broker.release_with_cooldown("k", Token::new(7).unwrap(), secs(1)).await.unwrap_err(),
         ] {
-            assert!(err.is(ErrorKind::Unsupported) && err.to_string().contains(advice), "{err}");
+            assert!(err.is(ErrorKind::Unsupported) && err.to_string().contains("upgrade finalize"), "{err}");
         }
         peer.state(3).await;
         peer.quiet(secs(1)).await;
@@ -134,21 +134,18 @@ async fn a_minimum_holds_only_if_the_work_starts() {
 #[tokio::test(start_paused = true)]
 async fn a_release_continues_the_trace_of_its_acquire() {
     tokio::task_local! { static PARENT: String; }
-    for level in [None, Some(2), Some(3)] {
+    for level in [2, 3] {
         let net = Net::default();
         let mut node = net.node(HERE);
         let broker = net.builder(&[HERE]).trace_parent_fn(|| PARENT.try_with(String::clone).ok()).connect().unwrap();
-        let mut peer = node.session("\n").await;
-        if let Some(level) = level {
-            peer.state(level).await;
-        }
+        let mut peer = node.session_at("\n", level).await;
         let calls = tokio::spawn(async move {
             PARENT.scope(HEADER.into(), broker.hold(["k"]).run(async |_| ())).await?;
             PARENT.scope(HEADER.into(), broker.acquire("k", secs(5), secs(30), secs(0))).await?.release().await
         });
         for op in *b"ARAR" {
             let trace = peer.answer(op.into(), "k", op).await.extended.map(|x| x.trace.unwrap().to_vec());
-            assert_eq!(trace, level.map(|_| [&[0x11; 16][..], &[0x22; 8], &[1]].concat()));
+            assert_eq!(trace, Some([&[0x11; 16][..], &[0x22; 8], &[1]].concat()));
         }
         calls.await.unwrap().unwrap();
     }

@@ -32,7 +32,7 @@ pub(super) const HERE: &str = "node-1:5225";
 pub(super) struct Net(Arc<Mutex<HashMap<String, mpsc::UnboundedSender<DuplexStream>>>>);
 
 /// The server at one address.
-pub(super) struct Node(mpsc::UnboundedReceiver<DuplexStream>);
+pub(super) struct Node(mpsc::UnboundedReceiver<DuplexStream>, String);
 
 /// The server's end of one connection.
 pub(super) struct Peer {
@@ -44,6 +44,12 @@ pub(super) struct Peer {
     hello: bool,
     /// The last `S`, which answers each further hello.
     state: Option<Frame<'static>>,
+    /// It never answers the hello. Otherwise, an `S` with level 1 precedes the first `N` at the latest.
+    pub too_old: bool,
+    /// It has sent that `S`, and sends another one when its role changes.
+    late_state: bool,
+    addr: String,
+    leads: bool,
 }
 
 /// A request that the client sent.
@@ -73,7 +79,7 @@ impl Net {
     pub fn node(&self, addr: &str) -> Node {
         let (sender, receiver) = mpsc::unbounded_channel();
         self.0.lock().unwrap().insert(addr.into(), sender);
-        Node(receiver)
+        Node(receiver, addr.into())
     }
 
     pub fn builder(&self, addrs: &[&str]) -> Builder {
@@ -92,7 +98,17 @@ impl Node {
     /// Returns the next connection, before its handshake.
     pub async fn accept(&mut self) -> Peer {
         let stream = timeout(Duration::from_secs(60), self.0.recv()).await.expect("no connection").unwrap();
-        Peer { stream, input: Vec::new(), probes: false, hello: false, state: None }
+        Peer {
+            stream,
+            input: Vec::new(),
+            probes: false,
+            hello: false,
+            state: None,
+            too_old: false,
+            late_state: false,
+            addr: self.1.clone(),
+            leads: true,
+        }
     }
 
     /// Returns the next connection after the handshake with this ready frame.
@@ -126,13 +142,23 @@ impl Peer {
     }
 
     pub async fn raw(&mut self, bytes: &[u8]) {
+        if let Some(leader) = bytes.strip_prefix(b"L") {
+            self.leads = leader.trim_ascii_end() == self.addr.as_bytes();
+            if self.late_state {
+                self.state(self.leads.into()).await;
+            }
+        }
+        self.write(bytes).await;
+    }
+
+    async fn write(&mut self, bytes: &[u8]) {
         drop(self.stream.write_all(bytes).await); // the client may have closed the connection
     }
 
     pub async fn frame(&mut self, frame: Frame<'_>) {
         let mut out = Vec::new();
         frame.append(&mut out);
-        self.raw(&out).await;
+        self.write(&out).await;
     }
 
     /// Sends an `S`. Level 0 means that the node doesn't serve.
@@ -155,6 +181,10 @@ impl Peer {
     }
 
     pub async fn send(&mut self, op: u8, asked: &Asked, token: u64) {
+        if op == b'N' && token == 0 && self.state.is_none() && !self.too_old {
+            self.late_state = true;
+            self.state(self.leads.into()).await;
+        }
         if asked.extended.is_some() {
             return self.frame(Frame { token, ..asked.reply(op) }).await;
         }
@@ -245,7 +275,7 @@ pub(super) async fn open() -> (TicketBroker, Node, Peer) {
     (broker, node, peer)
 }
 
-/// The same with the extension, at this feature level.
+/// The same at this feature level.
 pub(super) async fn open_at(level: u64) -> (TicketBroker, Node, Peer) {
     let (broker, node, mut peer) = open().await;
     peer.state(level).await;

@@ -74,7 +74,6 @@ async fn lasting_errors_are_not_a_cut_off() {
     let (broker, _node, mut peer) = open().await;
     let mut observer = broker.observe("k");
     assert_eq!(broker.observe("a b").next().await.unwrap_err().kind(), ErrorKind::InvalidKey);
-    assert_eq!(join!(observer.next(), peer.quiet(secs(1))).0.unwrap_err().kind(), ErrorKind::Unsupported);
     peer.state(5).await;
     assert_eq!(join!(observer.next(), peer.fail('O', "k", "denied")).0.unwrap_err().kind(), ErrorKind::Denied);
     assert_eq!(join!(observer.next(), broker.close()).0.unwrap_err().kind(), ErrorKind::Closed);

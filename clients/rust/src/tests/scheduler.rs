@@ -33,7 +33,7 @@ async fn wait_of(hold: Hold, schedule: &str) -> Duration {
 
 #[test]
 fn the_shortest_gap_is_that_of_all_libraries() {
-    let cases = std::fs::read("../../internal/calendar/schedule/testdata/shortest_gaps.json").unwrap();
+    let cases = std::fs::read("../../core/calendar/schedule/testdata/shortest_gaps.json").unwrap();
     for case in serde_json::from_slice::<Vec<serde_json::Value>>(&cases).unwrap() {
         assert_eq!(case["minutes"], shortest_gap(case["schedule"].as_str().unwrap()), "{case}");
     }

@@ -125,8 +125,8 @@ async fn work_does_not_start_after_an_outage_has_outlasted_its_period() {
 async fn a_skip_has_a_doubt_unless_it_is_certainly_intended() {
     use WarningKind::{EarlyStart, LaterPeriod, OffSchedule, OtherPeriod};
     let (broker, _node, mut peer) = open_at(6).await;
-    let old = Frame { period_end: MIDNIGHT + DAY, ..reply(b'D') };
-    let done = Frame { succeeded_at: MIDNIGHT + 1, succeeded_by: "web-1", succeeded_for: MIDNIGHT, ..old };
+    let skip = Frame { period_end: MIDNIGHT + DAY, ..reply(b'D') };
+    let done = Frame { succeeded_at: MIDNIGHT + 1, succeeded_by: "web-1", succeeded_for: MIDNIGHT, ..skip };
     let tick = Frame { tick: MIDNIGHT, ..done };
     for (job, reply, doubt) in [
         (at(nightly(&broker), 0), Frame { expected: 1, ..tick }, None),
@@ -137,8 +137,7 @@ async fn a_skip_has_a_doubt_unless_it_is_certainly_intended() {
         (at(daily(&broker), HOUR), Frame { expected: 1, ..done }, None),
         (at(daily(&broker), DAY - 1000), Frame { expected: 1, ..done }, Some(EarlyStart)),
         (at(daily(&broker), 0), Frame { other_period: HOUR, ..done }, Some(OtherPeriod)),
-        (at(daily(&broker), 0), old, None),
-        (at(daily(&broker), 0), Frame { period_end: MIDNIGHT + HOUR, ..old }, Some(OtherPeriod)),
+        (at(daily(&broker), 0), Frame { period_end: MIDNIGHT + HOUR, ..done }, Some(OtherPeriod)),
     ] {
         let (_, err, warnings) = exchange(&mut peer, job, reply).await;
         let err = err.unwrap();

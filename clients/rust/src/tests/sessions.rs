@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use super::lab::{HERE, Net, acquire, held, millis, open, secs, settle};
+use super::lab::{HERE, Net, acquire, held, millis, open, secs, settle, start};
 use crate::{
     Domain, ErrorKind,
     wire::{Reply, server},
@@ -95,20 +95,21 @@ async fn a_silent_server_is_left_after_10_s() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_old_server_gets_one_probe() {
+async fn a_server_that_is_too_old_is_refused_until_it_is_upgraded() {
     let (broker, mut node, mut peer) = open().await;
-    peer.probes = true;
+    peer.too_old = true;
+    let hold = start(broker.hold(["k"]));
+    peer.closed(secs(1)).await;
+    let (first, second) = (hold.await.unwrap().unwrap_err(), acquire(&broker, "k", 60).await.unwrap().unwrap_err());
+    for err in [first, second] {
+        assert!(err.is(ErrorKind::Config) && err.to_string().contains("the server is too old"), "{err}");
+    }
+
+    let mut peer = node.session_at("\n", 3).await;
+    settle().await;
     let call = acquire(&broker, "k", 60);
-    peer.next('A', "k").await;
-    assert_eq!(peer.next('R', "k").await.token, 0);
-    peer.raw(b"Ebad_op\n").await;
-    drop(peer);
-    assert!(call.await.unwrap().is_err());
-    let mut peer = node.session("\n").await;
-    peer.probes = true;
-    let _call = acquire(&broker, "k", 60);
-    peer.next('A', "k").await;
-    peer.quiet(secs(30)).await;
+    peer.answer('A', "k", b'A').await;
+    assert!(call.await.unwrap().is_ok());
 }
 
 #[tokio::test(start_paused = true)]

@@ -142,7 +142,10 @@ func serveFaulty(conn net.Conn, token func() uint64) {
 		var out []byte
 		dec.Feed(buf[:n])
 		for r, ok := dec.Next(); ok; r, ok = dec.Next() {
-			if r.Op == wire.OpIdentify || r.Op == wire.OpCancel { // they have no reply
+			if r.Key == wire.Hello {
+				out = wire.Reply{Op: wire.OpState, Ext: &wire.Fields{Level: 1, Serving: true}}.Append(out)
+			}
+			if r.Op == wire.OpIdentify || r.Op == wire.OpCancel { // they have no other reply
 				continue
 			}
 			reply := wire.Reply{Op: r.Op, Token: r.Token, Owner: r.Owner, Text: r.Key}

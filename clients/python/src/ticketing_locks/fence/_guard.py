@@ -146,7 +146,7 @@ class Fence:
             transaction.forget_reads()
             await self._raise_tokens(transaction, locks, once)
             if must_be_first:
-                await self._require_outermost(transaction, locks)
+                await self._require_outermost(transaction)
         except GeneratorExit:  # a coroutine that is being closed can't wait
             raise
         except BaseException:  # the caller can also catch a cancellation, as the TimeoutError of asyncio.timeout
@@ -231,12 +231,9 @@ class Fence:
                 "check first, or pass first=False if the writes don't depend on what was read"
             )
 
-    async def _require_outermost(self, transaction: Transaction, locks: Sequence[Grant]) -> None:
-        if not await transaction.stored_in_savepoint():
-            return
-        if not transaction.tolerates_savepoint:
+    async def _require_outermost(self, transaction: Transaction) -> None:
+        if await transaction.stored_in_savepoint():
             raise ValueError(_IN_SAVEPOINT)
-        log.warning("lock %r: %s", locks[0].key, _IN_SAVEPOINT)
 
     async def _raise_tokens(self, transaction: Transaction, locks: Sequence[Grant], once: bool) -> None:
         """Store the tokens, and lock their rows until the transaction ends."""

@@ -3,19 +3,16 @@
 import asyncio
 import math
 import time
-from collections.abc import Callable, Coroutine, Sequence
-from types import EllipsisType
+from collections.abc import Sequence
 from typing import Any
 
 from .._values import DAY, Duration, seconds
 from . import _sql
-from ._guard import Connection, Fence, log, require_held
+from ._guard import Fence, log, require_held
 from ._locks import Grant
 from ._transactions import Plain, Transaction
 
 _OPEN_STATES = (1, 2, 3)  # libpq's PQTRANS_ACTIVE, PQTRANS_INTRANS and PQTRANS_INERROR
-
-Connect = Callable[[], Connection | Coroutine[Any, Any, object]]
 
 
 class PostgreSQL(Fence):
@@ -25,10 +22,8 @@ class PostgreSQL(Fence):
     frozen database session, so the connection that you check needs the right to do that.
 
     Args:
-        connect: Pass None if a check should never end another session. A function is accepted for compatibility, but is
-            never called, because a check doesn't need a second connection.
         frozen_after: How long the blocking session must have been idle before a check ends it, in seconds or as a
-            `timedelta`.
+            `timedelta`. With None, a check never ends another session.
         idle_timeout: If positive, sets PostgreSQL's idle_in_transaction_session_timeout for each checked transaction.
         allow_in_memory: Accepts locks from a server without a data directory, although such a server can grant a lock
             that is still in use after it restarts.
@@ -39,19 +34,12 @@ class PostgreSQL(Fence):
     _STORED = _sql.POSTGRESQL_RESULT
 
     def __init__(
-        self,
-        connect: Connect | EllipsisType | None = ...,
-        *,
-        frozen_after: Duration = 10,
-        idle_timeout: Duration = 0,
-        allow_in_memory: bool = False,
+        self, *, frozen_after: Duration | None = 10, idle_timeout: Duration = 0, allow_in_memory: bool = False
     ) -> None:
         super().__init__(allow_in_memory=allow_in_memory)
-        is_valid = connect is None or connect is ... or callable(connect)
-        if not is_valid:
-            raise TypeError("connect must be a function or None: leave it out, and pass the connection to each check")
-        frozen_ms = math.ceil(seconds("frozen_after", frozen_after, 0.001, DAY) * 1000)
-        self._frozen_ms = 0 if connect is None else frozen_ms
+        self._frozen_ms = 0
+        if frozen_after is not None:
+            self._frozen_ms = math.ceil(seconds("frozen_after", frozen_after, 0.001, DAY) * 1000)
         self._idle_ms = math.ceil(seconds("idle_timeout", idle_timeout, 0, DAY) * 1000)
 
     async def _is_open(self, transaction: Plain) -> bool:

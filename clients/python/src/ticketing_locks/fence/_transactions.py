@@ -41,7 +41,6 @@ class Transaction:
     database: str
     connection: Any
     in_savepoint = False
-    tolerates_savepoint = True  # of those that `in_savepoint` doesn't show, because released programs can have them
     in_test_case = False  # a test has opened a transaction around the application's, and never commits it
 
     async def execute(self, statement: str, *parameters: object) -> Result:
@@ -128,8 +127,6 @@ class Plain(Transaction):
 
 
 class AsyncPsycopg(Plain):
-    tolerates_savepoint = False
-
     async def execute(self, statement: str, *parameters: object) -> Result:
         async with self.connection.cursor() as cursor:
             await cursor.execute(statement, parameters)
@@ -142,7 +139,6 @@ class AsyncPsycopg(Plain):
 
 class Asyncpg(Transaction):
     database = "postgresql"
-    tolerates_savepoint = False
 
     def __init__(self, connection: Any) -> None:
         self.connection = connection

@@ -41,7 +41,7 @@ public final class AlreadyDoneException extends RuntimeException {
         return periodEnd;
     }
 
-    /** Returns when the successful run ended. The result is empty if the server is older than version 0.3.0. */
+    /** Returns when the successful run ended, if the server has said so. */
     public Optional<Instant> succeededAt() {
         return Optional.ofNullable(succeededAt);
     }

@@ -74,6 +74,12 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
         return route.isConflict() ? refusal.withFlag(IN_CONFLICT) : refusal;
     }
 
+    /** Adds advice to a server's message. The library sends no field that a supported server doesn't know. */
+    private static String explain(String message) {
+        boolean isTooOld = message.contains("unknown field");
+        return isTooOld ? message + "; the server is too old for this client; upgrade it" : message;
+    }
+
     static Answer unknown(String message) {
         return failure(Kind.FAILURE, UNKNOWN, message, null);
     }
@@ -115,7 +121,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             String code = success.text("code").orElse(OK);
             boolean isError = status < 500 ? code.matches("[a-z_]+") && !code.equals(OK)
                     : code.equals("no_leader") || code.equals(UNKNOWN) || code.equals(OTHER_CLUSTER);
-            String message = success.text("message").orElse("status " + status);
+            String message = success.text("message").map(Answer::explain).orElse("status " + status);
             Answer error = new Answer(Kind.SERVER, code, message, body, sent, null, Identity.NONE, Duration.ZERO);
             return isError ? error : foreign(status);
         } catch (JsonParseException e) {

@@ -3,7 +3,7 @@ package io.ticketing;
 import java.time.Duration;
 
 /**
- * Decides whether renewals travel in batches, which old nodes and some proxies refuse. A proxy can also just drop them,
+ * Decides whether renewals travel in batches, which some proxies refuse. A proxy can also just drop them,
  * so one lock goes alone after an unanswered batch. If that works and the next batch doesn't, it counts as refused.
  *
  * <p>Its user provides the mutual exclusion.

@@ -18,8 +18,6 @@ final class Claim {
     private static final Duration SHORTEST_POLL = Duration.ofMillis(1);
     private static final Duration CANCEL_TIME = Duration.ofSeconds(30);
     private static final Duration LONGEST_CANCEL_PAUSE = Duration.ofSeconds(5);
-    /** Servers before version 0.3.0 reject these fields. The lock is the same without them. */
-    private static final List<String> NEW_FIELDS = List.of("stoppable", "skip_paused", "warn_after", "alert_after");
 
     final String key;
     final Attempts attempts;
@@ -50,9 +48,6 @@ final class Claim {
                     .forEach(token -> tokens.add(Long.toUnsignedString(token)));
             body.add("holding", tokens);
         }
-        if (locks.transport.hasOldServer()) {
-            dropNewFields();
-        }
     }
 
     /** Reports whether the server keeps a place for this claim. It does so only if the next attempt follows at once. */
@@ -60,43 +55,16 @@ final class Claim {
         return isQueued;
     }
 
-    /** Asks for the key once. It returns after about the poll, and within the limit. */
-    Answer attempt(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
-        Deadline waitEnd = Deadline.after(waitLeft);
-        Deadline end = Deadline.after(limit);
-        if (secret == null) {
-            chooseSecret();
-        }
-        Answer answer = send(waitLeft, longestPoll, limit);
-        if (!rejectsNewField(answer)) {
-            return answer;
-        }
-        locks.transport.noteOldServer();
-        dropNewFields();
-        return send(waitEnd.left(), longestPoll, end.left());
-    }
-
     private void chooseSecret() {
         secret = UUID.randomUUID().toString();
         body.addProperty("claim", secret);
     }
 
-    /** The code is "unsupported" if only the leader is old. */
-    private static boolean rejectsNewField(Answer answer) {
-        boolean isRejected = answer.is("invalid") || answer.is("unsupported");
-        return isRejected
-                && NEW_FIELDS.stream().anyMatch(name -> answer.message().contains("unknown field \"" + name + "\""));
-    }
-
-    private void dropNewFields() {
-        if (body.has("warn_after") || body.has("alert_after")) {
-            Transport.LOG.log(Level.WARNING,
-                    "job \"{0}\": warnAfter and alertAfter have no effect: upgrade the server to 0.3.0", key);
+    /** Asks for the key once. It returns after about the poll, and within the limit. */
+    Answer attempt(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
+        if (secret == null) {
+            chooseSecret();
         }
-        NEW_FIELDS.forEach(body::remove);
-    }
-
-    private Answer send(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
         Duration wait = Deadline.min(waitLeft, MAX_WAIT);
         Duration poll = Deadline.max(isQueued ? longestPoll : Deadline.min(FIRST_POLL, longestPoll), SHORTEST_POLL);
         body.addProperty("wait", Durations.millis(wait));

@@ -3,7 +3,7 @@ package io.ticketing;
 import java.util.function.BiConsumer;
 
 /**
- * What a request says only for admins. It travels in headers, because older servers reject unknown fields.
+ * What a request says only for admins. It travels in headers, because a server rejects fields that it doesn't know.
  *
  * @param trace the caller's trace context, or null
  * @param source the result of {@link Source#header} in a renewal, and otherwise empty

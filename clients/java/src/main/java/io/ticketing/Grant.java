@@ -141,7 +141,7 @@ final class Grant {
         return result;
     }
 
-    /** A server before 0.3.0 rejects the output, and so can a proxy's filter. The outcome must still arrive. */
+    /** A proxy's filter can reject the output. The outcome must still arrive. */
     private Answer releaseWithOutput(Attempts attempts, JsonObject body, String output, Diagnosis diagnosis,
             Deadline deadline) {
         JsonObject full = body.deepCopy();

@@ -566,7 +566,7 @@ public final class LockRequest {
 
         ZoneId calendar = zone != null ? zone : Period.defaultZone(hasSchedule ? locks.cronZone : null);
         Instant start = scheduledAt != null ? scheduledAt : Objects.requireNonNullElseGet(startedAt, Instant::now);
-        // Only a schedule tells the two apart, and servers before 0.3.0 know only scheduled_at.
+        // Only a schedule tells the two apart.
         boolean mayBeEarly = hasSchedule && scheduledAt == null;
         fields.addProperty("zone", Period.nameOf(calendar));
         fields.addProperty(mayBeEarly ? "started_at" : "scheduled_at", Period.format(start));

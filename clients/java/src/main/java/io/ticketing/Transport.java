@@ -26,7 +26,6 @@ final class Transport {
             new LinkedBlockingQueue<>(MAX_QUEUED_WARNINGS), Transport::newThread,
             new ThreadPoolExecutor.DiscardPolicy());
     private static final Duration LATENESS_MEMORY = Duration.ofSeconds(10);
-    private static final Duration OLD_SERVER_MEMORY = Duration.ofMinutes(1);
     private static final Duration TAKE_BACK_TIME = Duration.ofSeconds(1);
 
     /** The name under which admins see this client. */
@@ -39,7 +38,6 @@ final class Transport {
     private final Rotation rotation;
     private volatile Lateness lateness = new Lateness(Duration.ZERO, Deadline.now());
     private volatile boolean hasWorked;
-    private volatile Deadline oldServerUntil = Deadline.now();
     private volatile Confirmation lastRenewal = new Confirmation("", Deadline.now());
 
     private record Lateness(Duration time, Deadline expiry) {
@@ -112,15 +110,6 @@ final class Transport {
     /** Reports whether a server has ever answered this client. */
     boolean hasWorked() {
         return hasWorked;
-    }
-
-    /** Reports whether a server before version 0.3.0 has answered recently. It may be upgraded at any time. */
-    boolean hasOldServer() {
-        return !oldServerUntil.passed();
-    }
-
-    void noteOldServer() {
-        oldServerUntil = Deadline.after(OLD_SERVER_MEMORY);
     }
 
     /** Returns how late a recent answer was. It grows when the route, the server or this process is slow. */

@@ -247,7 +247,7 @@ class ShedLockTest {
             connection.createStatement().execute("CREATE TABLE ticketing_fences (lock_key PRIMARY KEY, token)");
             connection.setAutoCommit(false);
             assertThat(assertThrows(FenceException.class, () -> fence.check(connection, lock)))
-                    .hasMessageContaining("--data-dir");
+                    .hasMessageContaining("without --in-memory");
             fence.allowingSingleProcess().check(connection, lock);
         }
         run.unlock();

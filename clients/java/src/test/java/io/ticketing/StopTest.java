@@ -172,13 +172,20 @@ class StopTest {
     }
 
     @Test
-    void oldServerGetsRequestsWithoutTheNewFields() throws Exception {
+    void serverThatIsTooOldIsNamed() {
+        String error = "{\"code\": \"invalid\", \"message\": \"unknown field \\\"stoppable\\\"\"}";
+        Endpoint old = (operation, json, trace, required) ->
+                Exchange.inThread(() -> Answer.parse(operation, 400, error, Deadline.now()));
+        LockRequest request = Locks.builder().build(List.of(old)).request(key);
+        assertThat(assertThrows(TicketingException.class, request::hold)).hasMessageContaining("the server is too old");
+    }
+
+    @Test
+    void rejectedOutputDoesNotCostTheOutcome() throws Exception {
         Endpoint real = (operation, json, trace, required) -> Exchange.inThread(() -> {
-            for (String name : List.of("stoppable", "skip_paused", "warn_after", "output")) {
-                if (JsonParser.parseString(json).getAsJsonObject().has(name)) {
-                    String error = "{\"code\": \"invalid\", \"message\": \"unknown field \\\"" + name + "\\\"\"}";
-                    return Answer.parse(operation, 400, error, Deadline.now());
-                }
+            if (JsonParser.parseString(json).getAsJsonObject().has("output")) {
+                String error = "{\"code\": \"too_large\", \"message\": \"the body is too large\"}";
+                return Answer.parse(operation, 413, error, Deadline.now());
             }
             Deadline sent = Deadline.now();
             var response = Server.post(operation, json);
@@ -191,7 +198,6 @@ class StopTest {
         }));
         assertThat(job().getAsJsonObject("last_run").get("outcome").getAsString()).isEqualTo("failed");
         assertThat(daily.run(Lock::check)).isTrue();
-        assertThat(Checks.logged(key)).anyMatch(line -> line.contains("have no effect"));
     }
 
     @Test

@@ -184,8 +184,9 @@ public final class Fence {
             throw FenceException.refused(ticket + ": the lock is not exclusive: acquire it without shared and slots");
         }
         if (!lock.durable() && !singleProcess) {
-            throw FenceException.refused(ticket + ": the lock server has no data directory, so after a restart it "
-                    + "could grant a lock that is still in use: start it with \"ticketing serve --data-dir DIR\", "
+            throw FenceException.refused(ticket + ": the lock server keeps its locks only in memory, so after a "
+                    + "restart it could grant a lock that is still in use: "
+                    + "start it without --in-memory (version 0.10.0 needs --data-dir), "
                     + "or call allowingSingleProcess to accept the risk");
         }
         return ticket;
