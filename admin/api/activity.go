@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -43,18 +44,18 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 	}
 	found := a.Memory.History.Activity(q)
 	f := apitypes.Activity{
-		From: q.From / 1000, To: q.To / 1000, CompleteSince: found.Since / 1000, Entries: []apitypes.ActivityEntry{},
+		From: q.From.Millis(), To: q.To.Millis(), CompleteSince: found.Since.Millis(), Entries: []apitypes.ActivityEntry{},
 		Counts: found.Counts, Cases: found.Cases, Buckets: found.Buckets[:],
 		Outages: outagesOf(inRange), Omitted: found.Omitted,
-		FailuresCompleteSince: found.FailuresSince / 1000, OmittedFailures: found.OmittedFailures,
-		BucketsFrom: found.BucketsFrom / 1000, BucketsTo: found.BucketsTo / 1000, Gaps: gapsOf(found.Gaps), FailedTries: found.Tries,
+		FailuresCompleteSince: found.FailuresSince.Millis(), OmittedFailures: found.OmittedFailures,
+		BucketsFrom: found.BucketsFrom.Millis(), BucketsTo: found.BucketsTo.Millis(), Gaps: gapsOf(found.Gaps), FailedTries: found.Tries,
 	}
 	if found.More != 0 {
-		f.Next = strconv.FormatInt(found.More, 10)
+		f.Next = strconv.FormatInt(int64(found.More), 10)
 	}
 	for i, form := range a.withVictims(timelineOf(found.Events, now), q.Within) {
 		e := &found.Events[i]
-		entry := apitypes.ActivityEntry{Topic: e.Topic(), At: e.At / 1000, Event: form, Ongoing: e.Ongoing}
+		entry := apitypes.ActivityEntry{Topic: e.Topic(), At: e.At.Millis(), Event: form, Ongoing: e.Ongoing}
 		_, entry.Run = a.Runs.Find(e.Key, e.Token)
 		if e.Kind == events.Watched && !entry.Run {
 			_, entry.Run = recordedRun(a.jobOf(e.Key), e.Token)
@@ -110,18 +111,18 @@ func activityQuery(v url.Values, now time.Time) (q history.ActivityQuery, err er
 	return q, err
 }
 
-// activityRange returns the range of the parameters since, from and to, as Unix times in µs.
-func activityRange(v url.Values, now time.Time) (from, to int64, err error) {
+// activityRange returns the range of the parameters since, from and to, as Unix times.
+func activityRange(v url.Values, now time.Time) (from, to units.Micros, err error) {
 	if !v.Has("from") && !v.Has("to") {
 		span, err := timelineSpan(v)
-		return now.Add(-span).UnixMicro(), now.UnixMicro(), err
+		return units.UnixMicros(now.Add(-span)), units.UnixMicros(now), err
 	}
-	from, errFrom := strconv.ParseInt(v.Get("from"), 10, 64)
-	to, errTo := strconv.ParseInt(cmp.Or(v.Get("to"), strconv.FormatInt(now.UnixMilli(), 10)), 10, 64)
-	if errFrom != nil || errTo != nil || from < 0 || to <= from || to > latestTime || v.Has("since") {
-		return 0, 0, badRequest("from and to must be Unix times in ms, with from before to, and without since")
+	first, errFrom := strconv.ParseInt(v.Get("from"), 10, 64)
+	last, errTo := strconv.ParseInt(cmp.Or(v.Get("to"), strconv.FormatInt(now.UnixMilli(), 10)), 10, 64)
+	if errFrom != nil || errTo != nil || first < 0 || last <= first || last > latestTime || v.Has("since") {
+		return 0, 0, badRequest("from and to must be Unix times, with from before to, and without since")
 	}
-	return 1000 * from, 1000 * to, nil
+	return units.Millis(first).Micros(), units.Millis(last).Micros(), nil
 }
 
 // actionEvent returns the event for the result of an action. Its text and target are part of the history's stored
@@ -148,8 +149,8 @@ func pastActionOf(e *history.Event, withOperator bool) *apitypes.PastAction {
 	return f
 }
 
-// outagesSince returns the outages since a Unix time in µs. The last one is ongoing if this node knows of none that serves.
-func (a *API) outagesSince(since int64) []history.Outage {
+// outagesSince returns the outages since a Unix time. The last one is ongoing if this node knows of none that serves.
+func (a *API) outagesSince(since units.Micros) []history.Outage {
 	list := a.Memory.History.Outages(since)
 	st := a.Node.State()
 	if st.Outage() == nil || st.Leader.ID != "" && st.Leader.ID != st.ID {
@@ -162,7 +163,7 @@ func (a *API) outagesSince(since int64) []history.Outage {
 }
 
 func outageOf(o history.Outage) apitypes.Outage {
-	return apitypes.Outage{ID: o.ID(), From: o.From / 1000, To: o.To / 1000, Ongoing: o.Ongoing, Text: o.Text}
+	return apitypes.Outage{ID: o.ID(), From: o.From.Millis(), To: o.To.Millis(), Ongoing: o.Ongoing, Text: o.Text}
 }
 
 func outagesOf(list []history.Outage) []apitypes.Outage {

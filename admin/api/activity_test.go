@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -20,9 +21,9 @@ import (
 // eventful lets one thing happen in each minute, and returns when that began.
 func (w *world) eventful() time.Time {
 	began := time.Now()
-	w.api.Memory.History.Served(history.Term{From: began.UnixMicro() - 1, Until: began.UnixMicro()})
+	w.api.Memory.History.Served(history.Term{From: units.UnixMicros(began) - 1, Until: units.UnixMicros(began)})
 	time.Sleep(time.Minute)
-	w.api.Memory.History.Served(history.Term{From: time.Now().UnixMicro(), Until: time.Now().UnixMicro()})
+	w.api.Memory.History.Served(history.Term{From: units.UnixMicros(time.Now()), Until: units.UnixMicros(time.Now())})
 	w.failWith("billing/Payroll", "")
 	time.Sleep(time.Minute)
 	c, _ := w.session()
@@ -210,12 +211,12 @@ func TestTrimmedChartsCoverOnlyTheKnownTime(t *testing.T) {
 		} {
 			var a apitypes.Activity
 			w.get("/activity?"+query, &a)
-			if got := [2]int64{a.BucketsFrom, a.BucketsTo}; got != want {
+			if got := [2]int64{int64(a.BucketsFrom), int64(a.BucketsTo)}; got != want {
 				t.Errorf("activity, %s: got %v, want %v", query, got, want)
 			}
 			var c apitypes.Contention
 			w.get("/contention?"+query, &c)
-			if got := [2]int64{c.From, c.To}; got != want {
+			if got := [2]int64{int64(c.From), int64(c.To)}; got != want {
 				t.Errorf("contention, %s: got %v, want %v", query, got, want)
 			}
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/share"
 	"github.com/ticketing-io/ticketing/telemetry/stores"
 )
@@ -74,7 +75,7 @@ type deployment struct {
 type clientCall struct {
 	program, key string
 	token        uint64 // 0 after a timeout
-	ended        int64  // Unix time in ms
+	ended        units.Millis
 	waited       time.Duration
 }
 
@@ -102,7 +103,7 @@ func (d *deployment) hold(s *service.Service, key string, wait time.Duration, wo
 	defer s.Leave(session)
 	s.Acquire(session, service.Acquire{Key: key, Owner: 1, Wait: wait, Lease: time.Minute})
 	token := <-answers
-	d.calls = append(d.calls, clientCall{d.name, key, token, time.Now().UnixMilli(), time.Since(began)})
+	d.calls = append(d.calls, clientCall{d.name, key, token, units.UnixMillis(time.Now()), time.Since(began)})
 	if token != 0 {
 		work()
 		s.Release(session, key, token)

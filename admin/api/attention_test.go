@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
@@ -129,9 +130,9 @@ func TestAJobThatAnOutageHasEndedLinksToItWithOrWithoutAnIncident(t *testing.T) 
 		time.Sleep(time.Minute)
 		w.runJob("a", 0)
 		w.runJob("b", 0)
-		w.api.Memory.History.Served(history.Term{From: 1, Until: time.Now().UnixMicro()})
+		w.api.Memory.History.Served(history.Term{From: 1, Until: units.UnixMicros(time.Now())})
 		time.Sleep(3 * time.Minute)
-		w.api.Memory.History.Served(history.Term{From: time.Now().UnixMicro(), Until: time.Now().UnixMicro()})
+		w.api.Memory.History.Served(history.Term{From: units.UnixMicros(time.Now()), Until: units.UnixMicros(time.Now())})
 		time.Sleep(2 * time.Minute) // their leases expire
 
 		f := w.attention()

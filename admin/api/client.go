@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -55,7 +56,7 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	for _, l := range a.Locks.WaitsOf(matches, table.MaxRows) {
 		f.Waiting = append(f.Waiting, apitypes.LongWait{Key: l.Key, Waiter: a.waiterOf(&l.Waiter)})
 	}
-	q := history.Query{Client: matches, Since: now.Add(-24 * time.Hour).UnixMicro(), Limit: timelineRows, Holders: a.holdingsOf}
+	q := history.Query{Client: matches, Since: units.UnixMicros(now.Add(-24 * time.Hour)), Limit: timelineRows, Holders: a.holdingsOf}
 	if !slices.Contains(f.Tokens, name) {
 		q.ClientText = name
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -23,7 +24,7 @@ type clientList struct {
 	KnowsLocks bool                       `json:"knows_locks"`
 	Nodes      []apitypes.NodeConnections `json:"nodes"`
 	Failures   []recent.Failure           `json:"failures"`
-	Since      int64                      `json:"since_ms"` // of the failures and the peaks
+	Since      units.Millis               `json:"since_ms"` // of the failures and the peaks
 	Gaps       []recent.Gap               `json:"gaps"`
 }
 
@@ -80,7 +81,7 @@ func (a *API) clients(w http.ResponseWriter, r *http.Request) error {
 	since := a.recordedSince(now.Add(-recent.Kept))
 	answer.JSON(w, clientList{
 		Clients: rows[:min(len(rows), openRows)], Total: len(rows), KnowsLocks: knowsLocks, Nodes: withoutClients(nodes),
-		Failures: failures[:min(len(failures), openRows)], Since: since, Gaps: slots.Gaps(a.nodeIDs(), since, now.UnixMilli()),
+		Failures: failures[:min(len(failures), openRows)], Since: since, Gaps: slots.Gaps(a.nodeIDs(), since, units.UnixMillis(now)),
 	})
 	return nil
 }
@@ -138,10 +139,10 @@ func withoutClients(nodes []apitypes.NodeConnections) []apitypes.NodeConnections
 	return nodes
 }
 
-// recordedSince returns a time, or the beginning of the history if that is later, as a Unix time in ms.
-func (a *API) recordedSince(from time.Time) int64 {
+// recordedSince returns a time, or the beginning of the history if that is later, as a Unix time.
+func (a *API) recordedSince(from time.Time) units.Millis {
 	began, _ := a.Memory.History.Reach()
-	return max(from.UnixMilli(), began/1000)
+	return max(units.UnixMillis(from), began.Millis())
 }
 
 func (a *API) nodeIDs() (ids []string) {

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
@@ -82,7 +83,7 @@ func contentionRange(v url.Values, now time.Time) (from, to time.Time, err error
 
 func contentionOf(r *contention.Report) apitypes.Contention {
 	c := apitypes.Contention{
-		From: r.From.UnixMilli(), To: r.To.UnixMilli(), KnownSince: r.KnownSince.UnixMilli(), KeysFrom: r.KeysFrom.UnixMilli(),
+		From: units.UnixMillis(r.From), To: units.UnixMillis(r.To), KnownSince: units.UnixMillis(r.KnownSince), KeysFrom: r.KeysFrom.UnixMilli(),
 		Step: r.Step.Milliseconds(), Rows: []apitypes.ContentionRow{}, Series: []float64{}, Keys: []apitypes.KeyUse{},
 	}
 	waiting, standbys := r.Totals()

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -36,7 +37,7 @@ func TestContentionNamesTheHolderAndMeasuresTheKey(t *testing.T) {
 		var c apitypes.Contention
 		w.get("/contention?since=15m", &c)
 		top := apitypes.TopCause{Blame: apitypes.Blame{Pattern: "stock/*", Cause: "holder", Holder: "api-0 checkout"}, Share: 1, MeanHold: 480}
-		if c.Top == nil || *c.Top != top || c.Waiting != (apitypes.Waiting{Wait: 4800, Waits: 10}) || c.KnownSince != start.UnixMilli() {
+		if c.Top == nil || *c.Top != top || c.Waiting != (apitypes.Waiting{Wait: 4800, Waits: 10}) || c.KnownSince != units.UnixMillis(start) {
 			t.Errorf("got %+v with the top cause %+v", c, c.Top)
 		}
 		var k apitypes.KeyUse

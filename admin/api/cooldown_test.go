@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // claim sends an attempt for the key k in a new session.
@@ -102,9 +103,9 @@ func TestAllAttemptsOfAClaimAreOneWait(t *testing.T) {
 		w.service.Leave(attempt(3))
 		w.service.Cancel(attempt(4), "k", 0)
 		attempt(5)
-		waited := time.Since(first).Milliseconds()
+		waited := units.MillisOf(time.Since(first))
 		var k apitypes.KeyDetails
-		if w.get("/key?key=k", &k); len(k.Queue) != 1 || !k.Queue[0].Unlimited || k.Queue[0].Waited != waited {
+		if w.get("/key?key=k", &k); len(k.Queue) != 1 || !k.Queue[0].Unlimited || units.Millis(k.Queue[0].Waited) != waited {
 			t.Errorf("got the queue %+v", k.Queue)
 		}
 		w.service.Release(holder, "k", 100)

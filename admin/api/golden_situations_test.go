@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -89,9 +90,9 @@ func (s *situation) record(e events.Event) {
 // serve records that a node has served for a minute, after a pause.
 func (s *situation) serve(pause time.Duration, id, whyEnded string) {
 	s.pass(pause)
-	from := time.Now().UnixMicro()
+	from := units.UnixMicros(time.Now())
 	s.pass(time.Minute)
-	s.api.Memory.History.Served(history.Term{Node: id, From: from, Until: time.Now().UnixMicro(), Why: whyEnded})
+	s.api.Memory.History.Served(history.Term{Node: id, From: from, Until: units.UnixMicros(time.Now()), Why: whyEnded})
 }
 
 // addOwnProblems adds the problems whose texts differ between a single server and a cluster node.
@@ -307,9 +308,9 @@ var situations = map[string]func(s *situation){
 	"past-measurements": func(s *situation) {
 		slow := recent.Timing{Count: 10, Total: 10 * time.Second, Longest: time.Second}
 		for i := range 30 {
-			slot := recent.Slot{Node: "a", From: time.Now().UnixMilli()}
+			slot := recent.Slot{Node: "a", From: units.UnixMillis(time.Now())}
 			s.pass(recent.SlotTime)
-			slot.To = time.Now().UnixMilli()
+			slot.To = units.UnixMillis(time.Now())
 			switch i / 5 {
 			case 0:
 				slot.Syncs = slow

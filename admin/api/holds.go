@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/holds"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
@@ -25,7 +26,7 @@ const scannedLocksMax = 10_000
 // holdsForm is the answer to GET /holds.
 type holdsForm struct {
 	holds.Span
-	Now  int64          `json:"now_ms,omitempty"` // 0 if the current holds are left out
+	Now  units.Millis   `json:"now_ms,omitempty"` // 0 if the current holds are left out
 	Rows []*holds.Row   `json:"rows"`
 	Gaps []apitypes.Gap `json:"gaps,omitempty"`
 }
@@ -46,14 +47,14 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 
 	// The request counts have learned the patterns, and know when the records begin.
 	report := a.optional().requests.Report(requests.Query{
-		From: time.UnixMicro(q.Since), To: time.UnixMicro(q.Until), Pattern: cmp.Or(q.Key, q.Match), Program: v.Get("program"), Within: within,
+		From: q.Since.Time(), To: q.Until.Time(), Pattern: cmp.Or(q.Key, q.Match), Program: v.Get("program"), Within: within,
 	})
 	patterns := map[string][]string{}
 	for i := range report.Rows {
 		row := &report.Rows[i]
 		patterns[row.Program] = append(patterns[row.Program], row.Pattern)
 	}
-	span := holds.Span{From: q.Since / 1000, To: min(q.Until/1000, now.UnixMilli())}
+	span := holds.Span{From: q.Since.Millis(), To: min(q.Until.Millis(), units.UnixMillis(now))}
 	if report.KnownSince < span.To {
 		span.From = max(span.From, report.KnownSince)
 	}
@@ -68,13 +69,13 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 	stats := a.Locks.Stats()
 	includesCurrent := a.optional().scanner != nil && v.Get("local") != "1" && stats.Held+stats.Cooling <= scannedLocksMax
 	if includesCurrent {
-		form.Now = time.Now().UnixMilli()
+		form.Now = units.UnixMillis(time.Now())
 		for _, e := range a.currentHolds(&q, form.Now) {
 			add(e)
 		}
 	}
 	gaps := a.Memory.History.Scan(q, func(e *history.Event) {
-		wasCurrent := includesCurrent && e.At/1000 > form.Now
+		wasCurrent := includesCurrent && e.At.Millis() > form.Now
 		if !wasCurrent {
 			add(e)
 		}
@@ -84,8 +85,8 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 	return nil
 }
 
-// currentHolds returns a query's unfinished holds as if they ended now, which is a Unix time in ms. The newest comes first.
-func (a *API) currentHolds(q *history.Query, now int64) (list []*history.Event) {
+// currentHolds returns a query's unfinished holds as if they ended now, which is a Unix time. The newest comes first.
+func (a *API) currentHolds(q *history.Query, now units.Millis) (list []*history.Event) {
 	a.scan(q.Key, func(k *service.Key, grants []service.Key) {
 		hasKey := (q.Key == "" || k.Key == q.Key) && (q.Match == "" || grouping.Match(q.Match, k.Key))
 		if !hasKey || k.Cooldown > 0 {
@@ -93,12 +94,12 @@ func (a *API) currentHolds(q *history.Query, now int64) (list []*history.Event) 
 		}
 		for i := range grants {
 			g := &grants[i]
-			held := g.HeldFor.Milliseconds()
-			isInRange := now-held <= q.Until/1000 && now >= q.Since/1000
+			held := units.MillisOf(g.HeldFor)
+			isInRange := now-held <= q.Until.Millis() && now >= q.Since.Millis()
 			hasClient := q.Client == nil || q.Client(g.Holder)
 			if isInRange && hasClient {
-				e := &history.Event{Kind: events.Released, At: 1000 * now, Key: k.Key, Client: g.Holder.Name, Address: g.Holder.Addr}
-				e.Held, e.Lease, e.Details = held, g.Lease.Milliseconds(), &events.Details{Slots: g.Slots, Source: g.Source}
+				e := &history.Event{Kind: events.Released, At: now.Micros(), Key: k.Key, Client: g.Holder.Name, Address: g.Holder.Addr}
+				e.Held, e.Lease, e.Details = held, units.MillisOf(g.Lease), &events.Details{Slots: g.Slots, Source: g.Source}
 				e.Waited, e.Standby = a.Memory.History.WaitOf(k.Key, g.Token)
 				list = append(list, e)
 			}

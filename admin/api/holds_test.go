@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -34,7 +35,7 @@ func TestTheSummaryOfHoldsShowsWhatANewPodDoesDifferently(t *testing.T) {
 		}
 		add(newPod, events.Event{Kind: events.FailedTries, Key: "balance:1", Tries: 1})
 		add(newPod, events.Event{Kind: events.Released, Key: "courier:1:balance"})
-		renamed := time.Now().UnixMilli()
+		renamed := units.UnixMillis(time.Now())
 		add("other", events.Event{Kind: events.Released, Key: "balance:2"})
 
 		var got holdsForm

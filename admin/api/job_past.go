@@ -23,7 +23,7 @@ func (a *API) withPast(j jobs.Job, record *lock.Job) jobWithPast {
 	}
 	switch skips, isFull := a.Memory.History.Skips(j.Key); {
 	case isFull && len(skips) > 0:
-		f.SkipsSince = time.UnixMicro(skips[0].At).UTC()
+		f.SkipsSince = skips[0].At.Time().UTC()
 	case isFull: // the starts during a pause have displaced them all
 		f.SkipsSince = j.Now
 	}

@@ -148,7 +148,7 @@ func (a *API) adviseOfUncountedRun(j *jobs.Job, record *lock.Job) {
 		lastCounted = max(lastCounted, run.Token)
 	}
 	if succeeded && last.Token > lastCounted {
-		j.Advise(jobs.UncountedAdvice(last.Client, time.UnixMicro(last.Ended)))
+		j.Advise(jobs.UncountedAdvice(last.Client, last.Ended.Time()))
 	}
 }
 

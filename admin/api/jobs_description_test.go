@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
@@ -85,8 +86,8 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
 	w.rewire()
 	outage := records[0].Outages[0]
-	w.api.Memory.History.Served(history.Term{From: 1, Until: outage.From.Microseconds()})
-	w.api.Memory.History.Served(history.Term{From: outage.To.Microseconds(), Until: time.Now().UnixMicro()})
+	w.api.Memory.History.Served(history.Term{From: 1, Until: units.MicrosOf(outage.From)})
+	w.api.Memory.History.Served(history.Term{From: units.MicrosOf(outage.To), Until: units.UnixMicros(time.Now())})
 	seen := map[string]bool{ // these need more than a record
 		"cooldown_until": true, "stoppable": true, "incidents": true, "incidents_since": true,
 		"earlier_runs": true, "runs_since": true, "skips_since": true,

@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
@@ -37,14 +38,14 @@ func (a *API) newJudge(p *optionalParts, store *problems.Store) *judge.Judge {
 func (a *API) listing(ctx context.Context, from, to time.Time, within scope.Scope) *listing.Listing {
 	j := a.optional().judge
 	j.Refresh(ctx)
-	return j.Listing(problems.Span{From: from.UnixMilli(), To: to.UnixMilli()}, within, time.Now().UnixMilli())
+	return j.Listing(problems.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}, within, units.UnixMillis(time.Now()))
 }
 
-// collectPast reads what the detectors need of a range of Unix times in ms.
-func (a *API) collectPast(from, to int64) *listing.Past {
+// collectPast reads what the detectors need of a range of Unix times.
+func (a *API) collectPast(from, to units.Millis) *listing.Past {
 	store := a.Memory.History
 	p := &listing.Past{
-		From: min(a.recordedSince(time.UnixMilli(from)), to), To: to, Now: time.Now().UnixMilli(),
+		From: min(a.recordedSince(from.Time()), to), To: to, Now: units.UnixMillis(time.Now()),
 		Nodes: a.nodeIDs(), Slots: a.optional().measurements.Slots(), Leaderships: store.Terms(),
 		Jobs: map[string]*jobs.Status{}, IncidentsOf: a.incidentsOf, WasInUse: store.WasInUse,
 	}
@@ -55,7 +56,7 @@ func (a *API) collectPast(from, to int64) *listing.Past {
 		p.Jobs[j.Key] = j
 	}
 	p.Events = store.Unusual(p.HistoryQuery()).Events
-	p.Outages = store.Outages(1000 * p.From)
+	p.Outages = store.Outages(p.From.Micros())
 	p.HistoryBegan, _ = store.Reach()
 	return p
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -148,7 +149,7 @@ func (a *API) holder(h lock.Holder) apitypes.KeyHolder {
 func pastOf(h *history.Holding, now time.Time) apitypes.PastGrant {
 	return apitypes.PastGrant{
 		Token: decimal(h.Token), Owner: decimal(h.Owner), Client: h.Client, Address: h.Address, End: string(h.End),
-		HeldFor: (h.Ended - h.Granted) / 1000, Renewed: h.Renewals, Ago: ageOf(h.Ended, now), Waited: h.Waited, Cooldown: int64(h.Cooldown),
+		HeldFor: (h.Ended - h.Granted).Millis(), Renewed: h.Renewals, Ago: ageOf(h.Ended, now), Waited: h.Waited, Cooldown: units.Millis(h.Cooldown),
 		Details: h.Details.For(h.End),
 	}
 }

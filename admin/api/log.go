@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // auditForm is the audit log of a node or of the whole cluster, newest entries first.
@@ -34,10 +35,10 @@ type auditLine struct {
 
 // auditNode is a node that has or had a log.
 type auditNode struct {
-	ID      string `json:"id"`
-	Error   string `json:"error"` // why its entries are missing; empty if they are included
-	Removed bool   `json:"removed,omitempty"`
-	Began   int64  `json:"began_ms,omitempty"` // Unix time of the first entry in its file
+	ID      string       `json:"id"`
+	Error   string       `json:"error"` // why its entries are missing; empty if they are included
+	Removed bool         `json:"removed,omitempty"`
+	Began   units.Millis `json:"began_ms,omitempty"` // Unix time of the first entry in its file
 }
 
 // auditQuery selects entries. Its times are Unix times in ms, and belong to the range.
@@ -92,7 +93,7 @@ func (a *API) ownAudit(q auditQuery) auditForm {
 			f.Lines = append(f.Lines, auditLine{line, self})
 		}
 		if began := a.Audit.Began(); !began.IsZero() {
-			f.Nodes[0].Began = began.UnixMilli()
+			f.Nodes[0].Began = units.UnixMillis(began)
 		}
 	}
 	if f.File == "" {

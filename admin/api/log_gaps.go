@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -22,7 +23,7 @@ const (
 // pastActions returns the newest actions that the history has in the query's range. If it has more, the answer is cut off anyway.
 func (a *API) pastActions(q auditQuery) []history.Event {
 	found := a.Memory.History.Activity(history.ActivityQuery{
-		From: 1000 * q.from, To: 1000*q.to + 999, Topics: []history.Topic{history.TopicAction}, Limit: 2 * auditRows,
+		From: units.Millis(q.from).Micros(), To: units.Millis(q.to).LastMicro(), Topics: []history.Topic{history.TopicAction}, Limit: 2 * auditRows,
 	})
 	actions := slices.DeleteFunc(found.Events, func(e history.Event) bool { return e.Kind != events.Action })
 	return slices.Clone(actions) // the page keeps a copy of the whole log in memory, and the caller waits for other nodes
@@ -34,10 +35,10 @@ func (f *auditForm) noteLostActions(past []history.Event, q auditQuery) {
 		action := e.Operator.Complete(e.Text)
 		records := func(l auditLine) bool {
 			isSame := l.Action == action.Action && l.Reason == action.Reason && l.Target["key"] == e.Key
-			return isSame && l.At.Sub(time.UnixMicro(e.At)).Abs() < auditSkew
+			return isSame && l.At.Sub(e.At.Time()).Abs() < auditSkew
 		}
 		if !slices.ContainsFunc(f.Lines, records) {
-			f.missesBefore(e.At/1000, q)
+			f.missesBefore(int64(e.At.Millis()), q)
 		}
 	}
 }
@@ -46,17 +47,17 @@ func (f *auditForm) noteLostActions(past []history.Event, q auditQuery) {
 func (a *API) noteUnknownPast(f *auditForm, q auditQuery) {
 	began, knownSince := a.Memory.History.Reach()
 	hasPast := knownSince > began
-	var logsSince int64
+	var logsSince units.Millis
 	for _, n := range f.Nodes {
 		if n.Began == 0 {
 			logsSince = latestTime
 			continue
 		}
 		logsSince = max(logsSince, n.Began)
-		hasPast = hasPast || n.Began < began/1000
+		hasPast = hasPast || n.Began < began.Millis()
 	}
 	if hasPast {
-		f.missesBefore(min(knownSince/1000, logsSince)-1, q)
+		f.missesBefore(int64(min(knownSince.Millis(), logsSince)-1), q)
 	}
 }
 
@@ -76,22 +77,22 @@ func (a *API) addRemovedNodes(f *auditForm, q auditQuery) {
 		if !isKnown && knownSince > began { // the history has dropped the removal
 			leftBy, isKnown = knownSince, true
 		}
-		if !isKnown || leftBy/1000 >= q.from {
+		if !isKnown || leftBy.Millis() >= units.Millis(q.from) {
 			f.Nodes = append(f.Nodes, auditNode{ID: id, Error: errNodeRemoved, Removed: true})
 		}
 	}
 }
 
-// removals returns when the history saw nodes leave, as Unix times in µs by their IDs.
-func (a *API) removals() map[string]int64 {
-	times := map[string]int64{}
+// removals returns when the history saw nodes leave, as Unix times by their IDs.
+func (a *API) removals() map[string]units.Micros {
+	times := map[string]units.Micros{}
 	for _, e := range a.Memory.History.States() {
 		if e.Kind == events.NodeRemoved {
 			times[e.Client] = e.At
 		}
 	}
 	found := a.Memory.History.Activity(history.ActivityQuery{
-		To: 1000 * latestTime, Topics: []history.Topic{history.TopicAction}, Text: "remove-member", Limit: auditRows,
+		To: units.Millis(latestTime).Micros(), Topics: []history.Topic{history.TopicAction}, Text: "remove-member", Limit: auditRows,
 	})
 	for _, e := range found.Events {
 		action := e.Operator.Complete(e.Text)

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -110,7 +111,7 @@ func (a *API) askForVitals(ctx context.Context, m *replica.MemberState) nodeVita
 }
 
 func writesOf(all recent.Slots, node string) *writesForm {
-	writes := all.Writes(node, time.Now().Add(-latencySpan).UnixMilli())
+	writes := all.Writes(node, units.UnixMillis(time.Now().Add(-latencySpan)))
 	if writes == nil {
 		return nil
 	}

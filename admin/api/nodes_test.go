@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -25,7 +26,7 @@ func TestNodesShowVersionDiskAndCertificate(t *testing.T) {
 	parts := w.api.optional()
 	parts.diskSpace = func() diskspace.Reading { return diskspace.Reading{Dir: "/data", Free: 1 << 30} }
 	for age, longest := range map[time.Duration]time.Duration{0: 3 * time.Millisecond, 5 * time.Minute: time.Minute} {
-		end := now.Add(-age).UnixMilli()
+		end := units.UnixMillis(now.Add(-age))
 		syncs := recent.Timing{Count: 2, Total: longest + time.Millisecond, Longest: longest}
 		parts.measurements.Add(recent.Slot{Node: "n1", From: end - 10_000, To: end, Syncs: syncs})
 	}

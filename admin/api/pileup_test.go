@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -32,7 +33,7 @@ func TestAPileUpOpensToItsWaiters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		time.Sleep(time.Minute)
-		at := time.Now().UnixMilli()
+		at := units.UnixMillis(time.Now())
 		w.pileUp()
 		time.Sleep(2 * time.Hour)
 		then := fmt.Sprintf("from=%d&to=%d", at-5000, at+60_000)

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
@@ -40,17 +41,17 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 	if v.Get("id") == "" {
 		return badRequest("id must be that of a row of /problems")
 	}
-	during := problems.Span{From: now.UnixMilli() - problems.Kept, To: now.UnixMilli()}
+	during := problems.Span{From: units.UnixMillis(now) - problems.Kept, To: units.UnixMillis(now)}
 	if v.Has("from") || v.Has("to") {
 		from, to, err := contentionRange(v, now)
 		if err != nil {
 			return err
 		}
-		during = problems.Span{From: from.UnixMilli(), To: to.UnixMilli()}
+		during = problems.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
 	}
 	judge := a.optional().judge
 	judge.Refresh(r.Context())
-	p := judge.Page(v.Get("id"), during, a.attentionOf(scope.Scope{}), now.UnixMilli())
+	p := judge.Page(v.Get("id"), during, a.attentionOf(scope.Scope{}), units.UnixMillis(now))
 	if p == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no current or stored problem has this ID",
@@ -93,7 +94,7 @@ func (a *API) adviceOnOutput(page *problemPage) string {
 func (a *API) addLogs(page *problemPage, e *problems.Episode) {
 	during := problems.Span{From: min(e.Onset(), page.Explained.From), To: page.Explained.To}
 	if who := cmp.Or(e.Cause.Client, e.Cause.Program); who != "" {
-		margin := logurl.Margin.Milliseconds()
+		margin := units.MillisOf(logurl.Margin)
 		page.Logs = &logRange{who, problems.Span{From: during.From - margin, To: during.To + margin}}
 	}
 	if a.LogURL == nil {
@@ -102,7 +103,7 @@ func (a *API) addLogs(page *problemPage, e *problems.Episode) {
 
 	run := logurl.Run{Key: e.Cause.Key, Client: e.Suspect()}
 	run.Host = lock.Holder{Name: run.Client}.Host()
-	run.Start, run.End = time.UnixMilli(during.From), time.UnixMilli(during.To)
+	run.Start, run.End = during.From.Time(), during.To.Time()
 	if run.Key == "" || grouping.IsPattern(run.Key) {
 		run.Key = cmp.Or(e.Keys...)
 	}

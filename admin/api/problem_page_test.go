@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -26,9 +27,9 @@ import (
 // pageOf follows the link of a row.
 func (w *world) pageOf(row problemRow) (page problemPage) {
 	w.t.Helper()
-	from, to := cmp.Or(row.From, time.Now().UnixMilli()), row.To
+	from, to := cmp.Or(row.From, units.UnixMillis(time.Now())), row.To
 	if row.Current {
-		to = time.Now().UnixMilli()
+		to = units.UnixMillis(time.Now())
 	}
 	w.get(fmt.Sprintf("/problem?local=1&id=%s&from=%d&to=%d", url.QueryEscape(row.ID), from, to+1), &page)
 	return page
@@ -61,10 +62,10 @@ func TestTheLinkToAnOutageOutlastsTheNextOne(t *testing.T) {
 		defer w.judgeInto(problems.NewStore(10))()
 		serve := func(node string, after time.Duration, minutes int) {
 			time.Sleep(after)
-			from := time.Now().UnixMicro()
+			from := units.UnixMicros(time.Now())
 			for range minutes {
 				time.Sleep(time.Minute)
-				w.api.Memory.History.Served(history.Term{Node: node, From: from, Until: time.Now().UnixMicro()})
+				w.api.Memory.History.Served(history.Term{Node: node, From: from, Until: units.UnixMicros(time.Now())})
 			}
 		}
 		serve("a", 0, 1)
@@ -105,12 +106,12 @@ func TestTheLinkToAStallOutlastsItsRow(t *testing.T) {
 		w, start := newSituation(t), time.Now()
 		w.api.LogURL = func() string { return "https://logs.example.com/{host}" }
 		time.Sleep(time.Minute)
-		end := time.Now().UnixMilli()
-		w.vitals.Add(recent.Slot{Node: "a", From: start.UnixMilli(), To: end, Stall: 3 * time.Second, Resumed: end})
-		w.api.Memory.History.Served(history.Term{Node: "a", From: start.UnixMicro(), Until: 1000 * end})
+		end := units.UnixMillis(time.Now())
+		w.vitals.Add(recent.Slot{Node: "a", From: units.UnixMillis(start), To: end, Stall: 3 * time.Second, Resumed: end})
+		w.api.Memory.History.Served(history.Term{Node: "a", From: units.UnixMicros(start), Until: units.Micros(1000 * end)})
 		time.Sleep(5 * time.Minute)
 		stall := w.wantRows("", "earlier | Server stood still").Rows[0]
-		w.api.Memory.History.Served(history.Term{Node: "b", From: 1000 * end, Until: time.Now().UnixMicro()})
+		w.api.Memory.History.Served(history.Term{Node: "b", From: units.Micros(1000 * end), Until: units.UnixMicros(time.Now())})
 		time.Sleep(time.Minute)
 
 		failover := w.pageOf(w.wantRows("", "earlier | Unplanned failover").Rows[0])
@@ -258,7 +259,7 @@ func TestTheLinkToACurrentOutageOpensItsRecordAfterward(t *testing.T) {
 		w.pass(20 * time.Second)
 		row := w.wantRows("local=1", "now | No locks granted").Rows[0]
 		w.wantSamePage(row)
-		row.From, row.To, row.Current = time.Now().UnixMilli(), time.Now().UnixMilli(), false
+		row.From, row.To, row.Current = units.UnixMillis(time.Now()), units.UnixMillis(time.Now()), false
 
 		w.state, w.ready = serving, nil
 		w.serve(20*time.Second, "b", "")
@@ -296,7 +297,7 @@ func TestTheLogsBeginWhereTheHoldBegan(t *testing.T) {
 		w := newSituation(t)
 		w.api.LogURL = func() string { return "https://logs/{host}?from={start_ms}" }
 		time.Sleep(time.Minute)
-		began := time.Now().UnixMilli()
+		began := units.UnixMillis(time.Now())
 		w.service.Acquire(w.pod("db-1 reindex[1]"), service.Acquire{Key: "stock", Lease: time.Hour})
 		time.Sleep(70 * time.Second)
 		for range 5 {
@@ -315,7 +316,7 @@ func TestTheLogsOfAnOverlapBeginAtTheLastSignOfItsHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSituation(t)
 		time.Sleep(time.Minute)
-		frozen, froze := w.pod("web-1 shop[1]"), time.Now().UnixMilli()
+		frozen, froze := w.pod("web-1 shop[1]"), units.UnixMillis(time.Now())
 		w.acquire(frozen, "ledger", 0)
 		token := w.service.Key("ledger").Token
 		time.Sleep(65 * time.Second)

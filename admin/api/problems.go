@@ -12,15 +12,16 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
 // problemList is the answer to GET /problems.
 type problemList struct {
-	From     int64            `json:"from_ms"`
-	To       int64            `json:"to_ms"`
-	Now      int64            `json:"now_ms"`
+	From     units.Millis     `json:"from_ms"`
+	To       units.Millis     `json:"to_ms"`
+	Now      units.Millis     `json:"now_ms"`
 	Complete bool             `json:"complete"`
 	OnlyJobs bool             `json:"only_jobs,omitempty"`
 	Rows     []problemRow     `json:"rows"`

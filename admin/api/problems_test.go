@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -284,8 +285,8 @@ func TestAStallStaysInAFixedRangeAfterItsMeasurementsAreGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, start := newSituation(t), time.Now()
 		time.Sleep(time.Minute)
-		now, fixed := time.Now().UnixMilli(), rangeOf(start, time.Now())
-		w.vitals.Add(recent.Slot{Node: "a", From: start.UnixMilli(), To: now, Stall: 3 * time.Second, Resumed: now})
+		now, fixed := units.UnixMillis(time.Now()), rangeOf(start, time.Now())
+		w.vitals.Add(recent.Slot{Node: "a", From: units.UnixMillis(start), To: now, Stall: 3 * time.Second, Resumed: now})
 		time.Sleep(recent.Kept / 2)
 		w.wantRows(fixed, "earlier | Server stood still | a |  | 1")
 

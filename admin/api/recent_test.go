@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -84,7 +85,7 @@ func TestOnlyUnplannedLeaderChangesAreFacts(t *testing.T) {
 			time.Sleep(pause)
 			from := time.Now()
 			time.Sleep(time.Minute)
-			w.api.Memory.History.Served(history.Term{Node: id, From: from.UnixMicro(), Until: time.Now().UnixMicro(), Why: why})
+			w.api.Memory.History.Served(history.Term{Node: id, From: units.UnixMicros(from), Until: units.UnixMicros(time.Now()), Why: why})
 		}
 		serve("a", node.ErrDraining.Error(), 0)
 		serve("b", "it was no longer the leader", 2*time.Second)
@@ -112,7 +113,7 @@ func TestNodeThatWasCutOffDoesNotBlameTheOthers(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
-		w.api.Memory.History.Served(history.Term{Node: "a", From: from.UnixMicro(), Until: time.Now().UnixMicro()})
+		w.api.Memory.History.Served(history.Term{Node: "a", From: units.UnixMicros(from), Until: units.UnixMicros(time.Now())})
 		w.wantFacts("", "Node c went down 2 times. For up to 20 s, it was unreachable from a.")
 	})
 }
@@ -190,7 +191,7 @@ func TestPlannedRestartIsAFactOnlyIfTheNodeStaysAway(t *testing.T) {
 			w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: recent.UnreachableFrom + "a"})
 		}
 		for _, id := range []string{"b", "c"} {
-			now := time.Now().UnixMilli()
+			now := units.UnixMillis(time.Now())
 			vitals.Add(recent.Slot{Node: id, From: now, To: now, ShutDown: true})
 			record(events.NodeDown, id)
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
@@ -34,8 +35,8 @@ func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) 
 
 // addChanges adds what was judged to have happened in a report's time.
 func (a *API) addChanges(report *requests.Report, q requests.Query) {
-	asked := problems.Span{From: q.From.UnixMilli(), To: q.To.UnixMilli()}
-	report.SetChanges(a.optional().judge.Changes(asked, q.Within, time.Now().UnixMilli()), q)
+	asked := problems.Span{From: units.UnixMillis(q.From), To: units.UnixMillis(q.To)}
+	report.SetChanges(a.optional().judge.Changes(asked, q.Within, units.UnixMillis(time.Now())), q)
 }
 
 // requestsWithJobs returns a report that also says which of each program's patterns are jobs.

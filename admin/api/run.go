@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/logurl"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -90,7 +91,7 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 
 func (a *API) otherStartsOf(key string, run *lock.Run, now time.Time) *otherStarts {
 	end := &history.Event{Kind: events.Released, Key: key, Token: run.Token}
-	end.At, end.Held = run.End.Microseconds(), (run.End - run.Start).Milliseconds()
+	end.At, end.Held = units.MicrosOf(run.End), units.MillisOf(run.End-run.Start)
 	if run.Ending == lock.Lost {
 		end.Kind = events.Expired
 	}
@@ -99,7 +100,7 @@ func (a *API) otherStartsOf(key string, run *lock.Run, now time.Time) *otherStar
 		end = &found[0] // only the history has the cooldown
 	}
 	text := listing.OtherStartsStory(end, timelineOf)
-	return &otherStarts{Text: strings.TrimSpace(text), Final: now.UnixMilli() > listing.TakeoverDeadline(end)}
+	return &otherStarts{Text: strings.TrimSpace(text), Final: units.UnixMillis(now) > listing.TakeoverDeadline(end)}
 }
 
 // recordedRuns returns all runs of a job's record, also those in progress. Some may be zero, or appear twice.

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
@@ -105,7 +106,7 @@ func keyFilter(q *table.Query) func(key string) bool {
 // pastKeys returns the matching keys: an exact match, then jobs, then the others, each the last used first.
 func (a *API) pastKeys(q *table.Query, now time.Time) []apitypes.PastKey {
 	found := map[string]apitypes.PastKey{}
-	add := func(key string, at int64, job *lock.Job) {
+	add := func(key string, at units.Micros, job *lock.Job) {
 		isMentioned := job != nil && q.Match != table.Prefix && jobs.Mentions(job, q.Q)
 		matches := q.MatchesKey(key) || isMentioned
 		if !matches || !q.Within.Contains(key) {
@@ -124,7 +125,7 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []apitypes.PastKey {
 		add(use.Key, use.At, nil)
 	}
 	for _, j := range a.allJobs() {
-		add(j.Key, j.Used.Microseconds(), j)
+		add(j.Key, units.MicrosOf(j.Used), j)
 	}
 	rank := func(k *apitypes.PastKey) int { return slices.Index([]bool{k.Key == q.Q, k.Job, true}, true) }
 	list := slices.AppendSeq([]apitypes.PastKey{}, maps.Values(found))

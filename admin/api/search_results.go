@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -56,7 +57,7 @@ type resultID struct {
 type searchResult struct {
 	resultID
 	Live  bool                 `json:"live,omitempty"`
-	At    int64                `json:"at_ms,omitempty"`
+	At    units.Millis         `json:"at_ms,omitempty"`
 	Label string               `json:"label,omitempty"`
 	Trace *apitypes.FoundTrace `json:"trace,omitempty"`
 
@@ -100,7 +101,7 @@ func (a *API) findJobs(s *resultSet) {
 	for _, j := range a.allJobs() {
 		matches := s.finds(j.Key) || jobs.Mentions(j, s.text)
 		if matches && s.within.Contains(j.Key) {
-			r := s.add(jobResult, j.Key, j.Used.Milliseconds())
+			r := s.add(jobResult, j.Key, units.MillisOf(j.Used))
 			r.Label = j.Description.Label
 			r.fit = min(r.fit, s.fitOf(r.Label))
 		}
@@ -139,7 +140,7 @@ func (a *API) findKeysWith(s *resultSet, text string) error {
 		s.addKey(row.Key, 0).Live = row.Held || row.Waiters > 0
 	}
 	for _, use := range a.usedKeys(&q) {
-		s.addKey(use.Key, use.At/1000)
+		s.addKey(use.Key, use.At.Millis())
 	}
 	return nil
 }
@@ -191,8 +192,8 @@ func (a *API) findClients(s *resultSet) {
 
 func (s *resultSet) finds(name string) bool { return grouping.Finds(s.lower, name) }
 
-// add finds or adds a result. at is the Unix time in ms of a use, or 0.
-func (s *resultSet) add(kind, name string, at int64) *searchResult {
+// add finds or adds a result. at is the Unix time of a use, or 0.
+func (s *resultSet) add(kind, name string, at units.Millis) *searchResult {
 	id := resultID{kind, name}
 	r := s.found[id]
 	if r == nil {
@@ -203,7 +204,7 @@ func (s *resultSet) add(kind, name string, at int64) *searchResult {
 	return r
 }
 
-func (s *resultSet) addKey(key string, at int64) *searchResult {
+func (s *resultSet) addKey(key string, at units.Millis) *searchResult {
 	s.addTypedPattern(key, at)
 	if s.found[resultID{jobResult, key}] != nil {
 		return s.add(jobResult, key, at)
@@ -212,7 +213,7 @@ func (s *resultSet) addKey(key string, at int64) *searchResult {
 }
 
 // addTypedPattern offers the text itself if it matches a name in the way that the other routes do, which heed case.
-func (s *resultSet) addTypedPattern(name string, at int64) {
+func (s *resultSet) addTypedPattern(name string, at units.Millis) {
 	if grouping.IsPattern(s.text) && grouping.Match(s.text, name) {
 		s.add(patternResult, s.text, at)
 	}

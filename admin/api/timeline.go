@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -25,7 +26,7 @@ import (
 
 func gapsOf(list []history.Gap) (gaps []apitypes.Gap) {
 	for _, g := range list {
-		gaps = append(gaps, apitypes.Gap{From: g.From / 1000, To: (g.To + 999) / 1000})
+		gaps = append(gaps, apitypes.Gap{From: g.From.Millis(), To: g.To.CeilMillis()})
 	}
 	return gaps
 }
@@ -125,9 +126,9 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	q.Sharing = a.holdingsOf(q.Key)
 	t := a.Memory.History.Timeline(q)
 	f := apitypes.Timeline{
-		Now: now.UnixMilli(), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []apitypes.Minute{},
+		Now: units.UnixMillis(now), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []apitypes.Minute{},
 		CompleteSince: ageOf(t.Since, now), FailuresCompleteSince: ageOf(t.FailuresSince, now),
-		Omitted: t.Omitted, OmittedFailures: t.OmittedFailures, Journal: true, Gaps: gapsOf(t.Gaps), TriesMissingUntil: t.TriesSince / 1000,
+		Omitted: t.Omitted, OmittedFailures: t.OmittedFailures, Journal: true, Gaps: gapsOf(t.Gaps), TriesMissingUntil: t.TriesSince.Millis(),
 		NothingLost: t.Since == t.Began && len(t.Gaps) == 0 && t.TriesSince == 0, Sampled: t.Sampled,
 	}
 	f.Events = a.withVictims(f.Events, scope.Scope{})
@@ -139,12 +140,12 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	if t.More != 0 {
-		f.Next = strconv.FormatInt(t.More, 10)
+		f.Next = strconv.FormatInt(int64(t.More), 10)
 	}
 	if q.Before == 0 {
 		for _, m := range t.Minutes {
 			f.Minutes = append(f.Minutes, apitypes.Minute{
-				Ago: now.UnixMilli() - int64(m.Minute)*time.Minute.Milliseconds(), Granted: m.Granted, Released: m.Released,
+				Ago: units.UnixMillis(now) - units.Millis(m.Minute)*units.MinuteMillis, Granted: m.Granted, Released: m.Released,
 				Expired: m.Expired, Timeout: m.Timeout, Busy: m.Busy, MaxWait: m.MaxWait, Rejected: m.Rejected,
 				Succeeded: m.Succeeded, Failed: m.Failed, WatchedSucceeded: m.WatchedSucceeded, WatchedFailed: m.WatchedFailed,
 				FailedTries: t.Tries[m.Minute],
@@ -219,7 +220,7 @@ func (a *API) holdingsOf(key string) (list []history.Holding) {
 	now := time.Now()
 	for _, g := range a.grantsOf(new(a.Locks.Key(key)), 0) {
 		list = append(list, history.Holding{
-			Holder: history.Holder{Token: g.Token, Client: g.Holder.Name, Address: g.Holder.Addr}, Granted: now.Add(-g.HeldFor).UnixMicro(),
+			Holder: history.Holder{Token: g.Token, Client: g.Holder.Name, Address: g.Holder.Addr}, Granted: units.UnixMicros(now.Add(-g.HeldFor)),
 			Details: &events.Details{Slots: g.Slots, Note: g.Note},
 		})
 	}
@@ -229,9 +230,11 @@ func (a *API) holdingsOf(key string) (list []history.Holding) {
 // Holdings returns the current grants of a key, for queries of the history.
 func (a *API) Holdings(key string) []history.Holding { return a.holdingsOf(key) }
 
-// ageOf returns how many ms ago a Unix time in µs was. It is 0 if the clock of another node is
+// ageOf returns how many ms ago a Unix time was. It is 0 if the clock of another node is
 // ahead.
-func ageOf(at int64, now time.Time) int64 { return max(0, now.UnixMicro()-at) / 1000 }
+func ageOf(at units.Micros, now time.Time) units.Millis {
+	return max(0, units.UnixMicros(now)-at).Millis()
+}
 
 func timelineOf(list []history.Event, now time.Time) []apitypes.TimelineEvent {
 	all := make([]apitypes.TimelineEvent, 0, len(list))
@@ -240,7 +243,7 @@ func timelineOf(list []history.Event, now time.Time) []apitypes.TimelineEvent {
 		f := apitypes.TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
 			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
-			At: e.At / 1000, Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby, Late: e.Late, Tries: e.Tries,
+			At: e.At.Millis(), Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby, Late: e.Late, Tries: e.Tries,
 			WhyLost: e.WhyLost(),
 		}
 		if e.Token != 0 {
@@ -280,7 +283,7 @@ func setPileUp(f *apitypes.TimelineEvent, e *history.Event) {
 	switch p := e.PileUp; {
 	case p == nil:
 	case e.Kind == history.KindPileUp:
-		f.PileUp = &apitypes.PileUp{Waiters: p.Waiters, Timeouts: p.Timeouts, Longest: p.Longest, Listed: p.Listed, From: p.Began / 1000}
+		f.PileUp = &apitypes.PileUp{Waiters: p.Waiters, Timeouts: p.Timeouts, Longest: p.Longest, Listed: p.Listed, From: p.Began.Millis()}
 	default:
 		f.PileUpID, f.PileUpWait = p.ID, p.OwnWait
 	}
@@ -288,8 +291,8 @@ func setPileUp(f *apitypes.TimelineEvent, e *history.Event) {
 
 // leaderForm is a change of leader.
 type leaderForm struct {
-	Ago int64  `json:"ago_ms"`
-	ID  string `json:"id"`
+	Ago units.Millis `json:"ago_ms"`
+	ID  string       `json:"id"`
 }
 
 type historyForm struct {
@@ -304,7 +307,7 @@ func (a *API) history(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("span must be 15m or 24h")
 	}
 	now := time.Now()
-	since := now.UnixMicro() - 1000*f.Step*int64(f.Points)
+	since := units.UnixMicros(now) - units.Millis(f.Step*int64(f.Points)).Micros()
 	all := historyForm{Form: f, Leaders: []leaderForm{}, Outages: outagesOf(a.outagesSince(since))}
 	for _, l := range a.Memory.History.Leaders(since) {
 		all.Leaders = append(all.Leaders, leaderForm{ageOf(l.At, now), l.Client})

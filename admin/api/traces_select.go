@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 func (t *Trace) ended() time.Time { return t.Began.Add(t.Took) }
@@ -76,7 +77,7 @@ func (a *API) selectTraces(list []Trace, v url.Values, now time.Time) ([]Trace, 
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(t Trace) bool { return t.ended().UnixMicro() < from || t.Began.UnixMicro() > to }), nil
+	return slices.DeleteFunc(slices.Clone(list), func(t Trace) bool { return units.UnixMicros(t.ended()) < from || units.UnixMicros(t.Began) > to }), nil
 }
 
 // withSlowest returns the recent traces together with the slowest ones, each once.

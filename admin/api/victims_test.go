@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -22,9 +23,9 @@ func TestAllAnswersNameTheOutageThatEndedARun(t *testing.T) {
 		c, gaveUp := w.startRun("gave-up")
 		_, signalled := w.startRun("signalled")
 		time.Sleep(10 * time.Second)
-		w.api.Memory.History.Served(history.Term{From: 1, Until: time.Now().UnixMicro()})
+		w.api.Memory.History.Served(history.Term{From: 1, Until: units.UnixMicros(time.Now())})
 		time.Sleep(45 * time.Second)
-		w.api.Memory.History.Served(history.Term{From: time.Now().UnixMicro(), Until: time.Now().UnixMicro()})
+		w.api.Memory.History.Served(history.Term{From: units.UnixMicros(time.Now()), Until: units.UnixMicros(time.Now())})
 		w.endRun(c, "gave-up", gaveUp, wire.Options{Outcome: wire.OutcomeInterrupted})
 		w.endRun(c, "signalled", signalled, wire.Options{Outcome: wire.OutcomeInterrupted, Exit: 15})
 		time.Sleep(time.Minute)
@@ -51,7 +52,7 @@ func TestAllAnswersNameTheOutageThatEndedARun(t *testing.T) {
 			w.get("/run?key="+victims[i].Key+"&token="+victims[i].Token, &run)
 			w.get("/timeline?key="+victims[i].Key, &timeline)
 			for _, r := range []*jobs.Run{&run.Run, job.LastRun, job.LastFailure, &job.Runs[0], list.Rows[i].LastRun} {
-				if r.Text != heading+cause || *r.LostIn != (jobs.Outage{ID: outage.ID, From: outage.From, To: outage.To}) {
+				if r.Text != heading+cause || *r.LostIn != (jobs.Outage{ID: outage.ID, From: int64(outage.From), To: int64(outage.To)}) {
 					t.Errorf("got %+v", r)
 				}
 			}

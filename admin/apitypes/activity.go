@@ -1,12 +1,15 @@
 package apitypes
 
-import "github.com/ticketing-io/ticketing/telemetry/history"
+import (
+	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/history"
+)
 
 // Activity is the answer to GET /activity. Its times are Unix times in ms.
 type Activity struct {
-	From          int64                   `json:"from_ms"`
-	To            int64                   `json:"to_ms"`
-	CompleteSince int64                   `json:"complete_since_ms"`
+	From          units.Millis            `json:"from_ms"`
+	To            units.Millis            `json:"to_ms"`
+	CompleteSince units.Millis            `json:"complete_since_ms"`
 	Entries       []ActivityEntry         `json:"entries"`
 	Next          string                  `json:"next"`
 	Counts        map[history.Topic]int   `json:"counts"`
@@ -15,11 +18,11 @@ type Activity struct {
 	Outages       []Outage                `json:"outages"`
 	Omitted       int                     `json:"omitted"`
 
-	FailuresCompleteSince int64 `json:"failures_complete_since_ms"`
-	OmittedFailures       int   `json:"omitted_failures,omitempty"`
+	FailuresCompleteSince units.Millis `json:"failures_complete_since_ms"`
+	OmittedFailures       int          `json:"omitted_failures,omitempty"`
 
-	BucketsFrom int64 `json:"buckets_from_ms"`
-	BucketsTo   int64 `json:"buckets_to_ms"`
+	BucketsFrom units.Millis `json:"buckets_from_ms"`
+	BucketsTo   units.Millis `json:"buckets_to_ms"`
 
 	Gaps        []Gap  `json:"gaps,omitempty"`
 	FailedTries uint64 `json:"failed_tries,omitempty"`
@@ -28,7 +31,7 @@ type Activity struct {
 // ActivityEntry is one thing that happened.
 type ActivityEntry struct {
 	Topic   history.Topic `json:"topic"`
-	At      int64         `json:"at_ms"`
+	At      units.Millis  `json:"at_ms"`
 	Event   TimelineEvent `json:"event"`
 	Ongoing bool          `json:"ongoing,omitempty"`
 	Run     bool          `json:"run,omitempty"` // GET /run knows its key and token
@@ -37,22 +40,22 @@ type ActivityEntry struct {
 
 // PastAction is what an operator did.
 type PastAction struct {
-	Name    string `json:"name"`
-	Outcome string `json:"outcome"`
-	Reason  string `json:"reason"`
-	User    string `json:"user,omitempty"` // only for the role operator, like the audit log
-	Target  string `json:"target,omitempty"`
-	Pause   int64  `json:"pause_ms,omitempty"`
-	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
+	Name    string       `json:"name"`
+	Outcome string       `json:"outcome"`
+	Reason  string       `json:"reason"`
+	User    string       `json:"user,omitempty"` // only for the role operator, like the audit log
+	Target  string       `json:"target,omitempty"`
+	Pause   units.Millis `json:"pause_ms,omitempty"`
+	Token   string       `json:"token,omitempty"` // with Pause: of the grant that was stopped
 }
 
 // Outage is a time in which no node served, in Unix ms.
 type Outage struct {
-	From    int64  `json:"from_ms"`
-	To      int64  `json:"to_ms"`
-	Ongoing bool   `json:"ongoing"`
-	Text    string `json:"text"`
-	ID      string `json:"id,omitempty"`
+	From    units.Millis `json:"from_ms"`
+	To      units.Millis `json:"to_ms"`
+	Ongoing bool         `json:"ongoing"`
+	Text    string       `json:"text"`
+	ID      string       `json:"id,omitempty"`
 
 	*OutageVictims // only in the entry of the outage itself, and nil without victims
 }

@@ -1,10 +1,12 @@
 package apitypes
 
+import "github.com/ticketing-io/ticketing/internal/base/units"
+
 // Contention is the answer to GET /contention. Its times of day are Unix milliseconds.
 type Contention struct {
-	From       int64           `json:"from"`
-	To         int64           `json:"to"`
-	KnownSince int64           `json:"known_since"`
+	From       units.Millis    `json:"from"`
+	To         units.Millis    `json:"to"`
+	KnownSince units.Millis    `json:"known_since"`
 	Waiting    Waiting         `json:"waiting"` // without standbys
 	Standbys   Waiting         `json:"standbys"`
 	Top        *TopCause       `json:"top,omitempty"`

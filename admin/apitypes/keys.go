@@ -2,6 +2,7 @@ package apitypes
 
 import (
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
@@ -59,16 +60,16 @@ type KeyHolder struct {
 
 // PastGrant is a grant that has ended.
 type PastGrant struct {
-	Token    string `json:"token"`
-	Owner    string `json:"owner"`
-	Client   string `json:"client"`
-	Address  string `json:"address"`
-	End      string `json:"end"`
-	HeldFor  int64  `json:"held_for_ms"`
-	Renewed  uint64 `json:"renewals"`
-	Ago      int64  `json:"ago_ms"`
-	Waited   int64  `json:"waited_ms"`
-	Cooldown int64  `json:"cooldown_ms,omitempty"`
+	Token    string       `json:"token"`
+	Owner    string       `json:"owner"`
+	Client   string       `json:"client"`
+	Address  string       `json:"address"`
+	End      string       `json:"end"`
+	HeldFor  units.Millis `json:"held_for_ms"`
+	Renewed  uint64       `json:"renewals"`
+	Ago      units.Millis `json:"ago_ms"`
+	Waited   units.Millis `json:"waited_ms"`
+	Cooldown units.Millis `json:"cooldown_ms,omitempty"`
 	events.Details
 }
 
@@ -82,11 +83,11 @@ type Search struct {
 
 // PastKey is a key that was used earlier.
 type PastKey struct {
-	Key   string     `json:"key"`
-	Ago   int64      `json:"ago_ms"`
-	Job   bool       `json:"job"`
-	Label string     `json:"label,omitempty"` // of its job
-	Last  *PastGrant `json:"last,omitempty"`
+	Key   string       `json:"key"`
+	Ago   units.Millis `json:"ago_ms"`
+	Job   bool         `json:"job"`
+	Label string       `json:"label,omitempty"` // of its job
+	Last  *PastGrant   `json:"last,omitempty"`
 }
 
 // FoundProgram is a client whose name matches a search.

@@ -1,16 +1,15 @@
 package apitypes
 
 import (
-	"time"
-
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
 // Timeline is the answer to GET /timeline.
 type Timeline struct {
-	From          int64 `json:"from_ms"`
-	CompleteSince int64 `json:"complete_since_ms"`
+	From          units.Millis `json:"from_ms"`
+	CompleteSince units.Millis `json:"complete_since_ms"`
 	// NothingLost means that CompleteSince is when recording began, and that the range has no gap.
 	NothingLost bool            `json:"nothing_lost,omitempty"`
 	Events      []TimelineEvent `json:"events"`
@@ -20,32 +19,32 @@ type Timeline struct {
 	Totals      *Totals         `json:"totals,omitempty"`
 	Outages     []Outage        `json:"outages,omitempty"`
 
-	Now                   int64 `json:"now_ms"`          // the Unix time that the other times count back from
-	To                    int64 `json:"to_ms,omitempty"` // before now
-	FailuresCompleteSince int64 `json:"failures_complete_since_ms"`
-	Omitted               int   `json:"omitted"`
-	OmittedFailures       int   `json:"omitted_failures,omitempty"`
+	Now                   units.Millis `json:"now_ms"`          // the Unix time that the other times count back from
+	To                    units.Millis `json:"to_ms,omitempty"` // before now
+	FailuresCompleteSince units.Millis `json:"failures_complete_since_ms"`
+	Omitted               int          `json:"omitted"`
+	OmittedFailures       int          `json:"omitted_failures,omitempty"`
 
-	Journal           bool  `json:"journal,omitempty"`
-	Gaps              []Gap `json:"gaps,omitempty"`
-	TriesMissingUntil int64 `json:"tries_missing_until_ms,omitempty"` // Unix time
+	Journal           bool         `json:"journal,omitempty"`
+	Gaps              []Gap        `json:"gaps,omitempty"`
+	TriesMissingUntil units.Millis `json:"tries_missing_until_ms,omitempty"` // Unix time
 }
 
 // TimelineEvent is a past event. It has the same kinds as live events.
 type TimelineEvent struct {
-	ID       string  `json:"id"`
-	Ago      int64   `json:"ago_ms"`
-	Kind     string  `json:"kind"`
-	Key      string  `json:"key"`
-	Client   string  `json:"client"`
-	Address  string  `json:"address"`
-	Token    string  `json:"token"`
-	Waited   int64   `json:"waited_ms"`
-	HeldFor  int64   `json:"held_for_ms"`
-	Renewals uint64  `json:"renewals"`
-	Holder   *Holder `json:"holder"` // the holder that Cause names, or without a Cause, one at that time; may be nil
-	Text     string  `json:"text"`
-	Cooldown int64   `json:"cooldown_ms,omitempty"`
+	ID       string       `json:"id"`
+	Ago      units.Millis `json:"ago_ms"`
+	Kind     string       `json:"kind"`
+	Key      string       `json:"key"`
+	Client   string       `json:"client"`
+	Address  string       `json:"address"`
+	Token    string       `json:"token"`
+	Waited   units.Millis `json:"waited_ms"`
+	HeldFor  units.Millis `json:"held_for_ms"`
+	Renewals uint64       `json:"renewals"`
+	Holder   *Holder      `json:"holder"` // the holder that Cause names, or without a Cause, one at that time; may be nil
+	Text     string       `json:"text"`
+	Cooldown units.Millis `json:"cooldown_ms,omitempty"`
 	// CooldownAfter replaces Holder if the client waited for the cooldown after that grant.
 	CooldownAfter *Holder `json:"cooldown_after,omitempty"`
 	Outage        *Outage `json:"outage,omitempty"` // the outage itself, or the one that made a holder lose its lock
@@ -53,7 +52,7 @@ type TimelineEvent struct {
 	Operator *events.Operator `json:"operator,omitempty"`
 	events.Details
 
-	At       int64              `json:"at_ms"` // Unix time
+	At       units.Millis       `json:"at_ms"` // Unix time
 	Cause    *events.ShownCause `json:"cause,omitempty"`
 	Standby  bool               `json:"standby,omitempty"`
 	PileUp   *PileUp            `json:"pile_up,omitempty"`
@@ -62,27 +61,27 @@ type TimelineEvent struct {
 	Late     *history.Late      `json:"late,omitempty"`
 	Tries    *history.Tries     `json:"tries,omitempty"`
 
-	Lease      int64 `json:"lease_ms,omitempty"`        // of an expired grant
-	PileUpWait int64 `json:"pile_up_wait_ms,omitempty"` // of the end of a grant whose wait a pile-up replaces
+	Lease      units.Millis `json:"lease_ms,omitempty"`        // of an expired grant
+	PileUpWait units.Millis `json:"pile_up_wait_ms,omitempty"` // of the end of a grant whose wait a pile-up replaces
 
-	Silence   int64  `json:"silence_ms,omitempty"` // of an expired grant: since its holder was last heard from
-	LastHeard string `json:"last_heard,omitempty"` // the same as a sentence
-	WhyLost   string `json:"why_lost,omitempty"`   // the reason that the holder gave for losing its lock, as a sentence
+	Silence   units.Millis `json:"silence_ms,omitempty"` // of an expired grant: since its holder was last heard from
+	LastHeard string       `json:"last_heard,omitempty"` // the same as a sentence
+	WhyLost   string       `json:"why_lost,omitempty"`   // the reason that the holder gave for losing its lock, as a sentence
 }
 
 // Gap is a time for which the history may lack something, in Unix ms.
 type Gap struct {
-	From int64 `json:"from_ms"`
-	To   int64 `json:"to_ms"`
+	From units.Millis `json:"from_ms"`
+	To   units.Millis `json:"to_ms"`
 }
 
 // PileUp counts the waits for one key that had one cause.
 type PileUp struct {
-	Waiters  int   `json:"waiters"`
-	Timeouts int   `json:"timeouts"`
-	Longest  int64 `json:"longest_wait_ms"`
-	Listed   int   `json:"listed"`  // the waiters that are known one by one
-	From     int64 `json:"from_ms"` // Unix time at which the first wait began
+	Waiters  int          `json:"waiters"`
+	Timeouts int          `json:"timeouts"`
+	Longest  units.Millis `json:"longest_wait_ms"`
+	Listed   int          `json:"listed"`  // the waiters that are known one by one
+	From     units.Millis `json:"from_ms"` // Unix time at which the first wait began
 }
 
 // Holder is a client that held a key.
@@ -94,16 +93,16 @@ type Holder struct {
 
 // Minute counts the events of one minute.
 type Minute struct {
-	Ago       int64  `json:"ago_ms"` // since the start of the minute
-	Granted   uint32 `json:"granted"`
-	Released  uint32 `json:"released"`
-	Expired   uint32 `json:"expired"`
-	Timeout   uint32 `json:"timeout"`
-	Busy      uint32 `json:"busy"`
-	MaxWait   uint32 `json:"max_wait_ms"`
-	Rejected  uint32 `json:"rejected,omitempty"`
-	Succeeded uint32 `json:"succeeded,omitempty"`
-	Failed    uint32 `json:"failed,omitempty"`
+	Ago       units.Millis `json:"ago_ms"` // since the start of the minute
+	Granted   uint32       `json:"granted"`
+	Released  uint32       `json:"released"`
+	Expired   uint32       `json:"expired"`
+	Timeout   uint32       `json:"timeout"`
+	Busy      uint32       `json:"busy"`
+	MaxWait   uint32       `json:"max_wait_ms"`
+	Rejected  uint32       `json:"rejected,omitempty"`
+	Succeeded uint32       `json:"succeeded,omitempty"`
+	Failed    uint32       `json:"failed,omitempty"`
 
 	WatchedSucceeded uint32 `json:"watched_succeeded,omitempty"`
 	WatchedFailed    uint32 `json:"watched_failed,omitempty"`
@@ -112,16 +111,16 @@ type Minute struct {
 
 // Totals are the counts of a key, a program or the server, from Since until now.
 type Totals struct {
-	Since      int64  `json:"since_ms"`    // before now
-	WholeRange bool   `json:"whole_range"` // Since is not later than the start of the requested range
-	Program    string `json:"program,omitempty"`
-	Grants     uint64 `json:"grants"` // that have ended
-	Succeeded  uint64 `json:"succeeded"`
-	Failed     uint64 `json:"failed"`
-	Expired    uint64 `json:"expired"`
-	Timeout    uint64 `json:"timeout"`
-	Rejected   uint64 `json:"rejected"`
-	MaxWait    uint32 `json:"max_wait_ms"`
+	Since      units.Millis `json:"since_ms"`    // before now
+	WholeRange bool         `json:"whole_range"` // Since is not later than the start of the requested range
+	Program    string       `json:"program,omitempty"`
+	Grants     uint64       `json:"grants"` // that have ended
+	Succeeded  uint64       `json:"succeeded"`
+	Failed     uint64       `json:"failed"`
+	Expired    uint64       `json:"expired"`
+	Timeout    uint64       `json:"timeout"`
+	Rejected   uint64       `json:"rejected"`
+	MaxWait    uint32       `json:"max_wait_ms"`
 
 	FailedTries uint64 `json:"failed_tries,omitempty"` // acquires that didn't want to wait; they aren't in Timeout
 
@@ -132,11 +131,11 @@ type Totals struct {
 
 // TotalsOf adds up the minutes of the last span ms. Only the last counted ms are known completely. A minute can't be
 // divided, so the totals begin up to a minute before the range.
-func TotalsOf(list []Minute, span, counted int64) *Totals {
+func TotalsOf(list []Minute, span, counted units.Millis) *Totals {
 	t := &Totals{Since: min(span, counted), WholeRange: counted >= span}
 	limit := t.Since
 	for _, m := range list {
-		endedBefore := m.Ago-time.Minute.Milliseconds() >= limit
+		endedBefore := m.Ago-units.MinuteMillis >= limit
 		if endedBefore {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
@@ -26,10 +27,10 @@ const (
 // clusterOutage is the subject of all outages. Up to 0.3.0, each node has added its ID as the name.
 var clusterOutage = subject{Topic: topicOutage}
 
-// outageMarks says which recorded outages a receiver knows, by their ends, as Unix times in µs. Their beginnings can move.
+// outageMarks says which recorded outages a receiver knows, by their ends, as Unix times. Their beginnings can move.
 type outageMarks struct {
-	Decided int64 `json:"decided"` // those up to this one are posted or ignored; 0 if no leader has looked at them
-	Posted  int64 `json:"posted,omitempty"`
+	Decided units.Micros `json:"decided"` // those up to this one are posted or ignored; 0 if no leader has looked at them
+	Posted  units.Micros `json:"posted,omitempty"`
 }
 
 // pending returns the outages about which the leader has yet to decide, the oldest first.
@@ -38,13 +39,13 @@ func (m outageMarks) pending(v *view) []history.Outage {
 		return nil
 	}
 	all := v.causes.Outages()
-	since := max(m.Decided, v.now.Add(-maxEventAge).UnixMicro()) // a receiver that was removed and added again has its old file
-	until := v.now.Add(lock.MaxSkew).UnixMicro()                 // a clock that was ahead has recorded the later ones
+	since := max(m.Decided, units.UnixMicros(v.now.Add(-maxEventAge))) // a receiver that was removed and added again has its old file
+	until := units.UnixMicros(v.now.Add(lock.MaxSkew))                 // a clock that was ahead has recorded the later ones
 	return all[endedBy(all, since):endedBy(all, max(since, until))]
 }
 
-// endedBy counts the outages that have ended by a Unix time in µs. They must be sorted, the oldest first.
-func endedBy(outages []history.Outage, t int64) int {
+// endedBy counts the outages that have ended by a Unix time. They must be sorted, the oldest first.
+func endedBy(outages []history.Outage, t units.Micros) int {
 	return sort.Search(len(outages), func(i int) bool { return outages[i].To > t })
 }
 
@@ -106,7 +107,7 @@ func (f *finder) endMissingLeader(report *event, ended time.Time, cluster *ledge
 	}
 
 	delete(f.differences, clusterOutage)
-	isPosted := cluster.Outages.Posted >= report.Since.UnixMicro()
+	isPosted := cluster.Outages.Posted >= units.UnixMicros(report.Since)
 	isDelivered := f.Outbox.size(false) == 0
 	saysAll := isPosted && !isEmptyStart(report) // the leader's post doesn't mention the records
 	if saysAll && isDelivered && !f.pages {
@@ -134,9 +135,9 @@ func (f *finder) endMissingLeader(report *event, ended time.Time, cluster *ledge
 // hasReported means that this node's own report of a missing leader is open.
 func (f *finder) ofOutages(hasReported bool) {
 	now := f.view.now
-	isNew, clockWasAhead := f.Outages.Decided == 0, f.Outages.Decided > now.Add(lock.MaxSkew).UnixMicro()
+	isNew, clockWasAhead := f.Outages.Decided == 0, f.Outages.Decided > units.UnixMicros(now.Add(lock.MaxSkew))
 	if isNew || clockWasAhead { // the outage that has just made this node the leader is not old
-		f.Outages, f.changed = outageMarks{Decided: now.Add(-recordTime).UnixMicro()}, true
+		f.Outages, f.changed = outageMarks{Decided: units.UnixMicros(now.Add(-recordTime))}, true
 	}
 
 	pending := f.Outages.pending(f.view)
@@ -154,10 +155,10 @@ func (f *finder) ofOutages(hasReported bool) {
 }
 
 func (f *finder) ofOutage(o history.Outage, hasReported bool) {
-	if f.view.now.Sub(time.UnixMicro(o.To)) < recordTime {
+	if f.view.now.Sub(o.To.Time()) < recordTime {
 		return
 	}
-	length := time.Duration(o.To-o.From) * time.Microsecond
+	length := (o.To - o.From).Duration()
 	done := true
 	switch {
 	case length < outageTime:

@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -267,7 +268,7 @@ func TestATermInTheFutureKeepsNoIncidentOpen(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.killAll(time.Minute)
 		c.serve("a")
-		wrong := time.Now().Add(365 * day).UnixMicro()
+		wrong := units.UnixMicros(time.Now().Add(365 * day))
 		c.history.Served(history.Term{Node: "c", From: wrong, Until: wrong})
 		c.pass(aWhile)
 		c.wantIncidents("no locks were granted for 1m0s")

@@ -11,7 +11,7 @@ import (
 
 // outageEvent describes a recorded outage. Its first line is all that a pager shows at first.
 func outageEvent(v *view, o history.Outage) event {
-	from, to := time.UnixMicro(o.From), time.UnixMicro(o.To)
+	from, to := o.From.Time(), o.To.Time()
 	lines := []string{
 		"the outage is over: no locks were granted " + spanText(from, to), o.Text,
 		"The console lists the runs and locks that were lost in this outage.",

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
@@ -25,15 +26,15 @@ type overlap struct {
 }
 
 // revealed returns the Unix time at which the overlap became known. It is the same on all nodes.
-func (o overlap) revealed() time.Duration { return time.Duration(o.At) * time.Microsecond }
+func (o overlap) revealed() time.Duration { return o.At.Duration() }
 
 // overlapSearch collects the overlaps for one leadership, because a busy server's journal forgets them before a note is due.
 type overlapSearch struct {
 	term     uint64
 	began    time.Time // zero unless the node leads
 	nextAt   time.Time
-	searched int64     // the Unix time in µs up to which found is complete
-	found    []overlap // views share it, so its elements never change
+	searched units.Micros // the Unix time up to which found is complete
+	found    []overlap    // views share it, so its elements never change
 }
 
 // advance returns the overlaps of the last maxEventAge if a search is due, and otherwise nil.
@@ -42,7 +43,7 @@ func (s *overlapSearch) advance(c Config, v *view) []overlap {
 		*s = overlapSearch{}
 		return nil
 	}
-	oldest := v.now.Add(-maxEventAge).UnixMicro()
+	oldest := units.UnixMicros(v.now.Add(-maxEventAge))
 	if s.began.IsZero() || s.term != v.state.Term {
 		*s = overlapSearch{term: v.state.Term, began: v.now, nextAt: v.now.Add(overlapDelay), searched: oldest}
 	}
@@ -50,16 +51,16 @@ func (s *overlapSearch) advance(c Config, v *view) []overlap {
 		return nil
 	}
 	s.nextAt = v.now.Add(overlapPoll)
-	s.search(c, v.now.Add(-overlapDelay).UnixMicro())
+	s.search(c, units.UnixMicros(v.now.Add(-overlapDelay)))
 	for len(s.found) > maxOverlaps || len(s.found) > 0 && s.found[0].At < oldest {
 		s.found = s.found[1:]
 	}
 	return s.found
 }
 
-// search adds the overlaps up to a Unix time in µs. It reads the journal only if that can have any.
-func (s *overlapSearch) search(c Config, upTo int64) {
-	coversEarlierLeaders := s.searched >= s.began.UnixMicro()
+// search adds the overlaps up to a Unix time. It reads the journal only if that can have any.
+func (s *overlapSearch) search(c Config, upTo units.Micros) {
+	coversEarlierLeaders := s.searched >= units.UnixMicros(s.began)
 	if coversEarlierLeaders && c.History.LastLateRequest() <= s.searched {
 		s.searched = max(s.searched, upTo)
 		return

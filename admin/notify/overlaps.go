@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -73,10 +75,10 @@ func overlapText(list []overlap, hadNote bool) string {
 	return text + "Check the data that both wrote, unless fencing protects it."
 }
 
-func (o overlap) lostAt() time.Time { return time.UnixMilli(o.Late.At - o.Late.By) }
+func (o overlap) lostAt() time.Time { return (o.Late.At - o.Late.By).Time() }
 
 // page returns the key's page in the console, at the time of the overlap.
 func (o overlap) page() string {
-	from, to, margin := o.lostAt().UnixMilli(), o.Late.At, overlapMargin.Milliseconds()
+	from, to, margin := units.UnixMillis(o.lostAt()), o.Late.At, units.MillisOf(overlapMargin)
 	return fmt.Sprintf("key?key=%s&from=%d&to=%d&incident=%d-%d", url.QueryEscape(o.Key), from-margin, to+margin, from, to)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -19,7 +20,7 @@ func (w *world) lose(key, client string) (release func(idle time.Duration)) {
 	expired := time.Now().Add(-5 * time.Second)
 	e := events.Event{At: expired, Kind: events.Expired, Key: key, Token: w.token - 1, Holder: lock.Holder{Name: client}, Unusual: true}
 	w.history.Add([]events.Event{e}, 0)
-	w.holders[key] = []history.Holding{{Holder: history.Holder{Token: w.token, Client: "next"}, Granted: expired.UnixMicro()}}
+	w.holders[key] = []history.Holding{{Holder: history.Holder{Token: w.token, Client: "next"}, Granted: units.UnixMicros(expired)}}
 	e.At, e.Kind, e.Text = time.Now(), events.NotCurrent, "renewal"
 	w.history.Add([]events.Event{e}, 0)
 	return func(idle time.Duration) {
@@ -117,7 +118,7 @@ func TestAnOverlapIsMailedWithoutWaitingForADigest(t *testing.T) {
 func TestALeaderKeepsOnlyTheNewestOverlapsOfItsOwnTerm(t *testing.T) {
 	now, c := time.Unix(1e9, 0), Config{History: history.New(1 << 20)}
 	found := func(count int, age time.Duration) []overlap {
-		return slices.Repeat([]overlap{{Event: &history.Event{At: now.Add(-age).UnixMicro()}}}, count)
+		return slices.Repeat([]overlap{{Event: &history.Event{At: units.UnixMicros(now.Add(-age))}}}, count)
 	}
 	for name, test := range map[string]struct {
 		leads bool

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -12,13 +13,13 @@ import (
 // stopServing begins an outage. The nodes go on running.
 func (w *world) stopServing() {
 	sinceLastTerm, _ := w.history.OutageUntil(time.Now())
-	w.history.Served(history.Term{Node: w.leader, From: sinceLastTerm.From, Until: time.Now().UnixMicro()})
+	w.history.Served(history.Term{Node: w.leader, From: sinceLastTerm.From, Until: units.UnixMicros(time.Now())})
 	w.leader = ""
 }
 
 // serve ends an outage, and returns it. It is zero if it was too short for the history.
 func (w *world) serve(leader string) (o history.Outage) {
-	now := time.Now().UnixMicro()
+	now := units.UnixMicros(time.Now())
 	w.leader = leader
 	w.history.Served(history.Term{Node: leader, From: now, Until: now, First: true})
 	if ended := w.history.Outages(now); len(ended) > 0 {

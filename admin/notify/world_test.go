@@ -173,7 +173,7 @@ func (w *world) start(id string) {
 func (w *world) leaderFacts() jobs.Leader {
 	l := jobs.Leader{Waiting: maps.Clone(w.waiters.Keys), Since: w.waiters.Since}
 	for _, o := range w.history.Outages(0) {
-		l.Outages = append(l.Outages, lock.Outage{From: unix(time.UnixMicro(o.From)), To: unix(time.UnixMicro(o.To))})
+		l.Outages = append(l.Outages, lock.Outage{From: unix(o.From.Time()), To: unix(o.To.Time())})
 	}
 	return l
 }

@@ -3,6 +3,7 @@ package events
 import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // CauseKind says what explains more than half of a wait.
@@ -21,14 +22,14 @@ const (
 
 // Cause is the stored form of a service.WaitCause. Events and the history share it by pointer, so it never changes.
 type Cause struct {
-	Kind     CauseKind `json:"kind"`
-	Explains int64     `json:"explains_ms"`
-	Client   string    `json:"client,omitempty"`
-	Address  string    `json:"address,omitempty"`
-	Token    uint64    `json:"token,omitempty,string"`
-	Held     int64     `json:"held_ms,omitempty"`
-	Slots    uint32    `json:"slots,omitempty"`
-	Writer   string    `json:"writer,omitempty"`
+	Kind     CauseKind    `json:"kind"`
+	Explains units.Millis `json:"explains_ms"`
+	Client   string       `json:"client,omitempty"`
+	Address  string       `json:"address,omitempty"`
+	Token    uint64       `json:"token,omitempty,string"`
+	Held     units.Millis `json:"held_ms,omitempty"`
+	Slots    uint32       `json:"slots,omitempty"`
+	Writer   string       `json:"writer,omitempty"`
 }
 
 // ShownCause is a cause in the admin API.
@@ -43,8 +44,8 @@ func CauseOf(c *service.WaitCause) *Cause {
 		return nil
 	}
 	return &Cause{
-		Kind: c.Kind, Explains: c.Explains.Milliseconds(), Writer: c.Writer,
-		Client: c.Holder.Name, Address: c.Holder.Addr, Token: c.Token, Held: c.Held.Milliseconds(), Slots: c.Slots,
+		Kind: c.Kind, Explains: units.MillisOf(c.Explains), Writer: c.Writer,
+		Client: c.Holder.Name, Address: c.Holder.Addr, Token: c.Token, Held: units.MillisOf(c.Held), Slots: c.Slots,
 	}
 }
 

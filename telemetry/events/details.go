@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Details are the facts that most grants don't have. Events and the history share them by pointer, so
@@ -24,11 +25,11 @@ type Details struct {
 	Source  string `json:"source,omitempty"`  // the file and line that acquired the lock; only for the console and the admin API
 	Errored bool   `json:"errored,omitempty"` // the holder's block ended with an error; false doesn't mean that it succeeded
 
-	GaveUp       bool   `json:"gave_up,omitempty"`       // the holder had counted the lock as lost when it sent its release
-	StillRunning bool   `json:"still_running,omitempty"` // its work may not have ended by its release
-	Loss         Loss   `json:"loss,omitempty"`          // with GaveUp: why, if the release says so
-	Idle         uint32 `json:"idle_ms,omitempty"`       // of a late release: its work had ended at least this long before
-	WaitLimit    int64  `json:"wait_limit_ms,omitempty"` // of a timeout: the wait that the client had asked for
+	GaveUp       bool         `json:"gave_up,omitempty"`       // the holder had counted the lock as lost when it sent its release
+	StillRunning bool         `json:"still_running,omitempty"` // its work may not have ended by its release
+	Loss         Loss         `json:"loss,omitempty"`          // with GaveUp: why, if the release says so
+	Idle         uint32       `json:"idle_ms,omitempty"`       // of a late release: its work had ended at least this long before
+	WaitLimit    units.Millis `json:"wait_limit_ms,omitempty"` // of a timeout: the wait that the client had asked for
 }
 
 // Client is the JSON form of a lock.Holder.
@@ -89,7 +90,7 @@ func (d *Details) withLoss(e *service.ReleaseEvent) *Details {
 // withWaitLimit adds the limit of a wait to details, which may be nil.
 func (d *Details) withWaitLimit(limit time.Duration) *Details {
 	all := d.For("")
-	all.WaitLimit = limit.Milliseconds()
+	all.WaitLimit = units.MillisOf(limit)
 	return &all
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Kind says what happened.
@@ -104,33 +105,33 @@ type Behind struct {
 
 // Form is the JSON form of an event.
 type Form struct {
-	Seq      string `json:"seq"`
-	Ago      int64  `json:"ago_ms"`
-	Kind     Kind   `json:"kind"`
-	Key      string `json:"key,omitempty"`
-	Token    string `json:"token,omitempty"`
-	Owner    string `json:"owner,omitempty"`
-	Client   string `json:"client,omitempty"`
-	Address  string `json:"address,omitempty"`
-	Waited   int64  `json:"waited_ms,omitempty"`
-	Held     int64  `json:"held_for_ms,omitempty"`
-	Renewed  uint64 `json:"renewals,omitempty"`
-	Text     string `json:"text,omitempty"`
-	Cooldown int64  `json:"cooldown_ms,omitempty"`
+	Seq      string       `json:"seq"`
+	Ago      units.Millis `json:"ago_ms"`
+	Kind     Kind         `json:"kind"`
+	Key      string       `json:"key,omitempty"`
+	Token    string       `json:"token,omitempty"`
+	Owner    string       `json:"owner,omitempty"`
+	Client   string       `json:"client,omitempty"`
+	Address  string       `json:"address,omitempty"`
+	Waited   units.Millis `json:"waited_ms,omitempty"`
+	Held     units.Millis `json:"held_for_ms,omitempty"`
+	Renewed  uint64       `json:"renewals,omitempty"`
+	Text     string       `json:"text,omitempty"`
+	Cooldown units.Millis `json:"cooldown_ms,omitempty"`
 	Details
-	Cause   *ShownCause `json:"cause,omitempty"`
-	Standby bool        `json:"standby,omitempty"`
-	At      int64       `json:"at_ms,omitempty"` // Unix time; servers up to 0.5.0 send none
+	Cause   *ShownCause  `json:"cause,omitempty"`
+	Standby bool         `json:"standby,omitempty"`
+	At      units.Millis `json:"at_ms,omitempty"` // Unix time; servers up to 0.5.0 send none
 }
 
 // Form returns the JSON form, with the age of the event at the given time.
 func (e *Event) Form(now time.Time) Form {
 	f := Form{
-		Seq: strconv.FormatUint(e.Seq, 10), Ago: max(0, now.Sub(e.At).Milliseconds()), Kind: e.Kind, Key: e.Key,
-		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewed: e.Renewals, Text: e.Text, Cooldown: e.Cooldown.Milliseconds(),
+		Seq: strconv.FormatUint(e.Seq, 10), Ago: max(0, units.MillisOf(now.Sub(e.At))), Kind: e.Kind, Key: e.Key,
+		Waited: units.MillisOf(e.Waited), Held: units.MillisOf(e.Held), Renewed: e.Renewals, Text: e.Text, Cooldown: units.MillisOf(e.Cooldown),
 		Details: e.Details.For(e.Kind), Cause: e.Cause.Shown(), Standby: e.Standby,
 	}
-	f.At = now.UnixMilli() - f.Ago
+	f.At = units.UnixMillis(now) - f.Ago
 	if e.Token != 0 {
 		f.Token = strconv.FormatUint(e.Token, 10)
 	}

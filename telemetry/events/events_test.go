@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -264,7 +265,7 @@ func TestJSONForm(t *testing.T) {
 	e := Event{Seq: 1 << 60, At: now.Add(-time.Second), Kind: Granted, Key: "k", Token: 1 << 63, Owner: 9, Holder: lock.Holder{Name: "web", Addr: "h:1"}, Waited: 1500 * time.Millisecond}
 	if got, want := e.Form(now), (Form{
 		Seq: "1152921504606846976", Ago: 1000, Kind: Granted, Key: "k", Token: "9223372036854775808", Owner: "9", Client: "web", Address: "h:1", Waited: 1500,
-		At: e.At.UnixMilli(),
+		At: units.UnixMillis(e.At),
 	}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

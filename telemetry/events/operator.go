@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Operator says who carried out an action, and on what. Like the audit log, it needs the role operator.
@@ -12,11 +14,11 @@ type Operator struct {
 	Target string `json:"target,omitempty"` // beside the key
 
 	// The history stores these inside Target and the event's text. See Complete.
-	Action  string `json:"action,omitempty"`
-	Outcome string `json:"outcome,omitempty"`
-	Reason  string `json:"reason,omitempty"`
-	Pause   int64  `json:"pause_ms,omitempty"`
-	Token   string `json:"token,omitempty"` // with Pause: of the grant that was stopped
+	Action  string       `json:"action,omitempty"`
+	Outcome string       `json:"outcome,omitempty"`
+	Reason  string       `json:"reason,omitempty"`
+	Pause   units.Millis `json:"pause_ms,omitempty"`
+	Token   string       `json:"token,omitempty"` // with Pause: of the grant that was stopped
 }
 
 // Complete returns a copy that has all fields, also if the action comes from the history. text is that of its event.
@@ -43,7 +45,7 @@ var pauseTarget = regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+))?$
 
 // splitPause returns the pause in the stored target of an action, and the fencing token of the grant that it stopped.
 // Without a pause, both are zero.
-func splitPause(target string) (ms int64, token string) {
+func splitPause(target string) (pause units.Millis, token string) {
 	match := pauseTarget.FindStringSubmatch(target)
 	if match == nil {
 		return 0, ""
@@ -52,5 +54,5 @@ func splitPause(target string) (ms int64, token string) {
 	if err != nil {
 		return 0, ""
 	}
-	return ms, match[2]
+	return units.Millis(ms), match[2]
 }

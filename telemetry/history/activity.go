@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -81,8 +82,8 @@ func (e *Event) cases() int {
 
 // ActivityQuery selects the unusual events of the whole server. Empty filters select everything.
 type ActivityQuery struct {
-	From, To    int64    // Unix times in µs; To is later
-	Outages     []Outage // those to list, since only the caller knows of an ongoing one
+	From, To    units.Micros // Unix times; To is later
+	Outages     []Outage     // those to list, since only the caller knows of an ongoing one
 	Topics      []Topic
 	Key, Prefix string      // outages match all keys
 	Within      scope.Scope // events without a key are in each scope
@@ -101,17 +102,17 @@ type ActivityQuery struct {
 // Activity is the result of an ActivityQuery.
 type Activity struct {
 	Events  []Event                // the newest first
-	More    int64                  // as in a Timeline
-	Since   int64                  // as in a Timeline, but only for the topics of the query
+	More    units.Micros           // as in a Timeline
+	Since   units.Micros           // as in a Timeline, but only for the topics of the query
 	Counts  map[Topic]int          // the entries of all pages, whatever the query's topics
 	Cases   map[Topic]int          // like Counts, but with each wait of a pile-up, and without a limit's changes
 	Buckets [Buckets]map[Topic]int // the entries of all pages
 	Omitted int                    // unusual events of the query's key, or of all keys, that were only counted
 
-	FailuresSince   int64 // as in a Timeline
-	OmittedFailures int   // of Omitted: all but waits, rejections and the topic "other"
+	FailuresSince   units.Micros // as in a Timeline
+	OmittedFailures int          // of Omitted: all but waits, rejections and the topic "other"
 
-	BucketsFrom, BucketsTo int64 // Unix times in µs
+	BucketsFrom, BucketsTo units.Micros
 
 	Gaps  []Gap  // as in a Timeline
 	Tries uint64 // the known failed tries of the query's keys; 0 if it has topics or a text
@@ -123,7 +124,7 @@ type Activity struct {
 // never change.
 func (s *Store) Activity(q ActivityQuery) Activity {
 	a, r, log, recent := s.activityOf(&q)
-	log = withStates(log, time.Now().UnixMicro())
+	log = withStates(log, units.UnixMicros(time.Now()))
 	log = withRecorded(log, q.Job, q.Key, q.View)
 	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e.Key) })
 	r.addLog(log, q.From, q.To)
@@ -177,7 +178,7 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 
 // bucketRange returns the time that the buckets divide. The history is complete from known on, but it can have older
 // entries, such as the runs in a restored job record. A range about which nothing is known is not trimmed.
-func (q *ActivityQuery) bucketRange(known int64, entries []Event) (from, to int64) {
+func (q *ActivityQuery) bucketRange(known units.Micros, entries []Event) (from, to units.Micros) {
 	if !q.Trim {
 		return q.From, q.To
 	}
@@ -185,8 +186,8 @@ func (q *ActivityQuery) bucketRange(known int64, entries []Event) (from, to int6
 	for i := range entries {
 		first = min(first, entries[i].At)
 	}
-	from, to = max(q.From, first), min(q.To, time.Now().UnixMicro())
-	if to-from < time.Millisecond.Microseconds() { // the API's times are in ms
+	from, to = max(q.From, first), min(q.To, units.UnixMicros(time.Now()))
+	if to-from < units.MilliMicros { // the API's times are in ms
 		return q.From, q.To
 	}
 	return from, to

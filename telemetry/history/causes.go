@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -13,7 +14,7 @@ const (
 	// longer silence its machine had failed. From lock.FleetLevel on, the run ends with the outage instead.
 	reportSlack = 3 * time.Second
 	// requestSlack is how far the times of one request may differ in the history and in a job's record, in µs.
-	requestSlack = 2e6
+	requestSlack = 2 * units.SecondMicros
 )
 
 // Causes explains the runs of jobs with what their records don't know. It reads each part of the history once, when that
@@ -80,7 +81,7 @@ func (c *Causes) OutageDuring(from, to time.Duration) (id string, times lock.Out
 	all := c.outages()
 	for i := range all {
 		o := &all[i]
-		overlaps := o.To > from.Microseconds() && o.From <= to.Microseconds()
+		overlaps := o.To > units.MicrosOf(from) && o.From <= units.MicrosOf(to)
 		if overlaps && (longest == nil || o.length() > longest.length()) {
 			longest = o
 		}
@@ -93,8 +94,8 @@ func (c *Causes) OutageDuring(from, to time.Duration) (id string, times lock.Out
 func (c *Causes) CauseOfWait(key string, from, to time.Duration) (text, holder string) {
 	var longest *Event
 	for _, e := range c.waits()[key] {
-		began := e.At - 1000*e.Waited
-		inRange := began >= from.Microseconds()-requestSlack && began < to.Microseconds()-requestSlack
+		began := e.At - e.Waited.Micros()
+		inRange := began >= units.MicrosOf(from)-requestSlack && began < units.MicrosOf(to)-requestSlack
 		if inRange && (longest == nil || e.Waited > longest.Waited) {
 			longest = e
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -14,58 +15,58 @@ const (
 	partEvents   = 600
 	partHoldings = 500
 	// late is how long after an event it may still change the counts of its minute, in µs.
-	late = 60e6
+	late = units.MinuteMicros
 	// freshMinutes is the age up to which a copied key is always stored, whatever it pushes out.
 	freshMinutes = 5
 )
 
 // Cursor says what has been copied from another node. The zero Cursor is the start.
 type Cursor struct {
-	Events int64 `json:"events"` // µs, by the clock of the other node
-	Keys   int64 `json:"keys"`
+	Events units.Micros `json:"events"` // µs, by the clock of the other node
+	Keys   units.Micros `json:"keys"`
 	// Backlog is how long before Keys the copy was last complete. Keys are copied in the order of their last
 	// changes, so those that remain can have earlier changes too.
-	Backlog int64 `json:"backlog,omitempty"`
+	Backlog units.Micros `json:"backlog,omitempty"`
 }
 
 // Part is a part of a node's history that another node copies.
 type Part struct {
-	Next    Cursor    `json:"next"`
-	More    bool      `json:"more"`
-	Began   int64     `json:"began"`
-	Lost    int64     `json:"lost"`
-	Pushed  int64     `json:"pushed"`
-	Events  []Event   `json:"events"`
-	Keys    []KeyPart `json:"keys"`
-	Minutes []Minute  `json:"minutes"`
+	Next    Cursor       `json:"next"`
+	More    bool         `json:"more"`
+	Began   units.Micros `json:"began"`
+	Lost    units.Micros `json:"lost"`
+	Pushed  units.Micros `json:"pushed"`
+	Events  []Event      `json:"events"`
+	Keys    []KeyPart    `json:"keys"`
+	Minutes []Minute     `json:"minutes"`
 
 	// Earlier releases ignore these.
-	Missed       int64     `json:"missed,omitempty"`
-	PushedClient int64     `json:"pushed_client,omitempty"`
-	Clients      []KeyPart `json:"clients,omitempty"`
-	Terms        []Term    `json:"terms,omitempty"`
+	Missed       units.Micros `json:"missed,omitempty"`
+	PushedClient units.Micros `json:"pushed_client,omitempty"`
+	Clients      []KeyPart    `json:"clients,omitempty"`
+	Terms        []Term       `json:"terms,omitempty"`
 
 	// Releases up to 0.3.0 ignore these.
-	Background []Event `json:"background,omitempty"`   // see Event.isBackground
-	LostByRoom []int64 `json:"lost_by_room,omitempty"` // replaces Lost, which is the latest of them
+	Background []Event        `json:"background,omitempty"`   // see Event.isBackground
+	LostByRoom []units.Micros `json:"lost_by_room,omitempty"` // replaces Lost, which is the latest of them
 
 	// Releases up to 0.4.0 ignore these.
-	Watched     []Event   `json:"watched,omitempty"`      // the events of watchedRoom
-	WatchedLost int64     `json:"watched_lost,omitempty"` // what that room has lost
-	WatchedKeys []KeyPart `json:"watched_keys,omitempty"` // the keys that only count watched runs
+	Watched     []Event      `json:"watched,omitempty"`      // the events of watchedRoom
+	WatchedLost units.Micros `json:"watched_lost,omitempty"` // what that room has lost
+	WatchedKeys []KeyPart    `json:"watched_keys,omitempty"` // the keys that only count watched runs
 
 	// Releases up to 0.6.0 ignore this.
-	Bypassed int64 `json:"bypassed,omitempty"`
+	Bypassed units.Micros `json:"bypassed,omitempty"`
 }
 
 // KeyPart contains the changes of a key.
 type KeyPart struct {
-	Key     string    `json:"key"`
-	Since   int64     `json:"since"`
-	Holders []Holding `json:"holders"`
-	Waits   []Wait    `json:"waits,omitempty"` // of Holders
-	Skips   []Event   `json:"skips,omitempty"`
-	Minutes []Minute  `json:"minutes"`
+	Key     string       `json:"key"`
+	Since   units.Micros `json:"since"`
+	Holders []Holding    `json:"holders"`
+	Waits   []Wait       `json:"waits,omitempty"` // of Holders
+	Skips   []Event      `json:"skips,omitempty"`
+	Minutes []Minute     `json:"minutes"`
 }
 
 // Part returns the changes after a cursor, the oldest first.
@@ -179,8 +180,8 @@ func (s *Store) addKey(p *Part, k *key, part KeyPart) {
 
 // firstCounted returns the earliest start of the grants that have ended. The end of a grant changes the counts of the
 // minute of its start, however long ago that was.
-func firstCounted(holders []Holding) int64 {
-	first := int64(math.MaxInt64)
+func firstCounted(holders []Holding) units.Micros {
+	first := units.Micros(math.MaxInt64)
 	for i := range holders {
 		if holders[i].End != "" {
 			first = min(first, holders[i].Granted)
@@ -189,7 +190,7 @@ func firstCounted(holders []Holding) int64 {
 	return first
 }
 
-func (k *key) part(from int64) KeyPart {
+func (k *key) part(from units.Micros) KeyPart {
 	p := KeyPart{Key: k.name, Since: k.since}
 	for _, h := range k.holders {
 		if h.stamp < secondOf(from) {
@@ -344,7 +345,7 @@ func (s *Store) isKeyTooOld(k *key, growth int) bool {
 	default:
 		return false
 	}
-	isFresh := k.lastMinute()+freshMinutes >= minuteOf(time.Now().UnixMicro())
+	isFresh := k.lastMinute()+freshMinutes >= minuteOf(units.UnixMicros(time.Now()))
 	return !isFresh && k.lastMinute() <= victim.lastMinute()
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -35,7 +36,7 @@ func (k *key) mostMinutes() int {
 }
 
 // countForClient counts an event for its client. The last holders of keys can't replace that: others displace them.
-func (s *Store) countForClient(e *events.Event, at int64, t taken) {
+func (s *Store) countForClient(e *events.Event, at units.Micros, t taken) {
 	isEnd := e.Kind == events.Released || e.Kind == events.Forced || e.Kind == events.Expired
 	isCounted := isEnd || isWait(e.Kind) || e.Kind == events.Watched
 	if !isCounted {
@@ -48,7 +49,7 @@ func (s *Store) countForClient(e *events.Event, at int64, t taken) {
 	}
 	before := k.size()
 	if isEnd {
-		k.minutes.at(s.rowAt(at-e.Held.Microseconds()), clientMinutes).Granted++
+		k.minutes.at(s.rowAt(at-units.MicrosOf(e.Held)), clientMinutes).Granted++
 	}
 	if t.fate == tallied { // a tally doesn't know its clients
 		t.fate = omitted
@@ -59,8 +60,8 @@ func (s *Store) countForClient(e *events.Event, at int64, t taken) {
 }
 
 // countsOf returns the counts of a query's keys, of its program, or of all keys, the newest minute first. It also returns
-// from which Unix time in µs on they count everything.
-func (s *Store) countsOf(q *Query) (list []Minute, counted int64) {
+// from which Unix time on they count everything.
+func (s *Store) countsOf(q *Query) (list []Minute, counted units.Micros) {
 	var rows minutes
 	known := max(s.began, s.pushed) // an entry that is missing was not used since then
 	switch {
@@ -97,9 +98,9 @@ func (s *Store) countsOf(q *Query) (list []Minute, counted int64) {
 	return list, max(known, s.countedSince())
 }
 
-// countedSince returns the Unix time in µs since which all events were counted, with their outcomes and clients.
+// countedSince returns the Unix time since which all events were counted, with their outcomes and clients.
 // Earlier releases counted neither.
-func (s *Store) countedSince() (since int64) {
+func (s *Store) countedSince() (since units.Micros) {
 	if s.missed != 0 {
 		since = startOf(minuteOf(s.missed) + 1)
 	}

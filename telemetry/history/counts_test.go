@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -93,7 +94,7 @@ func TestLongGrantIsCountedOnTheFollowerToo(t *testing.T) {
 func TestCountsSayWhatTheyCover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, began := locks{Store: New(mib)}, ago(0)
-		counted := func(key string) int64 { return l.Timeline(Query{Key: key}).Counted }
+		counted := func(key string) units.Micros { return l.Timeline(Query{Key: key}).Counted }
 		l.run("rare", "web")
 		for range 2 * keyMinutes {
 			l.run("hot", "web")

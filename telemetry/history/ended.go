@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -12,7 +13,7 @@ type Hold struct {
 	Key             string
 	Token           uint64
 	Client          string // the name with its process ID, or else the IP address
-	From, To        int64
+	From, To        units.Millis
 	Lease, Cooldown int64 // Lease is 0 if it wasn't recorded
 	Waited          int64 // 0 for a short wait
 	Renewals        uint64
@@ -23,16 +24,16 @@ type Hold struct {
 }
 
 // Length returns how long the hold lasted.
-func (h *Hold) Length() int64 { return h.To - h.From }
+func (h *Hold) Length() units.Millis { return h.To - h.From }
 
-// Holds returns the holds of some keys that reach into a range of Unix times in ms, the earliest end first. It examines only the last
+// Holds returns the holds of some keys that reach into a range of Unix times, the earliest end first. It examines only the last
 // limit holds. since is the time before which that limit or the journal's size has cut the list off, or 0.
-func (s *Store) Holds(isWanted func(key string) bool, from, to int64, limit int) (list []*Hold, since int64) {
-	since = s.HoldsSince() / 1000
+func (s *Store) Holds(isWanted func(key string) bool, from, to units.Millis, limit int) (list []*Hold, since units.Millis) {
+	since = s.HoldsSince().Millis()
 	examined := 0
-	for r := range s.journal.Newest(journal.Filter{Span: journal.Span{From: 1000 * from, To: 1000*to + 999}, Where: isHold}) {
+	for r := range s.journal.Newest(journal.Filter{Span: journal.Span{From: from.Micros(), To: to.LastMicro()}, Where: isHold}) {
 		if examined == limit {
-			since = max(since, r.To/1000)
+			since = max(since, r.To.Millis())
 			break
 		}
 		examined++
@@ -46,7 +47,7 @@ func (s *Store) Holds(isWanted func(key string) bool, from, to int64, limit int)
 
 func holdOf(r *journal.Record) *Hold {
 	h := &Hold{
-		Key: r.Key, Token: r.Token, Client: r.Name, From: r.From / 1000, To: r.To / 1000, Waited: int64(r.Waited),
+		Key: r.Key, Token: r.Token, Client: r.Name, From: r.From.Millis(), To: r.To.Millis(), Waited: int64(r.Waited),
 		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Renewals: r.Renewals, Slots: uint32(r.Slots), ExitCode: uint32(r.ExitCode),
 		Errored: r.Errored, Source: r.Source, Outcome: r.Outcome, Note: r.Note, ReleasedBy: r.ReleaserName,
 	}
@@ -61,7 +62,7 @@ func holdOf(r *journal.Record) *Hold {
 const leasesMax = 600
 
 // leaseToRecord returns the lease for a hold's record in ms, or 0.
-func (s *Store) leaseToRecord(e *events.Event, at int64) uint64 {
+func (s *Store) leaseToRecord(e *events.Event, at units.Micros) uint64 {
 	if e.Lease != 0 {
 		return uint64(e.Lease.Milliseconds())
 	}

@@ -4,22 +4,23 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
 
-// Evidence is what the log and the gaps say about a range. Its times are Unix times in µs.
+// Evidence is what the log and the gaps say about a range. Its times are Unix times.
 type Evidence struct {
 	// Events has the waits with their tallies, the rejections, the failed runs, the lost locks, and the unusual or stale
 	// releases and renewals. The newest comes first. Unlike a query, it doesn't join a client's retries.
 	Events       []Event
-	Omitted      []Gap // the minutes in which more happened than the log takes
-	DroppedUntil int64 // when the log has last dropped an event, or 0
+	Omitted      []Gap        // the minutes in which more happened than the log takes
+	DroppedUntil units.Micros // when the log has last dropped an event, or 0
 	JournalGaps  []Gap
 }
 
-// Evidence returns the events that ended between two Unix times in µs, for the diagnosis.
-func (s *Store) Evidence(from, to int64) (found Evidence) {
+// Evidence returns the events that ended between two Unix times, for the diagnosis.
+func (s *Store) Evidence(from, to units.Micros) (found Evidence) {
 	s.mu.Lock()
 	log, minutes := s.log.clone(), s.all.sums()
 	found.DroppedUntil = slices.Max(s.log.lost[:])
@@ -45,16 +46,16 @@ func (s *Store) Evidence(from, to int64) (found Evidence) {
 	return found
 }
 
-// HoldsSince returns the Unix time in µs before which the journal has dropped its holds, or 0.
-func (s *Store) HoldsSince() int64 {
+// HoldsSince returns the Unix time before which the journal has dropped its holds, or 0.
+func (s *Store) HoldsSince() units.Micros {
 	if gaps := s.journalGaps(journal.OfHolds); len(gaps) > 0 && gaps[0].isFirst {
 		return gaps[0].To
 	}
 	return 0
 }
 
-// WasInUse reports whether a request or a hold ended in the minutes between two Unix times in µs.
-func (s *Store) WasInUse(from, to int64) bool {
+// WasInUse reports whether a request or a hold ended in the minutes between two Unix times.
+func (s *Store) WasInUse(from, to units.Micros) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.ContainsFunc(s.all, func(m Minute) bool {

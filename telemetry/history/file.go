@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/statefile"
 )
 
@@ -20,7 +21,7 @@ const (
 	fileMinor = 2
 	// heartbeat is how often an idle server saves that it still serves, in µs. After kill -9, an outage seems to begin up
 	// to this much too early.
-	heartbeat = 5e6
+	heartbeat = 5 * units.SecondMicros
 )
 
 // File keeps a Store in a data directory.

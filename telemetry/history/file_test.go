@@ -18,6 +18,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -210,7 +211,7 @@ func TestWhatAWaiterHeldAndWhyALockWasLostSurviveARestart(t *testing.T) {
 		})
 		r.Close()
 
-		got := startWith(t, s.content()).Evidence(0, time.Now().UnixMicro()).Events
+		got := startWith(t, s.content()).Evidence(0, units.UnixMicros(time.Now())).Events
 		if len(got) != 2 {
 			t.Fatalf("got %+v", got)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -28,7 +29,7 @@ type meeting struct {
 }
 
 type attempt struct {
-	began, ended int64 // Unix times in µs
+	began, ended units.Micros
 	timedOut     bool
 	cause        *events.Cause
 	kept         bool
@@ -41,9 +42,9 @@ func (f *follower) add(e *Event, kept bool, counted *counter) {
 	var at meeting
 	switch {
 	case e.isLongTimeout():
-		at = meeting{waiter{e.Key, e.Client, e.Address}, a.ended / retryPause}
+		at = meeting{waiter{e.Key, e.Client, e.Address}, int64(a.ended / retryPause)}
 	case e.leftClaimOpen():
-		at = meeting{waiter{key: e.Key, client: e.Client}, a.began / retryPause}
+		at = meeting{waiter{key: e.Key, client: e.Client}, int64(a.began / retryPause)}
 	default:
 		return
 	}
@@ -58,7 +59,7 @@ func (f *follower) add(e *Event, kept bool, counted *counter) {
 // take returns the attempt that a wait continues, and forgets it.
 func (f *follower) take(e *Event) (_ attempt, found bool) {
 	continues := func(a attempt) bool { return a.timedOut && e.repeats(a.ended) || !a.timedOut && e.resumes(a.began) }
-	slot := e.began() / retryPause
+	slot := int64(e.began() / retryPause)
 	for _, who := range []waiter{{e.Key, e.Client, e.Address}, {key: e.Key, client: e.Client}} {
 		for _, near := range []int64{slot - 1, slot, slot + 1} {
 			list, known := f.get(meeting{who, near})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -12,7 +13,7 @@ func TestAFullHistoryOf030OpensWhole(t *testing.T) {
 	// What 0.3.0 counts for the events and the keys below. Don't change it.
 	const limit, rows, perEvent, perKey = mib, 17, 252 + 1 + 3*16, 320 + 4 + 17*52
 	full := Part{Began: 1}
-	for i := range int64(limit / 4 / perEvent) {
+	for i := range units.Micros(limit / 4 / perEvent) {
 		full.Events = append(full.Events, Event{At: 1 + i, Kind: events.Timeout, Key: "k"})
 	}
 	for i := range (limit - limit/4) / perKey {
@@ -37,7 +38,7 @@ func TestAFullHistoryOf030OpensWhole(t *testing.T) {
 func TestCopyingAFullHistoryKeepsTheNewestEvents(t *testing.T) {
 	const count, missed = 2000, 100
 	for _, kind := range []events.Kind{events.Expired, events.Granted} {
-		recorded := func(from, to int64) *Store {
+		recorded := func(from, to units.Micros) *Store {
 			s := New(mib)
 			for at := from; at < to; at++ {
 				s.Merge(&Part{Events: []Event{{At: 1 + at, Kind: kind, Key: "k"}}})

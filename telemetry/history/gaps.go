@@ -5,12 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
 
 // Gap is a time for which the history may lack something. A hold is recorded when it ends, so a missing one can have begun earlier.
 type Gap struct {
-	From, To int64 // Unix times in µs
+	From, To units.Micros
 
 	isFirst bool // the journal has nothing older
 }
@@ -21,14 +22,14 @@ func (s *Store) journalGaps(of journal.Series) (gaps []Gap) {
 	if !hasServed {
 		return nil
 	}
-	for _, g := range s.journal.Gaps(of, since, time.Now().UnixMicro()) {
+	for _, g := range s.journal.Gaps(of, since, units.UnixMicros(time.Now())) {
 		gaps = append(gaps, Gap{From: g.From, To: g.To, isFirst: g.From == since})
 	}
 	return united(gaps)
 }
 
-// firstServed returns the Unix time in µs from which on the history should know every hold.
-func (s *Store) firstServed() (at int64, hasServed bool) {
+// firstServed returns the Unix time from which on the history should know every hold.
+func (s *Store) firstServed() (at units.Micros, hasServed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.leaderships) == 0 {
@@ -68,8 +69,8 @@ func united(gaps []Gap) (list []Gap) {
 	return list
 }
 
-// gapsIn returns the gaps that reach into a range of Unix times in µs.
-func gapsIn(gaps []Gap, from, to int64) (list []Gap) {
+// gapsIn returns the gaps that reach into a range of Unix times.
+func gapsIn(gaps []Gap, from, to units.Micros) (list []Gap) {
 	for _, g := range gaps {
 		if g.To >= from && g.From <= to {
 			list = append(list, g)

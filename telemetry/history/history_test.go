@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -41,7 +42,7 @@ func (l *locks) grantAfter(key, name string, waited time.Duration, cause *events
 
 // heldBy returns the cause of a wait that one grant explains.
 func heldBy(name string, token uint64, explains time.Duration) *events.Cause {
-	ms := explains.Milliseconds()
+	ms := units.MillisOf(explains)
 	return &events.Cause{Kind: events.CauseHolder, Explains: ms, Client: name, Address: "10.0.0.7:4711", Token: token, Held: ms}
 }
 
@@ -57,14 +58,14 @@ func (l *locks) timeoutAfter(key, name string, waited time.Duration, cause *even
 	l.add(events.Event{Kind: events.Timeout, Key: key, Holder: client(name), Waited: waited, Cause: cause, Unusual: true})
 }
 
-func ago(d time.Duration) int64 { return time.Now().Add(-d).UnixMicro() }
+func ago(d time.Duration) units.Micros { return units.UnixMicros(time.Now().Add(-d)) }
 
 // lines returns the events of a timeline as text.
 func lines(t Timeline) (list []string) {
 	for _, e := range t.Events {
 		line := fmt.Sprintf("%s %s", e.Kind, e.Client)
 		if e.Waited > 0 {
-			line += fmt.Sprintf(" waited %ds", e.Waited/1000)
+			line += fmt.Sprintf(" waited %ds", e.Waited/units.SecondMillis)
 		}
 		if e.Cause != nil {
 			line += " behind " + cmp.Or(e.Cause.Client, string(e.Cause.Kind))
@@ -154,7 +155,7 @@ func TestPagesContainEachEventOnce(t *testing.T) {
 					}
 					seen[e.ID()] = true
 				}
-				if query.Before = page.More; page.More == 0 {
+				if query.Before = int64(page.More); page.More == 0 {
 					break
 				}
 			}
@@ -210,8 +211,8 @@ func TestCopyIsComplete(t *testing.T) {
 			}
 		}
 		got, all := b.Timeline(Query{Limit: 1e6}), a.Timeline(Query{Limit: 1e6})
-		if len(got.Events) != len(all.Events) || got.Since != begun.UnixMicro() || len(b.keys)-b.clients.Len() != 3000 {
-			t.Errorf("got %d of %d events since %v, %d keys", len(got.Events), len(all.Events), time.UnixMicro(got.Since), len(b.keys))
+		if len(got.Events) != len(all.Events) || got.Since != units.UnixMicros(begun) || len(b.keys)-b.clients.Len() != 3000 {
+			t.Errorf("got %d of %d events since %v, %d keys", len(got.Events), len(all.Events), got.Since.Time(), len(b.keys))
 		}
 		want(t, b.Timeline(Query{Key: "k2999", Limit: 10}), "released new", "granted new", "expired web", "granted web")
 		if p := a.Part(Cursor{Events: b.stamp, Keys: b.stamp}); len(p.Events)+len(p.Keys) > 0 {

@@ -1,6 +1,9 @@
 package history
 
-import "github.com/ticketing-io/ticketing/telemetry/events"
+import (
+	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+)
 
 // kindHold is the kind of the stored event for a hold that made others wait long. Its waiters would push it out of the key's last
 // holders. The event is the end of the grant, whose kind is in Text. Queries list it as a grant and an end.
@@ -12,7 +15,7 @@ const blamedMax = 2048
 // blame notes the hold that has caused a long wait.
 func (s *Store) blame(k *key, wait *Event) {
 	token := wait.Cause.Token
-	if wait.Cause.Kind != events.CauseHolder || wait.Waited < events.SlowWait.Milliseconds() {
+	if wait.Cause.Kind != events.CauseHolder || wait.Waited < units.MillisOf(events.SlowWait) {
 		return
 	}
 	if _, known := s.intake.blamed.get(token); !known {
@@ -41,7 +44,7 @@ func (s *Store) keepIfBlamed(k *key, token uint64) {
 func (r *reading) addHolds() {
 	for _, e := range r.holds {
 		h := Holding{
-			Holder: Holder{e.Token, e.Client, e.Address}, Details: e.Details, Granted: e.At - 1000*e.Held,
+			Holder: Holder{e.Token, e.Client, e.Address}, Details: e.Details, Granted: e.At - e.Held.Micros(),
 			End: events.Kind(e.Text), Ended: e.At, Renewals: e.Renewals, Cooldown: uint32(e.Cooldown),
 		}
 		r.add(new(h.event(e.Key)))

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -23,12 +24,12 @@ const (
 
 // Tally counts the waits of a pile-up that one process saw in one minute, and did not keep. Only that process changes it.
 type Tally struct {
-	Version  uint64 `json:"version"` // a higher one replaces a lower one
-	Waiters  int    `json:"waiters"`
-	Timeouts int    `json:"timeouts,omitempty"`
-	Longest  int64  `json:"longest"` // ms
-	Began    int64  `json:"began"`   // Unix time in µs at which the first wait began
-	Ended    int64  `json:"ended"`   // and at which the last one ended
+	Version  uint64       `json:"version"` // a higher one replaces a lower one
+	Waiters  int          `json:"waiters"`
+	Timeouts int          `json:"timeouts,omitempty"`
+	Longest  units.Millis `json:"longest"`
+	Began    units.Micros `json:"began"` // Unix time at which the first wait began
+	Ended    units.Micros `json:"ended"` // and at which the last one ended
 }
 
 // intake decides which unusual events of this process are kept. It is neither copied nor saved.
@@ -41,7 +42,7 @@ type intake struct {
 	followed follower
 	blamed   recent[uint64, bool]              // by token: whether the hold is kept
 	stale    recent[staleRequest, staleCopies] // those that the journal has
-	lastLate int64                             // see Store.LastLateRequest
+	lastLate units.Micros                      // see Store.LastLateRequest
 }
 
 // usage is what has been kept in one minute.
@@ -74,7 +75,7 @@ type counter struct {
 	Tally
 	key     string
 	cause   *events.Cause
-	at      int64 // of its event in the log; 0 before the first save
+	at      units.Micros // of its event in the log; 0 before the first save
 	unsaved bool
 }
 
@@ -235,11 +236,11 @@ func (in *intake) continueWait(e *Event) (waiterIsKept bool) {
 		return found
 	}
 	if a.timedOut {
-		cause := causeOfAll([]attemptCause{{e.Waited, e.Cause}, {(a.ended - a.began) / 1000, a.cause}})
+		cause := causeOfAll([]attemptCause{{e.Waited, e.Cause}, {(a.ended - a.began).Millis(), a.cause}})
 		if cause == nil {
 			return false
 		}
-		e.Waited, e.Cause = (e.At-a.began)/1000, cause
+		e.Waited, e.Cause = (e.At - a.began).Millis(), cause
 		e.forgetWaitLimit()
 	}
 	if a.counter == nil {

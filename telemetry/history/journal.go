@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -34,10 +35,10 @@ func (s *Store) Journal() (table interface {
 }
 
 // recordOf returns a record with the fields that all kinds have.
-func recordOf(kind journal.Kind, e *events.Event, at int64) (r journal.Record) {
+func recordOf(kind journal.Kind, e *events.Event, at units.Micros) (r journal.Record) {
 	// A literal would be copied twice for every lock.
 	r.Kind, r.Key = kind, e.Key
-	r.From, r.To = at-e.Held.Microseconds(), at
+	r.From, r.To = at-units.MicrosOf(e.Held), at
 	r.Token, r.Owner = e.Token, e.Owner
 	r.Name = e.Holder.Name
 	r.SetAddress(e.Holder.Addr)
@@ -45,7 +46,7 @@ func recordOf(kind journal.Kind, e *events.Event, at int64) (r journal.Record) {
 }
 
 // journalHold adds the end of a grant to the journal. k is the key's entry, which has recorded that end, or nil.
-func (s *Store) journalHold(e *events.Event, at int64, k *key) {
+func (s *Store) journalHold(e *events.Event, at units.Micros, k *key) {
 	r := recordOf(journal.Kind(slices.Index(endKinds[:], e.Kind)), e, at)
 	r.Renewals, r.Cooldown, r.Lease = e.Renewals, uint64(e.Cooldown.Milliseconds()), s.leaseToRecord(e, at)
 	d := e.Details
@@ -84,7 +85,7 @@ func lossIn(r *journal.Record) (reason events.Loss, lasted uint32) {
 // holdingOf undoes journalHold.
 func holdingOf(r *journal.Record) Holding {
 	h := Holding{
-		Holder: Holder{r.Token, r.Name, r.Address()}, Owner: r.Owner, Granted: r.From, Waited: int64(r.Waited),
+		Holder: Holder{r.Token, r.Name, r.Address()}, Owner: r.Owner, Granted: r.From, Waited: units.Millis(r.Waited),
 		End: endKinds[r.Kind], Ended: r.To, Renewals: r.Renewals, Cooldown: uint32(r.Cooldown),
 	}
 	d := events.Details{
@@ -109,7 +110,7 @@ func isPlainHold(e *events.Event) bool {
 //
 // An entry keeps a quiet key's last holders for longer than the journal does. But with a key for each order, entries would only
 // evict each other, and cost most of the history's CPU time.
-func (s *Store) admitKey(e *events.Event, at int64) bool {
+func (s *Store) admitKey(e *events.Event, at units.Micros) bool {
 	if !isPlainHold(e) {
 		return true
 	}
@@ -119,16 +120,16 @@ func (s *Store) admitKey(e *events.Event, at int64) bool {
 }
 
 // addWithoutEntry records a plain hold of a key that gets no entry.
-func (s *Store) addWithoutEntry(e *events.Event, at int64) {
+func (s *Store) addWithoutEntry(e *events.Event, at units.Micros) {
 	s.journalHold(e, at, nil)
 	s.bypassed = max(s.bypassed, at)
-	s.all.at(s.rowAt(at-e.Held.Microseconds()), dayMinutes).Granted++
+	s.all.at(s.rowAt(at-units.MicrosOf(e.Held)), dayMinutes).Granted++
 	s.all.at(s.rowAt(at), dayMinutes).Released++
 	s.countForClient(e, at, taken{})
 }
 
-// bypassedUntil returns the Unix time in µs until which a key may have had holds that only the journal knows.
-func (s *Store) bypassedUntil(name string) int64 {
+// bypassedUntil returns the Unix time until which a key may have had holds that only the journal knows.
+func (s *Store) bypassedUntil(name string) units.Micros {
 	k := s.keys[name]
 	if k == nil {
 		return s.bypassed
@@ -143,8 +144,8 @@ func (s *Store) bypassedUntil(name string) int64 {
 	return s.bypassed
 }
 
-// countBypassed completes the counts of a query's key with the holds that bypassed its entry until a Unix time in µs.
-func (s *Store) countBypassed(t *Timeline, q *Query, until int64) {
+// countBypassed completes the counts of a query's key with the holds that bypassed its entry until a Unix time.
+func (s *Store) countBypassed(t *Timeline, q *Query, until units.Micros) {
 	if until < t.Counted {
 		return
 	}
@@ -168,8 +169,8 @@ func (s *Store) countBypassed(t *Timeline, q *Query, until int64) {
 	}
 }
 
-// wholeMinutes widens a range of Unix times in µs to the minutes that it touches.
-func wholeMinutes(from, to int64) journal.Span {
+// wholeMinutes widens a range of Unix times to the minutes that it touches.
+func wholeMinutes(from, to units.Micros) journal.Span {
 	return journal.Span{From: startOf(minuteOf(from)), To: max(to, startOf(minuteOf(to)+1)-1)}
 }
 
@@ -250,7 +251,7 @@ func (r *reading) addRecord(hold *journal.Record) {
 	// The other copy lacks these if it has passed through an earlier version.
 	i, isListed := r.grants[grantEvent{h.End, h.Token}]
 	if isListed && hold.Kind == journal.Expired {
-		r.all[i].Lease = cmp.Or(r.all[i].Lease, int64(hold.Lease))
+		r.all[i].Lease = cmp.Or(r.all[i].Lease, units.Millis(hold.Lease))
 	}
 	hasRemarks := hold.Source != "" || hold.Errored || hold.Has(journal.GaveUp)
 	if isListed && hasRemarks {

@@ -120,7 +120,7 @@ func TestPagesHaveEveryHoldAndTryOfABusyKey(t *testing.T) {
 					counts[e.Kind] += e.Tries.Count
 					want(t, l.Timeline(Query{Key: "k", View: View{ID: e.ID()}}), "failed_tries "+e.Client)
 				}
-				q.Before = page.More
+				q.Before = int64(page.More)
 			}
 			if got := fmt.Sprint(counts); got != "map[failed_tries:900 granted:300 released:300]" {
 				t.Errorf("got %s", got)

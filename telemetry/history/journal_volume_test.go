@@ -83,7 +83,7 @@ func TestTheDefaultJournalLastsFourHoursWithinItsMemory(t *testing.T) {
 		if len(gaps) != 1 || gaps[0].To > ago(4*time.Hour) {
 			t.Fatalf("got the gaps %v at %d", gaps, ago(0))
 		}
-		t.Logf("the journal lasts %v", time.Since(time.UnixMicro(gaps[0].To)))
+		t.Logf("the journal lasts %v", time.Since(gaps[0].To.Time()))
 		for i := range 50_000 {
 			l.add(events.Event{Kind: events.FailedTries, Key: fmt.Sprintf("%0100d", i), Tries: 1})
 		}

@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -19,10 +20,10 @@ type Holding struct {
 	Holder
 	Details  *events.Details `json:"details,omitempty"`
 	Owner    uint64          `json:"owner"`
-	Granted  int64           `json:"granted"`       // Unix time in µs
-	Waited   int64           `json:"waited"`        // ms; 0 if it was shorter than 100 ms
+	Granted  units.Micros    `json:"granted"`
+	Waited   units.Millis    `json:"waited"`        // ms; 0 if it was shorter than 100 ms
 	End      events.Kind     `json:"end,omitempty"` // how it ended; empty if it has not
-	Ended    int64           `json:"ended,omitempty"`
+	Ended    units.Micros    `json:"ended,omitempty"`
 	Renewals uint64          `json:"renewals,omitempty"`
 	Cooldown uint32          `json:"cooldown,omitempty"` // ms, as planned at its end
 	stamp    uint32          // secondOf its last change here; a finer time would make every holder larger
@@ -30,28 +31,28 @@ type Holding struct {
 
 func (h *Holding) shared() bool { return h.Details != nil && h.Details.Slots > 1 }
 
-func (h *Holding) lastSeen() int64 { return max(h.Granted, h.Ended) }
+func (h *Holding) lastSeen() units.Micros { return max(h.Granted, h.Ended) }
 
-// secondOf returns the number of the second of a Unix time in µs.
-func secondOf(at int64) uint32 { return uint32(at / 1e6) }
+// secondOf returns the number of the second of a Unix time.
+func secondOf(at units.Micros) uint32 { return uint32(at / units.SecondMicros) }
 
 // key is the history of a key.
 type key struct {
 	name    string
-	since   int64     // Unix time in µs from which on the counts are complete
-	holders []Holding // the last ones: a ring, ordered by token
-	newest  int       // index of the newest holder
-	shared  bool      // it had a grant that was not exclusive
-	waits   []Wait    // of some holders
-	skips   []*Event  // oldest first; they are too frequent for the log of unusual events
+	since   units.Micros // Unix time from which on the counts are complete
+	holders []Holding    // the last ones: a ring, ordered by token
+	newest  int          // index of the newest holder
+	shared  bool         // it had a grant that was not exclusive
+	waits   []Wait       // of some holders
+	skips   []*Event     // oldest first; they are too frequent for the log of unusual events
 	minutes minutes
-	texts   int   // memory of the skips, and of the strings and details in holders
-	stamp   int64 // when it was last changed here
+	texts   int          // memory of the skips, and of the strings and details in holders
+	stamp   units.Micros // when it was last changed here
 	entry   *list.Element
 
 	share     *share // nil for the key of a lock
 	inShare   *list.Element
-	backdated int64 // like Store.backdated
+	backdated units.Micros // like Store.backdated
 }
 
 // Estimated memory in bytes: of a key with its map entry but without its name, and of each holder
@@ -77,11 +78,11 @@ func (h *Holding) texts() int {
 
 // record stores a grant or its end, and reports whether it was an end. Quick grants are only
 // recorded when they end.
-func (k *key) record(e *events.Event, at, stamp int64) (ended bool) {
-	h := Holding{Holder: Holder{e.Token, e.Holder.Name, e.Holder.Addr}, Details: e.Details, Owner: e.Owner, Granted: at, Waited: e.Waited.Milliseconds(), stamp: secondOf(stamp)}
+func (k *key) record(e *events.Event, at, stamp units.Micros) (ended bool) {
+	h := Holding{Holder: Holder{e.Token, e.Holder.Name, e.Holder.Addr}, Details: e.Details, Owner: e.Owner, Granted: at, Waited: units.MillisOf(e.Waited), stamp: secondOf(stamp)}
 	switch e.Kind {
 	case events.Released, events.Expired, events.Forced:
-		h.Granted, h.Ended, h.End, h.Renewals = at-e.Held.Microseconds(), at, e.Kind, e.Renewals
+		h.Granted, h.Ended, h.End, h.Renewals = at-units.MicrosOf(e.Held), at, e.Kind, e.Renewals
 		h.Cooldown = uint32(e.Cooldown.Milliseconds())
 	case events.Granted:
 	default:
@@ -197,7 +198,7 @@ func (k *key) insert(h *Holding) (changed bool) {
 func byToken(a, b Holding) int { return cmp.Compare(a.Token, b.Token) }
 
 // skipLast stores a skipped run as the last one.
-func (k *key) skipLast(e *Event, stamp int64) {
+func (k *key) skipLast(e *Event, stamp units.Micros) {
 	if n := len(k.skips); n > 0 {
 		e.At = max(e.At, k.skips[n-1].At+1) // one success skips all waiters at once
 	}
@@ -205,8 +206,8 @@ func (k *key) skipLast(e *Event, stamp int64) {
 }
 
 // skip stores a skipped run. It returns false if that is known or too old.
-func (k *key) skip(e *Event, stamp int64) (changed bool) {
-	at, known := slices.BinarySearchFunc(k.skips, e.At, func(e *Event, at int64) int { return cmp.Compare(e.At, at) })
+func (k *key) skip(e *Event, stamp units.Micros) (changed bool) {
+	at, known := slices.BinarySearchFunc(k.skips, e.At, func(e *Event, at units.Micros) int { return cmp.Compare(e.At, at) })
 	if known && e.improves(k.skips[at]) {
 		k.texts -= k.skips[at].size()
 		k.skips = slices.Delete(k.skips, at, at+1)

@@ -4,25 +4,26 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // silenceBeforeExpiry returns Event.Silence. The outages must be sorted, the oldest first.
-func (e *Event) silenceBeforeExpiry(outages []Outage) int64 {
+func (e *Event) silenceBeforeExpiry(outages []Outage) units.Millis {
 	if e.Kind != events.Expired || e.Lease == 0 {
 		return 0
 	}
 	if e.Renewals == 0 {
 		return e.Held
 	}
-	renewed := e.At - 1000*max(e.Unrenewed, e.Lease)
+	renewed := e.At - max(e.Unrenewed, e.Lease).Micros()
 	for _, o := range slices.Backward(outages) {
 		leaseStoodStill := !o.sameProcess && renewed < o.To && o.To <= e.At
 		if leaseStoodStill {
 			renewed -= o.length()
 		}
 	}
-	return min(e.Held, (e.At-renewed)/1000)
+	return min(e.Held, (e.At - renewed).Millis())
 }
 
 // LastHeard says when the holder of an expired lock last showed that it was alive. It returns a sentence, or "" if that is unknown.
@@ -60,7 +61,7 @@ func (e *Event) WhyLost() string {
 		return ""
 	}
 	if d.LossTime > 0 {
-		text += beforeTime + spoken(int64(d.LossTime))
+		text += beforeTime + spoken(units.Millis(d.LossTime))
 	}
 	return text + "."
 }

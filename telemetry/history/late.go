@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -19,11 +20,11 @@ const (
 	// successorsMax is how many holds after a lost lock are searched for a conflict.
 	successorsMax = 500
 	// handOver is how far a hold may seem to overlap the one whose slot it got, in µs. See orderGrants.
-	handOver = 5e3
+	handOver = 5 * units.MilliMicros
 	// reconnectTime is how long after an outage a client may need to deliver a request that it sent before, in µs.
-	reconnectTime = 15e6
+	reconnectTime = 15 * units.SecondMicros
 	// runOnTime is how long work is suspected that was still running at its release, in µs.
-	runOnTime = 15e6
+	runOnTime = 15 * units.SecondMicros
 	// copiesMax is how many copies of a stale release the journal takes.
 	copiesMax = 4
 )
@@ -37,12 +38,12 @@ const (
 // Late describes a request that arrived after its grant had expired, or had been released by force. It also describes the release
 // of a lock that was given up while its work was still running.
 type Late struct {
-	Request      string   `json:"request"` // "release", or "renewal" if no release has followed
-	By           int64    `json:"by_ms"`
-	At           int64    `json:"at_ms"`                   // Unix time
-	Overlap      *Overlap `json:"overlap,omitempty"`       // nil if none is known
-	MaybeDelayed bool     `json:"maybe_delayed,omitempty"` // by an outage, so it may have been sent in time
-	Text         string   `json:"text"`                    // whole sentences, without the key
+	Request      string       `json:"request"` // "release", or "renewal" if no release has followed
+	By           units.Millis `json:"by_ms"`
+	At           units.Millis `json:"at_ms"`                   // Unix time
+	Overlap      *Overlap     `json:"overlap,omitempty"`       // nil if none is known
+	MaybeDelayed bool         `json:"maybe_delayed,omitempty"` // by an outage, so it may have been sent in time
+	Text         string       `json:"text"`                    // whole sentences, without the key
 
 	InTime  bool `json:"in_time,omitempty"` // the holder's work had ended before its lock did
 	Running bool `json:"running,omitempty"` // the work may still have been running when the release was sent
@@ -69,12 +70,12 @@ type staleRequest struct {
 // staleCopies describes the copies of a stale request that the journal has.
 type staleCopies struct {
 	count     int
-	workEnded int64 // as in a loss
+	workEnded units.Micros // as in a loss
 }
 
 // journalStale adds a client's first stale release and renewal to the journal, because the log drops them in a burst. It adds a
 // resend only if that proves an earlier end of the work, as it does if the network has held up the first copy.
-func (s *Store) journalStale(e *events.Event, at int64) {
+func (s *Store) journalStale(e *events.Event, at units.Micros) {
 	id, d := staleRequest{e.Key, e.Token, e.Text}, e.Details.For(e.Kind)
 	known, isRepeat := s.intake.stale.get(id)
 	workEnded := earliest(known.workEnded, endOfWork(at, uint64(d.Idle)))
@@ -92,18 +93,18 @@ func (s *Store) journalStale(e *events.Event, at int64) {
 	s.journal.Add(&r)
 }
 
-// endOfWork returns the latest Unix time in µs at which a release's work can have ended, or 0 if its idle time in ms is unknown.
-func endOfWork(arrived int64, idle uint64) int64 {
+// endOfWork returns the latest Unix time at which a release's work can have ended, or 0 if its idle time in ms is unknown.
+func endOfWork(arrived units.Micros, idle uint64) units.Micros {
 	if idle == 0 {
 		return 0
 	}
-	return arrived - 1000*int64(idle)
+	return arrived - units.Millis(idle).Micros()
 }
 
 // earliest returns the earlier of two times, of which 0 is an unknown one.
-func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+func earliest(a, b units.Micros) units.Micros { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// loss is what is known about a grant that may have ended before its work. Its times are Unix times in µs, or 0 if they are unknown.
+// loss is what is known about a grant that may have ended before its work. Its times are Unix times, or 0 if they are unknown.
 type loss struct {
 	key    string
 	token  uint64
@@ -111,12 +112,12 @@ type loss struct {
 	end    events.Kind
 	holder lock.Holder // zero if it is unknown
 
-	ended      int64
-	arrivals   map[string]int64 // of the first stale release and renewal
-	workEnded  int64            // at the latest, according to the releases that say so
-	stopped    int64            // the arrival of the first release that was sent after the work, even if its idle time is unusable
-	wasRunning bool             // a release has said that the work may not have ended
-	gaveUp     bool             // a stale release has said that the holder had counted the lock as lost
+	ended      units.Micros
+	arrivals   map[string]units.Micros // of the first stale release and renewal
+	workEnded  units.Micros            // at the latest, according to the releases that say so
+	stopped    units.Micros            // the arrival of the first release that was sent after the work, even if its idle time is unusable
+	wasRunning bool                    // a release has said that the work may not have ended
+	gaveUp     bool                    // a stale release has said that the holder had counted the lock as lost
 
 	reason     events.Loss // why it did, if a release says so
 	reasonTime uint32      // as events.Details.LossTime
@@ -146,13 +147,13 @@ func (e *Event) tellsOfLoss() bool {
 }
 
 // addArrival adds a request. idle is in ms.
-func (l *loss) addArrival(request string, at int64, idle uint64, running bool) {
+func (l *loss) addArrival(request string, at units.Micros, idle uint64, running bool) {
 	l.arrivals[request] = earliest(l.arrivals[request], at)
 	l.workEnded = earliest(l.workEnded, endOfWork(at, idle))
 	l.wasRunning = l.wasRunning || running
 }
 
-func (l *loss) addEnd(kind events.Kind, at int64, slots uint32) {
+func (l *loss) addEnd(kind events.Kind, at units.Micros, slots uint32) {
 	l.end, l.ended, l.slots = kind, at, slots
 	if kind == events.Released {
 		l.addArrival(release, at, 0, true)
@@ -173,7 +174,7 @@ func (l *loss) addEvent(e *Event) {
 			l.stopped = earliest(l.stopped, e.At)
 		}
 		if l.ended == 0 && e.Lease != 0 { // the lock table remembers an expiry whose event was lost with a leader
-			l.addEnd(events.Expired, e.At-1000*(e.Unrenewed-e.Lease), lock.Unlimited)
+			l.addEnd(events.Expired, e.At-(e.Unrenewed-e.Lease).Micros(), lock.Unlimited)
 		}
 	}
 }
@@ -228,7 +229,7 @@ func (s *Store) lossEvents() map[uint64][]*Event {
 }
 
 func (s *Store) lossOf(e *Event, logged []*Event) *loss {
-	l := &loss{key: e.Key, token: e.Token, arrivals: map[string]int64{}}
+	l := &loss{key: e.Key, token: e.Token, arrivals: map[string]units.Micros{}}
 	for _, other := range logged {
 		if other.Key == e.Key {
 			l.addEvent(other)
@@ -247,7 +248,7 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 		request = renewal
 	}
 	arrived := max(l.ended, l.arrivals[request])
-	late := &Late{Request: request, By: (arrived - l.ended) / 1000, At: arrived / 1000, GaveUp: l.gaveUp}
+	late := &Late{Request: request, By: (arrived - l.ended).Millis(), At: arrived.Millis(), GaveUp: l.gaveUp}
 	late.Loss, late.LossTime = l.reason, l.reasonTime
 	workedUntil := arrived
 	switch {
@@ -274,8 +275,8 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	return late
 }
 
-// explainDelay reports whether outages can have held up a request from before it was due until it arrived. Both are Unix times in µs.
-func explainDelay(outages []Outage, due, arrived int64) bool {
+// explainDelay reports whether outages can have held up a request from before it was due until it arrived. Both are Unix times.
+func explainDelay(outages []Outage, due, arrived units.Micros) bool {
 	sent := arrived
 	for _, o := range slices.Backward(outages) {
 		wasInTheWay := o.From < sent && sent <= o.To+reconnectTime
@@ -286,8 +287,8 @@ func explainDelay(outages []Outage, due, arrived int64) bool {
 	return sent < arrived && sent <= due+renewalSlack
 }
 
-// holdsDuring returns the holds of a key that reach into a range of Unix times in µs, in the order of their grants.
-func (s *Store) holdsDuring(name string, from, to int64, current []Holding) (list []Holding, isComplete bool) {
+// holdsDuring returns the holds of a key that reach into a range of Unix times, in the order of their grants.
+func (s *Store) holdsDuring(name string, from, to units.Micros, current []Holding) (list []Holding, isComplete bool) {
 	byToken := map[uint64]Holding{}
 	for _, h := range s.lastHolders(name) {
 		h.Ended = h.lastSeen()
@@ -354,7 +355,7 @@ func (l *loss) describe(late *Late) string {
 	case late.Running:
 		return text + ", and its work may still have been running."
 	case l.workEnded != 0:
-		return text + ", and its work had gone on for up to " + spoken(max(1, (l.workEnded-l.ended)/1000)) + " without the lock."
+		return text + ", and its work had gone on for up to " + spoken(max(1, (l.workEnded-l.ended).Millis())) + " without the lock."
 	}
 	return text + "."
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -234,7 +235,7 @@ func TestABurstOfOverlapsIsListedOnceInParts(t *testing.T) {
 			l.stale(key, lost, release)
 		}
 		found, parts := 0, 0
-		for after := int64(1); after < ago(0); parts++ {
+		for after := units.Micros(1); after < ago(0); parts++ {
 			var list []Event
 			list, after = l.Overlaps(after, ago(0), func(string) []Holding { return nil })
 			found += len(list)

@@ -3,12 +3,13 @@ package history
 import (
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	recentfacts "github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // successionTime is how close to the end of a leadership the next leader's event must be to count as its result, in µs.
-const successionTime = 10e6
+const successionTime = 10 * units.SecondMicros
 
 // Terms returns the times in which a node served, by their start.
 func (s *Store) Terms() []Term {

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -59,9 +60,9 @@ func (e *Event) stoodBy() bool { return e.Standby && e.Topic() == TopicWait }
 type eventLog struct {
 	events [rooms][]*Event // in the order of their stamps
 	bytes  [rooms]int
-	lost   [rooms]int64      // Unix time in µs of the last event that was evicted or missed
-	byTime map[int64]*Event  // by Event.At; without watched runs
-	byRun  map[uint64]*Event // the watched runs, by token
+	lost   [rooms]units.Micros     // Unix time of the last event that was evicted or missed
+	byTime map[units.Micros]*Event // by Event.At; without watched runs
+	byRun  map[uint64]*Event       // the watched runs, by token
 }
 
 func (l *eventLog) size() int {
@@ -84,8 +85,8 @@ func (l *eventLog) clone() []*Event { return slices.Concat(l.events[:]...) }
 
 // after returns at least the first most events that were stored after a stamp, in that order. Events with the same stamp stay
 // together, because a cursor can't separate them.
-func (l *eventLog) after(stamp int64, most int) (list []*Event, more bool) {
-	stampOf := func(e *Event, stamp int64) int { return cmp.Compare(e.stamp, stamp) }
+func (l *eventLog) after(stamp units.Micros, most int) (list []*Event, more bool) {
+	stampOf := func(e *Event, stamp units.Micros) int { return cmp.Compare(e.stamp, stamp) }
 	for _, all := range l.events {
 		first, _ := slices.BinarySearchFunc(all, stamp+1, stampOf)
 		all = all[first:]
@@ -108,16 +109,16 @@ func countWithStampsOf(list []*Event, most int) int {
 	return n
 }
 
-// lose notes that events of any room up to a Unix time in µs may be missing.
-func (l *eventLog) lose(at int64) {
+// lose notes that events of any room up to a Unix time may be missing.
+func (l *eventLog) lose(at units.Micros) {
 	for r := range rooms {
 		l.lost[r] = max(l.lost[r], at)
 	}
 }
 
-// completeSince returns the Unix time in µs from which on each event of a key and of some topics is kept or counted.
+// completeSince returns the Unix time from which on each event of a key and of some topics is kept or counted.
 // No key and no topic mean all.
-func (s *Store) completeSince(key string, topics ...Topic) int64 {
+func (s *Store) completeSince(key string, topics ...Topic) units.Micros {
 	if len(topics) == 0 {
 		topics = Topics
 	}

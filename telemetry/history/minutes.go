@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -44,8 +45,8 @@ type Minute struct {
 	WatchedFailed    uint32 `json:"watched_failed,omitempty"`
 }
 
-// minuteOf returns the number of the minute of a Unix time in µs.
-func minuteOf(at int64) uint32 { return uint32(at / 60e6) }
+// minuteOf returns the number of the minute of a Unix time.
+func minuteOf(at units.Micros) uint32 { return uint32(at / units.MinuteMicros) }
 
 // count counts an event. Grants are counted when they end (Store.add).
 func (m *Minute) count(e *events.Event, t taken) {
@@ -195,8 +196,8 @@ func (m minutes) withRoom(most int) minutes {
 	return append(make(minutes, 0, min(room, most)), m...)
 }
 
-// since returns the rows from a Unix time in µs on.
-func (m minutes) since(at int64) []Minute {
+// since returns the rows from a Unix time on.
+func (m minutes) since(at units.Micros) []Minute {
 	first := minuteOf(max(0, at))
 	i := slices.IndexFunc(m, func(m Minute) bool { return m.Minute >= first })
 	if i < 0 {
@@ -223,13 +224,13 @@ func (m minutes) sums() (list []Minute) {
 	return list
 }
 
-// completeSince returns the Unix time in µs from which on a list with this limit has dropped no row.
-func (m minutes) completeSince(most int) int64 {
+// completeSince returns the Unix time from which on a list with this limit has dropped no row.
+func (m minutes) completeSince(most int) units.Micros {
 	if len(m) < most {
 		return 0
 	}
 	return startOf(m[0].Minute + 1)
 }
 
-// startOf returns the Unix time in µs at which a minute begins.
-func startOf(minute uint32) int64 { return int64(minute) * 60e6 }
+// startOf returns the Unix time at which a minute begins.
+func startOf(minute uint32) units.Micros { return units.Micros(minute) * units.MinuteMicros }

@@ -1,16 +1,18 @@
 package history
 
+import "github.com/ticketing-io/ticketing/internal/base/units"
+
 // Omissions counts the unusual events of a range's minutes that exceeded the limits per minute.
 type Omissions struct {
 	Omitted         int
 	OmittedFailures int // of Omitted: all but waits, rejections and the topic "other"
 }
 
-func overlapsMinute(minute uint32, from, to int64) bool {
+func overlapsMinute(minute uint32, from, to units.Micros) bool {
 	return startOf(minute+1) > from && startOf(minute) <= to
 }
 
-func (o *Omissions) addMinutes(list []Minute, from, to int64) {
+func (o *Omissions) addMinutes(list []Minute, from, to units.Micros) {
 	for _, m := range list {
 		if overlapsMinute(m.Minute, from, to) {
 			o.Omitted += int(m.Omitted)
@@ -20,7 +22,7 @@ func (o *Omissions) addMinutes(list []Minute, from, to int64) {
 }
 
 // unlisted returns how many waits of a range's minutes are missing in a list without pile-ups. Call it before entries.
-func (r *reading) unlisted(from, to int64) (waits int) {
+func (r *reading) unlisted(from, to units.Micros) (waits int) {
 	for i := range r.all {
 		if e := &r.all[i]; e.Tally != nil && !r.Group && overlapsMinute(minuteOf(e.At), from, to) {
 			waits += e.Tally.Waiters
@@ -40,9 +42,9 @@ func (s *Store) minutesOf(name string) []Minute {
 	return nil
 }
 
-// uncountedUntil returns the Unix times in µs until which events of a key, and its failures, may have been omitted without a count.
+// uncountedUntil returns the Unix times until which events of a key, and its failures, may have been omitted without a count.
 // A key has counts only for its last minutes. Before them, it can lack events in each minute in which it or the server was at a limit.
-func (s *Store) uncountedUntil(name string) (events, failures int64) {
+func (s *Store) uncountedUntil(name string) (events, failures units.Micros) {
 	if name == "" {
 		return 0, 0
 	}

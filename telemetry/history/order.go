@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -23,8 +24,8 @@ func orderGrants(all []Event) {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Token, b.Token), cmp.Compare(rank(b.Kind), rank(a.Kind)))
 	})
 
-	var earliest int64 // no later grant of the key begins before this
-	var ends []int64   // of its shared grants that lasted beyond earliest, sorted
+	var earliest units.Micros // no later grant of the key begins before this
+	var ends []units.Micros   // of its shared grants that lasted beyond earliest, sorted
 	for i, e := range list {
 		if i == 0 || e.Key != list[i-1].Key {
 			earliest, ends = 0, ends[:0]

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -16,7 +17,7 @@ const (
 	// leadershipsMax is how many leaderships are kept.
 	leadershipsMax = 500
 	// shortestOutage is the shortest gap between two leaderships that counts as an outage, in µs. Leaderships are less exact.
-	shortestOutage = 1e6
+	shortestOutage = units.SecondMicros
 	// maxCorrection is how far the beginning of an outage may have moved since its ID was issued, in µs.
 	maxCorrection = 2 * heartbeat
 	outagePrefix  = "outage-"
@@ -27,21 +28,21 @@ const (
 // Outages are the gaps between leaderships. Nobody may be running to record an outage when it begins, and the node that ends it
 // may learn only later who served before. A gap corrects itself when the other leaderships arrive.
 type Term struct {
-	Node  string `json:"node,omitempty"` // empty on a single server
-	From  int64  `json:"from"`           // Unix time in µs
-	Until int64  `json:"until"`          // when the node was last seen serving
-	Ended bool   `json:"ended,omitempty"`
-	Why   string `json:"why,omitempty"`   // it ended
-	First bool   `json:"first,omitempty"` // of its process
+	Node  string       `json:"node,omitempty"` // empty on a single server
+	From  units.Micros `json:"from"`
+	Until units.Micros `json:"until"` // when the node was last seen serving
+	Ended bool         `json:"ended,omitempty"`
+	Why   string       `json:"why,omitempty"`   // it ended
+	First bool         `json:"first,omitempty"` // of its process
 
-	stamp int64
+	stamp units.Micros
 }
 
 func (t Term) same(other Term) bool { return t.From == other.From && t.Node == other.Node }
 
 // Outage is a time in which no node served.
 type Outage struct {
-	From, To int64 // Unix times in µs
+	From, To units.Micros
 	Ongoing  bool
 	Text     string
 
@@ -49,7 +50,7 @@ type Outage struct {
 }
 
 // ID returns the ID of its entry. FindOutage resolves it.
-func (o Outage) ID() string { return outagePrefix + strconv.FormatInt(o.From, 10) }
+func (o Outage) ID() string { return outagePrefix + strconv.FormatInt(int64(o.From), 10) }
 
 // FindOutage returns the outage with an ID, or nil. The beginning of an outage moves if the node that served before it
 // returns with a later end of its leadership, so an ID can be older than its outage.
@@ -59,7 +60,7 @@ func FindOutage(outages []Outage, id string) *Outage {
 	if !isOutage || err != nil {
 		return nil
 	}
-	at := slices.IndexFunc(outages, func(o Outage) bool { return o.From-maxCorrection <= from && from < o.To })
+	at := slices.IndexFunc(outages, func(o Outage) bool { return o.From-maxCorrection <= units.Micros(from) && units.Micros(from) < o.To })
 	if at < 0 {
 		return nil
 	}
@@ -80,7 +81,7 @@ func currentOutageID(newestFirst []Event, id string) string {
 	return id
 }
 
-func (o *Outage) length() int64 { return o.To - o.From }
+func (o *Outage) length() units.Micros { return o.To - o.From }
 
 // is reports whether other is the same outage. It may be nil.
 func (o *Outage) is(other *Outage) bool { return other != nil && other.To == o.To }
@@ -90,7 +91,7 @@ func (o *Outage) recorded() (id string, times lock.Outage) {
 	if o == nil {
 		return "", lock.Outage{}
 	}
-	return o.ID(), lock.Outage{From: time.Duration(o.From) * time.Microsecond, To: time.Duration(o.To) * time.Microsecond}
+	return o.ID(), lock.Outage{From: o.From.Duration(), To: o.To.Duration()}
 }
 
 // Served stores a leadership, or its latest state.
@@ -116,7 +117,7 @@ func (s *Store) mergeLeadership(t Term) {
 	}
 }
 
-func (s *Store) leadershipsAfter(stamp int64) (changed []Term) {
+func (s *Store) leadershipsAfter(stamp units.Micros) (changed []Term) {
 	for _, t := range s.leaderships {
 		if t.stamp > stamp {
 			changed = append(changed, t)
@@ -125,14 +126,14 @@ func (s *Store) leadershipsAfter(stamp int64) (changed []Term) {
 	return changed
 }
 
-// Outages returns the outages that ended after a Unix time in µs, the oldest first.
-func (s *Store) Outages(since int64) []Outage {
+// Outages returns the outages that ended after a Unix time, the oldest first.
+func (s *Store) Outages(since units.Micros) []Outage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.outages(since)
 }
 
-func (s *Store) outages(since int64) (list []Outage) {
+func (s *Store) outages(since units.Micros) (list []Outage) {
 	if len(s.leaderships) == 0 {
 		return nil
 	}
@@ -159,12 +160,12 @@ func (s *Store) OutageUntil(now time.Time) (_ Outage, found bool) {
 		return Outage{}, false
 	}
 	last := slices.MaxFunc(s.leaderships, func(a, b Term) int { return cmp.Compare(a.Until, b.Until) })
-	o := Outage{From: last.Until, To: now.UnixMicro(), Ongoing: true, Text: last.end()}
+	o := Outage{From: last.Until, To: units.UnixMicros(now), Ongoing: true, Text: last.end()}
 	return o, o.To-o.From >= shortestOutage && !s.earlierReleaseServed(o.From, o.To)
 }
 
-// earlierReleaseServed reports whether a release without leaderships has counted between two Unix times in µs.
-func (s *Store) earlierReleaseServed(from, to int64) bool {
+// earlierReleaseServed reports whether a release without leaderships has counted between two Unix times.
+func (s *Store) earlierReleaseServed(from, to units.Micros) bool {
 	return slices.ContainsFunc(s.all, func(m Minute) bool {
 		return m.Writer == 0 && m.Minute >= minuteOf(from) && m.Minute <= minuteOf(to)
 	})
@@ -193,7 +194,7 @@ func (t Term) beginning(last Term) string {
 // appendOutages appends an event for the beginning of each outage.
 func appendOutages(all []Event, outages []Outage) []Event {
 	for _, o := range outages {
-		length := o.To/1000 - o.From/1000 // the same as a reader gets from the API's two times
+		length := o.To.Millis() - o.From.Millis() // the same as a reader gets from the API's two times
 		all = append(all, Event{At: o.From, Kind: events.Outage, Held: length, Text: o.Text, Outage: &o, Ongoing: o.Ongoing})
 	}
 	return all

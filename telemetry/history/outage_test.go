@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -92,14 +93,14 @@ func BenchmarkActivity(b *testing.B) {
 	for _, text := range []string{"", "web-7"} {
 		b.Run("text="+text, func(b *testing.B) {
 			for b.Loop() {
-				s.Activity(ActivityQuery{To: now.UnixMicro(), Text: text, Limit: 100})
+				s.Activity(ActivityQuery{To: units.UnixMicros(now), Text: text, Limit: 100})
 			}
 			b.ReportMetric(float64(len(s.log.byTime)), "events")
 		})
 	}
 	b.Run("last hour", func(b *testing.B) {
 		for b.Loop() {
-			s.Activity(ActivityQuery{From: now.Add(-time.Hour).UnixMicro(), To: now.UnixMicro(), Limit: 100, View: View{Group: true}})
+			s.Activity(ActivityQuery{From: units.UnixMicros(now.Add(-time.Hour)), To: units.UnixMicros(now), Limit: 100, View: View{Group: true}})
 		}
 	})
 	b.Run("timeline", func(b *testing.B) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -11,17 +12,17 @@ import (
 // lateRequestsMax is how many late requests one call of Overlaps examines, apart from those of the same microsecond.
 const lateRequestsMax = 500
 
-// LastLateRequest returns the Unix time in µs at which this process last got a request that can reveal an overlap, or 0.
-func (s *Store) LastLateRequest() int64 {
+// LastLateRequest returns the Unix time at which this process last got a request that can reveal an overlap, or 0.
+func (s *Store) LastLateRequest() units.Micros {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.intake.lastLate
 }
 
-// Overlaps returns the lost locks whose possible overlap was revealed after one Unix time in µs and up to another, the oldest first.
+// Overlaps returns the lost locks whose possible overlap was revealed after one Unix time and up to another, the oldest first.
 // Each has that time in At, so adjacent ranges never have the same lock. If the range has too many late requests, the list
 // covers it only until an earlier time. current is like Query.Holders, but must not be nil.
-func (s *Store) Overlaps(after, upTo int64, current func(key string) []Holding) (list []Event, until int64) {
+func (s *Store) Overlaps(after, upTo units.Micros, current func(key string) []Holding) (list []Event, until units.Micros) {
 	log := s.lossEvents()
 	until = upTo
 	requests := s.lateRequests(after, upTo, log)
@@ -63,7 +64,7 @@ func mayRevealOverlap(r *journal.Record) bool {
 
 // lateRequests returns the times, grants and clients of the requests in a range that can reveal an overlap, the oldest first. The log
 // reaches further back than the journal, but only the journal has all of a burst.
-func (s *Store) lateRequests(after, upTo int64, log map[uint64][]*Event) (list []Event) {
+func (s *Store) lateRequests(after, upTo units.Micros, log map[uint64][]*Event) (list []Event) {
 	add := func(e Event) {
 		if after < e.At && e.At <= upTo {
 			list = append(list, e)
@@ -84,7 +85,7 @@ func (s *Store) lateRequests(after, upTo int64, log map[uint64][]*Event) (list [
 }
 
 // revealedAt returns the arrival of the first request that shows the overlap of a loss.
-func (s *Store) revealedAt(l *loss, current []Holding) int64 {
+func (s *Store) revealedAt(l *loss, current []Holding) units.Micros {
 	renewed, released := l.arrivals[renewal], l.arrivals[release]
 	hasBothInOrder := 0 < renewed && renewed < released
 	if !hasBothInOrder {

@@ -1,11 +1,15 @@
 package history
 
-import "slices"
+import (
+	"slices"
 
-// page returns the first events before a Unix time in µs, or 0, and that time for the next page, if there is one.
-func page(all []Event, before int64, limit int) (_ []Event, more int64) {
+	"github.com/ticketing-io/ticketing/internal/base/units"
+)
+
+// page returns the first events before a Unix time, or 0, and that time for the next page, if there is one.
+func page(all []Event, before int64, limit int) (_ []Event, more units.Micros) {
 	if before > 0 {
-		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= before })
+		all = slices.DeleteFunc(all, func(e Event) bool { return e.At >= units.Micros(before) })
 	}
 	n := min(max(limit, 1), len(all))
 	for n > 0 && n < len(all) && all[n].At == all[n-1].At {
@@ -19,11 +23,11 @@ func page(all []Event, before int64, limit int) (_ []Event, more int64) {
 
 // A pager finds a page among entries that arrive in any order. It keeps about two pages of them.
 type pager struct {
-	before int64 // as in a Query
+	before units.Micros // as in a Query
 	limit  int
 	kept   []Event
-	cut    int   // the length of kept after the last trim
-	more   int64 // Unix time in µs before which entries are on a later page; 0 until one is known to follow
+	cut    int          // the length of kept after the last trim
+	more   units.Micros // Unix time before which entries are on a later page; 0 until one is known to follow
 }
 
 // mayTake reports whether the entries that are made from some events can change the page.
@@ -56,7 +60,7 @@ func (p *pager) trim() {
 }
 
 // events is like page, for all entries that were added.
-func (p *pager) events() (_ []Event, more int64) {
+func (p *pager) events() (_ []Event, more units.Micros) {
 	p.trim()
 	return p.kept, p.more
 }

@@ -34,7 +34,7 @@ func TestWideTimelineDoesntCopyTheHistory(t *testing.T) {
 		oneCopy := uint64(count) * uint64(unsafe.Sizeof(Event{}))
 		for name, q := range map[string]Query{
 			"the first page": {Match: "*", View: View{Group: true}},
-			"a later page":   {Match: "*", Before: ago(10 * time.Second)},
+			"a later page":   {Match: "*", Before: int64(ago(10 * time.Second))},
 			"a sample":       {Match: "*", Sample: true},
 			"all clients":    {Client: func(lock.Holder) bool { return true }},
 		} {
@@ -62,7 +62,7 @@ func TestPagesOfManyKeysHaveEachEventOnce(t *testing.T) {
 			page := l.Timeline(Query{Match: "*", Limit: limit})
 			paged := page.Events
 			for page.More != 0 {
-				page = l.Timeline(Query{Match: "*", Limit: limit, Before: page.More})
+				page = l.Timeline(Query{Match: "*", Limit: limit, Before: int64(page.More)})
 				paged = append(paged, page.Events...)
 			}
 			if !slices.EqualFunc(paged, all.Events, func(a, b Event) bool { return a.ID() == b.ID() }) {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -20,17 +20,17 @@ const KindPileUp events.Kind = "pile_up"
 const (
 	sustainedHolds = 5
 	plainWaiters   = 5
-	plainWait      = 5000
+	plainWait      = 5 * units.SecondMillis
 )
 
 // These times are in µs.
 const (
 	// queuePause is the longest time without a long wait that doesn't end a queue.
-	queuePause = 60e6
+	queuePause = units.MinuteMicros
 	// A lasting cause gets a new entry at each quarter of an hour, once the entry has lasted shortestEntry. So a question about
 	// a past time gets the counts of that time, and the entries don't change when older ones are evicted.
-	quarterHour   = 15 * 60e6
-	shortestEntry = 5 * 60e6
+	quarterHour   = 15 * units.MinuteMicros
+	shortestEntry = 5 * units.MinuteMicros
 )
 
 // pileUpPrefix begins the ID of a pile-up. The rest is the time of the first event in the log that it contains.
@@ -42,10 +42,10 @@ type PileUp struct {
 	ID       string
 	Waiters  int
 	Timeouts int
-	Listed   int   // the waiters that were kept
-	Longest  int64 // ms
-	Began    int64 // Unix time in µs at which the first wait began
-	OwnWait  int64 // only with the end of a grant: how long its client had waited, in ms
+	Listed   int // the waiters that were kept
+	Longest  units.Millis
+	Began    units.Micros // Unix time at which the first wait began
+	OwnWait  units.Millis // only with the end of a grant: how long its client had waited, in ms
 }
 
 // culprit is what the waits of a pile-up have in common. Without a token, their times must also be close.
@@ -64,8 +64,8 @@ type pile struct {
 	PileUp
 	cause events.Cause
 	parts []*Event
-	first int64 // the least Event.logged
-	ended int64
+	first units.Micros // the least Event.logged
+	ended units.Micros
 }
 
 func pileOf(parts ...*Event) *pile {
@@ -87,7 +87,7 @@ func pileOf(parts ...*Event) *pile {
 		p.cause.Held, p.cause.Explains = max(p.cause.Held, e.Cause.Held), max(p.cause.Explains, e.Cause.Explains)
 		p.cause.Writer = cmp.Or(p.cause.Writer, e.Cause.Writer)
 	}
-	p.ID = pileUpPrefix + strconv.FormatInt(p.first, 10)
+	p.ID = pileUpPrefix + strconv.FormatInt(int64(p.first), 10)
 	return p
 }
 
@@ -97,7 +97,7 @@ func (p *pile) isPlain() bool {
 
 // pileUps returns the entries for the pile-ups among joined waits and tallies, and links these to them.
 // Waits before completeSince may be missing.
-func pileUps(all []Event, holds map[uint64]*Event, completeSince int64) (entries []Event) {
+func pileUps(all []Event, holds map[uint64]*Event, completeSince units.Micros) (entries []Event) {
 	byCulprit := map[culprit][]*Event{}
 	for i := range all {
 		e := &all[i]
@@ -134,7 +134,7 @@ func explainTallied(all []Event) {
 	}
 	for i := range all {
 		e := &all[i]
-		isLongWait := e.Kind == events.Granted && !e.Standby && e.Waited >= events.SlowWait.Milliseconds()
+		isLongWait := e.Kind == events.Granted && !e.Standby && e.Waited >= units.MillisOf(events.SlowWait)
 		if isLongWait && e.logged == 0 && e.Cause == nil {
 			e.Cause = causeInTallies(e, tallies[e.Key])
 		}
@@ -190,11 +190,11 @@ func pilesOf(byCulprit map[culprit][]*Event) (piles []*pile) {
 // seriesOf divides piles into those that follow each other closely.
 func seriesOf(list []*pile, kind events.CauseKind) (all [][]*pile) {
 	slices.SortFunc(list, func(a, b *pile) int { return cmp.Or(cmp.Compare(a.Began, b.Began), cmp.Compare(a.first, b.first)) })
-	pause := int64(retryPause)
+	pause := retryPause
 	if kind == events.CauseQueue || kind == events.CauseMixed {
 		pause = queuePause
 	}
-	var ended, cut int64
+	var ended, cut units.Micros
 	for _, p := range list {
 		if len(all) == 0 || p.Began > ended+pause || p.Began >= cut {
 			all = append(all, nil)
@@ -266,7 +266,7 @@ func (p *pile) whoWaited(complete bool) string {
 
 // clients counts the clients of the kept waits, and reports whether one of them began a wait after it had ended another.
 func (p *pile) clients() (count int, waitedAgain bool) {
-	type times struct{ firstEnd, lastStart int64 }
+	type times struct{ firstEnd, lastStart units.Micros }
 	byClient := map[[2]string]times{}
 	for _, e := range p.parts {
 		if e.Tally != nil {
@@ -297,7 +297,7 @@ func (p *pile) what(key string, holdEnded bool) string {
 		if p.cause.Slots > 0 {
 			return fmt.Sprintf("all %d slots of %s were in use", p.cause.Slots, key)
 		}
-		return fmt.Sprintf("%s had a queue behind several holders for %s", key, spoken((p.ended-p.Began)/1000))
+		return fmt.Sprintf("%s had a queue behind several holders for %s", key, spoken((p.ended - p.Began).Millis()))
 	case events.CauseCooldown:
 		if who == "" {
 			return key + " was cooling down"
@@ -314,6 +314,6 @@ func (p *pile) what(key string, holdEnded bool) string {
 var unitSpaces = strings.NewReplacer("µs", " µs ", "ms", " ms ", "s", " s ", "m", " min ", "h", " h ", "d", " d ")
 
 // spoken formats a length in ms for a sentence: "4 min 10 s".
-func spoken(ms int64) string {
-	return strings.TrimSpace(unitSpaces.Replace(duration.Measured(time.Duration(ms) * time.Millisecond)))
+func spoken(ms units.Millis) string {
+	return strings.TrimSpace(unitSpaces.Replace(duration.Measured(ms.Duration())))
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -94,7 +95,7 @@ func TestAPileUpIsOneEntryWithExactCounts(t *testing.T) {
 			ofKey := l.Timeline(Query{Key: "shop/stock", Limit: 1e6, View: View{Group: true}})
 			oldest := ofKey.Events[len(ofKey.Events)-2:]
 			want(t, Timeline{Events: oldest}, "released reindex", "granted reindex")
-			if oldest[0].Held != longHold.Milliseconds() || !slices.ContainsFunc(ofKey.Events, func(e Event) bool { return e.ID() == p.ID }) {
+			if oldest[0].Held != units.MillisOf(longHold) || !slices.ContainsFunc(ofKey.Events, func(e Event) bool { return e.ID() == p.ID }) {
 				t.Errorf("the pile-up is missing, or this hold is wrong: %+v", oldest[0])
 			}
 		})
@@ -170,7 +171,7 @@ func TestAttemptsCountAsOneWaiter(t *testing.T) {
 			each(events.Event{Kind: events.Granted, Waited: time.Minute, Cause: &events.Cause{Kind: events.CauseQueue, Explains: 60_000}})
 			all := groupedActivity(l.Store)
 			wantTexts(t, all, "backup held k for 9 min, and 600 waited")
-			if p := all.Events[0].PileUp; p.Timeouts != 0 || p.Longest/1000 != 9*60 {
+			if p := all.Events[0].PileUp; p.Timeouts != 0 || p.Longest/units.SecondMillis != 9*60 {
 				t.Errorf("got %+v", p)
 			}
 
@@ -212,10 +213,10 @@ func TestShortTimeoutsAreSeparateWaits(t *testing.T) {
 }
 
 func TestCauseOfJoinedAttempts(t *testing.T) {
-	holder := func(token uint64, explains int64) attemptCause {
+	holder := func(token uint64, explains units.Millis) attemptCause {
 		return attemptCause{100, &events.Cause{Kind: events.CauseHolder, Token: token, Explains: explains}}
 	}
-	other := func(kind events.CauseKind, explains int64) attemptCause {
+	other := func(kind events.CauseKind, explains units.Millis) attemptCause {
 		return attemptCause{100, &events.Cause{Kind: kind, Explains: explains}}
 	}
 	for _, test := range []struct {

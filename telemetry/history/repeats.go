@@ -1,9 +1,12 @@
 package history
 
-import "github.com/ticketing-io/ticketing/telemetry/events"
+import (
+	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/events"
+)
 
 // repeatPause is the longest time between two rejections that are listed as one, in µs.
-const repeatPause = 5 * 60e6
+const repeatPause = 5 * units.MinuteMicros
 
 // withoutRepeats lists a series of equal rejections as its newest one, which counts them all. The list must be sorted, the newest first.
 func withoutRepeats(all []Event) []Event {
@@ -27,7 +30,7 @@ func withoutRepeats(all []Event) []Event {
 			newest.Tries = &Tries{Count: 1}
 		}
 		newest.Tries.Count++
-		newest.Tries.From = e.At / 1000
+		newest.Tries.From = e.At.Millis()
 	}
 	return result
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -34,8 +35,8 @@ type sampleSlot struct {
 }
 
 type sampled[T any] struct {
-	length int64
-	at     int64
+	length units.Micros
+	at     units.Micros
 	value  T
 }
 
@@ -43,15 +44,15 @@ func newSampler[T any](limit int) *sampler[T] {
 	return &sampler[T]{limit: max(1, limit), groups: map[sampleGroup]int{}, kept: map[sampleSlot]sampled[T]{}}
 }
 
-// add offers a request that ended at a Unix time in µs. It calls value only if it keeps the request.
-func (s *sampler[T]) add(client string, kind events.Kind, at, length int64, value func() T) {
+// add offers a request that ended at a Unix time. It calls value only if it keeps the request.
+func (s *sampler[T]) add(client string, kind events.Kind, at, length units.Micros, value func() T) {
 	group := sampleGroup{events.Program(client), kind}
 	number := s.groups[group]
 	if number == 0 && len(s.groups) < s.limit/4 {
 		number = len(s.groups) + 1
 		s.groups[sampleGroup{strings.Clone(group.client), kind}] = number
 	}
-	slot := sampleSlot{number, max(0, at) >> s.shift}
+	slot := sampleSlot{number, int64(max(0, at) >> s.shift)}
 	s.offered++
 	if s.wins(slot, length, at) {
 		s.kept[slot] = sampled[T]{length, at, value()}
@@ -75,7 +76,7 @@ func (s *sampler[T]) shrink() {
 }
 
 // wins reports whether a request is longer than the one in a slot, if there is any.
-func (s *sampler[T]) wins(slot sampleSlot, length, at int64) bool {
+func (s *sampler[T]) wins(slot sampleSlot, length, at units.Micros) bool {
 	rival, isTaken := s.kept[slot]
 	return !isTaken || cmp.Or(cmp.Compare(length, rival.length), cmp.Compare(at, rival.at)) > 0
 }
@@ -100,7 +101,7 @@ func (s *Store) sampleJournal(f journal.Filter, limit int) (list []*journal.Reco
 		if wentWrong {
 			holds = failures
 		}
-		length := max(r.To-r.From, 1000*int64(r.Waited))
+		length := max(r.To-r.From, units.Millis(r.Waited).Micros())
 		holds.add(r.Name, endKinds[r.Kind], r.To, length, func() *journal.Record { return new(*r) })
 	}
 	return append(ordinary.values(), failures.values()...), ordinary.hasDropped() || failures.hasDropped()
@@ -151,7 +152,7 @@ func (s *sample) offer(first, last *Event) {
 	if last.wentWrong() {
 		requests = s.failures
 	}
-	requests.add(last.Client, last.Kind, last.At, max(first.Waited, last.Held), func() []Event {
+	requests.add(last.Client, last.Kind, last.At, max(first.Waited, last.Held).Micros(), func() []Event {
 		if first == last {
 			return []Event{*last}
 		}

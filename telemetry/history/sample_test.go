@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -90,9 +91,9 @@ func TestASampleEndsWhateverRoomItsFailuresLeave(t *testing.T) {
 	for limit := 1; limit <= 40; limit++ {
 		s := newSample(limit)
 		for i := range 4 * limit {
-			end := Event{At: int64(i+1) << 20, Kind: events.Released, Client: []string{"web", "mail"}[i/2%2], Token: uint64(i + 1)}
+			end := Event{At: units.Micros(i+1) << 20, Kind: events.Released, Client: []string{"web", "mail"}[i/2%2], Token: uint64(i + 1)}
 			if i%2 == 0 {
-				end.Kind, end.Client, end.At = events.Expired, "web", int64(i%(2*max(1, limit/3)))
+				end.Kind, end.Client, end.At = events.Expired, "web", units.Micros(i%(2*max(1, limit/3)))
 			}
 			s.add([]Event{end, {At: end.At - 1, Kind: events.Granted, Client: end.Client, Token: end.Token}})
 		}

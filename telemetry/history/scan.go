@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -28,8 +29,8 @@ func (s *Store) Scan(q Query, visit func(*Event)) []Gap {
 	return gapsIn(united(gaps), q.Since, q.Until)
 }
 
-// scanJournal returns the Unix time in µs at which the query's limit has stopped it, or 0.
-func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event)) (unread int64) {
+// scanJournal returns the Unix time at which the query's limit has stopped it, or 0.
+func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event)) (unread units.Micros) {
 	f := journal.Filter{Series: series, Key: q.Key, Hint: q.hint(), Span: journal.Span{From: q.Since, To: q.Until}, Where: q.wantedRecords()}
 	var e Event
 	var details events.Details
@@ -41,8 +42,8 @@ func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event))
 		read++
 		details = events.Details{Outcome: r.Outcome, Slots: uint32(r.Slots), Source: r.Source, Errored: r.Errored}
 		e = Event{At: r.To, Key: r.Key, Client: r.Name, Address: r.Address(), Details: &details}
-		e.Held, e.Lease, e.Cooldown = (r.To-r.From)/1000, int64(r.Lease), int64(r.Cooldown)
-		e.Waited, e.Standby = int64(r.Waited), r.Standby
+		e.Held, e.Lease, e.Cooldown = (r.To - r.From).Millis(), units.Millis(r.Lease), units.Millis(r.Cooldown)
+		e.Waited, e.Standby = units.Millis(r.Waited), r.Standby
 		switch {
 		case isHold(r):
 			e.Kind = endKinds[r.Kind]
@@ -56,7 +57,7 @@ func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event))
 }
 
 // WaitOf returns how long one of a key's last holders waited for its grant in ms, and whether it was a standby.
-func (s *Store) WaitOf(key string, token uint64) (waited int64, wasStandby bool) {
+func (s *Store) WaitOf(key string, token uint64) (waited units.Millis, wasStandby bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	k := s.keys[key]

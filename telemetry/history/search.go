@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -44,7 +45,7 @@ func (s *Store) Keys() []Use {
 		}
 		use := Use{Key: k.name}
 		if n := len(k.minutes); n > 0 {
-			use.At = int64(k.minutes[n-1].Minute) * 60e6
+			use.At = startOf(k.minutes[n-1].Minute)
 		}
 		if len(k.holders) > 0 {
 			use.At = max(use.At, k.holders[k.newest].lastSeen())
@@ -95,15 +96,15 @@ func (s *Store) RecentKeys(matches func(key string) bool, most int) (list []Use)
 }
 
 // lastEnds returns when the last hold of each recently changed entry ended. A busy key can fill the journal's newest blocks alone.
-func (s *Store) lastEnds(matches func(key string) bool) map[string]int64 {
+func (s *Store) lastEnds(matches func(key string) bool) map[string]units.Micros {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ended := map[string]int64{}
+	ended := map[string]units.Micros{}
 	at := s.recent.Front()
 	for range min(recentMax, s.recent.Len()) {
 		k := at.Value.(*key)
 		at = at.Next()
-		var last int64
+		var last units.Micros
 		for i := range k.holders {
 			last = max(last, k.holders[i].Ended)
 		}
@@ -117,7 +118,7 @@ func (s *Store) lastEnds(matches func(key string) bool) map[string]int64 {
 // Use says when a key was used.
 type Use struct {
 	Key string
-	At  int64 // Unix time in µs; up to a minute early
+	At  units.Micros // Unix time; up to a minute early
 }
 
 // Programs returns the number of known grants of each program (events.Program) whose clients' names

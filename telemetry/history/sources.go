@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
 
@@ -48,7 +49,7 @@ func (s *Store) gather(q *Query) (Timeline, *reading, *sources) {
 	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e.Key) })
 	log = withRecorded(log, q.Job, q.Key, q.View)
 	if q.Group {
-		log = withStates(log, time.Now().UnixMicro())
+		log = withStates(log, units.UnixMicros(time.Now()))
 	}
 	for _, e := range log {
 		source := all.of(e.Key)

@@ -4,18 +4,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // tokenLag is how far a durable server lets its fencing tokens fall behind its Unix time, in µs.
-const tokenLag = 1e6
+const tokenLag = units.SecondMicros
 
 // realStart corrects the start of a hold that has lasted through an outage. The lock table's clock stands still between two leaders,
-// so such a hold seems to have begun later than it did. Times are Unix times in µs. The caller must hold the lock.
+// so such a hold seems to have begun later than it did. Times are Unix times. The caller must hold the lock.
 //
 // The token and the outages must agree on the correction, because the clock runs on in some outages, and not all tokens are times.
-func (s *Store) realStart(token uint64, start, end int64) int64 {
-	issued := int64(token)
+func (s *Store) realStart(token uint64, start, end units.Micros) units.Micros {
+	issued := units.Micros(token)
 	if start <= issued+tokenLag {
 		return start
 	}
@@ -30,9 +31,9 @@ func (s *Store) realStart(token uint64, start, end int64) int64 {
 	return max(issued, earliest)
 }
 
-// unserved adds up the outages that ended between two Unix times in µs. A new leader's first events arrive before its leadership, so the
+// unserved adds up the outages that ended between two Unix times. A new leader's first events arrive before its leadership, so the
 // time after the last leadership counts too.
-func (s *Store) unserved(from, to int64) (sum int64) {
+func (s *Store) unserved(from, to units.Micros) (sum units.Micros) {
 	for i := len(s.leaderships) - 1; i >= 0 && to > from; i-- {
 		t := &s.leaderships[i]
 		if pause := to - t.Until; pause >= shortestOutage {
@@ -44,14 +45,14 @@ func (s *Store) unserved(from, to int64) (sum int64) {
 }
 
 // withRealLength applies realStart to the end of a hold. It leaves the original event to the watches.
-func (s *Store) withRealLength(e *events.Event, at int64) *events.Event {
-	start := at - e.Held.Microseconds()
+func (s *Store) withRealLength(e *events.Event, at units.Micros) *events.Event {
+	start := at - units.MicrosOf(e.Held)
 	missing := start - s.realStart(e.Token, start, at)
 	if missing == 0 {
 		return e
 	}
 	longer := *e
-	longer.Held += time.Duration(missing) * time.Microsecond
+	longer.Held += missing.Duration()
 	return &longer
 }
 
@@ -59,15 +60,15 @@ func (s *Store) withRealLength(e *events.Event, at int64) *events.Event {
 func (s *Store) withRealStarts(current []Holding) []Holding {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	list, now := slices.Clone(current), time.Now().UnixMicro()
+	list, now := slices.Clone(current), units.UnixMicros(time.Now())
 	for i, h := range list {
 		list[i].Granted = s.realStart(h.Token, h.Granted, now)
 	}
 	return list
 }
 
-// RealStart returns when a current grant began, as a Unix time in µs. Its age lacks the times in which no node served.
-func (s *Store) RealStart(token uint64, age time.Duration) int64 {
-	current := Holding{Holder: Holder{Token: token}, Granted: time.Now().Add(-age).UnixMicro()}
+// RealStart returns when a current grant began, as a Unix time. Its age lacks the times in which no node served.
+func (s *Store) RealStart(token uint64, age time.Duration) units.Micros {
+	current := Holding{Holder: Holder{Token: token}, Granted: units.UnixMicros(time.Now().Add(-age))}
 	return s.withRealStarts([]Holding{current})[0].Granted
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -54,7 +55,7 @@ func (s *Store) States() (list []Event) {
 }
 
 // withStates replaces the events about lasting states as withLengths does.
-func withStates(log []*Event, now int64) (list []*Event) {
+func withStates(log []*Event, now units.Micros) (list []*Event) {
 	var changes []Event
 	for _, e := range log {
 		if _, lasting := e.subject(); lasting {
@@ -71,7 +72,7 @@ func withStates(log []*Event, now int64) (list []*Event) {
 
 // withLengths gives the beginning of each state its length, until now if it has not ended. Several nodes can see the same
 // change, so it drops repeats. It also drops the end of a deadlock, which adds nothing then.
-func withLengths(changes []Event, now int64) (list []Event) {
+func withLengths(changes []Event, now units.Micros) (list []Event) {
 	slices.SortFunc(changes, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	const ended = -1
 	begun := map[subject]int{} // the index in list
@@ -81,11 +82,11 @@ func withLengths(changes []Event, now int64) (list []Event) {
 		switch {
 		case known && e.Begins() == (at != ended): // a repeat
 		case e.Begins():
-			e.Held, e.Ongoing = max(0, now-e.At)/1000, true
+			e.Held, e.Ongoing = max(0, now-e.At).Millis(), true
 			begun[about] = len(list)
 			list = append(list, e)
 		case known:
-			e.Held = (e.At - list[at].At) / 1000
+			e.Held = (e.At - list[at].At).Millis()
 			list[at].Held, list[at].Ongoing = e.Held, false
 			fallthrough
 		default:
@@ -98,8 +99,8 @@ func withLengths(changes []Event, now int64) (list []Event) {
 	return list
 }
 
-// Reach returns the Unix times in µs at which recording began, and since which no operator's action was dropped.
-func (s *Store) Reach() (began, completeSince int64) {
+// Reach returns the Unix times at which recording began, and since which no operator's action was dropped.
+func (s *Store) Reach() (began, completeSince units.Micros) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.began, s.completeSince("", TopicAction)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -16,48 +17,48 @@ const clientPart = 32
 
 const (
 	// resendTime is how long after a release the journal is searched for it when it is sent again, in µs.
-	resendTime = 5 * 60e6
+	resendTime = 5 * units.MinuteMicros
 	// searchesMax limits those searches in one minute.
 	searchesMax = 2000
 )
 
 // Event is an unusual event, a grant, or the end of a grant.
 type Event struct {
-	At       int64       `json:"at"` // Unix time in µs; unique among the stored events
-	Kind     events.Kind `json:"kind"`
-	Key      string      `json:"key,omitempty"`
-	Token    uint64      `json:"token,omitempty"`
-	Client   string      `json:"client,omitempty"`
-	Address  string      `json:"address,omitempty"`
-	Waited   int64       `json:"waited,omitempty"` // ms
-	Held     int64       `json:"held,omitempty"`   // ms
-	Renewals uint64      `json:"renewals,omitempty"`
-	Behind   *Holder     `json:"behind,omitempty"` // a holder during a wait that a release up to 0.3.0 recorded; it need not be the cause
-	Text     string      `json:"text,omitempty"`
-	Cooldown int64       `json:"cooldown,omitempty"` // ms
-	Attempt  uint32      `json:"attempt,omitempty"`
-	Cooling  bool        `json:"cooling,omitempty"` // the wait was for the cooldown after Behind
-	Standby  bool        `json:"standby,omitempty"` // it waited on purpose
-	Stopped  bool        `json:"stopped,omitempty"` // with Lease: an operator had asked it to stop
+	At       units.Micros `json:"at"` // Unix time; unique among the stored events
+	Kind     events.Kind  `json:"kind"`
+	Key      string       `json:"key,omitempty"`
+	Token    uint64       `json:"token,omitempty"`
+	Client   string       `json:"client,omitempty"`
+	Address  string       `json:"address,omitempty"`
+	Waited   units.Millis `json:"waited,omitempty"`
+	Held     units.Millis `json:"held,omitempty"`
+	Renewals uint64       `json:"renewals,omitempty"`
+	Behind   *Holder      `json:"behind,omitempty"` // a holder during a wait that a release up to 0.3.0 recorded; it need not be the cause
+	Text     string       `json:"text,omitempty"`
+	Cooldown units.Millis `json:"cooldown,omitempty"`
+	Attempt  uint32       `json:"attempt,omitempty"`
+	Cooling  bool         `json:"cooling,omitempty"` // the wait was for the cooldown after Behind
+	Standby  bool         `json:"standby,omitempty"` // it waited on purpose
+	Stopped  bool         `json:"stopped,omitempty"` // with Lease: an operator had asked it to stop
 
 	// These are set only in the result of a query.
-	Ongoing bool    `json:"-"` // the state that the event begins has not ended
-	Outage  *Outage `json:"-"` // the outage itself, or the one that made a holder lose its lock
-	PileUp  *PileUp `json:"-"` // the pile-up itself, or the one that a wait is in
-	Late    *Late   `json:"-"` // of a lost lock, and of the requests that came too late for it
-	Tries   *Tries  `json:"-"` // of events.FailedTries, and of a rejection that stands for several
-	Silence int64   `json:"-"` // of an expiry: ms since its last renewal or its grant, including outages; 0 if it is unknown
-	logged  int64   // At of the event in the log, for a wait that of its first attempt; 0 if it is from elsewhere
+	Ongoing bool         `json:"-"` // the state that the event begins has not ended
+	Outage  *Outage      `json:"-"` // the outage itself, or the one that made a holder lose its lock
+	PileUp  *PileUp      `json:"-"` // the pile-up itself, or the one that a wait is in
+	Late    *Late        `json:"-"` // of a lost lock, and of the requests that came too late for it
+	Tries   *Tries       `json:"-"` // of events.FailedTries, and of a rejection that stands for several
+	Silence units.Millis `json:"-"` // of an expiry: ms since its last renewal or its grant, including outages; 0 if it is unknown
+	logged  units.Micros // At of the event in the log, for a wait that of its first attempt; 0 if it is from elsewhere
 
 	Cause     *events.Cause    `json:"cause,omitempty"`   // of a wait; nil if it is unknown
 	Holding   string           `json:"holding,omitempty"` // of a wait; see HeldTokens
 	Tally     *Tally           `json:"tally,omitempty"`   // only with KindPileUp, and never in the result of a query
 	Details   *events.Details  `json:"details,omitempty"`
-	Lease     int64            `json:"lease,omitempty"`     // ms; of an expired grant, and of one that ended without a success
-	Unrenewed int64            `json:"unrenewed,omitempty"` // with Lease: ms since its last renewal
+	Lease     units.Millis     `json:"lease,omitempty"`     // ms; of an expired grant, and of one that ended without a success
+	Unrenewed units.Millis     `json:"unrenewed,omitempty"` // with Lease: ms since its last renewal
 	Operator  *events.Operator `json:"operator,omitempty"`
 
-	stamp int64 // when it was stored here
+	stamp units.Micros // when it was stored here
 }
 
 // Holder is a client that holds or held a key.
@@ -74,25 +75,25 @@ type Store struct {
 	journal *journal.Journal // has its own lock, which is taken after mu
 
 	mu          sync.Mutex
-	stamp       int64 // of the last change: Unix time in µs, strictly increasing
-	began       int64 // Unix time in µs of the first possible event
-	missed      int64 // Unix time in µs of the last event that was not even counted
+	stamp       units.Micros // of the last change: Unix time, strictly increasing
+	began       units.Micros // Unix time of the first possible event
+	missed      units.Micros // Unix time of the last event that was not even counted
 	log         eventLog
 	intake      intake
 	keys        map[string]*key    // also the counts of clients; see clientName
 	recent      list.List          // of *key, the last changed one first
 	inKeys      int                // bytes
-	pushed      int64              // Unix time in µs of the last change of an evicted key
+	pushed      units.Micros       // Unix time of the last change of an evicted key
 	all         minutes            // counts of all keys together
 	leaderships []Term             // by their start
 	states      map[subject]*Event // the last event in log about each node and deadlock
 	name        []byte             // a buffer for clientName
 
-	clients      share // the entries of recent that count for clients
-	watched      share // and those that only count watched runs
-	pushedClient int64 // like pushed
-	backdated    int64 // stamp of the last change to the counts of a minute long ago
-	bypassed     int64 // Unix time in µs of the last hold whose key got no entry; see admitKey
+	clients      share        // the entries of recent that count for clients
+	watched      share        // and those that only count watched runs
+	pushedClient units.Micros // like pushed
+	backdated    units.Micros // stamp of the last change to the counts of a minute long ago
+	bypassed     units.Micros // Unix time of the last hold whose key got no entry; see admitKey
 }
 
 // share is a part of the keys with a limit of its own, so that its entries can't evict all others.
@@ -104,8 +105,8 @@ type share struct {
 // New returns a store that uses at most limit bytes, and half as much again for its journal.
 func New(limit int) *Store {
 	return &Store{
-		limit: limit, writer: rand.Uint32() | 1, began: time.Now().UnixMicro(), journal: journal.New(limit / journalPart),
-		log: eventLog{byTime: map[int64]*Event{}, byRun: map[uint64]*Event{}}, keys: map[string]*key{}, states: map[subject]*Event{},
+		limit: limit, writer: rand.Uint32() | 1, began: units.UnixMicros(time.Now()), journal: journal.New(limit / journalPart),
+		log: eventLog{byTime: map[units.Micros]*Event{}, byRun: map[uint64]*Event{}}, keys: map[string]*key{}, states: map[subject]*Event{},
 		clients: share{limit: limit / clientPart}, watched: share{limit: limit / watchedPart},
 	}
 }
@@ -118,15 +119,15 @@ func (s *Store) Add(batch []events.Event, lost uint64) {
 	defer s.mu.Unlock()
 	s.tick(now)
 	if lost > 0 {
-		s.log.lose(now.UnixMicro())
-		s.missed = now.UnixMicro()
+		s.log.lose(units.UnixMicros(now))
+		s.missed = units.UnixMicros(now)
 		s.journal.Missed(journal.OfHolds, s.missed)
 	}
-	micros := now.UnixMicro()
+	micros := units.UnixMicros(now)
 	for i := range batch {
 		e := &batch[i]
 		// The clock may have been adjusted since the event. Use the current one for all times.
-		s.add(e, micros-now.Sub(e.At).Microseconds())
+		s.add(e, micros-units.MicrosOf(now.Sub(e.At)))
 	}
 	s.saveTallies()
 	s.trimKeys()
@@ -139,15 +140,15 @@ func (s *Store) Serving() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tick(now)
-	s.all.at(s.rowAt(now.UnixMicro()), dayMinutes)
+	s.all.at(s.rowAt(units.UnixMicros(now)), dayMinutes)
 }
 
-func (s *Store) tick(now time.Time) { s.stamp = max(s.stamp+1, now.UnixMicro()) }
+func (s *Store) tick(now time.Time) { s.stamp = max(s.stamp+1, units.UnixMicros(now)) }
 
-// rowAt returns the row in which this process counts an event at a Unix time in µs.
-func (s *Store) rowAt(at int64) row { return row{minuteOf(at), s.writer} }
+// rowAt returns the row in which this process counts an event at a Unix time.
+func (s *Store) rowAt(at units.Micros) row { return row{minuteOf(at), s.writer} }
 
-func (s *Store) add(e *events.Event, at int64) {
+func (s *Store) add(e *events.Event, at units.Micros) {
 	repeated := false
 	switch e.Kind {
 	case events.Renewed, events.Interrupted, redirected:
@@ -193,7 +194,7 @@ func (s *Store) add(e *events.Event, at int64) {
 	ended := k.record(e, at, s.stamp)
 	if ended {
 		s.journalHold(e, at, k)
-		began := s.rowAt(at - e.Held.Microseconds())
+		began := s.rowAt(at - units.MicrosOf(e.Held))
 		s.all.at(began, dayMinutes).Granted++
 		k.minutes.at(began, keyMinutes).Granted++
 	}
@@ -239,7 +240,7 @@ func (s *Store) repeatsRelease(e *events.Event) bool {
 // knowsLongWait reports whether the grant of an event was already recorded with a long wait.
 func (s *Store) knowsLongWait(e *events.Event) bool {
 	h := s.keys[e.Key].find(e.Token)
-	return h != nil && h.Waited >= events.SlowWait.Milliseconds()
+	return h != nil && h.Waited >= units.MillisOf(events.SlowWait)
 }
 
 // isSkip reports whether a kind of event is a run that was not to start.
@@ -248,12 +249,12 @@ func isSkip(k events.Kind) bool { return k == events.Skipped || k == events.Paus
 // redirected is the kind of an acquire that was sent to a follower. The leader records it.
 const redirected events.Kind = "redirected"
 
-func eventOf(e *events.Event, at int64) *Event {
+func eventOf(e *events.Event, at units.Micros) *Event {
 	return &Event{
 		At: at, Kind: e.Kind, Key: e.Key, Token: e.Token, Client: e.Holder.Name, Address: e.Holder.Addr,
-		Waited: e.Waited.Milliseconds(), Held: e.Held.Milliseconds(), Renewals: e.Renewals, Text: e.Text,
-		Cooldown: e.Cooldown.Milliseconds(), Attempt: e.Attempt, Details: e.Details, Lease: e.Lease.Milliseconds(), Operator: e.Operator,
-		Unrenewed: e.Unrenewed.Milliseconds(), Stopped: e.Stopped, Cause: e.Cause, Standby: e.Standby,
+		Waited: units.MillisOf(e.Waited), Held: units.MillisOf(e.Held), Renewals: e.Renewals, Text: e.Text,
+		Cooldown: units.MillisOf(e.Cooldown), Attempt: e.Attempt, Details: e.Details, Lease: units.MillisOf(e.Lease), Operator: e.Operator,
+		Unrenewed: units.MillisOf(e.Unrenewed), Stopped: e.Stopped, Cause: e.Cause, Standby: e.Standby,
 		Holding: tokensText(e.Holding),
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -17,13 +18,13 @@ type Query struct {
 	Client func(lock.Holder) bool // nil for all clients
 	// Program selects the counts of Client. It receives names without process IDs, and addresses with any port.
 	Program func(lock.Holder) bool
-	Since   int64 // Unix time in µs
-	Until   int64 // Unix time in µs; 0 for now
+	Since   units.Micros
+	Until   units.Micros // Unix time; 0 for now
 	// Current is the current grant of the key, which may not be in the history yet; nil if there is
 	// none.
 	Current *Holding
 	Sharing []Holding // like Current, for any number of grants
-	Before  int64     // only events before this Unix time in µs; 0 for all
+	Before  int64     // only events before this Unix time; 0 for all
 	Limit   int
 	// Sample chooses Limit events from the whole range instead of a page: first failures, then each client's longest requests.
 	Sample bool
@@ -42,23 +43,23 @@ type Query struct {
 
 // Timeline is the result of a Query.
 type Timeline struct {
-	Events  []Event  // the newest first
-	Minutes []Minute // the newest first; empty for a Client without a Program, or with a Key
-	Counted int64    // Unix time in µs from which on Minutes count everything
-	Outages []Outage // the oldest first
-	Since   int64    // Unix time in µs from which on all unusual events are known
-	Began   int64    // Unix time in µs at which recording began; Since is later if events were dropped
-	More    int64    // Query.Before for the next page; 0 if this is the last one
-	Sampled bool     // Query.Sample has left events out
+	Events  []Event      // the newest first
+	Minutes []Minute     // the newest first; empty for a Client without a Program, or with a Key
+	Counted units.Micros // Unix time from which on Minutes count everything
+	Outages []Outage     // the oldest first
+	Since   units.Micros // Unix time from which on all unusual events are known
+	Began   units.Micros // Unix time at which recording began; Since is later if events were dropped
+	More    units.Micros // Query.Before for the next page; 0 if this is the last one
+	Sampled bool         // Query.Sample has left events out
 
-	FailuresSince int64 // like Since, for all but waits, rejections and the topic "other"
-	Omissions           // of the key, or else of the program, or else of all keys
+	FailuresSince units.Micros // like Since, for all but waits, rejections and the topic "other"
+	Omissions                  // of the key, or else of the program, or else of all keys
 
 	Gaps       []Gap             // in the range, the oldest first
 	Tries      map[uint32]uint64 // the number of failed tries in each minute
-	TriesSince int64             // Unix time in µs before which Tries has further gaps; 0 if it has none
+	TriesSince units.Micros      // Unix time before which Tries has further gaps; 0 if it has none
 
-	bypassed int64 // see Store.bypassedUntil
+	bypassed units.Micros // see Store.bypassedUntil
 }
 
 // Timeline returns the unusual events that match a query, and the holds and failed tries of the key or client.
@@ -74,7 +75,7 @@ func (s *Store) Timeline(q Query) Timeline {
 
 	inRange, terms := q.inRange, s.Terms()
 	matches := func(e *Event) bool { return !(ofServer && e.isBackground()) && q.isOfClient(e) && q.hasResult(e) }
-	page, sample := pager{before: q.Before, limit: q.Limit}, newSample(q.Limit)
+	page, sample := pager{before: units.Micros(q.Before), limit: q.Limit}, newSample(q.Limit)
 	for _, source := range sources.list {
 		s.readKey(r, source, &q)
 		if listsServer {
@@ -143,12 +144,14 @@ func matchesKey(pattern, key string) bool {
 // hint returns a text that each of the query's records in the journal contains.
 func (q *Query) hint() string { return cmp.Or(q.ClientText, grouping.Literal(q.Match)) }
 
-// endOfPage returns the Unix time in µs after which nothing begins that the query's page lists.
-func (q *Query) endOfPage() int64 { return min(q.Until, cmp.Or(q.Before, math.MaxInt64)) }
+// endOfPage returns the Unix time after which nothing begins that the query's page lists.
+func (q *Query) endOfPage() units.Micros {
+	return min(q.Until, units.Micros(cmp.Or(q.Before, math.MaxInt64)))
+}
 
 // inRange also accepts the later end of a grant, which says who held the key during the range.
 func (q *Query) inRange(e *Event) bool {
-	heldThen := (e.isOfGrant() || e.Kind == events.Watched) && e.At >= q.Since && e.At-1000*e.Held <= q.Until
+	heldThen := (e.isOfGrant() || e.Kind == events.Watched) && e.At >= q.Since && e.At-e.Held.Micros() <= q.Until
 	return heldThen || e.overlaps(q.Since, q.Until)
 }
 
@@ -218,8 +221,8 @@ func (s *Store) lastHolders(name string) []Holding {
 	return k.sorted()
 }
 
-// Leaders returns the changes of leader since a Unix time in µs, the oldest first.
-func (s *Store) Leaders(since int64) (list []Event) {
+// Leaders returns the changes of leader since a Unix time, the oldest first.
+func (s *Store) Leaders(since units.Micros) (list []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range s.log.events[failureRoom] {
@@ -250,7 +253,7 @@ func (h *Holding) event(key string) Event {
 func (h *Holding) end(key string) Event {
 	return Event{
 		At: h.Ended, Kind: h.End, Key: key, Token: h.Token, Client: h.Client, Address: h.Address,
-		Held: (h.Ended - h.Granted) / 1000, Renewals: h.Renewals, Cooldown: int64(h.Cooldown), Details: h.Details,
+		Held: (h.Ended - h.Granted).Millis(), Renewals: h.Renewals, Cooldown: units.Millis(h.Cooldown), Details: h.Details,
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
@@ -15,13 +16,13 @@ const (
 	// triesPrefix begins the ID of an entry for failed tries. Its minute follows.
 	triesPrefix = "tries-"
 	// triesLag is how much later than the holds the journal's failed tries can be complete again after a break, in µs.
-	triesLag = 1e6
+	triesLag = units.SecondMicros
 )
 
 // Tries counts the acquires that one entry stands for: a client's failed tries of one minute, or a series of equal rejections.
 type Tries struct {
-	Count uint64 `json:"count"`
-	From  int64  `json:"from_ms"` // Unix time of the first; the entry has that of the last
+	Count uint64       `json:"count"`
+	From  units.Millis `json:"from_ms"` // Unix time of the first; the entry has that of the last
 }
 
 // triesEntry is what the tries of one entry have in common.
@@ -31,7 +32,7 @@ type triesEntry struct {
 }
 
 // addTries stores a tally of failed tries. It touches neither the log nor the keys, so that a storm evicts nothing there.
-func (s *Store) addTries(e *events.Event, at int64) {
+func (s *Store) addTries(e *events.Event, at units.Micros) {
 	if e.Key == "" {
 		s.journal.Missed(journal.OfTries, at)
 		return
@@ -52,8 +53,8 @@ func (s *Store) countTries(f journal.Filter) map[uint32]uint64 {
 	return counts
 }
 
-// triesCompleteSince returns the end of the last gap in a range that only the failed tries have, or 0. Times are Unix times in µs.
-func (s *Store) triesCompleteSince(from, to int64) (since int64) {
+// triesCompleteSince returns the end of the last gap in a range that only the failed tries have, or 0. Times are Unix times.
+func (s *Store) triesCompleteSince(from, to units.Micros) (since units.Micros) {
 	ofHolds := s.journalGaps(journal.OfHolds)
 	for _, g := range gapsIn(s.journalGaps(journal.OfTries), from, to) {
 		same := gapsIn(ofHolds, g.To-triesLag, g.To)
@@ -104,7 +105,7 @@ func (s *Store) triesFor(q *Query) (list []*Event) {
 			}
 		}
 		e.Tries.Count += r.Count
-		e.Tries.From = min(e.Tries.From, r.From/1000)
+		e.Tries.From = min(e.Tries.From, r.From.Millis())
 	}
 	return list
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Unusual is a cheaper Activity for callers that poll. It reads only the stored events of the query's topics, keys and range,
@@ -18,7 +20,7 @@ func (s *Store) Unusual(q ActivityQuery) Activity {
 			a.Standbys[e.Key] = append(a.Standbys[e.Key], e)
 		}
 	}
-	log = withStates(log, time.Now().UnixMicro())
+	log = withStates(log, units.UnixMicros(time.Now()))
 	log = slices.DeleteFunc(log, func(e *Event) bool { return !e.overlaps(q.From, q.To) })
 	slices.Reverse(log) // most of them were in the order of their times
 	slices.SortFunc(log, func(x, y *Event) int { return cmp.Compare(y.At, x.At) })

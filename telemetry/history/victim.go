@@ -6,18 +6,19 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // These times are in µs.
 const (
 	// renewalSlack is how long after an outage a renewal may arrive that was sent during it. It also covers the inexact ends of leaderships.
-	renewalSlack = 2e6
+	renewalSlack = 2 * units.SecondMicros
 	// stopTime is how long after an outage a run may end that was interrupted during it. If a late renewal succeeds,
 	// "ticketing run" keeps the lock while its command ends, by default for up to 10 s.
-	stopTime = 15e6
+	stopTime = 15 * units.SecondMicros
 	// answerSlack is how much earlier than the server a holder may count its lease from.
-	answerSlack = 0.5e6
+	answerSlack = 500 * units.MilliMicros
 )
 
 // Victim is a grant that an outage has ended, or a watched run whose result it has lost.
@@ -56,7 +57,7 @@ func (e *Event) lostIn(outages []Outage) *Outage {
 	// a stalled leader was elected again.
 	for _, leasesRan := range []bool{false, true} {
 		s := e.silenceBeforeEnd(outages, leasesRan)
-		crashedBefore := s.before > 1000*e.Lease/2+shortestOutage
+		crashedBefore := s.before > e.Lease.Micros()/2+shortestOutage
 		if s.outages >= fatal && !crashedBefore && !e.failedWithLeaseLeft(s) {
 			return s.longest
 		}
@@ -68,7 +69,7 @@ func (e *Event) lostIn(outages []Outage) *Outage {
 // 19/20 of the lease. A late renewal hides when the holder last had an answer.
 func (e *Event) failedWithLeaseLeft(s silence) bool {
 	failed, renewedLate := e.Details.For(e.Kind).Outcome == lock.Failed.String(), s.before < 0
-	return failed && !e.GaveUp() && !renewedLate && s.before+s.since < 1000*e.Lease*19/20-answerSlack
+	return failed && !e.GaveUp() && !renewedLate && s.before+s.since < e.Lease.Micros()*19/20-answerSlack
 }
 
 // fatalOutage returns how long an outage must last to end a grant in this way, in µs. It is 0 for an end that no outage causes,
@@ -76,11 +77,11 @@ func (e *Event) failedWithLeaseLeft(s silence) bool {
 //
 // Holders renew after a third of their lease. "ticketing run" interrupts its command after about four fifths of it. A library
 // works until its end, and reports a failure.
-func (e *Event) fatalOutage() int64 {
+func (e *Event) fatalOutage() units.Micros {
 	if e.Lease == 0 || e.Stopped {
 		return 0
 	}
-	lease, d := 1000*e.Lease, e.Details.For(e.Kind)
+	lease, d := e.Lease.Micros(), e.Details.For(e.Kind)
 	switch {
 	case e.Kind == events.Expired, e.GaveUp():
 		return lease / 3
@@ -95,9 +96,9 @@ func (e *Event) fatalOutage() int64 {
 // silence is the time from the last renewal of a grant to its end. Its times are in µs.
 type silence struct {
 	longest *Outage
-	outages int64 // the length of all
-	before  int64 // how long a server had waited for a renewal before the first outage
-	since   int64 // from the beginning of that outage to the end of the grant
+	outages units.Micros // the length of all
+	before  units.Micros // how long a server had waited for a renewal before the first outage
+	since   units.Micros // from the beginning of that outage to the end of the grant
 }
 
 // silenceBeforeEnd goes back from the end of a grant to its last renewal.
@@ -108,19 +109,19 @@ func (e *Event) silenceBeforeEnd(outages []Outage, leasesRan bool) (s silence) {
 	if e.Kind == events.Expired { // 0.3.0 has stored only the lease
 		unrenewed = max(unrenewed, e.Lease)
 	}
-	window := 1000*unrenewed + renewalSlack
+	window := unrenewed.Micros() + renewalSlack
 	if e.Details.For(e.Kind).Outcome == lock.Interrupted.String() {
 		window = max(window, stopTime)
 	}
 
-	at, elapsed := e.At, int64(0)
+	at, elapsed := e.At, units.Micros(0)
 	for i := len(outages) - 1; i >= 0; i-- {
 		o := &outages[i]
 		if o.From > e.At {
 			continue
 		}
 		sinceOutage := elapsed + max(0, at-o.To)
-		grantedSince, survived := sinceOutage > 1000*e.Held, sinceOutage > window
+		grantedSince, survived := sinceOutage > e.Held.Micros(), sinceOutage > window
 		if grantedSince || survived {
 			break
 		}
@@ -134,7 +135,7 @@ func (e *Event) silenceBeforeEnd(outages []Outage, leasesRan bool) (s silence) {
 			s.longest = o
 		}
 	}
-	s.before, s.since = 1000*unrenewed-elapsed, e.At-at
+	s.before, s.since = unrenewed.Micros()-elapsed, e.At-at
 	return s
 }
 
@@ -142,10 +143,10 @@ func (e *Event) silenceBeforeEnd(outages []Outage, leasesRan bool) (s silence) {
 // left is the rest of its lease.
 func (c *Causes) Threatens(o Outage, held, lease, left time.Duration) bool {
 	now := time.Now()
-	expiry := Event{At: now.Add(left).UnixMicro(), Kind: events.Expired, Held: (held + left).Milliseconds(), Lease: lease.Milliseconds()}
+	expiry := Event{At: units.UnixMicros(now.Add(left)), Kind: events.Expired, Held: units.MillisOf(held + left), Lease: units.MillisOf(lease)}
 	interruption := Event{
-		At: now.UnixMicro(), Kind: events.Released, Held: held.Milliseconds(), Lease: lease.Milliseconds(),
-		Unrenewed: (lease - left).Milliseconds(), Details: &events.Details{Outcome: lock.Interrupted.String()},
+		At: units.UnixMicros(now), Kind: events.Released, Held: units.MillisOf(held), Lease: units.MillisOf(lease),
+		Unrenewed: units.MillisOf(lease - left), Details: &events.Details{Outcome: lock.Interrupted.String()},
 	}
 	return o.is(expiry.lostIn(c.Outages())) || o.is(interruption.lostIn(c.Outages()))
 }

@@ -7,18 +7,19 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 // leadership is a time in which a node served, in seconds from the start of a test.
 type leadership struct {
 	node        string
-	from, until int64
+	from, until units.Micros
 }
 
 func (s *Store) served(start time.Time, leaderships []leadership) {
 	for _, t := range leaderships {
-		s.Served(Term{Node: t.node, From: start.UnixMicro() + t.from*1e6, Until: start.UnixMicro() + t.until*1e6})
+		s.Served(Term{Node: t.node, From: units.UnixMicros(start) + t.from*1e6, Until: units.UnixMicros(start) + t.until*1e6})
 	}
 }
 
@@ -148,7 +149,7 @@ func TestTheIDOfAnOutageOutlastsItsCorrection(t *testing.T) {
 	if len(listed) != 1 || listed[0].ID() != all[0].ID() {
 		t.Errorf("the link to %s shows %+v", first, listed)
 	}
-	for _, id := range []string{"", "outage-", "outage-5", "5", Outage{From: start.UnixMicro() + 250e6}.ID()} {
+	for _, id := range []string{"", "outage-", "outage-5", "5", Outage{From: units.UnixMicros(start) + 250e6}.ID()} {
 		if o := FindOutage(all, id); o != nil {
 			t.Errorf("%q is %+v", id, o)
 		}

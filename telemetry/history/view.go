@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -31,11 +32,11 @@ func (e *Event) ID() string {
 	case e.isOfGrant():
 		return string(e.Kind) + "-" + strconv.FormatUint(e.Token, 10)
 	case isSkip(e.Kind): // its time is only unique for its key
-		return strconv.FormatInt(e.At, 10) + "-" + e.Key
+		return strconv.FormatInt(int64(e.At), 10) + "-" + e.Key
 	case e.Kind == events.Outage:
 		return Outage{From: e.At}.ID()
 	}
-	return strconv.FormatInt(cmp.Or(e.logged, e.At), 10)
+	return strconv.FormatInt(int64(cmp.Or(e.logged, e.At)), 10)
 }
 
 // keyOfID returns the key whose last holders or skips can have the entry with an ID, or nil.
@@ -69,7 +70,7 @@ func tokenOfID(id string) uint64 {
 // reading makes the entries of one query from stored events.
 type reading struct {
 	View
-	waitsSince int64 // Unix time in µs up to which waits were dropped
+	waitsSince units.Micros // Unix time up to which waits were dropped
 	all        []Event
 	grants     map[grantEvent]int // the indexes in all
 	holds      map[uint64]*Event  // by token
@@ -86,7 +87,7 @@ type grantEvent struct {
 func (s *Store) read(v View) (r *reading, log []*Event) {
 	r = &reading{View: v, waitsSince: s.log.lost[waitRoom], grants: map[grantEvent]int{}, holds: map[uint64]*Event{}}
 	if at, err := strconv.ParseInt(strings.TrimPrefix(v.target(), pileUpPrefix), 10, 64); err == nil {
-		r.named = s.log.byTime[at]
+		r.named = s.log.byTime[units.Micros(at)]
 	}
 	return r, s.log.clone()
 }
@@ -110,11 +111,11 @@ func emptied[K comparable, V any](m map[K]V) map[K]V {
 
 // addLog adds events of the log, which must come before all others. It skips the keys without an event in a range of Unix times
 // in µs, to save time. Of the other keys, it needs all events, because a wait or a pile-up can reach far beyond the range.
-func (r *reading) addLog(log []*Event, from, to int64) {
+func (r *reading) addLog(log []*Event, from, to units.Micros) {
 	if r.target() == "" {
 		inRange := map[string]bool{}
 		for _, e := range log {
-			isNear := e.ended()+queuePause >= from && e.began()-1000*e.Held-queuePause <= to
+			isNear := e.ended()+queuePause >= from && e.began()-e.Held.Micros()-queuePause <= to
 			if isNear || e.overlaps(from, to) {
 				inRange[e.Key] = true
 			}
@@ -271,11 +272,11 @@ func rank(k events.Kind) int {
 	return 0
 }
 
-// overlaps reports whether an entry has lasted into a range of Unix times in µs.
-func (e *Event) overlaps(from, to int64) bool {
+// overlaps reports whether an entry has lasted into a range of Unix times.
+func (e *Event) overlaps(from, to units.Micros) bool {
 	last := e.At
 	if e.Begins() || e.Kind == events.Outage {
-		last += 1000 * e.Held
+		last += e.Held.Micros()
 	}
 	return e.began() <= to && last >= from
 }

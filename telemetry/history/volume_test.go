@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -56,8 +57,8 @@ func TestSlowWaitsAreKeptAndCopied(t *testing.T) {
 			want(t, got, "released web", "granted web waited 5s behind nightly", "released nightly", "granted nightly")
 		}
 		all := follower.Timeline(Query{Limit: 1000})
-		if len(all.Events) != minutes || all.Since != time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).UnixMicro() {
-			t.Errorf("got %d unusual events, complete since %v", len(all.Events), time.UnixMicro(all.Since))
+		if len(all.Events) != minutes || all.Since != units.UnixMicros(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)) {
+			t.Errorf("got %d unusual events, complete since %v", len(all.Events), all.Since.Time())
 		}
 		if m := all.Minutes[10]; m.Granted < 55*perSecond || m.MaxWait != 5000 {
 			t.Errorf("counts of a minute: got %+v", m)

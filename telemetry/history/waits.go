@@ -4,16 +4,17 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
 const (
 	// retryPause is the longest pause between a timeout and the next acquire of the same connection
 	// that still counts as one wait, in µs.
-	retryPause = 2e6
+	retryPause = 2 * units.SecondMicros
 	// retryOverlap is how far such attempts may seem to overlap, because stored times are inexact. With more, they are two waiters
 	// that share a connection.
-	retryOverlap = 10e3
+	retryOverlap = 10 * units.MilliMicros
 )
 
 // The kinds of acquires that left their queues on the client's side.
@@ -24,21 +25,21 @@ const (
 
 type waiter struct{ key, client, address string }
 
-// began returns the Unix time in µs at which a wait began. For other events, it is their time.
-func (e *Event) began() int64 {
+// began returns the Unix time at which a wait began. For other events, it is their time.
+func (e *Event) began() units.Micros {
 	switch {
 	case e.Tally != nil:
 		return e.Tally.Began
 	case e.PileUp != nil && e.Kind == KindPileUp:
 		return e.PileUp.Began
 	case e.Tries != nil:
-		return 1000 * e.Tries.From
+		return e.Tries.From.Micros()
 	}
-	return e.At - 1000*e.Waited
+	return e.At - e.Waited.Micros()
 }
 
 // ended returns the time of the last thing that a stored event knows about.
-func (e *Event) ended() int64 {
+func (e *Event) ended() units.Micros {
 	if e.Tally != nil {
 		return e.Tally.Ended
 	}
@@ -50,15 +51,15 @@ func (e *Event) leftClaimOpen() bool {
 	return e.Attempt > 0 && (e.Kind == disconnected || e.Kind == cancelled)
 }
 
-// resumes reports whether this can be a later attempt of a claim that began at a Unix time in µs. Events don't have the claim,
+// resumes reports whether this can be a later attempt of a claim that began at a Unix time. Events don't have the claim,
 // but all its attempts count their waits from the same time.
-func (e *Event) resumes(began int64) bool {
+func (e *Event) resumes(began units.Micros) bool {
 	apart := e.began() - began
 	return e.Attempt > 1 && max(apart, -apart) <= retryPause
 }
 
-// repeats reports whether this acquire was sent right after a timeout at a Unix time in µs.
-func (e *Event) repeats(timeout int64) bool {
+// repeats reports whether this acquire was sent right after a timeout at a Unix time.
+func (e *Event) repeats(timeout units.Micros) bool {
 	pause := e.began() - timeout
 	return pause >= -retryOverlap && pause <= retryPause
 }
@@ -66,7 +67,7 @@ func (e *Event) repeats(timeout int64) bool {
 // isLongTimeout reports whether the client's next acquire can continue this wait. After a short timeout, that is more likely
 // another request of a busy client, and must not hide that the first one failed. A standby's timeout is never a failure.
 func (e *Event) isLongTimeout() bool {
-	return e.Kind == events.Timeout && (e.Standby || e.Waited >= longAttempt.Milliseconds())
+	return e.Kind == events.Timeout && (e.Standby || e.Waited >= units.MillisOf(longAttempt))
 }
 
 // lastAttempts removes the attempts of a claim whose wait continued, such as on another connection. The cause of the last
@@ -128,7 +129,7 @@ func joined(all []Event) []Event {
 			attempts[i] = []attemptCause{{wait.Waited, wait.Cause}}
 		}
 		attempts[i] = append(attempts[i], attemptCause{e.Waited, e.Cause})
-		wait.Waited = (wait.At - e.began()) / 1000
+		wait.Waited = (wait.At - e.began()).Millis()
 		wait.Standby = wait.Standby || e.Standby
 		if wait.Behind == nil {
 			wait.Behind, wait.Cooling = e.Behind, e.Cooling
@@ -160,7 +161,7 @@ func (e *Event) absorb(earlier *Event) {
 
 // attemptCause is the cause that the ledger decided for one attempt.
 type attemptCause struct {
-	waited int64 // ms
+	waited units.Millis
 	cause  *events.Cause
 }
 
@@ -169,10 +170,10 @@ type attemptCause struct {
 func causeOfAll(attempts []attemptCause) *events.Cause {
 	var (
 		sums    []events.Cause
-		total   int64
+		total   units.Millis
 		slots   uint32
-		holders int64 // what all grants explain together
-		hidden  int64 // what any one cause can explain beyond its sum
+		holders units.Millis // what all grants explain together
+		hidden  units.Millis // what any one cause can explain beyond its sum
 	)
 	for _, a := range attempts {
 		total += a.waited
@@ -201,7 +202,7 @@ func causeOfAll(attempts []attemptCause) *events.Cause {
 			largest = c
 		}
 	}
-	isMost := func(part int64) bool { return 2*part > total }
+	isMost := func(part units.Millis) bool { return 2*part > total }
 	switch {
 	case isMost(largest.Explains):
 		return &largest

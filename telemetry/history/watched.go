@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -25,7 +26,7 @@ type keyMinute struct {
 }
 
 // addWatched counts the end of a watched run in the minute of that end. It keeps a failure, and what corrects a kept one.
-func (s *Store) addWatched(e *events.Event, at int64) {
+func (s *Store) addWatched(e *events.Event, at units.Micros) {
 	end := eventOf(e, at)
 	t := taken{room: watchedRoom}
 	switch {
@@ -48,8 +49,8 @@ func (s *Store) addWatched(e *events.Event, at int64) {
 }
 
 // admitFailure limits the failures of a key by the minute in which they ended, so that results that were held back and
-// arrive together are all kept. now is a Unix time in µs.
-func (in *intake) admitFailure(e *Event, now int64) bool {
+// arrive together are all kept. now is a Unix time.
+func (in *intake) admitFailure(e *Event, now units.Micros) bool {
 	in.turn(minuteOf(now))
 	ended := keyMinute{e.Key, minuteOf(e.At)}
 	hasRoom := in.now.failures[ended] < keyMinuteMax && len(in.now.failures) < watchedMinuteMax
@@ -59,8 +60,8 @@ func (in *intake) admitFailure(e *Event, now int64) bool {
 	return hasRoom
 }
 
-// noteCount notes that the counts of a Unix time in µs have changed. If that is long ago, a copy needs the earlier minutes too.
-func (s *Store) noteCount(k *key, at int64) {
+// noteCount notes that the counts of a Unix time have changed. If that is long ago, a copy needs the earlier minutes too.
+func (s *Store) noteCount(k *key, at units.Micros) {
 	if at < s.stamp-late/2 {
 		k.backdated, s.backdated = s.stamp, s.stamp
 	}
@@ -114,8 +115,8 @@ func withRecorded(log []*Event, jobOf func(key string) *lock.Job, key string, v 
 
 func recordedEnd(key string, run *lock.Run) *Event {
 	return &Event{
-		At: run.End.Microseconds(), Kind: events.Watched, Key: key, Token: run.Token, Client: run.Holder,
-		Held: (run.End - run.Start).Milliseconds(), Details: events.ReportDetails(run.Report),
+		At: units.MicrosOf(run.End), Kind: events.Watched, Key: key, Token: run.Token, Client: run.Holder,
+		Held: units.MillisOf(run.End - run.Start), Details: events.ReportDetails(run.Report),
 	}
 }
 

@@ -86,7 +86,7 @@ func TestAJobListsItsRecordedRunsAndEarlierFailuresOnce(t *testing.T) {
 		for i, ending := range []lock.Ending{lock.Failed, lock.Succeeded, lock.Failed, lock.Succeeded} {
 			token, age := uint64(i+1), time.Duration(10-i)*time.Minute
 			l.watch("a-b", token, ending, age)
-			end := time.Duration(ago(age)) * time.Microsecond
+			end := ago(age).Duration()
 			record.Runs = append(record.Runs, lock.Run{Report: lock.Report{Ending: ending}, Token: token, Watch: 9, Start: end - time.Minute, End: end})
 		}
 		record.Runs, record.LastSuccess = record.Runs[2:], record.Runs[3]

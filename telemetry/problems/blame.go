@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // This file finds out who kept a request waiting.
@@ -79,7 +80,7 @@ func examined(harms []*Harm) (sample []*Harm) {
 }
 
 // lastHeard returns when a lost hold was granted or last renewed.
-func (h *Hold) lastHeard() int64 {
+func (h *Hold) lastHeard() units.Millis {
 	if h.Renewals == 0 || h.Lease == 0 {
 		return h.From
 	}

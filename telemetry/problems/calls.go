@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // caller is a Call, a Hold or a Harm.
@@ -132,7 +134,7 @@ func mainValue[T caller](list []T, d dimension, share float64) string {
 func medianLength(list []*Hold) float64 { return float64(median(list, lengthOf)) }
 
 // median returns 0 without holds.
-func median(list []*Hold, valueOf func(*Hold) int64) int64 {
+func median[T ~int64](list []*Hold, valueOf func(*Hold) T) T {
 	byValue := func(a, b *Hold) int { return cmp.Compare(valueOf(a), valueOf(b)) }
 	sorted := slices.SortedFunc(slices.Values(list), byValue)
 	left := weightOf(list) / 2
@@ -146,7 +148,7 @@ func median(list []*Hold, valueOf func(*Hold) int64) int64 {
 }
 
 // united sorts spans, and joins those with at most a pause between them.
-func united(spans []Span, pause int64) (list []Span) {
+func united(spans []Span, pause units.Millis) (list []Span) {
 	byStart := func(a, b Span) int { return cmp.Compare(a.From, b.From) }
 	for _, s := range slices.SortedFunc(slices.Values(spans), byStart) {
 		last := len(list) - 1
@@ -160,7 +162,7 @@ func united(spans []Span, pause int64) (list []Span) {
 }
 
 // clustersOf returns the times in which some calls occurred with at most a pause between them.
-func clustersOf[T caller](list []T, pause int64) []Span {
+func clustersOf[T caller](list []T, pause units.Millis) []Span {
 	spans := make([]Span, len(list))
 	for i, c := range list {
 		spans[i] = c.call().Span

@@ -1,5 +1,7 @@
 package problems
 
+import "github.com/ticketing-io/ticketing/internal/base/units"
+
 // CauseKind says how a cause did its harm. The values are stored, and "" means that nothing explains the harm.
 type CauseKind string
 
@@ -65,25 +67,25 @@ type Cause struct {
 	Holds int64 `json:"holds,omitempty"`
 
 	// Since is when the culprit's hold began, or when it last renewed a lock that it then lost. It can be 0.
-	Since int64 `json:"since,omitempty"`
+	Since units.Millis `json:"since,omitempty"`
 	// The culprit caused Explains of the Of harms that were examined, and Also has the culprits of the others.
 	// All three are empty if it caused them all.
 	Explains int64   `json:"explains,omitempty"`
 	Of       int64   `json:"of,omitempty"`
 	Also     []Share `json:"also,omitempty"`
 
-	Chain         []Link `json:"chain,omitempty"`  // the holders between the victims and the culprit
-	Writer        string `json:"writer,omitempty"` // that was queued ahead of shared requests
-	Slots         int64  `json:"slots,omitempty"`  // of a full semaphore
-	EndsWithWaits bool   `json:"ends_with_waits,omitempty"`
-	WaitLimit     int64  `json:"wait_limit,omitempty"`
+	Chain         []Link       `json:"chain,omitempty"`  // the holders between the victims and the culprit
+	Writer        string       `json:"writer,omitempty"` // that was queued ahead of shared requests
+	Slots         int64        `json:"slots,omitempty"`  // of a full semaphore
+	EndsWithWaits bool         `json:"ends_with_waits,omitempty"`
+	WaitLimit     units.Millis `json:"wait_limit,omitempty"`
 
 	Loss
-	Lease       int64  `json:"lease,omitempty"`
-	Renewals    int64  `json:"renewals,omitempty"`
-	LateBy      int64  `json:"late_by,omitempty"` // how long an overlap may have lasted
-	OtherClient string `json:"other_client,omitempty"`
-	OtherKey    string `json:"other_key,omitempty"`
+	Lease       units.Millis `json:"lease,omitempty"`
+	Renewals    int64        `json:"renewals,omitempty"`
+	LateBy      units.Millis `json:"late_by,omitempty"` // how long an overlap may have lasted
+	OtherClient string       `json:"other_client,omitempty"`
+	OtherKey    string       `json:"other_key,omitempty"`
 
 	Admin  string `json:"admin,omitempty"` // only operators may see it
 	Reason string `json:"reason,omitempty"`
@@ -95,12 +97,12 @@ type Cause struct {
 
 // Culprit has the values that explain most of the harm. Each can be empty.
 type Culprit struct {
-	Program string `json:"program,omitempty"`
-	Client  string `json:"client,omitempty"`
-	Example string `json:"example,omitempty"` // the program's most blamed client, if none stands out
-	Source  string `json:"source,omitempty"`
-	Key     string `json:"key,omitempty"`
-	Rollout int64  `json:"rollout,omitempty"` // when the program's version came
+	Program string       `json:"program,omitempty"`
+	Client  string       `json:"client,omitempty"`
+	Example string       `json:"example,omitempty"` // the program's most blamed client, if none stands out
+	Source  string       `json:"source,omitempty"`
+	Key     string       `json:"key,omitempty"`
+	Rollout units.Millis `json:"rollout,omitempty"` // when the program's version came
 }
 
 // Host returns the host of the client, or "".

@@ -3,6 +3,8 @@ package problems
 import (
 	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -30,10 +32,10 @@ const (
 	usualMinutes = 5
 )
 
-func lengthOf(h *Hold) int64   { return h.Length() }
-func leaseOf(h *Hold) int64    { return h.Lease }
-func cooldownOf(h *Hold) int64 { return h.Cooldown }
-func slotsOf(h *Hold) int64    { return max(1, h.Slots) }
+func lengthOf(h *Hold) units.Millis { return h.Length() }
+func leaseOf(h *Hold) int64         { return int64(h.Lease) }
+func cooldownOf(h *Hold) int64      { return int64(h.Cooldown) }
+func slotsOf(h *Hold) int64         { return max(1, h.Slots) }
 
 // settings has what a client chooses for a hold. A value of 0 isn't known.
 var settings = map[Measure]func(*Hold) int64{LeaseTime: leaseOf, CoolTime: cooldownOf, SlotCount: slotsOf}
@@ -86,9 +88,9 @@ func (j *judgment) lastingChange(holds []*Hold, m Measure) *Episode {
 }
 
 // usualValue returns the figure from before a lasting change, or else the median of the first third of some holds.
-func usualValue(holds []*Hold, valueOf func(*Hold) int64, earlier *Episode) int64 {
+func usualValue[T ~int64](holds []*Hold, valueOf func(*Hold) T, earlier *Episode) T {
 	if earlier != nil {
-		return int64(earlier.Cause.Was)
+		return T(earlier.Cause.Was)
 	}
 	return median(holds[:max(sustained, len(holds)/3)], valueOf)
 }
@@ -164,7 +166,7 @@ func (c *Cause) describe(holds []*Hold, isChanged func(*Hold) bool) {
 	c.Is = medianLength(own)
 }
 
-func exceeds(a, b, margin int64) bool { return a >= max(holdFactor*b, b+margin) }
+func exceeds(a, b, margin units.Millis) bool { return a >= max(holdFactor*b, b+margin) }
 
 // oddRuns returns the tests for runs that were far longer or shorter than all ordinary ones before them.
 func oddRuns(runs []*Hold) (isLonger, isShorter func(*Hold) bool) {
@@ -202,10 +204,10 @@ func (j *judgment) rateChanges(requests []*Call) []*Episode {
 	if weightOf(requests) < grownFactor*leastRequests {
 		return nil
 	}
-	first := requests[0].To/minute + 1
-	counts := make([]float64, max(0, j.Now/minute-first)) // of whole minutes
-	for _, r := range endedIn(requests, Span{first * minute, j.Now/minute*minute - 1}) {
-		counts[r.To/minute-first] += r.Weight
+	first := int64(requests[0].To/minute) + 1
+	counts := make([]float64, max(0, int64(j.Now/minute)-first)) // of whole minutes
+	for _, r := range endedIn(requests, Span{units.Millis(first) * minute, j.Now/minute*minute - 1}) {
+		counts[int64(r.To/minute)-first] += r.Weight
 	}
 	for start := usualMinutes + 1; start < len(counts); start++ {
 		usual := counts[:start-1] // the change can have begun in the last minute before it
@@ -216,9 +218,9 @@ func (j *judgment) rateChanges(requests []*Call) []*Episode {
 			return !hasRisen && !hasFallen
 		}
 		minutes := slices.IndexFunc(append(slices.Clone(counts[start:]), lowest), isUsual)
-		s := Span{(first + int64(start)) * minute, (first+int64(start+minutes))*minute - 1}
+		s := Span{units.Millis(first+int64(start)) * minute, units.Millis(first+int64(start+minutes))*minute - 1}
 		if minutes >= 2 && !s.overlapsAny(j.Incomplete) {
-			return []*Episode{j.rateChange(requests, s, Span{first * minute, s.From - minute - 1})}
+			return []*Episode{j.rateChange(requests, s, Span{units.Millis(first) * minute, s.From - minute - 1})}
 		}
 	}
 	return nil

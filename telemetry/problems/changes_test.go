@@ -2,6 +2,8 @@ package problems
 
 import (
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 func TestAChangeStatesWhatMostHoldsDidOrCountsTheChangedOnes(t *testing.T) {
@@ -29,17 +31,17 @@ func TestAChangeOutlastsItsBaselineForAnHour(t *testing.T) {
 	var s scene
 	s.work("shop", newPods, "bin:%d", 0, 1800, 1, 0.003)
 	s.Now = start + Lookback
-	for lasted, isContinued := range map[int64]bool{45 * minute: true, hour: false} {
+	for lasted, isContinued := range map[units.Millis]bool{45 * minute: true, hour: false} {
 		during := Span{s.Now - minute - lasted, s.Now - minute}
 		s.Earlier = []*Episode{{
 			Symptom: Unprotected, Pattern: "bin:*", Span: during, Noticed: during.From,
-			Counts: []Count{{Span: during, N: lasted / second}},
+			Counts: []Count{{Span: during, N: int64(lasted / second)}},
 			Cause:  Cause{Kind: Shift, Culprit: Culprit{Program: "shop"}, Measure: HoldTime, Is: 3, Was: 180},
 		}}
 		found, _ := Judge(&s.Input)
 		goesOn := len(found) == 1 && found[0].Symptom == Unprotected && found[0].IsCurrent(s.Now)
 		if goesOn != isContinued {
-			t.Errorf("after %d minutes, got %d episodes", lasted/minute, len(found))
+			t.Errorf("after %d minutes, got %d episodes", int64(lasted/minute), len(found))
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -68,7 +70,7 @@ func (c *comparison) culpritOf(blamed []*Call) Culprit {
 }
 
 // rolloutOf returns the time of the rollout that explains why some of a program's calls stand out, or 0.
-func (c *comparison) rolloutOf(program string, marked []*Call) int64 {
+func (c *comparison) rolloutOf(program string, marked []*Call) units.Millis {
 	for _, r := range slices.Backward(c.Rollouts) {
 		cameJustBefore := Span{c.From - rolloutEffect, c.From + Step}.has(r.At)
 		if r.Program == program && cameJustBefore && c.beganWith(r.At, having(marked, byProgram, program)) {
@@ -80,7 +82,7 @@ func (c *comparison) rolloutOf(program string, marked []*Call) int64 {
 
 // beganWith reports whether some calls of one program set the clients of a rollout apart from the old ones, right from
 // their start. That they were made by new clients proves nothing, because soon after any rollout, all clients are new.
-func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
+func (c *comparison) beganWith(rollout units.Millis, marked []*Call) bool {
 	isNew := func(call *Call) bool { return c.FirstSeen[call.Client] >= rollout }
 	isOld := func(call *Call) bool { return !isNew(call) }
 	since := where(marked, func(call *Call) bool { return call.Overlaps(Span{rollout, c.To}) })
@@ -89,7 +91,7 @@ func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
 	}
 	theirs := where(since, isNew)
 	all := callsOf(having(c.holds[mainValue(theirs, byPattern, 0)], byProgram, theirs[0].Program))
-	during, firstMark := spanOf(theirs), map[string]int64{}
+	during, firstMark := spanOf(theirs), map[string]units.Millis{}
 	for client, own := range groupBy(theirs, byClient) {
 		firstMark[client] = spanOf(own).From
 	}
@@ -119,7 +121,7 @@ func (c *comparison) beganWith(rollout int64, marked []*Call) bool {
 
 // waitedForCommits reports whether a hold was longer than usual mainly because of the server. A hold includes the
 // commit of its grant, and its release may have to wait for another one.
-func (j *judgment) waitedForCommits(h *Hold, usual int64) bool {
+func (j *judgment) waitedForCommits(h *Hold, usual units.Millis) bool {
 	excess := h.Length() - usual
 	explains := func(c Commit) bool { return 2*float64(c.Longest) >= clearlyMost*float64(excess) && c.Overlaps(h.Span) }
 	return excess >= holdMargin && slices.ContainsFunc(j.delays, explains)
@@ -128,10 +130,10 @@ func (j *judgment) waitedForCommits(h *Hold, usual int64) bool {
 // delaysOf returns by how much each commit time exceeded the median of the earlier ones. A disk that is always slow
 // is already a part of the usual hold.
 func delaysOf(commits []Commit) (delays []Commit) {
-	var earlier []int64 // sorted
+	var earlier []units.Millis // sorted
 	byStart := func(a, b Commit) int { return cmp.Compare(a.From, b.From) }
 	for _, c := range slices.SortedFunc(slices.Values(commits), byStart) {
-		var usual int64
+		var usual units.Millis
 		if len(earlier) > 0 {
 			usual = earlier[(len(earlier)-1)/2]
 		}

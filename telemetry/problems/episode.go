@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -70,7 +71,7 @@ func (s Symptom) IsWaiting() bool {
 }
 
 // pause returns the longest time between two harms of one episode.
-func (s Symptom) pause() int64 {
+func (s Symptom) pause() units.Millis {
 	if s.IsOfJob() {
 		return Revisable
 	}
@@ -86,10 +87,10 @@ type Episode struct {
 
 	Symptom Symptom `json:"symptom"`
 	Span
-	Noticed      int64  `json:"noticed"`                 // when its first harm ended
-	CurrentUntil int64  `json:"current_until,omitempty"` // when the next harm is overdue
-	Namespace    string `json:"namespace,omitempty"`
-	Pattern      string `json:"pattern"`
+	Noticed      units.Millis `json:"noticed"`                 // when its first harm ended
+	CurrentUntil units.Millis `json:"current_until,omitempty"` // when the next harm is overdue
+	Namespace    string       `json:"namespace,omitempty"`
+	Pattern      string       `json:"pattern"`
 
 	// These are the victims', the most affected first.
 	Keys     []string `json:"keys,omitempty"`
@@ -99,9 +100,9 @@ type Episode struct {
 	Counts  []Count `json:"counts,omitempty"` // by minute, the oldest first
 	AtLeast bool    `json:"at_least,omitempty"`
 	// IsTotalRough means that the counts' Of is estimated from a sample.
-	IsTotalRough bool  `json:"rough_total,omitempty"`
-	Longest      int64 `json:"longest,omitempty"` // of the harms
-	Cause        Cause `json:"cause,omitzero"`
+	IsTotalRough bool         `json:"rough_total,omitempty"`
+	Longest      units.Millis `json:"longest,omitempty"` // of the harms
+	Cause        Cause        `json:"cause,omitzero"`
 
 	Fact *recent.Stored `json:"fact,omitempty"` // only for OfServer
 }
@@ -128,7 +129,7 @@ func (e *Episode) size() (n int64) {
 }
 
 // began returns when the harm began. A run that fails does so only at its end.
-func (e *Episode) began() int64 {
+func (e *Episode) began() units.Millis {
 	if e.Symptom == FailedRun || e.Symptom == Errors {
 		return e.Noticed
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Explanation is what a problem's page shows beyond its row. admin/api/openapi.yaml describes its fields.
@@ -81,13 +82,13 @@ func (p *Problem) Explanation() Explanation {
 
 // Onset returns when the culprit began what led to the harm: its hold, or the silence before it lost its lock.
 // Episodes of 0.9.0 lack that time, so it is estimated, and then rather too early.
-func (e *Episode) Onset() int64 {
+func (e *Episode) Onset() units.Millis {
 	c := &e.Cause
 	switch {
 	case c.Since != 0:
 		return min(e.From, c.Since)
 	case c.Kind == LongHold:
-		return min(e.From, e.To-int64(c.Is))
+		return min(e.From, e.To-units.Millis(c.Is))
 	}
 	return e.From - c.Lease
 }

@@ -3,6 +3,8 @@ package problems
 import (
 	"cmp"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -61,4 +63,4 @@ func coincide(a, b Span) bool {
 	return a.widened(Step).Overlaps(b) && (startsApart(a, b) <= nearStart || sharesMost)
 }
 
-func startsApart(a, b Span) int64 { return max(a.From-b.From, b.From-a.From) }
+func startsApart(a, b Span) units.Millis { return max(a.From-b.From, b.From-a.From) }

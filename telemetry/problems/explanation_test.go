@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -46,7 +47,7 @@ func TestTheAdviceSaysWhetherHoldsAreTooShortOrTooLong(t *testing.T) {
 
 func TestABurstOnSeveralKeysIsOneTimeWithItsEffects(t *testing.T) {
 	episode := func(symptom Symptom, pattern string, from, to int64, kind CauseKind) *Episode {
-		span := Span{from * second, to * second}
+		span := Span{units.Millis(from) * second, units.Millis(to) * second}
 		counts := []Count{{Span: span, N: 3}}
 		return &Episode{Symptom: symptom, Pattern: pattern, Span: span, Counts: counts, Cause: Cause{Kind: kind}}
 	}
@@ -77,7 +78,7 @@ func TestAStoredDeadlockKeepsItsKeys(t *testing.T) {
 func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
 	var all []*Problem
 	add := func(program string, from, to int64) {
-		e := &Episode{Symptom: Timeout, Span: Span{from * second, to * second}, Programs: []string{program}}
+		e := &Episode{Symptom: Timeout, Span: Span{units.Millis(from) * second, units.Millis(to) * second}, Programs: []string{program}}
 		all = append(all, &Problem{ID: program, Parts: []Part{{e}}})
 	}
 	add("lagging", 1120, 1300)
@@ -106,13 +107,13 @@ func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
 
 func TestTheLogsBeginBeforeTheHarmAlsoWithoutAStoredOnset(t *testing.T) {
 	for want, cause := range map[int64]Cause{
-		20:  {Kind: LongHold, Since: 20 * second, Is: 200 * second},
-		30:  {Kind: LongHold, Is: 90 * second},
+		20:  {Kind: LongHold, Since: 20 * second, Is: float64(200 * second)},
+		30:  {Kind: LongHold, Is: float64(90 * second)},
 		85:  {Kind: NoRenewal, Lease: 15 * second},
 		100: {Kind: Exit},
 	} {
 		e := Episode{Span: Span{100 * second, 120 * second}, Cause: cause}
-		if got := e.Onset(); got != want*second {
+		if got := e.Onset(); got != units.Millis(want)*second {
 			t.Errorf("%+v: got %d, want %d s", cause, got, want)
 		}
 	}
@@ -134,7 +135,7 @@ func TestTheSuspectIsNeverAVictimFromAnotherProgram(t *testing.T) {
 
 func TestABurstIsNamedAfterItsMainKeyAndNotAfterALaterBystander(t *testing.T) {
 	rejected := func(key string, from, n int64) *Episode {
-		span := Span{from * second, (from + 4) * second}
+		span := Span{units.Millis(from) * second, units.Millis(from+4) * second}
 		return &Episode{
 			Symptom: Rejected, Span: span, Pattern: key, Keys: []string{key}, Counts: []Count{{Span: span, N: n}},
 			Cause: Cause{Kind: Crowd, Culprit: Culprit{Program: "sale"}},
@@ -155,7 +156,7 @@ func TestABurstIsNamedAfterItsMainKeyAndNotAfterALaterBystander(t *testing.T) {
 func TestEachStoredFactGathersOnlyItsOwnRepeats(t *testing.T) {
 	var stored []*Episode
 	for i, node := range []string{"a", "b", "b"} {
-		f, at := recent.Fact{Kind: "node"}, int64(3-i)*hour
+		f, at := recent.Fact{Kind: "node"}, units.Millis(3-i)*hour
 		f.Name("Node down", node, "time")
 		f.Add(recent.Occurrence{From: at, To: at, Count: 1})
 		stored = append(stored, EpisodeOf(&f))

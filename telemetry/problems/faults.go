@@ -1,6 +1,10 @@
 package problems
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
+)
 
 // This file decides which harm belongs to a fault of the server, or to a deadlock.
 
@@ -54,7 +58,7 @@ func (j *judgment) explains(f *Fault, h *Harm) bool {
 	return h.Length() <= 2*delay // a holder survives for about half of its lease
 }
 
-func (j *judgment) longestCommit(during Span) (longest int64) {
+func (j *judgment) longestCommit(during Span) (longest units.Millis) {
 	for _, c := range j.Commits {
 		if c.Overlaps(during) {
 			longest = max(longest, c.Longest)

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 func (s *scene) fault(kind CauseKind, from, to int64) {
-	s.Faults = append(s.Faults, FaultsOf(kind, []Span{{start + from*second, start + to*second}})...)
+	s.Faults = append(s.Faults, FaultsOf(kind, []Span{{start + units.Millis(from)*second, start + units.Millis(to)*second}})...)
 }
 
 // wantShares checks how many harms each problem has, and whether it belongs to a fault.
@@ -107,7 +109,7 @@ func TestMissedRunsKeepTheirRowInAnOutage(t *testing.T) {
 }
 
 func TestSlowCommitsTakeOnlyHarmOfTheirOwnSize(t *testing.T) {
-	for longest, want := range map[int64][]string{
+	for longest, want := range map[units.Millis][]string{
 		400:  {"1 lost", "3 timeout"},
 		8000: {"1 lost by slow_commits", "3 timeout by slow_commits"},
 	} {

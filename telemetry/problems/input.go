@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/rollouts"
 )
 
 const (
-	second = 1000
-	minute = 60 * second
-	hour   = 60 * minute
+	second = units.SecondMillis
+	minute = units.MinuteMillis
+	hour   = units.HourMillis
 
 	// Step is the resolution of comparisons.
 	Step = 10 * second
@@ -24,12 +25,12 @@ const (
 
 // Span is a range of time that includes both ends.
 type Span struct {
-	From int64 `json:"from"`
-	To   int64 `json:"to"`
+	From units.Millis `json:"from"`
+	To   units.Millis `json:"to"`
 }
 
 // Length returns the span's duration.
-func (s Span) Length() int64 { return s.To - s.From }
+func (s Span) Length() units.Millis { return s.To - s.From }
 
 // Overlaps reports whether two spans share a moment.
 func (s Span) Overlaps(other Span) bool { return s.From <= other.To && other.From <= s.To }
@@ -37,14 +38,14 @@ func (s Span) Overlaps(other Span) bool { return s.From <= other.To && other.Fro
 // Shared returns what two spans have in common. Its length is negative if they don't overlap.
 func (s Span) Shared(other Span) Span { return Span{max(s.From, other.From), min(s.To, other.To)} }
 
-func (s Span) has(at int64) bool          { return s.From <= at && at <= s.To }
-func (s Span) widened(by int64) Span      { return Span{s.From - by, s.To + by} }
-func (s Span) covering(other Span) Span   { return Span{min(s.From, other.From), max(s.To, other.To)} }
-func (s Span) overlapsAny(of []Span) bool { return slices.ContainsFunc(of, s.Overlaps) }
+func (s Span) has(at units.Millis) bool     { return s.From <= at && at <= s.To }
+func (s Span) widened(by units.Millis) Span { return Span{s.From - by, s.To + by} }
+func (s Span) covering(other Span) Span     { return Span{min(s.From, other.From), max(s.To, other.To)} }
+func (s Span) overlapsAny(of []Span) bool   { return slices.ContainsFunc(of, s.Overlaps) }
 
 // Input is everything that a judgment knows. Its lists can be in any order.
 type Input struct {
-	Now        int64
+	Now        units.Millis
 	Holds      []*Hold // since Lookback before Now, and a job's last runs however old they are
 	Harms      []*Harm // those that the holds don't show
 	Faults     []Fault
@@ -53,15 +54,15 @@ type Input struct {
 	Twins      []*Call            // holds that overlapped one with another spelling of their key, whether or not Holds has them
 	Cleared    map[Suspicion]bool // those that the records have disproved
 	Rollouts   []rollouts.Rollout
-	FirstSeen  map[string]int64 // by client
-	Earlier    []*Episode       // the stored ones that may still go on
-	Incomplete []Span           // in which some records are missing
+	FirstSeen  map[string]units.Millis // by client
+	Earlier    []*Episode              // the stored ones that may still go on
+	Incomplete []Span                  // in which some records are missing
 }
 
 // Commit has the longest time that the server took to commit a request within a span.
 type Commit struct {
 	Span
-	Longest int64
+	Longest units.Millis
 }
 
 // Suspicion is that the hold or run with a token has a safety symptom.
@@ -100,12 +101,12 @@ type Hold struct {
 	Call
 	Ending          Ending
 	IsRun           bool
-	Lease, Cooldown int64 // 0 if it isn't known
-	Slots           int64 // 0 if it was exclusive
+	Lease, Cooldown units.Millis // 0 if it isn't known
+	Slots           int64        // 0 if it was exclusive
 	Renewals        int64
 	Loss            Loss
-	Waited          int64 // for the lock; 0 if it was brief
-	HasBlocked      bool  // the server has named it as the cause of a wait
+	Waited          units.Millis // for the lock; 0 if it was brief
+	HasBlocked      bool         // the server has named it as the cause of a wait
 }
 
 func (h *Hold) isLost() bool { return h.Ending == Expired || h.Ending == GivenUp }
@@ -131,5 +132,5 @@ type Harm struct {
 type Grant struct {
 	Token  uint64
 	Holder lock.Holder
-	Held   int64 // when the wait ended
+	Held   units.Millis // when the wait ended
 }

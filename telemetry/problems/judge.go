@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -236,7 +237,7 @@ func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
 }
 
 // overdueAt returns until when an episode may still be going on. One brief burst promises no further harm.
-func (j *judgment) overdueAt(calls []*Call) int64 {
+func (j *judgment) overdueAt(calls []*Call) units.Millis {
 	last := lastOf(calls)
 	switch {
 	case slices.ContainsFunc(calls, func(c *Call) bool { return c.IsOpen }):
@@ -244,7 +245,7 @@ func (j *judgment) overdueAt(calls []*Call) int64 {
 	case last.To-calls[0].To < Step:
 		return 0
 	}
-	var longestPause int64
+	var longestPause units.Millis
 	for i := 1; i < len(calls); i++ {
 		longestPause = max(longestPause, calls[i].To-calls[i-1].To)
 	}

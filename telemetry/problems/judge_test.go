@@ -5,13 +5,15 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // scene builds an Input. Its times are seconds after start, and a client's name is also that of its program.
 type scene struct{ Input }
 
 func callOf(client, key string, from, to float64) Call {
-	span := Span{start + int64(1000*from), start + int64(1000*to)}
+	span := Span{start + units.Millis(1000*from), start + units.Millis(1000*to)}
 	return Call{Span: span, Key: key, Pattern: "bin:*", Process: client, Client: client, Program: client, Weight: 1}
 }
 
@@ -28,7 +30,7 @@ func (s *scene) harm(symptom Symptom, client, key string, from, to float64) *Har
 
 func (s *scene) wantRows(t *testing.T, now int64, want ...string) {
 	t.Helper()
-	s.Now = start + 1000*now
+	s.Now = start + units.Millis(1000*now)
 	found, _ := Judge(&s.Input)
 	var got []string
 	for _, p := range Group(found) {
@@ -142,7 +144,7 @@ func TestTheOrderOfTheInputDoesNotMatter(t *testing.T) {
 
 // count judges the scene, and returns how many harms its episodes with a symptom have.
 func (s *scene) count(now int64, symptom Symptom) (n int64) {
-	s.Now = start + 1000*now
+	s.Now = start + units.Millis(1000*now)
 	found, _ := Judge(&s.Input)
 	for _, e := range where(found, func(e *Episode) bool { return e.Symptom == symptom }) {
 		n += e.size()

@@ -3,6 +3,8 @@ package problems
 import (
 	"cmp"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // This file finds the locks that ended before their work, and says why.
@@ -21,8 +23,8 @@ const (
 
 // Loss is why a lock was lost, and for how long that cause had lasted. Each can be empty.
 type Loss struct {
-	Why    LossReason `json:"loss,omitempty"`
-	Lasted int64      `json:"loss_time,omitempty"`
+	Why    LossReason   `json:"loss,omitempty"`
+	Lasted units.Millis `json:"loss_time,omitempty"`
 }
 
 // hasOwnCause reports whether the holder has given a reason for a loss that rules out the server.
@@ -74,7 +76,7 @@ func (j *judgment) runOutOnPurpose(holds []*Hold) bool {
 	if len(ended) < sustained || slices.ContainsFunc(ended, wasAttended) {
 		return false
 	}
-	firstExpiry := map[connection]int64{}
+	firstExpiry := map[connection]units.Millis{}
 	for _, h := range slices.Backward(ended) {
 		firstExpiry[connectionOf(&h.Call)] = h.To
 	}

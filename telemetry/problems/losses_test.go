@@ -87,7 +87,7 @@ func TestALossHasItsRecordedReason(t *testing.T) {
 		h := s.expire("web", 1, 100, 130)
 		h.Renewals, h.Loss = 1, c.loss
 		p := s.onlyProblem(t)
-		since := (p.Main().Cause.Since - start) / second
+		since := int64((p.Main().Cause.Since - start) / second)
 		if got := p.Parts[0].Cause(); got != c.cause || !strings.Contains(p.Advice(), c.advice) || since != c.since {
 			t.Errorf("%+v: got %q and %q, since second %d", c.loss, got, p.Advice(), since)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // margin is how far apart two episodes can be and still happen at the same time.
@@ -222,18 +223,18 @@ func (p *Problem) overlapping(asked Span) *Problem {
 }
 
 // IsCurrent reports whether any of the problem's harms is still happening, or the change if it has none.
-func (p *Problem) IsCurrent(now int64) bool { return p.ongoing(now) != nil }
+func (p *Problem) IsCurrent(now units.Millis) bool { return p.ongoing(now) != nil }
 
 // ongoing returns the part of the problem that is still happening, or nil.
-func (p *Problem) ongoing(now int64) *Problem {
+func (p *Problem) ongoing(now units.Millis) *Problem {
 	return p.Only(func(e *Episode) bool { return e.IsCurrent(now) && e.IsHarmless() == p.IsHarmless() })
 }
 
 // IsCurrent reports whether the episode is still happening.
-func (e *Episode) IsCurrent(now int64) bool { return now < e.CurrentUntil }
+func (e *Episode) IsCurrent(now units.Millis) bool { return now < e.CurrentUntil }
 
 // End returns when the problem's last harm of any kind ended.
-func (p *Problem) End() int64 {
+func (p *Problem) End() units.Millis {
 	return slices.MaxFunc(slices.Concat(p.Parts...), func(a, b *Episode) int { return cmp.Compare(a.To, b.To) }).To
 }
 
@@ -259,7 +260,7 @@ func (p Part) first() *Episode {
 	return slices.MinFunc(p, func(a, b *Episode) int { return cmp.Compare(a.began(), b.began()) })
 }
 
-func (p Part) began() int64 { return p.first().began() }
+func (p Part) began() units.Millis { return p.first().began() }
 
 // total adds up the episodes' counts. The sum has no span.
 func (p Part) total() (sum Count, atLeast bool) {

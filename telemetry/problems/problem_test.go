@@ -4,11 +4,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // blamed returns an episode of n harms between two seconds, which one pod of the program "web" has caused.
 func blamed(symptom Symptom, kind CauseKind, pod string, from, to, n int64) *Episode {
-	span := Span{start + from*second, start + to*second}
+	span := Span{start + units.Millis(from)*second, start + units.Millis(to)*second}
 	e := &Episode{Symptom: symptom, Span: span, Noticed: span.From, Pattern: "bin:*", Counts: []Count{{Span: span, N: n}}}
 	e.Cause = Cause{Kind: kind, Culprit: Culprit{Program: "web", Client: pod, Key: "bin:1"}, Is: 5000}
 	e.ID = e.firstID()
@@ -96,7 +98,7 @@ func TestARowIsCurrentWhileAnyHarmGoesOnAndNamesIt(t *testing.T) {
 		"only a change":    {timeouts(), current(blamed(RateChanged, Shift, "", 0, 300, 9)), false, ""},
 		"nothing":          {overlap(), blamed(Lost, NoRenewal, "web-1", 0, 300, 36), false, ""},
 	} {
-		p, now := onlyProblem(t, c.lead, c.other), int64(start+310*second)
+		p, now := onlyProblem(t, c.lead, c.other), units.Millis(start+310*second)
 		row := p.Fact(now)
 		if got := p.StillHappening(now); got != c.want || row.Current != c.isCurrent || !strings.HasSuffix(row.Summary, got) {
 			t.Errorf("%s: got %q in %+v", name, got, row)

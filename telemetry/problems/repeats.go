@@ -3,6 +3,8 @@ package problems
 import (
 	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // This file finds the tasks that ran twice.
@@ -32,7 +34,7 @@ func (j *judgment) repeatedHolds(holds []*Hold) (harms []*Harm) {
 
 // repeats reports whether another host has got the lock soon after a hold. A client that had queued for the lock may
 // have work of its own, unless it runs a job.
-func (h *Hold) repeats(previous *Hold, interval int64) bool {
+func (h *Hold) repeats(previous *Hold, interval units.Millis) bool {
 	isTwin := h.Program == previous.Program && h.Client != previous.Client
 	foundItFree := h.From-max(h.Waited, unrecordedWait) > previous.To
 	doesSameWork := foundItFree || h.IsRun && h.From >= previous.To
@@ -41,13 +43,13 @@ func (h *Hold) repeats(previous *Hold, interval int64) bool {
 
 // intervalOf returns how often a pattern's only key is acquired, or 0 if it has other keys or no such interval.
 // A stored finding knows the interval, and otherwise the first holds must keep one.
-func (j *judgment) intervalOf(holds []*Hold) int64 {
+func (j *judgment) intervalOf(holds []*Hold) units.Millis {
 	if slices.ContainsFunc(holds, func(h *Hold) bool { return h.Key != holds[0].Key }) {
 		return 0
 	}
 	for _, e := range j.Earlier {
 		if e.Symptom == Repeated && e.Cause.Was > 0 && e.place() == holds[0].Key {
-			return int64(e.Cause.Was)
+			return units.Millis(e.Cause.Was)
 		}
 	}
 	if len(holds) <= leastBaseline {
@@ -62,13 +64,13 @@ func (j *judgment) intervalOf(holds []*Hold) int64 {
 	return interval
 }
 
-func isRegular(pause, interval int64) bool {
+func isRegular(pause, interval units.Millis) bool {
 	return math.Abs(float64(pause-interval)) <= regularSpread*float64(interval)
 }
 
 // isIrregular reports whether a key's holds show that some of them kept an interval only by chance. A pause of two
 // intervals or more proves nothing, and neither does an extra run of a job.
-func isIrregular(holds []*Hold, interval int64) bool {
+func isIrregular(holds []*Hold, interval units.Millis) bool {
 	var regular, irregular float64
 	first := holds[0] // of its period
 	for i := 1; i < len(holds); i++ {

@@ -1,12 +1,16 @@
 package problems
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
+)
 
 func TestOnlyAnotherHostThatFindsTheLockFreeRepeatsAPeriodicTask(t *testing.T) {
 	for name, c := range map[string]struct {
 		client, key string
 		free        float64 // between the two holds, in seconds
-		waited      int64
+		waited      units.Millis
 		isRun       bool
 		want        int
 	}{
@@ -49,7 +53,7 @@ func TestRepeatsAreCurrentUntilAPeriodPassesWithoutOne(t *testing.T) {
 		for at, want := range []bool{true, false, false} {
 			now := []int64{5670, 5760, 9000}[at]
 			found := r.until(now)
-			if len(found) != 13 || Group(found)[0].IsCurrent(start+1000*now) != want {
+			if len(found) != 13 || Group(found)[0].IsCurrent(start+units.Millis(1000*now)) != want {
 				t.Errorf("second %d: got %d repeats, the last one %+v", now, len(found), found[0])
 			}
 		}
@@ -101,9 +105,9 @@ func TestATaskThatIsDeliveredAgainKeepsOneCause(t *testing.T) {
 					s.harm(Wait, "app", "bin:1", asked, min(granted, now)).IsOpen = granted > now
 				}
 			}
-			s.Now = start + int64(1000*now)
+			s.Now = start + units.Millis(1000*now)
 			found, _ := Judge(&s.Input)
-			if c := found[0].Cause; (c.Kind == InTurn && c.Is == 50*second && c.Key == "bin:1") == wasUsedBefore {
+			if c := found[0].Cause; (c.Kind == InTurn && c.Is == float64(50*second) && c.Key == "bin:1") == wasUsedBefore {
 				t.Errorf("second %v, used before: %v: got %+v", now, wasUsedBefore, c)
 			}
 		}

@@ -3,6 +3,8 @@ package problems
 import (
 	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -54,14 +56,14 @@ func evidenceOfRise(before, during tally, least float64) float64 {
 // rises returns the times in which the marked calls were a much larger share of all calls than before.
 // Errors, failed tries, short waits, hold times and settings all use it.
 func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
-	first := (j.Now - Lookback) / Step
-	steps := make([]tally, Lookback/Step+1)
+	first := int64((j.Now - Lookback) / Step)
+	steps := make([]tally, int64(Lookback/Step)+1)
 	window := Span{j.Now - Lookback, j.Now}
 	for _, c := range endedIn(marked, window) {
-		steps[c.To/Step-first].marked += c.Weight
+		steps[int64(c.To/Step)-first].marked += c.Weight
 	}
 	for _, c := range endedIn(all, window) {
-		steps[c.To/Step-first].all += c.Weight
+		steps[int64(c.To/Step)-first].all += c.Weight
 	}
 
 	began := slices.IndexFunc(steps, func(s tally) bool { return s.all > 0 })
@@ -74,7 +76,7 @@ func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
 		if !isFound {
 			return times
 		}
-		whole := Span{(first + int64(from)) * Step, (first+int64(to)+1)*Step - 1}
+		whole := Span{units.Millis(first+int64(from)) * Step, units.Millis(first+int64(to)+1)*Step - 1}
 		times = append(times, spanOf(endedIn(marked, whole)))
 		clear(steps[from : to+1]) // keep it out of later baselines
 	}
@@ -89,7 +91,7 @@ func strongestRise(steps []tally, least float64) (from, to int, isFound bool) {
 	best := certainty + math.Log(max(1, total.all))
 	for start, s := range steps {
 		var during tally
-		canStart := s.marked > 0 && before.all >= leastBaseline && before.steps*Step >= minute
+		canStart := s.marked > 0 && before.all >= leastBaseline && before.steps >= float64(minute/Step)
 		for end := start; canStart && end < len(steps); end++ {
 			during = during.plus(steps[end])
 			if steps[end].marked == 0 {

@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
 // Fact returns the problem's row. Its numbers are those of the leading symptom, and its detail has the others.
-func (p *Problem) Fact(now int64) recent.Fact {
+func (p *Problem) Fact(now units.Millis) recent.Fact {
 	f := p.Parts[0].Fact()
 	f.Identity, f.Current = p.Parts[0].first().ID, p.IsCurrent(now)
 	f.Summary = strings.TrimSpace(f.Summary + " " + cmp.Or(p.StillHappening(now), p.graverEnding()))
@@ -30,7 +31,7 @@ func (p *Problem) Fact(now int64) recent.Fact {
 }
 
 // StillHappening names the harm that goes on, if that isn't the one that the row begins with. Otherwise it returns "".
-func (p *Problem) StillHappening(now int64) string {
+func (p *Problem) StillHappening(now units.Millis) string {
 	ongoing, main := p.ongoing(now), p.Main()
 	if ongoing == nil || main.IsCurrent(now) || p.IsHarmless() {
 		return ""
@@ -182,7 +183,7 @@ var changeKinds = map[Symptom]string{
 }
 
 // ChangesOf returns the episodes in the form of the request report, in the same order. Their texts have no names.
-func ChangesOf(episodes []*Episode, now int64) []requests.Change {
+func ChangesOf(episodes []*Episode, now units.Millis) []requests.Change {
 	changes := []requests.Change{}
 	for _, e := range episodes {
 		if c := e.change(); c.Kind != "" {

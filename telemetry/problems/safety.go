@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // This file decides how long a safety finding goes on, and what refutes it. Neither needs the baseline by which it was
@@ -14,10 +15,10 @@ const maxSuspicion = hour
 
 // MayGoOn reports whether a judgment at some time needs a stored episode. A rare task can be repeated again long after
 // its episode has ceased to be revisable.
-func (e *Episode) MayGoOn(at int64) bool {
-	reach := int64(Revisable)
+func (e *Episode) MayGoOn(at units.Millis) bool {
+	reach := Revisable
 	if e.Symptom == Repeated {
-		reach = max(reach, 2*int64(e.Cause.Was))
+		reach = max(reach, 2*units.Millis(e.Cause.Was))
 	}
 	return e.Overlaps(Span{at - reach, at})
 }
@@ -85,7 +86,7 @@ func (f *follower) follow(e *Episode) {
 	case Spelling:
 		f.followSpelling(e)
 	case LateStart:
-		interval, holds := int64(e.Cause.Was), having(f.holds[e.Pattern], byKey, e.place())
+		interval, holds := units.Millis(e.Cause.Was), having(f.holds[e.Pattern], byKey, e.place())
 		e.CurrentUntil = e.To + min(interval, maxSuspicion) + Period + Step
 		isRefuted = len(holds) > 0 && isIrregular(holds, interval)
 	default:
@@ -175,9 +176,9 @@ func (f *follower) extend(e *Episode, sides ...[]*Call) {
 }
 
 // inUseUntil returns when some calls have paused for longer than they ever did, and a judgment has had time to notice.
-func (j *judgment) inUseUntil(calls []*Call) int64 {
+func (j *judgment) inUseUntil(calls []*Call) units.Millis {
 	times := clustersOf(calls, 0)
-	var longestPause int64
+	var longestPause units.Millis
 	for i := 1; i < len(times); i++ {
 		if times[i-1].To >= j.Now-Lookback {
 			longestPause = max(longestPause, times[i].From-times[i-1].To)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // This file finds the holds that overlapped one with another spelling of their key.
@@ -190,16 +191,16 @@ func (j *judgment) spellings() (found []*Episode) {
 
 // spellingNewness returns a function that is higher for the twin that gets the blame. That is the one which a stored
 // finding names, or else the one whose program began later to use its form of key.
-func (j *judgment) spellingNewness() func(*Call) int64 {
+func (j *judgment) spellingNewness() func(*Call) units.Millis {
 	type use struct{ program, form string }
 	useOf := func(c *Call) use { return use{c.Program, grouping.Pattern(c.Key, c.Namespace)} }
-	began := map[use]int64{}
+	began := map[use]units.Millis{}
 	for _, e := range j.Earlier {
 		if e.Cause.Kind == Spelling && len(e.Programs) > 0 {
 			began[use{e.Programs[0], grouping.Pattern(e.Cause.Reason, e.Namespace)}] = j.Now + 1
 		}
 	}
-	return func(c *Call) int64 {
+	return func(c *Call) units.Millis {
 		u := useOf(c)
 		if began[u] == 0 {
 			began[u] = c.From

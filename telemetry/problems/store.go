@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -194,7 +196,7 @@ func mergedCounts(a, b []Count) (merged []Count) {
 
 // withShortestPairJoined adds up two neighbors in the older half, which no judgment will count again.
 func withShortestPairJoined(counts []Count) []Count {
-	length := func(i int) int64 { return counts[i+1].To - counts[i].From }
+	length := func(i int) units.Millis { return counts[i+1].To - counts[i].From }
 	at := 0
 	for i := range len(counts) / 2 {
 		if length(i) < length(at) {
@@ -222,13 +224,13 @@ func (s *Store) nextStamp() int64 {
 }
 
 func (s *Store) cover(more Coverage) {
-	oldest := time.Now().UnixMilli() - Kept
+	oldest := units.UnixMillis(time.Now()) - Kept
 	join := func(a, b []Span) []Span {
 		return where(united(slices.Concat(a, b), 0), func(s Span) bool { return s.To >= oldest })
 	}
 	c := Coverage{join(s.coverage.Judged, more.Judged), join(s.coverage.Partial, more.Partial)}
 	c.Judged = c.Judged[max(0, len(c.Judged)-maxSpans):]
-	for pause := int64(minute); len(c.Partial) > maxSpans; pause *= 2 {
+	for pause := minute; len(c.Partial) > maxSpans; pause *= 2 {
 		c.Partial = united(c.Partial, pause)
 	}
 	if !slices.Equal(c.Judged, s.coverage.Judged) || !slices.Equal(c.Partial, s.coverage.Partial) {
@@ -238,7 +240,7 @@ func (s *Store) cover(more Coverage) {
 
 // trim drops the episodes that are too old, and then the least grave ones. Each node does that by itself.
 func (s *Store) trim() {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	maps.DeleteFunc(s.episodes, func(_ string, e storedEpisode) bool { return e.To < now-Kept })
 	if len(s.episodes) <= s.limit {
 		return
@@ -250,7 +252,7 @@ func (s *Store) trim() {
 	for _, e := range all {
 		isPresent := e.To >= now-protected && !e.IsHarmless()
 		if e.Withdrawn {
-			isPresent = e.Version >= now-protected // after that, the other nodes have it
+			isPresent = units.Millis(e.Version) >= now-protected // after that, the other nodes have it
 		} else {
 			repeats[e.topic()]++
 		}

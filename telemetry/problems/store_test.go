@@ -11,21 +11,23 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // episode returns one with a harm in each of some minutes before now.
 func episode(s Symptom, pattern string, minutesAgo ...int64) *Episode {
 	var calls []*Call
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	for _, m := range minutesAgo {
-		at := now - m*minute
+		at := now - units.Millis(m)*minute
 		calls = append(calls, &Call{Span: Span{at, at}, Key: pattern, Pattern: pattern, Weight: 1})
 	}
 	return (&judgment{Input: &Input{Now: now}}).episodeOf(s, calls)
 }
 
 func verdict(found ...*Episode) *Verdict {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	return &Verdict{Episodes: found, Final: Span{now - Revisable, now}}
 }
 
@@ -160,7 +162,7 @@ func TestALinkToAChangeShowsTheHarmThatFollowedButNoLaterRepeat(t *testing.T) {
 
 func TestUnexplainedRepeatsAreOneProblemOfWhichARangeCountsItsOwnMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, now := NewStore(10), time.Now().UnixMilli()
+		s, now := NewStore(10), units.UnixMillis(time.Now())
 		s.Record(verdict(episode(Timeout, "a", 12), episode(Timeout, "a", 5, 4, 3)))
 		list := s.Problems()
 		if len(list) != 1 {
@@ -201,7 +203,7 @@ func TestAFullStoreDropsTheLeastGraveButShowsThePresent(t *testing.T) {
 		if got := s.Coverage().Partial; len(got) != 1 {
 			t.Errorf("the dropped problem has left the gaps %v", got)
 		}
-		time.Sleep(Kept*time.Millisecond - time.Hour)
+		time.Sleep(Kept.Duration() - time.Hour)
 		s.Record(verdict())
 		wantStored(t, s, "wait e 1")
 	})
@@ -275,7 +277,7 @@ func FuzzMerge(f *testing.F) {
 				p.Fact(0)
 				p.Explanation()
 			}
-			FactsOf(s.Episodes(), Span{To: time.Now().UnixMilli()})
+			FactsOf(s.Episodes(), Span{To: units.UnixMillis(time.Now())})
 			ChangesOf(s.Episodes(), 0)
 			mergeAll(t, NewStore(10), partsOf(s, 0))
 		})
@@ -348,7 +350,7 @@ func TestTodaysLinkOutlastsTheOldestRepeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewStore(10)
 		s.Record(verdict(episode(FailedRun, "a", 1)))
-		time.Sleep(Kept*time.Millisecond - time.Hour)
+		time.Sleep(Kept.Duration() - time.Hour)
 		today := episode(FailedRun, "a", 1)
 		s.Record(verdict(today))
 		id := s.Problems()[0].In(today.Span, func(*Episode) bool { return false }).Fact(0).Identity

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/rollouts"
 )
 
@@ -89,7 +90,7 @@ func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found
 }
 
 // droppedKeys finds the patterns that nobody has used while the clients of a rollout went on with their other keys.
-func (j *judgment) droppedKeys(all []*Call, patterns map[string][]*Call, rollout int64) (found []*Episode) {
+func (j *judgment) droppedKeys(all []*Call, patterns map[string][]*Call, rollout units.Millis) (found []*Episode) {
 	for _, old := range patterns {
 		if j.cameWithProblem(placeOf(old)) {
 			continue
@@ -138,13 +139,13 @@ func (j *judgment) isMissing(ofPattern, ofProgram, theirs []*Call, leastUses flo
 	if 2*len(groupBy(used, byClient)) <= len(groupBy(older, byClient)) {
 		return false
 	}
-	var longestPause int64
+	var longestPause units.Millis
 	end := max(spanOf(before).From, j.Now-Lookback)
 	for _, s := range append(clustersOf(used, 0), during) {
 		longestPause, end = max(longestPause, s.From-end), s.To
 	}
 	expected := j.presence(theirs) * j.presence(used) / j.presence(before)
-	return j.presence(used) >= sustained && expected >= leastUses && during.Length() >= max(pauses*longestPause, minute)
+	return j.presence(used) >= sustained && expected >= leastUses && during.Length() >= max(units.Millis(pauses)*longestPause, minute)
 }
 
 // presence counts sampled calls. A long one counts once per Step, so that a leader's only hold is much evidence.
@@ -158,7 +159,7 @@ func (j *judgment) presence(calls []*Call) (n float64) {
 // areAlike reports whether a good part of a program's holds of an old pattern take about as long as those of a new one.
 // The others may be of different work.
 func (j *judgment) areAlike(old, added *Call) bool {
-	clamped := func(length int64) int64 { return min(max(length, emptyHold), minute) }
+	clamped := func(length units.Millis) units.Millis { return min(max(length, emptyHold), minute) }
 	typical := clamped(median(j.holds[added.Pattern], lengthOf))
 	isAlike := func(h *Hold) bool {
 		length := clamped(h.Length())

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/rollouts"
 )
 
@@ -30,7 +31,7 @@ func (r *replay) until(end int64) []*Episode {
 	for r.now < end {
 		r.now += 30
 		in := r.Input
-		in.Now, in.Holds = start+1000*r.now, nil
+		in.Now, in.Holds = start+units.Millis(1000*r.now), nil
 		in.Earlier = where(r.store.Episodes(), func(e *Episode) bool { return e.MayGoOn(in.Now) })
 		in.Rollouts = where(in.Rollouts, func(o rollouts.Rollout) bool { return o.At > in.Now-Lookback })
 		for _, h := range r.Holds {
@@ -55,7 +56,7 @@ func (r *replay) wantOne(t *testing.T, at int64, kind CauseKind, isCurrent bool)
 	if len(found) != 1 {
 		t.Fatalf("second %d: got %d findings", at, len(found))
 	}
-	if e := found[0]; e.Cause.Kind != kind || e.IsCurrent(start+1000*at) != isCurrent {
+	if e := found[0]; e.Cause.Kind != kind || e.IsCurrent(start+units.Millis(1000*at)) != isCurrent {
 		t.Fatalf("second %d: got %+v, want %s, current: %v", at, e, kind, isCurrent)
 	}
 	return found[0]
@@ -161,7 +162,7 @@ func TestADroppedKeyEndsWithItsReturnOrAfterAnHour(t *testing.T) {
 	play := func(t *testing.T, r *replay, end float64) *Episode {
 		const rollout = start + 600*second
 		r.Rollouts = []rollouts.Rollout{{Program: "app", At: rollout}}
-		r.FirstSeen = map[string]int64{"old": start, "new": rollout}
+		r.FirstSeen = map[string]units.Millis{"old": start, "new": rollout}
 		r.use("old", "cron", 0, 630)
 		r.use("old", "mail", 2, 600)
 		r.use("new", "mail", 604, end)
@@ -204,7 +205,7 @@ func TestNewClientsThatLeaveOutAKeyAreListedFromTheLastOldUse(t *testing.T) {
 	find := func(usesKey bool) []*Episode {
 		var s scene
 		s.Now, s.Rollouts = start+800*second, []rollouts.Rollout{{Program: "app", At: rollout}}
-		s.FirstSeen = map[string]int64{"old": start, "new": rollout}
+		s.FirstSeen = map[string]units.Millis{"old": start, "new": rollout}
 		s.use("old", "cron", 0, 630)
 		s.use("old", "mail", 2, 630)
 		s.use("new", "mail", 604, 800)

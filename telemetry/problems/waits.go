@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // leastRequests is how many requests it takes to compare a rate, or to tell what a new version does.
@@ -78,11 +80,11 @@ func (c *Cause) isOfBlocker() bool {
 
 // blocking describes the holds of the program that has caused most of some waiting, or of all if none has.
 type blocking struct {
-	Cause           // the culprit, and the medians of its holds
-	pattern string  // of the blockers
-	typical int64   // the length of the hold that its victims met
-	usual   int64   // that of its earlier holds on the same keys, or 0
-	long    []*Hold // its holds during the span that were about as long as the typical one, or longer
+	Cause                // the culprit, and the medians of its holds
+	pattern string       // of the blockers
+	typical units.Millis // the length of the hold that its victims met
+	usual   units.Millis // that of its earlier holds on the same keys, or 0
+	long    []*Hold      // its holds during the span that were about as long as the typical one, or longer
 }
 
 func (c *comparison) blockingOf(blockers blame) blocking {
@@ -102,7 +104,7 @@ func (c *comparison) blockingOf(blockers blame) blocking {
 
 	keys := groupBy(blockers, byKey)
 	comparable := where(c.baseline(b.pattern), func(h *Hold) bool { return isOfProgram(h) && keys[h.Key] != nil })
-	b.usual = int64(b.Was)
+	b.usual = units.Millis(b.Was)
 	if len(comparable) >= leastBaseline {
 		b.usual = median(comparable, lengthOf)
 	}
@@ -177,7 +179,7 @@ func (c *comparison) explainLoad(b *blocking, harms []*Harm) Cause {
 	hasSlowHolds := b.usual > 0 && len(b.long) > 0 && exceeds(b.typical, b.usual, holdMargin)
 	mayBeRetries := grants.growth() < frequentFactor && (hasSlowHolds || harms[0].Symptom == FailedTry)
 	record, _ := mainRecord(harms)
-	isImpatient := record.WaitLimit > 0 && record.WaitLimit < max(int64(b.Is), c.usualWait(harms))
+	isImpatient := record.WaitLimit > 0 && record.WaitLimit < max(units.Millis(b.Is), c.usualWait(harms))
 	switch {
 	case hasSlowedDown && (b.growth() >= requests.growth() || b.Client != "" || mayBeRetries):
 		cause.Kind = Shift
@@ -201,9 +203,9 @@ func (c *comparison) explainLoad(b *blocking, harms []*Harm) Cause {
 }
 
 // usualWait returns how long the harmed program used to wait if it had to, or 0.
-func (c *comparison) usualWait(harms []*Harm) int64 {
+func (c *comparison) usualWait(harms []*Harm) units.Millis {
 	usual := having(c.baseline(harms[0].Pattern), byProgram, mainValue(harms, byProgram, 0))
-	return median(where(usual, (*Hold).hasWaited), func(h *Hold) int64 { return h.Waited })
+	return median(where(usual, (*Hold).hasWaited), func(h *Hold) units.Millis { return h.Waited })
 }
 
 // compareRates compares the requests for the harms' key, or else their pattern, with those of the baseline. It does
@@ -263,8 +265,8 @@ func (j *judgment) requests(pattern string) []*Call {
 	return calls
 }
 
-func perMinute(n float64, length int64) float64 {
-	return math.Round(100*n*minute/float64(max(length, second))) / 100
+func perMinute(n float64, length units.Millis) float64 {
+	return math.Round(100*n*float64(minute)/float64(max(length, second))) / 100
 }
 
 // addRequestTotals adds to each count of an episode how many requests for its place were answered since the one before.
@@ -275,7 +277,7 @@ func (j *judgment) addRequestTotals(e *Episode) {
 		return
 	}
 	sums := make([]float64, len(e.Counts))
-	add := func(c *Call, answered int64) {
+	add := func(c *Call, answered units.Millis) {
 		if !e.has(answered) || len(e.Keys) == 1 && c.Key != e.Keys[0] {
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/rollouts"
 )
 
@@ -18,7 +19,7 @@ func (c *Call) as(program string) { c.Program = program }
 // is a new one each time.
 func (s *scene) work(program string, clients []string, key string, from, to, interval, length float64) (holds []*Hold) {
 	if s.FirstSeen == nil {
-		s.FirstSeen = map[string]int64{}
+		s.FirstSeen = map[string]units.Millis{}
 	}
 	for i, at := 0, from; at < to; i, at = i+1, at+interval {
 		h := s.hold(clients[i%len(clients)], strings.Replace(key, "%d", fmt.Sprint(100+len(s.Holds)), 1), at, at+length)
@@ -44,7 +45,7 @@ func (s *scene) behind(h *Hold, program string, first float64, count int) (waits
 // episode judges the scene, and returns its only episode with a symptom.
 func (s *scene) episode(t *testing.T, now int64, symptom Symptom) *Episode {
 	t.Helper()
-	s.Now = start + 1000*now
+	s.Now = start + units.Millis(1000*now)
 	found, _ := Judge(&s.Input)
 	found = where(found, func(e *Episode) bool { return e.Symptom == symptom })
 	if len(found) != 1 {
@@ -227,7 +228,7 @@ func TestStragglersChangeNeitherTheCauseNorItsFigures(t *testing.T) {
 
 func TestSlowCommitsAreNotBlamedOnTheProgram(t *testing.T) {
 	const ofProgram = "The holds of shop took 1.3 s instead of 40 ms."
-	for longest, want := range map[[3]int64]string{ // long before, just before, and meanwhile
+	for longest, want := range map[[3]units.Millis]string{ // long before, just before, and meanwhile
 		{5, 5, 600}:     "The server's commits were slow at that time.",
 		{5, 5, 200}:     ofProgram,
 		{5, 600, 5}:     ofProgram,
@@ -236,7 +237,7 @@ func TestSlowCommitsAreNotBlamedOnTheProgram(t *testing.T) {
 		var s scene
 		s.work("shop", oldPods, "bin:1", 0, 600, 3, 0.04)
 		s.slowDown(oldPods, 600, 1.3)
-		for i, from := range []int64{start, start + 500*second, start + 600*second} {
+		for i, from := range []units.Millis{start, start + 500*second, start + 600*second} {
 			s.Commits = append(s.Commits, Commit{Span{from, from + minute}, longest[i]})
 		}
 		s.wantCause(t, 700, want)
@@ -250,7 +251,7 @@ func TestSlowCommitsAreNotBlamedOnTheProgram(t *testing.T) {
 
 func TestARolloutIsNamedOnlyIfItsClientsDifferFromTheStart(t *testing.T) {
 	deployed := func(at float64) *scene {
-		s := &scene{Input{Rollouts: []rollouts.Rollout{{At: start + int64(1000*at), Program: "shop"}}}}
+		s := &scene{Input{Rollouts: []rollouts.Rollout{{At: start + units.Millis(1000*at), Program: "shop"}}}}
 		s.work("shop", oldPods, "bin:1", 0, at, 3, 0.1)
 		s.work("shop", newPods, "bin:1", at, 600, 3, 0.1)
 		return s
@@ -351,9 +352,9 @@ func TestRequestsForALeadersKeyDoNotExplainItsWaits(t *testing.T) {
 }
 
 func TestANewLeaderImprovesACauseOnlyWhileItCanCompare(t *testing.T) {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	for _, test := range []struct {
-		age        int64
+		age        units.Millis
 		was        float64
 		isImproved bool
 	}{{5 * minute, 80, true}, {5 * minute, 0, false}, {20 * minute, 80, false}} {
@@ -416,7 +417,7 @@ func TestAHoldsBlameIsOnlyTheWaitingThatItCaused(t *testing.T) {
 	h := s.hold("export", "bin:1", 0, 30)
 	h.Weight, s.Now = 50, start+minute
 	waits := s.behind(h, "web", 1, 2)
-	if got := weightOf(newJudgment(&s.Input).blockersOf(waits...)); got != 2*second {
+	if got := weightOf(newJudgment(&s.Input).blockersOf(waits...)); got != float64(2*second) {
 		t.Errorf("got %v ms", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/rollouts"
 )
 
@@ -27,7 +28,7 @@ const (
 type Window struct {
 	steps map[int64]*windowStep
 	// Since is the time before which the size limit has dropped calls, or 0.
-	Since int64
+	Since units.Millis
 }
 
 type windowStep struct {
@@ -56,7 +57,7 @@ func (w *Window) Add(h *Hold, isTry bool) {
 	if h.To < w.Since {
 		return
 	}
-	s := w.step(h.To / Step)
+	s := w.step(int64(h.To / Step))
 	if _, isKnown := s.clients[h.Client]; !isKnown && len(s.clients) < maxClients {
 		s.clients[strings.Clone(h.Client)] = h.Program
 	}
@@ -87,7 +88,7 @@ func (w *Window) step(number int64) *windowStep {
 		w.steps = map[int64]*windowStep{}
 	}
 	if w.steps[number] == nil {
-		w.trim(number * Step)
+		w.trim(units.Millis(number) * Step)
 		w.steps[number] = &windowStep{groups: map[alike]*group{}, clients: map[string]string{}}
 	}
 	return w.steps[number]
@@ -110,8 +111,8 @@ func (g *group) add(h *Hold, limit int) {
 }
 
 // Drop removes the step that has a time and all later ones, so that they can be added again.
-func (w *Window) Drop(after int64) {
-	maps.DeleteFunc(w.steps, func(number int64, _ *windowStep) bool { return number >= after/Step })
+func (w *Window) Drop(after units.Millis) {
+	maps.DeleteFunc(w.steps, func(number int64, _ *windowStep) bool { return number >= int64(after/Step) })
 }
 
 // Rename calls a function for each sample, which may change its pattern.
@@ -128,10 +129,10 @@ func (w *Window) Rename(rename func(*Call)) {
 // Fill adds the samples to an Input whose Now is set, with the clients and their rollouts. It forgets older ones.
 func (w *Window) Fill(in *Input) {
 	w.trim(in.Now)
-	in.FirstSeen = map[string]int64{}
+	in.FirstSeen = map[string]units.Millis{}
 	var fleets rollouts.Finder
 	for _, number := range slices.Sorted(maps.Keys(w.steps)) {
-		s, during := w.steps[number], Span{number * Step, (number + 1) * Step}
+		s, during := w.steps[number], Span{units.Millis(number) * Step, units.Millis(number+1) * Step}
 		for _, client := range slices.Sorted(maps.Keys(s.clients)) {
 			fleets.See(s.clients[client], client, during.From, during.To)
 			if in.FirstSeen[client] == 0 {
@@ -164,17 +165,17 @@ func (g *group) fill(in *Input, isTry bool) {
 	}
 }
 
-func (w *Window) trim(now int64) {
+func (w *Window) trim(now units.Millis) {
 	samples := 0
 	for _, number := range slices.Backward(slices.Sorted(maps.Keys(w.steps))) {
 		for _, g := range w.steps[number].groups {
 			samples += len(g.kept)
 		}
 		switch {
-		case number*Step < now-Lookback:
+		case units.Millis(number)*Step < now-Lookback:
 			delete(w.steps, number)
-		case samples > maxSamples && number < now/Step-1:
-			w.Since = max(w.Since, (number+1)*Step)
+		case samples > maxSamples && number < int64(now/Step)-1:
+			w.Since = max(w.Since, units.Millis(number+1)*Step)
 			delete(w.steps, number)
 		}
 	}

@@ -4,18 +4,20 @@ import (
 	"fmt"
 	"math"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const start = 1_800_000_000_000
 
-func holdAt(to int64, pattern, client string, ending Ending) *Hold {
+func holdAt(to units.Millis, pattern, client string, ending Ending) *Hold {
 	call := Call{Span: Span{to - 50, to}, Key: pattern, Pattern: pattern, Client: client, Program: "shop", Weight: 1}
 	return &Hold{Call: call, Ending: ending}
 }
 
 func TestSamplesAddUpToExactCounts(t *testing.T) {
 	var w Window
-	for i := range int64(120_000) {
+	for i := range units.Millis(120_000) {
 		ending := Released
 		if i > 90_000 && i%3 == 0 {
 			ending = Errored
@@ -38,9 +40,9 @@ func TestAWindowStaysBoundedAndSaysWhatItLacks(t *testing.T) {
 	const steps = 100
 	for step := range int64(steps) {
 		for i := range 2 * maxGroups {
-			w.Add(holdAt(start+step*Step, fmt.Sprint("name-", i), "web", Released), false)
+			w.Add(holdAt(start+units.Millis(step)*Step, fmt.Sprint("name-", i), "web", Released), false)
 		}
-		w.Add(holdAt(start+step*Step, "ledger", "web", Expired), false)
+		w.Add(holdAt(start+units.Millis(step)*Step, "ledger", "web", Expired), false)
 	}
 	in := Input{Now: start + steps*Step}
 	w.Fill(&in)
@@ -57,7 +59,7 @@ func TestQuickHoldsDoNotCrowdOutThoseThatMatterForWaiting(t *testing.T) {
 		"slower":  func(h *Hold) { h.From = h.To - noticeableHold },
 	} {
 		var w Window
-		for i := range int64(1000) {
+		for i := range units.Millis(1000) {
 			h := holdAt(start+i, "order", "web", Released)
 			if i%100 == 7 {
 				h.Key = "order:1"

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -61,7 +62,7 @@ func (p Part) title() string {
 func (p Part) Harm() string {
 	w := wordings[p[0].Symptom]
 	sum, atLeast := p.total()
-	var longest int64
+	var longest units.Millis
 	for _, e := range p {
 		longest = max(longest, e.Longest)
 	}
@@ -291,7 +292,7 @@ func numberText(n float64) string {
 	return strconv.FormatFloat(math.Round(10*n)/10, 'f', -1, 64)
 }
 
-func spoken[T int64 | float64](ms T) string {
+func spoken[T units.Millis | float64](ms T) string {
 	if ms < 1 {
 		return "under 1 ms"
 	}

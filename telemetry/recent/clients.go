@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -56,8 +57,8 @@ type Failure struct {
 	Reason server.CloseReason `json:"reason"`
 	Error  string             `json:"error,omitempty"`
 	Count  int                `json:"count"`
-	From   int64              `json:"from_ms"`
-	To     int64              `json:"to_ms"`
+	From   units.Millis       `json:"from_ms"`
+	To     units.Millis       `json:"to_ms"`
 
 	// These are only in a sum of slots.
 	Nodes []string `json:"nodes,omitempty"`
@@ -109,7 +110,7 @@ func (f *Failure) who() string {
 }
 
 // number is the same for the slots that the nodes ended together.
-func (s *Slot) number() int64 { return s.To / SlotTime.Milliseconds() }
+func (s *Slot) number() int64 { return int64(s.To / units.MillisOf(SlotTime)) }
 
 // Failures adds up the failed connections, the most frequent first.
 func (all Slots) Failures() []Failure {
@@ -193,11 +194,11 @@ func (f *Fact) IsOfHandshakes() bool { return f.Kind == "clients" && f.Place == 
 
 // Peak is the most connections that a client had on all nodes together.
 type Peak struct {
-	Count int   `json:"count"`
-	At    int64 `json:"at_ms"`
+	Count int          `json:"count"`
+	At    units.Millis `json:"at_ms"`
 
 	// These describe the growth that led to it.
-	began        int64
+	began        units.Millis
 	first, rises int
 	before       [2]int // the counts before the last two rises, the earlier one first
 }
@@ -216,7 +217,7 @@ func (all Slots) Peaks() map[string]Peak {
 
 	peaks, growing := map[string]Peak{}, map[string]Peak{}
 	for _, number := range slices.Sorted(maps.Keys(sums)) {
-		at := number * SlotTime.Milliseconds()
+		at := units.Millis(number * SlotTime.Milliseconds())
 		for client, n := range sums[number] {
 			p, seen := growing[client]
 			switch {

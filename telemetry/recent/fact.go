@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -35,21 +36,21 @@ const (
 
 // Report has the facts of a time range. It is also the answer to GET /recent.
 type Report struct {
-	From  int64  `json:"from_ms"` // later than asked if the records begin later
-	To    int64  `json:"to_ms"`
-	Facts []Fact `json:"facts"` // the one that ended last comes first
-	Gaps  []Gap  `json:"gaps"`
+	From  units.Millis `json:"from_ms"` // later than asked if the records begin later
+	To    units.Millis `json:"to_ms"`
+	Facts []Fact       `json:"facts"` // the one that ended last comes first
+	Gaps  []Gap        `json:"gaps"`
 }
 
 // Fact is something that went wrong, once or repeatedly.
 type Fact struct {
-	Kind     string `json:"kind"`
-	Severe   bool   `json:"severe,omitempty"` // work may have overlapped, or no locks were granted
-	From     int64  `json:"from_ms"`
-	To       int64  `json:"to_ms"`
-	Headline string `json:"headline"`
-	Detail   string `json:"detail"` // whole sentences, in one or more lines
-	Link     Link   `json:"link"`
+	Kind     string       `json:"kind"`
+	Severe   bool         `json:"severe,omitempty"` // work may have overlapped, or no locks were granted
+	From     units.Millis `json:"from_ms"`
+	To       units.Millis `json:"to_ms"`
+	Headline string       `json:"headline"`
+	Detail   string       `json:"detail"` // whole sentences, in one or more lines
+	Link     Link         `json:"link"`
 	Brief    `json:"-"`
 
 	SlowsCommits bool `json:"-"` // it delayed every request
@@ -75,9 +76,9 @@ func NewLink(text, page string, params ...string) Link {
 
 // Gap is a time in which facts may be missing.
 type Gap struct {
-	From int64  `json:"from_ms"`
-	To   int64  `json:"to_ms"`
-	Text string `json:"text"`
+	From units.Millis `json:"from_ms"`
+	To   units.Millis `json:"to_ms"`
+	Text string       `json:"text"`
 	// Partial means that only the checks that Text names were left out. Only servers of 0.8.0 send it.
 	Partial bool `json:"partial,omitempty"`
 	// OfNodes means that only the nodes' own measurements are missing.
@@ -85,7 +86,7 @@ type Gap struct {
 }
 
 // Cover extends the fact's time to include a range.
-func (f *Fact) Cover(from, to int64) {
+func (f *Fact) Cover(from, to units.Millis) {
 	if f.From == 0 {
 		f.From = from
 	}
@@ -126,8 +127,8 @@ func (f *Fact) LinkTo(text, page string, params ...string) {
 	whole := Occurrence{From: f.From, To: f.To}
 	f.Links = append(f.Links, whole.Evidence(text, page, params...))
 
-	margin := linkMargin.Milliseconds()
-	times := []string{"from", strconv.FormatInt(f.From-margin, 10), "to", strconv.FormatInt(f.To+margin, 10)}
+	margin := units.MillisOf(linkMargin)
+	times := []string{"from", strconv.FormatInt(int64(f.From-margin), 10), "to", strconv.FormatInt(int64(f.To+margin), 10)}
 	f.Link = NewLink(text, page, append(times, params...)...)
 }
 

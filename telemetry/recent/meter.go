@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
@@ -57,7 +58,7 @@ func (m *Meter) ClientLeft(c server.ClosedConnection) {
 	if !failed {
 		return
 	}
-	at := c.At.UnixMilli()
+	at := units.UnixMillis(c.At)
 	f := Failure{
 		Client: lock.Holder{Name: cmp.Or(c.Name, c.Client)}.Program(), Host: lock.Holder{Addr: c.Address}.Program(), HTTP: c.HTTP,
 		Reason: c.Reason, Error: ErrorText(c.Err), Count: 1, From: at, To: at,
@@ -122,7 +123,7 @@ func (m *Meter) Run(ctx context.Context, store *Store, node string, open func() 
 		}
 
 		slot := m.take()
-		slot.Node, slot.From, slot.To, slot.Open = node, began.UnixMilli(), now.UnixMilli(), CountByClient(open(), slotClients)
+		slot.Node, slot.From, slot.To, slot.Open = node, units.UnixMillis(began), units.UnixMillis(now), CountByClient(open(), slotClients)
 		store.Add(slot)
 		began, last = now, time.Now()
 	}
@@ -132,7 +133,7 @@ func (m *Meter) stalled(d time.Duration, until time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if d > max(m.slot.Stall, tickTime) {
-		m.slot.Stall, m.slot.Resumed = d, until.UnixMilli()
+		m.slot.Stall, m.slot.Resumed = d, units.UnixMillis(until)
 	}
 }
 

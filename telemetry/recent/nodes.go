@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -38,7 +40,7 @@ var (
 )
 
 // Facts returns what the nodes have seen since a time. It compares with the earlier slots.
-func (all Slots) Facts(from int64) []Fact {
+func (all Slots) Facts(from units.Millis) []Fact {
 	current := all.Since(from)
 	facts := slices.Concat(current.failedClients(), current.piledUpConnections())
 	slowCommits := commits.slowSlots(all).Since(from)
@@ -79,7 +81,7 @@ func (m measure) slowSlots(all Slots) (found Slots) {
 	slow := slices.DeleteFunc(slices.Clone(all), func(s *Slot) bool { return m.of(s).typical() < limit })
 	first := 0
 	for i, s := range slow {
-		continues := i+1 < len(slow) && slow[i+1].From-s.To <= slowPause.Milliseconds()
+		continues := i+1 < len(slow) && slow[i+1].From-s.To <= units.MillisOf(slowPause)
 		if continues {
 			continue
 		}
@@ -129,10 +131,10 @@ func (all Slots) touches(s *Slot) bool {
 
 // fact begins the fact about some slow slots. Its link shows their last series.
 func (all Slots) fact(kind, headline string) Fact {
-	rounded := func(at int64) int64 { return time.UnixMilli(at).Truncate(SlotTime).UnixMilli() }
+	rounded := func(at units.Millis) units.Millis { return units.UnixMillis(at.Time().Truncate(SlotTime)) }
 	f, series := Fact{Kind: kind}, 0
 	for _, s := range all {
-		if s.From-f.To > slowPause.Milliseconds() {
+		if s.From-f.To > units.MillisOf(slowPause) {
 			f.From = rounded(s.From)
 			series++
 		}
@@ -195,7 +197,7 @@ func (all Slots) stalls() []Fact {
 	var sum Timing
 	for _, s := range all {
 		if s.Stall >= minStall {
-			f.Add(Occurrence{s.Resumed - s.Stall.Milliseconds(), s.Resumed, 1})
+			f.Add(Occurrence{s.Resumed - units.MillisOf(s.Stall), s.Resumed, 1})
 			sum.add(Timing{1, s.Stall, s.Stall})
 		}
 	}
@@ -211,24 +213,24 @@ func (all Slots) stalls() []Fact {
 }
 
 // WasShutDown reports whether a node that went missing at some time had announced that.
-func (all Slots) WasShutDown(node string, at int64) bool {
+func (all Slots) WasShutDown(node string, at units.Millis) bool {
 	return slices.ContainsFunc(all.of(node), func(s *Slot) bool {
-		return s.ShutDown && max(at-s.To, s.To-at) <= noticedWithin.Milliseconds()
+		return s.ShutDown && max(at-s.To, s.To-at) <= units.MillisOf(noticedWithin)
 	})
 }
 
 // MayHaveForgotten reports whether the slot that WasShutDown needs for a time may have expired by now.
-func MayHaveForgotten(at, now int64) bool { return now-at >= (Kept - noticedWithin).Milliseconds() }
+func MayHaveForgotten(at, now units.Millis) bool { return now-at >= units.MillisOf(Kept-noticedWithin) }
 
 // Gaps returns for each of the nodes from when to when its slots are missing in a range. Nodes with the same times share a gap.
 // A planned restart doesn't count.
-func (all Slots) Gaps(nodes []string, from, to int64) []Gap {
+func (all Slots) Gaps(nodes []string, from, to units.Millis) []Gap {
 	gaps, names := []Gap{}, map[Gap][]string{}
 	for _, node := range nodes {
 		var missing Fact
 		known, allowed := from, maxDelay
 		for _, s := range append(all.of(node), &Slot{From: to, To: to}) {
-			if s.From-known > allowed.Milliseconds() {
+			if s.From-known > units.MillisOf(allowed) {
 				missing.Cover(known, s.From)
 			}
 			known, allowed = max(known, s.To), maxDelay

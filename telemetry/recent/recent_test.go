@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -27,7 +28,7 @@ func steady(count int, each time.Duration) Timing {
 // halfHour returns the slots of the leader a and the follower b on a busy machine. inject changes those of one minute, ten minutes ago.
 func halfHour(inject func(i int, a, b *Slot)) (all Slots) {
 	for i := range 180 {
-		from := start + int64(i)*10_000
+		from := start + units.Millis(i)*10_000
 		a := Slot{Node: "a", From: from, To: from + 10_000, Syncs: steady(500, 6*ms), Commits: steady(500, 12*ms), Open: map[string]int{}}
 		b := Slot{Node: "b", From: a.From, To: a.To, Syncs: a.Syncs, Open: map[string]int{"pool": 3}}
 		switch i % 20 {
@@ -71,7 +72,7 @@ func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
 		},
 	} {
 		all := halfHour(inject)
-		facts := all.Facts(start + Window.Milliseconds())
+		facts := all.Facts(start + units.MillisOf(Window))
 		if len(facts) != 1 || !strings.Contains(facts[0].Headline+": "+facts[0].Detail, want) {
 			t.Errorf("got %+v, want one fact with %q", facts, want)
 			continue
@@ -174,7 +175,7 @@ func TestStrangerWithManyNamesDoesNotHideAnotherHost(t *testing.T) {
 func TestPlannedRestartIsNoGap(t *testing.T) {
 	all := Slots{{Node: "b", From: start, To: start, ShutDown: true}}
 	for away, want := range map[time.Duration]int{time.Minute: 0, MaxRestart + time.Second: 1} {
-		if got := all.Gaps([]string{"b"}, start, start+away.Milliseconds()); len(got) != want {
+		if got := all.Gaps([]string{"b"}, start, start+units.MillisOf(away)); len(got) != want {
 			t.Errorf("after %v, got %+v", away, got)
 		}
 	}

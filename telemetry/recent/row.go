@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // chartParts is into how many parts a row's chart divides the list's range.
 const chartParts = 48
 
 // shortPause is the longest time between two occurrences that the chart draws as continuous, in ms.
-const shortPause = 65_000
+const shortPause = 65 * units.SecondMillis
 
 // Brief is the short form of a fact, which Overview and "ticketing status" show in a row.
 // admin/api/openapi.yaml describes its fields under ProblemRow.
@@ -67,18 +69,23 @@ type Row struct {
 	Kind   string `json:"kind"`
 	Severe bool   `json:"severe,omitempty"`
 	Brief
-	Detail string  `json:"detail,omitempty"`
-	From   int64   `json:"from_ms,omitempty"`
-	To     int64   `json:"to_ms,omitempty"`
-	Count  int64   `json:"count,omitempty"`
-	Chart  []int64 `json:"chart,omitempty"`
+	Detail string       `json:"detail,omitempty"`
+	From   units.Millis `json:"from_ms,omitempty"`
+	To     units.Millis `json:"to_ms,omitempty"`
+	Count  int64        `json:"count,omitempty"`
+	Chart  []int64      `json:"chart,omitempty"`
 }
 
 // Occurrence is a time in which a problem happened. Count is 0 if there is nothing to count.
-type Occurrence struct{ From, To, Count int64 }
+type Occurrence struct {
+	From, To units.Millis
+	Count    int64
+}
 
 // Overlaps reports whether the occurrence reaches into a range.
-func (o Occurrence) Overlaps(from, to int64) bool { return o.From <= to && o.To >= from }
+func (o Occurrence) Overlaps(from, to units.Millis) bool {
+	return o.From <= to && o.To >= from
+}
 
 // Evidence links to a page that shades the occurrence, and shows some time around it. params are as in NewLink.
 func (o Occurrence) Evidence(text, page string, params ...string) Link {
@@ -89,12 +96,12 @@ func (o Occurrence) Evidence(text, page string, params ...string) Link {
 func (b *Brief) ID() string { return cmp.Or(b.Identity, b.Title+"/"+b.Place) }
 
 // HappenedIn reports whether an occurrence reaches into a range.
-func (b *Brief) HappenedIn(from, to int64) bool {
+func (b *Brief) HappenedIn(from, to units.Millis) bool {
 	return slices.ContainsFunc(b.Occurrences, func(o Occurrence) bool { return o.Overlaps(from, to) })
 }
 
 // Row returns the fact's row in the list for a range. Only the occurrences in that range are counted.
-func (f *Fact) Row(from, to int64) Row {
+func (f *Fact) Row(from, to units.Millis) Row {
 	r := Row{ID: f.ID(), Kind: f.Kind, Severe: f.Severe, Brief: f.Brief, Detail: f.Detail, From: f.From, To: f.To}
 	if f.IsRepeated {
 		r.Summary = LastTime + r.Summary
@@ -118,7 +125,7 @@ func (f *Fact) Row(from, to int64) Row {
 // a steady rate would otherwise be drawn as clumps. The first of a series gets the pause that follows it.
 func withoutPauses(list []Occurrence) []Occurrence {
 	slices.SortFunc(list, func(a, b Occurrence) int { return cmp.Compare(a.To, b.To) })
-	pauseBefore := func(i int) int64 {
+	pauseBefore := func(i int) units.Millis {
 		if i == 0 || i == len(list) || list[i].From-list[i-1].To > shortPause {
 			return 0
 		}
@@ -134,12 +141,12 @@ func withoutPauses(list []Occurrence) []Occurrence {
 }
 
 // draw spreads the occurrence over the parts of a range's chart, in hundredths of its count.
-func (o Occurrence) draw(chart []int64, from, to int64) {
+func (o Occurrence) draw(chart []int64, from, to units.Millis) {
 	width := (to-from)/chartParts + 1
 	for at := max(o.From, from); at <= min(o.To, to); {
 		part := (at - from) / width
 		end := min(from+(part+1)*width, o.To+1)
-		chart[part] += max(1, 100*max(1, o.Count)*(end-at)/(o.To+1-o.From))
+		chart[part] += max(1, 100*max(1, o.Count)*int64(end-at)/int64(o.To+1-o.From))
 		at = end
 	}
 }

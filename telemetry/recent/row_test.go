@@ -3,11 +3,13 @@ package recent
 import (
 	"slices"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // byMinute returns a fact with a harm in each period, counted by the minute as in a stored episode.
-func byMinute(period, end int64) (f Fact) {
-	for at := int64(9000); at < end; at += period {
+func byMinute(period, end units.Millis) (f Fact) {
+	for at := units.Millis(9000); at < end; at += period {
 		last := len(f.Occurrences) - 1
 		if last < 0 || f.Occurrences[last].To/60_000 != at/60_000 {
 			f.Add(Occurrence{at, at, 1})
@@ -22,7 +24,7 @@ func byMinute(period, end int64) (f Fact) {
 func TestASteadyRateIsDrawnFlat(t *testing.T) {
 	const end = 14 * 60_000
 	for _, period := range []int64{1000, 30_000, 45_000, 60_000} {
-		f := byMinute(period, end)
+		f := byMinute(units.Millis(period), end)
 		chart := f.Row(0, end).Chart
 		steady := chart[1 : chartParts-4] // the harm begins and ends within the range
 		if 10*slices.Min(steady) < 9*slices.Max(steady) {

@@ -3,6 +3,8 @@ package recent
 import (
 	"slices"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // SlotTime is the usual length of a slot.
@@ -11,12 +13,12 @@ const SlotTime = 10 * time.Second
 // Slot is what only one node could see, in a short time. It never changes once it is stored.
 type Slot struct {
 	Node     string         `json:"node,omitempty"` // empty on a single server
-	From     int64          `json:"from"`
-	To       int64          `json:"to"`
+	From     units.Millis   `json:"from"`
+	To       units.Millis   `json:"to"`
 	Syncs    Timing         `json:"syncs,omitzero"`
 	Commits  Timing         `json:"commits,omitzero"`
 	Stall    time.Duration  `json:"stall,omitempty"` // the longest time in which the process didn't run
-	Resumed  int64          `json:"resumed,omitempty"`
+	Resumed  units.Millis   `json:"resumed,omitempty"`
 	Failures []Failure      `json:"failures,omitempty"`
 	Open     map[string]int `json:"open,omitempty"` // the connections at its end, of the clients that had the most
 	// ShutDown marks a slot without a length, at which the node announced that it stops on purpose.
@@ -50,12 +52,12 @@ func (t Timing) typical() time.Duration {
 type Slots []*Slot
 
 // Since returns the slots that ended after a time.
-func (all Slots) Since(from int64) Slots {
+func (all Slots) Since(from units.Millis) Slots {
 	return slices.DeleteFunc(slices.Clone(all), func(s *Slot) bool { return s.To <= from })
 }
 
 // Until returns the slots that began by a time.
-func (all Slots) Until(to int64) Slots {
+func (all Slots) Until(to units.Millis) Slots {
 	return slices.DeleteFunc(slices.Clone(all), func(s *Slot) bool { return s.From > to })
 }
 

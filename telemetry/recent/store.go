@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -31,7 +32,7 @@ type Store struct {
 
 type slotID struct {
 	node string
-	from int64
+	from units.Millis
 }
 
 // Add stores the slots that are new, and drops the old ones.
@@ -42,7 +43,7 @@ func (s *Store) Add(slots ...Slot) {
 		s.known = map[slotID]bool{}
 	}
 	now := time.Now()
-	oldest := now.Add(-Kept).UnixMilli()
+	oldest := units.UnixMillis(now.Add(-Kept))
 	for _, slot := range slots {
 		id := slotID{slot.Node, slot.From}
 		if s.known[id] || slot.To < oldest {
@@ -66,7 +67,7 @@ func (s *Store) Slots() Slots {
 	all := Slots(slices.Clone(s.slots))
 	s.mu.Unlock()
 	slices.SortFunc(all, func(a, b *Slot) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Node, b.Node)) })
-	return all.Since(time.Now().Add(-Kept).UnixMilli())
+	return all.Since(units.UnixMillis(time.Now().Add(-Kept)))
 }
 
 // Stamp implements statefile.Table.

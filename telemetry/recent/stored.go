@@ -1,5 +1,7 @@
 package recent
 
+import "github.com/ticketing-io/ticketing/internal/base/units"
+
 // Stored is a fact without its times, keys and programs. Its JSON form is part of the format of the stored problems.
 type Stored struct {
 	Kind         string   `json:"kind"`
@@ -18,7 +20,7 @@ type Stored struct {
 	Links        []Link   `json:"links,omitempty"`
 	Admins       []string `json:"admins,omitempty"`
 	// Since is the time of the first occurrence that the sentences describe. It is 0 in the facts of 0.9.0.
-	Since int64 `json:"since,omitempty"`
+	Since units.Millis `json:"since,omitempty"`
 }
 
 // Stored returns what is kept of a fact.

@@ -1,5 +1,7 @@
 package recent
 
+import "github.com/ticketing-io/ticketing/internal/base/units"
+
 // Writes describes a node's writes to its Raft log.
 type Writes struct {
 	Timing
@@ -7,7 +9,7 @@ type Writes struct {
 }
 
 // Writes adds up a node's writes since a time. It returns nil if the node's measurements of that time are unknown.
-func (all Slots) Writes(node string, from int64) *Writes {
+func (all Slots) Writes(node string, from units.Millis) *Writes {
 	own := all.of(node)
 	current := own.Since(from)
 	if len(current) == 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -87,9 +88,9 @@ func (w *watcher) followLeadership(st node.State, now time.Time) {
 	}
 	if w.serving.IsZero() {
 		w.serving = now
-		w.leadership = history.Term{Node: st.ID, From: now.UnixMicro(), First: w.leadership.From == 0}
+		w.leadership = history.Term{Node: st.ID, From: units.UnixMicros(now), First: w.leadership.From == 0}
 	}
-	w.leadership.Until = now.UnixMicro()
+	w.leadership.Until = units.UnixMicros(now)
 	w.History.Served(w.leadership)
 }
 
@@ -120,7 +121,7 @@ func (w *watcher) servedFor(d time.Duration, now time.Time) bool {
 // recordChange records the event that follows last, which is zero if there is none. The clocks of nodes differ, but the
 // new event must be the later one, or it would be recorded again and again.
 func (w *watcher) recordChange(e events.Event, last history.Event) {
-	lastAt := time.UnixMicro(last.At)
+	lastAt := last.At.Time()
 	if earliest := lastAt.Add(time.Millisecond); e.At.Before(earliest) {
 		e.At = earliest
 	}

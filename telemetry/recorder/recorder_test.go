@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -114,10 +115,10 @@ func (c *cluster) deadlocks() []service.Deadlock {
 // want compares the entries of some topics, with their times and lengths rounded to 5 s.
 func (c *cluster) want(topics []history.Topic, want ...string) {
 	c.t.Helper()
-	q := history.ActivityQuery{To: time.Now().UnixMicro(), Outages: c.history.Outages(0), Topics: topics, Limit: 100}
+	q := history.ActivityQuery{To: units.UnixMicros(time.Now()), Outages: c.history.Outages(0), Topics: topics, Limit: 100}
 	var got []string
 	for _, e := range c.history.Activity(q).Events {
-		at, length := time.UnixMicro(e.At).Sub(c.began), time.Duration(e.Held)*time.Millisecond
+		at, length := e.At.Time().Sub(c.began), e.Held.Duration()
 		line := fmt.Sprint(at.Round(5*time.Second), " ", e.Kind, " ", e.Client, e.Key, " ", length.Round(5*time.Second))
 		if e.Ongoing {
 			line += " so far"
@@ -187,7 +188,7 @@ func TestAStallEndsALeadership(t *testing.T) {
 	w.followLeadership(st, now)
 	resumed := now.Add(time.Minute)
 	w.followLeadership(st, resumed)
-	if w.leadership.From != resumed.UnixMicro() {
+	if w.leadership.From != units.UnixMicros(resumed) {
 		t.Errorf("the leadership %+v includes the stall", w.leadership)
 	}
 }

@@ -1,11 +1,14 @@
 package requests
 
-import "github.com/ticketing-io/ticketing/telemetry/rollouts"
+import (
+	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/rollouts"
+)
 
 // Report is the answer to GET /contention/requests. admin/api/openapi.yaml describes its fields.
 type Report struct {
 	Period
-	KnownSince int64              `json:"known_since"`
+	KnownSince units.Millis       `json:"known_since"`
 	Merged     []Span             `json:"merged"` // in which some requests have lost their pattern, program or client
 	Previous   Period             `json:"previous"`
 	Total      Figures            `json:"total"`
@@ -13,7 +16,7 @@ type Report struct {
 	Rows       []Row              `json:"rows"`
 	Changes    []Change           `json:"changes"` // the API sets them
 	Rollouts   []rollouts.Rollout `json:"rollouts"`
-	Step       int64              `json:"step_ms"`
+	Step       units.Millis       `json:"step_ms"`
 	Series     []Point            `json:"series"`
 
 	// Only for a selected pattern or program.
@@ -27,8 +30,8 @@ type Report struct {
 // Period is a range of time, with the parts whose requests are unknown.
 type Period struct {
 	Span
-	Counted int64  `json:"counted_ms"`
-	Gaps    []Span `json:"gaps"`
+	Counted units.Millis `json:"counted_ms"`
+	Gaps    []Span       `json:"gaps"`
 }
 
 // Row has the requests of one program or client for one pattern. An empty name means "other".
@@ -73,14 +76,14 @@ type Times struct {
 
 // Point is one step of a series. Wait, Hold and Commit are means.
 type Point struct {
-	Counted  int64   `json:"counted_ms"`
-	Requests int64   `json:"requests"`
-	Failed   int64   `json:"failed"`
-	Expired  int64   `json:"expired"`
-	Wait     float64 `json:"wait_ms"`
-	Hold     float64 `json:"hold_ms"`
-	Commit   float64 `json:"commit_ms"`
-	WaitP99  float64 `json:"wait_p99_ms"`
+	Counted  units.Millis `json:"counted_ms"`
+	Requests int64        `json:"requests"`
+	Failed   int64        `json:"failed"`
+	Expired  int64        `json:"expired"`
+	Wait     float64      `json:"wait_ms"`
+	Hold     float64      `json:"hold_ms"`
+	Commit   float64      `json:"commit_ms"`
+	WaitP99  float64      `json:"wait_p99_ms"`
 
 	// These are parts of Failed.
 	FailedTries int64 `json:"failed_tries"`
@@ -119,11 +122,11 @@ type Change struct {
 	Text      string `json:"text"`  // has no names, because support archives must be able to hide those
 	Count     int64  `json:"count"` // of the failures, holds, etc.
 
-	Harmful      bool  `json:"harmful"`
-	Fell         bool  `json:"fell,omitempty"`
-	Sustained    bool  `json:"sustained,omitempty"`     // timeouts that aren't compared with an earlier time
-	WholeProgram bool  `json:"whole_program,omitempty"` // only from servers up to 0.8.0
-	Rollout      int64 `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
+	Harmful      bool         `json:"harmful"`
+	Fell         bool         `json:"fell,omitempty"`
+	Sustained    bool         `json:"sustained,omitempty"`     // timeouts that aren't compared with an earlier time
+	WholeProgram bool         `json:"whole_program,omitempty"` // only from servers up to 0.8.0
+	Rollout      units.Millis `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
 
 	// Each is set only if it explains most of the change. Holder is a client, or else a program.
 	Key    string `json:"key,omitempty"`

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
 
@@ -18,8 +19,8 @@ const (
 type collector struct {
 	serves     func() bool // nil before Run
 	spare      *tally
-	at         int64       // of the last collection
-	leadership *leadership // nil while the node doesn't serve
+	at         units.Millis // of the last collection
+	leadership *leadership  // nil while the node doesn't serve
 	learner    grouping.Learner
 }
 
@@ -45,17 +46,17 @@ func (s *Store) Run(ctx context.Context, serves func() bool) {
 
 // collect moves the tally into the buckets, and returns the time until which they are complete. An idle server stores only one
 // bucket per step, unless a reader needs to know that nothing has happened.
-func (s *Store) collect(forReader bool) (now int64) {
+func (s *Store) collect(forReader bool) (now units.Millis) {
 	s.collecting.Lock()
 	defer s.collecting.Unlock()
 	serves := s.serves != nil && s.serves()
-	last, now := s.at, time.Now().UnixMilli()
+	last, now := s.at, units.UnixMillis(time.Now())
 	s.at = now
 	counted := s.takeTally()
 	hasCounts := len(counted[clientsTable]) > 0
 
 	// Another node may have led while this process was frozen.
-	unbroken := serves && last <= now && now-last < contention.Frozen.Milliseconds()
+	unbroken := serves && last <= now && now-last < units.MillisOf(contention.Frozen)
 	if s.leadership == nil && (serves || hasCounts) {
 		s.leadership, unbroken = newLeadership(&s.bucketStore, now), serves
 	}
@@ -122,7 +123,7 @@ type openBucket struct {
 	counted tableSet
 }
 
-func newLeadership(s *bucketStore, now int64) *leadership {
+func newLeadership(s *bucketStore, now units.Millis) *leadership {
 	t := &leadership{store: s}
 	for level := range t.open {
 		t.begin(level, now, now)
@@ -130,13 +131,13 @@ func newLeadership(s *bucketStore, now int64) *leadership {
 	return t
 }
 
-func (t *leadership) begin(level int, id, from int64) {
+func (t *leadership) begin(level int, id, from units.Millis) {
 	b := bucket{bucketID: bucketID{level, floor(from, levels[level].step), id}, Span: Span{from, from}}
 	t.open[level] = openBucket{b, newTableSet()}
 }
 
 // advance extends the counted time by less than a step.
-func (t *leadership) advance(now int64) {
+func (t *leadership) advance(now units.Millis) {
 	for level := range t.open {
 		b := &t.open[level]
 		end := b.start + levels[level].step

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/rollouts"
 )
 
@@ -37,7 +38,7 @@ type Query struct {
 type reading struct {
 	Query
 	window
-	now, knownSince int64
+	now, knownSince units.Millis
 	buckets         []*bucket // of the window
 	around          window    // the window and the steps around it
 	context         []*bucket // of around
@@ -49,7 +50,7 @@ type reading struct {
 
 func (s *Store) newReading(q Query) *reading {
 	r := &reading{Query: q, now: s.collect(true)}
-	asked := Span{max(q.From.UnixMilli(), r.now-levels[hours].kept), q.To.UnixMilli()}
+	asked := Span{max(units.UnixMillis(q.From), r.now-levels[hours].kept), units.UnixMillis(q.To)}
 	r.knownSince = s.knownSince(r.now)
 	if q.Trim && r.knownSince <= asked.To {
 		asked.From = max(asked.From, r.knownSince)
@@ -59,7 +60,7 @@ func (s *Store) newReading(q Query) *reading {
 	}
 	asked.From = min(asked.From, asked.To)
 	r.window = s.window(asked)
-	if q.From.UnixMilli() > r.now {
+	if units.UnixMillis(q.From) > r.now {
 		r.Span = Span{r.now, r.now}
 	}
 	r.around = r.window

@@ -15,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -150,8 +151,8 @@ func TestCountsThatDiedWithALeaderAreAGap(t *testing.T) {
 			copyAll(t, next.Store, from)
 			for _, age := range []time.Duration{time.Hour, 5 * time.Hour, 24 * time.Hour, 100 * time.Hour} {
 				r := next.since(time.Now().Add(-age), "")
-				gap := Span{start.UnixMilli() + counted*second, start.UnixMilli() + 100*second}
-				if r.Total.Granted != counted+30 || !slices.Equal(r.Gaps, []Span{{r.From, start.UnixMilli()}, gap}) {
+				gap := Span{units.UnixMillis(start) + units.Millis(counted)*second, units.UnixMillis(start) + 100*second}
+				if r.Total.Granted != counted+30 || !slices.Equal(r.Gaps, []Span{{r.From, units.UnixMillis(start)}, gap}) {
 					t.Errorf("since %v: got %d grants and the gaps %v, want %d and %v", age, r.Total.Granted, r.Gaps, counted+30, gap)
 				}
 			}
@@ -287,7 +288,7 @@ func TestAnExplosionLosesOnlyItsOwnNames(t *testing.T) {
 		}
 
 		full := *l.buckets[0][0]
-		for i := range int64(1000) {
+		for i := range units.Millis(1000) {
 			b := full
 			b.leadership += i
 			l.put(&b)
@@ -392,7 +393,7 @@ func TestNamesAreThoseOfRequestsThatEndedHere(t *testing.T) {
 			l.Acquired(&service.AcquireEvent{Key: "cart:1", Holder: lock.Holder{Name: podB}, Result: service.AcquireRedirected})
 		})
 		got := l.Names(scope.Scope{}, func(name string) bool { return name != "report" && name != "export" })
-		for want, names := range map[string]map[string]int64{"order:*": got.Patterns, "checkout-* worker.py": got.Programs, podA: got.Clients} {
+		for want, names := range map[string]map[string]units.Millis{"order:*": got.Patterns, "checkout-* worker.py": got.Programs, podA: got.Clients} {
 			if len(names) != 1 || names[want] == 0 {
 				t.Errorf("got %v, want only %s", names, want)
 			}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 func TestOnlyRolloutsAreMarked(t *testing.T) {
@@ -40,7 +42,7 @@ func TestOnlyRolloutsAreMarked(t *testing.T) {
 			})
 			var got []int64
 			for _, o := range l.since(start, "").Rollouts {
-				got = append(got, (o.At-start.UnixMilli())/second)
+				got = append(got, int64((o.At-units.UnixMillis(start))/second))
 			}
 			if !slices.Equal(got, test.want) {
 				t.Errorf("%s: got rollouts after %v seconds, want %v", name, got, test.want)

@@ -1,5 +1,7 @@
 package requests
 
+import "github.com/ticketing-io/ticketing/internal/base/units"
+
 // cell has the sums of one step. Its durations are in µs.
 type cell struct {
 	Outcomes
@@ -25,13 +27,13 @@ type series []cell
 
 func newSeries(w window) series { return make(series, w.length()) }
 
-func (w window) length() int64 { return (w.To - w.From + w.step - 1) / w.step }
+func (w window) length() int64 { return int64((w.To - w.From + w.step - 1) / w.step) }
 
 func (w window) index(b *bucket) int { return int((b.start - w.From) / w.step) }
 
 // counted returns how much of each step the buckets have counted.
-func (w window) counted(list []*bucket) []int64 {
-	counted := make([]int64, w.length())
+func (w window) counted(list []*bucket) []units.Millis {
+	counted := make([]units.Millis, w.length())
 	for _, b := range list {
 		i := w.index(b)
 		counted[i] = min(w.step, counted[i]+b.To-b.From)
@@ -39,7 +41,7 @@ func (w window) counted(list []*bucket) []int64 {
 	return counted
 }
 
-func (s series) points(counted []int64) []Point {
+func (s series) points(counted []units.Millis) []Point {
 	mean := func(d struct{ sum, count int64 }) float64 { return millis(d.sum / max(1, d.count)) }
 	points := make([]Point, len(s))
 	for i, c := range s {

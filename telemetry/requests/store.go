@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/packed"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -25,21 +26,21 @@ const (
 	bucketOverhead = 160
 	// partBytes limits the buckets of one call of Changes. As JSON, they take a third more.
 	partBytes = 120 << 10
-	// endOfTime is in the year 10000. All times of day in this package are Unix times in ms.
+	// endOfTime is in the year 10000. All times of day in this package are Unix times.
 	endOfTime = 1 << 48
 
-	second = 1000
-	minute = 60 * second
-	hour   = 60 * minute
+	second = units.SecondMillis
+	minute = units.MinuteMillis
+	hour   = units.HourMillis
 )
 
 // levels are the lengths of buckets, and how long each is kept if the memory suffices. Their indexes are stored.
-var levels = [...]struct{ step, kept int64 }{{10 * second, 3 * hour}, {minute, 49 * hour}, {hour, contention.HourSpan.Milliseconds()}}
+var levels = [...]struct{ step, kept units.Millis }{{10 * second, 3 * hour}, {minute, 49 * hour}, {hour, units.MillisOf(contention.HourSpan)}}
 
 // hours is the last level.
 const hours = 2
 
-func floor(t, step int64) int64 { return t - t%step }
+func floor(t, step units.Millis) units.Millis { return t - t%step }
 
 // Store counts the requests that this node serves, and has the counts of the other leaders too. It is a statefile.Table, and safe
 // for concurrent use.
@@ -65,18 +66,18 @@ func New() *Store {
 
 // Span is a range of time.
 type Span struct {
-	From int64 `json:"from"`
-	To   int64 `json:"to"`
+	From units.Millis `json:"from"`
+	To   units.Millis `json:"to"`
 }
 
 func (s Span) overlaps(other Span) bool { return s.From < other.To && other.From < s.To }
-func (s Span) has(t int64) bool         { return s.From <= t && t < s.To }
+func (s Span) has(t units.Millis) bool  { return s.From <= t && t < s.To }
 
 // bucketID identifies a bucket in the whole cluster. Only one leader ever writes it.
 type bucketID struct {
 	level      int
-	start      int64
-	leadership int64 // when its leader began to serve
+	start      units.Millis
+	leadership units.Millis // when its leader began to serve
 }
 
 // bucket is what one leader has counted in one step. It never changes once it is stored.
@@ -128,7 +129,7 @@ func (s *bucketStore) put(b *bucket) {
 	s.stamp = max(s.stamp+1, now.UnixMicro())
 	b.stamp = s.stamp
 
-	oldest, removed := now.UnixMilli()-levels[b.level].kept, 0
+	oldest, removed := units.UnixMillis(now)-levels[b.level].kept, 0
 	for removed < len(list) && (size > MaxMemory/len(levels) || list[removed].To < oldest) {
 		size -= list[removed].size()
 		removed++
@@ -169,7 +170,7 @@ func (s *bucketStore) Changes(after int64) (rows any, next int64, more bool) {
 	var w packed.Writer
 	for ; len(changed) > 0 && len(w.Data) < partBytes; changed = changed[1:] {
 		b := changed[0]
-		w.Number(int64(b.level), b.start, b.leadership, b.From, b.To, b.version)
+		w.Number(int64(b.level), int64(b.start), int64(b.leadership), int64(b.From), int64(b.To), b.version)
 		for _, data := range b.tables {
 			w.Bytes(data)
 		}
@@ -195,8 +196,8 @@ func (s *bucketStore) Merge(rows json.RawMessage) error {
 }
 
 func unpackBucket(r *packed.Reader) (*bucket, error) {
-	b := &bucket{bucketID: bucketID{int(r.NumberBelow(hours + 1)), r.NumberBelow(endOfTime), r.Number()}}
-	b.From, b.To, b.version = r.Number(), r.Number(), r.Number()
+	b := &bucket{bucketID: bucketID{int(r.NumberBelow(hours + 1)), units.Millis(r.NumberBelow(endOfTime)), units.Millis(r.Number())}}
+	b.From, b.To, b.version = units.Millis(r.Number()), units.Millis(r.Number()), r.Number()
 	for i := range b.tables {
 		b.tables[i] = slices.Clone(r.Bytes(int64(tableLimits[i].bytes)))
 		if err := unpackTable(i, b.tables[i], func(labels, *sums) {}); err != nil {

@@ -3,19 +3,21 @@ package requests
 import (
 	"cmp"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // maxSteps limits the steps of a range. An hour still has the finest ones.
 const maxSteps = 370
 
 // steps are the lengths of a step in a series.
-var steps = []int64{10 * second, minute, 5 * minute, hour, 6 * hour}
+var steps = []units.Millis{10 * second, minute, 5 * minute, hour, 6 * hour}
 
 // window is a range of whole buckets.
 type window struct {
 	Span
 	level int
-	step  int64
+	step  units.Millis
 }
 
 // window widens a range to the finest buckets that are left of it.
@@ -77,7 +79,7 @@ func (s *bucketStore) isContained(b *bucket, upTo int) bool {
 }
 
 // knownSince returns when the oldest counts begin, or now.
-func (s *bucketStore) knownSince(now int64) int64 {
+func (s *bucketStore) knownSince(now units.Millis) units.Millis {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, list := range s.buckets {
@@ -92,7 +94,7 @@ func (s *bucketStore) knownSince(now int64) int64 {
 func periodOf(whole Span, list []*bucket) Period {
 	p := Period{Span: whole, Counted: whole.To - whole.From, Gaps: []Span{}}
 	until := whole.From
-	skipTo := func(t int64) {
+	skipTo := func(t units.Millis) {
 		if t > until {
 			p.Gaps = append(p.Gaps, Span{until, t})
 			p.Counted -= t - until

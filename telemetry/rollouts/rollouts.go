@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -16,9 +17,9 @@ const (
 	// maxInstances limits the instances of a program. One that has more is a job, or replaces its workers all the time.
 	maxInstances = 1024
 	// rolloutPause is the longest time between two steps of a rollout.
-	rolloutPause = 90_000
+	rolloutPause = 90 * units.SecondMillis
 	// minLifetime is how long an instance must have run to be long-running.
-	minLifetime = 60_000
+	minLifetime = units.MinuteMillis
 	// leastBuckets is in how many steps it must have been seen.
 	leastBuckets = 3
 	// goneFactor is how many of its usual pauses an instance must be silent to count as gone.
@@ -37,9 +38,9 @@ var (
 
 // Rollout is the moment at which new hosts began to replace those of a long-running program.
 type Rollout struct {
-	At      int64  `json:"at"`
-	Program string `json:"program"`
-	Client  string `json:"client"` // the first new one
+	At      units.Millis `json:"at"`
+	Program string       `json:"program"`
+	Client  string       `json:"client"` // the first new one
 }
 
 // IsOfCronJob reports whether a client runs in a pod that a Kubernetes CronJob has started for one run.
@@ -48,7 +49,7 @@ func IsOfCronJob(client string) bool {
 	return cronJobPod.MatchString(host)
 }
 
-type span struct{ From, To int64 }
+type span struct{ From, To units.Millis }
 
 // instance is what a rollout replaces: all pods of a ReplicaSet, or else one host.
 type instance struct {
@@ -63,7 +64,9 @@ func (in *instance) isLongRunning() bool {
 }
 
 // wasGoneAt reports whether the instance had been silent for unusually long at a time.
-func (in *instance) wasGoneAt(t int64) bool { return t-in.To >= goneFactor*(in.To-in.From)/in.buckets }
+func (in *instance) wasGoneAt(t units.Millis) bool {
+	return t-in.To >= goneFactor*(in.To-in.From)/units.Millis(in.buckets)
+}
 
 // fleet has the instances of a program.
 type fleet struct {
@@ -112,7 +115,7 @@ func (f *fleet) nameOf(host string) string {
 }
 
 // isRollback reports whether a ReplicaSet returns after another one has replaced it.
-func (f *fleet) isRollback(in *instance, at int64) bool {
+func (f *fleet) isRollback(in *instance, at units.Millis) bool {
 	newest := f.instances[len(f.instances)-1]
 	wasReplaced := newest != in && newest.From >= in.From+minLifetime
 	return in.isReplicaSet && wasReplaced && at-in.To >= minLifetime && in.wasGoneAt(at)
@@ -122,7 +125,7 @@ func (f *fleet) isRollback(in *instance, at int64) bool {
 type Finder struct{ programs map[string]*fleet }
 
 // See notes that a client was active in a step. Calls must come in the order of time.
-func (w *Finder) See(program, client string, from, to int64) {
+func (w *Finder) See(program, client string, from, to units.Millis) {
 	if w.programs == nil {
 		w.programs = map[string]*fleet{}
 	}
@@ -153,7 +156,7 @@ func (f *fleet) replacements() (firsts []*instance) {
 	}
 	for first := 0; first < len(f.instances); {
 		end := first + 1
-		pause := int64(rolloutPause)
+		pause := rolloutPause
 		if first == 0 { // the program's start is not a rollout, so it must not hide one
 			pause = minLifetime
 		}

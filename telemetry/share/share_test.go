@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -219,10 +220,10 @@ func TestHistorySurvivesElectionsAndRestarts(t *testing.T) {
 func TestANewLeaderLearnsThatItsPredecessorHadASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNodes(t, "a", "b", "c")
-		leadership := history.Term{Node: "a", From: time.Now().UnixMicro()}
+		leadership := history.Term{Node: "a", From: units.UnixMicros(time.Now())}
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		leadership.Until = time.Now().UnixMicro()
+		leadership.Until = units.UnixMicros(time.Now())
 		n.node("a").History.Served(leadership)
 		n.elect("b")
 		time.Sleep(pause + time.Millisecond) // b has copied from a
@@ -232,7 +233,7 @@ func TestANewLeaderLearnsThatItsPredecessorHadASlowDisk(t *testing.T) {
 		n.elect("c") // for another reason
 		time.Sleep(time.Minute)
 
-		query := history.ActivityQuery{From: leadership.From, To: time.Now().UnixMicro(), Text: "because the disk of a was slow", Limit: 10}
+		query := history.ActivityQuery{From: leadership.From, To: units.UnixMicros(time.Now()), Text: "because the disk of a was slow", Limit: 10}
 		if got := n.node("c").History.Activity(query).Events; len(got) != 1 || got[0].Client != "b" {
 			t.Errorf("got %+v, want the election of b", got)
 		}

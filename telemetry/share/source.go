@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/replica"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -158,7 +159,7 @@ func (s *source) copyPart(ctx context.Context) (more bool, err error) {
 // since been corrected can have left it. For a node that doesn't send its time, the own clock stands in.
 func (s *source) place(ctx context.Context) error {
 	own := time.Now().UnixMicro()
-	p, err := s.ask(ctx, Cursor{Cursor: history.Cursor{Events: own, Keys: own}, Points: own})
+	p, err := s.ask(ctx, Cursor{Cursor: history.Cursor{Events: units.Micros(own), Keys: units.Micros(own)}, Points: own})
 	if err != nil {
 		return err
 	}
@@ -175,9 +176,9 @@ func (s *source) place(ctx context.Context) error {
 	for name := range s.Tables.all() {
 		tables[name] = placed(s.at.Tables.all()[name])
 	}
-	keys := placed(s.at.Keys)
-	keysComplete := min(placed(s.at.Keys-s.at.Backlog), keys)
-	past := history.Cursor{Events: placed(s.at.Events), Keys: keys, Backlog: keys - keysComplete}
+	keys := placed(int64(s.at.Keys))
+	keysComplete := min(placed(int64(s.at.Keys-s.at.Backlog)), keys)
+	past := history.Cursor{Events: units.Micros(placed(int64(s.at.Events))), Keys: units.Micros(keys), Backlog: units.Micros(keys) - units.Micros(keysComplete)}
 	s.at, s.isPlaced = Cursor{past, placed(s.at.Points), &tables}, true
 	return nil
 }

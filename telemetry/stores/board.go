@@ -35,7 +35,7 @@ func (s *Stores) leaderOfJobs(locks *service.Service) jobs.Leader {
 	waiters := locks.JobWaiters()
 	l := jobs.Leader{Waiting: waiters.Keys, Since: waiters.Since, Follows: follows}
 	for _, o := range s.History.Outages(0) {
-		from, to := time.Duration(o.From)*time.Microsecond, time.Duration(o.To)*time.Microsecond
+		from, to := o.From.Duration(), o.To.Duration()
 		l.Outages = append(l.Outages, lock.Outage{From: from, To: to})
 	}
 	return l

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/contention"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // StartCollecting collects the contention profile and the request counts until Stop. serves reports whether the node
@@ -30,10 +31,10 @@ func (s *Stores) StartCollecting(locks *service.Service, serves func() bool, hea
 // it too.
 func (s *Stores) lastLeader(leadership, heard time.Time) time.Time {
 	outage, found := s.History.OutageUntil(leadership)
-	if ended := s.History.Outages(leadership.Add(-time.Second).UnixMicro()); len(ended) > 0 {
+	if ended := s.History.Outages(units.UnixMicros(leadership.Add(-time.Second))); len(ended) > 0 {
 		outage, found = ended[0], true
 	}
-	began := time.UnixMicro(outage.From)
+	began := outage.From.Time()
 	confirmed := heard.Sub(began).Abs() < contention.Frozen
 	if !found || confirmed {
 		return heard

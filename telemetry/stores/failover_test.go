@@ -21,6 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -37,12 +38,12 @@ type shop struct {
 	calls []call
 }
 
-// call is what a client knows about one acquire. Its times are Unix times in µs.
+// call is what a client knows about one acquire. Its times are Unix times.
 type call struct {
 	key, client string
 	token       uint64 // 0 if the try failed
-	at          int64
-	released    int64 // 0 if the leader died first
+	at          units.Micros
+	released    units.Micros // 0 if the leader died first
 }
 
 type shopNode struct {
@@ -119,7 +120,7 @@ func (s *shop) work(ctx context.Context, pod uint64) {
 		if n == nil {
 			continue
 		}
-		c := call{key: fmt.Sprint("order:", random.IntN(1e6)), client: fmt.Sprintf("shop-%d worker[1]", pod), at: time.Now().UnixMicro()}
+		c := call{key: fmt.Sprint("order:", random.IntN(1e6)), client: fmt.Sprintf("shop-%d worker[1]", pod), at: units.UnixMicros(time.Now())}
 		if random.IntN(2) == 0 {
 			c.key = fmt.Sprintf("tenant/%d/sync", random.IntN(2))
 		}
@@ -130,7 +131,7 @@ func (s *shop) work(ctx context.Context, pod uint64) {
 		time.Sleep(time.Duration(1+random.IntN(100)) * time.Millisecond)
 		if c.token != 0 && s.leader.Load() == n {
 			n.locks.Release(session, c.key, c.token)
-			c.released = time.Now().UnixMicro()
+			c.released = units.UnixMicros(time.Now())
 		}
 		n.locks.Leave(session)
 		s.mu.Lock()
@@ -168,14 +169,14 @@ func TestJournalAndCountsMatchTheClientsThroughFailovers(t *testing.T) {
 		report := c.Requests.Report(requests.Query{From: began, To: time.Now()})
 		var gaps []history.Gap
 		for _, g := range report.Gaps {
-			gaps = append(gaps, history.Gap{From: 1000 * g.From, To: 1000 * g.To})
+			gaps = append(gaps, history.Gap{From: g.From.Micros(), To: g.To.Micros()})
 		}
 		s.checkCount(t, "grants of all patterns", int(report.Total.Granted), gaps, func(c call) bool { return c.token != 0 })
 		s.checkCount(t, "failed tries of all patterns", int(report.Total.FailedTries), gaps, func(c call) bool { return c.token == 0 })
 	})
 }
 
-func isInGap(at int64, gaps []history.Gap) bool {
+func isInGap(at units.Micros, gaps []history.Gap) bool {
 	return slices.ContainsFunc(gaps, func(g history.Gap) bool { return g.From <= at && at <= g.To })
 }
 
@@ -192,7 +193,7 @@ func (s *shop) checkJournal(t *testing.T, got history.Timeline) {
 		case events.FailedTries:
 			tries += int(e.Tries.Count)
 		case events.Released:
-			c := call{key: e.Key, client: e.Client, token: e.Token, at: e.At - 1000*e.Held, released: e.At}
+			c := call{key: e.Key, client: e.Client, token: e.Token, at: e.At - e.Held.Micros(), released: e.At}
 			if !missing[c] {
 				t.Fatalf("no client had this hold, or it is listed twice: %+v", c)
 			}

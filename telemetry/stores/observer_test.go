@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
@@ -24,7 +25,7 @@ func TestARetriedCallIsOneRequest(t *testing.T) {
 		if want := (requests.Outcomes{Requests: 1, Granted: 1}); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
-		activity := s.History.Activity(history.ActivityQuery{From: start.UnixMicro(), To: time.Now().UnixMicro()})
+		activity := s.History.Activity(history.ActivityQuery{From: units.UnixMicros(start), To: units.UnixMicros(time.Now())})
 		if n := activity.Counts[history.TopicRejection]; n != 1 {
 			t.Errorf("the history has %d rejections, want 1", n)
 		}

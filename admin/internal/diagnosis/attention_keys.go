@@ -15,7 +15,7 @@ import (
 )
 
 // longQueueWait is how long a waiter that is not a standby waits before its queue needs attention.
-const longQueueWait = problems.LongWait * time.Millisecond
+var longQueueWait = problems.LongWait.Duration()
 
 // age formats a time that grows while people read it.
 func age(d time.Duration) string {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -53,8 +54,8 @@ var noticeTitles = map[string]string{
 	backups.KindStopped:      "Backups stopped",
 }
 
-// FactOf returns a concern as a fact that lasts until now, a Unix time in ms.
-func FactOf(c *apitypes.Concern, now int64) recent.Fact {
+// FactOf returns a concern as a fact that lasts until now, a Unix time.
+func FactOf(c *apitypes.Concern, now units.Millis) recent.Fact {
 	first := c.Lines[0]
 	cause, subject, _ := strings.Cut(first.Name, "/")
 	if first.HasCause(causeCertificate, causeCA) { // their subject is the urgency
@@ -75,7 +76,7 @@ func FactOf(c *apitypes.Concern, now int64) recent.Fact {
 	}
 	if c.Incident != nil {
 		f.Place = c.Incident.ID + "/" + f.Place
-		f.Add(recent.Occurrence{From: c.Incident.Since.UnixMilli(), To: now})
+		f.Add(recent.Occurrence{From: units.UnixMillis(c.Incident.Since), To: now})
 	}
 	for _, l := range c.Links {
 		f.Links = append(f.Links, recent.Link(l))

@@ -1,15 +1,19 @@
 package holds
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
+)
 
 // Activity says when a program, a client or a key had holds.
 type Activity struct {
-	Holds  Tally `json:"holds"`
-	Break  Span  `json:"longest_break"`
-	Usual  int64 `json:"second_break_ms"`
-	Held   int64 `json:"held_ms"`
-	Wait   Wait  `json:"longest_wait"`
-	InARow int   `json:"most_in_a_row,omitempty"` // the holds in a client's or a key's largest burst
+	Holds  Tally        `json:"holds"`
+	Break  Span         `json:"longest_break"`
+	Usual  units.Millis `json:"second_break_ms"`
+	Held   units.Millis `json:"held_ms"`
+	Wait   Wait         `json:"longest_wait"`
+	InARow int          `json:"most_in_a_row,omitempty"` // the holds in a client's or a key's largest burst
 }
 
 // Wait is the time from a request to its grant.
@@ -42,7 +46,7 @@ type Client struct {
 	MostAtOnce int  `json:"most_at_once"`
 	Peak       Span `json:"peak"` // the longest time with that many holds
 
-	starts []int64 // sorted; of the holds that were in progress when the last added one ended
+	starts []units.Millis // sorted; of the holds that were in progress when the last added one ended
 }
 
 func (c *Client) add(u *use) {

@@ -3,6 +3,8 @@ package holds
 import (
 	"cmp"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -13,7 +15,7 @@ const (
 
 	// A burst is at least leastBurst consecutive holds of one key by one client, at most burstPause ms apart.
 	leastBurst = 10
-	burstPause = 1000
+	burstPause = units.SecondMillis
 )
 
 // Series is a number of consecutive holds of one key.

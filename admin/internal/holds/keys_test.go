@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -12,7 +13,7 @@ import (
 func addSeries(s *Summary, pod, key int, n, step, end int64) {
 	for i := range n {
 		client := fmt.Sprintf("ingest-%d app[1]", pod)
-		s.Add(&history.Event{Kind: events.Released, Key: fmt.Sprint("part-", key), Client: client, At: 1000 * (end - i*step), Held: 10})
+		s.Add(&history.Event{Kind: events.Released, Key: fmt.Sprint("part-", key), Client: client, At: units.Micros(1000 * (end - i*step)), Held: 10})
 	}
 }
 
@@ -105,8 +106,8 @@ func TestALearnedPatternKeepsItsKeysInOneRow(t *testing.T) {
 
 func TestARowHasItsLongestWaitAndEachLease(t *testing.T) {
 	s := NewSummary(Span{0, 100}, nil)
-	for i, waited := range []int64{10, 30, 20} {
-		s.Add(&history.Event{Kind: events.Released, Key: "k", Client: "app", At: 100_000, Waited: waited, Lease: int64(30+i) * 1000})
+	for i, waited := range []units.Millis{10, 30, 20} {
+		s.Add(&history.Event{Kind: events.Released, Key: "k", Client: "app", At: 100_000, Waited: waited, Lease: units.Millis(int64(30+i) * 1000)})
 	}
 	row := s.Rows()[0]
 	if want := (Span{70, 100}); row.Wait.Span != want {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
@@ -46,8 +47,8 @@ type Row struct {
 	SoleKey      Series `json:"sole_key"`
 
 	byKey     map[string]*Key
-	sole      Series // the last added holds, which may become SoleKey
-	soleUntil int64  // when the first of the holds after them began
+	sole      Series       // the last added holds, which may become SoleKey
+	soleUntil units.Millis // when the first of the holds after them began
 }
 
 // Hold is one of a row's longest holds.
@@ -115,7 +116,7 @@ func joinSiblings(patterns []string) (joined []string) {
 // Add counts the end of a hold, or notes how long a failed request was willing to wait. Holds must come newest first.
 func (s *Summary) Add(e *history.Event) {
 	client := grouping.Client(lock.Holder{Name: e.Client, Addr: e.Address})
-	u := use{Span: Span{e.At/1000 - e.Held, e.At / 1000}, client: client, key: e.Key, within: s.span}
+	u := use{Span: Span{e.At.Millis() - e.Held, e.At.Millis()}, client: client, key: e.Key, within: s.span}
 	row, d := s.rowOf(&u), e.Details.For(e.Kind)
 	switch {
 	case e.Kind == events.FailedTries:
@@ -125,7 +126,7 @@ func (s *Summary) Add(e *history.Event) {
 		row.addHold(&u, &d, e)
 		s.addToKey(row, &u)
 	case d.WaitLimit > 0:
-		row.note(value{Name: "wait", Number: rounded(d.WaitLimit)}, &u)
+		row.note(value{Name: "wait", Number: rounded(int64(d.WaitLimit))}, &u)
 	}
 }
 
@@ -190,10 +191,10 @@ func (r *Row) addHold(u *use, d *events.Details, e *history.Event) {
 	}
 	r.note(value{Name: "slots", Number: int64(d.Slots)}, u)
 	if e.Lease > 0 {
-		r.note(value{Name: "lease", Number: e.Lease}, u)
+		r.note(value{Name: "lease", Number: int64(e.Lease)}, u)
 	}
 	if e.Cooldown > 0 {
-		r.note(value{Name: "cooldown", Number: rounded(e.Cooldown)}, u)
+		r.note(value{Name: "cooldown", Number: rounded(int64(e.Cooldown))}, u)
 	}
 }
 

@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
 func addHold(s *Summary, pod int, held Span) {
 	client := fmt.Sprintf("ingest-%d app[1]", pod)
-	s.Add(&history.Event{Kind: events.Released, Key: "part-1", Client: client, At: 1000 * held.To, Held: held.length()})
+	s.Add(&history.Event{Kind: events.Released, Key: "part-1", Client: client, At: held.To.Micros(), Held: held.length()})
 }
 
 func TestEachClientHasItsOwnTimesAndSimultaneousHolds(t *testing.T) {
@@ -34,14 +35,14 @@ func TestEachClientHasItsOwnTimesAndSimultaneousHolds(t *testing.T) {
 func TestARowLimitsItsClientsAndLongestHolds(t *testing.T) {
 	s := NewSummary(Span{0, 100}, nil)
 	for pod := range 50 {
-		addHold(s, pod, Span{int64(7 * pod % 50), 100})
+		addHold(s, pod, Span{units.Millis(7 * pod % 50), 100})
 	}
 	row := s.Rows()[0]
 	if row.Holds.Clients != 50 || len(row.Clients) != maxClients || len(row.Longest) != maxLongest {
 		t.Fatalf("got %d of %d clients, and %d holds", len(row.Clients), row.Holds.Clients, len(row.Longest))
 	}
 	for i, h := range row.Longest {
-		if h.From != int64(i) {
+		if h.From != units.Millis(i) {
 			t.Errorf("place %d: got %v", i, h.Span)
 		}
 	}

@@ -1,19 +1,21 @@
 package holds
 
+import "github.com/ticketing-io/ticketing/internal/base/units"
+
 // chartParts is into how many parts a chart divides the range.
 const chartParts = 60
 
-// Span is a range of Unix times in ms.
+// Span is a range of Unix times.
 type Span struct {
-	From int64 `json:"from_ms"`
-	To   int64 `json:"to_ms"`
+	From units.Millis `json:"from_ms"`
+	To   units.Millis `json:"to_ms"`
 }
 
-func (s Span) length() int64 { return s.To - s.From }
+func (s Span) length() units.Millis { return s.To - s.From }
 
 // partAt returns the part of the span's chart that is nearest to a time.
-func (s Span) partAt(at int64) int64 {
-	return min(max(0, (at-s.From)*chartParts/max(1, s.length())), chartParts-1)
+func (s Span) partAt(at units.Millis) int64 {
+	return min(max(0, int64((at-s.From)*chartParts/max(1, s.length()))), chartParts-1)
 }
 
 // use is a hold or a failed request.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
@@ -17,13 +18,13 @@ import (
 // The durations of a Judge, in ms.
 const (
 	// settling is how long a new leader may need to load and copy the records of the earlier ones.
-	settling = 2 * 60_000
+	settling = 2 * units.MinuteMillis
 	// A judgment for a reader or of earlier time waits for restFactor times as long as the last one took.
 	restFactor = 100
 	maxRest    = problems.Period
 	// Time that no leader has judged is taken in pieces, and each piece in strides.
-	piece  = 60 * 60_000
-	stride = 5 * 60_000
+	piece  = units.HourMillis
+	stride = 5 * units.MinuteMillis
 )
 
 // Judge finds problems while its node serves, and records them in a store. It is safe for concurrent use.
@@ -37,8 +38,8 @@ type Judge struct {
 	mu        sync.Mutex
 	isRunning bool
 	live      *listing.Evidence // nil while the node doesn't serve
-	since     int64             // when live began
-	judgedAt  int64
+	since     units.Millis      // when live began
+	judgedAt  units.Millis
 	restsTill time.Time
 }
 
@@ -47,7 +48,7 @@ func (j *Judge) Run(ctx context.Context) {
 	j.mu.Lock()
 	j.isRunning = true
 	j.mu.Unlock()
-	ticker := wakeup.NewTicker(problems.Period * time.Millisecond)
+	ticker := wakeup.NewTicker(problems.Period.Duration())
 	defer ticker.Stop()
 	for {
 		select {
@@ -79,7 +80,7 @@ func (j *Judge) judgeAsLeader() (hasSettled bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.judgePresent()
-	return j.live != nil && time.Now().UnixMilli()-j.since > settling
+	return j.live != nil && units.UnixMillis(time.Now())-j.since > settling
 }
 
 // Refresh judges the last seconds for a reader, unless that has just been done. Without Run, it judges all time.
@@ -97,7 +98,7 @@ func (j *Judge) Refresh(ctx context.Context) {
 
 func (j *Judge) judgePresent() {
 	began := time.Now()
-	now := began.UnixMilli()
+	now := units.UnixMillis(began)
 	if !j.Serves() {
 		j.live = nil
 		return
@@ -112,12 +113,12 @@ func (j *Judge) judgePresent() {
 	}
 	j.Store.Record(j.live.Judge(now, now))
 	j.judgedAt = now
-	j.restsTill = began.Add(min(restFactor*time.Since(began), maxRest*time.Millisecond))
+	j.restsTill = began.Add(min(restFactor*time.Since(began), maxRest.Duration()))
 }
 
 // judgeEarlierPiece judges the last piece of time that has records but no judgment, and reports whether there was one.
 func (j *Judge) judgeEarlierPiece(ctx context.Context) (wasFound bool) {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	gaps := j.Store.Coverage().Unjudged(problems.Span{From: j.RecordedSince(now), To: now - problems.Revisable})
 	if len(gaps) == 0 {
 		return false

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
@@ -15,12 +16,12 @@ import (
 
 const (
 	// recordDelay is how long a record may take to reach the journal, in ms.
-	recordDelay = 3000
+	recordDelay = 3 * units.SecondMillis
 	// maxAwaitedKeys is for how many keys the current holders are looked up, and maxOpenHolds how many are kept.
 	maxAwaitedKeys = 100
 	maxOpenHolds   = 2000
 	// leastBaseline is how much of the window must lie before an episode to revise it, in ms.
-	leastBaseline = 5 * 60_000
+	leastBaseline = 5 * units.MinuteMillis
 )
 
 // Evidence turns the stores into the inputs of successive judgments. It reads each part of the journal only once or
@@ -31,21 +32,21 @@ type Evidence struct {
 	twins      problems.TwinFinder
 	overlaps   []history.Event
 	missing    []problems.Span // the times that the journal lacked when they were read
-	readTo     int64
-	searchedTo int64 // for overlaps, as a Unix time in µs
+	readTo     units.Millis
+	searchedTo units.Micros // for overlaps, as a Unix time
 
 	past *Past
 	patterns
 }
 
 // Judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
-func (e *Evidence) Judge(at, now int64) *problems.Verdict {
+func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	in := &problems.Input{Now: at, Cleared: map[problems.Suspicion]bool{}}
 	recent := problems.Span{From: at - problems.Revisable, To: at}
 	in.Earlier = filtered(e.Store.Episodes(), func(s *problems.Episode) bool { return s.MayGoOn(at) })
 	e.past = e.Past(at-problems.Lookback, at)
 	v := reviewOf(e.past)
-	logged := e.History.Evidence(1000*(at-problems.Lookback), 1000*at+999)
+	logged := e.History.Evidence((at - problems.Lookback).Micros(), at.LastMicro())
 
 	e.learnPatterns(at)
 	unread := e.readJournal(in, &logged)
@@ -70,7 +71,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 	e.alignPatterns(in)
 	in.Faults, in.Victims = v.faults(), e.victimsAmong(in.Holds)
 	in.Commits = commitsIn(e.past.Slots.Since(at-problems.Lookback), logged.Events)
-	dropped := problems.Span{To: logged.DroppedUntil / 1000}
+	dropped := problems.Span{To: logged.DroppedUntil.Millis()}
 	unseen := slices.Concat(in.Incomplete, e.withoutOutages(e.missing), []problems.Span{dropped})
 	in.Incomplete = slices.Concat(unseen, e.missing, spansOf(logged.Omitted))
 
@@ -82,7 +83,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 	}
 	verdict := &problems.Verdict{Episodes: found, Final: recent, Incomplete: append(in.Incomplete, omitted...)}
 	verdict.Final.From = max(recent.From, e.window.Since+leastBaseline)
-	recent.From = max(recent.From, e.past.HistoryBegan/1000)
+	recent.From = max(recent.From, e.past.HistoryBegan.Millis())
 	verdict.Judged, verdict.Partial = []problems.Span{recent}, omitted
 	for _, s := range unseen {
 		if lacking := s.Shared(unread).Shared(recent); lacking.Length() > recordDelay {
@@ -94,7 +95,7 @@ func (e *Evidence) Judge(at, now int64) *problems.Verdict {
 
 func spansOf(gaps []history.Gap) (spans []problems.Span) {
 	for _, g := range gaps {
-		spans = append(spans, problems.Span{From: g.From / 1000, To: g.To / 1000})
+		spans = append(spans, problems.Span{From: g.From.Millis(), To: g.To.Millis()})
 	}
 	return spans
 }
@@ -103,13 +104,13 @@ func spansOf(gaps []history.Gap) (spans []problems.Span) {
 func (e *Evidence) withoutOutages(gaps []problems.Span) []problems.Span {
 	return filtered(gaps, func(s problems.Span) bool {
 		return !slices.ContainsFunc(e.past.Leaderships, func(t history.Term) bool {
-			return max(s.To-t.From/1000, t.From/1000-s.To) <= recordDelay
+			return max(s.To-t.From.Millis(), t.From.Millis()-s.To) <= recordDelay
 		})
 	})
 }
 
-// callOf returns a call whose times are Unix times in ms.
-func (e *Evidence) callOf(key string, who lock.Holder, token uint64, from, to int64) problems.Call {
+// callOf returns a call whose times are Unix times.
+func (e *Evidence) callOf(key string, who lock.Holder, token uint64, from, to units.Millis) problems.Call {
 	c := problems.Call{Span: problems.Span{From: min(from, to), To: to}, Key: key, Token: token, Weight: 1}
 	c.Client, c.Port = grouping.Client(who), portOf(who)
 	c.Process, c.Program = cmp.Or(who.Name, c.Client), grouping.Program(c.Client)
@@ -126,9 +127,9 @@ func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (un
 	unread, e.readTo = problems.Span{From: e.readTo, To: in.Now}, in.Now
 	e.window.Drop(from)
 	blockers := blockersIn(logged.Events)
-	for r := range e.records(1000*from, 1000*in.Now+999) {
+	for r := range e.records(from.Micros(), in.Now.LastMicro()) {
 		h := e.holdOf(r)
-		h.Waited, h.HasBlocked = int64(r.Waited), blockers[r.Token]
+		h.Waited, h.HasBlocked = units.Millis(r.Waited), blockers[r.Token]
 		switch {
 		case h.To <= in.Now:
 			e.window.Add(&h, r.Kind == journal.Tries)
@@ -151,9 +152,9 @@ func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (un
 	return unread
 }
 
-// records iterates over the holds and failed tries that began by one Unix time in µs, and ended since an earlier one.
+// records iterates over the holds and failed tries that began by one Unix time, and ended since an earlier one.
 // A record is valid until the next one.
-func (e *Evidence) records(endedSince, beganBy int64) iter.Seq[*journal.Record] {
+func (e *Evidence) records(endedSince, beganBy units.Micros) iter.Seq[*journal.Record] {
 	return func(yield func(*journal.Record) bool) {
 		table, _, _ := e.History.Journal()
 		isHold := func(r *journal.Record) bool { return r.Kind.IsHold() }
@@ -171,7 +172,7 @@ func (e *Evidence) records(endedSince, beganBy int64) iter.Seq[*journal.Record] 
 // addEvent adds the harm that an event of the history shows. isSampled has the tokens of the lost locks that the
 // window knows.
 func (e *Evidence) addEvent(in *problems.Input, event *history.Event, v *review, isSampled map[uint64]bool) {
-	at := event.At / 1000
+	at := event.At.Millis()
 	h := &problems.Harm{Call: e.callOf(event.Key, holderOf(event), event.Token, at-event.Waited, at)}
 	details := event.Details.For(event.Kind)
 	switch event.Topic() {

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -23,7 +24,7 @@ func sourcesOf(h *history.Store) *Sources {
 		Store:   problems.NewStore(problems.MaxEpisodes),
 		History: h, Wildcards: requests.New().Wildcards, Holdings: func(string) []history.Holding { return nil },
 		HasOutput: func(string, uint64) bool { return false },
-		Past: func(from, to int64) *Past {
+		Past: func(from, to units.Millis) *Past {
 			p := &Past{From: from, To: to, Now: to}
 			p.Events = h.Unusual(p.HistoryQuery()).Events
 			return p
@@ -67,12 +68,12 @@ func BenchmarkJudge(b *testing.B) {
 			e, at := Evidence{Sources: sourcesOf(h)}, time.Now().Add(-24*time.Hour)
 			next := func(rate int) (took time.Duration) {
 				addTraffic(h, at, rate, random)
-				at = at.Add(problems.Period * time.Millisecond)
+				at = at.Add(problems.Period.Duration())
 				began := time.Now()
-				e.Store.Record(e.Judge(at.UnixMilli(), 0))
+				e.Store.Record(e.Judge(units.UnixMillis(at), 0))
 				return time.Since(began)
 			}
-			for range problems.Lookback / problems.Period {
+			for range int64(problems.Lookback / problems.Period) {
 				next(200)
 			}
 			var judging time.Duration
@@ -81,7 +82,7 @@ func BenchmarkJudge(b *testing.B) {
 			}
 			each := judging.Seconds() / float64(b.N)
 			b.ReportMetric(1000*each, "ms/judgment")
-			b.ReportMetric(100*each/(problems.Period/1000), "%core")
+			b.ReportMetric(100*each/problems.Period.Duration().Seconds(), "%core")
 			with := liveHeap()
 			e.window = problems.Window{}
 			b.ReportMetric((with-liveHeap())/(1<<20), "window-MiB")
@@ -98,17 +99,17 @@ func liveHeap() float64 {
 }
 
 // fullStore returns sources with as many episodes as are kept, and a function that changes one of them.
-func fullStore(now int64) (j *Sources, change func()) {
+func fullStore(now units.Millis) (j *Sources, change func()) {
 	j = sourcesOf(history.New(1 << 20))
 	i := 0
 	change = func() {
 		i++
-		to := now - int64(i%problems.MaxEpisodes)*problems.Kept/problems.MaxEpisodes
+		to := now - units.Millis(i%problems.MaxEpisodes)*problems.Kept/problems.MaxEpisodes
 		pattern := grouping.Pattern(fmt.Sprintf("order%c%c:1", 'a'+i%26, 'a'+i/26%10), "")
 		e := &problems.Episode{
 			Symptom: []problems.Symptom{problems.Timeout, problems.Wait, problems.Lost}[i%3],
 			Pattern: pattern, Keys: []string{pattern},
-			Span: problems.Span{From: to - 600_000, To: to}, Longest: int64(i),
+			Span: problems.Span{From: to - 600_000, To: to}, Longest: units.Millis(i),
 			Cause: problems.Cause{Kind: problems.Blocker, Culprit: problems.Culprit{Program: "batch"}},
 		}
 		for at := e.From; at < e.To; at += 60_000 {
@@ -125,7 +126,7 @@ func fullStore(now int64) (j *Sources, change func()) {
 
 // BenchmarkListing measures the list for 30 days, from a full store that has just changed.
 func BenchmarkListing(b *testing.B) {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	j, change := fullStore(now)
 	for b.Loop() {
 		change()
@@ -137,12 +138,12 @@ func BenchmarkListing(b *testing.B) {
 
 // BenchmarkPoll compares the polls of the list and of a page, with a full store and 20 current warnings.
 func BenchmarkPoll(b *testing.B) {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	j, _ := fullStore(now)
 	warning := apitypes.Concern{Kind: "server", Label: "warning", Lines: []apitypes.Notice{{Message: "a warning"}}}
 	attention := &apitypes.Attention{Items: slices.Repeat([]apitypes.Concern{warning}, 20)}
 	for _, length := range []time.Duration{time.Hour, 30 * 24 * time.Hour} {
-		during := problems.Span{From: now - length.Milliseconds(), To: now}
+		during := problems.Span{From: now - units.MillisOf(length), To: now}
 		rows := j.Listing(during, scope.Scope{}, now).Problems(attention)
 		b.Run(fmt.Sprint("list-", length), func(b *testing.B) {
 			for b.Loop() {

@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
@@ -24,9 +25,9 @@ func (e *Evidence) holdOf(r *journal.Record) problems.Hold {
 		who.Addr = r.Address()
 	}
 	h := problems.Hold{
-		Call:  e.callOf(r.Key, who, r.Token, r.From/1000, r.To/1000),
+		Call:  e.callOf(r.Key, who, r.Token, r.From.Millis(), r.To.Millis()),
 		IsRun: r.Outcome != "" || e.past.Jobs[r.Key] != nil,
-		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Slots: int64(r.Slots), Renewals: int64(r.Renewals),
+		Lease: units.Millis(r.Lease), Cooldown: units.Millis(r.Cooldown), Slots: int64(r.Slots), Renewals: int64(r.Renewals),
 	}
 	h.Source, h.Port, h.Loss = r.Source, r.Port, lossOf(r.Loss())
 	switch {
@@ -59,7 +60,7 @@ func (e *Evidence) addForeignReleases(in *problems.Input, newestFirst []history.
 		if by != (events.Client{}) && late != nil && late.Client == event.Client {
 			other := grouping.Client(lock.Holder{Name: by.Client, Addr: by.Address})
 			in.Harms = append(in.Harms, &problems.Harm{
-				Call:    e.callOf(event.Key, holderOf(event), event.Token, event.At/1000, late.At/1000),
+				Call:    e.callOf(event.Key, holderOf(event), event.Token, event.At.Millis(), late.At.Millis()),
 				Symptom: problems.Revoked, Known: &problems.Cause{Kind: problems.ByClient, OtherClient: other},
 			})
 		}
@@ -77,7 +78,7 @@ func lostHold(c problems.Call, event *history.Event) *problems.Hold {
 }
 
 func lossOf[T uint8 | events.Loss](reason T, lasted uint32) problems.Loss {
-	return problems.Loss{Why: problems.LossReason(wire.Loss(reason).String()), Lasted: int64(lasted)}
+	return problems.Loss{Why: problems.LossReason(wire.Loss(reason).String()), Lasted: units.Millis(lasted)}
 }
 
 // portOf returns the port of a client's connection, or 0.
@@ -105,11 +106,11 @@ func (e *Evidence) addLateRequests(in *problems.Input, unread problems.Span) {
 		isStale := r.Kind == journal.StaleRelease || r.Kind == journal.StaleRenewal
 		return isStale && expired[r.Token] != nil
 	}
-	filter := journal.Filter{Span: journal.Span{From: 1000 * from, To: 1000*in.Now + 999}, Where: isLate}
+	filter := journal.Filter{Span: journal.Span{From: from.Micros(), To: in.Now.LastMicro()}, Where: isLate}
 	for r := range table.(*journal.Journal).Oldest(filter) {
 		h := expired[r.Token]
 		h.Loss = cmp.Or(lossOf(r.Loss()), h.Loss, problems.Loss{Why: problems.CameLate})
-		if workEnded := r.To/1000 - int64(r.Waited); r.Waited > 0 && workEnded < h.To {
+		if workEnded := r.To.Millis() - units.Millis(r.Waited); r.Waited > 0 && workEnded < h.To {
 			in.Cleared[overlapOf(r.Token)] = true
 		}
 	}
@@ -129,19 +130,19 @@ func (e *Evidence) addTwins(in *problems.Input) {
 
 // addOverlaps searches the time since its last call. It continues next time if that has too many late requests.
 func (e *Evidence) addOverlaps(in *problems.Input) {
-	oldest, end := 1000*(in.Now-problems.Lookback), 1000*in.Now+999
+	oldest, end := (in.Now - problems.Lookback).Micros(), in.Now.LastMicro()
 	from := max(e.searchedTo, oldest)
 	found, until := e.History.Overlaps(from, end, e.Holdings)
 	isKept := func(o history.Event) bool {
 		return oldest <= o.At && o.At <= from && !in.Cleared[overlapOf(o.Token)]
 	}
-	e.overlaps, e.searchedTo = append(filtered(e.overlaps, isKept), found...), min(until, end-1000*recordDelay)
+	e.overlaps, e.searchedTo = append(filtered(e.overlaps, isKept), found...), min(until, end-recordDelay.Micros())
 	if excess := len(e.overlaps) - maxOverlaps; excess > 0 {
-		e.missing = append(e.missing, problems.Span{From: e.overlaps[0].At / 1000, To: e.overlaps[excess].At / 1000})
+		e.missing = append(e.missing, problems.Span{From: e.overlaps[0].At.Millis(), To: e.overlaps[excess].At.Millis()})
 		e.overlaps = e.overlaps[excess:]
 	}
 	if until < end {
-		in.Incomplete = append(in.Incomplete, problems.Span{From: until / 1000, To: in.Now})
+		in.Incomplete = append(in.Incomplete, problems.Span{From: until.Millis(), To: in.Now})
 	}
 	for i := range e.overlaps {
 		o := &e.overlaps[i]
@@ -149,7 +150,7 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 		known := &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other}
 		known.Loss = lossOf(o.Late.Loss, o.Late.LossTime)
 		in.Harms = append(in.Harms, &problems.Harm{
-			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At/1000),
+			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At.Millis()),
 			Symptom: problems.Overlap, Known: known,
 		})
 	}
@@ -161,7 +162,7 @@ func (v *review) actionBehind(released *history.Event) *problems.Cause {
 	cause, closest := &problems.Cause{Kind: problems.ByAdmin}, time.Duration(math.MaxInt64)
 	for _, a := range v.actions {
 		hasKey := a.Action == "release-all" || a.Action == "force-release" && a.key == released.Key
-		delay := time.UnixMilli(a.From).Sub(time.UnixMicro(released.At))
+		delay := a.From.Time().Sub(released.At.Time())
 		lead := time.Second
 		if a.Outcome == audit.Pending {
 			lead += wire.MaxLease * time.Second

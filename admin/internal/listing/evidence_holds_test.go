@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -36,7 +37,7 @@ func (l *losses) expire(token uint64) {
 // judged returns the stored episodes of a symptom after another judgment.
 func (l *losses) judged(symptom problems.Symptom) []*problems.Episode {
 	time.Sleep(30 * time.Second)
-	l.Store.Record(l.Judge(time.Now().UnixMilli(), 0))
+	l.Store.Record(l.Judge(units.UnixMillis(time.Now()), 0))
 	return filtered(l.Store.Episodes(), func(e *problems.Episode) bool { return e.Symptom == symptom })
 }
 
@@ -85,12 +86,12 @@ func TestOnlyWorkThatHadEndedInTimeRefutesAnOverlap(t *testing.T) {
 
 func TestAListingHasOnlyTheProblemsOfItsRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, began := newLosses(), time.Now().UnixMilli()
+		l, began := newLosses(), units.UnixMillis(time.Now())
 		l.expire(1)
 		l.judged(problems.Lost)
 		time.Sleep(10 * time.Minute)
-		now := time.Now().UnixMilli()
-		for from, want := range map[int64]int{began: 1, now - 60_000: 0} {
+		now := units.UnixMillis(time.Now())
+		for from, want := range map[units.Millis]int{began: 1, now - 60_000: 0} {
 			if got := l.Listing(problems.Span{From: from, To: now}, scope.Scope{}, now).judged; len(got) != want {
 				t.Errorf("the last %d ms have %d problems", now-from, len(got))
 			}
@@ -131,7 +132,7 @@ func TestAForcedReleaseNamesTheAdminWhoCausedIt(t *testing.T) {
 		"two in succession": {[]action{forced, did("bob", "release-all", "", 110)}, "alice"},
 	} {
 		v := review{actions: c.actions}
-		if got := v.actionBehind(&history.Event{Key: "k", At: 1000 * atSecond(100)}).Admin; got != c.want {
+		if got := v.actionBehind(&history.Event{Key: "k", At: atSecond(100).Micros()}).Admin; got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

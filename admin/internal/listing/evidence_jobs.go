@@ -6,13 +6,14 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 const (
 	// earlyStart is how long before its scheduled time a host may start a run, in ms.
-	earlyStart = 2000
+	earlyStart = 2 * units.SecondMillis
 	// maxCountedTicks limits the scheduled times that are counted between two runs.
 	maxCountedTicks = 10_000
 	// maxRecordedRuns limits the runs that one judgment takes from the jobs' records.
@@ -25,7 +26,7 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 	for _, j := range e.past.Jobs {
 		e.addIncidents(in, j)
 		e.addMissed(in, j, v)
-		if j.Heard.Milliseconds() < in.Now-problems.Lookback {
+		if units.MillisOf(j.Heard) < in.Now-problems.Lookback {
 			continue
 		}
 		runs := slices.Concat(j.Runs, j.Current())
@@ -34,8 +35,8 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 		in.Harms = append(in.Harms, skips...)
 		for i := range runs {
 			r := &runs[i]
-			lacksRecord := r.Watch != 0 || r.End.Milliseconds() < in.Now-problems.Lookback
-			if hasSucceeded(*r) && lacksRecord && r.End.Milliseconds() <= in.Now && len(in.Holds) < limit {
+			lacksRecord := r.Watch != 0 || units.MillisOf(r.End) < in.Now-problems.Lookback
+			if hasSucceeded(*r) && lacksRecord && units.MillisOf(r.End) <= in.Now && len(in.Holds) < limit {
 				in.Holds = append(in.Holds, &problems.Hold{Call: e.callOfRun(j, r, in.Now), IsRun: true})
 			}
 			// Some jobs always leave an agent behind.
@@ -44,7 +45,7 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 				h := &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.JobAlert, Known: known}
 				in.Harms = append(in.Harms, h)
 			}
-			if i > 0 && r.Start.Milliseconds() >= in.Now-problems.Lookback {
+			if i > 0 && units.MillisOf(r.Start) >= in.Now-problems.Lookback {
 				e.addGap(in, j, &runs[i-1], r, skips, v)
 				e.addUnlockedOverlap(in, j, runs[:i], r)
 			}
@@ -54,9 +55,9 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 
 func hasSucceeded(r lock.Run) bool { return r.Ending == lock.Succeeded }
 
-func (e *Evidence) callOfRun(j *jobs.Status, r *lock.Run, now int64) problems.Call {
-	end := cmp.Or(r.End.Milliseconds(), now)
-	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, r.Start.Milliseconds(), end)
+func (e *Evidence) callOfRun(j *jobs.Status, r *lock.Run, now units.Millis) problems.Call {
+	end := cmp.Or(units.MillisOf(r.End), now)
+	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, units.MillisOf(r.Start), end)
 }
 
 // lastClientOf returns the client of a job's last run.
@@ -68,10 +69,10 @@ func lastClientOf(j *jobs.Status) lock.Holder {
 func (e *Evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
 	for i := range j.Runs {
 		r := &j.Runs[i]
-		if r.Ending != lock.Missed || r.End.Milliseconds() < in.Now-problems.Lookback {
+		if r.Ending != lock.Missed || units.MillisOf(r.End) < in.Now-problems.Lookback {
 			continue
 		}
-		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, r.Start.Milliseconds(), r.End.Milliseconds())}
+		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, units.MillisOf(r.Start), units.MillisOf(r.End))}
 		h.Symptom = problems.MissedRun
 		switch {
 		case r.Paused:
@@ -91,14 +92,14 @@ func (e *Evidence) skipsOf(j *jobs.Status, runs []lock.Run) (harms []*problems.H
 	}
 	skips, _ := e.History.Skips(j.Key)
 	for i := range skips {
-		at, who := skips[i].At/1000, holderOf(&skips[i])
-		earlier := filtered(runs, func(r lock.Run) bool { return r.Token != 0 && r.Start.Milliseconds() <= at })
+		at, who := skips[i].At.Millis(), holderOf(&skips[i])
+		earlier := filtered(runs, func(r lock.Run) bool { return r.Token != 0 && units.MillisOf(r.Start) <= at })
 		if len(earlier) == 0 {
 			continue
 		}
 		before := lastOf(earlier)
 		isSameHost := lock.Holder{Name: before.Holder}.Host() == who.Host()
-		if isSameHost && at-skips[i].Waited-before.Start.Milliseconds() >= sameStart {
+		if isSameHost && at-skips[i].Waited-units.MillisOf(before.Start) >= sameStart {
 			call, known := e.callOf(j.Key, who, 0, at, at), &problems.Cause{Kind: problems.Drift}
 			harms = append(harms, &problems.Harm{Call: call, Symptom: problems.MissedRun, Known: known})
 		}
@@ -113,12 +114,12 @@ func (e *Evidence) skipsOf(j *jobs.Status, runs []lock.Run) (harms []*problems.H
 func (e *Evidence) addGap(
 	in *problems.Input, j *jobs.Status, before, after *lock.Run, skips []*problems.Harm, v *review,
 ) {
-	from, to := before.Start.Milliseconds(), after.Start.Milliseconds()
+	from, to := units.MillisOf(before.Start), units.MillisOf(after.Start)
 	isNextPeriod := before.PeriodEnd != 0 && after.For != 0 && after.For <= before.PeriodEnd
-	if isNextPeriod || j.Plan.Since.Milliseconds() > from+earlyStart {
+	if isNextPeriod || units.MillisOf(j.Plan.Since) > from+earlyStart {
 		return
 	}
-	missing := jobs.TimesDue(j.Job, from+earlyStart, to+earlyStart, maxCountedTicks) - 1
+	missing := jobs.TimesDue(j.Job, int64(from+earlyStart), int64(to+earlyStart), maxCountedTicks) - 1
 	isSkip := func(h *problems.Harm) bool { return from < h.To && h.To < to }
 	if missing <= 0 || slices.ContainsFunc(skips, isSkip) {
 		return
@@ -127,9 +128,9 @@ func (e *Evidence) addGap(
 	if before.Token != 0 {
 		who.Name = before.Holder
 	}
-	h := &problems.Harm{Call: e.callOf(j.Key, who, 0, max(from, before.PeriodEnd.Milliseconds()), to)}
+	h := &problems.Harm{Call: e.callOf(j.Key, who, 0, max(from, units.MillisOf(before.PeriodEnd)), to)}
 	h.Symptom, h.Weight, h.Known = problems.MissedRun, float64(missing), v.pauseDuring(j.Key, h.Span)
-	wasFree := before.End != 0 && before.End.Milliseconds() <= h.From
+	wasFree := before.End != 0 && units.MillisOf(before.End) <= h.From
 	if h.Known == nil && wasFree {
 		h.Known = &problems.Cause{Kind: problems.NotStarted}
 	}
@@ -151,7 +152,7 @@ func (e *Evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlie
 		other := &earlier[i]
 		bothRan := other.Token != 0 && r.Token != 0
 		hasKnownEnd := other.Ending != lock.Lost && other.Ending != lock.Finished
-		goesOn := other.End == 0 || other.End.Milliseconds() > r.Start.Milliseconds()+earlyStart
+		goesOn := other.End == 0 || units.MillisOf(other.End) > units.MillisOf(r.Start)+earlyStart
 		if bothRan && hasKnownEnd && goesOn && (other.Watch != 0 || r.Watch != 0) {
 			h := &problems.Harm{Call: e.callOfRun(j, r, in.Now), Symptom: problems.RanAtOnce}
 			h.To = h.From
@@ -169,15 +170,15 @@ func (e *Evidence) addUnlockedOverlap(in *problems.Input, j *jobs.Status, earlie
 // addIncidents adds the job's incidents that its runs may not show. An open one lasts until now.
 func (e *Evidence) addIncidents(in *problems.Input, j *jobs.Status) {
 	for _, incident := range e.past.IncidentsOf(j.Key) {
-		end := cmp.Or(incident.End.Milliseconds(), e.past.Now)
+		end := cmp.Or(units.MillisOf(incident.End), e.past.Now)
 		if end < in.Now-problems.Revisable {
 			return
 		}
 		hasOtherRow := incident.Cause == jobs.Failing || isChangeBack(j.Job, incident)
-		if hasOtherRow || incident.Start.Milliseconds() > in.Now {
+		if hasOtherRow || units.MillisOf(incident.Start) > in.Now {
 			continue
 		}
-		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, incident.Began().UnixMilli(), min(end, in.Now))}
+		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, units.UnixMillis(incident.Began()), min(end, in.Now))}
 		h.Symptom, h.IsOpen = problems.JobAlert, incident.End == 0 || end > in.Now
 		h.Known = &problems.Cause{Kind: problems.Incident, Reason: string(incident.Cause)}
 		switch {

@@ -2,16 +2,16 @@ package listing
 
 import (
 	"strings"
-	"time"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 const (
 	// renamePause is how often the learned patterns are read again, in ms.
-	renamePause = 60_000
+	renamePause = units.MinuteMillis
 	// A program's patterns with one prefix are judged together if there are more than maxAlikePatterns.
 	maxAlikePatterns = 12
 	// maxPrefixes limits the prefixes whose patterns are counted.
@@ -21,18 +21,18 @@ const (
 // patterns is the state of Evidence.setPattern.
 type patterns struct {
 	wildcards grouping.Wildcards
-	learnedAt int64
+	learnedAt units.Millis
 	ofPrefix  map[grouping.Group]map[string]bool
 	isStale   bool // some samples have a pattern that they wouldn't get now
 }
 
 // learnPatterns takes over what the request counts have learned.
-func (e *Evidence) learnPatterns(at int64) {
+func (e *Evidence) learnPatterns(at units.Millis) {
 	if at-e.learnedAt < renamePause {
 		return
 	}
 	e.learnedAt, e.ofPrefix = at, map[grouping.Group]map[string]bool{}
-	e.wildcards = e.Wildcards(time.UnixMilli(at-problems.Revisable), time.UnixMilli(at))
+	e.wildcards = e.Wildcards((at - problems.Revisable).Time(), at.Time())
 	e.window.Rename(e.setPattern)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -18,7 +19,7 @@ func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history
 	h.Holding = event.HeldTokens()
 	h.Known.WaitLimit = event.Details.For(event.Kind).WaitLimit
 	if t := event.Tally; t != nil {
-		h.Span, h.Client, h.Program = problems.Span{From: t.Ended/1000 - t.Longest, To: t.Ended / 1000}, "", ""
+		h.Span, h.Client, h.Program = problems.Span{From: t.Ended.Millis() - t.Longest, To: t.Ended.Millis()}, "", ""
 		addWait(in, *h, problems.Timeout, t.Timeouts)
 		addWait(in, *h, problems.Wait, t.Waiters-t.Timeouts)
 		return
@@ -83,20 +84,20 @@ func blockersIn(logged []history.Event) map[uint64]bool {
 
 // commitsIn returns how long the server's commits took. The last seconds have no slot yet, but a wait may show them.
 func commitsIn(slots recent.Slots, logged []history.Event) (list []problems.Commit) {
-	add := func(from, to, longest int64) {
+	add := func(from, to, longest units.Millis) {
 		list = append(list, problems.Commit{Span: problems.Span{From: from, To: to}, Longest: longest})
 	}
-	var measuredUntil int64
+	var measuredUntil units.Millis
 	for _, s := range slots {
 		if s.Commits.Count > 0 {
-			add(s.From, s.To, s.Commits.Longest.Milliseconds())
+			add(s.From, s.To, units.MillisOf(s.Commits.Longest))
 			measuredUntil = max(measuredUntil, s.To)
 		}
 	}
 	for i := range logged {
-		at, c := logged[i].At/1000, logged[i].Cause
+		at, c := logged[i].At.Millis(), logged[i].Cause
 		if c != nil && c.Kind == events.CauseCommit && at > measuredUntil {
-			add(at-recent.SlotTime.Milliseconds(), at+recent.SlotTime.Milliseconds(), c.Explains)
+			add(at-units.MillisOf(recent.SlotTime), at+units.MillisOf(recent.SlotTime), c.Explains)
 			break
 		}
 	}
@@ -107,7 +108,7 @@ func commitsIn(slots recent.Slots, logged []history.Event) (list []problems.Comm
 func (e *Evidence) addPresent(in *problems.Input) {
 	for _, w := range e.Waits() {
 		if w.Waited >= events.SlowWait {
-			h := problems.Harm{Call: e.callOf(w.Key, w.Holder, 0, in.Now-w.Waited.Milliseconds(), in.Now)}
+			h := problems.Harm{Call: e.callOf(w.Key, w.Holder, 0, in.Now-units.MillisOf(w.Waited), in.Now)}
 			h.IsOpen, h.Holding = true, w.Holding.List()
 			addCause(&h, events.CauseOf(&w.Cause))
 			addWait(in, h, problems.Wait, 1)
@@ -132,8 +133,8 @@ func (e *Evidence) addPresent(in *problems.Input) {
 	}
 }
 
-func (e *Evidence) openHold(g *service.Key, now int64) *problems.Hold {
-	from := e.History.RealStart(g.Token, g.HeldFor) / 1000
+func (e *Evidence) openHold(g *service.Key, now units.Millis) *problems.Hold {
+	from := e.History.RealStart(g.Token, g.HeldFor).Millis()
 	h := &problems.Hold{Call: e.callOf(g.Key, g.Holder, g.Token, from, now), Slots: int64(g.Slots)}
 	h.IsOpen, h.Source, h.IsRun = true, g.Source, e.past.Jobs[g.Key] != nil
 	return h

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -13,7 +14,7 @@ import (
 )
 
 func TestATimeoutHasItsRecordedBlockerAndCountsByItsWaitLimit(t *testing.T) {
-	for limit, mayBeRoutine := range map[int64]bool{50: true, 2000: false, 0: false} {
+	for limit, mayBeRoutine := range map[units.Millis]bool{50: true, 2000: false, 0: false} {
 		event := &history.Event{
 			Kind: events.Timeout, Details: &events.Details{WaitLimit: limit},
 			Cause: &events.Cause{Kind: events.CauseHolder, Token: 7, Client: "db-1 reindex[3]", Held: 9000},
@@ -36,11 +37,11 @@ func TestAWaitShowsSlowCommitsThatNoSlotHasYet(t *testing.T) {
 		{Node: "follower", From: 10_000, To: 20_000},
 	}
 	measured := problems.Commit{Span: problems.Span{To: 10_000}, Longest: 3}
-	for at, want := range map[int64][]problems.Commit{
+	for at, want := range map[units.Millis][]problems.Commit{
 		9000:   {measured},
 		14_000: {measured, {Span: problems.Span{From: 4000, To: 24_000}, Longest: 1200}},
 	} {
-		wait := history.Event{At: 1000 * at, Cause: &events.Cause{Kind: events.CauseCommit, Explains: 1200}}
+		wait := history.Event{At: at.Micros(), Cause: &events.Cause{Kind: events.CauseCommit, Explains: 1200}}
 		if got := commitsIn(slots, []history.Event{wait}); !reflect.DeepEqual(got, want) {
 			t.Errorf("with a wait at %d ms, got %+v", at, got)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -29,7 +30,7 @@ func faultKindOf(f *recent.Fact) problems.CauseKind {
 func (v *review) faults() (list []problems.Fault) {
 	times := map[problems.CauseKind][]problems.Span{}
 	for _, o := range v.past.Outages {
-		times[problems.Outage] = append(times[problems.Outage], problems.Span{From: o.From / 1000, To: o.To / 1000})
+		times[problems.Outage] = append(times[problems.Outage], problems.Span{From: o.From.Millis(), To: o.To.Millis()})
 	}
 	for _, f := range v.Facts {
 		kind := faultKindOf(&f)
@@ -52,7 +53,7 @@ func (v *review) faults() (list []problems.Fault) {
 // wasLeader reports whether a node was serving when its stall began. A single server has no ID.
 func (v *review) wasLeader(node string, stall recent.Occurrence) bool {
 	return node == "" || slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool {
-		return t.Node == node && stall.Overlaps(t.From/1000, t.Until/1000+noticeTime.Milliseconds())
+		return t.Node == node && stall.Overlaps(t.From.Millis(), t.Until.Millis()+units.MillisOf(noticeTime))
 	})
 }
 
@@ -120,7 +121,7 @@ func (e *entry) precedes(harm *problems.Episode) bool {
 }
 
 // addHarm puts a fault's lost locks into its summary, and each pattern's waiting into its detail.
-func (e *entry) addHarm(episodes []*problems.Episode, now int64) {
+func (e *entry) addHarm(episodes []*problems.Episode, now units.Millis) {
 	var lost problems.Part
 	for _, part := range problems.PartsOf(episodes) {
 		effect := part.Fact()

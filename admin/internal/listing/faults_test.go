@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -51,7 +52,7 @@ func TestAnOutagesRowCountsItsLostLocks(t *testing.T) {
 func TestOnlyTheLeadersStallIsAFault(t *testing.T) {
 	for node, want := range map[string]int{"a": 1, "b": 0} {
 		p := newHour()
-		p.Leaderships = []history.Term{{Node: "a", Until: 1000 * p.To}}
+		p.Leaderships = []history.Term{{Node: "a", Until: p.To.Micros()}}
 		p.Slots = recent.Slots{{Node: node, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}}
 		if got := reviewOf(p).faults(); len(got) != want {
 			t.Errorf("node %s: got %v", node, got)
@@ -62,8 +63,8 @@ func TestOnlyTheLeadersStallIsAFault(t *testing.T) {
 // failover returns an hour in which node b took over from a, whose successor hasn't copied the end of its leadership.
 func failover(back int) *Past {
 	p := newHour()
-	from, to := 1000*atSecond(100), 1000*atSecond(back)
-	p.Leaderships = []history.Term{{Node: "a", Until: from}, {Node: "b", From: to, Until: 1000 * p.To}}
+	from, to := atSecond(100).Micros(), atSecond(back).Micros()
+	p.Leaderships = []history.Term{{Node: "a", Until: from}, {Node: "b", From: to, Until: p.To.Micros()}}
 	p.Outages = []history.Outage{{From: from, To: to, Text: "a stopped"}}
 	return p
 }
@@ -82,7 +83,7 @@ func TestAPlannedRestartIsAProblemOnlyIfItKeptClientsWaiting(t *testing.T) {
 		{announced, 400, true, "!" + diagnosis.TitleOutage},
 	} {
 		p := failover(c.back)
-		p.Slots, p.WasInUse = c.slots, func(_, _ int64) bool { return c.inUse }
+		p.Slots, p.WasInUse = c.slots, func(_, _ units.Micros) bool { return c.inUse }
 		wantRows(t, p, c.want)
 	}
 }
@@ -117,7 +118,7 @@ func TestTheEndOfAHungRunDoesNotReplaceItsDiagnosis(t *testing.T) {
 func TestTheRestartThatSetsUpAnApplianceIsPlanned(t *testing.T) {
 	p := failover(377)
 	p.Leaderships[0] = history.Term{Until: p.Leaderships[0].Until, Ended: true, Why: recent.Stopping}
-	p.WasInUse = func(_, _ int64) bool { return false }
+	p.WasInUse = func(_, _ units.Micros) bool { return false }
 	wantRows(t, p, "Planned shutdown: The server was shut down. Locks were granted again after 4 min 37 s.")
 }
 

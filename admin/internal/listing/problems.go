@@ -9,6 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
@@ -34,21 +35,21 @@ type entry struct {
 // Listing has what is known about a time range, for the keys of a scope.
 type Listing struct {
 	recent.Report // its facts are the detectors'
-	Now           int64
+	Now           units.Millis
 
 	judged    []*problems.Problem // the gravest first
 	episodes  []*problems.Episode // of any time
-	keptSince int64
+	keptSince units.Millis
 }
 
 // Listing returns the stored problems of a range. It adds the detectors' latest facts, because those must be known on
 // a node that doesn't serve, and so doesn't judge.
-func (s *Sources) Listing(asked problems.Span, within scope.Scope, now int64) *Listing {
+func (s *Sources) Listing(asked problems.Span, within scope.Scope, now units.Millis) *Listing {
 	return s.listing(asked, within, now, true)
 }
 
 // listing includes the current problems that lie outside the range only if withCurrent is set.
-func (s *Sources) listing(asked problems.Span, within scope.Scope, now int64, withCurrent bool) *Listing {
+func (s *Sources) listing(asked problems.Span, within scope.Scope, now units.Millis, withCurrent bool) *Listing {
 	episodes := s.episodesIn(within)
 	coverage, recorded := s.Store.Coverage(), problems.Span{From: s.RecordedSince(now), To: now}
 	known := recorded.From
@@ -73,7 +74,7 @@ func (s *Sources) listing(asked problems.Span, within scope.Scope, now int64, wi
 	if len(unjudged) > 0 {
 		latest = s.Past(min(unjudged[0].From, latest.From), now)
 	}
-	measured := max(l.From, now-recent.Kept.Milliseconds())
+	measured := max(l.From, now-units.MillisOf(recent.Kept))
 	l.Gaps = append(l.Gaps, latest.Slots.Until(l.To).Gaps(latest.Nodes, measured, l.To)...)
 	l.Facts = problems.FactsOf(episodes, asked)
 	for _, f := range reviewOf(latest).Facts {
@@ -161,7 +162,7 @@ func (l *Listing) Problems(now *apitypes.Attention) []Problem {
 }
 
 // problem returns the row for a range.
-func (e *entry) problem(from, to int64) Problem {
+func (e *entry) problem(from, to units.Millis) Problem {
 	return Problem{e.Row(from, to), e.concern, e.judged, e.SlowsCommits}
 }
 
@@ -189,12 +190,12 @@ func (l *Listing) entriesWith(now *apitypes.Attention) []*entry {
 }
 
 // holdsSince returns the time before which the journal has no holds.
-func (s *Sources) holdsSince(now int64) int64 {
-	return max(s.RecordedSince(now), s.History.HoldsSince()/1000)
+func (s *Sources) holdsSince(now units.Millis) units.Millis {
+	return max(s.RecordedSince(now), s.History.HoldsSince().Millis())
 }
 
 // Changes returns the episodes of a range for the request report.
-func (s *Sources) Changes(asked problems.Span, within scope.Scope, now int64) []requests.Change {
+func (s *Sources) Changes(asked problems.Span, within scope.Scope, now units.Millis) []requests.Change {
 	isInRange := func(e *problems.Episode) bool { return e.Overlaps(asked) }
 	return problems.ChangesOf(filtered(s.episodesIn(within), isInRange), now)
 }
@@ -225,7 +226,7 @@ func (e *entry) rank() int {
 }
 
 // absorb joins an earlier row to that of a concern if they are one problem, and reports whether it did.
-func (e *entry) absorb(past *entry, now int64) bool {
+func (e *entry) absorb(past *entry, now units.Millis) bool {
 	if !e.continues(past, now) {
 		return false
 	}
@@ -262,7 +263,7 @@ func (e *entry) absorb(past *entry, now int64) bool {
 }
 
 // continues reports whether a concern is the present state of an earlier row.
-func (e *entry) continues(past *entry, now int64) bool {
+func (e *entry) continues(past *entry, now units.Millis) bool {
 	sharesKey := slices.ContainsFunc(e.Keys, func(key string) bool { return hasKey(past.Keys, key) })
 	if past.judged == nil {
 		isSameNode := e.Kind == "nodes" && past.Kind == "node" && e.Where == past.Where && (past.Current || !past.Neutral)
@@ -277,7 +278,7 @@ func (e *entry) continues(past *entry, now int64) bool {
 	case "job", "line", "machine", "machines":
 		isOfState := (e.Title == past.Title || past.Current) && e.judged == nil // the latest row comes first
 		if e.concern.Incident != nil {
-			isOfState = past.judged.End() >= e.concern.Incident.Since.UnixMilli()
+			isOfState = past.judged.End() >= units.UnixMillis(e.concern.Incident.Since)
 		}
 		isOfGroup := e.concern.Key == "" && main.Symptom.IsOfJob() && (past.Where == e.Where || main.Cause.Host() == e.Where)
 		isOfJob := past.judged.Has(func(e *problems.Episode) bool { return e.Symptom.IsOfJob() })
@@ -286,6 +287,6 @@ func (e *entry) continues(past *entry, now int64) bool {
 	case "quota":
 		return past.Current && main.Symptom == problems.Rejected && main.Namespace == e.Where
 	}
-	isBehindWarning := main.Symptom == problems.Rejected && past.To >= now-limits.Window.Milliseconds()
+	isBehindWarning := main.Symptom == problems.Rejected && past.To >= now-units.MillisOf(limits.Window)
 	return e.concern.Lines[0].IsAboutLimit() && isBehindWarning && e.judged == nil
 }

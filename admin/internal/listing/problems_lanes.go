@@ -4,12 +4,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // lanesMargin is the least time that NodeLanes shows on each side of a problem, in ms.
-const lanesMargin = 30_000
+const lanesMargin = 30 * units.SecondMillis
 
 // NodeLanes says what each node did in a span. admin/api/openapi.yaml describes its fields.
 type NodeLanes struct {
@@ -30,25 +31,25 @@ type NodeState struct {
 }
 
 // nodeLanes returns what the nodes did around a problem's time, or nil if that is no longer known.
-func (s *Sources) nodeLanes(problem problems.Span, now int64) *NodeLanes {
+func (s *Sources) nodeLanes(problem problems.Span, now units.Millis) *NodeLanes {
 	margin := max(lanesMargin, problem.Length()/2)
 	shown := problems.Span{From: problem.From - margin, To: min(problem.To+margin, now)}
 	v := reviewOf(s.Past(shown.From, shown.To))
 	states := map[string][]NodeState{}
-	add := func(node, state string, from, to int64) {
+	add := func(node, state string, from, to units.Millis) {
 		if part := shown.Shared(problems.Span{From: from, To: to}); part.Length() > 0 {
 			states[node] = append(states[node], NodeState{part, state})
 		}
 	}
 	for _, t := range v.past.Leaderships {
-		add(t.Node, "leader", t.From/1000, v.endOfService(t)/1000)
+		add(t.Node, "leader", t.From.Millis(), v.endOfService(t).Millis())
 	}
 	for _, e := range filtered(v.eventsOf(events.NodeDown), v.isCredible) {
 		add(e.Client, "down", timeOf(e).From, timeOf(e).To)
 	}
 	for _, slot := range v.past.Slots {
 		if slot.Stall >= longStall {
-			add(slot.Node, "stalled", slot.Resumed-slot.Stall.Milliseconds(), slot.Resumed)
+			add(slot.Node, "stalled", slot.Resumed-units.MillisOf(slot.Stall), slot.Resumed)
 		}
 	}
 	if len(states) == 0 {

@@ -3,11 +3,12 @@ package listing
 import (
 	"slices"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // sameTime is how far apart two measurements of one moment can be, in ms.
-const sameTime = 30_000
+const sameTime = 30 * units.SecondMillis
 
 // joinNodeFacts gives one incident one row. An interruption includes the nodes that stood still or were down only at that time,
 // and the slow commits and abandoned handshakes of its recovery. A node that was down includes its own stalls.
@@ -50,7 +51,7 @@ func stallStory(stalls []recent.Fact) string {
 		return ""
 	}
 	var nodes []string
-	var longest int64
+	var longest units.Millis
 	for _, f := range stalls {
 		nodes = union(nodes, []string{f.Where})
 		for _, o := range f.Occurrences {

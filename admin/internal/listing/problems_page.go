@@ -8,6 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
@@ -24,7 +25,7 @@ type Page struct {
 
 // Page returns the page of the row with an ID, or nil. It covers the occurrences that reach into a span, each in full,
 // so a link follows an ongoing problem to its end and ignores later repeats.
-func (s *Sources) Page(id string, during problems.Span, attention *apitypes.Attention, now int64) *Page {
+func (s *Sources) Page(id string, during problems.Span, attention *apitypes.Attention, now units.Millis) *Page {
 	l := s.listing(during, scope.Scope{}, now, false)
 	var e *entry
 	if p := s.Store.Find(id, during); p != nil {
@@ -89,7 +90,7 @@ func (e *entry) goesBackTo(linked *entry) bool {
 		return false
 	}
 	end, incident := linked.judged.End(), e.concern.Incident
-	return end >= e.judged.End() || incident != nil && end >= incident.Since.UnixMilli()
+	return end >= e.judged.End() || incident != nil && end >= units.UnixMillis(incident.Since)
 }
 
 // detectedEntry returns the row of a detector's fact, or nil.
@@ -141,7 +142,7 @@ func (e *entry) judgedIDs() (ids []string) {
 	return ids
 }
 
-func (e *entry) explanation(now int64) problems.Explanation {
+func (e *entry) explanation(now units.Millis) problems.Explanation {
 	var x problems.Explanation
 	switch {
 	case e.judged != nil:
@@ -171,7 +172,7 @@ func (e *entry) explanation(now int64) problems.Explanation {
 
 // addConcern adds what a concern says beyond the stored problem. It leads the page if that only counts its alerts,
 // or if there is none.
-func (e *entry) addConcern(x *problems.Explanation, now int64) {
+func (e *entry) addConcern(x *problems.Explanation, now units.Millis) {
 	x.Present = diagnosis.SentencesOf(e.concern)
 	own := diagnosis.FactOf(e.concern, now)
 	isGroup := e.concern.Incident != nil && e.concern.Key == ""

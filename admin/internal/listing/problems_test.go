@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
-// pastFact returns a fact that happened once, at a Unix time in ms.
-func pastFact(kind string, at int64, brief recent.Brief) recent.Fact {
+// pastFact returns a fact that happened once, at a Unix time.
+func pastFact(kind string, at units.Millis, brief recent.Brief) recent.Fact {
 	f := recent.Fact{Kind: kind, Brief: brief}
 	f.Add(recent.Occurrence{From: at, To: at, Count: 1})
 	return f
@@ -79,7 +80,7 @@ func listingWith(symptom problems.Symptom, cause problems.CauseKind) *Listing {
 func TestAnOutageTakesOverOnlyTheTimeoutsOfItsOwnTime(t *testing.T) {
 	for at, want := range map[int64]int{600_000: 1, 1000: 2} {
 		l := listingWith(problems.Timeout, problems.Outage)
-		l.Facts = []recent.Fact{pastFact("outage", at, recent.Brief{Title: "No leader"})}
+		l.Facts = []recent.Fact{pastFact("outage", units.Millis(at), recent.Brief{Title: "No leader"})}
 		if got := l.Problems(new(apitypes.Attention)); len(got) != want {
 			t.Errorf("at %d: got %+v", at, got)
 		}
@@ -96,7 +97,7 @@ func TestOnlyAWarningAboutALimitTakesOverRejections(t *testing.T) {
 }
 
 func TestARowSaysWhenItsHoldsAreGone(t *testing.T) {
-	for keptSince, want := range map[int64]bool{600_000: false, 600_001: true} {
+	for keptSince, want := range map[units.Millis]bool{600_000: false, 600_001: true} {
 		l := listingWith(problems.Timeout, "")
 		l.keptSince = keptSince
 		if got := l.Problems(new(apitypes.Attention))[0].Detail; strings.Contains(got, "no longer kept") != want {

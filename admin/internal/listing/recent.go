@@ -3,8 +3,8 @@ package listing
 import (
 	"cmp"
 	"slices"
-	"time"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -74,7 +74,7 @@ func (v *review) covers(e *history.Event) bool { return timeOf(e).Overlaps(v.Fro
 
 // timeOf returns the time of an event, or of the state that it begins.
 func timeOf(e *history.Event) recent.Occurrence {
-	o := recent.Occurrence{From: e.At / 1000, To: e.At / 1000, Count: 1}
+	o := recent.Occurrence{From: e.At.Millis(), To: e.At.Millis(), Count: 1}
 	if e.Begins() {
 		o.To += e.Held
 	}
@@ -90,4 +90,4 @@ func factOf(kind string, list []*history.Event) recent.Fact {
 	return f
 }
 
-func spokenMillis(ms int64) string { return recent.Spoken(time.Duration(ms) * time.Millisecond) }
+func spokenMillis(ms units.Millis) string { return recent.Spoken(ms.Duration()) }

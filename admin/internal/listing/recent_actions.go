@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
@@ -57,10 +58,10 @@ func actionsOf(newestFirst []*history.Event) (list []action) {
 }
 
 // pauseLength returns for how many ms the action paused a job, or 0.
-func (a *action) pauseLength() int64 {
+func (a *action) pauseLength() units.Millis {
 	first, _, _ := strings.Cut(a.Target, ",")
 	ms, _ := strconv.ParseInt(strings.TrimPrefix(first, "for_ms "), 10, 64)
-	return cmp.Or(a.Pause, ms)
+	return cmp.Or(a.Pause, units.Millis(ms))
 }
 
 // findPauses returns each job's pauses. A job's record has only the last one, but also if that began long before the range.
@@ -82,8 +83,8 @@ func (v *review) findPauses() map[string][]action {
 			continue
 		}
 		last := action{Operator: events.Operator{User: j.Pause.By, Reason: j.Pause.Reason}, key: key}
-		last.From, last.To = j.Pause.Since.Milliseconds(), min(j.Pause.Until.Milliseconds(), v.past.Now)
-		earlier := filtered(pauses[key], func(a action) bool { return a.From < last.From-time.Second.Milliseconds() })
+		last.From, last.To = units.MillisOf(j.Pause.Since), min(units.MillisOf(j.Pause.Until), v.past.Now)
+		earlier := filtered(pauses[key], func(a action) bool { return a.From < last.From-units.SecondMillis })
 		pauses[key] = append(earlier, last)
 	}
 	return pauses
@@ -152,7 +153,7 @@ func (v *review) pauseFact(all []action) recent.Fact {
 	if !goesOn {
 		list = all
 	}
-	var longest int64
+	var longest units.Millis
 	for _, a := range list {
 		longest = max(longest, a.To-a.From)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -51,11 +52,11 @@ func (v *review) addInterruptions() {
 		}
 		at := slices.IndexFunc(outages, func(o history.Outage) bool { return o.To == next.From })
 		stopped := v.endOfService(last)
-		pause := time.Duration(next.From-stopped) * time.Microsecond
+		pause := (next.From - stopped).Duration()
 		isPlanned := v.wasPlanned(last)
-		isHarmless := isPlanned && (pause < maxHandOver || !v.past.WasInUse(stopped-inUseWithin.Microseconds(), stopped))
+		isHarmless := isPlanned && (pause < maxHandOver || !v.past.WasInUse(stopped-units.MicrosOf(inUseWithin), stopped))
 		isNoticeable := at >= 0 || next.Node != last.Node
-		o := recent.Occurrence{From: min(stopped, next.From) / 1000, To: next.From / 1000, Count: 1}
+		o := recent.Occurrence{From: min(stopped, next.From).Millis(), To: next.From.Millis(), Count: 1}
 		if !o.Overlaps(v.From, v.To) || isHarmless || !isNoticeable {
 			continue
 		}
@@ -120,13 +121,13 @@ func (v *review) addInterruptions() {
 	v.Facts = append(v.Facts, f)
 }
 
-// endOfService returns the Unix time in µs at which a leader stopped granting locks. After a short stall, a leader only notices
+// endOfService returns the Unix time at which a leader stopped granting locks. After a short stall, a leader only notices
 // that it was replaced once it has resumed, so its term includes the stall.
-func (v *review) endOfService(t history.Term) int64 {
+func (v *review) endOfService(t history.Term) units.Micros {
 	for _, s := range v.past.Slots {
-		endedTheTerm := (time.Duration(t.Until/1000-s.Resumed) * time.Millisecond).Abs() <= noticeTime
+		endedTheTerm := ((t.Until.Millis() - s.Resumed).Duration()).Abs() <= noticeTime
 		if s.Node == t.Node && s.Stall >= longStall && endedTheTerm && !v.wasPlanned(t) {
-			return max(t.From, 1000*(s.Resumed-s.Stall.Milliseconds()))
+			return max(t.From, (s.Resumed - units.MillisOf(s.Stall)).Micros())
 		}
 	}
 	return t.Until
@@ -152,8 +153,8 @@ func (v *review) missingMajority(o recent.Occurrence) (down []string) {
 // plannedStopsStory names the nodes that had been stopped on purpose before an interruption. Each sentence has a space before it.
 func (v *review) plannedStopsStory(o recent.Occurrence) (text string) {
 	for _, e := range v.events[events.NodeDown] {
-		lead := o.From - e.At/1000
-		if lead >= plannedWithin.Milliseconds() && timeOf(e).Overlaps(o.From, o.To) && wasStopped(e, v.past.Slots) {
+		lead := o.From - e.At.Millis()
+		if lead >= units.MillisOf(plannedWithin) && timeOf(e).Overlaps(o.From, o.To) && wasStopped(e, v.past.Slots) {
 			text += fmt.Sprintf(" Node %s had been stopped on purpose %s earlier.", e.Client, spokenMillis(lead))
 		}
 	}
@@ -189,7 +190,7 @@ func (v *review) wasPlanned(t history.Term) bool {
 		return true
 	}
 	return slices.ContainsFunc(v.events[events.Action], func(e *history.Event) bool {
-		isNear := time.UnixMicro(e.At).Sub(time.UnixMicro(t.Until)).Abs() <= plannedWithin
+		isNear := e.At.Time().Sub(t.Until.Time()).Abs() <= plannedWithin
 		return isNear && slices.Contains(handOverActions, e.Operator.Complete(e.Text).Action)
 	})
 }
@@ -197,7 +198,7 @@ func (v *review) wasPlanned(t history.Term) bool {
 // wasShutDown reports whether a leadership ended because its node was shut down. The node may exit before the others
 // have copied that, so its announcement counts too.
 func (v *review) wasShutDown(t history.Term) bool {
-	return t.Why == recent.ShutDown || t.Why == recent.Stopping || v.past.Slots.WasShutDown(t.Node, t.Until/1000)
+	return t.Why == recent.ShutDown || t.Why == recent.Stopping || v.past.Slots.WasShutDown(t.Node, t.Until.Millis())
 }
 
 // addHandOvers adds a neutral fact for the leaders that were shut down, unless another fact already covers that time.
@@ -206,10 +207,10 @@ func (v *review) addHandOvers() {
 	var facts []recent.Fact
 	for i := 1; i < len(terms); i++ {
 		last, next := terms[i-1], terms[i]
-		o := recent.Occurrence{From: min(last.Until, next.From) / 1000, To: next.From / 1000, Count: 1}
+		o := recent.Occurrence{From: min(last.Until, next.From).Millis(), To: next.From.Millis(), Count: 1}
 		isListed := slices.ContainsFunc(v.Facts, func(f recent.Fact) bool {
 			isOfNode := f.Kind == "outage" || f.Kind == "node" && f.Where == last.Node
-			return isOfNode && f.HappenedIn(o.From, o.To+plannedWithin.Milliseconds())
+			return isOfNode && f.HappenedIn(o.From, o.To+units.MillisOf(plannedWithin))
 		})
 		if !v.wasShutDown(last) || isListed {
 			continue
@@ -231,10 +232,10 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		isPlanned bool
 	}
 	absenceOf := func(e *history.Event) absence {
-		return absence{e.Client, wasStopped(e, slots) && e.Held < recent.MaxRestart.Milliseconds()}
+		return absence{e.Client, wasStopped(e, slots) && e.Held < units.MillisOf(recent.MaxRestart)}
 	}
 	isUncertain := func(e *history.Event) bool {
-		return !wasStopped(e, slots) && recent.MayHaveForgotten(e.At/1000, v.past.Now)
+		return !wasStopped(e, slots) && recent.MayHaveForgotten(e.At.Millis(), v.past.Now)
 	}
 	for a, list := range groupBy(filtered(v.eventsOf(events.NodeDown), v.isCredible), absenceOf) {
 		id := a.node
@@ -260,7 +261,7 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		if wasStopped(last, slots) {
 			f.Detail += " It had been stopped on purpose."
 		}
-		isRestart := func(e *history.Event) bool { return e.Client == id && e.At/1000 >= f.From }
+		isRestart := func(e *history.Event) bool { return e.Client == id && e.At.Millis() >= f.From }
 		switch {
 		case last.Ongoing:
 			f.Detail += " It isn't back yet."
@@ -274,13 +275,13 @@ func (v *review) addNodesDown(slots recent.Slots) {
 
 // wasStopped reports whether a node was down because an admin had drained it or shut it down.
 func wasStopped(down *history.Event, slots recent.Slots) bool {
-	return strings.HasSuffix(down.Text, node.ErrDraining.Error()) || slots.WasShutDown(down.Client, down.At/1000)
+	return strings.HasSuffix(down.Text, node.ErrDraining.Error()) || slots.WasShutDown(down.Client, down.At.Millis())
 }
 
 // isCredible reports whether a node was really down. A node that is cut off records all others as unreachable, although one
 // of them keeps serving. And the nodes of a new cluster miss each other until they have all started.
 func (v *review) isCredible(down *history.Event) bool {
-	isNewCluster := v.past.HistoryBegan/1000 >= v.From && len(v.past.Leaderships) > 0
+	isNewCluster := v.past.HistoryBegan.Millis() >= v.From && len(v.past.Leaderships) > 0
 	if isNewCluster && down.At < v.past.Leaderships[0].From {
 		return false
 	}
@@ -288,13 +289,13 @@ func (v *review) isCredible(down *history.Event) bool {
 	if !isUnreachable {
 		return true
 	}
-	middle := down.At + 1000*down.Held/2
+	middle := down.At + down.Held.Micros()/2
 	witnessWasDown := slices.ContainsFunc(v.events[events.NodeDown], func(e *history.Event) bool {
-		return e.Client == witness && e.At <= middle && middle/1000 <= timeOf(e).To
+		return e.Client == witness && e.At <= middle && middle.Millis() <= timeOf(e).To
 	})
 	anotherServed := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool { return t.Node != witness && t.From <= middle && middle <= t.Until })
 	witnessWasLeader := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool {
-		return t.Node == witness && t.From <= down.At && down.At+maxHandOver.Microseconds() <= t.Until
+		return t.Node == witness && t.From <= down.At && down.At+units.MicrosOf(maxHandOver) <= t.Until
 	})
 	wasCutOff := witnessWasDown && anotherServed && !witnessWasLeader
 	return !wasCutOff

@@ -8,16 +8,17 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
-// atSecond returns the Unix time in ms of a second in the hour of newHour.
-func atSecond(second int) int64 { return 1_800_000_000_000 + 1000*int64(second) }
+// atSecond returns the Unix time of a second in the hour of newHour.
+func atSecond(second int) units.Millis { return 1_800_000_000_000 + units.Millis(1000*int64(second)) }
 
 func newHour() *Past {
-	isBusy := func(_, _ int64) bool { return true }
+	isBusy := func(_, _ units.Micros) bool { return true }
 	return &Past{From: atSecond(0), To: atSecond(3600), Now: atSecond(3600), WasInUse: isBusy}
 }
 
@@ -42,7 +43,7 @@ func wantRows(t *testing.T, p *Past, want ...string) {
 }
 
 func TestAnOutageNamesTheMissingNodes(t *testing.T) {
-	micros := func(second int) int64 { return 1000 * atSecond(second) }
+	micros := func(second int) units.Micros { return atSecond(second).Micros() }
 	p := newHour()
 	p.Nodes = []string{"a", "b", "c"}
 	p.Leaderships = []history.Term{{Node: "a", Until: micros(100), Ended: true}, {Node: "a", From: micros(134), Until: micros(3600)}}
@@ -66,9 +67,9 @@ func TestAnOutageNamesTheMissingNodes(t *testing.T) {
 func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 	p := newHour()
 	p.Nodes = []string{"a", "b", "c"}
-	p.Leaderships = []history.Term{{Node: "b", Until: 1000 * atSecond(103)}, {Node: "a", From: 1000 * atSecond(103), Until: 1000 * p.To}}
+	p.Leaderships = []history.Term{{Node: "b", Until: atSecond(103).Micros()}, {Node: "a", From: atSecond(103).Micros(), Until: p.To.Micros()}}
 	for _, id := range p.Nodes[1:] {
-		down := history.Event{Kind: events.NodeDown, Client: id, Text: "unreachable from a", At: 1000 * atSecond(101), Held: 1100}
+		down := history.Event{Kind: events.NodeDown, Client: id, Text: "unreachable from a", At: atSecond(101).Micros(), Held: 1100}
 		p.Events = append(p.Events, down)
 		stall := recent.Slot{Node: id, From: atSecond(100), To: atSecond(110), Stall: 3 * time.Second, Resumed: atSecond(103)}
 		p.Slots = append(p.Slots, &stall)
@@ -81,16 +82,16 @@ func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 }
 
 func TestAnInterruptionIncludesOnlyTheStallThatEndedTheLeadership(t *testing.T) {
-	for stall, want := range map[*recent.Slot]int64{
+	for stall, want := range map[*recent.Slot]units.Millis{
 		{Node: "b", Stall: 3 * time.Second, Resumed: atSecond(103)}: atSecond(100),
 		{Node: "b", Stall: 3 * time.Second, Resumed: atSecond(90)}:  atSecond(103),
 		{Node: "b", Stall: time.Minute, Resumed: atSecond(103)}:     atSecond(80),
 		{Node: "b", Stall: time.Second, Resumed: atSecond(103)}:     atSecond(103),
 		{Node: "c", Stall: 3 * time.Second, Resumed: atSecond(103)}: atSecond(103),
 	} {
-		term := history.Term{Node: "b", From: 1000 * atSecond(80), Until: 1000 * atSecond(103)}
+		term := history.Term{Node: "b", From: atSecond(80).Micros(), Until: atSecond(103).Micros()}
 		v := review{past: &Past{Slots: recent.Slots{stall}}}
-		if got := v.endOfService(term); got != 1000*want {
+		if got := v.endOfService(term); got != units.Micros(1000*want) {
 			t.Errorf("%+v: got %d, want %d", stall, got/1000, want)
 		}
 		term.Why = recent.ShutDown
@@ -102,7 +103,7 @@ func TestAnInterruptionIncludesOnlyTheStallThatEndedTheLeadership(t *testing.T) 
 
 func TestAPlannedRestartIsANeutralRowThatConcernsEachProgram(t *testing.T) {
 	p := newHour()
-	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: 1000 * atSecond(100), Held: 50_000}
+	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: atSecond(100).Micros(), Held: 50_000}
 	p.Events = []history.Event{down}
 	p.Slots = recent.Slots{{Node: "c", From: atSecond(90), To: atSecond(100), ShutDown: true}}
 	wantRows(t, p, "Node down as planned: For 50 s, it was unreachable from a.")
@@ -119,8 +120,8 @@ func TestAPlannedRestartIsANeutralRowThatConcernsEachProgram(t *testing.T) {
 func TestAServersRestartIsOneRowHoweverShort(t *testing.T) {
 	for back, want := range map[int]string{102: "Planned shutdown", 130: "!" + diagnosis.TitleOutage} {
 		p := newHour()
-		from, to := 1000*atSecond(100), 1000*atSecond(back)
-		p.Leaderships = []history.Term{{Until: from, Ended: true, Why: recent.ShutDown}, {From: to, Until: 1000 * p.To}}
+		from, to := atSecond(100).Micros(), atSecond(back).Micros()
+		p.Leaderships = []history.Term{{Until: from, Ended: true, Why: recent.ShutDown}, {From: to, Until: p.To.Micros()}}
 		p.Outages = []history.Outage{{From: from, To: to}}
 		wantRows(t, p, want)
 	}
@@ -129,7 +130,7 @@ func TestAServersRestartIsOneRowHoweverShort(t *testing.T) {
 func TestAnOldAbsenceSaysThatItMayHaveBeenPlanned(t *testing.T) {
 	const summary = "For 50 s, it was unreachable from a."
 	p := newHour()
-	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: 1000 * atSecond(100), Held: 50_000}
+	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: atSecond(100).Micros(), Held: 50_000}
 	p.Events = []history.Event{down}
 	if got := reviewOf(p).Facts[0].Summary; got != summary {
 		t.Errorf("within the hour: got %q", got)
@@ -155,7 +156,7 @@ func TestARowForSeveralFailoversNamesEachLeader(t *testing.T) {
 	leadFor := func(nodes ...string) {
 		p.Leaderships = nil
 		for i, id := range nodes {
-			p.Leaderships = append(p.Leaderships, history.Term{Node: id, From: 1000 * atSecond(100*i), Until: 1000 * atSecond(100*i+100)})
+			p.Leaderships = append(p.Leaderships, history.Term{Node: id, From: atSecond(100 * i).Micros(), Until: atSecond(100*i + 100).Micros()})
 		}
 	}
 	leadFor("a", "b", "c")
@@ -176,11 +177,11 @@ func TestARepeatedInterruptionIsDescribedOnce(t *testing.T) {
 
 func TestSeveralOutagesAreAddedUp(t *testing.T) {
 	p := newHour()
-	p.Leaderships = []history.Term{{Until: 1000 * atSecond(100)}}
+	p.Leaderships = []history.Term{{Until: atSecond(100).Micros()}}
 	for _, second := range []int{100, 200} {
-		from, to := 1000*atSecond(second), 1000*atSecond(second+10)
+		from, to := atSecond(second).Micros(), atSecond(second+10).Micros()
 		p.Outages = append(p.Outages, history.Outage{From: from, To: to, Text: "the server stopped"})
-		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: 1000 * atSecond(second+100)})
+		p.Leaderships = append(p.Leaderships, history.Term{From: to, Until: atSecond(second + 100).Micros()})
 	}
 	wantRows(t, p, "!"+diagnosis.TitleOutage+": Each time, the server stopped. No locks were granted for 20 s in total.")
 }
@@ -188,7 +189,7 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 func TestANodeThatWasCutOffReportsNoOtherAsDown(t *testing.T) {
 	down := func(id, from string) history.Event {
 		text := recent.UnreachableFrom + from
-		return history.Event{Kind: events.NodeDown, Client: id, Text: text, At: 1000 * atSecond(100), Held: 60_000}
+		return history.Event{Kind: events.NodeDown, Client: id, Text: text, At: atSecond(100).Micros(), Held: 60_000}
 	}
 	p := newHour()
 	p.Nodes = []string{"a", "b", "c"}
@@ -197,11 +198,11 @@ func TestANodeThatWasCutOffReportsNoOtherAsDown(t *testing.T) {
 		terms []history.Term
 		want  bool
 	}{
-		"a kept serving": {[]history.Term{{Node: "a", Until: 1000 * p.To}}, false},
+		"a kept serving": {[]history.Term{{Node: "a", Until: p.To.Micros()}}, false},
 		"c led later": {[]history.Term{
-			{Node: "a", Until: 1000 * atSecond(900)}, {Node: "c", From: 1000 * atSecond(900), Until: 1000 * p.To},
+			{Node: "a", Until: atSecond(900).Micros()}, {Node: "c", From: atSecond(900).Micros(), Until: p.To.Micros()},
 		}, false},
-		"c itself served": {[]history.Term{{Node: "c", From: 1000 * atSecond(110), Until: 1000 * p.To}}, true},
+		"c itself served": {[]history.Term{{Node: "c", From: atSecond(110).Micros(), Until: p.To.Micros()}}, true},
 	} {
 		p.Leaderships = c.terms
 		if got := reviewOf(p).isCredible(&p.Events[1]); got != c.want {

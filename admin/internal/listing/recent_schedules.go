@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -39,7 +40,7 @@ func jobFact(j *jobs.Status, title string, at recent.Occurrence) recent.Fact {
 // scheduleFacts reports when a job got another schedule, or lost its last crontab entry.
 func (v *review) scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
 	moment := func(at time.Duration) recent.Occurrence {
-		return recent.Occurrence{From: at.Milliseconds(), To: at.Milliseconds()}
+		return recent.Occurrence{From: units.MillisOf(at), To: units.MillisOf(at)}
 	}
 	for i, plan := range plansOf(j.Job) {
 		summary := v.changeStory(j.Job, i)
@@ -73,7 +74,7 @@ func (v *review) changeStory(j *lock.Job, i int) string {
 	to := planText(&plans[i])
 	// A schedule that came back later has left its place in the list, so the next one there may not be the predecessor.
 	hasHole := slices.ContainsFunc(j.Replaced[:i], func(p lock.Plan) bool { return p.Rival })
-	isOriginal := (plans[i].Since - j.Created).Milliseconds() < earlyStart
+	isOriginal := units.MillisOf(plans[i].Since-j.Created) < earlyStart
 	switch {
 	case hasHole && !isOriginal:
 		return "The schedule changed to " + to + "."

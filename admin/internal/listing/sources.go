@@ -5,6 +5,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
@@ -13,7 +14,7 @@ import (
 type Sources struct {
 	Store     *problems.Store
 	History   *history.Store
-	Past      func(from, to int64) *Past
+	Past      func(from, to units.Millis) *Past
 	Wildcards func(from, to time.Time) grouping.Wildcards
 	HasOutput func(key string, token uint64) bool // of a run
 
@@ -24,8 +25,8 @@ type Sources struct {
 	Waits    func() []service.LongWait
 }
 
-// RecordedSince returns the earliest Unix time in ms that can still be judged.
-func (s *Sources) RecordedSince(now int64) int64 {
+// RecordedSince returns the earliest Unix time that can still be judged.
+func (s *Sources) RecordedSince(now units.Millis) units.Millis {
 	began, _ := s.History.Reach()
-	return max(began/1000, now-problems.Kept+problems.Lookback)
+	return max(began.Millis(), now-problems.Kept+problems.Lookback)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -13,12 +14,12 @@ const (
 	// maxEventsOfFailure is how many events around a failed run are searched for other starts.
 	maxEventsOfFailure = 2000
 	// sameStart is how far apart two starts can be and still mean the same scheduled time, in ms.
-	sameStart = 20_000
+	sameStart = 20 * units.SecondMillis
 )
 
-// TakeoverDeadline returns the Unix time in ms until which a start counts as an attempt to take over from a failed run.
-func TakeoverDeadline(failure *history.Event) int64 {
-	return failure.At/1000 + failure.Cooldown + sameStart
+// TakeoverDeadline returns the Unix time until which a start counts as an attempt to take over from a failed run.
+func TakeoverDeadline(failure *history.Event) units.Millis {
+	return failure.At.Millis() + failure.Cooldown + sameStart
 }
 
 // OtherStartsStory says why a job's other starts didn't take over from a failed run. Each sentence has a space before it.
@@ -26,7 +27,7 @@ func OtherStartsStory(failure *history.Event, timelineOf func(history.Query) his
 	if failure.Kind == events.Watched {
 		return ""
 	}
-	from, to := failure.At-1000*failure.Held, 1000*TakeoverDeadline(failure)
+	from, to := failure.At-failure.Held.Micros(), TakeoverDeadline(failure).Micros()
 	around := timelineOf(history.Query{Key: failure.Key, Since: from, Until: to, Limit: maxEventsOfFailure})
 	if around.More != 0 {
 		return " There are too many events around this run to tell whether other starts gave up."
@@ -49,14 +50,14 @@ func OtherStartsStory(failure *history.Event, timelineOf func(history.Query) his
 
 // otherStarts returns the starts that ended without the lock between a failed run's start and its TakeoverDeadline or the next run.
 func otherStarts(failure *history.Event, list []history.Event) []history.Event {
-	from, to := failure.At/1000-failure.Held, TakeoverDeadline(failure)
+	from, to := failure.At.Millis()-failure.Held, TakeoverDeadline(failure)
 	for _, e := range list {
 		isLaterRun := e.Kind == events.Granted && e.Token > failure.Token
 		if isLaterRun {
-			to = min(to, e.At/1000)
+			to = min(to, e.At.Millis())
 		}
 	}
-	return slices.DeleteFunc(list, func(e history.Event) bool { return fateOf(&e) == "" || e.At/1000 < from || e.At/1000 >= to })
+	return slices.DeleteFunc(list, func(e history.Event) bool { return fateOf(&e) == "" || e.At.Millis() < from || e.At.Millis() >= to })
 }
 
 // fateOf says how a start ended without the lock. It returns "" for other events.

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -24,8 +25,8 @@ const (
 )
 
 type shutdownNotice struct {
-	Node string `json:"node"`
-	At   int64  `json:"at_ms"`
+	Node string       `json:"node"`
+	At   units.Millis `json:"at_ms"`
 }
 
 // SetFailed keeps Close from announcing the shutdown as a planned one.
@@ -40,7 +41,7 @@ func (i *Instance) announceShutdown(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, noticeTime)
 	defer cancel()
 	self := i.node.State().ID
-	body, _ := json.Marshal(shutdownNotice{self, time.Now().UnixMilli()}) // all fields can be encoded
+	body, _ := json.Marshal(shutdownNotice{self, units.UnixMillis(time.Now())}) // all fields can be encoded
 	var sending sync.WaitGroup
 	for _, m := range i.node.Members() {
 		if m.ID == self || m.Health == replica.Unreachable {
@@ -57,7 +58,7 @@ func (i *Instance) receiveShutdownNotice(w http.ResponseWriter, r *http.Request)
 	var notice shutdownNotice
 	err := safedecode.Records.ReadJSON(r.Body, maxNotice, &notice)
 	isMember := slices.ContainsFunc(i.node.Members(), func(m replica.MemberState) bool { return m.ID == notice.Node })
-	isCurrent := time.Since(time.UnixMilli(notice.At)).Abs() < recent.MaxRestart
+	isCurrent := time.Since(notice.At.Time()).Abs() < recent.MaxRestart
 	if err != nil || !isMember || !isCurrent {
 		w.WriteHeader(http.StatusBadRequest)
 		return

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
@@ -97,9 +98,9 @@ func collectVitals(ctx context.Context, into *recent.Store, n *node.Node, others
 func copyVitals(ctx context.Context, into *recent.Store, others *forward.Forwarder, m replica.Member, stamp int64) int64 {
 	ctx, cancel := context.WithTimeout(ctx, collectTime)
 	defer cancel()
-	stamp = min(stamp, time.Now().UnixMicro())      // the node's clock may have been ahead before its restart
-	future := time.Now().Add(time.Hour).UnixMicro() // leaves out the history and the charts
-	cursor := share.Cursor{Cursor: history.Cursor{Events: future, Keys: future}, Points: future}
+	stamp = min(stamp, time.Now().UnixMicro())            // the node's clock may have been ahead before its restart
+	future := units.UnixMicros(time.Now().Add(time.Hour)) // leaves out the history and the charts
+	cursor := share.Cursor{Cursor: history.Cursor{Events: future, Keys: future}, Points: int64(future)}
 	for more := true; more; {
 		cursor.Tables = &share.ByName[int64]{recent.TableName: stamp}
 		after, _ := json.Marshal(cursor) // all fields can be encoded

@@ -28,6 +28,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	port "github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
@@ -196,7 +197,7 @@ func (s *server) failOver(pause time.Duration) {
 // handOver is like failOver, but the leader announces its shutdown. It exits before the follower has copied the end of
 // its leadership, as real ones often do.
 func (s *server) handOver(pause time.Duration) {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	s.successor.Vitals.Add(recent.Slot{Node: s.first.id, From: now, To: now, ShutDown: true})
 	s.failOver(pause)
 }

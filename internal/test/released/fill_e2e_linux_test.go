@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/packed"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/runs"
@@ -70,7 +71,7 @@ func merge(t testing.TB, table statefile.Table, rows any) {
 func fullHolds() *history.Store {
 	const span = 2 * time.Hour
 	store, at := history.New(historyMemory), time.Now().Add(-span)
-	store.Merge(&history.Part{Began: at.UnixMicro()})
+	store.Merge(&history.Part{Began: units.UnixMicros(at)})
 	holder := lock.Holder{Name: "importer", Addr: "127.0.0.1:4711"}
 	for i := range pastHolds {
 		at = at.Add(span / pastHolds)

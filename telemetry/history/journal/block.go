@@ -4,6 +4,8 @@ import (
 	"hash/maphash"
 	"math"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // These sizes are in bytes.
@@ -27,9 +29,9 @@ type block struct {
 	data   string
 	closed bool
 
-	// These are Unix times in µs. The run's earlier blocks have no record that ends after from, and its later blocks none that
+	// These are Unix times. The run's earlier blocks have no record that ends after from, and its later blocks none that
 	// ends before until. from is 0 if the node wasn't known to serve.
-	from, until int64
+	from, until units.Micros
 
 	marks []mark // a closed block has one
 	stamp int64  // of the last change
@@ -44,8 +46,8 @@ type mark struct {
 
 func (b *block) memory() int { return blockOverhead + len(b.data) + cap(b.marks)*markSize }
 
-// latest returns the last Unix time in µs that the block says something about.
-func (b *block) latest() int64 { return max(b.last, b.from, b.until) }
+// latest returns the last Unix time that the block says something about.
+func (b *block) latest() units.Micros { return max(b.last, b.from, b.until) }
 
 func (b *block) sizeAt(stamp int64) int {
 	for _, m := range slices.Backward(b.marks) {
@@ -69,7 +71,7 @@ func (b *block) changed(stamp int64) {
 
 // summary lets a search skip most blocks. Each node derives it from the records.
 type summary struct {
-	first, last     int64 // the least From and the greatest To
+	first, last     units.Micros // the least From and the greatest To
 	lowest, highest uint64
 	keys            [filterSize]byte // a Bloom filter
 }

@@ -3,6 +3,8 @@ package journal
 import (
 	"encoding/binary"
 	"errors"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // A packed record has these parts, with all numbers as varints:
@@ -27,7 +29,7 @@ var errDamaged = errors.New("a block of the journal is damaged")
 
 // encoder packs the records of one block. Call reset before the first one.
 type encoder struct {
-	to      int64
+	to      units.Micros
 	token   uint64
 	clients map[Client]int
 	owners  []uint64 // the last one of each client
@@ -45,7 +47,7 @@ func (e *encoder) pack(r *Record) []byte {
 	e.buf = e.buf[:0]
 	e.number(head)
 	e.literal(r.Key)
-	e.difference(r.To - e.to)
+	e.difference(int64(r.To - e.to))
 	e.difference(int64(r.Token - e.token))
 	e.number(uint64(r.To - r.From))
 	e.to, e.token = r.To, r.Token
@@ -159,9 +161,9 @@ func (d *decoder) advance(r *Record) {
 		d.damaged = true
 	}
 	r.Key = d.literal()
-	r.To += d.difference()
+	r.To += units.Micros(d.difference())
 	r.Token += uint64(d.difference())
-	r.From = r.To - int64(d.number())
+	r.From = r.To - units.Micros(d.number())
 	d.client(r)
 	if head&portFlag != 0 {
 		r.Port = d.port()

@@ -3,16 +3,18 @@ package journal
 import (
 	"cmp"
 	"slices"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Gaps aren't stored, because a crashed process can't record one. Instead, the blocks say which times they
 // cover, and all other times are gaps.
 
 // delays has the time that a record may take to reach the journal, in µs. Failed tries are first added up for a second.
-var delays = [seriesCount]int64{OfHolds: 1e6, OfTries: 2e6}
+var delays = [seriesCount]units.Micros{OfHolds: units.SecondMicros, OfTries: 2 * units.SecondMicros}
 
-// Span is a range of Unix times in µs.
-type Span struct{ From, To int64 }
+// Span is a range of Unix times.
+type Span struct{ From, To units.Micros }
 
 // Served notes that this node has served without a break for a time, and whether that has ended.
 func (j *Journal) Served(leadership Span, ended bool) {
@@ -34,8 +36,8 @@ func (j *Journal) Served(leadership Span, ended bool) {
 	}
 }
 
-// Missed notes that records were dropped on their way to the journal, just before a Unix time in µs.
-func (j *Journal) Missed(of Series, at int64) {
+// Missed notes that records were dropped on their way to the journal, just before a Unix time.
+func (j *Journal) Missed(of Series, at units.Micros) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.leadership != 0 {
@@ -44,7 +46,7 @@ func (j *Journal) Missed(of Series, at int64) {
 }
 
 // Gaps returns the times between since and now in which records may have ended that the journal lacks. They can overlap.
-func (j *Journal) Gaps(of Series, since, now int64) (gaps []Span) {
+func (j *Journal) Gaps(of Series, since, now units.Micros) (gaps []Span) {
 	reached := since
 	for i, c := range j.covered(of, now) {
 		switch {
@@ -62,7 +64,7 @@ func (j *Journal) Gaps(of Series, since, now int64) (gaps []Span) {
 }
 
 // covered returns the time that each unbroken chain of blocks covers, the earliest first.
-func (j *Journal) covered(of Series, now int64) (chains []Span) {
+func (j *Journal) covered(of Series, now units.Micros) (chains []Span) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	s := &j.series[of]

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // triesPart is the divisor for the memory that is reserved for failed tries. They can also use what the holds don't need yet.
@@ -29,7 +31,7 @@ type Journal struct {
 
 	mu         sync.Mutex
 	stamp      int64
-	leadership int64 // Unix time in µs since which this node serves; 0 if it doesn't
+	leadership units.Micros // Unix time since which this node serves; 0 if it doesn't
 	series     [seriesCount]series
 }
 
@@ -39,8 +41,8 @@ type series struct {
 	open   *block   // nil until this process writes
 	data   strings.Builder
 	encoder
-	last  int64 // the greatest Record.To that this process has written
-	until int64 // what open.until will be when it is published
+	last  units.Micros // the greatest Record.To that this process has written
+	until units.Micros // what open.until will be when it is published
 }
 
 // New returns a journal that uses about limit bytes at most.
@@ -69,13 +71,13 @@ func (j *Journal) Add(r *Record) {
 	s.last = max(s.last, r.To)
 }
 
-// beginRun starts a run that has all records after a Unix time in µs. With 0, the run makes no such promise.
-func (j *Journal) beginRun(s *series, from int64) {
+// beginRun starts a run that has all records after a Unix time. With 0, the run makes no such promise.
+func (j *Journal) beginRun(s *series, from units.Micros) {
 	j.beginBlock(s, blockID{Run: rand.Uint64()}, from)
 	s.until = 0
 }
 
-func (j *Journal) beginBlock(s *series, id blockID, from int64) {
+func (j *Journal) beginBlock(s *series, id blockID, from units.Micros) {
 	if s.open != nil {
 		s.open.data, s.open.closed = strings.Clone(s.open.data), true // without the spare capacity
 		j.publish(s)

@@ -7,11 +7,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
 	mib    = 1 << 20
-	second = int64(1e6)
+	second = units.Micros(1e6)
 	start  = 1_800_000_000 * second
 )
 
@@ -97,7 +99,7 @@ func TestAnOptionalFieldIsStoredWithoutTheOthers(t *testing.T) {
 
 func TestEachMissingHoldIsInAGap(t *testing.T) {
 	const holds = 6000
-	endOf := func(token int) int64 { return start + int64(token)*second/50 }
+	endOf := func(token int) units.Micros { return start + units.Micros(token)*second/50 }
 	leader := New(mib)
 	leader.Served(Span{start, start}, false)
 	var sent []json.RawMessage

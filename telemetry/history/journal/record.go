@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Kind says what a Record describes. The numbers are part of the stored format.
@@ -27,7 +29,7 @@ func (k Kind) IsHold() bool { return k <= Forced }
 type Record struct {
 	Kind     Kind
 	Key      string
-	From, To int64 // Unix times in µs
+	From, To units.Micros
 	Token    uint64
 	Owner    uint64
 	Client

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -16,18 +17,18 @@ const (
 	partSize  = 160 << 10
 	pieceSize = 128
 	// heartbeat is how often an idle journal publishes that it is still complete, in µs.
-	heartbeat = 5e6
+	heartbeat = 5 * units.SecondMicros
 )
 
 // piece is a row of the table: a whole block, or what was appended to an open one.
 type piece struct {
 	blockID
-	Series Series `json:"series,omitempty"`
-	Offset int    `json:"offset,omitempty"`
-	Data   []byte `json:"data,omitempty"`
-	Closed bool   `json:"closed,omitempty"`
-	From   int64  `json:"from,omitempty"`
-	Until  int64  `json:"until,omitempty"`
+	Series Series       `json:"series,omitempty"`
+	Offset int          `json:"offset,omitempty"`
+	Data   []byte       `json:"data,omitempty"`
+	Closed bool         `json:"closed,omitempty"`
+	From   units.Micros `json:"from,omitempty"`
+	Until  units.Micros `json:"until,omitempty"`
 }
 
 // Stamp implements statefile.Table.

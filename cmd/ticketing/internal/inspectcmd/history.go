@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // maxHistory is the number of events after which history requests no more pages.
@@ -99,7 +100,7 @@ func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error 
 	}
 	if len(h.filter) == 0 && !c.AsJSON {
 		hint := c.Hints.Complete(waitersHint(grouped.Events, h.now))
-		return c.Show(nil, historyText(&grouped, time.UnixMilli(grouped.Now), foldedTable(foldByKey))+hint)
+		return c.Show(nil, historyText(&grouped, grouped.Now.Time(), foldedTable(foldByKey))+hint)
 	}
 
 	single, err := h.read(ctx, false)
@@ -117,7 +118,7 @@ func showHistory(ctx context.Context, c *admincli.Call, h *historyReader) error 
 	both := single
 	both.Events = slices.Concat(pileUps, single.Events)
 	slices.SortStableFunc(both.Events, func(a, b apitypes.TimelineEvent) int { return cmp.Compare(a.Ago, b.Ago) })
-	text := timelineText(&both, time.UnixMilli(both.Now))
+	text := timelineText(&both, both.Now.Time())
 	if !both.Journal {
 		text = noJournalNote + text
 	}
@@ -160,7 +161,7 @@ func openHistory(ctx context.Context, r *admincli.Remote, filter url.Values, whe
 		return h, nil
 	}
 
-	h.now = time.UnixMilli(h.first.Now)
+	h.now = h.first.Now.Time()
 	h.from, h.to, err = when.resolve(h.now)
 	return h, err
 }
@@ -197,7 +198,7 @@ func (h *historyReader) read(ctx context.Context, group bool) (apitypes.Timeline
 // readOld cuts the range out of a longer one.
 func (h *historyReader) readOld(ctx context.Context, query url.Values) (apitypes.Timeline, error) {
 	all := h.first
-	all.From, all.To = h.now.Sub(h.from).Milliseconds(), h.now.Sub(h.to).Milliseconds()
+	all.From, all.To = units.MillisOf(h.now.Sub(h.from)), units.MillisOf(h.now.Sub(h.to))
 	if all.To > 0 {
 		all.Events, all.Next = []apitypes.TimelineEvent{}, strconv.FormatInt(h.to.UnixMicro(), 10)
 	}
@@ -206,9 +207,9 @@ func (h *historyReader) readOld(ctx context.Context, query url.Values) (apitypes
 	}
 
 	all.Events = slices.DeleteFunc(all.Events, func(e apitypes.TimelineEvent) bool { return e.Ago > all.From })
-	all.Minutes = slices.DeleteFunc(all.Minutes, func(m apitypes.Minute) bool { return m.Ago >= all.From+time.Minute.Milliseconds() || m.Ago < all.To })
+	all.Minutes = slices.DeleteFunc(all.Minutes, func(m apitypes.Minute) bool { return m.Ago >= all.From+units.MillisOf(time.Minute) || m.Ago < all.To })
 	all.Outages = slices.DeleteFunc(all.Outages, func(o apitypes.Outage) bool {
-		return o.To < h.from.UnixMilli() || all.To > 0 && o.From > h.to.UnixMilli()
+		return o.To < units.UnixMillis(h.from) || all.To > 0 && o.From > units.UnixMillis(h.to)
 	})
 	switch counted := all.Totals; {
 	case counted != nil:

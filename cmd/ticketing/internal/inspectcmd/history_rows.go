@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -104,7 +105,7 @@ func clientOf(e *apitypes.TimelineEvent) string {
 }
 
 // cells returns the row. If its events differ, it describes the one with the longest wait or hold.
-func (r repeats) cells(at func(ago int64) string) []string {
+func (r repeats) cells(at func(ago units.Millis) string) []string {
 	longest := slices.MaxFunc(r, func(a, b *apitypes.TimelineEvent) int {
 		return cmp.Or(cmp.Compare(a.Waited, b.Waited), cmp.Compare(a.HeldFor, b.HeldFor))
 	})
@@ -123,10 +124,10 @@ func (r repeats) cells(at func(ago int64) string) []string {
 }
 
 // An eventTable prints events, which have the newest first. at formats a time in ms before now.
-type eventTable func(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string)
+type eventTable func(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago units.Millis) string)
 
 // archiveTable keeps each event on one line, because a support archive's filter wouldn't recognize a secret that is wrapped.
-func archiveTable(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string) {
+func archiveTable(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago units.Millis) string) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	defer w.Flush()
 	fmt.Fprintln(w, "TIME\tEVENT\tKEY\tCLIENT\tADDRESS\tDETAILS")
@@ -140,13 +141,13 @@ func archiveTable(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago
 }
 
 func foldedTable(fold folding) eventTable {
-	return func(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string) {
+	return func(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago units.Millis) string) {
 		printTimeline(b, fold(list), at)
 	}
 }
 
 // printTimeline prints the table. A key that all rows share stands above it.
-func printTimeline(b *strings.Builder, list []repeats, at func(ago int64) string) {
+func printTimeline(b *strings.Builder, list []repeats, at func(ago units.Millis) string) {
 	const keyColumn = 2
 	rows := [][]string{{"TIME", "EVENT", "KEY", "CLIENT", "DETAILS"}}
 	for _, r := range list {

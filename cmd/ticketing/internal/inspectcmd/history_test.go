@@ -12,13 +12,14 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
 func TestHistoryText(t *testing.T) {
 	now := time.Date(2030, 5, 1, 12, 10, 0, 0, time.UTC)
-	long := time.Hour.Milliseconds()
+	long := units.MillisOf(time.Hour)
 	nightly := &apitypes.Holder{Client: "nightly", Address: "10.0.0.1:99", Token: "7"}
 	all := apitypes.Timeline{
 		From: long, CompleteSince: long,
@@ -70,7 +71,7 @@ func TestHistoryPages(t *testing.T) {
 // The server's clock is a minute behind.
 func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-		n, now := f.Node("a"), time.Now().Add(-time.Minute).UnixMilli()
+		n, now := f.Node("a"), units.UnixMillis(time.Now().Add(-time.Minute))
 		const sentence = "reindex held k for 22 s, and 300 waited"
 		at := now - 60_000
 		pileUp := apitypes.TimelineEvent{Kind: "pile_up", At: at, Key: "k", Text: sentence, PileUp: &apitypes.PileUp{Waiters: 300, Listed: 250, From: at - 22_000}}
@@ -109,7 +110,7 @@ func TestOutcomesAsText(t *testing.T) {
 		{Outcome: "succeeded"}, {Outcome: "failed", ExitCode: 3}, {Outcome: "signalled", Signal: 9}, {Outcome: "cut_short"},
 		{ReleasedBy: events.Client{Client: "web", Address: "10.0.0.2:1"}}, {Slots: 5, Note: "two\nlines"},
 	} {
-		week.Events = append(week.Events, apitypes.TimelineEvent{Ago: int64(i) * 86400e3, Kind: "released", Key: "report", HeldFor: 2000, Details: d})
+		week.Events = append(week.Events, apitypes.TimelineEvent{Ago: units.Millis(i) * 86400e3, Kind: "released", Key: "report", HeldFor: 2000, Details: d})
 	}
 	clitest.Golden(t, "history-details", timelineText(&week, time.Date(2030, 5, 9, 2, 0, 0, 0, time.UTC)))
 }
@@ -117,7 +118,7 @@ func TestOutcomesAsText(t *testing.T) {
 // Support archives have this text too, so it must not name the source.
 func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 	now := time.Date(2030, 5, 9, 12, 0, 0, 0, time.UTC)
-	ms := now.UnixMilli()
+	ms := units.UnixMillis(now)
 	late := &history.Late{Request: "release", By: 10_000, At: ms - 20_000, Overlap: &history.Overlap{Client: "checkout"}, Text: "Its release arrived late."}
 	got := timelineText(&apitypes.Timeline{
 		Now: ms, From: 900_000, CompleteSince: 900_000, Journal: true, Gaps: []apitypes.Gap{{From: ms - 62_500, To: ms - 60_500}},
@@ -140,7 +141,7 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 
 func TestHistoryFoldsRepeatsInTheConsolesWords(t *testing.T) {
 	var all apitypes.Timeline
-	for i := range int64(3) {
+	for i := range units.Millis(3) {
 		failed := events.Details{Outcome: "failed", ExitCode: 1}
 		rejected := apitypes.TimelineEvent{Ago: 60_000 * i, Kind: "busy", Key: "sale", Client: "web-1 shop[7]", Text: "waiters"}
 		run := apitypes.TimelineEvent{
@@ -175,9 +176,9 @@ func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
 func TestManyGapsAreSummedUp(t *testing.T) {
 	timeline := apitypes.Timeline{Now: 500_000, From: 500_000}
 	for i := range int64(400) {
-		timeline.Gaps = append(timeline.Gaps, apitypes.Gap{From: 1000 * i, To: 1000*i + 1})
+		timeline.Gaps = append(timeline.Gaps, apitypes.Gap{From: units.Millis(1000 * i), To: units.Millis(1000*i) + 1})
 	}
-	got := gapTimes(&timeline, func(ago int64) string { return (time.Duration(timeline.Now-ago) * time.Millisecond).String() })
+	got := gapTimes(&timeline, func(ago units.Millis) string { return ((timeline.Now - ago).Duration()).String() })
 	if !strings.HasPrefix(got, "in 395 places from 0s to 6m35s, from 6m35s to 6m36s, ") || strings.Count(got, ",") != namedGaps {
 		t.Error(got)
 	}

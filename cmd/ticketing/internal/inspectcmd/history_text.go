@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -31,10 +32,10 @@ func timelineText(t *apitypes.Timeline, now time.Time) string {
 func historyText(t *apitypes.Timeline, now time.Time, table eventTable) string {
 	var b strings.Builder
 	layout := time.TimeOnly
-	if view.Millis(t.From) > datedSpan {
+	if t.From.Duration() > datedSpan {
 		layout = time.DateTime
 	}
-	at := func(ago int64) string { return now.Add(-view.Millis(ago)).Format(layout) }
+	at := func(ago units.Millis) string { return now.Add(-ago.Duration()).Format(layout) }
 	gaps := gapsText(t, at)
 	for line := range strings.Lines(countsText(t, now, at) + gaps) {
 		printParagraph(&b, "", strings.TrimSuffix(line, "\n"))
@@ -53,7 +54,7 @@ func historyText(t *apitypes.Timeline, now time.Time, table eventTable) string {
 }
 
 // countsText returns the totals with the time that they cover, or "".
-func countsText(t *apitypes.Timeline, now time.Time, at func(ago int64) string) string {
+func countsText(t *apitypes.Timeline, now time.Time, at func(ago units.Millis) string) string {
 	switch {
 	case t.Totals == nil:
 		return ""
@@ -66,13 +67,13 @@ func countsText(t *apitypes.Timeline, now time.Time, at func(ago int64) string) 
 }
 
 // endOfMinute rounds a time in ms before now up to a whole minute, like the counts.
-func endOfMinute(ago int64, now time.Time) int64 {
-	end := now.Add(-view.Millis(ago)).Truncate(time.Minute).Add(time.Minute)
-	return max(0, now.Sub(end).Milliseconds())
+func endOfMinute(ago units.Millis, now time.Time) units.Millis {
+	end := now.Add(-ago.Duration()).Truncate(time.Minute).Add(time.Minute)
+	return max(0, units.MillisOf(now.Sub(end)))
 }
 
 // gapsText says what a timeline lacks. at formats a time in ms before now.
-func gapsText(t *apitypes.Timeline, at func(ago int64) string) string {
+func gapsText(t *apitypes.Timeline, at func(ago units.Millis) string) string {
 	var b strings.Builder
 	switch {
 	case t.CompleteSince >= t.From:
@@ -110,7 +111,7 @@ func gapsText(t *apitypes.Timeline, at func(ago int64) string) string {
 const namedGaps = 5
 
 // gapTimes lists the times of a timeline's gaps, rounded outward to seconds.
-func gapTimes(t *apitypes.Timeline, at func(ago int64) string) string {
+func gapTimes(t *apitypes.Timeline, at func(ago units.Millis) string) string {
 	span := func(first, last apitypes.Gap) string {
 		return "from " + at(min(t.From, t.Now-first.From)) + " to " + at(max(0, t.Now-last.To-999))
 	}
@@ -127,7 +128,7 @@ func gapTimes(t *apitypes.Timeline, at func(ago int64) string) string {
 }
 
 // printLateHolders explains the latest locks whose holders were heard from after they had ended. Possible overlaps come first.
-func printLateHolders(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago int64) string) {
+func printLateHolders(b *strings.Builder, list []apitypes.TimelineEvent, at func(ago units.Millis) string) {
 	var overlaps, others []string
 	explained := map[string]bool{}
 	for _, e := range list {
@@ -198,7 +199,7 @@ func waitersHint(list []apitypes.TimelineEvent, now time.Time) string {
 	if largest == nil {
 		return ""
 	}
-	from, to := time.UnixMilli(largest.PileUp.From), time.UnixMilli(largest.At).Add(time.Second)
+	from, to := largest.PileUp.From.Time(), largest.At.Time().Add(time.Second)
 	layout := time.TimeOnly
 	if from.Format(time.DateOnly) != now.Format(time.DateOnly) {
 		layout = "2006-01-02T15:04:05"
@@ -258,7 +259,7 @@ func totalsText(t *apitypes.Timeline) string {
 	if sum.Succeeded+sum.Failed > 0 {
 		text += fmt.Sprintf("%d succeeded, %d failed, ", sum.Succeeded, sum.Failed)
 	}
-	longest := int64(sum.MaxWait)
+	longest := units.Millis(sum.MaxWait)
 	if sum.MaxWait == math.MaxUint32 { // only the events have longer waits
 		for i := range t.Events {
 			if e := &t.Events[i]; !e.Standby {
@@ -364,7 +365,7 @@ func grantFacts(e *apitypes.TimelineEvent) []string {
 func operatorFacts(o events.Operator) []string {
 	list := []string{"by " + cmp.Or(o.User, "an admin")}
 	if o.Pause > 0 {
-		list = append(list, "with a pause of "+duration.Flag(view.Millis(o.Pause)))
+		list = append(list, "with a pause of "+duration.Flag(o.Pause.Duration()))
 	}
 	return list
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
@@ -29,9 +30,9 @@ const nearNow = time.Minute
 // problemList is the answer to GET /problems, which status and profile print. It names keys, so support archives don't
 // have it. The zero value prints nothing.
 type problemList struct {
-	From     int64            `json:"from_ms,omitempty"` // later than asked if the records begin later
-	To       int64            `json:"to_ms,omitempty"`
-	Now      int64            `json:"now_ms,omitempty"`
+	From     units.Millis     `json:"from_ms,omitempty"` // later than asked if the records begin later
+	To       units.Millis     `json:"to_ms,omitempty"`
+	Now      units.Millis     `json:"now_ms,omitempty"`
 	Rows     []problemRow     `json:"rows,omitzero"`
 	Gaps     []recent.Gap     `json:"gaps,omitzero"`
 	Requests *requests.Report `json:"requests,omitempty"`
@@ -57,9 +58,9 @@ type problemRow struct {
 
 // askProblems returns the problems that a query selects. It has the parameters of timeRange.query, and may have more.
 func askProblems(ctx context.Context, r *admincli.Remote, query url.Values) *problemList {
-	now := time.Now().UnixMilli()
+	now := units.UnixMillis(time.Now())
 	_, to := askedSpan(query, now)
-	isPast := now-to > nearNow.Milliseconds()
+	isPast := now-to > units.MillisOf(nearNow)
 
 	l := new(problemList)
 	request := &adminclient.Request{Path: "/problems", Query: query, Timeout: adminclient.RequestTimeout}
@@ -82,12 +83,12 @@ func askProblems(ctx context.Context, r *admincli.Remote, query url.Values) *pro
 }
 
 // askedSpan returns the range of a query in Unix milliseconds. A duration ends at now.
-func askedSpan(query url.Values, now int64) (from, to int64) {
+func askedSpan(query url.Values, now units.Millis) (from, to units.Millis) {
 	if query.Has("to") {
 		return millisOf(query.Get("from")), millisOf(query.Get("to"))
 	}
 	length, _ := time.ParseDuration(query.Get("since")) // timeRange.query has written it
-	return now - length.Milliseconds(), now
+	return now - units.MillisOf(length), now
 }
 
 // askOlderServer returns what a server of 0.7.0 knows, which covers only its last minutes.

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
@@ -172,7 +173,7 @@ func TestAServerWithoutTheListNeverSeemsToHaveHadNoProblems(t *testing.T) {
 		p.node.Fail(&answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "unknown route"})
 		wantWords(t, p.run("status"), exitcode.OK, "The problems are unknown: the server runs an older version")
 
-		now := time.Now().UnixMilli()
+		now := units.UnixMillis(time.Now())
 		p.node.Answers["/recent"] = recent.Report{From: now - 1000, To: now, Facts: []recent.Fact{{From: now, To: now, Headline: "Late"}}}
 		r := p.run("status")
 		wantWords(t, r, exitcode.OK, dateAndTime(p.to)+": The server runs an older version.")

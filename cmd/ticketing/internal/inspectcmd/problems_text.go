@@ -10,6 +10,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -37,7 +38,7 @@ type listStyle struct {
 type listPrinter struct {
 	listStyle
 	w        io.Writer
-	now      int64
+	now      units.Millis
 	hasDates bool // some of the times need their date, so all get it
 	width    int  // of the column of times
 }
@@ -56,7 +57,7 @@ func (l *problemList) print(w io.Writer, style listStyle) {
 	p.hasDates = p.needsDate(earliest)
 	p.width = len(p.clock(earliest))
 
-	inZone := time.UnixMilli(l.To).In(p.zone).Format(" (MST)")
+	inZone := l.To.Time().In(p.zone).Format(" (MST)")
 	what, when := "PROBLEMS", "IN THE LAST HOUR"
 	if p.onlyLocks {
 		what = "LOCK PROBLEMS"
@@ -92,15 +93,17 @@ func (l *problemList) isUnknown() bool {
 	return l.From >= l.To || slices.ContainsFunc(l.Gaps, covers)
 }
 
-func (p *listPrinter) needsDate(ms int64) bool { return view.Millis(p.now-ms) >= clockIsEnough }
+func (p *listPrinter) needsDate(ms units.Millis) bool {
+	return (p.now - ms).Duration() >= clockIsEnough
+}
 
 // clock returns a time in Unix milliseconds as text.
-func (p *listPrinter) clock(ms int64) string {
+func (p *listPrinter) clock(ms units.Millis) string {
 	layout := time.TimeOnly
 	if p.hasDates || p.needsDate(ms) {
 		layout = time.DateTime
 	}
-	return time.UnixMilli(ms).In(p.zone).Format(layout)
+	return ms.Time().In(p.zone).Format(layout)
 }
 
 func (p *listPrinter) gaps(heading string, gaps []recent.Gap) {

@@ -17,8 +17,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/test/need"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -130,7 +130,7 @@ func TestPprofShowsTheWaitingAcrossAFailOver(t *testing.T) {
 			var all apitypes.Contention
 			err := json.Unmarshal([]byte(c.Operate(n, "profile", "--json").Stdout), &all)
 			least := checkout.releasing.Sub(queued) + 2*batch.releasing.Sub(queued)
-			return err == nil && all.Waiting.Waits >= 3 && view.Millis(int64(all.Waiting.Wait)) >= least*99/100
+			return err == nil && all.Waiting.Waits >= 3 && units.Millis(all.Waiting.Wait).Duration() >= least*99/100
 		})
 	}
 	awaitAll(second)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 )
 
 // writePprof writes a profile for go tool pprof. It replaces the file, as Go's own tools do.
@@ -38,7 +37,7 @@ func pprofOf(c *apitypes.Contention) *profile.Profile {
 			{Type: "hold", Unit: microseconds}, {Type: "holds", Unit: count}, {Type: "standby", Unit: microseconds},
 		},
 		DefaultSampleType: "wait", Mapping: []*profile.Mapping{server},
-		TimeNanos: view.Millis(c.From).Nanoseconds(), DurationNanos: view.Millis(c.To - c.From).Nanoseconds(),
+		TimeNanos: c.From.Duration().Nanoseconds(), DurationNanos: (c.To - c.From).Duration().Nanoseconds(),
 	}
 	frames := map[string]*profile.Location{}
 	frame := func(name string) *profile.Location {

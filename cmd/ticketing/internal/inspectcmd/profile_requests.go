@@ -19,7 +19,7 @@ const (
 )
 
 func spanText(s requests.Span) string {
-	from, to := time.UnixMilli(s.From), time.UnixMilli(s.To)
+	from, to := s.From.Time(), s.To.Time()
 	if from.YearDay() == to.YearDay() {
 		return from.Format(time.DateTime) + " to " + to.Format(time.TimeOnly)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -63,7 +64,7 @@ func printCauses(b *strings.Builder, c *apitypes.Contention, r *requests.Report)
 		fmt.Fprintf(b, "\nClients waited for %s in all, and %s ended.\n", view.Measured(c.Waiting.Wait), cli.Plural(int(c.Waiting.Waits), "wait"))
 	}
 	known := requests.Span{From: max(c.From, c.KnownSince), To: c.To}
-	isNear := func(x, y int64) bool { return view.Millis(max(x-y, y-x)) <= time.Minute }
+	isNear := func(x, y units.Millis) bool { return max(x-y, y-x).Duration() <= time.Minute }
 	isSameTime := r != nil && isNear(known.From, max(r.From, r.KnownSince)) && isNear(known.To, r.To)
 	if !isSameTime && known.From < known.To {
 		fmt.Fprintf(b, "The waiting is known from %s.\n", spanText(known))

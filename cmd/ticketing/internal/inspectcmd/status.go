@@ -26,6 +26,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -249,7 +250,7 @@ func printNotableKeys(b *strings.Builder, o *apitypes.Overview) {
 	}
 	keys := slices.Concat(o.Contended, o.Standbys)
 	for _, k := range o.LongestHeld {
-		if view.Millis(k.HeldFor) >= minHeldLong && !has(keys, k.Key) {
+		if units.Millis(k.HeldFor).Duration() >= minHeldLong && !has(keys, k.Key) {
 			keys = append(keys, k)
 		}
 	}

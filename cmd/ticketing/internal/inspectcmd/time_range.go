@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 const (
@@ -142,7 +143,7 @@ func (r *timeRange) resolve(now time.Time) (from, to time.Time, err error) {
 func unixMillis(t time.Time) string { return strconv.FormatInt(t.UnixMilli(), 10) }
 
 // millisOf returns the number that unixMillis has written.
-func millisOf(text string) int64 {
+func millisOf(text string) units.Millis {
 	ms, _ := strconv.ParseInt(text, 10, 64)
-	return ms
+	return units.Millis(ms)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
 
@@ -130,10 +131,10 @@ func TestAcceptedTimesKeepTheirMeaningExceptForTheLastDay(t *testing.T) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		wantFrom, wantTo := millisOf(f[2]), millisOf(f[3])
 		if endsWithDate.MatchString(f[0]) {
-			wantTo = min(wantTo+24*time.Hour.Milliseconds(), now.UnixMilli())
+			wantTo = min(wantTo+24*units.MillisOf(time.Hour), units.UnixMillis(now))
 		}
 		from, to, err := rangeOf(f[0], f[1], now)
-		if err != nil || from.UnixMilli() != wantFrom || to.UnixMilli() != wantTo {
+		if err != nil || units.UnixMillis(from) != wantFrom || units.UnixMillis(to) != wantTo {
 			t.Errorf("%q: got %v to %v, %v", f, from, to, err)
 		}
 	}

@@ -158,7 +158,7 @@ type eventJSON struct {
 // shownKind returns the word for the event's kind.
 func (e *eventJSON) shownKind() events.Kind {
 	// A standby's timeout has no wait limit either, and neither has any timeout of a server before 0.8.0.
-	didNotWait := e.WaitLimit == 0 && !e.Standby && view.Millis(e.Waited) < time.Second
+	didNotWait := e.WaitLimit == 0 && !e.Standby && e.Waited.Duration() < time.Second
 	switch {
 	case e.Kind == events.Interrupted: // an ordinary end of an HTTP poll; the word is that of a stopped run
 		return "waiting"
@@ -172,7 +172,7 @@ func (e *eventJSON) shownKind() events.Kind {
 func (e *eventJSON) line(now time.Time) string {
 	var b strings.Builder
 	kind := e.shownKind()
-	fmt.Fprintf(&b, "%s  %-8s", now.Add(-view.Millis(e.Ago)).Format("15:04:05.000"), kind)
+	fmt.Fprintf(&b, "%s  %-8s", now.Add(-e.Ago.Duration()).Format("15:04:05.000"), kind)
 	if e.Kind == "dropped" {
 		fmt.Fprintf(&b, "  %d events not shown: too many per second", e.Dropped)
 	}
@@ -186,20 +186,20 @@ func (e *eventJSON) line(now time.Time) string {
 	part("  %s", e.Client)
 	part(" @ %s", e.Address)
 	if e.Waited > 0 {
-		part("  waited %s", view.Millis(e.Waited).String())
+		part("  waited %s", e.Waited.Duration().String())
 	}
 	switch {
 	case e.Held == 0:
 	case kind == events.Watched:
-		part("  ran %s", view.Millis(e.Held).String())
+		part("  ran %s", e.Held.Duration().String())
 	default:
-		part("  held %s", view.Millis(e.Held).String())
+		part("  held %s", e.Held.Duration().String())
 	}
 	if e.Renewed > 0 {
 		part("  renewals %s", strconv.FormatUint(e.Renewed, 10))
 	}
 	if e.Cooldown > 0 {
-		part("  cooling down for %s", view.Millis(e.Cooldown).String())
+		part("  cooling down for %s", e.Cooldown.Duration().String())
 	}
 	if kind == events.Watched && e.Outcome == lock.Lost.String() {
 		part("  %s", "no result")

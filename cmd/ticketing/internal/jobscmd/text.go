@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -140,7 +141,7 @@ func adviceText(j *jobs.Job) string { return cli.Printable(j.Advice) + "\n" }
 
 // printJobLimits prints the rows that say when a job raises an alert, and what operators have done to it.
 func printJobLimits(t io.Writer, j *jobs.Job, zone *time.Location, hints cli.Hints) {
-	limit := duration.Flag(view.Millis(j.WarnAfter).Round(min(time.Second, view.Millis(j.WarnAfter))))
+	limit := duration.Flag(units.Millis(j.WarnAfter).Duration().Round(min(time.Second, units.Millis(j.WarnAfter).Duration())))
 	switch {
 	case !j.SlowAt.IsZero():
 		fmt.Fprintf(t, "slow after\t%s, for this run at %s\n", limit, j.SlowAt.In(zone).Format(time.DateTime))
@@ -218,14 +219,14 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location, hints cli.H
 	}
 	if s := j.Schedule; s != nil {
 		fmt.Fprintf(t, "schedule\t%s\n", scheduleText(s))
-		fmt.Fprintf(t, "next run\t%s, late if not started within %s\n", withZone(s.NextTick), duration.Flag(view.Millis(s.LateAfter)))
+		fmt.Fprintf(t, "next run\t%s, late if not started within %s\n", withZone(s.NextTick), duration.Flag(units.Millis(s.LateAfter).Duration()))
 	}
 	if s := j.Conflict; s != nil {
 		fmt.Fprintf(t, "last used by\t%s\n", cli.Printable(j.Schedule.Client))
 		fmt.Fprintf(t, "in conflict with\t%s, last used by %s\n", scheduleText(s), cli.Printable(s.Client))
 	}
 	if j.Period > 0 {
-		fmt.Fprintf(t, "once per\t%s, in %s\n", duration.Flag(view.Millis(j.Period)), cli.Printable(zoneText(j.Zone)))
+		fmt.Fprintf(t, "once per\t%s, in %s\n", duration.Flag(units.Millis(j.Period).Duration()), cli.Printable(zoneText(j.Zone)))
 	}
 	onlyUntilNextTick := j.Schedule != nil && j.DoneUntil.Equal(j.Schedule.NextTick)
 	if j.DoneUntil.After(j.Now) && !onlyUntilNextTick && !j.Watched {
@@ -235,7 +236,7 @@ func jobDetailsText(j *jobs.Job, output string, zone *time.Location, hints cli.H
 		fmt.Fprintf(t, "cooldown until\t%s\n", at(j.CooldownUntil))
 	}
 	if j.Overdue > 0 {
-		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), duration.Flag(view.Millis(j.Overdue)))
+		fmt.Fprintf(t, "overdue from\t%s, after %s without a success\n", at(j.OverdueAt), duration.Flag(units.Millis(j.Overdue).Duration()))
 	}
 	printJobLimits(t, j, zone, hints)
 	t.Flush()

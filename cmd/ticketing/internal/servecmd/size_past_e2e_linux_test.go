@@ -16,6 +16,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/packed"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/runs"
@@ -41,7 +42,7 @@ func (s *sizedServer) fillHistory() {
 func (s *sizedServer) fillHistoryWith(rounds uint64, eventsOf func(round uint64, at time.Time) []events.Event) {
 	const span = 8000 * time.Second
 	past, at := history.New(historyMemory), time.Now().Add(-span)
-	past.Merge(&history.Part{Began: at.UnixMicro()})
+	past.Merge(&history.Part{Began: units.UnixMicros(at)})
 	for i := range rounds {
 		at = at.Add(span / time.Duration(rounds))
 		past.Add(eventsOf(i, at), 0)

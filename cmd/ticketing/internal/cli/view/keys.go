@@ -69,11 +69,8 @@ func CoolingText(keys int) string {
 	return fmt.Sprintf(", %d cooling down", keys)
 }
 
-// Millis converts a duration of the admin API.
-func Millis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
-
 // Measured formats a duration of the admin API, which counts in milliseconds.
-func Measured[T int64 | float64](ms T) string {
+func Measured[T ~int64 | float64](ms T) string {
 	return duration.Measured(time.Duration(ms * T(time.Millisecond)))
 }
 
