@@ -119,7 +119,8 @@ type call struct {
 	cancelled *fault        // outcome if the server confirms the cancel; nil if not cancelled
 	giveUpAt  time.Duration // when the caller stops waiting for the answer to the cancel
 
-	fault *fault // the outcome; nil means success
+	fault   *fault       // the outcome; nil means success
+	blocker wire.Blocker // acquire: whom its T names
 }
 
 // nodeAddr returns the address of the last session that handled c, or "".
@@ -205,7 +206,10 @@ func (c *call) error(now time.Duration) error {
 	if c.fault == nil {
 		return nil
 	}
-	return &callError{op: c.opName(), key: c.key, params: c.params(), node: c.nodeAddr(), took: now - c.began, queued: now - c.sentAt.mono, fault: *c.fault}
+	return &callError{
+		op: c.opName(), key: c.key, params: c.params(), node: c.nodeAddr(),
+		took: now - c.began, queued: now - c.sentAt.mono, fault: *c.fault, blocker: c.blocker,
+	}
 }
 
 // reset prepares c for reuse.

@@ -19,7 +19,7 @@ var (
 	ErrTimeout = errors.New("timeout")
 	// ErrHeld means that a server answered that the lock didn't become free within the wait. ErrHeld and ErrDone are
 	// the only errors after which a program can safely leave its job to another process. ErrHeld also matches
-	// ErrTimeout.
+	// ErrTimeout. [HeldError] says who holds the lock, and for how long.
 	ErrHeld = fmt.Errorf("%w: another client holds the lock", ErrTimeout)
 	// ErrPaused means that an admin has paused the job. [PausedError] says who paused it, why and until when. ErrPaused
 	// also matches ErrHeld, but never ErrDone.
@@ -77,7 +77,8 @@ var (
 	// pending for the entire wait. Nothing was sent.
 	ErrClientCapacity = errors.New("too many pending requests")
 	// ErrCancelled means that the context ended and the request had no effect: it was not sent,
-	// or the server confirmed the cancellation. The error also matches the context's error.
+	// or the server confirmed the cancellation. The error also matches the context's error. If the call was waiting
+	// for a held lock, [HeldError] names the holder.
 	ErrCancelled = errors.New("cancelled")
 	// ErrIndeterminate means that the request may have been sent, but its result is unknown. After an acquire, the key
 	// may stay locked until the lease expires, and you must not enter the critical section. After a release, the lock
@@ -217,13 +218,14 @@ func serverError(reason string) *endedError {
 
 // callError is the error of one call, with the details for its text.
 type callError struct {
-	op     string // "acquire", "release", "renew"
-	key    string
-	params string // requested durations; may be empty
-	node   string // address of the node that last handled the call, or empty
-	took   time.Duration
-	queued time.Duration // with ErrHeld: how much of took the request spent on the server
-	fault  fault
+	op      string // "acquire", "release", "renew"
+	key     string
+	params  string // requested durations; may be empty
+	node    string // address of the node that last handled the call, or empty
+	took    time.Duration
+	queued  time.Duration // with ErrHeld: how much of took the request spent on the server
+	fault   fault
+	blocker wire.Blocker
 }
 
 func (e *callError) Error() string {
@@ -247,6 +249,12 @@ func (e *callError) Error() string {
 		if part != nil && part != "" {
 			fmt.Fprintf(&s, ": %s", part)
 		}
+	}
+	if e.blocker.Count > 0 {
+		if e.fault.kind != ErrHeld {
+			s.WriteString(": the lock was still held")
+		}
+		fmt.Fprintf(&s, ": %s", e.blocker)
 	}
 	if e.fault.kind == ErrIndeterminate && e.op != "observe" {
 		s.WriteString("; the key may stay locked until the lease expires")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // handleState handles an S. Callers hold b.mu, as for all functions below.
@@ -37,15 +38,16 @@ func (s *session) endNegotiation() {
 }
 
 // wantsExtension reports whether c must be extended if the server allows that.
-func (c *call) wantsExtension() bool {
+func (s *session) wantsExtension(c *call) bool {
 	expectsStop := c.op == wire.OpRenew && c.ticket != nil && c.ticket.stoppable // only an extended K can have it
-	return c.trace != nil || c.with != ReleaseOptions{} || c.isQuery() || expectsStop
+	asksForBlocker := c.op == wire.OpAcquire && clienthook.NamesBlocker(&s.b.cfg.configHook)
+	return c.trace != nil || c.with != ReleaseOptions{} || c.isQuery() || expectsStop || asksForBlocker
 }
 
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
 // requests a probe, because a server that is too old would never answer the hello.
 func (s *session) mustNegotiate(c *call) bool {
-	if s.negotiated || c.claim == nil && !c.wantsExtension() && !s.b.mayBeLost(c) {
+	if s.negotiated || c.claim == nil && !s.wantsExtension(c) && !s.b.mayBeLost(c) {
 		return false
 	}
 	if s.probe.key == "" {
@@ -79,7 +81,7 @@ func (s *session) mayExtend(c *call) bool {
 	// That includes each renewal by token, which also brings the stop for a ticket of this broker with that token.
 	asksForNews := s.level >= wire.PauseLevel && s.b.mayBeLost(c)
 	hasDiagnosis := s.mayDiagnose() && (c.errored || c.renewsTicket() || c.tellsOfLoss())
-	return s.extended && c.wantsExtension() || asksForNews || hasDiagnosis
+	return s.extended && s.wantsExtension(c) || asksForNews || hasDiagnosis
 }
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
@@ -164,7 +166,7 @@ func refusal(r wire.Reply) *fault {
 	case r.Op == wire.OpTimeout && x.PausedUntil != 0:
 		return pausedFault(x.Intervention)
 	case r.Op == wire.OpTimeout && x.Cooldown > 0:
-		return &fault{kind: ErrHeld, detail: "the key is cooling down for another " + x.Cooldown.String()}
+		return &fault{kind: cooldownKind(x.Cooldown)}
 	case r.Op == wire.OpBusy && x.Code == wire.CodeCrowded:
 		return &fault{kind: ErrBusy, cause: errCrowded}
 	case r.Op == wire.OpBusy && x.Message != "":

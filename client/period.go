@@ -139,10 +139,17 @@ func (h *holder) orPeriodOver(err error) error {
 	if !isOver || !errors.Is(err, ErrTimeout) || errors.Is(err, ErrPaused) {
 		return err
 	}
-	f := fault{kind: ErrPeriodOver, cause: err}
-	if errors.Is(err, ErrHeld) { // must not match, because callers skip their job after it
-		f.cause, f.detail = nil, "the key was still held or cooling down"
-	}
 	end := h.timeOf(h.ownPeriodEnd())
-	return &callError{op: "hold", key: h.keys[0], params: "period until " + end.Format(time.RFC3339), fault: f}
+	over := &callError{op: "hold", key: h.keys[0], params: "period until " + end.Format(time.RFC3339)}
+	over.fault.kind = ErrPeriodOver
+	attempt, _ := errors.AsType[*callError](err)
+	switch {
+	case !errors.Is(err, ErrHeld): // which must not match, because callers skip their job after it
+		over.fault.cause = err
+	case attempt != nil && attempt.blocker.Count > 0:
+		over.blocker = attempt.blocker
+	default:
+		over.fault.detail = "the key was still held or cooling down"
+	}
+	return over
 }

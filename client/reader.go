@@ -143,6 +143,7 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 	case wire.OpDone:
 		s.b.finish(c, &fault{kind: ErrDone}, now.mono)
 	case wire.OpTimeout, wire.OpBusy:
+		c.noteBlocker(r.Ext)
 		f := refusal(r)
 		if c.cancelled != nil {
 			f = c.cancelled

@@ -14,6 +14,11 @@ type Blocker struct {
 	Count   uint64        // of all holders
 }
 
+// Blocker returns the holders that an OpTimeout names.
+func (x *Fields) Blocker() Blocker {
+	return Blocker{Name: x.HeldBy, HeldFor: x.HeldFor, Count: x.Count}
+}
+
 // SetBlocker makes an OpTimeout name the holders.
 func (x *Fields) SetBlocker(b Blocker) { x.HeldBy, x.HeldFor, x.Count = b.Name, b.HeldFor, b.Count }
 

@@ -14,9 +14,10 @@ type Config interface {
 
 // ConfigHook has the private settings of a broker.
 type ConfigHook struct {
-	command bool
-	manual  bool
-	known   *clientfile.File
+	command      bool
+	manual       bool
+	namesBlocker bool
+	known        *clientfile.File
 }
 
 func (h *ConfigHook) hook() *ConfigHook { return h }
@@ -26,6 +27,13 @@ func SetCommand(c Config) { c.hook().command = true }
 
 // IsCommand reports whether SetCommand or SetManual was called.
 func IsCommand(c Config) bool { return c.hook().command }
+
+// SetNamesBlocker makes Broker.Acquire send extended requests, whose refusals name the holder. The first one then
+// waits for the server to say that it supports them.
+func SetNamesBlocker(c Config) { c.hook().namesBlocker = true }
+
+// NamesBlocker reports whether SetNamesBlocker was called.
+func NamesBlocker(c Config) bool { return c.hook().namesBlocker }
 
 // SetManual makes client.New return a broker that has no connections and no goroutines. Use only Terms and LinkerOf with it, and
 // don't close it. known may be nil; otherwise it replaces a client file that can no longer be read.

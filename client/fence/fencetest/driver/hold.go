@@ -47,10 +47,18 @@ func wordFor(err error, meanings []meaning) string {
 	}
 	for _, m := range meanings {
 		if errors.Is(err, m.err) {
-			return m.word
+			return m.word + describeBlocker(err)
 		}
 	}
 	return "error " + err.Error()
+}
+
+func describeBlocker(err error) string {
+	held, isNamed := errors.AsType[client.HeldError](err)
+	if !isNamed {
+		return ""
+	}
+	return fmt.Sprintf(" %d %d x%x %s", held.HolderCount, held.HeldFor.Milliseconds(), held.Holder, err)
 }
 
 func (a *actor) hold(ctx context.Context, broker *client.Broker, command []string) {

@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/lockscmd/caller"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -39,7 +40,7 @@ func newAcquire(p *cli.Program) *cobra.Command {
 			}
 			lockcli.WarnOfKey(p, args[0])
 			var renew *renewal
-			var changes []func(*client.Config)
+			changes := []func(*client.Config){func(cfg *client.Config) { clienthook.SetNamesBlocker(cfg) }}
 			if !cmd.Flags().Changed("lease") {
 				times.lease, renew = client.DefaultLease, new(renewal)
 				renew.shell, renew.noShell = caller.Find()
