@@ -23,6 +23,9 @@ export interface Body {
   warning?: string;
   ignored?: string;
   success?: { by: string; for: string; expected: boolean };
+  holder?: string;
+  held_ms?: number;
+  holder_count?: number;
   stop?: boolean;
   paused_until?: string;
   by?: string;

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { type Answer, type Body, type Fields, type Headers, NODE_FAILURES, failure, isTemporary } from './api';
+import { describeBlocker, quote, withBlocker } from './blocker';
 import type { Client } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
 import { RejectedError, StoppedError, UnavailableError } from './errors';
@@ -317,8 +318,9 @@ export class Claim {
       return new PausedError(this.key, code, describePause(body));
     }
     const hasWaitedForPeriod = this.#periodLeft() <= FIRST_POLL && this.#waited() < this.call.terms.wait;
-    if (code === 'held' && !hasWaitedForPeriod) return new HeldError(this.key, code, message);
-    return new PeriodOverError(this.key, 'period_over', 'the key stayed locked until the end of the period');
+    if (code === 'held' && !hasWaitedForPeriod) return withBlocker(new HeldError(this.key, code, message), body);
+    const reason = `the key stayed locked until the end of the period${describeBlocker(body)}`;
+    return withBlocker(new PeriodOverError(this.key, 'period_over', reason), body);
   }
 
   /** Asks once who holds the key. The claim keeps its place for 2 s meanwhile. */
@@ -455,5 +457,5 @@ function describeHolders({ holders, count = 0 }: Body): string {
   if (!holders) return 'no server says who holds it';
   if (!holders[0]) return 'it has no holder, so it may be cooling down';
   const { name, note } = holders[0];
-  return `held by ${JSON.stringify(note ? `${name} (${note})` : name)}${count > 1 ? ` and ${count - 1} more` : ''}`;
+  return `held by ${quote(note ? `${name} (${note})` : name)}${count > 1 ? ` and ${count - 1} more` : ''}`;
 }

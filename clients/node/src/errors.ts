@@ -30,6 +30,17 @@ export class LockError extends Error {
  */
 export class HeldError extends LockError {
   static override readonly name: string = 'HeldError';
+  /**
+   * The name of the client that has held the lock longest, which can be "". If the holders differ in their slots, only
+   * those with the fewest count. Escape the name before you display it.
+   *
+   * It is undefined during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+   */
+  declare holder?: string;
+  /** The milliseconds since `holder` acquired the lock, not counting the servers' outages. */
+  declare heldFor?: number;
+  /** With `holder`, the number of holders. It is more than 1 only for a semaphore or a shared lock. */
+  declare holderCount?: number;
 }
 
 /** An admin has paused the job, so your work didn't run. The skipped run doesn't count as a success. */
@@ -56,6 +67,12 @@ export class AlreadyDoneError extends LockError {
  */
 export class PeriodOverError extends LockError {
   static override readonly name: string = 'PeriodOverError';
+  /** See {@link HeldError.holder}. */
+  declare holder?: string;
+  /** See {@link HeldError.heldFor}. */
+  declare heldFor?: number;
+  /** See {@link HeldError.holderCount}. */
+  declare holderCount?: number;
 }
 
 /**

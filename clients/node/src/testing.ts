@@ -2,6 +2,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { type Answer, type Attempt, type Body, type Servers } from './api';
+import { describeBlocker } from './blocker';
 import { StoppedError } from './errors';
 import { calendarMistake } from './fake-calendar';
 import type { Handle } from './handle';
@@ -32,7 +33,7 @@ interface Fields {
 }
 
 class Key {
-  grants: (Fields & { token: string })[] = [];
+  grants: (Fields & { token: string; since: number })[] = [];
   outcomes: Outcome[] = [];
   isDone = false;
   isPaused = false;
@@ -49,6 +50,12 @@ const answer = (code: string, body: Body = {}): Answer => ({
   sent: now(),
 });
 const slotsOf = ({ shared, slots = 1 }: Fields) => (shared ? Infinity : slots);
+
+/** Returns the fields that name the oldest among the holders with the fewest slots. The key must be held. */
+function blockerOf({ grants }: Key): Body {
+  const { name, since } = grants.reduce((first, grant) => (slotsOf(grant) < slotsOf(first) ? grant : first));
+  return { holder: name, held_ms: Math.max(Math.floor(now() - since), 1), holder_count: grants.length };
+}
 
 class FakeServer implements Servers {
   readonly urls = [`fake:${++fakes}`];
@@ -70,7 +77,7 @@ class FakeServer implements Servers {
 
   grant(fields: Fields): Body {
     const token = String(++lastToken);
-    this.change(fields.key, { grants: [...this.key(fields.key).grants, { ...fields, token }] });
+    this.change(fields.key, { grants: [...this.key(fields.key).grants, { ...fields, token, since: now() }] });
     const tick = fields.schedule && (fields.scheduled_at ?? fields.started_at?.replace(/[\d.]+Z$/, '00Z'));
     return { token, valid_ms: Infinity, exclusive: slotsOf(fields) === 1, durable: true, tick };
   }
@@ -111,7 +118,9 @@ class FakeServer implements Servers {
     const pause = key.isPaused && { paused_until: tomorrow, by: 'a test' };
     const period = fields.zone && { period_end: tomorrow }; // so that the real clock ends no wait
     const isOver = fields.wait === '0ms' || (key.isPaused && fields.skip_paused);
-    return answer(isOver ? 'held' : 'waiting', { ...pause, ...period, stamp: 'fake' }); // a stamp allows long polls
+    if (!isOver) return answer('waiting', { ...pause, ...period, stamp: 'fake' }); // a stamp allows long polls
+    const held = answer('held', { ...(pause || blockerOf(key)), ...period });
+    return { ...held, message: held.message + describeBlocker(held.body) };
   }
 
   /** Also cancels. The leases are endless, so nothing renews. */

@@ -57,6 +57,9 @@ const ENDINGS = [
 
 function endingOf(error) {
   const byClass = ENDINGS.find(([type]) => error instanceof type)?.[1];
+  if (error.holder !== undefined) {
+    return [byClass, error.holderCount, error.heldFor, `x${Buffer.from(error.holder).toString('hex')}`, error].join(' ');
+  }
   const byName = { TimeoutError: 'failed', AbortError: 'cancelled' }[error.name];
   const byCode = { unauthorized: 'unauthorized', invalid: 'invalid', schedule: 'invalid' }[error.code];
   return byClass ?? byName ?? byCode ?? `error ${error.message.replaceAll('\n', ' ')}`;

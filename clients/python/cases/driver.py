@@ -80,7 +80,10 @@ def release_in_another_thread(handle):
 def end_of(error):
     if isinstance(error, tl.Rejected) and error.code in ("unauthorized", "invalid"):
         return error.code
-    return next((word for kind, word in ENDS if isinstance(error, kind)), f"error {error!r}")
+    word = next((word for kind, word in ENDS if isinstance(error, kind)), f"error {error!r}")
+    if isinstance(error, tl.Held | tl.PeriodOver) and error.holder is not None:
+        return f"{word} {error.holder_count} {round(error.held_for * 1000)} x{error.holder.encode().hex()} {error}"
+    return word
 
 
 class Actor:

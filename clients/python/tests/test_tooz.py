@@ -67,3 +67,10 @@ def test_a_block_never_releases_the_next_holder(coordinator, server, locks, key)
         with lock:
             assert lock.release() and thread.submit(lock.acquire).result()
         assert lock.release()
+
+
+def test_a_failed_block_names_the_holder(coordinator, server, key):
+    post(server, "acquire", key=f"app/{key}", name="web-3")
+    with pytest.raises(coordination.LockAcquireFailed, match='"web-3" has held it for') as caught:
+        coordinator.get_lock(key).__enter__(blocking=False)
+    assert caught.value.__cause__.holder == "web-3"

@@ -1,6 +1,6 @@
 use std::{borrow::Cow, fmt, sync::Arc, time::Duration};
 
-use crate::{Pause, Skip, Stop};
+use crate::{Blocker, Pause, Skip, Stop};
 
 pub(crate) const CROWDED: &str =
     "the server is crowded: it is at its connection limit (max_connections), and keeps the rest for holders";
@@ -50,7 +50,7 @@ pub enum ErrorKind {
     Config,
     /// A server answered that the lock didn't become free within the wait. `Held` and `Done` are the only errors after
     /// which a program can safely leave its job to another process. Test for this kind with [`Error::is`], because the
-    /// error's [`kind`](Error::kind) is `Timeout`.
+    /// error's [`kind`](Error::kind) is `Timeout`. [`Error::blocker`] says who holds the lock, and for how long.
     Held,
     /// [`Hold::run`](crate::Hold::run) was called inside the work of a holder of the same lock, so it
     /// would wait for its own caller. Nothing was sent.
@@ -166,12 +166,14 @@ pub struct Error {
     details: Option<Box<Details>>,
 }
 
-/// What a server has said about a job.
+/// What a server has said about a lock or a job.
 #[derive(Clone)]
 enum Details {
     Skip(Skip),
     Stop(Stop),
     Pause(Pause),
+    Blocker(Blocker),
+    Cooldown,
 }
 
 /// What the caller asked for.
@@ -202,20 +204,22 @@ impl Error {
         Self::new(ErrorKind::Closed, "")
     }
 
-    /// A `T`, with the rest of the key's cooldown.
-    pub(crate) fn held(queued: Duration, cooldown: Duration) -> Self {
-        let why = if cooldown.is_zero() {
-            String::new()
-        } else {
-            format!("the key is cooling down for another {cooldown:?}")
-        };
-        Self { queued, ..Self::new(ErrorKind::Timeout, why).because(ErrorKind::Held) }
+    /// A `T`, with the holder that it names.
+    pub(crate) fn held(queued: Duration, blocker: Option<Blocker>) -> Self {
+        let details = blocker.map(|blocker| Box::new(Details::Blocker(blocker)));
+        Self { queued, details, ..Self::new(ErrorKind::Timeout, "").because(ErrorKind::Held) }
+    }
+
+    /// A `T` with the rest of the key's cooldown.
+    pub(crate) fn cooling_down(queued: Duration, rest: Duration) -> Self {
+        let why = format!("the key is cooling down for another {rest:?}").into();
+        Self { why, details: Some(Box::new(Details::Cooldown)), ..Self::held(queued, None) }
     }
 
     /// A `T` that names a pause.
     pub(crate) fn paused(queued: Duration, pause: Pause) -> Self {
         let why = pause.to_string().into();
-        Self { why, details: Some(Box::new(Details::Pause(pause))), ..Self::held(queued, Duration::ZERO) }
+        Self { why, details: Some(Box::new(Details::Pause(pause))), ..Self::held(queued, None) }
     }
 
     pub(crate) fn stopped(key: &Arc<str>, stop: Stop) -> Self {
@@ -268,7 +272,7 @@ impl Error {
 
     /// Puts another kind before the first one. The second one stays only as text.
     pub(crate) fn into_kind(self, kind: ErrorKind) -> Self {
-        let why = match self.cause {
+        let why = match self.shown_cause() {
             Some(cause) if self.why.is_empty() => cause.to_string().into(),
             Some(cause) => format!("{cause}: {}", self.why).into(),
             None => self.why,
@@ -323,6 +327,27 @@ impl Error {
         }
     }
 
+    /// For an [`ErrorKind::Held`] or [`ErrorKind::PeriodOver`] error, returns who held the lock when the wait ended.
+    /// There is none during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+    /// [`acquire`](crate::TicketBroker::acquire) doesn't ask for it, because it uses the protocol's basic requests.
+    pub fn blocker(&self) -> Option<&Blocker> {
+        match self.details.as_deref()? {
+            Details::Blocker(blocker) => Some(blocker),
+            _ => None,
+        }
+    }
+
+    /// Returns the key that the error is about. For a hold of several keys, that is the one that it was waiting for.
+    pub fn key(&self) -> Option<&str> {
+        self.call.as_ref().map(|call| &*call.key)
+    }
+
+    /// Returns the second kind, unless its text would name a holder that doesn't exist.
+    fn shown_cause(&self) -> Option<ErrorKind> {
+        let is_cooldown = matches!(self.details.as_deref(), Some(Details::Cooldown));
+        self.cause.filter(|cause| !(is_cooldown && *cause == ErrorKind::Held))
+    }
+
     pub(crate) fn why(&self) -> &str {
         &self.why
     }
@@ -370,11 +395,14 @@ impl fmt::Display for Error {
             return write!(f, "{}: {}", ErrorKind::Paused, self.why); // its other kinds would name a holder
         }
         write!(f, "{}", self.kind)?;
-        if let Some(cause) = self.cause {
+        if let Some(cause) = self.shown_cause() {
             write!(f, ": {cause}")?;
         }
         if !self.why.is_empty() {
             write!(f, ": {}", self.why)?;
+        }
+        if let Some(blocker) = self.blocker() {
+            write!(f, ": {blocker}")?;
         }
         Ok(())
     }

@@ -4,6 +4,7 @@
 
 mod acquire;
 mod addresses;
+mod blocker;
 mod broker;
 mod builder;
 mod calendar;
@@ -54,6 +55,7 @@ mod warning;
 mod wire;
 mod work_end;
 
+pub use blocker::Blocker;
 pub use broker::TicketBroker;
 pub use builder::Builder;
 pub use config::TlsMode;

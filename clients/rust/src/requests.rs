@@ -13,7 +13,7 @@ use tokio::{
 };
 
 use crate::{
-    Error, ErrorKind, Holders, Pause, Stop, Token,
+    Blocker, Error, ErrorKind, Holders, Pause, Stop, Token,
     claim::Claim,
     clock::Moment,
     connect::closed_by_server,
@@ -500,7 +500,10 @@ impl State {
             b'A' => Ok(self.grant(call, sent, reply)),
             b'T' => Err(match Pause::from_reply(&fields) {
                 Some(pause) => Error::paused(sent.timer.elapsed(), pause),
-                None => Error::held(sent.timer.elapsed(), Duration::from_millis(fields.cooldown)),
+                None if fields.cooldown > 0 => {
+                    Error::cooling_down(sent.timer.elapsed(), Duration::from_millis(fields.cooldown))
+                }
+                None => Error::held(sent.timer.elapsed(), Blocker::from_reply(&fields)),
             }),
             b'B' => Err(Error::busy(fields.code, fields.message)),
             b'D' => Err(Error::new(ErrorKind::Done, "")),

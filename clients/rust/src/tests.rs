@@ -1,6 +1,7 @@
 //! What docs/internals/CLIENT.md and client/DESIGN.md promise, against a scripted server in fake time.
 
 mod acquire;
+mod blocker;
 mod claims;
 mod client_file;
 mod cluster;

@@ -149,6 +149,9 @@ type play struct {
 	calledAt  time.Time // of the latest hold
 	burst     []*actor
 	ownSteps  map[string]runnerStep // in addition to runnerSteps
+
+	lastAnswer   string    // of a driver
+	rivalAskedAt time.Time // when the rival sent its latest acquire
 }
 
 type grant struct{ key, token string }
@@ -268,6 +271,7 @@ func (p *play) drive(letter string, command []string, want string) string {
 	}
 
 	line := a.read()
+	p.lastAnswer = line
 	if granted, held := strings.CutPrefix(line, "held "); held {
 		return p.noteGrants(letter, granted)
 	}

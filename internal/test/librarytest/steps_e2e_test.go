@@ -65,6 +65,11 @@ var runnerSteps = map[string]runnerStep{
 	"server program": (*play).programOf,
 	"server record":  (*play).record,
 
+	"blocker name":    onBlocker((*play).blockerName),
+	"blocker count":   onBlocker((*play).blockerCount),
+	"blocker age":     onBlocker((*play).blockerAge),
+	"blocker message": onBlocker((*play).blockerMessage),
+
 	"network cut":   silent(func(p *play, _ string) { p.mend = p.openRoute().cut() }),
 	"network mend":  silent(func(p *play, _ string) { p.mend() }),
 	"network reset": silent((*play).resetNetwork),
@@ -122,6 +127,8 @@ func listed(names []string) string {
 
 func (p *play) rivalAcquire(request object) reply {
 	request["lease"] = fmt.Sprint(scenarioLongLease, "s")
+	request["name"] = hostileName
+	p.rivalAskedAt = time.Now()
 	r := p.askAsClient("acquire", request)
 	p.holders[grant{request["key"].(string), r.Token}] = rival
 	return r

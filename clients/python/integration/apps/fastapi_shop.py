@@ -1,6 +1,7 @@
 """A FastAPI application with asynchronous SQLAlchemy on PostgreSQL."""
 
 import asyncio
+import logging
 import os
 from typing import Annotated
 
@@ -34,7 +35,8 @@ async def ship(order_id: str, lock: Annotated[Lock, Depends(order_lock, scope="f
 @app.exception_handler(Unavailable)
 @app.exception_handler(LockLost)
 async def lock_failed(request, error):
-    return JSONResponse({"detail": str(error)}, status_code=503)
+    logging.getLogger(__name__).warning("%s", error)  # it names your hosts, so keep it out of the response
+    return JSONResponse({"detail": "try again later", "key": error.key}, status_code=503)
 
 
 @app.post("/orders/{order_id}/key", dependencies=[Depends(order_lock, scope="function")])

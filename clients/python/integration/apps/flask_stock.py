@@ -23,4 +23,5 @@ def reserve(item):
 @app.errorhandler(Unavailable)
 @app.errorhandler(LockLost)
 def lock_failed(error):
-    return {"detail": str(error)}, 503
+    app.logger.warning("%s", error)  # it names your hosts, so keep it out of the response
+    return {"detail": "try again later", "key": error.key}, 503

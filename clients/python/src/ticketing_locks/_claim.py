@@ -13,7 +13,7 @@ from typing import Any
 
 from ._answer import NODE_FAILURES, TEMPORARY, Answer
 from ._driver import Driver, latest_start
-from ._errors import AlreadyDone, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
+from ._errors import AlreadyDone, Blocked, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
 from ._lease import Lease, Stop
 from ._lock import Grant
 from ._log import warn
@@ -515,6 +515,9 @@ class Claim(Driver):
         error.period_end = parse_time(fields.get("period_end"))
         if isinstance(error, Held):
             error.cooldown = fields.get("cooldown_ms", 0) / 1000
+        if isinstance(error, Blocked) and "holder_count" in fields:
+            error.holder, error.holder_count = fields.get("holder", ""), fields["holder_count"]
+            error.held_for = fields.get("held_ms", 0) / 1000
         if isinstance(error, AlreadyDone) and (success := fields.get("success")):
             error.succeeded_at, error.succeeded_for = parse_time(success["at"]), parse_time(success["for"])
             error.succeeded_by, error.expected = success["by"], success["expected"]

@@ -26,10 +26,27 @@ class Error(Exception):
         return f"lock {self.key!r}: {self.message}"
 
 
-class Held(Error):
+class Blocked(Error):
+    """The attributes that `Held` and `PeriodOver` share, which say who held the lock when the wait ended.
+
+    They are None during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+    """
+
+    holder: str | None = None
+    """The name of the client that has held the lock longest, which can be "". If the holders differ in their slots,
+    only those with the fewest count. Escape the name before you display it.
+    """
+    held_for: float | None = None
+    """The seconds since that client acquired the lock, not counting the servers' outages."""
+    holder_count: int | None = None
+    """The number of holders, which is more than 1 only for a semaphore or a shared lock."""
+
+
+class Held(Blocked):
     """The lock wasn't available within `wait`, because another client held it or a cooldown was still running.
 
-    Your work didn't run. A server has confirmed this, so it is safe to skip the work.
+    Your work didn't run. A server has confirmed this, so it is safe to skip the work. `holder`, `held_for` and
+    `holder_count` say who held the lock.
     """
 
     cooldown: float = 0
@@ -64,10 +81,11 @@ class AlreadyDone(Error):
     """
 
 
-class PeriodOver(Error):
+class PeriodOver(Blocked):
     """The job's next scheduled time or `once_per` period began while this call was waiting for the lock.
 
-    Your work didn't run, and no other host is known to have succeeded in its place.
+    Your work didn't run, and no other host is known to have succeeded in its place. `holder`, `held_for` and
+    `holder_count` say who held the lock.
     """
 
 

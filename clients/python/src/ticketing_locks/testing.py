@@ -35,6 +35,7 @@ class _Grant:
     minimum_end: float = 0
     stoppable: bool = False
     lease: Lease | None = None
+    since: float = field(default_factory=now)
 
     def has_expired(self, key: str) -> bool:
         """Only a lost handle's lease runs out, because its release may never come."""
@@ -194,7 +195,10 @@ class FakeServer:
             return Answer("waiting", "the claim still waits", pause)
         if blocked:
             cooldown = math.ceil(max(0, state.cooldown_end - now()) * 1000)
-            return Answer("held", "the key stayed locked for the entire wait", {"cooldown_ms": cooldown, **pause})
+            held = Answer("held", "the key stayed locked for the entire wait", {"cooldown_ms": cooldown, **pause})
+            if state.grants and not pause:
+                _name_holder(held, state.grants)
+            return held
 
         token, minimum_end = next(self._tokens), now() + _seconds(body, "minimum")
         grant = _Grant(token, body["name"], body.get("note", ""), slots, body["claim"], periodic, minimum_end)
@@ -222,6 +226,16 @@ class FakeServer:
         self._changed.wait_for(lambda: state.version != body.get("version"), _STEP)
         holders = [{"token": grant.token, "name": grant.name, "note": grant.note} for grant in state.grants]
         return Answer("ok", "ok", {"version": state.version, "count": len(holders), "holders": holders})
+
+
+def _name_holder(held: Answer, grants: list[_Grant]) -> None:
+    """Add the oldest among the holders with the fewest slots to an answer."""
+    grant = min(grants, key=lambda grant: grant.slots)
+    age = max(int((now() - grant.since) * 1000), 1)
+    held.body |= {"holder": grant.name, "held_ms": age, "holder_count": len(grants)}
+    who = repr(grant.name) if grant.name else "a client without a name"
+    others = f", and is one of {len(grants)} holders" if len(grants) > 1 else ""
+    held.message += f": {who} has held it for {age / 1000:g}s{others}"
 
 
 def _renew(body: dict[str, Any]) -> Answer:

@@ -70,6 +70,8 @@ class Lock(locking.Lock):
             return True
         except BaseException as error:
             self._finish(tenure)
+            if isinstance(error, Held) and getattr(self._entered, "is_entering", False):
+                raise coordination.LockAcquireFailed(f"Acquiring lock {self.name!r} failed: {error}") from error
             if isinstance(error, Held):
                 return False
             if isinstance(error, Error):
@@ -92,7 +94,11 @@ class Lock(locking.Lock):
 
     def __enter__(self, *args: Any, **kwargs: Any) -> "Lock":
         self._entered.here = True
-        return super().__enter__(*args, **kwargs)
+        self._entered.is_entering = True  # tooz's own error couldn't name the holder
+        try:
+            return super().__enter__(*args, **kwargs)
+        finally:
+            self._entered.is_entering = False
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         try:

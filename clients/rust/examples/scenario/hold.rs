@@ -45,11 +45,17 @@ pub async fn run(dialog: &mut Dialog, command: &str) {
         Ok(Ok(())) => "ok".into(),
         Ok(Err(_)) => "failed".into(),
         Err(err) => match WORDS.iter().find(|(kind, _)| err.is(*kind)) {
-            Some((_, word)) => word.to_string(),
+            Some((_, word)) => format!("{word}{}", describe_blocker(&err)),
             None => format!("error {err}"),
         },
     };
     dialog.say(format!("end {ending}"));
+}
+
+fn describe_blocker(err: &Error) -> String {
+    let Some(blocker) = err.blocker() else { return String::new() };
+    let name = blocker.holder.bytes().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
+    format!(" {} {} x{name} {err}", blocker.holder_count, blocker.held_for.as_millis())
 }
 
 async fn call(dialog: &mut Dialog, command: &str) -> Result<Result<(), String>, Error> {

@@ -85,6 +85,7 @@ impl Acquire {
 struct Grant {
     acquire: Acquire,
     token: u64,
+    since: Instant,
     lease_end: Instant,
     minimum_end: Instant,
 }
@@ -266,16 +267,26 @@ impl Key {
                 *last_token += 1;
                 acquire.caller.answer(b'A', name, *last_token);
                 let (lease_end, minimum_end) = (now + acquire.lease, now + acquire.minimum);
-                self.holders.push(Grant { acquire, token: *last_token, lease_end, minimum_end });
+                self.holders.push(Grant { acquire, token: *last_token, since: now, lease_end, minimum_end });
             } else if let Some(pause) = self.pause.as_ref().filter(|_| acquire.skips_pause || acquire.wait_end <= now) {
                 let timeout = Frame { kind: b'T', key: name, by: OPERATOR, ..Frame::default() };
                 acquire.caller.reply(Frame { paused_until: pause.until, reason: &pause.reason, ..timeout });
             } else if acquire.wait_end <= now {
-                acquire.caller.answer(b'T', name, 0);
+                acquire.caller.reply(self.timeout(name));
             } else {
                 self.queue.push(acquire);
             }
         }
+    }
+
+    /// Returns the `T` that names the oldest among the holders with the fewest slots.
+    fn timeout<'a>(&'a self, key: &'a str) -> Frame<'a> {
+        let timeout = Frame { kind: b'T', key, ..Frame::default() };
+        let Some(grant) = self.holders.iter().min_by_key(|grant| grant.acquire.slots) else {
+            return timeout;
+        };
+        let (count, held_for) = (self.holders.len() as u64, millis(grant.since.elapsed()).max(1));
+        Frame { count, held_by: &grant.acquire.caller.name, held_for, ..timeout }
     }
 
     fn has_room_for(&self, acquire: &Acquire) -> bool {

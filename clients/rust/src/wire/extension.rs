@@ -150,6 +150,8 @@ pub(crate) struct Frame<'a> {
     pub idle: u64,
     pub loss: u64,
     pub loss_time: u64,
+    pub held_by: &'a str,
+    pub held_for: u64,
 }
 
 impl<'a> Frame<'a> {
@@ -231,6 +233,8 @@ impl<'a> Frame<'a> {
         field(out, 180, number(self.idle));
         field(out, 181, number(self.loss));
         field(out, 182, number(self.loss_time));
+        field(out, 184, text(self.held_by));
+        field(out, 185, number(self.held_for));
         let length = (out.len() - start - 3) as u16;
         if self.kind == b'R' && usize::from(length) > MAX_SHORT_REQUEST {
             out[start] = b'Y';
@@ -335,6 +339,8 @@ impl<'a> Frame<'a> {
                 180 => self.idle = number()?,
                 181 => self.loss = number()?,
                 182 => self.loss_time = number()?,
+                184 => self.held_by = text()?,
+                185 => self.held_for = number()?,
                 _ => {}
             }
         }

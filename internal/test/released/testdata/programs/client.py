@@ -23,6 +23,11 @@ with contextlib.ExitStack() as stack:
     for handle in handles:
         assert handle.extend(None)
     await_renewal(handles[-1])
+    try:
+        tl.Locks().acquire(keys[0], maximum=60, wait=0.2)
+        raise AssertionError("the lock has two holders")
+    except tl.Held as error:
+        assert getattr(error, "holder", None) is None  # either the library or the server is too old for it
 
 for key, handle in zip(keys, handles, strict=True):
     assert not handle.extend(60)

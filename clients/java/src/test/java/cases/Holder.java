@@ -6,17 +6,20 @@ import io.opentelemetry.api.trace.TraceFlags;
 import io.opentelemetry.api.trace.TraceState;
 import io.opentelemetry.context.Scope;
 import io.ticketing.AlreadyDoneException;
+import io.ticketing.Blocker;
 import io.ticketing.Lock;
 import io.ticketing.LockRequest;
 import io.ticketing.Locks;
 import io.ticketing.Outcome;
 import io.ticketing.PausedException;
 import io.ticketing.TicketingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,6 +43,7 @@ final class Holder {
     private final String form;
     private final Optional<Duration> wait;
     private boolean isPaused;
+    private String blocker = "";
     private Throwable ownFailure;
 
     Holder(Driver driver, List<String> command) {
@@ -79,6 +83,7 @@ final class Holder {
         Locks locks = file == null ? LOCKS
                 : BY_FILE.computeIfAbsent(file, path -> Locks.builder().clientFile(Path.of(path)).build());
         LockRequest request = locks.requestAll(keys).onPause(pause -> isPaused = true);
+        request.onHeld(held -> blocker = describeBlocker(held, held.toString()));
         options.forEach((name, value) -> set(request, name, value));
         return request;
     }
@@ -136,7 +141,12 @@ final class Holder {
         if (isPaused) {
             return "paused";
         }
-        return wait.isPresent() ? "held" : "done";
+        return wait.isPresent() ? "held" + blocker : "done";
+    }
+
+    private static String describeBlocker(Blocker held, String message) {
+        String name = HexFormat.of().formatHex(held.holder().getBytes(StandardCharsets.UTF_8));
+        return " " + held.holderCount() + " " + held.heldFor().toMillis() + " x" + name + " " + message;
     }
 
     private void work(Lock lock) throws Exception {
@@ -193,7 +203,8 @@ final class Holder {
         if (failure instanceof TicketingException e) {
             return switch (e.code()) {
                 case "nested", "unauthorized", "invalid", "unconfirmed" -> e.code();
-                case "period_over" -> "period-over";
+                case "period_over" -> "period-over"
+                        + e.blocker().map(held -> describeBlocker(held, e.getMessage())).orElse("");
                 case "unreachable", "unknown", "no_leader" -> "unavailable " + Driver.error(e);
                 case "not_recorded" -> "unconfirmed";
                 default -> Driver.error(e);

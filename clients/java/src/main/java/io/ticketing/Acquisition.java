@@ -36,6 +36,7 @@ final class Acquisition {
     private final Source source;
     private final Limits limits;
     private final Consumer<Duration> onCooldown;
+    private final Consumer<Blocker> onHeld;
     /** The tokens of the locks that can't end before this call does. */
     private final List<Long> holding = new ArrayList<>();
     /** Own tokens whose key or server is unknown here. Only the list of holders shows whether they are in the way. */
@@ -116,11 +117,13 @@ final class Acquisition {
     }
 
     /** The origin has the stack of the user's code. It is null if that code is on the current stack. */
-    Acquisition(Locks locks, Terms terms, Limits limits, Consumer<Duration> onCooldown, Throwable origin) {
+    Acquisition(Locks locks, Terms terms, Limits limits, Consumer<Duration> onCooldown, Consumer<Blocker> onHeld,
+            Throwable origin) {
         this.locks = locks;
         this.terms = terms;
         this.limits = limits;
         this.onCooldown = onCooldown;
+        this.onHeld = onHeld;
         source = new Source(origin == null ? owner : origin);
     }
 
@@ -213,6 +216,7 @@ final class Acquisition {
                 case "held" -> {
                     checkNotPaused(key, answer);
                     answer.millis("cooldown_ms").ifPresent(onCooldown);
+                    Blocker.of(key, answer).ifPresent(onHeld);
                     return false;
                 }
                 case "done" -> throw skip(key, answer);

@@ -255,7 +255,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     }
 
     TicketingException exception(String operation, String key) {
-        return new TicketingException(operation, key, code, message, cause);
+        return new TicketingException(operation, key, code, message, cause, Blocker.of(key, this).orElse(null));
     }
 
     @Override

@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -57,7 +59,7 @@ final class FakeServer implements Endpoint {
         }
     }
 
-    private record Entry(String token, Request request, Deadline minimumEnd) {
+    private record Entry(String token, Request request, Deadline since, Deadline minimumEnd) {
     }
 
     private record Request(JsonObject fields) {
@@ -157,7 +159,8 @@ final class FakeServer implements Endpoint {
             }
             if (key.admits(request)) {
                 lastToken++;
-                Entry entry = new Entry(Long.toString(lastToken), request, Deadline.after(request.time("minimum")));
+                Deadline now = Deadline.now();
+                Entry entry = new Entry(Long.toString(lastToken), request, now, now.plus(request.time("minimum")));
                 key.holders.add(entry);
                 changed(key);
                 return grant(entry, arrived);
@@ -192,6 +195,12 @@ final class FakeServer implements Endpoint {
         JsonObject body = error("held", "the key stayed locked for the entire wait");
         if (!key.coolsUntil.passed()) {
             body.addProperty("cooldown_ms", key.coolsUntil.left().toMillis());
+        }
+        if (!key.holders.isEmpty() && key.pausedFor().isZero()) {
+            Entry oldest = Collections.min(key.holders, Comparator.comparingLong(held -> held.request().slots()));
+            body.addProperty("holder", oldest.request().text("name"));
+            body.addProperty("held_ms", Math.max(oldest.since().elapsed().toMillis(), 1));
+            body.addProperty("holder_count", key.holders.size());
         }
         return body;
     }

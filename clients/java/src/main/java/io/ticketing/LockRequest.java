@@ -42,6 +42,7 @@ public final class LockRequest {
     private Duration retryTime;
     private Instant startBy;
     private Consumer<Duration> onCooldown = left -> { };
+    private Consumer<Blocker> onHeld = blocker -> { };
     private Consumer<Pause> onPause = pause -> { };
     private boolean stoppable;
     private boolean keepsOutput;
@@ -321,6 +322,16 @@ public final class LockRequest {
         return this;
     }
 
+    /**
+     * Sets an action to call if the request gives up because the lock stays held. It learns who holds the lock, and for
+     * how long. It isn't called during a cooldown or a pause, between two holders, or if the server's version is
+     * 0.10.0.
+     */
+    public LockRequest onHeld(Consumer<Blocker> action) {
+        onHeld = Objects.requireNonNull(action);
+        return this;
+    }
+
     /** Sets an action to call if the request gives up because of a cooldown. It gets the cooldown's remaining time. */
     public LockRequest onCooldown(Consumer<Duration> action) {
         onCooldown = Objects.requireNonNull(action);
@@ -370,7 +381,7 @@ public final class LockRequest {
      * Acquires the lock, waiting for up to the given time.
      *
      * @return the lock, or an empty result if a server answered that the lock stayed held, or that the job is already
-     *     done or paused
+     *     done or paused. To learn who holds the lock, use {@link #onHeld}.
      * @throws TicketingException for every other failure, for example if access is denied or no server is reachable
      */
     public Optional<Lock> tryHold(Duration wait) throws InterruptedException {
@@ -490,10 +501,11 @@ public final class LockRequest {
         }
 
         try {
-            Optional<Lock> granted = acquire(terms, wait, origin);
+            StringBuilder reason = new StringBuilder("the key stayed locked for the entire wait");
+            Consumer<Blocker> explain = blocker -> reason.append(": ").append(blocker);
+            Optional<Lock> granted = acquire(terms, wait, explain.andThen(onHeld), origin);
             if (granted.isEmpty()) {
-                Transport.LOG.log(wait.isZero() ? Level.DEBUG : Level.WARNING,
-                        job + "skipped: the key stayed locked for the entire wait");
+                Transport.LOG.log(wait.isZero() ? Level.DEBUG : Level.WARNING, job + "skipped: " + reason);
             }
             return granted;
         } catch (AlreadyDoneException | PausedException e) {
@@ -528,12 +540,13 @@ public final class LockRequest {
     }
 
     private Optional<Lock> acquire(Duration wait) throws InterruptedException {
-        return acquire(terms(), wait, null);
+        return acquire(terms(), wait, onHeld, null);
     }
 
-    private Optional<Lock> acquire(Terms terms, Duration wait, Throwable origin) throws InterruptedException {
+    private Optional<Lock> acquire(Terms terms, Duration wait, Consumer<Blocker> whenHeld, Throwable origin)
+            throws InterruptedException {
         try {
-            return new Acquisition(locks, terms, limits(wait), onCooldown, origin).acquire();
+            return new Acquisition(locks, terms, limits(wait), onCooldown, whenHeld, origin).acquire();
         } catch (PausedException e) {
             onPause.accept(e.pause());
             throw e;

@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Reads files and values as people save and type them, by the same rules as the commands. */
 final class Text {
@@ -18,6 +20,8 @@ final class Text {
     static final String QUOTE = "[\"'`\\x{201c}\\x{201d}\\x{2018}\\x{2019}]";
 
     private static final Pattern MARGINS = Pattern.compile("\\A" + INVISIBLE + "+|" + INVISIBLE + "+\\z");
+    /** The characters that can reverse a line or steer a terminal. JSON escapes only some of them. */
+    private static final Pattern HIDDEN = Pattern.compile("[\\p{Cc}\\p{Cf}]");
 
     private Text() {
     }
@@ -39,7 +43,12 @@ final class Text {
 
     /** Quotes a text of another client, so that it can't forge a line of the log. */
     static String quote(String text) {
-        return new JsonPrimitive(text).toString();
+        String json = new JsonPrimitive(text).toString();
+        return HIDDEN.matcher(json).replaceAll(match -> Matcher.quoteReplacement(escape(match.group())));
+    }
+
+    private static String escape(String text) {
+        return text.chars().mapToObj(unit -> String.format("\\u%04x", unit)).collect(Collectors.joining());
     }
 
     /** Decodes UTF-16 that starts with a byte order mark or with ASCII, or else UTF-8. */

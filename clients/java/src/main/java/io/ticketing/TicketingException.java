@@ -1,5 +1,7 @@
 package io.ticketing;
 
+import java.util.Optional;
+
 /**
  * A call to Ticketing failed, and {@link #code} says why. This exception never means that another client is doing the
  * work, so report it instead of silently skipping a job.
@@ -9,6 +11,8 @@ public final class TicketingException extends RuntimeException {
 
     private final String key;
     private final String code;
+    /** Null unless a server has named a holder. */
+    private final Blocker blocker;
 
     /** Creates an exception with the message {@code operation "key": code: reason}. */
     public TicketingException(String operation, String key, String code, String reason) {
@@ -17,9 +21,14 @@ public final class TicketingException extends RuntimeException {
 
     /** Creates an exception with a cause, which may be null. */
     public TicketingException(String operation, String key, String code, String reason, Throwable cause) {
+        this(operation, key, code, reason, cause, null);
+    }
+
+    TicketingException(String operation, String key, String code, String reason, Throwable cause, Blocker blocker) {
         super(operation + " \"" + key + "\": " + code + ": " + reason, cause);
         this.key = key;
         this.code = code;
+        this.blocker = blocker;
     }
 
     /**
@@ -40,6 +49,11 @@ public final class TicketingException extends RuntimeException {
      */
     public String code() {
         return code;
+    }
+
+    /** For the code {@code period_over}, returns who held the lock when the period ended, if a server has said so. */
+    public Optional<Blocker> blocker() {
+        return Optional.ofNullable(blocker);
     }
 
     /** Returns the key of the failed call. */

@@ -57,7 +57,8 @@ class RunnableTest {
     void ownLimitEndsTheWait() throws Exception {
         try (Lock other = fake.holdElsewhere(key)) {
             weekly.asRunnable(Duration.ofMillis(50), lock -> fail()).run();
-            assertThat(Checks.logged(other.key())).singleElement().asString().contains("WARNING", "stayed locked");
+            assertThat(Checks.logged(other.key())).singleElement().asString()
+                    .contains("WARNING", "stayed locked", "\"another client\" has held");
         }
     }
 

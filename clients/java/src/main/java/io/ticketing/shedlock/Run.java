@@ -114,9 +114,10 @@ final class Run {
         String failure = "extend \"" + name + "\": only the lease protects the job now, so it must stop: ";
         guard.ifPresent(Lock::cancel);
         try {
-            Optional<Lock> next = provider.guardAgain(name, atMost);
+            StringBuilder reason = new StringBuilder("its guard stayed locked");
+            Optional<Lock> next = provider.guardAgain(name, atMost, blocker -> reason.append(": ").append(blocker));
             if (next.isEmpty()) {
-                throw new LockException(failure + "its guard stayed locked");
+                throw new LockException(failure + reason);
             }
             guard = next;
         } catch (TicketingException e) {

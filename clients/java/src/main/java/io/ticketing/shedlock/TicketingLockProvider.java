@@ -1,5 +1,6 @@
 package io.ticketing.shedlock;
 
+import io.ticketing.Blocker;
 import io.ticketing.Keys;
 import io.ticketing.Lock;
 import io.ticketing.LockRequest;
@@ -214,7 +215,7 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     private LockRequest jobRequest(LockConfiguration configuration) {
         String name = configuration.getName();
         LockRequest request = request(name, configuration.getLockAtMostFor());
-        request.minimum(configuration.getLockAtLeastFor());
+        request.minimum(configuration.getLockAtLeastFor()).onHeld(blocker -> logSkip(name, blocker));
         options.accept(name, request);
         if (keepsOutput && isJob.test(name)) {
             request.keepOutput();
@@ -224,7 +225,12 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
 
     private LockRequest guardRequest(String name, Duration atMost) {
         return request(name + GUARD_SUFFIX, atMost).minimum(min(atMost, MAX_MINIMUM))
-                .onCooldown(rest -> warnOfLostHolder(name, rest));
+                .onCooldown(rest -> warnOfLostHolder(name, rest)).onHeld(blocker -> logSkip(name, blocker));
+    }
+
+    /** ShedLock's own line about a skipped run has this level too. */
+    private static void logSkip(String name, Blocker blocker) {
+        Run.LOG.log(Level.DEBUG, () -> "lock \"" + name + "\": run skipped: " + blocker);
     }
 
     private void warnOfLostHolder(String name, Duration rest) {
@@ -234,8 +240,8 @@ public final class TicketingLockProvider implements ExtensibleLockProvider {
     }
 
     /** Acquires the guard for an extension. Another instance may have it briefly, until it finds the job's key held. */
-    Optional<Lock> guardAgain(String name, Duration atMost) throws InterruptedException {
-        return guardRequest(name, atMost).tryHold(DEFAULT_RETRY_TIME);
+    Optional<Lock> guardAgain(String name, Duration atMost, Consumer<Blocker> onHeld) throws InterruptedException {
+        return guardRequest(name, atMost).onHeld(onHeld).tryHold(DEFAULT_RETRY_TIME);
     }
 
     private LockRequest request(String name, Duration atMost) {

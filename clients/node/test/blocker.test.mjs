@@ -1,0 +1,28 @@
+// What an error says about the holder. The shared cases cover the real server.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { describeBlocker } from '../dist/blocker.js';
+import { FakeLocks } from '../dist/testing.js';
+
+test('the fake names the holder, except during a pause', async () => {
+  const locks = new FakeLocks({ logger: { warn() {} } });
+  locks.occupy('k');
+  const error = await locks.hold(['j', 'k'], { wait: 0 }, assert.fail).catch((held) => held);
+  assert.deepEqual([error.key, error.holder, error.holderCount], ['k', 'another client', 1]);
+  assert.ok(error.heldFor >= 1);
+  assert.match(error.message, /: "another client" has held it for \d/);
+
+  locks.pause('k');
+  const paused = await locks.hold('k', { wait: 0 }, assert.fail).catch((held) => held);
+  assert.deepEqual([paused.name, paused.holder, paused.holderCount], ['PausedError', undefined, undefined]);
+});
+
+test('a message says only what the server has said', () => {
+  assert.equal(describeBlocker({}), '');
+  assert.equal(describeBlocker({ holder_count: 1, held_ms: 12 }), ': a client without a name has held it for 12ms');
+  assert.equal(
+    describeBlocker({ holder: 'a\r\u202e', holder_count: 3, held_ms: 961_000 }),
+    ': "a\\r\\u{202e}" has held it for 16m1s, and is one of 3 holders',
+  );
+});
