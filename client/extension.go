@@ -71,8 +71,8 @@ func (s *session) unsupported(c *call) *fault {
 	if s.level >= uint64(c.level) {
 		return nil
 	}
-	return &fault{kind: ErrUnsupported, detail: fmt.Sprintf(
-		`%s need feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, features[c.level], c.level, s.level)}
+	const format = "%s need feature level %d, but the level is %d; " + levelAdvice
+	return &fault{kind: ErrUnsupported, detail: fmt.Sprintf(format, features[c.level], c.level, s.level)}
 }
 
 // mayExtend reports whether c is extended although a plain request would do, to carry a trace context, an outcome or

@@ -97,7 +97,7 @@ func TestCooldownsFailEarlyBelowTheirLevel(t *testing.T) {
 				h := l.holdKeys(b, o, "k")
 				p.wantNoRequests()
 				h.wantError("unsupported")
-				wantText(l, h.err, "upgrade finalize")
+				wantText(l, h.err, "ticketing status")
 			}
 			wantKinds(l, b.ReleaseWith(l.Context(), "k", 1, ReleaseOptions{Cooldown: 1}), "unsupported")
 			p.wantNoRequests()

@@ -45,7 +45,7 @@ func (s *session) noteIdentity(x *wire.Fields) (changed bool) {
 // sightings returns what serves.
 func (b *Broker) sightings() (seen []follow.Sighting) {
 	for s := range b.sessions {
-		// At "upgrade finalize", a follower's S may overtake that of its leader, which must not look like another cluster.
+		// When the level rises, a follower's S may overtake that of its leader, which must not look like another cluster.
 		leader := b.serving
 		aheadOfLeader := leader != nil && leader.extended && leader.identity.IsNone() && !s.leads && s.leader == leader.leader
 		// A session may retire before its first S. The acquires that it took meanwhile must still get their answers.
@@ -142,7 +142,7 @@ func (b *Broker) ready() bool { return b.serving != nil && b.decision.Block == f
 // because they could then still grant.
 func (b *Broker) dropUnfollowed(now time.Duration) {
 	for s := range b.sessions {
-		// A retiring session without an identity may only be late with the S of "upgrade finalize".
+		// A retiring session without an identity may only be late with the S of a rise of the level.
 		hasRequests := s.state == sessionServing || s.state == sessionRetiring && !s.identity.IsNone()
 		if !hasRequests || !b.isForeign(s) {
 			continue

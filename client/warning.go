@@ -49,6 +49,9 @@ type Warning struct {
 	Message string // what was found, in one line
 }
 
+// levelAdvice says what to do if the cluster's feature level is too low.
+const levelAdvice = `"ticketing status" says what the upgrade is waiting for`
+
 // cures has the advice of the log for each kind.
 var cures = [...]string{
 	WarnOtherPeriod:   "give each job its own key",
@@ -58,8 +61,8 @@ var cures = [...]string{
 	WarnConflict:      "use the same Schedule and Location on all machines",
 	WarnCronTZ:        "use Schedule, or set Location",
 	WarnShortOverdue:  "use a longer Overdue, or Schedule without Overdue",
-	WarnOverdueKept:   `upgrade all nodes, then run "ticketing upgrade finalize"`,
-	WarnIgnoredOption: `upgrade all nodes, then run "ticketing upgrade finalize"`,
+	WarnOverdueKept:   levelAdvice,
+	WarnIgnoredOption: levelAdvice,
 }
 
 func warningf(kind WarningKind, format string, args ...any) Warning {

@@ -723,7 +723,7 @@ components:
             - `no_takeover` (422): `ticketing run` had to stop a run for the same scheduled time or period, and that run is
               repeated only with `again`.
             - `in_memory` (422): The request needs a server that has a data directory.
-            - `level` (422): The request needs a feature that stays off until an admin finalizes the upgrade.
+            - `level` (422): The request needs a feature that stays off until the cluster's feature level rises.
             - `unsupported` (422): The server, or its cluster's leader, runs a version that is too old for the request.
             - `not_found` (404), `method` (405): The path or the HTTP method is wrong.
             - `too_large` (413), `media_type` (415): The body is too large or has too many `locks`, or its content type

@@ -68,20 +68,15 @@ func (a *API) otherAppliances(ctx context.Context, self string) []apitypes.Appli
 func (a *API) askForAppliance(ctx context.Context, m replica.Member) apitypes.ApplianceState {
 	var form appliancesForm
 	err := a.Ask(ctx, m, "/appliances", nil, &form)
-	var why string
-	switch {
-	case hasStatus(err, http.StatusNotFound): // 0.6.0 and earlier
-		why = "it runs an older version"
-	case hasStatus(err, http.StatusConflict):
-		why = "it is not an appliance"
-	case err != nil, len(form.Appliances) != 1:
-		return apitypes.ApplianceState{Error: "it did not answer"}
-	default:
-		return form.Appliances[0]
+	if hasStatus(err, http.StatusConflict) {
+		var other apitypes.Node
+		_ = a.Ask(ctx, m, "/node", nil, &other) // after an error, the version is unknown too
+		return apitypes.ApplianceState{Version: other.Version, Error: "it is not an appliance"}
 	}
-	var other apitypes.Node
-	_ = a.Ask(ctx, m, "/node", nil, &other) // after an error, the version is unknown too
-	return apitypes.ApplianceState{Version: other.Version, Error: why}
+	if err != nil || len(form.Appliances) != 1 {
+		return apitypes.ApplianceState{Error: "it did not answer"}
+	}
+	return form.Appliances[0]
 }
 
 // downloadSupport answers with a support archive of this appliance. It is an action, because the archive contains the log.

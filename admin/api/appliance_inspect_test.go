@@ -35,16 +35,15 @@ func TestAppliancesLeaveOutWhatIsUnknown(t *testing.T) {
 		}
 	}
 	for want, failure := range map[string]error{
-		`"clock":"synchronized"`:                               nil,
-		`"version":"0.6.0","error":"it runs an older version"`: rejectedWith(http.StatusNotFound),
-		`"version":"0.6.0","error":"it is not an appliance"`:   rejectedWith(http.StatusConflict),
-		`"error":"it did not answer"`:                          errors.New("connection refused"),
+		`"clock":"synchronized"`:                              nil,
+		`"version":"0.10.0","error":"it is not an appliance"`: rejectedWith(http.StatusConflict),
+		`"error":"it did not answer"`:                         errors.New("connection refused"),
 	} {
 		w.api.Ask = func(_ context.Context, _ replica.Member, path string, _ url.Values, into any) error {
 			if path == "/appliances" && failure != nil {
 				return failure
 			}
-			return json.Unmarshal([]byte(`{"version":"0.6.0","appliances":[{"clock":"synchronized"}]}`), into)
+			return json.Unmarshal([]byte(`{"version":"0.10.0","appliances":[{"clock":"synchronized"}]}`), into)
 		}
 		check("", `,{"id":"n2",`+want+"}")
 	}

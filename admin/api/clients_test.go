@@ -48,7 +48,7 @@ func TestClientsHaveTheirLocksAndTheConnectionsOfAllNodes(t *testing.T) {
 
 func TestConnectionsOfANodeThatCannotBeAskedAreUnknown(t *testing.T) {
 	w := newLeaderWorld(t)
-	for want, err := range map[string]error{"deadline": context.DeadlineExceeded, "older version": rejectedWith(http.StatusBadRequest)} {
+	for want, err := range map[string]error{"deadline": context.DeadlineExceeded, "failed": rejectedWith(http.StatusBadRequest)} {
 		w.api.Ask = func(context.Context, replica.Member, string, url.Values, any) error { return err }
 		for _, path := range []string{"/connections?all_nodes=1", "/clients", "/client?name=web&all_nodes=1"} {
 			var got struct{ Nodes []apitypes.NodeConnections }

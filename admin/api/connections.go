@@ -141,10 +141,7 @@ func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, fil
 	}
 	var list apitypes.ConnectionList
 	err := a.Ask(ctx, m.Member, "/connections", query, &list)
-	switch {
-	case hasStatus(err, http.StatusBadRequest): // it doesn't know the parameters
-		return unknown("it runs an older version")
-	case err != nil:
+	if err != nil {
 		return unknown("the request to it failed (" + err.Error() + ")")
 	}
 	return list

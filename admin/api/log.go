@@ -162,15 +162,10 @@ func (a *API) addOthers(ctx context.Context, f *auditForm, q auditQuery) {
 	f.narrow(q)
 }
 
-// askForAudit returns the log of another node. Version 0.3.0 rejects a range, so it is asked for its newest lines.
+// askForAudit returns the log of another node.
 func (a *API) askForAudit(ctx context.Context, m replica.Member, q auditQuery) (auditForm, error) {
-	var inRange, newest auditForm
+	var inRange auditForm
 	query := url.Values{"limit": {strconv.Itoa(q.limit)}, "from": {strconv.FormatInt(q.from, 10)}, "to": {strconv.FormatInt(q.to, 10)}}
 	err := a.Ask(ctx, m, "/audit", query, &inRange)
-	if err == nil || ctx.Err() != nil {
-		return inRange, err
-	}
-	err = a.Ask(ctx, m, "/audit", url.Values{"limit": {strconv.Itoa(auditRows)}}, &newest)
-	newest.noteOlderLines(q)
-	return newest, err
+	return inRange, err
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
-	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
@@ -89,21 +88,13 @@ func (a *API) ownVitals() nodeVitals {
 	return v
 }
 
-// askForVitals returns what another node says about itself. For a version before 0.8.0, it uses what this node has copied.
+// askForVitals returns what another node says about itself.
 func (a *API) askForVitals(ctx context.Context, m *replica.MemberState) nodeVitals {
 	if m.Health == replica.Unreachable {
 		return nodeVitals{ID: m.ID, Error: "it is unreachable"}
 	}
 	var list nodeList
 	err := a.Ask(ctx, m.Member, "/nodes", nil, &list)
-	if hasStatus(err, http.StatusNotFound) {
-		var other apitypes.Node
-		_ = a.Ask(ctx, m.Member, "/node", nil, &other) // after an error, the version is unknown too
-		return nodeVitals{
-			ID: m.ID, Version: other.Version, Writes: writesOf(a.optional().measurements.Slots(), m.ID), Certificate: certificateOf(m.Facts),
-			Error: "it runs an older version",
-		}
-	}
 	if err != nil || len(list.Nodes) != 1 {
 		return nodeVitals{ID: m.ID, Error: "it did not answer"}
 	}

@@ -2,13 +2,11 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"reflect"
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
@@ -47,21 +45,12 @@ func TestNodesShowVersionDiskAndCertificate(t *testing.T) {
 
 func TestWhatANodeDoesNotSayIsUnknown(t *testing.T) {
 	w := newLeaderWorld(t)
-	for failure, want := range map[error]nodeVitals{
-		context.DeadlineExceeded:          {ID: "n2", Error: "it did not answer"},
-		rejectedWith(http.StatusNotFound): {ID: "n2", Version: "0.7.0", Error: "it runs an older version"},
-	} {
-		w.api.Ask = func(_ context.Context, _ replica.Member, path string, _ url.Values, into any) error {
-			if path == "/nodes" {
-				return failure
-			}
-			into.(*apitypes.Node).Version = "0.7.0"
-			return nil
-		}
-		var got nodeList
-		w.get("/nodes", &got)
-		if len(got.Nodes) != 2 || got.Nodes[1] != want {
-			t.Errorf("got %+v, want %+v", got.Nodes, want)
-		}
+	w.api.Ask = func(context.Context, replica.Member, string, url.Values, any) error {
+		return context.DeadlineExceeded
+	}
+	var got nodeList
+	w.get("/nodes", &got)
+	if want := (nodeVitals{ID: "n2", Error: "it did not answer"}); len(got.Nodes) != 2 || got.Nodes[1] != want {
+		t.Errorf("got %+v, want %+v", got.Nodes, want)
 	}
 }

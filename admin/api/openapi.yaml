@@ -29,7 +29,7 @@ info:
     token. A *cooldown* keeps a key unavailable for a while after its release. A *watched* job reports its runs without holding a
     lock. A job's *period* is the interval in which it should succeed once. A *standby* waits for a lock on purpose, to take over
     if the holder fails. A *bundle* is the directory that `ticketing generate` writes. The *feature level* determines which
-    features a cluster has enabled, and rises when you finalize an upgrade.
+    features a cluster has enabled, and rises at the end of an upgrade.
 servers:
   - url: /api/v1
 security:
@@ -2397,7 +2397,8 @@ paths:
   /actions/finalize-upgrade:
     post:
       summary: >-
-        Finalize an upgrade by raising the feature level to that of the running version; you can't roll back afterward
+        Finalize an upgrade by raising the feature level to that of the running version; you can't roll back to a version
+        that lacks that level
       x-role: admin
       x-node: leader
       requestBody:
@@ -6765,7 +6766,7 @@ components:
           type: string
           description: "why the other voters would lack a connected majority without it, although enough of them run"
     Upgrade:
-      description: "an upgrade that is not finalized"
+      description: "a rise of the feature level that is still to come"
       type: object
       additionalProperties: false
       required: [level, target, enables, waiting_for, can_roll_back, message, hint]
@@ -6775,17 +6776,20 @@ components:
           description: "current feature level"
         target:
           type: integer
-          description: "newest feature level that a member supports"
+          description: "next feature level"
+        automatic:
+          type: boolean
+          description: "true if the cluster gets there by itself, so that you don't need to finalize the upgrade"
         can_roll_back:
           type: boolean
-          description: "false after a restore or a recovery"
+          description: "whether you can still roll back to the previous version"
         enables:
           type: array
           items: {type: string}
         waiting_for:
           type: array
           items: {type: string}
-          description: "the members that haven't been upgraded yet. If the list is empty, you can finalize the upgrade"
+          description: "the members that aren't ready for the next level. If the list is empty, it can be reached"
         message: {type: string}
         hint: {type: string}
     Notice:

@@ -110,11 +110,11 @@ func jobRejection(message, hint string) error {
 func (a *API) interventionProblem(body *action, err error) error {
 	switch {
 	case errors.Is(err, service.ErrLevel):
-		return jobRejection(err.Error(), `"ticketing status" shows which nodes still need the upgrade.`)
+		return jobRejection(err.Error(), "")
 	case errors.Is(err, service.ErrNotPaused):
 		return jobRejection(err.Error(), "Its pause may have ended by itself.")
 	case errors.Is(err, service.ErrNotStoppable):
-		const causes = ": its program doesn't allow that, it is older than 0.3.0, or it got the lock before the upgrade was finalized"
+		const causes = ": its program doesn't allow that, or it got the lock before the feature level rose"
 		return jobRejection(err.Error()+causes, a.manualStopHint(body))
 	case errors.Is(err, service.ErrNoJob) && body.Token != "":
 		return jobRejection("only a job can be paused, and this key is not a job", "Stop it without a pause.")

@@ -50,7 +50,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	after := a.Node.State()
-	raisedLevel := after.Level > before.Level && !before.Records.Founding
+	raisedLevel := after.Level > max(before.Level, lock.BaseLevel) && !before.Records.Founding
 	result := apitypes.Restored{Done: true, RollbackEnded: raisedLevel, Replaced: after.Records.Replaced, Node: after.ID}
 	result.Correctable = after.Level >= lock.CorrectionLevel
 	if result.Replaced != "" {

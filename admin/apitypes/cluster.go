@@ -59,21 +59,22 @@ type Cluster struct {
 	LastContact int64             `json:"last_contact_ms"`
 }
 
-// Upgrade describes an upgrade that is not finalized. Health ignores it, because a rolling upgrade
+// Upgrade describes a rise of the feature level that is still to come. Health ignores it, because a rolling upgrade
 // waits for a healthy cluster after each node.
 type Upgrade struct {
-	Level    uint32   `json:"level"`         // the replicated feature level
-	Target   uint32   `json:"target"`        // the newest that a member supports
-	Enables  []string `json:"enables"`       // what the target adds, as far as this node knows
-	Waiting  []string `json:"waiting_for"`   // members not known to support the target; if none, finalizing is due
-	Rollback bool     `json:"can_roll_back"` // false after a restore or a recovery
+	Level     uint32   `json:"level"`               // the replicated feature level
+	Target    uint32   `json:"target"`              // the next one
+	Enables   []string `json:"enables"`             // what the target adds, as far as this node knows
+	Waiting   []string `json:"waiting_for"`         // the members that aren't ready for the target
+	Automatic bool     `json:"automatic,omitempty"` // no admin has to finalize it
+	Rollback  bool     `json:"can_roll_back"`       // only a leader of 0.10.0 says false
 	Notice
 }
 
 // Restored is the answer to a restore.
 type Restored struct {
 	Done          bool `json:"done"`
-	RollbackEnded bool `json:"rollback_ended,omitempty"` // the restore has raised the feature level
+	RollbackEnded bool `json:"rollback_ended,omitempty"` // the restore has raised the level above lock.BaseLevel
 	// Revision is the number of the revision whose credentials the leader uses, or 0 without a bundle.
 	Revision int `json:"revision,omitempty"`
 	// Replaced is the file in which Node has saved the state from before the restore, or "" if that was empty.

@@ -20,7 +20,7 @@ func (c silentConn) Read(b []byte) (int, error) {
 	return c.Conn.Read(b)
 }
 
-// Write extends the read that waits for the answer. Older leaders send nothing during an upload.
+// Write extends the read that waits for the answer. The leader may send nothing during an upload.
 func (c silentConn) Write(b []byte) (int, error) {
 	if err := c.SetReadDeadline(time.Now().Add(silence)); err != nil {
 		return 0, err

@@ -99,7 +99,6 @@ type Forwarder struct {
 	others *http.Transport // for Ask
 
 	requests, feeds slots // that this node forwards
-	olderFeeds      slots // those of the feeds that an older leader serves
 
 	mu      sync.Mutex
 	closed  bool

@@ -105,7 +105,6 @@ type member struct {
 	extra   http.HandlerFunc // handles paths below /api/v1/x/; may be nil
 
 	snapshots http.HandlerFunc // saves and restores; may be nil
-	isOlder   bool             // its event streams answer as in 0.3.0
 
 	mu       sync.Mutex
 	state    node.State
@@ -264,9 +263,6 @@ func (m *member) echo(w http.ResponseWriter, r *http.Request) {
 
 // events sends one line and then waits until the client disconnects.
 func (m *member) events(w http.ResponseWriter, r *http.Request) {
-	if m.isOlder {
-		w.Header().Del(apartHeader)
-	}
 	io.WriteString(w, "{\"node\":\""+m.id+"\"}\n")
 	w.(http.Flusher).Flush()
 	<-r.Context().Done()

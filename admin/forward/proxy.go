@@ -186,11 +186,6 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, to *route, who
 			}))
 		},
 		ModifyResponse: func(res *http.Response) error {
-			if kindOf(r) == feed {
-				if err := f.admitFeed(r.Context(), res, who); err != nil {
-					return err
-				}
-			}
 			res.Header.Del(apartHeader)
 			res.Header.Del("Set-Cookie") // cookies belong to this node
 			for name := range w.Header() {
@@ -209,14 +204,9 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, to *route, who
 func (f *Forwarder) failure(r *http.Request, to *route, who User, connected bool, err error) *answer.Problem {
 	leader := to.leader
 	big, isBig := errors.AsType[*http.MaxBytesError](err)
-	_, isFull := errors.AsType[olderFeedsError](err)
 	switch {
 	case isBig:
 		return bodyTooLarge(big.Limit)
-	case isFull:
-		return withLeader(&answer.Problem{
-			Status: http.StatusServiceUnavailable, Code: answer.TooMany, Message: err.Error(), Hint: leaderHint(leader),
-		}, leader)
 	case !connected:
 		p := &answer.Problem{
 			Status: http.StatusServiceUnavailable, Code: answer.Unavailable,

@@ -1,8 +1,6 @@
 package forward
 
 import (
-	"context"
-	"fmt"
 	"net/http"
 	"sync"
 
@@ -19,8 +17,6 @@ import (
 // That node keeps a reserve of requests for actions and commands, because consoles poll. It allows as many feeds as the
 // leader does, with the same reserve for admins. Requests about the health may use half of the first reserve, because
 // queries keep their slots while they wait for a busy leader.
-//
-// An older leader sets no stream apart. Each node then keeps only a few feeds open.
 const (
 	// maxRequests limits the requests that a node forwards at a time. Actions and commands have reservedRequests more.
 	maxRequests      = link.MaxAdmin / 4
@@ -30,11 +26,6 @@ const (
 	// maxDials limits the handshakes for reads and feeds. A stream counts as an admin stream until its request arrives,
 	// and all consoles reconnect at once after a change of leader.
 	maxDials = 4
-
-	// maxOlderFeeds limits the feeds to an older leader, so that four followers use at most half of its admin streams.
-	// olderReserved of them are for admins.
-	maxOlderFeeds = link.MaxAdmin / 2 / 4
-	olderReserved = 2
 
 	// This fails to compile if the leader has no room for all that one node forwards.
 	_ = uint(link.ApartShare - (consoles.MaxConsoles + maxRequests + reservedRequests + maxIdle))
@@ -84,28 +75,4 @@ func setApart(r *http.Request) {
 	if c, ok := r.Context().Value(peerKey{}).(interface{ SetApart() }); ok {
 		c.SetApart()
 	}
-}
-
-// olderFeedsError means that an older leader has accepted a feed, but this node has its share already.
-type olderFeedsError struct{ limit int }
-
-func (e olderFeedsError) Error() string {
-	return fmt.Sprintf("too many open consoles on this node: the limit is %d while the leader runs an older version", e.limit)
-}
-
-// admitFeed counts a feed until ctx ends, if the leader that has answered sets no streams apart.
-func (f *Forwarder) admitFeed(ctx context.Context, res *http.Response, who User) error {
-	isOpen := res.StatusCode < http.StatusMultipleChoices
-	if !isOpen || res.Header.Get(apartHeader) != "" {
-		return nil
-	}
-	limit := maxOlderFeeds
-	if who.Role != RoleAdmin {
-		limit -= olderReserved
-	}
-	if !f.olderFeeds.take(limit) {
-		return olderFeedsError{limit}
-	}
-	context.AfterFunc(ctx, f.olderFeeds.release)
-	return nil
 }

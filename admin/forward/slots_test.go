@@ -73,24 +73,3 @@ func TestOpenConsolesLockNobodyOut(t *testing.T) {
 		}
 	})
 }
-
-func TestAnOlderLeaderGetsFewFeeds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := cluster(t, "n1", "n2")
-		c["n1"].isOlder = true
-		viewers, admins := c["n2"].fill("viewer"), c["n2"].fill("admin")
-		if len(viewers) != maxOlderFeeds-olderReserved || len(admins) != olderReserved {
-			t.Fatalf("got %d feeds for viewers and %d for admins", len(viewers), len(admins))
-		}
-		a := c["n2"].ask("GET", "/api/v1/events", nil)
-		if p := a.problem(t); a.status != 503 || p.Code != "too_many" {
-			t.Errorf("above the limit: got %d %+v", a.status, p)
-		}
-
-		viewers[0].Body.Close()
-		synctest.Wait()
-		if n := len(c["n2"].fill("admin")); n != 1 {
-			t.Errorf("after one has ended: got %d more feeds", n)
-		}
-	})
-}

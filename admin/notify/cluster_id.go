@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
-	"slices"
 
 	"github.com/ticketing-io/ticketing/core/replica"
 )
@@ -35,9 +34,6 @@ func (s *sender) identify(v *view) {
 		if life == 0 && !isCalm {
 			id = cmp.Or(s.cluster.ClusterID, id)
 		}
-		if mayGetOldLeader(v.members, !isNewLedger && s.cluster.ClusterID == "") {
-			id = ""
-		}
 		s.cluster.changed = s.cluster.changed || s.cluster.ClusterID != id
 		s.cluster.ClusterID = id
 	}
@@ -46,17 +42,6 @@ func (s *sender) identify(v *view) {
 	if isNewLedger {
 		s.own.ClusterID = id
 	}
-}
-
-// mayGetOldLeader reports whether a member may run 0.3.0. As the leader, it would ignore IDs, and so never close their
-// incidents. wasUpgrading decides for a member whose version is unknown.
-func mayGetOldLeader(members []replica.MemberState, wasUpgrading bool) bool {
-	return slices.ContainsFunc(members, func(m replica.MemberState) bool {
-		if m.Facts == nil {
-			return wasUpgrading
-		}
-		return !m.Facts.ClusterIDs
-	})
 }
 
 // memberIDs returns the cluster's ID as each member knows it. One that is cut off keeps the ID that it has copied last.

@@ -11,7 +11,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/core/config/facts"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -122,7 +121,7 @@ func TestTheOutageOfARemovedNodeClosesWithTheIDThatItKnew(t *testing.T) {
 }
 
 // Version 0.3.0 has written the files in testdata, for a job that this cluster has forgotten.
-func TestIncidentsOfAReleaseCloseInARollingUpgrade(t *testing.T) {
+func TestIncidentsOfAReleaseCloseAfterAnUpgrade(t *testing.T) {
 	released := incident{
 		"ticketing-4bc98ab4fb50f5a52d4c46083b53911d",
 		map[string]string{"alertname": "TicketingJobProblem", "cluster": "locks", "key": "backup", "prefix": "*", "severity": "warning"},
@@ -138,25 +137,9 @@ func TestIncidentsOfAReleaseCloseInARollingUpgrade(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		upgraded := &facts.Facts{ClusterIDs: true}
-		w.nodes["b"], w.facts = nil, map[string]*facts.Facts{"a": upgraded}
+		w.nodes["b"] = nil
 		w.start("a")
 		w.closeIncident(released)
-
-		// Node b may lead next, and must be able to close what opens now.
-		for _, ofB := range []*facts.Facts{nil, {}} {
-			w.facts["b"] = ofB
-			open := w.openIncident()
-			if id, hasID := open.labels["cluster_id"]; hasID {
-				t.Errorf("with the facts %+v of node b, an incident has the ID %q", ofB, id)
-			}
-			w.closeIncident(open)
-		}
-
-		open := w.openIncident()
-		w.facts["b"] = upgraded
-		w.closeIncident(open)
-		w.facts["b"] = nil // it is down, and the leader has restarted
 		if open := w.openIncident(); open.labels["cluster_id"] == "" {
 			t.Errorf("after the upgrade: got %v", open)
 		}

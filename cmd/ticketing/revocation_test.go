@@ -362,14 +362,13 @@ func TestANodeThatMissedTurningEditingOffMakesNoChange(t *testing.T) {
 	})
 }
 
-func TestANodeOfAnOlderVersionDoesNotBlockARevocation(t *testing.T) {
+func TestANodeWithoutARevisionDoesNotBlockARevocation(t *testing.T) {
 	withManagedCluster(t, func(t *testing.T, c *managedCluster) {
 		c.console().Call = func(ctx context.Context, id, path string, body, into any) error {
 			err := c.call(ctx, id, path, body, into)
 			state, isState := into.(*apitypes.Bundle)
-			isOlder := isState && id == "c"
-			if isOlder {
-				state.Copy = "" // as before 0.8.0
+			if isState && id == "c" {
+				state.Revision = nil
 			}
 			return err
 		}

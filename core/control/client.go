@@ -3,13 +3,13 @@ package control
 import (
 	"context"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/core/link"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
@@ -50,7 +50,8 @@ func memberOf(host string) (addr, id string, err error) {
 	return addr, id, err
 }
 
-// Status requests the status of a member.
+// Status requests the status of a member. It returns link.ErrTooOld for one that lacks lock.BaseLevel, because the
+// fields that such a node doesn't send would read as good news.
 func (c *Client) Status(ctx context.Context, m replica.Member) (st replica.Status, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -67,11 +68,10 @@ func (c *Client) Status(ctx context.Context, m replica.Member) (st replica.Statu
 		return st, fmt.Errorf("status request failed: %s", res.Status)
 	}
 	if err := safedecode.Records.ReadJSON(res.Body, maxResponse, &st); err != nil {
-		// Only release 98929e1 sends this number as a string.
-		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field == "next_token" && e.Value == "string" {
-			return replica.Status{}, replica.ErrTooOld
-		}
 		return st, fmt.Errorf("invalid status: %w", err)
+	}
+	if st.Supports < lock.BaseLevel {
+		return replica.Status{}, link.ErrTooOld
 	}
 	return st, nil
 }

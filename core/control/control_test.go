@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config/facts"
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
@@ -46,7 +47,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 		said := replica.Status{
 			Self: b, Role: replica.Leader, Ready: true, Reason: "why", Draining: true, Leader: b, Term: 7, Voters: []string{"a", "b"},
 			Storage: replica.HasState, List: "4f1d", LastTerm: 6, Last: 1203, Commit: 1202, Applied: 1201, Held: 42,
-			Next: 1<<63 + 1, Epoch: 3, Time: time.Hour, GracePeriod: time.Minute, Supports: 2, Level: 1, Skipped: new(uint64(0)),
+			Next: 1<<63 + 1, Epoch: 3, Time: time.Hour, GracePeriod: time.Minute, Supports: lock.BaseLevel, Level: 1, Skipped: new(uint64(0)),
 			State: &replica.Checkpoint{Index: 1201}, Diverged: true, Configuration: "9c2e", OriginAge: time.Hour, Survivor: &replica.Survivor{},
 			Tail: replica.TailTorn, LongTail: true, Lossless: true, Progress: 77, Namespaces: "0f31", ReloadFailed: true,
 			Introduction: replica.Introduction{Lineage: lock.Lineage{Identity: life, Continues: []uint64{1<<63 + 1}}, Directory: 4, Replaces: 5},
@@ -58,7 +59,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			LimitsReached: "connections", Emptied: true, AppointedTerm: 8, SlowDiskHandOver: true, SlowVote: true,
 			MarkerSkipped: 1 << 46, Undoes: 7, Undone: &replica.Undone{At: time.Unix(1e9, 0).UTC(), Restore: true},
 			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
-			InDoubt:    true, LongestLease: time.Minute, AfterCrash: true,
+			Version:    "0.11.0", InDoubt: true, LongestLease: time.Minute, AfterCrash: true,
 			Facts: &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
 		}
 		v := reflect.ValueOf(said)
@@ -91,6 +92,10 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 		}
 		if got, want := strings.Join(dials, ", "), "b at [fd00::b]:5226, c at c:1"; got != want {
 			t.Errorf("dialled %s, want %s", got, want)
+		}
+		said.Supports--
+		if got, err := client.Status(t.Context(), b); !errors.Is(err, link.ErrTooOld) || got.Ready {
+			t.Errorf("status of a node that is too old: got %+v, %v", got, err)
 		}
 		client.Close()
 		if err := errors.Join(server.Close(t.Context()), <-served); err != nil {

@@ -40,7 +40,7 @@ func (s *Server) HandleCredentials(offer func(stream net.Conn, query url.Values)
 	})
 }
 
-// Credentials asks a member for its credentials, and decodes the answer. Releases before 0.4.0 leave into unchanged.
+// Credentials asks a member for its credentials, and decodes the answer. A member that shares none leaves into unchanged.
 func (c *Client) Credentials(ctx context.Context, m replica.Member, query url.Values, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

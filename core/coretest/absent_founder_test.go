@@ -36,6 +36,7 @@ func (s scene) foundWithoutThird(waives bool) {
 }
 
 // foundWithoutIdentity replaces the cluster with one on new machines that has started without its third founder.
+// That node is still down, because the cluster gets an identity as soon as it answers.
 func (s scene) foundWithoutIdentity() {
 	s.t.Helper()
 	stopAll(s.existing())
@@ -47,7 +48,6 @@ func (s scene) foundWithoutIdentity() {
 	if level := s.nextLeaderStatus().Level; level >= lock.IdentityLevel {
 		s.t.Fatalf("got the feature level %d without the third founder", level)
 	}
-	s.startThird()
 }
 
 // third returns the founder that is down.
@@ -101,6 +101,18 @@ func (s scene) wantSafeReturn(mount func()) {
 	}
 	s.settle()
 	s.grantAbove(token)
+}
+
+func TestClusterGetsItsIdentityWhenTheLastFounderReturns(t *testing.T) {
+	inScene(t, func(s scene) {
+		s.foundWithoutIdentity()
+		token := s.grant()
+		s.startThird()
+		if st := s.nextLeaderStatus(); st.Level != lock.BaseLevel || s.identity() == (lock.Identity{}) {
+			s.t.Errorf("got the feature level %d, and the identity %v", st.Level, s.identity())
+		}
+		s.grantAbove(token)
+	})
 }
 
 func TestTokensKeepRisingIfAFounderFailsBeforeTheFirstElection(t *testing.T) {

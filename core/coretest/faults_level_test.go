@@ -10,9 +10,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-// The feature level is replicated state, so a recovery can lose it. Requests above the remaining level are
-// rejected, without an effect, until an operator finalizes.
-func TestRecoveryCanLoseTheFeatureLevel(t *testing.T) {
+// The feature level is replicated state, so a recovery can lose it. The cluster then regains it by itself.
+func TestFeatureLevelReturnsAfterARecovery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		timers := simulationTimers()
 		timers.Grace = time.Second
@@ -26,25 +25,16 @@ func TestRecoveryCanLoseTheFeatureLevel(t *testing.T) {
 		}
 		recoverAlone(t, c, survivor) // its log has the members, but no entry of a leader
 		leader := survivor.Replica()
-		if level := leader.Status().Level; level != lock.RecoveryLevel {
-			t.Fatalf("got level %d, want %d", level, lock.RecoveryLevel)
+		if level := leader.Status().Level; level != lock.BaseLevel {
+			t.Fatalf("got level %d, want %d", level, lock.BaseLevel)
 		}
 
 		client := c.NewClient(1)
 		defer client.Close()
 		token := client.Acquire(within(t, settleTime), "key", 0, 100*time.Second).Token
-		cool := func() Outcome {
-			return client.do(within(t, settleTime), &Operation{Key: "key", Token: token, cooldown: time.Second}).Outcome
-		}
-		if got := cool(); got != Busy {
-			t.Errorf("release with a cooldown: got %v, want a rejection", got)
-		}
-
-		if err := leader.Finalize(within(t, settleTime)); err != nil || leader.Status().Level != lock.Level {
-			t.Fatalf("finalize: got level %d, %v", leader.Status().Level, err)
-		}
-		if got := cool(); got != Released {
-			t.Errorf("release with a cooldown after finalizing: got %v", got)
+		release := &Operation{Key: "key", Token: token, cooldown: time.Second}
+		if got := client.do(within(t, settleTime), release).Outcome; got != Released {
+			t.Errorf("release with a cooldown: got %v", got)
 		}
 		if err := c.Ledger.Err(); err != nil {
 			t.Error(err)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -72,9 +73,12 @@ func TestLostRecoveryTakesItsGracePeriodAgain(t *testing.T) {
 
 func TestDataAtTheFirstLevelReturnsWithHigherTokens(t *testing.T) {
 	inSceneAt(t, 1, func(s scene) {
-		s.upgrade()
 		s.grant()
 		nodes, backup := s.existing(), s.backup()
+		stopAll(nodes)
+		for _, n := range nodes {
+			n.level.Store(lock.Level)
+		}
 		mount := s.startWithoutMounts()
 		s.restore(backup)
 		s.restore(backup)

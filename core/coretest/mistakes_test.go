@@ -29,7 +29,7 @@ func inSceneAt(t *testing.T, level uint32, do func(s scene)) {
 		s := scene{prepare(Config{Seed: 1, Nodes: 3, Timers: timers}), t}
 		defer s.Close()
 		for _, n := range s.Nodes() {
-			n.level = level
+			n.level.Store(level)
 			n.Start()
 		}
 		s.exited = func(n *Node, err error) { t.Errorf("%s exited: %v", n.Name, err) }
@@ -98,7 +98,7 @@ func (s scene) upgrade() {
 	for _, n := range s.Nodes() {
 		n.stop()
 		time.Sleep(settleTime)
-		n.level = lock.Level
+		n.level.Store(lock.Level)
 		n.restart()
 		s.settle()
 	}
@@ -179,15 +179,21 @@ func TestMemberThatMissedARestoreGetsIn(t *testing.T) {
 	})
 }
 
-func TestMemberThatMissedFinalizeGetsIn(t *testing.T) {
+func TestMemberThatMissedTheFirstIdentityGetsIn(t *testing.T) {
 	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		s.upgrade()
-		if s.identity() != (lock.Identity{}) {
-			s.t.Fatalf("got the identity %v before finalize", s.identity())
+		nodes := s.existing()
+		stopAll(nodes)
+		for _, n := range nodes {
+			n.level.Store(lock.Level)
 		}
+		restartAll(nodes)
+		s.nextLeaderStatus()
 		absent, leader := s.follower(), s.Leader()
 		absent.Disk.Hang()
 		s.must(leader.Replica().Finalize(s.t.Context()))
+		if got := absent.Replica().Identity(); got != (lock.Identity{}) {
+			s.t.Fatalf("the member has learned the identity %v", got)
+		}
 		absent.stop()
 		absent.Disk.Resume()
 		want := s.identity()
@@ -324,14 +330,12 @@ func TestManySupersededNodesCanBeRecoveredTogether(t *testing.T) {
 
 func TestRecoveryOfANodeWithoutTheIdentityLeavesTheOthersAlone(t *testing.T) {
 	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		s.upgrade()
 		hasty := s.follower()
 		hasty.stop()
 		toCopy := hasty.Disk.copy()
 		hasty.restart()
 		s.settle()
-		s.must(s.Leader().Replica().Finalize(s.t.Context()))
-		s.settle()
+		s.upgrade()
 
 		nodes := s.existing()
 		stopAll(nodes)

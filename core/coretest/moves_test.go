@@ -75,16 +75,18 @@ func (s scene) followerBeside(than *Node) *Node {
 	return nil
 }
 
-func TestMoveBeforeTheIdentityLevelKeepsTheRollbackOpen(t *testing.T) {
+func TestClusterWithoutAnIdentityMoves(t *testing.T) {
 	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		s.upgrade()
 		nodes := s.existing()
 		stopAll(nodes)
+		for _, n := range nodes {
+			n.level.Store(lock.Level)
+		}
 		s.readdress(nodes...)
 		restartAll(nodes)
 		s.settle()
 		s.must(checkAddresses(s.Leader().Replica(), nodes))
-		if level := s.Leader().Replica().Status().Level; level != lock.IdentityLevel-1 {
+		if level := s.Leader().Replica().Status().Level; level != lock.BaseLevel {
 			t.Errorf("got level %d", level)
 		}
 	})

@@ -20,6 +20,8 @@ type Simulation struct {
 	Workload
 	Schedule
 	Length time.Duration // how long faults are injected, in fake time
+
+	upgrades bool // the nodes begin at a low feature level, and the operator upgrades them during the faults
 }
 
 const (
@@ -56,6 +58,7 @@ func DefaultSimulation(seed uint64) Simulation {
 	}
 	s.watchedJobs = seed%13 < 7
 	s.quietPeriods = seed/2%8 == 4 // half of the runs with tailFaults
+	s.upgrades = seed%17 < 6
 	s.wildcards = seed%11 < 5
 	s.clockSteps = s.Claims && seed%7 < 3
 	if s.Options = seed%3 == 2; s.Options {
@@ -94,6 +97,12 @@ func (s Simulation) Run() (r Result) {
 	c := prepare(s.Config)
 	defer c.Close()
 	r.Cluster, c.exited = c, c.supervise
+	if s.upgrades {
+		level := s.firstLevel(random)
+		for _, n := range c.Nodes() {
+			n.level.Store(level)
+		}
+	}
 	c.Heal()
 	if err := await(settleTime, c.agrees); err != nil {
 		r.Err = fmt.Errorf("the cluster did not start in time: %w", err)
@@ -184,6 +193,10 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 	procedures := pick(random, [][]procedure{nil, nil, {replacement}, {replacement, recovery, recovery, restore, restore}, mistakes, upheavals})
 	o := &operator{c, split(), time.Now().Add(s.Length + healTimeout)}
 	operating.Go(func() {
+		if s.upgrades {
+			log("operator: " + upgrading.name)
+			err = upgrading.do(o)
+		}
 		for len(procedures) > 0 && err == nil {
 			if pause(ctx, upTo(o.random, s.Length/3)); ctx.Err() != nil {
 				return

@@ -12,7 +12,7 @@ import (
 )
 
 // A batch is a renewal with the field locks. Each item of that list is an entry, which is checked, decided and answered
-// like a single renewal. This file has the formats; batch_decide.go and batch_forward.go get the results.
+// like a single renewal. This file has the formats; batch_decide.go gets the results.
 
 const (
 	// maxBatchEntries is the most entries of a batch, and maxBatchBody its longest body in bytes.

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/gob"
 	"runtime"
 	"slices"
@@ -113,21 +112,6 @@ func TestAbandonedBatchesStopAndStayWithinTheWindow(t *testing.T) {
 	})
 }
 
-func TestBatchOfAClientThatHasLeftTakesNoSlotOfTheFollower(t *testing.T) {
-	at(t, "b", func(t *testing.T, n *testNode) {
-		batch := batchTask(t, 2)
-		left, leave := context.WithCancel(t.Context())
-		leave()
-		u := n.api.uplinkTo(n.Leader())
-		for range 20 { // a select chooses at random
-			replies := u.forwardEntries(left, batch)
-			if replies[0].Status != 0 || u.split.used != 0 {
-				t.Fatalf("got %s, and %d slots are in use", replies[0].Body, u.split.used)
-			}
-		}
-	})
-}
-
 func TestBatchKeepsItsDecidedResultsIfTheLeaderFails(t *testing.T) {
 	for name, test := range map[string]struct {
 		fail  func(*service.Service)
@@ -199,7 +183,7 @@ func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
 	})
 }
 
-func TestFollowerDoesNotSplitABatchThatItsLeaderHasNoMemoryFor(t *testing.T) {
+func TestFollowerPassesOnThatItsLeaderHasNoMemoryForABatch(t *testing.T) {
 	at(t, "b", func(t *testing.T, n *testNode) {
 		n.nodes["a"].api.batches.memory.open().add(freeMemory + batchMemory)
 		n.post("renew", copiesOf(firstEntry, maxBatchEntries)).want(413, "code=too_large")

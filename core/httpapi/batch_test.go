@@ -1,15 +1,11 @@
 package httpapi
 
 import (
-	"context"
-	"encoding/gob"
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net"
 	"reflect"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,74 +40,8 @@ func (p *pending) wantCodes(want map[string]int) {
 	}
 }
 
-// oldLeader answers the streams of followers like version 0.9.0, which doesn't know batches.
-type oldLeader struct {
-	api     *Server
-	hold    chan struct{} // each renewal waits until it is closed
-	waiting atomic.Int64
-}
-
-// makeOld replaces the node's side of new streams.
-func (n *testNode) makeOld() *oldLeader {
-	l := &oldLeader{api: n.api, hold: make(chan struct{})}
-	link := newPipes()
-	n.link = link
-	n.t.Cleanup(func() { link.Close() })
-	go func() {
-		for conn, err := link.Accept(); err == nil; conn, err = link.Accept() {
-			go l.serve(n.t.Context(), conn)
-		}
-	}()
-	return l
-}
-
-func (l *oldLeader) serve(ctx context.Context, conn net.Conn) {
-	replies := make(chan *reply)
-	go transmit(ctx, conn, replies, nil)
-	for dec := gob.NewDecoder(conn); ; {
-		c := new(call)
-		if dec.Decode(c) != nil {
-			return
-		}
-		go func() {
-			a := l.answer(ctx, c)
-			a.ID = c.ID
-			select {
-			case replies <- &a:
-			case <-ctx.Done():
-			}
-		}()
-	}
-}
-
-func (l *oldLeader) answer(ctx context.Context, c *call) reply {
-	if strings.Contains(string(c.Body), `"locks"`) {
-		return failure(wire.CodeUnsupported, `the leader may run an older version: unknown field "locks"`)
-	}
-	if c.Operation == "renew" {
-		l.waiting.Add(1)
-		defer l.waiting.Add(-1)
-		select {
-		case <-l.hold:
-		case <-ctx.Done():
-		}
-	}
-	return l.api.identified(l.api.answerNode(ctx, c))
-}
-
-// underAnyLeader is anywhere, and also runs the test at the follower of an oldLeader.
-func underAnyLeader(t *testing.T, test func(*testing.T, *testNode)) {
-	anywhere(t, test)
-	t.Run("old leader", func(t *testing.T) {
-		at(t, "b", func(t *testing.T, n *testNode) {
-			close(n.nodes["a"].makeOld().hold)
-			test(t, n)
-		})
-	})
-}
-
 func TestEachEntryGetsTheAnswerAndTheMetricsOfASingleRenewal(t *testing.T) {
-	underAnyLeader(t, func(t *testing.T, n *testNode) {
+	anywhere(t, func(t *testing.T, n *testNode) {
 		for _, key := range []string{"k", "stopped", "released", "web/k"} {
 			n.post("acquire", fmt.Sprintf(`{"key": %q, "stoppable": true}`, key)).want(200)
 		}
@@ -162,7 +92,7 @@ func TestEachEntryGetsTheAnswerAndTheMetricsOfASingleRenewal(t *testing.T) {
 }
 
 func TestEachEntryHasItsOwnLeaseSourceAndTrace(t *testing.T) {
-	underAnyLeader(t, func(t *testing.T, n *testNode) {
+	anywhere(t, func(t *testing.T, n *testNode) {
 		const traced = `"traceparent": "` + someTrace + `", `
 		cases := []struct{ fields, source, trace, state string }{
 			{traced + `"tracestate": "a=b", "source": "100%.py:1"`, "100%.py:1", someTrace, "a=b"},
@@ -201,7 +131,7 @@ func TestEachEntryHasItsOwnLeaseSourceAndTrace(t *testing.T) {
 }
 
 func TestBatchIsRefusedAsAWholeOnlyForWhatConcernsAllEntries(t *testing.T) {
-	underAnyLeader(t, func(t *testing.T, n *testNode) {
+	anywhere(t, func(t *testing.T, n *testNode) {
 		n.claim(1, longLease).want(200)
 		full := copiesOf(firstEntry, maxBatchEntries)
 		longest := full + strings.Repeat(" ", maxBatchBody-len(full))
@@ -252,32 +182,6 @@ func TestConnectionServesOtherRequestsAfterALargeBatch(t *testing.T) {
 	})
 }
 
-func TestFollowerSendsAnOldLeaderOnlySoManyEntriesAtOnce(t *testing.T) {
-	at(t, "b", func(t *testing.T, n *testNode) {
-		leader := n.nodes["a"].makeOld()
-		n.claim(1, longLease).want(200)
-		full := copiesOf(firstEntry, maxBatchEntries)
-		n.post("renew", copiesOf("{}", maxBatchEntries)).wantCodes(map[string]int{"invalid": maxBatchEntries})
-		batches := []*pending{n.post("renew", full), n.post("renew", full)}
-		if got := leader.waiting.Load(); got != splitRenewals {
-			t.Errorf("the leader has %d renewals", got)
-		}
-		close(leader.hold)
-		for _, p := range batches {
-			p.wantCodes(map[string]int{codeOK: maxBatchEntries})
-		}
-	})
-}
-
-func TestBatchFailsAsAWholeIfAnOldLeaderDecidesNoEntry(t *testing.T) {
-	at(t, "b", func(t *testing.T, n *testNode) {
-		n.nodes["a"].makeOld()
-		p := n.post("renew", copiesOf(firstEntry, maxBatchEntries))
-		n.setLeader("c")
-		p.want(503, "code=unknown")
-	})
-}
-
 func FuzzBatch(f *testing.F) {
 	f.Add(`{"name": "n", "locks": [{"key": "k", "token": "7", "lease": "1ms", "source": "a\n"}, 1, {}]}`)
 	f.Add(`{"lock\u0073": [{"key": "<\u2028>", "token": "18446744073709551615", "traceparent": "` + someTrace + `"}]}`)
@@ -296,9 +200,8 @@ func FuzzBatch(f *testing.F) {
 				rs.add(failure(wire.CodeInvalid, err.Error()))
 				continue
 			}
-			single, err := parsed(batch.operation, singleBody(&r), noon)
-			if err != nil || r.check() != nil || !reflect.DeepEqual(single, r) {
-				t.Fatalf("the entry %+v became the single renewal %+v: %v, %v", r, single, err, r.check())
+			if err := r.check(); err != nil {
+				t.Fatalf("the entry %+v was accepted: %v", r, err)
 			}
 			rs.add(success(renewal{Valid: 1}))
 		}

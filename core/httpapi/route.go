@@ -175,3 +175,14 @@ func (s *Server) forward(ctx context.Context, t *task, u *uplink) reply {
 	}
 	return u.forward(ctx, t.call)
 }
+
+// forwardBatch returns the leader's reply to a batch, whose memory this node counts meanwhile.
+func (s *Server) forwardBatch(ctx context.Context, t *task, u *uplink) reply {
+	memory := s.batches.memory.open()
+	defer memory.close()
+	hasRoom := memory.add(t.batchSize())
+	if !hasRoom {
+		return noMemory.reply()
+	}
+	return u.forward(ctx, t.call)
+}

@@ -28,11 +28,11 @@ func ignoredOptions(r *request, grant *wire.Fields) string {
 	if !setsAlerts || grant.Level >= wire.PauseLevel {
 		return ""
 	}
-	return fmt.Sprintf(`warn_after and alert_after have no effect below feature level %d: `+
-		`upgrade all nodes, then run "ticketing upgrade finalize"`, wire.PauseLevel)
+	return fmt.Sprintf(`warn_after and alert_after have no effect below feature level %d: %s`,
+		wire.PauseLevel, lock.LevelAdvice)
 }
 
-// withPause adds the pause of the job, if there is one. The code stays that of a held key, so older clients understand it.
+// withPause adds the pause of the job, if there is one. The code stays that of a held key, so that every client understands it.
 func (p problem) withPause(pause wire.Intervention) problem {
 	if pause.PausedUntil == 0 {
 		return p

@@ -18,8 +18,7 @@ import (
 
 // A follower sends all its calls over one stream, and the leader replies in any order. Both use package gob.
 const (
-	// maxForwarded limits the unanswered calls of a stream. A node has at most one for each connection, and
-	// splitRenewals more.
+	// maxForwarded limits the unanswered calls of a stream. A node has at most one for each connection.
 	maxForwarded = 2 * wire.MaxConnections
 	// sendQueue is how many messages wait for a stream before their senders do.
 	sendQueue = 256
@@ -91,7 +90,6 @@ type uplink struct {
 	connected chan struct{}
 	queue     chan *call
 	bulk      chan *call // for calls with a longer body than maxReleaseBody
-	split     window     // for the entries of batches that the leader can't take whole
 	lastID    atomic.Uint64
 	calls     unanswered[chan reply]
 }
@@ -99,7 +97,7 @@ type uplink struct {
 func (s *Server) newUplink(leader Leader) *uplink {
 	ctx, end := context.WithCancelCause(s.running)
 	u := &uplink{leader: leader, started: time.Now(), ctx: ctx, connected: make(chan struct{}), queue: make(chan *call, sendQueue)}
-	u.bulk, u.split.size = make(chan *call), splitRenewals
+	u.bulk = make(chan *call)
 	s.background(func() {
 		s.awaitOtherLeader(ctx, leader)
 		pause(ctx, deposedTime)
@@ -139,7 +137,7 @@ func (u *uplink) forward(ctx context.Context, c call) reply {
 	case <-ctx.Done():
 	}
 	if err := cmp.Or(context.Cause(u.ctx), ctx.Err()); err != nil {
-		message := fmt.Sprintf("cannot forward to the leader %s, which may be down or run an older version: %v", u.leader.ID, err)
+		message := fmt.Sprintf("cannot forward to the leader %s, which may be down: %v", u.leader.ID, err)
 		return problem{Code: codeNoLeader, Message: message}.stamped(c.Stamp)
 	}
 	answer := make(chan reply, 1)

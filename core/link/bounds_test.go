@@ -227,29 +227,6 @@ func TestStreamKindsHaveSeparateLimits(t *testing.T) {
 	})
 }
 
-func TestDialErrorMentionsNodesWithoutAdminStreams(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork()
-		n1 := n.node(t, "n1")
-		old := n.listen("n2:1")
-		go func() {
-			c, err := old.Accept()
-			if err != nil {
-				return
-			}
-			defer c.Close()
-			c.Write(appendHello(nil, hello{version: 1, id: "n2"}))
-			readHello(c)
-			c.Write(appendHello(nil, hello{version: 1, code: byte(answerRefused)}))
-		}()
-		_, err := n1.Dial(t.Context(), Admin, "n2:1", "n2")
-		if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "older version") {
-			t.Errorf("got error %v, want ErrRefused that mentions an older version", err)
-		}
-	})
-}
-
 func TestCutClosesOnlyRaftStreams(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -16,7 +16,6 @@ type Conn struct {
 	incoming bool
 
 	introduction string // of the other side; set during the handshake
-	admitsOlder  bool   // see DialOlder
 
 	// Guarded by link.mu. An incoming stream has its kind and peer after the hello.
 	kind    Kind

@@ -19,10 +19,6 @@ import (
 // The error is one of this package, or that of the network or the context. A timeout is
 // os.ErrDeadlineExceeded or context.DeadlineExceeded. Callers add the node and the address to the error.
 func (l *Link) Dial(ctx context.Context, kind Kind, addr, wantID string) (*Conn, error) {
-	return l.dial(ctx, kind, addr, wantID, false)
-}
-
-func (l *Link) dial(ctx context.Context, kind Kind, addr, wantID string, admitsOlder bool) (*Conn, error) {
 	if kind.betweenNodes() && (l.self().Operator || wantID == "") {
 		return nil, fmt.Errorf("%s connections need a node ID on both sides", kind)
 	}
@@ -50,12 +46,11 @@ func (l *Link) dial(ctx context.Context, kind Kind, addr, wantID string, admitsO
 		raw.Close()
 		return nil, err
 	}
-	c.admitsOlder = admitsOlder
 	// The deadline of the connection, unlike that of the context, lets the error say what timed out.
 	unwatch := context.AfterFunc(ctx, c.abort)
 	deadline, _ := bounded.Deadline()
 	c.raw.SetDeadline(deadline)
-	if err = l.clientHandshake(bounded, c, addr, wantID); err == nil {
+	if err = l.clientHandshake(bounded, c, wantID); err == nil {
 		c.clearDeadline()
 		if unwatch() {
 			return c, nil
@@ -102,7 +97,7 @@ func (l *Link) cause(ctx context.Context, kind Kind, err error) error {
 }
 
 // clientHandshake does the dialing side's part of the handshake.
-func (l *Link) clientHandshake(ctx context.Context, c *Conn, addr, wantID string) error {
+func (l *Link) clientHandshake(ctx context.Context, c *Conn, wantID string) error {
 	certified, err := l.clientTLS(ctx, c, wantID)
 	if err != nil {
 		return err
@@ -113,7 +108,7 @@ func (l *Link) clientHandshake(ctx context.Context, c *Conn, addr, wantID string
 	}
 	switch {
 	case greeting.version < oldestVersion:
-		return fmt.Errorf("%w: the node uses version %d, this program supports %d to %d", ErrVersion, greeting.version, oldestVersion, version)
+		return ErrTooOld
 	case greeting.id == "":
 		return fmt.Errorf("%w: it did not send its node ID", ErrUntrusted)
 	case certified != nil && greeting.id != certified.ID:
@@ -127,10 +122,9 @@ func (l *Link) clientHandshake(ctx context.Context, c *Conn, addr, wantID string
 	if self := l.self(); !self.Operator {
 		h.id = self.ID
 	}
-	switch err := l.request(ctx, c, h, addr); {
+	switch err := l.request(c, h); {
 	case c.kind == Admin && errors.Is(err, ErrRefused):
-		// Versions that don't know admin streams give the same answer.
-		return fmt.Errorf("%w: it may run an older version without console forwarding, may not be ready, or may have too many console connections", err)
+		return fmt.Errorf("%w: it may not be ready, or may have too many console connections", err)
 	case err != nil:
 		return err
 	}
@@ -141,10 +135,7 @@ func (l *Link) clientHandshake(ctx context.Context, c *Conn, addr, wantID string
 }
 
 // request sends the dialing side's hello, and returns an error unless both sides accept the stream.
-func (l *Link) request(ctx context.Context, c *Conn, h hello, addr string) error {
-	if h.version < screenVersion {
-		return l.requestOfOlder(ctx, c, h, addr)
-	}
+func (l *Link) request(c *Conn, h hello) error {
 	if _, err := c.Write(l.introduce(appendHello(nil, h), c.kind)); err != nil {
 		return err
 	}
@@ -156,23 +147,6 @@ func (l *Link) request(ctx context.Context, c *Conn, h hello, addr string) error
 		return err
 	}
 	return cmp.Or(l.checkScreen(c.kind, h.want, c.Introduction()), answerErr)
-}
-
-// requestOfOlder is request for a version without introductions.
-func (l *Link) requestOfOlder(ctx context.Context, c *Conn, h hello, addr string) error {
-	if !c.admitsOlder {
-		if err := l.checkScreen(c.kind, h.want, nil); err != nil {
-			return err
-		}
-	}
-	if err := l.checkRelease(ctx, h, h.want, addr); err != nil {
-		return err
-	}
-	if err := c.writeHello(h); err != nil {
-		return err
-	}
-	_, err := readAnswer(c)
-	return err
 }
 
 // clientTLS does the TLS handshake and returns the identity in the other side's certificate.

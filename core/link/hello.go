@@ -13,7 +13,7 @@ const (
 	helloHeader   = len(magic) + 4
 	maxHello      = helloHeader + 2*MaxID
 	version       = 3 // newest supported version
-	oldestVersion = 1 // oldest supported version
+	oldestVersion = 3 // oldest supported version
 )
 
 // answer is the code in a hello of the listening side.

@@ -88,14 +88,13 @@ type Config struct {
 
 // Link accepts and dials streams. Its methods may be called from any goroutine.
 type Link struct {
-	cfg           Config
-	log           *refusals
-	creds         atomic.Pointer[credentials]                      // nil for plain TCP
-	ln            net.Listener                                     // nil if the link only dials
-	removed       func(id string) bool                             // set by Start
-	checkVersion1 func(ctx context.Context, id, addr string) error // may be nil
-	screen        Screen                                           // may be nil
-	mismatches    atomic.Uint64
+	cfg        Config
+	log        *refusals
+	creds      atomic.Pointer[credentials] // nil for plain TCP
+	ln         net.Listener                // nil if the link only dials
+	removed    func(id string) bool        // set by Start
+	screen     Screen                      // may be nil
+	mismatches atomic.Uint64
 
 	ctx  context.Context // canceled by Close
 	stop context.CancelFunc

@@ -98,7 +98,7 @@ func (l *Link) serverHandshake(c *Conn) error {
 	if err != nil {
 		return err
 	}
-	introduced := h.version >= screenVersion && h.version <= version
+	introduced := h.version >= oldestVersion && h.version <= version
 	if introduced {
 		if err := c.readIntroduction(); err != nil {
 			return err
@@ -170,7 +170,9 @@ func (l *Link) decide(c *Conn, h hello, certified *Identity) (answer, string) {
 		peer = *certified
 	}
 	switch {
-	case h.version < oldestVersion || h.version > version:
+	case h.version < oldestVersion:
+		return answerVersion, peer.String() + " runs a version of Ticketing that is too old; upgrade it to 0.10.0 or later"
+	case h.version > version:
 		return answerVersion, fmt.Sprintf("unsupported cluster protocol version %d", h.version)
 	case maxByKind[kind] == 0:
 		return answerRefused, "unsupported connection type: " + kind.String()
@@ -187,9 +189,6 @@ func (l *Link) decide(c *Conn, h hello, certified *Identity) (answer, string) {
 		return answerWrongNode, fmt.Sprintf("the other side expects node %q at this address", h.want)
 	case h.want == "" && kind.betweenNodes():
 		return answerRefused, kind.String() + " connections must name the node they are for"
-	}
-	if err := l.checkRelease(l.ctx, h, peer.ID, ""); err != nil {
-		return answerVersion, err.Error()
 	}
 	return l.register(c, kind, peer)
 }

@@ -1,25 +1,20 @@
 package link
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
 )
 
-const (
-	// screenVersion is the first version whose hellos are followed by an introduction: its length (2) and its bytes.
-	// That of the listening side follows only answerOK and answerForeign, and not the greeting.
-	screenVersion = 3
-	// MaxIntroduction is the maximum length of an introduction in bytes.
-	MaxIntroduction = 4 << 10
-)
+// MaxIntroduction is the maximum length of an introduction in bytes. An introduction follows a hello, after 2 bytes with
+// its length. That of the listening side follows only answerOK and answerForeign, and not the greeting.
+const MaxIntroduction = 4 << 10
 
 // Screen keeps out the nodes of other clusters that have the same CA. Its methods must not block.
 type Screen interface {
 	// Introduce returns what this node tells the other side of a new stream, at most MaxIntroduction bytes.
 	Introduce() []byte
-	// Admit returns an error unless a node belongs to this node's cluster. An older version has no introduction.
+	// Admit returns an error unless a node belongs to this node's cluster.
 	Admit(id string, introduction []byte) error
 }
 
@@ -65,9 +60,4 @@ func (c *Conn) readIntroduction() error {
 	}
 	c.introduction = string(data)
 	return nil
-}
-
-// DialOlder is Dial for a raft stream, but the Screen doesn't check a node of a version without introductions.
-func (l *Link) DialOlder(ctx context.Context, addr, wantID string) (*Conn, error) {
-	return l.dial(ctx, Raft, addr, wantID, true)
 }

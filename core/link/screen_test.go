@@ -51,24 +51,3 @@ func TestScreenKeepsOtherClustersOut(t *testing.T) {
 		checkDialFails(t, stranger, Admin, "a:1", "a", ErrRemoved)
 	})
 }
-
-func TestOnlyDialOlderReachesAnOlderNode(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork()
-		ln, a := n.listen("old:1"), n.screened(t, "a", cluster("one"))
-		go func() {
-			for range 2 {
-				c, _ := ln.Accept()
-				greeting := appendHello(nil, hello{version: screenVersion - 1, id: "old"})
-				c.Write(greeting)
-				readHello(c)
-				c.Write(greeting)
-			}
-		}()
-		checkDialFails(t, a, Raft, "old:1", "old", errOtherCluster)
-		if _, err := a.DialOlder(t.Context(), "old:1", "old"); err != nil {
-			t.Error(err)
-		}
-	})
-}

@@ -124,19 +124,19 @@ func TestListenerChecksEveryHello(t *testing.T) {
 		data hello
 		want answer
 	}{
-		"a node":                    {hello{1, byte(Raft), "n1", "n2"}, answerOK},
-		"an operator":               {hello{1, byte(Admin), "", ""}, answerOK},
-		"an operator for raft":      {hello{1, byte(Raft), "", "n2"}, answerRefused},
-		"raft to any node":          {hello{1, byte(Raft), "n1", ""}, answerRefused},
-		"raft to another node":      {hello{1, byte(Raft), "n1", "n3"}, answerWrongNode},
-		"a node for control":        {hello{1, byte(Control), "n1", "n2"}, answerOK},
-		"an operator for control":   {hello{1, byte(Control), "", "n2"}, answerRefused},
-		"control to any node":       {hello{1, byte(Control), "n1", ""}, answerRefused},
-		"control of a removed node": {hello{1, byte(Control), removedNode, "n2"}, answerRemoved},
-		"an unknown kind":           {hello{1, 4, "n1", "n2"}, answerRefused},
-		"no kind":                   {hello{1, 0, "n1", "n2"}, answerRefused},
-		"a removed node":            {hello{1, byte(Raft), removedNode, "n2"}, answerRemoved},
-		"an older version":          {hello{0, byte(Raft), "n1", "n2"}, answerVersion},
+		"a node":                    {hello{version, byte(Raft), "n1", "n2"}, answerOK},
+		"an operator":               {hello{version, byte(Admin), "", ""}, answerOK},
+		"an operator for raft":      {hello{version, byte(Raft), "", "n2"}, answerRefused},
+		"raft to any node":          {hello{version, byte(Raft), "n1", ""}, answerRefused},
+		"raft to another node":      {hello{version, byte(Raft), "n1", "n3"}, answerWrongNode},
+		"a node for control":        {hello{version, byte(Control), "n1", "n2"}, answerOK},
+		"an operator for control":   {hello{version, byte(Control), "", "n2"}, answerRefused},
+		"control to any node":       {hello{version, byte(Control), "n1", ""}, answerRefused},
+		"control of a removed node": {hello{version, byte(Control), removedNode, "n2"}, answerRemoved},
+		"an unknown kind":           {hello{version, 4, "n1", "n2"}, answerRefused},
+		"no kind":                   {hello{version, 0, "n1", "n2"}, answerRefused},
+		"a removed node":            {hello{version, byte(Raft), removedNode, "n2"}, answerRemoved},
+		"an older version":          {hello{oldestVersion - 1, byte(Raft), "n1", "n2"}, answerVersion},
 		"a newer version":           {hello{version + 1, byte(Raft), "n1", "n2"}, answerVersion},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -150,7 +150,11 @@ func TestListenerChecksEveryHello(t *testing.T) {
 				if greeting, err := readHello(c); err != nil || greeting != (hello{version: version, id: "n2"}) {
 					t.Fatalf("got greeting %+v, %v", greeting, err)
 				}
-				if _, err := c.Write(appendHello(nil, test.data)); err != nil {
+				request := appendHello(nil, test.data)
+				if test.data.version == version {
+					request = append(request, 0, 0) // an empty introduction
+				}
+				if _, err := c.Write(request); err != nil {
 					t.Fatal(err)
 				}
 				got, err := readHello(c)
@@ -167,19 +171,19 @@ func TestListenerChecksEveryHello(t *testing.T) {
 
 func TestDialErrors(t *testing.T) {
 	t.Parallel()
-	ok := hello{version: 1, id: "n2"}
+	ok := hello{version: version, id: "n2"}
 	for name, test := range map[string]struct {
 		greeting, answer string
 		want             error
 	}{
-		"refused at once":            {encode(hello{version: 1, code: byte(answerRefused)}), "", ErrRefused},
-		"removed":                    {encode(ok), encode(hello{version: 1, code: byte(answerRemoved), id: "n2"}), ErrRemoved},
-		"wrong node, by its answer":  {encode(ok), encode(hello{version: 1, code: byte(answerWrongNode)}), ErrWrongNode},
-		"wrong node, by its ID":      {encode(hello{version: 1, id: "n3"}), "", ErrWrongNode},
-		"version":                    {encode(ok), encode(hello{version: 1, code: byte(answerVersion)}), ErrVersion},
-		"an older version":           {encode(hello{version: 0, id: "n2"}), "", ErrVersion},
+		"refused at once":            {encode(hello{version: version, code: byte(answerRefused)}), "", ErrRefused},
+		"removed":                    {encode(ok), encode(hello{version: version, code: byte(answerRemoved), id: "n2"}), ErrRemoved},
+		"wrong node, by its answer":  {encode(ok), encode(hello{version: version, code: byte(answerWrongNode)}), ErrWrongNode},
+		"wrong node, by its ID":      {encode(hello{version: version, id: "n3"}), "", ErrWrongNode},
+		"version":                    {encode(ok), encode(hello{version: version, code: byte(answerVersion)}), ErrVersion},
+		"an older version":           {encode(hello{version: oldestVersion - 1, id: "n2"}), "", ErrTooOld},
 		"an unknown answer":          {encode(ok), encode(hello{version: 7, code: 99}), ErrRefused},
-		"no node ID":                 {encode(hello{version: 1}), "", ErrUntrusted},
+		"no node ID":                 {encode(hello{version: version}), "", ErrUntrusted},
 		"another protocol":           {"220 mail.example.org ESMTP\r\n", "", ErrUntrusted},
 		"silence":                    {"", "", os.ErrDeadlineExceeded},
 		"silence after the greeting": {encode(ok), "", os.ErrDeadlineExceeded},
@@ -198,6 +202,7 @@ func TestDialErrors(t *testing.T) {
 					defer c.Close()
 					io.WriteString(c, test.greeting)
 					readHello(c)
+					c.Read(make([]byte, 2)) // an empty introduction
 					io.WriteString(c, test.answer)
 					io.Copy(io.Discard, c)
 				}()

@@ -5,6 +5,13 @@ package lock
 // to restore or recover.
 const Level = 11
 
+// BaseLevel is the feature level that every member must support. A cluster rises to it by itself, because each
+// version that it may roll back to can read it. Only an admin raises the level any further.
+const BaseLevel = 11
+
+// LevelAdvice says what to do if a feature needs a higher level than the cluster has.
+const LevelAdvice = `"ticketing status" says what the upgrade is waiting for`
+
 const (
 	// firstLevel is the level of an empty machine. Replicas of all versions must start with it.
 	firstLevel = 1

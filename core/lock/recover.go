@@ -73,7 +73,7 @@ func (m *Machine) recover(r *Recovery) {
 // allowForRestore returns the recovery of a machine that may have missed a restore, with all tokens that
 // the backup had skipped. Only a state that accepts a restore can have missed one.
 func (m *Machine) allowForRestore(r Recovery) *Recovery {
-	reportsLoss := m.lostAt != 0 && m.level >= CorrectionLevel // at lower levels, the result must match that of 0.5.0
+	reportsLoss := m.lostAt != 0 && m.level >= CorrectionLevel // a stored log of a lower level must replay to the same state
 	mayHaveMissedRestore := !m.HasGranted() || m.restored || reportsLoss
 	if r.Jump >= TokenJump && r.Skipped == 0 && mayHaveMissedRestore {
 		r.Skipped = UnknownSkipped

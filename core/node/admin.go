@@ -177,7 +177,7 @@ func (n *Node) Cuts() []replica.Cut {
 	return n.cluster.replica.Cuts()
 }
 
-// Finalize raises the feature level to that of this program, which ends rollback. A server with its
+// Finalize raises the feature level to that of this program. A server with its
 // locks in memory has nothing to do. In a cluster, it works only on the leader.
 func (n *Node) Finalize(ctx context.Context) error {
 	if n.cluster == nil {

@@ -37,6 +37,7 @@ const (
 type cluster struct {
 	log       *slog.Logger
 	single    bool
+	version   string
 	link      *link.Link
 	replica   *replica.Replica
 	poller    *rawsocket.Poller // reads the connections of clients; may be nil
@@ -59,6 +60,7 @@ type cluster struct {
 // which calls it if the node can't continue.
 func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail func(error), given Options) (*cluster, error) {
 	c := &cluster{log: log, single: cfg.Durable(), ended: make(chan error, 1), drain: make(chan struct{}), drainLoop: make(chan struct{})}
+	c.version = given.Version
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	var err error
 	c.link, err = link.Listen(ctx, linkConfig(cfg, log))
@@ -153,6 +155,7 @@ func configuredMembers(cfg config.Config) (members []replica.Member) {
 // status returns the replica's status, with what only the node knows.
 func (c *cluster) status() replica.Status {
 	st := c.replica.Status()
+	st.Version = c.version
 	st.Namespaces, st.ReloadFailed = c.namespaces(), c.reloadFailed()
 	st.Facts, st.LostGrants, st.LimitsReached = c.facts(), c.lostGrants(), c.limitsReached()
 	if c.isDraining() {

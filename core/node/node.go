@@ -36,6 +36,8 @@ var (
 
 // Options has the parts of a node that don't come from its configuration.
 type Options struct {
+	// Version is that of the program, for the other nodes.
+	Version string
 	// Logger may be nil.
 	Logger *slog.Logger
 	// Level is the Logger's level, which Reload sets. It may be nil.

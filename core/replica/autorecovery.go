@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -73,11 +71,6 @@ func (ri *raftInstance) recoverAutomatically(epoch uint64) (uint64, error) {
 
 // commitRecovery commits a recovery, and returns the epoch that it starts.
 func (ri *raftInstance) commitRecovery(d recoveryDecision) (uint64, error) {
-	if d.padsLog {
-		if err := ri.padLog(); err != nil {
-			return 0, err
-		}
-	}
 	if d.cause.concernsTail() { // in a new life, the data no longer looks older
 		marker := ri.r.currentMarker()
 		if err := ri.r.updateNote(func(n *note) { n.noteUndone(marker) }); err != nil {
@@ -109,17 +102,6 @@ func (r *Replica) recoveryCommands(d recoveryDecision) []lock.Command {
 	return commands
 }
 
-// padLog commits as many empty entries as a lost batch can have had.
-func (ri *raftInstance) padLog() error {
-	for range raft.DefaultConfig().MaxAppendEntries {
-		if err := ri.barrier(); err != nil {
-			return err
-		}
-		ri.progressed()
-	}
-	return nil
-}
-
 // raiseCounter raises the token counter, unless token is 0.
 func (ri *raftInstance) raiseCounter(token uint64) error {
 	if token == 0 {
@@ -146,8 +128,5 @@ func (r *Replica) logRecovery(e recoveryEvidence, d recoveryDecision) {
 		r.log.Warn("the last grants may be lost with the end of the log; raised the fencing tokens and started the grace period")
 	case d.cause == skippedElsewhere:
 		r.log.Warn("raised the fencing tokens above those that were granted with an earlier data directory")
-	}
-	if !e.isFirstEpoch && e.level < lock.RecoveryLevel {
-		r.log.Warn("the recovery raised the feature level; a rollback is no longer possible", "level", lock.RecoveryLevel)
 	}
 }

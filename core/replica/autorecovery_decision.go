@@ -29,9 +29,6 @@ type recoveryDecision struct {
 	recovery lock.Recovery // the tokens to skip and the grace period
 	// lifeAfter is the generation that a new life must exceed, or 0 if the identity stays.
 	lifeAfter uint64
-	// padsLog is true if empty entries must precede the recovery. An absent node of an older version may have applied
-	// the lost batch. It would skip a recovery at one of those indexes and continue. Behind them, the recovery stops it.
-	padsLog bool
 	// counter is the token to which the counter must rise, or 0. It is set only when no recovery is due.
 	counter uint64
 }
@@ -70,7 +67,6 @@ func decideRecovery(e recoveryEvidence) recoveryDecision {
 
 	if d.cause.concernsTail() {
 		d.lifeAfter = e.undoneGeneration()
-		d.padsLog = e.level < lock.RecoveryLevel && e.hasOtherVoters
 	}
 	return d
 }
@@ -83,13 +79,12 @@ func (e recoveryEvidence) cause() recoveryCause {
 
 	// A lossless leader was elected only by lossless nodes, so it has all committed entries.
 	hasAllEntries := e.isLossless && e.everSkipped() <= e.skipped
-	wouldEndRollback := e.level < lock.RecoveryLevel
 	switch {
 	case e.isTorn && hasAllEntries:
 		return interruptedWrite
 	case e.isTorn:
 		return lostEntries
-	case e.markerSkipped > e.skipped && !wouldEndRollback:
+	case e.markerSkipped > e.skipped:
 		return skippedElsewhere
 	case e.isInDoubt:
 		return outdatedData

@@ -53,7 +53,6 @@ func forAllEvidence(visit func(recoveryEvidence)) {
 		vary(&e.level, lock.RecoveryLevel-1, lock.RecoveryLevel, lock.IdentityLevel),
 		vary(&e.skipped, 0, some),
 		vary(&e.graceLeft, 0, time.Second),
-		vary(&e.hasOtherVoters, false, true),
 		vary(&e.hasGrantedFile, false, true),
 		vary(&e.grantedSkipped, 0, some),
 		vary(&e.grantedReached, 0, sampleCounter+9*reachedStep),
@@ -74,7 +73,6 @@ type settlement struct {
 	recoveryEvidence
 	recoveries int
 	longest    uint64 // jump
-	isPadded   bool
 }
 
 func settle(e recoveryEvidence) settlement {
@@ -95,7 +93,6 @@ func settle(e recoveryEvidence) settlement {
 func (s *settlement) commit(d recoveryDecision) {
 	s.recoveries++
 	s.longest = max(s.longest, d.recovery.Jump)
-	s.isPadded = s.isPadded || d.padsLog
 	s.level = max(s.level, lock.RecoveryLevel)
 	s.skipped = max(s.skipped, d.recovery.Skipped) + d.recovery.Jump
 	s.graceLeft = max(s.graceLeft, d.recovery.Grace)
@@ -141,7 +138,7 @@ func highestPossibleToken(e recoveryEvidence, l losses) uint64 {
 	if l.discard {
 		highest = reached + e.grantedSkipped + reachedStep
 	}
-	if e.level >= lock.RecoveryLevel && e.markerSkipped > e.skipped {
+	if e.markerSkipped > e.skipped {
 		highest = max(highest, e.reached+e.markerSkipped+lock.TailJump)
 	}
 
@@ -160,10 +157,9 @@ func brokenPromise(e recoveryEvidence, after settlement) string {
 	l := possibleLosses(e)
 	needsWait := l.leases || l.entries
 	recoversAtOnce := l.discard || l.leases
-	lacksSkipped := e.markerSkipped > e.skipped && e.level >= lock.RecoveryLevel
+	lacksSkipped := e.markerSkipped > e.skipped
 	isIntact := !recoversAtOnce && !e.isTorn && !lacksSkipped
 	undoesLife := e.isTorn && e.generation != 0 && e.undoneRank > e.generation
-	mayMissOldVersion := e.isTorn && e.hasOtherVoters && e.level < lock.RecoveryLevel && !recoversAtOnce
 	wantedTime := e.reached
 	if e.level >= lock.IdentityLevel {
 		wantedTime = max(e.reached, e.grantedReached)
@@ -192,8 +188,6 @@ func brokenPromise(e recoveryEvidence, after settlement) string {
 		return "a new life follows the one that was undone"
 	case !undoesLife && after.generation != e.generation:
 		return "the identity stays unless a life was undone"
-	case after.isPadded != mayMissOldVersion:
-		return "the log is padded if an old version could skip the recovery"
 	}
 	return ""
 }

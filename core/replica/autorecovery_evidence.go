@@ -13,12 +13,11 @@ type recoveryEvidence struct {
 	fullGrace time.Duration // the length of a new grace period
 
 	// From the replicated state.
-	isFirstEpoch   bool          // no epoch has begun yet
-	level          uint32        // the feature level
-	skipped        uint64        // the number of skipped tokens
-	reached        uint64        // the time that the counter has reached; see token_time.go
-	graceLeft      time.Duration // the rest of a running grace period
-	hasOtherVoters bool
+	isFirstEpoch bool          // no epoch has begun yet
+	level        uint32        // the feature level
+	skipped      uint64        // the number of skipped tokens
+	reached      uint64        // the time that the counter has reached; see token_time.go
+	graceLeft    time.Duration // the rest of a running grace period
 
 	// From grantedFile, which remains when the locks are discarded.
 	hasGrantedFile bool
@@ -54,7 +53,6 @@ func (ri *raftInstance) collectEvidence() recoveryEvidence {
 		isFirstEpoch:      own.Epoch == 0,
 		level:             own.Level,
 		graceLeft:         own.GracePeriod,
-		hasOtherVoters:    len(own.Voters) > 1,
 		grantedReached:    own.Reached,
 		owesWait:          own.Founding.OwesWait,
 		leasesEnded:       own.LeasesEnded,

@@ -49,7 +49,6 @@ func TestEvidenceHasTheStateAndTheGrantedFile(t *testing.T) {
 func TestEvidenceHasWhatTheNodeRemembers(t *testing.T) {
 	alone(t, 2, func(o *Options) { o.Timers.Grace = time.Hour }, func(t *testing.T, l lonely) {
 		want := l.collectEvidence()
-		want.hasOtherVoters = true
 		want.fullGrace = time.Hour
 		for _, state := range []tailState{tornWithLoss, tornWithoutLoss, recoveringWithLoss, recoveringLossless, intactTail} {
 			l.r.setTail(t, state)

@@ -177,18 +177,6 @@ func TestRecoveryBeginsALifeAfterTheOneThatAnotherVoterUndoes(t *testing.T) {
 	})
 }
 
-func TestPaddedRecoveryComesAfterEveryIndexOfALostBatch(t *testing.T) {
-	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
-		ri := m.leader(t).running(t)
-		lastLost := ri.raft.LastIndex() + uint64(raft.DefaultConfig().MaxAppendEntries)
-		_, err := ri.commitRecovery(recoveryDecision{cause: lostEntries, padsLog: true})
-		noError(t, err)
-		if index := ri.fsm.checkpoint().Index; index <= lastLost {
-			t.Errorf("the recovery has index %d, but the batch may reach %d", index, lastLost)
-		}
-	})
-}
-
 func TestCounterRegainsItsTimeAfterARecovery(t *testing.T) {
 	inMesh(t, 1, nil, func(t *testing.T, m *mesh) {
 		ri := m.leader(t).running(t)
@@ -224,22 +212,6 @@ func TestSkippingTokensDoesNotMendATail(t *testing.T) {
 		_, err := n.running(t).commitRecovery(recoveryDecision{cause: skippedElsewhere})
 		if err != nil || n.tailState() != recoveringWithLoss {
 			t.Errorf("got %v and %+v", err, n.tailState())
-		}
-	})
-}
-
-func TestMarkerOfAnotherNodeEndsNoRollback(t *testing.T) {
-	const level = lock.RecoveryLevel - 1
-	inMesh(t, 1, func(o *Options) { o.Level = level }, func(t *testing.T, m *mesh) {
-		old := m.leader(t)
-		old.end(t)
-		m.start(t, old.opts.Self, old.opts.Members, func(o *Options) {
-			o.Notes = old.notes
-			o.Stores = old.opts.Stores
-			o.Marker = &memoryNotes{data: sampleMarker.encode()}
-		})
-		if st := m.leader(t).Status(); st.Level != level {
-			t.Errorf("the upgraded node has raised the level to %d", st.Level)
 		}
 	})
 }

@@ -27,8 +27,7 @@ const (
 	grantedFile = ".granted"
 )
 
-// reachedLabel precedes the second number in grantedFile: see token_time.go. Versions before 0.5.0 take such a file for
-// one with unknownSkipped.
+// reachedLabel precedes the second number in grantedFile: see token_time.go.
 const reachedLabel = " reached="
 
 // hint is a file with a number that only rises. Without a path, it stores nothing and never has a number.

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -52,25 +51,6 @@ func TestClusterAfterDiscardedLocksStartsWithGraceAndHigherTokens(t *testing.T) 
 			}
 		})
 	}
-}
-
-func TestClusterAfterDiscardedLocksWaitsForOldMembers(t *testing.T) {
-	dir := withGranted(t, "a", nil)
-	synctest.Test(t, func(t *testing.T) {
-		m := &mesh{transports: make(map[string]*raft.InmemTransport)}
-		defer m.end(t)
-		members := []Member{meshMember("a"), meshMember("b"), meshMember("c")}
-		a := m.start(t, members[0], members, below(dir))
-		for _, old := range members[1:] {
-			m.start(t, old, members, func(o *Options) { o.Level = 1 })
-		}
-		time.Sleep(20 * time.Second)
-		for _, n := range m.nodes {
-			if st := n.Status(); st.Role != Waiting || n == a && !strings.Contains(st.Reason, "upgrade that node") {
-				t.Errorf("got status %+v", st)
-			}
-		}
-	})
 }
 
 // The former clients of a node must not reach the cluster through it while one of them may hold a lock.

@@ -70,11 +70,10 @@ type note struct {
 	list uint64 // the listID of the configured members, for the introduction; it is not stored
 }
 
-// storedNote is a note with its checksum. Older versions write none.
+// storedNote is a note with its checksum. Old files have none.
 type storedNote struct {
 	note
-	// LosslessTail replaces Tail if the node is lossless. An older version then takes the node for intact, which
-	// it is. If that version records a loss, it must write the file, and so drops this field.
+	// LosslessTail replaces Tail if the node is lossless.
 	LosslessTail Tail    `json:"lossless_tail,omitempty"`
 	Checksum     *string `json:"checksum,omitempty"`
 }

@@ -115,7 +115,7 @@ func (ri *raftInstance) whyStay(term uint64) string {
 	return ""
 }
 
-// leaveSlowDisk transfers the leadership. It does nothing during a membership change, or while an upgrade is finalized.
+// leaveSlowDisk transfers the leadership. It does nothing during a membership change, or while the feature level rises.
 func (ri *raftInstance) leaveSlowDisk(to raft.Server, times writeTimes) (moved bool, err error) {
 	r := ri.r
 	select {

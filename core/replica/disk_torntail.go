@@ -32,8 +32,7 @@ const (
 	// recoveringCandidate marks the vote requests of a recovering node. It is sent in a field that raft no
 	// longer reads.
 	recoveringCandidate = "recovering"
-	// losslessCandidate replaces it if the node has lost nothing. Older versions take that for an ordinary
-	// request, which is safe.
+	// losslessCandidate replaces it if the node has lost nothing.
 	losslessCandidate = "recovering without loss"
 )
 
@@ -125,8 +124,7 @@ type campaign struct {
 	ri *raftInstance
 }
 
-// mayAsk reports whether this node may ask another one. An older version would vote for a recovering node
-// without knowing what that means.
+// mayAsk reports whether this node may ask another one. A recovering node asks only those of its own kind.
 func (c campaign) mayAsk(id raft.ServerID, n note) bool {
 	if n.Tail != TailRecovering {
 		return n.Tail == TailIntact && !c.ri.abstains.Load()

@@ -207,24 +207,6 @@ func TestAnAbsentNodeDropsWhatTheOthersLost(t *testing.T) {
 	}
 }
 
-// An older version can't apply a recovery, so it doesn't count for one.
-func TestARecoveryWaitsForAQuorumOfNewVersions(t *testing.T) {
-	onSite(t, 3, func(s *site) {
-		leader, torn, behind := s.loseLastGrant()
-		lost := s.nodes[leader].Status().Applied
-		s.halt(leader)
-		s.options[torn].Level = lock.Level
-		s.boot(torn, behind)
-		s.noLeaderFor(bootTimeout + outdoneTimeout)
-		s.halt(behind)
-		s.options[behind].Level = lock.Level
-		s.boot(behind)
-		if st := s.leader(s.t).Status(); !s.safe() || st.Level != lock.RecoveryLevel || st.State.Index <= lost+uint64(raft.DefaultConfig().MaxAppendEntries) {
-			s.t.Errorf("got %+v", st)
-		}
-	}, oneSegment, func(o *Options) { o.Level = 1 })
-}
-
 // If a recovering leader fails early, its voters must not elect a node that knows nothing of the recovery.
 func TestElectionsOfRecoveringNodesAreSeparate(t *testing.T) {
 	onSite(t, 1, func(s *site) {

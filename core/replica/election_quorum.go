@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // This file decides when nodes without a leader give up on an ordinary election, because of torn tails.
@@ -28,8 +26,7 @@ type census struct {
 	intact int
 	torn   int // the tail is not intact
 	lossy  int // torn, and not lossless
-	able   int // their version can take part in a recovery
-	whole  int // able, and not lossy
+	whole  int // not lossy
 }
 
 func (c census) quorum() int { return c.voters/2 + 1 }
@@ -54,15 +51,10 @@ func (ri *raftInstance) takeCensus(own Status, answers []answer) (c census) {
 		} else {
 			c.torn++
 		}
-		if !st.whole() {
-			c.lossy++
-		}
-		if st.Supports < lock.RecoveryLevel {
-			continue
-		}
-		c.able++
 		if st.whole() {
 			c.whole++
+		} else {
+			c.lossy++
 		}
 	}
 	return c
@@ -90,16 +82,13 @@ func (ri *raftInstance) seekQuorum(since time.Time) (time.Time, error) {
 	if halfRemoved && own.Tail != TailTorn && follows && ri.raft.CurrentTerm() == term { // so it hasn't led since the answers
 		ri.raft.Campaign()
 	}
-	if ri.r.opts.Level < lock.RecoveryLevel {
-		return time.Time{}, nil
-	}
 	if candidate, needed := ri.neededForRecovery(); needed {
 		return time.Time{}, ri.joinRecovery(candidate.Lossless)
 	}
 
 	c := ri.takeCensus(own, answers)
 	mustCampaign := halfRemoved && own.Tail != TailIntact // nobody else has its entry
-	if c.able < c.quorum() || c.intact >= c.quorum() && !mustCampaign {
+	if c.intact+c.torn < c.quorum() || c.intact >= c.quorum() && !mustCampaign {
 		return time.Time{}, nil
 	}
 	wholeQuorum := c.whole >= c.quorum()
@@ -153,7 +142,7 @@ func (ri *raftInstance) joinRecovery(lossless bool) error {
 // noteOutdone records whether a voter with a newer log could win the election of this recovering node.
 func (ri *raftInstance) noteOutdone(own Status, answers []answer) {
 	outdone := slices.ContainsFunc(answers, func(a answer) bool {
-		eligible := a.err == nil && ri.votes(a.member.ID) && a.status.Supports >= lock.RecoveryLevel
+		eligible := a.err == nil && ri.votes(a.member.ID)
 		sameKind := a.status.whole() || !own.Lossless
 		return eligible && sameKind && newerLog(a.status, own)
 	})

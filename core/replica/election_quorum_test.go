@@ -91,7 +91,6 @@ var (
 	intactPeer   peer = intactTail.peer
 	lossyPeer    peer = tornWithLoss.peer
 	losslessPeer peer = tornWithoutLoss.peer
-	oldPeer      peer = func(st *Status) { st.Supports = lock.RecoveryLevel - 1 }
 	newerPeer    peer = func(st *Status) { st.Last++ }
 	emptyPeer    peer = func(st *Status) { st.Voters = nil }
 	ledPeer      peer = func(st *Status) { st.Leader.ID = "elsewhere" }
@@ -196,7 +195,6 @@ func TestWhichElectionANodeJoinsAndWhen(t *testing.T) {
 			"a non-voter completes no quorum":  {tornWithLoss, []peer{nil, nil, lossyPeer}, never, tornWithLoss},
 			"nor does an empty node":           {tornWithLoss, []peer{lossyPeer.and(emptyPeer)}, never, tornWithLoss},
 			"nor a removed one":                {tornWithLoss, []peer{lossyPeer.and(removedPeer)}, never, tornWithLoss},
-			"nor an older version":             {tornWithLoss, []peer{oldPeer}, never, tornWithLoss},
 			"another node knows a leader":      {tornWithLoss, []peer{lossyPeer.and(ledPeer)}, never, tornWithLoss},
 			"a voter lacks its promotion":      {tornWithLoss, []peer{lossyPeer.and(unlistedPeer)}, 0, recoveringWithLoss},
 			"two have lost entries":            {intactTail, []peer{lossyPeer, lossyPeer}, 0, recoveringWithLoss},
@@ -246,17 +244,6 @@ func TestNodesWaitNoLongerThanTheGracePeriodThatTheyCouldSave(t *testing.T) {
 	})
 }
 
-// It would vote for a leader whose first entry it can't apply.
-func TestAnOlderVersionJoinsNoRecovery(t *testing.T) {
-	alone(t, 3, func(o *Options) { o.Level = lock.RecoveryLevel - 1 }, func(t *testing.T, l lonely) {
-		l.meet(lossyPeer, lossyPeer)
-		time.Sleep(3 * askPause)
-		if got := l.r.tailState(); got != intactTail {
-			t.Errorf("got %+v", got)
-		}
-	})
-}
-
 // It takes on the candidate's duty, and never drops its own.
 func TestANodeWithOutdatedMembersJoinsTheElectionOfItsCandidate(t *testing.T) {
 	alone(t, 3, nil, func(t *testing.T, l lonely) {
@@ -292,7 +279,6 @@ func TestARecoveringNodeLetsANewerLogCampaignFirst(t *testing.T) {
 			"both have lost nothing":    {recoveringLossless, losslessPeer.and(newerPeer), nil, true},
 			"the same log":              {recoveringWithLoss, lossyPeer, nil, false},
 			"a non-voter":               {recoveringWithLoss, nil, newerPeer, false},
-			"an older version":          {recoveringWithLoss, newerPeer.and(oldPeer), nil, false},
 			"only the other has a loss": {recoveringLossless, lossyPeer.and(newerPeer), nil, false},
 		} {
 			l.r.setTail(t, tailState{TailTorn, c.own.lossless})

@@ -258,9 +258,6 @@ func (r *Replica) decide(answers []answer) (step, error) {
 		// A cluster runs without this node. Even a prepared node must not start another.
 		return stepWait, errors.New("a majority of the members must report whether this node is a voter")
 	case !prepared:
-		if err := r.checkCanRecover(answers); err != nil {
-			return stepWait, err
-		}
 		return stepPrepare, nil
 	case delayed != "":
 		return stepWait, errors.New(delayed)

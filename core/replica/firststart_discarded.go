@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -26,19 +25,6 @@ func (r *Replica) inheritDiscarded(answers []answer) error {
 		}
 		if err := r.hints.granted.raiseBoth(*a.status.Skipped, a.status.Reached); err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// checkCanRecover returns an error if the first start needs a recovery, and a member would start without it.
-func (r *Replica) checkCanRecover(answers []answer) error {
-	if r.hints.granted.value.Load() == nil {
-		return nil
-	}
-	for _, a := range answers {
-		if err := checkSupport(a.member.ID, a.status.Supports, lock.RecoveryLevel); err != nil {
-			return fmt.Errorf("this node's earlier locks were discarded, which requires a grace period: %w", err)
 		}
 	}
 	return nil

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // The first leader of a cluster must know what any founder knew: that records are lost, or that a wait was cut short.
@@ -65,9 +63,9 @@ func (r *Replica) storeFounding() error {
 func (r *Replica) mayDeferWait(answers []answer) bool {
 	otherHasBackup := slices.ContainsFunc(answers, func(a answer) bool { return a.status.Restoring })
 	isWanted := r.restoring.Load() || otherHasBackup || r.currentFounding().OwesWait
-	wouldBeForgotten := slices.ContainsFunc(answers, func(a answer) bool { return a.status.Supports < lock.LossLevel })
+	hasSilentFounder := slices.ContainsFunc(answers, func(a answer) bool { return a.err != nil })
 	hasFirstEpoch := !r.isTakingOver()
-	return isWanted && hasFirstEpoch && !wouldBeForgotten
+	return isWanted && hasFirstEpoch && !hasSilentFounder
 }
 
 // foundForRestore returns when the cluster of this empty node has a leader. Meanwhile, the founders may defer their wait.
@@ -80,7 +78,7 @@ func (r *Replica) foundForRestore(ctx context.Context) error {
 		select {
 		case <-time.After(foundingPoll):
 		case <-timeout:
-			return refuse("a restore needs all nodes to run this version, with empty data directories: %s. %s", r.Status().Reason, outdatedAdvice)
+			return refuse("a restore needs all nodes to run, with empty data directories: %s. %s", r.Status().Reason, outdatedAdvice)
 		case <-ctx.Done():
 			return refuse("nothing was restored: %v", ctx.Err())
 		case <-r.stop:

@@ -42,7 +42,7 @@ func (r *Replica) noticeLoss() {
 }
 
 // pendingLoss returns the time of a loss that a state can't store at its level, or 0. A cluster stays below that level
-// if a founder is outdated at its first epoch. Each founder then reports the loss by itself.
+// if a founder lacked it at the first epoch. Each founder then reports the loss by itself.
 func (f Founding) pendingLoss(m *lock.Machine) time.Duration {
 	wasRestored := m.Skipped() >= f.Skipped+lock.TokenJump
 	if !f.reportsLoss() || m.Level() >= lock.LossLevel || wasRestored {
@@ -71,7 +71,8 @@ func (r *Replica) checkLossIsStored() error {
 	if r.pendingLoss() == 0 {
 		return nil
 	}
-	return refuse("the cluster has lost its records, and needs feature level %d to handle that: upgrade all nodes, then run \"ticketing upgrade finalize\"", lock.LossLevel)
+	return refuse("the cluster has lost its records, and needs feature level %d to handle that: %s",
+		lock.LossLevel, lock.LevelAdvice)
 }
 
 // acceptLoss ends the report of lost records.

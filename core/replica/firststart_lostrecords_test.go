@@ -163,24 +163,20 @@ func TestInvalidBackupLeavesTheNodesEmpty(t *testing.T) {
 	})
 }
 
-// As the first leader, it would grant at once.
-func TestOlderFounderKeepsTheWaitAndHidesNoLoss(t *testing.T) {
+func TestLossAtALowLevelIsStoredWhenTheLevelRises(t *testing.T) {
 	inEmptyMesh(t, func(t *testing.T, m *mesh) {
 		a, _, c := m.startAfterLoss(t, func(o *Options) { o.Level = lock.LossLevel - 1 })
-		wantRefusal(t, a.RestoreSnapshot(t.Context(), backupOf(t, 1), false), "all nodes")
-		wantDelayed(t, m.nodes...)
-
 		time.Sleep(GracePeriod)
 		m.commitGrant(t, "later")
 		leader := m.leader(t)
 		since := leader.Status().LostAt
-		wantRefusal(t, leader.SaveSnapshot(t.Context(), new(bytes.Buffer)), "finalize")
-		wantRefusal(t, leader.RestoreSnapshot(t.Context(), backupOf(t, 1), false), "finalize")
-		wantRefusal(t, leader.WaiveGracePeriod(), "finalize")
+		wantRefusal(t, leader.SaveSnapshot(t.Context(), new(bytes.Buffer)), lock.LevelAdvice)
+		wantRefusal(t, leader.RestoreSnapshot(t.Context(), backupOf(t, 1), false), lock.LevelAdvice)
+		wantRefusal(t, leader.WaiveGracePeriod(), lock.LevelAdvice)
 
 		m.upgrade(t, c)
 		time.Sleep(10 * time.Second)
-		noError(t, m.leader(t).Finalize(t.Context()))
+		wantLevel(t, m, lock.BaseLevel)
 		m.wantLoss(t, true)
 		if got := a.Status().LostAt; !got.Equal(since) {
 			t.Errorf("lost at %v, and before the upgrade at %v", got, since)

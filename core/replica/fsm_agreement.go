@@ -158,16 +158,14 @@ func (ri *raftInstance) confirmState() error {
 }
 
 // confirms waits until a member has applied the entry at index, and reports whether it has this
-// node's state. An older version can't tell, and counts as a confirmation.
+// node's state.
 //
 // This node does not give way for a member that still replays its log when ctx ends: any leader would wait for it.
 func (ri *raftInstance) confirms(ctx context.Context, m Member, index uint64) bool {
 	var behind []uint64 // its progress in each status that lacked the entry
 	for wait := confirmPause; ctx.Err() == nil; wait *= 2 {
 		switch st, err := ri.r.ask(ctx, m); {
-		case err != nil:
-		case st.State == nil:
-			return true
+		case err != nil, st.State == nil:
 		case st.State.Index >= index:
 			same, _ := ri.fsm.compare(*st.State)
 			if !same {

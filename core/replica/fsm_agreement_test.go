@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // diverge changes a node's state outside the log.
@@ -73,22 +71,6 @@ func TestUnconfirmedLeaderNeverServes(t *testing.T) {
 		if m.leader(t, bad); !bad.Status().Diverged || good.Status().Diverged {
 			t.Errorf("diverged: the wrong node %t, the right one %t", bad.Status().Diverged, good.Status().Diverged)
 		}
-	})
-}
-
-func TestVersionsWithoutHashRaiseNoAlarm(t *testing.T) {
-	inMesh(t, 3, func(o *Options) {
-		ask := o.Ask
-		o.Ask = func(ctx context.Context, m Member) (Status, error) {
-			st, err := ask(ctx, m)
-			st.State = nil
-			return st, err
-		}
-	}, func(t *testing.T, m *mesh) {
-		if r := m.commitGrant(t, "x"); r.Status != lock.Granted {
-			t.Errorf("got %+v", r)
-		}
-		wantEqualStates(t, m.nodes...)
 	})
 }
 

@@ -26,7 +26,7 @@ const (
 	maxStrangers = 16
 )
 
-// Introduction is what a node tells another one, to show which cluster it belongs to. That of an older version is zero.
+// Introduction is what a node tells another one, to show which cluster it belongs to.
 type Introduction struct {
 	lock.Lineage
 	// Directory is the random ID of its data directory. It is 0 before the node has prepared or stored anything.
@@ -74,7 +74,7 @@ func (s Stranger) Relation(to lock.Identity) string {
 	case to.Supersedes(s.Identity):
 		return "has this cluster's data from before a restore or recovery"
 	case s.Identity == lock.Identity{}:
-		return "has the data of another cluster, or runs a version before 0.4.0"
+		return "has the data of another cluster"
 	}
 	return "belongs to another cluster"
 }

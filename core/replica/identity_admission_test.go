@@ -35,7 +35,7 @@ func TestWhoBelongsWithWhom(t *testing.T) {
 		"recovered from one state":     {recovered, inLife(b, other, 2, a, b), false},
 		"another cluster":              {founder, inLife(99, other, 1, 99), false},
 		"old data without an identity": {founder, Introduction{Directory: 99}, false},
-		"older version after finalize": {founder, Introduction{}, false},
+		"empty introduction":           {founder, Introduction{}, false},
 	} {
 		if test.one.belongsWith(test.other) != test.want || test.other.belongsWith(test.one) != test.want {
 			t.Errorf("%s: want %v on both sides", name, test.want)

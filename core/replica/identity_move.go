@@ -13,9 +13,6 @@ import (
 // Copies have the same life and directory IDs as their originals, and differ only in their list of members. So the new life
 // continues the nodes that have the old life and the new list, and the originals are refused.
 
-// movedLifeLevel is the feature level of the first version that sends Introduction.Listed.
-const movedLifeLevel = lock.CorrectionLevel
-
 // keptInMove masks the bits of a life that a move keeps. Clients tell a move from a restored copy by them, and take new
 // addresses from a replaced client file only after a move (docs/internals/PROTOCOL.md, "Identity").
 const keptInMove = 1<<32 - 1
@@ -51,8 +48,7 @@ func (ri *raftInstance) movedLife() []lock.Command {
 	if !ri.owesMovedLife() {
 		return nil
 	}
-	ri.r.log.Warn("the cluster is moving to new addresses: if its addresses for clients change too, " +
-		"restart the programs that use a library or a ticketing command older than 0.6.0, because they ignore the new ones")
+	ri.r.log.Warn("the cluster is moving to new addresses")
 	n := ri.r.currentNote()
 	own := n.introduction()
 	continues := []uint64{own.Listed}
@@ -65,12 +61,12 @@ func (ri *raftInstance) movedLife() []lock.Command {
 	return []lock.Command{{Kind: lock.KindLife, Lineage: life}}
 }
 
-// allSendListed reports whether every member can prove with Introduction.Listed that it takes part in the move. An older
-// version can't, and neither can a member without a vote, whose list nobody has checked.
+// allSendListed reports whether every member can prove with Introduction.Listed that it takes part in the move. That is
+// unknown for a member that has never answered, and for one without a vote, whose list nobody has checked.
 func (ri *raftInstance) allSendListed() bool {
 	return !slices.ContainsFunc(ri.r.askAll(ri.otherMembers()), func(a answer) bool {
 		p, _ := ri.r.lastSeen(a.member.ID)
-		supports := max(a.status.Supports, p.status.Supports)
-		return supports < movedLifeLevel || !ri.votes(a.member.ID)
+		hasAnswered := a.err == nil || !p.at.IsZero()
+		return !hasAnswered || !ri.votes(a.member.ID)
 	})
 }

@@ -98,7 +98,7 @@ func (ri *raftInstance) progressOf(ctx context.Context, m Member) (uint64, error
 	return st.progress(), err
 }
 
-// progress returns a number that changes when the node makes progress. Older versions report only indexes.
+// progress returns a number that changes when the node makes progress.
 func (st Status) progress() uint64 { return st.Progress + st.Last + st.Applied }
 
 // pause waits for d, or until ctx ends.

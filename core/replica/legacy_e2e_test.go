@@ -16,7 +16,7 @@ import (
 )
 
 // The nodes start from different snapshots, and a's uncommitted entry is overwritten. In the second round,
-// the logs have entries of both versions.
+// the logs have entries of both versions, and the feature level has risen.
 func TestClustersOfReleasesReachOneState(t *testing.T) {
 	forRecordings(t, func(t *testing.T, rec released.Recording) {
 		dir := released.Files(t, rec.Name)
@@ -47,13 +47,13 @@ func TestClustersOfReleasesReachOneState(t *testing.T) {
 				var want [32]byte
 				leader.view(func(m *lock.Machine) { want = lock.Digest(m) })
 				for _, n := range m.nodes {
-					checkRecordedLocks(t, n, contentOf(t, dir, "held"), featuresAt(rec.Level))
+					checkRecordedLocks(t, n, contentOf(t, dir, "held"), featuresWithIdentity(rec.Level))
 					n.view(func(m *lock.Machine) {
 						if lock.Digest(m) != want {
 							t.Errorf("the state of %s differs from the leader's", n.opts.NodeID)
 						}
 					})
-					if st := n.Status(); !st.Ready || st.Level != rec.Level || st.GracePeriod != 0 || *st.State != *leader.Status().State {
+					if st := n.Status(); !st.Ready || st.Level != lock.BaseLevel || st.GracePeriod != 0 || *st.State != *leader.Status().State {
 						t.Errorf("got status %+v", st)
 					}
 				}

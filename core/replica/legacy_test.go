@@ -2,7 +2,6 @@ package replica
 
 import (
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -205,6 +204,13 @@ func featuresAt(level uint32) []string {
 	return slices.Sorted(slices.Values(slices.Concat(recordedFeatures[:level+1]...)))
 }
 
+// featuresWithIdentity is featuresAt for a state that has since got an identity, if it lacked one.
+func featuresWithIdentity(level uint32) []string {
+	all := slices.Concat(featuresAt(level), recordedFeatures[lock.IdentityLevel])
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // featuresOf describes all that a machine has besides plain grants, in sorted lines.
 func featuresOf(m *lock.Machine) (list []string) {
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
@@ -327,9 +333,10 @@ func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
 		t.Run(rec.Name, func(t *testing.T) {
 			dir := released.Files(t, rec.Name, "single", "single.held")
 			inMesh(t, 1, rightAfterTheCrash(t, singleIn(filepath.Join(dir, "single"))), func(t *testing.T, m *mesh) {
-				checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"), featuresAt(rec.Level))
-				if level := string(contentOf(t, dir, "single", levelFile)); level != fmt.Sprintln(rec.Level) {
-					t.Errorf("got level %q after the upgrade, want %d", level, rec.Level)
+				m.run(3 * askPause)
+				checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"), featuresWithIdentity(rec.Level))
+				if level := string(contentOf(t, dir, "single", levelFile)); level != fmt.Sprintln(lock.BaseLevel) {
+					t.Errorf("got level %q after the upgrade, want %d", level, lock.BaseLevel)
 				}
 			})
 		})
@@ -355,10 +362,7 @@ func TestBackupsOfReleasesRestore(t *testing.T) {
 			noError(t, m.leader(t).RestoreSnapshot(t.Context(), bytes.NewReader(contentOf(t, dir, "backup")), false))
 			m.run(3 * time.Second)
 			// A restore erases claims.
-			want := slices.DeleteFunc(featuresAt(rec.Level), func(line string) bool { return line == "claimed: has the claim" })
-			if rec.Level < lock.IdentityLevel { // it keeps that of the new cluster
-				want = slices.Sorted(slices.Values(append(want, recordedFeatures[lock.IdentityLevel]...)))
-			}
+			want := slices.DeleteFunc(featuresWithIdentity(rec.Level), func(line string) bool { return line == "claimed: has the claim" })
 			for _, n := range m.nodes {
 				checkRecordedLocks(t, n, contentOf(t, dir, "held"), want)
 			}
@@ -471,35 +475,5 @@ func TestLayoutOfALogIsNeverGuessed(t *testing.T) {
 		if errors.Is(err, lock.ErrCorrupt) != (want == stops) || err == nil && int(got) != want {
 			t.Errorf("log %q: got %d, %v; want %d", log, got, err, want)
 		}
-	}
-}
-
-func TestOnlyNodesThatProveTheirReleaseAreAdmitted(t *testing.T) {
-	errDown := errors.New("down")
-	for _, c := range []struct {
-		name, id     string
-		answer, want error
-	}{
-		{"a member", "c", nil, nil},
-		{"an old member", "c", ErrTooOld, ErrTooOld},
-		{"a silent member", "c", errDown, errDown},
-		{"a leader that only others know", "x", nil, nil},
-		{"an old leader that only others know", "x", ErrTooOld, ErrTooOld},
-		{"a stranger", "y", nil, errUnknownPeer},
-	} {
-		r, err := New(Options{
-			NodeID: "a", DataDir: t.TempDir(), Members: []Member{meshMember("a"), meshMember("b"), meshMember("c")},
-			Ask: func(_ context.Context, m Member) (Status, error) {
-				if m.ID == c.id {
-					return Status{}, c.answer
-				}
-				return Status{Leader: meshMember("x")}, nil
-			},
-		})
-		noError(t, err)
-		if err := r.checkRelease(t.Context(), c.id, ""); !errors.Is(err, c.want) {
-			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
-		}
-		noError(t, r.Close(t.Context()))
 	}
 }

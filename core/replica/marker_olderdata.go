@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 // A node's data can be older than its marker (marker.go). For example, a mount was missing, an admin restored a backup
@@ -72,7 +70,7 @@ func (r *Replica) nextRank() uint64 {
 func (r *Replica) outrankCopies() {
 	own, old := r.currentNote(), r.currentMarker()
 	isCurrent := own.HadState && !own.predates(old)
-	if r.opts.Marker == nil || !isCurrent || r.mustStayUnranked(own) {
+	if r.opts.Marker == nil || !isCurrent {
 		return
 	}
 
@@ -90,14 +88,6 @@ func (r *Replica) outrankCopies() {
 		next.Members = old.Members
 	}
 	r.writeMarker(next)
-}
-
-// mustStayUnranked reports whether the data comes from a version before 0.6.0, and may still return to it. That version
-// would drop the rank, so the data would look outdated after the next upgrade.
-func (r *Replica) mustStayUnranked(own note) bool {
-	level := r.hints.level.value.Load()
-	hasOldLevel := own.Lineage == nil || level != nil && *level < lock.CorrectionLevel
-	return own.Rank == 0 && hasOldLevel
 }
 
 // outdateNewerData raises the marker before older data stores its first entry. The newer data lacks that entry, so from
@@ -140,7 +130,7 @@ func (r *Replica) doubtOlderData() error {
 // older data, because it never had it.
 //
 // A marker of another origin is not used for this. It could be left over from a cluster that was deliberately replaced
-// under an older version, and the node would then wait forever for members that no longer exist.
+// under a version that kept no marker, and the node would then wait forever for members that no longer exist.
 func (ri *raftInstance) laterMember() *Member {
 	m, own := ri.r.currentMarker(), ri.r.currentNote()
 	if !own.predates(m) || m.Origin != own.lineage().Origin {

@@ -123,18 +123,6 @@ func (s *site) dropRank(i int) {
 	s.must(err, n.write(file))
 }
 
-func TestRollbackToAVersionWithoutRanksCausesNoGracePeriod(t *testing.T) {
-	onSite(t, 1, func(s *site) {
-		withMarker(&s.options[0])
-		for range 3 {
-			s.halt(0)
-			s.dropRank(0)
-			s.boot(0)
-			s.hold(1)
-		}
-	}, oneSegment, func(o *Options) { o.Level = lock.CorrectionLevel - 1 })
-}
-
 func TestCopyWithoutARankIsOutdatedToo(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		s.halt(0)
@@ -147,7 +135,7 @@ func TestCopyWithoutARankIsOutdatedToo(t *testing.T) {
 		s.options[0].DataDir = copied
 		s.boot(0)
 		s.wantRolledBack()
-	}, oneSegment)
+	}, oneSegment, func(o *Options) { o.Level = lock.CorrectionLevel - 1 })
 }
 
 func TestServerWithAMarkerStartsOnAFullDisk(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 )
 
 // Several servers can share a marker file, such as production and a restore drill. Its third line has a record for
-// each markerfile.Server. Its second line is a summary of those records, and is all that version 0.6.0 reads.
+// each markerfile.Server. Its second line is a summary of those records, and is all that a file of 0.6.0 has.
 //
 // Invariant: the records count only while they match the summary. Otherwise the summary applies to every server.
-// So damage to the records, or a write by 0.6.0, can cost a grace period, but leaves the protection that 0.6.0 gives.
+// So damage to the records can cost a grace period, but leaves every server protected.
 
 // sharedMarkerFormat is the format of a marker file with records.
 const sharedMarkerFormat = 3
@@ -49,7 +49,7 @@ func (rs markerRecords) encode() []byte {
 	return append(rs.summary().encode(), encodeMarkerLine(&rs, &rs.Checksum)...)
 }
 
-// summary returns the marker that 0.6.0 would have after the same starts.
+// summary returns one marker that protects all servers in the file.
 func (rs markerRecords) summary() marker {
 	lastWriter := rs.Servers[len(rs.Servers)-1].Marker.Node
 	return strictestMarker(lastWriter, rs.all()...)

@@ -233,13 +233,10 @@ func TestMarkerKeepsTheMembersOfAClusterWithoutAnIdentity(t *testing.T) {
 	}
 }
 
-func TestDataOfAnOldVersionGetsNoRankBeforeItsUpgradeIsFinal(t *testing.T) {
-	for level, wantsRank := range map[uint64]bool{lock.CorrectionLevel - 1: false, lock.CorrectionLevel: true} {
-		r := stoppedNode(note{HadState: true, Lineage: firstLife(nil)}, new(memoryNotes))
-		r.hints.level.value.Store(&level)
-		r.outrankCopies()
-		if got := r.currentNote().Rank; (got != 0) != wantsRank {
-			t.Errorf("at level %d, the rank is %d", level, got)
-		}
+func TestDataWithoutARankGetsOne(t *testing.T) {
+	r := stoppedNode(note{HadState: true}, new(memoryNotes))
+	r.outrankCopies()
+	if got := r.currentNote().Rank; got == 0 || got != r.currentMarker().Rank {
+		t.Errorf("got the rank %d, and the marker %+v", got, r.currentMarker())
 	}
 }

@@ -144,7 +144,10 @@ func (r *Replica) AddMember(ctx context.Context, who Member) error {
 	// A node may be added before it runs. If it is too old or a stranger, it then never gets a vote.
 	a := r.askAll([]Member{who})[0]
 	if stranger, refused := errors.AsType[*strangerError](a.err); refused {
-		return refuse("%q %s: add only nodes of this version with an empty data directory", who.ID, stranger.Relation(r.Identity()))
+		return refuse("%q %s: add only nodes with an empty data directory", who.ID, stranger.Relation(r.Identity()))
+	}
+	if errors.Is(a.err, link.ErrTooOld) {
+		return refuse("cannot add %q: %v", who.ID, a.err)
 	}
 	if a.err == nil {
 		if err := checkSupport(who.ID, a.status.Supports, r.level()); err != nil {
@@ -278,7 +281,7 @@ func (r *Replica) PromoteMember(ctx context.Context, id string) error {
 }
 
 // knowsVoters reports whether a member has the current voters. A node without a configuration doesn't vote,
-// and older versions reject candidates that they don't know. As a voter, either could block all elections.
+// so as a voter it could block all elections.
 func (r *Replica) knowsVoters(s raft.Server) bool {
 	a := r.askAll(membersOf([]raft.Server{s}))[0]
 	return a.err == nil && slices.Equal(a.status.Voters, r.Status().Voters)

@@ -1,12 +1,15 @@
 package replica
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -40,45 +43,166 @@ func wantLevel(t *testing.T, m *mesh, want uint32) {
 	}
 }
 
-func TestLevelRisesOnlyWhenTheUpgradeIsFinalized(t *testing.T) {
+// atLevel gives all nodes a version that supports a level.
+func atLevel(level uint32) func(*Options) { return func(o *Options) { o.Level = level } }
+
+// reinstall stops all nodes, and gives them a version that supports a level.
+func (m *mesh) reinstall(t *testing.T, level uint32) {
+	for _, n := range m.nodes {
+		n.end(t)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, n := range m.nodes {
+		n.opts.Level = level
+	}
+}
+
+// wantBaseLevel expects that all nodes reach the base level with one identity, and returns that.
+func wantBaseLevel(t *testing.T, m *mesh) lock.Identity {
+	t.Helper()
+	m.run(10 * time.Second)
+	wantLevel(t, m, lock.BaseLevel)
+	want := m.leader(t).Identity()
+	for _, n := range m.nodes {
+		if got := n.Identity(); got != want || got == (lock.Identity{}) {
+			t.Fatalf("node %s has the identity %v, and the leader %v", n.opts.NodeID, got, want)
+		}
+	}
+	return want
+}
+
+func TestLevelRisesWhenTheLastMemberSupportsIt(t *testing.T) {
 	inMesh(t, 3, oldC, func(t *testing.T, m *mesh) {
 		a, c := m.nodes[0], m.nodes[2]
-		if err := m.leader(t).TransferLeadership(t.Context(), "a"); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, m.leader(t).TransferLeadership(t.Context(), "a"))
+		m.run(time.Minute)
 		wantLevel(t, m, 1)
 		wantRefusal(t, a.Finalize(t.Context()), `"c" supports only`)
 		wantRefusal(t, a.RestoreSnapshot(t.Context(), backupOf(t, 1), false), `"c" supports only`)
+		wantRefusal(t, a.order(t.Context(), lock.Command{Kind: lock.KindStage}), lock.LevelAdvice)
+		m.commitGrant(t, "held")
+
 		m.upgrade(t, c)
-		wantLevel(t, m, 1)
-		c.end(t)
-		wantRefusal(t, a.Finalize(t.Context()), "unreachable")
-		m.reboot(t, m.nodes...)
-		wantLevel(t, m, 1)
-		wantRefusal(t, m.leader(t).order(t.Context(), lock.Command{Kind: lock.KindStage}), "ticketing upgrade finalize")
-		for range 2 {
-			if err := m.leader(t).Finalize(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			wantLevel(t, m, lock.Level)
+		identity := wantBaseLevel(t, m)
+		noError(t, m.leader(t).Finalize(t.Context()))
+		if st := m.leader(t).Status(); st.Held != 1 || st.GracePeriod != 0 || st.Introduction.Identity != identity {
+			t.Errorf("got %+v", st)
 		}
 	})
 }
 
-func TestRestoreAndRecoveryWorkBeforeFinalize(t *testing.T) {
-	for _, restore := range []bool{true, false} {
-		inMesh(t, 3, oldC, func(t *testing.T, m *mesh) {
-			m.upgrade(t, m.nodes[2])
-			wantLevel(t, m, 1)
-			if !restore {
-				planRecovery(t, m.nodes, false, m.nodes...)
-				m.reboot(t, m.nodes...)
-			} else if err := m.leader(t).RestoreSnapshot(t.Context(), backupOf(t, 1), false); err != nil {
-				t.Fatal(err)
+func TestLevelWaitsForEveryMember(t *testing.T) {
+	inMesh(t, 3, atLevel(1), func(t *testing.T, m *mesh) {
+		m.reinstall(t, lock.Level)
+		m.reboot(t, m.nodes[:2]...)
+		wantFirstLevel := func(absent string) {
+			m.run(time.Minute)
+			leader := m.leader(t)
+			if level := leader.level(); level != 1 {
+				t.Fatalf("got level %d without node %s", level, absent)
 			}
-			wantLevel(t, m, lock.RecoveryLevel)
+			wantRefusal(t, leader.Finalize(t.Context()), `"`+absent+`" must confirm`)
+		}
+		wantFirstLevel("c")
+		noError(t, m.leader(t).AddMember(t.Context(), meshMember("d"))) // before it runs
+		m.reboot(t, m.nodes[2])
+		wantFirstLevel("d")
+		m.start(t, meshMember("d"), m.nodes[0].opts.Members, nil)
+		m.run(10 * time.Second)
+		wantBaseLevel(t, m)
+	})
+}
+
+func TestLevelRisesNoFurtherThanTheBaseLevel(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		inMesh(t, nodes, atLevel(1), func(t *testing.T, m *mesh) {
+			m.reinstall(t, lock.BaseLevel+1)
+			m.reboot(t, m.nodes...)
+			wantBaseLevel(t, m)
 		})
 	}
+}
+
+// A raise has two entries: the identity, and the level.
+func TestNextLeaderFinishesARaise(t *testing.T) {
+	for written := range uint64(2) {
+		inMesh(t, 3, atLevel(1), func(t *testing.T, m *mesh) {
+			m.reinstall(t, lock.Level)
+			m.reboot(t, m.nodes[:2]...)
+			m.run(10 * time.Second)
+			first := m.leader(t)
+			first.disk.blockFrom.Store(first.Status().Last + 1 + written)
+			m.reboot(t, m.nodes[2])
+			m.run(time.Minute)
+			if m.leader(t) == first {
+				t.Fatal("the leader has written nothing")
+			}
+			first.disk.unblock()
+			m.reboot(t, first)
+			wantBaseLevel(t, m)
+		})
+	}
+}
+
+func TestNoSecondIdentityShutsAMemberOut(t *testing.T) {
+	inMesh(t, 3, atLevel(1), func(t *testing.T, m *mesh) {
+		m.reinstall(t, lock.Level)
+		var directories []uint64
+		for _, n := range m.nodes {
+			directories = append(directories, n.Introduction().Directory)
+		}
+		c, lost := m.nodes[2], firstLife(directories)
+		noError(t, c.learnLineage(*lost))
+		m.reboot(t, m.nodes[:2]...)
+		m.run(10 * time.Second)
+		m.reboot(t, c)
+		m.run(10 * time.Second)
+		wantRefusal(t, m.leader(t).Finalize(t.Context()), "transfer-leader c")
+
+		noError(t, m.leader(t).TransferLeadership(t.Context(), "c"))
+		if got := wantBaseLevel(t, m); got != lost.Identity {
+			t.Errorf("got the identity %v, want %v", got, lost.Identity)
+		}
+	})
+}
+
+func TestLevelRisesAfterARestoreOrRecovery(t *testing.T) {
+	for _, restore := range []bool{true, false} {
+		inMesh(t, 3, atLevel(1), func(t *testing.T, m *mesh) {
+			m.reinstall(t, lock.Level)
+			if !restore {
+				planRecovery(t, m.nodes, false, m.nodes...)
+			}
+			m.reboot(t, m.nodes...)
+			if restore {
+				noError(t, m.leader(t).RestoreSnapshot(t.Context(), backupOf(t, 1), false))
+			}
+			wantBaseLevel(t, m)
+			if m.leader(t).Status().GracePeriod == 0 {
+				t.Error("the grace period has ended")
+			}
+		})
+	}
+}
+
+func TestNodeThatIsTooOldIsNeitherAddedNorTakenForLost(t *testing.T) {
+	oldX := func(o *Options) {
+		ask := o.Ask
+		o.Ask = func(ctx context.Context, m Member) (Status, error) {
+			if m.ID == "x" {
+				return Status{}, link.ErrTooOld
+			}
+			return ask(ctx, m)
+		}
+	}
+	inMesh(t, 1, oldX, func(t *testing.T, m *mesh) {
+		leader, x := m.leader(t), meshMember("x")
+		wantRefusal(t, leader.AddMember(t.Context(), x), "too old")
+		if err := leader.checkGone([]Member{x}, nil); !errors.Is(err, ErrAlive) {
+			t.Errorf("a recovery without it: got %v", err)
+		}
+	})
 }
 
 func TestNewClusterHasTheNewestLevelAndRejectsOlderNodes(t *testing.T) {

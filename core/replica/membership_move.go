@@ -150,7 +150,8 @@ func (ri *raftInstance) checkVacated(moves []move) error {
 	}
 	for _, a := range ri.r.askAll(old) {
 		_, isStranger := errors.AsType[*strangerError](a.err)
-		isThere := a.err == nil || isStranger || errors.Is(a.err, link.ErrRemoved) || errors.Is(a.err, link.ErrRefused)
+		isThere := a.err == nil || isStranger || errors.Is(a.err, link.ErrRemoved) || errors.Is(a.err, link.ErrRefused) ||
+			errors.Is(a.err, link.ErrTooOld)
 		isSelf := a.err == nil && a.status.Process == ri.r.process
 		if isThere && !isSelf {
 			err := fmt.Errorf("node %s has answered at its old address %s. If this node is a copy, stop it for good; "+
@@ -180,7 +181,7 @@ func (ri *raftInstance) checkAllAgree() error {
 		case a.status.List != own.List:
 			return fmt.Errorf("node %s was started with another list", a.member.ID)
 		case !a.status.AgreesToMove:
-			return fmt.Errorf("node %s doesn't agree: see its status. It needs its data, and version 0.5.0 or later", a.member.ID)
+			return fmt.Errorf("node %s doesn't agree: see its status. It needs its data", a.member.ID)
 		case !slices.Equal(a.status.Voters, own.Voters):
 			return fmt.Errorf("node %s knows other voters", a.member.ID)
 		}

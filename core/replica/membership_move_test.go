@@ -20,6 +20,7 @@ func TestAnyAnswerAtAnOldAddressPreventsAMove(t *testing.T) {
 		"a recovered original": {answer: inLife(2, 20, 2)},
 		"it has removed us":    {err: link.ErrRemoved},
 		"it refuses us":        {err: link.ErrRefused},
+		"it is too old":        {err: link.ErrTooOld},
 	} {
 		r := &Replica{ctx: t.Context(), process: 1, note: note{Lineage: &own.Lineage}, strangers: map[string]meeting{}}
 		r.opts.Ask = func(context.Context, Member) (Status, error) { return Status{Introduction: c.answer}, c.err }

@@ -107,6 +107,7 @@ func (ri *raftInstance) watchPeers() {
 		minApplied = ri.ask(servers, minApplied)
 		ri.syncMembers()
 		ri.provokeCheckpoints()
+		ri.reachBaseLevel()
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 // A leader that reaches all its followers can't tell whether they could elect one of themselves. So each node reports
 // whom it can't reach, as a result of the status requests that it sends anyway.
 //
-// Invariant: only a reported failure counts. A node of an older version, or one that hasn't asked yet, reaches everybody.
+// Invariant: only a reported failure counts. A node that hasn't asked yet reaches everybody.
 
 // Cut is a voter that can't connect to another one, although both run.
 type Cut struct{ From, To string }

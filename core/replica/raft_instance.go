@@ -68,6 +68,7 @@ type raftInstance struct {
 
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
+	raising         atomic.Bool   // see reachBaseLevel
 	leaving         atomic.Bool   // the node is about to stop, and starts no more elections
 	abstains        atomic.Bool   // its data is in doubt, and it leaves the election to the others
 	progress        atomic.Bool   // see progressed

@@ -63,6 +63,8 @@ func (r *Replica) checkGone(omitted []Member, planned []raft.Server) error {
 			return fmt.Errorf("%w: node %s %s", ErrAlive, a.member.ID, stranger.Relation(r.Identity()))
 		case errors.Is(a.err, link.ErrRemoved):
 			return fmt.Errorf("%w: node %s reports that this node was removed", ErrAlive, a.member.ID)
+		case errors.Is(a.err, link.ErrTooOld):
+			return fmt.Errorf("%w: node %s is too old to say whether it has a leader", ErrAlive, a.member.ID)
 		case r.hasLeader(a, planned):
 			return fmt.Errorf("%w: node %s reports that %s is the leader", ErrAlive, a.member.ID, a.status.Leader.ID)
 		case majorityRuns(a.status.Voters, answers):

@@ -221,7 +221,7 @@ func (ri *raftInstance) followPlan(log raft.LogStore, stable raft.StableStore) e
 		return fmt.Errorf("recover: %w", err)
 	}
 	if rec.own.Last > rec.plan.Last && !isRecoveryTerm(rec.own.LastTerm) { // a leader has written these entries
-		r.log.Warn("recovery: dropping the peers file, because an older version has run in a cluster since \"ticketing recover\"")
+		r.log.Warn("recovery: dropping the peers file, because this node has run in a cluster since \"ticketing recover\"")
 		err := r.updateNote(func(n *note) { n.Plan = nil })
 		return cmp.Or(err, r.currentNote().retirement())
 	}

@@ -121,7 +121,6 @@ func New(o Options) (*Replica, error) {
 		}
 	}
 	if o.Link != nil {
-		o.Link.CheckVersion1(r.checkRelease)
 		o.Link.SetScreen(linkScreen{r})
 	}
 	return r, nil

@@ -64,7 +64,11 @@ type Status struct {
 	Level       uint32        `json:"level"`           // the cluster's feature level
 	Supports    uint32        `json:"supports_level"`  // this program's
 
-	State         *Checkpoint `json:"state,omitempty"`         // nil from versions that have none
+	// Version is that of the node's program, so that a later version can refuse one that is too old. core/node sets it.
+	// Version 0.10.0 doesn't send it.
+	Version string `json:"version,omitempty"`
+
+	State         *Checkpoint `json:"state,omitempty"`         // nil only in a zero Status
 	Diverged      bool        `json:"diverged,omitempty"`      // it is out of service because of its state
 	Configuration string      `json:"configuration,omitempty"` // digest of raft's newest one, while raft runs
 	Namespaces    string      `json:"namespaces,omitempty"`    // digest of their rules; set by core/node
@@ -85,41 +89,40 @@ type Status struct {
 
 	OriginAge time.Duration `json:"origin_age_ns,omitempty"` // of the origin in Introduction; see originAge
 
-	// For the first start of other nodes. Versions before 0.4.0 send none of them.
+	// For the first start of other nodes.
 	VoterAddresses []Member `json:"voter_addresses,omitempty"` // the IDs and raft addresses of Voters
 	Delayed        bool     `json:"delayed,omitempty"`         // it is empty, and waits for the grace period
 	LeasesEnded    bool     `json:"leases_ended,omitempty"`    // that wait is over or was waived
 
-	// Versions before 0.5.0 send none of these.
 	Starting     bool     `json:"starting,omitempty"`       // it is opening its data directory
 	Wait         *Wait    `json:"wait,omitempty"`           // set with Delayed
 	Unreachable  []string `json:"unreachable,omitempty"`    // the members that it can't reach; see membership_reach.go
 	AgreesToMove bool     `json:"agrees_to_move,omitempty"` // to the addresses of List; see membership_move.go
 	Process      uint64   `json:"process,omitempty"`        // random for each start, so that a node can tell itself from its copy
 
-	// For lost records. Versions before 0.5.0 send none of them.
+	// For lost records.
 	Founding  Founding  `json:"founding,omitzero"`
 	Restoring bool      `json:"restoring,omitempty"` // it has a backup that waits for the first start
 	LostData  bool      `json:"lost_data,omitempty"` // it is empty and not in a cluster yet, although it or another founder had served
 	LostAt    time.Time `json:"lost_at,omitzero"`    // when its cluster began without its records; zero unless that is reported
 	Replaced  string    `json:"replaced,omitempty"`  // the file with the state that its last restore has replaced, or ""
 
-	// For data that is older than the node's marker. Versions before 0.6.0 send none of them.
+	// For data that is older than the node's marker.
 	MarkerSkipped uint64  `json:"marker_skipped,omitempty"` // the skipped tokens in its marker
 	Undoes        uint64  `json:"undoes,omitempty"`         // the marker's rank, while the data is older
 	Undone        *Undone `json:"undone,omitempty"`         // set if it has recently gone back to older data
 
-	// Emptied means that it is about to exit with ErrEmptied. Versions before 0.6.0 don't send it.
+	// Emptied means that it is about to exit with ErrEmptied.
 	Emptied bool `json:"emptied,omitempty"`
 
-	// AppointedTerm is the last term whose leader it has chosen in TransferLeadership. Versions before 0.7.0 don't send it.
+	// AppointedTerm is the last term whose leader it has chosen in TransferLeadership.
 	AppointedTerm uint64 `json:"appointed_term,omitempty"`
-	// SlowDiskHandOver means that it gave up its last leadership because its disk was slow. Versions before 0.8.0 don't send it.
+	// SlowDiskHandOver means that it gave up its last leadership because its disk was slow.
 	SlowDiskHandOver bool `json:"slow_disk_hand_over,omitempty"`
-	// SlowVote means that it is storing a term or a vote on a slow disk. Versions before 0.8.0 don't send it.
+	// SlowVote means that it is storing a term or a vote on a slow disk.
 	SlowVote bool `json:"slow_vote,omitempty"`
 
-	// For data that may be outdated. Versions before 0.11.0 send none of them.
+	// For data that may be outdated. Version 0.10.0 sends none of them.
 	InDoubt      bool          `json:"in_doubt,omitempty"`         // its own data may be outdated
 	LongestLease time.Duration `json:"longest_lease_ns,omitempty"` // that it knows of
 	AfterCrash   bool          `json:"after_crash,omitempty"`      // such data is the only cause of GracePeriod

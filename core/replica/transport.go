@@ -181,7 +181,6 @@ func (d dialer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, er
 		if errors.Is(err, link.ErrRemoved) {
 			d.t.guard.Removed()
 		}
-		d.t.knockIfOlder(to, err)
 		return nil, err
 	}
 	return conn, nil

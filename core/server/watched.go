@@ -10,7 +10,7 @@ import (
 const (
 	// reporterPercent is the share of the connections above which watched runs are sent away. The rest is for handshakes.
 	reporterPercent = 100 - 100/wire.UnauthenticatedShare
-	// absenceLease is the least lease of a run that is sent away. 0.4.0 returns after 10 s, and may then have to dial often.
+	// absenceLease is the least lease of a run that is sent away. It returns after 10 s, and may then have to dial often.
 	absenceLease = time.Minute
 )
 
@@ -20,7 +20,7 @@ var sentAwayFields = &wire.Fields{
 }
 
 // reportRun passes on the report of a watched run. On a busy server, a run that would keep its connections is sent away:
-// its report is recorded, but gets an F. Only that makes 0.4.0 close its connections to all nodes. After a close, it would
+// its report is recorded, but gets an F. Only that makes a client close its connections to all nodes. After a close, it would
 // dial again at once.
 func (c *conn) reportRun(id uint64, key string, x *wire.Fields) {
 	keepsConnection := x.Outcome == 0 && (x.Lease < wire.SignLease || c.hasReported)

@@ -13,8 +13,7 @@ var (
 	// ErrNoMachine means that the machine has neither asked for the job nor declared it.
 	ErrNoMachine = errors.New("the job doesn't list this machine")
 	// ErrFleetLevel means that the feature level is below lock.FleetLevel.
-	ErrFleetLevel = fmt.Errorf(
-		`forgetting a machine needs feature level %d: upgrade all nodes, then run "ticketing upgrade finalize"`, lock.FleetLevel)
+	ErrFleetLevel = fmt.Errorf("forgetting a machine needs feature level %d: %s", lock.FleetLevel, lock.LevelAdvice)
 )
 
 // ForgetMachine withdraws a machine's declarations of a job, and no longer expects its requests. With isOwn, it removes the

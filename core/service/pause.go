@@ -13,7 +13,7 @@ import (
 // Errors of Stop, Pause, Resume and Evict. In all cases, nothing has changed.
 var (
 	// ErrLevel means that the feature level is below lock.PauseLevel.
-	ErrLevel = fmt.Errorf(`stop and pause need feature level %d: upgrade all nodes, then run "ticketing upgrade finalize"`, lock.PauseLevel)
+	ErrLevel = fmt.Errorf("stop and pause need feature level %d: %s", lock.PauseLevel, lock.LevelAdvice)
 	// ErrNotCurrent means that the key has no grant with this token, or no longer has.
 	ErrNotCurrent = errors.New("the grant has ended")
 	// ErrNotStoppable means that the holder has not said that it acts on a stop.

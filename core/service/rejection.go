@@ -52,8 +52,8 @@ func denied(c *Session, rules *Namespace) *wire.Fields {
 }
 
 func (t *table) levelTooLow(kind lock.Kind) *wire.Fields {
-	return failure(wire.CodeLevel, "this needs feature level %d, but the level is %d: "+
-		`upgrade all nodes, then run "ticketing upgrade finalize"`, kind.Level(), t.summary.Level)
+	return failure(wire.CodeLevel, "this needs feature level %d, but the level is %d: %s",
+		kind.Level(), t.summary.Level, lock.LevelAdvice)
 }
 
 // rejection explains a Final refusal of an acquire.

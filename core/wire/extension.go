@@ -10,7 +10,7 @@ const Hello = "\x00ticketing extension"
 const (
 	// OpExtended starts a frame of the extension. Its kind is another op.
 	OpExtended Op = 'X'
-	// OpLong replaces OpExtended in a request whose body exceeds MaxBody. Servers before version 0.3.0 don't know it.
+	// OpLong replaces OpExtended in a request whose body exceeds MaxBody.
 	OpLong Op = 'Y'
 	// OpState tells whether the node serves, its feature level, and the identity of its cluster.
 	OpState Op = 'S'

@@ -99,7 +99,7 @@ type Options struct {
 }
 
 // JobInfo is what OpAcquire, OpQueued, OpTimeout and OpDone tell a run with a period or a schedule. Times
-// are Unix milliseconds. Servers before version 0.3.0 send none of it.
+// are Unix milliseconds.
 //
 // With a schedule, these replies also have Options.PeriodEnd: the end of the tick's period. With a period,
 // only OpDone has it: the end that the record stores.

@@ -16,7 +16,7 @@ const (
 	MaxReason = 512
 )
 
-// Intervention is what a reply says about an operator's stop or pause. Servers before version 0.3.0 send none of it.
+// Intervention is what a reply says about an operator's stop or pause.
 type Intervention struct {
 	// Stop means that an operator has asked the grant to stop. It is in OpRenew, in the OpAcquire of a resent claim,
 	// and in the answer to an OpObserve with a token.

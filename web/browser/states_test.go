@@ -1,13 +1,13 @@
 package browser
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -56,10 +56,21 @@ func TestEndCooldown(t *testing.T) {
 	w.awaitText("the-admin ended the cooldown")
 }
 
+// announcingUpgrade gives the overview an upgrade without waiting members, because no level needs finalizing yet.
+func announcingUpgrade(automatic bool) string {
+	return changingAnswers("/overview", `(overview) => ({ ...overview, upgrade: {
+		level: 11, target: 12, enables: ['more'], waiting_for: [], can_roll_back: true, message: '', hint: 'Wait.',
+		automatic: `+fmt.Sprint(automatic)+` } })`)
+}
+
 func TestFinalizeUpgrade(t *testing.T) {
-	s, tokens := startSingle(t, "--data-dir", filepath.Join(released.Files(t, released.V0_1, "single"), "single"))
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
+	w.await(announcingUpgrade(true))
+	w.awaitText("Upgrade in progress.")
+	w.await("!document.querySelector('.upgrade a')")
+	w.await(announcingUpgrade(false))
 	w.click(".upgrade a")
 	w.await("document.querySelector('.upgrade button')")
 	w.inspect("upgrade", loadAxe(t))
@@ -72,7 +83,6 @@ func TestFinalizeUpgrade(t *testing.T) {
 	w.inspect("upgrade-dialog", "")
 	w.button("Finalize")
 	w.awaitText("Upgrade finalized.")
-	w.await("!document.querySelector('.upgrade')")
 	w.to("/audit")
 	w.awaitText("finalized the upgrade")
 }

@@ -187,7 +187,7 @@ impl Server {
         if self.level >= level {
             return Ok(());
         }
-        let advice = "upgrade all nodes, then run \"ticketing upgrade finalize\"";
+        let advice = "\"ticketing status\" says what the upgrade is waiting for";
         let why = format!("{name} need feature level {level}, but the level is {}; {advice}", self.level);
         Err(Error::new(ErrorKind::Unsupported, why))
     }

@@ -64,7 +64,7 @@ impl fmt::Display for Warning {
             WarningKind::CronTz => "use schedule, or set zone",
             WarningKind::ShortOverdue => "use a longer overdue, or schedule without overdue",
             WarningKind::OverdueKept | WarningKind::IgnoredOption => {
-                "upgrade all nodes, then run \"ticketing upgrade finalize\""
+                "\"ticketing status\" says what the upgrade is waiting for"
             }
         };
         write!(f, "{}; {cure}", self.found)

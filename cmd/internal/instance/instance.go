@@ -128,7 +128,7 @@ func Start(ctx context.Context, c Config) (*Instance, error) {
 	i.sightings.Configure(c.Node.ClientTokens)
 	i.space.Store(new(diskspace.Reading))
 	signs := &node.Signs{EarlierLife: c.EarlierLife, HasServed: c.HasServed, Marker: c.Marker}
-	options := node.Options{Logger: c.Logger, Level: c.Level, Signs: signs}
+	options := node.Options{Version: c.Version, Logger: c.Logger, Level: c.Level, Signs: signs}
 	i.node, err = node.Start(ctx, c.Node, i.observe(i.withCatchUp(options)))
 	if err != nil {
 		i.stopWatching(ctx)
@@ -187,7 +187,7 @@ func (i *Instance) watch(ctx context.Context) error {
 // Served receives the error that ends the server, if one does.
 func (i *Instance) Served() <-chan error { return i.node.Served() }
 
-// fullVersion returns the version with the start of the commit, as in "0.1.0+1a2b3c4".
+// fullVersion returns the version with the start of the commit, as in "0.11.0+1a2b3c4".
 func (i *Instance) fullVersion() string {
 	const short = 7
 	if len(i.Revision) <= short { // "unknown"

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// noticePath is where a node announces its shutdown. It isn't part of the admin API, and nodes before 0.7.0 reject it.
+	// noticePath is where a node announces its shutdown. It isn't part of the admin API.
 	noticePath = "/shutdown-notice"
 	// noticeTime is how long a node that doesn't answer can delay a shutdown.
 	noticeTime = 300 * time.Millisecond

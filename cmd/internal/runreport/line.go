@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
@@ -131,7 +132,7 @@ func (l *line) greet(needsCluster bool) error {
 }
 
 func levelAdvice(needed, level uint64) string {
-	return fmt.Sprintf(`feature level %d, but the level is %d; upgrade all nodes, then run "ticketing upgrade finalize"`, needed, level)
+	return fmt.Sprintf("feature level %d, but the level is %d; %s", needed, level, lock.LevelAdvice)
 }
 
 // report sends one report or release under a client's name, and returns the answer. After an error that is not final, close the line.

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// quickInterval is the time between two signs of life with a lease of the author's, and with older servers.
+	// quickInterval is the time between two signs of life with a lease of the author's, and at a low feature level.
 	quickInterval = time.Second
 	// longestQuickPause limits the pause after a failure at that pace.
 	longestQuickPause = 3 * time.Second

@@ -13,8 +13,8 @@ type Label = struct {
 	ID     string `json:"id"`
 }
 
-// Facts travel as JSON in the status that nodes request from each other. Nodes ignore fields that they don't know, and
-// releases before 0.3.0 send no facts at all. A value is never changed after it was published.
+// Facts travel as JSON in the status that nodes request from each other. Nodes ignore fields that they don't know.
+// A value is never changed after it was published.
 type Facts struct {
 	// Certificates are those in effect, and their CAs.
 	Certificates []certs.Term `json:"certificates,omitempty"`
@@ -25,7 +25,7 @@ type Facts struct {
 	// CatchingUp means that the node knows of newer credentials, and has not yet been able to use them.
 	CatchingUp bool `json:"catching_up,omitempty"`
 	// Credentials is a hash of the credentials as the bundle delivered them, and Tokens one of the client tokens in
-	// effect. Releases before 0.4.0 send neither, and a node without a Revision has only Tokens.
+	// effect. A node without a Revision has only Tokens.
 	Credentials string `json:"credentials,omitempty"`
 	Tokens      string `json:"tokens,omitempty"`
 	// Returned says why the node could not start with the settings of its revision.
@@ -38,9 +38,9 @@ type Facts struct {
 	Refused string `json:"refused,omitempty"`
 	// NeedRestart are the settings that the node has reloaded, and that take effect only after a restart.
 	NeedRestart []string `json:"need_restart,omitempty"`
-	// ClusterIDs means that the node can close incidents that have a cluster's ID, which 0.3.0 can't.
+	// ClusterIDs is always true. Without it, a leader of 0.10.0 leaves the cluster's ID out of new incidents.
 	ClusterIDs bool `json:"cluster_ids,omitempty"`
-	// LowSpaceDir is a directory whose disk is low on space, and LowSpaceMiB is what is free there. Versions before 0.8.0 send neither.
+	// LowSpaceDir is a directory whose disk is low on space, and LowSpaceMiB is what is free there.
 	LowSpaceDir string `json:"low_space_dir,omitempty"`
 	LowSpaceMiB int64  `json:"low_space_mib,omitempty"`
 	// FailedBuild is an appliance's update that didn't start, so that the previous build runs again.

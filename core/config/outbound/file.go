@@ -13,8 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
-// File is the node's file with its Settings. It is named like a receiver's secret, because version 0.7.0 stores those files without
-// reading them. After a rollback, a name that it doesn't accept would revive revoked tokens, and an unknown setting would stop it.
+// File is the node's file with its Settings. Installed nodes have it under this name, which looks like a receiver's secret.
 const File = "webhook-outbound-settings"
 
 // Settings are the content of File. All fields are optional.

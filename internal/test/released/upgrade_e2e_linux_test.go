@@ -5,12 +5,12 @@ package released_test
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -19,8 +19,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
-
-const rollbackEnded = "rollback to an older version is no longer possible"
 
 // grantsLimit is the time for a hundred grants in a row, each with its writes to disk, beside the servers of all other cases.
 const grantsLimit = 2 * testenv.Patience
@@ -118,15 +116,15 @@ func useFeatures(t *testing.T, all servers, creator string) func(program string)
 	}
 }
 
-// checkLevel checks the feature level, which a backup states.
-func (all servers) checkLevel(t *testing.T, want uint32) {
+// awaitLevel waits for a feature level, which a backup states.
+func (all servers) awaitLevel(t *testing.T, want uint32) {
 	t.Helper()
-	out := all.awaitAdmin(t, `"level"`, "snapshot", "save", filepath.Join(t.TempDir(), "backup"), "--json")
-	var saved struct{ Level uint32 }
-	check(t, json.Unmarshal([]byte(out), &saved))
-	if saved.Level != want {
-		t.Fatalf("got feature level %d, want %d", saved.Level, want)
-	}
+	testenv.Await(t, fmt.Sprint("feature level ", want), func() bool {
+		out := all.awaitAdmin(t, `"level"`, "snapshot", "save", filepath.Join(t.TempDir(), "backup"), "--json")
+		var saved struct{ Level uint32 }
+		check(t, json.Unmarshal([]byte(out), &saved))
+		return saved.Level == want
+	})
 }
 
 // checkBackupsBy checks that an earlier program saves a backup in today's format, and then replaces it as a daily job does.
@@ -148,23 +146,64 @@ func (all servers) checkBackupsBy(t *testing.T, old string) {
 	}
 }
 
-func TestUpgradeRollBackAndFinalize(t *testing.T) {
+func TestUpgradeAndRollBack(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	old, level := released.Program(t, released.Latest), released.Newest(released.Latest)[0].Level
-	for name, create := range map[string]func(*testing.T, string) servers{"cluster": newCluster, "single": newSingle} {
+	old := released.Program(t, released.Latest)
+	for name, c := range map[string]struct {
+		start func(t *testing.T, program string, level uint32) servers
+		level uint32
+	}{
+		"cluster":                    {startClusterAt, lock.BaseLevel},
+		"cluster at the first level": {startClusterAt, 1},
+		"single without an identity": {startSingleAt, lock.IdentityLevel - 1},
+	} {
 		cases.Go(func() {
-			t.Run(name, func(t *testing.T) { upgradeAndRollBack(t, create(t, t.TempDir()), old, level) })
+			t.Run(name, func(t *testing.T) { upgradeAndRollBack(t, c.start(t, old, c.level), old, c.level) })
 		})
 	}
 	cases.Wait()
 }
 
-// upgradeAndRollBack starts servers with an old program, whose newest feature level is level.
+// dataAt returns a data directory for the latest release. For a low feature level, it has a single server's data.
+func dataAt(t *testing.T, level uint32) string {
+	if level == lock.BaseLevel {
+		return t.TempDir()
+	}
+	return filepath.Join(released.Files(t, fmt.Sprint(released.Latest, "-level", level), "single"), "single")
+}
+
+func startSingleAt(t *testing.T, program string, level uint32) servers {
+	all := newSingle(t, dataAt(t, level))
+	all.start(program)
+	return all
+}
+
+// startClusterAt grows a cluster from its first node, because a new one would have the newest level.
+func startClusterAt(t *testing.T, program string, level uint32) servers {
+	all := newCluster(t, dataAt(t, level))
+	for _, n := range all {
+		n.SetMembers(all[0])
+	}
+	all[:1].start(program)
+	for _, n := range all[1:] {
+		launch(n, program)
+		add := []string{"members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr}
+		for _, args := range [][]string{add, {"members", "promote", n.ID}} {
+			testenv.AwaitNoError(t, testenv.Patience, func() error {
+				_, err := all.operate(t, program, args...)
+				return err
+			})
+		}
+	}
+	all.awaitReady()
+	return all
+}
+
+// upgradeAndRollBack begins with servers that run an old program at a feature level.
 func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 	current := testenv.Program(t)
-	finalizes := level < lock.Level // otherwise, there is nothing to finalize
-	all.start(old)
+	all.awaitLevel(t, level) // today's command saves a backup of the old servers
 	finishOld, finishNew := startJob(t, all, old, "old-job"), startJob(t, all, current, "new-job")
 	grants, stopLoad := startLoad(t, all)
 	held := []grant{all.acquire(t, old)}
@@ -190,80 +229,25 @@ func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
 			all.operate(t, current, "members", "transfer-leader", all[0].ID)
 			return strings.Contains(all[0].Log(), "this node is now the leader")
 		})
-		if finalizes {
-			all.awaitRefusedFinalize(t, all[1].ID, "Upgrade the remaining nodes")
-			all.awaitRefusedFinalize(t, all[0].ID, "upgrade that node first")
-		}
+		all.awaitLevel(t, lock.BaseLevel) // the old followers support it too
 	}
 	change(all[1:], current)
-	all.checkLevel(t, level)
-	if finalizes {
-		all.awaitAdmin(t, "ticketing upgrade finalize", "status")
-		all.awaitAdmin(t, `"enables"`, "status", "--json")
-	}
+	all.awaitLevel(t, lock.BaseLevel)
 	change(all, old)
-	all.checkLevel(t, level) // today's command saves a backup of the old servers
 	change(all, current)
 
-	all.checkLevel(t, level)
-	if finalizes {
-		all.awaitAdmin(t, rollbackEnded, "upgrade", "finalize")
-	}
-	all.checkLevel(t, lock.Level)
+	all.awaitAdmin(t, "nothing to do", "upgrade", "finalize")
 	all.awaitAdmin(t, "healthy: locks are granted", "status")
 	if status := all.awaitAdmin(t, "{", "status", "--json"); strings.Contains(status, `"enables"`) {
-		t.Errorf("status after finalizing:\n%s", status)
+		t.Errorf("status after the upgrade:\n%s", status)
 	}
-	if level >= lock.WatchLevel {
-		all.checkBackupsBy(t, old)
-	}
+	all.checkBackupsBy(t, old)
 	stopLoad()
 	finishOld()
 	finishNew()
 
-	if finalizes {
-		s := all[0]
-		s.Stop()
-		wantNoRollback(t, all, old)
-		all[:1].start(current)
-	}
 	for _, g := range append(held, all.acquire(t, current)) {
 		all.release(t, current, g)
-	}
-}
-
-// awaitRefusedFinalize makes a node the leader, until "upgrade finalize" fails with a text.
-func (all servers) awaitRefusedFinalize(t *testing.T, leader, want string) {
-	t.Helper()
-	current := testenv.Program(t)
-	testenv.Await(t, "the refusal: "+want, func() bool {
-		all.operate(t, current, "members", "transfer-leader", leader)
-		_, err := all.operate(t, current, "upgrade", "finalize")
-		return err != nil && strings.Contains(err.Error(), want)
-	})
-}
-
-// wantNoRollback starts the first server with an old program after finalizing, and ends it. The program exits when it
-// applies the new data. In a cluster, one before 0.4.0 gets that far only with a new snapshot, because the other nodes refuse it.
-func wantNoRollback(t *testing.T, all servers, old string) {
-	s := all[0]
-	refusals := func() (n int) {
-		for _, other := range all[1:] {
-			n += strings.Count(other.Log(), "node "+s.ID+" is refused")
-		}
-		return n
-	}
-	before := refusals()
-	launch(s, old)
-	testenv.Await(t, "the old program to exit or be refused", func() bool { return s.Exited() || refusals() > before })
-	if s.Ready() {
-		t.Error("the old program serves with the finalized data")
-	}
-
-	s.Kill()
-	const killed = 128 + int(syscall.SIGKILL)
-	if code := s.Wait(); code != killed && (code == 0 || !strings.Contains(s.Log(), "newer version")) {
-		t.Error("the old program didn't refuse the finalized data")
 	}
 }
 

@@ -49,7 +49,7 @@ const reasons = {
   no_takeover: ['No takeover', 'A run for the same scheduled time was stopped, and must not be repeated.'],
   level: [
     'Feature level too low',
-    'The request uses a feature that the cluster hasn’t enabled yet. Upgrade all nodes, then finalize the upgrade.',
+    'The request uses a feature that the cluster hasn’t enabled yet. The Cluster page says what it is waiting for.',
   ],
 };
 

@@ -106,8 +106,7 @@ function CannotStop({ of: { key, client, job }, onClose }) {
     <div class="says">
       <p><b><${Name} of=${client} whole /></b> acquired the lock without support for stop requests.</p>
       <p class="muted">
-        Either its program doesn't accept them, its client is older than 0.3.0, or it acquired the lock before the server's
-        upgrade was finalized.
+        Either its program doesn't accept them, or it acquired the lock before the cluster's feature level rose.
       </p>
       <ul>
         ${job && html`<li>Pause the job first, so that no other host takes over.</li>`}

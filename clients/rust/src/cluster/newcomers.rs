@@ -112,7 +112,7 @@ impl Cluster {
         let (ready, identity, serving) = answer.map_err(|err| finding(err.why(), false))?;
 
         let in_use = self.in_use();
-        // Before "upgrade finalize", each follower looks like that.
+        // At a low feature level, each follower looks like that.
         let may_lack_leader = identity.is_none() && !serving && in_use.identity.is_some();
         if may_lack_leader {
             return Err(finding("it announces no identity", false));

@@ -38,7 +38,7 @@ async fn low_levels_get_plain_requests() {
             broker.hold(["k"]).run_with_cooldown(secs(1), async |_| Ok::<(), ()>(())).await.unwrap_err(),
             broker.release_with_cooldown("k", Token::new(7).unwrap(), secs(1)).await.unwrap_err(),
         ] {
-            assert!(err.is(ErrorKind::Unsupported) && err.to_string().contains("upgrade finalize"), "{err}");
+            assert!(err.is(ErrorKind::Unsupported) && err.to_string().contains("ticketing status"), "{err}");
         }
         peer.state(3).await;
         peer.quiet(secs(1)).await;

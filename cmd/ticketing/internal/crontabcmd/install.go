@@ -76,7 +76,7 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 	err = server.declare(ctx, wrapped, e.p.Stdout)
 	switch {
 	case errors.Is(err, client.ErrUnsupported):
-		return withAdvice(err, undeclared, "To store declarations, the server needs a data directory and a finalized upgrade.")
+		return withAdvice(err, undeclared, "To store declarations, the server needs a data directory and feature level 9.")
 	case errors.Is(err, client.ErrDenied):
 		return withAdvice(err, undeclared, "If the client token is limited to a namespace, unwrap the crontab, and wrap it with --prefix.")
 	case err != nil:

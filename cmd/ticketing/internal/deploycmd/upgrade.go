@@ -10,28 +10,46 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/core/lock"
 )
-
-// oldBackupsFail is about the programs that save only the snapshot formats that they know.
-const oldBackupsFail = "Programs before 0.4.0 can't save the new backups: upgrade those that run \"ticketing snapshot save\"."
-
-const saveNewBackup = "Save a new backup now: those from before 0.4.0 lack the identity of the cluster."
 
 func newUpgrade(p *cli.Program) *cobra.Command {
 	return cli.Group("upgrade", "Finish an upgrade", newUpgradeFinalize(p))
 }
 
 func newUpgradeFinalize(p *cli.Program) *cobra.Command {
-	return admincli.ChangeCommand(p, &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "finalize",
-		Short: "Turn on the new version's features, which rules out a rollback",
+		Short: "Turn on the features that need a new data format",
 		Args:  cli.ExactArgs(),
-	}, admincli.Change{
+	}
+	reason := admincli.ReasonFlag(cmd)
+	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
+		return finalize(ctx, c, reason())
+	})
+}
+
+// finalize raises the feature level, unless a serving leader says that it is the newest.
+func finalize(ctx context.Context, c *admincli.Call, reason string) error {
+	var overview apitypes.Overview
+	if err := c.Get(ctx, "/overview", nil, &overview); err != nil {
+		return err
+	}
+	upgrade := overview.Upgrade
+	if upgrade == nil && overview.Node.Serving {
+		return c.Show(map[string]any{"done": true}, "nothing to do: all features are already enabled")
+	}
+
+	change := admincli.Change{
 		Action: "finalize-upgrade",
 		Fields: func([]string) (admincli.Fields, error) { return admincli.Fields{}, nil },
 		Before: checkLeaderIsUpgraded,
-		Done:   "upgrade finalized: all features are enabled\n" + admincli.RollbackEnded + "\n" + oldBackupsFail + "\n" + saveNewBackup,
-	})
+		Done:   "upgrade finalized: all features are enabled",
+	}
+	if upgrade != nil && upgrade.Target > lock.BaseLevel {
+		change.Done += "\n" + admincli.RollbackEnded
+	}
+	return change.Request(ctx, c, reason)
 }
 
 // checkLeaderIsUpgraded refuses under a leader that is older than another member. Such a leader knows no level above its own,

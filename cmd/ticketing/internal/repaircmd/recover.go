@@ -21,8 +21,6 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/logs"
 )
 
-const recoveryEndsRollback = "A recovery raises the feature level to at least 2, which ends rollback to versions without it."
-
 func newRecover(p *cli.Program) *cobra.Command {
 	var (
 		file     string
@@ -86,8 +84,8 @@ func newRecover(p *cli.Program) *cobra.Command {
 		if voters > 1 {
 			next = "Run this command with the same file on all other nodes in it, then start all of them."
 		}
-		return cli.PrintText(p.Stdout, "recovered node %q: %s\nFencing tokens continue far above all earlier ones. %s\n%s\n%s",
-			cfg.Cluster.NodeID, votersText(voters), gracePeriodText(waive), recoveryEndsRollback, next)
+		return cli.PrintText(p.Stdout, "recovered node %q: %s\nFencing tokens continue far above all earlier ones. %s\n%s",
+			cfg.Cluster.NodeID, votersText(voters), gracePeriodText(waive), next)
 	}
 	return cmd
 }
@@ -148,8 +146,8 @@ func recoverSingle(p *cli.Program, dir string, waive bool) error {
 	case result.Damage == nil:
 		return cli.PrintText(p.Stdout, "%s needs no recovery. Start the server.", dir)
 	}
-	return cli.PrintText(p.Stdout, "recovered %s\nCause: %v\nLocks kept: %d. The previous files are in %s.\nFencing tokens continue far above all earlier ones. %s\n%s\nStart the server.",
-		dir, result.Damage, result.Locks, result.Aside, gracePeriodText(waive), recoveryEndsRollback)
+	return cli.PrintText(p.Stdout, "recovered %s\nCause: %v\nLocks kept: %d. The previous files are in %s.\nFencing tokens continue far above all earlier ones. %s\nStart the server.",
+		dir, result.Damage, result.Locks, result.Aside, gracePeriodText(waive))
 }
 
 // recoverNode writes the new list of voters into the data directory of a stopped node.

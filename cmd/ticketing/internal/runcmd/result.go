@@ -140,7 +140,8 @@ func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, 
 	switch {
 	case err == nil && renewal && lockcli.WholeSeconds(r.flags.Cooldown) < lockcli.WholeSeconds(r.flags.Lease):
 		return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, fmt.Errorf("--cooldown %s is shorter than --lease %s", r.flags.Cooldown, r.flags.Lease),
-			fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.Lease), `Use a --lease that is no longer than the cooldown, or upgrade the servers and run "ticketing upgrade finalize".`)}
+			fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.Lease),
+			shortCooldownAdvice)}
 	case err == nil:
 		return &cli.ExitCodeError{Code: exit}
 	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):

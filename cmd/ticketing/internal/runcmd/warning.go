@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
@@ -24,8 +25,8 @@ var cures = map[client.WarningKind]string{
 	client.WarnCronTZ: "If your cron honors CRON_TZ, use --schedule, or pass the same time zone to --zone. " +
 		"Debian's cron ignores CRON_TZ, so remove it there.",
 	client.WarnShortOverdue:  "Use an --overdue that is longer than the time between two runs. With --schedule, a missing run is reported even without --overdue.",
-	client.WarnOverdueKept:   `Upgrade all nodes, then run "ticketing upgrade finalize".`,
-	client.WarnIgnoredOption: `The command runs anyway. Upgrade all nodes, then run "ticketing upgrade finalize".`,
+	client.WarnOverdueKept:   lock.LevelAdvice + ".",
+	client.WarnIgnoredOption: "The command runs anyway. " + lock.LevelAdvice + ".",
 }
 
 // needlessCure is the advice for a start whose machine has succeeded for its tick. A longer --late-after would hide the loss.
@@ -97,3 +98,7 @@ func (r *runner) skipLine(done client.DoneError) string {
 	}
 	return strings.TrimSpace(line + " " + cure)
 }
+
+// shortCooldownAdvice is for a feature level at which a cooldown can't be shorter than the lease.
+const shortCooldownAdvice = "Use a --lease that is no longer than the cooldown, or finish the servers' upgrade: " +
+	lock.LevelAdvice + "."

@@ -1,6 +1,6 @@
 // Package store keeps Raft's log, term, vote and snapshots in a node's data directory, and verifies everything that it reads. It
 // uses the file formats of raft-wal and of hashicorp/raft's FileSnapshotStore. Its own additions to those formats are optional,
-// so an older version of Ticketing can still use the directory after a rollback. See core/replica/DESIGN.md.
+// so the previous version of Ticketing can still use the directory after a rollback. See core/replica/DESIGN.md.
 package store
 
 import (

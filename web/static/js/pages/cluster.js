@@ -59,17 +59,19 @@ export function Cluster() {
     ${dialog}`;
 }
 
-/** An upgrade that is not finalized. @param {{onAct?: OnAct}} props */
+/** A rise of the feature level that is still to come. @param {{onAct?: OnAct}} props */
 export function Upgrade({ onAct }) {
   const u = overview.value?.data.upgrade;
   if (!u) return null;
-  const due = u.waiting_for.length === 0;
+  const isWaiting = u.waiting_for.length > 0;
+  const due = !isWaiting && !u.automatic;
+  const progress = isWaiting ? `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.` : 'Upgrade in progress.';
   const action = onAct
     ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>`
     : html`<a href=${href('/cluster')}>Finalize on the Cluster page</a>`;
   return html`<section class="banner upgrade" aria-label="Upgrade">
     <div>
-      <b>${due ? 'The upgrade can be finalized.' : `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`}</b>
+      <b>${due ? 'The upgrade can be finalized.' : progress}</b>
       <small>${due && u.can_roll_back ? 'Until then, new features are off, and you can roll back.' : u.hint}</small>
     </div>
     ${due && hasRole('admin') && action}
@@ -228,7 +230,7 @@ const finalize = (u) => ({
   button: 'Finalize',
   done: 'Upgrade finalized.',
   says: html`<p>Feature level ${u.target} enables:</p><ul>${u.enables.map((feature) => html`<li>${feature}</li>`)}</ul>
-    <p>Locks stay held. <b>You cannot roll back to an older version afterwards.</b></p>`,
+    <p>Locks stay held. <b>Afterward, you can't roll back to a version that lacks this level.</b></p>`,
 });
 const add = {
   title: 'Add member',

@@ -24,5 +24,5 @@ func CheckNoneNeeded(members []apitypes.Member) error {
 	return cli.NewFault(exitcode.Degraded, NeededError(&members[i]), "No node should be restarted yet.", "Try again in a few seconds.")
 }
 
-// RollbackEnded follows the result of a command that has raised the feature level.
+// RollbackEnded follows the result of a command that has raised the feature level above lock.BaseLevel.
 const RollbackEnded = "A rollback to an older version is no longer possible."

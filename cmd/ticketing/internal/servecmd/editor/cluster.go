@@ -19,11 +19,8 @@ import (
 // surveyTime is how long a node has to report its revision before it counts as unreachable.
 const surveyTime = 5 * time.Second
 
-// The reasons why a running node counts as unreachable. It can't accept a change, but must not block a revocation.
-var (
-	errOldVersion = errors.New("it runs a version before 0.8.0")
-	errNoRevision = errors.New("it wasn't installed from a bundle with a revision")
-)
+// errNoRevision is why a running node counts as unreachable. It can't accept a change, but must not block a revocation.
+var errNoRevision = errors.New("it wasn't installed from a bundle with a revision")
 
 // cluster has the states of the bundle's nodes, in the order of the updates.
 type cluster []rollout.Node
@@ -86,12 +83,8 @@ func (e *Editor) stateOf(ctx context.Context, id string) (state apitypes.Bundle,
 		return e.Files.Status(), nil
 	}
 	err = e.Call(ctx, id, "/bundle", nil, &state)
-	switch {
-	case err != nil:
-	case state.Revision == nil:
+	if err == nil && state.Revision == nil {
 		err = errNoRevision
-	case state.Copy == "":
-		err = errOldVersion
 	}
 	return state, err
 }
@@ -165,14 +158,11 @@ func (c cluster) unreachable() []string {
 	return c.idsOf(func(n *rollout.Node) bool { return n.Err != nil })
 }
 
-// versionWarnings explains why nodes that run count as unreachable.
-func (c cluster) versionWarnings() (warnings []string) {
+// revisionWarnings explains why nodes that run count as unreachable.
+func (c cluster) revisionWarnings() (warnings []string) {
 	for _, n := range c {
-		switch {
-		case errors.Is(n.Err, errNoRevision):
+		if errors.Is(n.Err, errNoRevision) {
 			warnings = append(warnings, fmt.Sprintf("Node %s won't get this change, because %v.", n.ID, n.Err))
-		case errors.Is(n.Err, errOldVersion):
-			warnings = append(warnings, fmt.Sprintf("Node %s gets only the tokens and users for now, because %v.", n.ID, n.Err))
 		}
 	}
 	return warnings

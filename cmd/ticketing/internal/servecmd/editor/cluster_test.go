@@ -56,10 +56,10 @@ func TestAForkInTakenCredentialsIsReported(t *testing.T) {
 	wantError(t, c.checkFork(), "two changes conflict")
 }
 
-func TestANodeWithoutARevisionIsNotCalledOld(t *testing.T) {
+func TestWarningNamesANodeWithoutARevision(t *testing.T) {
 	e := &Editor{Call: func(context.Context, string, string, any, any) error { return nil }}
 	_, err := e.stateOf(t.Context(), "b")
-	if got := fmt.Sprint(cluster{{Err: err}}.versionWarnings()); !strings.Contains(got, "installed from a bundle") {
+	if got := fmt.Sprint(cluster{{Err: err}}.revisionWarnings()); !strings.Contains(got, "installed from a bundle") {
 		t.Errorf("got %s", got)
 	}
 }

@@ -51,7 +51,7 @@ func (e *Editor) Preview(ctx context.Context, c edit.Change) (edit.Preview, erro
 	}
 	targets := cluster.withoutNeedingApply(cluster.reachable())
 	kept, err := e.offerToAll(ctx, targets, edit.Offer{Step: edit.Check, Description: d.description})
-	nodeWarnings := slices.Concat(kept, cluster.versionWarnings(), cluster.applyWarnings())
+	nodeWarnings := slices.Concat(kept, cluster.revisionWarnings(), cluster.applyWarnings())
 	return edit.Preview{
 		Base: cluster.base.Revision.ID, Summary: d.summary(c),
 		Warnings: append(d.warnings(c), nodeWarnings...), Unreachable: cluster.unreachable(),
