@@ -50,7 +50,6 @@ func (c Change) StepsAfterApply() (rest []string, ok bool) {
 type clientsChange struct {
 	differs    bool
 	newAddress bool
-	strandsOld bool // see Spec.strandsOldClients
 	oldFails   bool // the changed nodes reject an old file, or it lacks an address of theirs
 	newFails   bool // the unchanged nodes reject a new file
 }
@@ -92,12 +91,8 @@ func (s *Spec) clientsSteps(c clientsChange) []string {
 		return nil
 	}
 	step := clientsCommand + s.installerHint("NAME")
-	const following = nextLine + "Running commands and libraries take the new addresses from it. "
-	switch {
-	case c.strandsOld:
-		step += following + "Restart those of releases before 0.6.0 once the nodes have moved."
-	case c.newAddress:
-		step += following + "Restart those of releases before 0.4.0."
+	if c.newAddress {
+		step += nextLine + "Running commands and libraries take the new addresses from it."
 	}
 	return []string{step}
 }
@@ -122,7 +117,6 @@ func (s *Spec) withClientsInOrder(before, after *Bundle, more []string) (Change,
 	}
 
 	files := before.compareClientFiles(after)
-	files.strandsOld = s.strandsOldClients(was)
 	nodeSteps := stepsForNodes(before, after, nodes)
 	if files.oldFails && files.newFails {
 		nodeSteps[0] += nextLine + "Do this right after the previous step, because new runs can't connect between the two steps. " +

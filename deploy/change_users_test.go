@@ -156,28 +156,3 @@ func TestRotateAnOperatorCertificateOnlyWithTheCAKey(t *testing.T) {
 		t.Error("with the key: want only the old certificate withdrawn")
 	}
 }
-
-func TestARollbackNamesTheOperatorsThatItRevives(t *testing.T) {
-	o, s := Options{Now: testTime}, specOf("a")
-	s.Admins = append(s.Admins, Admin{Name: "bob", Role: "admin"})
-	e := editBundle(t, s)
-	e.apply(RemoveAdmin(e.load(), "bob", o))
-	wantNote := func(want bool) {
-		t.Helper()
-		notes := fmt.Sprint(e.b.Notes)
-		if got := strings.Contains(notes, "certificates of bob") && strings.Contains(notes, "rotate-ca DIR cluster"); got != want {
-			t.Errorf("got the notes %s", notes)
-		}
-	}
-	wantNote(false)
-
-	s, _ = e.b.Spec()
-	s.Settings = map[string]any{"cluster": map[string]any{"allow_apply": false}}
-	e.apply(Update(e.load(), s, o))
-	o.Now = testTime.Add(day)
-	for _, step := range []CAStep{CABegin, CASwitch, CAFinish} {
-		wantNote(true)
-		e.apply(RotateCA(e.load(), ClusterCA, step, o))
-	}
-	wantNote(false)
-}

@@ -101,25 +101,6 @@ func TestAnInstallationKeepsTheMachinesOwnAPIKey(t *testing.T) {
 	}
 }
 
-// Version 0.6.0 knows format 4, and its render would delete the key.
-func TestOnlyABundleWithAnAPIKeyKeepsOutOlderPrograms(t *testing.T) {
-	s := specOf("a")
-	b := render(t, s, Options{})
-	wantFormat := func(want int) {
-		t.Helper()
-		b = render(t, s, Options{Keep: b})
-		m, err := parseManifest(b.File(manifestFile))
-		if err != nil || m.Format != want {
-			t.Errorf("got format %d and error %v, want format %d", m.Format, err, want)
-		}
-	}
-	wantFormat(4)
-	b.put(collector.HeadersFile, modeSecret, []byte(collectorKey))
-	wantFormat(5)
-	b.Files = slices.DeleteFunc(b.Files, func(f File) bool { return f.Path == collector.HeadersFile })
-	wantFormat(4)
-}
-
 func TestAReplacedAPIKeyStaysSecretAndRestartsTheNodes(t *testing.T) {
 	s := specOf("a", TargetCompose)
 	s.OTLPEndpoint = collectorURL

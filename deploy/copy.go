@@ -16,9 +16,6 @@ import (
 // A bundle has one cluster.toml, but an operator may keep a copy outside and render that. This file
 // keeps such a copy from undoing what was changed in the bundle.
 
-// BundleMark is the line with which 0.3.0 marks the cluster.toml of a bundle.
-const BundleMark = markStart + " Only a file without this line can create a new one."
-
 const (
 	markStart = "# This cluster has a bundle."
 	// markLine is in the cluster.toml of a bundle, so that rendering a copy can warn about a second cluster.

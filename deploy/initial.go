@@ -81,7 +81,7 @@ func (s *Spec) initialSettingsText() string {
 func cutInitialSettings(text []byte) (rest []byte, cut []initialSetting) {
 	for _, initial := range initialSettings {
 		before, after, found := bytes.Cut(text, []byte(initial.text()))
-		// A key after the table of metrics belongs to the table before it, as it did in 0.6.0.
+		// A key after the table of metrics belongs to the table before it.
 		isExtended := initial.name == connectionsSetting && continuesTable(after)
 		if !found || isExtended {
 			continue

@@ -59,7 +59,7 @@ func TestAnImageForAnotherProcessorKeepsItsEdits(t *testing.T) {
 	}
 }
 
-// The installer of 0.3.0 has appended new entries. That is not an edit, so a machine with only 0.3.0 needs no merge.
+// The installer of 0.3.0 has appended new entries. That is not an edit, so it needs no merge.
 func TestAListInAnotherOrderNeedsNoMerge(t *testing.T) {
 	e, root := editBundle(t, specOf("a", TargetSystemd)), t.TempDir()
 	install := func() (string, error) {
@@ -246,8 +246,8 @@ func TestAnInstallerChecksBeforeItInstallsItsPackage(t *testing.T) {
 	m, dir := newTestMachine(t), t.TempDir()
 	m.mustRun([]byte(`cd "$1"
 		mkdir -p package/DEBIAN package/usr/bin "$DESTDIR/var/lib/ticketing"
-		printf 'Package: ticketing\nVersion: 0.3.0\nArchitecture: all\nMaintainer: test\nDescription: test\n' > package/DEBIAN/control
-		printf '#!/bin/sh\necho ticketing 0.3.0\n' > package/usr/bin/ticketing
+		printf 'Package: ticketing\nVersion: 0.10.0\nArchitecture: all\nMaintainer: test\nDescription: test\n' > package/DEBIAN/control
+		printf '#!/bin/sh\necho ticketing 0.10.0\necho \047"level":"11"\047\n' > package/usr/bin/ticketing
 		printf '#!/bin/sh\ntouch "$DESTDIR/installed"\n' > dpkg
 		chmod -R 755 .
 		"$2" --build package`), "sh", "-es", dir, need.Tool(t, "dpkg-deb"))
@@ -276,10 +276,10 @@ func TestAnInstallerChecksBeforeItInstallsItsPackage(t *testing.T) {
 	}
 	m.mustRun(nodeInstaller(t, newer.Bundle, nil), "sh")
 
-	setLevel("8")
-	refuses(nodeInstaller(t, newer.Bundle, deb), "0.3.0 can't open the data", "--replace")
-	refuses(client, "0.3.0 can't open the data", "--replace")
-	setLevel("7")
+	setLevel("12")
+	refuses(nodeInstaller(t, newer.Bundle, deb), "0.10.0 can't open the data", "--replace")
+	refuses(client, "0.10.0 can't open the data", "--replace")
+	setLevel("11")
 	refuses(nodeInstaller(t, older, deb), "a newer revision")
 	m.onlyChecks(nodeInstaller(t, newer.Bundle, deb))
 	m.mustRun(nodeInstaller(t, newer.Bundle, deb), "sh")

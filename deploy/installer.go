@@ -102,17 +102,11 @@ func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 	return in.script()
 }
 
-// AcceptsEarlierPrograms reports whether releases before 0.5.0 can still read the bundle. Their installers replace
-// newer programs and credentials. Rendering the bundle ends that.
-func (b *Bundle) AcceptsEarlierPrograms() bool {
-	rendered, err := parseManifest(b.File(manifestFile))
-	return err == nil && rendered.Format < checksFormat
-}
-
 // installScript returns a node's installFile. That of a bundle from an earlier release checks too little, so such a
 // bundle gets today's, even if nobody has rendered it again.
 func (b *Bundle) installScript(s Spec, id string) ([]byte, error) {
-	if !b.AcceptsEarlierPrograms() {
+	rendered, err := parseManifest(b.File(manifestFile))
+	if err != nil || rendered.Format >= checksFormat {
 		return b.File(nodeDir(id) + "/" + installFile), nil
 	}
 	m := maker{s: s.withDefaults(), out: b}

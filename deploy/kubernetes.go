@@ -66,10 +66,10 @@ func (s *Spec) prometheusRule(rules []byte) []byte {
 
 const (
 	restartPodsStep = "Restart the nodes in Kubernetes, one after the other: kubectl apply -k DIR/ && DIR/restart.sh"
-	reloadedInPods  = "With an image since 0.5.0, tokens, users, namespaces and provided certificates need only: kubectl apply -k DIR/"
+	reloadedInPods  = "Tokens, users, namespaces and provided certificates need only: kubectl apply -k DIR/"
 
 	separateSecretsStep = "Apply the Secrets: kubectl apply -k DIR/kubernetes/secrets" + nextLine +
-		"With an image since 0.5.0, that is enough for tokens, users, namespaces and provided certificates." + nextLine +
+		"That is enough for tokens, users, namespaces and provided certificates." + nextLine +
 		"Then deploy kustomization.yaml and kubernetes/. For any other change, run afterwards: DIR/restart.sh"
 )
 

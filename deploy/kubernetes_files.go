@@ -154,7 +154,8 @@ func (m *maker) podsView() podsView {
 	return v
 }
 
-// podFiles returns the files of node i in the immutable Secret. It also has those that are reloaded, for images before 0.5.0.
+// podFiles returns the files of node i in the immutable Secret. It also has those that are reloaded, because a
+// Secret without them would get another name, which restarts every pod.
 func (m *maker) podFiles(i int) (files []podFile) {
 	for _, name := range slices.Concat(podFileNames, m.copiedFiles()) {
 		f := m.podFile(i, name)

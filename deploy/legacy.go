@@ -273,7 +273,7 @@ func (m *maker) noteOldForms() {
 	}
 	if m.before.lacksRevision() && m.s.takesApply() {
 		m.out.Notes = append(m.out.Notes, Note{applySetting, "is now on, so that operators can change the nodes with \"ticketing apply\". " +
-			"Earlier releases reject this setting. To do without it, set it to false below [settings.cluster]"})
+			"To do without it, set it to false below [settings.cluster]"})
 	}
 	if m.before.old {
 		m.out.Notes = append(m.out.Notes, Note{manifestFile, "converted from an older version, with the same CAs and tokens. The new service and container files need today's program or image: upgrade the nodes first"})

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config/revision"
-	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
@@ -25,15 +24,10 @@ const (
 )
 
 const (
-	// manifestFormat is increased when older programs would misread a manifest, or harm its cluster. Format 2 adds
-	// Removed, and format 3 Revision, which they would drop.
-	manifestFormat = outboundFormat
-	// outboundFormat is only for bundles with [outbound], [console_tls] or console_changes, which older programs would drop.
-	outboundFormat = 6
-	// collectorFormat is only for bundles with a collector's API key or with network settings for all appliances,
-	// which older programs would drop.
-	collectorFormat = 5
-	// checksFormat adds Outdated. It keeps out the programs whose installers replace newer programs and credentials.
+	// manifestFormat is the format that a render writes. It is increased when older programs would misread a manifest, or
+	// harm its cluster. docs/internals/formats.md lists the earlier ones.
+	manifestFormat = 6
+	// checksFormat is the first format whose install scripts check the program and the credentials that they replace.
 	checksFormat = 4
 )
 
@@ -92,20 +86,9 @@ func sum(data []byte) string {
 	return hex.EncodeToString(hash[:])
 }
 
-// format returns the oldest format that can describe the bundle.
-func (m *maker) format() int {
-	switch {
-	case m.s.Outbound != nil, m.s.ConsoleTLS != nil, m.s.ConsoleChanges, m.out.lookup(proxyPasswordFile) != nil:
-		return outboundFormat
-	case m.out.lookup(collector.HeadersFile) != nil, m.s.sharesNetwork():
-		return collectorFormat
-	}
-	return checksFormat
-}
-
 // manifest adds MANIFEST.json. If no file has changed, it keeps the earlier creation time.
 func (m *maker) manifest(version string) error {
-	doc := manifest{Format: m.format(), Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
+	doc := manifest{Format: manifestFormat, Cluster: m.s, Made: m.now, By: "ticketing " + version, Certificates: []manifestCert{}, Removed: m.removedNodes()}
 	doc.AppliesSetup, doc.Revision, doc.Copy = m.appliesSetup(), m.revision, m.nextCopy()
 	doc.Newcomers, doc.Outdated = m.newcomers, m.outdated
 	for i := range m.out.Files {

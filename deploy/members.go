@@ -64,8 +64,7 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 	case !confirmed && anyMoved:
 		return fmt.Errorf("%w. Each node is new or has another address. If the machines are the same, if they get the data of the stopped nodes, "+
 			"or if the cluster has never run, use ticketing generate render with --confirm-members. "+
-			"To move without a pause, undo your edit and use ticketing generate add-node. If all nodes move at once, %s",
-			errSecondCluster, oldClientsWarning)
+			"To move without a pause, undo your edit and use ticketing generate add-node", errSecondCluster)
 	case !confirmed && earlier == nil:
 		return fmt.Errorf("%w. Add the new node without --replace, follow the steps, and then remove %[2]s. "+
 			"If %[2]s is lost for good, repeat this with --confirm-members, and restore a backup into the new cluster",
@@ -112,25 +111,6 @@ func (s *Spec) movedNodes(was *Spec) []string {
 		}
 	}
 	return moved
-}
-
-// oldClientsWarning says what a cluster's new identity after a move means for clients (core/replica/DESIGN.md, "New addresses").
-const oldClientsWarning = "running programs with a library or a ticketing command older than 0.6.0 ignore the new addresses, " +
-	"and lose their locks. Upgrade them before the move, or restart them after it"
-
-// strandsOldClients reports whether the change from an earlier Spec gives the cluster a new identity at new client addresses.
-func (s *Spec) strandsOldClients(was *Spec) bool {
-	isMajorityMoved := 2*len(s.movedNodes(was)) > len(was.Nodes)
-	return isMajorityMoved && !slices.Equal(s.clientAddresses(), was.clientAddresses())
-}
-
-// noteStrandedClients warns of a move that old clients don't follow. Every command that changes a bundle can begin one, because
-// it also renders the edits in cluster.toml.
-func (m *maker) noteStrandedClients() {
-	before := m.before.Cluster.withDefaults()
-	if m.s.strandsOldClients(&before) {
-		m.out.Notes = append(m.out.Notes, Note{"hosts", "when most nodes move at once, " + oldClientsWarning})
-	}
 }
 
 // newAddressesSteps returns the step for the nodes that have moved since an earlier Spec.

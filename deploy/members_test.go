@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 )
@@ -135,37 +134,5 @@ func TestOnlyTheHostOfRaftCountsAsAMove(t *testing.T) {
 func TestAChangeThatAProgramHasCopiedStillStartsWithApply(t *testing.T) {
 	if c := (Change{Steps: []string{applyCommand}}); !c.StartsWithApply() {
 		t.Errorf("%q doesn't start with apply", c.Steps)
-	}
-}
-
-func TestOnlyAMoveOfMostNodesWarnsOfOldClients(t *testing.T) {
-	newHost := func(n *Node) { n.Hosts = []string{n.ID + ".example.net"} }
-	for name, c := range map[string]struct {
-		nodes  string
-		moving int
-		move   func(*Node)
-		warns  bool
-	}{
-		"the only node":     {"a", 1, newHost, true},
-		"two of three":      {"abc", 2, newHost, true},
-		"one of three":      {"abc", 1, newHost, false},
-		"one of two":        {"ab", 1, newHost, false},
-		"only Raft ports":   {"abc", 3, func(n *Node) { n.RaftPort = 6000 }, false},
-		"only client ports": {"abc", 3, func(n *Node) { n.ClientPort = 6000 }, false},
-	} {
-		b := render(t, specOf(c.nodes), Options{})
-		s := specIn(t, b)
-		for i := range c.moving {
-			c.move(&s.Nodes[i])
-		}
-		change, err := Update(b, s, Options{Now: testTime, MembersConfirmed: true})
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		hasNote := strings.Contains(fmt.Sprint(change.Bundle.Notes), oldClientsWarning)
-		hasStep := strings.Contains(fmt.Sprint(change.Steps), "before 0.6.0")
-		if hasNote != c.warns || hasStep != c.warns {
-			t.Errorf("%s: got the notes %v and the steps %q", name, change.Bundle.Notes, change.Steps)
-		}
 	}
 }

@@ -108,28 +108,6 @@ func TestOnlyNewConflictsBlockABundle(t *testing.T) {
 	}
 }
 
-// Version 0.6.0 reads format 4, and knows only the network settings of single nodes.
-func TestOnlySharedNetworkSettingsRaiseTheFormat(t *testing.T) {
-	all := staticSpec()
-	for name, c := range map[string]struct {
-		shared Spec
-		want   int
-	}{
-		"none":           {Spec{}, 4},
-		"gateway":        {Spec{Gateway: all.Gateway}, 5},
-		"dns":            {Spec{DNS: all.DNS}, 5},
-		"search_domains": {Spec{SearchDomains: all.SearchDomains}, 5},
-	} {
-		s := staticSpec()
-		s.Nodes = s.Nodes[:1]
-		s.Gateway, s.DNS, s.SearchDomains = c.shared.Gateway, c.shared.DNS, c.shared.SearchDomains
-		m, err := parseManifest(render(t, s, Options{}).File(manifestFile))
-		if err != nil || m.Format != c.want {
-			t.Errorf("%s: got format %d and %v, want %d", name, m.Format, err, c.want)
-		}
-	}
-}
-
 func TestAReplacementKeepsItsSubnetsNetworkSettings(t *testing.T) {
 	s := staticSpec()
 	s.Nodes[1].Gateway, s.Nodes[1].DNS, s.Nodes[1].Address = "10.1.0.1", []string{"10.1.0.53"}, "10.1.0.2/24"

@@ -201,7 +201,7 @@ func (p *puller) keepAdminTokens() error {
 // generated files, so that the render recognizes local edits. It omits the described TOML files, which then count as edited and stay.
 func (p *puller) addManifest() error {
 	m := p.before
-	m.Format, m.Cluster, m.Copy = checksFormat, p.s, p.lastCopy()
+	m.Format, m.Cluster, m.Copy = manifestFormat, p.s, p.lastCopy()
 	m.Revision, m.Removed, m.Newcomers = p.d.Revision, p.d.Removed, p.d.Newcomers
 	m.Files = slices.DeleteFunc(slices.Clone(m.Files), func(item manifestItem) bool { return isDescribed(item.Path) || isPrivate(item.Path) })
 	for _, f := range p.keep.Files {

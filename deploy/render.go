@@ -106,8 +106,6 @@ func Render(s Spec, o Options) (*Bundle, error) {
 	}
 	m.noteOldForms()
 	m.noteUnpublished()
-	m.noteStrandedClients()
-	m.noteRevivedOperators()
 	m.noteUnusableCertificates()
 	m.noteNewConsoleCA()
 	m.noteUntidyCAs()

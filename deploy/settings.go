@@ -139,7 +139,7 @@ func (s *Spec) settings(i int) map[string]any {
 		set[applySetting] = true
 	}
 	if set[applySetting] == false {
-		delete(set, applySetting) // it is the server's default, and earlier releases reject the key
+		delete(set, applySetting) // it is the server's default
 	}
 	return set
 }
@@ -163,9 +163,6 @@ func (m *maker) nodeConfig(id string, set map[string]any) ([]byte, error) {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "# Node %s of the cluster %s. Generated from %s: change [settings] or [node.settings] in that file,\n", id, m.s.Name, SpecFile)
 	b.WriteString("# and run \"ticketing generate render\" again. cluster.members is read only on first start.\n")
-	if bytes.Contains(text, []byte("allow_apply = true")) {
-		b.WriteString("# Run the newest install.sh before a rollback: releases before 0.3.0 ignore what \"ticketing apply\" has revoked.\n")
-	}
 	b.Write(text)
 	return b.Bytes(), nil
 }

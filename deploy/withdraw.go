@@ -52,23 +52,6 @@ func (m *maker) replaceOperator() {
 	}
 }
 
-// noteRevivedOperators names the operators whom a rollback would let in again. Turning allow_apply off is its first step.
-func (m *maker) noteRevivedOperators() {
-	if m.s.chosen(&m.s.Nodes[0])[applySetting] != false {
-		return
-	}
-	var names []string
-	for _, w := range m.withdrawn {
-		if !m.predatesClusterCAs(w) {
-			names = append(names, w.Name)
-		}
-	}
-	if names != nil {
-		m.out.Notes = append(m.out.Notes, Note{"admin", "a rollback to a release before 0.3.0 revives the withdrawn operator certificates of " +
-			strings.Join(names, ", ") + ", with the role admin. To prevent that, first run all steps of: ticketing generate rotate-ca DIR cluster"})
-	}
-}
-
 // formerAdmins returns the users who have the role admin only in the earlier bundle. Their directories
 // count too, because the manifest may be damaged.
 func (m *maker) formerAdmins() []string {

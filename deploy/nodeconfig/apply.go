@@ -169,7 +169,7 @@ func (m *Manager) commit(ctx context.Context, next *Loaded, request map[string][
 	}
 
 	if !next.Received() && !next.hasCopies {
-		r.Format, r.Sent = takenFormat, next.credentialDigest()
+		r.Sent = next.credentialDigest()
 	}
 	r.Previous = valuesOf(&m.started.Load().Config, m.needRestart(next))
 	if err := keepSignOfService(m.running.Load(), next); err != nil {

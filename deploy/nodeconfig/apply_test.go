@@ -129,7 +129,7 @@ func TestOnlyTheMachineAllowsApply(t *testing.T) {
 	wantText(t, err, "lacks cluster.allow_apply")
 	wantText(t, m.Restart(nil), "lacks cluster.allow_apply")
 	m.wantClients("app") // what it has received stays in effect
-	wantText(t, m.logged.String(), "versions before 0.3.0 ignore them")
+	wantText(t, m.logged.String(), "stay in effect until install.sh runs")
 }
 
 func TestOnlyDataIsTaken(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/durable"
 )
 
-// descriptionsDir has the received descriptions, named by the IDs of their revisions. It isn't in storeDir, where
-// version 0.7.0 deletes what the record doesn't list.
+// descriptionsDir has the received descriptions, named by the IDs of their revisions. It isn't in storeDir,
+// which has only the files that the record lists.
 const descriptionsDir = ".descriptions"
 
 // The errors of Description on a node that works as it was set up.

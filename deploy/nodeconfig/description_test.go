@@ -33,9 +33,6 @@ func TestNodeKeepsTheDescriptionOfItsRevision(t *testing.T) {
 	}
 	m.start()
 	m.wantDescription(second)
-	if r := m.running.Load().record; r.Format != recordFormat || Accepted(description.File) {
-		t.Errorf("version 0.7.0 would ignore the record %+v", r)
-	}
 
 	third := second.edit(description.File, "", "third")
 	without := maps.Clone(third)

@@ -180,7 +180,7 @@ func (l *Loaded) loadMerged() (err error) {
 	l.noteForgotten(dropped)
 
 	if l.Received() && !l.Config.Cluster.AllowApply {
-		l.warn("the files from ticketing apply stay in effect until install.sh runs, but versions before 0.3.0 ignore them")
+		l.warn("the files from ticketing apply stay in effect until install.sh runs")
 	}
 	return err
 }

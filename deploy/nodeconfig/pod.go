@@ -45,7 +45,7 @@ func (l *Loaded) isPod(found *record) bool {
 // certificate. earlier may be nil. A Secret that the node can't use is not an error, but an entry of refusals.
 func (l *Loaded) withSecrets(earlier *record) (*Loaded, error) {
 	r := l.installation.newRecord()
-	r.Format, r.Pod = podFormat, &podRecord{}
+	r.Pod = &podRecord{}
 	if earlier != nil {
 		r.Taken = earlier.Taken
 	}

@@ -28,11 +28,8 @@ const (
 )
 
 const (
-	recordFormat = 1
-	// takenFormat is that of a record with Taken or Sent. Other records keep the format of 0.3.0, for a rollback.
-	takenFormat = 2
-	// podFormat is that of a record with Pod. Earlier releases can't read it, and so use only a pod's immutable Secret.
-	podFormat = 3
+	// recordFormat is the format that a node writes. Earlier ones only lack some fields.
+	recordFormat = 3
 	// maxRecord has room for eight files of maxFile in base64.
 	maxRecord = 12 * maxFile
 )
@@ -86,7 +83,7 @@ const (
 // storedFile is a received file. It is never changed.
 type storedFile struct {
 	Name   string `json:"name"`   // in the bundle
-	Stored string `json:"stored"` // in storeDir; the install.sh of 0.3.0 reads this field
+	Stored string `json:"stored"` // in storeDir
 	Sum    string `json:"sum"`
 	// Replaces is the sum that the installed file had when this one arrived.
 	Replaces string `json:"replaces"`
@@ -108,7 +105,7 @@ func parseRecord(data []byte) (record, error) {
 	if err := safedecode.Settings.JSON(data, &r); err != nil {
 		return record{}, err
 	}
-	if r.Format < recordFormat || r.Format > podFormat {
+	if r.Format < 1 || r.Format > recordFormat {
 		return record{}, fmt.Errorf("unsupported format %d", r.Format)
 	}
 	if len(r.Files) > maxFiles {

@@ -112,9 +112,6 @@ func (l *Loaded) olderWarning(bundle installation, merged map[string][]byte) str
 	if l.taken() != nil && own.Descends(next) {
 		fmt.Fprintf(&text, "WARNING: this bundle has revision %d. The node keeps the newer credentials of revision %d, which it has taken "+
 			"from another node.\nRun \"ticketing apply\" with the current bundle.\n", next.Number, own.Number)
-		for _, what := range l.revived(bundle, merged) {
-			fmt.Fprintf(&text, "  a release before 0.4.0 would accept: %s\n", what)
-		}
 		return text.String()
 	}
 

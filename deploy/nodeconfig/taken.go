@@ -71,7 +71,7 @@ func (l *Loaded) taking(c *revision.Credentials) (*Loaded, error) {
 		return nil, err
 	}
 	r := *l.record
-	r.Format, r.Taken, r.Lists = takenFormat, c, lists
+	r.Taken, r.Lists = c, lists
 	return l.with(&r)
 }
 

@@ -95,8 +95,8 @@ func TestANodeTakesOnlyTheCredentialsOfTheBundle(t *testing.T) {
 	wantText(t, err, "another copy")
 	m.apply(next.revoke("billing"))
 	m.wantClients("app")
-	if r := m.running.Load().record; r.Taken != nil || r.Format != recordFormat {
-		t.Errorf("after an apply, got %v in format %d", r.Taken, r.Format)
+	if r := m.running.Load().record; r.Taken != nil {
+		t.Errorf("after an apply, got %v", r.Taken)
 	}
 }
 

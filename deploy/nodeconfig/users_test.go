@@ -140,7 +140,7 @@ func TestCommandsSeeTheCredentialsFromAnotherNode(t *testing.T) {
 		t.Errorf("got %v, %v", names, err)
 	}
 
-	wantText(t, m.installMerged(m.first).Warning, "the client old", "user 'eve'", "a release before 0.4.0 would accept")
+	wantText(t, m.installMerged(m.first).Warning, "keeps the newer credentials")
 	m.reload()
 	m.wantClients("app")
 	if plan := m.installMerged(next); plan.Warning != "" || plan.Notes != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // The real dpkg runs the scripts that check the level, for an empty directory as the machine.
-func TestAPackageRefusesNewerDataAndWarnsForEarlierReleases(t *testing.T) {
+func TestAPackageRefusesNewerData(t *testing.T) {
 	dpkg, root := need.Tool(t, "dpkg"), t.TempDir()
 	write := func(dir string, files map[string]string) {
 		t.Helper()
@@ -43,11 +43,9 @@ func TestAPackageRefusesNewerDataAndWarnsForEarlierReleases(t *testing.T) {
 	}
 	const today = "99.0.0"
 	packages := map[string]string{
-		today: pack(today, map[string]string{"DEBIAN/preinst": string(check), "DEBIAN/prerm": string(preremove), levelCheckPath: string(check)}),
+		today: pack(today, map[string]string{"DEBIAN/preinst": string(check), "DEBIAN/prerm": string(preremove)}),
 	}
-	for _, version := range []string{"0.3.0", "0.4.0"} { // their scripts accept everything
-		packages[version] = pack(version, map[string]string{"DEBIAN/prerm": "#!/bin/sh\n"})
-	}
+	packages["0.10.0"] = pack("0.10.0", map[string]string{})
 	write(root, map[string]string{"var/lib/dpkg/status": "", "etc/ticketing/ticketing.toml": "data_dir = '/srv'\n", "srv/node.json": ""})
 
 	for _, step := range []struct {
@@ -57,12 +55,9 @@ func TestAPackageRefusesNewerDataAndWarnsForEarlierReleases(t *testing.T) {
 	}{
 		{level: lock.Level + 1, install: today, want: "", objects: true},
 		{level: lock.Level, install: today, want: today},
-		{level: 10, install: "0.4.0", want: "0.4.0", objects: true},
-		{level: 9, install: today, want: today},
-		{level: 9, install: "0.4.0", want: "0.4.0"},
-		{level: lock.Level + 1, install: today, want: "0.4.0", objects: true},
+		{level: lock.BaseLevel, install: "0.10.0", want: "0.10.0"},
+		{level: lock.Level + 1, install: today, want: "0.10.0", objects: true},
 		{level: lock.Level + 1, install: today, want: today, unit: "ExecStart=/usr/local/bin/ticketing serve\n"},
-		{level: 8, install: "0.3.0", want: "0.3.0", objects: true},
 	} {
 		write(root, map[string]string{"srv/.level": fmt.Sprintln(step.level), "etc/systemd/system/ticketing.service": step.unit})
 		out, err := exec.Command(dpkg, "--root="+root, "--log="+root+"/log", "--force-script-chrootless,not-root,bad-path",

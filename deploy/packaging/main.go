@@ -28,7 +28,7 @@ type release struct {
 	work    string    // directory for intermediate files
 }
 
-// file returns the path of a result: ticketing-0.1.0 and the suffix.
+// file returns the path of a result: ticketing-VERSION and the suffix.
 func (r *release) file(suffix string) string {
 	return filepath.Join(r.out, "ticketing-"+r.version+suffix)
 }

@@ -68,7 +68,7 @@ func (r *release) packagedFiles() error {
 		"Files: *\nCopyright: 2026 The Ticketing authors\nLicense: Apache-2.0\n On Debian systems, the license is in /usr/share/common-licenses/Apache-2.0.\n", homepage, notices.Path)
 	for name, data := range map[string][]byte{
 		"ticketing.service": service, "ticketing.conf": sysusers, "copyright": []byte(license), "changelog.gz": compressed([]byte(changes)),
-		"check-level": check, "check-variables": variables, "preinstall": preinstall(check, variables),
+		"check-variables": variables, "preinstall": preinstall(check, variables),
 	} {
 		if err := os.WriteFile(filepath.Join(r.work, name), data, 0o644); err != nil {
 			return err
@@ -85,9 +85,6 @@ func (r *release) packagedFiles() error {
 	}
 	return nil
 }
-
-// levelCheckPath is where scripts/preremove.sh finds the result of levelCheck.
-const levelCheckPath = "/usr/share/ticketing/check-level"
 
 // levelCheck returns the script that refuses a version which can't open the data.
 func levelCheck() ([]byte, error) {
@@ -165,7 +162,6 @@ func (r *release) contents(program string) files.Contents {
 	list := files.Contents{
 		{Source: program, Destination: "/usr/bin/ticketing", FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Source: "ticketing.toml", Destination: "/usr/share/ticketing/ticketing.toml"},
-		{Source: work("check-level"), Destination: levelCheckPath, FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Source: work("check-variables"), Destination: variablesCheckPath, FileInfo: &files.ContentFileInfo{Mode: 0o755}},
 		{Source: work("ticketing.service"), Destination: "/usr/lib/systemd/system/ticketing.service"},
 		{Source: work("ticketing.conf"), Destination: "/usr/lib/sysusers.d/ticketing.conf"},

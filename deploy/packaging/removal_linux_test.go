@@ -31,7 +31,7 @@ type removal struct {
 
 func newRemoval(t *testing.T, files map[string]string) removal {
 	r := removal{t, t.TempDir()}
-	files["bin/crontab"], files["bin/systemctl"], files[levelCheckPath] = standInCrontab, "#!/bin/sh\n", "#!/bin/sh\n"
+	files["bin/crontab"], files["bin/systemctl"] = standInCrontab, "#!/bin/sh\n"
 	for name, text := range files {
 		path := filepath.Join(r.root, name)
 		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o755))

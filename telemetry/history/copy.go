@@ -129,22 +129,13 @@ func (p *Part) addEvent(e *Event) {
 	case e.isBackground():
 		p.Background = append(p.Background, *e)
 	default:
-		p.Events = append(p.Events, e.sent())
+		p.Events = append(p.Events, *e)
 	}
 }
 
 func (p *Part) eventCount() int { return len(p.Events) + len(p.Background) + len(p.Watched) }
 
-// sent returns an event with its cause also in the form that releases up to 0.3.0 show.
-func (e *Event) sent() Event {
-	sent := *e
-	if c := e.Cause; c != nil && c.Token != 0 {
-		sent.Behind, sent.Cooling = &Holder{c.Token, c.Client, c.Address}, c.Kind == events.CauseCooldown
-	}
-	return sent
-}
-
-// received undoes sent.
+// received returns an event without the second form of its cause, which files of 0.10.0 and earlier have.
 func received(e Event) *Event {
 	if e.Cause != nil {
 		e.Behind, e.Cooling = nil, false
@@ -152,7 +143,7 @@ func received(e Event) *Event {
 	return &e
 }
 
-// improves reports whether an event is a better copy of a known one. Releases up to 0.3.0 pass events on without their causes.
+// improves reports whether an event is a better copy of a known one. One from an old file may lack its cause.
 func (e *Event) improves(known *Event) bool {
 	if e.Kind != known.Kind || e.Key != known.Key {
 		return false
@@ -208,7 +199,7 @@ func (k *key) part(from units.Micros) KeyPart {
 	p.Minutes = k.minutes.since(countsChanged)
 	for _, e := range k.skips {
 		if e.stamp > from {
-			p.Skips = append(p.Skips, e.sent())
+			p.Skips = append(p.Skips, *e)
 		}
 	}
 	return p

@@ -1,7 +1,5 @@
 // Package collector defines the files that give a node the address and the API key of an OpenTelemetry collector.
 // The generator puts them beside the node's configuration file, and the server reads them when it starts.
-//
-// They aren't settings, because an earlier version must still start after a rollback, and it rejects unknown settings.
 package collector
 
 import (

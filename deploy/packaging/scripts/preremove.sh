@@ -88,7 +88,6 @@ warn_of_crontabs() {
 
 case $1 in
   remove | 0) ;;
-  upgrade) exec "$root/usr/share/ticketing/check-level" replace-by "$2" ;;
   *) exit 0 ;;
 esac
 warn_of_crontabs >&2

@@ -59,9 +59,10 @@ func newApply(p *cli.Program) *cobra.Command {
 	return cmd
 }
 
-// applyChange is "ticketing apply DIR" for the flag --apply. It revokes no other client tokens than the removed ones.
-func applyChange(ctx context.Context, p *cli.Program, dir string, removed []string, spareHolders bool) error {
-	f := applyFlags{timeout: defaultApplyTimeout, spareHolders: spareHolders}
+// applyChange is "ticketing apply DIR" for the flag --apply. It revokes no other client tokens than the removed ones,
+// and lets no namespace shut out a known holder or waiter.
+func applyChange(ctx context.Context, p *cli.Program, dir string, removed []string) error {
+	f := applyFlags{timeout: defaultApplyTimeout, spareHolders: true}
 	f.mayRevoke = func(token string) bool { return slices.Contains(removed, token) }
 	return f.apply(ctx, p, dir)
 }

@@ -98,8 +98,7 @@ func TestThePrintedStepsEndNoJob(t *testing.T) {
 	finishJob("b")
 }
 
-// Scripts for 0.3.0 rely on the exit code 0.
-func TestAddClientWithApplyOnlyNamesTheHolderThatItShutsOut(t *testing.T) {
+func TestOnlyTheCommandApplyShutsOutAHolder(t *testing.T) {
 	t.Parallel()
 	h := newHosts(t, "a")
 	h.installProgram()
@@ -114,5 +113,7 @@ func TestAddClientWithApplyOnlyNamesTheHolderThatItShutsOut(t *testing.T) {
 	h.exits(exitcode.Refused, "ticketing generate remove-client locks app --prefix jo --apply", named,
 		"would shut out the holder of job,", "add-client locks app --prefix jo --apply")
 	h.run("ticketing generate add-client locks app --prefix jo")
-	h.exits(0, "ticketing generate add-client locks billing --prefix job --apply", named, "updated node a")
+	h.exits(exitcode.Refused, "ticketing generate add-client locks billing --prefix job --apply", named,
+		"would shut out the holder of job,", "ticketing apply locks")
+	h.exits(0, "ticketing apply locks", named, "updated node a")
 }

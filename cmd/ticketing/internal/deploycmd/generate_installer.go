@@ -82,10 +82,6 @@ func (f *installerFlags) script(ctx context.Context, p *cli.Program, dir string,
 	if err != nil {
 		return nil, err
 	}
-	if b.AcceptsEarlierPrograms() {
-		fmt.Fprintf(p.Stderr, "warning: releases before 0.5.0 still accept this bundle, and their installers can stop an upgraded node. "+
-			"To keep them out: ticketing generate render %s\n", cli.Printable(dir))
-	}
 
 	name, err := f.programFile(s)
 	var program []byte

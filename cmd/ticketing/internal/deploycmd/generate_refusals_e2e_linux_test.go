@@ -215,7 +215,21 @@ func TestAnInstallerWithAnOlderProgramStopsNoNodeAndNoJob(t *testing.T) {
 	h.exits(0, "ssh root@web sh"+withReplace+" < client.sh; ssh root@web ticketing version", "0.10.0")
 }
 
-// Follows docs/operate/upgrade.md from 0.4.0, back, forward again, and through finalize. A lock stays held.
+func TestAnInstallerReplacesATooOldProgramOnlyOnAStoppedNode(t *testing.T) {
+	t.Parallel()
+	const install = "ticketing generate installer locks a --program /usr/local/bin/ticketing | ssh root@a sh"
+	h := newHosts(t, "a")
+	h.installProgram()
+	h.run("ticketing generate init locks --host a --target systemd; " + install)
+	h.accepts("locks", "app")
+	h.run(`printf '#!/bin/sh\necho "ticketing  0.9.0"\n' > old; chmod +x old; scp old root@a:/usr/local/bin/old
+		ssh root@a mv /usr/local/bin/old /usr/local/bin/ticketing`)
+	h.refuses("a", install, "runs Ticketing 0.9.0", "to 0.10.0 first", "stop all nodes")
+	h.run("ssh root@a systemctl stop ticketing; " + install)
+	h.accepts("locks", "app")
+}
+
+// Follows docs/operate/upgrade.md from 0.10.0, back, and forward again. A lock stays held.
 func TestTheUpgradeAndTheRollbackOfTheManual(t *testing.T) {
 	t.Parallel()
 	for _, allowApply := range []bool{true, false} {

@@ -33,7 +33,6 @@ func newGenerateRemoveClient(p *cli.Program) *cobra.Command {
 	cmd.Flags().Var(cli.ListFlag{To: &prefixes, Kind: "PREFIX"}, "prefix", "keep the client, and only take away its access to this key prefix; can be repeated")
 	return f.command(p, cmd, func(b *deploy.Bundle, args []string, o deploy.Options) (deploy.Change, error) {
 		if cmd.Flags().Changed("prefix") {
-			f.spareHolders = true
 			return deploy.RemoveFromNamespaces(b, args[0], prefixes, o)
 		}
 		return deploy.RemoveClient(b, args[0], o)

@@ -27,7 +27,6 @@ type ChangeFlags struct {
 	caKeys       string
 	apply        bool
 	check        bundleCheck
-	spareHolders bool // see rollout.Rollout; scripts for 0.3.0 rely on its commands not to refuse
 }
 
 // Register adds the flags to a command.
@@ -141,7 +140,7 @@ func (f *ChangeFlags) write(ctx context.Context, p *cli.Program, dir string, bef
 	steps := c.Steps
 	if f.apply {
 		fmt.Fprintln(p.Stdout)
-		if err := applyChange(ctx, p, dir, before.RemovedTokens(c.Bundle), f.spareHolders); err != nil {
+		if err := applyChange(ctx, p, dir, before.RemovedTokens(c.Bundle)); err != nil {
 			fmt.Fprintln(p.Stderr, afterFailedApply(dir, err))
 			if exit, ok := errors.AsType[*cli.ExitCodeError](err); ok && exit.Code == exitcode.Degraded {
 				f.printSteps(p, dir, afterApply, c.EndsWithRotation) // the operator may go on without a node that is down
