@@ -71,7 +71,7 @@ func (p *providedCertificate) check(series *certs.Series, now time.Time) (faults
 	case missing == "":
 	case p.suffices(cert):
 		doubts = append(doubts, Note{p.file, "doesn't cover " + missing + ", where the console serves the node's own " +
-			"certificate instead. That needs version 0.9.0 or later"})
+			"certificate instead"})
 	default:
 		faults = append(faults, Fault{p.file, lacksHost(missing)})
 	}

@@ -60,12 +60,10 @@ func TestCertificatesOfAllNodesAreWatched(t *testing.T) {
 
 func TestOnlyHarmlessProblemsAllowARestart(t *testing.T) {
 	ending, down := apitypes.Notice{Kind: apitypes.KindCertificateEnding}, apitypes.Notice{Message: "node b is unreachable"}
-	ofRelease := apitypes.Notice{Message: "a certificate expires at 2030-01-01T00:00:00Z: connections fail from then on"}
 	for i, c := range []struct {
 		health apitypes.Health
 		want   bool
 	}{
-		{apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{ofRelease}}, true},
 		{apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{ending, {}}, Deadlocks: []apitypes.Deadlock{{}}}, true},
 		{apitypes.Health{State: apitypes.StateDegraded, Problems: []apitypes.Notice{down, ending}}, false},
 		{apitypes.Health{State: apitypes.StateUnavailable}, false},

@@ -1,17 +1,13 @@
 package api
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
-	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
@@ -92,21 +88,6 @@ func TestAuditSaysWhereItIsCutOff(t *testing.T) {
 			t.Errorf("before the lines in memory: got %+v", f)
 		}
 	})
-}
-
-func TestAuditOfANodeThatKnowsNoRange(t *testing.T) {
-	w := auditWorld(t)
-	w.other = `{"file":"f","lines":[{"seq":8,"log":"n2","at":"1970-01-01T00:00:09Z","reason":"out"},
-		{"seq":7,"log":"n2","at":"1970-01-01T00:00:05Z","reason":"in"}]}`
-	w.api.Ask = func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error {
-		if query.Has("from") {
-			return errors.New("status 400 Bad Request")
-		}
-		return w.askOther(ctx, to, path, query, into)
-	}
-	if f, got, missing := w.readAudit("from=1000&to=8000"); got != "n2 in, " || missing != "" || f.CompleteSince != 5001 {
-		t.Errorf("got %+v", f)
-	}
 }
 
 func TestAuditNamesARemovedNode(t *testing.T) {

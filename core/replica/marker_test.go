@@ -234,7 +234,8 @@ func TestMarkerKeepsTheMembersOfAClusterWithoutAnIdentity(t *testing.T) {
 }
 
 func TestDataWithoutARankGetsOne(t *testing.T) {
-	r := stoppedNode(note{HadState: true}, new(memoryNotes))
+	r := stoppedNode(note{HadState: true, Lineage: firstLife(nil)}, new(memoryNotes))
+	r.hints.level.value.Store(new(uint64(lock.IdentityLevel)))
 	r.outrankCopies()
 	if got := r.currentNote().Rank; got == 0 || got != r.currentMarker().Rank {
 		t.Errorf("got the rank %d, and the marker %+v", got, r.currentMarker())
