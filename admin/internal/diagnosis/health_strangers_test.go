@@ -16,7 +16,7 @@ func TestWarningSaysWhichSideToStop(t *testing.T) {
 	}{
 		{later, earlier, "from before a restore", "Stop that node"},
 		{earlier, later, "continues this cluster", "which of the two"},
-		{later, lock.Identity{}, "a version before 0.4.0", "before you remove it"},
+		{later, lock.Identity{}, "the data of another cluster", "before you remove it"},
 		{lock.Identity{}, later, "belongs to another cluster", "which of the two"},
 	} {
 		got := strangerWarnings(c.own, []replica.Stranger{{ID: "c", Identity: c.stranger}})[0]
