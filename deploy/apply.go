@@ -31,8 +31,6 @@ type Contents struct {
 	ClientsHaveCA bool
 	// OnLoopback is set if Compose publishes the nodes' ports on the loopback address of its machine.
 	OnLoopback bool
-	// NeedsFallback has, by node ID, why a node's console certificate works only together with the node's own.
-	NeedsFallback map[string]string
 }
 
 // Operator is a user with the paths of a certificate and its key in the bundle.
@@ -51,8 +49,7 @@ func (b *Bundle) Contents() (*Contents, error) {
 
 	c := &Contents{
 		Name: s.Name, Target: s.Target, Removed: m.Removed, OnLoopback: s.onLoopback(),
-		NeedsFallback: b.needsFallback(&s),
-		Files:         map[string]map[string][]byte{}, ClusterCA: path.Join(nodeDir(s.Nodes[0].ID), clusterCAs),
+		Files: map[string]map[string][]byte{}, ClusterCA: path.Join(nodeDir(s.Nodes[0].ID), clusterCAs),
 	}
 	tokens, _ := b.tokens() // without a file of tokens, the nodes reject the bundle
 	c.Tokens, c.Namespaces, c.ClientsHaveCA = slices.Sorted(maps.Keys(tokens)), s.keyNamespaces(), s.clientsHaveCA()

@@ -101,22 +101,6 @@ func lacksHost(missing string) string {
 	return "not valid for host " + missing + ": have it issued again with that in its subjectAltName"
 }
 
-// needsFallback returns Contents.NeedsFallback.
-func (b *Bundle) needsFallback(s *Spec) map[string]string {
-	faults := map[string]string{}
-	for i, n := range s.Nodes {
-		p, _ := b.provided(s, i)
-		series, err := certs.Parse(b.text(p.file))
-		if err != nil || !p.suffices(series.Leaves[0]) {
-			continue
-		}
-		if missing := missingNames(series.Leaves[0], p.hosts); missing != "" {
-			faults[n.ID] = p.file + ": " + lacksHost(missing)
-		}
-	}
-	return faults
-}
-
 // checkChain returns an error unless the file's certificates lead to a trusted CA.
 func (p *providedCertificate) checkChain(series *certs.Series, now time.Time) error {
 	cert := series.At(now)

@@ -167,10 +167,6 @@ func TestAConsoleCertificateNeedsOnlyItsDNSNames(t *testing.T) {
 		if faults, _ := b.CheckCertificates("a", []string{adminCert}, testTime); !hasOnly(faults, fault) {
 			t.Errorf("%s: as a change: got %v", mode, faults)
 		}
-		contents, err := b.Contents()
-		if err != nil || strings.Contains(contents.NeedsFallback["a"], "not valid for host 10.0.0.1") != (fault == "") {
-			t.Errorf("%s: for older nodes: got %v and the error %v", mode, contents.NeedsFallback, err)
-		}
 	}
 }
 

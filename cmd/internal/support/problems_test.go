@@ -36,22 +36,6 @@ func TestHashKeysHidesTheKeysOfADeadlockAndKeepsOtherProblems(t *testing.T) {
 	}
 }
 
-func TestHashKeysWithholdsTheProblemsOfAnOlderServerOnlyIfTheyMayNameKeys(t *testing.T) {
-	for answer, kept := range map[string]bool{
-		`{"health": {"problems": [{"message": "TEXT"}]}}`:                                     true,
-		`{"health": {"problems": [{"message": "TEXT"}], "deadlocks": [{"message": "TEXT"}]}}`: false,
-		`{"health": {"problems": [{"hint": "TEXT"}]}, "limits": [{"rejecting": true}]}`:       false,
-	} {
-		var o apitypes.Overview
-		if err := json.Unmarshal([]byte(answer), &o); err != nil {
-			t.Fatal(err)
-		}
-		if text := withHashedKeys(t, &o); strings.Contains(text, "TEXT") != kept {
-			t.Errorf("%s: got %s", answer, text)
-		}
-	}
-}
-
 func TestHashKeysHidesTheKeyOfAnAdvisory(t *testing.T) {
 	lost := apitypes.Notice{Message: `lost grants: "order"`, WithoutKeys: &apitypes.Notice{Message: "lost grants"}}
 	text := withHashedKeys(t, &apitypes.Overview{Health: apitypes.Health{Advisories: []apitypes.Notice{lost}}})

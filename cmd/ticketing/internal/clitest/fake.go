@@ -41,6 +41,10 @@ func (n *FakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.RawQuery != "" {
 		path += "?" + r.URL.RawQuery
 	}
+	if path == "/node" && n.Answers[path] == nil { // each command's check of the version, which isn't recorded
+		answer.JSON(w, map[string]string{"version": "0.10.0"})
+		return
+	}
 	if action, ok := strings.CutPrefix(path, "/actions/"); ok {
 		n.Sent, _ = io.ReadAll(r.Body)
 		path = action

@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 )
 
@@ -21,11 +18,10 @@ const updatePoll = 2 * time.Second
 // awaitBuild waits until the appliance runs the build that it has just accepted. It returns an error if the update fails or falls
 // back, or after the timeout.
 func awaitBuild(ctx context.Context, c *admincli.Call, build string, timeout time.Duration) error {
-	accepted := time.Now()
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for last := ""; ; {
-		err := checkBuild(waiting, c, build, accepted)
+		err := checkBuild(waiting, c, build)
 		_, failed := errors.AsType[*cli.Fault](err)
 		if err == nil || failed {
 			return err
@@ -49,12 +45,8 @@ func awaitBuild(ctx context.Context, c *admincli.Call, build string, timeout tim
 }
 
 // checkBuild returns nil if the appliance runs a build, and a *cli.Fault if the update has failed. Other errors are reasons to wait.
-func checkBuild(ctx context.Context, c *admincli.Call, build string, accepted time.Time) error {
-	waited := time.Since(accepted)
-	var node struct {
-		ID, Version string
-		Uptime      int64 `json:"uptime_ms"`
-	}
+func checkBuild(ctx context.Context, c *admincli.Call, build string) error {
+	var node struct{ ID string }
 	if err := c.Get(ctx, "/node", nil, &node); err != nil {
 		return err
 	}
@@ -64,10 +56,7 @@ func checkBuild(ctx context.Context, c *admincli.Call, build string, accepted ti
 			Update    apitypes.UpdateProgress
 		}
 	}
-	err := c.Get(ctx, "/appliances", url.Values{"local": {"1"}}, &list)
-	problem, refused := errors.AsType[*answer.Problem](err)
-	isTooOld := refused && adminclient.IsUnknownRoute(problem)
-	if err != nil && !isTooOld {
+	if err := c.Get(ctx, "/appliances", admincli.LocalQuery, &list); err != nil {
 		return err
 	}
 	for _, a := range list.Appliances {
@@ -75,13 +64,7 @@ func checkBuild(ctx context.Context, c *admincli.Call, build string, accepted ti
 			return checkProgress(build, a.Build, a.Update)
 		}
 	}
-
-	// Versions before 0.7.0 don't report on their updates.
-	hasRestarted := node.Uptime < waited.Milliseconds()
-	if hasRestarted {
-		return notStarted(build, node.Version)
-	}
-	return fmt.Errorf("the appliance still runs %s", node.Version)
+	return errors.New("the appliance has not reported its build")
 }
 
 // checkProgress is checkBuild for an appliance that has reported its running build and its last update.
@@ -97,10 +80,6 @@ func checkProgress(build, running string, update apitypes.UpdateProgress) error 
 	case apitypes.UpdateFailed:
 		return updateFault(fmt.Errorf("the update could not be installed: %s", cli.Printable(update.Error)), running)
 	}
-	return notStarted(build, running)
-}
-
-func notStarted(build, running string) error {
 	return updateFault(fmt.Errorf("build %s did not start", build), running)
 }
 

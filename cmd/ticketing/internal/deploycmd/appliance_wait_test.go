@@ -2,11 +2,9 @@ package deploycmd
 
 import (
 	"archive/tar"
-	"net/http"
 	"strings"
 	"testing"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -25,30 +23,23 @@ func updateFile(t *testing.T, build string) string {
 }
 
 func TestUpdateWaitsForItsBuild(t *testing.T) {
-	const old, rebuild = "0.7.0.20270115093000", "0.7.0.20270201120000"
+	const old, rebuild = "0.10.0.20270115093000", "0.10.0.20270201120000"
 	for name, c := range map[string]struct {
-		running, state string // without running, the node doesn't know the route
-		uptime         int    // in milliseconds
+		running, state string
 		code           int
 		want           string
 	}{
-		"started":            {running: rebuild, code: exitcode.OK, want: "updated: the appliance runs " + rebuild},
-		"fell back":          {running: old, state: apitypes.UpdateFellBack, code: exitcode.Error, want: rebuild + " did not start"},
-		"lost power":         {running: old, code: exitcode.Error, want: "runs " + old},
-		"not installed":      {running: old, state: apitypes.UpdateFailed, code: exitcode.Error, want: "could not be installed"},
-		"gets no turn":       {running: old, state: apitypes.UpdateWaiting, code: exitcode.Indeterminate, want: "other nodes are healthy"},
-		"0.6.0 gets no turn": {uptime: 60_000, code: exitcode.Indeterminate, want: "still runs 0.6.0"},
-		"fell back to 0.6.0": {uptime: 3000, code: exitcode.Error, want: rebuild + " did not start"},
+		"started":       {running: rebuild, code: exitcode.OK, want: "updated: the appliance runs " + rebuild},
+		"fell back":     {running: old, state: apitypes.UpdateFellBack, code: exitcode.Error, want: rebuild + " did not start"},
+		"lost power":    {running: old, code: exitcode.Error, want: "runs " + old},
+		"not installed": {running: old, state: apitypes.UpdateFailed, code: exitcode.Error, want: "could not be installed"},
+		"gets no turn":  {running: old, state: apitypes.UpdateWaiting, code: exitcode.Indeterminate, want: "other nodes are healthy"},
 	} {
 		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 			a := f.Node("a")
-			a.Problem = &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "not found", UnknownRoute: true}
-			a.Answers["install-update?reason=test"] = nil
-			a.Answers["/node"] = map[string]any{"id": "a", "version": "0.6.0", "uptime_ms": c.uptime}
-			if c.running != "" {
-				state := map[string]any{"id": "a", "build": c.running, "update": apitypes.UpdateProgress{State: c.state}}
-				a.Answers["/appliances?local=1"] = map[string]any{"appliances": []any{state}}
-			}
+			a.Answers["/node"] = map[string]any{"id": "a", "version": "0.10.0", "leader": map[string]string{"id": "a"}}
+			state := map[string]any{"id": "a", "build": c.running, "update": apitypes.UpdateProgress{State: c.state}}
+			a.Answers["/appliances?local=1"] = map[string]any{"appliances": []any{state}}
 			r := f.Run("appliance", "update", updateFile(t, rebuild), "--wait", "9s", "--reason", "test", "--node", "a.example:5226")
 			if r.Code != c.code || !strings.Contains(r.Stdout+r.Stderr, c.want) {
 				t.Errorf("%s: got %v", name, r)

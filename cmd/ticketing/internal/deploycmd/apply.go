@@ -126,7 +126,7 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 
 	render := "ticketing generate render " + dir
 	if current.IsZero() {
-		return nil, rollout.Bundle{}, cli.NewFault(exitcode.Refused, fmt.Errorf("%s was rendered by a release before 0.3.0", dir),
+		return nil, rollout.Bundle{}, cli.NewFault(exitcode.Refused, fmt.Errorf("%s has no revision, because an early version has rendered it", dir),
 			"Nothing was changed.", "Render it again, and then install each node once more: "+render)
 	}
 	if b.Unrendered() {
@@ -135,7 +135,6 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 	}
 	return contents, rollout.Bundle{
 		Dir: dir, Revision: current, Nodes: contents.Members, Removed: contents.Removed, AddNodeFlags: addNodeFlags(b, contents.Target),
-		NeedsFallback: contents.NeedsFallback,
 		CheckCertificates: func(id string, files []string) ([]string, []string) {
 			faults, warnings := b.CheckCertificates(id, files, certs.Now())
 			return textsOf(faults), textsOf(warnings)
@@ -147,9 +146,6 @@ func loadRendered(dir string) (*deploy.Contents, rollout.Bundle, error) {
 				advice += ". Only a bundle with the node's keys has that file, so ask its owner to pull"
 			}
 			return advice
-		},
-		Upgrade: func(n config.Member) string {
-			return installAdvice(contents.Target, filepath.Clean(dir), n, " -s -- --restart")
 		},
 		Replace: func(n config.Member) string { return replaceAdvice(contents.Target, filepath.Clean(dir), n) },
 		Restart: func(n config.Member) string { return restartAdvice(contents.Target, filepath.Clean(dir), n) },

@@ -18,7 +18,7 @@ import (
 // clientsTimeout limits all requests for the clients that a change shuts out.
 const clientsTimeout = 7 * time.Second
 
-// clientLister collects rollout.Clients with requests that the leader of 0.3.0 answers too.
+// clientLister collects rollout.Clients from the leader.
 type clientLister struct {
 	leader *admincli.Remote
 	rollout.Clients

@@ -14,7 +14,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/api/edit"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
@@ -85,12 +84,9 @@ func (c *bundleCluster) node(id string) *adminclient.Client {
 	}
 }
 
-// State asks with local=1, because a node of an earlier release would forward the request to its leader.
+// State asks a node about itself.
 func (c *bundleCluster) State(ctx context.Context, id string) (state apitypes.Bundle, err error) {
 	err = c.node(id).Get(ctx, "/bundle", admincli.LocalQuery, &state)
-	if p, ok := errors.AsType[*answer.Problem](err); ok && p.Code == answer.NotFound {
-		return state, rollout.ErrOldRelease
-	}
 	return state, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/rollout"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/core/config/revision"
@@ -65,8 +66,8 @@ func printPlanNodes(b *strings.Builder, plan *rollout.Plan) {
 
 func revisionCell(n *rollout.Node) string {
 	switch {
-	case errors.Is(n.Err, rollout.ErrOldRelease):
-		return "OLD RELEASE"
+	case errors.Is(n.Err, adminclient.ErrTooOld):
+		return "TOO OLD"
 	case n.Distrusts():
 		return "OTHER CA"
 	case n.Forbidden() != nil:

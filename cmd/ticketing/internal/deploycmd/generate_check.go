@@ -120,8 +120,6 @@ func doubtOf(n *rollout.Node, bundle revision.Revision) error {
 	switch {
 	case errors.Is(n.Err, context.DeadlineExceeded):
 		return fmt.Errorf("node %s at %s didn't answer within %v", n.ID, n.Raft, checkTime)
-	case errors.Is(n.Err, rollout.ErrOldRelease):
-		return fmt.Errorf("node %s can't be asked: %w", n.ID, n.Err)
 	case n.Err != nil:
 		return n.Err
 	case n.Revision().Cluster != bundle.Cluster:

@@ -44,20 +44,17 @@ func TestHistoryText(t *testing.T) {
 	clitest.Golden(t, "history", timelineText(&all, now)+"---\n"+timelineText(&some, now)+"---\n"+timelineText(&apitypes.Timeline{}, now))
 }
 
-// From a server up to 0.3.0, history reads all pages, and shows only the events of the range.
 func TestHistoryPages(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-		n := f.Node("a")
-		n.Answers["/timeline?client=web&key=k&since=15m"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{{Ago: 1000, Kind: "granted"}}, Next: "5"}
-		n.Answers["/timeline?before=5&client=web&key=k&since=15m"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{{Ago: 2000, Kind: "timeout"}, {Ago: 700_000, Kind: "released"}}}
-		r := f.Run("history", "k", "--since", "10m", "--client", "web", "--node", "a.example:5226")
-		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "granted") || !strings.Contains(r.Stdout, "timeout") || strings.Contains(r.Stdout, "released") {
-			t.Errorf("got %v", r)
+		n, now := f.Node("a"), units.UnixMillis(time.Now())
+		page := func(kind, next string) apitypes.Timeline {
+			return apitypes.Timeline{Now: now, Events: []apitypes.TimelineEvent{{At: now - 1000, Kind: kind}}, Next: next}
 		}
-		until := fmt.Sprint(time.Now().Add(-5 * time.Minute).UnixMicro())
-		n.Answers["/timeline?before="+until+"&client=web&key=k&since=15m"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{{Ago: 400_000, Kind: "expired"}}}
-		r = f.Run("history", "k", "--since", "10m", "--until", "5m", "--client", "web", "--node", "a.example:5226")
-		if !strings.Contains(r.Stdout, "expired") || strings.Contains(r.Stdout, "granted") || !strings.HasPrefix(r.Stdout, oldHistoryNote) {
+		query := fmt.Sprintf("client=web&from=%d&key=k", now-600_000)
+		n.Answers["/timeline?client=web&key=k&since=15m"] = apitypes.Timeline{Now: now}
+		n.Answers["/timeline?"+query], n.Answers["/timeline?before=5&"+query] = page("granted", "5"), page("timeout", "")
+		r := f.Run("history", "k", "--since", "10m", "--client", "web", "--node", "a.example:5226")
+		if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "granted") || !strings.Contains(r.Stdout, "timeout") {
 			t.Errorf("got %v", r)
 		}
 		for _, since := range []string{"0s", "31d", "-1m", "25:00"} {
@@ -79,7 +76,7 @@ func TestHistoryLeadsFromAPileUpToItsWaiters(t *testing.T) {
 		answer := func(omitted int, list ...apitypes.TimelineEvent) apitypes.Timeline {
 			return apitypes.Timeline{Now: now, Events: list, Omitted: omitted}
 		}
-		n.Answers["/timeline?since=1h"], n.Answers["/timeline?key=k&since=15m"] = answer(0), answer(0)
+		n.Answers["/timeline?since=15m"], n.Answers["/timeline?key=k&since=15m"] = answer(0), answer(0)
 		n.Answers[fmt.Sprintf("/timeline?from=%d&group=1", now-3600_000)] = answer(0, pileUp)
 		n.Answers[fmt.Sprintf("/timeline?from=%d&group=1&key=k&to=%d", at-22_000, at+1000)] = answer(0, pileUp)
 		n.Answers[fmt.Sprintf("/timeline?from=%d&key=k&to=%d", at-22_000, at+1000)] = answer(50, wait)

@@ -229,7 +229,7 @@ func waitText(e *apitypes.TimelineEvent) string {
 		return text + " as a standby"
 	case e.Cause != nil:
 		return text + " because " + e.Cause.Text
-	case e.Holder != nil: // recorded by a server up to 0.3.0, which knew no causes
+	case e.Holder != nil: // a stored wait without a cause
 		return text + " (holder at that time: " + name(e.Holder) + ")"
 	case e.CooldownAfter != nil:
 		return text + " (cooldown at that time, after " + name(e.CooldownAfter) + ")"

@@ -3,16 +3,12 @@ package inspectcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
@@ -67,10 +63,6 @@ func askProblems(ctx context.Context, r *admincli.Remote, query url.Values) *pro
 	err := r.Ask(ctx, request, func(body io.Reader) error {
 		return safedecode.Records.ReadJSON(body, maxProblemList, l)
 	})
-	problem, _ := errors.AsType[*answer.Problem](err)
-	if problem != nil && problem.Status == http.StatusNotFound {
-		l, err = askOlderServer(ctx, r, query)
-	}
 	if err != nil {
 		return &problemList{Error: err.Error()}
 	}
@@ -89,30 +81,6 @@ func askedSpan(query url.Values, now units.Millis) (from, to units.Millis) {
 	}
 	length, _ := time.ParseDuration(query.Get("since")) // timeRange.query has written it
 	return now - units.MillisOf(length), now
-}
-
-// askOlderServer returns what a server of 0.7.0 knows, which covers only its last minutes.
-func askOlderServer(ctx context.Context, r *admincli.Remote, query url.Values) (*problemList, error) {
-	var report recent.Report
-	err := r.Get(ctx, "/recent", nil, &report)
-	if err != nil {
-		return nil, errors.New("the server runs an older version")
-	}
-	from, to := askedSpan(query, report.To)
-	l := &problemList{From: from, To: to, Now: report.To}
-	for _, f := range report.Facts {
-		if f.From <= to && f.To >= from {
-			brief := recent.Brief{Title: f.Headline, Summary: strings.ReplaceAll(f.Detail, "\n", " ")}
-			row := recent.Row{Kind: f.Kind, Brief: brief, From: f.From, To: f.To}
-			l.Rows = append(l.Rows, problemRow{Row: row})
-		}
-	}
-	l.Gaps = slices.DeleteFunc(report.Gaps, func(g recent.Gap) bool { return g.From > to || g.To < from })
-	if from < report.From {
-		gap := recent.Gap{From: from, To: min(to, report.From), Text: "The server runs an older version."}
-		l.Gaps = append(l.Gaps, gap)
-	}
-	return l, nil
 }
 
 // addLinks gives each row that has a page the same link as the console's list. console is an address, or "".

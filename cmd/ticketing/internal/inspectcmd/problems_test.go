@@ -13,7 +13,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
@@ -150,7 +149,7 @@ func TestStatusListsTheProblemsOfAPastRangeWithTheirLinks(t *testing.T) {
 	})
 }
 
-func TestALinkIsAFragmentIfAnOlderServerDoesNotNameItsConsole(t *testing.T) {
+func TestALinkIsAFragmentIfTheServerDoesNotNameItsConsole(t *testing.T) {
 	withPastList(t, func(t *testing.T, p pastList) {
 		p.answer("", "")
 		wantWords(t, p.run("status"), exitcode.OK, "held it. "+p.link(), "to the address of the console")
@@ -171,13 +170,9 @@ func TestStatusWithoutALeaderListsWhatTheNodeKnows(t *testing.T) {
 func TestAServerWithoutTheListNeverSeemsToHaveHadNoProblems(t *testing.T) {
 	withPastList(t, func(t *testing.T, p pastList) {
 		p.node.Fail(&answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "unknown route"})
-		wantWords(t, p.run("status"), exitcode.OK, "The problems are unknown: the server runs an older version")
-
-		now := units.UnixMillis(time.Now())
-		p.node.Answers["/recent"] = recent.Report{From: now - 1000, To: now, Facts: []recent.Fact{{From: now, To: now, Headline: "Late"}}}
 		r := p.run("status")
-		wantWords(t, r, exitcode.OK, dateAndTime(p.to)+": The server runs an older version.")
-		if strings.Contains(r.Stdout, "Late") || strings.Contains(r.Stdout, "NO PROBLEMS") {
+		wantWords(t, r, exitcode.OK, "The problems are unknown: unknown route")
+		if strings.Contains(r.Stdout, "NO PROBLEMS") {
 			t.Error(r)
 		}
 	})

@@ -2,17 +2,14 @@ package inspectcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 
 	"github.com/spf13/cobra"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -39,14 +36,18 @@ func newProfile(p *cli.Program) *cobra.Command {
 			return err
 		}
 		pattern := cmd.Flags().Arg(0)
-		counts, err := getRequests(ctx, c, query, pattern)
-		if err != nil {
+		if pattern != "" {
+			query.Set("pattern", pattern)
+		}
+		counts := new(requests.Report)
+		if err := c.Get(ctx, "/contention/requests", query, counts); err != nil {
 			return err
 		}
 		waiting := &all
 		if pattern != "" {
-			waiting, err = getWaitingFor(ctx, c, query, counts)
-			if err != nil {
+			query.Set("pattern", counts.Pattern)
+			waiting = new(apitypes.Contention)
+			if err := c.Get(ctx, "/contention", query, waiting); err != nil {
 				return err
 			}
 		}
@@ -78,28 +79,4 @@ func askLockProblems(ctx context.Context, r *admincli.Remote, query url.Values, 
 		query.Set("pattern", pattern)
 	}
 	return askProblems(ctx, r, query)
-}
-
-// getWaitingFor returns the waiting for the keys of a report, or nil if the leader is older than 0.8.0 and can't select keys.
-func getWaitingFor(ctx context.Context, c *admincli.Call, query url.Values, r *requests.Report) (*apitypes.Contention, error) {
-	if r == nil || r.Programs == nil {
-		return nil, nil
-	}
-	query.Set("pattern", r.Pattern)
-	waiting := new(apitypes.Contention)
-	err := c.Get(ctx, "/contention", query, waiting)
-	return waiting, err
-}
-
-// getRequests returns nil if the leader's version doesn't count requests.
-func getRequests(ctx context.Context, c *admincli.Call, query url.Values, pattern string) (*requests.Report, error) {
-	if pattern != "" {
-		query.Set("pattern", pattern)
-	}
-	report := new(requests.Report)
-	err := c.Get(ctx, "/contention/requests", query, report)
-	if p, ok := errors.AsType[*answer.Problem](err); ok && adminclient.IsUnknownRoute(p) {
-		return nil, nil
-	}
-	return report, err
 }

@@ -28,10 +28,6 @@ func spanText(s requests.Span) string {
 
 // printOutcomes prints how the requests went, and what that covers. pattern is what the user asked for, or empty.
 func printOutcomes(b *strings.Builder, r *requests.Report, pattern string) {
-	if r == nil {
-		b.WriteString("The requests are unknown, because the server is older than 0.7.0.\n")
-		return
-	}
 	if r.Counted == 0 && len(r.Rows) == 0 {
 		fmt.Fprintf(b, "The requests from %s are unknown.\n", spanText(r.Span))
 		return
@@ -88,11 +84,8 @@ func printCoverage(b *strings.Builder, r *requests.Report, pattern string) {
 	}
 }
 
-// programRows returns one row for each program. A server before 0.8.0 has one for each pattern of a program instead.
+// programRows returns one row for each program.
 func programRows(r *requests.Report) (rows []requests.Row) {
-	if r.Programs == nil {
-		return r.Rows
-	}
 	for _, p := range r.Programs {
 		keys := firstOf(p.Patterns, "(other keys)")
 		rows = append(rows, requests.Row{Pattern: keys, Program: p.Program, Client: p.Client, Current: p.Current, Previous: p.Previous})
@@ -164,7 +157,7 @@ func holdText(holds requests.Times) string {
 	return view.Measured(holds.P50)
 }
 
-// printBusiestKeys has a column for tries only if it knows of any, because a server before 0.9.0 adds them to the rest.
+// printBusiestKeys has a column for tries only if it knows of any, because old stored counts add them to the rest.
 func printBusiestKeys(b *strings.Builder, keys []requests.Key) {
 	hasTries := slices.ContainsFunc(keys, func(k requests.Key) bool { return k.FailedTries > 0 })
 	headings := []string{"BUSIEST KEYS (AT LEAST)", "REQUESTS", "NOT GRANTED", "EXPIRED", "WAITING"}

@@ -35,10 +35,6 @@ func exampleProfile() *apitypes.Contention {
 func TestProfileLeadsWithItsLargestCause(t *testing.T) {
 	c := exampleProfile()
 	const first = "api-0 checkout caused 71 % of all waiting, by holding stock/* for 480ms on average.\n"
-	if text := profileText(c, nil, new(problemList), ""); !strings.HasPrefix(text, first) {
-		t.Errorf("from a server before 0.7.0: %s", text)
-	}
-
 	c.Programs = []apitypes.ProgramCause{{TopCause: *c.Top}}
 	c.Causes = []apitypes.ProgramCause{{TopCause: apitypes.TopCause{Blame: apitypes.Blame{Cause: "election"}, Share: 0.29}, Wait: 2900, Waiters: []string{"w\x1b", "v"}}}
 	r := &requests.Report{Period: requests.Period{Counted: 1000}, Programs: []requests.ProgramRow{{Program: "web-* shop", Patterns: []string{"a:*", "b"}}}}
@@ -125,20 +121,20 @@ func TestProfileShowsGapsClientsKeysAndBlockers(t *testing.T) {
 		Keys:     []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, FailedTries: 7, Wait: 5}},
 		Blockers: []requests.Blocker{{Cause: "holder", Holder: "export", FailedTries: 9}},
 	}
-	wantInProfile(t, profileText(nil, r, new(problemList), "order:*"), "Requests are unknown from",
+	wantInProfile(t, profileText(new(apitypes.Contention), r, new(problemList), "order:*"), "Requests are unknown from",
 		`order:* web-* shop\x1b[2J 120 9 0 0 - 400ms`, "order:7 10 7 2 0 5ms", "export 9 0")
 }
 
 func TestProfileCountsTriesApartFromFailures(t *testing.T) {
 	r := &requests.Report{Period: requests.Period{Counted: 60_000}}
 	r.Total.Outcomes = requests.Outcomes{Requests: 120, FailedTries: 9, Timeouts: 2, Rejected: 1}
-	text := profileText(nil, r, new(problemList), "")
+	text := profileText(new(apitypes.Contention), r, new(problemList), "")
 	wantInProfile(t, text, "3 of 120 requests timed out or were rejected (2 timeouts, 1 rejected)", "9 ended in a failed try")
 }
 
 func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
 	r := &requests.Report{Period: requests.Period{Counted: 1000, Gaps: []requests.Span{{To: 59_000}}}}
-	text := profileText(nil, r, new(problemList), "order:*")
+	text := profileText(new(apitypes.Contention), r, new(problemList), "order:*")
 	if !strings.Contains(text, "Requests are unknown from") || !strings.Contains(text, "No request was counted") {
 		t.Errorf("got %q", text)
 	}

@@ -34,25 +34,20 @@ var otherCauses = map[string]struct{ name, subject string }{
 }
 
 // profileText returns the output of profile without --json. pattern is what the user asked for, or empty.
-// An older server may lack the waiting of a pattern, or all requests; c or r is then nil.
 func profileText(c *apitypes.Contention, r *requests.Report, problems *problemList, pattern string) string {
 	var b strings.Builder
-	hasCause := c != nil && (c.Top != nil || len(c.Causes) > 0)
+	hasCause := len(c.Causes) > 0
 	if hasCause {
 		printParagraph(&b, "", topSentence(c, pattern))
 	}
 	printOutcomes(&b, r, pattern)
 	problems.print(&b, listStyle{zone: time.Local, namesRange: true, onlyLocks: true, most: shownProblems})
-	if r != nil {
-		printRequestTables(&b, r, pattern)
-	}
-	if c != nil && !hasCause {
+	printRequestTables(&b, r, pattern)
+	if !hasCause {
 		fmt.Fprintf(&b, "\n%s\n", topSentence(c, pattern))
 	}
-	if c != nil {
-		printCauses(&b, c, r)
-	}
-	if pattern == "" && r != nil && len(r.Rows) > 0 {
+	printCauses(&b, c, r)
+	if pattern == "" && len(r.Rows) > 0 {
 		b.WriteString("\nAdd a pattern to this command to see its clients, its busiest keys and who blocked them.\n")
 	}
 	return b.String()
@@ -65,7 +60,7 @@ func printCauses(b *strings.Builder, c *apitypes.Contention, r *requests.Report)
 	}
 	known := requests.Span{From: max(c.From, c.KnownSince), To: c.To}
 	isNear := func(x, y units.Millis) bool { return max(x-y, y-x).Duration() <= time.Minute }
-	isSameTime := r != nil && isNear(known.From, max(r.From, r.KnownSince)) && isNear(known.To, r.To)
+	isSameTime := isNear(known.From, max(r.From, r.KnownSince)) && isNear(known.To, r.To)
 	if !isSameTime && known.From < known.To {
 		fmt.Fprintf(b, "The waiting is known from %s.\n", spanText(known))
 	}
@@ -112,7 +107,7 @@ func patternName(r *apitypes.ContentionRow) string {
 
 // topSentence says who caused the most waiting.
 func topSentence(c *apitypes.Contention, pattern string) string {
-	top := c.Top // a server before 0.7.0 doesn't group the copies of a program
+	var top *apitypes.TopCause
 	if len(c.Causes) > 0 {
 		top = &c.Causes[0].TopCause
 	}

@@ -27,7 +27,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/internal/base/units"
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 func newStatus(p *cli.Program) *cobra.Command {
@@ -131,14 +130,10 @@ func askRange(ctx context.Context, r *admincli.Remote, query url.Values, hasLead
 
 // alertingJobs returns the number of jobs that raise an alert.
 func alertingJobs(o *apitypes.Overview) int {
-	_, knowsPauses := o.Jobs[jobs.Paused]
-	switch {
-	case o.Health.Jobs != nil:
-		return o.Health.Jobs.Alerting
-	case knowsPauses:
+	if o.Health.Jobs == nil {
 		return 0
 	}
-	return o.Jobs.Bad() // a server of 0.2.0
+	return o.Health.Jobs.Alerting
 }
 
 // showAlive fails if the server that the flags name doesn't respond. Any response counts, even that a
@@ -368,7 +363,7 @@ func backupText(b *backups.Status) string {
 // oldestWaitText returns the age of the oldest waiter. Standbys wait for months, so they don't count.
 func oldestWaitText(o *apitypes.Overview) string {
 	if len(o.Standbys) == 0 {
-		return view.Measured(cmp.Or(o.Locks.LongestWait, o.Locks.OldestWait)) // a server of 0.2.0 has only the latter
+		return view.Measured(o.Locks.LongestWait)
 	}
 	return view.Measured(o.Locks.LongestWait) + " without standbys"
 }

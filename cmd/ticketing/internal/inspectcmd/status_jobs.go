@@ -15,7 +15,7 @@ import (
 // kindsOfJobs are the kinds of the overview's items that are about jobs.
 var kindsOfJobs = []string{"job", "line", "machine", "machines", "victims"}
 
-// hasCauses reports whether the overview knows incidents. That of a server up to 0.4.0 doesn't.
+// hasCauses reports whether the overview knows incidents.
 func hasCauses(o *apitypes.Overview) bool { return o.Attention != nil && o.Attention.Causes != nil }
 
 // openIncidents returns the number of incidents that a pager has for jobs.

@@ -75,7 +75,7 @@ func TestStatusShowsReceiversInTheNotifiesRow(t *testing.T) {
 		{"nobody: no receiver is set; no heartbeat", "nobody: no notifications are set up; no heartbeat"},
 		{"ops (slack); the heartbeat is on", "ops (slack); the heartbeat is on"},
 		{"ops\x1b (slack); no heartbeat", `ops\x1b (slack); no heartbeat`},
-		{"", ""}, // an older server doesn't send the field, so the row is left out
+		{"", ""}, // without the field, the row is left out
 	} {
 		o := pagedOverview(t)
 		o.Notifies = c.notifies

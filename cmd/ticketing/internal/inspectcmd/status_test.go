@@ -119,17 +119,7 @@ members = [{ id = "a", raft = "a.example:5226", client = "a.example:5225" }, { i
 		view.Health.Problems = []apitypes.Notice{{Message: "node a is unreachable", Hint: "Start the node."}}
 		own := f.Node("c")
 		own.Answers["/overview?local=1"] = view
-		own.Fail(&answer.Problem{
-			Status: http.StatusServiceUnavailable, Code: answer.Unavailable,
-			Message: "leader a is unreachable from node c: " + link.ErrRemoved.Error(),
-		})
-		check("node c was removed from the cluster")
-
-		view.Members = []apitypes.Member{{ID: "a", Health: apitypes.Unreachable, Reason: link.ErrRemoved.Error()}}
 		own.Fail(clitest.NoLeader)
-		check("node c was removed from the cluster")
-
-		// Servers after 0.3.0 send fields, so their words can change.
 		view.Members = []apitypes.Member{{ID: "a", Health: apitypes.Unreachable, Reason: "other words", SaysRemoved: true}}
 		check("node c was removed from the cluster")
 

@@ -157,7 +157,7 @@ type eventJSON struct {
 
 // shownKind returns the word for the event's kind.
 func (e *eventJSON) shownKind() events.Kind {
-	// A standby's timeout has no wait limit either, and neither has any timeout of a server before 0.8.0.
+	// A standby's timeout has no wait limit either.
 	didNotWait := e.WaitLimit == 0 && !e.Standby && e.Waited.Duration() < time.Second
 	switch {
 	case e.Kind == events.Interrupted: // an ordinary end of an HTTP poll; the word is that of a stopped run

@@ -60,16 +60,10 @@ func jobChangeCommand(p *cli.Program, cmd *cobra.Command, j jobChange) *cobra.Co
 	var s selection
 	s.addFlags(cmd, j.forgets)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if j.namesAJob(cmd, args) {
-			return nil
-		}
 		return s.check(cmd, args, j.forgets)
 	}
 	reason := admincli.ReasonFlag(cmd)
 	return admincli.Command(p, cmd, func(ctx context.Context, c *admincli.Call) error {
-		if j.namesAJob(cmd, c.Args) {
-			return showJobNamedLikeCommand(ctx, c)
-		}
 		of, err := j.fields()
 		if err != nil {
 			return cli.UsageFault(cmd, err)
@@ -79,22 +73,6 @@ func jobChangeCommand(p *cli.Program, cmd *cobra.Command, j jobChange) *cobra.Co
 		}
 		return j.forKey(ctx, c, c.Args[0], of, reason())
 	})
-}
-
-// namesAJob reports whether a subcommand has nothing to act on, so that its name is the KEY of "jobs KEY".
-// Scripts for 0.2.0, which had neither pause nor resume, rely on that.
-func (j *jobChange) namesAJob(cmd *cobra.Command, args []string) bool {
-	hasFlags := slices.ContainsFunc([]string{"prefix", "machine", "for", "reason"}, cmd.Flags().Changed)
-	return !j.forgets && len(args) == 0 && !hasFlags
-}
-
-// showJobNamedLikeCommand shows the job with the subcommand's name. If none exists, the user has probably forgotten KEY.
-func showJobNamedLikeCommand(ctx context.Context, c *admincli.Call) error {
-	err := showJob(ctx, c, c.Cmd.Name())
-	if p, ok := errors.AsType[*answer.Problem](err); ok && p.Code == answer.NotFound {
-		p.Hint = fmt.Sprintf("Without KEY, this command shows the job %[1]q. To %[1]s a job: ticketing jobs %s", c.Cmd.Name(), c.Cmd.Use)
-	}
-	return err
 }
 
 func (j *jobChange) forKey(ctx context.Context, c *admincli.Call, key string, of admincli.Fields, reason string) error {

@@ -119,24 +119,14 @@ func TestAPauseSaysThatAWatchedJobStillRuns(t *testing.T) {
 	}
 }
 
-// 0.2.0 had no such subcommands.
-func TestPauseAndResumeAloneShowTheJobsOfTheseNames(t *testing.T) {
-	for _, key := range []string{"pause", "resume"} {
-		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-			a := f.Node("a")
-			a.Answers["/job?key="+key] = jobs.Job{Key: key, State: jobs.Succeeded}
-			for _, format := range []string{"--json=false", "--json"} {
-				got, want := f.Run("jobs", key, format, "--node", "a.example:5226"), f.Run("jobs", format, "--node", "a.example:5226", "--", key)
-				if got.Code != exitcode.OK || got != want {
-					t.Errorf("got %v, want %v", got, want)
-				}
+func TestPauseAndResumeNeedAKeyOrASelection(t *testing.T) {
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		a := f.Node("a")
+		for _, command := range []string{"pause", "resume"} {
+			r := f.Run("jobs", command, "--node", "a.example:5226")
+			if r.Code != exitcode.Usage || !strings.Contains(r.Stderr, "KEY") || len(a.Calls()) > 0 {
+				t.Errorf("%s: got %v after %q", command, r, a.Calls())
 			}
-
-			delete(a.Answers, "/job?key="+key)
-			a.Fail(&answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "no such job"})
-			if r := f.Run("jobs", key, "--node", "a.example:5226"); r.Code != exitcode.Refused || !strings.Contains(r.Stderr, "jobs "+key+" KEY") {
-				t.Errorf("without such a job: got %v", r)
-			}
-		})
-	}
+		}
+	})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
-// printOpenIncident prints the rows that say whether a pager has the job. A server up to 0.4.0 doesn't know that.
+// printOpenIncident prints the rows that say whether a pager has the job.
 func printOpenIncident(t io.Writer, j *jobs.Job, at func(time.Time) string) {
 	if j.IncidentsSince.IsZero() {
 		return

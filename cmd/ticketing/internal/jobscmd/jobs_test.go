@@ -118,12 +118,8 @@ func TestAZoneIsShownByItsName(t *testing.T) {
 	}
 }
 
-// A server of 0.3.0 sends only the text of a job.
 func TestAReasonDoesNotRepeatTheState(t *testing.T) {
 	for want, j := range map[string]jobs.Job{
-		"by alice until noon (migration)":          {State: jobs.Paused, Text: "paused by alice until noon (migration)"},
-		"the key was held by web":                  {State: jobs.Missed, Text: "missed: the key was held by web"},
-		"it finished without reporting an outcome": {State: jobs.Finished, Text: "result unknown: it finished without reporting an outcome"},
 		"lost: its lease expired without a report": {State: jobs.Failing, Text: "lost: its lease expired without a report"},
 		"the detail": {State: jobs.Missed, Text: "other words", Detail: "the detail"},
 	} {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
@@ -36,10 +35,6 @@ func showList(ctx context.Context, c *admincli.Call, query url.Values, machine s
 
 	var table jobTable
 	summary, err := readEntries(ctx, c.Remote, query, machine, table.add)
-	if admincli.IsUnknownParameter(err) {
-		table = jobTable{isUngrouped: true}
-		summary, err = readPages(ctx, c.Remote, query, table.add)
-	}
 	if err != nil {
 		return err
 	}
@@ -82,24 +77,14 @@ func readSingleJobs(ctx context.Context, r *admincli.Remote, filter url.Values, 
 	return readEntries(ctx, r, filter, machine, visit)
 }
 
-// readEntries is readPages for a grouped list, which servers before 0.5.0 reject. With a machine, each of its jobs has an
-// entry of its own, and readEntries fails if the server has not selected them.
+// readEntries is readPages for a grouped list. With a machine, each of its jobs has an entry of its own.
 func readEntries(ctx context.Context, r *admincli.Remote, filter url.Values, machine string, visit visitor) (jobs.List, error) {
 	query := maps.Clone(filter)
 	query.Set("group", "line")
-	if machine == "" {
-		return readPages(ctx, r, query, visit)
+	if machine != "" {
+		query.Set("machine", machine)
 	}
-
-	query.Set("machine", machine)
-	summary, err := readPages(ctx, r, query, visit)
-	isIgnored := err == nil && summary.Machine != machine
-	if isIgnored || admincli.IsUnknownParameter(err) {
-		err = errors.New("the server or its leader is too old for --machine, which needs 0.5.0")
-		todo := "Upgrade all nodes first. Until then, this lists the host's wrapped crontab entries: " + matchCommand("@"+machine)
-		return jobs.List{}, cli.NewFault(exitcode.Error, err, "Nothing was changed.", todo)
-	}
-	return summary, err
+	return readPages(ctx, r, query, visit)
 }
 
 // outline returns an entry whose job has only the fields that determine its place in a list.

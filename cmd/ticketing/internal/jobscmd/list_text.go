@@ -17,8 +17,7 @@ import (
 
 // jobTable collects the output of jobs without KEY.
 type jobTable struct {
-	rows        []*tableRow
-	isUngrouped bool // the server is too old to group jobs, and its list has another order
+	rows []*tableRow
 }
 
 // tableRow is a job or a line in a jobTable.
@@ -38,13 +37,6 @@ func (table *jobTable) add(e *jobs.Entry) {
 	table.rows = append(table.rows, &tableRow{outline(e), cells.String()})
 }
 
-func (table *jobTable) compare(a, b *tableRow) int {
-	if table.isUngrouped {
-		return jobs.Compare(a.outline.Job, b.outline.Job)
-	}
-	return jobs.CompareEntries(a.outline, b.outline)
-}
-
 // text returns the sorted table, with the totals of a list below it.
 func (table *jobTable) text(list *jobs.List, hints cli.Hints) string {
 	counts := view.JobCountsText(list.States)
@@ -59,7 +51,7 @@ func (table *jobTable) text(list *jobs.List, hints cli.Hints) string {
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "JOB\tSTATE\tLAST SUCCESS\tHOST\tDURATION\tRUNS\tDETAILS")
 	shown, firstLine := len(table.rows), ""
-	slices.SortFunc(table.rows, table.compare)
+	slices.SortFunc(table.rows, func(a, b *tableRow) int { return jobs.CompareEntries(a.outline, b.outline) })
 	for _, row := range table.rows {
 		io.WriteString(t, row.cells)
 		if line := row.outline.Line; line != nil {

@@ -3,13 +3,11 @@ package jobscmd
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -130,30 +128,4 @@ func TestTheJSONOfAMachineHasRows(t *testing.T) {
 			t.Errorf("got %v, %v", r, err)
 		}
 	})
-}
-
-func TestAnOlderServerListsEachJobAndChangesNoMachine(t *testing.T) {
-	all := jobs.List{Total: 1, Rows: []jobs.Job{{Key: "a@web-2"}}}
-	for _, ignoresFilters := range []bool{false, true} {
-		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-			a := f.Node("a")
-			a.Fail(&answer.Problem{Status: http.StatusBadRequest, Code: answer.BadRequest, Message: `unknown parameter: "group"`})
-			a.Answers["/jobs?limit=200&q=&sort=key&state="] = all
-			if ignoresFilters {
-				a.Answers["/jobs?group=line&limit=200&machine=web-1&q=&sort=key"] = all
-				a.Answers["/jobs?group=line&limit=200&machine=web-1&q=&sort=key&state="] = all
-			}
-
-			r := f.Run(strings.Fields("jobs" + onNodeA)...)
-			if r.Code != exitcode.OK || !strings.Contains(r.Stdout, "a@web-2") {
-				t.Errorf("the list: got %v", r)
-			}
-			for _, command := range []string{"", "pause --for 1h", "resume", "forget"} {
-				r := f.Run(strings.Fields("jobs " + command + " --machine web-1" + onNodeA)...)
-				if r.Code != exitcode.Error || changedKeys(a) != "" || !strings.Contains(r.Stderr, "too old for --machine") {
-					t.Errorf("%q: got %v after %q", command, r, a.Calls())
-				}
-			}
-		})
-	}
 }

@@ -37,7 +37,7 @@ func lastFailureOutput(ctx context.Context, r *admincli.Remote, j *jobs.Job) (ou
 	switch {
 	case problem != nil && problem.Code == answer.Forbidden:
 		text = "The output of the last failure was kept. To read it, you need the role operator, or you must manage the job's namespace.\n"
-	case problem != nil && problem.Code == answer.NotFound: // also from a server of 0.2.0
+	case problem != nil && problem.Code == answer.NotFound:
 	case err != nil:
 		text = "Cannot read the output of the last failure: " + cli.Printable(err.Error()) + "\n"
 	case output != nil:

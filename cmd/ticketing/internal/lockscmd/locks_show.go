@@ -40,12 +40,8 @@ func keyWithAllHolders(ctx context.Context, r *admincli.Remote, key string) (api
 	if err := r.Get(ctx, "/key", url.Values{"key": {key}}, &k); err != nil {
 		return k, err
 	}
-	hasCursor := k.NextHolder != "" // a server of 0.2.0 has none
-	for k.NextHolder != "" || !hasCursor && len(k.Holders) < k.Row.Holders {
+	for k.NextHolder != "" {
 		query := url.Values{"key": {key}, "after_holder": {k.NextHolder}}
-		if !hasCursor {
-			query = url.Values{"key": {key}, "skip_holders": {strconv.Itoa(len(k.Holders))}}
-		}
 		var page apitypes.KeyDetails
 		if err := r.Get(ctx, "/key", query, &page); err != nil {
 			return k, err

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
@@ -145,20 +144,15 @@ func TestRestoreSaysWhatItHasReplaced(t *testing.T) {
 }
 
 func TestSaveSucceedsIfTheServerTakesNoConfirmation(t *testing.T) {
-	for warning, problem := range map[string]*answer.Problem{
-		"":                  {Status: 404, Code: answer.NotFound, UnknownRoute: true, Message: "endpoint not found"},
-		"could not be told": {Status: 503, Code: answer.NoLeader, Message: "no leader"},
-	} {
-		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
-			n := f.Node("a")
-			n.Answers["snapshot"], n.Problem = exampleSnapshot(t), problem
-			r := f.Run("snapshot", "save", t.TempDir(), "--node", "a.example:5226")
-			hasRightWarning := strings.Contains(r.Stderr, warning) && (warning == "") == (r.Stderr == "")
-			if r.Code != exitcode.OK || !hasRightWarning || !slices.Contains(n.Calls(), backups.ConfirmPath) {
-				t.Errorf("got %v after %q", r, n.Calls())
-			}
-		})
-	}
+	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+		n := f.Node("a")
+		n.Answers["snapshot"], n.Problem = exampleSnapshot(t), clitest.NoLeader
+		r := f.Run("snapshot", "save", t.TempDir(), "--node", "a.example:5226")
+		warns := strings.Contains(r.Stderr, "could not be told")
+		if r.Code != exitcode.OK || !warns || !slices.Contains(n.Calls(), backups.ConfirmPath) {
+			t.Errorf("got %v after %q", r, n.Calls())
+		}
+	})
 }
 
 // endless is a stream without an end.

@@ -192,7 +192,7 @@ func (r *runner) holdOptions() client.HoldOptions {
 		o.Slots = r.flags.Slots
 	}
 	if r.flags.Cooldown > runflags.MaxLease {
-		o.Cooldown = r.flags.Cooldown // no renewal can replace it, so Hold must refuse an old server
+		o.Cooldown = r.flags.Cooldown // no renewal can replace it, so Hold must refuse a cluster without cooldowns
 	}
 	return o
 }

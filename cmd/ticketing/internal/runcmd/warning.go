@@ -72,7 +72,7 @@ func (r *runner) skipPaused(pause client.PausedError) error {
 
 func (r *runner) skipLine(done client.DoneError) string {
 	line := fmt.Sprintf("skipped: %q succeeded at %s on %q", r.key, done.SucceededAt.Format(time.RFC3339), done.SucceededBy)
-	if done.SucceededAt.IsZero() { // an older server
+	if done.SucceededAt.IsZero() { // the server doesn't name the run
 		line = fmt.Sprintf("skipped: %q has a success that counts until %s", r.key, done.Until.Format(time.RFC3339))
 	}
 	if r.start.Answer.Needless {

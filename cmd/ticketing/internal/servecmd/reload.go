@@ -80,7 +80,7 @@ func socketClient(server *admincli.LocalServer) *adminclient.Client {
 func restartNote(ctx context.Context, server *admincli.LocalServer) string {
 	var status apitypes.Bundle
 	if err := socketClient(server).Get(ctx, "/bundle", nil, &status); err != nil {
-		return "; its log names any changes that need a restart" // as with versions before 0.3.0
+		return "; its log names any changes that need a restart"
 	}
 	if len(status.NeedRestart) == 0 {
 		return "; no change needs a restart"
@@ -88,15 +88,15 @@ func restartNote(ctx context.Context, server *admincli.LocalServer) string {
 	return "\nrestart the server to apply: " + cli.Printable(strings.Join(status.NeedRestart, ", "))
 }
 
-// usesOtherFile asks a server which file it reloads. Released versions don't tell.
+// usesOtherFile asks a server which file it reloads.
 func usesOtherFile(ctx context.Context, server *admincli.LocalServer, file string) (used string, other bool) {
-	var running struct{ File *string }
-	if socketClient(server).Get(ctx, "/config", admincli.LocalQuery, &running) != nil || running.File == nil {
+	var running struct{ File string }
+	if socketClient(server).Get(ctx, "/config", admincli.LocalQuery, &running) != nil {
 		return "", false
 	}
 	ours, _ := os.Stat(file)
-	theirs, _ := os.Stat(*running.File)
-	return *running.File, !os.SameFile(ours, theirs)
+	theirs, _ := os.Stat(running.File)
+	return running.File, !os.SameFile(ours, theirs)
 }
 
 // signalReload sends SIGHUP to a server. Its local socket identifies the process.

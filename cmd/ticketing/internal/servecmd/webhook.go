@@ -100,7 +100,7 @@ func testThroughServer(cmd *cobra.Command, p *cli.Program, flags *admincli.Flags
 	body, _ := json.Marshal(fields) // strings can't fail
 	request := &adminclient.Request{
 		Path: "/actions/test-receiver", Body: body, Change: true, Timeout: apitypes.ReceiverTestTime + adminclient.RequestTimeout,
-		Query: admincli.LocalQuery, // a node of an earlier version would forward it
+		Query: admincli.LocalQuery,
 	}
 	err = remote.Ask(cmd.Context(), request, adminclient.Decode(&tests))
 	return tests, remote.Fault(cmd.Context(), err)

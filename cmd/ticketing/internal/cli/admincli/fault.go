@@ -98,6 +98,7 @@ var linkAdvice = []struct {
 	err  error
 	todo string
 }{
+	{adminclient.ErrTooOld, adminclient.TooOldTodo},
 	{certs.ErrExpired, certs.Cure(false, certs.Expired) + ` "ticketing status" on a node still works.`},
 	{link.ErrRemoved, "The certificate belongs to a removed node. Use the certificate of another node or of an operator."},
 	{link.ErrInsecure, "Set --cert, --key and --ca, or --insecure if the cluster runs without TLS."},

@@ -166,7 +166,7 @@ func (f *Flags) connectLocal(p *cli.Program, port string, portNamed bool) (*Remo
 			local.announce("the server at " + addr)
 		}
 		return c, err
-	})}
+	}).RefusingOld()}
 	return r, f.authorize(p, r)
 }
 
@@ -210,7 +210,8 @@ func (f *Flags) connectURL(cmd *cobra.Command, p *cli.Program, text string) (*Re
 		transport.TLSClientConfig.RootCAs = pool
 	}
 	r.Console = base.Scheme + "://" + base.Host
-	r.Servers = []adminclient.Endpoint{{Name: base.Host, URL: r.Console, Transport: transport}}
+	server := adminclient.Endpoint{Name: base.Host, URL: r.Console, Transport: transport}
+	r.Servers = []adminclient.Endpoint{server.RefusingOld()}
 	return r, nil
 }
 

@@ -128,7 +128,7 @@ func (r *Remote) addNodes(nodes []target, dial nodeDialer) {
 		}
 		e := adminclient.NewEndpoint(name, "http://"+n.addr, func(ctx context.Context) (net.Conn, error) { return dial(ctx, n.addr, n.id) })
 		e.ID = n.id
-		r.Servers = append(r.Servers, e)
+		r.Servers = append(r.Servers, e.RefusingOld())
 	}
 }
 

@@ -47,6 +47,8 @@ type Endpoint struct {
 	Name      string // for error messages
 	URL       string // without a path
 	Transport http.RoundTripper
+
+	versions *versionCheck // nil without RefusingOld
 }
 
 // NewEndpoint returns an endpoint that connects with dial.
@@ -198,13 +200,25 @@ func (c *Client) noteResult(s Endpoint, err error) {
 	c.unreachable = names
 }
 
-// try sends a request to one server.
+// try sends a request to one server, unless that is too old.
 func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.Reader) error) error {
 	if q.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, q.Timeout)
 		defer cancel()
 	}
+	if err := c.checkVersions(ctx, s, q); err != nil {
+		return err
+	}
+	if err := c.send(ctx, s, q, read); err != nil {
+		return err
+	}
+	c.Answered = cmp.Or(c.Answered, s.Name)
+	return nil
+}
+
+// send makes one HTTP request.
+func (c *Client) send(ctx context.Context, s Endpoint, q *Request, read func(io.Reader) error) error {
 	var connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
 	method, body := http.MethodGet, io.Reader(http.NoBody)
@@ -249,7 +263,6 @@ func (c *Client) try(ctx context.Context, s Endpoint, q *Request, read func(io.R
 	if err := read(resp.Body); err != nil {
 		return &RequestError{s.Name, q.Change, err}
 	}
-	c.Answered = cmp.Or(c.Answered, s.Name)
 	return nil
 }
 

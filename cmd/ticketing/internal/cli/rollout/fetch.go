@@ -145,7 +145,7 @@ func (f Fetch) fetchRevision(ctx context.Context, nodes []Node, wanted revision.
 		best = &Fetched{Data: f.Known.Data, Revision: f.Known.Revision, From: f.Known.From}
 	}
 	problem := &Problem{
-		Hint: "The nodes need version 0.8.0 or later. Ask the admin who has the newest bundle to run: ticketing generate render DIR --apply\n" +
+		Hint: "Ask the admin who has the newest bundle to run: ticketing generate render DIR --apply\n" +
 			`If that bundle is lost, see "Apply refuses or stops" in the manual.`,
 	}
 	for _, n := range nodes {

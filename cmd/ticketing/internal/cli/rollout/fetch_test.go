@@ -141,7 +141,6 @@ func TestFetchWithUnusualNodes(t *testing.T) {
 		prefer, want string
 	}{
 		{"an unknown preference", describingPair{current, current}, "c", `no node "c"`},
-		{"an older version has caught up", describingPair{current, {has: first, taken: 2}}, "", "got 2 []"},
 		{"only the overruled node is sure", describingPair{emptied, {has: fork}}, "a", "no node can confirm"},
 	} {
 		f, err := Fetch{Source: test.nodes, Members: pairMembers, Prefer: test.prefer}.Run(t.Context())

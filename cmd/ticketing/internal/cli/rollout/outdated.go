@@ -19,9 +19,6 @@ func (n *Node) Outdates(bundle revision.Revision) (message, meaning string) {
 	case !bundle.Descends(has):
 		return fmt.Sprintf("has revision %s, from another copy of this bundle", has),
 			"Each copy has changes that the other lacks."
-	case n.State.TakenRevision > bundle.Number: // versions before 0.8.0 report only the number
-		const text = "has the credentials of revision %d, which is newer than this bundle"
-		return fmt.Sprintf(text, n.State.TakenRevision), outdated
 	}
 	return "", ""
 }

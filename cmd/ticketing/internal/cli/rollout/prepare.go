@@ -197,9 +197,8 @@ func (r *Rollout) checkNodes(nodes []Node) (refusals []Problem) {
 func (b *Bundle) objection(n *Node) (message, hint string) {
 	has := n.Revision()
 	switch {
-	case errors.Is(n.Err, ErrOldRelease):
-		return "runs a release before 0.3.0, which can't receive a bundle",
-			"Upgrade and install each such node once, one at a time:\n" + b.Upgrade(n.Member)
+	case errors.Is(n.Err, adminclient.ErrTooOld):
+		return "can't be updated: " + n.Err.Error(), adminclient.TooOldTodo
 	case n.Forbidden() != nil:
 		return "refuses: " + n.Forbidden().Message, n.Forbidden().Hint
 	case n.Err != nil:
@@ -267,7 +266,7 @@ func (r *Rollout) validate(ctx context.Context, p *Plan) (refusals []Problem) {
 // unreachable returns a problem for each node that didn't answer.
 func (b *Bundle) unreachable(p *Plan) (problems []Problem) {
 	for _, n := range p.Nodes {
-		if n.Err == nil || errors.Is(n.Err, ErrOldRelease) || n.Forbidden() != nil {
+		if n.Err == nil || errors.Is(n.Err, adminclient.ErrTooOld) || n.Forbidden() != nil {
 			continue
 		}
 		problems = append(problems, Problem{Node: n.ID, Message: n.Err.Error(), Hint: b.reachAdvice(p, &n)})

@@ -7,7 +7,6 @@ package rollout
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
@@ -28,10 +27,8 @@ type Bundle struct {
 	Unverified bool
 	// CheckCertificates returns why clients will reject the certificates among some of a node's files, and why they may.
 	CheckCertificates func(id string, files []string) (faults, warnings []string)
-	// NeedsFallback has, by node ID, why a node before 0.9.0 can't use its console certificate.
-	NeedsFallback map[string]string
-	// Install returns how to give a node its files without apply, for advice. Upgrade also starts the new program.
-	Install, Upgrade func(config.Member) string
+	// Install returns how to give a node its files without apply, for advice.
+	Install func(config.Member) string
 	// Replace is Install for a node that has the files of another bundle.
 	Replace func(config.Member) string
 	// Restart returns how to restart a node on its machine, for advice.
@@ -47,7 +44,7 @@ func (b *Bundle) has(id string) bool {
 
 // Cluster is the admin API of the nodes. A refusal is an *answer.Problem. The methods may be called concurrently.
 type Cluster interface {
-	// State asks a node of the bundle about itself. It returns ErrOldRelease if the node can't answer that.
+	// State asks a node of the bundle about itself.
 	State(ctx context.Context, id string) (apitypes.Bundle, error)
 	// Send gives a node its files. With dryRun, the node only validates them.
 	Send(ctx context.Context, id string, dryRun bool) (apitypes.BundlePlan, error)
@@ -68,9 +65,6 @@ type Cluster interface {
 	// Act requests an action from the leader.
 	Act(ctx context.Context, action string, fields map[string]string) error
 }
-
-// ErrOldRelease means that a node runs a release that can't receive bundles.
-var ErrOldRelease = errors.New("it runs a release before 0.3.0")
 
 // Problem says why a rollout is refused or can't be completed, and what to do.
 type Problem struct {

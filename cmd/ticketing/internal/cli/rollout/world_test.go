@@ -105,7 +105,6 @@ func (w *world) bundle(ids, removed string) *files {
 	f.Install = func(n config.Member) string { return "install " + n.ID }
 	f.Replace = func(n config.Member) string { return "install " + n.ID + " --replace" }
 	f.Restart = func(n config.Member) string { return "restart " + n.ID }
-	f.Upgrade = func(n config.Member) string { return "install " + n.ID + " --restart" }
 	for id := range strings.FieldsSeq(ids) {
 		f.Nodes = append(f.Nodes, config.Member{ID: id, Raft: id + ":5226", Client: id + ":5225"})
 		if w.nodes[id] == nil {

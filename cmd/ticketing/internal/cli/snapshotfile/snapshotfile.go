@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
@@ -134,15 +133,10 @@ func receiveSnapshot(ctx context.Context, r *admincli.Remote, request *adminclie
 	return data, err
 }
 
-// confirm tells the server that its snapshot is stored. A server before 0.6.0 lacks the route, and has counted the backup already.
+// confirm tells the server that its snapshot is stored.
 func confirm(ctx context.Context, r *admincli.Remote) error {
 	request := &adminclient.Request{Path: backups.ConfirmPath, Body: []byte("{}"), Timeout: adminclient.RequestTimeout}
-	err := r.Ask(ctx, request, adminclient.Decode(new(json.RawMessage)))
-	problem, isAnswer := errors.AsType[*answer.Problem](err)
-	if isAnswer && adminclient.IsUnknownRoute(problem) {
-		return nil
-	}
-	return err
+	return r.Ask(ctx, request, adminclient.Decode(new(json.RawMessage)))
 }
 
 func storeFault(err error) error {

@@ -26,11 +26,8 @@ func PrintNamespaces(b *strings.Builder, title string, list []apitypes.Namespace
 	fmt.Fprintf(b, "The last four columns count since %s.\n", TotalsSinceText(since))
 }
 
-// TotalsSinceText names the time from which a server's totals count. A server of 0.2.0 sends none.
+// TotalsSinceText names the time from which a server's totals count.
 func TotalsSinceText(since time.Time) string {
-	if since.IsZero() {
-		return "start"
-	}
 	return since.Local().Format(time.DateTime + " MST")
 }
 

@@ -1,0 +1,104 @@
+package adminclient
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"sync/atomic"
+	"time"
+
+	"github.com/ticketing-io/ticketing/admin/answer"
+)
+
+// leaderVersionTimeout limits the question for the leader's version, so that a frozen leader delays a request little.
+const leaderVersionTimeout = 2 * time.Second
+
+// ErrTooOld means that a server or its leader runs a version whose answers this program would misread. The request was
+// not sent.
+var ErrTooOld = errors.New("this command needs 0.10.0 or later")
+
+// TooOldTodo is the advice for ErrTooOld.
+const TooOldTodo = "Use the server's own version of ticketing, or upgrade the server. " +
+	"A single server only needs a restart with the new program.\n" +
+	"Upgrade a cluster to 0.10.0 first, or stop all of its nodes before you start one with the new program."
+
+// unsupported matches the versions before 0.10.0.
+var unsupported = regexp.MustCompile(`^0\.\d\.`)
+
+// versionCheck is what a server has told about versions. All copies of its Endpoint share it.
+type versionCheck struct {
+	nodeIsSupported   atomic.Bool
+	leaderIsSupported atomic.Bool // or the server is its own leader
+}
+
+// nodeVersion is the part of GET /node that every version sends.
+type nodeVersion struct {
+	ID      string `json:"id"`
+	Version string `json:"version"`
+	Leader  struct {
+		ID string `json:"id"`
+	} `json:"leader"`
+}
+
+// RefusingOld returns an endpoint whose requests fail with ErrTooOld if the server that would answer them is too old.
+func (s Endpoint) RefusingOld() Endpoint {
+	s.versions = new(versionCheck)
+	return s
+}
+
+// checkVersions runs before a request, and asks for each version until it is known to be supported. If the server
+// refuses to tell, the request goes ahead, and its own answer says why.
+func (c *Client) checkVersions(ctx context.Context, s Endpoint, q *Request) error {
+	known := s.versions
+	if known == nil || q.Outside {
+		return nil
+	}
+	if !known.nodeIsSupported.Load() {
+		if err := c.checkNode(ctx, s); err != nil {
+			return err
+		}
+	}
+	mayBeForwarded := !q.Query.Has("local")
+	if mayBeForwarded && known.nodeIsSupported.Load() && !known.leaderIsSupported.Load() {
+		return c.checkLeader(ctx, s)
+	}
+	return nil
+}
+
+func (c *Client) checkNode(ctx context.Context, s Endpoint) error {
+	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
+	defer cancel()
+	var node nodeVersion
+	err := c.send(ctx, s, &Request{Path: "/node"}, Decode(&node))
+	problem, isRefusal := errors.AsType[*answer.Problem](err)
+	if isRefusal && problem.Code != answer.Unauthenticated { // a wrong admin token should count as one attempt
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if unsupported.MatchString(node.Version) {
+		return fmt.Errorf("%s runs version %s: %w", s.Name, node.Version, ErrTooOld)
+	}
+	s.versions.leaderIsSupported.Store(node.Leader.ID == node.ID)
+	s.versions.nodeIsSupported.Store(true)
+	return nil
+}
+
+// checkLeader asks for the overview, because a follower doesn't forward GET /node.
+func (c *Client) checkLeader(ctx context.Context, s Endpoint) error {
+	ctx, cancel := context.WithTimeout(ctx, leaderVersionTimeout)
+	defer cancel()
+	var overview struct {
+		Node nodeVersion `json:"node"`
+	}
+	err := c.send(ctx, s, &Request{Path: "/overview"}, Decode(&overview))
+	leader := overview.Node
+	if unsupported.MatchString(leader.Version) {
+		return fmt.Errorf("the leader, node %s, runs version %s: %w", leader.ID, leader.Version, ErrTooOld)
+	}
+	s.versions.leaderIsSupported.Store(err == nil)
+	return nil
+}
