@@ -59,7 +59,6 @@ type book struct {
 	addresses   map[string]string
 	pages       map[string]*page  // by address
 	attachments map[string]string // the paths of pictures and examples, by address
-	movedPages  map[string]string // today's address of each page that was removed or renamed, by its old address
 	parts       []*part
 	index       *index
 }
@@ -98,7 +97,6 @@ func addressOf(file string) string {
 func load(from sources) (*book, error) {
 	b := &book{
 		sources: from, addresses: map[string]string{}, pages: map[string]*page{}, attachments: map[string]string{},
-		movedPages: map[string]string{},
 	}
 	if from.changelog != "" {
 		b.addresses[changelogFile] = addressOf(changelogFile)
@@ -131,7 +129,6 @@ func load(from sources) (*book, error) {
 	}
 
 	b.readContents()
-	b.addMoves(readMoves(movedText))
 	b.index = newIndex(b.pages)
 	return b, nil
 }

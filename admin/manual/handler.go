@@ -70,7 +70,6 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	depth := strings.Count(r.URL.EscapedPath(), "/") - strings.Count("/manual/", "/")
 	v := &view{Up: strings.Repeat("../", max(0, depth)), Parts: s.parts, Page: s.pages[address]}
 	topic, isTopic := strings.CutPrefix(r.URL.Path, "/"+explain.Path)
-	successor, hasMoved := s.movedPages[addressOf("docs/"+address)]
 	switch {
 	case v.Page != nil:
 		s.show(w, http.StatusOK, v)
@@ -79,8 +78,6 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.search(w, v)
 	case s.attachments[address] != "":
 		s.attach(w, r, s.attachments[address])
-	case hasMoved:
-		redirect(w, v.Up+"./"+successor)
 	case isTopic:
 		redirect(w, v.Up+s.hrefOf(explain.Section(topic)))
 	case path.Ext(address) == ".md" && s.pages[addressOf("docs/"+address)] != nil: // the help names the files

@@ -31,7 +31,6 @@ type page struct {
 	Body           template.HTML
 	Part           *part // nil if the table of contents doesn't list the page
 	Previous, Next *entry
-	Signposts      []signpost // for the anchors that the page no longer has
 	name           string     // in the table of contents
 	sections       []*section // the first begins with the title
 }

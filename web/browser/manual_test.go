@@ -107,14 +107,6 @@ func TestManual(t *testing.T) {
 		w.awaitSection("The console asks me to sign in")
 	})
 
-	subtest("an old anchor leads to the section's new place", desktop, func(*testing.T) {
-		w.open(manual + "operate-a-cluster")
-		w.await("document.querySelector('.signpost').offsetHeight === 0")
-		w.leaveBy("location.hash = 'when-most-nodes-are-lost-for-good'",
-			"location.pathname.endsWith('/disaster-recovery') && document.readyState === 'complete'")
-		w.awaitSection("When most nodes are lost for good")
-	})
-
 	subtest("the keyboard finds the cure for a pasted message", desktop, func(*testing.T) {
 		w.open(manual + "concepts")
 		w.press("/")

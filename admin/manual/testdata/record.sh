@@ -1,8 +1,8 @@
 #!/bin/bash
-# Adds the links of a released version to released-links.txt. Usage: record.sh COMMIT
+# Writes the links of the latest release to released-links.txt. Usage: record.sh COMMIT
 set -eu
 commit=$1
-list=internal/manual/testdata/released-links.txt
+list=admin/manual/testdata/released-links.txt
 cd "$(git rev-parse --show-toplevel)"
 
 # matches prints each match of a pattern in these paths of the version.
@@ -18,7 +18,7 @@ pages() {
 sections() {
   local pattern='docs/[A-Za-z/-]+\.md#[a-z0-9_-]+'
   matches "$pattern" cmd/ticketing/help dashboards/RUNBOOK.md 'clients/*/README.md' ':!clients/cases'
-  matches "$pattern" ':!*.md' ':!*_test.go' ':!internal/manual' ':!clients/cases' ':!cmd/peers'
+  matches "$pattern" ':!*.md' ':!*_test.go' ':!*/manual/*' ':!clients/cases' ':!cmd/peers'
   matches 'RUNBOOK(\.md)?#[a-z0-9_-]+' dashboards deploy ':!*_test.*' ':!*.md' | sed 's|.*#|dashboards/RUNBOOK.md#|'
 }
 
@@ -32,10 +32,19 @@ commands() {
     END { finish() }'
 }
 
+# A message can also name a section by its title, as in: see "Uninstall a node" in the manual.
+titles() {
+  matches '[A-Z][^"\]+\\?" in the manual' '*.go' '*.tmpl' '*.sh' ':!*_test.go' ':!*/manual/*' | sed -E 's/\\?".*//' |
+    while read -r title; do
+      anchor=$(tr 'A-Z ' 'a-z-' <<<"$title" | tr -d .)
+      git grep -lE "^#+ $title\$" "$commit" -- docs CHANGELOG.md | sed "s|^[^:]*:||; s|\$|#$anchor|"
+    done
+}
+
 topics() {
-  matches '^\s+[A-Z][A-Za-z]+ += "[a-z-]+"' internal/manual/explain/explain.go | sed -E 's|.*"(.*)"|topic/\1|'
+  matches '^\s+[A-Z][A-Za-z]+ += "[a-z-]+"' '*/manual/explain/explain.go' | sed -E 's|.*"(.*)"|topic/\1|'
 }
 
 # A page's address doesn't include its folder, so the list doesn't either.
-links=$(cat "$list"; pages; sections; commands; topics)
+links=$(pages; sections; titles; commands; topics)
 sed -E 's|^docs/[a-z]+/|docs/|' <<<"$links" | LC_ALL=C sort -u >"$list"

@@ -88,16 +88,6 @@ addEventListener('keydown', (event) => {
   }
 });
 
-/** Goes to a section's new place if the address has its old anchor (admin/manual/moved.go). */
-function followSignpost() {
-  const links = /** @type {NodeListOf<HTMLAnchorElement>} */ (document.querySelectorAll('.signpost a'));
-  const link = [...links].find((a) => `#${a.parentElement?.id}` === location.hash);
-  if (link) location.replace(link.href);
-}
-
-addEventListener('hashchange', followSignpost);
-followSignpost();
-
 // The outline is open where it has a column of its own (css/manual.css).
 const outline = /** @type {HTMLDetailsElement | null} */ (document.querySelector('.outline details'));
 if (outline) outline.open = matchMedia('(min-width: 1280px)').matches;
