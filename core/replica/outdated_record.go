@@ -265,7 +265,8 @@ func (r *Replica) recordCleanStop() {
 
 func (r *Replica) logAliveFailure(err error) {
 	if err != nil && !errors.Is(err, store.ErrDisplaced) {
-		r.log.Warn("cannot write to the data directory, so the next start may have a needless grace period", "error", err)
+		r.log.Warn("cannot write to the data directory, so the next start may have a needless grace period",
+			"error", err)
 	}
 }
 

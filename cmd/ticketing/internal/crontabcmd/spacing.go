@@ -52,7 +52,8 @@ func (f *crontabFlags) checkSpacing(
 		}
 
 		finding := spacingFinding(entry, other)
-		hadKey := slices.ContainsFunc(before.LockedEntries(), func(e crontab.LockedEntry) bool { return e.Key == entry.Key })
+		hasSameKey := func(e crontab.LockedEntry) bool { return e.Key == entry.Key }
+		hadKey := slices.ContainsFunc(before.LockedEntries(), hasSameKey)
 		if !hadKey {
 			err = fmt.Errorf("cannot lock line %d: %s", entry.Line, finding.Problem)
 			return nil, cli.NewFault(exitcode.Error, err, "", finding.Cure)

@@ -105,7 +105,8 @@ func (r *forcedRelease) noteWait(who string, left int64) error {
 		return r.explain(fmt.Errorf("still waiting for %s after %s", who, releaseWait))
 	}
 	rounded := (time.Duration(left)*time.Millisecond + time.Second).Truncate(time.Second)
-	fmt.Fprintf(r.call.Cmd.ErrOrStderr(), "renewals are refused; waiting up to %s for %s to stop%s\n", rounded, who, advice)
+	fmt.Fprintf(r.call.Cmd.ErrOrStderr(), "renewals are refused; waiting up to %s for %s to stop%s\n",
+		rounded, who, advice)
 	return nil
 }
 

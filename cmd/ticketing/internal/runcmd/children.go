@@ -64,7 +64,8 @@ func (r *runner) childrenFault(end supervisor.End) *cli.Fault {
 	err := fmt.Errorf("stopped processes that the command left running, because they didn't end %s: %s",
 		limit, supervisor.List(end.Stopped))
 	return cli.NewFault(exitcode.RunTooLong, err, "Their work may be incomplete, so the run is not a success.",
-		"If they need more time, use --wait-children. Otherwise, end them in the script, or start a daemon with setsid.")
+		"If they need more time, use --wait-children. "+
+			"Otherwise, end them in the script, or start a daemon with setsid.")
 }
 
 // reportChildren names the processes that outlived the command and did not finish, unless childrenFault does.
@@ -80,7 +81,8 @@ func (r *runner) reportChildren(end supervisor.End) {
 		r.warn(fmt.Errorf("stopped processes that the command left running: %s", supervisor.List(end.Stopped)), a)
 	}
 	if len(end.Killed) > 0 {
-		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.KillAfter, supervisor.List(end.Killed)),
+		killed := supervisor.List(end.Killed)
+		r.warn(fmt.Errorf("killed processes that did not stop within %s: %s", r.flags.KillAfter, killed),
 			cli.Advice{Means: "Their clean-up may be incomplete.", Todo: "Use a longer --kill-after."})
 	}
 	if len(end.Spared) == 0 || end.Cause != supervisor.Exited {

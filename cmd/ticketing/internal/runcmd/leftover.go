@@ -44,7 +44,8 @@ func (r *runner) finishWithoutTakeover(lock *client.Ticket, end supervisor.End, 
 	case !r.flags.Periodic() && err == nil:
 		a = cli.Advice{Means: "The cooldown has begun."}
 	case errors.Is(err, errHandedOver):
-		a.Means = "No server has confirmed the result yet. If the lease expires before it arrives, another host takes over."
+		a.Means = "No server has confirmed the result yet. " +
+			"If the lease expires before it arrives, another host takes over."
 		a.Todo = r.handedOverTodo()
 	case err != nil:
 		a.Means = "No server has confirmed the result, so another host may take over."
@@ -64,5 +65,6 @@ func (r *runner) finishWithoutTakeover(lock *client.Ticket, end supervisor.End, 
 }
 
 func (r *runner) warnOfRemoteWork(a cli.Advice) {
-	r.warn(errors.New("the command was stopped, but its work may still be running on another host or in a container"), a)
+	err := errors.New("the command was stopped, but its work may still be running on another host or in a container")
+	r.warn(err, a)
 }

@@ -32,7 +32,8 @@ func (f *Flags) ForNested(p *cli.Program) string {
 	cfg, _ := f.Config(&cli.Program{Env: p.Env, Stderr: io.Discard}) // Connect has reported its errors and warnings
 	value, _ := json.Marshal(parentServer{                           // strings and numbers can't fail
 		ClientFile: absolute(cfg.ClientFile), Addrs: cfg.Addrs, TokenFile: absolute(cfg.TokenFile),
-		TLS: cfg.TLS.Mode, CA: absolute(cfg.TLS.CAFile), Cert: absolute(cfg.TLS.CertFile), Key: absolute(cfg.TLS.KeyFile),
+		TLS: cfg.TLS.Mode, CA: absolute(cfg.TLS.CAFile),
+		Cert: absolute(cfg.TLS.CertFile), Key: absolute(cfg.TLS.KeyFile),
 	})
 	return parentEnv + "=" + string(value)
 }
@@ -68,7 +69,8 @@ func (f *Flags) parentConfig(p *cli.Program) (client.Config, error) {
 		return client.Config{}, err
 	}
 	if parent.ClientFile != "" {
-		return client.Config{ClientFile: parent.ClientFile}, excludes("the enclosing run's client file", f.SeparateFlag())
+		err := excludes("the enclosing run's client file", f.SeparateFlag())
+		return client.Config{ClientFile: parent.ClientFile}, err
 	}
 	cfg, err := f.separateConfig(p)
 	cfg.Addrs = parent.Addrs

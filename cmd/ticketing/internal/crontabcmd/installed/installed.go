@@ -1,5 +1,5 @@
-// Package installed reads and replaces the crontabs that cron actually uses. For a user's crontab, it calls the system's crontab
-// program. For a crontab file, it accesses the file directly.
+// Package installed reads and replaces the crontabs that cron actually uses. For a user's crontab, it calls the
+// system's crontab program. For a crontab file, it accesses the file directly.
 package installed
 
 import (
@@ -24,7 +24,8 @@ var ErrChanged = errors.New("the crontab has changed since this command read it"
 // Replace keeps a copy of the text old, and installs the new text if the crontab still has the old one.
 // It returns the path of the copy, also with an error if the crontab may have changed.
 //
-// Neither cron nor editors lock a crontab. So the comparison comes last, and only a change in the instant after it is lost.
+// Neither cron nor editors lock a crontab. So the comparison comes last, and only a change in the instant after it
+// is lost.
 func Replace(c Crontab, old, text []byte, getenv func(string) string) (copyPath string, err error) {
 	kept, err := keepCopy(c.name(), old, getenv)
 	if err != nil {
