@@ -253,8 +253,10 @@ func (c *console) sendEvents() error {
 		}
 	}
 	frames, isOpen := c.takeEvents()
-	if err := c.sendEventFrames(frames); err != nil {
-		return err
+	if len(frames) > 0 {
+		if err := c.send(frames); err != nil {
+			return err
+		}
 	}
 	if !isOpen {
 		return errStopping
@@ -276,18 +278,6 @@ func (c *console) takeEvents() (frames []eventFrame, isOpen bool) {
 		}
 	}
 	return frames, true
-}
-
-func (c *console) sendEventFrames(frames []eventFrame) error {
-	if len(frames) > 0 && c.socket.Subprotocol() == batchProtocol {
-		return c.send(frames)
-	}
-	for _, frame := range frames {
-		if err := c.send(frame); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // bye sends the reason why the feed ends.

@@ -14,7 +14,8 @@
 //	resync   the missed changes are unknown, so a snapshot follows
 //	bye      why the feed ends
 //
-// With the subprotocol ticketing.console.v2, several event frames are sent together in a JSON array.
+// The event frames of an interval are sent together in a JSON array, which saves the server and the browser most of the
+// work for a busy key.
 //
 // Each snapshot and delta has a sequence number that is one higher than the last. A browser that reconnects sends the epoch from
 // its hello frame and the last number that it saw. It then receives only what it missed, or a new snapshot.

@@ -247,12 +247,12 @@ func TestDroppedEventsHaveTheirTime(t *testing.T) {
 	})
 }
 
-// A console that offers both subprotocols gets the events of an interval in one message.
+// A console gets the events of an interval in one message.
 func TestEventsArriveInOneMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		defer w.close()
-		d := websocket.Dialer{Subprotocols: []string{Protocol, batchProtocol}, NetDialContext: w.ln.dial}
+		d := websocket.Dialer{Subprotocols: []string{Protocol}, NetDialContext: w.ln.dial}
 		socket, _, err := d.Dial("ws://localhost/feed", http.Header{"User": {"alice"}})
 		if err != nil {
 			t.Fatal(err)

@@ -12,11 +12,7 @@ import (
 )
 
 // Protocol is the WebSocket subprotocol.
-const Protocol = "ticketing.console.v1"
-
-// batchProtocol is like Protocol, but one message has a JSON array with all event frames of an interval. That saves the
-// server and the browser most of the work for a busy key.
-const batchProtocol = "ticketing.console.v2"
+const Protocol = "ticketing.console.v2"
 
 // partRows is the maximum number of rows in a part of a snapshot. That is about 30 KiB.
 const partRows = 100

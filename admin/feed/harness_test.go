@@ -222,7 +222,13 @@ func (c *client) pump() {
 		if err != nil {
 			return
 		}
-		c.handle(data)
+		var frames []json.RawMessage
+		if json.Unmarshal(data, &frames) != nil { // a single frame
+			frames = []json.RawMessage{data}
+		}
+		for _, frame := range frames {
+			c.handle(frame)
+		}
 	}
 }
 

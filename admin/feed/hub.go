@@ -93,7 +93,7 @@ func New(c Config) *Hub {
 	return &Hub{
 		config: c, stop: make(chan struct{}), open: make(map[*console]struct{}), saved: make(map[string]*saved),
 		upgrader: websocket.Upgrader{
-			HandshakeTimeout: stallTime, Subprotocols: []string{batchProtocol, Protocol}, CheckOrigin: c.CheckOrigin,
+			HandshakeTimeout: stallTime, Subprotocols: []string{Protocol}, CheckOrigin: c.CheckOrigin,
 			EnableCompression: false, // compression could reveal secrets, because frames also contain text from clients
 		},
 	}

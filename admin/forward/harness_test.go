@@ -238,7 +238,7 @@ func (m *member) local() http.Handler {
 
 // echo is a feed that sends the user's name and then repeats each message.
 func (m *member) echo(w http.ResponseWriter, r *http.Request) {
-	up := websocket.Upgrader{Subprotocols: []string{"ticketing.console.v1"}, CheckOrigin: func(r *http.Request) bool {
+	up := websocket.Upgrader{Subprotocols: []string{"ticketing.console.v2"}, CheckOrigin: func(r *http.Request) bool {
 		return isForwarded(r.Context()) || r.Header.Get("Origin") == "http://console"
 	}}
 	c, err := up.Upgrade(w, r, w.Header())
@@ -367,7 +367,7 @@ func (m *member) ask(method, path string, body io.Reader, change ...func(*http.R
 // watch opens a feed on the node and returns it with its first message.
 func (m *member) watch() (*websocket.Conn, string) {
 	m.t.Helper()
-	d := websocket.Dialer{NetDialContext: m.dialWeb, Subprotocols: []string{"ticketing.console.v1"}}
+	d := websocket.Dialer{NetDialContext: m.dialWeb, Subprotocols: []string{"ticketing.console.v2"}}
 	c, res, err := d.DialContext(context.Background(), "ws://console/api/v1/feed", http.Header{
 		"Authorization": {"Bearer alice:operator"}, "Origin": {"http://console"},
 	})
@@ -375,7 +375,7 @@ func (m *member) watch() (*websocket.Conn, string) {
 		m.t.Fatalf("cannot open a feed: %v, %v", err, res)
 	}
 	m.t.Cleanup(func() { c.Close() })
-	if c.Subprotocol() != "ticketing.console.v1" {
+	if c.Subprotocol() != "ticketing.console.v2" {
 		m.t.Errorf("subprotocol: got %q", c.Subprotocol())
 	}
 	_, data, err := c.ReadMessage()

@@ -40,7 +40,6 @@ const (
 	addressAttr     = attribute.Key("client.address")   // from OpenTelemetry's semantic conventions
 	portAttr        = attribute.Key("client.port")
 	renewalsAttr    = attribute.Key("ticketing.renewals")
-	waitAttr        = attribute.Key("ticketing.wait_s") // the earlier name of waitLimitAttr
 	waitLimitAttr   = attribute.Key("ticketing.wait_limit_s")
 	waitedAttr      = attribute.Key("ticketing.waited_s")
 	namespaceAttr   = attribute.Key("ticketing.namespace")
@@ -173,8 +172,8 @@ func (t *Tracer) acquireTrace(q *request) *Trace {
 		ID: q.id.span, Parent: q.parent.span, Name: SpanAcquire, Start: received, End: q.over, Error: faults[e.Result],
 		Attributes: append(t.common(e.Key, e.Owner, e.Token, e.Holder, q.reason),
 			outcomeAttr.String(e.Result.String()), roleAttr.String(t.role(e.Result)),
-			waitAttr.Float64(e.Wait.Seconds()), leaseAttr.Float64(e.Lease.Seconds()), positionAttr.Int(e.Position),
-			waitLimitAttr.Float64(e.Wait.Seconds()), waitedAttr.Float64(e.Waited.Seconds())),
+			waitLimitAttr.Float64(e.Wait.Seconds()), leaseAttr.Float64(e.Lease.Seconds()), positionAttr.Int(e.Position),
+			waitedAttr.Float64(e.Waited.Seconds())),
 	}
 	if e.Refused != 0 {
 		root.Attributes = append(root.Attributes, refusedAttr.String(e.Refused.String()))

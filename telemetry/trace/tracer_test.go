@@ -36,7 +36,7 @@ func show(t *Trace) string {
 		}
 		fmt.Fprintf(&b, "%s%s %v–%v", indent, s.Name, s.Start.Sub(start), s.End.Sub(start))
 		for _, a := range s.Attributes {
-			if a.Key == waitLimitAttr || a.Key == waitedAttr || a.Key == causeTextAttr || a.Key == causeTimeAttr { // other tests have them
+			if a.Key == waitedAttr || a.Key == causeTextAttr || a.Key == causeTimeAttr { // other tests have them
 				continue
 			}
 			fmt.Fprintf(&b, " %s=%s", strings.TrimPrefix(string(a.Key), "ticketing."), a.Value.String())
@@ -91,44 +91,44 @@ func TestSpansOfEachOutcome(t *testing.T) {
 		want  string
 	}{
 		{"granted at once", service.AcquireEvent{Result: service.AcquireGranted, Token: 7, Lease: 30 * time.Second},
-			"acquire 0s–1ms key=k sampling_reason=ratio owner=5 token=7 node=n1 outcome=granted role=leader wait_s=0 lease_s=30 queue_position=0\n" +
+			"acquire 0s–1ms key=k sampling_reason=ratio owner=5 token=7 node=n1 outcome=granted role=leader wait_limit_s=0 lease_s=30 queue_position=0\n" +
 				"  deliver 0s–1ms\n"},
 		{"granted after a release", service.AcquireEvent{Result: service.AcquireGranted, Token: 7, Wait: 5 * time.Second, Waited: 2003 * time.Millisecond,
 			Proposed: 2 * time.Second, Position: 4, Behind: released, Entry: entry, Cause: service.WaitCause{Kind: service.CauseQueue}},
 			"release 1.999s–2s key=k sampling_reason=ratio token=6 node=n1 held_s=3 →\n" +
-				"acquire 0s–2.004s key=k sampling_reason=ratio owner=5 token=7 node=n1 outcome=granted role=leader wait_s=5 lease_s=0 queue_position=4 wait_cause=queue\n" +
+				"acquire 0s–2.004s key=k sampling_reason=ratio owner=5 token=7 node=n1 outcome=granted role=leader wait_limit_s=5 lease_s=0 queue_position=4 wait_cause=queue\n" +
 				"  queue 0s–2s →\n" +
 				"  commit 2s–2.003s raft.index=9 raft.term=2 raft.commands=3\n" +
 				"  deliver 2.003s–2.004s\n"},
 		{"timed out", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: time.Second, Waited: time.Second, Position: 1},
-			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_s=1 lease_s=0 queue_position=1\n" +
+			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_limit_s=1 lease_s=0 queue_position=1\n" +
 				"  queue 0s–1s\n" +
 				"  deliver 1s–1.001s\n"},
 		{"timed out while another client held the key", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: time.Second, Waited: time.Second, Position: 1,
 			Behind: service.End{Token: 8, Holder: lock.Holder{Name: "innocent"}},
 			Cause:  service.WaitCause{Kind: service.CauseHolder, Token: 6, Holder: lock.Holder{Name: "nightly"}, Held: time.Hour}},
-			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_s=1 lease_s=0 queue_position=1 wait_cause=holder holder_token=6 holder=nightly →\n" +
+			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_limit_s=1 lease_s=0 queue_position=1 wait_cause=holder holder_token=6 holder=nightly →\n" +
 				"  queue 0s–1s\n" +
 				"  deliver 1s–1.001s\n"},
 		{"timed out after its proposal lost to another grant", service.AcquireEvent{Result: service.AcquireTimedOut, Wait: time.Second, Waited: time.Second, Proposed: 100 * time.Millisecond},
-			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_s=1 lease_s=0 queue_position=0\n" +
+			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 node=n1 outcome=timeout role=leader wait_limit_s=1 lease_s=0 queue_position=0\n" +
 				"  queue 0s–1s\n" +
 				"  deliver 1s–1.001s\n"},
 		{"rejected", service.AcquireEvent{Result: service.AcquireBusy, Refused: service.RefusedWaiters},
-			"acquire 0s–1ms key=k sampling_reason=ratio owner=5 node=n1 outcome=busy role=leader wait_s=0 lease_s=0 queue_position=0 rejection_reason=waiters\n" +
+			"acquire 0s–1ms key=k sampling_reason=ratio owner=5 node=n1 outcome=busy role=leader wait_limit_s=0 lease_s=0 queue_position=0 rejection_reason=waiters\n" +
 				"  deliver 0s–1ms\n"},
 		{"unknown", service.AcquireEvent{Result: service.AcquireUnknown, Wait: time.Second, Waited: 500 * time.Millisecond, Proposed: 100 * time.Millisecond},
-			"acquire 0s–501ms key=k sampling_reason=ratio owner=5 node=n1 outcome=unknown role=leader wait_s=1 lease_s=0 queue_position=0 !\n" +
+			"acquire 0s–501ms key=k sampling_reason=ratio owner=5 node=n1 outcome=unknown role=leader wait_limit_s=1 lease_s=0 queue_position=0 !\n" +
 				"  queue 0s–100ms\n" +
 				"  commit 100ms–500ms\n" +
 				"  deliver 500ms–501ms\n"},
 		{"cancelled by an identified client", service.AcquireEvent{Result: service.AcquireCancelled, Wait: time.Minute, Waited: time.Second,
 			Holder: lock.Holder{Name: "web-3 report.sh[4121]", Addr: "10.0.0.7:4711"}},
-			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 client=web-3 report.sh[4121] client.address=10.0.0.7 client.port=4711 node=n1 outcome=cancelled role=leader wait_s=60 lease_s=0 queue_position=0\n" +
+			"acquire 0s–1.001s key=k sampling_reason=ratio owner=5 client=web-3 report.sh[4121] client.address=10.0.0.7 client.port=4711 node=n1 outcome=cancelled role=leader wait_limit_s=60 lease_s=0 queue_position=0\n" +
 				"  queue 0s–1s\n" +
 				"  deliver 1s–1.001s\n"},
 		{"sent to a follower", service.AcquireEvent{Result: service.AcquireRedirected},
-			"acquire 0s–1ms key=k sampling_reason=ratio owner=5 node=n1 outcome=redirected role=follower wait_s=0 lease_s=0 queue_position=0\n" +
+			"acquire 0s–1ms key=k sampling_reason=ratio owner=5 node=n1 outcome=redirected role=follower wait_limit_s=0 lease_s=0 queue_position=0\n" +
 				"  deliver 0s–1ms\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
