@@ -279,15 +279,13 @@ paths:
           required: false
           schema: {type: string}
           description: >-
-            only this host's jobs, which are its watched jobs and any other job that it has started or declared. Added
-            in 0.5.0
+            only this host's jobs, which are its watched jobs and any other job that it has started or declared
         - name: line
           in: query
           required: false
           schema: {type: string}
           description: >-
-            only the watched jobs that come from one crontab entry. For keys of the form NAME@HOST, pass the NAME. Added
-            in 0.5.0
+            only the watched jobs that come from one crontab entry. For keys of the form NAME@HOST, pass the NAME
         - name: group
           in: query
           required: false
@@ -297,7 +295,7 @@ paths:
           description: >-
             set to `line` to get `entries` instead of `rows` in the response. If three or more hosts watch the same
             crontab entry, their jobs are combined into one item. Jobs aren't combined if you filter by `machine` or
-            `line`, or if `q` contains an @. Added in 0.5.0
+            `line`, or if `q` contains an @
         - name: sort
           in: query
           required: false
@@ -603,7 +601,7 @@ paths:
             minimum: 1
             maximum: 2000
             default: 200
-          description: "page size; versions up to 0.6.0 reject this parameter"
+          description: "page size"
         - name: sample
           in: query
           required: false
@@ -1663,8 +1661,7 @@ paths:
   /feed:
     get:
       summary: >-
-        Open the console's live feed: a WebSocket with the subprotocol ticketing.console.v1, or v2, which sends events
-        in arrays
+        Open the console's live feed: a WebSocket with the subprotocol ticketing.console.v2
       x-role: viewer
       x-node: leader
       parameters:
@@ -4152,7 +4149,7 @@ components:
           items: {$ref: "#/components/schemas/Row"}
         attention: {$ref: "#/components/schemas/Attention"}
     Attention:
-      description: "a human-readable list of current problems. Version 0.3.0 doesn't send it"
+      description: "a human-readable list of current problems"
       type: object
       additionalProperties: false
       required: [items]
@@ -4168,8 +4165,7 @@ components:
           description: "present only if the node knows all locks and jobs, and items is empty"
         causes:
           description: >-
-            counts of all job problems, including those that don't fit into `items`. Absent if the node has no job data, or runs
-            version 0.4.0
+            counts of all job problems, including those that don't fit into `items`. Absent if the node has no job data
           type: object
           additionalProperties: false
           required: [incidents, jobs, others]
@@ -4191,8 +4187,7 @@ components:
         kind:
           type: string
           description: >-
-            outage, nodes, problem, limit, deadlock, job, line, machine, machines, queue, quota or warning; up to 0.5.0
-            also victims
+            outage, nodes, problem, limit, deadlock, job, line, machine, machines, queue, quota or warning
         label:
           type: string
           description: "its state in a word or two"
@@ -4700,9 +4695,7 @@ components:
           properties:
             user: {type: string}
             target: {type: string}
-            action:
-              type: string
-              description: "versions up to 0.3.0 send only `user` and `target`"
+            action: {type: string}
             outcome:
               type: string
               enum: [done, pending, rejected, unknown]
@@ -5420,13 +5413,14 @@ components:
         wait_by_waiter_ms:
           type: object
           additionalProperties: {type: number}
-          description: "each program's known part of `wait_ms`. A leader before 0.8.0 leaves it out"
+          description: "each program's known part of `wait_ms`"
     Requests:
       description: "the calls and holds that ended in a range, which is widened to 10 seconds, minutes or hours"
       type: object
       additionalProperties: false
       required:
-        [from, to, counted_ms, gaps, known_since, merged, previous, total, rows, changes, step_ms, series, clients, keys, blockers]
+        [from, to, counted_ms, gaps, known_since, merged, previous, total, rows, programs, changes, step_ms, series,
+         clients, keys, blockers]
       properties:
         from: {type: integer}
         to: {type: integer}
@@ -5604,7 +5598,7 @@ components:
       description: "one step, counted from the start of the range. Its durations are means, except for wait_p99_ms"
       type: object
       additionalProperties: false
-      required: [counted_ms, requests, failed, expired, wait_ms, hold_ms, commit_ms]
+      required: [counted_ms, requests, failed, failed_tries, expired, wait_ms, wait_p99_ms, hold_ms, commit_ms]
       properties:
         counted_ms:
           type: integer
@@ -5624,7 +5618,7 @@ components:
       description: "lower bounds for the requests of all programs for one key"
       type: object
       additionalProperties: false
-      required: [key, requests, failed, expired, wait_ms]
+      required: [key, requests, failed, failed_tries, expired, wait_ms]
       properties:
         key: {type: string}
         requests: {type: integer}
@@ -5691,9 +5685,6 @@ components:
         sustained:
           type: boolean
           description: "timeouts after waits of a second or more kept occurring, whatever was usual before"
-        whole_program:
-          type: boolean
-          description: "only from servers up to 0.8.0: the figures are the program's totals"
         rollout:
           type: integer
           description: "the time of the program's rollout with which the change began"
@@ -5790,7 +5781,7 @@ components:
           description: "complete_since_ms is when recording began, and the range has no gaps or missing tries"
         journal:
           type: boolean
-          description: "absent in versions up to 0.6.0, which know neither failed tries nor gaps, and only the last 16 holders of a key"
+          description: "always true"
         gaps:
           type: array
           description: "the gaps that reach into the range, the oldest first"
@@ -5837,7 +5828,7 @@ components:
           description: "how it began and ended, for people"
         id:
           type: string
-          description: "the ID of the outage's entry in GET /activity. Versions up to 0.3.0 don't send it"
+          description: "the ID of the outage's entry in GET /activity"
         victims:
           description: >-
             the first 100 grants that the outage ended and watched runs whose results it lost. Present only in the outage's own
@@ -5873,6 +5864,8 @@ components:
         - next
         - counts
         - buckets
+        - buckets_from_ms
+        - buckets_to_ms
         - outages
         - omitted
       properties:
@@ -6099,7 +6092,7 @@ components:
     Key:
       type: object
       additionalProperties: false
-      required: [row, holder, queue, queue_total, grants]
+      required: [row, holder, holders, queue, queue_total, now_ms, grants]
       properties:
         row: {$ref: "#/components/schemas/Row"}
         holder: {$ref: "#/components/schemas/Holder"}
@@ -6109,7 +6102,7 @@ components:
         queue_total: {type: integer}
         now_ms:
           type: integer
-          description: "the Unix time that the other times count from. Servers up to 0.5.0 send none"
+          description: "the Unix time that the other times count from"
         grants:
           type: array
           items: {$ref: "#/components/schemas/Past"}
@@ -6411,7 +6404,7 @@ components:
           description: "whole sentences, in one or more lines"
         has_page:
           type: boolean
-          description: "/problem explains it; servers up to 0.9.0 have rows without a page"
+          description: "always true, because /problem explains every row"
         output_of:
           type: object
           description: "the parameters of /run/output for a run that explains the row; only for those who may read it"
@@ -6460,7 +6453,7 @@ components:
       type: object
       description: "the texts are for people, and can change"
       additionalProperties: false
-      required: [row, now_ms, harm, cause, culprit, pattern, last, times, counts]
+      required: [row, now_ms, harm, cause, culprit, pattern, last, explained, times, counts]
       properties:
         row: {$ref: "#/components/schemas/ProblemRow"}
         now_ms: {type: integer}
@@ -6683,9 +6676,6 @@ components:
         from_ms: {type: integer}
         to_ms: {type: integer}
         text: {type: string}
-        partial:
-          type: boolean
-          description: "from servers of 0.8.0: only the checks that the text names were left out"
     InFlight:
       type: object
       additionalProperties: false
@@ -6804,7 +6794,7 @@ components:
           type: string
           description: >-
             identifies the problem while its texts change, such as limit/keys or node/b; notices with the same name are
-            one problem; since 0.6.0
+            one problem
         kind:
           type: string
           description: >-
@@ -7493,7 +7483,7 @@ components:
         ago_ms: {type: integer}
         at_ms:
           type: integer
-          description: "Unix time. Servers up to 0.5.0 send none"
+          description: "Unix time"
         kind: {type: string}
         cooldown_ms:
           type: integer
@@ -7595,7 +7585,7 @@ components:
               began_ms:
                 type: integer
                 description: >-
-                  Unix time of the first entry in the node's file; missing if it has none, or if the node runs 0.3.0
+                  Unix time of the first entry in the node's file; missing if it has none
     Setting:
       type: object
       additionalProperties: false

@@ -144,20 +144,13 @@ func TestLanesOfAHotKey(t *testing.T) {
 	w.review(t, "lanes-hot")
 }
 
-// olderLeader makes the browser's clock ten minutes fast, and removes the times that a leader with version 0.5.0 doesn't send.
-const olderLeader = `{
-	const Real = Date, skew = 600000, parse = JSON.parse, json = Response.prototype.json;
+// fastClock makes the browser's clock ten minutes fast.
+const fastClock = `{
+	const Real = Date, skew = 600000;
 	window.Date = class extends Real {
 		constructor(...args) { super(...(args.length ? args : [Real.now() + skew])); }
 		static now() { return Real.now() + skew; }
 	};
-	const older = (data) => {
-		if (data?.queue) delete data.now_ms;
-		if (data?.type === 'event') delete data.event.at_ms;
-		return data;
-	};
-	JSON.parse = (text) => older(parse(text));
-	Response.prototype.json = async function () { return older(await json.call(this)); };
 }`
 
 // The picture is on the server's clock, and stops claiming that the key is held when the server no longer answers.
@@ -175,7 +168,7 @@ func TestLanesWithAWrongClockAndASilentServer(t *testing.T) {
 	w := openTab(t)
 	w.expects("WebSocket", "Failed to load resource")
 	w.signIn(s, tokens["viewer"])
-	w.do(evaluate(olderLeader))
+	w.do(evaluate(fastClock))
 	w.to("/key?since=5m&key=" + key)
 	w.await(inLane(holder, ".holding") + " && " + inLane(hasty, "path.refused"))
 

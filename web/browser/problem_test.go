@@ -71,11 +71,6 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.await("!document.querySelector('.effects .other')")
 	w.await(changingAnswers("/overview", `(o) => ({ ...o, team: undefined })`))
 
-	t.Log("a row that an older leader has no page for keeps its buttons")
-	w.await(changingAnswers("/problems", `(list) => ({ ...list, rows: list.rows.map((row) => ({ ...row, has_page: false })) })`))
-	w.to("/")
-	w.await(says(row+" .button", "Show who held the key") + " && !document.querySelector('a.what')")
-
 	w.expects("/api/v1/problem?")
 	w.to("/problem?id=0123")
 	w.await("document.querySelector('.unknown-problem')")

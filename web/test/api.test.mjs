@@ -66,13 +66,12 @@ test('a path has no empty parameters, and its ID is escaped', () => {
   assert.equal(pathOf('/traces/{id}', { id: 'a', span: 'b' }), '/traces/a?span=b');
 });
 
-test('the own node answers if the leader is too old to group waits', async () => {
-  globalThis.fetch = (url) => Promise.resolve(Response.json({ url }, { status: url.includes('local=1') ? 200 : 400 }));
+test('the own node answers if the leader is unavailable, but not if it rejects the request', async () => {
+  const leaderSays = (status) => (url) =>
+    Promise.resolve(Response.json({ url }, { status: url.includes('local=1') ? 200 : status }));
+  globalThis.fetch = leaderSays(503);
   assert.deepEqual(await get('/activity', { group: 1 }), { url: 'api/v1/activity?group=1&local=1' });
-  await assert.rejects(get('/activity', { kind: 'none' }), Problem);
-});
-
-test('a leader that is too old to trim a chart sends the whole range', async () => {
-  globalThis.fetch = (url) => Promise.resolve(Response.json({ url }, { status: url.includes('trim') ? 400 : 200 }));
-  assert.deepEqual(await get('/contention', { since: '1h', trim: '1' }), { url: 'api/v1/contention?since=1h' });
+  await assert.rejects(get('/keys'), Problem);
+  globalThis.fetch = leaderSays(400);
+  await assert.rejects(get('/activity', { group: 1 }), Problem);
 });

@@ -136,11 +136,10 @@ test('a wait that gave up is drawn once, although the feed and the history both 
   );
 });
 
-test('the past is hatched where the journal has a gap, and everywhere if the leader has no journal', () => {
+test('the past is hatched where the journal has a gap', () => {
   const stored = { now_ms: 100000, complete_since_ms: 100000, events: [] };
   const gaps = [{ from_ms: 70000, to_ms: 72000 }];
-  assert.deepEqual(sceneOf(opened(100000), 101000, { ...stored, journal: true, gaps }).gaps, [[70000, 72000]]);
-  assert.deepEqual(sceneOf(opened(100000), 101000, stored).gaps, [[0, 100000]]);
+  assert.deepEqual(sceneOf(opened(100000), 101000, { ...stored, gaps }).gaps, [[70000, 72000]]);
 });
 
 test('an expiry that was seen live gets its overlap later, and a growing tally counts once', () => {
@@ -275,7 +274,6 @@ test('a time without the feed is a gap from its start, although the state still 
 test('stored events that are not loaded leave a gap, even if the key had few holders', () => {
   const stored = {
     now_ms: 100000,
-    journal: true,
     complete_since_ms: 100000,
     next: '1',
     events: [event('timeout', 90000)],

@@ -74,17 +74,6 @@ async function ask(method, path, read, body, { headers, signal } = {}) {
 /** Paths that every node can answer. Without a leader, the console asks its own node. */
 const copied = /^\/(overview|jobs?|run|cluster|history|timeline|activity|audit)\b/;
 
-/** The parameters that a leader up to 0.7.0 rejects, and that a page can do without. @type {Record<string, string[]>} */
-const dispensable = {
-  '/timeline': ['sample'],
-  '/traces': ['since', 'from', 'to', 'search', 'order'],
-  '/search': ['mine', 'recent'],
-  '/run': ['other_starts'],
-};
-
-/** The answers to requests that had to do without such a parameter. */
-export const simplified = new WeakSet();
-
 /** @typedef {Record<string, string | number | undefined>} Query empty parameters are left out */
 
 /**
@@ -113,18 +102,7 @@ export async function get(route, query = {}) {
     return await ask('GET', pathOf(route, query), (r) => r.json());
   } catch (err) {
     if (!(err instanceof Problem)) throw err;
-    const unknown = dispensable[route]?.find((name) => query[name] && err.message === `unknown parameter: "${name}"`);
-    if (unknown) {
-      const answer = await get(route, { ...query, [unknown]: undefined });
-      simplified.add(answer);
-      return answer;
-    }
-    if (query.search && err.message === 'unknown parameter: "search"')
-      return get(route, { ...query, search: undefined, q: query.search });
-    const leaderMayNotTrim = err.status === 400 && query.trim; // 0.5.0 rejects this parameter
-    if (leaderMayNotTrim) return get(route, { ...query, trim: undefined });
-    const leaderMayBeOlder = err.status === 400 && ('group' in query || 'result' in query); // older versions reject these
-    const ownNodeMayKnow = copied.test(route) && (err.status >= 500 || leaderMayBeOlder);
+    const ownNodeMayKnow = copied.test(route) && err.status >= 500;
     if (!ownNodeMayKnow) throw err;
     return ask('GET', pathOf(route, { ...query, local: 1 }), (r) => r.json());
   }

@@ -21,7 +21,7 @@ export function byProgram(all) {
   /** @type {Map<string, Api.ClientRow[]>} */
   const groups = new Map();
   for (const client of all) {
-    const name = client.program || client.name; // a leader before 0.8.0 names no program
+    const name = client.program || client.name;
     const group = groups.get(name) ?? [];
     group.push(client);
     groups.set(name, group);

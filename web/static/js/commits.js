@@ -2,7 +2,7 @@
 import { html } from './ui.js';
 import { Charts } from './contention/chart.js';
 import { commitText, period, span } from './contention/text.js';
-import { useApi, whyUnanswered } from './parts/data.js';
+import { useApi } from './parts/data.js';
 import { rangeParams } from './parts/range.js';
 import { pageRange } from './parts/range-picker.js';
 
@@ -22,7 +22,7 @@ function summary({ total, series, from, to, step_ms: step }) {
 /** @param {{clustered?: boolean}} props */
 export function Commits({ clustered }) {
   const { data, problem } = useApi('/contention/requests', { ...rangeParams(pageRange()), trim: '1' }, interval);
-  if (problem) return html`<p class="muted">The commit times can’t be shown: ${whyUnanswered(problem)}.</p>`;
+  if (problem) return html`<p class="muted">The commit times can’t be shown: ${problem.message}.</p>`;
   if (!data) return null;
   const stored = clustered ? 'a majority of the nodes has stored it' : 'it is on disk';
   return html`<${Charts} of=${data} title="Commit time" only=${['Requests', 'Mean commit']}>

@@ -1,5 +1,4 @@
 // The connections on the page Clients.
-import { useEffect, useState } from '../vendor/hooks.mjs';
 import { html, ClientLink, Name, Badge, Empty } from './ui.js';
 import { useFirst } from './contention/text.js';
 import { useAction } from './dialog.js';
@@ -36,23 +35,6 @@ const reasons = {
   http_finished: 'idle, or not kept alive',
 };
 
-/**
- * Polls a route for the connections of all nodes. A leader before 0.7.0 can list only its own.
- * @template {'/connections' | '/client'} Route
- * @param {Route} route
- * @param {Record<string, string>} query
- * @param {number} every milliseconds
- */
-export function useAllNodes(route, query, every) {
-  const [hasOlderLeader, setOlderLeader] = useState(false);
-  const answer = useApi(route, hasOlderLeader ? query : { ...query, all_nodes: '1' }, every);
-  const isUnknown = answer.problem?.message === 'unknown parameter: "all_nodes"';
-  useEffect(() => {
-    if (isUnknown) setOlderLeader(true);
-  }, [isUnknown]);
-  return isUnknown ? { ...answer, problem: null } : answer;
-}
-
 /** @param {string} reason */
 export const reasonText = (reason) => reasons[reason] ?? `protocol error: ${reason}`;
 
@@ -73,7 +55,7 @@ export function UnknownNodes({ of: nodes = [] }) {
 
 /** The open connections of all nodes, or the closed ones. @param {{q: string, showsClosed?: boolean}} props */
 export function Connections({ q, showsClosed }) {
-  const answer = useAllNodes('/connections', {}, 4000);
+  const answer = useApi('/connections', { all_nodes: '1' }, 4000);
   const [dialog, openDialog] = useAction(answer.reload);
   const fits = (/** @type {Api.Connection & {reason?: string}} */ c) =>
     matches(q, c.client, c.client_token, c.address, c.subject, c.reason ?? '', c.reason ? reasonText(c.reason) : '');
@@ -184,7 +166,7 @@ function Closed({ list }) {
  * @param {{client: string, range: import('./parts/range.js').Range}} props
  */
 export function PastConnections({ client, range }) {
-  const { data, at } = useAllNodes('/connections', { client }, 10000);
+  const { data, at } = useApi('/connections', { client, all_nodes: '1' }, 10000);
   const closedAt = (/** @type {Api.ClosedConnection} */ c) => arrival(at) - c.ago_ms;
   const openedAt = (/** @type {Api.ClosedConnection} */ c) => closedAt(c) - c.duration_ms;
   const inRange = data?.closed.filter((c) => openedAt(c) <= range.to && closedAt(c) >= range.from) ?? [];

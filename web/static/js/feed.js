@@ -1,8 +1,8 @@
 // The feed: a WebSocket with live data. It reconnects automatically. Start at Feed.
 import { Table } from './feed-rows.js';
 
-/** With the first, a message can be an array of frames. Leaders up to 0.5.0 only know the second. */
-export const protocols = ['ticketing.console.v2', 'ticketing.console.v1'];
+/** The WebSocket's subprotocol. A message is one frame, or an array of event frames. */
+export const protocol = 'ticketing.console.v2';
 
 // Bounds of the delay before the feed reconnects, in ms.
 export const retryMin = 500;
@@ -24,7 +24,7 @@ export const clockSpan = 60000;
  */
 
 /**
- * The Unix times between which events were dropped. Servers up to 0.5.0 send none.
+ * The Unix times between which events were dropped.
  * @typedef {{from_ms?: number, to_ms?: number}} DropTimes
  */
 

@@ -47,7 +47,7 @@ function jobAlerts() {
     const short = causes.others === 1 ? '1 job problem' : `${count(causes.others)} job problems`;
     return { tone: 'warn', short, rest: '', message: jobs.message };
   }
-  const [short, verb] = jobs.alerting === 1 ? ['1 job', 'needs'] : [`${count(jobs.alerting)} jobs`, 'need']; // a leader of 0.4.0
+  const [short, verb] = jobs.alerting === 1 ? ['1 job', 'needs'] : [`${count(jobs.alerting)} jobs`, 'need'];
   return { tone: 'bad', short, rest: ` ${verb} attention`, message: jobs.message };
 }
 

@@ -122,15 +122,7 @@ function Advisories({ list }) {
 
 /** @param {{list: NonNullable<Api.Health['deadlocks']>, attention?: Api.Attention}} props */
 function Deadlocks({ list, attention }) {
-  const withActions = attention?.items.filter(({ kind }) => kind === 'deadlock');
-  const ofOlderLeader = list.map((notice) => ({
-    kind: 'deadlock',
-    label: 'deadlock',
-    severe: true,
-    key: notice.key,
-    lines: [notice],
-  }));
-  const items = withActions ?? ofOlderLeader;
+  const items = attention?.items.filter(({ kind }) => kind === 'deadlock') ?? [];
   const more = list.length - shownProblems;
   const title = list.length === 1 ? 'Deadlock' : 'Deadlocks';
   return html`<${Banner} label="Deadlocks" title=${title} gist=${list.map(({ key }) => key).join(', ')}>

@@ -38,7 +38,7 @@ function Group({ of: { text, machine, line } }) {
   return line ? html`<a href=${href('/jobs', { line })}>${keyText(text)}</a>` : keyText(text);
 }
 
-/** The incidents that have ended. A leader of 0.4.0 sends none. @param {{of: Api.Job}} props */
+/** The incidents that have ended. @param {{of: Api.Job}} props */
 export function Incidents({ of: job }) {
   if (!job.incidents_since) return null;
   const list = job.incidents?.filter((incident) => incident.end) ?? [];

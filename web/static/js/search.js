@@ -28,16 +28,6 @@ const targets = {
   client: ['/client', 'name'],
 };
 
-/** Returns the results of a search. A leader up to 0.7.0 doesn't rank them. @param {Api.Search} answer @returns {Found[]} */
-function resultsOf({ results, traces = [], keys, programs }) {
-  if (results) return results;
-  return /** @type {Found[]} */ ([
-    ...traces.map((trace) => ({ kind: 'trace', name: trace.id, trace })),
-    ...keys.map(({ key, job, label }) => ({ kind: job ? 'job' : 'key', name: key, label })),
-    ...programs.map(({ name }) => ({ kind: 'client', name })),
-  ]);
-}
-
 /**
  * A result opens in the range that the user chose, or else in one that includes its last use.
  * @param {Found} result @param {string} q the text that found it
@@ -100,7 +90,7 @@ function useResults(text) {
   const texts = [searchText(asked.text), ...guessesIn(asked.text)];
   const q = texts[asked.guess];
   const { data, problem } = useApi('/search', q && !outage.value ? { q, limit: mostResults } : null, 0);
-  const results = data ? resultsOf(data).filter(({ name }) => asked.guess === 0 || name === q) : [];
+  const results = data?.results?.filter(({ name }) => asked.guess === 0 || name === q) ?? [];
   const triesNext = data && results.length === 0 && asked.guess + 1 < texts.length;
   useEffect(() => {
     if (triesNext) ask((last) => (last === asked ? { ...asked, guess: asked.guess + 1 } : last));

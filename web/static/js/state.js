@@ -1,6 +1,6 @@
 // The state that all pages share: session, feed, node and current page.
 import { signal, computed } from '../vendor/signals.mjs';
-import { Feed, protocols } from './feed.js';
+import { Feed, protocol } from './feed.js';
 import { get, probeFeed, Problem } from './api.js';
 import { chosenRange, incidentParams, rangeNames } from './parts/range.js';
 import { secretProtocol } from './signin/secret.js';
@@ -52,7 +52,7 @@ export const feed = new Feed(
     open: () => {
       const at = new URL('api/v1/feed', location.href);
       at.protocol = at.protocol === 'https:' ? 'wss:' : 'ws:';
-      return new WebSocket(at, [...protocols, secretProtocol()]);
+      return new WebSocket(at, [protocol, secretProtocol()]);
     },
     now: () => performance.now(),
     random: () => Math.random(),

@@ -79,7 +79,7 @@ export function onlyMine() {
   return chosenTeam() !== undefined && !namesKeys();
 }
 
-/** Returns the API's parameter for onlyMine. It is missing otherwise, because an older leader rejects it. */
+/** Returns the API's parameter for onlyMine. */
 export function mineParameter() {
   return /** @type {Record<string, string>} */ (onlyMine() ? { mine: '1' } : {});
 }

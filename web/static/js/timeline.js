@@ -132,9 +132,7 @@ function NotGranted() {
 }
 
 /** Says which holds and failed tries a timeline may lack. @param {{of: Api.Timeline, from: number}} props */
-function Missing({ of: { journal, gaps, tries_missing_until_ms: triesKnown }, from }) {
-  if (!journal)
-    return html`<${Gap}>The leader has an older version, which keeps only some holds and no failed tries.<//>`;
+function Missing({ of: { gaps, tries_missing_until_ms: triesKnown }, from }) {
   return html`<${Gaps} of=${gaps} from=${from} what="Holds" />
     ${triesKnown && html`<${Gap}>Failed tries may be missing before <${Time} at=${triesKnown} />.<//>`}`;
 }

@@ -14,8 +14,8 @@ const obstacles = {
   commit: 'The server’s commits',
 };
 
-/** A leader before 0.9.0 doesn't count a key's tries apart. @param {Api.RequestKey} row */
-const triesOf = (row) => row.failed_tries ?? 0;
+/** @param {Api.RequestKey} row */
+const triesOf = (row) => row.failed_tries;
 
 /** @param {Api.RequestKey} row */
 const refusedOf = (row) => row.failed - triesOf(row);

@@ -5,21 +5,20 @@ import { matches } from '../parts/match.js';
 import { RequestRows } from './rows.js';
 import { clientLink, counted, linkTo, patternLink, special } from './text.js';
 
-/** @typedef {Omit<NonNullable<Api.Requests['programs']>[number], 'patterns'> & {patterns: string[], pattern?: string}} Program */
+/** @typedef {Omit<Api.Requests['programs'][number], 'patterns'> & {patterns: string[]}} Program */
 
 /** How many patterns a program's row names. */
 const namedPatterns = 2;
 
-/** A leader before 0.8.0 has only a row for each pattern of a program. @param {Api.Requests} report @returns {Program[]} */
-export function programsOf({ programs, rows, pattern }) {
-  if (programs) return programs.map((row) => ({ ...row, patterns: row.patterns.map((item) => item.pattern) }));
-  return rows.filter((row) => !pattern || row.pattern === pattern).map((row) => ({ ...row, patterns: [row.pattern] }));
+/** @param {Api.Requests} report @returns {Program[]} */
+function programsOf({ programs }) {
+  return programs.map((row) => ({ ...row, patterns: row.patterns.map((item) => item.pattern) }));
 }
 
 /** @param {{of: Api.Requests, pattern?: string, q: string}} props pattern: the selected one */
 export function Programs({ of: report, pattern = '', q }) {
   const nameCell = (/** @type {Program} */ row) => {
-    const link = linkTo({ program: row.program, pattern: row.pattern ?? pattern });
+    const link = linkTo({ program: row.program, pattern });
     const name = row.program
       ? html`<a href=${link}><${Name} of=${row.client ?? row.program} whole /></a>`
       : special('Other programs');

@@ -141,7 +141,7 @@ function lasting({ event, ongoing }) {
 }
 
 /**
- * Says how long an acquire waited, and why. Only the server decides the cause. Up to 0.3.0, it recorded just a holder.
+ * Says how long an acquire waited, and why. Only the server decides the cause. Old stored waits have just a holder.
  * @param {Api.PastEvent} wait
  */
 export function waitText({ waited_ms: waited, cause, standby, holder, cooldown_after: last }) {

@@ -5,7 +5,7 @@ import { count, duration, keyText } from '../format.js';
 import { evidenceLink } from '../state.js';
 import { clientLink, counted, linkTo, patternLink, period, programName, useFirst } from '../contention/text.js';
 import { Gaps } from '../history/gaps.js';
-import { useApi, whyUnanswered } from '../parts/data.js';
+import { useApi } from '../parts/data.js';
 import { Marks } from '../parts/marks.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
@@ -163,7 +163,7 @@ export function HoldsCard({ of: { data: summary, problem }, by, ofKey }) {
   const unusual = all.filter(isUnusual);
   const [rows, more] = useFirst([...new Set([...unusual, ...all])], Math.max(firstRows, unusual.length));
   if (problem && !summary) {
-    return html`<p class="holds-summary muted">The holds can’t be summarized: ${whyUnanswered(problem)}.</p>`;
+    return html`<p class="holds-summary muted">The holds can’t be summarized: ${problem.message}.</p>`;
   }
   if (!summary || (all.length === 0 && !summary.gaps)) return null;
 

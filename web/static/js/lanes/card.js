@@ -63,8 +63,7 @@ export function LanesCard({ recording, state, timeline, title = 'Locks over time
  */
 function Lanes({ title, recording, state, range, listed, startsFitted }) {
   const outages = listed?.outages ?? [];
-  const limit = listed?.journal ? storedEvents : undefined; // older servers reject it
-  const query = { key: recording.key, limit, sample: '1', ...rangeParams(range) };
+  const query = { key: recording.key, limit: storedEvents, sample: '1', ...rangeParams(range) };
   const rollouts = useRollouts(range, recording.key);
   const [fits, setFits] = useState(startsFitted);
   const reachesPresent = range.since !== '' || range.to > serverTime();
@@ -107,7 +106,7 @@ function Lanes({ title, recording, state, range, listed, startsFitted }) {
       <${Picture} scene=${scene} rollouts=${rollouts}>
         ${emptyText(stored, hasGap)} ${stored && html`<${LastHold} of=${state} />`}
       <//>
-      ${listed?.journal && html`<${LongestHold} lanes=${scene.lanes} state=${state} />`}
+      ${listed && html`<${LongestHold} lanes=${scene.lanes} state=${state} />`}
     </div>
     <footer>
       <${Legend} hasGap=${hasGap} />${(range.since || paused) && pause}
@@ -182,7 +181,7 @@ function Caveats({ recording, state, scene, stored }) {
   const showsPresent = scene.to >= scene.now;
   const hidden = [
     more(state.queue_total - state.queue.length, 'waiter'),
-    more((state.row.holders ?? 0) - (state.holders?.length ?? 1), 'holder'),
+    more((state.row.holders ?? 0) - state.holders.length, 'holder'),
   ].filter(Boolean);
   const lacksPast = completeFrom > scene.rangeFrom;
   const omitted = scene.from < recording.opened && !lacksPast ? (stored?.omitted ?? 0) : 0;

@@ -25,7 +25,7 @@ export function LongestHold({ lanes, state }) {
     return long.sort((a, b) => lengthOf(b) - lengthOf(a)).at(0);
   }, [lanes]);
   if (!hold) return null;
-  const current = state.holders?.find(({ token }) => token === hold.token);
+  const current = state.holders.find(({ token }) => token === hold.token);
   return html`<${Sentences} key=${hold.token} hold=${hold} current=${current} />`;
 }
 

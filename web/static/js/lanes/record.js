@@ -29,21 +29,18 @@ let last = new Recording('');
 
 /**
  * Subscribes to the events of a key, and returns its recording. The page asks for the key's state again after each event.
- * @param {string} key @param {Polled<Api.Key>} state @param {Polled<Api.Timeline>} timeline
+ * @param {string} key @param {Polled<Api.Key>} state
  */
-export function useRecording(key, state, timeline) {
+export function useRecording(key, state) {
   if (last.key !== key) last = new Recording(key);
   const recording = last;
 
-  // Servers up to 0.5.0 only tell their time in a timeline. Without it, stored and live bars would be on different clocks.
-  const clock = state.data?.now_ms ? state : timeline;
-  const clockTime = clock.data?.now_ms;
   useMemo(() => {
-    if (!state.data || !clockTime) return;
-    const offset = clockTime - arrival(clock.at);
+    if (!state.data) return;
+    const offset = state.data.now_ms - arrival(state.at);
     if (Math.abs(offset - clockOffset) > clockTolerance) clockOffset = offset;
-    recording.addState(state.data, state.data.now_ms ?? arrival(state.at) + clockOffset);
-  }, [state.data, Boolean(clockTime)]);
+    recording.addState(state.data, state.data.now_ms);
+  }, [state.data]);
 
   useEffect(() => listen(recording, state.reload), [key]);
   return recording;
@@ -59,9 +56,7 @@ function listen(recording, reload) {
     if (event.key !== recording.key) return; // it belongs to the previous page's subscription
     const isFlooded = performance.now() - lastDrop < floodTime;
     if (!isFlooded) reload();
-    const isTimeKnown = event.at_ms !== undefined || recording.opened > 0;
-    if (!isTimeKnown) return;
-    recording.addLive(pastEvent({ ...event, at_ms: event.at_ms ?? serverTime() - (event.ago_ms ?? 0) }));
+    recording.addLive(pastEvent(event));
   };
   /** @param {number} count @param {import('../feed.js').DropTimes} times */
   const onDropped = (count, { from_ms: from, to_ms: to = serverTime() }) => {

@@ -76,11 +76,10 @@ export class Recording {
 
   /** Adds an answer of GET /key. @param {Api.Key} state @param {number} now the time of that answer */
   addState(state, now) {
-    const holders = state.holders ?? (state.row.held ? [state.row] : []);
     this.opened ||= now;
     this.updated = now;
     for (const grant of state.grants) this.addEndedGrant(grant, now);
-    this.setHolders(holders, now);
+    this.setHolders(state.holders, now);
     this.waiting = state.queue.map((waiter) => waitingTurn(this.key, waiter, now));
     this.changed();
   }

@@ -125,10 +125,9 @@ function spanOf({ from_ms: from, to_ms: to }) {
   return [from, to];
 }
 
-/** Returns from when on a timeline is complete. Up to 0.6.0, a server can't tell. @param {Api.Timeline | null} stored */
+/** Returns from when on a timeline is complete. @param {Api.Timeline | null} stored */
 function storedFrom(stored) {
-  if (!stored) return 0;
-  return stored.journal ? stored.now_ms - stored.complete_since_ms : Infinity;
+  return stored ? stored.now_ms - stored.complete_since_ms : 0;
 }
 
 /** Returns a copy of a scene that doesn't change with its recording. @param {Scene} scene @returns {Scene} */

@@ -86,6 +86,6 @@ async function traceOf({ token, acquire }) {
     return trace ? { id: trace.id, span: trace.span ?? '' } : null;
   } catch (err) {
     if (!(err instanceof Problem)) throw err;
-    return null; // a leader with an older version doesn't know the parameter
+    return null;
   }
 }

@@ -43,7 +43,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
   );
   /** @typedef {Api.Requests['series']} Points */
   /** @type {(points: Points, name: 'requests' | 'failed' | 'failed_tries' | 'counted_ms') => number} */
-  const sum = (points, name) => points.reduce((all, point) => all + (point[name] ?? 0), 0);
+  const sum = (points, name) => points.reduce((all, point) => all + point[name], 0);
   const chart = (/** @type {(points: Points) => number} */ value) => ({
     link: href('/requests'),
     start,
@@ -54,10 +54,8 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
     const of = (/** @type {Points} */ points) => part(points) / Math.max(1, sum(points, 'requests'));
     return { figure: percent(of(series)), text: percent, scaleFor: scales.share, least: 0.01, ...chart(of) };
   };
-  // An older leader has only the mean wait of each step, and one before 0.9.0 adds the tries to the other failures.
-  const slowWait = (/** @type {Points} */ points) => Math.max(...points.map((p) => p.wait_p99_ms ?? p.wait_ms));
-  const countsTries = series.every((point) => 'failed_tries' in point);
-  const hasTries = countsTries && total.failed_tries > 0;
+  const slowWait = (/** @type {Points} */ points) => Math.max(...points.map((p) => p.wait_p99_ms));
+  const hasTries = total.failed_tries > 0;
 
   const refusals = [
     total.timeouts > 0 && `${count(total.timeouts)}\u00a0timed\u00a0out`,
@@ -76,7 +74,7 @@ function requestFigures({ series, step_ms: step, from: start, counted_ms: counte
       ...chart((points) => (1000 * sum(points, 'requests')) / Math.max(step / 2, sum(points, 'counted_ms'))),
     },
     {
-      name: countsTries ? 'Timed out or rejected' : 'Failed',
+      name: 'Timed out or rejected',
       note: refusals.filter(Boolean).join(', '),
       tone: 'warn',
       ...share((points) => sum(points, 'failed') - sum(points, 'failed_tries')),

@@ -4,7 +4,7 @@ import { count, duration, keyText } from '../format.js';
 import { timed } from '../feed-rows.js';
 import { back, feed, currentPage } from '../state.js';
 import { useKeys } from '../keyboard.js';
-import { answered, useNoFeed } from '../parts/data.js';
+import { answered, useApi, useNoFeed } from '../parts/data.js';
 import { table } from '../parts/table.js';
 import { TimelineList, useTimelineRange, useTimeline } from '../timeline.js';
 import { ClientWaits } from '../client-waits.js';
@@ -13,11 +13,11 @@ import { HoldsCard } from '../holds/card.js';
 import { Problems } from '../problems/list.js';
 import { ReleaseAllButton } from '../release.js';
 import { mayOperate } from '../team.js';
-import { Open, PastConnections, UnknownNodes, useAllNodes } from '../connections.js';
+import { Open, PastConnections, UnknownNodes } from '../connections.js';
 
 export function ClientPage() {
   const name = currentPage().query.get('name') ?? '';
-  const answer = useAllNodes('/client', { name }, 2000);
+  const answer = useApi('/client', { name, all_nodes: '1' }, 2000);
   const [dialog, openDialog] = useAction(answer.reload);
   useNoFeed();
   useKeys({

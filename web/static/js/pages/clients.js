@@ -13,14 +13,13 @@ export function Clients() {
   useNoFeed();
   const { query } = currentPage();
   const q = query.get('q') ?? '';
-  const hasOlderLeader = clients.problem?.status === 404;
   const programs = answered(clients, (all) => html`<${ClientList} of=${all} q=${q} onChange=${clients.reload} />`);
   const failures = answered(clients, (all) => html`<${Failures} of=${all} q=${q} />`);
   const views = [
-    { id: '', name: 'Programs', content: !hasOlderLeader && programs },
+    { id: '', name: 'Programs', content: programs },
     { id: 'connections', name: 'Connections', content: html`<${Connections} q=${q} />` },
     { id: 'closed', name: 'Closed', content: html`<${Connections} q=${q} showsClosed />` },
-    { id: 'failures', name: 'Failed', content: !hasOlderLeader && failures },
+    { id: 'failures', name: 'Failed', content: failures },
     { id: 'namespaces', name: 'Namespaces', content: !outage.value && html`<${Namespaces} q=${q} />` },
   ].filter((view) => view.content);
   const shown = views.find(({ id }) => id === query.get('show')) ?? views[0];

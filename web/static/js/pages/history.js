@@ -61,13 +61,12 @@ export function History() {
   if (!loading) last.current = paged.pages;
   const activity = last.current.at(0);
   const { entries, onlyLogged } = activity ? storedEntries(last.current, logs.data) : { entries: [], onlyLogged: [] };
-  const cases = activity?.cases ?? activity?.counts; // a leader of 0.9.0 has only the latter
+  const cases = activity?.cases;
   const counts = { ...cases, action: (cases?.action ?? 0) + onlyLogged.length };
 
   /** @param {Api.Activity} shown */
   const chart = (shown) => {
-    const { complete_since_ms: known, outages, buckets } = shown;
-    const { buckets_from_ms: from = shown.from_ms, buckets_to_ms: to = shown.to_ms } = shown; // a leader of 0.5.0 doesn't trim
+    const { complete_since_ms: known, outages, buckets, buckets_from_ms: from, buckets_to_ms: to } = shown;
     const ground = { from, to, known, outages, at: range.at, rollouts };
     return html`<${EventChart} of=${ground} buckets=${withActions(buckets, from, to, onlyLogged)} />`;
   };

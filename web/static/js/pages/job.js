@@ -88,8 +88,7 @@ function isShownAbove({ kind, title, concern }) {
 
 /** @param {{of: Api.Job, runs: Api.JobRun[]}} props */
 function Summary({ of: job, runs }) {
-  const lines = job.advice?.split('\n').map((text) => ({ text })); // a leader of 0.3.0 sends no steps
-  const steps = (job.steps ?? lines)?.map((step) => html`<${Step} of=${step} />`);
+  const steps = job.steps?.map((step) => html`<${Step} of=${step} />`);
   const failure = unresolvedFailure(job);
   const newest = job.runs.at(-1);
   const running = currentRuns(job);

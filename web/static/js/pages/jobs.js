@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
+import { useRef } from '../../vendor/hooks.mjs';
 import { html, Badge, Title, Key, Name, Empty } from '../ui.js';
 import { count, duration, keyText } from '../format.js';
 import { changeParams, currentPage, href } from '../state.js';
@@ -24,7 +24,8 @@ export function Jobs() {
   const names = ['q', 'state', 'after', 'machine', 'line'];
   const [q, state, after, machine, line] = names.map((name) => currentPage().query.get(name) ?? '');
   const subject = { machine, line };
-  const answer = useJobs({ search: q, state, after, ...subject, limit: pageRows, ...mineParameter() });
+  const query = { search: q, state, after, ...subject, limit: pageRows, ...mineParameter(), group: 'line' };
+  const answer = useApi('/jobs', query, 2000);
   const counts = useRef(/** @type {Record<string, number>} */ ({})); // the filters stay while another list loads
   counts.current = answer.data?.states ?? counts.current;
   useNoFeed();
@@ -58,17 +59,6 @@ export function Jobs() {
       ${data && data.total > 0 && html`<span class="count">${shownText(data)}</span>`}
     </div>
     ${content}`;
-}
-
-/** Polls the list. During an upgrade, the leader may not know lines yet. @param {Record<string, string>} query */
-function useJobs(query) {
-  const [group, setGroup] = useState('line');
-  const answer = useApi('/jobs', { ...query, group }, 2000);
-  const isUnknown = answer.problem?.message === 'unknown parameter: "group"';
-  useEffect(() => {
-    if (isUnknown) setGroup('');
-  }, [isUnknown]);
-  return answer;
 }
 
 /** @param {Api.Jobs} list @returns {Api.JobEntry[]} */

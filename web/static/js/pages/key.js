@@ -39,7 +39,7 @@ export function KeyPage() {
     ? html`<${ReleaseOne} of=${releasing} onClose=${() => release(null)} onDone=${answer.reload} />`
     : actionDialog;
   useEffect(() => {
-    if (answer.data?.holders?.length === 0) setSkip(0);
+    if (answer.data?.holders.length === 0) setSkip(0);
   }, [answer.data]);
   useKeys({
     Escape: () => {
@@ -69,7 +69,7 @@ export function KeyPage() {
   const idle = data ? idleTime(data) : 0;
   const range = useTimelineRange(idle);
   const timeline = useTimeline({ key }, range);
-  const recording = useRecording(key, answer, timeline.paged.polled);
+  const recording = useRecording(key, answer);
   const listed = html`<span class="muted">${rangeText(range, Date.now())}</span>`;
   const hasOneHolder = data?.row.held && !data.row.holders;
   const mayRelease = hasOneHolder && mayOperate(key);
@@ -121,14 +121,9 @@ function idleTime({ row, grants: [last] }) {
  */
 function holding(d, at) {
   const now = arrival(at);
-  return holdersOf(d).map(({ key, token, client, address, slots, note, held_for_ms: held }) =>
+  return d.holders.map(({ key, token, client, address, slots, note, held_for_ms: held }) =>
     pastEvent({ id: `granted-${token}`, kind: 'granted', at_ms: now - held, key, token, client, address, slots, note }),
   );
-}
-
-/** Returns the current grants. An older leader sends no list. @param {Api.Key} d */
-function holdersOf({ row, holders }) {
-  return holders ?? (row.held ? [row] : []);
 }
 
 /** @param {Api.Key} d @param {Api.Row} grant @returns {import('../stop.js').Target} */
@@ -223,7 +218,7 @@ function Holders({ of, at, skip, onSkip, onStopped, onRelease }) {
     slots === unlimited
       ? 'Shared, without a limit'
       : html`<span><b>Limit ${count(slots)}</b>, set by </span><${Who} of=${of.row} brief />`;
-  const items = holdersOf(of).map((h, i) => {
+  const items = of.holders.map((h, i) => {
     const lease = html`<${Lease} of=${timed(h, at - feed.offset)} />`;
     const actions = html`<div class="acts">
       <${StopButton} small of=${stopTarget(of, h)} onDone=${onStopped} />

@@ -51,27 +51,12 @@ function queryOf(v) {
   };
 }
 
-/**
- * Searches the past keys in any case. A leader before 0.8.0 rejects that, so the answer also tells how to match the active keys.
- * @param {import('../feed-rows.js').Query} query
- */
-function useSearch({ q, match: exact }) {
-  const [leader, setLeader] = useState(/** @type {'unknown' | 'current' | 'older'} */ ('unknown'));
-  const match = leader === 'older' || currentPage().query.has('match') ? exact : 'any_case';
-  const past = usePastKeys(q ? { q, match } : undefined);
-  const { data, problem } = past.polled;
-  useEffect(() => {
-    if (!q || match === exact) return;
-    if (problem?.message.startsWith('match must be')) setLeader('older');
-    else if (data) setLeader('current');
-  }, [data, problem]);
-  return { past, match: q && leader === 'current' ? match : exact };
-}
-
 export function Keys() {
   const v = view();
-  const { past, match } = useSearch(queryOf(v));
-  const query = { ...queryOf(v), match };
+  const asked = queryOf(v);
+  const match = asked.q && !currentPage().query.has('match') ? 'any_case' : asked.match;
+  const query = { ...asked, match };
+  const past = usePastKeys(asked.q ? { q: asked.q, match } : undefined);
   const [offset, setOffset] = useState(0);
   const [top, setTop] = useState(0);
   const scroll = useRef(/** @type {HTMLDivElement | null} */ (null));

@@ -37,9 +37,6 @@ function linkedProblem() {
   return { id: query.get('id') ?? '', during: query.get('during') ?? '' };
 }
 
-/** Returns the time that the cause describes. A leader of 0.9.0 always describes the last. @param {Api.ProblemPage} page */
-const explainedTime = (page) => page.explained ?? page.last;
-
 export function ProblemPage() {
   const { id, during } = linkedProblem();
   const [from, to] = during.split('-');
@@ -95,7 +92,7 @@ function Sections({ of: page }) {
   const { row, nodes } = page;
   const isZoomed = Object.keys(chosenRange(currentPage().query)).length > 0;
   const zoom = isZoomed ? pageRange() : undefined;
-  const time = explainedTime(page);
+  const time = page.explained;
   const keys = page.holds_gone ? [] : timelineKeys(page);
   const timelines = keys.map(
     (key) =>
@@ -137,7 +134,7 @@ function Verdict({ of: { row, harm, cause, present = [], times, holds_gone: hold
 function NextSteps({ of: page }) {
   const { row, keys = [], pattern, logs, log_url: logURL } = page;
   const { concern } = row;
-  const { from, to } = explainedTime(page);
+  const { from, to } = page.explained;
   /** @type {Record<string, string>} */
   const subject = keys.length === 1 ? { key: keys[0] } : { q: pattern };
   const isOfKeys = Boolean(subject.key ?? subject.q) && !outage.value;
@@ -197,7 +194,7 @@ function Involved({ of: { row, culprit, also = [], keys = [], clients = [], patt
 /** The problem's other effects, and the other programs that had trouble. @param {Props} props */
 function SameTime({ of: page }) {
   const { effects = [], others = [] } = page;
-  const overviewThen = evidenceLink('/', {}, explainedTime(page).from, explainedTime(page).to);
+  const overviewThen = evidenceLink('/', {}, page.explained.from, page.explained.to);
   const place = (/** @type {string} */ where) => html`<${Key} of=${where} whole link=${false} />`;
   const own = effects.map(
     ({ title, where, text }) => html`<p>${title && html`<b>${title}</b> (${place(where)}): `}${prose(text)}</p>`,

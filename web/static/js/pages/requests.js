@@ -14,7 +14,7 @@ import { Problems } from '../problems/list.js';
 import { Charts } from '../contention/chart.js';
 import { busiestKeys } from '../contention/busiest.js';
 import { Blockers, BusiestKeys } from '../contention/details.js';
-import { ClientRows, Patterns, Programs, programsOf } from '../contention/programs.js';
+import { ClientRows, Patterns, Programs } from '../contention/programs.js';
 import { counted, isOneKey, linkTo, patternLink, period, programName } from '../contention/text.js';
 import { Waiting } from '../contention/waiting.js';
 
@@ -38,13 +38,10 @@ export function Requests() {
   const subject = pattern || program ? { ...mineParameter(), match: pattern, program } : null;
   const holds = useHolds(subject);
 
-  const hasOlderLeader = requests.problem?.status === 404 || requests.problem?.message === 'program needs a pattern';
-  const counts = hasOlderLeader
-    ? html`<${Unknown}>The leader’s version of Ticketing doesn’t have these counts.<//>`
-    : answered(
-        requests,
-        (all) => html`<${Counts} of=${all} holds=${holds} pattern=${pattern} program=${program} q=${q} />`,
-      );
+  const counts = answered(
+    requests,
+    (all) => html`<${Counts} of=${all} holds=${holds} pattern=${pattern} program=${program} q=${q} />`,
+  );
   const isLoaded = report || requests.problem; // or the last card would jump
   const causes = isLoaded && waiting.data && { of: waiting.data, pattern, program, clients: report?.clients ?? [] };
   return html`<${Title} title="Requests" question="How each program uses its locks" />
@@ -140,7 +137,7 @@ function Counts({ of: report, holds, pattern, program, q }) {
     return html`${problems}${usage}<${Unknown}>No leader counted them, or its counts are gone.<//>`;
   }
   const charts = html`<${Charts} of=${report} />`;
-  if (programsOf(report).length === 0) {
+  if (report.programs.length === 0) {
     const none =
       hasSelection || !pageRange().since
         ? html`<${Empty} title=${noRequests} />`

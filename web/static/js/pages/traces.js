@@ -1,7 +1,6 @@
 // The traces that the leader has in memory.
 import { useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Empty, Key, Title, Who } from '../ui.js';
-import { simplified } from '../api.js';
 import { duration, keyText } from '../format.js';
 import { useKeys } from '../keyboard.js';
 import { changeParams, currentPage, evidenceLink, href, traceLink } from '../state.js';
@@ -62,7 +61,6 @@ export function Traces() {
       html`<button type="button" aria-pressed=${name === order}
         onClick=${() => changeParams({ order: name, slowest: '' })}>${text}</button>`,
   );
-  const isSimplified = polled.data && simplified.has(polled.data);
   const traces = polled.data?.traces.filter(isListed) ?? [];
   const list = answered(polled, ({ tracing, traces: all }) => {
     if (!tracing) return html`<${Empty} title="Tracing is disabled"><p>OTEL_SDK_DISABLED is set.</p><//>`;
@@ -76,7 +74,6 @@ export function Traces() {
       <${Scope} of=${filters} />
       <${Follow} following=${following} onClick=${toggleFollow} />
     </div>
-    ${isSimplified && html`<p class="banner">The leader runs an older version, which ignores the time range and the order.</p>`}
     <${TraceChart} of=${traces} received=${arrival(polled.at)} range=${range} />
     <section class="card flush traces">${list}</section>`;
 }

@@ -126,11 +126,6 @@ function Answer({ of: { data, problem }, children: show }) {
   return html`${trouble}<div class="data">${show(data)}</div>`;
 }
 
-/** Says in a clause why a request for one of the newer routes failed. @param {Problem} problem */
-export function whyUnanswered({ status, message }) {
-  return status === 404 ? 'the leader runs an older version' : message;
-}
-
 /** Returns when a response arrived, by Date.now(). @param {number} at by performance.now() */
 export function arrival(at) {
   return Date.now() - (performance.now() - at);

@@ -5,7 +5,7 @@ import { isTrial } from '../appliance-state.js';
 import { Concerns } from '../attention.js';
 import { counted } from '../contention/text.js';
 import { count } from '../format.js';
-import { useApi, whyUnanswered } from '../parts/data.js';
+import { useApi } from '../parts/data.js';
 import { rangeParams } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
@@ -43,8 +43,7 @@ export function useProblems(more = {}) {
  */
 export function Problems({ pattern = '', program = '', only, except }) {
   const polled = useProblems({ pattern, program, only: only ?? '' });
-  const when = polled.problem?.status === 404 ? 'while the leader runs an older version' : 'now';
-  if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed ${when}.</p>`;
+  if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed now.</p>`;
   const rows = polled.data?.rows.filter((row) => !except?.(row)) ?? [];
   return rows.length > 0 ? html`<${ProblemList} of=${{ ...polled, data: { ...polled.data, rows } }} />` : null;
 }
@@ -82,10 +81,8 @@ export function ProblemList({ of: { data: list, problem } }) {
 /** @param {{gaps: Api.RecordGap[]}} props */
 function AllClear({ gaps }) {
   const where = chosenTeam() ? ' in your namespaces' : '';
-  const found = gaps.length > 0 ? ' found' : '';
-  const lacksRecords = gaps.some((gap) => !gap.partial);
-  if (lacksRecords) return html`<span>None${where} now, and none in the records that exist.</span>`;
-  return html`<span class="all-clear"><${Badge} kind="ok">No problems${found}${where}<//></span>`;
+  if (gaps.length > 0) return html`<span>None${where} now, and none in the records that exist.</span>`;
+  return html`<span class="all-clear"><${Badge} kind="ok">No problems${where}<//></span>`;
 }
 
 /** @param {{of: Api.ProblemRow[], now: number}} props */
@@ -110,7 +107,7 @@ function Rows({ of: rows, folded, now }) {
 
 /** Shows only the current problems, which the overview has too. @param {{problem: PolledProblems['problem']}} props */
 function Unlisted({ problem }) {
-  const why = problem ? whyUnanswered(problem) : 'the leader is not responding';
+  const why = problem?.message ?? 'the leader is not responding';
   return html`<section class="card flush problem-list" aria-labelledby="problems">
     <header>
       <h2 id="problems">Problems</h2>

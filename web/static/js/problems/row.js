@@ -1,6 +1,5 @@
 // One row of the list of problems. It leads to the problem's page.
 import { html, Key, Name } from '../ui.js';
-import { Actions, Cause } from '../attention.js';
 import { counted } from '../contention/text.js';
 import { keyText, splitAtQuantities } from '../format.js';
 import { LastLine } from '../output.js';
@@ -17,12 +16,12 @@ export function Row({ of: row, now }) {
   const page = problemLink({ id, during: `${from}-${(row.current ? now : to) + 1}` });
   const open = (/** @type {Event & {target: Element}} */ event) => {
     const isSelecting = Boolean(getSelection()?.toString());
-    if (row.has_page && !isSelecting && !event.target.closest('a')) location.assign(page);
+    if (!isSelecting && !event.target.closest('a')) location.assign(page);
   };
   return html`<li data-row data-kind=${row.kind} class="${toneOf(row)} ${row.current ? 'current' : ''}">
     <div class="line" onClick=${open}>
       <div class="subject">
-        ${row.has_page ? html`<a class="what" href=${page}>${title}</a>` : html`<b class="what">${title}</b>`}
+        <a class="what" href=${page}>${title}</a>
         <div class="where">
           ${where && html`<${Key} of=${where} link=${false} />`}
           ${who && who !== where && html`<small><${Name} of=${who} /></small>`}
@@ -33,7 +32,6 @@ export function Row({ of: row, now }) {
       <${When} of=${row.chart} />
       <${Times} of=${row} />
     </div>
-    ${!row.has_page && html`<${WithoutPage} of=${row} />`}
   </li>`;
 }
 
@@ -41,17 +39,6 @@ export function Row({ of: row, now }) {
 function amountOf({ count = 0, unit, at_least: atLeast, summary }) {
   const isSaid = new RegExp(`\\b${count} (of (about )?\\S+ )?${unit}`).test(summary);
   return count > 1 && unit && !isSaid ? `${atLeast ? '≥ ' : ''}${counted(count, unit)}` : '';
-}
-
-/** An older leader has no page for some rows, so they have its buttons. @param {{of: Api.ProblemRow}} props */
-function WithoutPage({ of: { concern, links = [] } }) {
-  return html`<div class="without-page">
-    ${concern && html`<${Cause} of=${concern} />`}
-    <div class="acts">
-      ${links.map(({ text, page }) => html`<a class="button" href="#/${page}">${text}</a>`)}
-      ${concern && html`<${Actions} of=${concern} />`}
-    </div>
-  </div>`;
 }
 
 /**
