@@ -79,8 +79,6 @@ type Gap struct {
 	From units.Millis `json:"from_ms"`
 	To   units.Millis `json:"to_ms"`
 	Text string       `json:"text"`
-	// Partial means that only the checks that Text names were left out. Only servers of 0.8.0 send it.
-	Partial bool `json:"partial,omitempty"`
 	// OfNodes means that only the nodes' own measurements are missing.
 	OfNodes bool `json:"-"`
 }

@@ -122,11 +122,10 @@ type Change struct {
 	Text      string `json:"text"`  // has no names, because support archives must be able to hide those
 	Count     int64  `json:"count"` // of the failures, holds, etc.
 
-	Harmful      bool         `json:"harmful"`
-	Fell         bool         `json:"fell,omitempty"`
-	Sustained    bool         `json:"sustained,omitempty"`     // timeouts that aren't compared with an earlier time
-	WholeProgram bool         `json:"whole_program,omitempty"` // only from servers up to 0.8.0
-	Rollout      units.Millis `json:"rollout,omitempty"`       // the time of the program's rollout with which it began
+	Harmful   bool         `json:"harmful"`
+	Fell      bool         `json:"fell,omitempty"`
+	Sustained bool         `json:"sustained,omitempty"` // timeouts that aren't compared with an earlier time
+	Rollout   units.Millis `json:"rollout,omitempty"`   // the time of the program's rollout with which it began
 
 	// Each is set only if it explains most of the change. Holder is a client, or else a program.
 	Key    string `json:"key,omitempty"`

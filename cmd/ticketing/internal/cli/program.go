@@ -23,7 +23,7 @@ type Program struct {
 	Stdout io.Writer
 	Stderr io.Writer
 	Env    []string // in the format of os.Environ
-	// Version is the version of the program, such as "0.5.0".
+	// Version is the version of the program, such as "0.11.0".
 	Version string
 	// Installed is the configuration file of the server that is installed on this machine. Commands
 	// that manage a server use it, if it exists, unless a flag names another server.

@@ -55,16 +55,6 @@ NOT KNOWN (UTC)
 	}
 }
 
-func TestStatusOfABusyHealthyServerSaysWhatWasNotChecked(t *testing.T) {
-	h := problemList{Gaps: []recent.Gap{{To: 5000, Text: "Holds weren't checked.", Partial: true}}}
-	var got strings.Builder
-	h.print(&got, listStyle{zone: time.UTC, hasHealth: true})
-	want := "\nNO PROBLEMS FOUND IN THE LAST HOUR, PARTLY CHECKED (UTC)\n00:00:00  to 00:00:05: Holds weren't checked.\n"
-	if got.String() != want {
-		t.Errorf("got:%s\nwant:%s", &got, want)
-	}
-}
-
 func TestStatusDoesNotCountAFailedTryAsATimeout(t *testing.T) {
 	hour := problemList{Requests: new(requests.Report)}
 	hour.Requests.Counted = 60_000

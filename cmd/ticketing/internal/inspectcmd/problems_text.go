@@ -67,15 +67,10 @@ func (l *problemList) print(w io.Writer, style listStyle) {
 	}
 	problems := slices.DeleteFunc(slices.Clone(l.Rows), func(r problemRow) bool { return r.Neutral })
 	changes := slices.DeleteFunc(slices.Clone(l.Rows), func(r problemRow) bool { return !r.Neutral })
-	unknown := slices.DeleteFunc(slices.Clone(l.Gaps), func(g recent.Gap) bool { return g.Partial })
-	partial := slices.DeleteFunc(slices.Clone(l.Gaps), func(g recent.Gap) bool { return !g.Partial })
 
-	partly := "PARTLY CHECKED"
 	switch {
 	case len(problems) > 0:
 		p.rows(what+" "+when+inZone, problems, p.most)
-	case len(partial) > 0:
-		partly = "NO " + what + " FOUND " + when + ", " + partly
 	case p.namesRange && !l.isUnknown():
 		fmt.Fprintf(w, "\nNO %s FOUND %s%s\n", what, when, inZone)
 	}
@@ -83,8 +78,7 @@ func (l *problemList) print(w io.Writer, style listStyle) {
 	if slices.ContainsFunc(l.Rows, func(r problemRow) bool { return strings.HasPrefix(r.Link, "#") }) {
 		fmt.Fprint(w, "\nTo open a problem's page, append its link to the address of the console.\n")
 	}
-	p.gaps("NOT KNOWN"+inZone, unknown)
-	p.gaps(partly+inZone, partial)
+	p.gaps("NOT KNOWN"+inZone, l.Gaps)
 }
 
 // isUnknown reports whether one gap covers the whole range.

@@ -27,7 +27,7 @@ func (r *runner) waitReason(ctx context.Context, status client.WaitStatus) strin
 	return status.Reason
 }
 
-// holderText names the holders of the key. It returns fallback if the server is too old or too slow to say.
+// holderText names the holders of the key. It returns fallback if the server doesn't say in time.
 func (r *runner) holderText(ctx context.Context, fallback string) string {
 	ctx, cancel := context.WithTimeout(ctx, holderTimeout)
 	defer cancel()

@@ -37,7 +37,11 @@ func newReload(p *cli.Program) *cobra.Command {
 			warnIfUnreadable(p, sources)
 			_, port, _ := net.SplitHostPort(loaded.Config.Admin.Listen) // it is valid
 			server := &admincli.LocalServer{Program: p, Port: port}
-			if used, other := usesOtherFile(cmd.Context(), server, file); other && flags.ConfigFlag != "" {
+			used, other, err := usesOtherFile(cmd.Context(), server, file)
+			if err != nil {
+				return err
+			}
+			if other && flags.ConfigFlag != "" {
 				return cli.NewFault(exitcode.Error, fmt.Errorf("the server does not use %s: it was started with %s", file, cmp.Or(used, "no configuration file")),
 					"Nothing was reloaded.", "To use this file, restart the server with --config.")
 			} else if other {
@@ -72,14 +76,14 @@ func warnIfUnreadable(p *cli.Program, sources config.Sources) {
 
 // socketClient returns a client that asks a server over its socket.
 func socketClient(server *admincli.LocalServer) *adminclient.Client {
-	endpoint := adminclient.NewEndpoint("the server", "http://127.0.0.1:"+server.Port, server.Dial)
+	endpoint := adminclient.NewEndpoint("the server", "http://127.0.0.1:"+server.Port, server.Dial).RefusingOld()
 	return &adminclient.Client{Once: true, Servers: []adminclient.Endpoint{endpoint}}
 }
 
 // restartNote returns the end of the answer of reload: the changes that the reload can't apply.
 func restartNote(ctx context.Context, server *admincli.LocalServer) string {
 	var status apitypes.Bundle
-	if err := socketClient(server).Get(ctx, "/bundle", nil, &status); err != nil {
+	if err := socketClient(server).Get(ctx, "/bundle", admincli.LocalQuery, &status); err != nil {
 		return "; its log names any changes that need a restart"
 	}
 	if len(status.NeedRestart) == 0 {
@@ -88,15 +92,20 @@ func restartNote(ctx context.Context, server *admincli.LocalServer) string {
 	return "\nrestart the server to apply: " + cli.Printable(strings.Join(status.NeedRestart, ", "))
 }
 
-// usesOtherFile asks a server which file it reloads.
-func usesOtherFile(ctx context.Context, server *admincli.LocalServer, file string) (used string, other bool) {
+// usesOtherFile asks a server which file it reloads. It fails only if the server is too old, because a signal may
+// still reach one that doesn't answer.
+func usesOtherFile(ctx context.Context, server *admincli.LocalServer, file string) (used string, other bool, _ error) {
 	var running struct{ File string }
-	if socketClient(server).Get(ctx, "/config", admincli.LocalQuery, &running) != nil {
-		return "", false
+	err := socketClient(server).Get(ctx, "/config", admincli.LocalQuery, &running)
+	if errors.Is(err, adminclient.ErrTooOld) {
+		return "", false, cli.NewFault(exitcode.Error, err, "Nothing was reloaded.", adminclient.TooOldTodo)
+	}
+	if err != nil {
+		return "", false, nil
 	}
 	ours, _ := os.Stat(file)
 	theirs, _ := os.Stat(running.File)
-	return running.File, !os.SameFile(ours, theirs)
+	return running.File, !os.SameFile(ours, theirs), nil
 }
 
 // signalReload sends SIGHUP to a server. Its local socket identifies the process.
