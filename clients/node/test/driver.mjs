@@ -58,7 +58,8 @@ const ENDINGS = [
 function endingOf(error) {
   const byClass = ENDINGS.find(([type]) => error instanceof type)?.[1];
   if (error.holder !== undefined) {
-    return [byClass, error.holderCount, error.heldFor, `x${Buffer.from(error.holder).toString('hex')}`, error].join(' ');
+    const name = Buffer.from(error.holder).toString('hex');
+    return `${byClass} ${error.holderCount} ${error.heldFor} x${name} ${error}`;
   }
   const byName = { TimeoutError: 'failed', AbortError: 'cancelled' }[error.name];
   const byCode = { unauthorized: 'unauthorized', invalid: 'invalid', schedule: 'invalid' }[error.code];

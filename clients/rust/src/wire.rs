@@ -271,7 +271,7 @@ mod tests {
     }
 
     fn extended_vectors() -> Vec<Value> {
-        ["extension", "options", "schedule", "pause", "identity", "source", "loss", "loss_reason"]
+        ["extension", "options", "schedule", "pause", "identity", "source", "loss", "loss_reason", "blocker"]
             .map(|name| vectors(name).as_array().unwrap().clone())
             .concat()
     }
@@ -344,6 +344,8 @@ mod tests {
             idle: number("idle"),
             loss: number("loss"),
             loss_time: number("loss_time"),
+            held_by: text(fields, "held_by"),
+            held_for: number("held_for"),
             holders: hex(text(fields, "holders")).leak(),
             claim: hex(text(fields, "claim")).try_into().ok(),
             stamp: hex(text(fields, "stamp")).try_into().ok(),

@@ -15,10 +15,7 @@ async fn the_message_says_only_what_the_server_has_said() {
     for (reply, end) in [
         (timeout, HELD.into()),
         (Frame { cooldown: 5000, ..timeout }, "timeout: the key is cooling down for another 5s".into()),
-        (
-            Frame { count: 1, held_for: 12, ..timeout },
-            format!("{HELD}: a client without a name has held it for 12ms"),
-        ),
+        (Frame { count: 1, held_for: 12, ..timeout }, format!("{HELD}: a client without a name has held it for 12ms")),
         (
             Frame { count: 3, held_by: "a\r\u{202e}", held_for: 961_000, ..timeout },
             format!(r#"{HELD}: "a\r\u{{202e}}" has held it for 16m1s, and is one of 3 holders"#),

@@ -323,9 +323,8 @@ public final class LockRequest {
     }
 
     /**
-     * Sets an action to call if the request gives up because the lock stays held. It learns who holds the lock, and for
-     * how long. It isn't called during a cooldown or a pause, between two holders, or if the server's version is
-     * 0.10.0.
+     * Sets an action to call if the request gives up because the lock stays held. It gets the holder's name and age.
+     * It isn't called during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
      */
     public LockRequest onHeld(Consumer<Blocker> action) {
         onHeld = Objects.requireNonNull(action);
@@ -356,7 +355,7 @@ public final class LockRequest {
      */
     public Lock hold() throws InterruptedException {
         requireOutcome();
-        return acquire();
+        return acquire(Deadline.FOREVER).orElseThrow();
     }
 
     private void requireOutcome() {
@@ -418,7 +417,7 @@ public final class LockRequest {
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
         Objects.requireNonNull(work);
-        return Runner.call(acquire(), work);
+        return Runner.call(acquire(Deadline.FOREVER).orElseThrow(), work);
     }
 
     /**
@@ -431,7 +430,7 @@ public final class LockRequest {
         Objects.requireNonNull(task);
         Lock lock;
         try {
-            lock = acquire();
+            lock = acquire(Deadline.FOREVER).orElseThrow();
         } catch (AlreadyDoneException e) {
             return false;
         }
@@ -533,10 +532,6 @@ public final class LockRequest {
 
     private Duration leaseOrDefault() {
         return lease != null ? lease : Terms.defaultLease(options, oncePer);
-    }
-
-    private Lock acquire() throws InterruptedException {
-        return acquire(Deadline.FOREVER).orElseThrow();
     }
 
     private Optional<Lock> acquire(Duration wait) throws InterruptedException {
