@@ -144,7 +144,9 @@ func checkReason(reason string) error {
 
 // do carries out an action and records it in the audit log, both before and after. If the first
 // entry can't be written, it rejects the action.
-func (a *API) do(w http.ResponseWriter, r *http.Request, name string, body *action, act func(ctx context.Context) error) error {
+func (a *actions) do(
+	w http.ResponseWriter, r *http.Request, name string, body *action, act func(ctx context.Context) error,
+) error {
 	if err := a.perform(r, name, body, act); err != nil {
 		return err
 	}
@@ -156,14 +158,14 @@ func (a *API) do(w http.ResponseWriter, r *http.Request, name string, body *acti
 
 // perform is do without the answer. A user below the role admin may only act in managed namespaces. Other attempts
 // are rejected, and audited like any rejected action.
-func (a *API) perform(r *http.Request, name string, body *action, act func(ctx context.Context) error) error {
+func (a *actions) perform(r *http.Request, name string, body *action, act func(ctx context.Context) error) error {
 	user := access.Of(r.Context())
 	line := audit.Line{
 		Node: user.Node, User: user.AuditName(), Role: user.Role.String(), Address: user.Address, Via: user.Via,
 		Action: name, Target: body.target(), Reason: body.Reason, Outcome: audit.Requested,
 	}
 	// The audit log may be gone with the data directory. Then only the server's log names who has saved the state.
-	isRescue := name == "snapshot" && a.isDisplaced()
+	isRescue := name == "snapshot" && isDisplaced(a.Node)
 	if err := a.writeAudit(line); err != nil && !isRescue {
 		a.Logger.Error("action rejected: cannot write to the audit log", "action", name, "user", user.Name, "error", err)
 		return answer.Problem{
@@ -174,7 +176,7 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 	// The action continues even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actTime)
 	defer cancel()
-	err := a.permitOf(r, access.Admin).checkAction(body)
+	err := a.permits.permitOf(r, access.Admin).checkAction(body)
 	if err == nil {
 		err = act(ctx)
 	}
@@ -199,7 +201,7 @@ func (a *API) perform(r *http.Request, name string, body *action, act func(ctx c
 	return err
 }
 
-func (a *API) writeAudit(line audit.Line) error {
+func (a *actions) writeAudit(line audit.Line) error {
 	if a.Audit == nil {
 		return errors.New("no file is configured")
 	}
@@ -226,10 +228,10 @@ const runLetters = 6
 // idOf returns the id of a connection or waiter. Their numbers start again on each node and after
 // each restart. The random part prevents an action from hitting the wrong one after a change of
 // leader.
-func (a *API) idOf(n uint64) string { return decimal(n) + "-" + a.run }
+func (a *lockRoutes) idOf(n uint64) string { return decimal(n) + "-" + a.run }
 
 // parseID returns the number of an id from idOf.
-func (a *API) parseID(name, text string) (uint64, error) {
+func (a *lockRoutes) parseID(name, text string) (uint64, error) {
 	number, run, ok := strings.Cut(text, "-")
 	n, err := strconv.ParseUint(number, 10, 64)
 	if err != nil || !ok {
@@ -244,7 +246,7 @@ func (a *API) parseID(name, text string) (uint64, error) {
 }
 
 // endCooldown ends the cooldown of a key. With a token, it only ends the one after that grant.
-func (a *API) endCooldown(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) endCooldown(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "token")
 	if err != nil {
 		return err
@@ -261,7 +263,7 @@ func (a *API) endCooldown(w http.ResponseWriter, r *http.Request) error {
 	} else if k.Cooldown > 0 {
 		body.Token = decimal(token) // for the audit log
 	}
-	return a.do(w, r, "end-cooldown", body, func(ctx context.Context) error {
+	return a.actions.do(w, r, "end-cooldown", body, func(ctx context.Context) error {
 		if k.Cooldown <= 0 || k.Token != token {
 			message := "the key is not cooling down"
 			if k.Cooldown > 0 {
@@ -278,7 +280,7 @@ func (a *API) endCooldown(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-func (a *API) release(ctx context.Context, key string, token uint64) error {
+func (a *lockRoutes) release(ctx context.Context, key string, token uint64) error {
 	type outcome struct {
 		released bool
 		err      error
@@ -305,7 +307,7 @@ func unknown(message string) *answer.Problem {
 }
 
 // dropWaiter removes an acquire from the queue. The client receives "busy".
-func (a *API) dropWaiter(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) dropWaiter(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "waiter")
 	if err != nil {
 		return err
@@ -317,7 +319,7 @@ func (a *API) dropWaiter(w http.ResponseWriter, r *http.Request) error {
 	if !validKey(body.Key) {
 		return badRequest(messageInvalidKey)
 	}
-	return a.do(w, r, "drop-waiter", body, func(context.Context) error {
+	return a.actions.do(w, r, "drop-waiter", body, func(context.Context) error {
 		if err := a.Locks.DropWaiter(body.Key, id); err != nil {
 			return lockProblem(err)
 		}
@@ -325,7 +327,7 @@ func (a *API) dropWaiter(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-func (a *API) closeConnection(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) closeConnection(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "connection")
 	if err != nil {
 		return err
@@ -334,7 +336,7 @@ func (a *API) closeConnection(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return a.closeElsewhere(w, r, body, err)
 	}
-	return a.do(w, r, "close-connection", body, func(context.Context) error {
+	return a.actions.do(w, r, "close-connection", body, func(context.Context) error {
 		if !a.Connections.CloseConnection(id) {
 			return connectionNotFound()
 		}
@@ -343,21 +345,23 @@ func (a *API) closeConnection(w http.ResponseWriter, r *http.Request) error {
 }
 
 // drain starts to take this node out of service. GET /node shows the progress.
-func (a *API) drain(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) drain(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
 		return err
 	}
-	return a.do(w, r, "drain", body, func(ctx context.Context) error {
+	return a.actions.do(w, r, "drain", body, func(ctx context.Context) error {
 		a.Node.Drain(ctx)
 		return nil
 	})
 }
 
-func (a *API) transfer(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) transfer(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "to")
 	if err != nil {
 		return err
 	}
-	return a.do(w, r, "transfer", body, func(ctx context.Context) error { return a.Node.TransferLeadership(ctx, body.To) })
+	return a.actions.do(w, r, "transfer", body, func(ctx context.Context) error {
+		return a.Node.TransferLeadership(ctx, body.To)
+	})
 }

@@ -90,7 +90,7 @@ func TestActionsOnTheNode(t *testing.T) {
 			t.Errorf("%v: got %d %s, want %s", err, status, code, want)
 		}
 	}
-	if status, code := w.act("close-connection", `{"connection":"`+w.api.idOf(13)+`","reason":"why"}`); status != http.StatusNotFound {
+	if status, code := w.act("close-connection", `{"connection":"`+w.api.locks.idOf(13)+`","reason":"why"}`); status != http.StatusNotFound {
 		t.Errorf("unknown connection: got %d %s", status, code)
 	}
 }

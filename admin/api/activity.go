@@ -25,17 +25,17 @@ import (
 // latestTime is the end of the year 9999, in Unix ms.
 const latestTime = 253402300799999
 
-func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) activity(w http.ResponseWriter, r *http.Request) error {
 	now := time.Now()
 	q, err := activityQuery(r.URL.Query(), now)
 	if err != nil {
 		return err
 	}
-	q.Within, err = a.listedKeys(r)
+	q.Within, err = a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}
-	q.Job, q.Holders = a.jobWithEarlierRuns, a.holdingsOf
+	q.Job, q.Holders = a.reader.jobWithEarlierRuns, a.reader.holdingsOf
 	q.Operators = access.Of(r.Context()).Role >= access.Operator
 	q.Outages = slices.DeleteFunc(a.outagesSince(q.From), func(o history.Outage) bool { return o.From > q.To })
 	inRange := q.Outages
@@ -58,7 +58,7 @@ func (a *API) activity(w http.ResponseWriter, r *http.Request) error {
 		entry := apitypes.ActivityEntry{Topic: e.Topic(), At: e.At.Millis(), Event: form, Ongoing: e.Ongoing}
 		_, entry.Run = a.Runs.Find(e.Key, e.Token)
 		if e.Kind == events.Watched && !entry.Run {
-			_, entry.Run = recordedRun(a.jobOf(e.Key), e.Token)
+			_, entry.Run = recordedRun(a.Locks.Job(e.Key), e.Token)
 		}
 		if e.Kind == events.Action {
 			entry.Action = pastActionOf(e, q.Operators)
@@ -150,7 +150,7 @@ func pastActionOf(e *history.Event, withOperator bool) *apitypes.PastAction {
 }
 
 // outagesSince returns the outages since a Unix time. The last one is ongoing if this node knows of none that serves.
-func (a *API) outagesSince(since units.Micros) []history.Outage {
+func (a *historyRoutes) outagesSince(since units.Micros) []history.Outage {
 	list := a.Memory.History.Outages(since)
 	st := a.Node.State()
 	if st.Outage() == nil || st.Leader.ID != "" && st.Leader.ID != st.ID {

@@ -10,7 +10,7 @@ import (
 )
 
 // limitForms returns the admission limits, with the uses at which the server starts and stops to reject acquires.
-func (a *API) limitForms(st *service.Stats) []apitypes.Limit {
+func (a *lockRoutes) limitForms(st *service.Stats) []apitypes.Limit {
 	refused := a.Refused()
 	var list []apitypes.Limit
 	for i, g := range st.Gates {
@@ -25,12 +25,8 @@ func (a *API) limitForms(st *service.Stats) []apitypes.Limit {
 }
 
 // totalsSince returns the time from which the totals of the limits and the namespaces count.
-func (a *API) totalsSince() time.Time {
-	since := a.started
-	if a.TotalsSince != nil {
-		since = a.TotalsSince()
-	}
-	return since.UTC().Truncate(time.Millisecond)
+func (a *lockRoutes) totalsSince() time.Time {
+	return a.TotalsSince().UTC().Truncate(time.Millisecond)
 }
 
 // percent returns a percentage of a limit, rounded up.
@@ -44,7 +40,7 @@ type admissionForm struct {
 	Since   time.Time                `json:"totals_since"`
 }
 
-func (a *API) admission(w http.ResponseWriter, _ *http.Request) error {
+func (a *lockRoutes) admission(w http.ResponseWriter, _ *http.Request) error {
 	st := a.Locks.Stats()
 	ofLockPort := a.Connections.Stats().Limit
 	answer.JSON(w, admissionForm{
@@ -54,7 +50,7 @@ func (a *API) admission(w http.ResponseWriter, _ *http.Request) error {
 		},
 		Limits: map[string]int{
 			"waiters_per_key": st.Limits.WaitersPerKey, "waiters": st.Limits.Waiters, "keys": st.Limits.Keys,
-			"connections": ofLockPort, "http_connections": a.connectionLimit() - ofLockPort,
+			"connections": ofLockPort, "http_connections": a.Connections.ConnectionLimit() - ofLockPort,
 		},
 		Refused: a.Refused(),
 		Since:   a.totalsSince(),

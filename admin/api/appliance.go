@@ -27,6 +27,12 @@ type Appliance interface {
 	TrialToken() (string, error)
 	// Backups returns the directory with the daily backups. It may not exist yet.
 	Backups() fs.FS
+	// State returns all fields except ID, Version and Error.
+	State() apitypes.ApplianceState
+	// SupportArchive returns the file that "ticketing support" writes.
+	SupportArchive(ctx context.Context) ([]byte, error)
+	// RestartInTurn requests the machine's restart, and returns at once. Its error is an *answer.Problem.
+	RestartInTurn() error
 }
 
 const backupSuffix = ".snapshot"
@@ -36,7 +42,7 @@ func noAppliance(hint string) error {
 }
 
 // configureAppliance applies the appliance.iso in the body. The audit log identifies it by its hash.
-func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	of := &action{Reason: r.URL.Query().Get("reason")}
 	if err := checkReason(of.Reason); err != nil {
 		return err
@@ -58,7 +64,7 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 	mayUndo := r.URL.Query().Get("refuse_older") == "0"
 	of.ID = fmt.Sprintf("sha256:%x", sha256.Sum256(image))
 	var result apitypes.Configured
-	err = a.perform(r, "configure-appliance", of, func(ctx context.Context) (err error) {
+	err = a.actions.perform(r, "configure-appliance", of, func(ctx context.Context) (err error) {
 		result, err = a.Appliance.Configure(ctx, image, mayUndo)
 		if len(result.Undone) > 0 {
 			of.ID += " (" + result.Undone[0] + ")"
@@ -72,7 +78,7 @@ func (a *API) configureAppliance(w http.ResponseWriter, r *http.Request) error {
 }
 
 // trialToken answers with the client token that an appliance has generated. No other place shows it.
-func (a *API) trialToken(w http.ResponseWriter, _ *http.Request) error {
+func (a *configRoutes) trialToken(w http.ResponseWriter, _ *http.Request) error {
 	const hint = "Its client tokens are in its bundle, or in the file that client_tokens_file names."
 	if a.Appliance == nil {
 		return noAppliance(hint)
@@ -88,7 +94,7 @@ func (a *API) trialToken(w http.ResponseWriter, _ *http.Request) error {
 	return nil
 }
 
-func (a *API) backups(w http.ResponseWriter, _ *http.Request) error {
+func (a *configRoutes) backups(w http.ResponseWriter, _ *http.Request) error {
 	list, err := a.listBackups()
 	if err == nil {
 		answer.JSON(w, apitypes.Backups{Backups: list})
@@ -96,7 +102,7 @@ func (a *API) backups(w http.ResponseWriter, _ *http.Request) error {
 	return err
 }
 
-func (a *API) listBackups() ([]apitypes.Backup, error) {
+func (a *configRoutes) listBackups() ([]apitypes.Backup, error) {
 	if a.Appliance == nil {
 		return nil, noAppliance("Use ticketing snapshot save instead.")
 	}
@@ -126,7 +132,7 @@ func unreadable(err error) error {
 }
 
 // downloadBackup answers with a daily backup. It needs no leader, because backups matter most without one.
-func (a *API) downloadBackup(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "id")
 	if err != nil {
 		return err
@@ -144,7 +150,7 @@ func (a *API) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	t, r := transfer.Begin(w, r)
 	defer t.End()
 	out := &download{w: t}
-	err = a.perform(r, "download-backup", body, func(context.Context) error {
+	err = a.actions.perform(r, "download-backup", body, func(context.Context) error {
 		file, err := a.Appliance.Backups().Open(body.ID + backupSuffix)
 		if err != nil {
 			return unreadable(err)

@@ -19,25 +19,16 @@ const (
 	supportTime    = 90 * time.Second // to create a support archive
 )
 
-// inspectable is an Appliance that reports on itself. It is separate because a released interface can't gain methods.
-type inspectable interface {
-	// State returns all fields except ID, Version and Error.
-	State() apitypes.ApplianceState
-	// SupportArchive returns the file that "ticketing support" writes.
-	SupportArchive(ctx context.Context) ([]byte, error)
-}
-
 type appliancesForm struct {
 	Appliances []apitypes.ApplianceState `json:"appliances"`
 }
 
 // appliances answers with the state of each member's machine. It asks the members itself, so it needs no leader.
-func (a *API) appliances(w http.ResponseWriter, r *http.Request) error {
-	machine := a.optional().inspectable
-	if machine == nil {
+func (a *configRoutes) appliances(w http.ResponseWriter, r *http.Request) error {
+	if a.Appliance == nil {
 		return noAppliance("Use ticketing status instead.")
 	}
-	own := machine.State()
+	own := a.Appliance.State()
 	own.ID, own.Version = a.Node.State().ID, a.Version
 	list := []apitypes.ApplianceState{own}
 	if r.URL.Query().Get("local") != "1" {
@@ -48,7 +39,7 @@ func (a *API) appliances(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (a *API) otherAppliances(ctx context.Context, self string) []apitypes.ApplianceState {
+func (a *configRoutes) otherAppliances(ctx context.Context, self string) []apitypes.ApplianceState {
 	ctx, cancel := context.WithTimeout(ctx, appliancesTime)
 	defer cancel()
 	others := slices.DeleteFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == self })
@@ -65,7 +56,7 @@ func (a *API) otherAppliances(ctx context.Context, self string) []apitypes.Appli
 }
 
 // askForAppliance returns another node's state, or why that is unknown.
-func (a *API) askForAppliance(ctx context.Context, m replica.Member) apitypes.ApplianceState {
+func (a *configRoutes) askForAppliance(ctx context.Context, m replica.Member) apitypes.ApplianceState {
 	var form appliancesForm
 	err := a.Ask(ctx, m, "/appliances", nil, &form)
 	if hasStatus(err, http.StatusConflict) {
@@ -80,22 +71,21 @@ func (a *API) askForAppliance(ctx context.Context, m replica.Member) apitypes.Ap
 }
 
 // downloadSupport answers with a support archive of this appliance. It is an action, because the archive contains the log.
-func (a *API) downloadSupport(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) downloadSupport(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
 		return err
 	}
-	machine := a.optional().inspectable
-	if machine == nil {
+	if a.Appliance == nil {
 		return noAppliance("Use ticketing support instead.")
 	}
 	t, r := transfer.Begin(w, r)
 	defer t.End()
 	var archive []byte
-	err = a.perform(r, "download-support", body, func(context.Context) (err error) {
+	err = a.actions.perform(r, "download-support", body, func(context.Context) (err error) {
 		ctx, cancel := context.WithTimeout(r.Context(), supportTime)
 		defer cancel()
-		archive, err = machine.SupportArchive(ctx)
+		archive, err = a.Appliance.SupportArchive(ctx)
 		if err != nil {
 			return &answer.Problem{
 				Status: http.StatusConflict, Code: answer.Rejected,

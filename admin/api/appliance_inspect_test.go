@@ -25,7 +25,6 @@ func (*fakeAppliance) SupportArchive(context.Context) ([]byte, error) { return [
 func TestAppliancesLeaveOutWhatIsUnknown(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
-	w.rewire()
 	w.node.state = node.State{Clustered: true, ID: "n1"}
 	check := func(query, others string) {
 		t.Helper()
@@ -61,7 +60,6 @@ func TestASupportArchiveNeedsAnApplianceAndTheAuditLog(t *testing.T) {
 	}
 	download("does not run on an appliance")
 	w.api.Appliance = &fakeAppliance{}
-	w.rewire()
 	download("the log")
 	w.api.Audit = nil
 	download("audit_failed")

@@ -20,6 +20,8 @@ type fakeAppliance struct {
 
 func (*fakeAppliance) MaxImageSize() int { return 100 }
 
+func (*fakeAppliance) RestartInTurn() error { return nil }
+
 func (*fakeAppliance) TrialToken() (string, error) { return "tkc_trial", nil }
 
 func (f *fakeAppliance) Configure(_ context.Context, _ []byte, mayUndo bool) (apitypes.Configured, error) {
@@ -45,7 +47,6 @@ func TestConfigureNeedsAnApplianceAndTheAuditLog(t *testing.T) {
 	}
 	send("image", http.StatusConflict)
 	w.api.Appliance = machine
-	w.rewire()
 	send("image", http.StatusOK)
 	send(strings.Repeat("x", machine.MaxImageSize()+1), http.StatusRequestEntityTooLarge)
 	w.api.Audit = nil
@@ -58,7 +59,6 @@ func TestConfigureNeedsAnApplianceAndTheAuditLog(t *testing.T) {
 func TestAnOlderFileNeedsAnExplicitRequest(t *testing.T) {
 	w, machine := newWorld(t), &fakeAppliance{}
 	w.api.Appliance = machine
-	w.rewire()
 	for query, want := range map[string]bool{"": false, "&refuse_older=1": false, "&refuse_older=0": true} {
 		if status, _ := w.act("configure-appliance?reason=test"+query, "image"); status != http.StatusOK || machine.mayUndo != want {
 			t.Errorf("%q: got %d, %v, want %v", query, status, machine.mayUndo, want)
@@ -69,7 +69,6 @@ func TestAnOlderFileNeedsAnExplicitRequest(t *testing.T) {
 func TestOnlyAnAdminGetsATrialsClientToken(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
-	w.rewire()
 	for _, role := range []access.Role{access.Viewer, access.Operator, access.Admin} {
 		got := w.as(role, http.MethodGet, "/trial-token", "").Body.String()
 		if strings.Contains(got, "tkc_trial") != (role == access.Admin) {
@@ -81,7 +80,6 @@ func TestOnlyAnAdminGetsATrialsClientToken(t *testing.T) {
 func TestOnlyCompleteBackupsAreOffered(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
-	w.rewire()
 	var all apitypes.Backups
 	if w.get("/backups", &all); len(all.Backups) != 2 || all.Backups[0].ID != "sunday" {
 		t.Errorf("got %v, want sunday and friday", all)

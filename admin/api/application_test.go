@@ -195,3 +195,5 @@ func (a *application) calls(keep func(clientCall) bool) (list []clientCall) {
 	}
 	return list
 }
+
+func emptyList[T any]() []T { return nil }

@@ -26,14 +26,13 @@ func (b *fixedBoard) Past(string) jobs.Past { return b.past }
 
 func (w *world) fixBoard() *fixedBoard {
 	b := &fixedBoard{storedJobs: storedJobs{Locks: w.api.Locks}}
-	w.api.Locks = b
-	w.rewire()
+	w.api.Locks, w.api.Board = b, b
 	return b
 }
 
 // withoutIncidents fixes the jobs as they are now, but without their incidents.
 func (w *world) withoutIncidents() {
-	records := w.api.allJobs()
+	records := w.api.Locks.Jobs()
 	b := w.fixBoard()
 	b.records, b.list = records, board.Of(records, jobs.Leader{})
 	for _, s := range b.list {

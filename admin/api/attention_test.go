@@ -196,7 +196,7 @@ func TestAttentionWarnsBeforeALimitRejects(t *testing.T) {
 		{Name: "waiters", Limit: 100, Use: 74, AcceptBelow: 75, RejectAt: 90},
 		{Name: "acquires", Limit: 100, Use: 95, AcceptBelow: 75, RejectAt: 90, Rejecting: true},
 	}
-	collected := w.api.collectServer(&o.Stats, nil)
-	present := w.api.collectPresent(&o.Stats, collected, diagnosis.HealthOf(collected), nil)
+	collected := w.api.status.collectServer(&o.Stats, nil)
+	present := w.api.status.collectPresent(&o.Stats, collected, diagnosis.HealthOf(collected), nil)
 	w.wantItems(diagnosis.AttentionOf(present, scope.Scope{}, "fine"), "limit reached", "near a limit")
 }

@@ -8,15 +8,8 @@ import (
 	"github.com/ticketing-io/ticketing/admin/backups"
 )
 
-// backupLog is the part of backups.Log that the API uses.
-type backupLog interface {
-	Sent()
-	Stored(recordsLost bool)
-	Status() backups.Status
-}
-
 // backupStatus returns nil on a server that has no backups, because it keeps its locks in memory.
-func (a *API) backupStatus() *backups.Status {
+func (a *clusterRoutes) backupStatus() *backups.Status {
 	if a.BackupLog == nil {
 		return nil
 	}
@@ -25,27 +18,27 @@ func (a *API) backupStatus() *backups.Status {
 
 // snapshotStored lets a command confirm that it has stored a snapshot. It isn't an action, because the audit log already has the
 // download. It names no snapshot, so that a leader elected since then can take it too.
-func (a *API) snapshotStored(w http.ResponseWriter, _ *http.Request) error {
+func (a *clusterRoutes) snapshotStored(w http.ResponseWriter, _ *http.Request) error {
 	a.noteStoredBackup()
 	answer.JSON(w, map[string]bool{"done": true})
 	return nil
 }
 
-func (a *API) noteStoredBackup() {
+func (a *clusterRoutes) noteStoredBackup() {
 	if a.BackupLog != nil {
 		a.BackupLog.Stored(!a.Node.State().Records.LostAt.IsZero())
 	}
 }
 
 // stopExpectingBackups ends the warning about stopped backups. It also succeeds if none are expected, so it can be repeated.
-func (a *API) stopExpectingBackups(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) stopExpectingBackups(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
 		return err
 	}
-	return a.do(w, r, backups.StopExpectingAction, body, func(context.Context) error {
-		if log := a.optional().backupLog; log != nil {
-			log.StopExpecting()
+	return a.actions.do(w, r, backups.StopExpectingAction, body, func(context.Context) error {
+		if a.BackupLog != nil {
+			a.BackupLog.StopExpecting()
 		}
 		return nil
 	})

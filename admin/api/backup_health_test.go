@@ -33,7 +33,6 @@ func TestBackupCountsWhenItIsConfirmedOrNoConfirmationIsAnnounced(t *testing.T) 
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.BackupLog = new(backups.Log)
-		w.rewire()
 		w.requestSnapshot(backups.WillConfirm)
 		if got := w.lastBackup(); !got.StoredAt.IsZero() || got.UnconfirmedAt.IsZero() {
 			t.Errorf("before the confirmation: got %+v", got)
@@ -57,7 +56,6 @@ func TestDamagedAuditLogIsReportedUntilABackupSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.BackupLog = new(backups.Log)
-		w.rewire()
 		w.requestSnapshot("")
 		name, before := w.api.Audit.Name(), w.api.Health()
 		if err := os.Truncate(name, 0); err != nil {
@@ -83,7 +81,6 @@ func TestOnlyAnAdminEndsTheBackupWarningAndThatIsAudited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.api.BackupLog = stoppedBackups(t)
-		w.rewire()
 		for _, role := range []access.Role{access.Operator, access.Admin} {
 			if !w.lastBackup().Stopped {
 				t.Fatalf("no warning before the request of the %s", role)

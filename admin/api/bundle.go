@@ -30,9 +30,13 @@ type Bundles interface {
 	Restart(answered <-chan struct{}) error
 	// Restored reports that a backup was restored on this node.
 	Restored()
+	// Description returns the cluster's description, which contains secrets.
+	Description() ([]byte, error)
+	// MarkCopied notes that an operator has saved the description of a revision.
+	MarkCopied(revision int) error
 }
 
-func (a *API) bundle(w http.ResponseWriter, _ *http.Request) error {
+func (a *configRoutes) bundle(w http.ResponseWriter, _ *http.Request) error {
 	status := apitypes.Bundle{Source: apitypes.BundleInstalled, NeedRestart: []string{}}
 	if a.Bundles != nil {
 		status = a.Bundles.Status()
@@ -53,7 +57,7 @@ func (a *API) bundle(w http.ResponseWriter, _ *http.Request) error {
 }
 
 // operatorOf returns the certificate chain of the operator who sent a request, or an error for any other sender.
-func (a *API) operatorOf(r *http.Request) ([]*x509.Certificate, error) {
+func (a *configRoutes) operatorOf(r *http.Request) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate
 	if a.Bundles != nil {
 		chain = a.Operator(r.Context())
@@ -69,7 +73,7 @@ func (a *API) operatorOf(r *http.Request) ([]*x509.Certificate, error) {
 
 // applyBundle gives this node the files of a bundle. The audit log has each attempt except a dry run, also
 // one without an operator's certificate.
-func (a *API) applyBundle(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) applyBundle(w http.ResponseWriter, r *http.Request) error {
 	request, err := readBundleRequest(w, r)
 	if err != nil {
 		return err
@@ -93,7 +97,7 @@ func (a *API) applyBundle(w http.ResponseWriter, r *http.Request) error {
 	if request.DryRun {
 		err = apply(r.Context())
 	} else {
-		err = a.perform(r, "apply-bundle", of, apply)
+		err = a.actions.perform(r, "apply-bundle", of, apply)
 	}
 	if err == nil {
 		answer.JSON(w, plan)
@@ -101,37 +105,19 @@ func (a *API) applyBundle(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// describer is a Bundles that keeps the cluster's description. Bundles itself is released, so it can't gain a method.
-type describer interface {
-	Description() ([]byte, error)
-	MarkCopied(revision int) error
-}
-
-// describerFor returns the node's describer if the request is from an operator.
-func (a *API) describerFor(r *http.Request) (describer, error) {
-	if _, err := a.operatorOf(r); err != nil {
-		return nil, err
-	}
-	node, ok := a.Bundles.(describer)
-	if !ok {
-		return nil, &answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: "this server doesn't keep a description"}
-	}
-	return node, nil
-}
-
 // pullBundle sends the cluster's description, which contains secrets. The audit log has each attempt.
-func (a *API) pullBundle(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) pullBundle(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
 		return err
 	}
 	var description []byte
-	err = a.perform(r, "pull-bundle", body, func(context.Context) error {
-		node, err := a.describerFor(r)
+	err = a.actions.perform(r, "pull-bundle", body, func(context.Context) error {
+		_, err := a.operatorOf(r)
 		if err != nil {
 			return err
 		}
-		description, err = node.Description()
+		description, err = a.Bundles.Description()
 		return err
 	})
 	if err == nil {
@@ -141,16 +127,16 @@ func (a *API) pullBundle(w http.ResponseWriter, r *http.Request) error {
 }
 
 // confirmPull is a request of its own, because a pull can still fail after it has fetched the description.
-func (a *API) confirmPull(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) confirmPull(w http.ResponseWriter, r *http.Request) error {
 	var saved edit.Saved
 	if err := readStrict(w, r, maxBody, &saved); err != nil {
 		return err
 	}
-	node, err := a.describerFor(r)
+	_, err := a.operatorOf(r)
 	if err != nil {
 		return err
 	}
-	err = node.MarkCopied(saved.Revision)
+	err = a.Bundles.MarkCopied(saved.Revision)
 	return answerUnless(err, w, struct{}{})
 }
 
@@ -190,21 +176,21 @@ func listOf[T any](credentials []T) string {
 }
 
 // restartNode makes this node start again, so that it uses the settings that wait for that.
-func (a *API) restartNode(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) restartNode(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
 		return err
 	}
 	answered := make(chan struct{})
 	defer close(answered)
-	err = a.do(w, r, "restart-node", body, func(context.Context) error {
+	err = a.actions.do(w, r, "restart-node", body, func(context.Context) error {
 		if _, err := a.operatorOf(r); err != nil {
 			return err
 		}
 		if err := checkSpare(a.Node.State().ID, a.Node.Members()); err != nil {
 			return err
 		}
-		if err := a.checkInPlace(); err != nil {
+		if err := checkInPlace(a.Node); err != nil {
 			return err
 		}
 		return a.Bundles.Restart(answered)

@@ -11,14 +11,12 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-type nodeA struct{ Node }
-
-func (nodeA) State() node.State { return node.State{ID: "a"} }
-
 func TestDifferentCredentialsDegradeButAllowARestart(t *testing.T) {
 	for lasted, want := range map[time.Duration]string{3*time.Minute - time.Second: apitypes.StateHealthy, 3 * time.Minute: apitypes.StateDegraded} {
-		a := New(Config{Node: nodeA{}, Disagreement: func() ([]string, time.Duration) { return []string{"c"}, lasted }})
-		h := diagnose(*a.collectServer(&apitypes.Stats{}, nil))
+		w := newWorld(t)
+		w.node.state.ID = "a"
+		w.api.Disagreement = func() ([]string, time.Duration) { return []string{"c"}, lasted }
+		h := w.ownHealth()
 		if h.State != want || !h.AllowsRestart() {
 			t.Errorf("after %v: got %+v, want %s", lasted, h, want)
 		}

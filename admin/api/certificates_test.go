@@ -40,11 +40,13 @@ func TestCertificatesOfAllNodesAreWatched(t *testing.T) {
 		{ends(certs.UseCluster, 14), apitypes.StateDegraded, "a certificate of node b expires at", true},
 		{ends(certs.UseCluster, 0), apitypes.StateDegraded, "a certificate of node b expired at", false},
 	} {
-		a := New(Config{Node: factsNode{
+		a := newWorld(t).api
+		a.Node = factsNode{
+			Node:    a.Node,
 			state:   node.State{ID: "a", Facts: ends(certs.UseCluster, 1000)},
 			members: []replica.MemberState{{Member: replica.Member{ID: "b"}, Facts: c.follower}},
-		}})
-		h := diagnose(*a.collectServer(&apitypes.Stats{}, a.Node.Members()))
+		}
+		h := diagnose(*a.status.collectServer(&apitypes.Stats{}, a.Node.Members()))
 		notices := append(h.Problems, h.Warnings...)
 		if h.State != c.state || h.AllowsRestart() != c.restart || len(notices) != min(len(c.message), 1) {
 			t.Errorf("%q: got %+v, allows a restart: %t", c.message, h, h.AllowsRestart())

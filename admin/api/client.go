@@ -28,7 +28,7 @@ type clientForm struct {
 	Events      []apitypes.TimelineEvent   `json:"events"`
 }
 
-func (a *API) client(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) client(w http.ResponseWriter, r *http.Request) error {
 	name := r.URL.Query().Get("name")
 	if name == "" {
 		return badRequest("name must be a client's name, the name of its client token, or its address without the port")
@@ -56,7 +56,10 @@ func (a *API) client(w http.ResponseWriter, r *http.Request) error {
 	for _, l := range a.Locks.WaitsOf(matches, table.MaxRows) {
 		f.Waiting = append(f.Waiting, apitypes.LongWait{Key: l.Key, Waiter: a.waiterOf(&l.Waiter)})
 	}
-	q := history.Query{Client: matches, Since: units.UnixMicros(now.Add(-24 * time.Hour)), Limit: timelineRows, Holders: a.holdingsOf}
+	q := history.Query{
+		Client: matches, Since: units.UnixMicros(now.Add(-24 * time.Hour)), Limit: timelineRows,
+		Holders: a.reader.holdingsOf,
+	}
 	if !slices.Contains(f.Tokens, name) {
 		q.ClientText = name
 	}

@@ -70,24 +70,25 @@ func (c clientLocks) awaiting(key string, age time.Duration, isStandby bool) cli
 	return clientLocks{c.Held, c.Waiting.with(key, age)}
 }
 
-func (a *API) clients(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) clients(w http.ResponseWriter, r *http.Request) error {
 	all, err := a.allConnections(r, connectionFilter{countsOnly: true})
 	if err != nil {
 		return err
 	}
-	nodes, slots, now := all.Nodes, a.optional().measurements.Slots(), time.Now()
+	nodes, slots, now := all.Nodes, a.Vitals.Slots(), time.Now()
 	locks, knowsLocks := a.locksByClient()
 	rows, failures := clientRows(nodes, locks, slots.Peaks()), slots.Failures()
-	since := a.recordedSince(now.Add(-recent.Kept))
+	since := a.reader.recordedSince(now.Add(-recent.Kept))
 	answer.JSON(w, clientList{
 		Clients: rows[:min(len(rows), openRows)], Total: len(rows), KnowsLocks: knowsLocks, Nodes: withoutClients(nodes),
-		Failures: failures[:min(len(failures), openRows)], Since: since, Gaps: slots.Gaps(a.nodeIDs(), since, units.UnixMillis(now)),
+		Failures: failures[:min(len(failures), openRows)], Since: since,
+		Gaps: slots.Gaps(a.reader.nodeIDs(), since, units.UnixMillis(now)),
 	})
 	return nil
 }
 
-func (a *API) locksByClient() (_ map[string]clientLocks, known bool) {
-	if a.checkServing() != nil {
+func (a *lockRoutes) locksByClient() (_ map[string]clientLocks, known bool) {
+	if checkServing(a.Node) != nil {
 		return nil, false
 	}
 	a.currentUsage()
@@ -140,12 +141,12 @@ func withoutClients(nodes []apitypes.NodeConnections) []apitypes.NodeConnections
 }
 
 // recordedSince returns a time, or the beginning of the history if that is later, as a Unix time.
-func (a *API) recordedSince(from time.Time) units.Millis {
+func (a *reader) recordedSince(from time.Time) units.Millis {
 	began, _ := a.Memory.History.Reach()
 	return max(units.UnixMillis(from), began.Millis())
 }
 
-func (a *API) nodeIDs() (ids []string) {
+func (a *reader) nodeIDs() (ids []string) {
 	st := a.Node.State()
 	if !st.Clustered {
 		return []string{st.ID}

@@ -95,7 +95,7 @@ func TestConnectionsAreThoseOfOneNodeByDefault(t *testing.T) {
 	var one clientForm
 	w.get("/connections", &list)
 	w.get("/client?name=web", &one)
-	if list.Total != 1 || list.Limit != w.api.connectionLimit() || len(one.Connections) != 1 || len(w.requests) > 0 {
+	if list.Total != 1 || list.Limit != w.api.Connections.ConnectionLimit() || len(one.Connections) != 1 || len(w.requests) > 0 {
 		t.Errorf("got %+v and %+v, after the requests %q", list, one.Connections, w.requests)
 	}
 	w.get("/connections?counts_only=1", &counts)

@@ -8,7 +8,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
-func (a *API) cluster(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) cluster(w http.ResponseWriter, r *http.Request) error {
 	st := a.Node.State()
 	c := apitypes.Cluster{
 		Clustered: st.Clustered, Self: st.ID, Leader: st.Leader.ID, Term: st.Term,
@@ -28,7 +28,7 @@ func (a *API) cluster(w http.ResponseWriter, r *http.Request) error {
 
 // members returns the members of the cluster from the point of view of this node. It is empty on a
 // single server.
-func (a *API) members() []apitypes.Member { return memberForms(a.Node.Members()) }
+func (a *clusterRoutes) members() []apitypes.Member { return memberForms(a.Node.Members()) }
 
 func memberForms(members []replica.MemberState) []apitypes.Member {
 	list := []apitypes.Member{}

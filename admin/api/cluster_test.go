@@ -10,7 +10,7 @@ import (
 
 func TestAMemberSaysThatThisNodeWasRemoved(t *testing.T) {
 	for _, says := range []bool{true, false} {
-		a := &API{Config: Config{Node: factsNode{members: []replica.MemberState{{SaysRemoved: says}}}}}
+		a := &clusterRoutes{Common: &Common{Node: factsNode{members: []replica.MemberState{{SaysRemoved: says}}}}}
 		text, err := json.Marshal(a.members())
 		if err != nil || strings.Contains(string(text), `"says_removed":true`) != says {
 			t.Errorf("%t: got %s, %v", says, text, err)

@@ -14,24 +14,10 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
-
-// connectionLimiter is the optional part of Connections whose limit includes the HTTP API.
-type connectionLimiter interface{ ConnectionLimit() int }
-
-var _ connectionLimiter = node.Clients{}
-
-// connectionLimit returns the sum of the limits of the lock port and the HTTP API.
-func (a *API) connectionLimit() int {
-	if all := a.optional().connectionLimiter; all != nil {
-		return all.ConnectionLimit()
-	}
-	return a.Connections.Stats().Limit
-}
 
 // connectionFilter narrows the two lists of a ConnectionList, but not its counts.
 type connectionFilter struct {
@@ -46,7 +32,7 @@ func (f connectionFilter) matches(c *server.Connection) bool {
 	return f.client == "" || f.client == c.Client || isClient(lock.Holder{Name: c.Name, Addr: c.Address}, f.client)
 }
 
-func (a *API) connections(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) connections(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
 	countsOnly, err := boolParameter(query, "counts_only")
 	if err != nil {
@@ -61,7 +47,7 @@ func (a *API) connections(w http.ResponseWriter, r *http.Request) error {
 }
 
 // requestedConnections asks the other nodes only with all_nodes=1, because existing programs expect the figures of one node.
-func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (apitypes.ConnectionList, error) {
+func (a *lockRoutes) requestedConnections(r *http.Request, filter connectionFilter) (apitypes.ConnectionList, error) {
 	allNodes, err := boolParameter(r.URL.Query(), "all_nodes")
 	if err != nil {
 		return apitypes.ConnectionList{}, err
@@ -73,13 +59,13 @@ func (a *API) requestedConnections(r *http.Request, filter connectionFilter) (ap
 }
 
 // allConnections returns the connections of all nodes, or with local=1 of this one.
-func (a *API) allConnections(r *http.Request, filter connectionFilter) (apitypes.ConnectionList, error) {
+func (a *lockRoutes) allConnections(r *http.Request, filter connectionFilter) (apitypes.ConnectionList, error) {
 	ask := func(ctx context.Context, m *replica.MemberState) apitypes.ConnectionList {
 		return a.askForConnections(ctx, m, filter)
 	}
 	var others []apitypes.ConnectionList
-	if len(a.nodesToAsk(r)) > 0 {
-		err := withoutPlace(r.Context(), func() { others = askOthers(a, r, ask) })
+	if len(nodesToAsk(a.Node, r)) > 0 {
+		err := withoutPlace(r.Context(), func() { others = askOthers(a.Node, r, ask) })
 		if err != nil {
 			return apitypes.ConnectionList{}, err
 		}
@@ -97,18 +83,21 @@ func (a *API) allConnections(r *http.Request, filter connectionFilter) (apitypes
 	return f, nil
 }
 
-func (a *API) nodesToAsk(r *http.Request) []replica.MemberState {
-	st := a.Node.State()
+func nodesToAsk(n Node, r *http.Request) []replica.MemberState {
+	st := n.State()
 	if !st.Clustered || r.URL.Query().Get("local") == "1" {
 		return nil
 	}
-	return slices.DeleteFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == st.ID })
+	return slices.DeleteFunc(n.Members(), func(m replica.MemberState) bool { return m.ID == st.ID })
 }
 
 // ownConnections lists all connections of one client, and otherwise the newest openRows.
-func (a *API) ownConnections(filter connectionFilter) apitypes.ConnectionList {
+func (a *lockRoutes) ownConnections(filter connectionFilter) apitypes.ConnectionList {
 	open, self, now := a.Connections.OpenConnections(), a.Node.State().ID, time.Now()
-	f := apitypes.ConnectionList{Open: []apitypes.Connection{}, Total: len(open), Limit: a.connectionLimit(), Ended: []apitypes.ClosedConnection{}}
+	f := apitypes.ConnectionList{
+		Open: []apitypes.Connection{}, Total: len(open), Limit: a.Connections.ConnectionLimit(),
+		Ended: []apitypes.ClosedConnection{},
+	}
 	f.Nodes = []apitypes.NodeConnections{{ID: self, Open: f.Total, Limit: f.Limit, Clients: recent.CountByClient(open, openRows)}}
 	for _, c := range slices.Backward(open) {
 		hasRoom := len(f.Open) < openRows || filter.client != ""
@@ -128,7 +117,9 @@ func (a *API) ownConnections(filter connectionFilter) apitypes.ConnectionList {
 }
 
 // askForConnections returns another node's list, or one that only says why that is unknown.
-func (a *API) askForConnections(ctx context.Context, m *replica.MemberState, filter connectionFilter) apitypes.ConnectionList {
+func (a *lockRoutes) askForConnections(
+	ctx context.Context, m *replica.MemberState, filter connectionFilter,
+) apitypes.ConnectionList {
 	unknown := func(why string) apitypes.ConnectionList {
 		return apitypes.ConnectionList{Nodes: []apitypes.NodeConnections{{ID: m.ID, Error: why}}}
 	}
@@ -158,18 +149,18 @@ func connectionNotFound() error {
 }
 
 // closeElsewhere has another node close one of its connections. It returns notFound if no node lists that.
-func (a *API) closeElsewhere(w http.ResponseWriter, r *http.Request, body *action, notFound error) error {
+func (a *lockRoutes) closeElsewhere(w http.ResponseWriter, r *http.Request, body *action, notFound error) error {
 	all, err := a.allConnections(r, connectionFilter{})
 	if err != nil {
 		return err
 	}
 	open := all.Open
-	for _, m := range a.nodesToAsk(r) {
+	for _, m := range nodesToAsk(a.Node, r) {
 		hasIt := slices.ContainsFunc(open, func(c apitypes.Connection) bool { return c.Node == m.ID && isSameRun(c.ID, body.Connection) })
 		if !hasIt {
 			continue
 		}
-		return a.do(w, r, "close-connection", body, func(ctx context.Context) error {
+		return a.actions.do(w, r, "close-connection", body, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, otherNodesTime)
 			defer cancel()
 			request, _ := json.Marshal(map[string]string{"connection": body.Connection, "reason": body.Reason}) // strings can be encoded
@@ -195,7 +186,7 @@ func isSameRun(id, other string) bool {
 	return strings.HasSuffix(other, "-"+run)
 }
 
-func (a *API) connectionOf(c *server.Connection, node string, now time.Time) apitypes.Connection {
+func (a *lockRoutes) connectionOf(c *server.Connection, node string, now time.Time) apitypes.Connection {
 	f := apitypes.Connection{
 		ID: a.idOf(c.ID), Address: c.Address, Client: cmp.Or(c.Name, c.Client), Token: c.Client, Subject: c.Subject, TLS: c.TLS, State: "handshake",
 		Age: now.Sub(c.Since).Milliseconds(), Received: c.Received, Sent: c.Sent, Pending: c.Pending, Node: node, HTTP: c.HTTP,

@@ -14,12 +14,12 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
-func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) contention(w http.ResponseWriter, r *http.Request) error {
 	from, to, err := contentionRange(r.URL.Query(), time.Now())
 	if err != nil {
 		return err
 	}
-	within, err := a.listedKeys(r)
+	within, err := a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (a *API) contention(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	filter := &grouping.Filter{Text: pattern, Wildcards: a.optional().requests.Wildcards(from, to)}
+	filter := &grouping.Filter{Text: pattern, Wildcards: a.Requests.Wildcards(from, to)}
 	between := func(from, to time.Time) contention.Report {
 		return contention.Select(a.Contention, from, to, within, filter)
 	}
@@ -129,7 +129,7 @@ func waitingOf(c contention.Counts) apitypes.Waiting {
 }
 
 // keyUse answers GET /contention/key.
-func (a *API) keyUse(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) keyUse(w http.ResponseWriter, r *http.Request) error {
 	key := r.URL.Query().Get("key")
 	if !validKey(key) {
 		return badRequest(messageInvalidKey)

@@ -19,17 +19,14 @@ import (
 // maxSpec is the limit for the body of a deploy request in bytes.
 const maxSpec = 60 << 10
 
-// Generator renders bundles. It is implemented by deploy.Generator.
+// Generator renders bundles.
 type Generator interface {
 	// Preview returns what a spec would be rendered to, for encoding as JSON. It contains no
 	// secrets.
 	Preview(spec []byte) any
 	// Archive renders a bundle and returns it with the name of its cluster. It stores nothing.
 	Archive(spec []byte) (name string, archive []byte, err error)
-}
-
-// generatorWithOptions is the optional part of a Generator that supports the fields init and webhook_url of a request.
-type generatorWithOptions interface {
+	// WithOptions returns a generator for the fields init and webhook_url of a request.
 	WithOptions(init bool, webhookURL string) Generator
 }
 
@@ -63,18 +60,6 @@ type specRequest struct {
 	WebhookURL string `json:"webhook_url"`
 }
 
-// generatorFor returns the generator with the options of a request.
-func (d *Deploy) generatorFor(body *specRequest) (Generator, error) {
-	if !body.Init && body.WebhookURL == "" {
-		return d.Generator, nil
-	}
-	g, ok := d.Generator.(generatorWithOptions)
-	if !ok {
-		return nil, badRequest("this server's generator doesn't support init and webhook_url")
-	}
-	return g.WithOptions(body.Init, body.WebhookURL), nil
-}
-
 func readSpec(w http.ResponseWriter, r *http.Request) (body specRequest, err error) {
 	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxSpec))
 	if _, big := errors.AsType[*http.MaxBytesError](err); big {
@@ -101,10 +86,7 @@ func (d *Deploy) check(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	generator, err := d.generatorFor(&body)
-	if err != nil {
-		return err
-	}
+	generator := d.Generator.WithOptions(body.Init, body.WebhookURL)
 	w.Header().Set("Cache-Control", "no-store")
 	answer.JSON(w, generator.Preview(body.Spec))
 	return nil
@@ -123,10 +105,7 @@ func (d *Deploy) bundle(w http.ResponseWriter, r *http.Request) error {
 			Hint:    "Use HTTPS, or run \"ticketing generate\" on your own machine.",
 		}
 	}
-	generator, err := d.generatorFor(&body)
-	if err != nil {
-		return err
-	}
+	generator := d.Generator.WithOptions(body.Init, body.WebhookURL)
 	var archive []byte
 	// The name is needed before rendering. Only its length is checked here; the generator validates
 	// it.
@@ -169,15 +148,17 @@ func private(r *http.Request) bool {
 }
 
 // recorded writes audit entries for the rendering of a bundle.
-func (a *API) recorded(r *http.Request, cluster, reason string, make func() error) error {
+func (a *configRoutes) recorded(r *http.Request, cluster, reason string, make func() error) error {
 	if err := checkReason(reason); err != nil {
 		return err
 	}
-	return a.perform(r, "generate", &action{Reason: reason, ID: cluster}, func(context.Context) error { return make() })
+	return a.actions.perform(r, "generate", &action{Reason: reason, ID: cluster}, func(context.Context) error {
+		return make()
+	})
 }
 
 // deploy wraps a handler of Deploy. It answers with an error if this server can't generate bundles.
-func (a *API) deploy(h func(*Deploy) handler) handler {
+func (a *configRoutes) deploy(h func(*Deploy) handler) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		if a.Generator == nil {
 			return &answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "this server cannot generate bundles", Hint: "Use \"ticketing generate\"."}

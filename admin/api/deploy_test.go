@@ -25,6 +25,8 @@ type realGenerator struct{ deploy.Generator }
 
 func (g realGenerator) Preview(spec []byte) any { return g.Generator.Preview(spec) }
 
+func (g realGenerator) WithOptions(bool, string) Generator { return g }
+
 const goodSpec = `{"name":"shop","client_tls":{},"node":[{"id":"a","hosts":["a.example"]}],"client":[{"name":"web"}],"admin":[{"name":"alice","role":"admin"}]}`
 
 // ask sends a deploy request, after applying the change.

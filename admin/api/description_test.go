@@ -89,7 +89,6 @@ func TestDescriptionMatchesRoutes(t *testing.T) {
 func TestAnswersMatchTheDescription(t *testing.T) {
 	w := newWorld(t)
 	w.api.Appliance = &fakeAppliance{}
-	w.rewire()
 	w.api.Namespaces = func() []apitypes.Namespace {
 		return []apitypes.Namespace{{}, {Clients: []string{"a"}, Observers: []string{"b"}, Wait: &apitypes.Times{}, Hold: &apitypes.Times{}, LastDenial: &apitypes.Denial{}}}
 	}
@@ -102,7 +101,7 @@ func TestAnswersMatchTheDescription(t *testing.T) {
 	w.runJob("report", lock.Failed)
 	w.deadlock("a", "b")
 	run := "?key=backup&token=" + w.failWith("backup", "disk full")
-	w.act("close-connection", `{"connection":"`+w.api.idOf(12)+`","reason":"a test"}`)
+	w.act("close-connection", `{"connection":"`+w.api.locks.idOf(12)+`","reason":"a test"}`)
 	w.node.state = node.State{
 		Clustered: true, ID: "n1", Role: replica.Leader, Leader: replica.Member{ID: "n1", Client: "a:2", Admin: "a:3"}, Term: 4, Serving: true,
 	}
@@ -231,7 +230,7 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 		}
 		body := map[string]any{}
 		for field := range fields {
-			body[field] = map[string]string{"reason": "a test", "token": "1", "up_to_token": "1", "cooldowns": "0", "pause_ms": "1", "for_ms": "1", "waiter": w.api.idOf(1), "connection": w.api.idOf(12), "raft": "h:1", "client": "h:2", "admin": "h:3"}[field]
+			body[field] = map[string]string{"reason": "a test", "token": "1", "up_to_token": "1", "cooldowns": "0", "pause_ms": "1", "for_ms": "1", "waiter": w.api.locks.idOf(1), "connection": w.api.locks.idOf(12), "raft": "h:1", "client": "h:2", "admin": "h:3"}[field]
 			if body[field] == "" {
 				body[field] = "n9"
 			}

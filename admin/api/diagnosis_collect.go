@@ -14,7 +14,7 @@ import (
 )
 
 // collectServer reads what the health depends on. It counts the lock table and looks for backups only if a problem will name them.
-func (a *API) collectServer(stats *apitypes.Stats, members []replica.MemberState) *diagnosis.Server {
+func (a *statusRoutes) collectServer(stats *apitypes.Stats, members []replica.MemberState) *diagnosis.Server {
 	s := &diagnosis.Server{
 		Now:             time.Now(),
 		State:           a.Node.State(),
@@ -22,33 +22,28 @@ func (a *API) collectServer(stats *apitypes.Stats, members []replica.MemberState
 		Why:             stats.Node.Why,
 		Draining:        stats.Node.Draining,
 		Members:         members,
-		Strangers:       a.optional().strangers(),
+		Strangers:       a.Node.Strangers(),
 		Limits:          stats.Limits,
-		Deadlocks:       a.optional().deadlocks(),
+		Deadlocks:       a.Locks.Deadlocks(),
 		CertificateTime: certs.Now(),
-		Backup:          a.backupStatus(),
-		BackupDir:       a.backupDir,
+		Backup:          a.cluster.backupStatus(),
+		BackupDir:       a.BackupDir,
 		IsAppliance:     a.Appliance != nil,
 	}
 	s.State.Role, s.State.Leader.ID = replica.Role(stats.Node.Role), stats.Node.Leader.ID // of the same moment as Why
-	if a.Expiring != nil {
-		s.Expiring = a.Expiring()
-	}
 	s.Undone = recentUndone(&s.State, members)
 	if s.State.Role == replica.Leader { // only the leader asks the voters often enough to know
-		s.Cuts = a.optional().cuts()
+		s.Cuts = a.Node.Cuts()
 	}
-	if a.Disagreement != nil {
-		s.Disagreeing, s.DisagreedFor = a.Disagreement()
-	}
-	if failure := a.auditFailure.Load(); failure != nil {
+	s.Disagreeing, s.DisagreedFor = a.Disagreement()
+	if failure := a.actions.auditFailure.Load(); failure != nil {
 		s.AuditFailure = *failure
 	}
 	if slices.ContainsFunc(s.Limits, apitypes.Limit.NeedsUsage) {
-		s.Usage = a.currentUsage()
+		s.Usage = a.locks.currentUsage()
 	}
 	if s.HasLostRecords() {
-		newest, err := backups.Newest(a.backupDir)
+		newest, err := backups.Newest(a.BackupDir)
 		if err == nil {
 			s.NewestBackup = &newest[0]
 		}
@@ -57,15 +52,11 @@ func (a *API) collectServer(stats *apitypes.Stats, members []replica.MemberState
 }
 
 // collectShownServer also reads what only diagnosis.ShownHealthOf needs.
-func (a *API) collectShownServer(stats *apitypes.Stats, members []replica.MemberState) *diagnosis.Server {
+func (a *statusRoutes) collectShownServer(stats *apitypes.Stats, members []replica.MemberState) *diagnosis.Server {
 	s := a.collectServer(stats, members)
 	s.LostGrants = recentLostGrants(&s.State, members)
-	if a.WebhookError != nil {
-		s.WebhookError = a.WebhookError()
-	}
-	if a.ExportFailure != nil {
-		s.ExportFailure = a.ExportFailure()
-	}
+	s.WebhookError = a.WebhookError()
+	s.ExportFailure = a.ExportFailure()
 	return s
 }
 
@@ -96,7 +87,9 @@ func recentLostGrants(own *node.State, members []replica.MemberState) (reports [
 }
 
 // collectPresent completes what an overview has already read. The result serves all scopes.
-func (a *API) collectPresent(stats *apitypes.Stats, s *diagnosis.Server, h apitypes.Health, statuses []*jobs.Status) *diagnosis.Present {
+func (a *statusRoutes) collectPresent(
+	stats *apitypes.Stats, s *diagnosis.Server, h apitypes.Health, statuses []*jobs.Status,
+) *diagnosis.Present {
 	p := &diagnosis.Present{
 		Now:         time.Now(),
 		Health:      h,
@@ -107,22 +100,14 @@ func (a *API) collectPresent(stats *apitypes.Stats, s *diagnosis.Server, h apity
 		Limits:      s.Limits,
 		Connections: apitypes.Quota{Use: stats.Connections.Open, Limit: stats.Connections.Limit},
 		Key:         a.Locks.Key,
-		IsJob:       a.isJob,
+		IsJob:       a.reader.isJob,
 		Causes:      a.Memory.History.Causes(),
 	}
 	if p.KnowsLocks {
-		p.Waits = a.longestWaits(maxExamined, mayNeedAttention)
-		p.Namespaces = a.allNamespaces()
+		p.Waits = a.reader.longestWaits(maxExamined, mayNeedAttention)
+		p.Namespaces = a.permits.allNamespaces()
 	}
 	return p
 }
 
-func (a *API) incidentsOf(key string) []*jobs.Incident {
-	board := a.optional().jobBoard
-	if board == nil {
-		return nil
-	}
-	return board.Past(key).Incidents
-}
-
-func (a *API) isJob(key string) bool { return a.jobOf(key) != nil }
+func (a *reader) isJob(key string) bool { return a.Locks.Job(key) != nil }

@@ -6,11 +6,11 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 )
 
-func (a *API) isDisplaced() bool { return a.Node.State().Displacement.Dir != "" }
+func isDisplaced(n Node) bool { return n.State().Displacement.Dir != "" }
 
-// checkInPlace returns an error if a restart would lose this node's state.
-func (a *API) checkInPlace() error {
-	if !a.isDisplaced() {
+// checkInPlace returns an error if a restart would lose the node's state.
+func checkInPlace(n Node) error {
+	if !isDisplaced(n) {
 		return nil
 	}
 	return answer.Problem{

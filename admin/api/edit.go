@@ -34,9 +34,8 @@ var (
 type editFunc func(ctx context.Context, e edit.Editor) error
 
 // withEditor calls use within editTime. It continues if the browser disconnects.
-func (a *API) withEditor(w http.ResponseWriter, r *http.Request, use editFunc) error {
-	e := a.optional().editor
-	if e == nil {
+func (a *configRoutes) withEditor(w http.ResponseWriter, r *http.Request, use editFunc) error {
+	if a.Editor == nil {
 		return errNoEditor
 	}
 	if err := allowTime(w, editTime); err != nil {
@@ -44,12 +43,14 @@ func (a *API) withEditor(w http.ResponseWriter, r *http.Request, use editFunc) e
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), editTime)
 	defer cancel()
-	return use(ctx, e)
+	return use(ctx, a.Editor)
 }
 
 // performEdit is withEditor for an audited action that needs a recent sign-in.
-func (a *API) performEdit(w http.ResponseWriter, r *http.Request, name string, of *action, use editFunc) error {
-	return a.perform(r, name, of, func(context.Context) error {
+func (a *configRoutes) performEdit(
+	w http.ResponseWriter, r *http.Request, name string, of *action, use editFunc,
+) error {
+	return a.actions.perform(r, name, of, func(context.Context) error {
 		if access.FreshFor(r.Context()) == 0 {
 			return errSignInAgain
 		}
@@ -57,10 +58,10 @@ func (a *API) performEdit(w http.ResponseWriter, r *http.Request, name string, o
 	})
 }
 
-func (a *API) editStatus(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) editStatus(w http.ResponseWriter, r *http.Request) error {
 	status := edit.Status{Pending: []string{}, Unreachable: []string{}}
-	if e := a.optional().editor; e != nil {
-		status = e.Status(r.Context())
+	if a.Editor != nil {
+		status = a.Editor.Status(r.Context())
 	}
 	answer.JSON(w, struct {
 		edit.Status
@@ -69,7 +70,7 @@ func (a *API) editStatus(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (a *API) previewChange(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) previewChange(w http.ResponseWriter, r *http.Request) error {
 	var body struct {
 		Change edit.Change `json:"change"`
 	}
@@ -85,7 +86,7 @@ func (a *API) previewChange(w http.ResponseWriter, r *http.Request) error {
 	})
 }
 
-func (a *API) changeSettings(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) changeSettings(w http.ResponseWriter, r *http.Request) error {
 	var body struct {
 		Change edit.Change `json:"change"`
 		Base   string      `json:"base"`
@@ -128,7 +129,7 @@ func auditTextOf(c *edit.Change) string {
 	return text
 }
 
-func (a *API) finishSettings(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) finishSettings(w http.ResponseWriter, r *http.Request) error {
 	of, err := readAction(w, r)
 	if err != nil {
 		return err
@@ -161,7 +162,7 @@ func answerResult(w http.ResponseWriter, result *edit.Result, err error) error {
 	return answerUnless(err, w, result)
 }
 
-func (a *API) downloadDescription(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) downloadDescription(w http.ResponseWriter, r *http.Request) error {
 	of, err := readAction(w, r)
 	if err != nil {
 		return err
@@ -183,7 +184,7 @@ func (a *API) downloadDescription(w http.ResponseWriter, r *http.Request) error 
 }
 
 // confirmDownload is a request of its own, because only the browser knows whether the whole file has arrived.
-func (a *API) confirmDownload(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) confirmDownload(w http.ResponseWriter, r *http.Request) error {
 	var saved edit.Saved
 	if err := readStrict(w, r, maxBody, &saved); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 // This file has the routes with which the console's node brings a change to the other members.
 
 // readFromMember is readStrict for a request that must come with a member's certificate.
-func (a *API) readFromMember(w http.ResponseWriter, r *http.Request, into any) error {
+func (a *configRoutes) readFromMember(w http.ResponseWriter, r *http.Request, into any) error {
 	if err := readStrict(w, r, apitypes.MaxBundleRequest, into); err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (a *API) readFromMember(w http.ResponseWriter, r *http.Request, into any) e
 }
 
 // receiveSettings performs one step of a change on this node. Only the step that takes effect is audited.
-func (a *API) receiveSettings(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) receiveSettings(w http.ResponseWriter, r *http.Request) error {
 	var offer edit.Offer
 	if err := a.readFromMember(w, r, &offer); err != nil {
 		return err
@@ -55,14 +55,14 @@ func (a *API) receiveSettings(w http.ResponseWriter, r *http.Request) error {
 		if err := checkReason(offer.Reason); err != nil {
 			return err
 		}
-		err = a.perform(r, "receive-settings", of, receive)
+		err = a.actions.perform(r, "receive-settings", of, receive)
 	default:
 		err = badRequest("step must be check, stage or commit")
 	}
 	return answerUnless(err, w, receipt)
 }
 
-func (a *API) shareDescription(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) shareDescription(w http.ResponseWriter, r *http.Request) error {
 	var request edit.DescriptionRequest
 	if err := a.readFromMember(w, r, &request); err != nil {
 		return err

@@ -49,7 +49,7 @@ func TestOnlyAMembersCertificateMayOfferSettings(t *testing.T) {
 		{Name: "root@gone", Via: access.ViaCertificate}: false,
 		{Name: "n2", Via: access.ViaCertificate}:        false,
 	} {
-		err := w.api.readFromMember(httptest.NewRecorder(), postFrom(t, *user, edit.OfferPath, "{}"), new(edit.Offer))
+		err := w.api.config.readFromMember(httptest.NewRecorder(), postFrom(t, *user, edit.OfferPath, "{}"), new(edit.Offer))
 		if (err == nil) != want {
 			t.Errorf("%+v: got %v", user, err)
 		}
@@ -65,7 +65,7 @@ func (interruptedEditor) Apply(context.Context, edit.Change, string, edit.Author
 
 func TestAnInterruptedChangeStillOffersItsSecret(t *testing.T) {
 	w := newWorld(t)
-	w.api.optional().editor = interruptedEditor{}
+	w.api.Editor = interruptedEditor{}
 	people, credentials := everybody(t, [][]string{nil})
 	admin := people[len(people)-1]
 	status, text := w.fronts(t, credentials)[0].ask(admin, requestOf("POST actions/change-settings"), `{"reason":"a test"}`)

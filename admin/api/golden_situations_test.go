@@ -51,10 +51,8 @@ func newSituation(t *testing.T) *situation {
 		s.addMember(id, replica.MemberState{Voter: true, Leader: id == "a", Health: replica.Healthy})
 	}
 	w.setNamespaces("billing/", "shop/")
-	w.api.backupDir = "no-backups"
-	(*w.api.Memory.Tables)[recent.TableName] = &s.vitals
+	w.api.Vitals = &s.vitals
 	w.api.Node = s
-	w.rewire()
 	return s
 }
 
@@ -105,12 +103,11 @@ func (s *situation) addOwnProblems() {
 	s.state.TokenTime = now.Add(time.Hour)
 	s.state.LostGrants = &replica.LostGrants{Count: 1, First: now, Last: now, Key: "payroll", Client: "web"}
 	s.state.LimitsReached = limits.Jobs + " " + limits.Burst(limits.Handshakes)
-	s.api.Expiring = func() time.Time { return now.Add(time.Hour) }
+	s.state.Facts.Certificates = []certs.Term{{NotAfter: now.Add(time.Hour)}}
 	s.api.WebhookError = func() error { return errors.Join(errDisk, failedPost{errors.New("receiver chat: 410")}) }
 	s.api.ExportFailure = func() string { return "HTTP status 401" }
-	s.api.auditFailure.Store(&errDisk)
+	s.api.status.actions.auditFailure.Store(&errDisk)
 	s.api.BackupLog = stoppedBackups(s.test)
-	s.rewire()
 }
 
 // fullLocks is a service whose admission limits are nearly or fully used.
@@ -214,7 +211,6 @@ var situations = map[string]func(s *situation){
 		s.acquire(s.client("web"), "shop/1", time.Minute)
 		s.members[1].LimitsReached = strings.Join(limits.All(), " ")
 		s.api.Locks = fullLocks{s.service, 95}
-		s.rewire()
 	},
 	"limits-near": func(s *situation) {
 		list := []apitypes.Namespace{{Prefix: "billing/", Waiters: apitypes.Quota{Use: 10, Limit: 10}}}
@@ -224,7 +220,6 @@ var situations = map[string]func(s *situation){
 		s.api.Namespaces = func() []apitypes.Namespace { return list }
 		s.api.Connections = fullConnections{s.conns}
 		s.api.Locks = fullLocks{s.service, 80}
-		s.rewire()
 	},
 	"deadlock": func(s *situation) {
 		s.deadlock("shop/a", "shop/b")

@@ -2,10 +2,12 @@ package api
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -21,14 +23,19 @@ import (
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/inventory"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
 	"github.com/ticketing-io/ticketing/telemetry/share"
 	"github.com/ticketing-io/ticketing/telemetry/stores"
 )
@@ -67,23 +74,10 @@ func newWorldOf(t testing.TB, historyBytes int, firstToken uint64, serves func()
 	lines := charts.New(func() charts.Sample {
 		return charts.Sample{Serving: true, Granted: 1, Waits: []uint64{1, 1}, Bounds: []float64{0.1}}
 	})
-	w.api = New(Config{
-		Locks: s, Connections: w.conns, Node: w.node, Table: rows, Events: kept.Events, Ask: w.askOther,
-		Memory: share.Memory{History: kept.History, Charts: lines, Tables: kept.Tables()},
-		Runs:   kept.Runs, Contention: kept.Profile,
-		Raft: func() Raft {
-			return Raft{Last: 9, Commit: 8, Applied: 7, LastContact: time.Second, Voters: 3, Quorum: 2}
-		},
-		Waive:    func() error { return w.node.call("waive") },
-		Finalize: func(context.Context) error { return w.node.call("finalize") },
-		Refused:  func() map[string]uint64 { return map[string]uint64{"keys": 3} },
-		Traces:   fakeTraces{}, Audit: log, Ready: func() error { return w.node.ready }, Version: "v1.2.3",
-		Settings: func() []apitypes.Setting {
-			return []apitypes.Setting{{Key: "listen", Value: "127.0.0.1:5225", Source: "default"}}
-		},
-		Attend: func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
-		Feed:   http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),
-	})
+	w.api, err = New(w.config(rows, lines, log))
+	if err != nil {
+		t.Fatal(err)
+	}
 	w.mux = http.NewServeMux()
 	w.api.Routes(w.mux)
 	t.Cleanup(func() {
@@ -96,8 +90,62 @@ func newWorldOf(t testing.TB, historyBytes int, firstToken uint64, serves func()
 	return w
 }
 
-// rewire must follow when a test replaces a dependency that has optional parts.
-func (w *world) rewire() { w.api.parts.Store(nil) }
+// config returns the dependencies of the world's API. Tests replace them through w.api.
+func (w *world) config(rows *table.Table, lines *charts.Charts, log *audit.Log) Config {
+	kept := w.stores
+	started := time.Now()
+	none := func() string { return "" }
+	return Config{
+		Common: Common{
+			Locks: w.service, Board: plainBoard{w}, Connections: w.conns, Node: w.node, Table: rows,
+			Events: kept.Events,
+			Memory: share.Memory{History: kept.History, Charts: lines, Tables: kept.Tables()},
+			Runs:   kept.Runs, Requests: kept.Requests, Problems: kept.Problems, Vitals: &kept.Vitals,
+			Logger: slog.New(slog.DiscardHandler), Version: "v1.2.3", LogURL: none, Ask: w.askOther, Audit: log,
+			Namespaces: func() []apitypes.Namespace { return nil },
+		},
+		LockConfig: LockConfig{
+			Refused:     func() map[string]uint64 { return map[string]uint64{"keys": 3} },
+			TotalsSince: func() time.Time { return started },
+			Post:        func(context.Context, replica.Member, string, []byte) error { return errors.New("refused") },
+			Attend:      func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
+		},
+		HistoryConfig: HistoryConfig{
+			Contention: kept.Profile, Traces: fakeTraces{}, RemovedMembers: func() []string { return nil },
+		},
+		ClusterConfig: ClusterConfig{
+			Raft: func() Raft {
+				return Raft{Last: 9, Commit: 8, Applied: 7, LastContact: time.Second, Voters: 3, Quorum: 2}
+			},
+			Waive:     func() error { return w.node.call("waive") },
+			Finalize:  func(context.Context) error { return w.node.call("finalize") },
+			DiskSpace: func() diskspace.Reading { return diskspace.Reading{} },
+		},
+		SettingsConfig: SettingsConfig{
+			Settings: func() []apitypes.Setting {
+				return []apitypes.Setting{{Key: "listen", Value: "127.0.0.1:5225", Source: "default"}}
+			},
+			Inventory:     func() inventory.Inventory { return inventory.Inventory{} },
+			Operator:      func(context.Context) []*x509.Certificate { return nil },
+			TestReceivers: func(context.Context, string) ([]apitypes.ReceiverTest, error) { return nil, nil },
+			Notified:      func(string, int64) json.RawMessage { return nil },
+		},
+		StatusConfig: StatusConfig{
+			BackupDir: "no-backups", ClusterName: none, ConsoleURL: none, ExportFailure: none,
+			Ready:        func() error { return w.node.ready },
+			Disagreement: func() ([]string, time.Duration) { return nil, 0 },
+			Receivers:    func() ([]config.Receiver, bool) { return nil, false },
+			WebhookError: func() error { return nil },
+		},
+		Feed: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "the feed") }),
+	}
+}
+
+// plainBoard evaluates the world's jobs at each look, and has no past.
+type plainBoard struct{ w *world }
+
+func (b plainBoard) Look() []*jobs.Status { return board.Of(b.w.api.Locks.Jobs(), jobs.Leader{}) }
+func (plainBoard) Past(string) jobs.Past  { return jobs.Past{} }
 
 // askOther is Config.Ask. Only node n2 exists.
 func (w *world) askOther(_ context.Context, to replica.Member, path string, query url.Values, into any) error {
@@ -198,9 +246,11 @@ type fakeNode struct {
 	calls []string
 }
 
-func (n *fakeNode) State() node.State     { return n.state }
-func (n *fakeNode) Draining() bool        { return false }
-func (n *fakeNode) Drain(context.Context) { n.calls = append(n.calls, "drain") }
+func (n *fakeNode) State() node.State             { return n.state }
+func (n *fakeNode) Draining() bool                { return false }
+func (n *fakeNode) Cuts() []replica.Cut           { return nil }
+func (n *fakeNode) Strangers() []replica.Stranger { return nil }
+func (n *fakeNode) Drain(context.Context)         { n.calls = append(n.calls, "drain") }
 func (n *fakeNode) Members() []replica.MemberState {
 	return []replica.MemberState{
 		{Member: replica.Member{ID: "n1", Raft: "a:1", Client: "a:2", Admin: "a:3"}, Voter: true, Leader: true, Health: replica.Healthy, Applied: 7},
@@ -239,7 +289,8 @@ func (c *fakeConnections) OpenConnections() []server.Connection {
 func (c *fakeConnections) ClosedConnections() []server.ClosedConnection {
 	return []server.ClosedConnection{{Connection: server.Connection{ID: 3, Address: "10.0.0.1:1", Since: time.Now()}, Reason: server.ClosedReset, At: time.Now()}}
 }
-func (c *fakeConnections) Stats() server.Stats { return server.Stats{Connections: 1, Limit: 1024} }
+func (c *fakeConnections) Stats() server.Stats  { return server.Stats{Connections: 1, Limit: 1024} }
+func (c *fakeConnections) ConnectionLimit() int { return 1024 }
 func (c *fakeConnections) CloseConnection(id uint64) bool {
 	c.closed = append(c.closed, id)
 	return id == 12

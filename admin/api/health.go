@@ -6,9 +6,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
-// Health returns the health as this node sees it. Only the leader knows all problems.
-func (a *API) Health() apitypes.Health {
-	stats := a.Stats()
+// health returns the health as this node sees it. Only the leader knows all problems.
+func (a *statusRoutes) health() apitypes.Health {
+	stats := a.stats()
 	collected := a.collectServer(&stats, a.Node.Members())
 	return diagnosis.HealthOf(collected)
 }

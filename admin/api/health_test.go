@@ -21,7 +21,7 @@ func diagnose(s diagnosis.Server) apitypes.Health {
 
 // ownHealth returns the health without the fake node's members.
 func (w *world) ownHealth() apitypes.Health {
-	return diagnose(*w.api.collectServer(&apitypes.Stats{}, nil))
+	return diagnose(*w.api.status.collectServer(&apitypes.Stats{}, nil))
 }
 
 // stateOf reverses memberForms.

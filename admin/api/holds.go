@@ -31,7 +31,7 @@ type holdsForm struct {
 	Gaps []apitypes.Gap `json:"gaps,omitempty"`
 }
 
-func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
+func (a *historyRoutes) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 	v, now := r.URL.Query(), time.Now()
 	q := history.Query{Limit: summarizedHoldsMax}
 	if q.Since, q.Until, err = activityRange(v, now); err != nil {
@@ -40,13 +40,13 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 	if err := selectSubject(&q, v); err != nil {
 		return err
 	}
-	within, err := a.listedKeys(r)
+	within, err := a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}
 
 	// The request counts have learned the patterns, and know when the records begin.
-	report := a.optional().requests.Report(requests.Query{
+	report := a.Requests.Report(requests.Query{
 		From: q.Since.Time(), To: q.Until.Time(), Pattern: cmp.Or(q.Key, q.Match), Program: v.Get("program"), Within: within,
 	})
 	patterns := map[string][]string{}
@@ -67,7 +67,7 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 	}
 	form := holdsForm{Span: span}
 	stats := a.Locks.Stats()
-	includesCurrent := a.optional().scanner != nil && v.Get("local") != "1" && stats.Held+stats.Cooling <= scannedLocksMax
+	includesCurrent := v.Get("local") != "1" && stats.Held+stats.Cooling <= scannedLocksMax
 	if includesCurrent {
 		form.Now = units.UnixMillis(time.Now())
 		for _, e := range a.currentHolds(&q, form.Now) {
@@ -86,8 +86,8 @@ func (a *API) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
 }
 
 // currentHolds returns a query's unfinished holds as if they ended now, which is a Unix time. The newest comes first.
-func (a *API) currentHolds(q *history.Query, now units.Millis) (list []*history.Event) {
-	a.scan(q.Key, func(k *service.Key, grants []service.Key) {
+func (a *historyRoutes) currentHolds(q *history.Query, now units.Millis) (list []*history.Event) {
+	a.reader.scan(q.Key, func(k *service.Key, grants []service.Key) {
 		hasKey := (q.Key == "" || k.Key == q.Key) && (q.Match == "" || grouping.Match(q.Match, k.Key))
 		if !hasKey || k.Cooldown > 0 {
 			return

@@ -10,10 +10,10 @@ import (
 )
 
 // inventory answers with this node's settings, and with the activity on all nodes. It doesn't need a leader.
-func (a *API) inventory(w http.ResponseWriter, r *http.Request) error {
-	own := a.optional().inventory()
+func (a *configRoutes) inventory(w http.ResponseWriter, r *http.Request) error {
+	own := a.Inventory()
 	own.ChangedBy, own.Since = a.changedBy(), a.started
-	for _, other := range askOthers(a, r, a.askForInventory) {
+	for _, other := range askOthers(a.Node, r, a.askForInventory) {
 		own.AddActivity(&other)
 		own.Unanswered = append(own.Unanswered, other.Unanswered...)
 	}
@@ -21,7 +21,7 @@ func (a *API) inventory(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (a *API) askForInventory(ctx context.Context, m *replica.MemberState) (other inventory.Inventory) {
+func (a *configRoutes) askForInventory(ctx context.Context, m *replica.MemberState) (other inventory.Inventory) {
 	unanswered := inventory.Inventory{Unanswered: []string{m.ID}}
 	if m.Health == replica.Unreachable {
 		return unanswered
@@ -32,7 +32,7 @@ func (a *API) askForInventory(ctx context.Context, m *replica.MemberState) (othe
 	return other
 }
 
-func (a *API) changedBy() string {
+func (a *configRoutes) changedBy() string {
 	if a.Bundles == nil {
 		return inventory.ByFiles
 	}

@@ -19,7 +19,7 @@ import (
 func TestSettingsAddUpTheNodesAndNameThoseThatDoNotAnswer(t *testing.T) {
 	w := newWorld(t)
 	w.node.state = node.State{Clustered: true, ID: "n1"}
-	w.api.optional().inventory = func() inventory.Inventory {
+	w.api.Inventory = func() inventory.Inventory {
 		return inventory.Inventory{
 			Tokens:    []inventory.Token{{Name: "web", Connections: 1}},
 			Receivers: []inventory.Receiver{{Name: "chat", Last: &inventory.Delivery{At: time.Unix(1, 0), Error: "refused"}}},

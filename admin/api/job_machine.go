@@ -10,19 +10,12 @@ import (
 
 // An action for a job can name a machine. It then changes only what belongs to that machine.
 
-// machineRecords is the optional part of Locks that takes a machine out of a job.
-type machineRecords interface {
-	ForgetMachine(key, host string, isOwn bool, done func(error))
-}
-
-var _ machineRecords = (*service.Service)(nil)
-
 // checkMachine rejects the pause or the resume of a job that is not the named machine's own.
-func (a *API) checkMachine(body *action) error {
+func (a *jobRoutes) checkMachine(body *action) error {
 	if body.Machine == "" {
 		return nil
 	}
-	record := a.jobOf(body.Key)
+	record := a.Locks.Job(body.Key)
 	if record == nil {
 		return noJob(body.Key)
 	}
@@ -38,14 +31,13 @@ func notOwnJob(body *action) error {
 }
 
 // forgetMachine removes a machine's own job, or takes the machine out of any other.
-func (a *API) forgetMachine(ctx context.Context, body *action) error {
-	records := a.optional().machineRecords
-	record := a.jobOf(body.Key)
-	if records == nil || record == nil {
+func (a *jobRoutes) forgetMachine(ctx context.Context, body *action) error {
+	record := a.Locks.Job(body.Key)
+	if record == nil {
 		return noJob(body.Key)
 	}
 	isOwn := jobs.IsOwn(record, body.Machine)
-	err := awaitCommit(ctx, func(done func(error)) { records.ForgetMachine(body.Key, body.Machine, isOwn, done) })
+	err := awaitCommit(ctx, func(done func(error)) { a.Locks.ForgetMachine(body.Key, body.Machine, isOwn, done) })
 	switch {
 	case errors.Is(err, service.ErrNoMachine):
 		return notOwnJob(body)

@@ -16,7 +16,7 @@ type jobWithPast struct {
 	SkipsSince  time.Time   `json:"skips_since,omitzero"` // the history may lack earlier skipped starts
 }
 
-func (a *API) withPast(j jobs.Job, record *lock.Job) jobWithPast {
+func (a *jobRoutes) withPast(j jobs.Job, record *lock.Job) jobWithPast {
 	f := jobWithPast{Job: j, RunsSince: jobs.Time(jobs.RecordedSince(record))}
 	for _, run := range runs.Earlier(a.Runs, record) {
 		f.EarlierRuns = append(f.EarlierRuns, jobs.RunOf(run, j.Now))
@@ -30,9 +30,9 @@ func (a *API) withPast(j jobs.Job, record *lock.Job) jobWithPast {
 	return f
 }
 
-// jobWithEarlierRuns is like jobOf, but adds the stored runs that have left the record.
-func (a *API) jobWithEarlierRuns(key string) *lock.Job {
-	record := a.jobOf(key)
+// jobWithEarlierRuns is like Locks.Job, but adds the stored runs that have left the record.
+func (a *reader) jobWithEarlierRuns(key string) *lock.Job {
+	record := a.Locks.Job(key)
 	if record == nil {
 		return nil
 	}

@@ -15,52 +15,18 @@ import (
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
 )
 
-// jobRecords is the optional part of Locks that has the jobs.
-type jobRecords interface {
-	Jobs() []*lock.Job
-	Job(key string) *lock.Job
-	ResetJob(key string, forget bool, done func(error))
+// jobRecords is the jobs.Records of a server.
+type jobRecords struct {
+	Locks
+	board Board
 }
-
-var _ jobRecords = (*service.Service)(nil)
-
-func (a *API) allJobs() []*lock.Job {
-	if records := a.optional().jobRecords; records != nil {
-		return records.Jobs()
-	}
-	return nil
-}
-
-// jobBoard is the optional part of Locks that keeps the status of all jobs. Without it, each request evaluates them.
-type jobBoard interface {
-	Look() []*jobs.Status
-	Past(key string) jobs.Past
-}
-
-var _ jobBoard = (*board.Board)(nil)
-
-// jobStatuses returns the status of all jobs. The caller must not change the list.
-func (a *API) jobStatuses() []*jobs.Status {
-	b := a.optional().jobBoard
-	if b != nil {
-		return b.Look()
-	}
-	return board.Of(a.allJobs(), jobs.Leader{})
-}
-
-// recordsOf is jobs.Records, also for Locks without any.
-type recordsOf struct{ api *API }
 
 // Statuses returns the status of all jobs.
-func (r recordsOf) Statuses() []*jobs.Status { return r.api.jobStatuses() }
+func (r jobRecords) Statuses() []*jobs.Status { return r.board.Look() }
 
-// Job returns the record of a key, or nil.
-func (r recordsOf) Job(key string) *lock.Job { return r.api.jobOf(key) }
-
-func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) jobs(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	limit, err := limitOf(v.Get("limit"), pageRows, table.MaxRows)
 	if err != nil {
@@ -78,12 +44,12 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 		Text: cmp.Or(v.Get("search"), v.Get("q")), State: jobs.State(v.Get("state")), Machine: v.Get("machine"), Line: v.Get("line"),
 		ByKey: sort == "key", Grouped: group != "", Wildcards: v.Get("search") != "",
 	}
-	filter.Within, err = a.listedKeys(r)
+	filter.Within, err = a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}
 	q := jobs.Query{Filter: filter, After: v.Get("after"), Limit: limit, Causes: a.Memory.History.Causes()}
-	list, err := a.jobPages.Page(recordsOf{a}, q, time.Now())
+	list, err := a.jobPages.Page(jobRecords{a.Locks, a.Board}, q, time.Now())
 	if err != nil {
 		return badRequest(err.Error())
 	}
@@ -91,12 +57,12 @@ func (a *API) jobs(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (a *API) job(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) job(w http.ResponseWriter, r *http.Request) error {
 	key := r.URL.Query().Get("key")
 	if !validKey(key) {
 		return badRequest(messageInvalidKey).WithHint("", "To find a job by its label: ticketing jobs --match TEXT")
 	}
-	record := a.jobOf(key)
+	record := a.Locks.Job(key)
 	if record == nil {
 		return a.noJobToShow(key)
 	}
@@ -115,24 +81,20 @@ func (a *API) job(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// addIncidentsOf adds the incidents of a job. Only a board has any.
-func (a *API) addIncidentsOf(j *jobs.Job, record *lock.Job) {
-	b := a.optional().jobBoard
-	if b == nil {
-		return
-	}
+// addIncidentsOf adds the incidents of a job.
+func (a *jobRoutes) addIncidentsOf(j *jobs.Job, record *lock.Job) {
 	isKept := func(token uint64) bool {
 		_, isRecorded := recordedRun(record, token)
 		_, isStored := a.Runs.Find(j.Key, token)
 		return isRecorded || isStored
 	}
-	list := b.Look() // first, because a look opens and ends incidents
-	j.SetIncidents(b.Past(j.Key), list, isKept)
+	list := a.Board.Look() // first, because a look opens and ends incidents
+	j.SetIncidents(a.Board.Past(j.Key), list, isKept)
 }
 
 // adviseOfUncountedRun adds advice if a job lacks a success although the last holder of its key had one. Somebody has
 // then run it by hand, without the flags that make it a job.
-func (a *API) adviseOfUncountedRun(j *jobs.Job, record *lock.Job) {
+func (a *jobRoutes) adviseOfUncountedRun(j *jobs.Job, record *lock.Job) {
 	lacksSuccess := slices.Contains([]jobs.State{jobs.Overdue, jobs.Late, jobs.Failing, jobs.Missed}, j.State)
 	if !lacksSuccess {
 		return
@@ -152,14 +114,6 @@ func (a *API) adviseOfUncountedRun(j *jobs.Job, record *lock.Job) {
 	}
 }
 
-// jobOf returns the record of a key, or nil.
-func (a *API) jobOf(key string) *lock.Job {
-	if records := a.optional().jobRecords; records != nil {
-		return records.Job(key)
-	}
-	return nil
-}
-
 func noJob(key string) *answer.Problem {
 	return &answer.Problem{
 		Status: http.StatusNotFound, Code: answer.NotFound, Message: "job not found: " + quoted(key),
@@ -171,9 +125,9 @@ func noJob(key string) *answer.Problem {
 const maxSimilarJobs = 3
 
 // noJobToShow is noJob with the jobs whose key or label contains the text. Nobody remembers the hash in the key of a wrapped line.
-func (a *API) noJobToShow(key string) error {
+func (a *jobRoutes) noJobToShow(key string) error {
 	var similar []string
-	for _, j := range a.allJobs() {
+	for _, j := range a.Locks.Jobs() {
 		if strings.Contains(j.Key, key) || strings.Contains(j.Description.Label, key) {
 			similar = append(similar, quoted(j.Key))
 		}
@@ -188,15 +142,17 @@ func (a *API) noJobToShow(key string) error {
 	return p
 }
 
-func (a *API) resetJob(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) resetJob(w http.ResponseWriter, r *http.Request) error {
 	return a.changeJob(w, r, "reset-job", false)
 }
 
-func (a *API) forgetJob(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) forgetJob(w http.ResponseWriter, r *http.Request) error {
 	return a.changeJob(w, r, "forget-job", true, "machine")
 }
 
-func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, forget bool, moreFields ...string) error {
+func (a *jobRoutes) changeJob(
+	w http.ResponseWriter, r *http.Request, name string, forget bool, moreFields ...string,
+) error {
 	body, err := readAction(w, r, append(moreFields, "key")...)
 	if err != nil {
 		return err
@@ -204,15 +160,11 @@ func (a *API) changeJob(w http.ResponseWriter, r *http.Request, name string, for
 	if !validKey(body.Key) {
 		return badRequest(messageInvalidKey)
 	}
-	return a.do(w, r, name, body, func(ctx context.Context) error {
+	return a.actions.do(w, r, name, body, func(ctx context.Context) error {
 		if body.Machine != "" {
 			return a.forgetMachine(ctx, body)
 		}
-		records := a.optional().jobRecords
-		if records == nil {
-			return noJob(body.Key)
-		}
-		err := awaitCommit(ctx, func(done func(error)) { records.ResetJob(body.Key, forget, done) })
+		err := awaitCommit(ctx, func(done func(error)) { a.Locks.ResetJob(body.Key, forget, done) })
 		return jobProblem(body.Key, err)
 	})
 }

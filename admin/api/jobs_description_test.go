@@ -13,7 +13,6 @@ import (
 // storedJobs adds records to a lock service.
 type storedJobs struct {
 	Locks
-	jobRecords
 	records []*lock.Job
 }
 
@@ -84,7 +83,6 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	w, d := newWorld(t), readDescription(t)
 	records := eventfulJobs(time.Duration(time.Now().UnixNano()))
 	w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
-	w.rewire()
 	outage := records[0].Outages[0]
 	w.api.Memory.History.Served(history.Term{From: 1, Until: units.MicrosOf(outage.From)})
 	w.api.Memory.History.Served(history.Term{From: units.MicrosOf(outage.To), Until: units.UnixMicros(time.Now())})

@@ -23,8 +23,7 @@ import (
 
 // judgeInto starts the judge with a store, and returns the function that stops it.
 func (w *world) judgeInto(store *problems.Store) (stop func()) {
-	(*w.api.Memory.Tables)[problems.Name] = store
-	w.rewire()
+	w.api.status.judge.Store = store
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var judging sync.WaitGroup
 	judging.Go(func() { w.api.Judge(ctx) })

@@ -18,12 +18,12 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
-func (a *API) keys(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) keys(w http.ResponseWriter, r *http.Request) error {
 	q, limit, err := keyQuery(r)
 	if err != nil {
 		return err
 	}
-	q.Within, err = a.listedKeys(r)
+	q.Within, err = a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func limitOf(text string, usual, most int) (int, error) {
 	return n, nil
 }
 
-func (a *API) waiterOf(w *service.Waiter) apitypes.Waiter {
+func (a *lockRoutes) waiterOf(w *service.Waiter) apitypes.Waiter {
 	f := apitypes.Waiter{
 		ID: a.idOf(w.ID), Position: w.Position, Owner: decimal(w.Owner), Waited: w.Waited.Milliseconds(),
 		Left: w.Left.Milliseconds(), Lease: w.Lease.Milliseconds(), InProgress: w.InProgress, Unlimited: w.Unlimited(), Slots: w.Slots,
@@ -71,29 +71,22 @@ func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
 // holderRows is how many current grants of a key an answer contains.
 const holderRows = 100
 
-// holderPages is the optional part of Locks that lists the grants of a shared key.
-type holderPages interface {
-	HoldersAfter(key string, token uint64, skip, limit int) (list []service.Key, total int)
-}
-
-var _ holderPages = (*service.Service)(nil)
-
 // grantsOf returns a page of the current grants of a key.
-func (a *API) grantsOf(k *service.Key, skip int) []service.Key {
+func (a *reader) grantsOf(k *service.Key, skip int) []service.Key {
 	return a.grantsAfter(k, 0, skip, holderRows)
 }
 
 // grantsAfter returns the current grants of a key that have a higher token.
-func (a *API) grantsAfter(k *service.Key, after uint64, skip, limit int) (list []service.Key) {
-	if l := a.optional().holderPages; l != nil && k.Holders > 1 {
-		list, _ = l.HoldersAfter(k.Key, after, skip, limit)
+func (a *reader) grantsAfter(k *service.Key, after uint64, skip, limit int) (list []service.Key) {
+	if k.Holders > 1 {
+		list, _ = a.Locks.HoldersAfter(k.Key, after, skip, limit)
 	} else if k.Held && skip == 0 && k.Token > after {
 		list = []service.Key{*k}
 	}
 	return list
 }
 
-func (a *API) key(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) key(w http.ResponseWriter, r *http.Request) error {
 	key := r.URL.Query().Get("key")
 	if !wire.ValidKey(key) {
 		return badRequest(messageInvalidKey)
@@ -109,7 +102,7 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 	k := a.Locks.Key(key)
 	now := time.Now()
 	f := apitypes.KeyDetails{Row: table.FormOf(&k), Queue: []apitypes.Waiter{}, Grants: []apitypes.PastGrant{}, Holders: []table.Form{}, Now: now.UnixMilli()}
-	grants := a.grantsAfter(&k, after, skip, holderRows+1)
+	grants := a.reader.grantsAfter(&k, after, skip, holderRows+1)
 	if len(grants) > holderRows {
 		grants = grants[:holderRows]
 		f.NextHolder = decimal(grants[holderRows-1].Token)
@@ -118,7 +111,7 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 		g.Waiters, g.Oldest, g.InProgress = k.Waiters, k.Oldest, k.InProgress
 		f.Holders = append(f.Holders, table.FormOf(&g))
 	}
-	f.Job, f.Pause = a.jobOf(key) != nil, jobs.PauseOf(k.Pause)
+	f.Job, f.Pause = a.Locks.Job(key) != nil, jobs.PauseOf(k.Pause)
 	if k.Held {
 		f.Holder = a.holder(k.Holder)
 	}
@@ -135,7 +128,7 @@ func (a *API) key(w http.ResponseWriter, r *http.Request) error {
 }
 
 // holder returns the holder of a key with the details of its connection, if that is still open.
-func (a *API) holder(h lock.Holder) apitypes.KeyHolder {
+func (a *lockRoutes) holder(h lock.Holder) apitypes.KeyHolder {
 	f := apitypes.KeyHolder{Client: h.Name, Address: h.Addr}
 	for _, c := range a.Connections.OpenConnections() {
 		if c.Address == f.Address {

@@ -33,7 +33,7 @@ func TestUnusualKeysAreReturnedUnchanged(t *testing.T) {
 		if one.Row.Key != key || !one.Row.Held || one.Row.Owner != "7" || one.Row.Token == "" {
 			t.Errorf("%q: got %+v", key, one.Row)
 		}
-		if one.Holder.Client != "web" || one.Holder.Address != "10.0.0.9:4711" || one.Holder.Subject != "CN=web" || one.Holder.Connection != w.api.idOf(12) {
+		if one.Holder.Client != "web" || one.Holder.Address != "10.0.0.9:4711" || one.Holder.Subject != "CN=web" || one.Holder.Connection != w.api.locks.idOf(12) {
 			t.Errorf("holder: got %+v", one.Holder)
 		}
 		var page struct{ Rows []struct{ Key string } }

@@ -96,7 +96,7 @@ func BenchmarkListings(b *testing.B) {
 		} {
 			b.Run(fmt.Sprint(listing.name, "/", rows), func(b *testing.B) {
 				for b.Loop() {
-					w.api.forgetUsage()
+					w.api.locks.forgetUsage()
 					w.readAll(listing.path, listing.cursor)
 				}
 				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*rows), "ns/row")

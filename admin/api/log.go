@@ -49,7 +49,7 @@ type auditQuery struct {
 
 const errAuditClosed = "its audit log cannot be opened: see the node's own log for the reason"
 
-func (a *API) audit(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) audit(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	q, err := auditQueryOf(v)
 	if err != nil {
@@ -84,7 +84,7 @@ func auditQueryOf(v url.Values) (q auditQuery, err error) {
 	return q, err
 }
 
-func (a *API) ownAudit(q auditQuery) auditForm {
+func (a *historyRoutes) ownAudit(q auditQuery) auditForm {
 	self := a.Node.State().ID
 	f := auditForm{Lines: []auditLine{}, Nodes: []auditNode{{ID: self}}}
 	if a.Audit != nil {
@@ -133,7 +133,7 @@ const auditTime = 2 * time.Second
 
 // addOthers adds the logs of the other nodes. Each action is only in the log of the node that
 // carried it out.
-func (a *API) addOthers(ctx context.Context, f *auditForm, q auditQuery) {
+func (a *historyRoutes) addOthers(ctx context.Context, f *auditForm, q auditQuery) {
 	ctx, cancel := context.WithTimeout(ctx, auditTime)
 	defer cancel()
 	self := f.Nodes[0].ID
@@ -163,7 +163,7 @@ func (a *API) addOthers(ctx context.Context, f *auditForm, q auditQuery) {
 }
 
 // askForAudit returns the log of another node.
-func (a *API) askForAudit(ctx context.Context, m replica.Member, q auditQuery) (auditForm, error) {
+func (a *historyRoutes) askForAudit(ctx context.Context, m replica.Member, q auditQuery) (auditForm, error) {
 	var inRange auditForm
 	query := url.Values{"limit": {strconv.Itoa(q.limit)}, "from": {strconv.FormatInt(q.from, 10)}, "to": {strconv.FormatInt(q.to, 10)}}
 	err := a.Ask(ctx, m, "/audit", query, &inRange)

@@ -21,7 +21,7 @@ const (
 )
 
 // pastActions returns the newest actions that the history has in the query's range. If it has more, the answer is cut off anyway.
-func (a *API) pastActions(q auditQuery) []history.Event {
+func (a *historyRoutes) pastActions(q auditQuery) []history.Event {
 	found := a.Memory.History.Activity(history.ActivityQuery{
 		From: units.Millis(q.from).Micros(), To: units.Millis(q.to).LastMicro(), Topics: []history.Topic{history.TopicAction}, Limit: 2 * auditRows,
 	})
@@ -44,7 +44,7 @@ func (f *auditForm) noteLostActions(past []history.Event, q auditQuery) {
 }
 
 // noteUnknownPast notes the time that neither the history nor all logs reach. A log may have been lost then.
-func (a *API) noteUnknownPast(f *auditForm, q auditQuery) {
+func (a *historyRoutes) noteUnknownPast(f *auditForm, q auditQuery) {
 	began, knownSince := a.Memory.History.Reach()
 	hasPast := knownSince > began
 	var logsSince units.Millis
@@ -62,10 +62,7 @@ func (a *API) noteUnknownPast(f *auditForm, q auditQuery) {
 }
 
 // addRemovedNodes adds the former nodes, except those that are known to have left before the query's range.
-func (a *API) addRemovedNodes(f *auditForm, q auditQuery) {
-	if a.RemovedMembers == nil {
-		return
-	}
+func (a *historyRoutes) addRemovedNodes(f *auditForm, q auditQuery) {
 	ids := a.RemovedMembers()
 	if len(ids) == 0 {
 		return
@@ -84,7 +81,7 @@ func (a *API) addRemovedNodes(f *auditForm, q auditQuery) {
 }
 
 // removals returns when the history saw nodes leave, as Unix times by their IDs.
-func (a *API) removals() map[string]units.Micros {
+func (a *historyRoutes) removals() map[string]units.Micros {
 	times := map[string]units.Micros{}
 	for _, e := range a.Memory.History.States() {
 		if e.Kind == events.NodeRemoved {

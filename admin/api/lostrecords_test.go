@@ -14,7 +14,7 @@ import (
 func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.api.backupDir = t.TempDir()
+		w.api.BackupDir = t.TempDir()
 		w.node.state.Records.LostAt = time.Now()
 		want := func(text string) {
 			t.Helper()
@@ -23,9 +23,9 @@ func TestLostRecordsDegradeTheHealthAndNameTheBackup(t *testing.T) {
 				t.Errorf("want %q in a problem that allows restarts, got %+v", text, h)
 			}
 		}
-		want("found no backup in " + w.api.backupDir)
+		want("found no backup in " + w.api.BackupDir)
 
-		file := filepath.Join(w.api.backupDir, "monday.snapshot")
+		file := filepath.Join(w.api.BackupDir, "monday.snapshot")
 		if err := os.WriteFile(file, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ func lockProblem(err error) *answer.Problem {
 	return p
 }
 
-func (a *API) addMember(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) addMember(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "id", "raft", "client", "admin")
 	if err != nil {
 		return err
@@ -40,18 +40,20 @@ func (a *API) addMember(w http.ResponseWriter, r *http.Request) error {
 	if err := config.Member(who).Validate(); err != nil {
 		return badRequest(err.Error())
 	}
-	return a.do(w, r, "add-member", body, func(ctx context.Context) error { return a.Node.AddMember(ctx, who) })
+	return a.actions.do(w, r, "add-member", body, func(ctx context.Context) error { return a.Node.AddMember(ctx, who) })
 }
 
-func (a *API) promoteMember(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) promoteMember(w http.ResponseWriter, r *http.Request) error {
 	return a.changeMember(w, r, "promote-member", a.Node.PromoteMember)
 }
 
-func (a *API) removeMember(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) removeMember(w http.ResponseWriter, r *http.Request) error {
 	return a.changeMember(w, r, "remove-member", a.Node.RemoveMember)
 }
 
-func (a *API) changeMember(w http.ResponseWriter, r *http.Request, name string, change func(context.Context, string) error) error {
+func (a *clusterRoutes) changeMember(
+	w http.ResponseWriter, r *http.Request, name string, change func(context.Context, string) error,
+) error {
 	body, err := readAction(w, r, "id")
 	if err != nil {
 		return err
@@ -59,5 +61,5 @@ func (a *API) changeMember(w http.ResponseWriter, r *http.Request, name string, 
 	if body.ID == "" {
 		return badRequest("id is missing")
 	}
-	return a.do(w, r, name, body, func(ctx context.Context) error { return change(ctx, body.ID) })
+	return a.actions.do(w, r, name, body, func(ctx context.Context) error { return change(ctx, body.ID) })
 }

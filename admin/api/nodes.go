@@ -59,10 +59,10 @@ type certificateForm struct {
 var certificateStates = map[certs.Stage]string{certs.Valid: "valid", certs.Ending: "ending", certs.Urgent: "urgent", certs.Expired: "expired"}
 
 // askOthers calls ask for all other nodes at once, and returns the results. A request with local=1 asks none.
-func askOthers[T any](a *API, r *http.Request, ask func(context.Context, *replica.MemberState) T) []T {
+func askOthers[T any](n Node, r *http.Request, ask func(context.Context, *replica.MemberState) T) []T {
 	ctx, cancel := context.WithTimeout(r.Context(), otherNodesTime)
 	defer cancel()
-	others := a.nodesToAsk(r)
+	others := nodesToAsk(n, r)
 	results := make([]T, len(others))
 	var asking sync.WaitGroup
 	for i := range others {
@@ -72,24 +72,24 @@ func askOthers[T any](a *API, r *http.Request, ask func(context.Context, *replic
 	return results
 }
 
-func (a *API) nodes(w http.ResponseWriter, r *http.Request) error {
-	list := append(askOthers(a, r, a.askForVitals), a.ownVitals())
+func (a *clusterRoutes) nodes(w http.ResponseWriter, r *http.Request) error {
+	list := append(askOthers(a.Node, r, a.askForVitals), a.ownVitals())
 	slices.SortFunc(list, func(x, y nodeVitals) int { return cmp.Compare(x.ID, y.ID) })
 	answer.JSON(w, nodeList{list})
 	return nil
 }
 
-func (a *API) ownVitals() nodeVitals {
+func (a *clusterRoutes) ownVitals() nodeVitals {
 	st := a.Node.State()
-	v := nodeVitals{ID: st.ID, Version: a.Version, Writes: writesOf(a.optional().measurements.Slots(), st.ID), Certificate: certificateOf(st.Facts)}
-	if space := a.optional().diskSpace(); space.IsKnown() {
+	v := nodeVitals{ID: st.ID, Version: a.Version, Writes: writesOf(a.Vitals.Slots(), st.ID), Certificate: certificateOf(st.Facts)}
+	if space := a.DiskSpace(); space.IsKnown() {
 		v.Space = &spaceForm{space.Free, space.IsLow}
 	}
 	return v
 }
 
 // askForVitals returns what another node says about itself.
-func (a *API) askForVitals(ctx context.Context, m *replica.MemberState) nodeVitals {
+func (a *clusterRoutes) askForVitals(ctx context.Context, m *replica.MemberState) nodeVitals {
 	if m.Health == replica.Unreachable {
 		return nodeVitals{ID: m.ID, Error: "it is unreachable"}
 	}

@@ -21,12 +21,11 @@ func TestNodesShowVersionDiskAndCertificate(t *testing.T) {
 	ending := certs.Term{Use: "cluster_ca", NotBefore: now.AddDate(-5, 0, 0), NotAfter: now.AddDate(0, 1, 0)}
 	shortLived := certs.Term{Use: "cluster", NotBefore: now, NotAfter: now.AddDate(0, 0, 1)}
 	w.node.state.Facts = &facts.Facts{Certificates: []certs.Term{shortLived, ending}}
-	parts := w.api.optional()
-	parts.diskSpace = func() diskspace.Reading { return diskspace.Reading{Dir: "/data", Free: 1 << 30} }
+	w.api.DiskSpace = func() diskspace.Reading { return diskspace.Reading{Dir: "/data", Free: 1 << 30} }
 	for age, longest := range map[time.Duration]time.Duration{0: 3 * time.Millisecond, 5 * time.Minute: time.Minute} {
 		end := units.UnixMillis(now.Add(-age))
 		syncs := recent.Timing{Count: 2, Total: longest + time.Millisecond, Longest: longest}
-		parts.measurements.Add(recent.Slot{Node: "n1", From: end - 10_000, To: end, Syncs: syncs})
+		w.api.Vitals.Add(recent.Slot{Node: "n1", From: end - 10_000, To: end, Syncs: syncs})
 	}
 
 	var got nodeList

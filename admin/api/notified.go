@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/http"
 	"strconv"
 
@@ -10,16 +9,13 @@ import (
 )
 
 // notified answers another node that copies what the webhook has posted.
-func (a *API) notified(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) notified(w http.ResponseWriter, r *http.Request) error {
 	query := r.URL.Query()
 	after, err := strconv.ParseInt(cmp.Or(query.Get("after"), "0"), 10, 64)
 	if err != nil {
 		return badRequest("after must be the version of an earlier answer")
 	}
-	var ledger json.RawMessage
-	if a.Notified != nil {
-		ledger = a.Notified(query.Get("receiver"), after)
-	}
+	ledger := a.Notified(query.Get("receiver"), after)
 	answer.JSON(w, ledger)
 	return nil
 }

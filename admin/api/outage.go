@@ -24,9 +24,9 @@ const (
 // outageHeader has the reason on every answer of a node that is out of service.
 const outageHeader = "Ticketing-Out-Of-Service"
 
-// checkServing returns an error unless this node serves.
-func (a *API) checkServing() error {
-	st := a.Node.State()
+// checkServing returns an error unless the node serves.
+func checkServing(n Node) error {
+	st := n.State()
 	err := st.Outage()
 	if err == nil {
 		return nil
@@ -53,7 +53,7 @@ func (a *API) checkNeed(n need, r *http.Request) error {
 		n == needsLogOrNone && (a.Node.Draining() || a.Node.State().Records.Founding):
 		return nil
 	}
-	return a.checkServing()
+	return checkServing(a.Node)
 }
 
 // serve calls the handler of a route if the node's state allows it.

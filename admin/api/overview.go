@@ -27,7 +27,7 @@ const (
 	messageInvalidKey = "key must be 1 to 128 bytes of UTF-8, without spaces or newlines"
 )
 
-func (a *API) nodeForm() apitypes.Node {
+func (a *statusRoutes) nodeForm() apitypes.Node {
 	st := a.Node.State()
 	f := apitypes.Node{
 		ID: st.ID, Version: a.Version, Role: string(st.Role), Serving: st.Serving, Draining: a.Node.Draining(),
@@ -43,33 +43,31 @@ func (a *API) nodeForm() apitypes.Node {
 	return f
 }
 
-func (a *API) node(w http.ResponseWriter, _ *http.Request) error {
+func (a *statusRoutes) node(w http.ResponseWriter, _ *http.Request) error {
 	f := a.nodeForm()
-	if a.ClusterName != nil {
-		f.ClusterName = a.ClusterName()
-	}
+	f.ClusterName = a.ClusterName()
 	answer.JSON(w, f)
 	return nil
 }
 
-// Stats returns the current state of the server.
-func (a *API) Stats() apitypes.Stats {
+// stats returns the current state of the server.
+func (a *statusRoutes) stats() apitypes.Stats {
 	st, conns := a.Locks.Stats(), a.Connections.Stats()
 	s := apitypes.Stats{
 		Node:        a.nodeForm(),
 		Locks:       a.locksForm(&st),
-		Limits:      a.limitForms(&st),
+		Limits:      a.locks.limitForms(&st),
 		Connections: apitypes.ConnectionCounts{Open: conns.Connections, Limit: conns.Limit, Pending: conns.Pending},
-		TotalsSince: a.totalsSince(),
+		TotalsSince: a.locks.totalsSince(),
 	}
 	s.Rates, s.Waits = a.Memory.Charts.Now()
 	return s
 }
 
-func (a *API) locksForm(st *service.Stats) apitypes.LockCounts {
+func (a *statusRoutes) locksForm(st *service.Stats) apitypes.LockCounts {
 	f := apitypes.LockCounts{
 		Held: st.Held, Waiters: st.Waiters, LongestQueue: st.LongestQueue, Cooling: st.Cooling,
-		OldestWait: st.OldestWait.Milliseconds(), LongestWait: a.longestWait().Milliseconds(),
+		OldestWait: st.OldestWait.Milliseconds(), LongestWait: a.reader.longestWait().Milliseconds(),
 	}
 	if st.Jobs > 0 {
 		f.JobRecords = apitypes.Lane{Use: st.Jobs, Limit: lock.MaxJobs}
@@ -80,9 +78,9 @@ func (a *API) locksForm(st *service.Stats) apitypes.LockCounts {
 	return f
 }
 
-func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
+func (a *statusRoutes) overview(w http.ResponseWriter, r *http.Request) error {
 	members := a.Node.Members()
-	f := apitypes.Overview{Stats: a.Stats(), Members: memberForms(members), Contended: []table.Form{}, LongestWaits: []apitypes.LongWait{}, LongestHeld: []table.Form{}}
+	f := apitypes.Overview{Stats: a.stats(), Members: memberForms(members), Contended: []table.Form{}, LongestWaits: []apitypes.LongWait{}, LongestHeld: []table.Form{}}
 	user := access.Of(r.Context())
 	var err error
 	f.Team, err = a.teamOf(user, f.Node.Outage != "")
@@ -90,7 +88,7 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if f.Node.Outage == "" { // else the table would copy the empty view, and keep it for a moment after the outage
-		f.Contended, f.Standbys, err = a.contendedKeys(scope.Scope{})
+		f.Contended, f.Standbys, err = a.reader.contendedKeys(scope.Scope{})
 		if err != nil {
 			return err
 		}
@@ -101,13 +99,13 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	f.Upgrade = upgradeOf(&collected.State, f.Members)
 	f.Backup = collected.Backup
 	a.addReceivers(&f)
-	all := a.jobStatuses()
+	all := a.Board.Look()
 	if len(all) > 0 {
 		f.Jobs, f.Health.Jobs = jobs.Survey(all)
 	}
-	f.Namespaces = a.fullestNamespaces()
-	for _, l := range a.longestWaits(longestRows, isContending) {
-		f.LongestWaits = append(f.LongestWaits, apitypes.LongWait{Key: l.Key, Waiter: a.waiterOf(&l.Waiter)})
+	f.Namespaces = a.locks.fullestNamespaces()
+	for _, l := range a.reader.longestWaits(longestRows, isContending) {
+		f.LongestWaits = append(f.LongestWaits, apitypes.LongWait{Key: l.Key, Waiter: a.locks.waiterOf(&l.Waiter)})
 	}
 	for _, k := range a.Locks.LongestHeld(longestRows) {
 		f.LongestHeld = append(f.LongestHeld, table.FormOf(&k))
@@ -115,7 +113,7 @@ func (a *API) overview(w http.ResponseWriter, r *http.Request) error {
 	present := a.collectPresent(&f.Stats, collected, health, all)
 	f.Attention = diagnosis.AttentionOf(present, scope.Scope{}, "Nothing is wrong.")
 	if f.Team != nil {
-		f.Team.Attention = diagnosis.AttentionOf(present, a.Mine(user), "Nothing is wrong in your namespaces.")
+		f.Team.Attention = diagnosis.AttentionOf(present, a.permits.mine(user), "Nothing is wrong in your namespaces.")
 	}
 	answer.JSON(w, f)
 	return nil

@@ -18,17 +18,8 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
-// interventions is the optional part of Locks that stops grants and pauses jobs.
-type interventions interface {
-	Stop(key string, token uint64, by, reason string, pause time.Duration, done func(error))
-	Pause(key string, d time.Duration, by, reason string, done func(error))
-	Resume(key string, done func(error))
-}
-
-var _ interventions = (*service.Service)(nil)
-
 // stopGrant asks the holder of a grant, or a watched run, to end its work. The same commit can pause its job.
-func (a *API) stopGrant(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) stopGrant(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "token", "pause_ms")
 	if err != nil {
 		return err
@@ -44,12 +35,12 @@ func (a *API) stopGrant(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
-	return a.intervene(w, r, "stop", body, func(locks interventions, by string, done func(error)) {
-		locks.Stop(body.Key, token, by, body.Reason, pause, done)
+	return a.intervene(w, r, "stop", body, func(by string, done func(error)) {
+		a.Locks.Stop(body.Key, token, by, body.Reason, pause, done)
 	})
 }
 
-func (a *API) pauseJob(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) pauseJob(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "for_ms", "machine")
 	if err != nil {
 		return err
@@ -58,18 +49,18 @@ func (a *API) pauseJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return a.intervene(w, r, "pause-job", body, func(locks interventions, by string, done func(error)) {
-		locks.Pause(body.Key, length, by, body.Reason, done)
+	return a.intervene(w, r, "pause-job", body, func(by string, done func(error)) {
+		a.Locks.Pause(body.Key, length, by, body.Reason, done)
 	})
 }
 
-func (a *API) resumeJob(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) resumeJob(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "machine")
 	if err != nil {
 		return err
 	}
-	return a.intervene(w, r, "resume-job", body, func(locks interventions, _ string, done func(error)) {
-		locks.Resume(body.Key, done)
+	return a.intervene(w, r, "resume-job", body, func(_ string, done func(error)) {
+		a.Locks.Resume(body.Key, done)
 	})
 }
 
@@ -83,22 +74,18 @@ func parsePause(field string, value json.Number) (time.Duration, error) {
 }
 
 // intervene carries out a stop, a pause or a resume in the name of the request's user.
-func (a *API) intervene(
-	w http.ResponseWriter, r *http.Request, name string, body *action, propose func(locks interventions, by string, done func(error)),
+func (a *jobRoutes) intervene(
+	w http.ResponseWriter, r *http.Request, name string, body *action, propose func(by string, done func(error)),
 ) error {
 	if !validKey(body.Key) {
 		return badRequest(messageInvalidKey)
 	}
-	return a.do(w, r, name, body, func(ctx context.Context) error {
-		locks := a.optional().interventions
-		if locks == nil {
-			return noJob(body.Key)
-		}
+	return a.actions.do(w, r, name, body, func(ctx context.Context) error {
 		err := a.checkMachine(body)
 		if err != nil {
 			return err
 		}
-		err = awaitCommit(ctx, func(done func(error)) { propose(locks, access.Of(r.Context()).Name, done) })
+		err = awaitCommit(ctx, func(done func(error)) { propose(access.Of(r.Context()).Name, done) })
 		return a.interventionProblem(body, err)
 	})
 }
@@ -107,7 +94,7 @@ func jobRejection(message, hint string) error {
 	return answer.Problem{Status: http.StatusConflict, Code: answer.Rejected, Message: message}.WithHint(answer.NothingChanged, hint)
 }
 
-func (a *API) interventionProblem(body *action, err error) error {
+func (a *jobRoutes) interventionProblem(body *action, err error) error {
 	switch {
 	case errors.Is(err, service.ErrLevel):
 		return jobRejection(err.Error(), "")
@@ -131,14 +118,14 @@ func (a *API) interventionProblem(body *action, err error) error {
 }
 
 // namesWatchedRun reports whether the token of an action is that of a watched run.
-func (a *API) namesWatchedRun(body *action) bool {
+func (a *jobRoutes) namesWatchedRun(body *action) bool {
 	token, _ := parseToken(body.Token)
-	run, _ := recordedRun(a.jobOf(body.Key), token)
+	run, _ := recordedRun(a.Locks.Job(body.Key), token)
 	return run.Watch != 0
 }
 
 // manualStopHint says how to end the work of a holder that can't be asked.
-func (a *API) manualStopHint(body *action) string {
+func (a *jobRoutes) manualStopHint(body *action) string {
 	who := "the holder"
 	token, _ := parseToken(body.Token)
 	k := a.Locks.Key(body.Key)
@@ -147,7 +134,7 @@ func (a *API) manualStopHint(body *action) string {
 	}
 	release := "ticketing locks release --token " + body.Token + " -- " + display.ShellWord(body.Key)
 	hint := "End the process of " + who + " on its host. If the lock is still held after that: " + release
-	if a.jobOf(body.Key) != nil {
+	if a.Locks.Job(body.Key) != nil {
 		hint = "To keep other hosts from taking over, pause the job first. " + hint
 	}
 	return hint

@@ -36,7 +36,7 @@ type logRange struct {
 	problems.Span
 }
 
-func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
+func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error {
 	v, now := r.URL.Query(), time.Now()
 	if v.Get("id") == "" {
 		return badRequest("id must be that of a row of /problems")
@@ -49,9 +49,8 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 		}
 		during = problems.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
 	}
-	judge := a.optional().judge
-	judge.Refresh(r.Context())
-	p := judge.Page(v.Get("id"), during, a.attentionOf(scope.Scope{}), units.UnixMillis(now))
+	a.judge.Refresh(r.Context())
+	p := a.judge.Page(v.Get("id"), during, a.attentionOf(scope.Scope{}), units.UnixMillis(now))
 	if p == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no current or stored problem has this ID",
@@ -63,7 +62,7 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 		a.addLogs(&page, p.Judged.Main())
 	}
 	rows := problemRows([]listing.Problem{p.Problem})
-	permit := a.permitOf(r, access.Operator)
+	permit := a.permits.permitOf(r, access.Operator)
 	a.addRestricted(rows, permit)
 	if !permit.limited() {
 		page.Cause = p.WithAdmins(page.Cause)
@@ -78,7 +77,7 @@ func (a *API) oneProblem(w http.ResponseWriter, r *http.Request) error {
 
 // adviceOnOutput returns the advice for a failed run. It omits the hint about output if the page shows it, or if
 // there is none.
-func (a *API) adviceOnOutput(page *problemPage) string {
+func (a *statusRoutes) adviceOnOutput(page *problemPage) string {
 	kept, _ := a.Runs.Find(page.Row.Run.Key, page.Row.Run.Token)
 	switch {
 	case len(kept.Output) == 0:
@@ -91,14 +90,11 @@ func (a *API) adviceOnOutput(page *problemPage) string {
 
 // addLogs adds where the culprit's logs are. If a whole program is to blame, the link leads to one of its clients.
 // There is no link if admin.log_url needs a value that the problem lacks.
-func (a *API) addLogs(page *problemPage, e *problems.Episode) {
+func (a *statusRoutes) addLogs(page *problemPage, e *problems.Episode) {
 	during := problems.Span{From: min(e.Onset(), page.Explained.From), To: page.Explained.To}
 	if who := cmp.Or(e.Cause.Client, e.Cause.Program); who != "" {
 		margin := units.MillisOf(logurl.Margin)
 		page.Logs = &logRange{who, problems.Span{From: during.From - margin, To: during.To + margin}}
-	}
-	if a.LogURL == nil {
-		return
 	}
 
 	run := logurl.Run{Key: e.Cause.Key, Client: e.Suspect()}

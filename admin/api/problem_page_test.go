@@ -204,7 +204,7 @@ func TestAFailingJobIsOneRowBeforeItsIncidentOpens(t *testing.T) {
 }
 
 func TestTheLinkToTheLogsNamesAKeyAndNeverAPattern(t *testing.T) {
-	var a API
+	a := statusRoutes{Common: new(Common)}
 	a.LogURL = func() string { return "https://logs.example.com/{key}" }
 	for blamed, want := range map[string]string{"stock": "stock", "bin-*": "bin-1", "": "bin-1"} {
 		e := &problems.Episode{Keys: []string{"bin-1", "bin-2"}}

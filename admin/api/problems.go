@@ -37,13 +37,13 @@ type problemRow struct {
 	OutputOf *recent.Run       `json:"output_of,omitempty"`
 }
 
-func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
+func (a *statusRoutes) problems(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	from, to, err := contentionRange(v, time.Now())
 	if err != nil {
 		return err
 	}
-	within, err := a.listedKeys(r)
+	within, err := a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}
@@ -70,14 +70,12 @@ func (a *API) problems(w http.ResponseWriter, r *http.Request) error {
 		From: l.From, To: l.To, Now: l.Now, Complete: now.Causes != nil, OnlyJobs: counted.onlyJobs,
 		Rows: problemRows(rows), Gaps: subject.Gaps(l.Gaps),
 	}
-	if a.ConsoleURL != nil {
-		list.Console = a.ConsoleURL()
-	}
+	list.Console = a.ConsoleURL()
 	if withRequests {
 		list.Requests = new(*counted.requests)
-		a.addChanges(list.Requests, requests.Query{From: from, To: to, Within: within})
+		a.history.addChanges(list.Requests, requests.Query{From: from, To: to, Within: within})
 	}
-	a.addRestricted(list.Rows, a.permitOf(r, access.Operator))
+	a.addRestricted(list.Rows, a.permits.permitOf(r, access.Operator))
 	answer.JSON(w, list)
 	return nil
 }
@@ -95,7 +93,7 @@ func problemRows(list []listing.Problem) []problemRow {
 }
 
 // addRestricted adds the admins' names and the runs with output, for a user who may see them.
-func (a *API) addRestricted(rows []problemRow, p permit) {
+func (a *statusRoutes) addRestricted(rows []problemRow, p permit) {
 	for i := range rows {
 		row := &rows[i]
 		if !p.limited() {
@@ -118,15 +116,15 @@ func problemSubject(v url.Values) (listing.Subject, error) {
 	return s, nil
 }
 
-func (a *API) attentionOf(within scope.Scope) *apitypes.Attention {
-	stats := a.Stats()
+func (a *statusRoutes) attentionOf(within scope.Scope) *apitypes.Attention {
+	stats := a.stats()
 	server := a.collectShownServer(&stats, a.Node.Members())
-	present := a.collectPresent(&stats, server, diagnosis.ShownHealthOf(server), a.jobStatuses())
+	present := a.collectPresent(&stats, server, diagnosis.ShownHealthOf(server), a.Board.Look())
 	return diagnosis.AttentionOf(present, within, "")
 }
 
-func (a *API) recent(w http.ResponseWriter, r *http.Request) error {
-	within, err := a.listedKeys(r)
+func (a *statusRoutes) recent(w http.ResponseWriter, r *http.Request) error {
+	within, err := a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}

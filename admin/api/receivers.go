@@ -9,10 +9,7 @@ import (
 )
 
 // addReceivers says who learns of a problem. Having no receiver is a choice, so it doesn't change the health.
-func (a *API) addReceivers(o *apitypes.Overview) {
-	if a.Receivers == nil {
-		return
-	}
+func (a *statusRoutes) addReceivers(o *apitypes.Overview) {
 	receivers, heartbeat := a.Receivers()
 	o.Notifies = receiversText(receivers, heartbeat)
 	if o.Team != nil {

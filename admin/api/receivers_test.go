@@ -42,7 +42,8 @@ func TestATeamSeesOnlyItsOwnReceivers(t *testing.T) {
 		"billing (pagerduty); no receiver is set for shop/":      {billingReceiver, dataReceiver},
 		"billing (pagerduty), the receivers of the whole server": {opsReceiver, billingReceiver, dataReceiver},
 	} {
-		a := API{Config: Config{Receivers: func() ([]config.Receiver, bool) { return receivers, true }}}
+		a := statusRoutes{StatusConfig: new(StatusConfig)}
+		a.Receivers = func() ([]config.Receiver, bool) { return receivers, true }
 		o := apitypes.Overview{Team: &apitypes.Team{Manages: []string{"billing/", "shop/"}}}
 		a.addReceivers(&o)
 		if o.Team.Notifies != want {

@@ -16,7 +16,7 @@ type receiverTestsForm struct {
 
 // testReceiver sends a test notification from this node to one configured receiver, or to all. A receiver's failure is a result,
 // and doesn't fail the action.
-func (a *API) testReceiver(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) testReceiver(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "receiver")
 	if err != nil {
 		return err
@@ -25,13 +25,7 @@ func (a *API) testReceiver(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	form := receiverTestsForm{Node: a.Node.State().ID}
-	err = a.perform(r, "test-receiver", body, func(ctx context.Context) (err error) {
-		if a.TestReceivers == nil {
-			return &answer.Problem{
-				Status: http.StatusConflict, Code: answer.Rejected, Message: "this server can't send notifications",
-				Hint: "Run ticketing webhook test on its machine.",
-			}
-		}
+	err = a.actions.perform(r, "test-receiver", body, func(ctx context.Context) (err error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), apitypes.ReceiverTestTime)
 		defer cancel()
 		form.Results, err = a.TestReceivers(ctx, body.Receiver)

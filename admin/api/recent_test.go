@@ -143,7 +143,7 @@ func TestPossibleOverlapIsNotHiddenAmongOtherExpiries(t *testing.T) {
 func TestFailedTriesAreAFactOnlyIfTheyAreNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		go w.api.optional().requests.Run(t.Context(), func() bool { return true })
+		go w.api.Requests.Run(t.Context(), func() bool { return true })
 		holder := w.service.Open(&sink{}, lock.Holder{Name: "syncd"})
 		w.service.Acquire(holder, service.Acquire{Key: "poll:1", Lease: time.Hour})
 		c, _ := w.session()
@@ -184,8 +184,7 @@ func TestPlannedRestartIsAFactOnlyIfTheNodeStaysAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		var vitals recent.Store
-		(*w.api.Memory.Tables)[recent.TableName] = &vitals
-		w.rewire()
+		w.api.Vitals = &vitals
 		record := func(kind events.Kind, id string) {
 			time.Sleep(time.Second)
 			w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: recent.UnreachableFrom + "a"})

@@ -36,7 +36,7 @@ func readRelease(w http.ResponseWriter, r *http.Request, fields ...string) (*act
 }
 
 // forceRelease ends the grant with the given token.
-func (a *API) forceRelease(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) forceRelease(w http.ResponseWriter, r *http.Request) error {
 	body, err := readRelease(w, r, "key", "token")
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (a *API) forceRelease(w http.ResponseWriter, r *http.Request) error {
 	if body.now == "" {
 		return a.evictOne(w, r, body, selectedLock{key: body.Key, token: token})
 	}
-	return a.do(w, r, "force-release", body, func(ctx context.Context) error {
+	return a.actions.do(w, r, "force-release", body, func(ctx context.Context) error {
 		// The holder may have finished since the operator looked. Without its cooldown, the job would run again.
 		if a.Locks.Key(body.Key).Cooldown > 0 {
 			return a.staleToken(body.Key)
@@ -61,7 +61,7 @@ func (a *API) forceRelease(w http.ResponseWriter, r *http.Request) error {
 }
 
 // evictOne succeeds once the grant is gone.
-func (a *API) evictOne(w http.ResponseWriter, r *http.Request, body *action, grant selectedLock) error {
+func (a *lockRoutes) evictOne(w http.ResponseWriter, r *http.Request, body *action, grant selectedLock) error {
 	grants := []selectedLock{grant}
 	if a.onlyWaits(r, body, grants) {
 		p, err := a.evict(r.Context(), grants, holderWait)
@@ -71,10 +71,10 @@ func (a *API) evictOne(w http.ResponseWriter, r *http.Request, body *action, gra
 		if p.held > 0 {
 			return stillHeld(p.left)
 		}
-		return a.do(w, r, "force-release", body, func(context.Context) error { return nil })
+		return a.actions.do(w, r, "force-release", body, func(context.Context) error { return nil })
 	}
 
-	return a.do(w, r, "force-release", body, func(ctx context.Context) error {
+	return a.actions.do(w, r, "force-release", body, func(ctx context.Context) error {
 		p, err := a.evict(ctx, grants, firstHolderWait)
 		switch {
 		case err != nil:
@@ -91,13 +91,13 @@ func (a *API) evictOne(w http.ResponseWriter, r *http.Request, body *action, gra
 
 // onlyWaits reports whether a permitted request repeats a release that is in progress. It changes nothing, so only
 // the repeat that sees the end is audited.
-func (a *API) onlyWaits(r *http.Request, body *action, grants []selectedLock) bool {
+func (a *lockRoutes) onlyWaits(r *http.Request, body *action, grants []selectedLock) bool {
 	for _, g := range grants {
 		if !a.Locks.Evicts(g.key, g.token) {
 			return false
 		}
 	}
-	permit := a.permitOf(r, access.Admin)
+	permit := a.permits.permitOf(r, access.Admin)
 	return len(grants) > 0 && permit.checkAction(body) == nil
 }
 
@@ -109,7 +109,7 @@ type progress struct {
 
 // evict stops the renewals of grants, and waits until they are gone, the time is over or ctx ends. The evictions go on
 // afterward. It fails with service.ErrNotServing, or with service.ErrUnknown if some had already begun.
-func (a *API) evict(ctx context.Context, grants []selectedLock, wait time.Duration) (progress, error) {
+func (a *lockRoutes) evict(ctx context.Context, grants []selectedLock, wait time.Duration) (progress, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	begun, _, err := a.evictEach(grants)
@@ -131,7 +131,7 @@ func (a *API) evict(ctx context.Context, grants []selectedLock, wait time.Durati
 }
 
 // evictEach returns service.Eviction.Over for each grant that still exists, and the longest time left.
-func (a *API) evictEach(grants []selectedLock) (held []<-chan struct{}, left time.Duration, err error) {
+func (a *lockRoutes) evictEach(grants []selectedLock) (held []<-chan struct{}, left time.Duration, err error) {
 	for _, g := range grants {
 		e, err := a.Locks.Evict(g.key, g.token)
 		if errors.Is(err, service.ErrNotCurrent) {
@@ -154,7 +154,7 @@ func stillHeld(left time.Duration) *answer.Problem {
 }
 
 // staleToken says what has become of a key whose grant has already ended.
-func (a *API) staleToken(key string) *answer.Problem {
+func (a *lockRoutes) staleToken(key string) *answer.Problem {
 	message, remedy := "the key is no longer held", "Check the key again."
 	k := a.Locks.Key(key)
 	switch {

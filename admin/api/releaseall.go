@@ -47,7 +47,7 @@ func parseSelection(prefix, client, cooldowns string) (selection, error) {
 }
 
 // eachSelected calls each for every selected grant and cooldown. It returns how many more the permit has excluded.
-func (a *API) eachSelected(s selection, each func(*service.Key)) (excluded int) {
+func (a *lockRoutes) eachSelected(s selection, each func(*service.Key)) (excluded int) {
 	withToken := map[lock.Holder]bool{} // grants don't contain the name of the client token
 	for _, c := range a.Connections.OpenConnections() {
 		withToken[lock.Holder{Name: c.Name, Addr: c.Address}] = c.Client == s.client
@@ -56,7 +56,7 @@ func (a *API) eachSelected(s selection, each func(*service.Key)) (excluded int) 
 	for _, c := range a.Connections.ClosedConnections() {
 		hadToken[lock.Holder{Name: c.Name, Addr: c.Address}] = c.Client == s.client
 	}
-	a.scan(s.prefix, func(_ *service.Key, locks []service.Key) {
+	a.reader.scan(s.prefix, func(_ *service.Key, locks []service.Key) {
 		for i := range locks {
 			k := &locks[i]
 			ofClient := s.client == "" || isClient(k.Holder, s.client) || withToken[k.Holder]
@@ -74,14 +74,14 @@ func (a *API) eachSelected(s selection, each func(*service.Key)) (excluded int) 
 	return excluded
 }
 
-func (a *API) releasePreview(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) releasePreview(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	s, err := parseSelection(v.Get("prefix"), v.Get("client"), v.Get("cooldowns"))
 	if err != nil {
 		return err
 	}
 	if isManager(access.Of(r.Context())) { // other users see what an admin would release
-		s.permit = new(a.permitOf(r, access.Admin))
+		s.permit = new(a.permits.permitOf(r, access.Admin))
 	}
 	var (
 		p       apitypes.ReleasePreview
@@ -109,7 +109,7 @@ type selectedLock struct {
 }
 
 // releaseAll releases the locks of a preview.
-func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) releaseAll(w http.ResponseWriter, r *http.Request) error {
 	body, err := readRelease(w, r, "prefix", "client", "cooldowns", "up_to_token")
 	if err != nil {
 		return err
@@ -122,7 +122,7 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return badRequest("up_to_token must be the one from GET /release-preview")
 	}
-	s.permit, body.manyKeys = new(a.permitOf(r, access.Admin)), true
+	s.permit, body.manyKeys = new(a.permits.permitOf(r, access.Admin)), true
 	defer a.forgetUsage()
 	var (
 		result          apitypes.ReleasedAll
@@ -152,7 +152,7 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 		toEvict = nil
 	}
 	if !onlyWaits || result.Remaining == 0 {
-		err = a.perform(r, "release-all", body, func(ctx context.Context) error {
+		err = a.actions.perform(r, "release-all", body, func(ctx context.Context) error {
 			err := a.releaseSelected(ctx, toEvict, atOnce, s.cooldowns, &result)
 			body.released, body.isPending = strconv.Itoa(result.Released), err == nil && result.Left > 0
 			if result.Excluded > 0 {
@@ -169,7 +169,9 @@ func (a *API) releaseAll(w http.ResponseWriter, r *http.Request) error {
 }
 
 // evictAll adds the progress of some evictions to result.
-func (a *API) evictAll(ctx context.Context, grants []selectedLock, wait time.Duration, result *apitypes.ReleasedAll) error {
+func (a *lockRoutes) evictAll(
+	ctx context.Context, grants []selectedLock, wait time.Duration, result *apitypes.ReleasedAll,
+) error {
 	p, err := a.evict(ctx, grants, wait)
 	if err != nil {
 		return lockProblem(err)
@@ -183,9 +185,11 @@ func (a *API) evictAll(ctx context.Context, grants []selectedLock, wait time.Dur
 }
 
 // releaseSelected evicts some locks, releases others at once, and adds the progress to result.
-func (a *API) releaseSelected(ctx context.Context, toEvict, atOnce []selectedLock, cooldowns bool, result *apitypes.ReleasedAll) error {
+func (a *lockRoutes) releaseSelected(
+	ctx context.Context, toEvict, atOnce []selectedLock, cooldowns bool, result *apitypes.ReleasedAll,
+) error {
 	start := time.Now()
-	if err := a.checkServing(); err != nil {
+	if err := checkServing(a.Node); err != nil {
 		return err
 	}
 	if err := a.evictAll(ctx, toEvict, firstHolderWait, result); err != nil {
@@ -210,7 +214,9 @@ func (a *API) releaseSelected(ctx context.Context, toEvict, atOnce []selectedLoc
 }
 
 // releaseTogether requests all releases before it waits, so that they share commits.
-func (a *API) releaseTogether(ctx context.Context, locks []selectedLock, cooldowns bool) (released int, err error) {
+func (a *lockRoutes) releaseTogether(
+	ctx context.Context, locks []selectedLock, cooldowns bool,
+) (released int, err error) {
 	type outcome struct {
 		released bool
 		err      error

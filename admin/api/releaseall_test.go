@@ -31,7 +31,6 @@ func (w *world) withLimits(keys, waiters int) *world {
 	limits.Keys, limits.Waiters = keys, waiters
 	w.service = service.New(local.New(100), service.Config{Limits: limits})
 	w.api.Locks = w.service
-	w.rewire()
 	w.t.Cleanup(w.service.Close)
 	return w
 }
@@ -112,16 +111,14 @@ func TestAnInterruptedReleaseContinuesAndSparesNewerGrants(t *testing.T) {
 		w.get("/release-preview?prefix=a/", &p)
 		w.leak("old", "a/later", 1)
 		w.api.Locks = &slowLocks{w.service, releaseBatch + 2}
-		w.rewire()
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, p.UpToToken), `"remaining":5`)
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, p.UpToToken), "at least 2 of 5 locks")
 		wantAll(t, w.api.Audit.Last(1), "released:2", "unknown")
 		w.api.Locks = w.service
-		w.rewire()
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, p.UpToToken), `{"released":3,"remaining":0}`)
 		wantAll(t, w.releaseAll(`"prefix":""`, "999999"), "prefix or client must be set")
 		wantAll(t, w.releaseAll(`"prefix":"a/"`, ""), "up_to_token must be")
-		wantAll(t, w.api.currentUsage().Locks.Clients, "[{waiter 3} {old 1}]")
+		wantAll(t, w.api.locks.currentUsage().Locks.Clients, "[{waiter 3} {old 1}]")
 	})
 }
 
@@ -137,9 +134,9 @@ func TestReleaseAllSelectsEachSharedHolderAndCooldownsOnRequest(t *testing.T) {
 			x.Slots = 5
 			w.service.Acquire(c, service.Acquire{Key: "k-shared", Lease: time.Minute, Ext: &x})
 		}
-		wantAll(t, w.api.currentUsage(), "{{5 [{b 3} {a 1}] [{k 5}]} 1 ")
+		wantAll(t, w.api.locks.currentUsage(), "{{5 [{b 3} {a 1}] [{k 5}]} 1 ")
 		wantAll(t, w.releaseAll(`"client":"b"`, "103"), `"released":2`)
-		wantAll(t, w.api.currentUsage().Locks.Clients, "[{a 1} {b 1}]")
+		wantAll(t, w.api.locks.currentUsage().Locks.Clients, "[{a 1} {b 1}]")
 		wantAll(t, w.releaseAll(`"prefix":"k"`, "104"), `"released":2`)
 		wantAll(t, w.releaseAll(`"prefix":"k","cooldowns":"1"`, "104"), `"released":1`)
 	})

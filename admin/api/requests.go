@@ -11,7 +11,7 @@ import (
 )
 
 // requestReport answers GET /contention/requests.
-func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) {
+func (a *historyRoutes) requestReport(w http.ResponseWriter, r *http.Request) (err error) {
 	v := r.URL.Query()
 	q := requests.Query{Program: v.Get("program")}
 	if q.Pattern, err = patternParameter(v); err != nil {
@@ -20,13 +20,13 @@ func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) 
 	if q.From, q.To, err = contentionRange(v, time.Now()); err != nil {
 		return err
 	}
-	if q.Within, err = a.listedKeys(r); err != nil {
+	if q.Within, err = a.permits.listedKeys(r); err != nil {
 		return err
 	}
 	if q.Trim, err = boolParameter(v, "trim"); err != nil {
 		return err
 	}
-	a.optional().judge.Refresh(r.Context())
+	a.judge.Refresh(r.Context())
 	report := a.requestsWithJobs(q)
 	a.addChanges(report, q)
 	answer.JSON(w, report)
@@ -34,18 +34,18 @@ func (a *API) requestReport(w http.ResponseWriter, r *http.Request) (err error) 
 }
 
 // addChanges adds what was judged to have happened in a report's time.
-func (a *API) addChanges(report *requests.Report, q requests.Query) {
+func (a *historyRoutes) addChanges(report *requests.Report, q requests.Query) {
 	asked := problems.Span{From: units.UnixMillis(q.From), To: units.UnixMillis(q.To)}
-	report.SetChanges(a.optional().judge.Changes(asked, q.Within, units.UnixMillis(time.Now())), q)
+	report.SetChanges(a.judge.Changes(asked, q.Within, units.UnixMillis(time.Now())), q)
 }
 
 // requestsWithJobs returns a report that also says which of each program's patterns are jobs.
-func (a *API) requestsWithJobs(q requests.Query) *requests.Report {
-	report := a.optional().requests.Report(q)
+func (a *historyRoutes) requestsWithJobs(q requests.Query) *requests.Report {
+	report := a.Requests.Report(q)
 	for i := range report.Programs {
 		row := &report.Programs[i]
 		for _, pattern := range row.Patterns {
-			if a.isJob(pattern) {
+			if a.reader.isJob(pattern) {
 				row.Jobs = append(row.Jobs, pattern)
 			}
 		}

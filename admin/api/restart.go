@@ -27,14 +27,9 @@ const (
 // server's own sessions have no address.
 func IsRestartTurn(e *service.LeaseEvent) bool { return e.Key == restartKey && e.Holder.Addr == "" }
 
-// exempter is the optional part of Locks that frees a session from the rules of namespaces.
-type exempter interface{ Exempt(*service.Session) }
-
-var _ exempter = (*service.Service)(nil)
-
 // takeRestartTurn acquires restartKey for a member. Nothing releases it, because only a lease lasts
 // for its full time whatever the next leader's clock says.
-func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 	of, err := readAction(w, r, "id")
 	if err != nil {
 		return err
@@ -42,13 +37,11 @@ func (a *API) takeRestartTurn(w http.ResponseWriter, r *http.Request) error {
 	if !slices.ContainsFunc(a.Node.Members(), func(m replica.MemberState) bool { return m.ID == of.ID }) {
 		return answer.Problem{Status: http.StatusNotFound, Code: answer.NotFound, Message: "not a member: " + quoted(of.ID)}.WithHint(answer.NothingChanged, "")
 	}
-	return a.do(w, r, "take-restart-turn", of, func(ctx context.Context) error {
+	return a.actions.do(w, r, "take-restart-turn", of, func(ctx context.Context) error {
 		answers := make(turnSink, 2) // an answer, and the end of the session
 		session := a.Locks.Open(answers, lock.Holder{Name: "restart of " + of.ID})
 		defer a.Locks.Leave(session)
-		if s := a.optional().exempter; s != nil {
-			s.Exempt(session)
-		}
+		a.Locks.Exempt(session)
 		a.Locks.Acquire(session, service.Acquire{Key: restartKey, Wait: restartWait, Lease: restartLease})
 		select {
 		case got := <-answers:

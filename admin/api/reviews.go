@@ -36,19 +36,20 @@ type review struct {
 	onlyJobs bool // there are jobs, and nothing else seems to acquire locks
 }
 
-func (a *API) review(q reviewQuery) *review {
+func (a *statusRoutes) review(q reviewQuery) *review {
 	from, to := q.start, q.end
 	if to.IsZero() {
 		to = time.Now()
 		from = to.Add(-q.length)
 	}
-	report := a.requestsWithJobs(requests.Query{From: from, To: to, Within: q.within, Trim: true})
+	report := a.history.requestsWithJobs(requests.Query{From: from, To: to, Within: q.within, Trim: true})
 	usesOtherKey := func(row requests.Row) bool {
 		key := cmp.Or(row.Current.Hold.Key, row.Current.Wait.Key, row.Previous.Hold.Key)
-		return key != "" && !a.isJob(key)
+		return key != "" && !a.reader.isJob(key)
 	}
 	isInScope := func(j *jobs.Status) bool { return q.within.Contains(j.Key) }
-	return &review{report, slices.ContainsFunc(a.jobStatuses(), isInScope) && !slices.ContainsFunc(report.Rows, usesOtherKey)}
+	hasJobs := slices.ContainsFunc(a.Board.Look(), isInScope)
+	return &review{report, hasJobs && !slices.ContainsFunc(report.Rows, usesOtherKey)}
 }
 
 // reviewCache shares reviews between callers, and computes one at a time.

@@ -192,7 +192,7 @@ func withWaiter(w *world, key string) string {
 	w.acquire(c, key, 0)
 	w.acquire(c, key, time.Minute)
 	queue, _ := w.service.Queue(key, 0, 1)
-	return keyBody(key, `,"waiter":"`+w.api.idOf(queue[0].ID)+`"`)
+	return keyBody(key, `,"waiter":"`+w.api.locks.idOf(queue[0].ID)+`"`)
 }
 
 // stateOf describes all that an action can change of a key.

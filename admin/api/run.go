@@ -40,7 +40,7 @@ func runParameters(r *http.Request) (key string, token uint64, err error) {
 	return v.Get("key"), token, err
 }
 
-func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) runDetails(w http.ResponseWriter, r *http.Request) error {
 	key, token, err := runParameters(r)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	record := a.jobOf(key)
+	record := a.Locks.Job(key)
 	run, recorded := recordedRun(record, token)
 	kept, isKept := a.Runs.Find(key, token)
 	if !recorded && !isKept {
@@ -89,7 +89,7 @@ func (a *API) runDetails(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (a *API) otherStartsOf(key string, run *lock.Run, now time.Time) *otherStarts {
+func (a *jobRoutes) otherStartsOf(key string, run *lock.Run, now time.Time) *otherStarts {
 	end := &history.Event{Kind: events.Released, Key: key, Token: run.Token}
 	end.At, end.Held = units.MicrosOf(run.End), units.MillisOf(run.End-run.Start)
 	if run.Ending == lock.Lost {
@@ -121,10 +121,7 @@ func recordedRun(j *lock.Job, token uint64) (run lock.Run, found bool) {
 	return run, false
 }
 
-func (a *API) logURL(f *apitypes.RunDetails, now time.Time) string {
-	if a.LogURL == nil {
-		return ""
-	}
+func (a *jobRoutes) logURL(f *apitypes.RunDetails, now time.Time) string {
 	end := f.Run.End
 	if f.Run.Outcome == jobs.OutcomeRunning {
 		end = now
@@ -134,12 +131,12 @@ func (a *API) logURL(f *apitypes.RunDetails, now time.Time) string {
 	})
 }
 
-func (a *API) runOutput(w http.ResponseWriter, r *http.Request) error {
+func (a *jobRoutes) runOutput(w http.ResponseWriter, r *http.Request) error {
 	key, token, err := runParameters(r)
 	if err != nil {
 		return err
 	}
-	if err := a.permitOf(r, access.Operator).checkKey(key); err != nil {
+	if err := a.permits.permitOf(r, access.Operator).checkKey(key); err != nil {
 		return err
 	}
 	kept, _ := a.Runs.Find(key, token)

@@ -21,12 +21,12 @@ import (
 )
 
 // search finds keys, patterns, programs, clients, jobs and traces.
-func (a *API) search(w http.ResponseWriter, r *http.Request) error {
+func (a *searchRoutes) search(w http.ResponseWriter, r *http.Request) error {
 	q, limit, err := keyQuery(r)
 	if err != nil {
 		return err
 	}
-	q.Within, err = a.listedKeys(r)
+	q.Within, err = a.permits.listedKeys(r)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ type searchAnswer struct {
 }
 
 // searchOf returns the first keys, each with its last hold.
-func (a *API) searchOf(keys []apitypes.PastKey, limit int, now time.Time) apitypes.Search {
+func (a *searchRoutes) searchOf(keys []apitypes.PastKey, limit int, now time.Time) apitypes.Search {
 	f := apitypes.Search{Keys: keys[:min(limit, len(keys))], Matched: len(keys), Programs: []apitypes.FoundProgram{}}
 	for i := range f.Keys {
 		if past := a.Memory.History.Past(f.Keys[i].Key); len(past) > 0 {
@@ -76,7 +76,7 @@ func (a *API) searchOf(keys []apitypes.PastKey, limit int, now time.Time) apityp
 }
 
 // pastClients returns the clients whose names contain a text, those with the most grants first.
-func (a *API) pastClients(text string, limit int) []apitypes.FoundProgram {
+func (a *searchRoutes) pastClients(text string, limit int) []apitypes.FoundProgram {
 	list := []apitypes.FoundProgram{}
 	for name, grants := range a.Memory.History.Programs(text) {
 		list = append(list, apitypes.FoundProgram{Name: name, Grants: grants})
@@ -86,11 +86,11 @@ func (a *API) pastClients(text string, limit int) []apitypes.FoundProgram {
 }
 
 // recentKeys returns the matching keys whose holds have ended last.
-func (a *API) recentKeys(q *table.Query, limit int, now time.Time) []apitypes.PastKey {
+func (a *searchRoutes) recentKeys(q *table.Query, limit int, now time.Time) []apitypes.PastKey {
 	list := []apitypes.PastKey{}
 	for _, use := range a.Memory.History.RecentKeys(keyFilter(q), limit) {
 		k := apitypes.PastKey{Key: use.Key, Ago: ageOf(use.At, now)}
-		if job := a.jobOf(use.Key); job != nil {
+		if job := a.Locks.Job(use.Key); job != nil {
 			k.Job = true
 			k.Label = job.Description.Label
 		}
@@ -104,7 +104,7 @@ func keyFilter(q *table.Query) func(key string) bool {
 }
 
 // pastKeys returns the matching keys: an exact match, then jobs, then the others, each the last used first.
-func (a *API) pastKeys(q *table.Query, now time.Time) []apitypes.PastKey {
+func (a *searchRoutes) pastKeys(q *table.Query, now time.Time) []apitypes.PastKey {
 	found := map[string]apitypes.PastKey{}
 	add := func(key string, at units.Micros, job *lock.Job) {
 		isMentioned := job != nil && q.Match != table.Prefix && jobs.Mentions(job, q.Q)
@@ -124,7 +124,7 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []apitypes.PastKey {
 	for _, use := range a.usedKeys(q) {
 		add(use.Key, use.At, nil)
 	}
-	for _, j := range a.allJobs() {
+	for _, j := range a.Locks.Jobs() {
 		add(j.Key, units.MicrosOf(j.Used), j)
 	}
 	rank := func(k *apitypes.PastKey) int { return slices.Index([]bool{k.Key == q.Q, k.Job, true}, true) }
@@ -136,7 +136,7 @@ func (a *API) pastKeys(q *table.Query, now time.Time) []apitypes.PastKey {
 }
 
 // usedKeys returns the past uses of the keys that match a query. A key can appear several times.
-func (a *API) usedKeys(q *table.Query) []history.Use {
+func (a *searchRoutes) usedKeys(q *table.Query) []history.Use {
 	matches := keyFilter(q)
 	used := slices.DeleteFunc(a.Memory.History.Keys(), func(use history.Use) bool { return !matches(use.Key) })
 	for _, text := range literalsOf(q) {
@@ -169,12 +169,12 @@ func traceIDIn(text string) string {
 }
 
 // findInTrace returns the runs and unusual events of a trace. They are kept much longer than its spans.
-func (a *API) findInTrace(text string, limit int) (found []apitypes.FoundTrace) {
+func (a *searchRoutes) findInTrace(text string, limit int) (found []apitypes.FoundTrace) {
 	id := traceIDIn(text)
 	if id == "" {
 		return nil
 	}
-	inMemory := a.findTrace(id, "")
+	inMemory := a.history.findTrace(id, "")
 	add := func(key string, token uint64) {
 		f := apitypes.FoundTrace{ID: id, Key: key, InMemory: inMemory != nil}
 		if token != 0 {

@@ -72,7 +72,9 @@ type resultSet struct {
 }
 
 // searchResults returns everything that a text finds, the best result first.
-func (a *API) searchResults(ctx context.Context, q *table.Query, traces []apitypes.FoundTrace) ([]*searchResult, error) {
+func (a *searchRoutes) searchResults(
+	ctx context.Context, q *table.Query, traces []apitypes.FoundTrace,
+) ([]*searchResult, error) {
 	text := strings.TrimSpace(q.Q)
 	if strings.Contains(text, " ") { // it isn't a key, so a number in brackets is a process ID
 		text = grouping.Client(lock.Holder{Name: text})
@@ -97,8 +99,8 @@ func (a *API) searchResults(ctx context.Context, q *table.Query, traces []apityp
 	return s.ranked(), nil
 }
 
-func (a *API) findJobs(s *resultSet) {
-	for _, j := range a.allJobs() {
+func (a *searchRoutes) findJobs(s *resultSet) {
+	for _, j := range a.Locks.Jobs() {
 		matches := s.finds(j.Key) || jobs.Mentions(j, s.text)
 		if matches && s.within.Contains(j.Key) {
 			r := s.add(jobResult, j.Key, units.MillisOf(j.Used))
@@ -109,7 +111,7 @@ func (a *API) findJobs(s *resultSet) {
 }
 
 // findKeys adds the past and the active keys.
-func (a *API) findKeys(ctx context.Context, s *resultSet) error {
+func (a *searchRoutes) findKeys(ctx context.Context, s *resultSet) error {
 	if err := ctx.Err(); err != nil { // the user has typed on
 		return err
 	}
@@ -130,7 +132,7 @@ func keySpellings(name string) []string {
 	return slices.DeleteFunc(texts, func(text string) bool { return !validKey(text) })
 }
 
-func (a *API) findKeysWith(s *resultSet, text string) error {
+func (a *searchRoutes) findKeysWith(s *resultSet, text string) error {
 	q := table.Query{Q: text, Match: table.AnyCase, Within: s.within}
 	active, err := a.Table.Page(q, "", table.MaxRows)
 	if err != nil {
@@ -146,8 +148,8 @@ func (a *API) findKeysWith(s *resultSet, text string) error {
 }
 
 // findCounted adds the names in the request counts, which reach back the furthest.
-func (a *API) findCounted(s *resultSet) {
-	names := a.optional().requests.Names(s.within, s.finds)
+func (a *searchRoutes) findCounted(s *resultSet) {
+	names := a.Requests.Names(s.within, s.finds)
 	for name, at := range names.Patterns {
 		if grouping.IsPattern(name) {
 			s.add(patternResult, name, at)
@@ -165,16 +167,16 @@ func (a *API) findCounted(s *resultSet) {
 }
 
 // findClients adds the clients that the history knows, that use a lock now, or that are connected to this node.
-func (a *API) findClients(s *resultSet) {
+func (a *searchRoutes) findClients(s *resultSet) {
 	isLive := map[string]bool{}
 	for name := range a.Memory.History.Programs("") {
 		isLive[name] = false
 	}
-	locks, _ := a.locksByClient()
+	locks, _ := a.locks.locksByClient()
 	for name := range locks {
 		isLive[name] = true
 	}
-	for _, node := range a.ownConnections(connectionFilter{countsOnly: true}).Nodes {
+	for _, node := range a.locks.ownConnections(connectionFilter{countsOnly: true}).Nodes {
 		for name := range node.Clients {
 			isLive[name] = true
 		}

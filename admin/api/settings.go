@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 )
 
-func (a *API) config(w http.ResponseWriter, _ *http.Request) error {
+func (a *configRoutes) config(w http.ResponseWriter, _ *http.Request) error {
 	answer.JSON(w, struct {
 		Settings []apitypes.Setting `json:"settings"`
 		File     string             `json:"file"`

@@ -26,7 +26,7 @@ func allowTime(w http.ResponseWriter, upload time.Duration) error {
 }
 
 // restoreSnapshot replaces the state of an unused cluster, or of one with lost records, with the snapshot in the body.
-func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	restore := &action{Reason: q.Get("reason")}
 	if err := checkReason(restore.Reason); err != nil {
@@ -42,7 +42,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 	// The client reads the answer only after it has sent the whole file.
 	defer func() { _, _ = io.Copy(io.Discard, body) }()
 	before, jobsBefore := a.Node.State(), a.Locks.Stats()
-	err = a.perform(r, "restore-snapshot", restore, func(context.Context) error {
+	err = a.actions.perform(r, "restore-snapshot", restore, func(context.Context) error {
 		ctx := context.WithoutCancel(r.Context()) // the node ends a restore that makes no progress
 		return t.ReportWhile(func() error { return a.Node.RestoreSnapshot(ctx, body, waive) })
 	})
@@ -68,7 +68,7 @@ func (a *API) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
 
 // snapshot answers with a snapshot of the replicated state. It is an action, because the file
 // contains all locks and their holders. It counts as a backup once it is sent, unless the client will confirm that it has stored it.
-func (a *API) snapshot(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) snapshot(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
 		return err
@@ -80,7 +80,7 @@ func (a *API) snapshot(w http.ResponseWriter, r *http.Request) error {
 	if willConfirm && a.BackupLog != nil {
 		a.BackupLog.Sent() // before the answer, which the confirmation follows
 	}
-	err = a.perform(r, "snapshot", body, func(context.Context) error {
+	err = a.actions.perform(r, "snapshot", body, func(context.Context) error {
 		// The context limits only the wait for the first byte.
 		ctx, cancel := context.WithTimeout(r.Context(), node.SnapshotTime)
 		defer cancel()

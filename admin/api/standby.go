@@ -21,7 +21,7 @@ func isContending(w *service.Waiter) bool { return !w.Standby }
 func mayNeedAttention(w *service.Waiter) bool { return !w.Standby && !w.MayStandBy }
 
 // longestWaits returns the first waiter of each key that counts, the longest wait first. Standbys must not count.
-func (a *API) longestWaits(limit int, counts func(*service.Waiter) bool) []service.LongWait {
+func (a *reader) longestWaits(limit int, counts func(*service.Waiter) bool) []service.LongWait {
 	var list []service.LongWait
 	for _, w := range a.Locks.Longest(maxExamined) {
 		if !counts(&w.Waiter) {
@@ -36,7 +36,7 @@ func (a *API) longestWaits(limit int, counts func(*service.Waiter) bool) []servi
 }
 
 // firstWaiter returns the first waiter of a key that counts, or the zero Waiter.
-func (a *API) firstWaiter(key string, counts func(*service.Waiter) bool) service.Waiter {
+func (a *reader) firstWaiter(key string, counts func(*service.Waiter) bool) service.Waiter {
 	if a.Locks.Key(key).OnlyStandbys {
 		return service.Waiter{}
 	}
@@ -50,7 +50,7 @@ func (a *API) firstWaiter(key string, counts func(*service.Waiter) bool) service
 }
 
 // longestWait returns the age of the oldest waiter that is not a standby, or 0.
-func (a *API) longestWait() time.Duration {
+func (a *reader) longestWait() time.Duration {
 	list := a.longestWaits(1, isContending)
 	if len(list) == 0 {
 		return 0
@@ -59,7 +59,7 @@ func (a *API) longestWait() time.Duration {
 }
 
 // contendedKeys returns the keys with the most waiters, and apart from them those with standbys.
-func (a *API) contendedKeys(within scope.Scope) (contended, standbys []table.Form, err error) {
+func (a *reader) contendedKeys(within scope.Scope) (contended, standbys []table.Form, err error) {
 	page, err := a.Table.Page(table.Query{Within: within, Contended: true, Sort: table.ByWaiters, Order: "desc"}, "", maxExamined)
 	contended = []table.Form{}
 	for _, row := range page.Rows {

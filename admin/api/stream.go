@@ -19,7 +19,7 @@ const (
 )
 
 // events streams events as lines of JSON until the client disconnects.
-func (a *API) events(w http.ResponseWriter, r *http.Request) error {
+func (a *lockRoutes) events(w http.ResponseWriter, r *http.Request) error {
 	filter, err := filterOf(r.URL.Query())
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func (a *API) events(w http.ResponseWriter, r *http.Request) error {
 			err = s.tell(beatForm{"heartbeat"})
 		case <-look.C:
 			// Only a serving node has events. The client reconnects, and finds the leader or the reason.
-			if !local && a.checkServing() != nil {
+			if !local && checkServing(a.Node) != nil {
 				return nil
 			}
 		case <-ended:

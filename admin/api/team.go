@@ -43,7 +43,7 @@ type permit struct {
 	managed    scope.Scope // only if limited
 }
 
-func (a *API) permitOf(r *http.Request, needs access.Role) permit {
+func (a *permits) permitOf(r *http.Request, needs access.Role) permit {
 	p := permit{user: access.Of(r.Context()), needs: needs}
 	if p.limited() {
 		p.namespaces = a.prefixes()
@@ -53,7 +53,7 @@ func (a *API) permitOf(r *http.Request, needs access.Role) permit {
 }
 
 // prefixes returns those of all namespaces.
-func (a *API) prefixes() []string {
+func (a *permits) prefixes() []string {
 	list := []string{}
 	for _, n := range a.allNamespaces() {
 		list = append(list, n.Prefix)
@@ -123,25 +123,27 @@ func (p permit) checkAction(body *action) error {
 	return p.checkKey(body.Key)
 }
 
-// Mine returns the keys of the namespaces that a user manages.
-func (a *API) Mine(u access.User) scope.Scope { return scope.Of(a.prefixes(), u.Manages.Prefixes()) }
+// mine returns the keys of the namespaces that a user manages.
+func (a *permits) mine(u access.User) scope.Scope {
+	return scope.Of(a.prefixes(), u.Manages.Prefixes())
+}
 
 // listedKeys returns the keys that a list may have: all, or with mine=1 those that the user manages.
-func (a *API) listedKeys(r *http.Request) (scope.Scope, error) {
+func (a *permits) listedKeys(r *http.Request) (scope.Scope, error) {
 	mine, err := boolParameter(r.URL.Query(), "mine")
 	if !mine {
 		return scope.Scope{}, err
 	}
-	return a.Mine(access.Of(r.Context())), nil
+	return a.mine(access.Of(r.Context())), nil
 }
 
 // teamOf returns nil for a user who manages nothing. In an outage, it returns only the namespaces.
-func (a *API) teamOf(u access.User, outage bool) (*apitypes.Team, error) {
+func (a *statusRoutes) teamOf(u access.User, outage bool) (*apitypes.Team, error) {
 	if !isManager(u) {
 		return nil, nil
 	}
 	t := &apitypes.Team{Manages: []string{}, Others: []string{}}
-	all := a.prefixes()
+	all := a.permits.prefixes()
 	for _, prefix := range all {
 		if u.Manages.Has(prefix) {
 			t.Manages = append(t.Manages, prefix)
@@ -154,11 +156,11 @@ func (a *API) teamOf(u access.User, outage bool) (*apitypes.Team, error) {
 	}
 
 	mine := scope.Of(all, t.Manages)
-	records := slices.DeleteFunc(slices.Clone(a.jobStatuses()), func(j *jobs.Status) bool { return !mine.Contains(j.Key) })
+	records := slices.DeleteFunc(slices.Clone(a.Board.Look()), func(j *jobs.Status) bool { return !mine.Contains(j.Key) })
 	if len(records) > 0 {
 		t.Jobs, t.Alerts = jobs.Survey(records)
 	}
 	var err error
-	t.Contended, t.Standbys, err = a.contendedKeys(mine)
+	t.Contended, t.Standbys, err = a.reader.contendedKeys(mine)
 	return t, err
 }

@@ -94,14 +94,14 @@ func viewOf(v url.Values) (history.View, error) {
 	return view, nil
 }
 
-func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) timeline(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	now := time.Now()
 	from, to, err := activityRange(v, now)
 	if err != nil {
 		return err
 	}
-	q := history.Query{Since: from, Job: a.jobWithEarlierRuns, Holders: a.holdingsOf}
+	q := history.Query{Since: from, Job: a.reader.jobWithEarlierRuns, Holders: a.reader.holdingsOf}
 	q.Limit, err = limitOf(v.Get("limit"), timelineRows, timelineRowsMax)
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (a *API) timeline(w http.ResponseWriter, r *http.Request) error {
 	if q.Before, err = pageCursor(v); err != nil {
 		return err
 	}
-	q.Sharing = a.holdingsOf(q.Key)
+	q.Sharing = a.reader.holdingsOf(q.Key)
 	t := a.Memory.History.Timeline(q)
 	f := apitypes.Timeline{
 		Now: units.UnixMillis(now), From: ageOf(from, now), To: ageOf(to, now), Events: timelineOf(t.Events, now), Minutes: []apitypes.Minute{},
@@ -216,7 +216,7 @@ func selectClients(q *history.Query, v url.Values) error {
 }
 
 // holdingsOf returns the first current grants of a key.
-func (a *API) holdingsOf(key string) (list []history.Holding) {
+func (a *reader) holdingsOf(key string) (list []history.Holding) {
 	now := time.Now()
 	for _, g := range a.grantsOf(new(a.Locks.Key(key)), 0) {
 		list = append(list, history.Holding{
@@ -226,9 +226,6 @@ func (a *API) holdingsOf(key string) (list []history.Holding) {
 	}
 	return list
 }
-
-// Holdings returns the current grants of a key, for queries of the history.
-func (a *API) Holdings(key string) []history.Holding { return a.holdingsOf(key) }
 
 // ageOf returns how many ms ago a Unix time was. It is 0 if the clock of another node is
 // ahead.
@@ -301,7 +298,7 @@ type historyForm struct {
 	Outages []apitypes.Outage `json:"outages"`
 }
 
-func (a *API) history(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) history(w http.ResponseWriter, r *http.Request) error {
 	f, ok := a.Memory.Charts.Span(cmp.Or(r.URL.Query().Get("span"), "15m"))
 	if !ok {
 		return badRequest("span must be 15m or 24h")
@@ -317,7 +314,7 @@ func (a *API) history(w http.ResponseWriter, r *http.Request) error {
 }
 
 // memory sends a part of this node's history to another node (package share).
-func (a *API) memory(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) memory(w http.ResponseWriter, r *http.Request) error {
 	var after share.Cursor
 	if text := r.URL.Query().Get("after"); text != "" {
 		if err := safedecode.Settings.JSON([]byte(text), &after); err != nil {

@@ -110,7 +110,7 @@ type tracesForm struct {
 	Reach   int64      `json:"oldest_ago_ms,omitempty"` // of the traces that were searched
 }
 
-func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) traces(w http.ResponseWriter, r *http.Request) error {
 	v := r.URL.Query()
 	limit, err := limitOf(v.Get("limit"), tracesUsual, tracesMost)
 	if err != nil {
@@ -170,7 +170,7 @@ func (a *API) traces(w http.ResponseWriter, r *http.Request) error {
 
 // tracesOfGrant returns the traces in memory that have a fencing token. A slow acquire can be in both
 // lists of the server, and is returned once.
-func (a *API) tracesOfGrant(token string) (list []Trace) {
+func (a *historyRoutes) tracesOfGrant(token string) (list []Trace) {
 	seen := map[string]bool{}
 	for _, t := range slices.Concat(a.Traces.Recent(), a.Traces.Slowest("granted")) {
 		hasToken := len(t.Spans) > 0 && t.Spans[0].Attributes[tokenAttribute] == token
@@ -204,7 +204,7 @@ type traceForm struct {
 	Grant   []spanForm `json:"grant_spans,omitempty"`
 }
 
-func (a *API) trace(w http.ResponseWriter, r *http.Request) error {
+func (a *historyRoutes) trace(w http.ResponseWriter, r *http.Request) error {
 	id := r.PathValue("id")
 	t := a.findTrace(id, r.URL.Query().Get("span"))
 	if t == nil {
@@ -233,7 +233,7 @@ func spanFormOf(s *Span, origin time.Time) spanForm {
 }
 
 // spansOfGrant returns the first span of each trace with a fencing token, in the order in which they were recorded.
-func (a *API) spansOfGrant(token string) (spans []spanForm) {
+func (a *historyRoutes) spansOfGrant(token string) (spans []spanForm) {
 	if token == "" {
 		return nil
 	}
@@ -254,7 +254,7 @@ func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 // findTrace returns the trace with this id, or nil. It searches all traces in memory, which are a
 // few hundred. Without a span, it prefers the newest acquire, and then the newest of the others.
-func (a *API) findTrace(id, span string) (found *Trace) {
+func (a *historyRoutes) findTrace(id, span string) (found *Trace) {
 	if a.Traces == nil {
 		return nil
 	}

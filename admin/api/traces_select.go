@@ -55,7 +55,7 @@ var traceOrders = map[string]func(a, b *Trace) int{
 const traceSearchMax = 512
 
 // selectTraces applies the parameters order, search, since, from and to.
-func (a *API) selectTraces(list []Trace, v url.Values, now time.Time) ([]Trace, error) {
+func (a *historyRoutes) selectTraces(list []Trace, v url.Values, now time.Time) ([]Trace, error) {
 	if v.Has("order") {
 		order := traceOrders[v.Get("order")]
 		if order == nil || v.Has("slowest") || v.Has("token") {
@@ -81,7 +81,7 @@ func (a *API) selectTraces(list []Trace, v url.Values, now time.Time) ([]Trace, 
 }
 
 // withSlowest returns the recent traces together with the slowest ones, each once.
-func (a *API) withSlowest(recent []Trace) (list []Trace) {
+func (a *historyRoutes) withSlowest(recent []Trace) (list []Trace) {
 	lists := [][]Trace{recent}
 	for _, outcome := range traceOutcomes {
 		lists = append(lists, a.Traces.Slowest(outcome))

@@ -19,7 +19,7 @@ func tooLarge(what string, limit int) error {
 
 // installUpdate passes an update to the appliance, which installs it and restarts. It rejects a wrong file
 // after its first bytes.
-func (a *API) installUpdate(w http.ResponseWriter, r *http.Request) error {
+func (a *configRoutes) installUpdate(w http.ResponseWriter, r *http.Request) error {
 	of := &action{Reason: r.URL.Query().Get("reason")}
 	if err := checkReason(of.Reason); err != nil {
 		return err
@@ -44,11 +44,11 @@ func (a *API) installUpdate(w http.ResponseWriter, r *http.Request) error {
 	return ignored(err)
 }
 
-func (a *API) receiveUpdate(w http.ResponseWriter, r *http.Request, of *action) error {
+func (a *configRoutes) receiveUpdate(w http.ResponseWriter, r *http.Request, of *action) error {
 	if a.Update == nil {
 		return noAppliance("Update its package or its container image instead.")
 	}
-	return a.do(w, r, "install-update", of, func(context.Context) error {
+	return a.actions.do(w, r, "install-update", of, func(context.Context) error {
 		if err := a.Update(r.Body); err != nil {
 			return answer.Problem{
 				Status: http.StatusBadRequest, Code: answer.BadRequest,

@@ -15,7 +15,7 @@ func TestOversizedUpdateIsRefusedUnread(t *testing.T) {
 	body := strings.NewReader("update")
 	r := httptest.NewRequest(http.MethodPost, "/?reason=test", body)
 	r.ContentLength = apitypes.MaxUpdate + 1
-	err := new(API).installUpdate(httptest.NewRecorder(), r)
+	err := new(configRoutes).installUpdate(httptest.NewRecorder(), r)
 	if p, ok := errors.AsType[*answer.Problem](err); !ok || p.Code != answer.TooLarge || body.Len() == 0 {
 		t.Errorf("got %v with %d bytes unread", err, body.Len())
 	}

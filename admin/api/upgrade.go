@@ -74,15 +74,12 @@ func waitingMessage(u *apitypes.Upgrade) string {
 }
 
 // finalizeUpgrade raises the feature level.
-func (a *API) finalizeUpgrade(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) finalizeUpgrade(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r)
 	if err != nil {
 		return err
 	}
-	return a.do(w, r, "finalize-upgrade", body, func(ctx context.Context) error {
-		if a.Finalize == nil {
-			return node.ErrSingle
-		}
+	return a.actions.do(w, r, "finalize-upgrade", body, func(ctx context.Context) error {
 		return a.Finalize(ctx)
 	})
 }

@@ -26,26 +26,14 @@ type usageCache struct {
 	until   time.Time
 }
 
-// scanner is a Locks that can list all its grants.
-type scanner interface {
-	EachKey(each func(service.Key))
-	Holders(key string, skip, limit int) (list []service.Key, total int)
-}
-
-var _ scanner = (*service.Service)(nil)
-
 // scan calls each for the active keys with a prefix, with their grants or their cooldown.
-func (a *API) scan(prefix string, each func(k *service.Key, locks []service.Key)) {
-	s := a.optional().scanner
-	if s == nil {
-		return
-	}
+func (a *reader) scan(prefix string, each func(k *service.Key, locks []service.Key)) {
 	one := make([]service.Key, 1)
-	s.EachKey(func(k service.Key) {
+	a.Locks.EachKey(func(k service.Key) {
 		switch one[0] = k; {
 		case !strings.HasPrefix(k.Key, prefix):
 		case k.Holders > 0:
-			holders, _ := s.Holders(k.Key, 0, math.MaxInt)
+			holders, _ := a.Locks.Holders(k.Key, 0, math.MaxInt)
 			each(&one[0], holders)
 		case k.Held || k.Cooldown > 0:
 			each(&one[0], one)
@@ -55,7 +43,7 @@ func (a *API) scan(prefix string, each func(k *service.Key, locks []service.Key)
 	})
 }
 
-func (a *API) currentUsage() apitypes.Usage {
+func (a *lockRoutes) currentUsage() apitypes.Usage {
 	a.counted.Lock()
 	defer a.counted.Unlock()
 	start := time.Now()
@@ -65,7 +53,7 @@ func (a *API) currentUsage() apitypes.Usage {
 	var locks, waiters usage.Tally
 	cooling := 0
 	clients := map[string]clientLocks{}
-	a.scan("", func(k *service.Key, list []service.Key) {
+	a.reader.scan("", func(k *service.Key, list []service.Key) {
 		for i := range list {
 			name := usage.ClientOf(list[i].Holder)
 			locks.Add(k.Key, name)
@@ -92,13 +80,13 @@ func (a *API) currentUsage() apitypes.Usage {
 }
 
 // forgetUsage makes the next request count again.
-func (a *API) forgetUsage() {
+func (a *lockRoutes) forgetUsage() {
 	a.counted.Lock()
 	defer a.counted.Unlock()
 	a.counted.until = time.Time{}
 }
 
-func (a *API) usage(w http.ResponseWriter, _ *http.Request) error {
+func (a *lockRoutes) usage(w http.ResponseWriter, _ *http.Request) error {
 	answer.JSON(w, a.currentUsage())
 	return nil
 }

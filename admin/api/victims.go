@@ -14,8 +14,8 @@ import (
 const maxVictims = 100
 
 // withVictims adds the victims with keys in a scope to the events that are outages.
-func (a *API) withVictims(list []apitypes.TimelineEvent, within scope.Scope) []apitypes.TimelineEvent {
-	causes, records := a.Memory.History.Causes(), sync.OnceValue(a.allJobs)
+func (a *historyRoutes) withVictims(list []apitypes.TimelineEvent, within scope.Scope) []apitypes.TimelineEvent {
+	causes, records := a.Memory.History.Causes(), sync.OnceValue(a.Locks.Jobs)
 	for _, e := range list {
 		if e.Kind != string(events.Outage) {
 			continue
@@ -28,7 +28,7 @@ func (a *API) withVictims(list []apitypes.TimelineEvent, within scope.Scope) []a
 	return list
 }
 
-func (a *API) addVictims(o *apitypes.Outage, victims []history.Victim, within scope.Scope) {
+func (a *historyRoutes) addVictims(o *apitypes.Outage, victims []history.Victim, within scope.Scope) {
 	victims = slices.DeleteFunc(victims, func(v history.Victim) bool { return !within.Contains(v.Key) })
 	if len(victims) == 0 {
 		return

@@ -103,7 +103,6 @@ func TestAMissedRunHasTheDecidedCauseOfItsWait(t *testing.T) {
 			records = append(records, &lock.Job{Key: key, Runs: []lock.Run{missed}})
 		}
 		w.api.Locks = storedJobs{Locks: w.api.Locks, records: records}
-		w.rewire()
 		timeOut := func(key string, waited time.Duration, cause events.Cause) {
 			w.api.Memory.History.Add([]events.Event{{At: time.Now(), Kind: events.Timeout, Key: key, Waited: waited, Cause: &cause, Unusual: true}}, 0)
 		}

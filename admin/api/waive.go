@@ -5,11 +5,10 @@ import (
 	"net/http"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/core/node"
 )
 
 // waiveGracePeriod ends the wait of this node's first start, or the report of lost records after it.
-func (a *API) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {
+func (a *clusterRoutes) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "confirm")
 	if err != nil {
 		return err
@@ -17,10 +16,7 @@ func (a *API) waiveGracePeriod(w http.ResponseWriter, r *http.Request) error {
 	if body.Confirm != apitypes.Waiver {
 		return badRequest("a key could be held twice: if no client still uses an old lock, set confirm to " + apitypes.Waiver)
 	}
-	return a.do(w, r, "waive-grace-period", body, func(context.Context) error {
-		if a.Waive == nil {
-			return node.ErrSingle
-		}
+	return a.actions.do(w, r, "waive-grace-period", body, func(context.Context) error {
 		return a.Waive()
 	})
 }

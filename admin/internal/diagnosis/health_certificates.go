@@ -38,10 +38,6 @@ func (s *Server) certificateFacts() map[string][]certs.Term {
 	for _, node := range s.knownFacts() {
 		periods[node.id] = node.Certificates
 	}
-	if !s.Expiring.IsZero() {
-		own := s.State.ID
-		periods[own] = append(slices.Clone(periods[own]), certs.Term{NotAfter: s.Expiring})
-	}
 	return periods
 }
 

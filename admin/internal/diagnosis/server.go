@@ -30,7 +30,6 @@ type Server struct {
 	Deadlocks []service.Deadlock
 
 	CertificateTime time.Time // certs.Now
-	Expiring        time.Time // the end of a certificate that is due and not in State.Facts, or zero
 
 	Undone       *replica.Undone // nil unless a member has recently gone back to older data
 	Backup       *backups.Status // nil if the locks are only in memory

@@ -22,14 +22,11 @@ type applianceFaults struct {
 
 // startApplianceChecks publishes the faults of an appliance. As with the disk space, stop doesn't wait for a hung disk.
 func (i *Instance) startApplianceChecks() (stop func()) {
-	machine, isAppliance := i.Appliance.(interface {
-		State() apitypes.ApplianceState
-	})
-	if !isAppliance {
+	if i.Appliance == nil {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	go watchAppliance(ctx, machine.State, func(faults applianceFaults) {
+	go watchAppliance(ctx, i.Appliance.State, func(faults applianceFaults) {
 		i.applianceFaults.Store(&faults)
 		i.PublishFacts()
 	})

@@ -16,7 +16,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin"
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/api"
-	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
 	"github.com/ticketing-io/ticketing/admin/feed"
 	"github.com/ticketing-io/ticketing/admin/forward"
@@ -25,7 +24,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/outbound"
-	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/deploy/nodeconfig"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
@@ -100,7 +98,13 @@ func startConsole(ctx context.Context, i *Instance) (*console, error) {
 		Hosts: consoleHosts(cfg, choice), Base: base, Logger: i.Logger,
 		Provider: provider, Cluster: otherNodes{node: i.node, console: c},
 	})
-	c.build(i)
+	err = c.build(i)
+	if err != nil {
+		if ln != nil {
+			ln.Close()
+		}
+		return nil, err
+	}
 	c.serveCommands(ctx, i, addr)
 	if ln == nil {
 		return c, nil
@@ -150,50 +154,30 @@ func (c *console) openAudit(cfg *config.Config, env func(string) (string, bool))
 }
 
 // build creates the API, the live feed and the forwarding to other nodes.
-func (c *console) build(i *Instance) {
+func (c *console) build(i *Instance) (err error) {
 	n := i.node
 	c.table = table.New(n.Service())
 	c.charts = charts.New(func() charts.Sample { return sampleOf(i.telemetry, n) })
 	counted := newClusterTotals(i.ownTotals)
 	memory := share.Memory{History: i.stores.History, Charts: c.charts, Tables: i.stores.Tables(), Totals: counted}
-	config := api.Config{
-		Locks: locksWithBoard{n.Service(), i.jobs}, Connections: n.Clients(), Node: nodeWithInventory{nodeWithDisk{n, i}, i, c.access},
-		Table: c.table, Events: c.events, Memory: memory,
-		Contention: i.stores.Profile, Runs: i.stores.Runs, LogURL: func() string { return i.config.Load().Admin.LogURL },
-		ConsoleURL: i.notifier.consoleURL,
-		Refused:    func() map[string]uint64 { return counted.current().Rejected }, TotalsSince: counted.since,
-		Namespaces: func() []apitypes.Namespace { return i.namespaces(counted.current()) },
-		Audit:      c.audit, Settings: func() []apitypes.Setting { return settingsOf(i.config.Load()) }, Ready: i.node.Ready,
-		Finalize: n.Finalize, Waive: n.WaiveGracePeriod, Generator: i.Generator, Update: i.Update, Appliance: i.Appliance,
-		Version: i.fullVersion(), Attend: c.access.Attend, Logger: i.Logger, ConfigFile: i.File,
-		WebhookError: i.notifier.LastError, Notified: i.notifier.Ledger, Receivers: i.receivers,
-		TestReceivers: i.testReceivers, ExportFailure: i.telemetry.ExportFailure,
-		ClusterName: i.clusterName,
-		Bundles:     i.Files, Operator: forward.Operator, RemovedMembers: n.RemovedMembers, Disagreement: i.disagreement,
-	}
-	if i.NewEditor != nil {
-		config.Bundles = filesWithEditor{i.Files, i.NewEditor(otherNodes{n, c}.call)}
-	}
 	if i.backups != nil {
-		config.BackupLog = i.backups
 		(*memory.Tables)["backups"] = i.backups
 	}
-	if ring := i.telemetry.Traces(); ring != nil {
-		config.Traces = traces{ring}
+	c.forward = forward.New(forward.Config{
+		Node: n, User: forwardedUser, WithUser: withForwardedUser, LocalUser: access.LocalUser,
+		CheckOrigin: c.access.CheckOrigin, Logger: i.Logger,
+		Withdrawn: i.isWithdrawn, DelayOperator: i.delayOperator,
+		Ended: func(r *http.Request) <-chan struct{} {
+			ended, leave := c.access.Attend(r.Context())
+			context.AfterFunc(r.Context(), leave)
+			return ended
+		},
+	})
+	c.api, err = api.New(c.apiConfig(i, memory, counted))
+	if err != nil {
+		c.forward.Close()
+		return errors.Join(err, c.closeStores())
 	}
-	if i.Node.Clustered() {
-		config.Raft = func() api.Raft {
-			st := n.ReplicaStats()
-			return api.Raft{
-				Last: st.Last, Commit: st.Commit, Applied: st.Applied, LastContact: st.LastContact,
-				Voters: st.Voters, Quorum: st.Quorum,
-			}
-		}
-	}
-	config.Ask = func(ctx context.Context, to replica.Member, path string, query url.Values, into any) error {
-		return c.forward.Ask(ctx, to, path, query, into)
-	}
-	c.api = api.New(config)
 	c.hub = feed.New(feed.Config{
 		Table: c.table, Events: c.events, Stats: func() any { return c.api.Stats() }, Attend: c.access.Attend, Logger: i.Logger,
 		Mine: c.api.Mine,
@@ -206,17 +190,6 @@ func (c *console) build(i *Instance) {
 			return passed || c.access.CheckOrigin(r)
 		},
 	})
-	c.api.Feed = c.hub
-	c.forward = forward.New(forward.Config{
-		Node: n, User: forwardedUser, WithUser: withForwardedUser, LocalUser: access.LocalUser, CheckOrigin: c.access.CheckOrigin, Logger: i.Logger,
-		Withdrawn: i.isWithdrawn, DelayOperator: i.delayOperator,
-		Ended: func(r *http.Request) <-chan struct{} {
-			ended, leave := c.access.Attend(r.Context())
-			context.AfterFunc(r.Context(), leave)
-			return ended
-		},
-	})
-	c.api.Post = c.forward.Post
 
 	ctx, cancel := context.WithCancel(context.Background())
 	c.watching, c.stopWatching = ctx, cancel
@@ -229,6 +202,7 @@ func (c *console) build(i *Instance) {
 	c.running.Go(func() { collectVitals(ctx, &i.stores.Vitals, n, c.forward) })
 	c.running.Go(func() { c.api.Judge(ctx) })
 	c.running.Go(func() { logCertificates(ctx, c.log, i.certificates) })
+	return nil
 }
 
 // isWithdrawn reports whether a request is from an operator whose certificate the bundle has withdrawn.
@@ -326,13 +300,18 @@ func (c *console) stop(ctx context.Context) error {
 		err = c.admin.Shutdown(ctx)
 	}
 	c.running.Wait()
+	return errors.Join(err, c.closeStores())
+}
+
+// closeStores closes the sessions, the charts, the table and the audit log. No request may be running.
+func (c *console) closeStores() error {
 	c.access.Close()
 	c.charts.Close()
 	c.table.Close()
-	if c.audit != nil {
-		err = errors.Join(err, c.audit.Close())
+	if c.audit == nil {
+		return nil
 	}
-	return err
+	return c.audit.Close()
 }
 
 // cookieSuffix returns a suffix that keeps the cookies of several consoles on one machine apart.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/internal/support"
-	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 )
@@ -52,15 +51,6 @@ func (i *Instance) checkSpace(dir string) {
 		i.PublishFacts()
 	}
 }
-
-// nodeWithDisk lets the admin API show the free disk space.
-type nodeWithDisk struct {
-	*node.Node
-	instance *Instance
-}
-
-// DiskSpace returns the last measurement.
-func (n nodeWithDisk) DiskSpace() diskspace.Reading { return *n.instance.space.Load() }
 
 func (i *Instance) spaceMetrics() (free int64, low, known bool) {
 	space := i.space.Load()

@@ -74,8 +74,6 @@ type Files interface {
 	api.Bundles
 	catchup.Files
 	Describe(*facts.Facts)
-	Description() ([]byte, error)
-	MarkCopied(revision int) error
 	Withdrawn(operator *x509.Certificate) bool
 }
 

@@ -7,19 +7,11 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
-// nodeWithInventory passes the inventory to the admin API, whose released Config can't name an internal type.
-type nodeWithInventory struct {
-	nodeWithDisk
-	server *Instance
-	access *access.Access
-}
-
-// Inventory returns the lists of this node's inventory.
-func (n nodeWithInventory) Inventory() inventory.Inventory {
-	i := n.server
+// inventory returns the lists of this node's inventory, given the credentials of the console's users.
+func (i *Instance) inventory(credentials []access.Credential) inventory.Inventory {
 	cfg := i.config.Load()
 	v := inventory.Inventory{
-		Tokens: i.sightings.Tokens(i.node.Clients().OpenConnections()), Users: usersOf(n.access.Credentials(), cfg),
+		Tokens: i.sightings.Tokens(i.node.Clients().OpenConnections()), Users: usersOf(credentials, cfg),
 		Receivers: i.notifier.Inventory(), Limits: limitsOf(&i.Node), // a reload doesn't change the limits
 	}
 	for _, rules := range i.node.Service().Namespaces() {

@@ -2,16 +2,8 @@ package instance
 
 import (
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
 )
-
-// locksWithBoard is the api.Locks of a server.
-type locksWithBoard struct {
-	*service.Service
-	*board.Board
-}
 
 func (i *Instance) jobMetrics() metrics.Jobs {
 	cfg := i.config.Load()

@@ -2,6 +2,7 @@ package corpus
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"log/slog"
@@ -20,6 +21,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/api"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/admin/inventory"
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/local"
@@ -28,6 +30,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	port "github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/diskspace"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
@@ -130,23 +133,57 @@ func (m *member) lead() {
 		m.server.t.Fatal(err)
 	}
 	keys := table.New(m.locks)
-	type locksWithBoard struct {
-		*service.Service
-		*board.Board
+	a, err := api.New(m.apiConfig(jobBoard, keys, log))
+	if err != nil {
+		m.server.t.Fatal(err)
 	}
-	a := api.New(api.Config{
-		Locks: locksWithBoard{m.locks, jobBoard}, Connections: noConnections{}, Node: m, Table: keys,
-		Events: m.Events, Memory: m.memory, Runs: m.Runs, Contention: m.Profile, Audit: log, Namespaces: m.namespaces,
-		Refused:  func() map[string]uint64 { return nil },
-		Ready:    func() error { return nil },
-		Settings: func() []apitypes.Setting { return nil },
-	})
 	m.mux = http.NewServeMux()
 	a.Routes(m.mux)
 	m.closers = append(m.closers, stopBoard, func() { log.Close() }, keys.Close, a.Stop)
 	m.running.Go(m.commit)
 	m.running.Go(func() { a.Judge(m.ctx) })
 	m.server.current.Store(m)
+}
+
+// apiConfig returns the dependencies of an API that has no configuration, no receivers and no other nodes to ask.
+func (m *member) apiConfig(jobBoard *board.Board, keys *table.Table, log *audit.Log) api.Config {
+	started := time.Now()
+	none := func() string { return "" }
+	return api.Config{
+		Common: api.Common{
+			Locks: m.locks, Board: jobBoard, Connections: noConnections{}, Node: m, Table: keys, Events: m.Events,
+			Memory: m.memory, Runs: m.Runs, Requests: m.Requests, Problems: m.Problems, Vitals: &m.Vitals,
+			Logger: noLog, Namespaces: m.namespaces, LogURL: none, Audit: log,
+			Ask: func(context.Context, replica.Member, string, url.Values, any) error { return errors.ErrUnsupported },
+		},
+		LockConfig: api.LockConfig{
+			Refused:     func() map[string]uint64 { return nil },
+			TotalsSince: func() time.Time { return started },
+			Post:        func(context.Context, replica.Member, string, []byte) error { return errors.ErrUnsupported },
+			Attend:      func(context.Context) (<-chan struct{}, func()) { return nil, func() {} },
+		},
+		HistoryConfig: api.HistoryConfig{Contention: m.Profile, RemovedMembers: func() []string { return nil }},
+		ClusterConfig: api.ClusterConfig{
+			Finalize:  func(context.Context) error { return errors.ErrUnsupported },
+			Waive:     func() error { return errors.ErrUnsupported },
+			DiskSpace: func() diskspace.Reading { return diskspace.Reading{} },
+		},
+		SettingsConfig: api.SettingsConfig{
+			Settings:      func() []apitypes.Setting { return nil },
+			Inventory:     func() inventory.Inventory { return inventory.Inventory{} },
+			Operator:      func(context.Context) []*x509.Certificate { return nil },
+			TestReceivers: func(context.Context, string) ([]apitypes.ReceiverTest, error) { return nil, nil },
+			Notified:      func(string, int64) json.RawMessage { return nil },
+		},
+		StatusConfig: api.StatusConfig{
+			ClusterName: none, ConsoleURL: none, ExportFailure: none,
+			Ready:        func() error { return nil },
+			Disagreement: func() ([]string, time.Duration) { return nil, 0 },
+			Receivers:    func() ([]config.Receiver, bool) { return nil, false },
+			WebhookError: func() error { return nil },
+		},
+		Feed: http.NotFoundHandler(),
+	}
 }
 
 func (m *member) stop() {
@@ -290,10 +327,13 @@ func (m *member) State() node.State {
 
 func (*member) Draining() bool                 { return false }
 func (*member) Members() []replica.MemberState { return nil }
+func (*member) Cuts() []replica.Cut            { return nil }
+func (*member) Strangers() []replica.Stranger  { return nil }
 
 type noConnections struct{}
 
 func (noConnections) OpenConnections() []port.Connection         { return nil }
 func (noConnections) ClosedConnections() []port.ClosedConnection { return nil }
 func (noConnections) Stats() port.Stats                          { return port.Stats{Limit: 1024} }
+func (noConnections) ConnectionLimit() int                       { return 1024 }
 func (noConnections) CloseConnection(uint64) bool                { return false }
