@@ -41,7 +41,7 @@ func TestAFullHistoryAndRunningJobsSurviveAnUpgradeAndARollback(t *testing.T) {
 	checkFeatures := useFeatures(t, all, old)
 	grants, stopLoad := startLoad(t, all)
 	var ended []grant
-	// The test ends with today's version, because a leader of 0.9.0 can need half an hour to copy a full history.
+	// The test ends with today's version, whose copy of the full history is checked below.
 	for _, program := range []string{current, old, current} {
 		for i, n := range all {
 			held := all.acquire(t, program)

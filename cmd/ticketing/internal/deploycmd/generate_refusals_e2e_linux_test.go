@@ -272,7 +272,7 @@ func upgradeAndRollBack(t *testing.T, allowApply bool) {
 	h.accepts("locks", "gone")
 	h.run("cp -a locks outdated; ./OLD generate remove-client locks gone; " + deliver)
 
-	h.refuses(host, withoutProgram("ticketing", "outdated"), "a newer revision")
+	h.refuses(host, withoutProgram("ticketing", "outdated"), "the bundle is outdated")
 	h.run(withoutProgram("ticketing", "locks"))
 
 	follow("# Upgrade", clitest.ProgramVersion(t))
