@@ -1,6 +1,10 @@
 package httpapi
 
-import "github.com/ticketing-io/ticketing/core/wire"
+import (
+	"strconv"
+
+	"github.com/ticketing-io/ticketing/core/wire"
+)
 
 // blockerInfo names a holder of the key in codeHeld and codePeriodOver.
 type blockerInfo struct {
@@ -20,4 +24,31 @@ func (p problem) withBlocker(b wire.Blocker) problem {
 	message = append(message, ": "...)
 	p.Message = string(b.Append(message))
 	return p
+}
+
+// plainNameBytes are the characters of usual names. Neither package json nor Blocker.Append escapes them.
+var plainNameBytes = alphanumericAnd(" -_/:.@[]")
+
+// isPlainHeld reports whether p is the usual answer to a failed try, which names a holder and has no other field.
+func (p *problem) isPlainHeld() bool {
+	hasOtherFields := *p != problem{Code: codeHeld, Message: p.Message, blockerInfo: p.blockerInfo}
+	return !hasOtherFields && plainNameBytes.isWord(p.Holder)
+}
+
+// encodePlainHeld returns the same as encode if isPlainHeld, but without reflection. That makes up for the time that
+// naming the holder takes.
+func (p *problem) encodePlainHeld() []byte {
+	const maxRest = 128 // bytes besides the message and the name
+	b := append(make([]byte, 0, len(p.Message)+len(p.Holder)+maxRest), `{"code":"held","message":"`...)
+	for _, c := range []byte(p.Message) {
+		if c == '"' { // around the name
+			b = append(b, '\\')
+		}
+		b = append(b, c)
+	}
+	b = append(b, `","holder":"`...)
+	b = append(b, p.Holder...)
+	b = strconv.AppendInt(append(b, `","held_ms":`...), p.Held, 10)
+	b = strconv.AppendUint(append(b, `,"holder_count":`...), p.HolderCount, 10)
+	return append(b, "}\n"...)
 }

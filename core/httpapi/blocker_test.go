@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 func TestHeldNamesTheHolder(t *testing.T) {
@@ -43,4 +45,23 @@ func TestAPauseComesBeforeTheHolder(t *testing.T) {
 		}
 		n.post("acquire", `{"key": "k"}`).want(409, "by=ana", "holder_count=<nil>")
 	})
+}
+
+func TestHeldIsEncodedLikeAnyOtherProblem(t *testing.T) {
+	for c := range rune(300) {
+		for _, age := range []time.Duration{time.Millisecond, 961 * time.Second, 100 * time.Hour} {
+			blocker := wire.Blocker{Name: "web-1 billing[77]" + string(c), HeldFor: age, Count: uint64(c%2 + 1)}
+			held := fullWait(new(request), 0).withBlocker(blocker)
+			ofJob := held
+			ofJob.Warning = "two schedules"
+			for _, p := range []problem{held, ofJob} {
+				if got, want := string(p.reply().Body), string(encode(p)); got != want {
+					t.Errorf("got %s, want %s", got, want)
+				}
+			}
+			if c == 'a' && !held.isPlainHeld() {
+				t.Errorf("a usual name takes the slow way: %+v", held)
+			}
+		}
+	}
 }

@@ -158,6 +158,9 @@ func busy(reason string) problem {
 }
 
 func (p problem) reply() reply {
+	if p.isPlainHeld() {
+		return reply{Status: statuses[codeHeld], Code: codeHeld, Body: p.encodePlainHeld()}
+	}
 	return reply{Status: cmp.Or(statuses[p.Code], http.StatusUnprocessableEntity), Code: p.Code, Body: encode(p)}
 }
 
