@@ -7399,6 +7399,9 @@ components:
         ago_ms: {type: integer}
         duration_ms: {type: integer}
         client: {type: string}
+        caller_trace_id:
+          type: string
+          description: "the id of the caller's trace, if that was not sampled; a search for it finds this trace"
         wait_cause_text:
           type: string
           description: "a human-readable reason why the acquire waited"

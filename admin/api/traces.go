@@ -55,6 +55,9 @@ func (t *Trace) isListed(key, outcome string) bool {
 	return hasKey && hasOutcome && t.name() != "hold"
 }
 
+// callerTrace returns the ID of the caller's trace if that was not sampled, and otherwise "".
+func (t *Trace) callerTrace() string { return t.attribute("ticketing.caller_trace_id") }
+
 // attribute returns an attribute of the first span, or "".
 func (t *Trace) attribute(name string) string {
 	if len(t.Spans) == 0 {
@@ -102,6 +105,7 @@ type traceRow struct {
 	Standby bool   `json:"standby,omitempty"`
 	Token   string `json:"token,omitempty"`
 	Failure bool   `json:"failure,omitempty"`
+	Caller  string `json:"caller_trace_id,omitempty"`
 }
 
 type tracesForm struct {
@@ -161,7 +165,7 @@ func (a *historyRoutes) traces(w http.ResponseWriter, r *http.Request) error {
 		f.Traces = append(f.Traces, traceRow{
 			t.ID, t.Key, t.Outcome, t.Owner, ago, t.Took.Milliseconds(), t.KeptFor, t.root(),
 			t.attribute("ticketing.client"), t.attribute("ticketing.wait_cause_text"), t.name(), t.isStandby(),
-			t.attribute(tokenAttribute), t.severity() > 0,
+			t.attribute(tokenAttribute), t.severity() > 0, t.callerTrace(),
 		})
 	}
 	answer.JSON(w, f)
@@ -210,7 +214,7 @@ func (a *historyRoutes) trace(w http.ResponseWriter, r *http.Request) error {
 	if t == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "trace not found",
-			Hint: "The server keeps the last 512 traces and the 32 slowest of each outcome. Your trace collector may still have it.",
+			Hint: "The server keeps only recent and slow traces in memory. Your trace collector may still have it.",
 		}
 	}
 	f := traceForm{
@@ -252,8 +256,8 @@ func (a *historyRoutes) spansOfGrant(token string) (spans []spanForm) {
 
 func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// findTrace returns the trace with this id, or nil. It searches all traces in memory, which are a
-// few hundred. Without a span, it prefers the newest acquire, and then the newest of the others.
+// findTrace returns the trace that has this id, or whose unsampled caller has it, or nil. It searches all traces in
+// memory. Without a span, it prefers the newest acquire, and then the newest of the others.
 func (a *historyRoutes) findTrace(id, span string) (found *Trace) {
 	if a.Traces == nil {
 		return nil
@@ -265,7 +269,7 @@ func (a *historyRoutes) findTrace(id, span string) (found *Trace) {
 	for _, list := range lists {
 		for i := range list {
 			t := &list[i]
-			matches := t.ID == id && (span == "" || t.root() == span)
+			matches := (t.ID == id || t.callerTrace() == id) && (span == "" || t.root() == span)
 			isBetter := found == nil || found.Outcome == "" && t.Outcome != ""
 			if matches && isBetter {
 				found = t

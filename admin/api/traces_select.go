@@ -40,7 +40,10 @@ func (t *Trace) delay() time.Duration {
 // mentions reports whether a part of a trace's row matches a text, in any case.
 func (t *Trace) mentions(text string) bool {
 	client := t.attribute("ticketing.client")
-	parts := []string{t.ID, t.Key, t.Outcome, endOutcomes[t.name()], client, grouping.Program(client), t.attribute("ticketing.wait_cause_text")}
+	parts := []string{
+		t.ID, t.callerTrace(), t.Key, t.Outcome, endOutcomes[t.name()], client, grouping.Program(client),
+		t.attribute("ticketing.wait_cause_text"),
+	}
 	return slices.ContainsFunc(parts, func(part string) bool { return grouping.Finds(strings.ToLower(text), part) })
 }
 

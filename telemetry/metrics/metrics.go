@@ -86,7 +86,7 @@ func (m *Metrics) knowsLocks() bool {
 // Tracing has the totals of the tracer since the start.
 type Tracing struct {
 	Sampled, Slow, Unknown, Linked uint64 // recorded traces by reason
-	Failed                         uint64 // recorded runs that did not succeed
+	Failed                         uint64 // recorded runs and acquires that did not succeed
 	Expired, Lost                  uint64 // recorded expiries that nothing else had sampled, and lost locks
 	DroppedTraces                  uint64 // dropped before they were recorded
 	DroppedSpans                   uint64 // not sent to the collector

@@ -14,10 +14,14 @@ const (
 	longWait
 	failedAcquire // a timeout, a rejection or a fault of the server
 	failedHold    // an expiry, a forced release, a lost lock, or work that has reported a failure
+	briefFailure  // a failed acquire that only its budget has sampled, such as those of a client that polls
 	classes
 )
 
 func (q *request) class() class {
+	if q.acquire != nil && q.reason == ReasonFailed {
+		return briefFailure
+	}
 	if q.acquire != nil {
 		return classOfAcquire(q.acquire)
 	}

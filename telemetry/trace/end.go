@@ -107,6 +107,9 @@ func (t *Tracer) place(q *request, spans grantSpans, known bool, from *wire.Trac
 	if !known && (declined || parent.valid()) {
 		spans = grantSpans{} // the caller has decided about the acquire, too
 	}
+	if declined {
+		q.unsampled = idOf(from).trace
+	}
 	leftTrace := spans.caller.valid() && parent.trace != spans.caller.trace
 	if leftTrace {
 		parent = spans.caller

@@ -14,11 +14,13 @@ const (
 	recentMax = 512
 	// slowestMax is how many of the slowest acquires are kept for each outcome.
 	slowestMax = 32
+	// examplesKept is how many keys keep their latest failure at least. At most twice as many do.
+	examplesKept = 2 * budgetKeys
 )
 
-// Ring keeps the most recent traces of each class and the slowest acquires of each outcome in memory, so that
-// they can be viewed without a collector. Traces are built only when they are read. Its methods
-// are safe for concurrent use.
+// Ring keeps the most recent traces of each class, a recent failure of each key and the slowest acquires of each
+// outcome in memory, so that they can be viewed without a collector. Traces are built only when they are read. Its
+// methods are safe for concurrent use.
 type Ring struct {
 	build func([]*Trace, *request) []*Trace
 
@@ -26,6 +28,8 @@ type Ring struct {
 	recent  [classes]lastRequests
 	added   uint64
 	slowest [service.AcquirePaused + 1][]request // by result, the slowest first
+
+	examples, olderExamples map[string]*request // by key
 }
 
 // lastRequests has up to recentMax requests.
@@ -52,12 +56,23 @@ func (r *Ring) add(list []request) {
 		r.added++
 		list[i].number = r.added
 		r.recent[list[i].class()].add(&list[i])
+		if list[i].isExample {
+			r.addExample(list[i])
+		}
 		e := list[i].acquire
 		canBeSlow := e != nil && !e.StoodBy && !e.Standby()
 		if canBeSlow {
 			r.addSlow(&list[i])
 		}
 	}
+}
+
+// addExample replaces a key's example. It forgets the older half of all examples when the newer one is full.
+func (r *Ring) addExample(q request) {
+	if r.examples == nil || len(r.examples) == examplesKept {
+		r.examples, r.olderExamples = map[string]*request{}, r.examples
+	}
+	r.examples[q.acquire.Key] = &q
 }
 
 func (r *Ring) addSlow(q *request) {
@@ -82,8 +97,14 @@ func (r *Ring) Recent() []*Trace {
 	for _, last := range r.recent {
 		list = append(list, last.list...)
 	}
+	for _, examples := range []map[string]*request{r.examples, r.olderExamples} {
+		for _, q := range examples {
+			list = append(list, *q)
+		}
+	}
 	r.mu.Unlock()
 	slices.SortFunc(list, func(a, b request) int { return cmp.Compare(a.number, b.number) })
+	list = slices.CompactFunc(list, func(a, b request) bool { return a.number == b.number })
 	traces := r.traces(list)
 	slices.Reverse(traces)
 	return traces

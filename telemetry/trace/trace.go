@@ -43,6 +43,7 @@ const (
 	waitLimitAttr   = attribute.Key("ticketing.wait_limit_s")
 	waitedAttr      = attribute.Key("ticketing.waited_s")
 	namespaceAttr   = attribute.Key("ticketing.namespace")
+	callerTraceAttr = attribute.Key("ticketing.caller_trace_id") // only if the caller's trace is not sampled
 	linkAttr        = attribute.Key("ticketing.link")
 	serverAttr      = attribute.Key("server.address")
 	serverPortAttr  = attribute.Key("server.port")
@@ -134,6 +135,9 @@ func (t *Tracer) appendTraces(list []*Trace, q *request) []*Trace {
 // complete adds what all kinds of traces have.
 func (t *Tracer) complete(built *Trace, q *request) *Trace {
 	built.Spans[0].Attributes = t.appendPlace(built.Spans[0].Attributes, q)
+	if q.unsampled.IsValid() {
+		built.Spans[0].Attributes = append(built.Spans[0].Attributes, callerTraceAttr.String(q.unsampled.String()))
+	}
 	if q.parent.valid() {
 		built.State, _ = trace.ParseTraceState(q.state) // W3C Trace Context allows dropping an invalid one
 	}

@@ -73,7 +73,7 @@ const (
 	ReasonUnknown // the outcome is unknown
 	ReasonLinked  // another recorded trace links to it
 	ReasonCaller  // the caller has sampled its trace
-	ReasonFailed  // a run of a job did not succeed
+	ReasonFailed  // a run of a job did not succeed, or an acquire timed out or was rejected
 	ReasonExpired // a lease has expired
 	ReasonLost    // a holder has lost its lock
 	reasonCount
@@ -101,6 +101,7 @@ type Tracer struct {
 	callers, successes, failures rate   // separate, so that busy callers don't hide a failed run
 	expired                      grants // their holders may still come back
 	expiries, losses             rate
+	timeouts, rejections         budget
 
 	limited atomic.Uint64
 	dropped atomic.Uint64
@@ -125,6 +126,9 @@ type request struct {
 	state   string                // the caller's tracestate; only with a parent
 	grant   grantSpans            // of the grant that the acquire waited for, or that has ended
 	wanted  bool                  // a caller's trace links to it, or a job's spans are below it
+
+	unsampled trace.TraceID // the caller's trace, if that is not sampled
+	isExample bool          // the Ring keeps it as the latest failure of its key
 
 	// For the end of a grant or a run:
 	key       string
@@ -182,6 +186,7 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 	if isBelowRun {
 		parent = idOf(&e.Span)
 	}
+	isTracedFailure, isExample := t.sampleFailure(e)
 	reason := ReasonRatio
 	switch {
 	case parent.valid() && t.within(&t.callers, callerRate):
@@ -191,6 +196,8 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 		reason = ReasonUnknown
 	case e.Waited >= t.config.Slow && !waitContinues(e):
 		reason = ReasonSlow
+	case isTracedFailure:
+		reason = ReasonFailed
 	default: // most acquires
 		overruledRatio := newGrant && t.ratio.samples(low)
 		choseSpan := startsRun && idOf(&e.Span).valid()
@@ -204,7 +211,11 @@ func (t *Tracer) Acquire(e *service.AcquireEvent) (id trace.TraceID, answered fu
 		own = t.salt.acquire(e.Token)
 	}
 	own = own.below(parent)
-	return own.trace, t.record(&request{id: own, parent: parent, state: e.TraceState, reason: reason}, e)
+	q := &request{id: own, parent: parent, state: e.TraceState, reason: reason, isExample: isExample}
+	if declined {
+		q.unsampled = idOf(&e.Trace).trace
+	}
+	return own.trace, t.record(q, e)
 }
 
 // waitContinues reports whether the client will send the acquire again. Only the end of its wait can

@@ -46,6 +46,7 @@ const formats = [
   ['Exit code', 'ticketing.work.exit_code', String],
   ['Signal', 'ticketing.work.signal', String],
   ['Node', 'ticketing.node', keyText],
+  ['Caller’s trace (not sampled)', 'ticketing.caller_trace_id', String],
   ['Why it was traced', 'ticketing.sampling_reason', (reason) => samplingReasons[reason] ?? reason],
 ];
 

@@ -100,7 +100,8 @@ function reasonOf({ wait_cause_text: cause, name = '', outcome }) {
 function isListed(trace) {
   const isOnlyLinked = !trace.outcome && trace.name !== 'expire' && trace.sampling_reason === 'link'; // its acquire shows it
   const result = trace.outcome || grantResults[trace.name ?? '']?.result;
-  return !isOnlyLinked && passesFilters(trace.key, [trace.id, result, trace.client, trace.wait_cause_text]);
+  const texts = [trace.id, trace.caller_trace_id, result, trace.client, trace.wait_cause_text];
+  return !isOnlyLinked && passesFilters(trace.key, texts);
 }
 
 /**
