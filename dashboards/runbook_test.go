@@ -37,6 +37,23 @@ func TestRunbookNamesExistingPanels(t *testing.T) {
 	}
 }
 
+// The console explains a problem with locks or jobs best, so their entries send the reader there first.
+func TestEntriesAboutLocksBeginWithTheConsole(t *testing.T) {
+	aboutLocks := regexp.MustCompile(`Lock|Deadlock|Wait|Acquires|Admission|Refuses|Namespace|Expiry|Release|Job`)
+	firstStep := regexp.MustCompile(`\*\*Check:\*\* Open the console's (\w+) page`)
+	navigation := read(t, "../web/static/js/navigation.js")
+	for _, entry := range strings.Split(read(t, "RUNBOOK.md"), "\n## Ticketing")[1:] {
+		name, _, _ := strings.Cut(entry, "\n")
+		if !aboutLocks.MatchString(name) {
+			continue
+		}
+		page := firstStep.FindStringSubmatch(entry)
+		if page == nil || !strings.Contains(navigation, "name: '"+page[1]+"'") {
+			t.Errorf("Ticketing%s doesn't begin with a page of the console", name)
+		}
+	}
+}
+
 // The commands, flags and settings that the runbook names exist.
 func TestRunbookNamesExistingCommandsAndSettings(t *testing.T) {
 	commands := read(t, "../docs/reference/COMMANDS.md") + settings()

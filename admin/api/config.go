@@ -32,6 +32,7 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 	"github.com/ticketing-io/ticketing/telemetry/share"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 // Locks is the part of service.Service that the API uses.
@@ -132,6 +133,7 @@ type Common struct {
 	Requests    *requests.Store
 	Problems    *problems.Store
 	Vitals      *recent.Store
+	Stuck       *stuck.Detector
 	Logger      *slog.Logger
 	Version     string
 

@@ -104,6 +104,7 @@ func (a *statusRoutes) collectPresent(
 		Causes:      a.Memory.History.Causes(),
 	}
 	if p.KnowsLocks {
+		p.Stuck = a.Stuck.Report().Locks
 		p.Waits = a.reader.longestWaits(maxExamined, mayNeedAttention)
 		p.Namespaces = a.permits.allNamespaces()
 	}

@@ -98,7 +98,7 @@ func (w *world) config(rows *table.Table, lines *charts.Charts, log *audit.Log) 
 	return Config{
 		Common: Common{
 			Locks: w.service, Board: plainBoard{w}, Connections: w.conns, Node: w.node, Table: rows,
-			Events: kept.Events,
+			Events: kept.Events, Stuck: kept.Stuck,
 			Memory: share.Memory{History: kept.History, Charts: lines, Tables: kept.Tables()},
 			Runs:   kept.Runs, Requests: kept.Requests, Problems: kept.Problems, Vitals: &kept.Vitals,
 			Logger: slog.New(slog.DiscardHandler), Version: "v1.2.3", LogURL: none, Ask: w.askOther, Audit: log,

@@ -44,6 +44,7 @@ type Concern struct {
 	Title, Where, Who string     `json:"-"`
 	Keys, Programs    []string   `json:"-"`
 	Run               recent.Run `json:"-"` // the failed one that Lines describes
+	StuckSince        time.Time  `json:"-"` // of a stuck lock: its first timeout
 }
 
 // Command is a command line, with the case in which it helps.

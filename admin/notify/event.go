@@ -63,7 +63,9 @@ func (s subject) isJob() bool {
 	return s.Topic == topicJob || s.Topic == topicSlow || s.Topic == topicGroup
 }
 
-func (s subject) isNotice() bool { return s.Topic == topicHealth || s.Topic == topicDeadlock }
+func (s subject) isNotice() bool {
+	return s.Topic == topicHealth && !s.isStuck() || s.Topic == topicDeadlock
+}
 
 func (s subject) isCritical() bool { return s.Topic == topicOutage || s.Topic == topicDeadlock }
 

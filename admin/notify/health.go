@@ -134,7 +134,7 @@ func (f *finder) ofNotices() {
 // closeHealth closes the problems of health for a receiver that has been limited to namespaces since.
 func (f *finder) closeHealth() {
 	for _, p := range f.openHealth() {
-		if p.Last.Subject.Topic != topicReceiver {
+		if p.Last.Subject.Topic != topicReceiver && !p.Last.Subject.isStuck() {
 			f.reportHealth(p.Last.Subject, closes, event{State: p.Last.State, Text: "this receiver no longer gets health alerts"})
 		}
 	}

@@ -28,7 +28,8 @@ type ledger struct {
 	// MemberIDs is the same for the cluster's ID.
 	MemberIDs map[string]string `json:"member_ids,omitempty"`
 
-	// Hints has the Unix time of a chat's last hint about each line, job or machine. See hints.go, and overlaps.go for its other entries.
+	// Hints has the Unix time of a chat's last hint about each line, job or machine. See hints.go, and
+	// overlaps.go and stuck.go for its other entries.
 	Hints map[string]time.Duration `json:"hints,omitempty"`
 
 	Outages outageMarks `json:"outages,omitzero"`
@@ -88,6 +89,7 @@ func (l *ledger) prepare(format, address string, now time.Time) {
 	for _, p := range l.Open {
 		p.Stale = true
 	}
+	l.forgetStuckWarning()
 }
 
 // record notes what an event does to its problem, and completes it with what the problem's events have in common.

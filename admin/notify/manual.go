@@ -21,6 +21,8 @@ func (e *event) explanation() string {
 		return explain.Incidents
 	case e.Subject.Topic == topicOverlap:
 		return explain.Overlap
+	case e.Subject.isStuck():
+		return explain.StuckLock
 	case e.Subject.Topic == topicDeadlock:
 		return explain.Deadlock
 	case e.Subject.Topic == topicOutage && isEmptyStart(e):

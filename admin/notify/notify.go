@@ -30,6 +30,7 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/runs"
 	"github.com/ticketing-io/ticketing/telemetry/metrics"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 const pollInterval = time.Second
@@ -43,6 +44,7 @@ type Config struct {
 	Health     func() apitypes.Health
 	Jobs       func() []*jobs.Status // see board.Board.Look
 	Past       func(key string) jobs.Past
+	Stuck      func() stuck.Report
 	History    *history.Store
 	Holders    func(key string) []history.Holding // the current ones
 	// KeepRuns gets all runs to which open problems link, when they change (runs.Store.Keep).

@@ -218,6 +218,7 @@ func (s *sender) find(v *view) {
 	if getsHealth && s.format.pages {
 		f.ofRemovedMembers()
 	}
+	f.ofStuckLocks(s.target.Namespaces)
 	f.ofOtherReceivers(s.target)
 	if !s.format.pages {
 		f.ofOverlaps(s.target.Namespaces)

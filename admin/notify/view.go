@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 // view is the server at one moment. All senders share it, and none changes it.
@@ -25,7 +26,8 @@ type view struct {
 	past    func(string) jobs.Past // reads the current state
 
 	// Only a leader has these.
-	settled  apitypes.Health     // without the notices that are held back (planned_work.go)
+	settled  apitypes.Health // without the notices that are held back (planned_work.go)
+	stuck    stuck.Report
 	failures map[string]*failure // by receiver
 	overlaps []overlap           // the oldest first; only in one view per overlapPoll
 }
@@ -72,6 +74,7 @@ func look(c Config, settings *Settings) *view {
 	after := c.State()
 	v.leads = after.Outage() == nil && after.Term == v.state.Term
 	if v.leads {
+		v.stuck = c.Stuck()
 		v.jobs, v.now = all, time.Now() // no incident in the list is newer than the view
 	}
 	return v

@@ -30,6 +30,7 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/board"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/runs"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 // world is a cluster and its receivers. The test holds mu, except while time passes.
@@ -49,6 +50,7 @@ type world struct {
 	history  *history.Store               // all nodes share it
 	holders  map[string][]history.Holding // by key
 	waiters  service.JobWaiters
+	stuck    stuck.Report
 	token    uint64
 	status   map[string]int // by receiver; the default is 200
 	requests []request
@@ -161,6 +163,7 @@ func (w *world) start(id string) {
 			return list
 		}),
 		History: w.history,
+		Stuck:   locked(w, func() stuck.Report { return w.stuck }),
 		Holders: func(key string) []history.Holding {
 			return locked(w, func() []history.Holding { return w.holders[key] })()
 		},

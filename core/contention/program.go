@@ -1,7 +1,6 @@
 package contention
 
 import (
-	"strings"
 	"unique"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
@@ -31,11 +30,4 @@ func (p Program) allCopies() Program {
 	return Program{unique.Make(grouping.Program(p.name()))}
 }
 
-// sameCommand reports whether two programs differ only in their hosts, or in numbers.
-func sameCommand(a, b Program) bool {
-	command := func(p Program) string {
-		name := p.name()
-		return grouping.Pattern(name[strings.IndexByte(name, ' ')+1:], "")
-	}
-	return a == b || command(a) == command(b)
-}
+func sameCommand(a, b Program) bool { return a == b || grouping.SameCommand(a.name(), b.name()) }

@@ -30,6 +30,22 @@ func Client(h lock.Holder) string { return cmp.Or(h.Program(), unnamed) }
 // ProgramOf returns the Program of a holder.
 func ProgramOf(h lock.Holder) string { return Program(Client(h)) }
 
+// SameCommand reports whether two clients differ only in their hosts, or in numbers.
+func SameCommand(a, b string) bool {
+	command := func(client string) string { return Pattern(client[strings.IndexByte(client, ' ')+1:], "") }
+	return a == b || command(a) == command(b)
+}
+
+// Workload returns the name of the Kubernetes workload whose pod a client runs in, or "" if its host isn't such a pod.
+func Workload(client string) string {
+	host, _, _ := strings.Cut(client, " ")
+	name := podSuffix.ReplaceAll([]byte(host), nil)
+	if len(name) == len(host) {
+		return ""
+	}
+	return string(name)
+}
+
 // maxKnownClients limits the results that Program remembers.
 const maxKnownClients = 4096
 

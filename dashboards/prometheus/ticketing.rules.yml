@@ -37,6 +37,10 @@ groups:
         expr: |
           max by (job) (ticketing_deadlocks) > 0
           or job:ticketing_deadlocks:held and on (job) job:ticketing_leader:changing
+      - record: job_prefix:ticketing_namespace_stuck_locks:held
+        expr: |
+          max by (job, prefix) (ticketing_namespace_stuck_locks) > 0
+          or job_prefix:ticketing_namespace_stuck_locks:held and on (job) job:ticketing_leader:changing
       # The range ignores a voter that is away for less than a minute.
       - record: job:ticketing_raft_last_healthy_voters:held
         expr: |
@@ -66,6 +70,17 @@ groups:
           description: "Clients are waiting for each other's locks, so none of them can continue. Deadlocks on {{ $labels.job }}: {{ $value }}. To see which lock to release, run: ticketing status"
           runbook: /manual/RUNBOOK#ticketingdeadlock in the console, or monitoring/RUNBOOK.md in the bundle
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingdeadlock
+
+      - alert: TicketingLockStuck
+        # The server counts a lock only after 3 minutes of timeouts, so the alert needs no "for".
+        expr: job_prefix:ticketing_namespace_stuck_locks:held
+        labels:
+          severity: warning
+        annotations:
+          summary: "A lock on {{ $labels.job }} is stuck{{ if ne $labels.prefix `*` }} in {{ $labels.prefix }}{{ end }}"
+          description: "For at least 3 minutes, one holder has been making other requests time out. Stuck locks: {{ $value }}. To see the key and the holder, open the console's Overview, or run: ticketing status"
+          runbook: /manual/RUNBOOK#ticketinglockstuck in the console, or monitoring/RUNBOOK.md in the bundle
+          runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketinglockstuck
 
   - name: ticketing.alerts
     interval: 15s

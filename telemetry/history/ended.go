@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -19,6 +20,7 @@ type Hold struct {
 	Renewals        uint64
 	Slots, ExitCode uint32
 	Errored         bool
+	WasCutOff       bool // it expired, or an admin released it
 
 	Source, Outcome, Note, ReleasedBy string
 }
@@ -45,11 +47,25 @@ func (s *Store) Holds(isWanted func(key string) bool, from, to units.Millis, lim
 	return list, since
 }
 
+// HoldsBefore returns up to limit holds of a key that precede a grant and ended after a time, the latest first.
+func (s *Store) HoldsBefore(key string, token uint64, since time.Time, limit int) (list []*Hold) {
+	isEarlier := func(r *journal.Record) bool { return isHold(r) && r.Token < token }
+	f := journal.Filter{Key: key, Span: journal.Span{From: units.UnixMicros(since)}, Where: isEarlier}
+	for r := range s.journal.Newest(f) {
+		list = append(list, holdOf(r))
+		if len(list) == limit {
+			break
+		}
+	}
+	return list
+}
+
 func holdOf(r *journal.Record) *Hold {
 	h := &Hold{
 		Key: r.Key, Token: r.Token, Client: r.Name, From: r.From.Millis(), To: r.To.Millis(), Waited: int64(r.Waited),
 		Lease: int64(r.Lease), Cooldown: int64(r.Cooldown), Renewals: r.Renewals, Slots: uint32(r.Slots), ExitCode: uint32(r.ExitCode),
 		Errored: r.Errored, Source: r.Source, Outcome: r.Outcome, Note: r.Note, ReleasedBy: r.ReleaserName,
+		WasCutOff: r.Kind != journal.Released,
 	}
 	if h.Client == "" {
 		h.Client = r.Host

@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 const (
@@ -71,6 +72,7 @@ type Sources struct {
 	Refusals     func() map[string]uint64 // totals by limit
 	Namespaces   func() []service.NamespaceUse
 	LongestWaits func() map[string]time.Duration // without standbys, by prefix
+	Stuck        func() stuck.Report
 	// OutOfService makes a scrape leave out the gauges of locks, waiters and jobs, which are unknown then.
 	OutOfService func() bool
 	// DiskSpace returns the free bytes for the node's data, and whether the node warns about them.

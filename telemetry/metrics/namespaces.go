@@ -8,6 +8,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/internal/base/scope"
 )
 
 // otherKeys is the label of the keys outside of all namespaces, and of those in the namespace with the empty prefix.
@@ -178,7 +179,7 @@ type namespaceState struct {
 
 	grants, rejections, denials, runs, use, quota sendFunc
 	waits, holds                                  *prometheus.Desc
-	longestWait                                   sendFunc
+	longestWait, stuck                            sendFunc
 	traffic                                       trafficMetrics
 }
 
@@ -201,6 +202,8 @@ func newNamespaceState(m *Metrics) *namespaceState {
 	s.descriptions = append(s.descriptions, s.waits, s.holds)
 	s.longestWait = s.gauge("ticketing_namespace_longest_wait_seconds",
 		"Age of the oldest request that is waiting for a lock in a namespace, in seconds, or 0 if there is none. Excludes standbys.", "prefix")
+	s.stuck = s.gauge("ticketing_namespace_stuck_locks",
+		"Number of locks in a namespace whose holder has been making requests time out for 3 minutes.", "prefix")
 	s.traffic = newTrafficMetrics(&s.collector)
 	return s
 }
@@ -216,6 +219,7 @@ func (s *namespaceState) Collect(ch chan<- prometheus.Metric) {
 	known := s.metrics.knowsLocks()
 	if known {
 		s.collectLongestWaits(ch, current)
+		s.collectStuck(ch, current)
 	}
 	for i, c := range s.metrics.NamespaceCounts(current) {
 		n := current[i]
@@ -260,5 +264,22 @@ func (s *namespaceState) collectLongestWaits(ch chan<- prometheus.Metric, curren
 		if n.Prefix != "" {
 			s.longestWait(ch, longest[n.Prefix].Seconds(), n.Prefix+"*")
 		}
+	}
+}
+
+func (s *namespaceState) collectStuck(ch chan<- prometheus.Metric, current []service.NamespaceUse) {
+	var prefixes []string
+	counts := map[string]int{"": 0}
+	for _, n := range current {
+		prefixes, counts[n.Prefix] = append(prefixes, n.Prefix), 0
+	}
+	if read := s.metrics.sources.Load().Stuck; read != nil {
+		for _, l := range read().Alerting() {
+			prefix, _ := scope.NamespaceOf(prefixes, l.Grant.Key)
+			counts[prefix]++
+		}
+	}
+	for prefix, count := range counts {
+		s.stuck(ch, float64(count), prefix+"*")
 	}
 }

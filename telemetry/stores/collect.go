@@ -9,8 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
-// StartCollecting collects the contention profile and the request counts until Stop. serves reports whether the node
-// grants locks. heardLeader returns Raft's last contact with a leader; it is nil without Raft.
+// StartCollecting collects the contention profile, the request counts and the stuck locks until Stop. serves reports
+// whether the node grants locks. heardLeader returns Raft's last contact with a leader; it is nil without Raft.
 func (s *Stores) StartCollecting(locks *service.Service, serves func() bool, heardLeader func() time.Time) {
 	s.Profile = contention.New(&s.contention, locks, func(leadership time.Time) time.Time {
 		var heard time.Time
@@ -23,6 +23,7 @@ func (s *Stores) StartCollecting(locks *service.Service, serves func() bool, hea
 	s.stopCollecting = cancel
 	s.collecting.Go(func() { s.Profile.Run(ctx) })
 	s.collecting.Go(func() { s.Requests.Run(ctx, serves) })
+	s.collecting.Go(func() { s.Stuck.Run(ctx, locks) })
 }
 
 // lastLeader returns when a leader was last seen serving before a leadership of this node, or zero.

@@ -9,6 +9,7 @@ func (s *Stores) Acquired(e *service.AcquireEvent, trace string) {
 	s.Events.Acquired(e, trace)
 	s.Runs.Acquired(e, trace)
 	s.Requests.Acquired(e)
+	s.Stuck.Acquired(e)
 }
 
 // Released records the result of a release.

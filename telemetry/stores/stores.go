@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 	"github.com/ticketing-io/ticketing/telemetry/statefile"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 // Stores are the records of one node. They implement service.Observer.
@@ -32,6 +33,7 @@ type Stores struct {
 	Requests  *requests.Store
 	Incidents *incidents.Store
 	Problems  *problems.Store
+	Stuck     *stuck.Detector
 	Profile   *contention.Profile // nil before StartCollecting
 
 	// Meter measures this node. Vitals has its results, and the copies of the other nodes' results.
@@ -51,7 +53,7 @@ func New(historyBytes, outputBytes int) *Stores {
 	past := history.New(historyBytes)
 	return &Stores{
 		History: past, Events: events.New(past.Add), Runs: runs.New(outputBytes), Requests: requests.New(),
-		Incidents: incidents.New(), Problems: problems.NewStore(problems.MaxEpisodes),
+		Incidents: incidents.New(), Problems: problems.NewStore(problems.MaxEpisodes), Stuck: stuck.New(past),
 		outputBytes: outputBytes, stopCollecting: func() {},
 	}
 }

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// maxConcerns is how many deadlocks, jobs without an incident, queues and quotas the attention names, of each.
-	// One more item counts the rest.
+	// maxConcerns is how many deadlocks, jobs without an incident, stuck locks, queues and quotas the attention names,
+	// of each. One more item counts the rest.
 	maxConcerns = 5
 	// nearQuota is the part of a namespace's quota from which it needs attention.
 	nearQuota = 0.8
@@ -48,6 +48,7 @@ func AttentionOf(p *Present, within scope.Scope, allClear string) *apitypes.Atte
 	if p.KnowsLocks {
 		s.addDeadlocks()
 		s.addJobs()
+		s.addStuckLocks()
 		s.addQueues()
 		s.addNearLimits()
 		s.addNearQuotas()

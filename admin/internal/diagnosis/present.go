@@ -6,6 +6,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/stuck"
 )
 
 // Present is the current state of the server, its locks and its jobs.
@@ -19,6 +20,7 @@ type Present struct {
 	Deadlocks   []service.Deadlock
 	Jobs        []*jobs.Status
 	Waits       []service.LongWait // the first waiter of each key that can't be a standby, the longest wait first
+	Stuck       []stuck.Lock
 	Limits      []apitypes.Limit
 	Connections apitypes.Quota
 	Namespaces  []apitypes.Namespace

@@ -23,6 +23,7 @@ func sourcesOf(h *history.Store) *Sources {
 	return &Sources{
 		Store:   problems.NewStore(problems.MaxEpisodes),
 		History: h, Wildcards: requests.New().Wildcards, Holdings: func(string) []history.Holding { return nil },
+		WasStuck:  func(uint64) bool { return false },
 		HasOutput: func(string, uint64) bool { return false },
 		Past: func(from, to units.Millis) *Past {
 			p := &Past{From: from, To: to, Now: to}

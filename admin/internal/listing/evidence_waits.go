@@ -20,8 +20,8 @@ func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history
 	h.Known.WaitLimit = event.Details.For(event.Kind).WaitLimit
 	if t := event.Tally; t != nil {
 		h.Span, h.Client, h.Program = problems.Span{From: t.Ended.Millis() - t.Longest, To: t.Ended.Millis()}, "", ""
-		addWait(in, *h, problems.Timeout, t.Timeouts)
-		addWait(in, *h, problems.Wait, t.Waiters-t.Timeouts)
+		e.addWait(in, *h, problems.Timeout, t.Timeouts)
+		e.addWait(in, *h, problems.Wait, t.Waiters-t.Timeouts)
 		return
 	}
 	switch {
@@ -30,11 +30,11 @@ func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history
 		in.Harms = append(in.Harms, h)
 	case event.Standby:
 	case event.Kind == events.Timeout:
-		addWait(in, *h, problems.Timeout, 1)
+		e.addWait(in, *h, problems.Timeout, 1)
 	case event.Kind == events.Granted:
-		addWait(in, *h, problems.Wait, 1)
+		e.addWait(in, *h, problems.Wait, 1)
 	default:
-		addWait(in, *h, problems.Cancelled, 1)
+		e.addWait(in, *h, problems.Cancelled, 1)
 	}
 }
 
@@ -42,10 +42,10 @@ func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history
 // It leaves room for the time that a client needs to connect.
 const shortLimit = 900
 
-func addWait(in *problems.Input, h problems.Harm, symptom problems.Symptom, count int) {
+func (e *Evidence) addWait(in *problems.Input, h problems.Harm, symptom problems.Symptom, count int) {
 	h.Symptom, h.Weight, h.MayBeRoutine = symptom, float64(count), h.Length() < problems.LongWait
 	if symptom == problems.Timeout {
-		h.MayBeRoutine = cmp.Or(h.Known.WaitLimit, h.Length()) < shortLimit
+		h.MayBeRoutine = cmp.Or(h.Known.WaitLimit, h.Length()) < shortLimit && !e.WasStuck(h.Behind.Token)
 	}
 	if count > 0 {
 		in.Harms = append(in.Harms, &h)
@@ -111,7 +111,7 @@ func (e *Evidence) addPresent(in *problems.Input) {
 			h := problems.Harm{Call: e.callOf(w.Key, w.Holder, 0, in.Now-units.MillisOf(w.Waited), in.Now)}
 			h.IsOpen, h.Holding = true, w.Holding.List()
 			addCause(&h, events.CauseOf(&w.Cause))
-			addWait(in, h, problems.Wait, 1)
+			e.addWait(in, h, problems.Wait, 1)
 		}
 	}
 

@@ -20,7 +20,8 @@ func TestATimeoutHasItsRecordedBlockerAndCountsByItsWaitLimit(t *testing.T) {
 			Cause: &events.Cause{Kind: events.CauseHolder, Token: 7, Client: "db-1 reindex[3]", Held: 9000},
 		}
 		var in problems.Input
-		new(Evidence).addWaits(&in, &problems.Harm{Call: problems.Call{Span: problems.Span{To: 2000}}}, event)
+		e := Evidence{Sources: sourcesOf(history.New(1 << 20))}
+		e.addWaits(&in, &problems.Harm{Call: problems.Call{Span: problems.Span{To: 2000}}}, event)
 		want := problems.Grant{Token: 7, Holder: lock.Holder{Name: "db-1 reindex[3]"}, Held: 9000}
 		if h := in.Harms[0]; h.Behind != want || h.MayBeRoutine != mayBeRoutine {
 			t.Errorf("with a limit of %d ms, got %+v", limit, h)

@@ -241,6 +241,12 @@ func (e *entry) absorb(past *entry, now units.Millis) bool {
 		if e.Kind == "queue" || e.Kind == "quota" {
 			past.Kind = e.Kind
 		}
+		if e.isStuck() { // the hold is still in the way, however seldom requests come
+			past.Current, past.Severe = true, past.Severe || e.Severe
+		}
+		if e.isStuck() && past.Where == e.Where {
+			past.Title = e.Title
+		}
 		past.AddLinks(e.Links)
 		e.Fact, e.judged = past.Fact, past.judged
 	case beganOtherwise: // a hung run that is killed has not just failed
@@ -262,6 +268,9 @@ func (e *entry) absorb(past *entry, now units.Millis) bool {
 	return true
 }
 
+// isStuck reports whether a concern is about a stuck lock.
+func (e *entry) isStuck() bool { return !e.concern.StuckSince.IsZero() }
+
 // continues reports whether a concern is the present state of an earlier row.
 func (e *entry) continues(past *entry, now units.Millis) bool {
 	sharesKey := slices.ContainsFunc(e.Keys, func(key string) bool { return hasKey(past.Keys, key) })
@@ -272,7 +281,8 @@ func (e *entry) continues(past *entry, now units.Millis) bool {
 	main := past.judged.Main()
 	switch e.Kind {
 	case "queue":
-		return past.Current && !past.Neutral && sharesKey && e.judged == nil
+		isBehindStuckHold := e.isStuck() && main.Symptom.IsWaiting() && past.To >= units.UnixMillis(e.concern.StuckSince)
+		return (past.Current || isBehindStuckHold) && !past.Neutral && sharesKey && e.judged == nil
 	case "deadlock":
 		return past.Current && main.Cause.Kind == problems.Deadlock && sharesKey
 	case "job", "line", "machine", "machines":

@@ -17,6 +17,7 @@ type Sources struct {
 	Past      func(from, to units.Millis) *Past
 	Wildcards func(from, to time.Time) grouping.Wildcards
 	HasOutput func(key string, token uint64) bool // of a run
+	WasStuck  func(token uint64) bool             // whether a hold has lately made its lock stuck
 
 	// These describe the present. Each returns a limited list.
 	Oldest   func() []service.Key

@@ -49,6 +49,7 @@ const (
 	Rules         = "rules"
 	SignIn        = "sign-in"
 	Stranger      = "stranger"
+	StuckLock     = "stuck-lock"
 	TokensAhead   = "tokens-ahead"
 	Undone        = "undone"
 	Update        = "update"
@@ -101,6 +102,7 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Rules, "docs/operate/namespaces.md#rules"},
 	{SignIn, cures + "#the-console-asks-me-to-sign-in"},
 	{Stranger, cures + "#a-node-is-refused"},
+	{StuckLock, runbook + "#ticketinglockstuck"},
 	{TokensAhead, cures + "#fencing-tokens-are-ahead-of-the-clock"},
 	{Undone, cures + "#a-restore-was-undone"},
 	{Update, "docs/operate/appliance.md#update-it"},

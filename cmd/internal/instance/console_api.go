@@ -20,7 +20,7 @@ func (c *console) apiConfig(i *Instance, memory share.Memory, counted *clusterTo
 			Locks: n.Service(), Board: i.jobs, Connections: n.Clients(), Node: n, Table: c.table, Events: c.events,
 			Memory: memory, Runs: i.stores.Runs, Requests: i.stores.Requests, Problems: i.stores.Problems,
 			Vitals: &i.stores.Vitals, Logger: i.Logger, Version: i.fullVersion(), Ask: c.forward.Ask,
-			Audit: c.audit, Bundles: i.Files, Appliance: i.Appliance, Update: i.Update,
+			Audit: c.audit, Bundles: i.Files, Appliance: i.Appliance, Update: i.Update, Stuck: i.stores.Stuck,
 			Namespaces: func() []apitypes.Namespace { return i.namespaces(counted.current()) },
 			LogURL:     func() string { return i.config.Load().Admin.LogURL },
 		},

@@ -161,6 +161,7 @@ func (i *Instance) watch(ctx context.Context) error {
 	sources := metrics.Sources{
 		Service: n.ServiceStats, LongestHeld: n.Service().LongestHeld, Server: n.ServerStats, Ready: n.Ready, Jobs: i.jobMetrics,
 		LongestWaits: n.Service().LongestWaits,
+		Stuck:        i.stores.Stuck.Report,
 		Namespaces:   n.Service().Namespaces,
 		OutOfService: func() bool { return n.State().Reason != "" },
 		ConfigHash:   func() string { return i.config.Load().Hash() },

@@ -105,6 +105,9 @@ func scoreAll(t *testing.T, seeds []uint64) (verdicts []verdict) {
 func (w workload) judge(t *testing.T, d disturbance, seed uint64) (outcome, verdict) {
 	o := w.play(t, d, seed)
 	checkTruth(t, &o, seed)
+	if len(o.truths) == 0 && len(o.stuckAlerts) > 0 {
+		t.Errorf("seed %d: a healthy workload has alerts about the stuck locks %q", seed, o.stuckAlerts)
+	}
 	v := score(&o)
 	v.Workload, v.Disturbance, v.Seed = w.name, d.name, seed
 	return o, v

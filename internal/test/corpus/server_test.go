@@ -153,7 +153,7 @@ func (m *member) apiConfig(jobBoard *board.Board, keys *table.Table, log *audit.
 		Common: api.Common{
 			Locks: m.locks, Board: jobBoard, Connections: noConnections{}, Node: m, Table: keys, Events: m.Events,
 			Memory: m.memory, Runs: m.Runs, Requests: m.Requests, Problems: m.Problems, Vitals: &m.Vitals,
-			Logger: noLog, Namespaces: m.namespaces, LogURL: none, Audit: log,
+			Logger: noLog, Namespaces: m.namespaces, LogURL: none, Audit: log, Stuck: m.Stuck,
 			Ask: func(context.Context, replica.Member, string, url.Values, any) error { return errors.ErrUnsupported },
 		},
 		LockConfig: api.LockConfig{

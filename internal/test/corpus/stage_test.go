@@ -79,6 +79,7 @@ func (w workload) play(t *testing.T, d disturbance, seed uint64) (o outcome) {
 		t.Cleanup(played.end)
 		begin := time.Now().Add(w.lead)
 		stages, end := w.setUp(played, d, random, &o)
+		played.noteStuckAlerts(&o.stuckAlerts)
 
 		for _, at := range w.readingTimes(begin) {
 			time.Sleep(time.Until(at))
@@ -162,6 +163,21 @@ func (t *truth) collectHarms() {
 			t.harms = append(t.harms, h)
 		}
 	}
+}
+
+// noteStuckAlerts adds the keys whose stuck locks alert to a list, until the world ends. A notification waits for longer
+// than the pause between two looks, so it can't have any others.
+func (w *world) noteStuckAlerts(keys *[]string) {
+	w.running.Go(func() {
+		for {
+			w.sleepExactly(5 * time.Second)
+			for _, l := range w.server.current.Load().Stuck.Report().Alerting() {
+				if !slices.Contains(*keys, l.Grant.Key) {
+					*keys = append(*keys, l.Grant.Key)
+				}
+			}
+		}
+	})
 }
 
 // act sends an admin's action.

@@ -123,6 +123,8 @@ type outcome struct {
 	hasChange bool      // somebody changed something, so a neutral row is justified
 	added     *truth    // the harm of the disturbance, or nil
 
+	stuckAlerts []string // the keys
+
 	reading // the last one
 	earlier []reading
 }
