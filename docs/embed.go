@@ -1,14 +1,9 @@
-// Package docs embeds the pages of the manual in the program, so that admin/manual can serve them in the console. It exports
-// nothing.
+// Package docs embeds the pages of the manual in the program, so that admin/manual can serve them in the console.
 package docs
 
-import (
-	"embed"
+import "embed"
 
-	"github.com/ticketing-io/ticketing/internal/base/embedded"
-)
-
+// Files has the pages, with their pictures and examples.
+//
 //go:embed README.md */*.md openapi.yaml examples images
-var files embed.FS
-
-func init() { embedded.Docs = files }
+var Files embed.FS

@@ -12,8 +12,7 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/dashboards"
-	_ "github.com/ticketing-io/ticketing/docs" // sets embedded.Docs
-	"github.com/ticketing-io/ticketing/internal/base/embedded"
+	"github.com/ticketing-io/ticketing/docs"
 )
 
 const (
@@ -31,18 +30,20 @@ const (
 type sources struct {
 	dirs      map[string]fs.FS // by their name in the project
 	changelog string           // "" if the manual has none
+	commands  func() string    // returns the text that replaces commandsFile; may be nil
 }
 
 // compiledIn returns the program's own manual. It includes the runbook, to which problems and alerts refer.
-func compiledIn() sources {
-	return sources{dirs: map[string]fs.FS{"docs": embedded.Docs, "dashboards": dashboards.Files}, changelog: changelogText}
+func compiledIn(commands func() string) sources {
+	dirs := map[string]fs.FS{"docs": docs.Files, "dashboards": dashboards.Files}
+	return sources{dirs: dirs, changelog: changelogText, commands: commands}
 }
 
 // read returns the file with this path in the project.
 func (s sources) read(file string) ([]byte, error) {
-	isGenerated := file == commandsFile && embedded.Commands != nil
+	isGenerated := file == commandsFile && s.commands != nil
 	if isGenerated {
-		return []byte(embedded.Commands()), nil
+		return []byte(s.commands()), nil
 	}
 	if file == changelogFile {
 		return []byte(s.changelog), nil

@@ -20,8 +20,10 @@ import (
 var layoutText string
 
 // Handler returns the handler for /manual and all paths below it. It loads the manual at the first request.
-func Handler() http.Handler {
-	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(compiledIn()) })}
+//
+// commands returns the page with the full help of all commands. If it is nil, the manual has only their summary.
+func Handler(commands func() string) http.Handler {
+	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(compiledIn(commands)) })}
 }
 
 type handler struct{ load func() (*site, error) }

@@ -20,7 +20,7 @@ import (
 )
 
 // own serves the program's manual to all tests.
-var own = sync.OnceValue(Handler)
+var own = sync.OnceValue(func() http.Handler { return Handler(nil) })
 
 // onlyDocs returns the sources of a manual without the runbook and the changelog.
 func onlyDocs(docs fs.FS) sources { return sources{dirs: map[string]fs.FS{"docs": docs}} }
@@ -239,7 +239,7 @@ func TestOtherAddresses(t *testing.T) {
 
 // The server makes the handler at its start, and most nodes never get a request for the manual.
 func TestNothingIsLoadedBeforeTheFirstRequest(t *testing.T) {
-	if n := testing.AllocsPerRun(1, func() { Handler() }); n > 10 {
+	if n := testing.AllocsPerRun(1, func() { Handler(nil) }); n > 10 {
 		t.Errorf("got %v allocations, want at most 10", n)
 	}
 }

@@ -160,7 +160,7 @@ func TestOnlyAFewSearchesWait(t *testing.T) {
 // People paste the message that they see. Each one that the page of cures has in bold must lead there at once.
 func TestEachQuotedMessageFindsItsCure(t *testing.T) {
 	b := browse(t, own())
-	page, err := compiledIn().read("docs/operate/" + curesPage + ".md")
+	page, err := compiledIn(nil).read("docs/operate/" + curesPage + ".md")
 	if err != nil {
 		t.Fatal(err)
 	}

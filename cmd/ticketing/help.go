@@ -18,15 +18,12 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/repaircmd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/servecmd"
-	"github.com/ticketing-io/ticketing/internal/base/embedded"
 )
 
 // helpTexts are the source of the help, the man pages and docs/reference/COMMANDS.md. DESIGN.md describes their format.
 //
 //go:embed help/*.md
 var helpTexts embed.FS
-
-func init() { embedded.Commands = fullReference }
 
 // fullReference returns the manual's page about the commands. They get no environment, because anybody can read that page.
 func fullReference() string {

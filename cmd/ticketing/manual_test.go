@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"regexp"
@@ -14,7 +15,7 @@ import (
 )
 
 // Only this package has the whole manual, with the details of the commands.
-var wholeManual = sync.OnceValue(manual.Handler)
+var wholeManual = sync.OnceValue(func() http.Handler { return manual.Handler(newProgram().Reference) })
 
 // servedPage returns the HTML at an address of the manual.
 func servedPage(address string) string {

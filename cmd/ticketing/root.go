@@ -49,6 +49,7 @@ func allCommands(p *cli.Program) []*cobra.Command {
 func newProgram() *cli.Program {
 	return &cli.Program{
 		AllCommands: sync.OnceValue(func() *cobra.Command { return newRoot(new(cli.Program)) }),
+		Reference:   fullReference,
 
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Env: os.Environ(),
 		Version: strings.TrimSpace(version), Installed: settings.InstalledFile, ClientDir: lockcli.ClientDir,

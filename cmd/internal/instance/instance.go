@@ -58,6 +58,8 @@ type Config struct {
 	Logger    *slog.Logger
 	Level     *slog.LevelVar
 
+	// Reference returns the manual's page with the full help of all commands. It may be nil.
+	Reference func() string
 	// NewEditor returns what carries out changes from the console. It may be nil.
 	NewEditor func(edit.Call) edit.Editor
 

@@ -38,6 +38,8 @@ type Program struct {
 	AtExit func()
 	// AllCommands returns a root with the commands of all groups. If it is nil, hints don't get the connection flags.
 	AllCommands func() *cobra.Command
+	// Reference returns the manual's page with the full help of all commands. It may be nil.
+	Reference func() string
 	// Hints is set when a command starts.
 	Hints Hints
 }

@@ -109,7 +109,10 @@ func serve(ctx context.Context, p *cli.Program, stderr *logqueue.Queue, printLin
 	sources.DefaultPlace = store.finder(ctx)
 
 	for {
-		s := &serving{storage: store, version: p.Version, stdout: p.Stdout, links: links, stderr: stderr, unknownEnv: p.UnknownEnv(), sources: sources, received: received}
+		s := &serving{
+			storage: store, version: p.Version, reference: p.Reference, stdout: p.Stdout, links: links, stderr: stderr,
+			unknownEnv: p.UnknownEnv(), sources: sources, received: received,
+		}
 		if err := s.start(ctx); err != nil {
 			return err
 		}
@@ -134,6 +137,7 @@ type serving struct {
 	unknownEnv config.Warnings
 	sources    config.Sources
 	storage    *storage
+	reference  func() string // see cli.Program.Reference
 	received   <-chan os.Signal
 
 	files  *nodeconfig.Manager
@@ -145,7 +149,7 @@ type serving struct {
 func (s *serving) start(ctx context.Context) error {
 	c := instance.Config{
 		File: s.sources.File, Version: s.version, Revision: cli.Revision(), Generator: bundles.NewGenerator(s.version), Update: machine.Updates(s.version),
-		Env: s.sources.Env, Links: s.links, Traces: s.stdout, Level: new(slog.LevelVar),
+		Env: s.sources.Env, Links: s.links, Traces: s.stdout, Level: new(slog.LevelVar), Reference: s.reference,
 	}
 	if abs, err := filepath.Abs(c.File); err == nil && c.File != "" {
 		c.File = abs
