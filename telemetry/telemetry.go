@@ -3,6 +3,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"strconv"
 
 	"github.com/ticketing-io/ticketing/core/config"
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -31,6 +33,8 @@ type Config struct {
 	Env func(string) (string, bool)
 	// Console receives the traces if OTEL_TRACES_EXPORTER includes "console". It may be nil.
 	Console io.Writer
+	// Network has the CAs and the proxy for the collector. If it is nil, the system's apply.
+	Network *outbound.Current
 	// Logger may be nil.
 	Logger *slog.Logger
 }
@@ -67,7 +71,8 @@ func Setup(ctx context.Context, c Config) (*Telemetry, error) {
 	var exporter *trace.Exporter
 	if settings.Protocol != "" {
 		setSDKLogger(c.Logger)
-		exporter, err = trace.NewExporter(ctx, settings.Protocol, settings.Batches, serviceOf(&c), c.Logger)
+		network := cmp.Or(c.Network, new(outbound.Current))
+		exporter, err = trace.NewExporter(ctx, network, settings.Protocol, settings.Batches, serviceOf(&c), c.Logger)
 		if err != nil {
 			return nil, err
 		}

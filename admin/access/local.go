@@ -48,12 +48,6 @@ func ListenLocal(ctx context.Context, port string) (net.Listener, error) {
 	return ln, nil
 }
 
-// DialLocal is FindLocal for callers that don't report which server they use.
-func DialLocal(ctx context.Context, port string) (net.Conn, error) {
-	c, _, err := FindLocal(ctx, port)
-	return c, err
-}
-
 // FindLocal connects to the server on this machine with this admin port. It fails with fs.ErrNotExist if
 // there is none that this user may manage.
 //

@@ -18,7 +18,7 @@ func TestLocalSocket(t *testing.T) {
 	t.Setenv("RUNTIME_DIRECTORY", "")
 	ctx := context.Background()
 	const port = "64999" // not used by a server on this machine
-	if _, err := DialLocal(ctx, port); !errors.Is(err, fs.ErrNotExist) {
+	if _, _, err := FindLocal(ctx, port); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("without a server: %v", err)
 	}
 	listen := func() net.Listener {
@@ -32,7 +32,7 @@ func TestLocalSocket(t *testing.T) {
 	if info, err := os.Stat(filepath.Join(run, "ticketing")); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("directory: got %v, %v", info, err)
 	}
-	near, err := DialLocal(ctx, port)
+	near, _, err := FindLocal(ctx, port)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestLocalSocket(t *testing.T) {
 	if err := os.Chmod(filepath.Join(run, "ticketing"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := DialLocal(ctx, port); err == nil || errors.Is(err, fs.ErrNotExist) {
+	if _, _, err := FindLocal(ctx, port); err == nil || errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("connecting in a directory that others can enter: got %v", err)
 	}
 

@@ -5,7 +5,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/jobs/runs"
 )
 
 // jobWithPast is the answer to GET /job.
@@ -18,7 +17,7 @@ type jobWithPast struct {
 
 func (a *jobRoutes) withPast(j jobs.Job, record *lock.Job) jobWithPast {
 	f := jobWithPast{Job: j, RunsSince: jobs.Time(jobs.RecordedSince(record))}
-	for _, run := range runs.Earlier(a.Runs, record) {
+	for _, run := range a.Runs.Earlier(record) {
 		f.EarlierRuns = append(f.EarlierRuns, jobs.RunOf(run, j.Now))
 	}
 	switch skips, isFull := a.Memory.History.Skips(j.Key); {
@@ -37,6 +36,6 @@ func (a *reader) jobWithEarlierRuns(key string) *lock.Job {
 		return nil
 	}
 	j := *record
-	j.Runs = append(runs.Earlier(a.Runs, record), record.Runs...)
+	j.Runs = append(a.Runs.Earlier(record), record.Runs...)
 	return &j
 }

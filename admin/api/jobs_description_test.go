@@ -101,7 +101,7 @@ func TestJobsWithSchedulesMatchTheDescription(t *testing.T) {
 	check("/jobs", "")
 	for _, j := range records {
 		check("/job", "?key="+j.Key)
-		state := jobs.Describe(j, time.Now()).State
+		state := jobs.Explained(j, time.Now(), nil).State
 		if string(state) != j.Key {
 			t.Errorf("the job %q is %s", j.Key, state)
 		}

@@ -11,8 +11,8 @@ const (
 	maxAhead = time.Hour
 )
 
-// Status is the state of a cluster's backups, as the admin API shows it. It is an alias, so that exported names can use it.
-type Status = struct {
+// Status is the state of a cluster's backups, as the admin API shows it.
+type Status struct {
 	// StoredAt is when the last backup was stored. It is zero if none is known, and Age is then 0.
 	StoredAt time.Time `json:"stored_at,omitzero"`
 	Age      int64     `json:"age_ms,omitempty"`

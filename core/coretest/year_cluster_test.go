@@ -106,7 +106,7 @@ func (c *quietCluster) apply(e *lock.Entry) *lock.Outcome {
 // describe returns the job as an operator sees it now.
 func (c *quietCluster) describe() (job jobs.Job) {
 	synctest.Wait()
-	c.Read(func(m *lock.Machine) { job = jobs.Describe(m.Job(yearKey), time.Now()) })
+	c.Read(func(m *lock.Machine) { job = jobs.Explained(m.Job(yearKey), time.Now(), nil) })
 	return job
 }
 

@@ -23,8 +23,8 @@ type BackupHead struct {
 	lastToken uint64
 }
 
-// ReadBackupHead reads only the start of a backup, and doesn't verify the checksum. Like ReadProvenance, it also works for
-// later formats.
+// ReadBackupHead reads only the start of a backup, and doesn't verify the checksum. It also works for later
+// formats: all of them must start with the head of format 11.
 func ReadBackupHead(from io.Reader) (BackupHead, error) {
 	r := newSnapshotReader(from)
 	h, err := r.headOfAnyFormat()

@@ -1,8 +1,6 @@
 package lock
 
 import (
-	"fmt"
-	"io"
 	"time"
 )
 
@@ -13,22 +11,3 @@ import (
 
 // LostAt returns the Unix time at which the state began without its earlier records, or 0 if no loss is reported.
 func (m *Machine) LostAt() time.Duration { return m.lostAt }
-
-// ReadProvenance returns the origin of a backup, which is 0 below IdentityLevel, and whether a loss was reported when it was saved.
-//
-// It reads only the start of a backup, and doesn't verify the checksum. It also works for later
-// formats: all of them must start with the head of format 11.
-func ReadProvenance(from io.Reader) (origin uint64, lost bool, err error) {
-	r := newSnapshotReader(from)
-	var h head
-	err = r.record("head", func(d *decoder) {
-		h.version = d.snapshotFormat()
-		if h.version >= IdentityLevel {
-			d.head(&h)
-		}
-	})
-	if err != nil {
-		return 0, false, fmt.Errorf("read snapshot: %w", err)
-	}
-	return h.lineage.Origin, h.lostAt != 0, nil
-}

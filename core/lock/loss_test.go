@@ -55,8 +55,8 @@ func TestLossIsPartOfTheStateAndOfItsBackups(t *testing.T) {
 
 	for _, format := range []byte{Level, Level + 1} {
 		file[len(snapshotMagic)] = format
-		if origin, lost, err := ReadProvenance(bytes.NewReader(file)); origin != 7 || !lost {
-			t.Errorf("format %d: got %d, %t, %v", format, origin, lost, err)
+		if head, err := ReadBackupHead(bytes.NewReader(file)); head.Origin != 7 || !head.Lost {
+			t.Errorf("format %d: got %+v, %v", format, head, err)
 		}
 	}
 }

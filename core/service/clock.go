@@ -8,7 +8,7 @@ import "time"
 const wallJump = time.Millisecond
 
 // wallClock is the type of Config.WallClock.
-type wallClock = interface{ Now() time.Time }
+type wallClock interface{ Now() time.Time }
 
 // clock measures the time since its start, including the time that the machine is suspended. Go's
 // monotonic clock stops then, but leases must not, because holders on other machines keep counting.

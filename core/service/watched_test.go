@@ -60,7 +60,7 @@ func (w *world) pass(d time.Duration) {
 // wantJob checks the job as operators see it. outcomes are those of its runs, oldest first.
 func (w *world) wantJob(state jobs.State, outcomes string) jobs.Job {
 	w.t.Helper()
-	j := jobs.Describe(w.s.Job("k"), time.Now())
+	j := jobs.Explained(w.s.Job("k"), time.Now(), nil)
 	var got []string
 	for _, r := range j.Runs {
 		got = append(got, r.Outcome)

@@ -24,8 +24,8 @@ type Causes interface {
 	CauseOfWait(key string, from, to time.Duration) (text, holder string)
 }
 
-// Outage is a time in which no node served, in Unix ms. It is an alias, because a release would freeze a named type.
-type Outage = struct {
+// Outage is a time in which no node served, in Unix ms.
+type Outage struct {
 	ID   string `json:"id"`
 	From int64  `json:"from_ms"`
 	To   int64  `json:"to_ms"`

@@ -53,10 +53,7 @@ type Job struct {
 	IncidentsSince time.Time     `json:"incidents_since,omitzero"` // from when that list is complete
 }
 
-// Describe returns what a record says about its job.
-func Describe(j *lock.Job, now time.Time) Job { return Explained(j, now, nil) }
-
-// Explained is Describe with the causes that the history knows. c may be nil.
+// Explained returns what a record says about its job, with the causes that the history knows. c may be nil.
 func Explained(j *lock.Job, now time.Time, c Causes) Job {
 	clock := At(now)
 	j = withStalledTicks(j, clock)

@@ -8,8 +8,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// JobIncident is an Incident in the API. Like Machine, it and its parts have no type names.
-type JobIncident = struct {
+// JobIncident is an Incident in the API.
+type JobIncident struct {
 	Since   time.Time        `json:"since"`  // the start of the first run or period that went wrong
 	Opened  time.Time        `json:"opened"` // when somebody had to act
 	End     time.Time        `json:"end,omitzero"`
@@ -20,7 +20,7 @@ type JobIncident = struct {
 }
 
 // JobIncidentRun is an IncidentRun in the API.
-type JobIncidentRun = struct {
+type JobIncidentRun struct {
 	Start time.Time `json:"start"`
 	Text  string    `json:"text"`
 	Host  string    `json:"host,omitempty"`
@@ -28,7 +28,7 @@ type JobIncidentRun = struct {
 }
 
 // JobGroup is a Group of several jobs in the API.
-type JobGroup = struct {
+type JobGroup struct {
 	ID      string `json:"id"`
 	Kind    string `json:"kind"` // a GroupKind
 	Text    string `json:"text"` // while the incident is open, the headline

@@ -78,7 +78,7 @@ func TestEachPeriodHasASuccessOrAReason(t *testing.T) {
 		{watched(daily(on(2, ok))), 2, Succeeded, "succeeded", ""},
 		{watched(daily(on(2, ok), on(3, 0))), 3, Overdue, "succeeded running", ""},
 	} {
-		j := Describe(c.job, Time(c.day*day+12*time.Hour))
+		j := Explained(c.job, Time(c.day*day+12*time.Hour), nil)
 		checkDetails(t, &j)
 		var runs []string
 		for _, r := range j.Runs {

@@ -8,9 +8,8 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// Machine is a machine that asks for a job, or has declared it. It has no type name, because Job is part of the
-// released Go API, and nothing internal may be added to that.
-type Machine = struct {
+// Machine is a machine that asks for a job, or has declared it.
+type Machine struct {
 	Host       string    `json:"host"`
 	LastAsked  time.Time `json:"last_asked,omitzero"`
 	DeclaredIn []string  `json:"declared_in,omitempty"` // its files

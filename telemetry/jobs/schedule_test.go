@@ -103,7 +103,7 @@ func (w *table) want(at string, state State, runs, text string) Job {
 
 func (w *table) wantOf(record *lock.Job, at string, state State, runs, text string) Job {
 	w.t.Helper()
-	j := Describe(record, w.time(at))
+	j := Explained(record, w.time(at), nil)
 	var outcomes []string
 	for _, r := range j.Runs {
 		outcomes = append(outcomes, r.Outcome)

@@ -81,7 +81,7 @@ func TestAHangAfterAStallAlertsAsSoonAsTheStall(t *testing.T) {
 	for range 3 {
 		w.begin()
 		w.now += 61 * time.Second
-		j := Describe(w.record(), Time(w.now))
+		j := Explained(w.record(), Time(w.now), nil)
 		if j.State != Slow || j.Text != "still running for 1m1s, normally 1s" || j.Steps[1].Text != SlowHint {
 			t.Fatalf("got %+v", j)
 		}

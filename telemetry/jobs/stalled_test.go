@@ -15,7 +15,7 @@ func TestATickWhoseClientGaveUpIsMissedBeforeItsPeriodEnds(t *testing.T) {
 		Plan: lock.Plan{ID: 1, Text: "@monthly", Zone: "UTC", LateAfter: 5 * time.Minute, Tick: at, Next: at + month, LateAt: at + month + 5*time.Minute},
 		Runs: []lock.Run{{Report: lock.Report{Ending: lock.Missed}, Holder: "web-1", Start: at, End: at + month, PeriodEnd: at + month, For: at, PlanID: 1}},
 	}
-	early, late := Describe(j, tick.Add(5*time.Minute)), Describe(j, tick.Add(6*time.Minute))
+	early, late := Explained(j, tick.Add(5*time.Minute), nil), Explained(j, tick.Add(6*time.Minute), nil)
 	if early.State.Bad() || late.State != Missed {
 		t.Errorf("got %s, then %s: %s", early.State, late.State, late.Text)
 	}

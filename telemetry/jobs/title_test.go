@@ -32,7 +32,7 @@ func TestAJobIsNamedAndFoundByItsLabelAndItsFile(t *testing.T) {
 
 func TestACaveatIsShownOnlyAsTheServersOwnText(t *testing.T) {
 	for code, want := range map[string]string{"": "", CaveatPipe: "in a pipe", "<b>": "may not show whether its work succeeded"} {
-		got := Describe(&lock.Job{Description: lock.Description{Caveat: code}}, time.Now()).Caveat
+		got := Explained(&lock.Job{Description: lock.Description{Caveat: code}}, time.Now(), nil).Caveat
 		if !strings.Contains(got, want) || strings.Contains(got, "<b>") || (got == "") != (code == "") {
 			t.Errorf("%q: got %q", code, got)
 		}

@@ -37,8 +37,9 @@ type collectorClient struct {
 	closed   bool
 }
 
-func newCollectorClient(ctx, open context.Context, protocol string) (_ *collectorClient, err error) {
-	current := outbound.FromContext(ctx)
+func newCollectorClient(
+	ctx, open context.Context, current *outbound.Current, protocol string,
+) (_ *collectorClient, err error) {
 	c := &collectorClient{protocol: protocol, current: current, open: open, network: current.Load(), retries: true}
 	c.exporter, err = newOTLPExporter(ctx, protocol, c.network, c.retries)
 	return c, err

@@ -44,7 +44,7 @@ func TestAnHTTPSCollectorGetsItsKeyOverTLSDespiteTheInsecureVariable(t *testing.
 	defer secure.Close()
 	var current outbound.Current
 	current.Store(trusting(t, secure))
-	ctx := outbound.NewContext(t.Context(), &current)
+	ctx := t.Context()
 
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", secure.URL)
 	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "api-key=s3cret")
@@ -52,7 +52,7 @@ func TestAnHTTPSCollectorGetsItsKeyOverTLSDespiteTheInsecureVariable(t *testing.
 	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_INSECURE", "true")
 	for _, protocol := range []string{ProtocolHTTP, ProtocolJSON, ProtocolGRPC} {
 		key.Store("")
-		e, err := NewExporter(ctx, protocol, DefaultBatches(), Service{}, slog.New(slog.DiscardHandler))
+		e, err := NewExporter(ctx, &current, protocol, DefaultBatches(), Service{}, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func TestAServerThatStopsDoesNotWaitForTheSDKsRetries(t *testing.T) {
 	defer stopping.Close()
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", stopping.URL)
 	e, batch := loggingExporter(t, ProtocolHTTP, new(strings.Builder))
-	stop.Store(e.markClosed)
+	stop.Store(&e.markClosed)
 
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -119,9 +119,9 @@ func TestTheExporterFollowsTheCompanysCAAndSaysWhyItFails(t *testing.T) {
 		var current outbound.Current
 		var log strings.Builder
 		current.Store(c.atStart)
-		ctx := outbound.NewContext(t.Context(), &current)
-		e, err := NewExporter(ctx, c.protocol, BatchSettings{Queue: 1, Batch: 1, Delay: restartTime}, Service{},
-			slog.New(slog.NewTextHandler(&log, nil)))
+		ctx := t.Context()
+		e, err := NewExporter(ctx, &current, c.protocol, BatchSettings{Queue: 1, Batch: 1, Delay: restartTime},
+			Service{}, slog.New(slog.NewTextHandler(&log, nil)))
 		if err != nil {
 			t.Fatal(err)
 		}

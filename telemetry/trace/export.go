@@ -18,6 +18,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
@@ -35,8 +36,8 @@ type Exporter struct {
 	batches    sdk.SpanProcessor
 	collector  sdk.SpanExporter
 	limits     sdk.SpanLimits
-	open       context.Context     // ends when close is called
-	markClosed *context.CancelFunc // a pointer keeps the released type comparable
+	open       context.Context // ends when close is called
+	markClosed context.CancelFunc
 	resource   *resource.Resource
 	scope      instrumentation.Scope
 	log        *slog.Logger
@@ -54,19 +55,21 @@ type Exporter struct {
 // NewExporter returns an exporter for one of the OTLP protocols. The standard OTEL_EXPORTER_OTLP_*
 // and OTEL_RESOURCE_ATTRIBUTES variables configure it. It connects in the background, and logs when
 // the collector stops accepting traces and when it accepts them again.
-func NewExporter(ctx context.Context, protocol string, batches BatchSettings, s Service, log *slog.Logger) (*Exporter, error) {
+func NewExporter(
+	ctx context.Context, network *outbound.Current, protocol string, batches BatchSettings, s Service, log *slog.Logger,
+) (*Exporter, error) {
 	r, err := describe(ctx, s)
 	if err != nil { // the error contains the value, which may be secret
 		log.Warn("invalid OTEL_RESOURCE_ATTRIBUTES: ignoring entries that are not name=value")
 	}
 	open, markClosed := context.WithCancel(context.Background())
-	collector, err := newCollectorClient(ctx, open, protocol)
+	collector, err := newCollectorClient(ctx, open, network, protocol)
 	if err != nil {
 		markClosed()
 		return nil, fmt.Errorf("export traces: %w", err)
 	}
 	e := &Exporter{collector: collector, resource: r, log: log, capacity: int64(batches.Queue), limits: sdk.NewSpanLimits()}
-	e.open, e.markClosed = open, &markClosed
+	e.open, e.markClosed = open, markClosed
 	e.scope = instrumentation.Scope{Name: scope, Version: s.Version}
 	e.batches = sdk.NewBatchSpanProcessor(e, sdk.WithMaxQueueSize(batches.Queue), sdk.WithMaxExportBatchSize(batches.Batch),
 		sdk.WithBatchTimeout(batches.Delay), sdk.WithExportTimeout(batches.Timeout))
@@ -225,7 +228,7 @@ func (e *Exporter) Failures() uint64 {
 
 // close sends the queued spans until the context ends.
 func (e *Exporter) close(ctx context.Context) error {
-	(*e.markClosed)()
+	e.markClosed()
 	err := e.batches.Shutdown(ctx)
 	if err != nil {
 		err = fmt.Errorf("export last traces: %w", errors.Join(err, e.Shutdown(ctx)))

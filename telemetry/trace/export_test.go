@@ -22,6 +22,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 	"github.com/ticketing-io/ticketing/core/service"
 )
 
@@ -108,7 +109,8 @@ func (t *Tracer) waiting() int {
 
 func exporting(t *testing.T, protocol string) *Tracer {
 	t.Helper()
-	e, err := NewExporter(t.Context(), protocol, DefaultBatches(), Service{Name: "ticketing", Version: "1.2.3", Instance: "n1"}, slog.New(slog.DiscardHandler))
+	e, err := NewExporter(t.Context(), new(outbound.Current), protocol, DefaultBatches(),
+		Service{Name: "ticketing", Version: "1.2.3", Instance: "n1"}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -255,7 +257,8 @@ func TestACollectorThatRefusesIsToldOfOnce(t *testing.T) {
 	defer server.Close()
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", server.URL+"/s3cret")
 	var log strings.Builder
-	e, err := NewExporter(t.Context(), ProtocolHTTP, DefaultBatches(), Service{}, slog.New(slog.NewTextHandler(&log, nil)))
+	e, err := NewExporter(t.Context(), new(outbound.Current), ProtocolHTTP, DefaultBatches(),
+		Service{}, slog.New(slog.NewTextHandler(&log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +279,8 @@ func TestACollectorThatRefusesIsToldOfOnce(t *testing.T) {
 }
 
 func TestAnUnknownProtocol(t *testing.T) {
-	if _, err := NewExporter(t.Context(), "carrier pigeon", DefaultBatches(), Service{}, slog.New(slog.DiscardHandler)); err == nil {
+	if _, err := NewExporter(t.Context(), new(outbound.Current), "carrier pigeon", DefaultBatches(),
+		Service{}, slog.New(slog.DiscardHandler)); err == nil {
 		t.Error("it is taken")
 	}
 }

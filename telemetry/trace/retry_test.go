@@ -14,12 +14,15 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
+
+	"github.com/ticketing-io/ticketing/core/config/outbound"
 )
 
 // loggingExporter returns an exporter for the environment's endpoint, and a batch for it.
 func loggingExporter(t *testing.T, protocol string, log *strings.Builder) (*Exporter, []sdk.ReadOnlySpan) {
 	t.Helper()
-	e, err := NewExporter(t.Context(), protocol, DefaultBatches(), Service{}, slog.New(slog.NewTextHandler(log, nil)))
+	e, err := NewExporter(t.Context(), new(outbound.Current), protocol, DefaultBatches(),
+		Service{}, slog.New(slog.NewTextHandler(log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -116,8 +116,9 @@ type Instance struct {
 func Start(ctx context.Context, c Config) (*Instance, error) {
 	network := new(outbound.Current)
 	network.Store(c.Outbound)
-	t, err := telemetry.Setup(outbound.NewContext(ctx, network), telemetry.Config{
-		Node: c.Node, Version: c.Version, Revision: c.Revision, Env: c.Env, Console: c.Traces, Logger: c.Logger,
+	t, err := telemetry.Setup(ctx, telemetry.Config{
+		Network: network,
+		Node:    c.Node, Version: c.Version, Revision: c.Revision, Env: c.Env, Console: c.Traces, Logger: c.Logger,
 	})
 	if err != nil {
 		return nil, EnvironmentError{err}

@@ -7,8 +7,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
 
-// Label identifies a revision. It is an alias, because released names lead to it.
-type Label = struct {
+// Label identifies a revision.
+type Label struct {
 	Number int    `json:"number"`
 	ID     string `json:"id"`
 }

@@ -110,19 +110,3 @@ func (c *Current) Proxy(r *http.Request) (*url.URL, error) { return c.Load().Pro
 
 // RoundTrip calls that method of the current Network.
 func (c *Current) RoundTrip(r *http.Request) (*http.Response, error) { return c.Load().RoundTrip(r) }
-
-type contextKey struct{}
-
-// NewContext returns a context that carries c through the released functions of package telemetry, which can't gain a parameter.
-func NewContext(ctx context.Context, c *Current) context.Context {
-	return context.WithValue(ctx, contextKey{}, c)
-}
-
-// FromContext returns the value from NewContext, or else one with a nil Network.
-func FromContext(ctx context.Context) *Current {
-	c, found := ctx.Value(contextKey{}).(*Current)
-	if !found {
-		return new(Current)
-	}
-	return c
-}

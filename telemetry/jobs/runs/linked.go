@@ -1,7 +1,7 @@
 package runs
 
-// ID names a run. It is an alias, because a release would freeze a named type.
-type ID = struct {
+// ID names a run.
+type ID struct {
 	Key   string
 	Token uint64
 }

@@ -97,8 +97,8 @@ func (s *Store) Find(key string, token uint64) (r Run, found bool) {
 	return s.keys[key][at].Run, true
 }
 
-// Earlier returns the stored runs that have left a job's record, by token. As a method, it would become part of the released API.
-func Earlier(s *Store, j *lock.Job) (found []lock.Run) {
+// Earlier returns the stored runs that have left a job's record, by token.
+func (s *Store) Earlier(j *lock.Job) (found []lock.Run) {
 	if jobs.RecordedSince(j) == 0 {
 		return nil
 	}

@@ -19,7 +19,7 @@ func TestOutputOfAJobWithIncidents(t *testing.T) {
 	ended := &jobs.Incident{Since: 3 * day, End: 5 * day, EndedBy: jobs.BySuccess, Cause: jobs.Failing}
 	ended.Runs = []jobs.IncidentRun{{Token: 4, Start: 3 * day, Ending: lock.Failed, Code: 2, Host: "db-1"}, {Start: 4 * day}}
 	text := func(incidents ...*jobs.Incident) string {
-		j := jobs.Describe(record, jobs.Time(10*day))
+		j := jobs.Explained(record, jobs.Time(10*day), nil)
 		list := []*jobs.Status{{Job: record, Incident: open}}
 		j.SetIncidents(jobs.Past{Incidents: incidents, Since: 2 * day}, list, func(uint64) bool { return false })
 		return jobDetailsText(&j, "", time.UTC, cli.Hints{})

@@ -29,7 +29,7 @@ func TestJobsOutput(t *testing.T) {
 	}
 	now := jobs.Time(4*day + 9*time.Hour)
 	list := jobs.List{Total: 2, Matched: 2, States: countAt(records, now)}
-	list.Rows = []jobs.Job{jobs.Describe(records[0], now), jobs.Describe(records[1], now)}
+	list.Rows = []jobs.Job{jobs.Explained(records[0], now, nil), jobs.Explained(records[1], now, nil)}
 	list.Rows[1].CooldownUntil = jobs.Time(5 * day)
 	clitest.Golden(t, "console/job", jobDetailsText(&list.Rows[1], "", time.UTC, cli.Hints{}))
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
@@ -64,7 +64,7 @@ func TestOutputOfAJobWithASchedule(t *testing.T) {
 		},
 		Replaced: []lock.Plan{{ID: 2, Text: "@weekly", Zone: "UTC", Holder: "db\x1b-2 report[8]", LateAt: 9 * day, Rival: true}},
 	}
-	j := jobs.Describe(record, jobs.Time(4*day+9*time.Hour))
+	j := jobs.Explained(record, jobs.Time(4*day+9*time.Hour), nil)
 	clitest.Golden(t, "console/job-schedule", jobDetailsText(&j, "", time.UTC, cli.Hints{}))
 }
 
@@ -160,8 +160,8 @@ func TestOutputOfDeclaredAndWatchedJobs(t *testing.T) {
 	list := jobs.List{Total: len(records), States: countAt(records, now)}
 	var table jobTable
 	for _, record := range records {
-		list.Rows = append(list.Rows, jobs.Describe(record, now))
-		table.add(&jobs.Entry{Job: jobs.Describe(record, now)})
+		list.Rows = append(list.Rows, jobs.Explained(record, now, nil))
+		table.add(&jobs.Entry{Job: jobs.Explained(record, now, nil)})
 	}
 	texts := []string{table.text(&list, cli.Hints{}) + "\n",
 		jobDetailsText(&list.Rows[0], "", time.UTC, cli.Hints{}), jobDetailsText(&list.Rows[1], "", time.UTC, cli.Hints{})}
@@ -171,7 +171,7 @@ func TestOutputOfDeclaredAndWatchedJobs(t *testing.T) {
 func countAt(records []*lock.Job, now time.Time) jobs.Counts {
 	counts := jobs.Count(nil)
 	for _, j := range records {
-		counts[jobs.Describe(j, now).State]++
+		counts[jobs.Explained(j, now, nil).State]++
 	}
 	return counts
 }

@@ -40,7 +40,7 @@ func TestTheListHasOneRowForALineOfManyMachines(t *testing.T) {
 		if ending == lock.Succeeded {
 			j.LastSuccess = run
 		}
-		all = append(all, &jobs.Status{Job: j, State: jobs.Describe(j, now).State, Site: jobs.SiteOf(j)})
+		all = append(all, &jobs.Status{Job: j, State: jobs.Explained(j, now, nil).State, Site: jobs.SiteOf(j)})
 		return all[len(all)-1]
 	}
 	for i := range 500 {
