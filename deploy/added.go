@@ -38,7 +38,7 @@ func (s *Spec) addedFiles() []addedFile {
 
 // isAddedSecret reports whether a file's name is that of a secret which the operator adds.
 func isAddedSecret(name string) bool {
-	return name == oidcSecretFile || name == collector.HeadersFile || name == proxyPasswordFile || webhookSecretName.MatchString(name)
+	return name == oidcSecretFile || name == collector.HeadersFile || name == proxyPasswordFile || webhookSecretName().MatchString(name)
 }
 
 // addedNames checks that each setting names a file of the bundle, or one that the nodes have themselves.
@@ -108,7 +108,7 @@ func (m *maker) reportMissing(f *addedFile) error {
 // so it must not depend on the order of the receivers.
 func (m *maker) copiedFiles() (names []string) {
 	for _, f := range m.out.Files {
-		if webhookSecretName.MatchString(f.Path) {
+		if webhookSecretName().MatchString(f.Path) {
 			names = append(names, f.Path)
 		}
 	}

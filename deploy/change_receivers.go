@@ -162,7 +162,7 @@ func (r *Receiver) checkSecrets() error {
 	isPager, isEmail := r.Format == config.FormatPagerDuty, r.Format == config.FormatEmail
 	usesDefaultURL := isPager && r.URL == ""
 	switch {
-	case !webhookSecretName.MatchString("webhook-" + r.Name):
+	case !webhookSecretName().MatchString("webhook-" + r.Name):
 		return errors.New("invalid name: use lower-case letters, digits, hyphens and underscores")
 	case isPager && !config.ValidRoutingKey(r.RoutingKey):
 		return errors.New("missing or invalid key: enter the integration key of the PagerDuty service")

@@ -3,12 +3,13 @@ package deploy
 import (
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/link"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Limits of a Spec.
@@ -131,14 +132,16 @@ func (c *checker) all() {
 }
 
 // label matches names that are valid as a DNS label, service name and directory.
-var label = lazy.MustCompile(`^[a-z]([a-z0-9-]*[a-z0-9])?$`)
+var label = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-z]([a-z0-9-]*[a-z0-9])?$`)
+})
 
 func (c *checker) head() {
 	s := &c.s
-	if !label.MatchString(s.Name) || len(s.Name) > maxName {
+	if !label().MatchString(s.Name) || len(s.Name) > maxName {
 		c.fault("name", "invalid name %q: use 1 to %d lower-case letters, digits and hyphens, starting with a letter", s.Name, maxName)
 	}
-	if s.Namespace != s.Name && !label.MatchString(s.Namespace) || len(s.Namespace) > maxLabel {
+	if s.Namespace != s.Name && !label().MatchString(s.Namespace) || len(s.Namespace) > maxLabel {
 		c.fault("namespace", "invalid namespace %q: use lower-case letters, digits and hyphens, starting with a letter", s.Namespace)
 	}
 	if plain(s.Image) != s.Image || len(s.Image) > maxPath {

@@ -192,7 +192,7 @@ func (c *checker) machines() int {
 // container checks a node that runs in a container.
 func (c *checker) container(target string, i int) {
 	n := &c.s.Nodes[i]
-	if !label.MatchString(n.ID) || len(c.s.Name)+1+len(n.ID) > maxLabel {
+	if !label().MatchString(n.ID) || len(c.s.Name)+1+len(n.ID) > maxLabel {
 		c.fault(fmt.Sprintf("node[%d].id", i), "invalid ID %q for %s: use lower-case letters, digits and hyphens, and at most %d characters together with the cluster's name", n.ID, target, maxLabel-1)
 	}
 	if _, err := netip.ParseAddr(n.host()); target == TargetCompose && (err == nil || loopback.Is(n.host())) {

@@ -5,29 +5,34 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/link"
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // This file decides what a cluster's description contains. See deploy/bundle/description/DESIGN.md.
 
 var (
-	describedName = lazy.MustCompile(`^(cluster\.toml|ca/(cluster|service)-ca(-next|-old)?\.pem|` +
-		`nodes/[^/]+/(ticketing\.toml|tokens|admin-credentials|made-at|tls/[a-z-]+\.pem)|` +
-		`clients/[^/]+/client\.pem|admins/[^/]+/operator\.pem)$`)
+	describedName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(cluster\.toml|ca/(cluster|service)-ca(-next|-old)?\.pem|` +
+			`nodes/[^/]+/(ticketing\.toml|tokens|admin-credentials|made-at|tls/[a-z-]+\.pem)|` +
+			`clients/[^/]+/client\.pem|admins/[^/]+/operator\.pem)$`)
+	})
 
 	// pastedSecret matches a private key or an admin token. Some CAs deliver a certificate and its key in one file.
-	pastedSecret = lazy.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----|` +
-		adminTokenPrefix + `[A-Za-z0-9_-]{43}`)
+	pastedSecret = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----|` +
+			adminTokenPrefix + `[A-Za-z0-9_-]{43}`)
+	})
 )
 
 // isDescribed reports whether a description may contain a file. None of these files is ever executed.
 func isDescribed(name string) bool {
-	isListed := describedName.MatchString(name) || isAddedSecret(name) || name == oidcCAFile
+	isListed := describedName().MatchString(name) || isAddedSecret(name) || name == oidcCAFile
 	return isListed && safePath(name) && !strings.HasSuffix(name, keySuffix)
 }
 
@@ -43,7 +48,7 @@ func (m *maker) describe() error {
 		}
 		text := m.out.text(f.Path)
 		if path.Ext(f.Path) == ".pem" || path.Ext(f.Path) == ".toml" {
-			text = pastedSecret.ReplaceAll(text, nil)
+			text = pastedSecret().ReplaceAll(text, nil)
 		}
 		d.Files[f.Path] = string(text)
 	}

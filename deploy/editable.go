@@ -80,7 +80,7 @@ func (b *Bundle) fixedParts() (fixedParts, error) {
 
 	for _, f := range b.Files {
 		base := path.Base(f.Path)
-		isEditable := webhookSecretName.MatchString(f.Path)
+		isEditable := webhookSecretName().MatchString(f.Path)
 		isCoveredAbove := base == SpecFile || base == "tokens" || base == "admin-credentials"
 		switch {
 		case !isDescribed(f.Path), isEditable, isCoveredAbove:
@@ -120,7 +120,7 @@ func (p fixedParts) addSettings(b *Bundle, file string, table map[string]any) {
 			continue
 		}
 		p.add(name+" in "+file, value)
-		if named, _ := value.(string); webhookSecretName.MatchString(named) { // such as the heartbeat's URL
+		if named, _ := value.(string); webhookSecretName().MatchString(named) { // such as the heartbeat's URL
 			p.add(named, sum(b.text(named)))
 		}
 	}
@@ -130,7 +130,7 @@ func (p fixedParts) addSettings(b *Bundle, file string, table map[string]any) {
 func namesOtherFile(receiver map[string]any) bool {
 	return slices.ContainsFunc(receiverFileKeys, func(key string) bool {
 		name, _ := receiver[key].(string)
-		isSecret := webhookSecretName.MatchString(name) && name != outbound.File
+		isSecret := webhookSecretName().MatchString(name) && name != outbound.File
 		return receiver[key] != nil && !isSecret
 	})
 }

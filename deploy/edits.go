@@ -7,13 +7,14 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/deploy/bundle/threeway"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -21,10 +22,10 @@ import (
 // list such copies, so no later change removes them.
 const savedSuffix = ".edited"
 
-var savedName = lazy.MustCompile(`\.edited(-\d+)?$`)
+var savedName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\.edited(-\d+)?$`) })
 
 // originalBase returns the last element of a path. For a saved copy, it is that of the original.
-func originalBase(name string) string { return savedName.ReplaceAllString(path.Base(name), "") }
+func originalBase(name string) string { return savedName().ReplaceAllString(path.Base(name), "") }
 
 // hash returns the hash that a file had when it was generated, or "" if it is not listed.
 func (m *manifest) hash(name string) string {

@@ -9,12 +9,13 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config/revision"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 )
 
@@ -94,7 +95,7 @@ func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 		if name == installFile {
 			f.Data = script
 		}
-		if isOfNode && name != cloudInitFile && name != revision.MadeFile && !savedName.MatchString(name) {
+		if isOfNode && name != cloudInitFile && name != revision.MadeFile && !savedName().MatchString(name) {
 			in.files = append(in.files, File{name, f.Mode, f.Data})
 		}
 	}
@@ -114,7 +115,9 @@ func (b *Bundle) installScript(s Spec, id string) ([]byte, error) {
 }
 
 // userName matches the names of accounts that need no quotes in a script.
-var userName = lazy.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,63}$`)
+var userName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.@-]{0,63}$`)
+})
 
 // ClientInstaller returns a shell script that installs a client's client.json, and the program unless
 // that is nil. If user is set, that account of the machine owns the file.
@@ -142,7 +145,7 @@ func (b *Bundle) ClientInstallerWithNewToken(name, user string, next NewToken, p
 		return nil, fmt.Errorf("no client %q in the bundle: add it with ticketing generate add-client", name)
 	case file == nil:
 		return nil, fmt.Errorf("%s/%s is missing: render the bundle again, and read its notes", clientDir(name), clientfile.Name)
-	case user != "" && !userName.MatchString(user):
+	case user != "" && !userName().MatchString(user):
 		return nil, fmt.Errorf("invalid user %q: name an account of the client's machine", user)
 	}
 

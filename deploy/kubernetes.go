@@ -2,10 +2,10 @@ package deploy
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // podName returns the name of a node's pod. In Kubernetes, nodes reach each other at their pods behind
@@ -42,9 +42,9 @@ func (s *Spec) podJob() string {
 
 var (
 	// ruleSeverity matches the line of the label that each alert has, and its indentation.
-	ruleSeverity = lazy.MustCompile(`(?m)^( +)severity:.*\n`)
+	ruleSeverity = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^( +)severity:.*\n`) })
 	// ruleNamespace matches the line of a label namespace.
-	ruleNamespace = lazy.MustCompile(`(?m)^ +namespace:`)
+	ruleNamespace = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^ +namespace:`) })
 )
 
 // prometheusRule turns a rules file into an object for the Prometheus operator.
@@ -52,8 +52,8 @@ var (
 // Each alert gets the label namespace, which aggregation drops, because an AlertmanagerConfig routes only alerts that have it.
 func (s *Spec) prometheusRule(rules []byte) []byte {
 	text := fmt.Appendf(nil, derivedRules+"apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: %q\nspec:\n", s.Name)
-	if !ruleNamespace.Match(rules) { // a user's edit may have added the label already
-		rules = ruleSeverity.ReplaceAll(rules, fmt.Appendf(nil, "${0}${1}namespace: %q\n", s.Namespace))
+	if !ruleNamespace().Match(rules) { // a user's edit may have added the label already
+		rules = ruleSeverity().ReplaceAll(rules, fmt.Appendf(nil, "${0}${1}namespace: %q\n", s.Namespace))
 	}
 	for line := range strings.Lines(limitRules(rules, s.podJob())) {
 		if line != "\n" {

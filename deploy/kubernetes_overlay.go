@@ -171,7 +171,7 @@ func mayBeGenerated(source string) bool {
 }
 
 func isCopiedName(name string) bool {
-	return webhookSecretName.MatchString(name) || name == oidcSecretFile || name == oidcCAFile
+	return webhookSecretName().MatchString(name) || name == oidcSecretFile || name == oidcCAFile
 }
 
 func (s *Spec) servicesOf(ids []string) (names []string) {

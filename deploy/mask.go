@@ -5,21 +5,28 @@ import (
 	"encoding/hex"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Secrets that Masked hides. Generated tokens are replaced by a fingerprint, so that a changed token is
 // visible. Their 256 random bits can't be found from it.
 var (
-	tokenText = lazy.MustCompile(`tk[ac]_[A-Za-z0-9_-]{16,}`)
-	longText  = lazy.MustCompile(`[A-Za-z0-9+/=_-]{40,}`)
-	embedded  = lazy.MustCompile(`(?m)^( +content: ).*`)                   // the files in cloud-init.yaml
-	inJSON    = lazy.MustCompile(`("(?:token|key|cert|ca)"\s*:\s*")[^"]*`) // of client.json
-	keyBody   = lazy.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----\n).*?(-----END)`)
+	tokenText = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`tk[ac]_[A-Za-z0-9_-]{16,}`) })
+	longText  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[A-Za-z0-9+/=_-]{40,}`) })
+	embedded  = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?m)^( +content: ).*`)
+	}) // the files in cloud-init.yaml
+	inJSON = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`("(?:token|key|cert|ca)"\s*:\s*")[^"]*`)
+	}) // of client.json
+	keyBody = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?s)(-----BEGIN [A-Z ]*PRIVATE KEY-----\n).*?(-----END)`)
+	})
 )
 
 // Masked returns the file's text without its secrets.
@@ -30,17 +37,17 @@ func (f *File) Masked() string {
 	if base := originalBase(f.Path); path.Ext(base) == ".iso" || base == description.File || isAddedSecret(base) {
 		return "(not shown)\n"
 	}
-	text := keyBody.ReplaceAllString(string(f.Data), "${1}(not shown)\n${2}")
-	text = embedded.ReplaceAllString(text, "${1}(not shown)")
-	text = inJSON.ReplaceAllString(text, "${1}(not shown)")
+	text := keyBody().ReplaceAllString(string(f.Data), "${1}(not shown)\n${2}")
+	text = embedded().ReplaceAllString(text, "${1}(not shown)")
+	text = inJSON().ReplaceAllString(text, "${1}(not shown)")
 	if slices.Contains([]string{"token", "tokens", "admin-token", "metrics-token"}, originalBase(f.Path)) {
 		text = withoutOwnTokens(text)
 	}
-	text = tokenText.ReplaceAllStringFunc(text, func(token string) string {
+	text = tokenText().ReplaceAllStringFunc(text, func(token string) string {
 		sum := sha256.Sum256([]byte(token))
 		return fmt.Sprintf("%s(not shown, %s)", token[:4], hex.EncodeToString(sum[:4]))
 	})
-	return longText.ReplaceAllString(text, "(not shown)")
+	return longText().ReplaceAllString(text, "(not shown)")
 }
 
 // withoutOwnTokens hides tokens that the operator chose: the last word of each line. They get no
@@ -49,7 +56,7 @@ func withoutOwnTokens(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line)
-		if n := len(words); n > 0 && words[0][0] != '#' && tokenText.FindString(words[n-1]) != words[n-1] {
+		if n := len(words); n > 0 && words[0][0] != '#' && tokenText().FindString(words[n-1]) != words[n-1] {
 			line = strings.Join(append(words[:n-1], "(not shown)\n"), " ")
 		}
 		b.WriteString(line)

@@ -2,9 +2,9 @@ package deploy
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // Files for Prometheus.
@@ -21,9 +21,13 @@ const derivedRules = "# The rules of ticketing.rules.yml for this cluster. Chang
 
 var (
 	// ruleSelector matches a metric of the nodes or a recorded one, and its matchers.
-	ruleSelector = lazy.MustCompile(`\b(ticketing_[\w:]+)(?:\{([^}]*)\})?`)
+	ruleSelector = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`\b(ticketing_[\w:]+)(?:\{([^}]*)\})?`)
+	})
 	// ruleText matches the lines of a rules file that may name a metric outside of an expression.
-	ruleText = lazy.MustCompile(`^[\s-]*(#|record:|summary:|description:)`)
+	ruleText = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[\s-]*(#|record:|summary:|description:)`)
+	})
 )
 
 // scrapeView is the data for the templates of Prometheus' configuration.
@@ -60,9 +64,9 @@ func limitRules(rules []byte, job string) string {
 	var limited strings.Builder
 	for line := range strings.Lines(string(rules)) {
 		// The patterns are slow, and everything that is replaced here contains "ticketing".
-		mayHaveSelector := strings.Contains(line, "ticketing") && !ruleText.MatchString(line)
+		mayHaveSelector := strings.Contains(line, "ticketing") && !ruleText().MatchString(line)
 		if mayHaveSelector {
-			line = tidy.Replace(ruleSelector.ReplaceAllString(line, "${1}{"+matcher+",${2}}"))
+			line = tidy.Replace(ruleSelector().ReplaceAllString(line, "${1}{"+matcher+",${2}}"))
 		}
 		limited.WriteString(line)
 	}

@@ -116,13 +116,13 @@ func TestPermissionsAndMaskedSecrets(t *testing.T) {
 		if f.Mode != want {
 			t.Errorf("%s: got mode %04o, want %04o", f.Path, f.Mode, want)
 		}
-		for _, m := range tokenText.FindAllString(string(f.Data), -1) {
+		for _, m := range tokenText().FindAllString(string(f.Data), -1) {
 			secrets[m] = true
 		}
-		if !f.Secret() && (strings.Contains(string(f.Data), "PRIVATE KEY-----") || tokenText.Match(f.Data)) {
+		if !f.Secret() && (strings.Contains(string(f.Data), "PRIVATE KEY-----") || tokenText().Match(f.Data)) {
 			t.Errorf("%s is readable by others and contains a secret", f.Path)
 		}
-		if masked := f.Masked(); tokenText.MatchString(masked) || regexp.MustCompile(`PRIVATE KEY-----\n[A-Za-z0-9+/]`).MatchString(masked) {
+		if masked := f.Masked(); tokenText().MatchString(masked) || regexp.MustCompile(`PRIVATE KEY-----\n[A-Za-z0-9+/]`).MatchString(masked) {
 			t.Errorf("%s: Masked returns a secret: %s", f.Path, masked)
 		}
 	}

@@ -3,11 +3,12 @@ package deploy
 import (
 	"compress/gzip"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/deploy/bundle/description"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // unit is the data for the templates of a node's service.
@@ -87,7 +88,7 @@ func (m *maker) serviceFiles(n *Node) error {
 const cloudInitFile = "cloud-init.yaml"
 
 // shellLayout matches the indentation and the lines of comments in our scripts. User data has no room for them.
-var shellLayout = lazy.MustCompile(`(?m)^ *#( .*)?\n|^ +`)
+var shellLayout = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^ *#( .*)?\n|^ +`) })
 
 // firstBootFiles adds the file from which each new machine installs itself. It contains the node's other files.
 func (m *maker) firstBootFiles() error {
@@ -121,7 +122,7 @@ func (m *maker) firstBootFile(n *Node) error {
 	files = slices.DeleteFunc(files, func(f File) bool { return f.Path == description.File })
 	for i, f := range files {
 		if f.Path == installFile && m.edited[dir+installFile] == "" {
-			files[i].Data = shellLayout.ReplaceAll(f.Data, nil)
+			files[i].Data = shellLayout().ReplaceAll(f.Data, nil)
 		}
 	}
 	archive, err := pack(files, gzip.BestCompression)

@@ -17,7 +17,7 @@ import (
 // userDataArchive returns the .tar.gz in a cloud-init.yaml.
 func userDataArchive(t *testing.T, text []byte) []byte {
 	t.Helper()
-	line := embedded.Find(text)
+	line := embedded().Find(text)
 	archive, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.TrimSpace(string(line)), "content: "))
 	if err != nil {
 		t.Fatal(err)

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/pelletier/go-toml/v2"
 
@@ -15,7 +17,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/loopback"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
@@ -218,7 +219,9 @@ func tooLarge(subject string, text []byte, advice string) Faults {
 }
 
 // wrongType matches the TOML library's error for a value of the wrong type, and the Go type that it needs.
-var wrongType = lazy.MustCompile(`^cannot decode TOML .* of type \*?(\S+)`)
+var wrongType = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^cannot decode TOML .* of type \*?(\S+)`)
+})
 
 // decodeText returns the text of an error in cluster.toml, without the names of Go types.
 func decodeText(err *toml.DecodeError) string {
@@ -226,7 +229,7 @@ func decodeText(err *toml.DecodeError) string {
 	if strings.Contains(text, "escape") || strings.Contains(text, "non-hex") {
 		return text + `; put a text with a backslash in single quotes, as in 'DOMAIN\user'`
 	}
-	match := wrongType.FindStringSubmatch(text)
+	match := wrongType().FindStringSubmatch(text)
 	if match == nil {
 		return text
 	}

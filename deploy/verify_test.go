@@ -199,7 +199,7 @@ func TestDiff(t *testing.T) {
 			t.Errorf("missing %q", want)
 		}
 	}
-	if tokenText.MatchString(text.String()) || strings.Contains(text.String(), "MANIFEST") {
+	if tokenText().MatchString(text.String()) || strings.Contains(text.String(), "MANIFEST") {
 		t.Errorf("the difference contains a token or the manifest:\n%s", &text)
 	}
 	if d := Diff(before, before); d != nil {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +19,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/dashboards"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 //go:embed templates
@@ -187,7 +187,9 @@ func (m *maker) monitoring() error {
 }
 
 // manualLink matches a link of the runbook to the manual, which a bundle lacks. Its groups are the text, the page and the anchor.
-var manualLink = lazy.MustCompile(`\[([^\]]+)\]\(\.\./docs/\w+/([\w-]+)\.md(#[\w-]+)?\)`)
+var manualLink = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\[([^\]]+)\]\(\.\./docs/\w+/([\w-]+)\.md(#[\w-]+)?\)`)
+})
 
 // browsedConsole returns the URL at which people open the first node's console. For a pod, they forward its port.
 func (s *Spec) browsedConsole() string {
@@ -213,7 +215,7 @@ func (m *maker) dashboards() error {
 		data, err := fs.ReadFile(dashboards.Files, name)
 		switch to {
 		case "RUNBOOK.md":
-			data = manualLink.ReplaceAll(data, []byte("$1 (`/manual/$2$3` in the console)"))
+			data = manualLink().ReplaceAll(data, []byte("$1 (`/manual/$2$3` in the console)"))
 		case "ticketing.rules.yml":
 			data = bytes.ReplaceAll(data, []byte("runbook_url: http://127.0.0.1:5280/"), []byte("runbook_url: "+m.s.browsedConsole()+"/"))
 		}

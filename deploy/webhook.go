@@ -3,11 +3,12 @@ package deploy
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/config/outbound"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const (
@@ -22,7 +23,9 @@ const (
 )
 
 // webhookSecretName matches webhookFile, and the files that the operator adds in the same way for other receivers.
-var webhookSecretName = lazy.MustCompile(`^webhook-[a-z0-9_-]{1,56}$`)
+var webhookSecretName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^webhook-[a-z0-9_-]{1,56}$`)
+})
 
 // webhookFiles returns webhookFile, and the files that the settings name for the heartbeat and the receivers.
 func webhookFiles(set map[string]any) []addedFile {
@@ -39,7 +42,7 @@ func webhookFiles(set map[string]any) []addedFile {
 		f.named, f.used, f.required = name, !path.IsAbs(name), !path.IsAbs(name)
 		f.missing = fmt.Sprintf("the bundle lacks the file %s, which settings.%s names: write the secret into that file in the bundle's "+
 			"directory; render a new bundle without the setting first", name, setting)
-		if !webhookSecretName.MatchString(name) {
+		if !webhookSecretName().MatchString(name) {
 			f.misnamed = "name a file in the bundle's directory, such as webhook-billing: " +
 				"its name must be webhook- and up to 56 lower-case letters, digits, hyphens and underscores"
 		}

@@ -5,12 +5,13 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/admin/access/openid"
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -212,7 +213,7 @@ func (a *Access) finishSignIn(w http.ResponseWriter, r *http.Request) {
 
 // refusalCode matches what is shown of a refusal without an attempt. Anybody can write such an answer into a link,
 // so its description is not shown.
-var refusalCode = lazy.MustCompile(`^[a-z_]{1,40}$`)
+var refusalCode = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z_]{1,40}$`) })
 
 // userFromAnswer uses up the browser's attempt that an answer names, and returns what the provider says about the user.
 func (a *Access) userFromAnswer(w http.ResponseWriter, r *http.Request, p *Provider, text string) (openid.User, error) {
@@ -221,7 +222,7 @@ func (a *Access) userFromAnswer(w http.ResponseWriter, r *http.Request, p *Provi
 		return openid.User{}, errors.New("the provider's answer is malformed")
 	}
 	cookie, err := r.Cookie(a.cookieName(attemptCookie + query.Get("state")))
-	if err != nil && refusalCode.MatchString(query.Get("error")) {
+	if err != nil && refusalCode().MatchString(query.Get("error")) {
 		return openid.User{}, errors.New("the provider refused: " + query.Get("error"))
 	}
 	if err != nil {

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
@@ -13,7 +15,6 @@ import (
 	"github.com/ticketing-io/ticketing/admin/table"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -158,11 +159,13 @@ func literalsOf(q *table.Query) []string {
 }
 
 // traceID matches a trace ID, alone or in a traceparent header.
-var traceID = lazy.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
+var traceID = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
+})
 
 // traceIDIn returns the trace ID that a search text names, or "".
 func traceIDIn(text string) string {
-	if m := traceID.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text))); m != nil {
+	if m := traceID().FindStringSubmatch(strings.ToLower(strings.TrimSpace(text))); m != nil {
 		return m[1]
 	}
 	return ""

@@ -6,14 +6,15 @@ import (
 	"html"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/display"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const (
@@ -116,12 +117,14 @@ func retryAfter(h http.Header, now time.Time) time.Duration {
 	return min(max(until.Sub(sent), time.Second), maxRetryAfter)
 }
 
-var htmlMarkup = lazy.MustCompile(`(?is)<(?:style|script)\b.*?(?:</(?:style|script)>|$)|<[!/a-z][^>]*>`)
+var htmlMarkup = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?is)<(?:style|script)\b.*?(?:</(?:style|script)>|$)|<[!/a-z][^>]*>`)
+})
 
 // plainText returns an answer's body as one line of visible characters. Proxies often answer with a page of HTML.
 func plainText(body string) string {
 	if strings.HasPrefix(strings.TrimSpace(body), "<") {
-		body = htmlMarkup.ReplaceAllString(body, " ")
+		body = htmlMarkup().ReplaceAllString(body, " ")
 	}
 	body = strings.ReplaceAll(html.UnescapeString(body), `\/`, "/")
 	isGap := func(r rune) bool { return r == ' ' || !display.IsVisible(r) }

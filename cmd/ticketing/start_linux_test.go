@@ -42,7 +42,7 @@ func TestInitializersAreCheap(t *testing.T) {
 		all += allocations
 		isOwn := strings.HasPrefix(name, "github.com/ticketing-io/")
 		if isOwn && allocations > limitOfOwnPackage {
-			t.Errorf("%s allocates %d times at each start, want at most %d: use lazy.MustCompile or sync.OnceValue",
+			t.Errorf("%s allocates %d times at each start, want at most %d: use sync.OnceValue",
 				name, allocations, limitOfOwnPackage)
 		}
 	}

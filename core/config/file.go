@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -90,7 +91,7 @@ func (c *checker) validKeys(prefix string) string {
 }
 
 // quoted matches the parts of the document in a message of the TOML library. They can contain a secret.
-var quoted = lazy.MustCompile(` *"[^"]*"`)
+var quoted = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(` *"[^"]*"`) })
 
 func (c *checker) syntaxError(file string, data []byte, err error) {
 	if e, ok := errors.AsType[*safedecode.Error](err); ok {
@@ -103,11 +104,13 @@ func (c *checker) syntaxError(file string, data []byte, err error) {
 		line, _ = e.Position()
 	}
 	c.sources[""] = source{file, line}
-	c.fault("", "invalid TOML: %s%s", strings.TrimPrefix(quoted.ReplaceAllString(err.Error(), ""), "toml: "), input.TOMLHint(data, line))
+	c.fault("", "invalid TOML: %s%s", strings.TrimPrefix(quoted().ReplaceAllString(err.Error(), ""), "toml: "), input.TOMLHint(data, line))
 }
 
 // keyLine matches a section header, or a key and its equals sign.
-var keyLine = lazy.MustCompile(`^\s*(?:\[+\s*([\w.-]+)\s*\]+|([\w.-]+)\s*=)`)
+var keyLine = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\s*(?:\[+\s*([\w.-]+)\s*\]+|([\w.-]+)\s*=)`)
+})
 
 // maxKeyLine is how many bytes of a line keyLine sees. A string of several lines can contain what looks
 // like a huge header, which would be copied for each line after it.
@@ -124,7 +127,7 @@ func keyLines(data []byte) map[string]int {
 		if len(lines) > 2*safedecode.Settings.Keys { // most of them are text in a string
 			break
 		}
-		match := keyLine.FindSubmatch(line[:min(len(line), maxKeyLine)])
+		match := keyLine().FindSubmatch(line[:min(len(line), maxKeyLine)])
 		if match == nil {
 			continue
 		}

@@ -4,11 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // The values of Receiver.Format.
@@ -35,7 +36,9 @@ const (
 )
 
 // receiverName is also valid in the name of a file, and as the value of a label.
-var receiverName = lazy.MustCompile(fmt.Sprintf(`^[a-z0-9][a-z0-9_-]{0,%d}$`, maxReceiverName-1))
+var receiverName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(fmt.Sprintf(`^[a-z0-9][a-z0-9_-]{0,%d}$`, maxReceiverName-1))
+})
 
 // Receiver is a system that the server posts problems to.
 type Receiver struct {
@@ -132,7 +135,7 @@ func (c *checker) receivers() {
 	for i, r := range c.Receivers {
 		fault := func(name, format string, args ...any) { c.fault(receiverAt(i)+"."+name, format, args...) }
 		switch {
-		case !receiverName.MatchString(r.Name):
+		case !receiverName().MatchString(r.Name):
 			fault("name", "missing or invalid name: use up to %d lower-case letters, digits, hyphens and underscores", maxReceiverName)
 		case taken[r.Name]:
 			fault("name", "the name %q is in use; choose another", r.Name)

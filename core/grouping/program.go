@@ -3,12 +3,12 @@ package grouping
 import (
 	"cmp"
 	"net/netip"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // unnamed is the program of the clients that have only an address.
@@ -17,9 +17,11 @@ const unnamed = "unnamed"
 var (
 	// podSuffix matches what Kubernetes appends to a workload's name: the hash of a ReplicaSet or the number of a Job, and five
 	// random characters. Its alphabet has no vowels, so that it never forms words.
-	podSuffix = lazy.MustCompile(`-(?:[0-9a-f]{8,10}-[0-9a-z]{5}|(?:[` + podAlphabet + `]{6,10}-)?[` + podAlphabet + `]{5})$`)
+	podSuffix = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`-(?:[0-9a-f]{8,10}-[0-9a-z]{5}|(?:[` + podAlphabet + `]{6,10}-)?[` + podAlphabet + `]{5})$`)
+	})
 	// ownNumber matches a number that isn't a part of a word such as "python3".
-	ownNumber = lazy.MustCompile(`\b[0-9]+\b`)
+	ownNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b[0-9]+\b`) })
 )
 
 const podAlphabet = "bcdfghjklmnpqrstvwxz2456789"
@@ -39,7 +41,7 @@ func SameCommand(a, b string) bool {
 // Workload returns the name of the Kubernetes workload whose pod a client runs in, or "" if its host isn't such a pod.
 func Workload(client string) string {
 	host, _, _ := strings.Cut(client, " ")
-	name := podSuffix.ReplaceAll([]byte(host), nil)
+	name := podSuffix().ReplaceAll([]byte(host), nil)
 	if len(name) == len(host) {
 		return ""
 	}
@@ -77,9 +79,9 @@ func deriveProgram(client string) string {
 		return unnamed
 	}
 	host, command, hasCommand := strings.Cut(client, " ")
-	host = Pattern(string(podSuffix.ReplaceAll([]byte(host), []byte("-*"))), "")
+	host = Pattern(string(podSuffix().ReplaceAll([]byte(host), []byte("-*"))), "")
 	if !hasCommand {
 		return host
 	}
-	return host + " " + string(ownNumber.ReplaceAll([]byte(command), []byte("*")))
+	return host + " " + string(ownNumber().ReplaceAll([]byte(command), []byte("*")))
 }

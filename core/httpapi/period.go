@@ -4,17 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/calendar/period"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // zoneName excludes the other files of a time zone database, such as localtime.
-var zoneName = lazy.MustCompile(`^[A-Z][\w/+-]*$`)
+var zoneName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Z][\w/+-]*$`) })
 
 // completeJob sets the fields that a client of the lock port would send for once_per or schedule.
 func (d *draft) completeJob(arrived time.Time) error {
@@ -54,7 +55,7 @@ func (d *draft) completePeriod(start time.Time, guessed bool) (err error) {
 		return fmt.Errorf("once_per: %w", err)
 	}
 	var zone *time.Location
-	if zoneName.MatchString(d.zone) && d.zone != "Local" { // each node can have another local zone
+	if zoneName().MatchString(d.zone) && d.zone != "Local" { // each node can have another local zone
 		zone, _ = time.LoadLocation(d.zone)
 	}
 	if zone == nil {

@@ -4,9 +4,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // Identity identifies one side of a stream. TLS proves it by a certificate. Without TLS, it is what
@@ -34,11 +34,13 @@ const MaxID = 64
 // IDRule says which IDs are valid.
 var IDRule = fmt.Sprintf("use 1 to %d letters, digits, dots, underscores or hyphens", MaxID)
 
-var idPattern = lazy.MustCompile(fmt.Sprintf(`^[A-Za-z0-9._-]{1,%d}$`, MaxID))
+var idPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(fmt.Sprintf(`^[A-Za-z0-9._-]{1,%d}$`, MaxID))
+})
 
 // ValidID reports whether s can be the ID of a node or the name of an operator. It is also safe as
 // a file name.
-func ValidID(s string) bool { return idPattern.MatchString(s) && s != "." && s != ".." }
+func ValidID(s string) bool { return idPattern().MatchString(s) && s != "." && s != ".." }
 
 // A certificate identifies a node or an operator by exactly one URI with one of these prefixes.
 const (

@@ -10,10 +10,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/base/durable"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // attempts is how often the boot loader tries to start an update that was never confirmed.
@@ -29,7 +30,9 @@ type slots struct {
 }
 
 // kernelName matches the names of kernel images. systemd-boot counts failed attempts in them.
-var kernelName = lazy.MustCompile(`^ticketing-([0-9.]+?)(\+[0-9-]+)?\.efi$`)
+var kernelName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^ticketing-([0-9.]+?)(\+[0-9-]+)?\.efi$`)
+})
 
 // install writes an update to the slot that is not in use. The next boot starts it. It fails without an effect on
 // the running system.
@@ -95,7 +98,7 @@ func (s *slots) kernels() (current string, others []string, err error) {
 		if err != nil {
 			return "", nil, err
 		}
-		if m := kernelName.FindStringSubmatch(file.Name()); m != nil && bytes.Contains(data, []byte("root=PARTUUID="+s.running)) {
+		if m := kernelName().FindStringSubmatch(file.Name()); m != nil && bytes.Contains(data, []byte("root=PARTUUID="+s.running)) {
 			current = m[1]
 		} else {
 			others = append(others, file.Name())
@@ -112,7 +115,7 @@ func partitionID(hash string) string {
 	return strings.Join([]string{hash[:8], hash[8:12], hash[12:16], hash[16:20], hash[20:32]}, "-")
 }
 
-var rootOption = lazy.MustCompile(`root=PARTUUID=([0-9a-f-]+)`)
+var rootOption = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`root=PARTUUID=([0-9a-f-]+)`) })
 
 // thisMachine returns the slots of the running appliance.
 func thisMachine(ctx context.Context) (*slots, error) {
@@ -120,7 +123,7 @@ func thisMachine(ctx context.Context) (*slots, error) {
 	if err != nil {
 		return nil, err
 	}
-	root := rootOption.FindSubmatch(command)
+	root := rootOption().FindSubmatch(command)
 	if root == nil {
 		return nil, errors.New("this machine is not a ticketing appliance")
 	}

@@ -10,13 +10,14 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/deploy/bundle/collector"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Files of a node, by their names in the bundle and in the installed directory.
@@ -39,12 +40,14 @@ const (
 	maxFiles = 128
 )
 
-var accepted = lazy.MustCompile(`^(ticketing\.toml|revision\.json|tokens|admin-credentials|appliance\.json|` +
-	`webhook-[a-z0-9_-]{1,56}|oidc-secret|oidc-ca\.pem|tls/[a-z-]{1,64}\.pem)$`)
+var accepted = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(ticketing\.toml|revision\.json|tokens|admin-credentials|appliance\.json|` +
+		`webhook-[a-z0-9_-]{1,56}|oidc-secret|oidc-ca\.pem|tls/[a-z-]{1,64}\.pem)$`)
+})
 
 // Accepted reports whether a node takes a file from an upload. It takes no scripts, units or variables,
 // because an administrator must not be able to run code on the machine.
-func Accepted(name string) bool { return accepted.MatchString(name) }
+func Accepted(name string) bool { return accepted().MatchString(name) }
 
 // isMerged reports whether edits on the machine are merged with a received file. Other files count as a whole.
 func isMerged(name string) bool {
@@ -127,7 +130,7 @@ func (in installation) uninstalled(files map[string][]byte) []string {
 		return names
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if !serviceFile.MatchString(name) && name != collector.HeadersFile {
+		if !serviceFile().MatchString(name) && name != collector.HeadersFile {
 			continue
 		}
 		if string(in.content(filepath.Join(CopiesDir, name))) != string(files[name]) {
@@ -137,7 +140,9 @@ func (in installation) uninstalled(files map[string][]byte) []string {
 	return names
 }
 
-var serviceFile = lazy.MustCompile(`^ticketing(-[a-z]{1,32})?\.(service|timer|env)$`)
+var serviceFile = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^ticketing(-[a-z]{1,32})?\.(service|timer|env)$`)
+})
 
 // readOptional returns the content of a file, or nil if it doesn't exist.
 func readOptional(path string) ([]byte, error) { return readLimited(path, maxFile) }

@@ -142,7 +142,7 @@ func (m *machine) mount(f files) {
 func (m *machine) install(f files) {
 	m.mount(f)
 	for name, data := range f {
-		if isMerged(name) || name == revision.File || serviceFile.MatchString(name) {
+		if isMerged(name) || name == revision.File || serviceFile().MatchString(name) {
 			m.write(filepath.Join(m.etc, CopiesDir, name), data)
 		}
 	}

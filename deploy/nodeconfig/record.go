@@ -9,11 +9,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config/revision"
 	"github.com/ticketing-io/ticketing/internal/base/durable"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -95,7 +96,9 @@ type storedList struct {
 	Installed []byte `json:"installed"` // the installed file, to recognize later edits
 }
 
-var storedName = lazy.MustCompile(`^[A-Z0-9]{8}-[a-z0-9._-]{1,80}$`)
+var storedName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Z0-9]{8}-[a-z0-9._-]{1,80}$`)
+})
 
 func sumOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
@@ -112,7 +115,7 @@ func parseRecord(data []byte) (record, error) {
 		return record{}, errors.New("too many files")
 	}
 	for _, f := range r.Files {
-		if !Accepted(f.Name) || !storedName.MatchString(f.Stored) {
+		if !Accepted(f.Name) || !storedName().MatchString(f.Stored) {
 			return record{}, errors.New("invalid name of a file")
 		}
 	}

@@ -3,12 +3,13 @@ package problems
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
@@ -58,25 +59,25 @@ func areTwins(a, b *Call) bool {
 }
 
 var (
-	keySegment = lazy.MustCompile(`[^:/]+`)
+	keySegment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^:/]+`) })
 	// keyWord includes a dot before a word, because the zeros of a fraction count.
-	keyWord = lazy.MustCompile(`\.?[^-_.]+`)
+	keyWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\.?[^-_.]+`) })
 	// randomWord has a digit too near its start to be a name with a number.
-	randomWord = lazy.MustCompile(`^\D{0,3}\d`)
+	randomWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\D{0,3}\d`) })
 )
 
 // meaningOf is stricter and slower than spokenForm. It keeps the zeros within an ID, and the case of an ID that is
 // short or has both cases, because such an ID can be in base 62.
 func meaningOf(key string) string {
 	var meaning strings.Builder
-	for _, segment := range keySegment.FindAllString(key, -1) {
-		for _, word := range keyWord.FindAllString(segment, -1) {
+	for _, segment := range keySegment().FindAllString(key, -1) {
+		for _, word := range keyWord().FindAllString(segment, -1) {
 			word, followsDot := strings.CutPrefix(word, ".")
 			hasOneCase := word == strings.ToLower(word) || word == strings.ToUpper(word)
 			switch {
 			case strings.Trim(word, "0123456789") == "" && !followsDot:
 				word = strings.TrimLeft(word, "0")
-			case !randomWord.MatchString(word), hasOneCase && len(segment) >= leastLongID:
+			case !randomWord().MatchString(word), hasOneCase && len(segment) >= leastLongID:
 				word = strings.ToLower(word)
 			}
 			meaning.WriteString(word)

@@ -4,10 +4,11 @@ package rollouts
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
@@ -31,9 +32,11 @@ const (
 
 var (
 	// cronJobPod matches the name of a pod that has its scheduled time, in minutes since 1970.
-	cronJobPod = lazy.MustCompile(`-[23][0-9]{7}-[0-9a-z]{5}$`)
+	cronJobPod = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`-[23][0-9]{7}-[0-9a-z]{5}$`) })
 	// deploymentPod matches the name of a pod that has the hash of its ReplicaSet.
-	deploymentPod = lazy.MustCompile(`^(.+-[0-9a-f]{8,10})-[0-9a-z]{5}$`)
+	deploymentPod = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(.+-[0-9a-f]{8,10})-[0-9a-z]{5}$`)
+	})
 )
 
 // Rollout is the moment at which new hosts began to replace those of a long-running program.
@@ -46,7 +49,7 @@ type Rollout struct {
 // IsOfCronJob reports whether a client runs in a pod that a Kubernetes CronJob has started for one run.
 func IsOfCronJob(client string) bool {
 	host, _, _ := strings.Cut(client, " ")
-	return cronJobPod.MatchString(host)
+	return cronJobPod().MatchString(host)
 }
 
 type span struct{ From, To units.Millis }
@@ -105,9 +108,9 @@ func (f *fleet) nameOf(host string) string {
 		f.names = map[string]string{}
 	}
 	name := host
-	if cronJobPod.MatchString(host) {
+	if cronJobPod().MatchString(host) {
 		name = ""
-	} else if parts := deploymentPod.FindStringSubmatch(host); parts != nil {
+	} else if parts := deploymentPod().FindStringSubmatch(host); parts != nil {
 		name = parts[1]
 	}
 	f.names[host] = name

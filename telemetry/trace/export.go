@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"strconv"
+	"sync"
 	"sync/atomic"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -19,7 +21,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ticketing-io/ticketing/core/config/outbound"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // scope names the package that created the spans.
@@ -157,7 +158,7 @@ func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) er
 		}
 		e.warned, err = true, nil
 	}
-	wrongPort := err != nil && grpcAnswer.MatchString(err.Error())
+	wrongPort := err != nil && grpcAnswer().MatchString(err.Error())
 	switch {
 	case wrongPort && !e.wrongPort:
 		e.log.Warn("trace export failed: the endpoint seems to expect gRPC, but the server sends HTTP: "+
@@ -174,20 +175,24 @@ func (e *Exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) er
 }
 
 // grpcAnswer matches the errors of an HTTP request to a gRPC server.
-var grpcAnswer = lazy.MustCompile(`malformed HTTP (response|status code|version) "\\x00\\x00` + // a frame of HTTP/2
-	`|readLoopPeekFailLocked: (%!w\()?<nil>` + // that frame came before the request was written
-	`|415 Unsupported Media Type \(body: \(empty\)\)`) // over TLS, both sides speak HTTP/2
+var grpcAnswer = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`malformed HTTP (response|status code|version) "\\x00\\x00` + // a frame of HTTP/2
+		`|readLoopPeekFailLocked: (%!w\()?<nil>` + // that frame came before the request was written
+		`|415 Unsupported Media Type \(body: \(empty\)\)`)
+}) // over TLS, both sides speak HTTP/2
 
 // partialSuccess matches the SDK's error for a batch that the collector accepted in part, or with a
 // warning. The type of that error is internal.
-var partialSuccess = lazy.MustCompile(`(?s)OTLP partial success: .* \((\d+) spans rejected\)$`)
+var partialSuccess = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?s)OTLP partial success: .* \((\d+) spans rejected\)$`)
+})
 
 // rejected returns how many of the spans sent were lost by an export that returned err.
 func rejected(err error, sent int) int {
 	if err == nil {
 		return 0
 	}
-	if m := partialSuccess.FindStringSubmatch(err.Error()); m != nil {
+	if m := partialSuccess().FindStringSubmatch(err.Error()); m != nil {
 		if n, err := strconv.Atoi(m[1]); err == nil {
 			return min(n, sent)
 		}
@@ -202,11 +207,11 @@ func (e *Exporter) Shutdown(ctx context.Context) error { return e.collector.Shut
 const reasonMax = 300
 
 // path matches the path of a URL. Some collectors have a credential in it.
-var path = lazy.MustCompile(`(https?://[^/\s"]*)/[^\s"]*`)
+var path = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(https?://[^/\s"]*)/[^\s"]*`) })
 
 // reason returns the text of an export's error without credentials.
 func reason(err error) string {
-	text := path.ReplaceAllString(err.Error(), "$1/…")
+	text := path().ReplaceAllString(err.Error(), "$1/…")
 	return text[:min(len(text), reasonMax)]
 }
 

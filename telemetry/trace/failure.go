@@ -3,13 +3,15 @@ package trace
 import (
 	"context"
 	"errors"
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // httpStatus matches the status in the SDK's error for a response. The type of that error is internal.
-var httpStatus = lazy.MustCompile(`failed to send to \S+ (\d{3}) `)
+var httpStatus = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`failed to send to \S+ (\d{3}) `)
+})
 
 // summarize says why an export failed, or returns "" for nil. Every console user can read the result, so it doesn't quote the error,
 // in which a collector may repeat the API key.
@@ -18,9 +20,9 @@ func summarize(err error) string {
 		return ""
 	}
 	text := err.Error()
-	status := httpStatus.FindStringSubmatch(text)
+	status := httpStatus().FindStringSubmatch(text)
 	switch {
-	case grpcAnswer.MatchString(text):
+	case grpcAnswer().MatchString(text):
 		return "the collector expects gRPC on this port, but the server sends HTTP"
 	case status != nil:
 		return "HTTP status " + status[1]

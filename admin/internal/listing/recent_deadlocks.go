@@ -2,12 +2,13 @@ package listing
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/grouping"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -16,12 +17,14 @@ import (
 )
 
 // cycleStep matches a step in a cycleText, which is all that the history keeps of a cycle.
-var cycleStep = lazy.MustCompile(`^(.*) holds ("\S*") and waits for`)
+var cycleStep = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(.*) holds ("\S*") and waits for`)
+})
 
 // stepsOf returns a copy of a deadlock's event for each holder and key in its cycle.
 func stepsOf(e *history.Event) (steps []*history.Event) {
 	for text := range strings.SplitSeq(strings.TrimPrefix(e.Text, "deadlock: "), ", while ") {
-		if parts := cycleStep.FindStringSubmatch(text); parts != nil {
+		if parts := cycleStep().FindStringSubmatch(text); parts != nil {
 			step := *e
 			step.Client = parts[1]
 			step.Key, _ = strconv.Unquote(parts[2])

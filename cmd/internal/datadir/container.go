@@ -4,18 +4,21 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // mountTable lists the mounts of this process, as proc_pid_mountinfo(5) describes.
 const mountTable = "/proc/self/mountinfo"
 
 // unnamedVolume matches the host's path of an anonymous volume of Docker or Podman, or of a pod's emptyDir.
-var unnamedVolume = lazy.MustCompile(`(^|/)[0-9a-f]{64}/_data$|/kubernetes\.io~empty-dir/`)
+var unnamedVolume = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|/)[0-9a-f]{64}/_data$|/kubernetes\.io~empty-dir/`)
+})
 
 // unescapeMount decodes a path in mountTable.
 var unescapeMount = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
@@ -47,7 +50,7 @@ func checkMountIn(table, dir string) error {
 		return fmt.Errorf("no volume is mounted at the data directory %s", dir)
 	case m.root == "/" && (m.kind == "tmpfs" || m.kind == "ramfs"):
 		return fmt.Errorf("the data directory %s is on a %s, which ends with the container", dir, m.kind)
-	case unnamedVolume.MatchString(m.root) && !hasData(dir): // with data, it was passed on from another container
+	case unnamedVolume().MatchString(m.root) && !hasData(dir): // with data, it was passed on from another container
 		return fmt.Errorf("the data directory %s is on an anonymous volume, which ends with the container", dir)
 	}
 	return nil

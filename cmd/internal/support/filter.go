@@ -7,10 +7,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/config"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Filter removes secrets and, on request, the names of keys. No file should contain secrets in the first
@@ -50,21 +51,23 @@ const minSecret = 6
 
 // secrets match what looks like a secret. Their groups stay. Each pattern begins with a fixed text, which makes
 // it fifty times as fast.
-var secrets = slices.Concat(
-	patterns(`(%s ?")(?:[^"\\\n]|\\.)+`, `"source":`), // the user's file and line that acquired a lock
-	patterns(`(%s)[^\s"&]+`, `signin\?code=`),         // of the one-time link that a server prints
-	patterns(`(%s)[\w-]+`, `tka_`),                    // admin credentials
-	patterns(`(%s(?: |%%20))[\w.~+/=%%-]{8,}`, "Bearer", "bearer", "Basic", "basic"),
-	patterns(`(%s)[^\s/@"]+(@)`, "://"), // user and password in a URL
-	patterns(`(%s[A-Z0-9_]* ?=)[^\n]+`, "TOKEN", "HEADERS", "CREDENTIAL", "PASSWORD", "SECRET"),
-	patterns(`(%s)[^\n]+`, "environment assignment '"), // systemd repeats variables with errors
-	patterns(`(?s)(%s[A-Z ]*PRIVATE KEY-----).*?(?:-----END [A-Z ]*PRIVATE KEY-----|\z)`, "-----BEGIN "),
-)
+var secrets = sync.OnceValue(func() []*regexp.Regexp {
+	return slices.Concat(
+		patterns(`(%s ?")(?:[^"\\\n]|\\.)+`, `"source":`), // the user's file and line that acquired a lock
+		patterns(`(%s)[^\s"&]+`, `signin\?code=`),         // of the one-time link that a server prints
+		patterns(`(%s)[\w-]+`, `tka_`),                    // admin credentials
+		patterns(`(%s(?: |%%20))[\w.~+/=%%-]{8,}`, "Bearer", "bearer", "Basic", "basic"),
+		patterns(`(%s)[^\s/@"]+(@)`, "://"), // user and password in a URL
+		patterns(`(%s[A-Z0-9_]* ?=)[^\n]+`, "TOKEN", "HEADERS", "CREDENTIAL", "PASSWORD", "SECRET"),
+		patterns(`(%s)[^\n]+`, "environment assignment '"), // systemd repeats variables with errors
+		patterns(`(?s)(%s[A-Z ]*PRIVATE KEY-----).*?(?:-----END [A-Z ]*PRIVATE KEY-----|\z)`, "-----BEGIN "),
+	)
+})
 
 // patterns returns a pattern for each word.
-func patterns(format string, words ...string) (list []lazy.Regexp) {
+func patterns(format string, words ...string) (list []*regexp.Regexp) {
 	for _, word := range words {
-		list = append(list, lazy.MustCompile(fmt.Sprintf(format, word)))
+		list = append(list, regexp.MustCompile(fmt.Sprintf(format, word)))
 	}
 	return list
 }
@@ -72,8 +75,10 @@ func patterns(format string, words ...string) (list []lazy.Regexp) {
 // keys match the name or the pattern of a key in JSON, and in the text format of logs, traces and metrics.
 // They also match the line and the machine of a watched job, which together are its key.
 // A job's label names it too, and so does the note that replaces a label.
-var keys = lazy.MustCompile(
-	`("(?:(?:ticketing\.)?key|pattern|line|machine|label|note)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
+var keys = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(
+		`("(?:(?:ticketing\.)?key|pattern|line|machine|label|note)": ?|\b(?:key|line|machine)=)("(?:[^"\\\n]|\\.)*"|[^\s"]+)`)
+})
 
 // Apply returns a text without secrets.
 func (f *Filter) Apply(text []byte) []byte {
@@ -82,14 +87,14 @@ func (f *Filter) Apply(text []byte) []byte {
 			text = bytes.ReplaceAll(text, secret, []byte(removed))
 		}
 	}
-	for _, pattern := range secrets {
+	for _, pattern := range secrets() {
 		text = pattern.ReplaceAll(text, []byte("${1}"+removed+"${2}"))
 	}
 	if !f.HashKeys {
 		return text
 	}
-	return keys.ReplaceAllFunc(text, func(match []byte) []byte {
-		parts := keys.FindSubmatch(match)
+	return keys().ReplaceAllFunc(text, func(match []byte) []byte {
+		parts := keys().FindSubmatch(match)
 		isJSONWithoutText := parts[1][0] == '"' && parts[2][0] != '"' // such as the number of a line
 		if isJSONWithoutText {
 			return match

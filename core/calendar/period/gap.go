@@ -1,17 +1,19 @@
 package period
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const minutesInHour = 60
 
 // minuteItem matches one item of a schedule's first field: its low and high minute, and its step.
-var minuteItem = lazy.MustCompile(`^(?:[*?]|(\d{1,9})(?:-(\d{1,9}))?)(?:/(\d{1,9}))?$`)
+var minuteItem = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:[*?]|(\d{1,9})(?:-(\d{1,9}))?)(?:/(\d{1,9}))?$`)
+})
 
 // ShortestGap returns a time that two ticks of a schedule are at least apart: 1 to 60 minutes. It reads only the
 // minutes, so it needs no calendar. For a schedule that it can't read, it returns a minute.
@@ -46,7 +48,7 @@ func ShortestGap(schedule string) time.Duration {
 }
 
 func parseMinutes(item string) (low, high, step int, ok bool) {
-	parts := minuteItem.FindStringSubmatch(item)
+	parts := minuteItem().FindStringSubmatch(item)
 	if parts == nil {
 		return 0, 0, 0, false
 	}

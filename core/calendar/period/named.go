@@ -14,7 +14,7 @@ const systemZoneName = "/etc/timezone"
 // Load returns the zone with a name such as Europe/Berlin. Like TZ, the name may start with a colon.
 func Load(name string) (*time.Location, error) {
 	bare := strings.TrimPrefix(name, ":")
-	if zoneName.MatchString(bare) && bare != "Local" {
+	if zoneName().MatchString(bare) && bare != "Local" {
 		if loc, err := time.LoadLocation(bare); err == nil {
 			return loc, nil
 		}

@@ -3,10 +3,10 @@ package period
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Local returns the machine's zone. It fails if Go has fallen back to UTC because it can't load TZ.
@@ -17,7 +17,7 @@ func Local() (*time.Location, error) {
 func checkLoaded(local *time.Location, tz string) error {
 	// The fallback is never time.UTC itself: a program has assigned that.
 	name := strings.TrimPrefix(tz, ":")
-	if local == time.UTC || local.String() != "UTC" || name == "" || name == systemZone || utcName.MatchString(name) {
+	if local == time.UTC || local.String() != "UTC" || name == "" || name == systemZone || utcName().MatchString(name) {
 		return nil
 	}
 	return fmt.Errorf("unknown time zone TZ=%q: %s", tz, zoneAdvice())
@@ -27,8 +27,12 @@ func checkLoaded(local *time.Location, tz string) error {
 const systemZone = "/etc/localtime"
 
 var (
-	utcName  = lazy.MustCompile(`^(Etc/)?(UTC|UCT|GMT|Universal|Zulu)([+-]?0)?$`)
-	zoneName = lazy.MustCompile(`^[\w/+-]{1,80}$`) // with the offsets, it fits the wire
+	utcName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(Etc/)?(UTC|UCT|GMT|Universal|Zulu)([+-]?0)?$`)
+	})
+	zoneName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[\w/+-]{1,80}$`)
+	}) // with the offsets, it fits the wire
 )
 
 // Zone returns the wire's text for a zone, such as "Europe/Berlin +01:00/+02:00". The offsets are those at
@@ -42,7 +46,7 @@ func Zone(t time.Time, loc *time.Location) string {
 		name = nameOfFile(name)
 	}
 	// Mounting a host's /etc/localtime into a container replaces the link's target, usually Etc/UTC.
-	if !zoneName.MatchString(name) || utcName.MatchString(name) && offsets != utcOffsets {
+	if !zoneName().MatchString(name) || utcName().MatchString(name) && offsets != utcOffsets {
 		name = ""
 	}
 	return name + " " + offsets

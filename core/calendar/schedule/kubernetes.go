@@ -2,11 +2,11 @@ package schedule
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // Kubernetes reads a schedule with ParseStandard of robfig/cron v3. This file spells its meaning for Debian's cron.
@@ -63,7 +63,7 @@ func (f field) lastInKubernetes() int {
 }
 
 // plusSign matches the sign of a number in a part of a list.
-var plusSign = lazy.MustCompile(`(^|[-/])\+([0-9])`)
+var plusSign = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[-/])\+([0-9])`) })
 
 // withoutKubernetesForms returns fields with the same values, in the grammar of Debian's cron. It leaves
 // the errors to lineOf.
@@ -82,7 +82,7 @@ func withoutKubernetesForms(columns []string) []string {
 }
 
 func (f field) withoutKubernetesForm(part string) string {
-	unsigned := plusSign.ReplaceAllString(part, "$1$2")
+	unsigned := plusSign().ReplaceAllString(part, "$1$2")
 	span, step, hasStep := strings.Cut(unsigned, "/")
 	first, _, isRange := strings.Cut(span, "-")
 	switch {

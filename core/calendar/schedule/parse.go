@@ -3,14 +3,14 @@ package schedule
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	cron "github.com/netresearch/go-cron"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // MaxLength is the longest text of a schedule, in bytes.
@@ -234,7 +234,9 @@ func columnsOf(words []string) ([]string, error) {
 const noValues = ","
 
 // element matches a part of a list: a star, a value or a range, and a step.
-var element = lazy.MustCompile(`^(?:\*|([[:alnum:]]+)(?:-([[:alnum:]]+))?)(?:/([0-9]+))?$`)
+var element = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:\*|([[:alnum:]]+)(?:-([[:alnum:]]+))?)(?:/([0-9]+))?$`)
+})
 
 // translate rewrites a field so that the parser reads it as Debian's cron does. The parser alone accepts more,
 // lets ranges wrap around, and takes a star anywhere in a list for a leading one.
@@ -259,7 +261,7 @@ func (f field) translate(text string) (string, error) {
 
 // rangeOf reads one part of a list, in which a step follows only a star or a range.
 func (f field) rangeOf(part string) (low, high, step int, err error) {
-	match := element.FindStringSubmatch(part)
+	match := element().FindStringSubmatch(part)
 	if match == nil {
 		return 0, 0, 0, fmt.Errorf("invalid %s %q: use *, a value, a range such as 1-5, a step such as */2, or a list of these", f.name, part)
 	}

@@ -2,13 +2,12 @@ package schedule
 
 import (
 	"fmt"
+	"regexp"
 	"sort"
 	"strings"
 	"sync"
 	"time"
 	_ "time/tzdata" // the appliance and the container image have no time zone database
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // MaxZoneLength is the longest name of a zone, in bytes.
@@ -16,8 +15,12 @@ const MaxZoneLength = 64
 
 var (
 	// zoneName leaves out the database's files that are no zones, such as localtime and right/UTC.
-	zoneName = lazy.MustCompile(`^[A-Z][\w+-]*(/[\w+-]+){0,2}$`)
-	utcName  = lazy.MustCompile(`^(Etc/)?(UTC|UCT|GMT|GMT[+-]?0|Greenwich|Universal|Zulu)$`)
+	zoneName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[A-Z][\w+-]*(/[\w+-]+){0,2}$`)
+	})
+	utcName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(Etc/)?(UTC|UCT|GMT|GMT[+-]?0|Greenwich|Universal|Zulu)$`)
+	})
 )
 
 // zones has the zones that were loaded, by name. The size of the database limits it.
@@ -41,10 +44,10 @@ func LoadZone(name string) (*time.Location, error) {
 }
 
 func loadZone(name string) *time.Location {
-	if utcName.MatchString(name) {
+	if utcName().MatchString(name) {
 		return time.UTC
 	}
-	if name == "Local" || !zoneName.MatchString(name) {
+	if name == "Local" || !zoneName().MatchString(name) {
 		return nil
 	}
 	zone, err := time.LoadLocation(name)

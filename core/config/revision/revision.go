@@ -8,10 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -32,7 +33,7 @@ const (
 )
 
 // validID admits only text that is safe in messages and in scripts.
-var validID = lazy.MustCompile(`^[0-9A-Za-z_-]{1,32}$`)
+var validID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9A-Za-z_-]{1,32}$`) })
 
 // Revision is one version of the files of all nodes. The zero value stands for files without a revision.
 type Revision struct {
@@ -157,7 +158,7 @@ func (r Revision) Check() error {
 		return fmt.Errorf("too many ancestors: the limit is %d", MaxAncestors)
 	}
 	for _, id := range append([]string{r.Cluster, r.ID}, r.Ancestors...) {
-		if !validID.MatchString(id) {
+		if !validID().MatchString(id) {
 			return errors.New("invalid ID: an ID has 1 to 32 letters, digits, hyphens and underscores")
 		}
 	}

@@ -3,17 +3,17 @@ package revision
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // MaxWithdrawn is the number of former operators that a Revision can list. They fit into MaxBytes.
 const MaxWithdrawn = 256
 
 // validName admits the names of operators, as package link does.
-var validName = lazy.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
+var validName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`) })
 
 // Withdrawal ends the certificates of an operator who has lost the role admin, also those from before a renewal.
 //
@@ -49,7 +49,7 @@ func (list Withdrawals) check() error {
 	}
 	seen := map[string]bool{}
 	for _, w := range list {
-		if !validName.MatchString(w.Name) || w.Through.IsZero() || seen[w.Name] {
+		if !validName().MatchString(w.Name) || w.Through.IsZero() || seen[w.Name] {
 			return errors.New("invalid withdrawn operator: each needs a time, and a valid name of its own")
 		}
 		seen[w.Name] = true

@@ -10,10 +10,11 @@ import (
 	"maps"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const (
@@ -32,7 +33,9 @@ const (
 	maxFile = 64 << 10
 )
 
-var assignment = lazy.MustCompile(`^(OTEL_\w+)=["']?([^\x00]*?)["']?$`)
+var assignment = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(OTEL_\w+)=["']?([^\x00]*?)["']?$`)
+})
 
 // Env returns the content of EnvFile.
 func Env(endpoint string) []byte {
@@ -87,7 +90,7 @@ func hostOf(endpoint string) string {
 func parseEnv(text string) map[string]string {
 	variables := map[string]string{}
 	for line := range strings.Lines(text) {
-		match := assignment.FindStringSubmatch(strings.TrimSpace(line))
+		match := assignment().FindStringSubmatch(strings.TrimSpace(line))
 		if match != nil {
 			variables[match[1]] = match[2]
 		}

@@ -2,16 +2,19 @@ package collector
 
 import (
 	"net/url"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 var (
-	header = lazy.MustCompile(`^([\w.-]+) *[=:]([ -~]+)$`)
+	header = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w.-]+) *[=:]([ -~]+)$`) })
 	// variablePrefix matches what precedes the value in a vendor's instructions for a shell or a YAML file.
-	variablePrefix = lazy.MustCompile(`^(export +)?OTEL_EXPORTER_OTLP_(TRACES_)?HEADERS *[=:]`)
+	variablePrefix = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(export +)?OTEL_EXPORTER_OTLP_(TRACES_)?HEADERS *[=:]`)
+	})
 )
 
 // BaseURL returns a collector's address without the path that the exporter appends, which many vendors include.
@@ -36,7 +39,7 @@ func parseHeaders(text string) string {
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		line = unquoted(variablePrefix.ReplaceAllString(line, ""))
+		line = unquoted(variablePrefix().ReplaceAllString(line, ""))
 		for item := range strings.SplitSeq(strings.TrimSuffix(line, ","), ",") {
 			pair := parseHeader(item)
 			if pair == "" {
@@ -50,7 +53,7 @@ func parseHeaders(text string) string {
 
 // parseHeader returns one header as NAME=VALUE, or "" if it is invalid.
 func parseHeader(text string) string {
-	match := header.FindStringSubmatch(unquoted(text))
+	match := header().FindStringSubmatch(unquoted(text))
 	if match == nil {
 		return ""
 	}

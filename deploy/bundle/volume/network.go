@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
+	"sync"
 	"unicode"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // maxDomain is the length limit of a DNS name, in bytes.
@@ -145,12 +145,14 @@ func parseIP(text string) (ip netip.Addr, isValid bool) {
 	return ip, err == nil && !strings.ContainsFunc(text, unicode.IsControl) && !strings.ContainsAny(text, ` \`)
 }
 
-var domainName = lazy.MustCompile(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$`)
+var domainName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$`)
+})
 
 // CheckDomain returns an error unless a text is a search domain.
 func CheckDomain(domain string) error {
 	_, isIP := parseIP(domain)
-	if isIP || len(domain) > maxDomain || !domainName.MatchString(domain) {
+	if isIP || len(domain) > maxDomain || !domainName().MatchString(domain) {
 		return fmt.Errorf("invalid search domain %.80q: use a name such as corp.example.com", domain)
 	}
 	return nil

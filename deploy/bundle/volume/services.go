@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
@@ -47,11 +48,13 @@ func ParseServices(data []byte) (timeServers []string, syslog Syslog, err error)
 	return s.TimeServers, syslog, err
 }
 
-var hostName = lazy.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.-]{0,252}$`)
+var hostName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.-]{0,252}$`)
+})
 
 // CheckHost returns an error unless a text is a host name or an IP address.
 func CheckHost(host string) error {
-	if ip, err := netip.ParseAddr(host); err == nil && ip.Zone() == "" || hostName.MatchString(host) {
+	if ip, err := netip.ParseAddr(host); err == nil && ip.Zone() == "" || hostName().MatchString(host) {
 		return nil
 	}
 	return fmt.Errorf("invalid host %.80q: use a name or an IP address, without a port", host)

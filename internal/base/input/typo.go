@@ -1,10 +1,10 @@
 package input
 
 import (
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // maxTypo is the EditDistance up to which a name counts as misspelled.
@@ -23,7 +23,9 @@ func Misspelled(name string, known []string) string {
 }
 
 // bareValue matches a line of TOML whose value is not a string, list, table or number.
-var bareValue = lazy.MustCompile(`^\s*[\w.-]+\s*=\s*([^"'\[{#=]*[A-Za-z:/][^"'\[{#]*)(#|$)`)
+var bareValue = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\s*[\w.-]+\s*=\s*([^"'\[{#=]*[A-Za-z:/][^"'\[{#]*)(#|$)`)
+})
 
 // TOMLHint is LineHint for TOML. It also recognizes text without quotes. It doesn't repeat the text, which may be a secret.
 func TOMLHint(text []byte, number int) string {
@@ -35,7 +37,7 @@ func TOMLHint(text []byte, number int) string {
 		if number != 0 {
 			continue
 		}
-		match := bareValue.FindStringSubmatch(line)
+		match := bareValue().FindStringSubmatch(line)
 		if match != nil && !slices.Contains([]string{"true", "false"}, strings.TrimSpace(match[1])) {
 			return `; if the value is text, put it in quotes: key = "text"`
 		}

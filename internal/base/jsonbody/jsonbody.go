@@ -7,11 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Decode returns a body in UTF-8 without a byte order mark. The first bytes show whether it is in UTF-16, so
@@ -84,17 +85,31 @@ func syntaxError(text []byte) int {
 
 // wholeBodies are mistakes that the start of a body shows.
 var wholeBodies = []struct {
-	start lazy.Regexp
+	start func() *regexp.Regexp
 	cause string
 }{
-	{lazy.MustCompile(`^\s*$`), "the body is empty"},
-	{lazy.MustCompile(`^.?\x00`), "this is neither UTF-8 nor valid UTF-16; encode the body as UTF-8"},
-	{lazy.MustCompile(`^([\w.%+-]+=|%7[Bb])`), "this is form encoding; send the fields as JSON, with curl in --json"},
-	{lazy.MustCompile(`^'\s*\{`), "the shell has passed its single quotes on, as cmd.exe does; " + useFile},
-	{lazy.MustCompile(`^(@\{|System\.Collections\.)`), "this is a table of PowerShell; convert it with ConvertTo-Json"},
-	{lazy.MustCompile("^\\s*```"), "remove the lines with backticks, which belong to Markdown"},
-	{lazy.MustCompile(`^\[object `), "this is an object of JavaScript; convert it with JSON.stringify"},
-	{lazy.MustCompile(`^\s*\{\s*\w[^"']*$`), "the double quotes are missing, and a Windows shell may have removed them; " + useFile},
+	{sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\s*$`) }), "the body is empty"},
+	{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^.?\x00`)
+	}), "this is neither UTF-8 nor valid UTF-16; encode the body as UTF-8"},
+	{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([\w.%+-]+=|%7[Bb])`)
+	}), "this is form encoding; send the fields as JSON, with curl in --json"},
+	{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^'\s*\{`)
+	}), "the shell has passed its single quotes on, as cmd.exe does; " + useFile},
+	{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(@\{|System\.Collections\.)`)
+	}), "this is a table of PowerShell; convert it with ConvertTo-Json"},
+	{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile("^\\s*```")
+	}), "remove the lines with backticks, which belong to Markdown"},
+	{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\[object `)
+	}), "this is an object of JavaScript; convert it with JSON.stringify"},
+	{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\s*\{\s*\w[^"']*$`)
+	}), "the double quotes are missing, and a Windows shell may have removed them; " + useFile},
 }
 
 const useFile = "put the body in a file, and send it with curl --json @FILE"
@@ -102,7 +117,7 @@ const useFile = "put the body in a file, and send it with curl --json @FILE"
 // cause returns the likely reason why invalid JSON breaks at an offset.
 func cause(text []byte, at int) string {
 	for _, mistake := range wholeBodies {
-		if mistake.start.Match(text) {
+		if mistake.start().Match(text) {
 			return mistake.cause
 		}
 	}

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // maxTemplate is the longest template in bytes.
@@ -29,10 +29,12 @@ type Run struct {
 
 // placeholder doesn't match other braces, such as those of a query in JSON. An address that was copied from a browser
 // has them percent-encoded, and twice so if it contains another address.
-var placeholder = lazy.MustCompile(`(?i)(\{|%7B|%257B)([a-z_]+)(?:\}|%7D|%257D)`)
+var placeholder = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)(\{|%7B|%257B)([a-z_]+)(?:\}|%7D|%257D)`)
+})
 
 // plainPlaceholder matches what can only be meant as a placeholder. Other unknown names stay as they are.
-var plainPlaceholder = lazy.MustCompile(`\{[a-z_]+\}`)
+var plainPlaceholder = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\{[a-z_]+\}`) })
 
 func (r *Run) values() map[string]string {
 	start, end := r.Start.Add(-Margin).UTC(), r.End.Add(Margin).UTC()
@@ -52,7 +54,7 @@ func Check(template string) error {
 		return fmt.Errorf("the URL is longer than %d bytes", maxTemplate)
 	}
 	known := new(Run).values()
-	for _, name := range plainPlaceholder.FindAllString(template, -1) {
+	for _, name := range plainPlaceholder().FindAllString(template, -1) {
 		if _, ok := known[name]; !ok {
 			return fmt.Errorf("unknown placeholder %.40s: use %s", name, strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		}
@@ -60,7 +62,7 @@ func Check(template string) error {
 	// Clients choose their names and keys, so those must not decide which site a link opens.
 	u, err := url.Parse(template)
 	switch {
-	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", placeholder.MatchString(u.Host):
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", placeholder().MatchString(u.Host):
 		return errors.New("invalid URL: start with https:// or http:// and a host without placeholders")
 	case u.User != nil:
 		return errors.New("the URL has a user or a password, which every viewer of the console would see")
@@ -71,8 +73,8 @@ func Check(template string) error {
 // Fill returns the link for a run. It is empty if the template is, or if the run lacks one of its values.
 func Fill(template string, r Run) string {
 	values, complete := r.values(), true
-	link := placeholder.ReplaceAllStringFunc(template, func(text string) string {
-		parts := placeholder.FindStringSubmatch(text)
+	link := placeholder().ReplaceAllStringFunc(template, func(text string) string {
+		parts := placeholder().FindStringSubmatch(text)
 		value, isKnown := values["{"+strings.ToLower(parts[2])+"}"]
 		if !isKnown {
 			return text

@@ -3,25 +3,28 @@ package cli
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // EnvPrefix begins the names of the program's own variables.
 const EnvPrefix = "TICKETING_"
 
 // foreignEnv matches NAME=VALUE of the variables with the prefix that are meant for others.
-var foreignEnv = lazy.MustCompile(`^TICKETING_(` +
-	// Kubernetes sets these for each service whose name starts with "ticketing".
-	`(\w+_)?(SERVICE_HOST=|SERVICE_PORT(_\w+)?=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)` +
-	// A bundle's compose.yaml and the project's tests read these.
-	`|UID=|GID=|TEST_)`)
+var foreignEnv = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^TICKETING_(` +
+		// Kubernetes sets these for each service whose name starts with "ticketing".
+		`(\w+_)?(SERVICE_HOST=|SERVICE_PORT(_\w+)?=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)` +
+		// A bundle's compose.yaml and the project's tests read these.
+		`|UID=|GID=|TEST_)`)
+})
 
 // libraryEnv are the variables that the libraries read besides those of the commands.
 var libraryEnv = []string{"TICKETING_URL", "TICKETING_POLL"}
@@ -45,7 +48,7 @@ func (p *Program) UnknownEnv() (warnings config.Warnings) {
 	for _, entry := range p.Env {
 		name, value, _ := strings.Cut(entry, "=")
 		meant := strings.ToUpper(input.Trim(name))
-		if !strings.HasPrefix(meant, EnvPrefix) || value == "" || slices.Contains(known, name) || foreignEnv.MatchString(entry) {
+		if !strings.HasPrefix(meant, EnvPrefix) || value == "" || slices.Contains(known, name) || foreignEnv().MatchString(entry) {
 			continue
 		}
 		nearest := slices.MinFunc(known, func(a, b string) int { return input.EditDistance(meant, a) - input.EditDistance(meant, b) })

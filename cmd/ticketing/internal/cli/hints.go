@@ -3,14 +3,15 @@ package cli
 import (
 	"errors"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/ticketing-io/ticketing/internal/base/display"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // FlagFamily is a set of connection flags that mean the same to each command that has them.
@@ -61,11 +62,15 @@ const programName = "ticketing"
 var (
 	// untilNameOrQuote matches a text up to and including the program's name, or an argument in the quotes of display.ShellWord.
 	// Such an argument, like the label of a job that saves snapshots, can contain a command, and must not change.
-	untilNameOrQuote = lazy.MustCompile(`(?s)^.*?(?:` + programName + `|[ =]'[^'\n]*'(?:\\''[^'\n]*')*)`)
+	untilNameOrQuote = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?s)^.*?(?:` + programName + `|[ =]'[^'\n]*'(?:\\''[^'\n]*')*)`)
+	})
 	// nextWord matches a word that can be a subcommand, and what ends it. A key such as "pause/db" or "reset.sh" is no such word.
-	nextWord = lazy.MustCompile(`^ ([a-z-]+)(?:$|[\s"),;]|\.$|\.\s)`)
+	nextWord = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^ ([a-z-]+)(?:$|[\s"),;]|\.$|\.\s)`)
+	})
 	// notForThisServer matches what follows a command that only prints help, or that must be run on another machine.
-	notForThisServer = lazy.MustCompile(`^(?: --help|" on )`)
+	notForThisServer = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?: --help|" on )`) })
 )
 
 // Complete returns the text with the flags after each "ticketing COMMAND" that takes them. Pass only advice: users' text, such as
@@ -76,7 +81,7 @@ func (h Hints) Complete(text string) string {
 	}
 	var b strings.Builder
 	for {
-		match := untilNameOrQuote.FindStringSubmatch(text)
+		match := untilNameOrQuote().FindStringSubmatch(text)
 		if match == nil {
 			return b.String() + text
 		}
@@ -99,7 +104,7 @@ func (h Hints) Complete(text string) string {
 func (h Hints) commandAt(text string) (cmd *cobra.Command, length int) {
 	cmd = h.root()
 	for {
-		word := nextWord.FindStringSubmatch(text[length:])
+		word := nextWord().FindStringSubmatch(text[length:])
 		if word == nil {
 			return cmd, length
 		}
@@ -115,7 +120,7 @@ func (h Hints) commandAt(text string) (cmd *cobra.Command, length int) {
 // belongAfter reports whether the flags belong between a command and the rest of the text.
 func (h Hints) belongAfter(cmd *cobra.Command, rest string) bool {
 	// Messages name run in their sentences, but never suggest a whole line of it.
-	if cmd.Name() == "run" || notForThisServer.MatchString(rest) {
+	if cmd.Name() == "run" || notForThisServer().MatchString(rest) {
 		return false
 	}
 	line, _, _ := strings.Cut(rest, "\n")

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
+	"sync"
 	"time"
 	"unicode/utf16"
 
@@ -13,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // JSONFlag adds --json to a command.
@@ -35,10 +36,10 @@ func PrintJSON(w io.Writer, v any) error {
 
 // rawControls are the control characters that JSON allows in a string. A terminal obeys some, such as U+009B,
 // and U+202E reverses the text after it.
-var rawControls = lazy.MustCompile(`[\x{7f}-\x{9f}\p{Cf}]`)
+var rawControls = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[\x{7f}-\x{9f}\p{Cf}]`) })
 
 // EscapeControls returns the same JSON without rawControls.
-func EscapeControls(text []byte) []byte { return rawControls.ReplaceAllFunc(text, jsonEscape) }
+func EscapeControls(text []byte) []byte { return rawControls().ReplaceAllFunc(text, jsonEscape) }
 
 func jsonEscape(character []byte) []byte {
 	var escaped []byte

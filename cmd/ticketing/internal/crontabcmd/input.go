@@ -8,9 +8,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,7 +23,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // The manual of 0.4.0 taught people to pipe the output of wrap into "crontab -", which installs whatever it gets, also nothing.
@@ -194,7 +195,9 @@ func KeepCrontab(p *cli.Program, cmd *cobra.Command, args []string, err error) {
 }
 
 // jobLine matches the start of a job's line in a crontab.
-var jobLine = lazy.MustCompile(`(?m)^[ \t]*(@[a-z]+|[\d*]\S*([ \t]+[\w*]\S*){4})[ \t]+\S`)
+var jobLine = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^[ \t]*(@[a-z]+|[\d*]\S*([ \t]+[\w*]\S*){4})[ \t]+\S`)
+})
 
 // crontabAmong opens the crontab among arguments that could not be parsed, or returns nil. A file after a flag may be
 // that flag's value, such as a token, so it counts only if it has a job.
@@ -211,7 +214,7 @@ func crontabAmong(args []string) *os.File {
 		}
 		start, _ := io.ReadAll(io.NewSectionReader(f, 0, crontab.MaxSize))
 		followsFlag := strings.HasPrefix(args[i-1], "-")
-		if !followsFlag || jobLine.Match(start) {
+		if !followsFlag || jobLine().Match(start) {
 			return f
 		}
 		f.Close()

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +18,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/deploy"
 	"github.com/ticketing-io/ticketing/internal/base/certs"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // maxListedChanges is the number of changed files up to which a command lists them.
@@ -213,11 +214,13 @@ func printChangedDirectories(p *cli.Program, dir string, list []deploy.Differenc
 }
 
 // inSteps matches what the steps of a change leave to the command: the bundle's directory and the program's name.
-var inSteps = lazy.MustCompile(`\bDIR\b|\bticketing (generate|apply|serve) `)
+var inSteps = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\bDIR\b|\bticketing (generate|apply|serve) `)
+})
 
 // fillStep puts the bundle's directory and the program's name into a step.
 func fillStep(step, dir string) string {
-	return inSteps.ReplaceAllStringFunc(step, func(match string) string {
+	return inSteps().ReplaceAllStringFunc(step, func(match string) string {
 		if match == "DIR" {
 			return filepath.Clean(dir)
 		}

@@ -3,9 +3,9 @@ package inspectcmd
 // This file finds the time in a pasted line, as timeInLine does in the console's time-text.js.
 
 import (
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // A printed time has its seconds or its zone. Requiring that keeps a mistyped time from passing as a line.
@@ -17,27 +17,39 @@ const (
 )
 
 var (
-	inFirstColumn = lazy.MustCompile(`^(` + printedRange + `)(?:  |: )`)
-	withDate      = lazy.MustCompile(`(` + printedDate + printedRange + `)`)
-	inSyslog      = lazy.MustCompile(`^([A-Z][a-z]{2} [ \d]\d ` + printedRange + `)`)
-	inSentence    = lazy.MustCompile(`(?:[Ss]ince|from|FROM) (` + printedRange + `)`)
+	inFirstColumn = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(` + printedRange + `)(?:  |: )`)
+	})
+	withDate = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(` + printedDate + printedRange + `)`)
+	})
+	inSyslog = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([A-Z][a-z]{2} [ \d]\d ` + printedRange + `)`)
+	})
+	inSentence = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?:[Ss]ince|from|FROM) (` + printedRange + `)`)
+	})
 
 	// moreOfTime matches what may still belong to the time that it follows.
-	moreOfTime = lazy.MustCompile(`(?i)^(?:\w|:\d| ?[-+–—\d]| (?:to|until|[ap]\.?m)\b)`)
+	moreOfTime = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:\w|:\d| ?[-+–—\d]| (?:to|until|[ap]\.?m)\b)`)
+	})
 	// zoneOrEnd matches what follows a typed time rather than a printed one: an unknown zone, or the end of a range.
-	zoneOrEnd = lazy.MustCompile(`(?i)^ (?:[a-z/_()]+(?: time)?|\S+ [\d :./TZ+-]+)$`)
+	zoneOrEnd = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^ (?:[a-z/_()]+(?: time)?|\S+ [\d :./TZ+-]+)$`)
+	})
 )
 
 // timeInLine returns the time or the range in a line that a program has printed, or "".
 func timeInLine(line string) string {
-	for _, form := range []lazy.Regexp{inFirstColumn, withDate, inSyslog, inSentence} {
+	for _, form := range []*regexp.Regexp{inFirstColumn(), withDate(), inSyslog(), inSentence()} {
 		m := form.FindStringSubmatch(line)
 		if m == nil {
 			continue
 		}
 		before, rest, _ := strings.Cut(line, m[1])
-		isTyped := before == "" && zoneOrEnd.MatchString(rest)
-		if isTyped || moreOfTime.MatchString(rest) {
+		isTyped := before == "" && zoneOrEnd().MatchString(rest)
+		if isTyped || moreOfTime().MatchString(rest) {
 			return ""
 		}
 		return m[1]

@@ -6,13 +6,14 @@ package inspectcmd
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 var (
@@ -30,30 +31,64 @@ const (
 )
 
 var (
-	decoration  = lazy.MustCompile("(?i)^[\"'`“‘(\\[]*(?:from |since )?|[\"'`”’)\\].,;]*$")
-	rangeWord   = lazy.MustCompile(`(?i)^(.*?)(?: (?:to|until|-) | ?[–—] ?)(.*)$`)
-	hyphenRange = lazy.MustCompile(`(?i)^(.*?(\d\d?:\d\d)(:\d\d)?(?: ?[ap]m)?)-(\d\d?:\d\d.*)$`)
-	westOffset  = lazy.MustCompile(`^(?:0\d|1[0-2]):[03]0$`)
-	isoDate     = lazy.MustCompile(`\d{4}-\d\d-\d\d`)
-	unixTime    = lazy.MustCompile(`^(?:(\d{13})|(\d{10})|@0*(\d{1,11}))$`)
-	compactTime = lazy.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`)
-	webLogDate  = lazy.MustCompile(`^(\d\d)[-/]([A-Za-z]{3})[-/](\d{4}):?`)
-	localDate   = lazy.MustCompile(`^\d\d?[/.-]\d\d?[/.-]\d\d|^\d\d?/\d\d?\b`)
-	agoWords    = lazy.MustCompile(`(?i)^(?:(?:the )?(?:last|past) |now ?- ?|\+)| ago$`)
-	oneUnit     = lazy.MustCompile(`(?i)^(?:an? )?(minute|hour|day|week)$`)
-	monthsUnit  = lazy.MustCompile(`^\d+ ?M$`)
+	decoration = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile("(?i)^[\"'`“‘(\\[]*(?:from |since )?|[\"'`”’)\\].,;]*$")
+	})
+	rangeWord = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(.*?)(?: (?:to|until|-) | ?[–—] ?)(.*)$`)
+	})
+	hyphenRange = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(.*?(\d\d?:\d\d)(:\d\d)?(?: ?[ap]m)?)-(\d\d?:\d\d.*)$`)
+	})
+	westOffset = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:0\d|1[0-2]):[03]0$`) })
+	isoDate    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\d{4}-\d\d-\d\d`) })
+	unixTime   = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:(\d{13})|(\d{10})|@0*(\d{1,11}))$`)
+	})
+	compactTime = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)`)
+	})
+	webLogDate = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\d\d)[-/]([A-Za-z]{3})[-/](\d{4}):?`)
+	})
+	localDate = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\d\d?[/.-]\d\d?[/.-]\d\d|^\d\d?/\d\d?\b`)
+	})
+	agoWords = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:(?:the )?(?:last|past) |now ?- ?|\+)| ago$`)
+	})
+	oneUnit = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:an? )?(minute|hour|day|week)$`)
+	})
+	monthsUnit = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d+ ?M$`) })
 
 	// The parts of a date and time, which can come in any order.
-	fillerPart   = lazy.MustCompile(`(?i)^(?:[ ,]+|@ |(?:at|on)\b)`)
-	weekdayPart  = lazy.MustCompile(`(?i)^(sun|mon|tue|wed|thu|fri|sat)(?:day|sday|nesday|rsday|urday)?\b`)
-	datePart     = lazy.MustCompile(`(?i)^(\d{4})[-/](\d\d?)[-/](\d\d?)(?:T|\b)`)
-	dayMonthPart = lazy.MustCompile(`(?i)^` + dayPattern + `\.? ` + monthPattern)
-	monthDayPart = lazy.MustCompile(`(?i)^` + monthPattern + ` ` + dayPattern)
-	dayWordPart  = lazy.MustCompile(`(?i)^(?:today|yesterday)\b`)
-	yearPart     = lazy.MustCompile(`^\d{4}\b`)
-	clockPart    = lazy.MustCompile(`(?i)^(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?: ?([ap])m\b)?| ?([ap])m\b)`)
-	offsetPart   = lazy.MustCompile(`(?i)^(?:z|(?:utc|gmt)?([+-])(\d\d?)(?::?(\d\d))?)\b`)
-	zonePart     = lazy.MustCompile(`^(?:[A-Za-z]+(?:/[\w+-]+)+|[A-Z]{3,5}\b|(?i:utc|gmt|[a-z]{1,3}[sde]t)\b)`)
+	fillerPart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:[ ,]+|@ |(?:at|on)\b)`)
+	})
+	weekdayPart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(sun|mon|tue|wed|thu|fri|sat)(?:day|sday|nesday|rsday|urday)?\b`)
+	})
+	datePart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(\d{4})[-/](\d\d?)[-/](\d\d?)(?:T|\b)`)
+	})
+	dayMonthPart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^` + dayPattern + `\.? ` + monthPattern)
+	})
+	monthDayPart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^` + monthPattern + ` ` + dayPattern)
+	})
+	dayWordPart = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^(?:today|yesterday)\b`) })
+	yearPart    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{4}\b`) })
+	clockPart   = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?: ?([ap])m\b)?| ?([ap])m\b)`)
+	})
+	offsetPart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:z|(?:utc|gmt)?([+-])(\d\d?)(?::?(\d\d))?)\b`)
+	})
+	zonePart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:[A-Za-z]+(?:/[\w+-]+)+|[A-Z]{3,5}\b|(?i:utc|gmt|[a-z]{1,3}[sde]t)\b)`)
+	})
 )
 
 // writtenTime is what a text says about a time. Without a part of a date or a time of day, it is a duration before now.
@@ -90,7 +125,7 @@ func readTimes(text string) ([]writtenTime, error) {
 }
 
 func readWholeText(text string) ([]writtenTime, error) {
-	text = decoration.ReplaceAllString(strings.Join(strings.Fields(input.Trim(text)), " "), "")
+	text = decoration().ReplaceAllString(strings.Join(strings.Fields(input.Trim(text)), " "), "")
 	parts, err := splitRange(text)
 	if err != nil {
 		return nil, err
@@ -111,16 +146,16 @@ func readWholeText(text string) ([]writtenTime, error) {
 
 // splitRange cuts a range into its ends. After a date such as 2026-03-01, a hyphen without spaces begins a UTC offset.
 func splitRange(text string) ([]string, error) {
-	if ends := rangeWord.FindStringSubmatch(text); ends != nil {
+	if ends := rangeWord().FindStringSubmatch(text); ends != nil {
 		return ends[1:], nil
 	}
-	m := hyphenRange.FindStringSubmatch(text)
-	if m == nil || isoDate.MatchString(text) {
+	m := hyphenRange().FindStringSubmatch(text)
+	if m == nil || isoDate().MatchString(text) {
 		return []string{text}, nil
 	}
 	start, clock, seconds, end := m[1], m[2], m[3], m[4]
 	isUsualRange := seconds == "" && fmt.Sprintf("%05s", clock) < end
-	if westOffset.MatchString(end) && !isUsualRange {
+	if westOffset().MatchString(end) && !isUsualRange {
 		return nil, errOffsetOrEnd
 	}
 	return []string{start, end}, nil
@@ -141,12 +176,12 @@ func shareZoneAndHalf(start, end *writtenTime) {
 }
 
 func readTime(text string) (writtenTime, error) {
-	if m := unixTime.FindStringSubmatch(text); m != nil {
+	if m := unixTime().FindStringSubmatch(text); m != nil {
 		millis, _ := strconv.ParseInt(m[1], 10, 64) // an absent group counts as 0
 		seconds, _ := strconv.ParseInt(m[2]+m[3], 10, 64)
 		text = time.UnixMilli(millis + 1000*seconds).UTC().Format(time.RFC3339Nano)
 	}
-	length := oneUnit.ReplaceAllString(agoWords.ReplaceAllString(text, ""), "1 $1")
+	length := oneUnit().ReplaceAllString(agoWords().ReplaceAllString(text, ""), "1 $1")
 	ago, err := input.Duration(length)
 	_, errNumber := strconv.ParseUint(text, 10, 16)
 	switch {
@@ -156,13 +191,13 @@ func readTime(text string) (writtenTime, error) {
 		return writtenTime{ago: ago}, nil
 	case errNumber == nil: // it only lacks its unit
 		return writtenTime{}, err
-	case monthsUnit.MatchString(length):
+	case monthsUnit().MatchString(length):
 		return writtenTime{}, errMonths
-	case localDate.MatchString(text):
+	case localDate().MatchString(text):
 		return writtenTime{}, errDayOrMonth
 	}
-	text = webLogDate.ReplaceAllString(text, "$1 $2 $3 ")
-	return readDateAndClock(compactTime.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6"))
+	text = webLogDate().ReplaceAllString(text, "$1 $2 $3 ")
+	return readDateAndClock(compactTime().ReplaceAllString(text, "$1-$2-$3 $4:$5:$6"))
 }
 
 func readDateAndClock(text string) (w writtenTime, err error) {
@@ -180,27 +215,27 @@ func readDateAndClock(text string) (w writtenTime, err error) {
 
 // readPart reads the part with which a text begins, and returns it. Each kind of part may appear once.
 func (w *writtenTime) readPart(text string) (string, error) {
-	if m := fillerPart.FindString(text); m != "" {
+	if m := fillerPart().FindString(text); m != "" {
 		return m, nil
 	}
-	if m := weekdayPart.FindStringSubmatch(text); m != nil && w.weekday == "" {
+	if m := weekdayPart().FindStringSubmatch(text); m != nil && w.weekday == "" {
 		w.weekday = strings.ToLower(m[1])
 		return m[0], nil
 	}
 	if m := w.readDate(text); m != "" {
 		return m, nil
 	}
-	if m := yearPart.FindString(text); number(m) != 0 && w.year == 0 {
+	if m := yearPart().FindString(text); number(m) != 0 && w.year == 0 {
 		w.year = number(m)
 		return m, nil
 	}
-	if m := clockPart.FindStringSubmatch(text); m != nil && !w.hasClock {
+	if m := clockPart().FindStringSubmatch(text); m != nil && !w.hasClock {
 		return m[0], w.setClock(m)
 	}
-	if m := offsetPart.FindStringSubmatch(text); m != nil && w.zoneName == "" {
+	if m := offsetPart().FindStringSubmatch(text); m != nil && w.zoneName == "" {
 		return m[0], w.setOffset(m)
 	}
-	if m := zonePart.FindString(text); m != "" && w.zoneName == "" {
+	if m := zonePart().FindString(text); m != "" && w.zoneName == "" {
 		w.zoneName = m
 		return m, nil
 	}
@@ -212,19 +247,19 @@ func (w *writtenTime) readDate(text string) string {
 	if w.month != 0 || w.dayWord != "" {
 		return ""
 	}
-	if m := datePart.FindStringSubmatch(text); m != nil && number(m[1]) != 0 && number(m[2]) != 0 {
+	if m := datePart().FindStringSubmatch(text); m != nil && number(m[1]) != 0 && number(m[2]) != 0 {
 		w.year, w.month, w.day = number(m[1]), number(m[2]), number(m[3])
 		return m[0]
 	}
-	if m := dayMonthPart.FindStringSubmatch(text); m != nil {
+	if m := dayMonthPart().FindStringSubmatch(text); m != nil {
 		w.day, w.month = number(m[1]), monthNumber(m[2])
 		return m[0]
 	}
-	if m := monthDayPart.FindStringSubmatch(text); m != nil {
+	if m := monthDayPart().FindStringSubmatch(text); m != nil {
 		w.month, w.day = monthNumber(m[1]), number(m[2])
 		return m[0]
 	}
-	w.dayWord = strings.ToLower(dayWordPart.FindString(text))
+	w.dayWord = strings.ToLower(dayWordPart().FindString(text))
 	return w.dayWord
 }
 

@@ -4,14 +4,15 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -52,7 +53,9 @@ func lastFailureOutput(ctx context.Context, r *admincli.Remote, j *jobs.Job) (ou
 }
 
 // colourSequence matches an escape sequence that sets a colour or a style. GCC and grep follow each with "erase to the end of the line".
-var colourSequence = lazy.MustCompile(`\x1b\[[0-9;:]*m(?:\x1b\[K)?`)
+var colourSequence = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\x1b\[[0-9;:]*m(?:\x1b\[K)?`)
+})
 
 // outputText marks each line of a job's output, so that none can pass for a line of this command.
 func outputText(o *apitypes.RunOutput) string {
@@ -63,7 +66,7 @@ func outputText(o *apitypes.RunOutput) string {
 		b.WriteString("Output of the last failure:\n")
 	}
 	for line := range strings.Lines(o.Output) {
-		line = colourSequence.ReplaceAllString(line, "")
+		line = colourSequence().ReplaceAllString(line, "")
 		line = strings.TrimRight(line, "\r\n")
 		line = strings.ReplaceAll(line, "\t", "    ")
 		b.WriteString("  | " + cli.Printable(line) + "\n")

@@ -4,13 +4,14 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // A wire.Trace has the trace's ID, then the span's, and then the flags.
@@ -21,7 +22,9 @@ const (
 )
 
 // traceParentPattern matches a W3C traceparent. Later versions may add fields.
-var traceParentPattern = lazy.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:$|-)`)
+var traceParentPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:$|-)`)
+})
 
 // exporterVariables show that the programs of an environment export traces.
 var exporterVariables = []string{"OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_TRACES_EXPORTER"}
@@ -61,7 +64,7 @@ func chooseSpan(p *cli.Program) (s runSpan) {
 
 // parseTraceParent returns zero for an invalid text.
 func parseTraceParent(text string) wire.Trace {
-	parts := traceParentPattern.FindStringSubmatch(text)
+	parts := traceParentPattern().FindStringSubmatch(text)
 	isValid := parts != nil && strings.Trim(parts[1], "0") != "" && strings.Trim(parts[2], "0") != ""
 	if !isValid {
 		return wire.Trace{}

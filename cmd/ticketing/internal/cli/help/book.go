@@ -4,12 +4,12 @@ package help
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const (
@@ -126,11 +126,11 @@ func (b *Book) documented(cmd *cobra.Command) []*cobra.Command {
 }
 
 // link matches a Markdown link. Its groups are the text and the target.
-var link = lazy.MustCompile(`\[([^\]]+)\]\(([^)\s]+)\)`)
+var link = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^\]]+)\]\(([^)\s]+)\)`) })
 
 // linksIn returns the pages that a text links to, each as a path below docs with an optional anchor.
 func linksIn(text string) (pages []string) {
-	for _, match := range link.FindAllStringSubmatch(text, -1) {
+	for _, match := range link().FindAllStringSubmatch(text, -1) {
 		page := match[2]
 		if !slices.Contains(pages, page) {
 			pages = append(pages, page)

@@ -2,13 +2,13 @@ package help
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // SharedFlags are flags that COMMANDS.md doesn't describe again for each command that has them.
@@ -101,7 +101,7 @@ func allLines(usage string) string { return strings.ReplaceAll(usage, "\n", "; "
 // FlagList returns a Markdown list of the flags in a set.
 func FlagList(set *pflag.FlagSet) string { return flagList(flagsIn(set), allLines) }
 
-var longFlag = lazy.MustCompile(`--[a-z][a-z-]*`)
+var longFlag = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`--[a-z][a-z-]*`) })
 
 // flagList returns a Markdown list of flags. shown selects the text from each flag's usage.
 func flagList(flags []*pflag.Flag, shown func(usage string) string) string {
@@ -116,7 +116,7 @@ func flagList(flags []*pflag.Flag, shown func(usage string) string) string {
 		alone.AddFlag(&shortened)
 		syntax, text, _ := strings.Cut(strings.TrimSpace(alone.FlagUsages()), "  ")
 
-		text = longFlag.ReplaceAllString(strings.TrimSpace(text), "`$0`")
+		text = longFlag().ReplaceAllString(strings.TrimSpace(text), "`$0`")
 		lines = append(lines, Definition(placeholders.Replace(syntax), text))
 	}
 	return strings.Join(lines, "\n")

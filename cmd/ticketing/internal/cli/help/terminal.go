@@ -1,10 +1,10 @@
 package help
 
 import (
+	"regexp"
 	"strings"
+	"sync"
 	"unicode/utf8"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // This file lays out the part of Markdown that the texts use: headings, paragraphs, flat lists and indented code.
@@ -25,12 +25,12 @@ type item struct {
 	text   string
 }
 
-var itemStart = lazy.MustCompile(`^(-|\d+\.) (.*)`)
+var itemStart = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(-|\d+\.) (.*)`) })
 
 // listItems returns the items of a block, or nothing if it is not a list.
 func listItems(block string) (items []item) {
 	for line := range strings.Lines(block) {
-		match := itemStart.FindStringSubmatch(line)
+		match := itemStart().FindStringSubmatch(line)
 		switch {
 		case match != nil:
 			items = append(items, item{match[1], match[2]})
@@ -141,4 +141,4 @@ func plain(markdown string) string {
 }
 
 // withoutLinks replaces each link by its text.
-func withoutLinks(markdown string) string { return link.ReplaceAllString(markdown, "$1") }
+func withoutLinks(markdown string) string { return link().ReplaceAllString(markdown, "$1") }

@@ -8,12 +8,13 @@ package label
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const (
@@ -25,19 +26,23 @@ const (
 
 var (
 	// madeKey matches the keys of "crontab wrap".
-	madeKey    = lazy.MustCompile(`-[0-9a-f]{8}(@[\w.-]+)?$`)
-	assignment = lazy.MustCompile(`^[A-Za-z_]\w*\+?=`)
-	fileName   = lazy.MustCompile(`^\w[\w.+-]{0,47}$`)
-	plainPath  = lazy.MustCompile(`^[\w./][\w./+-]*$`)
-	scriptName = lazy.MustCompile(`\.(sh|bash|py|php|phar|rb|pl|js|mjs|cjs|ts|jar|R|lua)$`)
+	madeKey    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`-[0-9a-f]{8}(@[\w.-]+)?$`) })
+	assignment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_]\w*\+?=`) })
+	fileName   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w.+-]{0,47}$`) })
+	plainPath  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w./][\w./+-]*$`) })
+	scriptName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`\.(sh|bash|py|php|phar|rb|pl|js|mjs|cjs|ts|jar|R|lua)$`)
+	})
 	// interpreterName matches such a name with a version, or as a variable: python3.12, $PHP or ${PHP_BIN}.
-	interpreterName = lazy.MustCompile(`(?i)^(?:\$\{?)?(php|python|ruby|perl|node)(?:js|-cli|_bin)?[\d.]*\}?$`)
+	interpreterName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:\$\{?)?(php|python|ruby|perl|node)(?:js|-cli|_bin)?[\d.]*\}?$`)
+	})
 )
 
 // ForRun returns the label of "ticketing run KEY --note NOTE -- COMMAND", or "". A key that a person has chosen needs none.
 func ForRun(key, note string, command []string) string {
 	label := strings.Join(strings.Fields(note), " ")
-	if label == "" && madeKey.MatchString(key) {
+	if label == "" && madeKey().MatchString(key) {
 		label = Of(command)
 	}
 	if len(label) > wire.MaxLabel {
@@ -52,7 +57,7 @@ func Of(command []string) string { return ofCommand(command, 0) }
 // Program returns the file name in the first word of a command, or "" unless that word is a plain path. A mistyped
 // command can have its arguments or a variable there.
 func Program(word string) string {
-	if !plainPath.MatchString(word) || nameOf(word) == "" {
+	if !plainPath().MatchString(word) || nameOf(word) == "" {
 		return ""
 	}
 	return path.Base(word)
@@ -101,7 +106,7 @@ func ofCommand(words []string, depth int) string {
 
 // withoutPrefix removes the variables and keywords in front of a program.
 func withoutPrefix(words []string) []string {
-	for len(words) > 0 && (assignment.MatchString(words[0]) || slices.Contains(keywords, words[0])) {
+	for len(words) > 0 && (assignment().MatchString(words[0]) || slices.Contains(keywords, words[0])) {
 		words = words[1:]
 	}
 	return words
@@ -110,13 +115,13 @@ func withoutPrefix(words []string) []string {
 // nameOf returns the name of a program without its directory, or "" if it isn't a plain name.
 func nameOf(word string) string {
 	name := path.Base(word)
-	interpreter := interpreterName.FindStringSubmatch(name)
+	interpreter := interpreterName().FindStringSubmatch(name)
 	switch {
 	case word == "$SHELL" || strings.HasPrefix(word, "${SHELL"):
 		return "sh"
 	case interpreter != nil:
 		return strings.ToLower(interpreter[1])
-	case !fileName.MatchString(name) || strings.Contains(word, "://") || strings.Contains(word, "="): // such as db.password=a/b
+	case !fileName().MatchString(name) || strings.Contains(word, "://") || strings.Contains(word, "="): // such as db.password=a/b
 		return ""
 	}
 	return strings.TrimSuffix(name, ".phar")
@@ -128,7 +133,7 @@ func isRecognized(word string) bool {
 	_, isLauncher := launchers[name]
 	_, isTool := tools[name]
 	isPath := strings.HasPrefix(word, "./") || strings.HasSuffix(path.Dir(word), "bin")
-	return isLauncher || isTool || isPath || scriptName.MatchString(name) || slices.Contains(plainTools, name)
+	return isLauncher || isTool || isPath || scriptName().MatchString(name) || slices.Contains(plainTools, name)
 }
 
 // isPreparation reports whether a command only prepares the work, or decides about it.

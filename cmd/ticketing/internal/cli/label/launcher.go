@@ -1,10 +1,10 @@
 package label
 
 import (
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // launcher is a program that starts another one, or a script.
@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	shellOption = lazy.MustCompile(`^-[eilux]*c$`)
-	moduleName  = lazy.MustCompile(`^[a-z_]+(\.[a-z_]+\d?)*$`)
+	shellOption = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-[eilux]*c$`) })
+	moduleName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z_]+(\.[a-z_]+\d?)*$`) })
 )
 
 // launch is what a launcher starts: a command or a shell's script. It is zero if that isn't certain.
@@ -67,12 +67,12 @@ func (l launcher) launchOf(args []string) launch {
 		return launch{}
 	}
 	first, rest := args[0], args[1:]
-	takesScript := has(l.shell, first) || l.shell != "" && shellOption.MatchString(first)
+	takesScript := has(l.shell, first) || l.shell != "" && shellOption().MatchString(first)
 	isFile := isRecognized(first) || strings.HasPrefix(first, "/")
 	switch {
 	case takesScript && len(rest) > 0:
 		return launch{script: rest[0]}
-	case has(l.module, first) && len(rest) > 0 && (moduleName.MatchString(rest[0]) || isRecognized(rest[0])):
+	case has(l.module, first) && len(rest) > 0 && (moduleName().MatchString(rest[0]) || isRecognized(rest[0])):
 		return launch{command: rest}
 	case isOption(first):
 		return launch{}

@@ -1,9 +1,9 @@
 package label
 
 import (
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // This file finds the commands of a shell's script. Unlike the reader of crontabs, it expands nothing, so no variable's
@@ -17,8 +17,10 @@ type command struct {
 }
 
 var (
-	redirection = lazy.MustCompile(`^(?:\d*(?:>>|>&|>\||<<<|<<|<&|<>|>|<)|&>>?)[ \t]*`)
-	operator    = lazy.MustCompile(`^(?:&&|\|\||\|&|[&|;()])`)
+	redirection = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:\d*(?:>>|>&|>\||<<<|<<|<&|<>|>|<)|&>>?)[ \t]*`)
+	})
+	operator = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:&&|\|\||\|&|[&|;()])`) })
 )
 
 // split returns the commands of a script's first line, as far as they are certain.
@@ -30,7 +32,7 @@ func split(text string) (commands []command) {
 		if rest == "" || rest[0] == '#' || rest[0] == '\n' {
 			return append(commands, c)
 		}
-		op, redirect := operator.FindString(rest), redirection.FindString(rest)
+		op, redirect := operator().FindString(rest), redirection().FindString(rest)
 		isOperator := op != "" && redirect == "" && !strings.HasPrefix(rest, "((")
 		if isOperator {
 			followsWord := len(rest) == len(text) && len(c.words) > 0

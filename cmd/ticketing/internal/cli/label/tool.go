@@ -2,9 +2,9 @@ package label
 
 import (
 	"path"
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // maxSubcommands is how many words of a tool's vocabulary a label has, as in "wp cron event run".
@@ -59,9 +59,13 @@ var tools = map[string]tool{
 
 var (
 	// commandName matches lower-case words with separators, such as schedule:run or backup:s3, but no random text.
-	commandName = lazy.MustCompile(`^[a-z]{1,20}([:_-]([a-z]{1,20}|[a-z]{1,2}\d))*$`)
+	commandName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[a-z]{1,20}([:_-]([a-z]{1,20}|[a-z]{1,2}\d))*$`)
+	})
 	// rubyCall matches the start of the code for "rails runner", such as Invoice.send_all.
-	rubyCall = lazy.MustCompile(`^((?:(?:[A-Z][a-z]+)+(?:::)?)+\.[a-z_]+!?)(?:$|[( .])`)
+	rubyCall = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^((?:(?:[A-Z][a-z]+)+(?:::)?)+\.[a-z_]+!?)(?:$|[( .])`)
+	})
 )
 
 // subcommands returns the arguments of a program that are certainly its subcommands.
@@ -76,14 +80,14 @@ func subcommands(name string, args []string) []string {
 
 	first, rest := t.operand(args)
 	first, _, _ = strings.Cut(first, "[") // the arguments of a task
-	if !commandName.MatchString(first) {
+	if !commandName().MatchString(first) {
 		return nil
 	}
 	second, _ := t.operand(rest)
-	call := rubyCall.FindStringSubmatch(second)
+	call := rubyCall().FindStringSubmatch(second)
 	isRunner := name == "rails" && first == "runner"
 	switch {
-	case t == scripts && name != "make" && first == "run" && commandName.MatchString(second):
+	case t == scripts && name != "make" && first == "run" && commandName().MatchString(second):
 		return []string{first, second}
 	case isRunner && call != nil:
 		return []string{first, call[1]}
@@ -96,7 +100,7 @@ func subcommands(name string, args []string) []string {
 // operand returns the first argument after the known options, variables and site aliases, and those that follow it.
 func (t tool) operand(args []string) (first string, rest []string) {
 	for args = t.skip(args); len(args) > 0; args = t.skip(args[1:]) {
-		if !assignment.MatchString(args[0]) && !strings.HasPrefix(args[0], "@") {
+		if !assignment().MatchString(args[0]) && !strings.HasPrefix(args[0], "@") {
 			return args[0], args[1:]
 		}
 	}

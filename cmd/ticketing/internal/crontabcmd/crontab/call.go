@@ -2,11 +2,11 @@ package crontab
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Run is what the arguments of "ticketing run" say.
@@ -46,13 +46,15 @@ type call struct {
 }
 
 // programName allows for names such as ticketing-0.4.0-linux-amd64.
-var programName = lazy.MustCompile(`^ticketing([-_.](v?\d|linux).*)?$`)
+var programName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^ticketing([-_.](v?\d|linux).*)?$`)
+})
 
 // startsRun reports whether the words from i on are "ticketing run". Behind an unknown launcher, they need a "--" too,
 // because "npm --prefix /srv/ticketing run build" is something else.
 func (c command) startsRun(i int, m *Machine) bool {
 	w := c.words[i]
-	isTicketing := w.text == m.Program || programName.MatchString(path.Base(w.text))
+	isTicketing := w.text == m.Program || programName().MatchString(path.Base(w.text))
 	if !isTicketing || c.words[i+1].text != "run" {
 		return false
 	}
@@ -75,7 +77,7 @@ func findCall(s script, env *environment) *call {
 // withAssignments returns the environment with the variables that the words set.
 func withAssignments(env *environment, words []word) *environment {
 	for _, w := range words {
-		match := assignment.FindStringSubmatch(w.raw)
+		match := assignment().FindStringSubmatch(w.raw)
 		if match != nil {
 			env = env.with(match[1], strings.TrimPrefix(w.text, match[0]))
 		}
@@ -169,11 +171,13 @@ func (c *call) code(command string) string {
 	return strings.ReplaceAll(strings.TrimSuffix(quoted, "'"), `'\''`, "'")
 }
 
-var runInText = lazy.MustCompile(`(^|[^\w.-])ticketing['"]?\s+run(\s|$)`)
+var runInText = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|[^\w.-])ticketing['"]?\s+run(\s|$)`)
+})
 
 // mentionsRun reports whether "ticketing run" is inside a word of the script, such as the argument of sh -c.
 func mentionsRun(s script) bool {
 	return slices.ContainsFunc(s.commands, func(c command) bool {
-		return slices.ContainsFunc(c.words, func(w word) bool { return runInText.MatchString(w.text) })
+		return slices.ContainsFunc(c.words, func(w word) bool { return runInText().MatchString(w.text) })
 	})
 }

@@ -196,7 +196,7 @@ func (l *line) machineNote() *Finding {
 		return nil
 	}
 	c, m := l.job.call, l.job.env.machine
-	made := madeKey.FindStringSubmatch(c.Key)
+	made := madeKey().FindStringSubmatch(c.Key)
 	if made == nil || made[2] == "" || made[2] == m.nameInKeys() || made[2] == m.Name {
 		return nil
 	}
@@ -291,7 +291,7 @@ func (f *File) checkKey(group []*line, o CheckOptions) (findings []Finding) {
 
 // copyProblem finds a wrapped line that was copied for another command. In a key that Wrap has made, that is never meant.
 func (l *line) copyProblem(first *line) *Finding {
-	if !madeKey.MatchString(l.job.call.Key) || l.job.work() == first.job.work() {
+	if !madeKey().MatchString(l.job.call.Key) || l.job.work() == first.job.work() {
 		return nil
 	}
 	return l.note(fmt.Sprintf("line %d has the same key for another command, so the two count as one job", first.number),

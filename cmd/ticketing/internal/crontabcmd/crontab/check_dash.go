@@ -179,7 +179,7 @@ func (c command) bashSyntax() bashism {
 			return bashism{what: "(( ))", instead: "[ and ]", breaksEntry: true}
 		case dashPatterns().arrayOrAppend.MatchString(w.raw):
 			return bashism{what: "arrays or +=", breaksEntry: true}
-		case !slices.Contains(leadingWords, w.raw) && w.raw != "for" && !assignment.MatchString(w.raw):
+		case !slices.Contains(leadingWords, w.raw) && w.raw != "for" && !assignment().MatchString(w.raw):
 			return bashism{} // the rest are arguments
 		}
 	}

@@ -5,15 +5,17 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 var (
-	debianName     = lazy.MustCompile(`^[\w-]+$`)
-	unfitForDebian = lazy.MustCompile(`[^\w-]+`)
-	unfitForCronie = lazy.MustCompile(`^[.#]|(~|\.rpmsave|\.rpmorig|\.rpmnew)$`)
+	debianName     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w-]+$`) })
+	unfitForDebian = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^\w-]+`) })
+	unfitForCronie = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[.#]|(~|\.rpmsave|\.rpmorig|\.rpmnew)$`)
+	})
 )
 
 // ignoredFile returns the reasons for which cron ignores the file, besides the lines that it rejects.
@@ -23,9 +25,9 @@ func (f *File) ignoredFile() (findings []Finding) {
 	}
 
 	name := path.Base(f.Source.Path)
-	isIgnored := f.machine.Cron != Cronie && !debianName.MatchString(name) || unfitForCronie.MatchString(name)
+	isIgnored := f.machine.Cron != Cronie && !debianName().MatchString(name) || unfitForCronie().MatchString(name)
 	if f.Source.inCronD() && isIgnored && len(f.jobs()) > 0 { // Debian has a .placeholder there
-		better := strings.Trim(unfitForDebian.ReplaceAllString(name, "-"), "-")
+		better := strings.Trim(unfitForDebian().ReplaceAllString(name, "-"), "-")
 		add(0, "the file's name has characters other than letters, digits, _ and -", fmt.Sprintf("Rename it, for example to %s.", better))
 	}
 	problem, cure := f.permissionProblem()

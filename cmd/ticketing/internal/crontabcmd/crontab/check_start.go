@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // place is where a job looks for its files.
@@ -130,19 +130,23 @@ var undecided = strings.Fields(`test [ [[ if while until for case command type w
 	. source export eval set pushd exit env sudo`)
 
 var (
-	interpreter = lazy.MustCompile(`^((python|php|perl|ruby)[\d.]*|node|(ba|da)?sh)$`)
+	interpreter = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^((python|php|perl|ruby)[\d.]*|node|(ba|da)?sh)$`)
+	})
 	// scriptFile matches what an interpreter takes for a file as it is. Node adds an ending, and bash searches PATH.
-	scriptFile = lazy.MustCompile(`^[^-].*\.(py|php|pl|rb|[cm]?js)$|/.*\.sh$|(^|/)artisan$`)
+	scriptFile = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[^-].*\.(py|php|pl|rb|[cm]?js)$|/.*\.sh$|(^|/)artisan$`)
+	})
 )
 
 // interpreted returns the file of the script that the command gives to an interpreter, or "" if that isn't certain.
 func (c command) interpreted() string {
 	programs := c.programs()
-	if !interpreter.MatchString(c.name()) {
+	if !interpreter().MatchString(c.name()) {
 		return ""
 	}
 	args := c.words[slices.Index(c.words, programs[len(programs)-1])+1:]
-	if len(args) == 0 || args[0].isUnknown || !scriptFile.MatchString(args[0].text) {
+	if len(args) == 0 || args[0].isUnknown || !scriptFile().MatchString(args[0].text) {
 		return ""
 	}
 	return args[0].text

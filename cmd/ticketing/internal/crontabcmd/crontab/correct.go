@@ -3,10 +3,10 @@ package crontab
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // maxNesting limits the groups and shells inside each other that a corrector looks into.
@@ -24,14 +24,20 @@ type corrector struct {
 }
 
 var (
-	shortSwitches = lazy.MustCompile(`^-[A-Za-z]+$`)
-	digits        = lazy.MustCompile(`^\d+$`)
+	shortSwitches = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-[A-Za-z]+$`) })
+	digits        = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d+$`) })
 	// handlesCodes matches a script whose author has thought about its exit code.
-	handlesCodes = lazy.MustCompile(`\bexit +"?\$|PIPESTATUS|\$pipestatus|\bwait +"?\$|\btrap `)
-	setsErrexit  = lazy.MustCompile(`\bset +(-[a-z]*e|-o errexit)`)
+	handlesCodes = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`\bexit +"?\$|PIPESTATUS|\$pipestatus|\bwait +"?\$|\btrap `)
+	})
+	setsErrexit = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`\bset +(-[a-z]*e|-o errexit)`)
+	})
 	// groupParts matches a group with one body. Its groups are the text before the body, the body, and the rest.
-	groupParts = lazy.MustCompile(`^(\( *|\{ +|if .*?; *then +)(.*?)((?:;? *\)|; *\}|; *fi)(?: *\d*[<>&][^(){}]*)?)$`)
-	branches   = lazy.MustCompile(`; *(else|elif) `)
+	groupParts = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\( *|\{ +|if .*?; *then +)(.*?)((?:;? *\)|; *\}|; *fi)(?: *\d*[<>&][^(){}]*)?)$`)
+	})
+	branches = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`; *(else|elif) `) })
 )
 
 func (x *corrector) found(c caveat) {
@@ -43,7 +49,7 @@ func (x *corrector) found(c caveat) {
 // script returns the corrected script. If the shell lacks pipefail, the result needs bash.
 func (x *corrector) script(code string) (corrected string, needsBash bool) {
 	x.hasPipefail = x.hasPipefail || strings.Contains(code, "pipefail")
-	x.exitsOnError = x.exitsOnError || setsErrexit.MatchString(code)
+	x.exitsOnError = x.exitsOnError || setsErrexit().MatchString(code)
 	corrected = x.list(code)
 	if !x.needsPipefail {
 		return corrected, false
@@ -53,7 +59,7 @@ func (x *corrector) script(code string) (corrected string, needsBash bool) {
 
 // list corrects commands that ; and & divide. Where more than the last one counts, the variable rc collects their failures.
 func (x *corrector) list(code string) string {
-	if x.depth > maxNesting || handlesCodes.MatchString(code) {
+	if x.depth > maxNesting || handlesCodes().MatchString(code) {
 		return code
 	}
 	chains := chainsOf(code, lex(code, x.env))
@@ -118,9 +124,11 @@ func (s stage) has(text string) bool {
 	return slices.ContainsFunc(s.commands, func(c command) bool { return c.hasWord(text) })
 }
 
-var endsWithFailure = lazy.MustCompile(`(^|[;({] *)(false|exit( +[1-9]\d*)?)[ ;)}]*$`)
+var endsWithFailure = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|[;({] *)(false|exit( +[1-9]\d*)?)[ ;)}]*$`)
+})
 
-func (p pipeline) fails() bool { return endsWithFailure.MatchString(p.last().text) }
+func (p pipeline) fails() bool { return endsWithFailure().MatchString(p.last().text) }
 
 // chain corrects a chain whose work has a fallback after ||, or a condition before &&.
 func (x *corrector) chain(c chain) string {
@@ -283,8 +291,8 @@ func (x *corrector) filter(s stage) string {
 }
 
 func (x *corrector) group(s stage) string {
-	parts := groupParts.FindStringSubmatch(s.text)
-	if parts == nil || branches.MatchString(s.text) {
+	parts := groupParts().FindStringSubmatch(s.text)
+	if parts == nil || branches().MatchString(s.text) {
 		return s.text
 	}
 	x.depth++
@@ -360,24 +368,28 @@ func (c command) skippingFlock() (flock word, skips bool) {
 		switch {
 		case isBeyond:
 			return programs[at], skips
-		case flockSetsCode.MatchString(w.text):
+		case flockSetsCode().MatchString(w.text):
 			return word{}, false
 		}
-		skips = skips || flockGivesUp.MatchString(w.text)
+		skips = skips || flockGivesUp().MatchString(w.text)
 	}
 	return programs[at], skips
 }
 
 var (
-	flockGivesUp  = lazy.MustCompile(`^(-[xesoF]*[nw]|--(nb|nonblock|wait|timeout))`)
-	flockSetsCode = lazy.MustCompile(`^(-[xesoFn]*E|--conflict-exit-code)`)
+	flockGivesUp = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(-[xesoF]*[nw]|--(nb|nonblock|wait|timeout))`)
+	})
+	flockSetsCode = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(-[xesoFn]*E|--conflict-exit-code)`)
+	})
 )
 
 // innerShell returns the shell and the script of a command such as sh -c SCRIPT, and that shell's environment, or nil.
 // With flock -c, the shell is the one in SHELL, and its word is zero.
 func (c command) innerShell(outer *environment) (shell, script word, env *environment) {
 	programs := c.programs()
-	at := slices.IndexFunc(c.words, func(w word) bool { return shortSwitches.MatchString(w.raw) && strings.HasSuffix(w.raw, "c") })
+	at := slices.IndexFunc(c.words, func(w word) bool { return shortSwitches().MatchString(w.raw) && strings.HasSuffix(w.raw, "c") })
 	if len(programs) == 0 || at < 0 || at == len(c.words)-1 {
 		return shell, script, nil
 	}
@@ -414,10 +426,12 @@ func (x *corrector) innerShell(c command) (shell, script word, inner *corrector)
 }
 
 // plainlyQuoted matches a word in quotes in which the outer shell expands nothing.
-var plainlyQuoted = lazy.MustCompile(`^'((?:[^']|'\\'')*)'$|^"([^"$\\\x60]*)"$`)
+var plainlyQuoted = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^'((?:[^']|'\\'')*)'$|^"([^"$\\\x60]*)"$`)
+})
 
 func unquotedScript(raw string) (code string, ok bool) {
-	match := plainlyQuoted.FindStringSubmatch(raw)
+	match := plainlyQuoted().FindStringSubmatch(raw)
 	if match == nil {
 		return "", false
 	}

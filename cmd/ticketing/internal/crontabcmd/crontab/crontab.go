@@ -5,10 +5,11 @@ package crontab
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/calendar/schedule"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 const (
@@ -153,7 +154,9 @@ func cutTimes(content string) (times, rest string) {
 }
 
 // looksLikeVariable matches what people mean as a variable, whether or not cron takes it.
-var looksLikeVariable = lazy.MustCompile(`^(export\s+)?[A-Za-z_]\w*\s*=`)
+var looksLikeVariable = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(export\s+)?[A-Za-z_]\w*\s*=`)
+})
 
 const crlfCure = `Convert the file, for example with: sed -i 's/\r$//' FILE`
 
@@ -163,7 +166,7 @@ func (f *File) parseJob(l *line, content string) {
 	case strings.TrimSpace(content) == "":
 		l.reject("the empty line has a Windows line ending (CRLF)", crlfCure)
 		return
-	case looksLikeVariable.MatchString(content):
+	case looksLikeVariable().MatchString(content):
 		l.reject("invalid variable", `Write NAME=value or NAME="value", without "export" or a comment. For an empty value, write NAME="".`)
 		return
 	}

@@ -71,7 +71,7 @@ func TestAKeyNamesTheProgramAndNeverAnArgument(t *testing.T) {
 			line = command
 		}
 		key := jobOf(t, testMachine(), "root", line).newKey("")
-		if !madeKey.MatchString(key) || key[:len(key)-len("-12345678@web1")] != want {
+		if !madeKey().MatchString(key) || key[:len(key)-len("-12345678@web1")] != want {
 			t.Errorf("%s: got the key %q, want the program %q", command, key, want)
 		}
 	}

@@ -2,12 +2,12 @@ package crontab
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Cron is a program that reads crontabs.
@@ -25,14 +25,18 @@ func (c Cron) endsAtPercent() bool { return c == Debian || c == Cronie }
 
 var (
 	busyBoxVariables = []string{"MAILTO", "SHELL", "PATH"} // 1.35 ignores PATH too, but other versions may not
-	emptyVariable    = lazy.MustCompile(`^([A-Za-z_]\w*)\s*=\s*$`)
+	emptyVariable    = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([A-Za-z_]\w*)\s*=\s*$`)
+	})
 	// furtherTimeField matches a command's first word that supercronic would read as a sixth time field.
-	furtherTimeField = lazy.MustCompile(`(?i)^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$`)
+	furtherTimeField = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$`)
+	})
 )
 
 // variable returns the variable that a line sets, or nil.
 func (c Cron) variable(content string) *variable {
-	empty := emptyVariable.FindStringSubmatch(content)
+	empty := emptyVariable().FindStringSubmatch(content)
 	if empty != nil && (c == Cronie || c == BusyBox) {
 		return &variable{name: empty[1]}
 	}
@@ -80,7 +84,7 @@ func (l *line) dependsOnCron() *Finding {
 			"Put the word into quotes, or move the command into a script.")
 	case strings.HasSuffix(j.command, `\`):
 		return l.finding("BusyBox continues the line after the backslash, but other crons don't", "Write the command on one line.")
-	case furtherTimeField.MatchString(first):
+	case furtherTimeField().MatchString(first):
 		return l.finding("the command starts like a sixth time field, which only supercronic reads",
 			"Use five time fields, or a path for the program.")
 	}

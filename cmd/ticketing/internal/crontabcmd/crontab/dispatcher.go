@@ -1,12 +1,17 @@
 package crontab
 
-import "github.com/ticketing-io/ticketing/internal/base/lazy"
+import (
+	"regexp"
+	"sync"
+)
 
 // dispatcher matches the commands that start whichever tasks of an application are due: those of Laravel, Symfony,
 // Magento, WordPress, Drupal, Django, Moodle and Nextcloud.
-var dispatcher = lazy.MustCompile(`\b(schedule:run|cron:run|cron event run|cron\.php|drush\b.* (core:)?cron|runcrons)\b`)
+var dispatcher = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\b(schedule:run|cron:run|cron event run|cron\.php|drush\b.* (core:)?cron|runcrons)\b`)
+})
 
-func (j *job) isDispatcher() bool { return dispatcher.MatchString(j.work()) }
+func (j *job) isDispatcher() bool { return dispatcher().MatchString(j.work()) }
 
 // dispatcherNote returns a note if the line locks a dispatcher, or nil.
 func (l *line) dispatcherNote() *Finding {

@@ -3,10 +3,10 @@ package crontab
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // variable is a variable of a crontab or of a command.
@@ -19,11 +19,13 @@ type variable struct {
 const maxValue = 4096
 
 // variableLine matches what cron takes as a variable. An empty value needs quotes, and nothing may follow the closing one.
-var variableLine = lazy.MustCompile(`^("[^"=]*"|'[^'=]*'|[^\s='"][^\s=]*|)\s*=\s*("[^"]*"|'[^']*'|[^\s'"].*?)\s*$`)
+var variableLine = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^("[^"=]*"|'[^'=]*'|[^\s='"][^\s=]*|)\s*=\s*("[^"]*"|'[^']*'|[^\s'"].*?)\s*$`)
+})
 
 // parseVariable returns the variable that a line sets, or nil.
 func parseVariable(content string) *variable {
-	match := variableLine.FindStringSubmatch(content)
+	match := variableLine().FindStringSubmatch(content)
 	if match == nil {
 		return nil
 	}

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // A key is PREFIX PROGRAM-HASH@MACHINE. Keys end up in crontabs on many machines, and those of one command must
@@ -23,9 +23,11 @@ const (
 )
 
 var (
-	unsafeInKey = lazy.MustCompile(`[^\w.-]+`)
+	unsafeInKey = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^\w.-]+`) })
 	// madeKey matches a key that Wrap has made. Its groups are the key without its machine, and the machine.
-	madeKey = lazy.MustCompile(`^(.*?-[0-9a-f]{8})(?:@([\w.-]+))?$`)
+	madeKey = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(.*?-[0-9a-f]{8})(?:@([\w.-]+))?$`)
+	})
 )
 
 func shortHash(text string) string {
@@ -49,7 +51,7 @@ func isPlainKey(key string) bool {
 
 // newKey returns the key of a job that is not wrapped yet.
 func (j *job) newKey(prefix string) string {
-	program := strings.Trim(unsafeInKey.ReplaceAllString(j.script.program(), "_"), "_.-")
+	program := strings.Trim(unsafeInKey().ReplaceAllString(j.script.program(), "_"), "_.-")
 	program = cmp.Or(program[:min(len(program), maxProgram)], "job")
 	return prefix + program + "-" + keyHash(j.user, j.work()) + "@" + j.env.machine.nameInKeys()
 }
@@ -78,7 +80,7 @@ func (j *job) codeAndComment() (code, comment string) {
 
 // nameInKeys returns the machine's name, or a shorter and plainer one that still differs from that of other machines.
 func (m *Machine) nameInKeys() string {
-	plain := unsafeInKey.ReplaceAllString(m.Name, "_")
+	plain := unsafeInKey().ReplaceAllString(m.Name, "_")
 	if plain == m.Name && plain != "" && len(plain) <= maxMachine {
 		return plain
 	}
@@ -88,7 +90,7 @@ func (m *Machine) nameInKeys() string {
 // withoutMachine returns a key without the name of the machine, and without one separator beside that name.
 // In a key that Wrap has made, the name can be that of any machine. In others, only this machine's can be found.
 func (m *Machine) withoutMachine(key string) string {
-	made := madeKey.FindStringSubmatch(key)
+	made := madeKey().FindStringSubmatch(key)
 	if made != nil {
 		return made[1]
 	}

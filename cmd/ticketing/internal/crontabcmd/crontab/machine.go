@@ -78,7 +78,7 @@ func (m *Machine) shortName() string {
 }
 
 func (m *Machine) account(name string) (a account, exists bool) {
-	if !userName.MatchString(name) {
+	if !userName().MatchString(name) {
 		return account{}, false
 	}
 	found := remembered(&m.accounts, name, func() *account { return lookupAccount(name) })
@@ -117,5 +117,5 @@ func (m *Machine) isProgram(word, searchPath string) bool {
 	directories := slices.Concat(usualDirectories, filepath.SplitList(searchPath))
 	directories = directories[:min(len(directories), maxDirectories)]
 	isInstalled := func(directory string) bool { return path.IsAbs(directory) && !isMissing(path.Join(directory, word)) }
-	return !userName.MatchString(word) || slices.Contains(shellWords, word) || slices.ContainsFunc(directories, isInstalled)
+	return !userName().MatchString(word) || slices.Contains(shellWords, word) || slices.ContainsFunc(directories, isInstalled)
 }

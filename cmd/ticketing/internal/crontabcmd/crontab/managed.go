@@ -2,9 +2,9 @@ package crontab
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // A tool such as Ansible writes its lines again at its next run. That removes run, and so the lock.
@@ -17,14 +17,26 @@ type manager struct {
 
 var (
 	// jobMarker is above the one job that it marks. Variables and comments can come between them.
-	jobMarker  = lazy.MustCompile(`^#\s*(Ansible|Puppet|Chef)(?: Name)?: `)
-	saltMarker = lazy.MustCompile(`^#.*SALT_CRON_IDENTIFIER:(.*)`)
-	blockStart = lazy.MustCompile(`(?i)^#\s*begin (whenever) generated tasks|^#\s*begin (ansible) managed block`)
-	blockEnd   = lazy.MustCompile(`(?i)^#\s*end (whenever generated tasks|ansible managed block)`)
+	jobMarker = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^#\s*(Ansible|Puppet|Chef)(?: Name)?: `)
+	})
+	saltMarker = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^#.*SALT_CRON_IDENTIFIER:(.*)`)
+	})
+	blockStart = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^#\s*begin (whenever) generated tasks|^#\s*begin (ansible) managed block`)
+	})
+	blockEnd = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^#\s*end (whenever generated tasks|ansible managed block)`)
+	})
 	// restMarker marks all lines below it.
-	restMarker = lazy.MustCompile(`(?i)^#.*\b(?:managed|generated) by (ansible|puppet|chef|salt)|^#\s*(ansible) managed`)
+	restMarker = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^#.*\b(?:managed|generated) by (ansible|puppet|chef|salt)|^#\s*(ansible) managed`)
+	})
 	// notManaged matches a comment that says the opposite.
-	notManaged = lazy.MustCompile(`(?i)(\bnot|n't|no longer) (managed|generated)`)
+	notManaged = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)(\bnot|n't|no longer) (managed|generated)`)
+	})
 
 	toolNames = map[string]string{"ansible": "Ansible", "puppet": "Puppet", "chef": "Chef", "salt": "Salt", "whenever": "whenever"}
 )
@@ -38,16 +50,16 @@ type markers struct {
 func (m *markers) read(comment string) {
 	toolOf := func(match []string) string { return toolNames[strings.ToLower(strings.Join(match[1:], ""))] }
 	switch {
-	case jobMarker.MatchString(comment):
-		m.job = manager{tool: toolOf(jobMarker.FindStringSubmatch(comment))}
-	case saltMarker.MatchString(comment):
-		m.job = manager{"Salt", strings.TrimSpace(saltMarker.FindStringSubmatch(comment)[1])}
-	case blockStart.MatchString(comment):
-		m.block = toolOf(blockStart.FindStringSubmatch(comment))
-	case blockEnd.MatchString(comment):
+	case jobMarker().MatchString(comment):
+		m.job = manager{tool: toolOf(jobMarker().FindStringSubmatch(comment))}
+	case saltMarker().MatchString(comment):
+		m.job = manager{"Salt", strings.TrimSpace(saltMarker().FindStringSubmatch(comment)[1])}
+	case blockStart().MatchString(comment):
+		m.block = toolOf(blockStart().FindStringSubmatch(comment))
+	case blockEnd().MatchString(comment):
 		m.block = ""
-	case restMarker.MatchString(comment) && !notManaged.MatchString(comment):
-		m.rest = toolOf(restMarker.FindStringSubmatch(comment))
+	case restMarker().MatchString(comment) && !notManaged().MatchString(comment):
+		m.rest = toolOf(restMarker().FindStringSubmatch(comment))
 	default:
 		commented, _ := cutTimes(contentOf(strings.TrimPrefix(comment, "#")))
 		if checkTimes(commented, false) == nil { // the tool has disabled its job
@@ -105,7 +117,7 @@ func (m manager) advice(command string) string {
 	switch m.tool {
 	case "Ansible":
 		tag := ""
-		if jinjaSyntax.MatchString(command) {
+		if jinjaSyntax().MatchString(command) {
 			tag = "!unsafe "
 		}
 		return fmt.Sprintf(format, "the cron task", example("job: "+tag+yamlString(command)))
@@ -125,12 +137,12 @@ func (m manager) advice(command string) string {
 	return fmt.Sprintf(format, "the cron.present state", name+example("- identifier: "+saltString(m.id)))
 }
 
-var jinjaSyntax = lazy.MustCompile(`\{[{%#]`)
+var jinjaSyntax = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\{[{%#]`) })
 
 func yamlString(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 func saltString(text string) string {
-	if jinjaSyntax.MatchString(text) {
+	if jinjaSyntax().MatchString(text) {
 		return "{% raw %}" + yamlString(text) + "{% endraw %}"
 	}
 	return yamlString(text)

@@ -3,10 +3,10 @@ package crontab
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 var (
@@ -20,7 +20,7 @@ var (
 	// preparations are the programs that are rarely the point of a line. The same goes for all shellWords.
 	preparations = strings.Fields("sleep date mkdir which mountpoint pgrep pidof")
 
-	assignment = lazy.MustCompile(`^([A-Za-z_]\w*)\+?=`)
+	assignment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([A-Za-z_]\w*)\+?=`) })
 )
 
 // launcher is a program that starts the program in its arguments.
@@ -82,7 +82,7 @@ func (c command) programs() (programs []word) {
 	for len(words) > 0 {
 		w := words[0]
 		words = words[1:]
-		if assignment.MatchString(w.raw) || slices.Contains(leadingWords, w.raw) {
+		if assignment().MatchString(w.raw) || slices.Contains(leadingWords, w.raw) {
 			continue
 		}
 		programs = append(programs, w)
@@ -96,14 +96,16 @@ func (c command) programs() (programs []word) {
 }
 
 // nameAtEnd matches the name of a file at the end of a path, or of a variable that is the whole word.
-var nameAtEnd = lazy.MustCompile(`/([^/$(){}*?\x60]+)$|^\$\{?(\w+)\}?$`)
+var nameAtEnd = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`/([^/$(){}*?\x60]+)$|^\$\{?(\w+)\}?$`)
+})
 
 // nameOf returns the name of a program without its directory. It uses no variable's value, which may differ between machines.
 func nameOf(w word) string {
 	if !w.expands || slices.Contains(shellWords, w.raw) {
 		return path.Base(w.text)
 	}
-	match := nameAtEnd.FindStringSubmatch(strings.ReplaceAll(w.raw, `"`, ""))
+	match := nameAtEnd().FindStringSubmatch(strings.ReplaceAll(w.raw, `"`, ""))
 	if match == nil {
 		return ""
 	}
@@ -143,7 +145,7 @@ func (s script) isSimple(env *environment) bool {
 		return false
 	}
 	first := s.commands[0].words[0]
-	return first.text != "" && !assignment.MatchString(first.raw) && !slices.Contains(shellWords, first.text)
+	return first.text != "" && !assignment().MatchString(first.raw) && !slices.Contains(shellWords, first.text)
 }
 
 // searchesProcesses reports whether the script looks for a text in the command lines of all processes.

@@ -1,10 +1,10 @@
 package crontab
 
 import (
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // This file reads as much of the shell's language as it takes to find programs and the flags of run. If it misreads
@@ -57,10 +57,16 @@ func unescaped(command string) (text string, positions []int) {
 }
 
 var (
-	redirection = lazy.MustCompile(`^(?:\d*(?:>>|>&|>\||<<<|<<|<&|<>|>|<)|&>>?)`)
-	operator    = lazy.MustCompile(`^(?:&&|\|\||\|&|;;|[&|;()])`)
-	parameter   = lazy.MustCompile(`^\$(?:[A-Za-z_]\w*|[0-9@*#?$!-])`)
-	braceList   = lazy.MustCompile(`^\{[^{}\s'"]*(?:,|\.\.)[^{}\s'"]*\}`)
+	redirection = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:\d*(?:>>|>&|>\||<<<|<<|<&|<>|>|<)|&>>?)`)
+	})
+	operator  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:&&|\|\||\|&|;;|[&|;()])`) })
+	parameter = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\$(?:[A-Za-z_]\w*|[0-9@*#?$!-])`)
+	})
+	braceList = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\{[^{}\s'"]*(?:,|\.\.)[^{}\s'"]*\}`)
+	})
 )
 
 type lexer struct {
@@ -91,11 +97,11 @@ func lex(written string, env *environment) (s script) {
 		}
 		isArithmetic := strings.HasPrefix(rest, "((")
 		switch {
-		case redirection.MatchString(rest):
-			redirect, s.hasSyntax = redirection.FindString(rest), true
+		case redirection().MatchString(rest):
+			redirect, s.hasSyntax = redirection().FindString(rest), true
 			x.at += len(redirect)
-		case operator.MatchString(rest) && !isArithmetic:
-			c.then, s.hasSyntax = operator.FindString(rest), true
+		case operator().MatchString(rest) && !isArithmetic:
+			c.then, s.hasSyntax = operator().FindString(rest), true
 			c.thenAt = x.positions[x.at]
 			x.at += len(c.then)
 			if redirect != "" {
@@ -186,7 +192,7 @@ func (x *lexer) word() (w word) {
 			value.WriteString(home)
 			w.isUnknown = !known || !strings.HasPrefix(rest, "~/")
 		case !inQuotes && strings.IndexByte("*?[{", c) >= 0:
-			if list := braceList.FindString(rest); list != "" {
+			if list := braceList().FindString(rest); list != "" {
 				x.expansions = append(x.expansions, list)
 			}
 			value.WriteByte(c)
@@ -216,7 +222,7 @@ func (x *lexer) expansion(text string, inQuotes bool) int {
 	case strings.HasPrefix(text, "$'") && !inQuotes:
 		return x.closed(text, 2, '\'')
 	}
-	return max(1, len(parameter.FindString(text)))
+	return max(1, len(parameter().FindString(text)))
 }
 
 // closed returns the position after the byte that closes what a text opens before from. Without one, the script is open.
@@ -265,14 +271,14 @@ func (s script) leavesChildren() (leaves bool) {
 	return leaves
 }
 
-var plainWord = lazy.MustCompile(`^[\w@+:,./-]+$`)
+var plainWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w@+:,./-]+$`) })
 
 // singleQuoted returns a text in quotes for the shell. It adds no backslash that cron would remove, and keeps the text's own pairs.
 func singleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // written returns a value as a word of a crontab's command. The value must be Writable.
 func written(value string) string {
-	if plainWord.MatchString(value) {
+	if plainWord().MatchString(value) {
 		return value
 	}
 	return strings.ReplaceAll(singleQuoted(value), "%", `'\%'`) // outside the quotes, the shell removes a backslash that cron has left

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/input"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Source says where a crontab is from, and which format it has. If neither System nor User is set, Parse decides.
@@ -28,9 +29,11 @@ func (s Source) inCronD() bool { return path.Base(path.Dir(s.Path)) == "cron.d" 
 func (s Source) isSystemFile() bool { return s.inCronD() || strings.HasSuffix(s.Path, "/etc/crontab") }
 
 // spoolDirectory matches where the crons of Debian, Fedora, SUSE and Alpine keep the crontabs of users.
-var spoolDirectory = lazy.MustCompile(`/(spool/cron(/crontabs|/tabs)?|etc/crontabs)$`)
+var spoolDirectory = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`/(spool/cron(/crontabs|/tabs)?|etc/crontabs)$`)
+})
 
-func (s Source) inSpool() bool { return spoolDirectory.MatchString(path.Dir(s.Path)) }
+func (s Source) inSpool() bool { return spoolDirectory().MatchString(path.Dir(s.Path)) }
 
 // Name returns what to call the crontab in a message.
 func (s Source) Name() string { return cmp.Or(s.Path, s.Label(), "stdin") }
@@ -82,7 +85,7 @@ func (f *File) CheckUser() error {
 		if l.job.call == nil {
 			continue
 		}
-		made := madeKey.FindStringSubmatch(l.job.call.Key)
+		made := madeKey().FindStringSubmatch(l.job.call.Key)
 		if made != nil {
 			works[made[1][len(made[1])-hashLength:]] = l.job.work()
 		}
@@ -102,7 +105,7 @@ func (f *File) CheckUser() error {
 	return fmt.Errorf("the keys were made for the user %s, but the input counts as the crontab of %s", f.machine.Users[other], f.Source.User)
 }
 
-var userName = lazy.MustCompile(`^\w[\w.@\\-]*\$?$`)
+var userName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w.@\\-]*\$?$`) })
 
 // namesUsers reports whether the lines have a column for the user. One line that can only be read one way decides,
 // unless another one contradicts it. A word such as "backup" or "mail" can be both a user and a program.
@@ -121,8 +124,8 @@ func (m *Machine) namesUsers(text string) (bool, error) {
 		}
 		word, rest := cutField(rest)
 		rest = m.Cron.withoutOption(rest)
-		startsRun := programName.MatchString(word) && strings.HasPrefix(rest, "run ") // the package also has a user of that name
-		canBeUser := !startsRun && userName.MatchString(word) && rest != "" && !strings.ContainsAny(rest[:1], "-|&;>#%")
+		startsRun := programName().MatchString(word) && strings.HasPrefix(rest, "run ") // the package also has a user of that name
+		canBeUser := !startsRun && userName().MatchString(word) && rest != "" && !strings.ContainsAny(rest[:1], "-|&;>#%")
 		_, isUser := m.account(word)
 		isProgram := m.isProgram(word, searchPath)
 		switch {

@@ -28,7 +28,7 @@ type LockedEntry struct {
 // LockedEntries returns the first such entry for each key.
 func (f *File) LockedEntries() (entries []LockedEntry) {
 	for _, l := range f.lines {
-		if !l.declares() || l.job.call.Watched || !madeKey.MatchString(l.job.call.Key) {
+		if !l.declares() || l.job.call.Watched || !madeKey().MatchString(l.job.call.Key) {
 			continue
 		}
 		key := l.job.call.Key

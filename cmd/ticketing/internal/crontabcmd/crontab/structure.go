@@ -125,7 +125,7 @@ func (c command) hasWord(texts ...string) bool {
 
 // hasSwitch reports whether a word such as -qv has the letter.
 func (c command) hasSwitch(letter string) bool {
-	return slices.ContainsFunc(c.words, func(w word) bool { return shortSwitches.MatchString(w.raw) && strings.Contains(w.raw, letter) })
+	return slices.ContainsFunc(c.words, func(w word) bool { return shortSwitches().MatchString(w.raw) && strings.Contains(w.raw, letter) })
 }
 
 func (c command) isGrep() bool { return slices.Contains([]string{"grep", "egrep", "fgrep"}, c.name()) }
@@ -142,7 +142,7 @@ func (c command) isCondition() bool {
 		isAsked := discards || c.then == "&&" || c.then == "||"
 		return c.hasSwitch("q") || c.hasWord("--quiet") || isAsked && !c.hasSwitch("v")
 	case name == "flock": // of a descriptor, without a command
-		return digits.MatchString(c.words[len(c.words)-1].raw) && !c.hasWord("-c")
+		return digits().MatchString(c.words[len(c.words)-1].raw) && !c.hasWord("-c")
 	}
 	asksForProgram := name == "command" && c.hasSwitch("v")
 	asksForUnit := name == "systemctl" && c.hasWord("is-active", "is-enabled")

@@ -2,13 +2,14 @@ package crontab
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/calendar/schedule"
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
 )
 
 // Package schedule rejects some times that cron takes, such as 30 February. So this file decides which make cron ignore a file.
@@ -58,12 +59,14 @@ func timesCure(times string) string {
 }
 
 // listElement matches the start of a list: a star, a value or a range, and a step.
-var listElement = lazy.MustCompile(`^(?:\*|([[:alnum:]]+)(-[[:alnum:]]*)?)(/[[:alnum:]]*)?`)
+var listElement = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:\*|([[:alnum:]]+)(-[[:alnum:]]*)?)(/[[:alnum:]]*)?`)
+})
 
 // takes reports whether cron takes a field. Like cron, it ignores what follows the list, such as the "#2" of "1#2".
 func (f timeField) takes(text string) bool {
 	for more := true; more; {
-		match := listElement.FindStringSubmatch(text)
+		match := listElement().FindStringSubmatch(text)
 		if match == nil {
 			return false
 		}

@@ -3,11 +3,11 @@ package crontab
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/ticketing-io/ticketing/internal/base/lazy"
+	"sync"
 )
 
 // Unwrap returns the crontab without run in the watched lines that Wrap has made, and notes about the other lines with run.
@@ -91,7 +91,7 @@ func (j *job) reasonToKeepRun() string {
 	if c == nil {
 		return ""
 	}
-	made := madeKey.FindStringSubmatch(c.Key)
+	made := madeKey().FindStringSubmatch(c.Key)
 	hasKeyOfWrap := made != nil && made[2] != "" && !c.key.expands
 	words := j.wordsOfRun()
 	hasProgramOfWrap := len(words) > 0 && path.IsAbs(words[0].text)
@@ -129,7 +129,9 @@ func (j *job) wordsOfRun() []word {
 
 // quotedForShell matches a command that Wrap has given to a shell. Its groups are the shell, the text in the quotes,
 // and the comment and input after them.
-var quotedForShell = lazy.MustCompile(`^(\S+) -c '((?:[^']|'\\'')+)'([ \t]*(?:[#%].*|\r)?)$`)
+var quotedForShell = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\S+) -c '((?:[^']|'\\'')+)'([ \t]*(?:[#%].*|\r)?)$`)
+})
 
 // withoutRun returns the job's command without run. It fails if it can't tell which text belongs to run.
 //
@@ -148,7 +150,7 @@ func (j *job) withoutRun() (command string, ok bool) {
 	}
 
 	before, after := j.command[:words[0].start], j.command[words[len(words)-1].start:]
-	quoted := quotedForShell.FindStringSubmatch(after)
+	quoted := quotedForShell().FindStringSubmatch(after)
 	hasShellOfWrap := quoted != nil && (quoted[1] == shellOfLine || quoted[1] == formerShellOfLine)
 	if before != "" || !hasShellOfWrap {
 		return before + after, true
