@@ -1,4 +1,5 @@
-# Tests the alert about stuck locks. The server decides which locks are stuck, so the rule only has to outlast a failover.
+# Tests the alert about stuck locks. The server decides which locks are stuck,
+# so the rule only has to outlast a failover.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s

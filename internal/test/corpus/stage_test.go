@@ -165,8 +165,8 @@ func (t *truth) collectHarms() {
 	}
 }
 
-// noteStuckAlerts adds the keys whose stuck locks alert to a list, until the world ends. A notification waits for longer
-// than the pause between two looks, so it can't have any others.
+// noteStuckAlerts adds the keys whose stuck locks alert to a list, until the world ends. A notification waits for
+// longer than the pause between two looks, so it can't have any others.
 func (w *world) noteStuckAlerts(keys *[]string) {
 	w.running.Go(func() {
 		for {
