@@ -25,12 +25,15 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t)
 	const key, culprit, victim = "stock:<b>", "office-1 recount", "web-1 shop"
-	acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: culprit}), key, 200*time.Second)
+	held := acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: culprit}), key, 200*time.Second)
 	shop := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: victim})
 	for range 3 {
 		if _, err := shop.Acquire(t.Context(), key, time.Second, time.Minute, 0); err == nil {
 			t.Fatal("a held key was granted")
 		}
+	}
+	if err := held.Release(t.Context()); err != nil { // or its row would become that of a stuck lock
+		t.Fatal(err)
 	}
 	w := openTab(t)
 	w.setTheme(themes[0])
