@@ -3698,6 +3698,9 @@ components:
         at:
           type: string
           format: date-time
+        test:
+          type: boolean
+          description: the notification was a test
         error: {type: string}
     InventoryNamespace:
       type: object

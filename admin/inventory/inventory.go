@@ -55,9 +55,10 @@ type Receiver struct {
 	Last       *Delivery `json:"last_delivery,omitempty"`
 }
 
-// Delivery is an attempt to send a notification. Tests don't count.
+// Delivery is an attempt to send a notification.
 type Delivery struct {
 	At    time.Time `json:"at"`
+	Test  bool      `json:"test,omitempty"`
 	Error string    `json:"error,omitempty"`
 }
 

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -35,6 +36,11 @@ func (w *world) lastIncident(action string) incident {
 	w.during(20 * time.Second)
 	events := decoded[pagerEvent](w, "pager")
 	alerts, copies := slices.Concat(decoded[[]alert](w, "alerts")...), slices.Concat(decoded[[]alert](w, "alerts2")...)
+	isRepeat := func(a alert) bool { return slices.Contains(w.knownAlerts, fmt.Sprint(a)) }
+	alerts, copies = slices.DeleteFunc(alerts, isRepeat), slices.DeleteFunc(copies, isRepeat)
+	for _, a := range alerts {
+		w.knownAlerts = append(w.knownAlerts, fmt.Sprint(a))
+	}
 	if len(events) == 0 || len(alerts) == 0 || len(copies) == 0 || events[len(events)-1].Action != action {
 		w.t.Fatalf("want a %s, got %q", action, w.requests)
 	}

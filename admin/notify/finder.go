@@ -10,7 +10,7 @@ import (
 
 // Limits of an outbox.
 const (
-	maxChatJobEvents    = 20 // in each of the two lanes
+	maxChatJobEvents    = 200 // in each of the two lanes
 	maxChatHealthEvents = 5
 	maxPagerEvents      = 500 // in each lane
 	maxSingles          = 100

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"sort"
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/config"
@@ -38,14 +39,33 @@ var formats = map[string]format{
 	config.FormatAlertmanager: {pages: true, forgets: true, batchSize: maxAlerts, path: alertsPath, encode: encodeAlertmanager},
 }
 
-// next returns the message with the first events of a batch, and their number.
-func (f format) next(b batch, t config.Target, o Origin) (body []byte, events int) {
-	for n := len(b.Events); ; n-- {
-		body, fits := f.encode(b.first(n), t, o)
-		if fits || n == 1 {
-			return body, n
-		}
+// message is the body of one request.
+type message struct {
+	body    []byte
+	events  int // how many of its batch's first events it has
+	unnamed int // how many of these it only counts
+}
+
+// next returns the next message of a batch.
+func (f format) next(b batch, t config.Target, o Origin) message {
+	m := message{events: len(b.Events)}
+	var fits bool
+	m.body, fits = f.encode(b, t, o)
+	if fits {
+		return m
 	}
+
+	isTooMany := func(n int) bool {
+		_, fits := f.encode(b.first(n+1), t, o)
+		return !fits
+	}
+	m.events = max(1, sort.Search(len(b.Events), isTooMany))
+	shown := b.first(m.events)
+	if !b.mayDescribe(m.events) {
+		shown, m.events, m.unnamed = b.list()
+	}
+	m.body, _ = f.encode(shown, t, o)
+	return m
 }
 
 func (f format) url(t config.Target) string {

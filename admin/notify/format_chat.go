@@ -13,10 +13,11 @@ import (
 const (
 	// maxSlackText is Discord's limit in characters, which is below Slack's. It is applied to bytes.
 	maxSlackText = 2000
-	// maxTeamsBody is the 28 KB that Teams accepts.
-	maxTeamsBody = 28_000
+	// maxTeamsBody stays well below the 28 KB that Teams accepts. Teams counts the card with what it adds itself, and
+	// drops one that is too large after it has reported success.
+	maxTeamsBody = 18_000
 	// maxTeamsText lets one event fit even if JSON doubles each of its bytes.
-	maxTeamsText = 8000
+	maxTeamsText = 6000
 	// maxSource is the length of the sender's name in a chat in bytes.
 	maxSource = 150
 )

@@ -17,9 +17,10 @@ import (
 
 const (
 	// digestTime is how long events that need nobody wait for another mail, and digestSize how many of them do.
-	// They must leave room in the outbox for a problem.
 	digestTime = time.Hour
-	digestSize = maxChatJobEvents / 2
+	digestSize = 10
+	// maxReferences limits the header that puts an email into the threads of its problems.
+	maxReferences = 50
 )
 
 // encodeMail returns a mail in plain text, with its headers. Its ID is the same in all attempts, so that mailboxes can drop a repeat.
@@ -35,7 +36,11 @@ func encodeMail(b batch, t config.Target, o Origin) ([]byte, bool) {
 		m.SetGenHeader(mail.HeaderInReplyTo, references[len(references)-1])
 	}
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // no out-of-office replies
-	m.SetBodyString(mail.TypeTextPlain, mailText(b.Events, b.footer(), t, o))
+	footer := b.footer()
+	if b.Omitted > 0 {
+		footer = append(footer, "All jobs: "+o.Console+"/#/jobs")
+	}
+	m.SetBodyString(mail.TypeTextPlain, mailText(b.Events, footer, t, o))
 
 	var text bytes.Buffer
 	_, _ = m.WriteTo(&text) // a buffer has no errors
@@ -52,7 +57,7 @@ func mailIDs(b batch, t config.Target) (id string, references []string) {
 	for _, e := range b.Events {
 		problem := fmt.Sprintf("<%d.%s%s>", e.Since.UnixMilli(), shortHash(e.ClusterID+t.Name+e.Subject.String()), domain)
 		belongs := e.Phase != passed && isNew(e) == hasNew
-		if belongs && !slices.Contains(references, problem) {
+		if belongs && len(references) < maxReferences && !slices.Contains(references, problem) {
 			references = append(references, problem)
 		}
 	}

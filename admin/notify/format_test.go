@@ -137,8 +137,13 @@ func TestAlertmanagerGetsItsAlertsAgainUntilTheyEnd(t *testing.T) {
 		w.leader = "a"
 		w.run("billing/a", lock.Succeeded)
 		got = during(time.Hour)
-		if len(got) != 1 || !maps.Equal(got[0].Labels, labels) || time.Since(got[0].EndsAt) < time.Hour || got[0].EndsAt.Before(got[0].StartsAt) {
-			w.t.Errorf("after a success: %+v", got)
+		if len(got) < 14 || len(got) > 16 {
+			w.t.Errorf("the end was posted %d times", len(got))
+		}
+		for _, a := range got {
+			if !maps.Equal(a.Labels, labels) || time.Since(a.EndsAt) < time.Hour || a.EndsAt.Before(a.StartsAt) {
+				w.t.Errorf("after a success: %+v", a)
+			}
 		}
 	})
 }
@@ -186,9 +191,9 @@ func FuzzEveryMessageIsWithinItsLimitsAndInert(f *testing.F) {
 			}
 			box := outbox{Waiting: slices.Repeat([]event{e}, min(4, format.batchSize)), Omitted: 1e9, Undelivered: 1e9}
 			for box.seal(format.batchSize, counts); box.Sending != nil; {
-				body, n := format.next(*box.Sending, receiver("r", name), o)
-				box.delivered(n)
-				checkMessage(t, name, body, n)
+				m := format.next(*box.Sending, receiver("r", name), o)
+				box.delivered(m.events)
+				checkMessage(t, name, m.body, m.events)
 			}
 		}
 	})
@@ -212,7 +217,7 @@ func checkMessage(t *testing.T, format string, body []byte, events int) {
 			shown = append(shown, parts[i])
 		}
 	case config.FormatTeams:
-		if len(body) > 28<<10 || slices.Contains(texts(message, "type"), "TextBlock") {
+		if len(body) > maxTeamsBody || slices.Contains(texts(message, "type"), "TextBlock") {
 			t.Errorf("a card of %d bytes: %.500s", len(body), body)
 		}
 	case config.FormatPagerDuty:

@@ -319,7 +319,8 @@ func TestALockedJobOrTheClusterWaitsForNoWatchedJob(t *testing.T) {
 		if !slices.ContainsFunc(f.pages, isLocked) || f.alerts["invoices"].Labels == nil {
 			t.Errorf("after 3 s: %d alerts, and the pages %+v", len(f.alerts), f.pages)
 		}
-		f.wantMessages(3, `job "invoices": failed`)
+		f.pass(maxJobMessages * time.Second) // the batch that was already being sent
+		f.wantMessages(maxJobMessages+1, `job "invoices": failed`)
 
 		f.beginDeadlock()
 		f.pass(posted)
@@ -524,7 +525,7 @@ func TestAChatHearsOnceADayThatALineIsCutShort(t *testing.T) {
 		f.report(l, lock.CutShort, webMachines(0, 30)...)
 		f.world.start("a")
 		f.pass(time.Minute)
-		events = f.wantMessages(2, "was cut short")
+		events = f.wantMessages(3, "was cut short")
 		if countKind(events, kindCutShort) != 1 {
 			t.Errorf("on the next day: %+v", events)
 		}

@@ -384,3 +384,18 @@ func FuzzUsersTextStaysTextInAMail(f *testing.F) {
 		}
 	})
 }
+
+func TestASlowRelayGetsAnEmailOnce(t *testing.T) {
+	for delay, want := range map[time.Duration]string{
+		4 * time.Minute: "<nil>", 6 * time.Minute: "send the email: no answer within 5m0s",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			slow := relay{hears: func(string) {}, stores: func([]byte) { time.Sleep(delay) }}
+			_, err := post(t.Context(), slow, mailReceiver("smtp://relay.example", "ops@example.com"), []byte("Subject: a\r\n\r\n"))
+			if fmt.Sprint(err) != want {
+				t.Errorf("after %s: got %v, want %s", delay, err, want)
+			}
+			time.Sleep(delay) // for the relay
+		})
+	}
+}

@@ -94,7 +94,8 @@ func (s *sender) sendNotes(ctx context.Context, v *view) {
 func (s *sender) attemptNotes(ctx context.Context, v *view) {
 	sealed := s.cluster.sealedNotes()
 	b := batch{ID: sealed[0].MessageID, Events: sealed, Jobs: v.counts(s.target.Namespaces)}
-	body, count := s.format.next(b, s.target, v.Origin)
+	m := s.format.next(b, s.target, v.Origin)
+	body, count := m.body, m.events
 	s.postAside(ctx, s.target, body, func(answer Answer, err error) {
 		if err != nil && !answer.partial {
 			s.postponeNotes(answer, err)

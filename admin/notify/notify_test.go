@@ -155,38 +155,6 @@ func (w *world) tally(kind string) (keys []string, omitted int) {
 	return keys, omitted
 }
 
-func TestAChatGetsEachOfManyEventsByNameOrInACount(t *testing.T) {
-	withChat(t, func(w *world) {
-		each := func(from, to int, e lock.Ending) {
-			for i := from; i < to; i++ {
-				w.run(fmt.Sprint(strings.Repeat("k", 120), i), e)
-			}
-		}
-		each(0, 100, lock.Failed)
-		w.during(time.Minute)
-		first, omitted := w.tally(kindFailed)
-		last := string(w.requests[len(w.requests)-1].body)
-		if len(first) != maxChatJobEvents || omitted != 80 || !strings.Contains(last, `more events that aren't shown: 80\njobs now: 100 failing`) {
-			w.t.Fatalf("%d named, %d omitted, and last: %s", len(first), omitted, last)
-		}
-		each(100, 110, lock.Failed)
-		w.during(time.Minute)
-		second, _ := w.tally(kindFailed)
-
-		each(0, 110, lock.Succeeded)
-		w.during(2 * time.Minute)
-		closed, omitted := w.tally(kindRecovered)
-		for _, key := range slices.Concat(first, second) {
-			if !slices.Contains(closed, key) {
-				w.t.Errorf("no closing event for %s", key)
-			}
-		}
-		if total := w.nodes["a"].Receivers()[0]; len(closed)+omitted != 110 || total.Delivered+total.Omitted != 1+2*110 {
-			w.t.Errorf("%d closed, %d omitted, in total %+v", len(closed), omitted, total)
-		}
-	})
-}
-
 func TestTheFirstMessageDoesNotDelayTheFirstAlert(t *testing.T) {
 	inWorld(t, []config.Target{receiver("other", config.FormatSlack)}, func(w *world) {
 		w.settings.Receivers = []config.Target{receiver("chat", config.FormatSlack)}
@@ -396,6 +364,25 @@ func TestTheHeartbeatComesOnlyWhileLocksCanBeGranted(t *testing.T) {
 		want(time.Minute, 6)
 		if err := w.nodes["b"].LastError(); err == nil || strings.Count(w.log, "heartbeat") != 1 {
 			w.t.Errorf("got %v, and the log:\n%s", err, w.log)
+		}
+	})
+}
+
+func TestTheListOfReceiversShowsTheLastTest(t *testing.T) {
+	withChat(t, func(w *world) {
+		n := w.nodes["a"]
+		for _, c := range []struct {
+			status int
+			want   string
+		}{{http.StatusInternalServerError, "HTTP status 500"}, {http.StatusOK, ""}} {
+			w.status["chat"] = c.status
+			w.mu.Unlock()
+			_, err := n.Try(w.t.Context(), w, "chat")
+			w.mu.Lock()
+			w.during(time.Hour)
+			if last := n.Inventory()[0].Last; err != nil || !last.Test || last.Error != c.want {
+				t.Errorf("got %+v and %v, want %q", last, err, c.want)
+			}
 		}
 	})
 }

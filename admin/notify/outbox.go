@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"slices"
 	"sort"
+	"strconv"
 
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
@@ -99,10 +100,19 @@ func (o *outbox) waitingHealth() int {
 	return firstJob
 }
 
-// add puts an event at the end of its lane. It never overtakes an event of its own subject, whose job may have changed lanes.
+// overtakes reports whether an event leaves before an older one. That is never one of its own subject, whose job may
+// have changed lanes.
+func (e *event) overtakes(older *event) bool {
+	if e.Subject.Topic == topicOutage {
+		return older.Subject.Topic != topicOutage
+	}
+	return e.lane() < older.lane() && e.Subject != older.Subject
+}
+
+// add puts an event at the end of its lane, but one about an outage before all others.
 func (o *outbox) add(e event) {
 	at := len(o.Waiting)
-	for at > 0 && o.Waiting[at-1].lane() > e.lane() && o.Waiting[at-1].Subject != e.Subject {
+	for at > 0 && e.overtakes(&o.Waiting[at-1]) {
 		at--
 	}
 	o.Waiting = slices.Insert(o.Waiting, at, e)
@@ -119,7 +129,11 @@ func (o *outbox) seal(most int, counts jobs.Counts) {
 // delivered removes the first n events of the batch.
 func (o *outbox) delivered(n int) {
 	o.Sending.Singles = o.Sending.Singles[len(o.Sending.first(n).Singles):]
-	o.Sending.ID, o.Sending.Events = rand.Text(), o.Sending.Events[n:]
+	id := rand.Text()
+	if o.Sending.Events[n-1].Subject.isJob() {
+		id += "." + strconv.Itoa(o.Sending.jobMessages()+1)
+	}
+	o.Sending.ID, o.Sending.Events = id, o.Sending.Events[n:]
 	if len(o.Sending.Events) == 0 {
 		o.Sending = nil
 	}

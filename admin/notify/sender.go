@@ -17,8 +17,6 @@ const (
 	// chatInterval is the time between two batches for a chat. Those about health may be early by healthLead in total.
 	chatInterval = 30 * time.Second
 	healthLead   = 4 * chatInterval
-	// repeatInterval is how often a receiver that forgets problems gets the open ones again.
-	repeatInterval = time.Minute
 )
 
 // sender reports to one receiver. Other goroutines use only the fields above the blank line.
@@ -59,13 +57,12 @@ type journal struct {
 	attempts    int
 	retryAt     time.Time
 	remindAt    time.Time
-	repeatAt    time.Time
-	toRepeat    []string // subjects
+	repeats     repeats
 }
 
 // restart forgets all but the ledger.
 func (j *journal) restart() {
-	*j = journal{ledger: j.ledger, differences: differences{}}
+	*j = journal{ledger: j.ledger, differences: differences{}, repeats: repeats{ended: map[string]end{}}}
 }
 
 // eventCounts are numbers of events.
@@ -134,7 +131,7 @@ func (s *sender) step(ctx context.Context, v *view) {
 	s.publish() // only here, because it encodes the whole ledgers
 	for _, j := range journals {
 		if s.format.forgets && j.attempts == 0 && !s.isQuiet() {
-			s.repeat(ctx, j, v.Origin)
+			s.repeat(ctx, j, v)
 		}
 	}
 }
@@ -276,8 +273,8 @@ func (s *sender) post(ctx context.Context, body []byte) (Answer, error) {
 
 // attempt posts the next message of a batch.
 func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
-	body, events := s.format.next(*j.Outbox.Sending, s.target, o)
-	answer, err := s.post(ctx, body)
+	m := s.format.next(*j.Outbox.Sending, s.target, o)
+	answer, err := s.post(ctx, m.body)
 	if err != nil && ctx.Err() != nil {
 		return
 	}
@@ -288,15 +285,20 @@ func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
 
 	if answer.partial {
 		s.Logger.Warn("the mail server rejects a recipient; the others got the email", "error", err)
-		s.deferMail(&s.deferred, deferredMail{message: body, recipients: answer.deferred, attempts: 1})
+		s.deferMail(&s.deferred, deferredMail{message: m.body, recipients: answer.deferred, attempts: 1})
 	}
 
 	j.attempts++
 	switch {
 	case err == nil, answer.partial:
+		sent := j.Outbox.Sending.first(m.events)
 		s.notifier.delivered.Add(1)
-		s.events.delivered.Add(uint64(events + len(j.Outbox.Sending.first(events).Singles)))
-		j.Outbox.delivered(events)
+		s.events.delivered.Add(uint64(m.events - m.unnamed + len(sent.Singles)))
+		s.events.omitted.Add(uint64(m.unnamed))
+		if s.format.forgets {
+			j.repeats.noteEnds(sent.Events)
+		}
+		j.Outbox.delivered(m.events)
 	case j.attempts < maxAttempts:
 		s.Logger.Warn("cannot post to the webhook; trying again", "attempt", j.attempts, "error", err)
 		j.retryAt = time.Now().Add(retryPause(j.attempts))
@@ -312,35 +314,3 @@ func (s *sender) attempt(ctx context.Context, j *journal, o Origin) {
 
 // retryPause returns the time between a failed attempt and the next one.
 func retryPause(attempts int) time.Duration { return time.Second << (2 * (attempts - 1)) }
-
-// repeat posts the open problems again, a message at a time. After an error, the next round repeats them.
-func (s *sender) repeat(ctx context.Context, j *journal, o Origin) {
-	now := time.Now()
-	if len(j.toRepeat) == 0 && !now.Before(j.repeatAt) {
-		j.repeatAt = now.Add(repeatInterval)
-		for id, p := range j.Open {
-			if now.Sub(p.Last.Time) >= repeatInterval/2 { // a newer one has just been posted
-				j.toRepeat = append(j.toRepeat, id)
-			}
-		}
-	}
-
-	var b batch
-	n := min(len(j.toRepeat), s.format.batchSize)
-	for _, id := range j.toRepeat[:n] {
-		if p := j.Open[id]; p != nil {
-			b.Events = append(b.Events, p.Last)
-		}
-	}
-	j.toRepeat = j.toRepeat[n:]
-	if len(b.Events) == 0 {
-		return
-	}
-
-	body, _ := s.format.next(b, s.target, o)
-	_, err := s.post(ctx, body)
-	if err != nil && ctx.Err() == nil {
-		s.Logger.Warn("cannot post to the webhook; the open problems are repeated in a minute", "error", err)
-		j.toRepeat = nil
-	}
-}

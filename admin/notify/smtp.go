@@ -27,8 +27,14 @@ import (
 // errors, ignores the context once it is connected, can't dial an IPv6 address, and sends to nobody if one recipient is rejected.
 
 const (
-	// mailTimeout is for the whole session. Relays look the client up, and some delay their greeting on purpose.
+	// mailTimeout is for the session until the email is sent. Relays look the client up, and some delay their greeting
+	// on purpose.
 	mailTimeout = 30 * time.Second
+	// acceptTimeout is for the reply to the email, which a relay may scan first. It probably delivers the email even
+	// if we give up, so a retry would send a copy.
+	acceptTimeout = 5 * time.Minute
+	// quitTimeout is for the rest of the session.
+	quitTimeout = 5 * time.Second
 	// maxMailReplies is how many bytes a mail server may send in a session, including its certificates.
 	maxMailReplies = 1 << 20
 )
@@ -57,7 +63,8 @@ type mailSession struct {
 	server   *url.URL
 	roots    *x509.CertPool // for a target without its own CA; nil for the system's
 	client   *smtp.Client
-	skipsTLS bool // because STARTTLS has failed
+	skipsTLS bool        // because STARTTLS has failed
+	timeout  *time.Timer // ends the session
 
 	step     mailStep
 	accepted bool     // for at least one recipient
@@ -67,14 +74,16 @@ type mailSession struct {
 
 // sendMail is post for a mail. If only some recipients are rejected, it returns an error, but the answer is partial.
 func sendMail(ctx context.Context, transport http.RoundTripper, t config.Target, message []byte) (Answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	start, timeout := time.Now(), time.AfterFunc(mailTimeout, cancel)
+	defer timeout.Stop()
 	server, err := url.Parse(t.URL)
 	if err != nil {
 		return Answer{}, errors.New("invalid URL")
 	}
 
-	s := mailSession{dialer: new(net.Dialer), target: t, server: server, step: stepConnect}
+	s := mailSession{dialer: new(net.Dialer), target: t, server: server, step: stepConnect, timeout: timeout}
 	own, dials := transport.(dialer)
 	if dials {
 		s.dialer = own
@@ -101,7 +110,7 @@ func sendMail(ctx context.Context, transport http.RoundTripper, t config.Target,
 		answer.Status, answer.Body = reply.Code, clean(shorten(reply.Msg, maxAnswer))
 		return answer, fmt.Errorf("%s: SMTP status %d", s.step, reply.Code)
 	case ctx.Err() != nil:
-		return answer, fmt.Errorf("%s: no answer within %s", s.step, mailTimeout)
+		return answer, fmt.Errorf("%s: no answer within %s", s.step, time.Since(start).Round(time.Second))
 	}
 	return answer, fmt.Errorf("%s: %s", s.step, shorten(clean(shorten(err.Error(), maxAnswer)), maxError))
 }
@@ -256,7 +265,9 @@ func (s *mailSession) write(message []byte) error {
 	if err != nil {
 		return err
 	}
+	s.timeout.Reset(acceptTimeout)
 	err = data.Close()
+	s.timeout.Reset(quitTimeout)
 	closer, hasReply := data.(*smtp.DataCloser)
 	if hasReply {
 		s.reply = shorten(closer.ServerResponse(), maxAnswer)

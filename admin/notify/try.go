@@ -12,6 +12,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/inventory"
 	"github.com/ticketing-io/ticketing/core/config"
 )
 
@@ -38,6 +39,21 @@ func Try(ctx context.Context, transport http.RoundTripper, s Settings, name stri
 	}
 	running.Wait()
 	return results, nil
+}
+
+// Try is the function Try with the current settings. The list of receivers then shows each result as the last delivery.
+func (n *Notifier) Try(ctx context.Context, transport http.RoundTripper, name string) ([]apitypes.ReceiverTest, error) {
+	results, err := Try(ctx, transport, n.Settings(), name)
+	senders := n.currentSenders()
+	for _, result := range results {
+		delivery := &inventory.Delivery{At: time.Now(), Error: result.Error, Test: true}
+		if result.Receiver == config.HeartbeatName {
+			n.heartbeat.delivery.Store(delivery)
+		} else if s := senders[result.Receiver]; s != nil {
+			s.last.delivery.Store(delivery)
+		}
+	}
+	return results, err
 }
 
 func receiverNotFound(targets config.Targets, name string) error {
@@ -74,8 +90,8 @@ func tryReceiver(ctx context.Context, transport http.RoundTripper, t config.Targ
 		e.Prefix = t.Namespaces[0]
 	}
 	send := func() (Answer, error) {
-		body, _ := f.next(batch{ID: rand.Text(), Events: []event{e}}, t, o)
-		return post(ctx, transport, t, body)
+		m := f.next(batch{ID: rand.Text(), Events: []event{e}}, t, o)
+		return post(ctx, transport, t, m.body)
 	}
 
 	got, err := send()

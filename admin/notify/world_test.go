@@ -62,6 +62,8 @@ type world struct {
 
 	isRelayDown bool // the mail server refuses connections
 	noteStatus  int  // replaces status for a message with a note about an overlap; the mail server knows only hangs
+
+	knownAlerts []string // see lastIncident
 }
 
 // hangs is the status of a receiver that doesn't answer.

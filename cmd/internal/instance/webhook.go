@@ -69,7 +69,7 @@ func (i *Instance) receivers() (list []config.Receiver, heartbeat bool) {
 
 // testReceivers is api.Config.TestReceivers.
 func (i *Instance) testReceivers(ctx context.Context, name string) ([]apitypes.ReceiverTest, error) {
-	return notify.Try(ctx, i.network, i.notifier.Settings(), name)
+	return i.notifier.Try(ctx, i.network, name)
 }
 
 // keepLinkedRuns must precede the loading of the runs, which evicts older ones.

@@ -54,7 +54,7 @@ function AdminView() {
     <div class="stack">
       <${ClientTokens} of=${of} open=${open} editable=${status.data?.enabled} />
       <${Users} of=${of} open=${open} />
-      <${Receivers} of=${of} open=${open} />
+      <${Receivers} of=${of} open=${open} reload=${inventory.reload} />
     </div>
     <div class="stack">
       ${answered(status, (now) => html`<${Editing} of=${of} status=${now} open=${open} />`)}

@@ -168,13 +168,14 @@ function testResult({ receiver, busy, error, answer, advice }) {
   return html`<p class="remark"><${Badge} kind="bad">Test failed<//> ${receiver}: ${error}${details}</p>`;
 }
 
-/** @param {Props} props */
-export function Receivers({ of, open }) {
+/** @param {Props & {reload: () => void}} props */
+export function Receivers({ of, open, reload }) {
   const [tested, setTested] = useState(/** @type {Test | null} */ (null));
   /** @param {string} receiver */
   const test = async (receiver) => {
     setTested({ receiver, busy: true });
     setTested(await sendTest(receiver));
+    reload();
   };
   /** A test's result says nothing about the changed receiver. @param {Request} request */
   const edit = (request) => {
@@ -184,8 +185,9 @@ export function Receivers({ of, open }) {
   /** @param {Api.InventoryReceiver} receiver */
   const delivery = ({ last_delivery: last }) => {
     if (!last) return noRecord(of);
-    const failure = html`<${Badge} kind="bad">failed<//><small>${last.error}</small>`;
-    return html`<${Time} at=${last.at} /> ${last.error ? failure : html`<${Badge} kind="ok">delivered<//>`}`;
+    const what = last.test ? 'test ' : '';
+    const failure = html`<${Badge} kind="bad">${what}failed<//><small>${last.error}</small>`;
+    return html`<${Time} at=${last.at} /> ${last.error ? failure : html`<${Badge} kind="ok">${what}delivered<//>`}`;
   };
   /** @param {Api.InventoryReceiver} receiver */
   const buttons = ({ name, format, namespaces, to, from }) => [
