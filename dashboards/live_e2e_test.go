@@ -17,7 +17,7 @@ import (
 )
 
 // This shows what the known load assumes: the provisioned scrapes, the rules, exemplars, the
-// metrics of a process, and what real leaders and followers report. A second Prometheus has the rules of 0.6.0.
+// metrics of a process, and what real leaders and followers report. A second Prometheus has the released rules.
 func TestPanelsShowARealCluster(t *testing.T) {
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)

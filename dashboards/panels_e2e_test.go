@@ -3,7 +3,6 @@
 package dashboards_test
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -39,8 +38,7 @@ func TestPanelsShowTheKnownLoad(t *testing.T) {
 	}
 
 	for _, one := range panelsIn(t, releasedDir(t)) {
-		want := cmp.Or(releasedShows[one.title], busy.shows[one.title])
-		comparisons = append(comparisons, comparison{"the released dashboards", one.name(), want})
+		comparisons = append(comparisons, comparison{"the released dashboards", one.name(), busy.shows[one.title]})
 		answers = append(answers, p.answer(one, busy.view(load.start)))
 	}
 

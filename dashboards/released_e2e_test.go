@@ -12,29 +12,10 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-// releasedDir returns this directory as it was in 0.6.0. People keep their dashboards and rules when they upgrade the server.
+// releasedDir returns this directory as it was in the latest release. People keep their dashboards and rules when they
+// upgrade the server.
 func releasedDir(t *testing.T) string {
-	return released.Part(t, released.V0_6, "dashboards")
-}
-
-// releasedShows has what the released panels show at the moment busy, where that differs from today's panels.
-var releasedShows = map[string]string{
-	"Acquires by outcome":     strings.ReplaceAll(busy.shows["Acquires by outcome"], "timeout or failed try", "timeout"),
-	"Open incidents":          strings.ReplaceAll(busy.shows["Open incidents"], "no namespace", "*"),
-	"Incidents over time":     "* backup = 1; billing/* billing/invoices = 1; billing/* billing/payroll = 1; data/* = 2",
-	"Failed runs":             "namespace | outcome | runs; * | timed_out | 1; billing/* | failed | 3",
-	"Oldest waiter":           "age = 1.07 hours; overdue = 500 ms",
-	"Rejected acquires":       "key_limit waiters = 3 /s; lock_quota = 1 /s",
-	"Quota use by namespace":  "billing/* locks = 100%; data/* waiters = 20%",
-	"Rejections by namespace": "billing/* lock_quota = 1 /s; data/* busy = 3 /s",
-	"Denials by namespace":    "data/* observe = 1 /s",
-	"Follower lag":            "id-b = 0; id-c = 40",
-	"Nodes": lines(
-		"node | version | revision | configuration | uptime",
-		"a | 0.5.0 | abc | 12e4 | 1.23 hours",
-		"b | 0.5.0 | abc | 12e4 | 1.23 hours",
-		"c | 0.5.0 | abc | 12e4 | 1.23 hours",
-	),
+	return released.Part(t, released.Latest, "dashboards")
 }
 
 // awaitWorkingRules waits until all loaded rules have been evaluated, and the nodes report each metric that those read.

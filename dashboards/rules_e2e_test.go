@@ -113,7 +113,7 @@ func TestACaseRunsWithEveryRuleThatItReads(t *testing.T) {
 	for text, want := range map[string]int{
 		`promql_expr_test: [{expr: ALERTS}]`:                                   count(rules),
 		`promql_expr_test: [{expr: 'ALERTS{alertname!="TicketingNoLeader"}'}]`: count(rules),
-		`promql_expr_test: [{expr: 'ALERTS{alertname=~"TicketingJob.*"}'}]`:    10, // five alerts and five recording rules
+		`promql_expr_test: [{expr: 'ALERTS{alertname=~"TicketingJob.*"}'}]`:    8, // five alerts and three recording rules
 		`alert_rule_test: [{alertname: TicketingDeadlock}]`:                    3,
 	} {
 		if got := count(rules.neededFor(parseYAML[ruleCase](t, text))); got != want {

@@ -420,3 +420,59 @@ func TestAxesFromZeroHaveAHeightForZeros(t *testing.T) {
 		}
 	}
 }
+
+func TestLogarithmicAxesGetNoZero(t *testing.T) {
+	checked := 0
+	for name, d := range all() {
+		for _, p := range panels(d) {
+			custom, isGraph := p.FieldConfig.Defaults.Custom.(*timeseries.FieldConfig)
+			if !isGraph || custom.ScaleDistribution == nil {
+				continue
+			}
+			for _, target := range p.Targets {
+				checked++
+				if expr := target.(prometheus.Dataquery).Expr; !strings.HasPrefix(expr, "clamp_min(") {
+					t.Errorf("%s: %s can be 0: %s", name, *p.Title, expr)
+				}
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error("no graph is logarithmic")
+	}
+}
+
+func TestOnlyCriticalAlertsAreMarkedByDefault(t *testing.T) {
+	for name, d := range committed(t) {
+		var marked []string
+		for _, a := range d.Annotations.List {
+			if a.Enable {
+				marked = append(marked, *a.Expr)
+			}
+		}
+		if len(marked) != 1 || !strings.Contains(marked[0], `severity="critical"`) {
+			t.Errorf("%s: got %q", name, marked)
+		}
+	}
+}
+
+func TestTablesFitALaptop(t *testing.T) {
+	const gridWidth = 1200 // pixels, in a window of 1,280
+	for name, d := range all() {
+		for _, p := range panels(d) {
+			if p.Type != "table" {
+				continue
+			}
+			organize := p.Transformations[len(p.Transformations)-1].Options.(map[string]any)
+			shown := organize["indexByName"].(map[string]int)
+			count := len(shown)
+			if _, hasBothNames := shown["Value"]; hasBothNames {
+				count--
+			}
+			needed := count * int(*p.FieldConfig.Defaults.Custom.(*tablepanel.FieldConfig).MinWidth)
+			if width := gridWidth * int(p.GridPos.W) / columns; needed > width {
+				t.Errorf("%s: %s needs %d pixels, but has %d", name, *p.Title, needed, width)
+			}
+		}
+	}
+}

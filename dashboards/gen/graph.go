@@ -8,6 +8,7 @@ import (
 
 	"github.com/grafana/grafana-foundation-sdk/go/common"
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
+	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
 	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
 )
 
@@ -92,8 +93,14 @@ func steps(b *dashboard.Panel, c *common.GraphFieldConfig) {
 	b.FieldConfig.Defaults.Min, c.AxisSoftMax = nil, nil
 }
 
-// logarithmic uses a logarithmic scale, for values from microseconds to minutes.
+// logarithmic uses a logarithmic scale, for times from microseconds to minutes. Such a scale has no zero, so shorter
+// times are drawn as one microsecond.
 func logarithmic(b *dashboard.Panel, c *common.GraphFieldConfig) {
+	for i, target := range b.Targets {
+		q := target.(prometheus.Dataquery)
+		q.Expr = "clamp_min(" + q.Expr + ", 0.000001)"
+		b.Targets[i] = q
+	}
 	c.ScaleDistribution = &common.ScaleDistributionConfig{Type: common.ScaleDistributionLog, Log: new(10.0)}
 	c.FillOpacity = new(0.0)
 	b.FieldConfig.Defaults.Min, c.AxisSoftMax = nil, nil

@@ -48,7 +48,10 @@ func page(uid, title, about string, sections ...section) board {
 	d.Time = &dashboard.DashboardDashboardTime{From: "now-1h", To: "now"}
 	d.Refresh = new("30s")
 	d.Templating.List = append(variables(), namespaceVariable(sections))
-	d.Annotations.List = []dashboard.AnnotationQuery{alerts()}
+	d.Annotations.List = []dashboard.AnnotationQuery{
+		alerts("Critical alerts", "critical", bad, true),
+		alerts("Warnings", "warning", warning, false), // they can last for days, and would cover every graph
+	}
 	d.Links = []dashboard.DashboardLink{siblings()}
 	d.Panels = place(sections)
 	return *d
@@ -120,11 +123,11 @@ func namespaceVariable(sections []section) dashboard.VariableModel {
 	return v
 }
 
-// alerts marks in all graphs when an alert fired.
-func alerts() dashboard.AnnotationQuery {
-	expr := `ALERTS{job="$job",alertstate="firing",severity=~"critical|warning"}`
+// alerts marks in all graphs when an alert of one severity fired. A switch at the top turns the marks on and off.
+func alerts(name, severity, color string, isOn bool) dashboard.AnnotationQuery {
+	expr := series("ALERTS", `alertstate="firing"`, `severity="`+severity+`"`)
 	return dashboard.AnnotationQuery{
-		Name: "Alerts", Datasource: source(), Enable: true, IconColor: bad, Expr: &expr,
+		Name: name, Datasource: source(), Enable: isOn, IconColor: color, Expr: &expr,
 		Target:      prometheus.Dataquery{Datasource: source(), RefId: new("Alerts"), Expr: expr, Range: new(true)},
 		TitleFormat: new("{{alertname}}"), TextFormat: new("{{severity}} {{key}} {{instance}}"), TagKeys: new("severity"), Step: new("30s"),
 	}

@@ -22,6 +22,9 @@ var headings = map[string]string{
 // blank is the text of an empty cell. Grafana would otherwise show the text for missing data.
 const blank = "–"
 
+// minColumnWidth is in pixels. With Grafana's 150, a laptop would hide the last columns, which have the numbers.
+const minColumnWidth = 80
+
 // table has a row for each series of its first column. The given labels come first, and further
 // columns are joined by the first of them. The first column with a title sorts it, highest first.
 func table(p panel, labels []string, columns ...column) *dashboard.Panel {
@@ -31,7 +34,9 @@ func table(p panel, labels []string, columns ...column) *dashboard.Panel {
 	}
 	options := tablepanel.NewOptions()
 	options.Footer = nil
-	built := p.build("table", options, tablepanel.NewFieldConfig())
+	custom := tablepanel.NewFieldConfig()
+	custom.MinWidth = new(float64(minColumnWidth))
+	built := p.build("table", options, custom)
 	built.FieldConfig.Overrides = append(built.FieldConfig.Overrides, dashboard.DashboardFieldConfigSourceOverrides{
 		Matcher:    dashboard.MatcherConfig{Id: "byRegexp", Options: "/.*/"},
 		Properties: []dashboard.DynamicConfigValue{{Id: "noValue", Value: blank}},

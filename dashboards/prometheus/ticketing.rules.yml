@@ -377,7 +377,7 @@ groups:
           runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingsnapshotfailing
 
       - alert: TicketingBackupMissing
-        # A node before 0.6.0 forgets the last backup when it restarts. Only a cluster that is older than 36 hours is checked.
+        # The range keeps a backup that only a former member knew. Only a cluster that is older than 36 hours is checked.
         expr: |
           max by (job) (max_over_time(ticketing_raft_backup_timestamp_seconds[36h])) < time() - 36 * 3600
           and on (job) max by (job) (ticketing_raft_voters offset 36h) > 0
@@ -466,44 +466,17 @@ groups:
   - name: ticketing.jobs
     interval: 15s
     rules:
-      # Exists while the jobs are known. A server before 0.3.0 doesn't say so: then any count of its jobs will do.
-      - record: job:ticketing_jobs_known:count
-        expr: count by (job) (ticketing_jobs_known == 1 or (ticketing_jobs unless on (job, instance) ticketing_jobs_known))
-      # The jobs that raise an alert. They have the label key only with metrics.max_job_keys. While no leader can be
-      # scraped, the last result stays, so that no alert resolves. That ends 6 hours after the last target has vanished.
-      # The second line is for servers before 0.3.0; its range bridges their change of leader.
-      - record: job_key:ticketing_jobs_alerting:held
-        expr: |
-          max by (job, prefix, key, state) (ticketing_jobs_alerting)
-          or max by (job, state) (max_over_time(ticketing_jobs[1m]) > 0 unless on (job, instance) max_over_time(ticketing_jobs_known[1m]))
-          or (
-            job_key:ticketing_jobs_alerting:held
-            and on (job) max_over_time(up{job=~"ticketing.*"}[6h])
-            unless on (job) job:ticketing_jobs_known:count
-          )
       # The jobs with an open incident, while the jobs are known. The server decides, so the alerts add no delay.
-      # The second part is for servers of 0.4.0. The last is for earlier ones. They can't tell a takeover from a failure,
-      # or a rollout from a conflict, so these must last 5 minutes.
       - record: job_key:ticketing_job_incidents:open
-        expr: |
-          max by (job, prefix, key, state, machine, line) (ticketing_job_incidents) > 0
-          or (max by (job, prefix, key, state) (ticketing_jobs_actionable) unless on (job) ticketing_job_incidents)
-          or (
-            (
-              job_key:ticketing_jobs_alerting:held{state!~"failing|missed|conflict"}
-              or job_key:ticketing_jobs_alerting:held and job_key:ticketing_jobs_alerting:held offset 5m
-            )
-            and on (job) job:ticketing_jobs_known:count
-            unless on (job) ticketing_jobs_undecided
-          )
+        expr: max by (job, prefix, key, state, machine, line) (ticketing_job_incidents) > 0
       # The same with 0 for each incident that is known to have ended. Without a leader, that is unknown. It is also unknown
-      # for an undecided job if the server stores no incidents, or has just started, as after an upgrade.
+      # for an undecided job if the server has just started, because it has no incidents after a restore.
       - record: job_key:ticketing_job_incidents:known
         expr: |
           job_key:ticketing_job_incidents:open
           or (
             0 * last_over_time(job_key:ticketing_job_incidents:open[6h])
-            and on (job) job:ticketing_jobs_known:count
+            and on (job) ticketing_jobs_known == 1
             unless on (job, prefix, key) (ticketing_jobs_undecided > 0 unless on (job) ticketing_job_incidents offset 1m)
           )
       # The incidents that were open when they were last known. So no alert resolves in the first 6 hours without a leader.

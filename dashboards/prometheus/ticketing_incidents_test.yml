@@ -1,4 +1,4 @@
-# Tests of the alerts about jobs for servers that store incidents.
+# Tests of when the alerts about jobs begin and end.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s
@@ -59,45 +59,28 @@ tests:
         eval_time: 14m
         exp_samples: []
 
-  - name: the first leader after 0.4.0 ends no alert before it has decided
+  - name: a server that starts without incidents ends no alert before it has decided
     interval: 15s
     input_series:
-      - {series: 'ticketing_jobs_known{job="ticketing", instance="a"}', values: 1x3 0x8}
-      - {series: 'ticketing_jobs_undecided{job="ticketing", instance="a", prefix="*"}', values: 0x3 stale}
-      - {series: 'ticketing_jobs_actionable{job="ticketing", instance="a", prefix="*", key="etl", state="failing"}', values: 1x3 stale}
-      - {series: 'ticketing_jobs_known{job="ticketing", instance="b"}', values: 0x3 1x8}
-      - {series: 'ticketing_job_incidents{job="ticketing", instance="b", prefix="*"}', values: _x4 0x8}
-      - {series: 'ticketing_jobs_undecided{job="ticketing", instance="b", prefix="*", key="etl"}', values: _x4 1 stale}
-      - {series: 'ticketing_job_incidents{job="ticketing", instance="b", prefix="*", key="etl", state="failing"}', values: _x5 1x3 stale}
+      - {series: 'ticketing_jobs_known{job="ticketing", instance="a"}', values: 1x3 stale}
+      - {series: 'ticketing_job_incidents{job="ticketing", instance="a", prefix="*", key="etl", state="failing"}', values: 1x3 stale}
+      - {series: 'ticketing_jobs_known{job="ticketing", instance="b"}', values: _x12 1x8}
+      - {series: 'ticketing_job_incidents{job="ticketing", instance="b", prefix="*"}', values: _x12 0x8}
+      - {series: 'ticketing_jobs_undecided{job="ticketing", instance="b", prefix="*", key="etl"}', values: _x12 1 stale}
+      - {series: 'ticketing_job_incidents{job="ticketing", instance="b", prefix="*", key="etl", state="failing"}', values: _x13 1x3 stale}
     promql_expr_test:
       - expr: count without (job, severity, alertstate) (ALERTS{alertstate="firing", alertname=~"TicketingJob.*"})
-        eval_time: 45s
+        eval_time: 2m45s
         exp_samples:
           - {labels: '{alertname="TicketingJobFailing", prefix="*", key="etl"}', value: 1}
       - expr: count without (job, severity, alertstate) (ALERTS{alertstate="firing", alertname=~"TicketingJob.*"})
-        eval_time: 1m
+        eval_time: 3m
         exp_samples:
           - {labels: '{alertname="TicketingJobFailing", prefix="*", key="etl"}', value: 1}
       - expr: count without (job, severity, alertstate) (ALERTS{alertstate="firing", alertname=~"TicketingJob.*"})
-        eval_time: 1m15s
+        eval_time: 3m15s
         exp_samples:
           - {labels: '{alertname="TicketingJobFailing", prefix="*", key="etl"}', value: 1}
       - expr: count without (job, severity, alertstate) (ALERTS{alertstate="firing", alertname=~"TicketingJob.*"})
-        eval_time: 2m15s
+        eval_time: 4m15s
         exp_samples: []
-
-  - name: the summary names no namespace for jobs outside of all namespaces
-    interval: 15s
-    input_series:
-      - {series: 'ticketing_jobs_known{job="ticketing", instance="a"}', values: 1x8}
-      - {series: 'ticketing_job_incidents{job="ticketing", instance="a", prefix="*", state="failing"}', values: 2x8}
-    alert_rule_test:
-      - alertname: TicketingJobFailing
-        eval_time: 1m
-        exp_alerts:
-          - exp_labels: {job: ticketing, prefix: "*", severity: warning}
-            exp_annotations:
-              summary: "Jobs on ticketing are failing"
-              description: "Jobs on ticketing whose last run failed, or that missed a scheduled run: 2. To see which, run: ticketing jobs"
-              runbook: /manual/RUNBOOK#ticketingjobfailing in the console, or monitoring/RUNBOOK.md in the bundle
-              runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobfailing

@@ -1,6 +1,4 @@
-# Tests of the alerts about jobs, deadlocks and the webhook. The tests that have only ticketing_jobs are servers before 0.3.0,
-# and those with ticketing_jobs_alerting are 0.3.0. ticketing_pages_test.yml has 0.4.0,
-# and ticketing_incidents_test.yml the later ones.
+# Tests of the texts of the alerts about jobs, and of the alerts about deadlocks and the webhook.
 rule_files:
   - ticketing.rules.yml
 evaluation_interval: 15s
@@ -8,17 +6,21 @@ tests:
   - name: overdue jobs, through a change of leader
     interval: 15s
     input_series:
-      - series: ticketing_jobs{job="ticketing", instance="a", state="overdue"}
-        values: 0x7 2x15 0x40
-      - series: ticketing_jobs{job="ticketing", instance="b", state="overdue"}
-        values: 0x25 2x10 0x30
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x23 0x40
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="*", state="overdue"}
+        values: _x8 2x15 stale
+      - series: ticketing_jobs_known{job="ticketing", instance="b"}
+        values: 0x25 1x40
+      - series: ticketing_job_incidents{job="ticketing", instance="b", prefix="*", state="overdue"}
+        values: _x26 2x10 stale
     alert_rule_test:
       - {eval_time: 1m45s, alertname: TicketingJobOverdue, exp_alerts: []}
       - {eval_time: 12m, alertname: TicketingJobOverdue, exp_alerts: []}
       - eval_time: 6m15s
         alertname: TicketingJobOverdue
         exp_alerts:
-          - exp_labels: {job: ticketing, severity: warning}
+          - exp_labels: {job: ticketing, prefix: "*", severity: warning}
             exp_annotations:
               summary: "Jobs on ticketing are late or overdue"
               description: "Jobs on ticketing that no host started on time, or that haven't succeeded within their --overdue limit: 2. To see which, run: ticketing jobs"
@@ -28,35 +30,36 @@ tests:
   - name: a late job has the alert of an overdue one
     interval: 15s
     input_series:
-      - series: ticketing_jobs{job="ticketing", instance="a", state="late"}
-        values: 0x3 1x15 0x20
-      - series: ticketing_jobs{job="ticketing", instance="a", state="overdue"}
-        values: 0x40
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x40
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="*", state="late"}
+        values: _x4 1x15 stale
     alert_rule_test:
       - {eval_time: 45s, alertname: TicketingJobOverdue, exp_alerts: []}
       - {eval_time: 7m, alertname: TicketingJobOverdue, exp_alerts: []}
       - eval_time: 4m
         alertname: TicketingJobOverdue
         exp_alerts:
-          - exp_labels: {job: ticketing, severity: warning}
+          - exp_labels: {job: ticketing, prefix: "*", severity: warning}
             exp_annotations:
               summary: "Jobs on ticketing are late or overdue"
               description: "Jobs on ticketing that no host started on time, or that haven't succeeded within their --overdue limit: 1. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjoboverdue in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjoboverdue
 
-  - name: a conflict during a rollout, and then a lasting one
+  - name: a conflict
     interval: 1m
     input_series:
-      - series: ticketing_jobs{job="ticketing", instance="a", state="conflict"}
-        values: 1x3 0x23 1x22
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x50
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="*", state="conflict"}
+        values: _x31 1x19
     alert_rule_test:
-      - {eval_time: 3m, alertname: TicketingJobConflict, exp_alerts: []}
       - {eval_time: 30m, alertname: TicketingJobConflict, exp_alerts: []}
       - eval_time: 36m
         alertname: TicketingJobConflict
         exp_alerts:
-          - exp_labels: {job: ticketing, severity: warning}
+          - exp_labels: {job: ticketing, prefix: "*", severity: warning}
             exp_annotations:
               summary: "Jobs on ticketing have schedules in conflict"
               description: "Jobs on ticketing that have two schedules or time zones, or that cron starts more often than their schedule says: 1. To see which, run: ticketing jobs"
@@ -66,36 +69,37 @@ tests:
   - name: a record from the future, until it is reset
     interval: 15s
     input_series:
-      - series: ticketing_jobs{job="ticketing", instance="a", state="impossible"}
-        values: 1x15 0x20
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x40
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="*", state="impossible"}
+        values: 1x15 stale
     alert_rule_test:
       - {eval_time: 6m, alertname: TicketingJobRecordImpossible, exp_alerts: []}
       - eval_time: 3m
         alertname: TicketingJobRecordImpossible
         exp_alerts:
-          - exp_labels: {job: ticketing, severity: warning}
+          - exp_labels: {job: ticketing, prefix: "*", severity: warning}
             exp_annotations:
               summary: "Records of jobs on ticketing have times in the future"
               description: "Jobs on ticketing with a time in the future in their history, because a clock was wrong: 1. Their runs can be rejected. To see which, run: ticketing jobs"
               runbook: /manual/RUNBOOK#ticketingjobrecordimpossible in the console, or monitoring/RUNBOOK.md in the bundle
               runbook_url: http://127.0.0.1:5280/manual/RUNBOOK#ticketingjobrecordimpossible
 
-  - name: a failure that another machine makes up for, and then lasting ones
+  - name: a failing job and a missed one share an alert
     interval: 15s
     input_series:
-      - series: ticketing_jobs{job="ticketing", instance="a", state="failing"}
-        values: 1x7 0x31 1x40
-      - series: ticketing_jobs{job="ticketing", instance="a", state="missed"}
-        values: 0x39 1x40
-      - series: ticketing_jobs{job="ticketing", instance="a", state="finished"}
-        values: 7x80
+      - series: ticketing_jobs_known{job="ticketing", instance="a"}
+        values: 1x80
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="*", state="failing"}
+        values: _x40 1x40
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="*", state="missed"}
+        values: _x40 1x40
     alert_rule_test:
-      - {eval_time: 2m, alertname: TicketingJobFailing, exp_alerts: []}
       - {eval_time: 6m, alertname: TicketingJobFailing, exp_alerts: []}
       - eval_time: 16m
         alertname: TicketingJobFailing
         exp_alerts:
-          - exp_labels: {job: ticketing, severity: warning}
+          - exp_labels: {job: ticketing, prefix: "*", severity: warning}
             exp_annotations:
               summary: "Jobs on ticketing are failing"
               description: "Jobs on ticketing whose last run failed, or that missed a scheduled run: 2. To see which, run: ticketing jobs"
@@ -107,16 +111,14 @@ tests:
     input_series:
       - series: ticketing_jobs_known{job="ticketing", instance="a"}
         values: 1x30
-      - series: ticketing_jobs{job="ticketing", instance="a", state="failing"}
-        values: 9x30
-      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="data/*", key="data/etl", state="failing"}
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="data/*", key="data/etl", state="failing"}
         values: 1x30
-      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="billing/*", key="billing/payroll", state="missed"}
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="billing/*", key="billing/payroll", state="missed"}
         values: _x10 1x20
-      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="billing/*", state="failing"}
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="billing/*", state="failing"}
         values: _x10 3x20
     alert_rule_test:
-      - eval_time: 12m
+      - eval_time: 9m
         alertname: TicketingJobFailing
         exp_alerts:
           - exp_labels: {job: ticketing, severity: warning, prefix: "data/*", key: data/etl}
@@ -150,17 +152,13 @@ tests:
   - name: an alert lasts through 30 minutes without a leader, and ends when the next leader says so
     interval: 1m
     input_series:
-      - series: up{job="ticketing", instance="a"}
-        values: 1x9 0x50
       - series: ticketing_jobs_known{job="ticketing", instance="a"}
         values: 1x9 stale
-      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="data/*", key="data/etl", state="failing"}
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="data/*", key="data/etl", state="failing"}
         values: 1x9 stale
       - series: ticketing_jobs_known{job="ticketing", instance="b"}
         values: 0x39 1x20
-      - series: ticketing_jobs{job="ticketing", instance="b", state="failing"}
-        values: 0x39 1x4 0x15
-      - series: ticketing_jobs_alerting{job="ticketing", instance="b", prefix="data/*", key="data/etl", state="failing"}
+      - series: ticketing_job_incidents{job="ticketing", instance="b", prefix="data/*", key="data/etl", state="failing"}
         values: _x40 1x4 stale
     alert_rule_test:
       - eval_time: 39m
@@ -188,7 +186,7 @@ tests:
     input_series:
       - series: ticketing_jobs_known{job="ticketing", instance="a"}
         values: 1x10
-      - series: ticketing_jobs_alerting{job="ticketing", instance="a", prefix="data/*", key="data/backup", state="slow"}
+      - series: ticketing_job_incidents{job="ticketing", instance="a", prefix="data/*", key="data/backup", state="slow"}
         values: 1x4 stale
     alert_rule_test:
       - {eval_time: 5m, alertname: TicketingJobSlow, exp_alerts: []}
