@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -63,6 +64,7 @@ func TestNodeWithDiscardedLocksJoinsOnlyAfterTheirLeases(t *testing.T) {
 		noError(t, leader.AddMember(t.Context(), used.Self()))
 		noError(t, leader.AddMember(t.Context(), unused.Self()))
 		time.Sleep(GracePeriod - time.Second)
+		synctest.Wait()
 		if st := used.Status(); st.Ready || st.Leader != (Member{}) || !strings.Contains(st.Reason, signDiscarded) {
 			t.Errorf("before the end of the longest lease: got %+v", st)
 		}

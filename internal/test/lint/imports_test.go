@@ -27,48 +27,42 @@ var goLibrary = []string{"client", "core/wire", "internal/clientlib", "core/cale
 
 // belowTheLog is what the packages that handle requests may import besides each other. None of it links Raft or connects nodes.
 var belowTheLog = []string{
-	"core/lock", "core/wire", "internal/base/loopback", "core/internal", "core/contention", "core/grouping", "core/calendar", "internal/base",
+	"core/lock", "core/wire", "core/internal", "core/contention", "core/grouping", "core/calendar", "internal/base",
 }
 
-// narrowed lists the packages that may import less than their place in the tree of docs/internals/architecture.md would allow, with all
-// that they may import from this project. An entry also covers the packages below it, unless they have their own.
+// narrowed lists the packages that may import less than their layer would allow, with all that they may import from this
+// project. An entry also covers the packages below it, unless they have their own.
 var narrowed = map[string][]string{
 	"cmd/ticketing": {commands, "internal/base"},
 	commands:        {"cmd", "internal", "admin", "telemetry", "deploy", "web", "client", "core"},
 
-	// The server never generates a bundle or acts as a client itself, and nothing that only watches it can start it.
-	"internal/server": {"internal", "admin", "telemetry", "web", "core"},
-	"admin":           {"admin", "internal", "web", "core"},
-	"telemetry":       {"telemetry", "internal", "core"},
-
-	// The generator checks settings, but runs no node.
-	"deploy": {
-		"deploy", "dashboards", "internal",
-		"core/config", "internal/base/display", "core/link", "core/lock", "internal/base/loopback", "core/service", "core/wire",
-	},
-	"core/config": {"core/link", "internal/base/loopback", "core/wire", "internal/base"},
-
-	// These packages read the lock table, and must not depend on the client library or on a running node.
-	"telemetry/jobs": {"telemetry/jobs", "core/service", "core/lock", "internal/base/display", "core/calendar", "core/grouping", "internal/base"},
-	"admin/backups":  {"core/lock", "internal/base"},
+	// The server never acts as a client itself.
+	"cmd/internal/instance": {"cmd/internal", "deploy", "admin", "telemetry", "web", "core", "internal/base"},
+	"admin":                 {"admin", "telemetry", "web", "core", "internal/base"},
+	"telemetry":             {"telemetry", "core", "internal/base"},
 
 	// The manual and the sign-in know nothing about locks.
 	"admin/manual":        {"admin/manual", "docs", "dashboards", "internal/base"},
-	"admin/access/openid": {"internal/base/loopback", "internal/base"},
+	"admin/access/openid": {"internal/base"},
+
+	// The commands read settings, but run no node.
+	"core/config": {"core/config", "core/link", "core/wire", "internal/base"},
 
 	// These reach the log only through service.Proposer, so they work without Raft, as in client/clienttest.
-	"core/httpapi": slices.Concat(belowTheLog, []string{"core/server", "core/service"}),
-	"core/server":  slices.Concat(belowTheLog, []string{"core/service"}),
-	"core/service": belowTheLog,
-	"core/local":   belowTheLog,
+	"core/httpapi":    slices.Concat(belowTheLog, []string{"core/server", "core/service"}),
+	"core/server":     slices.Concat(belowTheLog, []string{"core/service"}),
+	"core/service":    belowTheLog,
+	"core/local":      belowTheLog,
+	"core/contention": belowTheLog,
 
 	"client":            goLibrary,
 	"client/clienttest": {"client", "core/server", "core/service", "core/local"},
 
-	// These are pure, and the helpers in internal/base read clocks and files.
-	"core/lock":         {"core/internal/due"},
-	"core/wire":         {},
-	"core/internal/due": {},
+	// These are pure, and most helpers in internal/base read clocks and files.
+	"core/lock":              {"core/internal/due"},
+	"core/wire":              {"internal/base/duration"},
+	"core/internal/due":      {},
+	"internal/base/duration": {},
 }
 
 // onlyIn lists packages that only some parts of the project may import. That keeps libraries
@@ -173,13 +167,13 @@ func checkGroups(p pkg) (found []finding) {
 	return found
 }
 
-// checkAlone checks the dependencies of the packages that other projects import. core/wire may only
-// use the standard library without net. The client may use nothing of this project but goLibrary.
+// checkAlone checks the dependencies of the packages that other projects import. core/wire may use
+// no other module, and not net. The client may use nothing of this project but goLibrary.
 func checkAlone(p pkg) (found []finding) {
 	for _, path := range p.Deps {
 		standard := !strings.Contains(strings.Split(path, "/")[0], ".")
 		switch {
-		case within(p.name(), "core/wire") && (!standard && !within(inProject(path), "core/wire") || path == "net"):
+		case within(p.name(), "core/wire") && (!standard && !within(path, module) || path == "net"):
 		case within(p.name(), "client") && p.name() != "client/clienttest" && within(path, module) && !withinAny(inProject(path), goLibrary):
 		default:
 			continue
@@ -219,23 +213,23 @@ func TestImportsFollowTheLayers(t *testing.T) {
 	checkImports(t, root)
 }
 
-func checkAllRules(drawn drawnTree, p pkg) []finding {
-	return slices.Concat(drawn.check(p), checkNarrowed(p), checkOnlyIn(p), checkGroups(p), checkAlone(p))
+func checkAllRules(listed layers, p pkg) []finding {
+	return slices.Concat(listed.check(p), checkNarrowed(p), checkOnlyIn(p), checkGroups(p), checkAlone(p))
 }
 
 func checkImports(t *testing.T, folders ...string) {
 	t.Helper()
-	drawn := architecture(t)
+	listed := architecture(t)
 	for _, system := range []string{"linux", "darwin", "windows"} {
 		for _, p := range packages(t, system, folders) {
-			report(t, checkAllRules(drawn, p))
+			report(t, checkAllRules(listed, p))
 		}
 	}
 }
 
 func TestImportRulesFindBadSamples(t *testing.T) {
 	t.Parallel()
-	drawn := architecture(t)
+	listed := architecture(t)
 	for _, test := range []struct {
 		importer, imported string
 		isAllowed          bool
@@ -253,7 +247,6 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/replica", module + "/core/replica/internal/shiny", true},
 
 		{"shiny", "fmt", false},
-		{"core/shiny", "fmt", false},
 		{"internal/shiny", "fmt", false},
 		{"cmd/ticketing", module + "/client", false},
 		{commands + "/crontabcmd", module + "/" + commands + "/runcmd/supervisor", false},
@@ -261,10 +254,13 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{commands + "/cli/help", module + "/" + commands + "/runcmd", false},
 		{commands + "/runcmd", module + "/" + clitest, false},
 		{"cmd/internal/instance", module + "/" + commands + "/cli", false},
-		{"cmd/internal/instance", module + "/deploy", false},
-		{"deploy/nodeconfig", module + "/internal/server/instance", false},
-		{"admin/api", module + "/internal/server/notify", false},
-		{"core/service", module + "/internal/jobs", false},
+		{"cmd/internal/instance", module + "/client", false},
+		{"deploy/nodeconfig", module + "/cmd/internal/instance", false},
+		{"admin/api", module + "/deploy/nodeconfig", false},
+		{"telemetry/history", module + "/admin/apitypes", false},
+		{"core/node", module + "/telemetry/jobs", false},
+		{"web", module + "/docs", false},
+		{"deploy", module + "/shiny", false},
 		{"core/service", module + "/core/replica", false},
 		{"core/server", module + "/core/link", false},
 		{"telemetry/jobs", module + "/client", false},
@@ -272,7 +268,7 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/contention", module + "/core/service", false},
 		{"core/lock", module + "/internal/base/bootclock", false},
 		{"internal/base/bootclock", module + "/core/wire", false},
-		{"internal/base/input", module + "/internal/calendar/period", false},
+		{"internal/base/input", module + "/core/calendar/period", false},
 		{"client", module + "/core/service", false},
 		{"client", module + "/core/wirework", false},
 		{"core/wire", module + "/core/lock", false},
@@ -285,7 +281,6 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/node", module + "/admin", false},
 		{"core/config", module + "/deploy", false},
 		{"core/config", module + "/core/replica", false},
-		{"deploy", module + "/core/node", false},
 		{"telemetry", module + "/cmd/ticketing", false},
 		{"core/service", "github.com/hashicorp/raft", false},
 		{"core/node", "github.com/hashicorp/raft-wal/metadb", false},
@@ -304,7 +299,7 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/coretest", "github.com/hashicorp/raft-wal", false},
 	} {
 		p := pkg{ImportPath: module + "/" + test.importer, Imports: []string{test.imported}, Deps: []string{test.imported}}
-		found := checkAllRules(drawn, p)
+		found := checkAllRules(listed, p)
 		if isAllowed := len(found) == 0; isAllowed != test.isAllowed {
 			t.Errorf("%s imports %s: found %q, want it allowed: %t", test.importer, test.imported, found, test.isAllowed)
 		}

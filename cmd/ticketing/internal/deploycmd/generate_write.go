@@ -25,9 +25,9 @@ const maxListedChanges = 12
 
 // ChangeFlags are the flags of all commands that change a bundle.
 type ChangeFlags struct {
-	caKeys       string
-	apply        bool
-	check        bundleCheck
+	caKeys string
+	apply  bool
+	check  bundleCheck
 }
 
 // Register adds the flags to a command.
