@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
@@ -29,6 +30,7 @@ type Broker struct {
 
 	cfg         Config
 	hasLogger   bool        // the program has set Config.Logger
+	warnedOfCA  atomic.Bool // see warnOfSkippedCA
 	servers     any         // equal for brokers that are known to share their locks
 	inherited   wire.Tokens // Config.Holding
 	clock       *clock

@@ -86,7 +86,7 @@ func readClientFile(path string, known *clientfile.File) (*clientfile.File, erro
 	settings := tlsOf(content)
 	tlsFaults := settings.check()
 	if len(tlsFaults) == 0 && settings.Mode == TLSCA {
-		_, err := settings.authorities()
+		_, _, err := settings.authorities()
 		tlsFaults = append(tlsFaults, err)
 	}
 	if err := errors.Join(append(faults, tlsFaults...)...); err != nil {

@@ -38,7 +38,7 @@ type Config struct {
 	//
 	// So that you can rotate the client token, the broker reads TokenFile or calls TokenFunc for each new connection
 	// and every 30 seconds. When the value changes, the broker reconnects without interrupting acquires. The file can
-	// have up to 4 KiB of UTF-8 or UTF-16, and white space around its content is ignored. Token and the result of
+	// have up to 4 KiB of UTF-8 text, and white space around its content is ignored. Token and the result of
 	// TokenFunc are used exactly as they are. Close waits for a running TokenFunc.
 	Token     string
 	TokenFile string

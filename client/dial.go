@@ -91,7 +91,7 @@ func (b *Broker) open(sl *slot) (*session, error) {
 func (s *session) handshake(cfg *Config) error {
 	var own *x509.Certificate
 	if cfg.TLS.Mode != TLSOff {
-		tlsConfig, err := cfg.TLS.config(s.node.addr)
+		tlsConfig, err := cfg.TLS.config(s.node.addr, s.b.warnOfSkippedCA)
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -9,6 +10,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"log/slog"
 	"math/big"
 	"net"
 	"os"
@@ -222,6 +224,30 @@ func awaitFailure(t *testing.T, b *Broker, why string) {
 		case time.Since(began) > 30*time.Second:
 			t.Fatalf("error: got %v, want one with %q", err, why)
 		}
+	}
+}
+
+func TestADamagedCAIsNotSkippedSilently(t *testing.T) {
+	ca := newAuthority(t)
+	pair, err := tls.LoadX509KeyPair(ca.issue("server"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var log bytes.Buffer
+	b, err := New(Config{
+		Addrs:  []string{listen(t, &tls.Config{Certificates: []tls.Certificate{pair}})},
+		TLS:    TLS{Mode: TLSCA, CAFile: ca.file("two.pem", append(ca.pem(), ca.pem()[:100]...))},
+		Logger: slog.New(slog.NewTextHandler(&log, nil)),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	err = b.WaitReady(ctx)
+	b.Close()
+	if err != nil || strings.Count(log.String(), "PEM block 2 lacks its last line") != 1 {
+		t.Errorf("got %v, and the log %q", err, &log)
 	}
 }
 

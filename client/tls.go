@@ -77,7 +77,7 @@ func (t *TLS) check() []error {
 		return faults
 	}
 	if t.CAFile != "" {
-		if _, err := t.authorities(); err != nil {
+		if _, _, err := t.authorities(); err != nil {
 			faults = append(faults, err)
 		}
 	}
@@ -87,8 +87,9 @@ func (t *TLS) check() []error {
 	return faults
 }
 
-// config returns the TLS configuration for a connection to addr. It reads the files again.
-func (t *TLS) config(addr string) (*tls.Config, error) {
+// config returns the TLS configuration for a connection to addr. It reads the files again, and shows the CAs' PEM to
+// inspect.
+func (t *TLS) config(addr string, inspect func(pem []byte)) (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName, Time: certs.Now}
 	if cfg.ServerName == "" {
 		cfg.ServerName, _, _ = net.SplitHostPort(addr)
@@ -96,7 +97,9 @@ func (t *TLS) config(addr string) (*tls.Config, error) {
 	var err error
 	switch t.Mode {
 	case TLSCA:
-		cfg.RootCAs, err = t.authorities()
+		var pem []byte
+		cfg.RootCAs, pem, err = t.authorities()
+		inspect(pem)
 	case TLSInsecureSkipVerify:
 		cfg.InsecureSkipVerify = true
 	}
@@ -107,9 +110,7 @@ func (t *TLS) config(addr string) (*tls.Config, error) {
 	return cfg, err
 }
 
-func (t *TLS) authorities() (*x509.CertPool, error) {
-	var pem []byte
-	var err error
+func (t *TLS) authorities() (pool *x509.CertPool, pem []byte, err error) {
 	if t.CAFunc != nil {
 		if pem, err = t.CAFunc(); err == nil {
 			pem, err = input.Decode(pem)
@@ -119,13 +120,21 @@ func (t *TLS) authorities() (*x509.CertPool, error) {
 		pem, err = input.ReadPEM(t.CAFile)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("TLS: read CA certificates: %w", err)
+		return nil, nil, fmt.Errorf("TLS: read CA certificates: %w", err)
 	}
-	pool := x509.NewCertPool()
+	pool = x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, errors.New("TLS: read CA certificates: no PEM certificate found")
+		return nil, nil, errors.New("TLS: read CA certificates: no PEM certificate found")
 	}
-	return pool, nil
+	return pool, pem, nil
+}
+
+// warnOfSkippedCA logs, once, that a part of the CAs' PEM is unusable. The other certificates may be enough.
+func (b *Broker) warnOfSkippedCA(pem []byte) {
+	skipped := certs.CheckComplete(pem)
+	if skipped != nil && !b.warnedOfCA.Swap(true) {
+		b.cfg.Logger.Warn("ignoring a part of the CA certificates", "error", skipped)
+	}
 }
 
 func (t *TLS) certificates() ([]tls.Certificate, error) {

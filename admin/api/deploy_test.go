@@ -162,7 +162,7 @@ func TestInvalidBundleRequests(t *testing.T) {
 	for body, want := range map[string]string{
 		``:           "must be a JSON object",
 		`[]`:         "must be a JSON object",
-		`{spec: {}}`: "line 1, column 2: the double quotes are missing",
+		`{spec: {}}`: "at byte 2: invalid character 's'",
 		"\ufeff" + `{"spec":{"what":1},"reason":"x"}`: "unknown field",
 		`{}`:                                     "field spec",
 		`{"spec":` + goodSpec + `}`:              "reason",

@@ -48,7 +48,9 @@ func (c *checker) clusterTLS() {
 	} else if conf != nil {
 		if err := link.Check(link.Files{Cert: cluster.Cert, Key: cluster.Key, CA: cluster.CA}, cluster.NodeID); err != nil {
 			c.fileFault("cluster.cert", err)
+			return
 		}
+		c.readCA("cluster.ca", cluster.CA) // only for its warning about skipped certificates
 	}
 }
 

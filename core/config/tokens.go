@@ -64,9 +64,6 @@ func (c *checker) parseTokens(data []byte) {
 			return
 		}
 		token, err := parseTokenLine(fields)
-		if bytes.IndexByte(text, 0) >= 0 {
-			err = errors.New("NUL bytes, as when PowerShell appends UTF-16 to a file; save the file as UTF-8")
-		}
 		if err != nil {
 			c.fault(tokensFileKey, "line %d: %v", line, err)
 			continue

@@ -25,7 +25,7 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 var mistakes = map[string]string{
 	``:                                   "one JSON object",
 	`{"key": "k"} {}`:                    "one JSON object",
-	"{\"key\": \"\xff\"}":                "line 1, column 10: this is neither UTF-8",
+	"{\"key\": \"\xff\"}":                "encode it as UTF-8",
 	`{}`:                                 `missing field "key"`,
 	`{"Key": "k"}`:                       `unknown field "Key"`,
 	`{"key": "k", "key": "l"}`:           "repeated field",
@@ -98,7 +98,7 @@ func TestBodiesFromWindowsLockTheSameKey(t *testing.T) {
 		n.post("acquire", "\ufeff"+`{"key": "k"}`).want(200, "key=k")
 		n.post("acquire", inUTF16(`{"key": "k"}`+"\r\n"), "Content-Type", "application/json; charset=utf-16").want(409, "code=held")
 		message := n.post("acquire", `{key: k}`).want(400, "code=invalid")["message"].(string)
-		if !strings.Contains(message, "line 1, column 2: the double quotes are missing") {
+		if !strings.Contains(message, "at byte 2: invalid character 'k'") {
 			t.Errorf("got %q", message)
 		}
 	})

@@ -8,15 +8,12 @@ const ADVICE = 'use the client.json that "ticketing generate" wrote';
 
 export type ClientFile = ReturnType<typeof parseClientFile>;
 
-/** Reads a file in UTF-8 or UTF-16, with or without a byte order mark. */
+/** Reads a file in UTF-8, with or without a byte order mark. */
 export function readText(path: string): string {
   if (statSync(path).size > MAX_FILE) throw new RangeError(`file too large: the limit is ${MAX_FILE} bytes`);
   const data = readFileSync(path);
-  const isLittleEndian = (data[0] === 0xff && data[1] === 0xfe) || data[1] === 0;
-  const isBigEndian = (data[0] === 0xfe && data[1] === 0xff) || data[0] === 0;
-  if (!isLittleEndian && !isBigEndian) return new TextDecoder().decode(data);
-  if (data.length % 2) throw new TypeError('the text is neither UTF-8 nor valid UTF-16: save it as UTF-8');
-  return new TextDecoder('utf-16le').decode(isLittleEndian ? data : data.swap16());
+  if (data.includes(0)) throw new TypeError(`${path}: the text is not in UTF-8; save it as UTF-8`);
+  return new TextDecoder().decode(data);
 }
 
 export function trim(text: string): string {

@@ -1,5 +1,6 @@
 // URLs, the client token and TLS: from a client file or from separate settings, never both (docs/internals/CLIENT.md).
 
+import { X509Certificate } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
@@ -188,6 +189,7 @@ function versionOf(content: Content): Version {
   const { ca, cert, key, token, server_name: name } = content;
   const urls = [...new Set(content.urls.map((url) => checkedUrl(url, content)))];
   if (ca && !ca.includes('-----BEGIN CERTIFICATE-----')) throw new TypeError('the CA is not a certificate in PEM');
+  warnOfDamagedCa(ca);
 
   const tls: ConnectionOptions = { rejectUnauthorized: true }; // whatever NODE_TLS_REJECT_UNAUTHORIZED says
   const trust = ca && { ca, allowPartialTrustChain: true }; // the CA may be an intermediate one
@@ -197,6 +199,19 @@ function versionOf(content: Content): Version {
   if (name) tls.checkServerIdentity = (_, certificate) => checkServerIdentity(name, certificate);
   if (name && !isIP(name)) tls.servername = name;
   return { urls, ca, token, tls };
+}
+
+/** Node silently skips a certificate that it can't read, and may skip those after it. */
+function warnOfDamagedCa(ca: string): void {
+  const parts = ca.split(/^(?=[^#\n]*BEGIN CERTIFICATE)|(?<=^[^#\n]*END CERTIFICATE.*\r?\n)/m);
+  const blocks = parts.filter((part) => /^[^#\n]*(BEGIN|END) CERTIFICATE/m.test(part));
+  for (const [i, block] of blocks.entries()) {
+    try {
+      new X509Certificate(block);
+    } catch {
+      process.emitWarning(`ticketing: certificate ${i + 1} of the CA is ignored: copy it again, without indentation`);
+    }
+  }
 }
 
 function checkedUrl(text: string, content: Content): string {

@@ -20,10 +20,10 @@ test('the client file', (t) => {
   const path = join(dir, 'client.json');
   const empty = parseClientFile('{"format":1}');
   const cases = load('internal/clientlib/clientfile/testdata/cases.json');
-  for (const { name, text, hex, repeat = '', times, want, error } of cases) {
+  for (const { name, text, hex, repeat = '', times, only, want, error = 'save it as UTF-8' } of cases) {
     writeFileSync(path, hex ? Buffer.from(hex, 'hex') : text + repeat.repeat(times));
     const read = () => parseClientFile(readText(path));
-    if (want) assert.deepEqual(read(), { ...empty, ...want }, name);
+    if (want && !only) assert.deepEqual(read(), { ...empty, ...want }, name);
     else assert.throws(read, ({ message }) => message.includes(error) && !message.includes('s3cret'), name);
   }
 });

@@ -115,10 +115,17 @@ def test_durations_are_those_of_the_commands(text, result):
 )
 def test_a_wrong_token_file_gets_a_hint(proxy, tmp_path, text, hint):
     proxy.always["holders"] = refuse(401, "unauthorized")
-    (tmp_path / "token").write_text(text + "\r\n", "utf-16")
+    (tmp_path / "token").write_text(text + "\r\n", "utf-8-sig")
     with pytest.raises((ValueError, Rejected), match=hint) as caught:
         Locks(proxy.address, token_file=tmp_path / "token").holders("a")
     assert SECRET not in str(caught.value)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-be"])
+@pytest.mark.parametrize("setting", ["token_file", "ca"])
+def test_another_encoding_is_refused_with_advice(tmp_path, setting, encoding):
+    (tmp_path / "file").write_text(SECRET, encoding)
+    pytest.raises(ValueError, Locks, "127.0.0.1:1", **{setting: tmp_path / "file"}).match("save it as UTF-8")
 
 
 @pytest.mark.parametrize(("path", "hint"), [("~/token", "home"), ("$HOME/token", "variables"), ("'token'", "quotes")])
@@ -172,6 +179,18 @@ def test_a_client_file_with_tls(certificates, tmp_path, monkeypatch, in_memory):
         assert asyncio.run(work()) > 0
 
 
+def test_no_certificate_is_skipped_silently(certificates, tmp_path, caplog):
+    pem, ca = (tmp_path / "cert").read_text(), tmp_path / "ca"
+    ca.write_text(pem + pem)
+    Locks("127.0.0.1:1", ca=ca)
+    assert "damaged" not in caplog.text
+    ca.write_text(pem + pem[1:])
+    Locks("127.0.0.1:1", ca=ca)
+    assert "damaged certificate" in caplog.text
+    ca.write_text(pem + pem[:100])
+    pytest.raises(ValueError, Locks, "127.0.0.1:1", ca=ca).match("certificate")
+
+
 def test_a_url_that_ends_in_v1_gets_a_hint(server):
     fails(Rejected, Locks(f"http://{server}/v1").hold("a"), "/v1/v1/acquire.*remove /v1")
 
@@ -199,9 +218,8 @@ def test_tls_and_a_rotated_token_from_variables(certificates, tmp_path, monkeypa
             monkeypatch.setenv("TICKETING_" + name, value)
         work = Locks().hold("a")(lambda: "ran")
         assert pytest.raises(Rejected, work).value.code == "unauthorized"
-        for encoding in ("utf-16", "utf-16-be", "utf-8-sig"):
-            (tmp_path / "token").write_text(SECRET + "\r\n", encoding)
-            assert work() == "ran" and Locks().holders("a") == []
+        (tmp_path / "token").write_text(SECRET + "\r\n", "utf-8-sig")
+        assert work() == "ran" and Locks().holders("a") == []
         (tmp_path / "token").write_text("")
         assert work() == "ran"
 

@@ -101,8 +101,8 @@ impl Builder {
         self.token_fn(move || Ok(token.clone()))
     }
 
-    /// Reads the client token from a file, for each new connection. The file has at most 4 KiB of UTF-8
-    /// or UTF-16. White space around the token is ignored.
+    /// Reads the client token from a file, for each new connection. The file has at most 4 KiB of UTF-8.
+    /// White space around the token is ignored.
     pub fn token_file(self, path: impl Into<PathBuf>) -> Self {
         let path = path.into();
         let mut builder = self.token_fn(move || input::read_token(&path).map(String::into_bytes));

@@ -2,10 +2,9 @@
 
 use std::path::Path;
 
-use crate::{
-    input::{read_text, trim},
-    json::{self, Value},
-};
+use serde_json::{Map, Value};
+
+use crate::input::{read_text, trim};
 
 /// The variable that names the file.
 pub(crate) const VARIABLE: &str = "TICKETING_CLIENT_FILE";
@@ -38,10 +37,10 @@ impl ClientFile {
     }
 
     fn parse(text: &str) -> Result<Self, String> {
-        let members = match json::parse(text.trim_start_matches('\u{feff}')) {
+        let members = match serde_json::from_str(text.trim_start_matches('\u{feff}')) {
             Ok(Value::Object(members)) => Members(members),
             Ok(_) => return Err(format!("not a JSON object: {ADVICE}")),
-            Err(line) => return Err(format!("invalid JSON in line {line}: {ADVICE}")),
+            Err(err) => return Err(format!("invalid JSON in line {}: {ADVICE}", err.line())),
         };
         members.check_format()?;
 
@@ -75,18 +74,15 @@ impl ClientFile {
     }
 }
 
-struct Members(Vec<(String, Value)>);
+struct Members(Map<String, Value>);
 
 impl Members {
     fn get(&self, name: &str) -> &Value {
-        self.0.iter().rfind(|(key, _)| key == name).map_or(&Value::Null, |(_, value)| value)
+        self.0.get(name).unwrap_or(&Value::Null)
     }
 
     fn check_format(&self) -> Result<(), String> {
-        let number = match self.get("format") {
-            Value::Number(text) => text.parse().unwrap_or(0),
-            _ => 0,
-        };
+        let number = self.get("format").as_i64().and_then(|number| i32::try_from(number).ok()).unwrap_or(0);
         match number {
             FORMAT => Ok(()),
             ..FORMAT => Err(r#""format" must be a whole number from 1: check that this is a client.json"#.into()),
@@ -105,7 +101,7 @@ impl Members {
     fn text(&self, name: &str) -> Result<&str, String> {
         match self.get(name) {
             Value::Null => Ok(""),
-            Value::Text(text) => Ok(text),
+            Value::String(text) => Ok(text),
             _ => Err(format!("{name:?} must be a string")),
         }
     }
@@ -113,12 +109,12 @@ impl Members {
     fn texts(&self, name: &str) -> Result<Vec<String>, String> {
         let invalid = || format!("{name:?} must be a list of strings");
         let entry = |value: &Value| match value {
-            Value::Text(text) => Ok(trim(text).to_owned()),
+            Value::String(text) => Ok(trim(text).to_owned()),
             _ => Err(invalid()),
         };
         match self.get(name) {
             Value::Null => Ok(Vec::new()),
-            Value::List(entries) => entries.iter().map(entry).collect(),
+            Value::Array(entries) => entries.iter().map(entry).collect(),
             _ => Err(invalid()),
         }
     }

@@ -85,7 +85,7 @@ impl Node {
     fn failed(&mut self, why: Error) {
         self.mismatches = match why.kind() {
             _ if !why.mismatch => 0,
-            ErrorKind::Config => MAX_MISMATCHES, // a single or an old server, which no load balancer mixes with others
+            ErrorKind::Config => MAX_MISMATCHES, // no load balancer mixes a single or outdated server with others
             _ => self.mismatches.saturating_add(1),
         };
         (self.session, self.why, self.failed_at) = (None, why, Some(Instant::now()));

@@ -1,4 +1,4 @@
-//! Reads files as people save them, by the rules of the Go package internal/base/input.
+//! Reads files as people save them, by the rules of the Go package internal/base/input, but only in UTF-8.
 
 use std::{
     fs::File,
@@ -31,7 +31,9 @@ pub(crate) fn read_pem(path: &Path) -> io::Result<String> {
     Ok(clean_pem(&read_text(path, MAX_PEM)?))
 }
 
+/// The parser of PEM silently skips an indented block, and one that was joined to another without a line break.
 pub(crate) fn clean_pem(text: &str) -> String {
+    let text = text.replace('\u{feff}', "").replace("----------BEGIN ", "-----\n-----BEGIN ");
     let lines = text.split(['\r', '\n']).map(trim);
     lines.filter(|line| !line.is_empty()).flat_map(|line| [line, "\n"]).collect()
 }
@@ -42,7 +44,10 @@ pub(crate) fn read_text(path: &Path, limit: u64) -> io::Result<String> {
         if File::open(path)?.take(limit + 1).read_to_end(&mut data)? as u64 > limit {
             return Err(io::Error::other(format!("file too large: the limit is {limit} bytes")));
         }
-        decode(&data).ok_or_else(|| io::Error::other("the text is neither UTF-8 nor valid UTF-16; save it as UTF-8"))
+        if data.contains(&0) {
+            return Err(io::Error::other("the text is not in UTF-8; save it as UTF-8"));
+        }
+        Ok(String::from_utf8_lossy(&data).into_owned()) // comments in PEM may be Latin-1
     };
     read().map_err(|err| {
         let name = path.to_string_lossy();
@@ -51,17 +56,6 @@ pub(crate) fn read_text(path: &Path, limit: u64) -> io::Result<String> {
             None => io::Error::new(err.kind(), format!("{name}: {err}")),
         }
     })
-}
-
-/// Decodes UTF-16 that starts with a byte order mark or with ASCII, or else UTF-8.
-fn decode(data: &[u8]) -> Option<String> {
-    let unit = match data {
-        [0xff, 0xfe, ..] | [_, 0, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] | [0, _, ..] => u16::from_be_bytes,
-        _ => return Some(String::from_utf8_lossy(data).into_owned()), // comments in PEM may be Latin-1
-    };
-    let (pairs, []) = data.as_chunks() else { return None };
-    char::decode_utf16(pairs.iter().copied().map(unit)).map(|c| c.ok().filter(|c| *c != '\0')).collect()
 }
 
 /// Names what a shell would have replaced in a path.

@@ -26,7 +26,6 @@ mod identity;
 mod input;
 mod intervention;
 mod job;
-mod json;
 mod kept;
 mod key;
 mod limit;

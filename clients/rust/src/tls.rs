@@ -95,9 +95,15 @@ pub(crate) fn explain_mismatch(err: &io::Error) -> Option<&'static str> {
     }
 }
 
-fn certificates(pem: &str) -> io::Result<Vec<CertificateDer<'static>>> {
-    let all: Result<_, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
-    all.map_err(|_| io::Error::other(INVALID_PEM))
+pub(crate) fn certificates(pem: &str) -> io::Result<Vec<CertificateDer<'static>>> {
+    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+    let all = all.map_err(|_| io::Error::other(INVALID_PEM))?;
+    // The parser silently skips a certificate whose first line is damaged.
+    let last_lines = pem.lines().filter(|line| !line.starts_with('#') && line.contains("END CERTIFICATE"));
+    if all.len() < last_lines.count() {
+        tracing::warn!("ignoring a damaged certificate in PEM: copy it again");
+    }
+    Ok(all)
 }
 
 fn private_key(pem: &str) -> io::Result<PrivateKeyDer<'static>> {

@@ -2,19 +2,21 @@
 // thing that the person could have meant. If the input is ambiguous, it leaves the input unchanged and provides a hint for the
 // error message. The Rust library has similar rules in input.rs.
 //
-// The client library imports this package, so it uses only the standard library and package certs.
+// The client library imports this package, so keep its dependencies small.
 package input
 
 import (
 	"bytes"
 	"crypto/tls"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"unicode/utf16"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/ticketing-io/ticketing/internal/base/certs"
 )
@@ -119,48 +121,23 @@ func lineEnd(text []byte) int {
 	return len(start) + len(label) + len(dashes)
 }
 
-const byteOrderMark = "\ufeff"
+var errEncoding = errors.New("the text is not in UTF-8; save it as UTF-8")
 
-var errEncoding = errors.New("the text is neither UTF-8 nor valid UTF-16; save it as UTF-8")
+// lineEnds are replaced with LF, in this order. Files that were joined with cat have a mark at the start of each part.
+var lineEnds = [][]byte{[]byte("\r\n"), []byte("\r"), []byte("\n\ufeff")}
 
-// Decode converts text in UTF-8 or UTF-16 to UTF-8 with LF and without byte order marks. Lines keep
-// their numbers.
+// Decode converts text in UTF-8, or in UTF-16 with a byte order mark, to UTF-8 with LF and without marks. Other bytes
+// pass, such as those of a comment in Latin-1, unless they include NUL.
 func Decode(data []byte) ([]byte, error) {
-	if order := utf16Order(data); order != nil {
-		units := make([]uint16, len(data)/2)
-		for i := range units {
-			units[i] = order.Uint16(data[2*i:])
-		}
-		text := []byte(string(utf16.Decode(units)))
-		if len(data)%2 != 0 || bytes.ContainsAny(text, "\x00\ufffd") {
-			return nil, errEncoding
-		}
-		data = text
+	decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	isDamaged := !utf8.Valid(data) && bytes.Contains(decoded, []byte("\ufffd"))
+	if err != nil || isDamaged || bytes.Contains(decoded, []byte{0}) {
+		return nil, errEncoding
 	}
-	if !bytes.ContainsRune(data, '\n') {
-		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
-	}
-	text := make([]byte, 0, len(data))
-	for line := range bytes.Lines(data) {
-		line, ended := bytes.CutSuffix(line, []byte("\n"))
-		// Files that were joined with cat have a mark at the start of each part.
-		text = append(text, bytes.TrimRight(bytes.TrimLeft(line, byteOrderMark), "\r")...)
-		if ended {
-			text = append(text, '\n')
+	for _, end := range lineEnds {
+		if bytes.Contains(decoded, end) { // ReplaceAll would copy a large file even without a match
+			decoded = bytes.ReplaceAll(decoded, end, []byte("\n"))
 		}
 	}
-	return text, nil
-}
-
-// utf16Order returns the byte order of UTF-16 that starts with a mark or with ASCII, or else nil.
-func utf16Order(data []byte) binary.ByteOrder {
-	switch {
-	case len(data) < 2:
-		return nil
-	case data[0] == 0xff && data[1] == 0xfe, data[1] == 0:
-		return binary.LittleEndian
-	case data[0] == 0xfe && data[1] == 0xff, data[0] == 0:
-		return binary.BigEndian
-	}
-	return nil
+	return decoded, nil
 }

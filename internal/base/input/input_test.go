@@ -22,7 +22,7 @@ func write(t *testing.T, data []byte) string {
 	return name
 }
 
-// The Rust library is tested with the same cases.
+// The Rust library is tested with the same cases, but rejects those that have "only".
 func TestTokenFiles(t *testing.T) {
 	var cases []struct{ Name, Hex, Token, Hint, Error string }
 	data, err := os.ReadFile("testdata/tokens.json")
@@ -45,6 +45,25 @@ func TestJoinedAndIndentedPEM(t *testing.T) {
 	got, err := ReadPEM(write(t, []byte("\ufeff  -----A----- \r\n\r\n\tb\r\n\ufeff-----C-----")))
 	if string(got) != "-----A-----\nb\n-----C-----\n" || err != nil {
 		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+func TestDecode(t *testing.T) {
+	for data, want := range map[string]string{
+		"a":                         "a",
+		"\ufeffa\r\n\ufeffb\r\n":    "a\nb\n",
+		"a\rb\r":                    "a\nb\n",
+		"# gr\xf6\xdfe\na":          "# gr\xf6\xdfe\na",
+		"\ufffd":                    "\ufffd",
+		"\xfe\xff\x00a\x00\r\x00\n": "a\n",
+	} {
+		if got, err := Decode([]byte(data)); string(got) != want || err != nil {
+			t.Errorf("%q: got %q, %v", data, got, err)
+		}
+	}
+	// PowerShell's >> appends UTF-16. A certificate in that part must not vanish.
+	if got, err := Decode([]byte("a\nb\x00\r\x00\n\x00")); !errors.Is(err, errEncoding) {
+		t.Errorf("two encodings: got %q, %v", got, err)
 	}
 }
 

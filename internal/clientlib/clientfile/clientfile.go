@@ -77,7 +77,7 @@ func Read(path string) (File, error) {
 	return f, nil
 }
 
-// Parse decodes a file in UTF-8 or UTF-16. It ignores unknown fields, and doesn't look into the addresses
+// Parse decodes a file as input.Decode reads it. It ignores unknown fields, and doesn't look into the addresses
 // and the PEM texts. No error repeats a value, because each may be a secret.
 func Parse(data []byte) (File, error) {
 	members, err := decodeObject(data)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -17,7 +18,8 @@ type sharedCase struct {
 	Name, Text, Hex, Repeat string
 	Times                   int
 	Want                    File
-	Error                   string // a part of the error
+	Error                   string   // a part of the error
+	Only                    []string // if set, the other languages say to save the file as UTF-8
 }
 
 func (c sharedCase) bytes() []byte {
@@ -42,6 +44,9 @@ func TestSharedCases(t *testing.T) {
 	for _, c := range sharedCases(t) {
 		if err := os.WriteFile(path, c.bytes(), 0o600); err != nil {
 			t.Fatal(err)
+		}
+		if c.Only != nil && !slices.Contains(c.Only, "go") {
+			c.Error = "save it as UTF-8"
 		}
 		got, err := Read(path)
 		message := fmt.Sprint(err)

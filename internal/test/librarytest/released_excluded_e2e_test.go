@@ -75,6 +75,16 @@ var excludedTests = map[string][]excludedTest{
 		{pythonIntegration + "test_fence_more.py", "test_the_command_timeout_of_asyncpg_limits_the_whole_wait", passesConnect},
 		{pythonIntegration + "test_fence_check.py", "test_a_connect_function_is_not_called_to_end_a_frozen_holder", passesConnect},
 		{pythonIntegration + "test_fence_check.py", "test_a_check_in_a_savepoint_of_sql_is_logged", checksInSavepoint},
+
+		{javaTests + "ClientFileTest.java", "filesMeanTheSameAsInGo", readsUTF16},
+		{javaTests + "InputTest.java", "filesAreReadAsPeopleSaveThem", readsUTF16},
+		{javaTests + "TlsTest.java", "variablesCanNameOneFileFromWindows", readsUTF16},
+		{"clients/node/test/shared-cases.test.mjs", "the client file", readsUTF16},
+		{"clients/python/tests/test_input.py", "test_a_wrong_token_file_gets_a_hint", readsUTF16},
+		{"clients/python/tests/test_input.py", "test_tls_and_a_rotated_token_from_variables", readsUTF16},
+		{"clients/python/tests/test_client_file.py", "test_files_mean_the_same_as_in_go", expectsOldAdvice},
+		{rustTests + "input.rs", "token_files_mean_the_same_as_in_go", readsUTF16},
+		{rustTests + "client_file.rs", "", "It imports the private JSON parser, which serde_json has replaced."},
 	},
 }
 
@@ -89,5 +99,7 @@ const (
 	advisesDataDir       = "It expects the advice to pass --data-dir, which only servers of 0.10.0 need."
 	callsLenientCheck    = "It calls Fence.Check, itself or through one of its steps. Protect replaces that."
 	passesConnect        = "It passes the argument connect to fence.PostgreSQL. frozen_after=None replaces that."
+	readsUTF16           = "It expects the library to read a file in UTF-16."
+	expectsOldAdvice     = "It expects other words in the errors for files that aren't in UTF-8."
 	checksInSavepoint    = "It expects a check inside a savepoint to pass, although that protects nothing."
 )

@@ -5,7 +5,7 @@ import re
 from dataclasses import dataclass, field
 from typing import Any, NoReturn
 
-from ._input import File, read_text, trim
+from ._input import NOT_UTF8, File, read_bytes, trim
 
 FORMAT = 1
 MAX_FORMAT = 2**31 - 1
@@ -30,17 +30,17 @@ class ClientFile:
 def read_client_file(path: File) -> ClientFile:
     """Return the file's content. No error repeats a value, because each may be a secret."""
     try:
-        text = read_text(path, MAX_SIZE)
+        data = read_bytes(path, MAX_SIZE)
     except OSError as error:
         raise type(error)(error.errno, f"client file: {error.strerror}", error.filename) from None
     try:
-        return _parse(text)
+        return _parse(data)
     except ValueError as error:
         raise ValueError(f"client file {path}: {error}") from None
 
 
-def _parse(text: str) -> ClientFile:
-    members = _decode_object(text)
+def _parse(data: bytes) -> ClientFile:
+    members = _decode_object(data)
     number = members.get("format")
     if type(number) is not int or not 1 <= number <= MAX_FORMAT:
         raise ValueError('"format" must be a whole number from 1: check that this is a client.json')
@@ -67,19 +67,21 @@ def _parse(text: str) -> ClientFile:
     return content
 
 
-def _decode_object(text: str) -> dict[str, Any]:
+def _decode_object(data: bytes) -> dict[str, Any]:
     def refuse_constant(name: str) -> NoReturn:
         raise ValueError(name)
 
-    members, problem = None, "not a JSON object"
+    members, problem = None, f"not a JSON object: {_ADVICE}"
     try:
-        members = json.loads(text.lstrip("\ufeff"), parse_constant=refuse_constant)
+        members = json.loads(data, parse_constant=refuse_constant)
     except json.JSONDecodeError as error:  # it has the whole text, so it must not become the context of another error
-        problem = f"invalid JSON in line {error.lineno}"
+        problem = f"invalid JSON in line {error.lineno}: {_ADVICE}"
+    except UnicodeDecodeError:
+        problem = NOT_UTF8
     except (ValueError, RecursionError):
-        problem = "invalid JSON"
+        problem = f"invalid JSON: {_ADVICE}"
     if not isinstance(members, dict):
-        raise ValueError(f"{problem}: {_ADVICE}")
+        raise ValueError(problem)
     return members
 
 

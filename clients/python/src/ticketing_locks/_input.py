@@ -7,6 +7,7 @@ File = str | os.PathLike[str]
 
 QUOTES = tuple("\"'`\u201c\u201d\u2018\u2019")
 INVISIBLE = r"[\s\ufeff\u200b]"
+NOT_UTF8 = "the text is not in UTF-8; save it as UTF-8"
 
 _UNITS = {
     name: length
@@ -47,7 +48,14 @@ def parse_duration(name: str, text: str) -> float:
 
 
 def read_text(path: File, limit: int) -> str:
-    """Read a file in UTF-8 or UTF-16."""
+    """Read a file in UTF-8. Invalid bytes become U+FFFD, because comments in PEM may be Latin-1."""
+    text = read_bytes(path, limit).decode("utf-8-sig", "replace")
+    if "\0" in text:
+        raise ValueError(f"read {path}: {NOT_UTF8}")
+    return text
+
+
+def read_bytes(path: File, limit: int) -> bytes:
     try:
         with open(path, "rb") as file:
             data = file.read(limit + 1)
@@ -58,11 +66,7 @@ def read_text(path: File, limit: int) -> str:
         raise FileNotFoundError(error.errno, f"{error.strerror}; {hint}", error.filename) from None
     if len(data) > limit:
         raise ValueError(f"read {path}: file too large: the limit is {limit} bytes")
-    little = data[:2] == b"\xff\xfe" or data[1:2] == b"\0"
-    big = data.startswith((b"\xfe\xff", b"\0"))
-    if (little or big) and len(data) % 2:
-        raise ValueError(f"read {path}: the text is neither UTF-8 nor valid UTF-16; save it as UTF-8")
-    return data.decode("utf-16-le" if little else "utf-16-be" if big else "utf-8", "replace")
+    return data
 
 
 def _path_hint(path: str) -> str:

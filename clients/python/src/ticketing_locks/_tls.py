@@ -1,6 +1,7 @@
 """SSL contexts, from PEM files or from a client file."""
 
 import os
+import re
 import ssl
 import stat
 import tempfile
@@ -10,6 +11,7 @@ from pathlib import Path
 
 from ._client_file import ClientFile
 from ._input import File, read_text, trim
+from ._log import warn
 
 MAX_PEM_FILE = 4 << 20
 
@@ -111,10 +113,15 @@ def _read_ca(path: File) -> ssl.SSLContext:
 def _trust(pem: str, source: str) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # the file may have an intermediate CA
+    clean = _clean_pem(pem)
     try:
-        context.load_verify_locations(cadata=_clean_pem(pem))
+        context.load_verify_locations(cadata=clean)
     except (ssl.SSLError, ValueError) as error:
         raise ValueError(f"{source} has no valid certificate in PEM") from error
+    # OpenSSL silently skips a certificate whose first line is damaged.
+    last_lines = re.findall(r"^[^#\n]*END CERTIFICATE", pem, re.MULTILINE)
+    if clean.splitlines().count("-----BEGIN CERTIFICATE-----") < len(last_lines):
+        warn("%s has a damaged certificate, which is ignored: copy it again", source)
     return context
 
 

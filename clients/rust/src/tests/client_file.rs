@@ -10,7 +10,6 @@ use crate::{
     client_file::ClientFile,
     config::Versions,
     identity::{Identity, InUse, Newcomer},
-    json,
     wire::extension::IDENTITY_LEVEL,
 };
 
@@ -45,7 +44,8 @@ fn text(value: &Value) -> &str {
 #[test]
 fn files_mean_the_same_as_in_go() {
     for case in shared_cases() {
-        let (name, hex, error) = (&case["name"], text(&case["hex"]), text(&case["error"]));
+        let (name, hex) = (&case["name"], text(&case["hex"]));
+        let error = if case["only"].is_null() { text(&case["error"]) } else { "save it as UTF-8" };
         let mut data: Vec<_> =
             (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect();
         data.extend(text(&case["text"]).bytes());
@@ -69,25 +69,6 @@ fn files_mean_the_same_as_in_go() {
             }
         }
     }
-}
-
-#[test]
-fn the_json_reader_agrees_with_serde_on_damaged_documents() {
-    let sample = r#" {"a": [-1.5e+3, 0, true, false, null, {}], "b\u0041\n": "ä\\\"\/\b\f\r\t", "": []} "#;
-    let spare: Vec<char> = "{}[],:\"\\-+.01eu \n\0ä".chars().collect();
-    let mut random = fastrand::Rng::with_seed(1);
-    for _ in 0..5000 {
-        let mut chars: Vec<char> = sample.chars().collect();
-        for _ in 0..random.usize(..3) {
-            let at = random.usize(..chars.len());
-            let inserted = random.choice(&spare).copied().filter(|_| random.bool());
-            chars.splice(at..at + random.usize(..2), inserted);
-        }
-        let document = String::from_iter(chars);
-        assert_eq!(json::parse(&document).is_ok(), serde_json::from_str::<Value>(&document).is_ok(), "{document}");
-    }
-    let Ok(json::Value::Text(got)) = json::parse(r#""\ud83d\ude00ä\"\\\/\b\f\n\r\t""#) else { panic!("no text") };
-    assert_eq!(got, "😀ä\"\\/\x08\x0c\n\r\t");
 }
 
 #[tokio::test]

@@ -1,7 +1,16 @@
-use std::{fs, io, path::Path};
+use std::{fs, io, path::Path, sync::mpsc::channel};
 
-use super::lab::{HERE, Net, secs};
-use crate::input::{read_pem, read_token, token_hint};
+use tracing::{Level, subscriber::set_default};
+use tracing_subscriber::{layer::SubscriberExt, registry};
+
+use super::{
+    lab::{HERE, Net, secs},
+    scheduler::Levels,
+};
+use crate::{
+    input::{read_pem, read_token, token_hint},
+    tls::certificates,
+};
 
 fn read(reader: fn(&Path) -> io::Result<String>, content: &[u8]) -> io::Result<String> {
     let path = std::env::temp_dir().join(format!("ticketing-{}", fastrand::u64(..)));
@@ -17,6 +26,7 @@ fn token_files_mean_the_same_as_in_go() {
         serde_json::from_str(include_str!("../../../../internal/base/input/testdata/tokens.json")).unwrap();
     for case in cases {
         let [hex, token, hint, error] = ["hex", "token", "hint", "error"].map(|name| case[name].as_str().unwrap());
+        let (token, error) = if case["only"].is_null() { (token, error) } else { ("", "save it as UTF-8") };
         let content: Vec<_> =
             (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect();
         match read(read_token, &content) {
@@ -31,6 +41,20 @@ fn token_files_mean_the_same_as_in_go() {
 fn joined_and_indented_pem_is_cleaned() {
     let pem = read(read_pem, "\u{feff}  -----A----- \r\n\r\n\tb\r\n\u{feff}-----C-----".as_bytes());
     assert_eq!(pem.unwrap(), "-----A-----\nb\n-----C-----\n");
+    let pem = read(read_pem, "-----END A-----\u{feff}-----BEGIN A-----".as_bytes());
+    assert_eq!(pem.unwrap(), "-----END A-----\n-----BEGIN A-----\n");
+}
+
+#[test]
+fn no_certificate_is_skipped_silently() {
+    let pem = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n";
+    let (sender, levels) = channel();
+    let _subscriber = set_default(registry().with(Levels(sender)));
+    assert_eq!(certificates(&pem.repeat(2)).unwrap().len(), 2);
+    assert!(certificates(&[pem, &pem[..32]].concat()).is_err());
+    assert!(levels.try_recv().is_err());
+    assert_eq!(certificates(&[pem, &pem[1..]].concat()).unwrap().len(), 1);
+    assert_eq!(levels.try_recv(), Ok(Level::WARN));
 }
 
 #[test]

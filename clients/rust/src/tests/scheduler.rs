@@ -112,7 +112,7 @@ async fn a_success_is_reported_after_a_long_outage_without_prolonging_its_cooldo
 }
 
 /// Sends the level of each event.
-struct Levels(Sender<Level>);
+pub(super) struct Levels(pub(super) Sender<Level>);
 
 impl<S: Subscriber> Layer<S> for Levels {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {

@@ -33,7 +33,7 @@ func newAuditVerify(p *cli.Program) *cobra.Command {
 			defer file.Close()
 			log := bufio.NewReader(file)
 			start, _ := log.Peek(log.Size()) // Verify reports errors
-			if text, err := input.Decode(start); err != nil || !bytes.Equal(text, start) {
+			if text, err := input.Decode(start); err == nil && !bytes.Equal(text, start) {
 				return cli.NewFault(exitcode.Error, fmt.Errorf("%s: not as the server writes it: the file has CRLF, a byte order mark or another encoding than UTF-8", args[0]),
 					"Nothing was checked, because the check covers every byte.", "Copy the log again in binary mode, without an editor or PowerShell's >.")
 			}

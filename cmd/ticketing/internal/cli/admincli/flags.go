@@ -207,6 +207,9 @@ func (f *Flags) connectURL(cmd *cobra.Command, p *cli.Program, text string) (*Re
 		if err != nil {
 			return nil, cli.NewFault(exitcode.Error, err, "No request was sent.", "Check --ca.")
 		}
+		if skipped := certs.CheckComplete(pem); skipped != nil {
+			fmt.Fprintf(p.Stderr, "warning: a part of file %q is ignored: %v\n", f.ca, skipped)
+		}
 		transport.TLSClientConfig.RootCAs = pool
 	}
 	r.Console = base.Scheme + "://" + base.Host

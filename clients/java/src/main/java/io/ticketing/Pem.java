@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -70,11 +71,17 @@ record Pem(Path file, String text) {
     }
 
     private List<MatchResult> blocks(String label) throws IOException {
-        List<MatchResult> blocks = BLOCK.matcher(text == null ? Text.read(file, MAX_BYTES) : text).results()
+        String pem = text == null ? Text.read(file, MAX_BYTES) : text;
+        List<MatchResult> blocks = BLOCK.matcher(pem).results()
                 .filter(block -> block.group(1).endsWith(label))
                 .toList();
         if (blocks.isEmpty()) {
             throw new IOException("the file has no " + label + " in PEM format");
+        }
+        int firstLines = pem.split("BEGIN " + label, -1).length - 1;
+        int lastLines = pem.split("END " + label, -1).length - 1;
+        if (blocks.size() < Math.max(firstLines, lastLines)) {
+            Transport.LOG.log(Level.WARNING, "a damaged {0} in {1} is ignored: copy it again", label, file);
         }
         return blocks;
     }

@@ -3,9 +3,6 @@ package io.ticketing;
 import com.google.gson.JsonPrimitive;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -14,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Reads files and values as people save and type them, by the same rules as the commands. */
+/** Reads files and values as people save and type them. */
 final class Text {
     static final String INVISIBLE = "[\\p{IsWhite_Space}\\x{feff}\\x{200b}]";
     static final String QUOTE = "[\"'`\\x{201c}\\x{201d}\\x{2018}\\x{2019}]";
@@ -51,7 +48,7 @@ final class Text {
         return text.chars().mapToObj(unit -> String.format("\\u%04x", unit)).collect(Collectors.joining());
     }
 
-    /** Decodes UTF-16 that starts with a byte order mark or with ASCII, or else UTF-8. */
+    /** Reads a file in UTF-8. Invalid bytes become U+FFFD, because comments in PEM may be Latin-1. */
     static String read(Path file, int limit) throws IOException {
         byte[] data;
         try (InputStream in = Files.newInputStream(file)) {
@@ -62,25 +59,11 @@ final class Text {
         if (data.length > limit) {
             throw new IOException("file too large: the limit is " + limit + " bytes");
         }
-        Charset charset = charsetOf(data);
-        if (charset.equals(StandardCharsets.UTF_8)) {
-            return new String(data, charset);
+        String text = new String(data, StandardCharsets.UTF_8);
+        if (text.contains("\0")) {
+            throw new IOException("the text is not in UTF-8; save it as UTF-8");
         }
-        try {
-            return charset.newDecoder().decode(ByteBuffer.wrap(data)).toString();
-        } catch (CharacterCodingException e) {
-            throw new IOException("the text is neither UTF-8 nor valid UTF-16; save it as UTF-8", e);
-        }
-    }
-
-    private static Charset charsetOf(byte[] data) {
-        if (data.length > 1 && (data[0] == (byte) 0xff || data[1] == 0)) {
-            return StandardCharsets.UTF_16LE;
-        }
-        if (data.length > 1 && (data[0] == (byte) 0xfe || data[0] == 0)) {
-            return StandardCharsets.UTF_16BE;
-        }
-        return StandardCharsets.UTF_8;
+        return text;
     }
 
     /** Names what a shell would have replaced in a path. */

@@ -41,7 +41,8 @@ class ClientFileTest {
 
     private Path file;
 
-    private record Case(String name, String text, String hex, String repeat, int times, JsonObject want, String error) {
+    private record Case(String name, String text, String hex, String repeat, int times, JsonObject want, String error,
+            List<String> only) {
     }
 
     @BeforeEach
@@ -92,11 +93,12 @@ class ClientFileTest {
         for (Case each : GSON.fromJson(cases, Case[].class)) {
             Files.write(file, each.hex == null ? each.text.getBytes(UTF_8) : HexFormat.of().parseHex(each.hex));
             Files.writeString(file, String.valueOf(each.repeat).repeat(each.times), StandardOpenOption.APPEND);
-            if (each.error != null) {
+            String error = each.only == null ? each.error : "save it as UTF-8";
+            if (error != null) {
                 var trace = new StringWriter();
                 var e = assertThrows(IllegalArgumentException.class, () -> ClientFile.read(file), each.name);
                 e.printStackTrace(new PrintWriter(trace));
-                assertThat(e).as(each.name).hasMessageContainingAll(each.error, file.toString());
+                assertThat(e).as(each.name).hasMessageContainingAll(error, file.toString());
                 assertThat(trace.toString()).as(each.name).doesNotContain("s3cret");
                 continue;
             }

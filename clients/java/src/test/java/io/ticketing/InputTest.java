@@ -62,12 +62,19 @@ class InputTest {
         assertThatIllegalArgumentException().isThrownBy(() -> request.slots(0));
     }
 
-    @ParameterizedTest
-    @CsvSource({"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void filesAreReadAsPeopleSaveThem(Charset charset, @TempDir Path dir) throws IOException {
+    @Test
+    void filesAreReadAsPeopleSaveThem(@TempDir Path dir) throws IOException {
         for (String text : List.of("secret", "\ufeff secret\r\n\r\n")) {
-            assertThat(Credentials.readToken(Files.writeString(dir.resolve("t"), text, charset))).isEqualTo("secret");
+            assertThat(Credentials.readToken(Files.writeString(dir.resolve("t"), text))).isEqualTo("secret");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UTF-16", "UTF-16LE", "UTF-16BE"})
+    void otherEncodingsAreRefusedWithAdvice(Charset charset, @TempDir Path dir) throws IOException {
+        Path file = Files.writeString(dir.resolve("t"), "secret", charset);
+        assertThatIllegalArgumentException().isThrownBy(() -> Credentials.readToken(file))
+                .withMessageContaining("save it as UTF-8");
     }
 
     @Test

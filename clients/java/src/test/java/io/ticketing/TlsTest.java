@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -57,6 +56,14 @@ class TlsTest {
         assertThat(client.build().request(key).run(Lock::check)).isTrue();
     }
 
+    @Test
+    void damagedCertificateIsNotSkippedSilently(@TempDir Path dir) throws Exception {
+        String pem = Files.readString(file("server"));
+        Path ca = Files.writeString(dir.resolve(key), pem + "-----BEGIN CERTIFICATE-----\nMIIB\n");
+        assertWorks(client().ca(ca).clientCertificate(file("ec"), file("ec-key")));
+        assertThat(Checks.logged(key)).anyMatch(line -> line.contains("a damaged CERTIFICATE"));
+    }
+
     private TicketingException assertFailsAtOnce(Locks.Builder client, String advice) {
         TicketingException e = fails("unreachable", () -> client.build().hold(key));
         assertThat(e).hasMessageContaining(advice);
@@ -73,7 +80,7 @@ class TlsTest {
     @Test
     void variablesCanNameOneFileFromWindows(@TempDir Path dir) throws Exception {
         String both = Files.readString(file("ec")) + Files.readString(file("ec-key"));
-        Path saved = Files.writeString(dir.resolve("both"), both.replace("\n", "\r\n  "), StandardCharsets.UTF_16);
+        Path saved = Files.writeString(dir.resolve("both"), "\ufeff" + both.replace("\n", "\r\n  "));
         assertWorks(new Locks.Builder(Map.of("TICKETING_URL", ADDRESS, "TICKETING_CA", file("server") + "\r",
                 "TICKETING_CLIENT_CERT", saved.toString(), "TICKETING_TOKEN", System.getenv("TICKETING_TOKEN"))));
     }
