@@ -25,10 +25,10 @@ const scannedLocksMax = 10_000
 
 // holdsForm is the answer to GET /holds.
 type holdsForm struct {
-	holds.Span
-	Now  units.Millis   `json:"now_ms,omitempty"` // 0 if the current holds are left out
-	Rows []*holds.Row   `json:"rows"`
-	Gaps []apitypes.Gap `json:"gaps,omitempty"`
+	apitypes.Span
+	Now  units.Millis    `json:"now_ms,omitempty"` // 0 if the current holds are left out
+	Rows []*holds.Row    `json:"rows"`
+	Gaps []apitypes.Span `json:"gaps,omitempty"`
 }
 
 func (a *historyRoutes) holdSummary(w http.ResponseWriter, r *http.Request) (err error) {
@@ -54,7 +54,7 @@ func (a *historyRoutes) holdSummary(w http.ResponseWriter, r *http.Request) (err
 		row := &report.Rows[i]
 		patterns[row.Program] = append(patterns[row.Program], row.Pattern)
 	}
-	span := holds.Span{From: q.Since.Millis(), To: min(q.Until.Millis(), units.UnixMillis(now))}
+	span := apitypes.Span{From: q.Since.Millis(), To: min(q.Until.Millis(), units.UnixMillis(now))}
 	if report.KnownSince < span.To {
 		span.From = max(span.From, report.KnownSince)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // maxOldestHolds is how many of the oldest current holds a judgment examines.
@@ -41,7 +40,7 @@ func (a *problemSources) newJudge() *judge.Judge {
 // listing returns the problems of a range, including those of the last seconds.
 func (a *statusRoutes) listing(ctx context.Context, from, to time.Time, within scope.Scope) *listing.Listing {
 	a.judge.Refresh(ctx)
-	asked := problems.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
+	asked := units.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
 	return a.judge.Listing(asked, within, units.UnixMillis(time.Now()))
 }
 

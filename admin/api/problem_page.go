@@ -33,7 +33,7 @@ type problemPage struct {
 // logRange says whose logs to read, and of which time.
 type logRange struct {
 	Of string `json:"of"`
-	problems.Span
+	units.Span
 }
 
 func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error {
@@ -41,13 +41,13 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 	if v.Get("id") == "" {
 		return badRequest("id must be that of a row of /problems")
 	}
-	during := problems.Span{From: units.UnixMillis(now) - problems.Kept, To: units.UnixMillis(now)}
+	during := units.Span{From: units.UnixMillis(now) - problems.Kept, To: units.UnixMillis(now)}
 	if v.Has("from") || v.Has("to") {
 		from, to, err := contentionRange(v, now)
 		if err != nil {
 			return err
 		}
-		during = problems.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
+		during = units.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
 	}
 	a.judge.Refresh(r.Context())
 	p := a.judge.Page(v.Get("id"), during, a.attentionOf(scope.Scope{}), units.UnixMillis(now))
@@ -91,10 +91,10 @@ func (a *statusRoutes) adviceOnOutput(page *problemPage) string {
 // addLogs adds where the culprit's logs are. If a whole program is to blame, the link leads to one of its clients.
 // There is no link if admin.log_url needs a value that the problem lacks.
 func (a *statusRoutes) addLogs(page *problemPage, e *problems.Episode) {
-	during := problems.Span{From: min(e.Onset(), page.Explained.From), To: page.Explained.To}
+	during := units.Span{From: min(e.Onset(), page.Explained.From), To: page.Explained.To}
 	if who := cmp.Or(e.Cause.Client, e.Cause.Program); who != "" {
 		margin := units.MillisOf(logurl.Margin)
-		page.Logs = &logRange{who, problems.Span{From: during.From - margin, To: during.To + margin}}
+		page.Logs = &logRange{who, units.Span{From: during.From - margin, To: during.To + margin}}
 	}
 
 	run := logurl.Run{Key: e.Cause.Key, Client: e.Suspect()}

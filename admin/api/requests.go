@@ -6,7 +6,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/internal/base/units"
-	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -35,7 +34,7 @@ func (a *historyRoutes) requestReport(w http.ResponseWriter, r *http.Request) (e
 
 // addChanges adds what was judged to have happened in a report's time.
 func (a *historyRoutes) addChanges(report *requests.Report, q requests.Query) {
-	asked := problems.Span{From: units.UnixMillis(q.From), To: units.UnixMillis(q.To)}
+	asked := units.Span{From: units.UnixMillis(q.From), To: units.UnixMillis(q.To)}
 	report.SetChanges(a.judge.Changes(asked, q.Within, units.UnixMillis(time.Now())), q)
 }
 

@@ -24,9 +24,9 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/share"
 )
 
-func gapsOf(list []history.Gap) (gaps []apitypes.Gap) {
+func gapsOf(list []units.MicroSpan) (gaps []apitypes.Span) {
 	for _, g := range list {
-		gaps = append(gaps, apitypes.Gap{From: g.From.Millis(), To: g.To.CeilMillis()})
+		gaps = append(gaps, apitypes.Span{From: g.From.Millis(), To: g.To.CeilMillis()})
 	}
 	return gaps
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -91,14 +92,14 @@ func (v views) requests(pattern string) (r *requests.Report) {
 }
 
 // checkCounts checks that a view has all calls outside its gaps, and invents none. No timeout happens in a gap.
-func (v views) checkCounts(what string, grants, timeouts int64, calls []clientCall, gaps []requests.Span) {
+func (v views) checkCounts(what string, grants, timeouts int64, calls []clientCall, gaps []units.Span) {
 	v.t.Helper()
 	var sure, possible, timedOut int64
 	for _, c := range calls {
 		switch {
 		case c.token == 0:
 			timedOut++
-		case slices.ContainsFunc(gaps, func(g requests.Span) bool { return g.From <= c.ended && c.ended <= g.To }):
+		case slices.ContainsFunc(gaps, func(g units.Span) bool { return g.From <= c.ended && c.ended <= g.To }):
 			possible++
 		default:
 			sure++
@@ -113,9 +114,9 @@ func (v views) checkCounts(what string, grants, timeouts int64, calls []clientCa
 func (v views) checkHistory(parameter, text string, calls []clientCall) {
 	var line apitypes.Timeline
 	v.get("/timeline?limit=1&"+parameter+"="+url.QueryEscape(text), &line)
-	var gaps []requests.Span
+	var gaps []units.Span
 	for _, g := range line.Gaps {
-		gaps = append(gaps, requests.Span{From: g.From, To: g.To})
+		gaps = append(gaps, units.Span{From: g.From, To: g.To})
 	}
 	v.checkCounts("history of "+text, int64(line.Totals.Grants), int64(line.Totals.Timeout), calls, gaps)
 }

@@ -24,7 +24,7 @@ type Activity struct {
 	BucketsFrom units.Millis `json:"buckets_from_ms"`
 	BucketsTo   units.Millis `json:"buckets_to_ms"`
 
-	Gaps        []Gap  `json:"gaps,omitempty"`
+	Gaps        []Span `json:"gaps,omitempty"`
 	FailedTries uint64 `json:"failed_tries,omitempty"`
 }
 

@@ -26,7 +26,7 @@ type Timeline struct {
 	OmittedFailures       int          `json:"omitted_failures,omitempty"`
 
 	Journal           bool         `json:"journal,omitempty"`
-	Gaps              []Gap        `json:"gaps,omitempty"`
+	Gaps              []Span       `json:"gaps,omitempty"`
 	TriesMissingUntil units.Millis `json:"tries_missing_until_ms,omitempty"` // Unix time
 }
 
@@ -69,11 +69,14 @@ type TimelineEvent struct {
 	WhyLost   string       `json:"why_lost,omitempty"`   // the reason that the holder gave for losing its lock, as a sentence
 }
 
-// Gap is a time for which the history may lack something, in Unix ms.
-type Gap struct {
+// Span is a units.Span in the answers that name the unit in each field.
+type Span struct {
 	From units.Millis `json:"from_ms"`
 	To   units.Millis `json:"to_ms"`
 }
+
+// Length returns the span's duration.
+func (s Span) Length() units.Millis { return units.Span(s).Length() }
 
 // PileUp counts the waits for one key that had one cause.
 type PileUp struct {

@@ -114,8 +114,8 @@ type Activity struct {
 
 	BucketsFrom, BucketsTo units.Micros
 
-	Gaps  []Gap  // as in a Timeline
-	Tries uint64 // the known failed tries of the query's keys; 0 if it has topics or a text
+	Gaps  []units.MicroSpan // as in a Timeline
+	Tries uint64            // the known failed tries of the query's keys; 0 if it has topics or a text
 
 	Standbys map[string][]*Event // only from Unusual: the ended waits of standbys by key, at any time; don't change them
 }
@@ -169,7 +169,8 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 	listsAll := len(q.Topics) == 0 && q.Text == "" && q.target() == ""
 	if listsAll {
 		ofKeys := func(r *journal.Record) bool { return q.hasKey(r.Key) }
-		for _, n := range s.countTries(journal.Filter{Key: q.Key, Span: journal.Span{From: q.From, To: q.To}, Where: ofKeys}) {
+		span := units.MicroSpan{From: q.From, To: q.To}
+		for _, n := range s.countTries(journal.Filter{Key: q.Key, Span: span, Where: ofKeys}) {
 			a.Tries += n
 		}
 	}

@@ -33,7 +33,8 @@ func (h *Hold) Length() units.Millis { return h.To - h.From }
 func (s *Store) Holds(isWanted func(key string) bool, from, to units.Millis, limit int) (list []*Hold, since units.Millis) {
 	since = s.HoldsSince().Millis()
 	examined := 0
-	for r := range s.journal.Newest(journal.Filter{Span: journal.Span{From: from.Micros(), To: to.LastMicro()}, Where: isHold}) {
+	span := units.MicroSpan{From: from.Micros(), To: to.LastMicro()}
+	for r := range s.journal.Newest(journal.Filter{Span: span, Where: isHold}) {
 		if examined == limit {
 			since = max(since, r.To.Millis())
 			break
@@ -50,7 +51,7 @@ func (s *Store) Holds(isWanted func(key string) bool, from, to units.Millis, lim
 // HoldsBefore returns up to limit holds of a key that precede a grant and ended after a time, the latest first.
 func (s *Store) HoldsBefore(key string, token uint64, since time.Time, limit int) (list []*Hold) {
 	isEarlier := func(r *journal.Record) bool { return isHold(r) && r.Token < token }
-	f := journal.Filter{Key: key, Span: journal.Span{From: units.UnixMicros(since)}, Where: isEarlier}
+	f := journal.Filter{Key: key, Span: units.MicroSpan{From: units.UnixMicros(since)}, Where: isEarlier}
 	for r := range s.journal.Newest(f) {
 		list = append(list, holdOf(r))
 		if len(list) == limit {

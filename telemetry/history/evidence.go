@@ -14,9 +14,9 @@ type Evidence struct {
 	// Events has the waits with their tallies, the rejections, the failed runs, the lost locks, and the unusual or stale
 	// releases and renewals. The newest comes first. Unlike a query, it doesn't join a client's retries.
 	Events       []Event
-	Omitted      []Gap        // the minutes in which more happened than the log takes
-	DroppedUntil units.Micros // when the log has last dropped an event, or 0
-	JournalGaps  []Gap
+	Omitted      []units.MicroSpan // the minutes in which more happened than the log takes
+	DroppedUntil units.Micros      // when the log has last dropped an event, or 0
+	JournalGaps  []units.MicroSpan
 }
 
 // Evidence returns the events that ended between two Unix times, for the diagnosis.
@@ -39,7 +39,7 @@ func (s *Store) Evidence(from, to units.Micros) (found Evidence) {
 	found.Events = lastAttempts(found.Events)
 	for _, m := range minutes {
 		if m.Omitted > 0 && overlapsMinute(m.Minute, from, to) {
-			found.Omitted = append(found.Omitted, Gap{From: startOf(m.Minute), To: startOf(m.Minute+1) - 1})
+			found.Omitted = append(found.Omitted, units.MicroSpan{From: startOf(m.Minute), To: startOf(m.Minute+1) - 1})
 		}
 	}
 	found.JournalGaps = gapsIn(s.journalGaps(journal.OfHolds), from, to)
@@ -48,8 +48,8 @@ func (s *Store) Evidence(from, to units.Micros) (found Evidence) {
 
 // HoldsSince returns the Unix time before which the journal has dropped its holds, or 0.
 func (s *Store) HoldsSince() units.Micros {
-	if gaps := s.journalGaps(journal.OfHolds); len(gaps) > 0 && gaps[0].isFirst {
-		return gaps[0].To
+	if gap, found := s.firstGap(journal.OfHolds); found {
+		return gap.To
 	}
 	return 0
 }

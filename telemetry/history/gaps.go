@@ -1,31 +1,32 @@
 package history
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
 
-// Gap is a time for which the history may lack something. A hold is recorded when it ends, so a missing one can have begun earlier.
-type Gap struct {
-	From, To units.Micros
-
-	isFirst bool // the journal has nothing older
-}
+// A gap is a time for which the history may lack something. A hold is recorded when it ends, so a missing one can have
+// begun earlier.
 
 // journalGaps returns the gaps of the journal since the first node began to serve, the oldest first.
-func (s *Store) journalGaps(of journal.Series) (gaps []Gap) {
+func (s *Store) journalGaps(of journal.Series) []units.MicroSpan {
 	since, hasServed := s.firstServed()
 	if !hasServed {
 		return nil
 	}
-	for _, g := range s.journal.Gaps(of, since, units.UnixMicros(time.Now())) {
-		gaps = append(gaps, Gap{From: g.From, To: g.To, isFirst: g.From == since})
+	return units.United(s.journal.Gaps(of, since, units.UnixMicros(time.Now())), 0)
+}
+
+// firstGap returns the gap before the journal's oldest record, if there is one.
+func (s *Store) firstGap(of journal.Series) (_ units.MicroSpan, found bool) {
+	since, _ := s.firstServed()
+	gaps := s.journalGaps(of)
+	if len(gaps) == 0 || gaps[0].From != since {
+		return units.MicroSpan{}, false
 	}
-	return united(gaps)
+	return gaps[0], true
 }
 
 // firstServed returns the Unix time from which on the history should know every hold.
@@ -45,34 +46,20 @@ func (s *Store) firstServed() (at units.Micros, hasServed bool) {
 
 // crashGaps returns the times after the last that is known of a node that stopped without notice. Its events from then on were neither
 // copied nor saved. The caller must hold the lock.
-func (s *Store) crashGaps() (gaps []Gap) {
+func (s *Store) crashGaps() (gaps []units.MicroSpan) {
 	for i := 1; i < len(s.leaderships); i++ {
 		last, next := s.leaderships[i-1], s.leaderships[i]
 		if !last.Ended {
-			gaps = append(gaps, Gap{From: min(last.Until, next.From), To: next.From})
+			gaps = append(gaps, units.MicroSpan{From: min(last.Until, next.From), To: next.From})
 		}
 	}
 	return gaps
 }
 
-// united sorts gaps, and joins those that touch.
-func united(gaps []Gap) (list []Gap) {
-	slices.SortFunc(gaps, func(a, b Gap) int { return cmp.Compare(a.From, b.From) })
-	for _, g := range gaps {
-		last := len(list) - 1
-		if last >= 0 && g.From <= list[last].To {
-			list[last].To = max(list[last].To, g.To)
-		} else {
-			list = append(list, g)
-		}
-	}
-	return list
-}
-
 // gapsIn returns the gaps that reach into a range of Unix times.
-func gapsIn(gaps []Gap, from, to units.Micros) (list []Gap) {
+func gapsIn(gaps []units.MicroSpan, from, to units.Micros) (list []units.MicroSpan) {
 	for _, g := range gaps {
-		if g.To >= from && g.From <= to {
+		if g.Overlaps(units.MicroSpan{From: from, To: to}) {
 			list = append(list, g)
 		}
 	}

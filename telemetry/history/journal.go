@@ -149,8 +149,8 @@ func (s *Store) countBypassed(t *Timeline, q *Query, until units.Micros) {
 	if until < t.Counted {
 		return
 	}
-	if gaps := s.journalGaps(journal.OfHolds); len(gaps) > 0 && gaps[0].isFirst {
-		t.Counted = max(t.Counted, min(until, gaps[0].To))
+	if gap, found := s.firstGap(journal.OfHolds); found {
+		t.Counted = max(t.Counted, min(until, gap.To))
 	}
 	var counts minutes
 	isCounted := func(r *journal.Record) bool { return isHold(r) && q.hasKey(r.Key) }
@@ -170,8 +170,8 @@ func (s *Store) countBypassed(t *Timeline, q *Query, until units.Micros) {
 }
 
 // wholeMinutes widens a range of Unix times to the minutes that it touches.
-func wholeMinutes(from, to units.Micros) journal.Span {
-	return journal.Span{From: startOf(minuteOf(from)), To: max(to, startOf(minuteOf(to)+1)-1)}
+func wholeMinutes(from, to units.Micros) units.MicroSpan {
+	return units.MicroSpan{From: startOf(minuteOf(from)), To: max(to, startOf(minuteOf(to)+1)-1)}
 }
 
 func isHold(r *journal.Record) bool { return r.Kind.IsHold() }
@@ -205,20 +205,20 @@ func (q *Query) wantedRecords() func(*journal.Record) bool {
 func (s *Store) holdsFor(q *Query) (list []*journal.Record, isSampled bool) {
 	ofClient := q.wantedRecords()
 	f := journal.Filter{
-		Key: q.Key, Hint: q.hint(), Span: journal.Span{From: q.Since, To: q.endOfPage()},
+		Key: q.Key, Hint: q.hint(), Span: units.MicroSpan{From: q.Since, To: q.endOfPage()},
 		Where: func(r *journal.Record) bool { return isHold(r) && ofClient(r) },
 	}
 	f = q.withResult(f)
 	if q.Sample {
 		return s.sampleJournal(f, q.Limit)
 	}
-	onPage, oldest := 0, f.To
+	onPage, oldest := 0, f.Span.To
 	for r := range s.journal.Newest(f) {
 		list = append(list, new(*r))
 		if onPage > q.Limit && r.To < oldest { // a page takes all events of its last microsecond
 			break
 		}
-		if r.To < f.To {
+		if r.To < f.Span.To {
 			onPage++
 			oldest = r.To
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -149,16 +150,16 @@ func TestAFullRingAndAnOlderLeaderLeaveGaps(t *testing.T) {
 		time.Sleep(time.Minute)
 		l.extend(&leadership)
 		l.Add(nil, 5)
-		overflow := Gap{From: ago(time.Second), To: ago(0)}
+		overflow := units.MicroSpan{From: ago(time.Second), To: ago(0)}
 		time.Sleep(time.Minute)
 		leadership.Ended = true
 		l.extend(&leadership)
 		time.Sleep(time.Minute)
 		l.Merge(&Part{Began: l.began, Terms: []Term{{Node: "old", From: ago(time.Minute), Until: ago(0), Ended: true}}})
 		l.beginLeadership("new")
-		older := Gap{From: ago(61 * time.Second), To: ago(0)}
+		older := units.MicroSpan{From: ago(61 * time.Second), To: ago(0)}
 		time.Sleep(time.Minute)
-		if got := l.Timeline(Query{Key: "k"}); !slices.Equal(got.Gaps, []Gap{overflow, older}) || got.TriesSince != 0 {
+		if got := l.Timeline(Query{Key: "k"}); !slices.Equal(got.Gaps, []units.MicroSpan{overflow, older}) || got.TriesSince != 0 {
 			t.Errorf("got %+v, want %v and %v", got, overflow, older)
 		}
 	})
@@ -288,8 +289,8 @@ func TestOnlyACrashLeavesAGapInTheUnusualEvents(t *testing.T) {
 		s.Served(Term{Node: "a", From: ago(9 * time.Minute), Until: ago(8 * time.Minute)})
 		s.Served(Term{Node: "b", From: ago(7 * time.Minute), Until: ago(6 * time.Minute), Ended: true})
 		s.Served(Term{Node: "c", From: ago(5 * time.Minute), Until: ago(0)})
-		crash := []Gap{{From: ago(8 * time.Minute), To: ago(7 * time.Minute)}}
-		for _, got := range [][]Gap{s.Timeline(Query{}).Gaps, s.Activity(ActivityQuery{From: 1, To: ago(0)}).Gaps} {
+		crash := []units.MicroSpan{{From: ago(8 * time.Minute), To: ago(7 * time.Minute)}}
+		for _, got := range [][]units.MicroSpan{s.Timeline(Query{}).Gaps, s.Activity(ActivityQuery{From: 1, To: ago(0)}).Gaps} {
 			if !slices.Equal(got, crash) {
 				t.Errorf("got %v, want %v", got, crash)
 			}

@@ -299,7 +299,8 @@ func (s *Store) holdsDuring(name string, from, to units.Micros, current []Holdin
 		byToken[h.Token] = h
 	}
 	isComplete = true
-	for r := range s.journal.Oldest(journal.Filter{Key: name, Span: journal.Span{From: from, To: to}, Where: isHold}) {
+	span := units.MicroSpan{From: from, To: to}
+	for r := range s.journal.Oldest(journal.Filter{Key: name, Span: span, Where: isHold}) {
 		if len(byToken) >= successorsMax {
 			isComplete = false
 			break

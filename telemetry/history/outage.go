@@ -10,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
-	"github.com/ticketing-io/ticketing/telemetry/history/journal"
 )
 
 const (
@@ -100,7 +99,7 @@ func (s *Store) Served(t Term) {
 	defer s.mu.Unlock()
 	s.tick(time.Now())
 	s.mergeLeadership(t)
-	s.journal.Served(journal.Span{From: t.From, To: t.Until}, t.Ended)
+	s.journal.Served(units.MicroSpan{From: t.From, To: t.Until}, t.Ended)
 }
 
 func (s *Store) mergeLeadership(t Term) {

@@ -77,7 +77,8 @@ func (s *Store) lateRequests(after, upTo units.Micros, log map[uint64][]*Event) 
 			}
 		}
 	}
-	for r := range s.journal.Oldest(journal.Filter{Span: journal.Span{From: after, To: upTo}, Where: mayRevealOverlap}) {
+	span := units.MicroSpan{From: after, To: upTo}
+	for r := range s.journal.Oldest(journal.Filter{Span: span, Where: mayRevealOverlap}) {
 		add(Event{At: r.To, Key: r.Key, Token: r.Token, Client: r.Name, Address: r.Address()})
 	}
 	slices.SortFunc(list, oldestFirst)

@@ -10,14 +10,14 @@ import (
 
 // Scan visits the ends of a query's holds, the newest first, and then its failed tries and stored timeouts. It reads at most
 // q.Limit holds and as many tries, and returns the times in which holds may be missing. An event is valid only during its visit.
-func (s *Store) Scan(q Query, visit func(*Event)) []Gap {
+func (s *Store) Scan(q Query, visit func(*Event)) []units.MicroSpan {
 	s.mu.Lock()
 	gaps, log := s.crashGaps(), s.log.clone()
 	s.mu.Unlock()
 	gaps = append(gaps, s.journalGaps(journal.OfHolds)...)
 
 	if unread := s.scanJournal(&q, journal.OfHolds, visit); unread != 0 {
-		gaps = append(gaps, Gap{From: q.Since, To: unread})
+		gaps = append(gaps, units.MicroSpan{From: q.Since, To: unread})
 	}
 	s.scanJournal(&q, journal.OfTries, visit)
 	for _, e := range slices.Backward(log) {
@@ -26,12 +26,13 @@ func (s *Store) Scan(q Query, visit func(*Event)) []Gap {
 			visit(e)
 		}
 	}
-	return gapsIn(united(gaps), q.Since, q.Until)
+	return gapsIn(units.United(gaps, 0), q.Since, q.Until)
 }
 
 // scanJournal returns the Unix time at which the query's limit has stopped it, or 0.
 func (s *Store) scanJournal(q *Query, series journal.Series, visit func(*Event)) (unread units.Micros) {
-	f := journal.Filter{Series: series, Key: q.Key, Hint: q.hint(), Span: journal.Span{From: q.Since, To: q.Until}, Where: q.wantedRecords()}
+	span := units.MicroSpan{From: q.Since, To: q.Until}
+	f := journal.Filter{Series: series, Key: q.Key, Hint: q.hint(), Span: span, Where: q.wantedRecords()}
 	var e Event
 	var details events.Details
 	read := 0

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 func TestAScanReportsTheHoldsBeyondItsLimitAsAGap(t *testing.T) {
@@ -14,7 +16,7 @@ func TestAScanReportsTheHoldsBeyondItsLimitAsAGap(t *testing.T) {
 		}
 		visited := 0
 		gaps := l.Scan(Query{Key: "k", Since: ago(time.Hour), Until: ago(0), Limit: 3}, func(*Event) { visited++ })
-		if visited != 3 || len(gaps) != 1 || gaps[0] != (Gap{From: ago(time.Hour), To: ago(3 * time.Second)}) {
+		if visited != 3 || len(gaps) != 1 || gaps[0] != (units.MicroSpan{From: ago(time.Hour), To: ago(3 * time.Second)}) {
 			t.Errorf("got %d holds and the gaps %v", visited, gaps)
 		}
 	})

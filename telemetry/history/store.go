@@ -231,7 +231,8 @@ func (s *Store) repeatsRelease(e *events.Event) bool {
 	if s.intake.now.searches > searchesMax {
 		return false
 	}
-	for r := range s.journal.Newest(journal.Filter{Key: e.Key, Token: e.Token, Span: journal.Span{From: s.stamp - resendTime}, Where: isHold}) {
+	span := units.MicroSpan{From: s.stamp - resendTime}
+	for r := range s.journal.Newest(journal.Filter{Key: e.Key, Token: e.Token, Span: span, Where: isHold}) {
 		return r.Kind == journal.Released
 	}
 	return false

@@ -55,7 +55,7 @@ type Timeline struct {
 	FailuresSince units.Micros // like Since, for all but waits, rejections and the topic "other"
 	Omissions                  // of the key, or else of the program, or else of all keys
 
-	Gaps       []Gap             // in the range, the oldest first
+	Gaps       []units.MicroSpan // in the range, the oldest first
 	Tries      map[uint32]uint64 // the number of failed tries in each minute
 	TriesSince units.Micros      // Unix time before which Tries has further gaps; 0 if it has none
 
@@ -101,7 +101,7 @@ func (s *Store) Timeline(q Query) Timeline {
 	s.explainLosses(t.Events, q.Holders)
 
 	if !ofServer {
-		t.Gaps = united(append(t.Gaps, s.journalGaps(journal.OfHolds)...))
+		t.Gaps = units.United(append(t.Gaps, s.journalGaps(journal.OfHolds)...), 0)
 	}
 	t.Gaps = gapsIn(t.Gaps, q.Since, q.Until)
 	s.completeCounts(&t, &q)

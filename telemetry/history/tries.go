@@ -84,7 +84,7 @@ func (s *Store) triesFor(q *Query) (list []*Event) {
 		limit = sampledTriesMax
 	}
 	entries := map[triesEntry]*Event{}
-	onPage, oldest := 0, f.To
+	onPage, oldest := 0, f.Span.To
 	for r := range s.journal.Newest(f) {
 		id := triesEntry{keyMinute{r.Key, minuteOf(r.To)}, r.Client}
 		isFull := onPage > limit
@@ -92,7 +92,7 @@ func (s *Store) triesFor(q *Query) (list []*Event) {
 			break
 		}
 		e := entries[id]
-		isNeeded := r.To <= f.To && (e != nil || !isFull)
+		isNeeded := r.To <= f.Span.To && (e != nil || !isFull)
 		if !isNeeded {
 			continue
 		}

@@ -53,7 +53,7 @@ func (j *judgment) indexBlockers(holds []*Hold, waits []*Harm) {
 // blockerAsRecorded stands in for a hold that the sample lacks. Its end is unknown.
 func (w *Harm) blockerAsRecorded() *Hold {
 	c := Call{Key: w.Key, Pattern: w.Pattern, Namespace: w.Namespace, Token: w.Behind.Token, Weight: 1, IsOpen: true}
-	c.Span, c.Client = Span{w.To - w.Behind.Held, w.To}, grouping.Client(w.Behind.Holder)
+	c.Span, c.Client = units.Span{From: w.To - w.Behind.Held, To: w.To}, grouping.Client(w.Behind.Holder)
 	c.Process, c.Program = cmp.Or(w.Behind.Holder.Name, c.Client), grouping.Program(c.Client)
 	return &Hold{Call: c}
 }
@@ -92,7 +92,7 @@ func (h *Hold) lastHeard() units.Millis {
 func (j *judgment) blockersOf(waits ...*Harm) (blockers blame) {
 	copies, afterRenewals := map[*Hold]*Hold{}, map[*Hold]float64{}
 	for _, w := range waits {
-		waiting := Span{min(w.From, w.To-1), w.To}
+		waiting := units.Span{From: min(w.From, w.To-1), To: w.To}
 		for _, h := range j.suspects(w) {
 			shared, weight := h.Shared(waiting), w.Weight
 			if shared.Length() <= 0 {
@@ -129,7 +129,7 @@ func (c *comparison) ownWait(h *Hold) *Harm {
 		return nil
 	}
 	for _, w := range c.waits[h.Process] {
-		part, whole, least := w.Span, w.covering(h.Span), clearlyMost
+		part, whole, least := w.Span, w.Covering(h.Span), clearlyMost
 		if len(w.Holding) > 0 {
 			part, whole, least = w.Shared(c.Span), h.Shared(c.Span), most
 		}
@@ -211,7 +211,7 @@ func (c *comparison) apportion(cause *Cause, waits []*Harm) {
 // endsItsBlocker reports whether a hold ended just after its waiter had given up, as if it had waited for that waiter.
 func (j *judgment) endsItsBlocker(w *Harm) bool {
 	return w.Symptom == Timeout && w.Length() >= second && slices.ContainsFunc(j.suspects(w), func(h *Hold) bool {
-		return h.From <= w.From && !h.IsOpen && Span{w.To, w.To + endsWithin}.has(h.To)
+		return h.From <= w.From && !h.IsOpen && units.Span{From: w.To, To: w.To + endsWithin}.Has(h.To)
 	})
 }
 

@@ -36,8 +36,8 @@ func having[T caller](list []T, d dimension, value string) []T {
 	return where(list, func(c T) bool { return d(c.call()) == value })
 }
 
-func endedIn[T caller](list []T, s Span) []T {
-	return where(list, func(c T) bool { return s.has(c.call().To) })
+func endedIn[T caller](list []T, s units.Span) []T {
+	return where(list, func(c T) bool { return s.Has(c.call().To) })
 }
 
 func groupBy[T caller](list []T, d dimension) map[string][]T {
@@ -79,10 +79,10 @@ func weightOf[T caller](list []T) (sum float64) {
 }
 
 // spanOf needs at least one call.
-func spanOf[T caller](list []T) Span {
+func spanOf[T caller](list []T) units.Span {
 	whole := list[0].call().Span
 	for _, c := range list {
-		whole = whole.covering(c.call().Span)
+		whole = whole.Covering(c.call().Span)
 	}
 	return whole
 }
@@ -147,27 +147,13 @@ func median[T ~int64](list []*Hold, valueOf func(*Hold) T) T {
 	return 0
 }
 
-// united sorts spans, and joins those with at most a pause between them.
-func united(spans []Span, pause units.Millis) (list []Span) {
-	byStart := func(a, b Span) int { return cmp.Compare(a.From, b.From) }
-	for _, s := range slices.SortedFunc(slices.Values(spans), byStart) {
-		last := len(list) - 1
-		if last >= 0 && s.From <= list[last].To+pause {
-			list[last].To = max(list[last].To, s.To)
-			continue
-		}
-		list = append(list, s)
-	}
-	return list
-}
-
 // clustersOf returns the times in which some calls occurred with at most a pause between them.
-func clustersOf[T caller](list []T, pause units.Millis) []Span {
-	spans := make([]Span, len(list))
+func clustersOf[T caller](list []T, pause units.Millis) []units.Span {
+	spans := make([]units.Span, len(list))
 	for i, c := range list {
 		spans[i] = c.call().Span
 	}
-	return united(spans, pause)
+	return units.United(spans, pause)
 }
 
 // union appends the names that a list lacks, up to maxNames.

@@ -70,7 +70,7 @@ func (j *judgment) changes(holds []*Hold) (found []*Episode) {
 }
 
 // isDuringFault reports whether the server was down or slow in a span, which changes its figures.
-func (j *judgment) isDuringFault(s Span) bool {
+func (j *judgment) isDuringFault(s units.Span) bool {
 	return slices.ContainsFunc(j.Faults, func(f Fault) bool { return f.Kind.isOfServer() && f.Overlaps(s) })
 }
 
@@ -100,7 +100,7 @@ func usualValue[T ~int64](holds []*Hold, valueOf func(*Hold) T, earlier *Episode
 func (j *judgment) shifts(symptom Symptom, holds []*Hold, hasProperty func(*Hold) bool, earlier *Episode) []*Episode {
 	marked := where(holds, hasProperty)
 	var found []*Episode
-	var times []Span
+	var times []units.Span
 	switch {
 	case len(marked) == 0:
 	case marked[0].IsRun && len(marked) < len(holds)/2:
@@ -110,7 +110,7 @@ func (j *judgment) shifts(symptom Symptom, holds []*Hold, hasProperty func(*Hold
 		if earlier != nil {
 			times = append(times, j.continuation(earlier, callsOf(marked))...)
 		}
-		times = where(united(times, symptom.pause()), func(s Span) bool { return s.Length() >= lasting })
+		times = where(units.United(times, symptom.pause()), func(s units.Span) bool { return s.Length() >= lasting })
 	}
 	for _, s := range times {
 		calls := callsOf(endedIn(marked, s))
@@ -200,13 +200,13 @@ func (j *judgment) settingChanges(holds []*Hold, m Measure) []*Episode {
 
 // rateChanges returns the first time in which a pattern had far more or far fewer requests than in any minute before.
 func (j *judgment) rateChanges(requests []*Call) []*Episode {
-	requests = endedIn(requests, Span{j.Now - Lookback, j.Now})
+	requests = endedIn(requests, units.Span{From: j.Now - Lookback, To: j.Now})
 	if weightOf(requests) < grownFactor*leastRequests {
 		return nil
 	}
 	first := int64(requests[0].To/minute) + 1
 	counts := make([]float64, max(0, int64(j.Now/minute)-first)) // of whole minutes
-	for _, r := range endedIn(requests, Span{units.Millis(first) * minute, j.Now/minute*minute - 1}) {
+	for _, r := range endedIn(requests, units.Span{From: units.Millis(first) * minute, To: j.Now/minute*minute - 1}) {
 		counts[int64(r.To/minute)-first] += r.Weight
 	}
 	for start := usualMinutes + 1; start < len(counts); start++ {
@@ -218,15 +218,17 @@ func (j *judgment) rateChanges(requests []*Call) []*Episode {
 			return !hasRisen && !hasFallen
 		}
 		minutes := slices.IndexFunc(append(slices.Clone(counts[start:]), lowest), isUsual)
-		s := Span{units.Millis(first+int64(start)) * minute, units.Millis(first+int64(start+minutes))*minute - 1}
-		if minutes >= 2 && !s.overlapsAny(j.Incomplete) {
-			return []*Episode{j.rateChange(requests, s, Span{units.Millis(first) * minute, s.From - minute - 1})}
+		begin := units.Millis(first+int64(start)) * minute
+		s := units.Span{From: begin, To: units.Millis(first+int64(start+minutes))*minute - 1}
+		if minutes >= 2 && !s.OverlapsAny(j.Incomplete) {
+			earlier := units.Span{From: units.Millis(first) * minute, To: s.From - minute - 1}
+			return []*Episode{j.rateChange(requests, s, earlier)}
 		}
 	}
 	return nil
 }
 
-func (j *judgment) rateChange(requests []*Call, s, earlier Span) *Episode {
+func (j *judgment) rateChange(requests []*Call, s, earlier units.Span) *Episode {
 	during, before := endedIn(requests, s), endedIn(requests, earlier)
 	cause := Cause{Kind: Shift, Measure: Rate}
 	cause.Is, cause.Was = perMinute(weightOf(during), s.Length()+1), perMinute(weightOf(before), earlier.Length()+1)

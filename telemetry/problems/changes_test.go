@@ -32,7 +32,7 @@ func TestAChangeOutlastsItsBaselineForAnHour(t *testing.T) {
 	s.work("shop", newPods, "bin:%d", 0, 1800, 1, 0.003)
 	s.Now = start + Lookback
 	for lasted, isContinued := range map[units.Millis]bool{45 * minute: true, hour: false} {
-		during := Span{s.Now - minute - lasted, s.Now - minute}
+		during := units.Span{From: s.Now - minute - lasted, To: s.Now - minute}
 		s.Earlier = []*Episode{{
 			Symptom: Unprotected, Pattern: "bin:*", Span: during, Noticed: during.From,
 			Counts: []Count{{Span: during, N: int64(lasted / second)}},

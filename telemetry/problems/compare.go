@@ -25,8 +25,8 @@ const (
 // comparison explains the harm of one span by comparing it with a baseline.
 type comparison struct {
 	*judgment
-	Span
-	troubled []Span // no part of the baseline
+	units.Span
+	troubled []units.Span // no part of the baseline
 }
 
 // during returns the holds of a pattern that reach into the span.
@@ -36,7 +36,7 @@ func (c *comparison) during(pattern string) []*Hold {
 
 // baseline returns the holds of a pattern from before the span, without those of earlier problems.
 func (c *comparison) baseline(pattern string) []*Hold {
-	return where(c.holds[pattern], func(h *Hold) bool { return h.To < c.From && !h.overlapsAny(c.troubled) })
+	return where(c.holds[pattern], func(h *Hold) bool { return h.To < c.From && !h.OverlapsAny(c.troubled) })
 }
 
 // culpritOf returns the values that explain some calls, whose weights are their blame.
@@ -72,7 +72,7 @@ func (c *comparison) culpritOf(blamed []*Call) Culprit {
 // rolloutOf returns the time of the rollout that explains why some of a program's calls stand out, or 0.
 func (c *comparison) rolloutOf(program string, marked []*Call) units.Millis {
 	for _, r := range slices.Backward(c.Rollouts) {
-		cameJustBefore := Span{c.From - rolloutEffect, c.From + Step}.has(r.At)
+		cameJustBefore := units.Span{From: c.From - rolloutEffect, To: c.From + Step}.Has(r.At)
 		if r.Program == program && cameJustBefore && c.beganWith(r.At, having(marked, byProgram, program)) {
 			return r.At
 		}
@@ -85,7 +85,7 @@ func (c *comparison) rolloutOf(program string, marked []*Call) units.Millis {
 func (c *comparison) beganWith(rollout units.Millis, marked []*Call) bool {
 	isNew := func(call *Call) bool { return c.FirstSeen[call.Client] >= rollout }
 	isOld := func(call *Call) bool { return !isNew(call) }
-	since := where(marked, func(call *Call) bool { return call.Overlaps(Span{rollout, c.To}) })
+	since := where(marked, func(call *Call) bool { return call.Overlaps(units.Span{From: rollout, To: c.To}) })
 	if shareOf(since, isNew) < nearlyAll {
 		return false
 	}

@@ -86,7 +86,7 @@ type Episode struct {
 	Withdrawn bool   `json:"withdrawn,omitempty"`
 
 	Symptom Symptom `json:"symptom"`
-	Span
+	units.Span
 	Noticed      units.Millis `json:"noticed"`                 // when its first harm ended
 	CurrentUntil units.Millis `json:"current_until,omitempty"` // when the next harm is overdue
 	Namespace    string       `json:"namespace,omitempty"`
@@ -109,7 +109,7 @@ type Episode struct {
 
 // Count is how many harms ended in a part of an episode.
 type Count struct {
-	Span
+	units.Span
 	N  int64 `json:"n,omitempty"`
 	Of int64 `json:"of,omitempty"` // all holds for Errors, and all requests for Timeout and FailedTry
 }

@@ -11,25 +11,25 @@ import (
 
 // Explanation is what a problem's page shows beyond its row. admin/api/openapi.yaml describes its fields.
 type Explanation struct {
-	Symptom    Symptom     `json:"symptom"`
-	Measure    Measure     `json:"measure,omitempty"`
-	Harm       string      `json:"harm"`
-	Cause      string      `json:"cause"`
-	Present    []string    `json:"present,omitempty"`
-	Advice     string      `json:"advice,omitempty"`
-	Culprit    Culprit     `json:"culprit"`
-	Also       []Share     `json:"also,omitempty"`
-	Comparison *Comparison `json:"comparison,omitempty"`
-	Chain      []Link      `json:"chain,omitempty"`
-	Pattern    string      `json:"pattern"`
-	Last       Span        `json:"last"`
-	Explained  Span        `json:"explained"`
-	Times      []Span      `json:"times"`
-	Counts     []Count     `json:"counts"`
-	Keys       []string    `json:"keys,omitempty"`
-	Clients    []string    `json:"clients,omitempty"`
-	Effects    []Effect    `json:"effects,omitempty"`
-	Others     []Other     `json:"others,omitempty"`
+	Symptom    Symptom      `json:"symptom"`
+	Measure    Measure      `json:"measure,omitempty"`
+	Harm       string       `json:"harm"`
+	Cause      string       `json:"cause"`
+	Present    []string     `json:"present,omitempty"`
+	Advice     string       `json:"advice,omitempty"`
+	Culprit    Culprit      `json:"culprit"`
+	Also       []Share      `json:"also,omitempty"`
+	Comparison *Comparison  `json:"comparison,omitempty"`
+	Chain      []Link       `json:"chain,omitempty"`
+	Pattern    string       `json:"pattern"`
+	Last       units.Span   `json:"last"`
+	Explained  units.Span   `json:"explained"`
+	Times      []units.Span `json:"times"`
+	Counts     []Count      `json:"counts"`
+	Keys       []string     `json:"keys,omitempty"`
+	Clients    []string     `json:"clients,omitempty"`
+	Effects    []Effect     `json:"effects,omitempty"`
+	Others     []Other      `json:"others,omitempty"`
 }
 
 // Comparison has the figures that support a cause.
@@ -72,7 +72,7 @@ func (p *Problem) Explanation() Explanation {
 	for _, one := range slices.Backward(main) {
 		x.Times, x.Counts = append(x.Times, one.Span), append(x.Counts, one.Counts...)
 	}
-	x.Times = united(x.Times, margin)
+	x.Times = units.United(x.Times, margin)
 	x.Last, x.Explained = lastOf(x.Times), e.Span
 	if at := slices.IndexFunc(x.Times, e.Overlaps); at >= 0 {
 		x.Explained = x.Times[at]

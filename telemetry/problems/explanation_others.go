@@ -21,7 +21,7 @@ type Other struct {
 	Title   string `json:"title"`
 	Where   string `json:"where"`
 	Key     string `json:"key"`
-	Span
+	units.Span
 }
 
 // AddOthers names the other programs that had an episode in the explained time, which points to a shared database or
@@ -58,9 +58,9 @@ func (x *Explanation) AddOthers(all []*Problem, own []string) {
 
 // coincide reports whether two spans overlap, and either began together or share most of their time.
 // A mere overlap would put the chronic problems on every page.
-func coincide(a, b Span) bool {
+func coincide(a, b units.Span) bool {
 	sharesMost := 2*a.Shared(b).Length() >= max(a.Length(), b.Length())
-	return a.widened(Step).Overlaps(b) && (startsApart(a, b) <= nearStart || sharesMost)
+	return a.Widened(Step).Overlaps(b) && (startsApart(a, b) <= nearStart || sharesMost)
 }
 
-func startsApart(a, b Span) units.Millis { return max(a.From-b.From, b.From-a.From) }
+func startsApart(a, b units.Span) units.Millis { return max(a.From-b.From, b.From-a.From) }

@@ -47,7 +47,7 @@ func TestTheAdviceSaysWhetherHoldsAreTooShortOrTooLong(t *testing.T) {
 
 func TestABurstOnSeveralKeysIsOneTimeWithItsEffects(t *testing.T) {
 	episode := func(symptom Symptom, pattern string, from, to int64, kind CauseKind) *Episode {
-		span := Span{units.Millis(from) * second, units.Millis(to) * second}
+		span := units.Span{From: units.Millis(from) * second, To: units.Millis(to) * second}
 		counts := []Count{{Span: span, N: 3}}
 		return &Episode{Symptom: symptom, Pattern: pattern, Span: span, Counts: counts, Cause: Cause{Kind: kind}}
 	}
@@ -55,7 +55,7 @@ func TestABurstOnSeveralKeysIsOneTimeWithItsEffects(t *testing.T) {
 		{episode(Rejected, "cart", 104, 104, Refusal), episode(Rejected, "sale", 100, 101, Refusal)},
 		{episode(Timeout, "sale", 100, 104, Deadlock)},
 	}}
-	x, whole := p.Explanation(), Span{100 * second, 104 * second}
+	x, whole := p.Explanation(), units.Span{From: 100 * second, To: 104 * second}
 	if len(x.Times) != 1 || x.Last != whole {
 		t.Errorf("got the times %v, and the last one %v", x.Times, x.Last)
 	}
@@ -69,7 +69,7 @@ func TestAStoredDeadlockKeepsItsKeys(t *testing.T) {
 	found := recent.Fact{Kind: "deadlock"}
 	found.Keys = []string{"ledger", "orders"}
 	found.Add(recent.Occurrence{From: second, To: 2 * second, Count: 1})
-	stored := FactsOf([]*Episode{EpisodeOf(&found)}, Span{To: minute})
+	stored := FactsOf([]*Episode{EpisodeOf(&found)}, units.Span{To: minute})
 	if got := ExplanationOf(&stored[0], Deadlock).Keys; !slices.Equal(got, found.Keys) {
 		t.Errorf("got %v", got)
 	}
@@ -78,7 +78,8 @@ func TestAStoredDeadlockKeepsItsKeys(t *testing.T) {
 func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
 	var all []*Problem
 	add := func(program string, from, to int64) {
-		e := &Episode{Symptom: Timeout, Span: Span{units.Millis(from) * second, units.Millis(to) * second}, Programs: []string{program}}
+		span := units.Span{From: units.Millis(from) * second, To: units.Millis(to) * second}
+		e := &Episode{Symptom: Timeout, Span: span, Programs: []string{program}}
 		all = append(all, &Problem{ID: program, Parts: []Part{{e}}})
 	}
 	add("lagging", 1120, 1300)
@@ -94,7 +95,7 @@ func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
 		lastOf(all).Main().Cause.Kind = kind
 	}
 
-	x := Explanation{Explained: Span{1000 * second, 1300 * second}, Culprit: Culprit{Program: "culprit"}}
+	x := Explanation{Explained: units.Span{From: 1000 * second, To: 1300 * second}, Culprit: Culprit{Program: "culprit"}}
 	x.AddOthers(all, []string{"own"})
 	var got []string
 	for _, other := range x.Others {
@@ -112,7 +113,7 @@ func TestTheLogsBeginBeforeTheHarmAlsoWithoutAStoredOnset(t *testing.T) {
 		85:  {Kind: NoRenewal, Lease: 15 * second},
 		100: {Kind: Exit},
 	} {
-		e := Episode{Span: Span{100 * second, 120 * second}, Cause: cause}
+		e := Episode{Span: units.Span{From: 100 * second, To: 120 * second}, Cause: cause}
 		if got := e.Onset(); got != units.Millis(want)*second {
 			t.Errorf("%+v: got %d, want %d s", cause, got, want)
 		}
@@ -135,7 +136,7 @@ func TestTheSuspectIsNeverAVictimFromAnotherProgram(t *testing.T) {
 
 func TestABurstIsNamedAfterItsMainKeyAndNotAfterALaterBystander(t *testing.T) {
 	rejected := func(key string, from, n int64) *Episode {
-		span := Span{units.Millis(from) * second, units.Millis(from+4) * second}
+		span := units.Span{From: units.Millis(from) * second, To: units.Millis(from+4) * second}
 		return &Episode{
 			Symptom: Rejected, Span: span, Pattern: key, Keys: []string{key}, Counts: []Count{{Span: span, N: n}},
 			Cause: Cause{Kind: Crowd, Culprit: Culprit{Program: "sale"}},
@@ -146,7 +147,7 @@ func TestABurstIsNamedAfterItsMainKeyAndNotAfterALaterBystander(t *testing.T) {
 		t.Errorf("its page has the keys %q", got)
 	}
 
-	x := Explanation{Explained: Span{100 * second, 110 * second}}
+	x := Explanation{Explained: units.Span{From: 100 * second, To: 110 * second}}
 	x.AddOthers([]*Problem{burst}, nil)
 	if len(x.Others) != 1 || x.Others[0].Where != "sale" {
 		t.Errorf("another page has %+v", x.Others)
@@ -161,7 +162,7 @@ func TestEachStoredFactGathersOnlyItsOwnRepeats(t *testing.T) {
 		f.Add(recent.Occurrence{From: at, To: at, Count: 1})
 		stored = append(stored, EpisodeOf(&f))
 	}
-	got := FactsOf(stored, Span{To: 3 * hour})
+	got := FactsOf(stored, units.Span{To: 3 * hour})
 	if len(got) != 2 || got[0].IsRepeated || !got[1].IsRepeated || len(got[1].Occurrences) != 2 {
 		t.Errorf("got %+v", got)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -13,15 +14,16 @@ import (
 
 // EpisodeOf returns the stored form of a detector's fact.
 func EpisodeOf(f *recent.Fact) *Episode {
-	e := &Episode{Symptom: OfServer, Span: Span{f.From, f.To}, Pattern: f.ID(), Fact: f.Stored(), AtLeast: f.AtLeast}
+	span := units.Span{From: f.From, To: f.To}
+	e := &Episode{Symptom: OfServer, Span: span, Pattern: f.ID(), Fact: f.Stored(), AtLeast: f.AtLeast}
 	e.Keys, e.Programs = union(nil, f.Keys...), union(nil, f.Programs...)
 	byEnd := func(a, b recent.Occurrence) int { return cmp.Compare(a.To, b.To) }
 	for _, o := range slices.SortedFunc(slices.Values(f.Occurrences), byEnd) {
 		last := len(e.Counts) - 1
 		if last < 0 || e.Counts[last].To/minute != o.To/minute {
-			e.Counts, last = append(e.Counts, Count{Span: Span{o.From, o.To}}), last+1
+			e.Counts, last = append(e.Counts, Count{Span: units.Span{From: o.From, To: o.To}}), last+1
 		}
-		e.Counts[last].Span = e.Counts[last].covering(Span{o.From, o.To})
+		e.Counts[last].Span = e.Counts[last].Covering(units.Span{From: o.From, To: o.To})
 		e.Counts[last].N += o.Count
 	}
 	e.Noticed, e.Counts = e.Counts[0].To, mergedCounts(e.Counts, nil)
@@ -29,7 +31,7 @@ func EpisodeOf(f *recent.Fact) *Episode {
 }
 
 // FactsOf returns the detectors' facts that reach into a span. The repeats of each share the sentences of the last.
-func FactsOf(episodes []*Episode, asked Span) (facts []recent.Fact) {
+func FactsOf(episodes []*Episode, asked units.Span) (facts []recent.Fact) {
 	places := map[string]int{}
 	for _, e := range episodes { // the last one comes first
 		if e.Symptom != OfServer || !e.Overlaps(asked) {
@@ -70,9 +72,9 @@ func ExplanationOf(f *recent.Fact, kind CauseKind) Explanation {
 		x.Effects = append(x.Effects, Effect{Text: line})
 	}
 	for _, o := range f.Occurrences {
-		x.Times = append(x.Times, Span{o.From, o.To})
+		x.Times = append(x.Times, units.Span{From: o.From, To: o.To})
 	}
-	x.Times = united(x.Times, margin)
+	x.Times = units.United(x.Times, margin)
 	x.Last, x.Explained = lastOf(x.Times), lastOf(x.Times)
 	return x
 }

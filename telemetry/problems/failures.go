@@ -1,6 +1,10 @@
 package problems
 
-import "math"
+import (
+	"math"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
+)
 
 const (
 	// leastFailures is how many errors in a row, or nearly so, are a problem whatever was usual.
@@ -21,8 +25,8 @@ func erroredHolds(holds []*Hold) (harms []*Harm) {
 }
 
 // mostlyFailing returns the times in which nearly all holds ended in errors. They count without a baseline.
-func mostlyFailing(errors []*Harm, holds []*Hold) []Span {
-	return where(clustersOf(errors, Errors.pause()), func(s Span) bool {
+func mostlyFailing(errors []*Harm, holds []*Hold) []units.Span {
+	return where(clustersOf(errors, Errors.pause()), func(s units.Span) bool {
 		failed := weightOf(endedIn(errors, s))
 		return failed >= leastFailures && failed >= nearlyAll*weightOf(endedIn(holds, s))
 	})
@@ -34,7 +38,7 @@ func withTotals(counts []Count, holds []*Hold) []Count {
 	var sum float64
 	for i, h := range where(holds, func(h *Hold) bool { return !h.IsOpen }) {
 		if i == 0 || h.To/minute != lastOf(totals).To/minute {
-			totals, sum = append(totals, Count{Span: Span{h.To, h.To}}), 0
+			totals, sum = append(totals, Count{Span: units.Span{From: h.To, To: h.To}}), 0
 		}
 		sum += h.Weight
 		total := &totals[len(totals)-1]

@@ -17,14 +17,14 @@ const (
 
 // Fault is a time in which the server or a deadlock kept clients waiting.
 type Fault struct {
-	Span
+	units.Span
 	Kind CauseKind
 	Keys []string // empty if it affected all
 }
 
 // FaultsOf returns one fault of the server for each time that some spans cover without a break.
-func FaultsOf(kind CauseKind, spans []Span) (faults []Fault) {
-	for _, s := range united(spans, 0) {
+func FaultsOf(kind CauseKind, spans []units.Span) (faults []Fault) {
+	for _, s := range units.United(spans, 0) {
 		faults = append(faults, Fault{Span: s, Kind: kind})
 	}
 	return faults
@@ -36,7 +36,9 @@ func (k CauseKind) isOfServer() bool { return k == Outage || k == SlowCommits }
 func (s Symptom) canBeOfFault() bool { return s == Lost || s.IsWaiting() && !s.IsOfJob() }
 
 // withRecovery returns the fault's time, and as long again for the clients to reconnect and work off their backlog.
-func (f *Fault) withRecovery() Span { return Span{f.From, f.To + min(f.Length()+second, maxRecovery)} }
+func (f *Fault) withRecovery() units.Span {
+	return units.Span{From: f.From, To: f.To + min(f.Length()+second, maxRecovery)}
+}
 
 // explains reports whether a fault accounts for a harm. It must cover most of the harm's time, and be large enough for
 // it: a short failover explains neither a long wait nor a stuck holder, and slow commits don't explain a crash.
@@ -50,7 +52,7 @@ func (j *judgment) explains(f *Fault, h *Harm) bool {
 	}
 	delay := during.Length()
 	if f.Kind == SlowCommits {
-		delay = commitsPerHold * j.longestCommit(h.widened(maxRecovery))
+		delay = commitsPerHold * j.longestCommit(h.Widened(maxRecovery))
 	}
 	if h.Symptom.IsWaiting() {
 		return h.Behind.Held <= delay
@@ -58,7 +60,7 @@ func (j *judgment) explains(f *Fault, h *Harm) bool {
 	return h.Length() <= 2*delay // a holder survives for about half of its lease
 }
 
-func (j *judgment) longestCommit(during Span) (longest units.Millis) {
+func (j *judgment) longestCommit(during units.Span) (longest units.Millis) {
 	for _, c := range j.Commits {
 		if c.Overlaps(during) {
 			longest = max(longest, c.Longest)
@@ -160,7 +162,7 @@ func (j *judgment) faultEpisode(kind CauseKind, harms []*Harm) *Episode {
 func markShared(episodes []*Episode) {
 	for _, e := range episodes {
 		shares := func(other *Episode) bool {
-			return other != e && other.Symptom == e.Symptom && e.Overlaps(Span{other.Noticed, other.To})
+			return other != e && other.Symptom == e.Symptom && e.Overlaps(units.Span{From: other.Noticed, To: other.To})
 		}
 		e.AtLeast = e.AtLeast || e.Symptom != Lost && slices.ContainsFunc(episodes, shares)
 	}

@@ -9,7 +9,8 @@ import (
 )
 
 func (s *scene) fault(kind CauseKind, from, to int64) {
-	s.Faults = append(s.Faults, FaultsOf(kind, []Span{{start + units.Millis(from)*second, start + units.Millis(to)*second}})...)
+	span := units.Span{From: start + units.Millis(from)*second, To: start + units.Millis(to)*second}
+	s.Faults = append(s.Faults, FaultsOf(kind, []units.Span{span})...)
 }
 
 // wantShares checks how many harms each problem has, and whether it belongs to a fault.

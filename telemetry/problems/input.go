@@ -1,8 +1,6 @@
 package problems
 
 import (
-	"slices"
-
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/rollouts"
@@ -23,26 +21,6 @@ const (
 	Lookback = 2 * Revisable
 )
 
-// Span is a range of time that includes both ends.
-type Span struct {
-	From units.Millis `json:"from"`
-	To   units.Millis `json:"to"`
-}
-
-// Length returns the span's duration.
-func (s Span) Length() units.Millis { return s.To - s.From }
-
-// Overlaps reports whether two spans share a moment.
-func (s Span) Overlaps(other Span) bool { return s.From <= other.To && other.From <= s.To }
-
-// Shared returns what two spans have in common. Its length is negative if they don't overlap.
-func (s Span) Shared(other Span) Span { return Span{max(s.From, other.From), min(s.To, other.To)} }
-
-func (s Span) has(at units.Millis) bool     { return s.From <= at && at <= s.To }
-func (s Span) widened(by units.Millis) Span { return Span{s.From - by, s.To + by} }
-func (s Span) covering(other Span) Span     { return Span{min(s.From, other.From), max(s.To, other.To)} }
-func (s Span) overlapsAny(of []Span) bool   { return slices.ContainsFunc(of, s.Overlaps) }
-
 // Input is everything that a judgment knows. Its lists can be in any order.
 type Input struct {
 	Now        units.Millis
@@ -56,12 +34,12 @@ type Input struct {
 	Rollouts   []rollouts.Rollout
 	FirstSeen  map[string]units.Millis // by client
 	Earlier    []*Episode              // the stored ones that may still go on
-	Incomplete []Span                  // in which some records are missing
+	Incomplete []units.Span            // in which some records are missing
 }
 
 // Commit has the longest time that the server took to commit a request within a span.
 type Commit struct {
-	Span
+	units.Span
 	Longest units.Millis
 }
 
@@ -73,7 +51,7 @@ type Suspicion struct {
 
 // Call is a request or a hold, with the dimensions by which calls are compared.
 type Call struct {
-	Span
+	units.Span
 	Key, Pattern, Namespace string
 	Process                 string // the client's name with its process ID
 	Client, Program         string

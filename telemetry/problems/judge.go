@@ -34,7 +34,7 @@ type judgment struct {
 // Judge returns the episodes that reach into the revisable time, the gravest first. New ones have no IDs yet, and
 // the stored safety findings that it refutes have Withdrawn set.
 // If there are too many, omitted is the time of the harmful ones that are left out.
-func Judge(in *Input) (found []*Episode, omitted []Span) {
+func Judge(in *Input) (found []*Episode, omitted []units.Span) {
 	j := newJudgment(in)
 	for _, pattern := range slices.Sorted(maps.Keys(j.harms)) {
 		found = append(found, j.harmEpisodes(pattern)...)
@@ -68,7 +68,7 @@ func newJudgment(in *Input) *judgment {
 		harms = append(harms, j.lostHolds(list)...)
 		harms = append(harms, j.repeatedHolds(list)...)
 	}
-	harms = endedIn(harms, Span{in.Now - Lookback, in.Now})
+	harms = endedIn(harms, units.Span{From: in.Now - Lookback, To: in.Now})
 	slices.SortStableFunc(harms, byEnd)
 	j.harms = groupBy(harms, byPattern)
 
@@ -81,11 +81,11 @@ func newJudgment(in *Input) *judgment {
 // harmEpisodes finds and explains the episodes of one pattern.
 func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 	type finding struct {
-		Span
+		units.Span
 		harms []*Harm
 	}
 	var findings []finding
-	var troubled []Span
+	var troubled []units.Span
 	for _, symptom := range gravestFirst {
 		harms := where(j.harms[pattern], func(h *Harm) bool { return h.Symptom == symptom })
 		harms, ofFaults := j.splitOffFaults(symptom, harms)
@@ -94,7 +94,7 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 		}
 		for _, s := range j.timesThatCount(symptom, harms) {
 			if symptom == Errors { // their share needs the total, which the samples have only for whole steps
-				s = Span{s.From / Step * Step, (s.To/Step+1)*Step - 1}
+				s = units.Span{From: s.From / Step * Step, To: (s.To/Step+1)*Step - 1}
 			}
 			troubled = append(troubled, s)
 			if s.To >= j.Now-Revisable {
@@ -111,7 +111,7 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 			j.addRequestTotals(e)
 		case Errors:
 			e.Counts = withTotals(e.Counts, endedIn(j.holds[pattern], f.Span))
-			e.Span = e.Counts[0].covering(lastOf(e.Counts).Span)
+			e.Span = e.Counts[0].Covering(lastOf(e.Counts).Span)
 		}
 		found = append(found, e)
 	}
@@ -122,7 +122,7 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 // hasNarrowerHarm reports whether an episode's pattern also matches harmed keys that have another one, as "order:*"
 // matches "order:*:item:*". A reader takes it to cover them.
 func (j *judgment) hasNarrowerHarm(e *Episode) bool {
-	isAlike := func(h *Harm) bool { return h.Symptom == e.Symptom && e.has(h.To) }
+	isAlike := func(h *Harm) bool { return h.Symptom == e.Symptom && e.Has(h.To) }
 	for pattern, harms := range j.harms {
 		if pattern != e.Pattern && grouping.Match(e.place(), pattern) && slices.ContainsFunc(harms, isAlike) {
 			return true
@@ -132,7 +132,7 @@ func (j *judgment) hasNarrowerHarm(e *Episode) bool {
 }
 
 // timesThatCount returns when the harms of one symptom and pattern were a problem.
-func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span) {
+func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []units.Span) {
 	harms = where(harms, func(h *Harm) bool { return !j.wasElected(h) })
 	certain := where(harms, func(h *Harm) bool { return !h.MayBeRoutine })
 	for _, s := range clustersOf(certain, symptom.pause()) {
@@ -156,16 +156,16 @@ func (j *judgment) timesThatCount(symptom Symptom, harms []*Harm) (times []Span)
 			times = append(times, j.continuation(e, callsOf(routine))...)
 		}
 	}
-	return united(times, symptom.pause())
+	return units.United(times, symptom.pause())
 }
 
 // continuation returns the time of an episode that has outlasted its baseline, if it has gone on. It does so as long as
 // its harms stay at least half as frequent.
-func (j *judgment) continuation(e *Episode, harms []*Call) []Span {
+func (j *judgment) continuation(e *Episode, harms []*Call) []units.Span {
 	const stretch = 2 * minute
-	s := Span{e.Noticed, e.To}
+	s := units.Span{From: e.Noticed, To: e.To}
 	for e.Length() >= Revisable {
-		next := Span{s.To + 1, min(s.To+stretch, j.Now)}
+		next := units.Span{From: s.To + 1, To: min(s.To+stretch, j.Now)}
 		more := endedIn(harms, next)
 		if len(more) == 0 || 2*weightOf(more)/float64(next.Length()+1) < float64(e.size())/float64(e.Length()) {
 			break
@@ -175,7 +175,7 @@ func (j *judgment) continuation(e *Episode, harms []*Call) []Span {
 	if s.To == e.To {
 		return nil
 	}
-	return []Span{s}
+	return []units.Span{s}
 }
 
 // wasElected reports whether a wait was that of a candidate in an election: it waited behind its own program, and then
@@ -195,7 +195,7 @@ func isSubstantial(symptom Symptom, harms []*Harm) bool {
 }
 
 // unusualTimes returns when harms that may be routine were unusually frequent among some clients' calls.
-func (j *judgment) unusualTimes(harms []*Harm, holds []*Hold) []Span {
+func (j *judgment) unusualTimes(harms []*Harm, holds []*Hold) []units.Span {
 	if weightOf(harms) < sustained {
 		return nil
 	}
@@ -206,7 +206,7 @@ func (j *judgment) unusualTimes(harms []*Harm, holds []*Hold) []Span {
 	}
 	times := j.rises(callsOf(harms), all, leastRise)
 	if harms[0].Symptom == Errors {
-		times = where(times, func(s Span) bool { return weightOf(endedIn(harms, s)) > leastFailures/2 })
+		times = where(times, func(s units.Span) bool { return weightOf(endedIn(harms, s)) > leastFailures/2 })
 		times = append(times, mostlyFailing(harms, holds)...)
 	}
 	return times
@@ -219,7 +219,7 @@ func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
 		Keys: namesIn(calls, byKey), Clients: namesIn(calls, byClient), Programs: namesIn(calls, byProgram),
 		Noticed: calls[0].To, CurrentUntil: j.overdueAt(calls),
 	}
-	e.AtLeast = e.overlapsAny(j.Incomplete)
+	e.AtLeast = e.OverlapsAny(j.Incomplete)
 	var sum float64
 	for i, c := range calls {
 		e.Longest = max(e.Longest, c.Length())
@@ -231,7 +231,7 @@ func (j *judgment) episodeOf(symptom Symptom, calls []*Call) *Episode {
 			sum += c.Weight
 		}
 		count := &e.Counts[len(e.Counts)-1]
-		count.Span, count.N = count.covering(c.Span), int64(math.Round(sum))
+		count.Span, count.N = count.Covering(c.Span), int64(math.Round(sum))
 	}
 	return e
 }

@@ -13,7 +13,7 @@ import (
 type scene struct{ Input }
 
 func callOf(client, key string, from, to float64) Call {
-	span := Span{start + units.Millis(1000*from), start + units.Millis(1000*to)}
+	span := units.Span{From: start + units.Millis(1000*from), To: start + units.Millis(1000*to)}
 	return Call{Span: span, Key: key, Pattern: "bin:*", Process: client, Client: client, Program: client, Weight: 1}
 }
 
@@ -93,7 +93,7 @@ func TestTwoCausesOnOnePatternAreTwoRows(t *testing.T) {
 
 func TestACountIsALowerBoundIfItMayLackHarms(t *testing.T) {
 	for name, change := range map[string]func(*scene){
-		"records are missing": func(s *scene) { s.Incomplete = []Span{{start + 20*second, start + 21*second}} },
+		"records are missing": func(s *scene) { s.Incomplete = []units.Span{{From: start + 20*second, To: start + 21*second}} },
 		"its pattern also matches other harmed keys": func(s *scene) {
 			s.harm(Timeout, "web", "bin:1:item", 20, 21).Pattern = "bin:*:item"
 		},
@@ -123,7 +123,7 @@ func TestALossDuringAnOutageIsNotBlamedOnItsHolder(t *testing.T) {
 	var s scene
 	lost := s.hold("web", "bin:2", 15, 30)
 	lost.Ending, lost.Lease = Expired, 15*second
-	s.Faults = []Fault{{Span: Span{start + 16*second, start + 28*second}, Kind: Outage}}
+	s.Faults = []Fault{{Span: units.Span{From: start + 16*second, To: start + 28*second}, Kind: Outage}}
 	s.wantRows(t, 100,
 		"1 lock ended without a release in time. "+
 			"The server granted no locks at that time, because of an outage or a failover.")
@@ -209,7 +209,7 @@ func TestAClientIsNotBlamedForBeingBusy(t *testing.T) {
 		var s scene
 		blamed := s.work("shop", oldPods[:1], "bin:1", 0, 100, busyPause, 0.1)[:8]
 		blamed = append(blamed, s.work("shop", oldPods[1:], "bin:1", 0, 100, 4, 0.1)[:2]...)
-		c := comparison{judgment: newJudgment(&s.Input), Span: Span{start, start + 100*second}}
+		c := comparison{judgment: newJudgment(&s.Input), Span: units.Span{From: start, To: start + 100*second}}
 		if got := c.culpritOf(callsOf(blamed)); got.Client != want || got.Program != "shop" {
 			t.Errorf("with a hold every %v s: got %+v", busyPause, got)
 		}

@@ -88,7 +88,7 @@ func Group(episodes []*Episode) (list []*Problem) {
 	return list
 }
 
-func (e *Episode) isNear(other *Episode) bool { return other.widened(margin).Overlaps(e.Span) }
+func (e *Episode) isNear(other *Episode) bool { return other.Widened(margin).Overlaps(e.Span) }
 
 // mayRepeat reports whether two episodes at different times can be one problem. They need the same pattern, except that
 // a program which keeps losing locks may do so on keys that differ in a name, such as "tenant:acme".
@@ -115,7 +115,7 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 	if isSameCause && isSameHarm && e.mayRepeat(graver) {
 		return true
 	}
-	shared := e.Shared(graver.widened(margin)).Length()
+	shared := e.Shared(graver.Widened(margin)).Length()
 	if shared < 0 {
 		return false
 	}
@@ -189,7 +189,7 @@ func (p *Problem) Only(matches func(*Episode) bool) *Problem {
 
 // In returns what happened in a span, or nil. With isCurrent, it includes the episodes for which that is true.
 // Each episode is cut to the minutes that reach into the span.
-func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
+func (p *Problem) In(asked units.Span, isCurrent func(*Episode) bool) *Problem {
 	var kept []*Episode
 	for _, e := range slices.Concat(p.Parts...) {
 		counts := where(e.Counts, func(c Count) bool { return c.Overlaps(asked) })
@@ -200,7 +200,7 @@ func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
 			cut := *e
 			cut.Counts, cut.Span = counts, counts[0].Span
 			for _, c := range counts {
-				cut.Span = cut.covering(c.Span)
+				cut.Span = cut.Covering(c.Span)
 			}
 			kept = append(kept, &cut)
 		}
@@ -210,16 +210,16 @@ func (p *Problem) In(asked Span, isCurrent func(*Episode) bool) *Problem {
 
 // During returns the whole episodes that happened at the same time as a span, or nil. It follows the leading one to its
 // end, so it includes the harm that this led to after the span.
-func (p *Problem) During(asked Span) *Problem {
+func (p *Problem) During(asked units.Span) *Problem {
 	first := p.overlapping(asked)
 	if first == nil {
 		return nil
 	}
-	return p.overlapping(Span{asked.From, max(asked.To, first.Parts[0][0].To)})
+	return p.overlapping(units.Span{From: asked.From, To: max(asked.To, first.Parts[0][0].To)})
 }
 
-func (p *Problem) overlapping(asked Span) *Problem {
-	return p.Only(func(e *Episode) bool { return e.Overlaps(asked.widened(margin)) })
+func (p *Problem) overlapping(asked units.Span) *Problem {
+	return p.Only(func(e *Episode) bool { return e.Overlaps(asked.Widened(margin)) })
 }
 
 // IsCurrent reports whether any of the problem's harms is still happening, or the change if it has none.

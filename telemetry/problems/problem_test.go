@@ -10,7 +10,7 @@ import (
 
 // blamed returns an episode of n harms between two seconds, which one pod of the program "web" has caused.
 func blamed(symptom Symptom, kind CauseKind, pod string, from, to, n int64) *Episode {
-	span := Span{start + units.Millis(from)*second, start + units.Millis(to)*second}
+	span := units.Span{From: start + units.Millis(from)*second, To: start + units.Millis(to)*second}
 	e := &Episode{Symptom: symptom, Span: span, Noticed: span.From, Pattern: "bin:*", Counts: []Count{{Span: span, N: n}}}
 	e.Cause = Cause{Kind: kind, Culprit: Culprit{Program: "web", Client: pod, Key: "bin:1"}, Is: 5000}
 	e.ID = e.firstID()

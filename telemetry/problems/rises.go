@@ -55,10 +55,10 @@ func evidenceOfRise(before, during tally, least float64) float64 {
 
 // rises returns the times in which the marked calls were a much larger share of all calls than before.
 // Errors, failed tries, short waits, hold times and settings all use it.
-func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
+func (j *judgment) rises(marked, all []*Call, least float64) (times []units.Span) {
 	first := int64((j.Now - Lookback) / Step)
 	steps := make([]tally, int64(Lookback/Step)+1)
-	window := Span{j.Now - Lookback, j.Now}
+	window := units.Span{From: j.Now - Lookback, To: j.Now}
 	for _, c := range endedIn(marked, window) {
 		steps[int64(c.To/Step)-first].marked += c.Weight
 	}
@@ -76,7 +76,7 @@ func (j *judgment) rises(marked, all []*Call, least float64) (times []Span) {
 		if !isFound {
 			return times
 		}
-		whole := Span{units.Millis(first+int64(from)) * Step, units.Millis(first+int64(to)+1)*Step - 1}
+		whole := units.Span{From: units.Millis(first+int64(from)) * Step, To: units.Millis(first+int64(to)+1)*Step - 1}
 		times = append(times, spanOf(endedIn(marked, whole)))
 		clear(steps[from : to+1]) // keep it out of later baselines
 	}

@@ -20,7 +20,7 @@ func (e *Episode) MayGoOn(at units.Millis) bool {
 	if e.Symptom == Repeated {
 		reach = max(reach, 2*units.Millis(e.Cause.Was))
 	}
-	return e.Overlaps(Span{at - reach, at})
+	return e.Overlaps(units.Span{From: at - reach, To: at})
 }
 
 // followSafetyFindings brings the safety findings among some new episodes up to date, and adds the stored ones that
@@ -68,12 +68,12 @@ func (f *follower) inherit(e, stored *Episode) {
 	}
 	if e.Cause.Kind != Shift { // that one has counts by minute
 		e.Noticed = min(e.Noticed, stored.Noticed)
-		e.setState(e.covering(stored.Span))
+		e.setState(e.Covering(stored.Span))
 	}
 }
 
 // setState sets the time of an episode that is a state, and has no harms to count.
-func (e *Episode) setState(s Span) { e.Span, e.Counts = s, []Count{{Span: s}} }
+func (e *Episode) setState(s units.Span) { e.Span, e.Counts = s, []Count{{Span: s}} }
 
 // follow extends a finding, or withdraws it. A finding whose start has left the input can only end.
 func (f *follower) follow(e *Episode) {
@@ -107,10 +107,10 @@ func (f *follower) followChangedKey(e *Episode) (isRefuted bool) {
 	if holds := f.holds[theirs[0].Pattern]; len(holds) > 0 && holds[0].IsRun { // each run is a new process
 		userOf = func(c *Call) connection { return connection{process: c.Client} }
 	}
-	times := map[connection]Span{}
+	times := map[connection]units.Span{}
 	for _, c := range theirs {
 		if s, isKnown := times[userOf(c)]; isKnown {
-			times[userOf(c)] = s.covering(c.Span)
+			times[userOf(c)] = s.Covering(c.Span)
 		} else {
 			times[userOf(c)] = c.Span
 		}
@@ -137,7 +137,7 @@ func (f *follower) followDroppedKey(e *Episode) (isRefuted bool) {
 	calls := e.ofItsProgram(callsOf(f.Holds))
 	hadDropped := map[connection]bool{}
 	for _, c := range calls {
-		if e.has(c.From) && slices.Contains(e.Clients, c.Client) {
+		if e.Has(c.From) && slices.Contains(e.Clients, c.Client) {
 			hadDropped[connectionOf(c)] = true
 		}
 	}
@@ -148,7 +148,7 @@ func (f *follower) followDroppedKey(e *Episode) (isRefuted bool) {
 			isRefuted = isRefuted || hadDropped[connectionOf(c)]
 		}
 	}
-	f.extend(e, endedIn(calls, Span{e.From, end}))
+	f.extend(e, endedIn(calls, units.Span{From: e.From, To: end}))
 	e.CurrentUntil = min(e.CurrentUntil, end)
 	return isRefuted
 }
@@ -171,7 +171,7 @@ func (f *follower) extend(e *Episode, sides ...[]*Call) {
 	for _, calls := range sides[1:] {
 		to, until = min(to, spanOf(calls).To), min(until, f.inUseUntil(calls))
 	}
-	e.setState(Span{e.From, max(e.To, to)})
+	e.setState(units.Span{From: e.From, To: max(e.To, to)})
 	e.CurrentUntil = max(e.CurrentUntil, until)
 }
 

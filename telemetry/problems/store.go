@@ -52,8 +52,8 @@ type storedEpisode struct {
 
 // Coverage says for which times the episodes are known. Its lists never change.
 type Coverage struct {
-	Judged  []Span `json:"judged,omitempty"`
-	Partial []Span `json:"partial,omitempty"` // in which records or episodes were dropped
+	Judged  []units.Span `json:"judged,omitempty"`
+	Partial []units.Span `json:"partial,omitempty"` // in which records or episodes were dropped
 }
 
 // NewStore returns an empty Store for some number of episodes.
@@ -64,8 +64,8 @@ type Verdict struct {
 	Episodes []*Episode
 	Coverage
 	// Final is the time whose episodes the judgment knows better than any earlier one did.
-	Final      Span
-	Incomplete []Span // as in the Input
+	Final      units.Span
+	Incomplete []units.Span // as in the Input
 }
 
 // Record stores a judgment. One of this process's episodes that lies in its final time is replaced, or withdrawn if
@@ -98,7 +98,7 @@ func (s *Store) Record(v *Verdict) {
 			isMatched[old.ID], e.ID = true, old.ID
 			if old.Symptom.isSafety() || !s.isReplaced(old, v) {
 				// A new leader can compare too, once it has the records.
-				hasCompared := v.Final.has(old.Noticed) && e.Cause.Kind != "" && e.Cause.Was > 0
+				hasCompared := v.Final.Has(old.Noticed) && e.Cause.Kind != "" && e.Cause.Was > 0
 				e = continued(old, e, s.isRevisable(old, v) || e.From < old.From || hasCompared)
 			}
 		}
@@ -131,11 +131,11 @@ func (e *Episode) withdrawn() *Episode {
 }
 
 func (s *Store) isRevisable(old *Episode, v *Verdict) bool {
-	return s.episodes[old.ID].isOwn && v.Final.has(old.Noticed)
+	return s.episodes[old.ID].isOwn && v.Final.Has(old.Noticed)
 }
 
 func (s *Store) isReplaced(old *Episode, v *Verdict) bool {
-	return s.isRevisable(old, v) && v.Final.has(old.To) && !old.overlapsAny(v.Incomplete)
+	return s.isRevisable(old, v) && v.Final.Has(old.To) && !old.OverlapsAny(v.Incomplete)
 }
 
 // isDropped reports whether an episode that a judgment hasn't found again no longer counts.
@@ -148,7 +148,7 @@ func (s *Store) isDropped(old *Episode, v *Verdict) bool {
 // baseline, its cause counts only if it adds something.
 func continued(old, found *Episode, hasBaseline bool) *Episode {
 	e := *found
-	e.ID, e.Span, e.Noticed = old.ID, old.covering(found.Span), min(old.Noticed, found.Noticed)
+	e.ID, e.Span, e.Noticed = old.ID, old.Covering(found.Span), min(old.Noticed, found.Noticed)
 	e.CurrentUntil, e.Longest = max(old.CurrentUntil, found.CurrentUntil), max(old.Longest, found.Longest)
 	e.Keys, e.Clients = union(old.Keys, found.Keys...), union(old.Clients, found.Clients...)
 	e.Programs, e.IsTotalRough = union(old.Programs, found.Programs...), old.IsTotalRough || found.IsTotalRough
@@ -183,7 +183,7 @@ func mergedCounts(a, b []Count) (merged []Count) {
 		last := len(merged) - 1
 		isSameMinute := last >= 0 && merged[last].To/minute == c.To/minute
 		if isSameMinute {
-			merged[last] = Count{merged[last].covering(c.Span), max(merged[last].N, c.N), max(merged[last].Of, c.Of)}
+			merged[last] = Count{merged[last].Covering(c.Span), max(merged[last].N, c.N), max(merged[last].Of, c.Of)}
 			continue
 		}
 		merged = append(merged, c)
@@ -204,7 +204,7 @@ func withShortestPairJoined(counts []Count) []Count {
 		}
 	}
 	a, b := counts[at], counts[at+1]
-	return slices.Replace(counts, at, at+2, Count{a.covering(b.Span), a.N + b.N, a.Of + b.Of})
+	return slices.Replace(counts, at, at+2, Count{a.Covering(b.Span), a.N + b.N, a.Of + b.Of})
 }
 
 func (s *Store) putIfChanged(e *Episode) {
@@ -225,13 +225,13 @@ func (s *Store) nextStamp() int64 {
 
 func (s *Store) cover(more Coverage) {
 	oldest := units.UnixMillis(time.Now()) - Kept
-	join := func(a, b []Span) []Span {
-		return where(united(slices.Concat(a, b), 0), func(s Span) bool { return s.To >= oldest })
+	join := func(a, b []units.Span) []units.Span {
+		return where(units.United(slices.Concat(a, b), 0), func(s units.Span) bool { return s.To >= oldest })
 	}
 	c := Coverage{join(s.coverage.Judged, more.Judged), join(s.coverage.Partial, more.Partial)}
 	c.Judged = c.Judged[max(0, len(c.Judged)-maxSpans):]
 	for pause := minute; len(c.Partial) > maxSpans; pause *= 2 {
-		c.Partial = united(c.Partial, pause)
+		c.Partial = units.United(c.Partial, pause)
 	}
 	if !slices.Equal(c.Judged, s.coverage.Judged) || !slices.Equal(c.Partial, s.coverage.Partial) {
 		s.coverage, s.covered = c, s.nextStamp()
@@ -305,7 +305,7 @@ func (s *Store) Problems() []*Problem {
 
 // Find returns the problem that a link means, or nil. That is the one that has the link's episode and harm in the
 // link's time. If later evidence has changed that, it is the one that has taken over this harm.
-func (s *Store) Find(id string, during Span) *Problem {
+func (s *Store) Find(id string, during units.Span) *Problem {
 	list := s.Problems()
 	s.mu.Lock()
 	linked := s.episodes[id].Episode
@@ -348,9 +348,9 @@ func (s *Store) Coverage() Coverage {
 }
 
 // Unjudged returns the parts of a span that no leader has judged, the oldest first.
-func (c Coverage) Unjudged(whole Span) (gaps []Span) {
-	for _, s := range append(slices.Clone(c.Judged), Span{whole.To, whole.To}) {
-		if gap := (Span{whole.From, min(s.From, whole.To)}); gap.Length() > 0 {
+func (c Coverage) Unjudged(whole units.Span) (gaps []units.Span) {
+	for _, s := range append(slices.Clone(c.Judged), units.Span{From: whole.To, To: whole.To}) {
+		if gap := (units.Span{From: whole.From, To: min(s.From, whole.To)}); gap.Length() > 0 {
 			gaps = append(gaps, gap)
 		}
 		whole.From = max(whole.From, s.To)

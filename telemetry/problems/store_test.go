@@ -21,14 +21,14 @@ func episode(s Symptom, pattern string, minutesAgo ...int64) *Episode {
 	now := units.UnixMillis(time.Now())
 	for _, m := range minutesAgo {
 		at := now - units.Millis(m)*minute
-		calls = append(calls, &Call{Span: Span{at, at}, Key: pattern, Pattern: pattern, Weight: 1})
+		calls = append(calls, &Call{Span: units.Span{From: at, To: at}, Key: pattern, Pattern: pattern, Weight: 1})
 	}
 	return (&judgment{Input: &Input{Now: now}}).episodeOf(s, calls)
 }
 
 func verdict(found ...*Episode) *Verdict {
 	now := units.UnixMillis(time.Now())
-	return &Verdict{Episodes: found, Final: Span{now - Revisable, now}}
+	return &Verdict{Episodes: found, Final: units.Span{From: now - Revisable, To: now}}
 }
 
 func summary(s *Store) string {
@@ -85,7 +85,7 @@ func TestAYoungEpisodeIsReplacedOrWithdrawnAndKeepsItsID(t *testing.T) {
 func TestAnEpisodeWhoseEvidenceMayBeGoneIsOnlyExtended(t *testing.T) {
 	for name, weaken := range map[string]func(*Verdict){
 		"it is old":           func(v *Verdict) { v.Final.From = v.Final.To - minute },
-		"records are missing": func(v *Verdict) { v.Incomplete = []Span{v.Final} },
+		"records are missing": func(v *Verdict) { v.Incomplete = []units.Span{v.Final} },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, first := NewStore(10), episode(Timeout, "a", 5, 4, 3)
@@ -153,7 +153,7 @@ func TestALinkToAChangeShowsTheHarmThatFollowedButNoLaterRepeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, change := NewStore(10), episode(RateChanged, "a", 12, 11, 10, 9, 8)
 		s.Record(verdict(change, episode(Timeout, "a", 11, 10, 9, 8), episode(Timeout, "a", 2)))
-		copied := Span{change.From, change.From + second}
+		copied := units.Span{From: change.From, To: change.From + second}
 		if got := s.Find(change.firstID(), copied).During(copied).Explanation().Harm; got != "4 requests timed out." {
 			t.Errorf("got %q", got)
 		}
@@ -168,7 +168,7 @@ func TestUnexplainedRepeatsAreOneProblemOfWhichARangeCountsItsOwnMinutes(t *test
 		if len(list) != 1 {
 			t.Fatalf("got %d problems", len(list))
 		}
-		part := list[0].In(Span{now - 4*minute, now}, func(*Episode) bool { return false })
+		part := list[0].In(units.Span{From: now - 4*minute, To: now}, func(*Episode) bool { return false })
 		if got := part.Explanation().Harm; got != "2 requests timed out." {
 			t.Errorf("got %q", got)
 		}
@@ -216,7 +216,7 @@ func TestCopiesMergeInAnyOrder(t *testing.T) {
 		for range 200 {
 			time.Sleep(time.Minute)
 			stamp, v := leader.Stamp(), verdict(episode(Timeout, fmt.Sprint(random.IntN(3)), 20-random.Int64N(18), 1))
-			v.Judged = []Span{v.Final}
+			v.Judged = []units.Span{v.Final}
 			leader.Record(v)
 			parts = append(parts, partsOf(leader, stamp)...)
 		}
@@ -231,10 +231,13 @@ func TestCopiesMergeInAnyOrder(t *testing.T) {
 }
 
 func TestUnjudgedTimesAreThoseBetweenTheJudgedOnes(t *testing.T) {
-	c := Coverage{Judged: []Span{{10, 20}, {30, 40}, {70, 80}}}
-	for asked, want := range map[Span][]Span{
-		{0, 50}: {{0, 10}, {20, 30}, {40, 50}}, {12, 18}: nil, {15, 25}: {{20, 25}}, {90, 95}: {{90, 95}},
-		{10, 20}: nil,
+	c := Coverage{Judged: []units.Span{{From: 10, To: 20}, {From: 30, To: 40}, {From: 70, To: 80}}}
+	for asked, want := range map[units.Span][]units.Span{
+		{From: 0, To: 50}:  {{From: 0, To: 10}, {From: 20, To: 30}, {From: 40, To: 50}},
+		{From: 12, To: 18}: nil,
+		{From: 15, To: 25}: {{From: 20, To: 25}},
+		{From: 90, To: 95}: {{From: 90, To: 95}},
+		{From: 10, To: 20}: nil,
 	} {
 		if got := c.Unjudged(asked); !slices.Equal(got, want) {
 			t.Errorf("%v: got %v, want %v", asked, got, want)
@@ -277,7 +280,7 @@ func FuzzMerge(f *testing.F) {
 				p.Fact(0)
 				p.Explanation()
 			}
-			FactsOf(s.Episodes(), Span{To: units.UnixMillis(time.Now())})
+			FactsOf(s.Episodes(), units.Span{To: units.UnixMillis(time.Now())})
 			ChangesOf(s.Episodes(), 0)
 			mergeAll(t, NewStore(10), partsOf(s, 0))
 		})

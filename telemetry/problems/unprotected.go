@@ -76,7 +76,7 @@ func (j *judgment) replacedKeys(all []*Call, patterns map[string][]*Call) (found
 				continue
 			}
 			hasRenamed = true
-			both := Span{during.From, min(during.To, spanOf(old).To)}
+			both := units.Span{From: during.From, To: min(during.To, spanOf(old).To)}
 			if both.Length() < 0 {
 				continue
 			}
@@ -95,7 +95,7 @@ func (j *judgment) droppedKeys(all []*Call, patterns map[string][]*Call, rollout
 		if j.cameWithProblem(placeOf(old)) {
 			continue
 		}
-		silent := Span{rollout, j.Now}
+		silent := units.Span{From: rollout, To: j.Now}
 		for _, c := range old {
 			if j.FirstSeen[c.Client] >= rollout {
 				silent.To = min(silent.To, c.From)
@@ -151,7 +151,7 @@ func (j *judgment) isMissing(ofPattern, ofProgram, theirs []*Call, leastUses flo
 // presence counts sampled calls. A long one counts once per Step, so that a leader's only hold is much evidence.
 func (j *judgment) presence(calls []*Call) (n float64) {
 	for _, c := range calls {
-		n += float64(1 + max(0, c.Shared(Span{j.Now - Lookback, j.Now}).Length())/Step)
+		n += float64(1 + max(0, c.Shared(units.Span{From: j.Now - Lookback, To: j.Now}).Length())/Step)
 	}
 	return n
 }
@@ -171,7 +171,7 @@ func (j *judgment) areAlike(old, added *Call) bool {
 func placeOf(calls []*Call) string { return cmp.Or(mainValue(calls, byKey, 1), calls[0].Pattern) }
 
 // usageEpisode describes a time in which some new calls didn't exclude those of an old pattern.
-func (j *judgment) usageEpisode(old, theirs []*Call, s Span, kind CauseKind) *Episode {
+func (j *judgment) usageEpisode(old, theirs []*Call, s units.Span, kind CauseKind) *Episode {
 	c := comparison{j, s, nil}
 	return &Episode{
 		Symptom: Unprotected, Span: s, Noticed: s.From, Namespace: old[0].Namespace, Pattern: old[0].Pattern,

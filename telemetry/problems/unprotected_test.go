@@ -38,13 +38,13 @@ func (r *replay) until(end int64) []*Episode {
 			switch {
 			case h.To <= in.Now && h.To >= in.Now-Lookback:
 				in.Holds = append(in.Holds, h)
-			case h.has(in.Now) && h.Length() > 5*minute:
+			case h.Has(in.Now) && h.Length() > 5*minute:
 				in.Holds = append(in.Holds, new(*h))
 				lastOf(in.Holds).To, lastOf(in.Holds).IsOpen = in.Now, true
 			}
 		}
 		found, _ := Judge(&in)
-		r.store.Record(&Verdict{Episodes: found, Final: Span{in.Now - Revisable, in.Now}})
+		r.store.Record(&Verdict{Episodes: found, Final: units.Span{From: in.Now - Revisable, To: in.Now}})
 	}
 	return where(r.store.Episodes(), func(e *Episode) bool { return e.Symptom.isSafety() })
 }

@@ -59,7 +59,7 @@ func (c *comparison) explainWaits(all []*Harm) Cause {
 func (c *comparison) withoutStragglers(harms []*Harm) (*comparison, []*Harm) {
 	for _, s := range clustersOf(harms, lasting) {
 		if weightOf(endedIn(harms, s)) >= most*weightOf(harms) {
-			main := Span{c.From, s.To}
+			main := units.Span{From: c.From, To: s.To}
 			return &comparison{c.judgment, main, c.troubled}, endedIn(harms, main)
 		}
 	}
@@ -218,7 +218,7 @@ func (c *comparison) compareRates(harms []*Harm) (all, granted Cause) {
 	}
 	during := endedIn(requests, c.Span)
 	wasTaken := func(h *Hold) bool { // then even one request had to wait, as it does for a leader's key
-		return h.Slots <= 1 && h.Shared(Span{c.From - Revisable, c.From}).Length() >= Revisable/2
+		return h.Slots <= 1 && h.Shared(units.Span{From: c.From - Revisable, To: c.From}).Length() >= Revisable/2
 	}
 	if weightOf(during) < leastRequests || slices.ContainsFunc(c.blocked[key], wasTaken) {
 		return Cause{}, Cause{}
@@ -237,13 +237,13 @@ func (c *comparison) compareRates(harms []*Harm) (all, granted Cause) {
 
 // compareRate has no figures if the baseline is too short.
 func (c *comparison) compareRate(requests []*Call) Cause {
-	earlier := Span{c.From, c.From - 1}
+	earlier := units.Span{From: c.From, To: c.From - 1}
 	for _, seen := range c.FirstSeen {
 		earlier.From = min(earlier.From, seen)
 	}
-	usual := where(endedIn(requests, earlier), func(r *Call) bool { return !r.overlapsAny(c.troubled) })
+	usual := where(endedIn(requests, earlier), func(r *Call) bool { return !r.OverlapsAny(c.troubled) })
 	usualTime := earlier.Length()
-	for _, s := range united(c.troubled, 0) {
+	for _, s := range units.United(c.troubled, 0) {
 		usualTime -= max(0, s.Shared(earlier).Length())
 	}
 	if usualTime < minute {
@@ -278,14 +278,14 @@ func (j *judgment) addRequestTotals(e *Episode) {
 	}
 	sums := make([]float64, len(e.Counts))
 	add := func(c *Call, answered units.Millis) {
-		if !e.has(answered) || len(e.Keys) == 1 && c.Key != e.Keys[0] {
+		if !e.Has(answered) || len(e.Keys) == 1 && c.Key != e.Keys[0] {
 			return
 		}
 		sums[slices.IndexFunc(e.Counts, func(n Count) bool { return n.To/minute >= answered/minute })] += c.Weight
 	}
 	for _, h := range holds {
 		add(&h.Call, h.From)
-		e.IsTotalRough = e.IsTotalRough || h.Weight != 1 && h.Overlaps(e.widened(Step))
+		e.IsTotalRough = e.IsTotalRough || h.Weight != 1 && h.Overlaps(e.Widened(Step))
 	}
 	for _, h := range where(j.harms[e.Pattern], (*Harm).gaveUp) {
 		add(&h.Call, h.To)
@@ -300,7 +300,7 @@ func (c *comparison) cooldownBehind(harms []*Harm) (cause Cause, isFound bool) {
 	var cooling []*Hold
 	for _, w := range where(harms, func(w *Harm) bool { return w.Behind.Token == 0 }) {
 		isCooling := func(h *Hold) bool {
-			return h.Cooldown > 0 && Span{h.To, h.To + h.Cooldown}.has(w.To-w.Length()/2)
+			return h.Cooldown > 0 && units.Span{From: h.To, To: h.To + h.Cooldown}.Has(w.To-w.Length()/2)
 		}
 		if at := slices.IndexFunc(c.blocked[w.Key], isCooling); at >= 0 {
 			cooling = append(cooling, c.blocked[w.Key][at])

@@ -238,7 +238,7 @@ func TestSlowCommitsAreNotBlamedOnTheProgram(t *testing.T) {
 		s.work("shop", oldPods, "bin:1", 0, 600, 3, 0.04)
 		s.slowDown(oldPods, 600, 1.3)
 		for i, from := range []units.Millis{start, start + 500*second, start + 600*second} {
-			s.Commits = append(s.Commits, Commit{Span{from, from + minute}, longest[i]})
+			s.Commits = append(s.Commits, Commit{units.Span{From: from, To: from + minute}, longest[i]})
 		}
 		s.wantCause(t, 700, want)
 		found, _ := Judge(&s.Input)
@@ -300,7 +300,7 @@ func TestAShortWaitLimitIsFoundAmongManyFreeKeys(t *testing.T) {
 	}
 	for _, h := range s.work("shop", oldPods, "bin:1", 600, 720, 4, 0.15) {
 		w := s.behind(h, "old-1", 0, 1)[0]
-		w.Span, w.MayBeRoutine, w.Known.WaitLimit, w.Client = Span{h.From + 30, h.From + 35}, true, 5, h.Client
+		w.Span, w.MayBeRoutine, w.Known.WaitLimit, w.Client = units.Span{From: h.From + 30, To: h.From + 35}, true, 5, h.Client
 		w.as("shop")
 	}
 	s.wantCause(t, 730, "shop had a wait limit of only 5 ms, and a hold takes 150 ms.")
@@ -358,14 +358,14 @@ func TestANewLeaderImprovesACauseOnlyWhileItCanCompare(t *testing.T) {
 		was        float64
 		isImproved bool
 	}{{5 * minute, 80, true}, {5 * minute, 0, false}, {20 * minute, 80, false}} {
-		during := Span{now - test.age, now - minute}
+		during := units.Span{From: now - test.age, To: now - minute}
 		old := &Episode{ID: "a", Symptom: Timeout, Span: during, Noticed: during.From}
 		old.Cause = Cause{Kind: Shift, Was: 80}
 		found := *old
 		found.To, found.Cause = now, Cause{Kind: Shift, Was: test.was, Culprit: Culprit{Rollout: during.From}}
 		s := NewStore(10)
 		s.episodes[old.ID] = storedEpisode{Episode: old}
-		s.Record(&Verdict{Episodes: []*Episode{&found}, Final: Span{now - Revisable, now}})
+		s.Record(&Verdict{Episodes: []*Episode{&found}, Final: units.Span{From: now - Revisable, To: now}})
 		if got := s.Episodes()[0].Cause; (got.Rollout != 0) != test.isImproved {
 			t.Errorf("%+v: got %+v", test, got)
 		}

@@ -132,7 +132,7 @@ func (w *Window) Fill(in *Input) {
 	in.FirstSeen = map[string]units.Millis{}
 	var fleets rollouts.Finder
 	for _, number := range slices.Sorted(maps.Keys(w.steps)) {
-		s, during := w.steps[number], Span{units.Millis(number) * Step, units.Millis(number+1) * Step}
+		s, during := w.steps[number], units.Span{From: units.Millis(number) * Step, To: units.Millis(number+1) * Step}
 		for _, client := range slices.Sorted(maps.Keys(s.clients)) {
 			fleets.See(s.clients[client], client, during.From, during.To)
 			if in.FirstSeen[client] == 0 {
@@ -147,7 +147,7 @@ func (w *Window) Fill(in *Input) {
 		}
 	}
 	if w.Since > 0 {
-		in.Incomplete = append(in.Incomplete, Span{To: w.Since})
+		in.Incomplete = append(in.Incomplete, units.Span{To: w.Since})
 	}
 	in.Rollouts = fleets.Rollouts()
 }

@@ -11,7 +11,8 @@ import (
 const start = 1_800_000_000_000
 
 func holdAt(to units.Millis, pattern, client string, ending Ending) *Hold {
-	call := Call{Span: Span{to - 50, to}, Key: pattern, Pattern: pattern, Client: client, Program: "shop", Weight: 1}
+	span := units.Span{From: to - 50, To: to}
+	call := Call{Span: span, Key: pattern, Pattern: pattern, Client: client, Program: "shop", Weight: 1}
 	return &Hold{Call: call, Ending: ending}
 }
 

@@ -9,7 +9,7 @@ import (
 type Report struct {
 	Period
 	KnownSince units.Millis       `json:"known_since"`
-	Merged     []Span             `json:"merged"` // in which some requests have lost their pattern, program or client
+	Merged     []units.Span       `json:"merged"` // in which some requests have lost their pattern, program or client
 	Previous   Period             `json:"previous"`
 	Total      Figures            `json:"total"`
 	Programs   []ProgramRow       `json:"programs"`
@@ -29,9 +29,9 @@ type Report struct {
 
 // Period is a range of time, with the parts whose requests are unknown.
 type Period struct {
-	Span
+	units.Span
 	Counted units.Millis `json:"counted_ms"`
-	Gaps    []Span       `json:"gaps"`
+	Gaps    []units.Span `json:"gaps"`
 }
 
 // Row has the requests of one program or client for one pattern. An empty name means "other".
@@ -112,7 +112,7 @@ type Blocker struct {
 
 // Change is an episode of package problems, as far as the request counts show it. The kind "commit" is about the whole server.
 type Change struct {
-	Span
+	units.Span
 	Selected  bool   `json:"selected,omitempty"`
 	Ongoing   bool   `json:"ongoing"`
 	Kind      string `json:"kind"`

@@ -132,7 +132,7 @@ func newLeadership(s *bucketStore, now units.Millis) *leadership {
 }
 
 func (t *leadership) begin(level int, id, from units.Millis) {
-	b := bucket{bucketID: bucketID{level, floor(from, levels[level].step), id}, Span: Span{from, from}}
+	b := bucket{bucketID: bucketID{level, floor(from, levels[level].step), id}, Span: units.Span{From: from, To: from}}
 	t.open[level] = openBucket{b, newTableSet()}
 }
 

@@ -50,7 +50,7 @@ type reading struct {
 
 func (s *Store) newReading(q Query) *reading {
 	r := &reading{Query: q, now: s.collect(true)}
-	asked := Span{max(units.UnixMillis(q.From), r.now-levels[hours].kept), units.UnixMillis(q.To)}
+	asked := units.Span{From: max(units.UnixMillis(q.From), r.now-levels[hours].kept), To: units.UnixMillis(q.To)}
 	r.knownSince = s.knownSince(r.now)
 	if q.Trim && r.knownSince <= asked.To {
 		asked.From = max(asked.From, r.knownSince)
@@ -61,13 +61,13 @@ func (s *Store) newReading(q Query) *reading {
 	asked.From = min(asked.From, asked.To)
 	r.window = s.window(asked)
 	if units.UnixMillis(q.From) > r.now {
-		r.Span = Span{r.now, r.now}
+		r.Span = units.Span{From: r.now, To: r.now}
 	}
 	r.around = r.window
 	r.around.From -= leadSteps * r.step
 	r.around.To = min(r.Span.To+leadSteps*r.step, r.now+1)
 	r.context = s.read(r.around)
-	r.buckets = slices.DeleteFunc(slices.Clone(r.context), func(b *bucket) bool { return !r.has(b.start) })
+	r.buckets = slices.DeleteFunc(slices.Clone(r.context), func(b *bucket) bool { return !r.HasHalfOpen(b.start) })
 	r.learnWildcards()
 	r.resolvePattern()
 	return r
@@ -180,7 +180,8 @@ func (r *reading) rollouts() []rollouts.Rollout {
 			isSelected[program] = isSelected[program] || r.selects(l)
 		})
 	}
-	return slices.DeleteFunc(finder.Rollouts(), func(o rollouts.Rollout) bool { return !r.has(o.At) || !isSelected[o.Program] })
+	isOther := func(o rollouts.Rollout) bool { return !r.HasHalfOpen(o.At) || !isSelected[o.Program] }
+	return slices.DeleteFunc(finder.Rollouts(), isOther)
 }
 
 // SetChanges adds the changes to the report for a query, and marks those that may be about the selected requests.
@@ -221,7 +222,7 @@ func (r *reading) sum(list []*bucket, which int, keep func(*bucket, labels, *sum
 
 // period returns the window until now.
 func (r *reading) period() Period {
-	return periodOf(Span{r.Span.From, max(r.Span.From, min(r.Span.To, r.now))}, r.buckets)
+	return periodOf(units.Span{From: r.Span.From, To: max(r.Span.From, min(r.Span.To, r.now))}, r.buckets)
 }
 
 // Report returns the requests that ended in a range of time, beside those of the period before it.
@@ -231,7 +232,7 @@ func (s *Store) Report(q Query) *Report {
 	r := s.newReading(q)
 	report := &Report{
 		Period: r.period(), Pattern: cmp.Or(r.standIn, r.Pattern), KnownSince: r.knownSince, Step: r.step,
-		Wider: []string{}, Merged: []Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
+		Wider: []string{}, Merged: []units.Span{}, Clients: []Row{}, Keys: []Key{}, Blockers: []Blocker{},
 	}
 	report.Changes, report.Rollouts = []Change{}, r.rollouts()
 	before := s.windowBefore(r.window)
@@ -293,7 +294,7 @@ func (r *Report) noteMerged(b *bucket, l labels) {
 
 // windowBefore returns the previous period. It is longer or earlier if only coarser buckets are left of it.
 func (s *bucketStore) windowBefore(w window) window {
-	before := s.window(Span{2*w.From - w.To, w.From})
+	before := s.window(units.Span{From: 2*w.From - w.To, To: w.From})
 	if length := levels[before.level].step; before.To > w.From {
 		before.To -= length
 		before.From = min(before.From, before.To-length)

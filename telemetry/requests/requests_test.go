@@ -151,8 +151,8 @@ func TestCountsThatDiedWithALeaderAreAGap(t *testing.T) {
 			copyAll(t, next.Store, from)
 			for _, age := range []time.Duration{time.Hour, 5 * time.Hour, 24 * time.Hour, 100 * time.Hour} {
 				r := next.since(time.Now().Add(-age), "")
-				gap := Span{units.UnixMillis(start) + units.Millis(counted)*second, units.UnixMillis(start) + 100*second}
-				if r.Total.Granted != counted+30 || !slices.Equal(r.Gaps, []Span{{r.From, units.UnixMillis(start)}, gap}) {
+				gap := units.Span{From: units.UnixMillis(start) + units.Millis(counted)*second, To: units.UnixMillis(start) + 100*second}
+				if r.Total.Granted != counted+30 || !slices.Equal(r.Gaps, []units.Span{{From: r.From, To: units.UnixMillis(start)}, gap}) {
 					t.Errorf("since %v: got %d grants and the gaps %v, want %d and %v", age, r.Total.Granted, r.Gaps, counted+30, gap)
 				}
 			}

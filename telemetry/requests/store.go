@@ -64,15 +64,6 @@ func New() *Store {
 	return &Store{tally: newTally(), collector: collector{spare: newTally()}}
 }
 
-// Span is a range of time.
-type Span struct {
-	From units.Millis `json:"from"`
-	To   units.Millis `json:"to"`
-}
-
-func (s Span) overlaps(other Span) bool { return s.From < other.To && other.From < s.To }
-func (s Span) has(t units.Millis) bool  { return s.From <= t && t < s.To }
-
 // bucketID identifies a bucket in the whole cluster. Only one leader ever writes it.
 type bucketID struct {
 	level      int
@@ -83,10 +74,10 @@ type bucketID struct {
 // bucket is what one leader has counted in one step. It never changes once it is stored.
 type bucket struct {
 	bucketID
-	Span          // it has all requests that ended in this time
-	version int64 // a higher one replaces a lower one
-	tables  [tableCount][]byte
-	stamp   int64 // of its arrival on this node
+	units.Span       // it has all requests that ended in this time
+	version    int64 // a higher one replaces a lower one
+	tables     [tableCount][]byte
+	stamp      int64 // of its arrival on this node
 }
 
 func (b *bucket) size() int {

@@ -15,13 +15,13 @@ var steps = []units.Millis{10 * second, minute, 5 * minute, hour, 6 * hour}
 
 // window is a range of whole buckets.
 type window struct {
-	Span
+	units.Span
 	level int
 	step  units.Millis
 }
 
 // window widens a range to the finest buckets that are left of it.
-func (s *bucketStore) window(asked Span) window {
+func (s *bucketStore) window(asked units.Span) window {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var w window
@@ -40,14 +40,14 @@ func (s *bucketStore) window(asked Span) window {
 }
 
 // hasDropped reports whether a coarser level knows a part of a range that is before the oldest bucket of this level.
-func (s *bucketStore) hasDropped(level int, asked Span) bool {
+func (s *bucketStore) hasDropped(level int, asked units.Span) bool {
 	for _, list := range s.buckets[:level+1] {
 		if len(list) > 0 {
 			asked.To = min(asked.To, list[0].From)
 		}
 	}
 	knows := func(list []*bucket) bool {
-		return slices.ContainsFunc(list, func(b *bucket) bool { return b.overlaps(asked) })
+		return slices.ContainsFunc(list, func(b *bucket) bool { return b.OverlapsHalfOpen(asked) })
 	}
 	return asked.From < asked.To && slices.ContainsFunc(s.buckets[level+1:], knows)
 }
@@ -58,7 +58,7 @@ func (s *bucketStore) read(w window) (list []*bucket) {
 	defer s.mu.Unlock()
 	for _, all := range s.buckets[:w.level+1] {
 		for _, b := range all {
-			if w.has(b.start) && !s.isContained(b, w.level) {
+			if w.HasHalfOpen(b.start) && !s.isContained(b, w.level) {
 				list = append(list, b)
 			}
 		}
@@ -91,12 +91,12 @@ func (s *bucketStore) knownSince(now units.Millis) units.Millis {
 }
 
 // periodOf returns which parts of a range its buckets have counted.
-func periodOf(whole Span, list []*bucket) Period {
-	p := Period{Span: whole, Counted: whole.To - whole.From, Gaps: []Span{}}
+func periodOf(whole units.Span, list []*bucket) Period {
+	p := Period{Span: whole, Counted: whole.To - whole.From, Gaps: []units.Span{}}
 	until := whole.From
 	skipTo := func(t units.Millis) {
 		if t > until {
-			p.Gaps = append(p.Gaps, Span{until, t})
+			p.Gaps = append(p.Gaps, units.Span{From: until, To: t})
 			p.Counted -= t - until
 		}
 	}
@@ -111,7 +111,7 @@ func periodOf(whole Span, list []*bucket) Period {
 }
 
 // appendSpan adds a later span to a list, and joins it to the last one if they touch.
-func appendSpan(list []Span, s Span) []Span {
+func appendSpan(list []units.Span, s units.Span) []units.Span {
 	last := len(list) - 1
 	if last < 0 || list[last].To < s.From {
 		return append(list, s)

@@ -167,17 +167,17 @@ func TestJournalAndCountsMatchTheClientsThroughFailovers(t *testing.T) {
 
 		s.checkJournal(t, c.memory.History.Timeline(history.Query{Client: func(lock.Holder) bool { return true }, Limit: 1e6}))
 		report := c.Requests.Report(requests.Query{From: began, To: time.Now()})
-		var gaps []history.Gap
+		var gaps []units.MicroSpan
 		for _, g := range report.Gaps {
-			gaps = append(gaps, history.Gap{From: g.From.Micros(), To: g.To.Micros()})
+			gaps = append(gaps, units.MicroSpan{From: g.From.Micros(), To: g.To.Micros()})
 		}
 		s.checkCount(t, "grants of all patterns", int(report.Total.Granted), gaps, func(c call) bool { return c.token != 0 })
 		s.checkCount(t, "failed tries of all patterns", int(report.Total.FailedTries), gaps, func(c call) bool { return c.token == 0 })
 	})
 }
 
-func isInGap(at units.Micros, gaps []history.Gap) bool {
-	return slices.ContainsFunc(gaps, func(g history.Gap) bool { return g.From <= at && at <= g.To })
+func isInGap(at units.Micros, gaps []units.MicroSpan) bool {
+	return slices.ContainsFunc(gaps, func(g units.MicroSpan) bool { return g.From <= at && at <= g.To })
 }
 
 func (s *shop) checkJournal(t *testing.T, got history.Timeline) {
@@ -212,7 +212,7 @@ func (s *shop) checkJournal(t *testing.T, got history.Timeline) {
 }
 
 // checkCount checks that a count has all calls outside the gaps, and that the gaps don't excuse much.
-func (s *shop) checkCount(t *testing.T, what string, got int, gaps []history.Gap, counts func(call) bool) {
+func (s *shop) checkCount(t *testing.T, what string, got int, gaps []units.MicroSpan, counts func(call) bool) {
 	all, outside := 0, 0
 	for _, c := range s.calls {
 		if !counts(c) {

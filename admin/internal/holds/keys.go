@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
@@ -20,7 +21,7 @@ const (
 
 // Series is a number of consecutive holds of one key.
 type Series struct {
-	Span
+	apitypes.Span
 	Key    string `json:"key"`
 	Count  int    `json:"count"`
 	Client string `json:"client"` // of the last hold
@@ -65,7 +66,7 @@ func (s *Summary) addToKey(r *Row, u *use) {
 }
 
 // endSeries counts a key's series if it is a burst, and begins the next one.
-func (r *Row) endSeries(k *Key, within Span) {
+func (r *Row) endSeries(k *Key, within apitypes.Span) {
 	series := k.series
 	k.series = Series{}
 	if series.Count < leastBurst {
@@ -82,7 +83,7 @@ func (r *Row) endSeries(k *Key, within Span) {
 }
 
 // finishKeys counts the oldest series, and keeps the keys that were held longest in total.
-func (r *Row) finishKeys(within Span) {
+func (r *Row) finishKeys(within apitypes.Span) {
 	for _, k := range r.Keys {
 		r.endSeries(k, within)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -18,31 +19,32 @@ func addSeries(s *Summary, pod, key int, n, step, end int64) {
 }
 
 func TestAKeyThatWentQuietHasItsOwnBreak(t *testing.T) {
-	s := NewSummary(Span{0, 1000}, nil)
+	s := NewSummary(apitypes.Span{From: 0, To: 1000}, nil)
 	addSeries(s, 0, 1, 1, 0, 1000)
 	addSeries(s, 0, 2, 8, 100, 900)
 	addSeries(s, 0, 1, 1, 0, 100)
 	row := s.Rows()[0]
-	if k := row.Keys[1]; k.Holds.Key != "part-1" || k.Break != (Span{100, 990}) || k.Held != 20 {
+	if k := row.Keys[1]; k.Holds.Key != "part-1" || k.Break != (apitypes.Span{From: 100, To: 990}) || k.Held != 20 {
 		t.Errorf("the quiet key: got %+v", k)
 	}
-	if want := (Series{Span{190, 900}, "part-2", 8, "ingest-0 app"}); row.SoleKey != want {
+	if want := (Series{apitypes.Span{From: 190, To: 900}, "part-2", 8, "ingest-0 app"}); row.SoleKey != want {
 		t.Errorf("the other key: got %v, want %v", row.SoleKey, want)
 	}
 }
 
 func TestAKeyIsNotTheSoleOneWhileAnotherIsHeld(t *testing.T) {
-	s := NewSummary(Span{0, 1000}, nil)
-	addHold(s, 0, Span{550, 1000})
+	s := NewSummary(apitypes.Span{From: 0, To: 1000}, nil)
+	addHold(s, 0, apitypes.Span{From: 550, To: 1000})
 	addSeries(s, 0, 2, 8, 100, 900)
-	addHold(s, 0, Span{0, 195})
-	if got, want := s.Rows()[0].SoleKey, (Series{Span{195, 500}, "part-2", 4, "ingest-0 app"}); got != want {
+	addHold(s, 0, apitypes.Span{From: 0, To: 195})
+	want := Series{apitypes.Span{From: 195, To: 500}, "part-2", 4, "ingest-0 app"}
+	if got := s.Rows()[0].SoleKey; got != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
 func TestABurstIsOneClientsQuickSeriesOnOneKey(t *testing.T) {
-	s := NewSummary(Span{0, 100_000}, nil)
+	s := NewSummary(apitypes.Span{From: 0, To: 100_000}, nil)
 	addSeries(s, 0, 1, 20, 2000, 100_000) // too slow
 	addSeries(s, 0, 1, 20, 1, 50_000)     // simultaneous
 	for i := range 20 {                   // taking turns
@@ -53,7 +55,8 @@ func TestABurstIsOneClientsQuickSeriesOnOneKey(t *testing.T) {
 		addSeries(s, 1, 3, 1, 0, 9950-100*i)
 	}
 	row := s.Rows()[0]
-	if row.Bursts.Count != 2 || row.LargestBurst != (Series{Span{8870, 10_000}, "part-2", 24, "ingest-1 app"}) {
+	largest := Series{apitypes.Span{From: 8870, To: 10_000}, "part-2", 24, "ingest-1 app"}
+	if row.Bursts.Count != 2 || row.LargestBurst != largest {
 		t.Errorf("got %d bursts, the largest %v", row.Bursts.Count, row.LargestBurst)
 	}
 	if a, b := row.Clients[0].InARow, row.Clients[1].InARow; a != 0 || b != 24 {
@@ -62,7 +65,7 @@ func TestABurstIsOneClientsQuickSeriesOnOneKey(t *testing.T) {
 }
 
 func TestALineNamesTheClientThatItIsMostlyAbout(t *testing.T) {
-	s := NewSummary(Span{0, 100_000}, nil)
+	s := NewSummary(apitypes.Span{From: 0, To: 100_000}, nil)
 	addSeries(s, 0, 1, 10, 20, 90_000)
 	addSeries(s, 1, 1, 50, 20, 50_000)
 	addSeries(s, 0, 1, 10, 20, 10_000)
@@ -73,7 +76,7 @@ func TestALineNamesTheClientThatItIsMostlyAbout(t *testing.T) {
 
 func TestSiblingKeysShareARow(t *testing.T) {
 	keys := []string{"shop/york", "shop/leeds", "shop/hull", "fees/primary", "fees/table"}
-	s := NewSummary(Span{0, 100}, map[string][]string{"app": keys})
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, map[string][]string{"app": keys})
 	for _, key := range keys {
 		s.Add(&history.Event{Kind: events.Released, Key: key, Client: "app"})
 	}
@@ -83,7 +86,7 @@ func TestSiblingKeysShareARow(t *testing.T) {
 }
 
 func TestARowSaysThatItHasTooManyKeys(t *testing.T) {
-	s := NewSummary(Span{0, 100}, nil)
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, nil)
 	for key := range maxFollowed + 1 {
 		addSeries(s, 0, key, 1, 0, 100)
 	}
@@ -95,7 +98,7 @@ func TestARowSaysThatItHasTooManyKeys(t *testing.T) {
 }
 
 func TestALearnedPatternKeepsItsKeysInOneRow(t *testing.T) {
-	s := NewSummary(Span{0, 100}, map[string][]string{"app": {"shop/*/till"}})
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, map[string][]string{"app": {"shop/*/till"}})
 	for _, key := range []string{"shop/york/till", "shop/hull/till"} {
 		s.Add(&history.Event{Kind: events.Released, Key: key, Client: "app"})
 	}
@@ -105,12 +108,12 @@ func TestALearnedPatternKeepsItsKeysInOneRow(t *testing.T) {
 }
 
 func TestARowHasItsLongestWaitAndEachLease(t *testing.T) {
-	s := NewSummary(Span{0, 100}, nil)
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, nil)
 	for i, waited := range []units.Millis{10, 30, 20} {
 		s.Add(&history.Event{Kind: events.Released, Key: "k", Client: "app", At: 100_000, Waited: waited, Lease: units.Millis(int64(30+i) * 1000)})
 	}
 	row := s.Rows()[0]
-	if want := (Span{70, 100}); row.Wait.Span != want {
+	if want := (apitypes.Span{From: 70, To: 100}); row.Wait.Span != want {
 		t.Errorf("the longest wait: got %v, want %v", row.Wait, want)
 	}
 	if len(row.Settings) != 4 {

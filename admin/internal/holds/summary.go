@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -53,7 +54,7 @@ type Row struct {
 
 // Hold is one of a row's longest holds.
 type Hold struct {
-	Span
+	apitypes.Span
 	Key    string `json:"key"`
 	Client string `json:"client"`
 	Source string `json:"source,omitempty"`
@@ -74,7 +75,7 @@ type rowID struct{ program, pattern string }
 
 // Summary adds up the events of history.Store.Scan.
 type Summary struct {
-	span     Span
+	span     apitypes.Span
 	known    map[string][]string
 	rows     map[rowID]*Row
 	byPlain  map[rowID]*Row    // by the result of grouping.Pattern
@@ -83,7 +84,7 @@ type Summary struct {
 }
 
 // NewSummary returns an empty summary of a range. known has the patterns by which to group each program's keys.
-func NewSummary(span Span, known map[string][]string) *Summary {
+func NewSummary(span apitypes.Span, known map[string][]string) *Summary {
 	joined := map[string][]string{}
 	for program, patterns := range known {
 		joined[program] = joinSiblings(patterns)
@@ -116,13 +117,14 @@ func joinSiblings(patterns []string) (joined []string) {
 // Add counts the end of a hold, or notes how long a failed request was willing to wait. Holds must come newest first.
 func (s *Summary) Add(e *history.Event) {
 	client := grouping.Client(lock.Holder{Name: e.Client, Addr: e.Address})
-	u := use{Span: Span{e.At.Millis() - e.Held, e.At.Millis()}, client: client, key: e.Key, within: s.span}
+	heldIn := apitypes.Span{From: e.At.Millis() - e.Held, To: e.At.Millis()}
+	u := use{Span: heldIn, client: client, key: e.Key, within: s.span}
 	row, d := s.rowOf(&u), e.Details.For(e.Kind)
 	switch {
 	case e.Kind == events.FailedTries:
 		row.note(value{Name: "wait"}, &u)
 	case e.Kind != events.Timeout:
-		u.wait = Wait{Span{u.From - e.Waited, u.From}, e.Standby}
+		u.wait = Wait{apitypes.Span{From: u.From - e.Waited, To: u.From}, e.Standby}
 		row.addHold(&u, &d, e)
 		s.addToKey(row, &u)
 	case d.WaitLimit > 0:
@@ -231,7 +233,7 @@ func (r *Row) addToClient(u *use) {
 // rank keeps a hold if it is among the longest.
 func (r *Row) rank(h Hold) {
 	place := len(r.Longest)
-	for place > 0 && r.Longest[place-1].length() < h.length() {
+	for place > 0 && r.Longest[place-1].Length() < h.Length() {
 		place--
 	}
 	r.Longest = slices.Insert(r.Longest, place, h)

@@ -4,38 +4,39 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 )
 
-func addHold(s *Summary, pod int, held Span) {
+func addHold(s *Summary, pod int, held apitypes.Span) {
 	client := fmt.Sprintf("ingest-%d app[1]", pod)
-	s.Add(&history.Event{Kind: events.Released, Key: "part-1", Client: client, At: held.To.Micros(), Held: held.length()})
+	s.Add(&history.Event{Kind: events.Released, Key: "part-1", Client: client, At: held.To.Micros(), Held: held.Length()})
 }
 
 func TestEachClientHasItsOwnTimesAndSimultaneousHolds(t *testing.T) {
-	s := NewSummary(Span{0, 100}, nil)
-	addHold(s, 0, Span{0, 90})
-	addHold(s, 0, Span{40, 80})
-	addHold(s, 0, Span{45, 70})
-	addHold(s, 1, Span{20, 30})
-	addHold(s, 1, Span{10, 20})
-	addHold(s, 0, Span{5, 15})
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, nil)
+	addHold(s, 0, apitypes.Span{From: 0, To: 90})
+	addHold(s, 0, apitypes.Span{From: 40, To: 80})
+	addHold(s, 0, apitypes.Span{From: 45, To: 70})
+	addHold(s, 1, apitypes.Span{From: 20, To: 30})
+	addHold(s, 1, apitypes.Span{From: 10, To: 20})
+	addHold(s, 0, apitypes.Span{From: 5, To: 15})
 
 	clients := s.Rows()[0].Clients
-	if c := clients[0]; c.MostAtOnce != 3 || c.Peak != (Span{45, 70}) {
+	if c := clients[0]; c.MostAtOnce != 3 || c.Peak != (apitypes.Span{From: 45, To: 70}) {
 		t.Errorf("overlapping holds: got %d at once in %v", c.MostAtOnce, c.Peak)
 	}
-	if c := clients[1]; c.MostAtOnce != 1 || c.Holds.Span != (Span{10, 30}) {
+	if c := clients[1]; c.MostAtOnce != 1 || c.Holds.Span != (apitypes.Span{From: 10, To: 30}) {
 		t.Errorf("consecutive holds: got %d at once, from first to last %v", c.MostAtOnce, c.Holds.Span)
 	}
 }
 
 func TestARowLimitsItsClientsAndLongestHolds(t *testing.T) {
-	s := NewSummary(Span{0, 100}, nil)
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, nil)
 	for pod := range 50 {
-		addHold(s, pod, Span{units.Millis(7 * pod % 50), 100})
+		addHold(s, pod, apitypes.Span{From: units.Millis(7 * pod % 50), To: 100})
 	}
 	row := s.Rows()[0]
 	if row.Holds.Clients != 50 || len(row.Clients) != maxClients || len(row.Longest) != maxLongest {
@@ -49,21 +50,26 @@ func TestARowLimitsItsClientsAndLongestHolds(t *testing.T) {
 }
 
 func TestAClientsPeakIsItsLongestTimeWithTheMostHolds(t *testing.T) {
-	s := NewSummary(Span{0, 100}, nil)
-	for _, held := range []Span{{90, 95}, {90, 95}, {70, 80}, {70, 80}, {60, 62}, {60, 62}, {0, 50}} {
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, nil)
+	for _, held := range []apitypes.Span{
+		{From: 90, To: 95}, {From: 90, To: 95}, {From: 70, To: 80}, {From: 70, To: 80},
+		{From: 60, To: 62}, {From: 60, To: 62}, {From: 0, To: 50},
+	} {
 		addHold(s, 0, held)
 	}
-	if c := s.Rows()[0].Clients[0]; c.MostAtOnce != 2 || c.Peak != (Span{70, 80}) {
+	if c := s.Rows()[0].Clients[0]; c.MostAtOnce != 2 || c.Peak != (apitypes.Span{From: 70, To: 80}) {
 		t.Errorf("got %d at once in %v", c.MostAtOnce, c.Peak)
 	}
 }
 
 func TestARowKeepsItsTwoLongestBreaks(t *testing.T) {
-	s := NewSummary(Span{0, 100}, nil)
-	for _, held := range []Span{{90, 95}, {70, 80}, {20, 30}, {10, 15}} {
+	s := NewSummary(apitypes.Span{From: 0, To: 100}, nil)
+	for _, held := range []apitypes.Span{
+		{From: 90, To: 95}, {From: 70, To: 80}, {From: 20, To: 30}, {From: 10, To: 15},
+	} {
 		addHold(s, 0, held)
 	}
-	if row := s.Rows()[0]; row.Break != (Span{30, 70}) || row.Usual != 10 {
+	if row := s.Rows()[0]; row.Break != (apitypes.Span{From: 30, To: 70}) || row.Usual != 10 {
 		t.Errorf("got %v and %d ms", row.Break, row.Usual)
 	}
 }

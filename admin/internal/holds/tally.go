@@ -1,34 +1,29 @@
 package holds
 
-import "github.com/ticketing-io/ticketing/internal/base/units"
+import (
+	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/internal/base/units"
+)
 
 // chartParts is into how many parts a chart divides the range.
 const chartParts = 60
 
-// Span is a range of Unix times.
-type Span struct {
-	From units.Millis `json:"from_ms"`
-	To   units.Millis `json:"to_ms"`
-}
-
-func (s Span) length() units.Millis { return s.To - s.From }
-
-// partAt returns the part of the span's chart that is nearest to a time.
-func (s Span) partAt(at units.Millis) int64 {
-	return min(max(0, int64((at-s.From)*chartParts/max(1, s.length()))), chartParts-1)
+// partAt returns the part of a span's chart that is nearest to a time.
+func partAt(s apitypes.Span, at units.Millis) int64 {
+	return min(max(0, int64((at-s.From)*chartParts/max(1, s.Length()))), chartParts-1)
 }
 
 // use is a hold or a failed request.
 type use struct {
-	Span
+	apitypes.Span
 	client, key string
-	wait        Wait // before a hold
-	within      Span // the summary's range
+	wait        Wait          // before a hold
+	within      apitypes.Span // the summary's range
 }
 
 // Tally says when some holds or requests happened, and whose they were.
 type Tally struct {
-	Span
+	apitypes.Span
 	Count    int             `json:"count"`
 	Chart    [chartParts]int `json:"chart"`
 	Clients  int             `json:"clients"`
@@ -46,7 +41,7 @@ func (t *Tally) add(u *use) {
 	}
 	t.Count++
 	t.From, t.To = min(t.From, u.From), max(t.To, u.To)
-	for part := u.within.partAt(u.From); part <= u.within.partAt(u.To); part++ {
+	for part := partAt(u.within, u.From); part <= partAt(u.within, u.To); part++ {
 		t.Chart[part]++
 	}
 	t.countClient(u.client)

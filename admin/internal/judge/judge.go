@@ -119,7 +119,7 @@ func (j *Judge) judgePresent() {
 // judgeEarlierPiece judges the last piece of time that has records but no judgment, and reports whether there was one.
 func (j *Judge) judgeEarlierPiece(ctx context.Context) (wasFound bool) {
 	now := units.UnixMillis(time.Now())
-	gaps := j.Store.Coverage().Unjudged(problems.Span{From: j.RecordedSince(now), To: now - problems.Revisable})
+	gaps := j.Store.Coverage().Unjudged(units.Span{From: j.RecordedSince(now), To: now - problems.Revisable})
 	if len(gaps) == 0 {
 		return false
 	}

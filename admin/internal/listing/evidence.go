@@ -31,7 +31,7 @@ type Evidence struct {
 	window     problems.Window
 	twins      problems.TwinFinder
 	overlaps   []history.Event
-	missing    []problems.Span // the times that the journal lacked when they were read
+	missing    []units.Span // the times that the journal lacked when they were read
 	readTo     units.Millis
 	searchedTo units.Micros // for overlaps, as a Unix time
 
@@ -42,7 +42,7 @@ type Evidence struct {
 // Judge returns the verdict at a time, which is earlier than now for time that no leader has judged.
 func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	in := &problems.Input{Now: at, Cleared: map[problems.Suspicion]bool{}}
-	recent := problems.Span{From: at - problems.Revisable, To: at}
+	recent := units.Span{From: at - problems.Revisable, To: at}
 	in.Earlier = filtered(e.Store.Episodes(), func(s *problems.Episode) bool { return s.MayGoOn(at) })
 	e.past = e.Past(at-problems.Lookback, at)
 	v := reviewOf(e.past)
@@ -71,8 +71,8 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	e.alignPatterns(in)
 	in.Faults, in.Victims = v.faults(), e.victimsAmong(in.Holds)
 	in.Commits = commitsIn(e.past.Slots.Since(at-problems.Lookback), logged.Events)
-	dropped := problems.Span{To: logged.DroppedUntil.Millis()}
-	unseen := slices.Concat(in.Incomplete, e.withoutOutages(e.missing), []problems.Span{dropped})
+	dropped := units.Span{To: logged.DroppedUntil.Millis()}
+	unseen := slices.Concat(in.Incomplete, e.withoutOutages(e.missing), []units.Span{dropped})
 	in.Incomplete = slices.Concat(unseen, e.missing, spansOf(logged.Omitted))
 
 	found, omitted := problems.Judge(in)
@@ -84,7 +84,7 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	verdict := &problems.Verdict{Episodes: found, Final: recent, Incomplete: append(in.Incomplete, omitted...)}
 	verdict.Final.From = max(recent.From, e.window.Since+leastBaseline)
 	recent.From = max(recent.From, e.past.HistoryBegan.Millis())
-	verdict.Judged, verdict.Partial = []problems.Span{recent}, omitted
+	verdict.Judged, verdict.Partial = []units.Span{recent}, omitted
 	for _, s := range unseen {
 		if lacking := s.Shared(unread).Shared(recent); lacking.Length() > recordDelay {
 			verdict.Partial = append(verdict.Partial, lacking)
@@ -93,16 +93,16 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	return verdict
 }
 
-func spansOf(gaps []history.Gap) (spans []problems.Span) {
+func spansOf(gaps []units.MicroSpan) (spans []units.Span) {
 	for _, g := range gaps {
-		spans = append(spans, problems.Span{From: g.From.Millis(), To: g.To.Millis()})
+		spans = append(spans, units.Span{From: g.From.Millis(), To: g.To.Millis()})
 	}
 	return spans
 }
 
 // withoutOutages leaves out the gaps between two leaders, in which nothing could be recorded.
-func (e *Evidence) withoutOutages(gaps []problems.Span) []problems.Span {
-	return filtered(gaps, func(s problems.Span) bool {
+func (e *Evidence) withoutOutages(gaps []units.Span) []units.Span {
+	return filtered(gaps, func(s units.Span) bool {
 		return !slices.ContainsFunc(e.past.Leaderships, func(t history.Term) bool {
 			return max(s.To-t.From.Millis(), t.From.Millis()-s.To) <= recordDelay
 		})
@@ -111,7 +111,7 @@ func (e *Evidence) withoutOutages(gaps []problems.Span) []problems.Span {
 
 // callOf returns a call whose times are Unix times.
 func (e *Evidence) callOf(key string, who lock.Holder, token uint64, from, to units.Millis) problems.Call {
-	c := problems.Call{Span: problems.Span{From: min(from, to), To: to}, Key: key, Token: token, Weight: 1}
+	c := problems.Call{Span: units.Span{From: min(from, to), To: to}, Key: key, Token: token, Weight: 1}
 	c.Client, c.Port = grouping.Client(who), portOf(who)
 	c.Process, c.Program = cmp.Or(who.Name, c.Client), grouping.Program(c.Client)
 	e.setPattern(&c)
@@ -121,10 +121,10 @@ func (e *Evidence) callOf(key string, who lock.Holder, token uint64, from, to un
 func holderOf(e *history.Event) lock.Holder { return lock.Holder{Name: e.Client, Addr: e.Address} }
 
 // readJournal adds the new records to the window, and returns the time that it has read for the first time.
-func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (unread problems.Span) {
+func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (unread units.Span) {
 	oldest := in.Now - problems.Lookback
 	from := max(e.readTo-recordDelay, oldest) / problems.Step * problems.Step
-	unread, e.readTo = problems.Span{From: e.readTo, To: in.Now}, in.Now
+	unread, e.readTo = units.Span{From: e.readTo, To: in.Now}, in.Now
 	e.window.Drop(from)
 	blockers := blockersIn(logged.Events)
 	for r := range e.records(from.Micros(), in.Now.LastMicro()) {
@@ -142,7 +142,7 @@ func (e *Evidence) readJournal(in *problems.Input, logged *history.Evidence) (un
 		}
 	}
 
-	e.missing = filtered(e.missing, func(s problems.Span) bool { return s.To >= oldest })
+	e.missing = filtered(e.missing, func(s units.Span) bool { return s.To >= oldest })
 	for _, s := range spansOf(logged.JournalGaps) {
 		if lacking := s.Shared(unread); lacking.Length() > 0 && s.From < in.Now-recordDelay {
 			e.missing = append(e.missing, lacking)
@@ -158,7 +158,7 @@ func (e *Evidence) records(endedSince, beganBy units.Micros) iter.Seq[*journal.R
 	return func(yield func(*journal.Record) bool) {
 		table, _, _ := e.History.Journal()
 		isHold := func(r *journal.Record) bool { return r.Kind.IsHold() }
-		span := journal.Span{From: endedSince, To: beganBy}
+		span := units.MicroSpan{From: endedSince, To: beganBy}
 		for _, f := range []journal.Filter{{Span: span, Where: isHold}, {Series: journal.OfTries, Span: span}} {
 			for r := range table.(*journal.Journal).Oldest(f) {
 				if !yield(r) {

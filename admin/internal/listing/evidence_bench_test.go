@@ -110,13 +110,13 @@ func fullStore(now units.Millis) (j *Sources, change func()) {
 		e := &problems.Episode{
 			Symptom: []problems.Symptom{problems.Timeout, problems.Wait, problems.Lost}[i%3],
 			Pattern: pattern, Keys: []string{pattern},
-			Span: problems.Span{From: to - 600_000, To: to}, Longest: units.Millis(i),
+			Span: units.Span{From: to - 600_000, To: to}, Longest: units.Millis(i),
 			Cause: problems.Cause{Kind: problems.Blocker, Culprit: problems.Culprit{Program: "batch"}},
 		}
 		for at := e.From; at < e.To; at += 60_000 {
-			e.Counts = append(e.Counts, problems.Count{Span: problems.Span{From: at, To: at + 59_999}, N: 5})
+			e.Counts = append(e.Counts, problems.Count{Span: units.Span{From: at, To: at + 59_999}, N: 5})
 		}
-		judged := []problems.Span{{From: now - problems.Kept, To: now}}
+		judged := []units.Span{{From: now - problems.Kept, To: now}}
 		j.Store.Record(&problems.Verdict{Episodes: []*problems.Episode{e}, Coverage: problems.Coverage{Judged: judged}})
 	}
 	for range problems.MaxEpisodes {
@@ -131,7 +131,7 @@ func BenchmarkListing(b *testing.B) {
 	j, change := fullStore(now)
 	for b.Loop() {
 		change()
-		month := problems.Span{From: now - problems.Kept, To: now}
+		month := units.Span{From: now - problems.Kept, To: now}
 		rows := j.Listing(month, scope.Scope{}, now).Problems(new(apitypes.Attention))
 		b.ReportMetric(float64(len(rows)), "rows")
 	}
@@ -144,7 +144,7 @@ func BenchmarkPoll(b *testing.B) {
 	warning := apitypes.Concern{Kind: "server", Label: "warning", Lines: []apitypes.Notice{{Message: "a warning"}}}
 	attention := &apitypes.Attention{Items: slices.Repeat([]apitypes.Concern{warning}, 20)}
 	for _, length := range []time.Duration{time.Hour, 30 * 24 * time.Hour} {
-		during := problems.Span{From: now - units.MillisOf(length), To: now}
+		during := units.Span{From: now - units.MillisOf(length), To: now}
 		rows := j.Listing(during, scope.Scope{}, now).Problems(attention)
 		b.Run(fmt.Sprint("list-", length), func(b *testing.B) {
 			for b.Loop() {

@@ -90,7 +90,7 @@ func portOf(who lock.Holder) uint16 {
 
 // addLateRequests notes on the expired holds what their holders have sent afterward. The window keeps those notes, so
 // only new records are read.
-func (e *Evidence) addLateRequests(in *problems.Input, unread problems.Span) {
+func (e *Evidence) addLateRequests(in *problems.Input, unread units.Span) {
 	expired := map[uint64]*problems.Hold{}
 	for _, h := range in.Holds {
 		if h.Ending == problems.Expired {
@@ -106,7 +106,7 @@ func (e *Evidence) addLateRequests(in *problems.Input, unread problems.Span) {
 		isStale := r.Kind == journal.StaleRelease || r.Kind == journal.StaleRenewal
 		return isStale && expired[r.Token] != nil
 	}
-	filter := journal.Filter{Span: journal.Span{From: from.Micros(), To: in.Now.LastMicro()}, Where: isLate}
+	filter := journal.Filter{Span: units.MicroSpan{From: from.Micros(), To: in.Now.LastMicro()}, Where: isLate}
 	for r := range table.(*journal.Journal).Oldest(filter) {
 		h := expired[r.Token]
 		h.Loss = cmp.Or(lossOf(r.Loss()), h.Loss, problems.Loss{Why: problems.CameLate})
@@ -138,11 +138,11 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 	}
 	e.overlaps, e.searchedTo = append(filtered(e.overlaps, isKept), found...), min(until, end-recordDelay.Micros())
 	if excess := len(e.overlaps) - maxOverlaps; excess > 0 {
-		e.missing = append(e.missing, problems.Span{From: e.overlaps[0].At.Millis(), To: e.overlaps[excess].At.Millis()})
+		e.missing = append(e.missing, units.Span{From: e.overlaps[0].At.Millis(), To: e.overlaps[excess].At.Millis()})
 		e.overlaps = e.overlaps[excess:]
 	}
 	if until < end {
-		in.Incomplete = append(in.Incomplete, problems.Span{From: until.Millis(), To: in.Now})
+		in.Incomplete = append(in.Incomplete, units.Span{From: until.Millis(), To: in.Now})
 	}
 	for i := range e.overlaps {
 		o := &e.overlaps[i]

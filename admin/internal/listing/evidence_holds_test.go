@@ -92,7 +92,7 @@ func TestAListingHasOnlyTheProblemsOfItsRange(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		now := units.UnixMillis(time.Now())
 		for from, want := range map[units.Millis]int{began: 1, now - 60_000: 0} {
-			if got := l.Listing(problems.Span{From: from, To: now}, scope.Scope{}, now).judged; len(got) != want {
+			if got := l.Listing(units.Span{From: from, To: now}, scope.Scope{}, now).judged; len(got) != want {
 				t.Errorf("the last %d ms have %d problems", now-from, len(got))
 			}
 		}

@@ -137,7 +137,7 @@ func (e *Evidence) addGap(
 	in.Harms = append(in.Harms, h)
 }
 
-func (v *review) pauseDuring(key string, s problems.Span) *problems.Cause {
+func (v *review) pauseDuring(key string, s units.Span) *problems.Cause {
 	for _, a := range slices.Backward(v.pauses[key]) {
 		if a.Overlaps(s.From, s.To) {
 			return &problems.Cause{Kind: problems.Paused, Admin: a.User, Reason: a.Reason}

@@ -19,7 +19,7 @@ func (e *Evidence) addWaits(in *problems.Input, h *problems.Harm, event *history
 	h.Holding = event.HeldTokens()
 	h.Known.WaitLimit = event.Details.For(event.Kind).WaitLimit
 	if t := event.Tally; t != nil {
-		h.Span, h.Client, h.Program = problems.Span{From: t.Ended.Millis() - t.Longest, To: t.Ended.Millis()}, "", ""
+		h.Span, h.Client, h.Program = units.Span{From: t.Ended.Millis() - t.Longest, To: t.Ended.Millis()}, "", ""
 		e.addWait(in, *h, problems.Timeout, t.Timeouts)
 		e.addWait(in, *h, problems.Wait, t.Waiters-t.Timeouts)
 		return
@@ -85,7 +85,7 @@ func blockersIn(logged []history.Event) map[uint64]bool {
 // commitsIn returns how long the server's commits took. The last seconds have no slot yet, but a wait may show them.
 func commitsIn(slots recent.Slots, logged []history.Event) (list []problems.Commit) {
 	add := func(from, to, longest units.Millis) {
-		list = append(list, problems.Commit{Span: problems.Span{From: from, To: to}, Longest: longest})
+		list = append(list, problems.Commit{Span: units.Span{From: from, To: to}, Longest: longest})
 	}
 	var measuredUntil units.Millis
 	for _, s := range slots {

@@ -28,15 +28,15 @@ func faultKindOf(f *recent.Fact) problems.CauseKind {
 
 // faults returns the times in which the server or a deadlock kept clients waiting. They include planned restarts.
 func (v *review) faults() (list []problems.Fault) {
-	times := map[problems.CauseKind][]problems.Span{}
+	times := map[problems.CauseKind][]units.Span{}
 	for _, o := range v.past.Outages {
-		times[problems.Outage] = append(times[problems.Outage], problems.Span{From: o.From.Millis(), To: o.To.Millis()})
+		times[problems.Outage] = append(times[problems.Outage], units.Span{From: o.From.Millis(), To: o.To.Millis()})
 	}
 	for _, f := range v.Facts {
 		kind := faultKindOf(&f)
 		for _, o := range f.Occurrences {
 			if f.Kind != "stall" || v.wasLeader(f.Where, o) {
-				times[kind] = append(times[kind], problems.Span{From: o.From, To: o.To})
+				times[kind] = append(times[kind], units.Span{From: o.From, To: o.To})
 			}
 		}
 	}
@@ -44,7 +44,7 @@ func (v *review) faults() (list []problems.Fault) {
 		list = append(list, problems.FaultsOf(kind, times[kind])...)
 	}
 	for _, e := range v.eventsOf(events.Deadlock) {
-		during := problems.Span{From: timeOf(e).From, To: timeOf(e).To}
+		during := units.Span{From: timeOf(e).From, To: timeOf(e).To}
 		list = append(list, problems.Fault{Span: during, Kind: problems.Deadlock, Keys: namesIn(stepsOf(e), keyOf)})
 	}
 	return list

@@ -17,7 +17,7 @@ import (
 
 // harmAt returns an episode of three harms on one key, ten minutes into the hour of listingWith.
 func harmAt(symptom problems.Symptom, cause problems.CauseKind, key string) *problems.Episode {
-	at := problems.Span{From: 600_000, To: 600_000}
+	at := units.Span{From: 600_000, To: 600_000}
 	return &problems.Episode{
 		Symptom: symptom, Span: at, Noticed: at.From, Pattern: key, Keys: []string{key}, Programs: []string{"shop"},
 		Counts: []problems.Count{{Span: at, N: 3}}, Cause: problems.Cause{Kind: cause},

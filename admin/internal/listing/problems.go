@@ -44,14 +44,14 @@ type Listing struct {
 
 // Listing returns the stored problems of a range. It adds the detectors' latest facts, because those must be known on
 // a node that doesn't serve, and so doesn't judge.
-func (s *Sources) Listing(asked problems.Span, within scope.Scope, now units.Millis) *Listing {
+func (s *Sources) Listing(asked units.Span, within scope.Scope, now units.Millis) *Listing {
 	return s.listing(asked, within, now, true)
 }
 
 // listing includes the current problems that lie outside the range only if withCurrent is set.
-func (s *Sources) listing(asked problems.Span, within scope.Scope, now units.Millis, withCurrent bool) *Listing {
+func (s *Sources) listing(asked units.Span, within scope.Scope, now units.Millis, withCurrent bool) *Listing {
 	episodes := s.episodesIn(within)
-	coverage, recorded := s.Store.Coverage(), problems.Span{From: s.RecordedSince(now), To: now}
+	coverage, recorded := s.Store.Coverage(), units.Span{From: s.RecordedSince(now), To: now}
 	known := recorded.From
 	if len(coverage.Judged) > 0 {
 		known = min(known, coverage.Judged[0].From)
@@ -62,10 +62,10 @@ func (s *Sources) listing(asked problems.Span, within scope.Scope, now units.Mil
 		l.From = min(asked.From, l.To)
 		l.addGaps("The records begin later.", asked)
 	}
-	asked = problems.Span{From: l.From, To: l.To}
-	judgeable := asked.Shared(problems.Span{From: known, To: now})
+	asked = units.Span{From: l.From, To: l.To}
+	judgeable := asked.Shared(units.Span{From: known, To: now})
 
-	isOverdue := func(gap problems.Span) bool { return gap.Length() > 2*problems.Period }
+	isOverdue := func(gap units.Span) bool { return gap.Length() > 2*problems.Period }
 	unjudged := filtered(coverage.Unjudged(judgeable), isOverdue)
 	l.addGaps("Only the server's own faults are known, because no leader has judged this time yet.", unjudged...)
 	l.addGaps("Some records of this time are missing, so the list may be incomplete.", coverage.Partial...)
@@ -93,9 +93,9 @@ func (s *Sources) listing(asked problems.Span, within scope.Scope, now units.Mil
 	return l
 }
 
-func (l *Listing) addGaps(text string, spans ...problems.Span) {
+func (l *Listing) addGaps(text string, spans ...units.Span) {
 	for _, s := range spans {
-		s = s.Shared(problems.Span{From: l.From, To: l.To})
+		s = s.Shared(units.Span{From: l.From, To: l.To})
 		if s.Length() >= 0 {
 			l.Gaps = append(l.Gaps, recent.Gap{From: s.From, To: s.To, Text: text})
 		}
@@ -195,7 +195,7 @@ func (s *Sources) holdsSince(now units.Millis) units.Millis {
 }
 
 // Changes returns the episodes of a range for the request report.
-func (s *Sources) Changes(asked problems.Span, within scope.Scope, now units.Millis) []requests.Change {
+func (s *Sources) Changes(asked units.Span, within scope.Scope, now units.Millis) []requests.Change {
 	isInRange := func(e *problems.Episode) bool { return e.Overlaps(asked) }
 	return problems.ChangesOf(filtered(s.episodesIn(within), isInRange), now)
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
-	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // lanesMargin is the least time that NodeLanes shows on each side of a problem, in ms.
@@ -14,7 +13,7 @@ const lanesMargin = 30 * units.SecondMillis
 
 // NodeLanes says what each node did in a span. admin/api/openapi.yaml describes its fields.
 type NodeLanes struct {
-	problems.Span
+	units.Span
 	Lanes []NodeLane `json:"lanes"`
 }
 
@@ -26,18 +25,18 @@ type NodeLane struct {
 
 // NodeState is a time in which a node was the leader, was down or stood still.
 type NodeState struct {
-	problems.Span
+	units.Span
 	State string `json:"state"`
 }
 
 // nodeLanes returns what the nodes did around a problem's time, or nil if that is no longer known.
-func (s *Sources) nodeLanes(problem problems.Span, now units.Millis) *NodeLanes {
+func (s *Sources) nodeLanes(problem units.Span, now units.Millis) *NodeLanes {
 	margin := max(lanesMargin, problem.Length()/2)
-	shown := problems.Span{From: problem.From - margin, To: min(problem.To+margin, now)}
+	shown := units.Span{From: problem.From - margin, To: min(problem.To+margin, now)}
 	v := reviewOf(s.Past(shown.From, shown.To))
 	states := map[string][]NodeState{}
 	add := func(node, state string, from, to units.Millis) {
-		if part := shown.Shared(problems.Span{From: from, To: to}); part.Length() > 0 {
+		if part := shown.Shared(units.Span{From: from, To: to}); part.Length() > 0 {
 			states[node] = append(states[node], NodeState{part, state})
 		}
 	}

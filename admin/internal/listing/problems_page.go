@@ -25,14 +25,14 @@ type Page struct {
 
 // Page returns the page of the row with an ID, or nil. It covers the occurrences that reach into a span, each in full,
 // so a link follows an ongoing problem to its end and ignores later repeats.
-func (s *Sources) Page(id string, during problems.Span, attention *apitypes.Attention, now units.Millis) *Page {
+func (s *Sources) Page(id string, during units.Span, attention *apitypes.Attention, now units.Millis) *Page {
 	l := s.listing(during, scope.Scope{}, now, false)
 	var e *entry
 	if p := s.Store.Find(id, during); p != nil {
 		e = l.judgedEntry(cmp.Or(p.During(during), p)) // later evidence may have moved it
 	}
 	if len(attention.Items) > 0 {
-		sinceLink := s.Listing(problems.Span{From: min(during.From, now), To: now}, scope.Scope{}, now)
+		sinceLink := s.Listing(units.Span{From: min(during.From, now), To: now}, scope.Scope{}, now)
 		e = cmp.Or(sinceLink.concernOf(id, e, attention), e)
 	}
 	if e == nil {
@@ -155,13 +155,13 @@ func (e *entry) explanation(now units.Millis) problems.Explanation {
 	case e.concern == nil:
 		return problems.ExplanationOf(&e.Fact, faultKindOf(&e.Fact))
 	default:
-		whole := problems.Span{From: now, To: now}
+		whole := units.Span{From: now, To: now}
 		if e.From != 0 {
 			whole.From = e.From
 		}
 		x = problems.Explanation{
 			Symptom: problems.OfServer, Keys: e.Keys,
-			Last: whole, Explained: whole, Times: []problems.Span{whole}, Counts: []problems.Count{},
+			Last: whole, Explained: whole, Times: []units.Span{whole}, Counts: []problems.Count{},
 		}
 	}
 	if e.concern != nil {

@@ -71,7 +71,7 @@ func TestTheServersFaultsAreListedForThoseWhomTheyCanAffect(t *testing.T) {
 
 // listingWith returns the first hour's listing with a problem that happened once, after ten minutes.
 func listingWith(symptom problems.Symptom, cause problems.CauseKind) *Listing {
-	at := problems.Span{From: 600_000, To: 600_000}
+	at := units.Span{From: 600_000, To: 600_000}
 	e := &problems.Episode{Symptom: symptom, Span: at, Pattern: "stock", Counts: []problems.Count{{Span: at, N: 3}}}
 	e.Cause.Kind = cause
 	return &Listing{Report: recent.Report{To: 3_600_000}, Now: at.To, judged: problems.Group([]*problems.Episode{e})}

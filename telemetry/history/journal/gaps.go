@@ -13,11 +13,8 @@ import (
 // delays has the time that a record may take to reach the journal, in µs. Failed tries are first added up for a second.
 var delays = [seriesCount]units.Micros{OfHolds: units.SecondMicros, OfTries: 2 * units.SecondMicros}
 
-// Span is a range of Unix times.
-type Span struct{ From, To units.Micros }
-
 // Served notes that this node has served without a break for a time, and whether that has ended.
-func (j *Journal) Served(leadership Span, ended bool) {
+func (j *Journal) Served(leadership units.MicroSpan, ended bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for i := range j.series {
@@ -46,25 +43,25 @@ func (j *Journal) Missed(of Series, at units.Micros) {
 }
 
 // Gaps returns the times between since and now in which records may have ended that the journal lacks. They can overlap.
-func (j *Journal) Gaps(of Series, since, now units.Micros) (gaps []Span) {
+func (j *Journal) Gaps(of Series, since, now units.Micros) (gaps []units.MicroSpan) {
 	reached := since
 	for i, c := range j.covered(of, now) {
 		switch {
 		case c.From > reached:
-			gaps = append(gaps, Span{reached, c.From})
+			gaps = append(gaps, units.MicroSpan{From: reached, To: c.From})
 		case i > 0 && c.To > since: // two runs overlap only if their clocks differ, which must not hide the break
-			gaps = append(gaps, Span{c.From, min(reached, c.To)})
+			gaps = append(gaps, units.MicroSpan{From: c.From, To: min(reached, c.To)})
 		}
 		reached = max(reached, c.To)
 	}
 	if reached < now {
-		gaps = append(gaps, Span{reached, now})
+		gaps = append(gaps, units.MicroSpan{From: reached, To: now})
 	}
 	return gaps
 }
 
 // covered returns the time that each unbroken chain of blocks covers, the earliest first.
-func (j *Journal) covered(of Series, now units.Micros) (chains []Span) {
+func (j *Journal) covered(of Series, now units.Micros) (chains []units.MicroSpan) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	s := &j.series[of]
@@ -73,7 +70,7 @@ func (j *Journal) covered(of Series, now units.Micros) (chains []Span) {
 	for i, b := range blocks {
 		continues := i > 0 && blocks[i-1].closed && blocks[i-1].blockID == blockID{b.Run, b.Number - 1}
 		if !continues {
-			chains = append(chains, Span{b.from, b.from})
+			chains = append(chains, units.MicroSpan{From: b.from, To: b.from})
 		}
 		chain := &chains[len(chains)-1]
 		chain.To = max(chain.To, b.until)
@@ -81,6 +78,6 @@ func (j *Journal) covered(of Series, now units.Micros) (chains []Span) {
 			chain.To = max(chain.To, now)
 		}
 	}
-	slices.SortFunc(chains, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+	slices.SortFunc(chains, func(a, b units.MicroSpan) int { return cmp.Compare(a.From, b.From) })
 	return chains
 }

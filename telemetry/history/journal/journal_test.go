@@ -101,13 +101,13 @@ func TestEachMissingHoldIsInAGap(t *testing.T) {
 	const holds = 6000
 	endOf := func(token int) units.Micros { return start + units.Micros(token)*second/50 }
 	leader := New(mib)
-	leader.Served(Span{start, start}, false)
+	leader.Served(units.MicroSpan{From: start, To: start}, false)
 	var sent []json.RawMessage
 	var cursor int64
 	for token := 1; token <= holds; token++ {
 		leader.Add(&Record{Key: fmt.Sprintf("%060d", token), From: endOf(token), To: endOf(token), Token: uint64(token)})
 		if token%100 == 0 {
-			leader.Served(Span{start, endOf(token)}, false)
+			leader.Served(units.MicroSpan{From: start, To: endOf(token)}, false)
 			sent = append(sent, parts(t, leader, &cursor)...)
 		}
 	}
@@ -116,7 +116,8 @@ func TestEachMissingHoldIsInAGap(t *testing.T) {
 		t.Errorf("the leader has the gaps %v", gaps)
 	}
 	twice := merged(t, mib, slices.Concat(sent, sent)...)
-	if gaps := twice.Gaps(OfHolds, start, now); len(all(twice, Filter{})) != holds || !slices.Equal(gaps, []Span{{now - second, now}}) {
+	lastSecond := []units.MicroSpan{{From: now - second, To: now}}
+	if gaps := twice.Gaps(OfHolds, start, now); len(all(twice, Filter{})) != holds || !slices.Equal(gaps, lastSecond) {
 		t.Errorf("a whole copy has %d holds, and the gaps %v", len(all(twice, Filter{})), gaps)
 	}
 
@@ -134,7 +135,7 @@ func TestEachMissingHoldIsInAGap(t *testing.T) {
 		}
 		gaps := next.Gaps(OfHolds, start, now)
 		for token := 1; token <= holds; token++ {
-			inGap := slices.ContainsFunc(gaps, func(g Span) bool { return g.From <= endOf(token) && endOf(token) <= g.To })
+			inGap := slices.ContainsFunc(gaps, func(g units.MicroSpan) bool { return g.Has(endOf(token)) })
 			if copies[token] > 1 || copies[token] == 0 && !inGap {
 				t.Fatalf("seed %d: hold %d has %d copies, and the gaps are %v", seed, token, copies[token], gaps)
 			}
@@ -144,10 +145,11 @@ func TestEachMissingHoldIsInAGap(t *testing.T) {
 
 func TestASlowClockDoesNotHideAFailover(t *testing.T) {
 	old := New(mib)
-	old.Served(Span{start, start + 61*second}, false)
+	old.Served(units.MicroSpan{From: start, To: start + 61*second}, false)
 	next := merged(t, mib, parts(t, old, new(int64))...)
-	next.Served(Span{start + 55*second, start + 70*second}, false)
-	if gaps := next.Gaps(OfHolds, start, start+70*second); !slices.Equal(gaps, []Span{{start + 55*second, start + 60*second}}) {
+	next.Served(units.MicroSpan{From: start + 55*second, To: start + 70*second}, false)
+	want := []units.MicroSpan{{From: start + 55*second, To: start + 60*second}}
+	if gaps := next.Gaps(OfHolds, start, start+70*second); !slices.Equal(gaps, want) {
 		t.Errorf("got %v", gaps)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // Filter selects records. Its zero fields select all of the series.
@@ -14,7 +16,7 @@ type Filter struct {
 	Key   string
 	Hint  string // a text in the key, name or host of each record that Where accepts; blocks without it aren't decoded
 	Token uint64
-	Span                     // the records must reach into it
+	Span  units.MicroSpan    // the records must reach into it
 	Where func(*Record) bool // any other condition
 }
 
@@ -27,7 +29,7 @@ func (j *Journal) Newest(f Filter) iter.Seq[*Record] { return j.search(f, true) 
 
 // search decodes without the lock, so that it doesn't delay new records.
 func (j *Journal) search(f Filter, reverse bool) iter.Seq[*Record] {
-	f.To = cmp.Or(f.To, math.MaxInt64)
+	f.Span.To = cmp.Or(f.Span.To, math.MaxInt64)
 	return func(yield func(*Record) bool) {
 		blocks := j.candidates(&f)
 		if reverse {
@@ -55,7 +57,7 @@ func (j *Journal) candidates(f *Filter) (data []string) {
 	key := bitsOf(f.Key)
 	var blocks []*block
 	for _, b := range j.series[f.Series].blocks {
-		inSpan := b.last >= f.From && b.first <= f.To
+		inSpan := b.last >= f.Span.From && b.first <= f.Span.To
 		mayHaveToken := f.Token == 0 || b.lowest <= f.Token && f.Token <= b.highest
 		if inSpan && mayHaveToken && (f.Key == "" || b.mayHave(key)) {
 			blocks = append(blocks, b)
@@ -83,6 +85,6 @@ func (f *Filter) appendMatches(found []Record, data string) []Record {
 func (f *Filter) matches(r *Record) bool {
 	hasKey := f.Key == "" || r.Key == f.Key
 	hasToken := f.Token == 0 || r.Token == f.Token
-	inSpan := r.To >= f.From && r.From <= f.To
+	inSpan := r.To >= f.Span.From && r.From <= f.Span.To
 	return hasKey && hasToken && inSpan && (f.Where == nil || f.Where(r))
 }

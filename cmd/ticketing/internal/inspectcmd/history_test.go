@@ -118,7 +118,7 @@ func TestHistoryShowsGapsTriesAndOverlaps(t *testing.T) {
 	ms := units.UnixMillis(now)
 	late := &history.Late{Request: "release", By: 10_000, At: ms - 20_000, Overlap: &history.Overlap{Client: "checkout"}, Text: "Its release arrived late."}
 	got := timelineText(&apitypes.Timeline{
-		Now: ms, From: 900_000, CompleteSince: 900_000, Journal: true, Gaps: []apitypes.Gap{{From: ms - 62_500, To: ms - 60_500}},
+		Now: ms, From: 900_000, CompleteSince: 900_000, Journal: true, Gaps: []apitypes.Span{{From: ms - 62_500, To: ms - 60_500}},
 		Totals: &apitypes.Totals{Since: 900_000, FailedTries: 9473},
 		Events: []apitypes.TimelineEvent{
 			{Kind: "failed_tries", At: ms, Key: "k", Tries: &history.Tries{Count: 9473, From: ms - 48_000}},
@@ -173,7 +173,7 @@ func TestHistoryTellsExpiredLocksFromLostOnes(t *testing.T) {
 func TestManyGapsAreSummedUp(t *testing.T) {
 	timeline := apitypes.Timeline{Now: 500_000, From: 500_000}
 	for i := range int64(400) {
-		timeline.Gaps = append(timeline.Gaps, apitypes.Gap{From: units.Millis(1000 * i), To: units.Millis(1000*i) + 1})
+		timeline.Gaps = append(timeline.Gaps, apitypes.Span{From: units.Millis(1000 * i), To: units.Millis(1000*i) + 1})
 	}
 	got := gapTimes(&timeline, func(ago units.Millis) string { return ((timeline.Now - ago).Duration()).String() })
 	if !strings.HasPrefix(got, "in 395 places from 0s to 6m35s, from 6m35s to 6m36s, ") || strings.Count(got, ",") != namedGaps {

@@ -112,7 +112,7 @@ const namedGaps = 5
 
 // gapTimes lists the times of a timeline's gaps, rounded outward to seconds.
 func gapTimes(t *apitypes.Timeline, at func(ago units.Millis) string) string {
-	span := func(first, last apitypes.Gap) string {
+	span := func(first, last apitypes.Span) string {
 		return "from " + at(min(t.From, t.Now-first.From)) + " to " + at(max(0, t.Now-last.To-999))
 	}
 	var list []string

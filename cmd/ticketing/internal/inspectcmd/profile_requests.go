@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -18,7 +19,7 @@ const (
 	shownGaps        = 5
 )
 
-func spanText(s requests.Span) string {
+func spanText(s units.Span) string {
 	from, to := s.From.Time(), s.To.Time()
 	if from.YearDay() == to.YearDay() {
 		return from.Format(time.DateTime) + " to " + to.Format(time.TimeOnly)
@@ -109,7 +110,7 @@ func printFurtherPatterns(b *strings.Builder, programs []requests.ProgramRow) {
 	}
 }
 
-func printSpans(b *strings.Builder, what string, spans []requests.Span) {
+func printSpans(b *strings.Builder, what string, spans []units.Span) {
 	earlier := max(0, len(spans)-shownGaps)
 	for _, s := range spans[earlier:] {
 		fmt.Fprintf(b, "%s from %s.\n", what, spanText(s))

@@ -9,6 +9,7 @@ import (
 	"github.com/google/pprof/profile"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -116,7 +117,7 @@ func TestProfileShowsGapsClientsKeysAndBlockers(t *testing.T) {
 	row.Current.Outcomes, row.Current.Hold = requests.Outcomes{Requests: 120, FailedTries: 9}, requests.Times{Count: 1, P50: 400, Max: 900}
 	row.Previous.Hold = requests.Times{Count: 60, P50: 50}
 	r := &requests.Report{
-		Period: requests.Period{Counted: 60_000, Gaps: []requests.Span{{To: 2000}}}, Previous: requests.Period{Counted: 60_000},
+		Period: requests.Period{Counted: 60_000, Gaps: []units.Span{{To: 2000}}}, Previous: requests.Period{Counted: 60_000},
 		Pattern: "order:*", Rows: []requests.Row{row}, Clients: []requests.Row{row},
 		Keys:     []requests.Key{{Key: "order:7", Requests: 10, Failed: 9, FailedTries: 7, Wait: 5}},
 		Blockers: []requests.Blocker{{Cause: "holder", Holder: "export", FailedTries: 9}},
@@ -133,7 +134,7 @@ func TestProfileCountsTriesApartFromFailures(t *testing.T) {
 }
 
 func TestProfileNamesTheGapsOfAPatternWithoutRequests(t *testing.T) {
-	r := &requests.Report{Period: requests.Period{Counted: 1000, Gaps: []requests.Span{{To: 59_000}}}}
+	r := &requests.Report{Period: requests.Period{Counted: 1000, Gaps: []units.Span{{To: 59_000}}}}
 	text := profileText(new(apitypes.Contention), r, new(problemList), "order:*")
 	if !strings.Contains(text, "Requests are unknown from") || !strings.Contains(text, "No request was counted") {
 		t.Errorf("got %q", text)

@@ -58,7 +58,7 @@ func printCauses(b *strings.Builder, c *apitypes.Contention, r *requests.Report)
 	if c.Waiting.Wait > 0 || c.Waiting.Waits > 0 {
 		fmt.Fprintf(b, "\nClients waited for %s in all, and %s ended.\n", view.Measured(c.Waiting.Wait), cli.Plural(int(c.Waiting.Waits), "wait"))
 	}
-	known := requests.Span{From: max(c.From, c.KnownSince), To: c.To}
+	known := units.Span{From: max(c.From, c.KnownSince), To: c.To}
 	isNear := func(x, y units.Millis) bool { return max(x-y, y-x).Duration() <= time.Minute }
 	isSameTime := isNear(known.From, max(r.From, r.KnownSince)) && isNear(known.To, r.To)
 	if !isSameTime && known.From < known.To {
