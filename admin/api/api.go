@@ -249,7 +249,9 @@ func checkParameters(raw string, known []string) error {
 	}
 	for name, list := range values {
 		if name != "local" && !slices.Contains(known, name) {
-			return badRequest("unknown parameter: " + quoted(name))
+			p := badRequest("unknown parameter: " + quoted(name))
+			p.UnknownParameter = name
+			return p
 		}
 		if len(list) > 1 {
 			return badRequest("duplicate parameter: " + name)

@@ -31,6 +31,7 @@ func (a *statusRoutes) collectServer(stats *apitypes.Stats, members []replica.Me
 		IsAppliance:     a.Appliance != nil,
 	}
 	s.State.Role, s.State.Leader.ID = replica.Role(stats.Node.Role), stats.Node.Leader.ID // of the same moment as Why
+	s.State.ReasonCode = stats.Node.WhyCode
 	s.Undone = recentUndone(&s.State, members)
 	if s.State.Role == replica.Leader { // only the leader asks the voters often enough to know
 		s.Cuts = a.Node.Cuts()

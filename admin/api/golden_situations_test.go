@@ -132,12 +132,15 @@ func (fullConnections) Stats() server.Stats { return server.Stats{Connections: 9
 
 // situations arranges what each file in testdata/diagnosis records.
 var situations = map[string]func(s *situation){
-	"healthy":       func(*situation) {},
-	"grace-period":  func(s *situation) { s.state.GracePeriod = time.Minute },
-	"election":      func(s *situation) { s.stopServing(replica.Follower, "no leader") },
-	"slow-election": func(s *situation) { s.stopServing(replica.Follower, replica.ReasonSlowElection+"b") },
-	"first-start":   func(s *situation) { s.stopServing(replica.Waiting, "cluster not started yet") },
-	"two-voters":    func(s *situation) { s.members[2].Voter = false },
+	"healthy":      func(*situation) {},
+	"grace-period": func(s *situation) { s.state.GracePeriod = time.Minute },
+	"election":     func(s *situation) { s.stopServing(replica.Follower, "no leader") },
+	"slow-election": func(s *situation) {
+		s.stopServing(replica.Follower, "no leader; the election is waiting for a slow disk on b")
+		s.state.ReasonCode = replica.ReasonSlowElection
+	},
+	"first-start": func(s *situation) { s.stopServing(replica.Waiting, "cluster not started yet") },
+	"two-voters":  func(s *situation) { s.members[2].Voter = false },
 	"catching-up": func(s *situation) {
 		s.stopServing(replica.Follower, "catching up")
 		s.state.Leader.ID = "b"
@@ -277,12 +280,12 @@ var situations = map[string]func(s *situation){
 		s.pass(30 * time.Second)
 	},
 	"past-nodes": func(s *situation) {
-		s.serve(0, "a", node.ErrDraining.Error())
-		s.serve(time.Second, "b", recent.SlowDisk)
+		s.serve(0, "a", history.WhyDrained)
+		s.serve(time.Second, "b", history.WhySlowDisk)
 		s.serve(0, "c", "")
 		s.serve(3*time.Second, "a", "")
 		for _, kind := range []events.Kind{events.NodeDown, events.NodeUp, events.NodeDown} {
-			s.record(events.Event{Kind: kind, Holder: lock.Holder{Name: "c"}, Text: recent.UnreachableFrom + "a"})
+			s.record(events.Event{Kind: kind, Holder: lock.Holder{Name: "c"}, Text: history.UnreachableFrom + "a"})
 		}
 	},
 	"past-requests": func(s *situation) {

@@ -36,6 +36,7 @@ func stateOf(m apitypes.Member) replica.MemberState {
 func healthOf(s *apitypes.Stats, members []apitypes.Member, gracePeriod time.Duration) apitypes.Health {
 	n := s.Node
 	state := node.State{ID: n.ID, Role: replica.Role(n.Role), Clustered: n.Clustered, GracePeriod: gracePeriod}
+	state.ReasonCode = n.WhyCode
 	return diagnosis.HealthOf(&diagnosis.Server{State: state, Ready: n.Ready, Why: n.Why, Members: convertAll(members, stateOf)})
 }
 
@@ -87,7 +88,7 @@ func TestHealth(t *testing.T) {
 }
 
 func TestAClusterThatWaitsForAFounderNamesTheWayOut(t *testing.T) {
-	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: replica.ReasonAbsentFounder + "c: timeout"}}
+	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: "any words", WhyCode: replica.ReasonAbsentFounder}}
 	got := healthOf(&s, []apitypes.Member{{Health: apitypes.Healthy}, {Health: apitypes.Healthy}, {Health: apitypes.Unreachable}}, 0).Problems[0]
 	if !strings.Contains(got.Hint, "empty replacement") {
 		t.Errorf("got the hint %q", got.Hint)
@@ -95,7 +96,7 @@ func TestAClusterThatWaitsForAFounderNamesTheWayOut(t *testing.T) {
 }
 
 func TestASlowElectionIsNotPromisedWithinSeconds(t *testing.T) {
-	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: replica.ReasonSlowElection + "b"}}
+	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: "slow disk on b", WhyCode: replica.ReasonSlowElection}}
 	got := healthOf(&s, []apitypes.Member{{Health: apitypes.Healthy}, {Health: apitypes.Healthy}, {Health: apitypes.Unreachable}}, 0).Problems[0]
 	if !strings.HasSuffix(got.Message, "slow disk on b") || !strings.Contains(got.Hint, "a minute") {
 		t.Errorf("got %q with the hint %q", got.Message, got.Hint)

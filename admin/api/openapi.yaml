@@ -3852,6 +3852,9 @@ components:
         remedy:
           type: string
           description: "the rest of `hint`, if `effect` is present"
+        unknown_parameter:
+          type: string
+          description: "with `bad_request`: the query parameter that the server doesn't know"
         unknown_route:
           type: boolean
           description: "true if the code is `not_found` because the server doesn't have this route"
@@ -4076,6 +4079,9 @@ components:
         notifies:
           type: string
           description: "a human-readable summary of the notification receivers and the heartbeat"
+        has_receivers:
+          type: boolean
+          description: "false if `notifies` names no receiver"
         backup: {$ref: "#/components/schemas/LastBackup"}
         attention: {$ref: "#/components/schemas/Attention"}
         members:
@@ -4142,6 +4148,9 @@ components:
         notifies:
           type: string
           description: "a human-readable summary of the notification receivers for the managed namespaces"
+        has_receivers:
+          type: boolean
+          description: "false if `notifies` names no receiver"
         jobs: {$ref: "#/components/schemas/JobCounts"}
         alerts: {$ref: "#/components/schemas/JobAlerts"}
         contended:
@@ -6395,6 +6404,9 @@ components:
           type: string
           description: "as in a Fact or a Concern, or `action` for a neutral row"
         title: {type: string}
+        code:
+          type: string
+          description: "identifies the title of a row about jobs, such as `failed_run` or `job_late`"
         where:
           type: string
           description: "such as a key, a pattern or a node; empty for the whole server"

@@ -35,7 +35,7 @@ func (a *statusRoutes) nodeForm() apitypes.Node {
 		Term: st.Term, Uptime: time.Since(a.started).Milliseconds(), Ready: true, Appliance: a.Update != nil,
 	}
 	if err := a.Ready(); err != nil {
-		f.Ready, f.Why = false, err.Error()
+		f.Ready, f.Why, f.WhyCode = false, err.Error(), st.ReasonCode
 	}
 	if err := st.Outage(); err != nil {
 		f.Outage = err.Error()

@@ -12,8 +12,10 @@ import (
 func (a *statusRoutes) addReceivers(o *apitypes.Overview) {
 	receivers, heartbeat := a.Receivers()
 	o.Notifies = receiversText(receivers, heartbeat)
+	o.HasReceivers = new(len(receivers) > 0)
 	if o.Team != nil {
-		o.Team.Notifies = teamReceiversText(receivers, o.Team.Manages)
+		text, hasReceivers := teamReceiversText(receivers, o.Team.Manages)
+		o.Team.Notifies, o.Team.HasReceivers = text, &hasReceivers
 	}
 }
 
@@ -42,7 +44,7 @@ func receiversText(receivers []config.Receiver, heartbeat bool) string {
 }
 
 // teamReceiversText names only the receivers of the managed namespaces.
-func teamReceiversText(receivers []config.Receiver, manages []string) string {
+func teamReceiversText(receivers []config.Receiver, manages []string) (text string, hasReceivers bool) {
 	var names []string
 	uncovered := slices.Clone(manages)
 	for _, r := range receivers {
@@ -57,11 +59,11 @@ func teamReceiversText(receivers []config.Receiver, manages []string) string {
 	case slices.ContainsFunc(receivers, getsEverything):
 		names = append(names, "the receivers of the whole server")
 	case names == nil:
-		return "nobody: your namespaces have no receiver"
+		return "nobody: your namespaces have no receiver", false
 	case len(uncovered) > 0:
-		return strings.Join(names, ", ") + "; no receiver is set for " + strings.Join(uncovered, ", ")
+		return strings.Join(names, ", ") + "; no receiver is set for " + strings.Join(uncovered, ", "), true
 	}
-	return strings.Join(names, ", ")
+	return strings.Join(names, ", "), true
 }
 
 func getsEverything(r config.Receiver) bool { return r.Namespaces == nil }

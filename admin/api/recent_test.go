@@ -9,7 +9,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
@@ -87,7 +86,7 @@ func TestOnlyUnplannedLeaderChangesAreFacts(t *testing.T) {
 			time.Sleep(time.Minute)
 			w.api.Memory.History.Served(history.Term{Node: id, From: units.UnixMicros(from), Until: units.UnixMicros(time.Now()), Why: why})
 		}
-		serve("a", node.ErrDraining.Error(), 0)
+		serve("a", history.WhyDrained, 0)
 		serve("b", "it was no longer the leader", 2*time.Second)
 		w.api.Events.Add(events.Event{Kind: events.Action, Text: "transfer, done: maintenance"})
 		serve("c", "", 100*time.Millisecond)
@@ -96,7 +95,7 @@ func TestOnlyUnplannedLeaderChangesAreFacts(t *testing.T) {
 		w.wantFacts("", "Node a took over from c.")
 		serve("b", "", 3*time.Second)
 		w.wantFacts("", "2 times. Node a took over from c. Later, node a stopped serving without notice, and b took over. No locks were granted for 3 s")
-		serve("c", recent.SlowDisk, 0)
+		serve("c", history.WhySlowDisk, 0)
 		serve("a", "", 0)
 		w.wantFacts("", "node a took over from c, whose disk was slow.")
 	})
@@ -109,7 +108,7 @@ func TestNodeThatWasCutOffDoesNotBlameTheOthers(t *testing.T) {
 		for _, kind := range []events.Kind{events.NodeDown, events.NodeUp, events.NodeDown, events.NodeUp} {
 			time.Sleep(20 * time.Second)
 			for id, witness := range map[string]string{"c": "a", "a": "c", "b": "c"} {
-				w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: recent.UnreachableFrom + witness})
+				w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: history.UnreachableFrom + witness})
 			}
 		}
 		time.Sleep(time.Minute)
@@ -187,7 +186,7 @@ func TestPlannedRestartIsAFactOnlyIfTheNodeStaysAway(t *testing.T) {
 		w.api.Vitals = &vitals
 		record := func(kind events.Kind, id string) {
 			time.Sleep(time.Second)
-			w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: recent.UnreachableFrom + "a"})
+			w.api.Events.Add(events.Event{Kind: kind, Holder: lock.Holder{Name: id}, Text: history.UnreachableFrom + "a"})
 		}
 		for _, id := range []string{"b", "c"} {
 			now := units.UnixMillis(time.Now())

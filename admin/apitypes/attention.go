@@ -3,6 +3,7 @@ package apitypes
 import (
 	"time"
 
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -43,9 +44,13 @@ type Concern struct {
 	// The server uses these for its row in the list of problems, if Kind, Label and Key don't say enough.
 	Title, Where, Who string     `json:"-"`
 	Keys, Programs    []string   `json:"-"`
+	JobState          jobs.State `json:"-"` // the one that Label names, if any
 	Run               recent.Run `json:"-"` // the failed one that Lines describes
 	StuckSince        time.Time  `json:"-"` // of a stuck lock: its first timeout
 }
+
+// SetJobState sets JobState, and labels the concern with it.
+func (c *Concern) SetJobState(s jobs.State) { c.JobState, c.Label = s, s.Words() }
 
 // Command is a command line, with the case in which it helps.
 type Command struct {

@@ -7,6 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/admin/table"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/telemetry/charts"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -26,8 +27,9 @@ type Overview struct {
 	Jobs         jobs.Counts     `json:"jobs,omitempty"`
 	Team         *Team           `json:"team,omitempty"`
 	Attention    *Attention      `json:"attention,omitempty"`
-	Notifies     string          `json:"notifies,omitempty"` // who learns of problems, in one line
-	Backup       *backups.Status `json:"backup,omitempty"`   // nil if the locks are only in memory
+	Notifies     string          `json:"notifies,omitempty"`      // who learns of problems, in one line
+	HasReceivers *bool           `json:"has_receivers,omitempty"` // set with Notifies, except by version 0.10.0
+	Backup       *backups.Status `json:"backup,omitempty"`        // nil if the locks are only in memory
 }
 
 // MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
@@ -73,6 +75,8 @@ type Node struct {
 	Uptime    int64       `json:"uptime_ms"`
 	Appliance bool        `json:"appliance"`
 	Outage    string      `json:"outage,omitempty"` // why it can't show locks; see node.State.Outage
+
+	WhyCode replica.ReasonCode `json:"-"` // identifies Why
 
 	ClusterName string `json:"cluster_name,omitempty"` // only in GET /node
 }
@@ -122,14 +126,15 @@ type LongWait struct {
 
 // Team is the part of an Overview about the namespaces that its user manages.
 type Team struct {
-	Manages   []string     `json:"manages"` // those that exist
-	Others    []string     `json:"others"`  // all other namespaces, which can lie within them
-	Jobs      jobs.Counts  `json:"jobs,omitempty"`
-	Alerts    *jobs.Alerts `json:"alerts,omitempty"`
-	Contended []table.Form `json:"contended,omitempty"`
-	Standbys  []table.Form `json:"standbys,omitempty"`
-	Attention *Attention   `json:"attention,omitempty"`
-	Notifies  string       `json:"notifies,omitempty"` // who learns of the problems of its jobs, in one line
+	Manages      []string     `json:"manages"` // those that exist
+	Others       []string     `json:"others"`  // all other namespaces, which can lie within them
+	Jobs         jobs.Counts  `json:"jobs,omitempty"`
+	Alerts       *jobs.Alerts `json:"alerts,omitempty"`
+	Contended    []table.Form `json:"contended,omitempty"`
+	Standbys     []table.Form `json:"standbys,omitempty"`
+	Attention    *Attention   `json:"attention,omitempty"`
+	Notifies     string       `json:"notifies,omitempty"`      // who learns of the problems of its jobs, in one line
+	HasReceivers *bool        `json:"has_receivers,omitempty"` // set with Notifies, except by version 0.10.0
 }
 
 // NeedsUsage reports whether the limit's problem says who fills it. That takes a count of the whole lock table.

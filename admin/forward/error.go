@@ -2,7 +2,6 @@ package forward
 
 import (
 	"net/http"
-	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/core/node"
@@ -30,11 +29,11 @@ func noLeader(st node.State) *answer.Problem {
 		Message: "no leader known to node " + st.ID,
 		Hint:    "An election takes about a second. If there is still no leader, most voters are down or cannot reach each other: start them, or check the network.",
 	}
-	if strings.HasPrefix(st.Reason, replica.ReasonSlowElection) {
+	if st.ReasonCode == replica.ReasonSlowElection {
 		p.Hint = `The election is waiting for a slow disk, and can take a minute. "ticketing status" names the node.`
 		return p
 	}
-	if st.Reason != "" && st.Reason != replica.ReasonNoLeader { // the others may have a leader
+	if st.Reason != "" && st.ReasonCode != replica.ReasonNoLeader { // the others may have a leader
 		p.Code, p.Message = answer.Unavailable, st.Outage().Error()
 		p.Hint = `Use another node. "ticketing status" says what to do about this one.`
 	}

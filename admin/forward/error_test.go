@@ -10,7 +10,7 @@ import (
 )
 
 func TestASlowElectionKeepsTheCodeForNoLeader(t *testing.T) {
-	p := noLeader(node.State{Clustered: true, ID: "a", Reason: replica.ReasonSlowElection + "b"})
+	p := noLeader(node.State{Clustered: true, ID: "a", Reason: "any words", ReasonCode: replica.ReasonSlowElection})
 	if p.Code != answer.NoLeader || !strings.Contains(p.Hint, "slow disk") {
 		t.Errorf("got %+v", p)
 	}

@@ -87,7 +87,7 @@ func (f *finder) ofHealth(greets bool) {
 // hasBackupWarningEnded reports whether a chat was last told that the backups had stopped, and that is no longer so.
 func (f *finder) hasBackupWarningEnded(s subject) bool {
 	open := f.Open[s.String()]
-	wereStopped := open != nil && strings.Contains(open.Last.Text, backups.StoppedText)
+	wereStopped := open != nil && warnsOfBackups(&open.Last)
 	areStopped := slices.ContainsFunc(f.view.health.Warnings, func(n apitypes.Notice) bool { return n.Kind == backups.KindStopped })
 	return wereStopped && !areStopped
 }

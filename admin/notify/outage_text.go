@@ -43,11 +43,6 @@ func repeatedEvent(v *view, report *event) event {
 	return missingLeaderEvent(v, report.Since)
 }
 
-// emptyStartSummary is in the first line of emptyStartText. Ledgers store that text, and it tells this report from other outages.
-const emptyStartSummary = "has started without records, and the cluster may have lost its data"
-
-func isEmptyStart(report *event) bool { return strings.Contains(report.Text, emptyStartSummary) }
-
 // emptyStartText is for a node that can't tell a loss of data from a late first installation.
 func emptyStartText(v *view) string {
 	end := timeText(v.now.Add(v.state.Wait.Remaining))

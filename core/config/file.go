@@ -33,7 +33,7 @@ func (c *checker) loadFile(file string, data []byte) {
 func (c *checker) loadTable(table map[string]any, prefix, file string, lines map[string]int) {
 	for _, name := range slices.Sorted(maps.Keys(table)) {
 		key, value := prefix+name, table[name]
-		at := source{file, lines[key]}
+		at := source{file, lines[key], ofFile}
 		c.sources[key] = at
 		section, isTable := value.(map[string]any)
 		i := slices.IndexFunc(c.keys, func(k Key) bool { return k.Name == key })
@@ -95,7 +95,7 @@ var quoted = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(` 
 
 func (c *checker) syntaxError(file string, data []byte, err error) {
 	if e, ok := errors.AsType[*safedecode.Error](err); ok {
-		c.sources[""] = source{file, e.Line}
+		c.sources[""] = source{file, e.Line, ofFile}
 		c.fault("", "%s; no valid configuration needs more, so check that this is the right file", e.Text)
 		return
 	}
@@ -103,7 +103,7 @@ func (c *checker) syntaxError(file string, data []byte, err error) {
 	if e, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ = e.Position()
 	}
-	c.sources[""] = source{file, line}
+	c.sources[""] = source{file, line, ofFile}
 	c.fault("", "invalid TOML: %s%s", strings.TrimPrefix(quoted().ReplaceAllString(err.Error(), ""), "toml: "), input.TOMLHint(data, line))
 }
 

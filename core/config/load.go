@@ -33,9 +33,19 @@ type Sources struct {
 
 // source is where a value was set.
 type source struct {
-	place string // a file, "environment NAME" or "flag --NAME"
-	line  int    // of the file; 0 if unknown
+	place      string // a file, "environment NAME" or "flag --NAME"
+	line       int    // of the file; 0 if unknown
+	precedence precedence
 }
+
+// precedence is higher for a source that overrides another.
+type precedence int
+
+const (
+	ofFile precedence = iota
+	ofEnvironment
+	ofFlag
+)
 
 func (s source) String() string {
 	if s.line == 0 {
@@ -91,7 +101,7 @@ func (c *checker) loadEnv(lookup func(string) (string, bool)) {
 	for _, k := range c.keys {
 		for _, name := range []string{k.shortEnv, k.Env} {
 			if value, ok := lookup(name); ok && value != "" {
-				c.set(k, source{place: "environment " + name}, value)
+				c.set(k, source{place: "environment " + name, precedence: ofEnvironment}, value)
 			}
 		}
 	}
@@ -100,7 +110,7 @@ func (c *checker) loadEnv(lookup func(string) (string, bool)) {
 func (c *checker) loadFlags(flags map[string]string) {
 	for _, k := range c.keys {
 		value, ok := flags[k.Flag]
-		at := source{place: "flag --" + k.Flag}
+		at := source{place: "flag --" + k.Flag, precedence: ofFlag}
 		switch {
 		case ok && k.Secret:
 			c.sources[k.Name] = at

@@ -35,14 +35,14 @@ func (l sectionList[T]) load(c *checker, value any, file string, lines map[strin
 	entries := make([]T, len(list))
 	for i, item := range list {
 		at := sectionAt(l.key, i)
-		c.sources[at] = source{file, lines[at]}
+		c.sources[at] = source{file, lines[at], ofFile}
 		table, _ := item.(map[string]any)
 		if l.begin != nil {
 			l.begin(&entries[i], at, table)
 		}
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			key := at + "." + name
-			c.sources[key] = source{file, lines[key]}
+			c.sources[key] = source{file, lines[key], ofFile}
 			if err := l.set(&entries[i], name, table[name]); err != nil {
 				c.fault(key, "%v", err)
 				c.invalid[key] = true

@@ -60,24 +60,13 @@ func (c *checker) storage(defaultPlace func(listen string) (Place, error)) {
 func (c *checker) chooseMemoryOrDisk() {
 	memory, disk := c.sources["in_memory"], c.sources["data_dir"]
 	switch {
-	case memory.precedence() > disk.precedence():
+	case memory.precedence > disk.precedence:
 		c.DataDir = ""
 		c.sources["data_dir"] = memory
-	case memory.precedence() < disk.precedence():
+	case memory.precedence < disk.precedence:
 		c.InMemory = false
 		c.sources["in_memory"] = disk
 	default:
 		c.fault("in_memory", "conflicts with data_dir (%s); set only one of them", disk)
 	}
-}
-
-// precedence is higher for a source that overrides another.
-func (s source) precedence() int {
-	switch {
-	case strings.HasPrefix(s.place, "flag --"):
-		return 2
-	case strings.HasPrefix(s.place, "environment "):
-		return 1
-	}
-	return 0
 }

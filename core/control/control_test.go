@@ -59,6 +59,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 			LimitsReached: "connections", Emptied: true, AppointedTerm: 8, SlowDiskHandOver: true, SlowVote: true,
 			MarkerSkipped: 1 << 46, Undoes: 7, Undone: &replica.Undone{At: time.Unix(1e9, 0).UTC(), Restore: true},
 			LostGrants: &replica.LostGrants{Count: 2, First: time.Unix(1e9, 0).UTC(), Last: time.Unix(2e9, 0).UTC(), Key: "k", Client: "web"},
+			ReasonCode: replica.ReasonDraining,
 			Version:    "0.11.0", InDoubt: true, LongestLease: time.Minute, AfterCrash: true,
 			Facts: &facts.Facts{Certificates: []certs.Term{{Use: certs.UseCluster, NotAfter: time.Unix(1e9, 0).UTC()}}},
 		}

@@ -58,7 +58,11 @@ func (s scene) wantWaitFor(absent *Node) {
 	s.t.Helper()
 	explains := func(n *Node) bool {
 		r := n.Replica()
-		return r != nil && strings.HasPrefix(r.Status().Reason, replica.ReasonAbsentFounder+absent.Name)
+		if r == nil {
+			return false
+		}
+		st := r.Status()
+		return st.ReasonCode == replica.ReasonAbsentFounder && strings.Contains(st.Reason, "members: "+absent.Name)
 	}
 	s.must(await(healTimeout, func() error {
 		if !slices.ContainsFunc(s.existing(), explains) {

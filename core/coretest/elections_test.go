@@ -3,6 +3,7 @@ package coretest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,7 +48,8 @@ func TestOneElectionIsEnoughWithASlowVoter(t *testing.T) {
 
 			c.Run(voteSyncs * sync)
 			for _, n := range []*Node{slow, fast} {
-				if got := n.Replica().Status().Reason; got != replica.ReasonSlowElection+slow.Name {
+				st := n.Replica().Status()
+				if got := st.Reason; st.ReasonCode != replica.ReasonSlowElection || !strings.HasSuffix(got, " on "+slow.Name) {
 					t.Errorf("%v per sync: %s says %q", sync, n.Name, got)
 				}
 			}

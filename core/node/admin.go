@@ -68,6 +68,8 @@ type State struct {
 	ReloadFailed bool
 	// Reason is why the node is out of service. It is empty if it serves, or follows a leader.
 	Reason string
+	// ReasonCode identifies Reason for programs.
+	ReasonCode replica.ReasonCode
 	// Identity is that of the cluster or durable server, or zero.
 	Identity lock.Identity
 	// TokenTime is the time of day that the fencing tokens have reached; zero if the locks are only in memory.
@@ -118,14 +120,14 @@ func (n *Node) state() State {
 		return State{Role: Single, Serving: serving, ReloadFailed: failed}
 	}
 	st := n.cluster.replica.Status()
-	reason := n.whyOutOfService(&st)
+	reason, code := n.whyOutOfService(&st)
 	serving = serving && reason == ""
 	records := Records{Founding: st.Storage != replica.HasState || st.Delayed, LostData: st.LostData, LostAt: st.LostAt, Replaced: st.Replaced}
 	records.Undone = st.Undone
 	if n.cluster.single {
 		return State{
 			Role: Single, Durable: true, Records: records, Serving: serving, Reason: reason, Level: st.Level, ReloadFailed: failed,
-			GracePeriod: st.GracePeriod, AfterCrash: st.AfterCrash,
+			GracePeriod: st.GracePeriod, AfterCrash: st.AfterCrash, ReasonCode: code,
 		}
 	}
 	role := st.Role
@@ -133,7 +135,7 @@ func (n *Node) state() State {
 		Clustered: true, ID: n.cluster.replica.Self().ID, Role: role, Leader: st.Leader, Term: st.Term, ReloadFailed: failed,
 		Serving: serving && role == replica.Leader, Reason: reason, GracePeriod: st.GracePeriod, LastTerm: st.LastTerm, Level: st.Level,
 		Superseded: st.Successor != nil && role == replica.Stopped, Wait: st.Wait, Records: records, SlowDiskHandOver: st.SlowDiskHandOver,
-		AfterCrash: st.AfterCrash,
+		AfterCrash: st.AfterCrash, ReasonCode: code,
 	}
 }
 

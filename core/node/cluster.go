@@ -160,6 +160,7 @@ func (c *cluster) status() replica.Status {
 	st.Facts, st.LostGrants, st.LimitsReached = c.facts(), c.lostGrants(), c.limitsReached()
 	if c.isDraining() {
 		st.Ready, st.Reason, st.Draining = false, ErrDraining.Error(), true
+		st.ReasonCode = replica.ReasonDraining
 	}
 	return st
 }

@@ -29,17 +29,19 @@ func (st State) Outage() error {
 // Leads reports whether requests end at this node, instead of being forwarded. It may not serve.
 func (st State) Leads() bool { return !st.Clustered || st.Role == replica.Leader }
 
-// whyOutOfService returns State.Reason of a node with a replica.
-func (n *Node) whyOutOfService(st *replica.Status) string {
+// whyOutOfService returns State.Reason and State.ReasonCode of a node with a replica.
+func (n *Node) whyOutOfService(st *replica.Status) (string, replica.ReasonCode) {
 	// The replica reports that it serves just before the service starts to.
 	starting := st.Role == replica.Leader && !n.service.Serves()
 	switch err := n.cluster.notReady(st); {
+	case errors.Is(err, errStarting):
+		return err.Error(), ""
 	case err != nil:
-		return err.Error()
+		return err.Error(), st.ReasonCode
 	case n.Draining() && !n.cluster.single:
-		return ErrDraining.Error()
+		return ErrDraining.Error(), replica.ReasonDraining
 	case starting:
-		return "elected leader, but not serving yet"
+		return "elected leader, but not serving yet", ""
 	}
-	return ""
+	return "", ""
 }

@@ -35,7 +35,7 @@ var (
 	ErrTooNew = errors.New("written by a newer version of this program")
 
 	errDiverged = errors.New("this node's state differs from that of the majority")
-	errStopped  = errors.New("node is stopping")       // the history stores this text, and recent.Stopping repeats it
+	errStopped  = errors.New("node is stopping")
 	errStalled  = errors.New("disk is not responding") // the raft instance ends
 	errHung     = errors.New("disk is not responding") // raft didn't stop either: the process must exit
 )

@@ -28,6 +28,7 @@ type MemberState struct {
 	Health   Health
 	For      time.Duration // since Health last changed; 0 if unknown
 	Why      string        // why the member is not healthy
+	Draining bool          // also if Health is something worse
 	Applied  uint64        // log index, from its last status
 	Lag      uint64        // entries behind this node
 	Supports uint32        // feature level
@@ -109,6 +110,7 @@ func (r *Replica) memberState(m Member, self *Status) MemberState {
 	if st.Applied < self.Applied {
 		st.Lag = self.Applied - st.Applied
 	}
+	st.Draining = s.err == nil && s.status.Draining
 	if st.Why = s.status.Reason; s.err != nil {
 		st.Why = s.err.Error()
 		st.SaysRemoved = errors.Is(s.err, link.ErrRemoved)

@@ -26,14 +26,17 @@ const (
 	Stopped   Role = "stopped" // raft does not run
 )
 
-// ReasonNoLeader is the Status.Reason of a node that lacks nothing but a leader.
-const ReasonNoLeader = "no leader"
+// ReasonCode identifies the reasons for not being ready that programs act on. It is empty for all others.
+type ReasonCode string
 
-// ReasonSlowElection replaces ReasonNoLeader while voters are storing their votes on slow disks. Their IDs follow it.
-const ReasonSlowElection = ReasonNoLeader + "; the election is waiting for a slow disk on "
-
-// ReasonAbsentFounder begins the Status.Reason of a first leader that is waiting for a member. That member's ID follows it.
-const ReasonAbsentFounder = "cluster not started yet: after a loss of data, it needs all members: "
+// The reason codes.
+const (
+	ReasonNoLeader      ReasonCode = "no_leader"      // the node lacks nothing but a leader
+	ReasonSlowElection  ReasonCode = "slow_election"  // the same, while voters are storing their votes on slow disks
+	ReasonAbsentFounder ReasonCode = "absent_founder" // a first leader is waiting for a member
+	ReasonDraining      ReasonCode = "draining"       // set by core/node
+	ReasonStopping      ReasonCode = "stopping"
+)
 
 // reasonStarting is the Status.Reason with Status.Starting.
 const reasonStarting = "the node is opening its data directory"
@@ -63,6 +66,9 @@ type Status struct {
 	GracePeriod time.Duration `json:"grace_period_ns"` // remaining time without grants
 	Level       uint32        `json:"level"`           // the cluster's feature level
 	Supports    uint32        `json:"supports_level"`  // this program's
+
+	// ReasonCode goes with Reason, which is only for people. Version 0.10.0 doesn't send it.
+	ReasonCode ReasonCode `json:"reason_code,omitempty"`
 
 	// Version is that of the node's program, so that a later version can refuse one that is too old. core/node sets it.
 	// Version 0.10.0 doesn't send it.
@@ -191,6 +197,9 @@ func (r *Replica) Status() Status {
 			st.Reason = "the recovery needs all nodes of the peers file: " + waiting.Error()
 		} else if why != nil {
 			st.Reason = why.Error()
+			if errors.Is(why, errStopped) {
+				st.ReasonCode = ReasonStopping
+			}
 			if st.Role != Removed {
 				st.Role = Stopped
 			}
@@ -244,7 +253,8 @@ func (ri *raftInstance) describe(st *Status) {
 	absentFounder := ri.absentFounder.Load()
 	switch {
 	case st.Role == Leader && absentFounder != nil:
-		st.Reason = ReasonAbsentFounder + (*absentFounder).Error()
+		st.ReasonCode = ReasonAbsentFounder
+		st.Reason = "cluster not started yet: after a loss of data, it needs all members: " + (*absentFounder).Error()
 	case st.Role == Leader:
 		if st.Ready = ri.r.serving.Load(); !st.Ready {
 			st.Reason = "elected leader, but not serving yet"
@@ -256,9 +266,10 @@ func (ri *raftInstance) describe(st *Status) {
 	case id == "" && st.Tail == TailTorn:
 		st.Reason = "no leader; this node withholds its vote, because the end of its log was torn"
 	case id == "":
-		st.Reason = ReasonNoLeader
+		st.ReasonCode, st.Reason = ReasonNoLeader, "no leader"
 		if slow := ri.slowVoters(); len(slow) > 0 {
-			st.Reason = ReasonSlowElection + strings.Join(slow, ", ")
+			st.ReasonCode = ReasonSlowElection
+			st.Reason += "; the election is waiting for a slow disk on " + strings.Join(slow, ", ")
 		}
 	case ri.fsm.restoring.Load():
 		st.Reason = "a restore is in progress"

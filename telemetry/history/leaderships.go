@@ -5,7 +5,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
-	recentfacts "github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // successionTime is how close to the end of a leadership the next leader's event must be to count as its result, in µs.
@@ -27,7 +26,7 @@ func explainLeaders(all []Event, leaderships []Term) {
 			continue
 		}
 		last := leadershipBefore(e, leaderships)
-		if last.Why == recentfacts.SlowDisk && e.At-last.Until <= successionTime {
+		if last.End() == EndedBySlowDisk && e.At-last.Until <= successionTime {
 			e.Text += ", because the disk of " + last.Node + " was slow"
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -63,13 +62,12 @@ func Explain(f *Run, key string, c Causes) *Run {
 
 // explainUnasked replaces the rough times of the record. That still decides which ticks an outage has hindered.
 func (f *Run) explainUnasked(c Causes) {
-	ticks, _, hindered := strings.Cut(f.Text, roughOutage)
-	if !hindered {
+	if !f.Outage {
 		return
 	}
 	f.LostIn = outageOf(c.OutageDuring(unix(f.Start), f.lateAt)) // a later outage of the period has hindered nothing
 	if f.LostIn != nil {
-		f.Text = ticks + ": the server was unavailable during " + OutageText(f.LostIn)
+		f.Text = f.unasked + ": the server was unavailable during " + OutageText(f.LostIn)
 	}
 }
 

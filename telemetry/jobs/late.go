@@ -13,9 +13,6 @@ import (
 // maxCountedTicks limits the work for one series of ticks without a request.
 const maxCountedTicks = 100
 
-// roughOutage precedes the times of an outage in a record. They can be lock.Beat too early.
-const roughOutage = ": the server was unavailable from about "
-
 // isLate reports whether the time to ask for a tick has passed. It needs the schedule only if a machine without it
 // may have asked.
 func isLate(j *lock.Job, now *Clock) bool {
@@ -207,7 +204,9 @@ func (p plan) series(first, last time.Time, outages []lock.Outage) Run {
 	if cause >= 0 {
 		outage := outages[cause]
 		r.Outage, r.lateAt = true, p.endOfAsking(first)
-		r.Text = "no request arrived for " + ticks + roughOutage + p.format(Time(outage.From)) + " to " + p.format(Time(outage.To))
+		r.unasked = "no request arrived for " + ticks
+		from, to := p.format(Time(outage.From)), p.format(Time(outage.To)) // they can be lock.Beat too early
+		r.Text = r.unasked + ": the server was unavailable from about " + from + " to " + to
 	}
 	return r
 }

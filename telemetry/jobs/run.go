@@ -45,6 +45,7 @@ type Run struct {
 	LostIn    *Outage   `json:"lost_in,omitempty"` // the outage that it fell victim to; see Explain
 
 	lateAt   time.Duration // with Outage: when the time to ask for its first tick ended
+	unasked  string        // with Outage: the start of Text, which names the ticks
 	leftover string        // the end of Text: see leftoverText
 }
 

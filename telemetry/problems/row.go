@@ -9,6 +9,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
@@ -69,13 +70,27 @@ func (p Part) whichTime() string {
 	return ""
 }
 
+// code returns the recent.Brief.Code of the episode's row.
+func (e *Episode) code() string {
+	switch {
+	case e.Symptom == JobAlert:
+		return AlertCode(jobs.State(e.Cause.Reason))
+	case e.Symptom.IsOfJob():
+		return string(e.Symptom)
+	}
+	return ""
+}
+
+// AlertCode returns the recent.Brief.Code of a row about a job's state.
+func AlertCode(state jobs.State) string { return "job_" + string(state) }
+
 // Fact describes the episodes of one symptom.
 func (p Part) Fact() recent.Fact {
 	e, w, places := p.main(), wordings[p[0].Symptom], p.places()
 	f := recent.Fact{Kind: w.kind, Severe: e.Symptom == Overlap}
 	f.Title, f.Unit, f.Neutral = p.title(), w.unit, e.IsHarmless()
 	f.Where, f.Summary = FirstOf(places), strings.TrimSpace(p.Harm()+" "+p.Cause())
-	f.Headline = f.Title + ": " + f.Where
+	f.Headline, f.Code = f.Title+": "+f.Where, e.code()
 	_, f.AtLeast = p.total()
 
 	var clients []string

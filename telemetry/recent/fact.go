@@ -26,14 +26,6 @@ const (
 	linkMargin = 30 * time.Second
 )
 
-// These texts are stored in the history, and tell how to judge an event.
-const (
-	ShutDown        = "it was shut down"  // why a leadership ended
-	Stopping        = "node is stopping"  // the same, if it stopped serving a moment before its process ended
-	SlowDisk        = "its disk was slow" // why a leadership ended
-	UnreachableFrom = "unreachable from " // why a node was down, before the ID of the node that noticed it
-)
-
 // Report has the facts of a time range. It is also the answer to GET /recent.
 type Report struct {
 	From  units.Millis `json:"from_ms"` // later than asked if the records begin later

@@ -19,6 +19,7 @@ const shortPause = 65 * units.SecondMillis
 // admin/api/openapi.yaml describes its fields under ProblemRow.
 type Brief struct {
 	Title    string   `json:"title"`
+	Code     string   `json:"code,omitempty"` // identifies Title; only in rows about jobs
 	Where    string   `json:"where"`
 	Who      string   `json:"who,omitempty"`
 	Summary  string   `json:"summary"`
@@ -94,6 +95,9 @@ func (o Occurrence) Evidence(text, page string, params ...string) Link {
 
 // ID identifies the fact's row in every range.
 func (b *Brief) ID() string { return cmp.Or(b.Identity, b.Title+"/"+b.Place) }
+
+// HasCodeOf reports whether two rows have the same code. Rows without one never do.
+func (b *Brief) HasCodeOf(other *Brief) bool { return b.Code != "" && b.Code == other.Code }
 
 // HappenedIn reports whether an occurrence reaches into a range.
 func (b *Brief) HappenedIn(from, to units.Millis) bool {

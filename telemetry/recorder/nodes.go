@@ -8,7 +8,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // settle is how long a node doesn't trust its view of the others after a start, a stall or an election.
@@ -59,9 +58,12 @@ func (w *watcher) lookAtNodes(st node.State, states []history.Event, now time.Ti
 func (w *watcher) whyDown(st node.State, m replica.MemberState, now time.Time) string {
 	switch {
 	case m.Health == replica.Unreachable && now.Sub(w.runsSince) >= settle:
-		return recent.UnreachableFrom + st.ID
+		return history.UnreachableFrom + st.ID
 	case m.Health == replica.OutOfService && m.For >= settle && w.servedFor(settle, now):
-		return "out of service: " + m.Why
+		if m.Draining {
+			return history.OutOfService + history.WhyDrained
+		}
+		return history.OutOfService + m.Why
 	}
 	return ""
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 const (
@@ -69,7 +68,7 @@ func Run(ctx context.Context, c Config) {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			w.endLeadership(recent.ShutDown)
+			w.endLeadership(history.WhyShutDown)
 			return
 		}
 	}
@@ -95,10 +94,14 @@ func (w *watcher) followLeadership(st node.State, now time.Time) {
 }
 
 func whyNotServing(st node.State) string {
-	if st.SlowDiskHandOver {
-		return recent.SlowDisk
-	}
-	if st.Reason == "" {
+	switch {
+	case st.SlowDiskHandOver:
+		return history.WhySlowDisk
+	case st.ReasonCode == replica.ReasonDraining:
+		return history.WhyDrained
+	case st.ReasonCode == replica.ReasonStopping:
+		return history.WhyStopping
+	case st.Reason == "":
 		return "it was no longer the leader"
 	}
 	return st.Reason

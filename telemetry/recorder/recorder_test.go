@@ -16,7 +16,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // cluster has the nodes a, b and c. They share one history, as if copying took no time.
@@ -158,9 +157,22 @@ func TestDeadlockIsOneEntryAcrossAChangeOfLeader(t *testing.T) {
 func TestALeadershipEndsWithTheSlowDiskAsItsReason(t *testing.T) {
 	w, now := &watcher{Config: Config{History: history.New(1 << 20)}}, time.Now()
 	w.followLeadership(node.State{Clustered: true, ID: "a", Serving: true}, now)
-	w.followLeadership(node.State{Clustered: true, ID: "a", Reason: replica.ReasonNoLeader, SlowDiskHandOver: true}, now.Add(tickTime))
-	if got := w.History.Terms(); len(got) != 1 || got[0].Why != recent.SlowDisk {
+	w.followLeadership(node.State{Clustered: true, ID: "a", Reason: "no leader", SlowDiskHandOver: true}, now.Add(tickTime))
+	if got := w.History.Terms(); len(got) != 1 || got[0].Why != history.WhySlowDisk {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestThePlannedEndOfALeadershipIsStoredWhateverItsWords(t *testing.T) {
+	for code, want := range map[replica.ReasonCode]history.TermEnd{
+		replica.ReasonDraining: history.EndedByDrain,
+		replica.ReasonStopping: history.EndedByShutdown,
+		replica.ReasonNoLeader: history.OtherEnd,
+	} {
+		term := history.Term{Why: whyNotServing(node.State{Reason: "any words", ReasonCode: code})}
+		if term.End() != want {
+			t.Errorf("%s: stored %q", code, term.Why)
+		}
 	}
 }
 

@@ -22,7 +22,6 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/jobs/runs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/statefile"
 )
 
@@ -227,7 +226,7 @@ func TestANewLeaderLearnsThatItsPredecessorHadASlowDisk(t *testing.T) {
 		n.node("a").History.Served(leadership)
 		n.elect("b")
 		time.Sleep(pause + time.Millisecond) // b has copied from a
-		leadership.Ended, leadership.Why = true, recent.SlowDisk
+		leadership.Ended, leadership.Why = true, history.WhySlowDisk
 		n.node("a").History.Served(leadership)
 		time.Sleep(time.Minute)
 		n.elect("c") // for another reason

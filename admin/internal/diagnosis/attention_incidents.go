@@ -50,16 +50,18 @@ func (s *survey) groupConcern(t *jobs.IncidentGroup, list []*jobs.Status, now ti
 	switch t.Kind {
 	case jobs.OneJob:
 		c = s.jobConcern(t.Jobs[0], now)
-		c.Label = t.Jobs[0].Incident.State.Words()
+		c.SetJobState(t.Jobs[0].Incident.State)
 		return c
 	case jobs.FailingLine:
 		c = failingLineConcern(t)
 	case jobs.LateLine:
 		c = lineConcern(t.Name)
-		c.Label, c.Lines = jobs.Late.Words(), oneLine(explain.Incidents, "no run was reported by %s", someOf(t.Machines))
+		c.SetJobState(jobs.Late)
+		c.Lines = oneLine(explain.Incidents, "no run was reported by %s", someOf(t.Machines))
 	case jobs.ClonedMachine:
 		c = machineConcern(t.Name)
-		c.Label, c.Lines = jobs.Conflict.Words(), oneLine(explain.State(string(jobs.Conflict)), "jobs: %s", someOf(namesOf(t.Jobs, lineOf)))
+		c.SetJobState(jobs.Conflict)
+		c.Lines = oneLine(explain.State(string(jobs.Conflict)), "jobs: %s", someOf(namesOf(t.Jobs, lineOf)))
 	default:
 		silent := t.StillSilent(list)
 		c, isSilent = silenceConcern(t, silent, now), len(silent) > 0
@@ -71,7 +73,7 @@ func (s *survey) groupConcern(t *jobs.IncidentGroup, list []*jobs.Status, now ti
 // failingLineConcern names the most frequent failure, and leads to a run with it.
 func failingLineConcern(t *jobs.IncidentGroup) apitypes.Concern {
 	c := lineConcern(t.Name)
-	c.Label = t.Jobs[0].Incident.State.Words()
+	c.SetJobState(t.Jobs[0].Incident.State)
 	c.Lines = oneLine(explain.Incidents, "on %s", someOf(t.Machines))
 
 	byFailure, typical := map[string][]*jobs.Status{}, ""
@@ -90,7 +92,7 @@ func failingLineConcern(t *jobs.IncidentGroup) apitypes.Concern {
 	}
 
 	alike := byFailure[typical]
-	c.Label = jobs.Failing.Words()
+	c.SetJobState(jobs.Failing)
 	c.Lines[0].Message = fmt.Sprintf("%s (on %s)", typical, someOf(namesOf(alike, machineOf)))
 	if len(alike) < len(t.Jobs) {
 		c.Lines[0].Message += fmt.Sprintf("; a different problem on %d more", len(t.Jobs)-len(alike))
@@ -114,7 +116,8 @@ func silenceConcern(t *jobs.IncidentGroup, silent []*jobs.Status, now time.Time)
 		names = "machines: " + someOf(namesOf(silent, machineOf))
 	}
 	if len(silent) == 0 {
-		c.Label, c.Lines = jobs.Late.Words(), oneLine(explain.Incidents, "%s", names)
+		c.SetJobState(jobs.Late)
+		c.Lines = oneLine(explain.Incidents, "%s", names)
 		return c
 	}
 

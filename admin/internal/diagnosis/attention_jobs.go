@@ -85,7 +85,8 @@ func inTurns[T any](causes []T, jobsOf func(T) []*jobs.Status) []T {
 func (s *survey) jobConcern(status *jobs.Status, now time.Time) apitypes.Concern {
 	record := status.Job
 	j := jobs.Explained(record, now, s.Causes)
-	c := apitypes.Concern{Kind: "job", Label: j.State.Words(), Key: j.Key, Who: j.Label}
+	c := apitypes.Concern{Kind: "job", Key: j.Key, Who: j.Label}
+	c.SetJobState(j.State)
 	if j.Label != "" {
 		c.Headline = fmt.Sprintf("job %s is %s", jobs.Title(record), c.Label)
 	}
@@ -98,7 +99,8 @@ func (s *survey) jobConcern(status *jobs.Status, now time.Time) apitypes.Concern
 	switch {
 	case j.State != jobs.Impossible && jobs.IsSlow(record, now): // the run also explains the ticks that it has blocked
 		run := jobs.RunOf(jobs.OldestRun(record), now)
-		c.Label, topic = jobs.Slow.Words(), explain.State(string(jobs.Slow))
+		c.SetJobState(jobs.Slow)
+		topic = explain.State(string(jobs.Slow))
 		c.Lines = slices.Concat(oneLine(topic, "on %s: %s", run.Host, text), s.waitersOf(j.Key))
 		c.Links = runLink(run.Token)
 		addSource(&c, s.Key(j.Key), jobs.OldestRun(record).Token)

@@ -10,6 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/backups"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -68,6 +69,7 @@ func FactOf(c *apitypes.Concern, now units.Millis) recent.Fact {
 		f.Summary = strings.Join(SentencesOf(c), " ")
 	}
 	f.Title = cmp.Or(c.Title, titleOfKind(c), noticeTitles[cause], capitalized(c.Label))
+	f.Code = jobCode(c)
 	f.Where, f.Who = cmp.Or(c.Where, c.Key, subject), c.Who
 	f.Place = c.Kind + "/" + cmp.Or(first.Name, f.Where)
 	f.Keys, f.Programs = c.Keys, c.Programs
@@ -93,7 +95,7 @@ func SentencesOf(c *apitypes.Concern) (list []string) {
 	for _, line := range c.Lines {
 		list = append(list, line.Message)
 	}
-	mayBeginWithClient := c.Kind == "queue" || c.Kind == "deadlock" || c.Label == jobs.Conflict.Words()
+	mayBeginWithClient := c.Kind == "queue" || c.Kind == "deadlock" || c.JobState == jobs.Conflict
 	for i, text := range list {
 		if !mayBeginWithClient {
 			text = capitalized(text)
@@ -110,7 +112,7 @@ func titleOfKind(c *apitypes.Concern) string {
 	case "queue":
 		return titleLongWaits
 	case "job", "line":
-		return jobTitle(c.Label)
+		return jobTitle(c.JobState)
 	case "machine":
 		return "Host " + c.Label
 	case "machines":
@@ -120,11 +122,22 @@ func titleOfKind(c *apitypes.Concern) string {
 }
 
 // jobTitle returns the title of the row for a job's state.
-func jobTitle(state string) string {
-	if state == jobs.Failing.Words() {
+func jobTitle(state jobs.State) string {
+	if state == jobs.Failing {
 		return "Job failed"
 	}
-	return "Job " + state
+	return "Job " + state.Words()
+}
+
+// jobCode returns the code of the row for a job's state. It equals that of a judged problem about the same thing.
+func jobCode(c *apitypes.Concern) string {
+	switch {
+	case c.JobState == "", c.Kind != "job" && c.Kind != "line":
+		return ""
+	case c.JobState == jobs.Failing:
+		return string(problems.FailedRun)
+	}
+	return problems.AlertCode(c.JobState)
 }
 
 // capitalized is only for our own words, never for a name.

@@ -52,6 +52,8 @@ func describeCycle(cycle service.Deadlock) apitypes.Deadlock {
 }
 
 // cycleText says who holds and waits for what.
+//
+// The history stores this sentence, and history.Event.Cycle reads it.
 func cycleText(cycle service.Deadlock) string {
 	var steps []string
 	for _, s := range cycle[:min(len(cycle), deadlockSteps)] {

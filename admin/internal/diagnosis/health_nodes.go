@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
@@ -110,11 +109,11 @@ func (s *Server) notReady(healthy, voters int) (message, hint string) {
 		return s.Why, hintsMember[replica.OutOfService]
 	case !s.State.Clustered:
 		return s.Why, "If the server is starting, wait. Otherwise fix the reason: the server then continues by itself."
-	case strings.HasPrefix(s.Why, replica.ReasonAbsentFounder):
+	case s.State.ReasonCode == replica.ReasonAbsentFounder:
 		return s.Why, absentFounderHint
 	case s.State.Leader.ID != "":
 		return s.Why, "Wait. If this lasts longer than a minute, read the log of this node."
-	case healthy >= quorum && strings.HasPrefix(s.Why, replica.ReasonSlowElection):
+	case healthy >= quorum && s.State.ReasonCode == replica.ReasonSlowElection:
 		return s.Why, "Wait, because a restart would begin the election again. It can take a minute. Start any node that is down, and find out what slows the disk."
 	case healthy >= quorum:
 		return s.Why, "Wait. The nodes elect a new leader within seconds."
@@ -128,7 +127,7 @@ func (s *Server) notReadyTopic() string {
 	switch {
 	case s.Draining:
 		return explain.Restart
-	case s.State.Role == replica.Waiting, strings.HasPrefix(s.Why, replica.ReasonAbsentFounder):
+	case s.State.Role == replica.Waiting, s.State.ReasonCode == replica.ReasonAbsentFounder:
 		return explain.FirstStart
 	case s.State.Role == replica.Stopped || !s.State.Clustered:
 		return explain.OutOfService

@@ -117,7 +117,7 @@ func TestTheEndOfAHungRunDoesNotReplaceItsDiagnosis(t *testing.T) {
 
 func TestTheRestartThatSetsUpAnApplianceIsPlanned(t *testing.T) {
 	p := failover(377)
-	p.Leaderships[0] = history.Term{Until: p.Leaderships[0].Until, Ended: true, Why: recent.Stopping}
+	p.Leaderships[0] = history.Term{Until: p.Leaderships[0].Until, Ended: true, Why: history.WhyStopping}
 	p.WasInUse = func(_, _ units.Micros) bool { return false }
 	wantRows(t, p, "Planned shutdown: The server was shut down. Locks were granted again after 4 min 37 s.")
 }

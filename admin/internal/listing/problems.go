@@ -232,7 +232,7 @@ func (e *entry) absorb(past *entry, now units.Millis) bool {
 	}
 	isOfLoad := e.Kind == "queue" || e.Kind == "quota" || e.concern.Lines[0].Kind == apitypes.KindRefusedWork
 	isExplainedBetter := past.judged != nil && isOfLoad
-	beganOtherwise := past.judged != nil && e.Kind == "job" && past.Title != e.Title
+	beganOtherwise := past.judged != nil && e.Kind == "job" && !past.HasCodeOf(&e.Brief)
 	switch {
 	case e.judged != nil, past.judged == nil && len(e.Occurrences) > 0 && e.concern.Incident == nil:
 		e.Detail += "\n" + past.Summary
@@ -286,7 +286,7 @@ func (e *entry) continues(past *entry, now units.Millis) bool {
 	case "deadlock":
 		return past.Current && main.Cause.Kind == problems.Deadlock && sharesKey
 	case "job", "line", "machine", "machines":
-		isOfState := (e.Title == past.Title || past.Current) && e.judged == nil // the latest row comes first
+		isOfState := (e.HasCodeOf(&past.Brief) || past.Current) && e.judged == nil // the latest row comes first
 		if e.concern.Incident != nil {
 			isOfState = past.judged.End() >= units.UnixMillis(e.concern.Incident.Since)
 		}

@@ -177,7 +177,7 @@ func (e *entry) addConcern(x *problems.Explanation, now units.Millis) {
 	own := diagnosis.FactOf(e.concern, now)
 	isGroup := e.concern.Incident != nil && e.concern.Key == ""
 	switch {
-	case e.judged == nil, x.Symptom == problems.JobAlert && own.Title == e.Title:
+	case e.judged == nil, x.Symptom == problems.JobAlert && own.HasCodeOf(&e.Brief):
 		x.Harm, x.Cause, x.Present = x.Present[0], "", x.Present[1:]
 	case e.Kind == "deadlock":
 		x.Harm, x.Cause, x.Present, x.Keys = x.Present[0], x.Harm, x.Present[1:], e.Keys

@@ -2,10 +2,7 @@ package listing
 
 import (
 	"fmt"
-	"regexp"
-	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/core/grouping"
@@ -16,20 +13,12 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
-// cycleStep matches a step in a cycleText, which is all that the history keeps of a cycle.
-var cycleStep = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(.*) holds ("\S*") and waits for`)
-})
-
 // stepsOf returns a copy of a deadlock's event for each holder and key in its cycle.
 func stepsOf(e *history.Event) (steps []*history.Event) {
-	for text := range strings.SplitSeq(strings.TrimPrefix(e.Text, "deadlock: "), ", while ") {
-		if parts := cycleStep().FindStringSubmatch(text); parts != nil {
-			step := *e
-			step.Client = parts[1]
-			step.Key, _ = strconv.Unquote(parts[2])
-			steps = append(steps, &step)
-		}
+	for _, s := range e.Cycle() {
+		step := *e
+		step.Client, step.Key = s.Client, s.Key
+		steps = append(steps, &step)
 	}
 	if steps == nil {
 		return []*history.Event{e}
@@ -54,7 +43,7 @@ func (v *review) addDeadlocks() {
 		}
 		f.Summary = v.cycleStory(last)
 		f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
-		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), strings.TrimPrefix(last.Text, "deadlock: "))
+		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), last.CycleText())
 		for _, e := range list[:min(len(list), maxPlaces)] {
 			steps := stepsOf(e)
 			f.Keys, f.Programs = union(f.Keys, namesIn(steps, keyOf)), union(f.Programs, namesIn(steps, programOf))

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
-	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -69,13 +68,16 @@ func (v *review) addInterruptions() {
 			changes++
 		}
 		if next.Node != last.Node {
-			story = next.Node + " took over from " + last.Node
-			if last.Why == recent.SlowDisk {
+			story = "node " + next.Node + " took over from " + last.Node
+			if last.End() == history.EndedBySlowDisk {
 				story += ", whose disk was slow"
 			}
 		}
 		if at >= 0 {
 			story = outages[at].Text
+			if last.Node != "" { // the text begins with that ID
+				story = "node " + story
+			}
 		}
 		if at >= 0 || stopped < last.Until {
 			lost += max(0, pause)
@@ -164,17 +166,10 @@ func (v *review) plannedStopsStory(o recent.Occurrence) (text string) {
 // maxStories is how many interruptions a fact describes.
 const maxStories = 3
 
-// interruptionsStory joins the stories of the last interruptions, without repeats. Each begins with a node's ID or with "the server".
+// interruptionsStory joins the stories of the last interruptions, without repeats.
 func interruptionsStory(all []string) string {
 	stories := slices.Compact(slices.Clone(all))
-	var clauses []string
-	for _, story := range stories[max(0, len(stories)-maxStories):] {
-		if !strings.HasPrefix(story, "the server") {
-			story = "node " + story
-		}
-		clauses = append(clauses, story)
-	}
-	text := strings.Join(clauses, ". Later, ") + "."
+	text := strings.Join(stories[max(0, len(stories)-maxStories):], ". Later, ") + "."
 	switch {
 	case len(stories) > maxStories:
 		return "After earlier interruptions, " + text
@@ -186,7 +181,7 @@ func interruptionsStory(all []string) string {
 
 // wasPlanned reports whether an admin has ended a leadership.
 func (v *review) wasPlanned(t history.Term) bool {
-	if t.Why == node.ErrDraining.Error() || v.wasShutDown(t) {
+	if t.End() == history.EndedByDrain || v.wasShutDown(t) {
 		return true
 	}
 	return slices.ContainsFunc(v.events[events.Action], func(e *history.Event) bool {
@@ -198,7 +193,7 @@ func (v *review) wasPlanned(t history.Term) bool {
 // wasShutDown reports whether a leadership ended because its node was shut down. The node may exit before the others
 // have copied that, so its announcement counts too.
 func (v *review) wasShutDown(t history.Term) bool {
-	return t.Why == recent.ShutDown || t.Why == recent.Stopping || v.past.Slots.WasShutDown(t.Node, t.Until.Millis())
+	return t.End() == history.EndedByShutdown || v.past.Slots.WasShutDown(t.Node, t.Until.Millis())
 }
 
 // addHandOvers adds a neutral fact for the leaders that were shut down, unless another fact already covers that time.
@@ -275,7 +270,7 @@ func (v *review) addNodesDown(slots recent.Slots) {
 
 // wasStopped reports whether a node was down because an admin had drained it or shut it down.
 func wasStopped(down *history.Event, slots recent.Slots) bool {
-	return strings.HasSuffix(down.Text, node.ErrDraining.Error()) || slots.WasShutDown(down.Client, down.At.Millis())
+	return down.Absence().WasDrained || slots.WasShutDown(down.Client, down.At.Millis())
 }
 
 // isCredible reports whether a node was really down. A node that is cut off records all others as unreachable, although one
@@ -285,8 +280,8 @@ func (v *review) isCredible(down *history.Event) bool {
 	if isNewCluster && down.At < v.past.Leaderships[0].From {
 		return false
 	}
-	witness, isUnreachable := strings.CutPrefix(down.Text, recent.UnreachableFrom)
-	if !isUnreachable {
+	witness := down.Absence().Witness
+	if witness == "" {
 		return true
 	}
 	middle := down.At + down.Held.Micros()/2

@@ -94,7 +94,7 @@ func TestAnInterruptionIncludesOnlyTheStallThatEndedTheLeadership(t *testing.T) 
 		if got := v.endOfService(term); got != units.Micros(1000*want) {
 			t.Errorf("%+v: got %d, want %d", stall, got/1000, want)
 		}
-		term.Why = recent.ShutDown
+		term.Why = history.WhyShutDown
 		if got := v.endOfService(term); got != term.Until {
 			t.Errorf("%+v, before a shutdown: got %d", stall, got/1000)
 		}
@@ -121,7 +121,7 @@ func TestAServersRestartIsOneRowHoweverShort(t *testing.T) {
 	for back, want := range map[int]string{102: "Planned shutdown", 130: "!" + diagnosis.TitleOutage} {
 		p := newHour()
 		from, to := atSecond(100).Micros(), atSecond(back).Micros()
-		p.Leaderships = []history.Term{{Until: from, Ended: true, Why: recent.ShutDown}, {From: to, Until: p.To.Micros()}}
+		p.Leaderships = []history.Term{{Until: from, Ended: true, Why: history.WhyShutDown}, {From: to, Until: p.To.Micros()}}
 		p.Outages = []history.Outage{{From: from, To: to}}
 		wantRows(t, p, want)
 	}
@@ -188,7 +188,7 @@ func TestSeveralOutagesAreAddedUp(t *testing.T) {
 
 func TestANodeThatWasCutOffReportsNoOtherAsDown(t *testing.T) {
 	down := func(id, from string) history.Event {
-		text := recent.UnreachableFrom + from
+		text := history.UnreachableFrom + from
 		return history.Event{Kind: events.NodeDown, Client: id, Text: text, At: atSecond(100).Micros(), Held: 60_000}
 	}
 	p := newHour()

@@ -1,4 +1,5 @@
 // Requests to the server, except for the feed.
+import { unknownParameterOf } from './codes.js';
 import { keepSecret, readSecret } from './signin/secret.js';
 
 /** The error of a failed request, with the server's message and hint. */
@@ -6,7 +7,7 @@ export class Problem extends Error {
   /**
    * @param {number} status
    * @param {{code: string, message: string, hint: string, leader?: {id: string, admin: string}, undoes?: string,
-   *   left_ms?: number}} error
+   *   left_ms?: number, unknown_parameter?: string}} error
    */
   constructor(status, error) {
     super(error.message);
@@ -15,6 +16,7 @@ export class Problem extends Error {
     this.code = error.code;
     this.hint = error.hint;
     this.leader = error.leader;
+    this.unknownParameter = unknownParameterOf(error);
     this.leftMs = error.left_ms;
     this.undoes = error.undoes?.split('\n');
   }

@@ -70,7 +70,7 @@ export async function repeat(step, onWait) {
       onWait(progress.left_ms ?? 0);
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
-      if (err.message === 'unknown parameter: "now"') throw oldLeader();
+      if (err.unknownParameter === 'now') throw oldLeader();
       if (!outageCodes.includes(err.code) || performance.now() - answered > failoverTime) throw err;
       await new Promise((resolve) => setTimeout(resolve, retryTime));
     }

@@ -190,7 +190,7 @@ const noLeaderHint =
 /** @param {{of: import('./api.js').Problem}} props */
 export function Trouble({ of }) {
   const forbidden = of.status === 403;
-  const isTooNew = of.message.startsWith('unknown parameter');
+  const isTooNew = Boolean(of.unknownParameter);
   const advice = isTooNew ? 'The leader runs an older version. This view works once it is upgraded.' : of.hint;
   const hint = of.code === 'no_leader' ? noLeaderHint : advice;
   return html`<div class="banner ${forbidden ? '' : 'bad'}" role="alert">

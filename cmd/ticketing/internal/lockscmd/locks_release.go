@@ -158,19 +158,14 @@ func (r *forcedRelease) askOnce(ctx context.Context, into any) error {
 		request.Query.Set("now", "1")
 	}
 	err = r.call.Ask(ctx, &request, adminclient.Decode(into))
-	if r.now && leaderCannotWait(err) {
+	if r.now && adminclient.IsUnknownParameter(err, "now") {
 		request.Query = nil
 		err = r.call.Ask(ctx, &request, adminclient.Decode(into))
 	}
-	if !leaderCannotWait(err) {
+	if !adminclient.IsUnknownParameter(err, "now") {
 		return err
 	}
 	return cli.NewFault(exitcode.Refused, errors.New("the leader's version is too old to wait for a lock's holder"),
 		answer.NothingReleased,
 		"Finish the upgrade first. Or stop the holder yourself, and send the command to the leader itself with --now.")
-}
-
-func leaderCannotWait(err error) bool {
-	p, isProblem := errors.AsType[*answer.Problem](err)
-	return isProblem && p.Message == `unknown parameter: "now"`
 }

@@ -1,6 +1,7 @@
 // The page of a job: its state and the reason, what was unusual in the time range, its runs, its settings and its incidents.
 import { useMemo, useState } from '../../vendor/hooks.mjs';
 import { html, Key, Title } from '../ui.js';
+import { isOfFailedRun } from '../codes.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
 import { IncidentNote, Incidents } from '../incidents.js';
@@ -82,8 +83,8 @@ function Sections({ of: job, onChanged }) {
 }
 
 /** The job's state and its failed runs have cards of their own, with the output. @param {Api.ProblemRow} row */
-function isShownAbove({ kind, title, concern }) {
-  return kind === 'job' && (Boolean(concern) || title === 'Job failed');
+function isShownAbove(row) {
+  return row.kind === 'job' && (Boolean(row.concern) || isOfFailedRun(row));
 }
 
 /** @param {{of: Api.Job, runs: Api.JobRun[]}} props */

@@ -2,6 +2,7 @@
 import { html, Title } from '../ui.js';
 import { AdmissionState, NearLimits, useAdmission } from '../admission.js';
 import { Trial } from '../appliance-state.js';
+import { hasReceivers } from '../codes.js';
 import { Help } from '../explain.js';
 import { duration } from '../format.js';
 import { Outage } from '../health.js';
@@ -56,11 +57,10 @@ function Jobs({ listed }) {
 
 /** Says who learns of a problem without looking at this page. */
 function Notifies() {
-  const text = (chosenTeam() ?? overview.value?.data)?.notifies;
-  if (!text) return null;
-  const hasReceivers = !text.startsWith('nobody');
-  const says = hasReceivers
-    ? `Notifications go to ${text}`
+  const shown = chosenTeam() ?? overview.value?.data;
+  if (!shown?.notifies) return null;
+  const says = hasReceivers(shown)
+    ? `Notifications go to ${shown.notifies}`
     : `No notifications are set up${chosenTeam() ? ' for your namespaces' : ''}`;
   return html`<p class="notifies muted">${says}.<${Help} topic="notifications" /></p>`;
 }
