@@ -247,8 +247,9 @@ components:
       name: Ticketing-Loss
       in: header
       description: >-
-        With `Ticketing-Gave-Up`, why the lock was lost: the hold reached its `maximum`, the client's renewals got `no_answer`, or
-        its process was `stalled`. Leave it out if you can't tell. Other values are ignored.
+        With `Ticketing-Gave-Up`, why the lock was lost: the hold reached its `maximum`, the client's renewals got `no_answer`,
+        its process was `stalled`, or a server `refused` its earlier client token. Leave it out if you can't tell. Other
+        values are ignored.
       schema: {type: string}
     LossTime:
       name: Ticketing-Loss-Ms
@@ -770,6 +771,10 @@ components:
           description: >-
             For the error `not_current`, true if the server has lost its data or the fencing token came from another
             server.
+        forced:
+          type: boolean
+          description: >-
+            For the error `not_current`, true if an admin released the lock. It can be missing after a failover.
         known_ms:
           type: integer
           format: int64

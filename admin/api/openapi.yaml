@@ -4529,8 +4529,9 @@ components:
     Loss:
       type: string
       description: >-
-        with `gave_up`: why the holder lost the lock, if its library says so. It reached its `maximum` hold time, got
-        `no_answer` to its renewals, or its process `stalled`. Later versions may add reasons
+        why the holder lost the lock, if its library says so or the server knows it. It reached its `maximum` hold time,
+        got `no_answer` to its renewals, its process `stalled`, or the server `refused` its client token. Later versions
+        may add reasons
     LossTime:
       type: integer
       description: "with `loss`: how long the lock had been held, the renewals had gone unanswered, or the process stood still"

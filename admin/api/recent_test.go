@@ -132,7 +132,7 @@ func TestPossibleOverlapIsNotHiddenAmongOtherExpiries(t *testing.T) {
 		time.Sleep(69 * time.Second)
 		w.service.Release(frozen, "order:1", token)
 		time.Sleep(5 * time.Second)
-		got := w.wantFacts("", "10 s, while successor had the lock", "user:*. 20 locks ended", "Locks lost: order:1", "Long waits")
+		got := w.wantFacts("", "and successor had the lock meanwhile", "user:*. 20 locks ended", "Locks lost: order:1", "Long waits")
 		if !got.Facts[0].Severe || got.Facts[1].Severe {
 			t.Errorf("got %+v, want only the overlap to be severe", got.Facts)
 		}

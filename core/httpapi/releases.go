@@ -90,11 +90,14 @@ func (rs *releases) recall(id releaseID) releaseSlot {
 }
 
 // notCurrent returns the body for a request whose token is not current. That is a success for a release if a copy of
-// it took effect.
-func (s *Server) notCurrent(r *request, lost bool) any {
+// it took effect. code is that of the service's answer.
+func (s *Server) notCurrent(r *request, code string) any {
 	p, id := tokenNotCurrent, r.release
-	if lost {
+	switch code {
+	case wire.CodeLost:
 		p = tokenLost
+	case wire.CodeForced:
+		p = tokenForced
 	}
 	if id == (releaseID{}) {
 		return p

@@ -88,6 +88,7 @@ type problem struct {
 	Cooldown int64        `json:"cooldown_ms,omitempty"`
 	Known    *int64       `json:"known_ms,omitempty"`
 	Lost     bool         `json:"lost,omitempty"`
+	Forced   bool         `json:"forced,omitempty"`
 	Success  *lastSuccess `json:"success,omitempty"`
 	blockerInfo
 	jobInfo
@@ -142,6 +143,7 @@ var (
 	superseded = problem{Code: wire.CodeSuperseded, Message: "the claim was cancelled, released, sent again later, or granted with other slots"}
 
 	tokenNotCurrent = problem{Code: codeNotCurrent, Message: "the token doesn't hold this lock: it was released, or its lease has expired"}
+	tokenForced     = problem{Code: codeNotCurrent, Forced: true, Message: "an admin released the lock"}
 	tokenLost       = problem{Code: codeNotCurrent, Lost: true, Message: "the server has lost its data, or this token has a typo " +
 		"or is from another server: somebody else may hold the lock, so stop the work"}
 )
@@ -275,7 +277,7 @@ func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Durati
 		if r.op == wire.OpCancel {
 			return release{false}
 		}
-		return s.notCurrent(r, a.Ext.Code == wire.CodeLost)
+		return s.notCurrent(r, a.Ext.Code)
 	case service.Observed:
 		h := holders{a.Ext.Version, a.Ext.Count, []holder{}}
 		for _, one := range a.Ext.Holders.List() {

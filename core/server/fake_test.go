@@ -86,6 +86,8 @@ func (f *fakeService) Abandon(key string, token uint64) {
 	f.abandoned = append(f.abandoned, fmt.Sprintf("%s %d", key, token))
 }
 
+func (f *fakeService) TokenRevoked(*service.Session) {}
+
 func (f *fakeService) Leave(c *service.Session) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

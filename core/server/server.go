@@ -37,6 +37,8 @@ type Service interface {
 	Abandon(key string, token uint64)
 	// Leave may be called from any goroutine, and more than once per session.
 	Leave(*service.Session)
+	// TokenRevoked says that a session is being closed because its client token was removed.
+	TokenRevoked(*service.Session)
 }
 
 // Config configures a Server.

@@ -65,10 +65,21 @@ func (s *Server) SetTokens(tokens []Token) (ended int) {
 	set := newTokenSet(tokens)
 	for _, c := range s.replaceTokens(set) {
 		if c.endWithTimeout(wire.WriteTimeout, ClosedRevoked, errorReply(wire.AuthFailed)) {
+			c.noteRevocation()
 			ended++
 		}
 	}
 	return ended
+}
+
+// noteRevocation tells the service why the locks of c will no longer be renewed.
+func (c *conn) noteRevocation() {
+	c.mu.Lock()
+	session := c.session
+	c.mu.Unlock()
+	if session != nil {
+		c.server.service.TokenRevoked(session)
+	}
 }
 
 // replaceTokens makes set the current one. It returns the connections whose token is not in

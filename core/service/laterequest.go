@@ -93,7 +93,7 @@ func (r *reporter) lateRequest(request *tokenRequest, result *lock.Result) *Late
 	late.First = r.lateGrants.add(token, &grant)
 	if request.ext != nil {
 		late.Trace, late.TraceState = request.ext.trace, request.ext.traceState
-		late.Idle = r.lateGrants.certainIdle(request.ext.idle, &grant, now)
+		late.Idle = r.lateGrants.certainIdle(request.ext, &grant, now)
 		late.Loss, late.LossTime = request.ext.loss, request.ext.lossTime
 	}
 	return late
@@ -102,9 +102,16 @@ func (r *reporter) lateRequest(request *tokenRequest, result *lock.Result) *Late
 // driftPart is the divisor for how much faster than the server's clock a client's may run. NTP slews each by up to 1/2000.
 const driftPart = 1000
 
+// inTimeMargin keeps the end of work that was in time ahead of its lease's end after both were rounded.
+const inTimeMargin = 10 * time.Millisecond
+
 // certainIdle returns the part of a release's idle time that may clear its holder of an overlap. now is the machine time.
-func (l *lateGrants) certainIdle(idle time.Duration, grant *lock.Expiry, now time.Duration) time.Duration {
-	idle -= time.Millisecond + idle/driftPart // clients send 1 ms instead of 0
+func (l *lateGrants) certainIdle(release *tokenTerms, grant *lock.Expiry, now time.Duration) time.Duration {
+	if release.inTime && release.idle > 0 { // the client's own count depends on neither our clock nor the network
+		return max(release.idle, now-grant.Deadline+inTimeMargin)
+	}
+
+	idle := release.idle - time.Millisecond - release.idle/driftPart // clients send 1 ms instead of 0
 	renewed := grant.Deadline - grant.Lease
 	expiredOnOtherClock := grant.Deadline <= l.termStart
 	endedBeforeRenewal := renewed > l.termStart && now-idle < renewed // so one of the two clocks has jumped or stood still

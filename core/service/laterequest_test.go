@@ -178,7 +178,8 @@ func TestOnlyACredibleIdleTimeClearsALateHolder(t *testing.T) {
 func TestIdleTimeIsNotComparedWithAnEarlierLeadersClock(t *testing.T) {
 	leader := lateGrants{termStart: time.Minute}
 	for deadline, wantTrust := range map[time.Duration]bool{59 * time.Second: false, 61 * time.Second: true} {
-		got := leader.certainIdle(time.Hour, &lock.Expiry{Deadline: deadline, Lease: 10 * time.Second}, 62*time.Second)
+		grant := &lock.Expiry{Deadline: deadline, Lease: 10 * time.Second}
+		got := leader.certainIdle(&tokenTerms{idle: time.Hour}, grant, 62*time.Second)
 		if (got > 0) != wantTrust {
 			t.Errorf("expired at %v: got %v", deadline, got)
 		}
@@ -213,7 +214,8 @@ func TestObserversLearnOnlyAKnownReasonForALockThatWasGivenUp(t *testing.T) {
 	}{
 		{true, wire.LossMaximum, wire.LossMaximum, time.Hour},
 		{true, wire.LossStalled, wire.LossStalled, time.Hour},
-		{true, wire.LossStalled + 1, 0, 0},
+		{true, wire.LossRefused, wire.LossRefused, 0},
+		{true, wire.LossRefused + 1, 0, 0},
 		{true, 0, 0, 0},
 		{false, wire.LossNoAnswer, 0, 0},
 	} {
@@ -236,5 +238,19 @@ func TestObserversLearnOnlyAKnownReasonForALockThatWasGivenUp(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestWorkThatEndedInTimeIsClearedHoweverLateItsReleaseArrives(t *testing.T) {
+	for _, inTime := range []bool{false, true} {
+		grant := &lock.Expiry{Deadline: time.Minute, Lease: time.Second}
+		for _, termStart := range []time.Duration{0, 2 * time.Minute} { // the second is a later leader's
+			grants := lateGrants{termStart: termStart}
+			late := LateRequest{After: time.Hour}
+			late.Idle = grants.certainIdle(&tokenTerms{idle: time.Second, inTime: inTime}, grant, grant.Deadline+late.After)
+			if late.InTime() != inTime {
+				t.Errorf("in_time %t, term from %s: got the idle time %s", inTime, termStart, late.Idle)
+			}
+		}
 	}
 }

@@ -245,6 +245,7 @@ type ReleaseEvent struct {
 	Unrenewed time.Duration // since its last renewal, or its start
 	Idle      time.Duration // how long ago the holder's work had ended, as the release says; 0 if it doesn't
 
+	InTime   bool          // with Idle: the work ended within the lease, as the holder has counted it
 	Loss     wire.Loss     // with GaveUp: why the holder lost the lock; 0 unless the release has a known reason
 	LossTime time.Duration // with Loss: for how long that cause had lasted; 0 if the release doesn't say
 
@@ -284,4 +285,5 @@ type LeaseEvent struct {
 	Slots     uint32        // as in a ReleaseEvent
 	Lease     time.Duration // as requested last
 	Namespace *Namespace
+	Loss      wire.Loss // why the holder couldn't renew it, if the server knows that by itself
 }

@@ -45,9 +45,9 @@ type tokenTerms struct {
 	remarks
 
 	// These are as in the wire.Fields of a release.
-	errored, gaveUp bool
-	idle, lossTime  time.Duration
-	loss            wire.Loss // 0 or a known reason
+	errored, gaveUp, inTime bool
+	idle, lossTime          time.Duration
+	loss                    wire.Loss // 0 or a known reason
 }
 
 // undelivered returns the release of a grant that never reached its client.
@@ -85,10 +85,13 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
 	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
-	ext.errored, ext.gaveUp, ext.idle = x.Errored, x.GaveUp, x.Idle
+	ext.errored, ext.gaveUp, ext.idle, ext.inTime = x.Errored, x.GaveUp, x.Idle, x.InTime
 	explainsLoss := x.GaveUp && x.Loss.String() != ""
 	if explainsLoss {
 		ext.loss, ext.lossTime = x.Loss, x.LossTime
+	}
+	if ext.loss == wire.LossRefused {
+		ext.lossTime = 0
 	}
 	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
 		ext.cooldown = 0

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // reporter builds the events for the Observer.
@@ -157,7 +158,7 @@ func (r *reporter) describeRelease(request *tokenRequest, result *lock.Result) *
 	if request.ext != nil {
 		e.Trace, e.Report = request.ext.trace, request.ext.report
 		e.TraceState, e.Output = request.ext.traceState, request.ext.output
-		e.GaveUp, e.Idle = request.ext.gaveUp, request.ext.idle
+		e.GaveUp, e.Idle, e.InTime = request.ext.gaveUp, request.ext.idle, request.ext.inTime
 		e.Loss, e.LossTime = request.ext.loss, request.ext.lossTime
 		e.Errored = request.ext.errored && !e.GaveUp // the loss has most likely caused the error
 	}
@@ -206,11 +207,12 @@ func (r *reporter) renewal(request *tokenRequest, result *lock.Result) {
 
 // expiry reports an expired lease, and returns the same as release. now is the time of core/lock, like the times
 // of the grant.
-func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space) *End {
+func (r *reporter) expiry(g *lock.Grant, now time.Duration, p *space, why wire.Loss) *End {
 	if r.observer == nil {
 		return nil
 	}
 	e := r.describeExpiry(g, now, p)
+	e.Loss = why
 	r.observer.LeaseEnded(e)
 	return &e.End
 }

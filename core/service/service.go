@@ -113,7 +113,7 @@ func newService(p Proposer, c Config) *Service {
 	s.queues = newQueues(&s.usage)
 	s.claims = newClaims()
 	s.cancels = make(cancelIndex)
-	s.losses = losses{observer: c.Losses, table: &s.table, out: &s.out}
+	s.losses = newLosses(c.Losses, &s.table, &s.evictions, &s.out)
 	s.evictions = newEvictions()
 	s.watches = newWatches(&s.table, &s.usage, &s.losses, &s.evictions, &s.out)
 	s.events = newReporter(c.Observer, &s.table, &s.clock)

@@ -17,7 +17,7 @@ func (s *Service) settle(out *lock.Outcome) {
 	s.reportRuns(out)
 	for i := range out.Ended {
 		g := &out.Ended[i]
-		end := s.events.expiry(g, out.Now, s.usage.spaces.of(g.Key))
+		end := s.events.expiry(g, out.Now, s.usage.spaces.of(g.Key), s.losses.whyExpired(g))
 		s.profile.grantEnded(g.Key, g.Token, out.Now-g.Since)
 		s.grantEnded(g.Key, end)
 		delete(s.sources, g.Token)
@@ -153,6 +153,9 @@ func (s *Service) settleRelease(request *tokenRequest, r *lock.Result) {
 		s.grantEnded(request.key, end)
 		delete(s.sources, request.token)
 		s.evictions.remove(request.token)
+		if request.byAdmin() {
+			s.losses.forced.set(request.token, request.key)
+		}
 		if x := request.ext; x != nil && (x.report.Ending.Success() || x.report.Leftover() != 0) {
 			s.endFutileWaits(request.key)
 		}

@@ -268,7 +268,7 @@ func (all *watches) grantFields(w *watch) *wire.Fields {
 	}
 	if e := all.evictions.find(w.key, w.token); e != nil {
 		e.told = true
-		return noFields
+		return forcedFields
 	}
 	return withStop(heldFields, g.Stop)
 }

@@ -34,7 +34,7 @@ func appendFrame(dst []byte, op Op, id, token uint64, key string, x *Fields) []b
 	e = e.bytes(173, x.Span[:], x.Span != Trace{}).flag(174, x.Traced).text(175, x.Label).text(176, x.Caveat)
 	e = e.text(177, x.Source).flag(178, x.Errored).flag(179, x.GaveUp).duration(180, x.Idle)
 	e = e.number(181, uint64(x.Loss)).duration(182, x.LossTime).text(183, x.Similar)
-	dst = e.text(184, x.HeldBy).duration(185, x.HeldFor)
+	dst = e.text(184, x.HeldBy).duration(185, x.HeldFor).flag(186, x.InTime)
 	size := len(dst) - start - extendedHeader
 	if size > MaxBody && maxRequestBody(op) > MaxBody {
 		dst[start] = byte(OpLong)

@@ -114,6 +114,9 @@ const CodeCrowded = "crowded"
 // lost the grant: its data never had the token, or a restore or recovery has put it in doubt.
 const CodeLost = "lost"
 
+// CodeForced replaces CodeLost if an admin has released the grant, or is waiting for its holder to do so.
+const CodeForced = "forced"
+
 // Claim is the random secret that makes an acquire safe to send again.
 type Claim [16]byte
 
@@ -161,6 +164,8 @@ type Fields struct {
 	LossTime time.Duration
 	// Idle says in a release how long ago the work ended. It is 0 if the work may still be running, or the client doesn't say.
 	Idle time.Duration
+	// InTime says in a release with Idle that the work ended before the client's own count of the lease did.
+	InTime bool
 	// Source says in a renewal which file and line acquired the lock, such as "orders.py:42". It can have any bytes.
 	Source string
 	// HeldBy and HeldFor describe a holder of the key in OpTimeout. See Blocker.

@@ -57,6 +57,7 @@ type extensionVector struct {
 
 		GaveUp   uint64 `json:"gave_up"`
 		Idle     time.Duration
+		InTime   uint64 `json:"in_time"`
 		Loss     Loss
 		LossTime time.Duration `json:"loss_time"`
 
@@ -66,7 +67,7 @@ type extensionVector struct {
 }
 
 func extensionVectors(t testing.TB) (list []extensionVector) {
-	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss", "loss_reason", "blocker"} {
+	for _, name := range []string{"extension", "options", "schedule", "pause", "identity", "watch", "fleet", "span", "source", "loss", "loss_reason", "in_time", "blocker"} {
 		var more []extensionVector
 		data, err := os.ReadFile("testdata/" + name + ".json")
 		if err == nil {
@@ -118,6 +119,7 @@ func (v *extensionVector) body() body {
 	b.Traced = f.Traced == 1
 	b.GaveUp, b.Idle = f.GaveUp == 1, f.Idle*ms
 	b.Loss, b.LossTime = f.Loss, f.LossTime*ms
+	b.InTime = f.InTime == 1
 	b.HeldBy, b.HeldFor = f.HeldBy, f.HeldFor*ms
 	b.Label, b.Caveat = f.Label, f.Caveat
 	b.Source, b.Errored = f.Source, f.Errored == 1

@@ -119,6 +119,7 @@ var fields = [...]field{
 	{183, "similar", "", MaxSimilar},
 	{184, "held_by", "", MaxKey},
 	{185, "held_for", "", math.MaxInt64},
+	{186, "in_time", "R", 1},
 }
 
 // value returns a pointer to the value with a tag of fields.
@@ -290,6 +291,8 @@ func (b *body) value(tag byte) any {
 		return &b.HeldBy
 	case 185:
 		return &b.HeldFor
+	case 186:
+		return &b.InTime
 	}
 	panic("wire: a field has no value")
 }

@@ -11,9 +11,13 @@ const (
 	LossNoAnswer
 	// LossStalled means that the process stood still when it should have renewed. The time is the longest standstill.
 	LossStalled
+	// LossRefused means that a server refused the client token since the last renewal. It has no time.
+	LossRefused
 )
 
-var lossNames = [...]string{LossMaximum: "maximum", LossNoAnswer: "no_answer", LossStalled: "stalled"}
+var lossNames = [...]string{
+	LossMaximum: "maximum", LossNoAnswer: "no_answer", LossStalled: "stalled", LossRefused: "refused",
+}
 
 // String returns the name that the reason has in HTTP, logs and traces. It returns "" for 0 and for an unknown value.
 func (l Loss) String() string {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
@@ -27,7 +28,7 @@ type Details struct {
 
 	GaveUp       bool         `json:"gave_up,omitempty"`       // the holder had counted the lock as lost when it sent its release
 	StillRunning bool         `json:"still_running,omitempty"` // its work may not have ended by its release
-	Loss         Loss         `json:"loss,omitempty"`          // with GaveUp: why, if the release says so
+	Loss         Loss         `json:"loss,omitempty"`          // why the holder lost the lock, if that is known
 	Idle         uint32       `json:"idle_ms,omitempty"`       // of a late release: its work had ended at least this long before
 	WaitLimit    units.Millis `json:"wait_limit_ms,omitempty"` // of a timeout: the wait that the client had asked for
 }
@@ -80,11 +81,23 @@ func (d *Details) withLoss(e *service.ReleaseEvent) *Details {
 	all.Loss, all.LossTime = Loss(e.Loss), uint32(min(e.LossTime.Milliseconds(), math.MaxUint32))
 	if e.Late != nil {
 		all.Idle = uint32(min(e.Late.Idle.Milliseconds(), math.MaxUint32))
+	} else if e.InTime && !e.Current { // an admin has ended the grant, perhaps only with its lease
+		all.Idle = uint32(min(e.Idle.Milliseconds(), math.MaxUint32))
 	}
 	if all == (Details{}) {
 		return nil
 	}
 	return new(all)
+}
+
+// withReason adds the reason for an expiry, if it is known, to new details, which may be nil.
+func (d *Details) withReason(why wire.Loss) *Details {
+	if why == 0 {
+		return d
+	}
+	all := d.For("")
+	all.Loss = Loss(why)
+	return &all
 }
 
 // withWaitLimit adds the limit of a wait to details, which may be nil.

@@ -222,7 +222,8 @@ func (r *Recorder) Expired(e *service.LeaseEvent, trace string) {
 }
 
 func (r *Recorder) addExpiry(e *service.LeaseEvent, trace string) {
-	note := ended(Expired, e.Key, &e.End, shareDetails(lock.Share{Slots: e.Slots}).traced(trace), true)
+	details := shareDetails(lock.Share{Slots: e.Slots}).traced(trace).withReason(e.Loss)
+	note := ended(Expired, e.Key, &e.End, details, true)
 	note.Lease, note.Unrenewed, note.Stopped = e.Lease, e.Lease+e.Lag, e.Stopped
 	r.add(&note)
 }

@@ -67,8 +67,8 @@ func (s *Store) journalHold(e *events.Event, at units.Micros, k *key) {
 func (s *Store) markLoss(r *journal.Record, d *events.Details) {
 	if d.GaveUp {
 		r.Mark(journal.GaveUp)
-		r.SetLoss(uint8(d.Loss), d.LossTime)
 	}
+	r.SetLoss(uint8(d.Loss), d.LossTime)
 	if d.GaveUp && d.StillRunning { // the mark is evidence of an overlap after a lost lock
 		r.Mark(journal.StillRunning)
 	}

@@ -42,12 +42,15 @@ func (e *Event) LastHeard() string {
 	return subject + " last heard from " + when + spoken(e.Silence) + " before the expiry."
 }
 
-// WhyLost says why a holder lost its lock, as its release has reported, even after an expiry. It returns a sentence, or ""
+// WhyLost says why a holder lost its lock, as its release or the server has reported. It returns a sentence, or ""
 // if that is unknown.
 func (e *Event) WhyLost() string {
 	d := e.Details.For(e.Kind)
 	if e.Late != nil {
 		d.Loss, d.LossTime = e.Late.Loss, e.Late.LossTime
+	}
+	if e.Kind == events.Forced { // the holder may blame something else, because it learned of that too late
+		return ""
 	}
 	var text, beforeTime string
 	switch wire.Loss(d.Loss) {
@@ -57,6 +60,8 @@ func (e *Event) WhyLost() string {
 		text, beforeTime = "No server answered the holder's renewals", " for "
 	case wire.LossStalled:
 		text, beforeTime = "The holder couldn't renew the lock, because its process stood still", " for "
+	case wire.LossRefused:
+		return "The holder couldn't renew the lock, because the server refused its client token."
 	default:
 		return ""
 	}

@@ -51,6 +51,8 @@ type Late struct {
 
 	Loss     events.Loss `json:"loss,omitempty"`    // why, if the release says so
 	LossTime uint32      `json:"loss_ms,omitempty"` // as in events.Details
+
+	AliveFor units.Millis `json:"-"` // from the end of the lock to the last sign of its work, including any standstill
 }
 
 // Overlap is the first holder that could not have had the lock if the late one had still held it.
@@ -249,7 +251,9 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	}
 	arrived := max(l.ended, l.arrivals[request])
 	late := &Late{Request: request, By: (arrived - l.ended).Millis(), At: arrived.Millis(), GaveUp: l.gaveUp}
-	late.Loss, late.LossTime = l.reason, l.reasonTime
+	if l.end != events.Forced { // otherwise the admin is the reason, whatever the holder has concluded
+		late.Loss, late.LossTime = l.reason, l.reasonTime
+	}
 	workedUntil := arrived
 	switch {
 	case l.workEnded != 0:
@@ -261,6 +265,7 @@ func (s *Store) lateOf(l *loss, current []Holding) *Late {
 	default:
 		late.MaybeDelayed = explainDelay(s.Outages(l.ended-reconnectTime), l.ended, arrived)
 	}
+	late.AliveFor = max(0, min(workedUntil, arrived)-l.ended).Millis()
 	late.Text = l.describe(late)
 	if late.InTime {
 		return late
@@ -356,7 +361,7 @@ func (l *loss) describe(late *Late) string {
 	case late.Running:
 		return text + ", and its work may still have been running."
 	case l.workEnded != 0:
-		return text + ", and its work had gone on for up to " + spoken(max(1, (l.workEnded-l.ended).Millis())) + " without the lock."
+		return text + ", and its work had ended up to " + spoken(max(1, late.AliveFor)) + " after the lock did."
 	}
 	return text + "."
 }

@@ -168,7 +168,7 @@ func TestAnOverlapEndsWhenTheWorkDid(t *testing.T) {
 	}{
 		"in time":                    {0, []events.Details{{Idle: 10_800}}, false, "nothing overlapped"},
 		"given up":                   {0, []events.Details{{Idle: 10_800, GaveUp: true}}, false, "the work may be unfinished"},
-		"just too late":              {0, []events.Details{{Idle: 9_999}}, true, "up to 1 ms without the lock"},
+		"just too late":              {0, []events.Details{{Idle: 9_999}}, true, "up to 1 ms after the lock did"},
 		"before the next holder":     {5 * time.Second, []events.Details{{Idle: 6000}}, false, "No conflicting holder"},
 		"copies that were held up":   {0, []events.Details{{Idle: 1}, {Idle: 10_800}, {Idle: 5000}}, false, "nothing overlapped"},
 		"resends that prove nothing": {0, append(make([]events.Details, copiesMax), events.Details{Idle: 10_800}), false, "stopped"},

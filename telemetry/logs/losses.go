@@ -65,7 +65,9 @@ func NewLosses(log *slog.Logger, keyName func(key string) string) *Losses {
 // Expired records an expired lease, unless Runs logs it. trace is the ID of its trace, or "". It does not block.
 func (l *Losses) Expired(e *service.LeaseEvent, trace string) {
 	if !e.Job {
-		l.add(&l.expired, loss{key: e.Key, trace: trace, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held - e.Lag})
+		line := loss{key: e.Key, trace: trace, token: e.Token, holder: e.Holder, lease: e.Lease, held: e.Held - e.Lag}
+		line.reason.loss = e.Loss
+		l.add(&l.expired, line)
 	}
 }
 

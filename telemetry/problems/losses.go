@@ -18,6 +18,7 @@ const (
 	ReachedMaximum LossReason = "maximum"
 	GotNoAnswer    LossReason = "no_answer"
 	StoodStill     LossReason = "stalled"
+	WasRefused     LossReason = "refused"
 	CameLate       LossReason = "late" // it renewed or released the lock after the expiry, without giving a reason
 )
 
@@ -29,7 +30,7 @@ type Loss struct {
 
 // hasOwnCause reports whether the holder has given a reason for a loss that rules out the server.
 func (h *Harm) hasOwnCause() bool {
-	return h.Known != nil && (h.Known.Why == ReachedMaximum || h.Known.Why == StoodStill)
+	return h.Known != nil && (h.Known.Why == ReachedMaximum || h.Known.Why == StoodStill || h.Known.Why == WasRefused)
 }
 
 // lossCause describes a lost hold, without a culprit.

@@ -172,7 +172,7 @@ func TestAnOverlapSaysForHowLongAndWithWhom(t *testing.T) {
 	late := s.harm(Overlap, "web", "bin:1", 110, 114)
 	late.Token, late.Known = lost.Token, &Cause{LateBy: 4 * second, OtherClient: "batch"}
 	const want = "web didn't renew in time, so its lease of 10 s expired; " +
-		"its code ran for another 4 s, while batch had the lock."
+		"it was still alive 4 s after its lock had ended, and batch had the lock meanwhile."
 	if got := s.onlyProblem(t).Parts[0].Cause(); got != want {
 		t.Errorf("got %q", got)
 	}

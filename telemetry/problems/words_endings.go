@@ -27,6 +27,8 @@ func (c *Cause) lossText() string {
 		text = who + " lost its lock, because no server answered its renewals" + c.lastedText(" for ")
 	case c.Why == StoodStill:
 		text = who + " lost its lock, because its process stood still" + c.lastedText(" for ")
+	case c.Why == WasRefused:
+		text = who + " lost its lock, because the server refused its client token"
 	case c.Kind == GaveUp:
 		text = who + " gave up its lock, because it couldn't renew it or had reached its maximum hold time"
 	case c.Kind == NoRenewal:
@@ -49,12 +51,14 @@ func (c *Cause) lossText() string {
 	}
 	other := c.OtherClient
 	if other == c.Client {
-		other = "another process"
+		other = "a process of the same name"
 	}
 	if c.LateBy <= 1 {
 		return text + "; its code may still have been running when " + other + " got the lock"
 	}
-	return fmt.Sprintf("%s; its code ran for another %s, while %s had the lock", text, spoken(c.LateBy), other)
+	// The server can't tell for how much of that time the process stood still.
+	return fmt.Sprintf("%s; it was still alive %s after its lock had ended, and %s had the lock meanwhile",
+		text, spoken(c.LateBy), other)
 }
 
 func (l Loss) lastedText(preposition string) string {
@@ -176,6 +180,7 @@ var adviceByLoss = map[LossReason]string{
 	GotNoAnswer:    "Check the network between the holder and the servers. A longer lease outlasts a short break.",
 	StoodStill: "Find out what stopped the holder's process, such as a CPU limit, garbage collection or a blocked " +
 		"event loop. A longer lease outlasts a short pause.",
+	WasRefused: "Give the holder a valid client token. Replace a token on all clients before you revoke it.",
 	CameLate: "Check whether the holder was paused, or doesn't renew its lock. If it doesn't, its lease must " +
 		"outlast its work.",
 }

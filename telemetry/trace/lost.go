@@ -79,6 +79,7 @@ var givenUpTexts = map[wire.Loss]string{
 	wire.LossMaximum:  "the holder reached its maximum",
 	wire.LossNoAnswer: "the holder could not renew the lock in time, because no server answered",
 	wire.LossStalled:  "the holder could not renew the lock in time, because its process stood still",
+	wire.LossRefused:  "the holder could not renew the lock in time, because the server refused its client token",
 }
 
 func lossText(late *service.LateRequest) string {

@@ -72,8 +72,10 @@ func lostHold(c problems.Call, event *history.Event) *problems.Hold {
 	c.From -= event.Held
 	h := &problems.Hold{Call: c, Ending: problems.Expired, Lease: event.Lease, Renewals: int64(event.Renewals)}
 	if event.GaveUp() {
-		h.Ending, h.Loss = problems.GivenUp, lossOf(event.Details.Loss, event.Details.LossTime)
+		h.Ending = problems.GivenUp
 	}
+	details := event.Details.For(event.Kind)
+	h.Loss = lossOf(details.Loss, details.LossTime)
 	return h
 }
 
@@ -147,7 +149,7 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 	for i := range e.overlaps {
 		o := &e.overlaps[i]
 		other := grouping.Client(lock.Holder{Name: o.Late.Overlap.Client, Addr: o.Late.Overlap.Address})
-		known := &problems.Cause{LateBy: max(1, o.Late.By), OtherClient: other}
+		known := &problems.Cause{LateBy: max(1, o.Late.AliveFor), OtherClient: other}
 		known.Loss = lossOf(o.Late.Loss, o.Late.LossTime)
 		in.Harms = append(in.Harms, &problems.Harm{
 			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At.Millis()),
