@@ -99,9 +99,10 @@ type Broker struct {
 	sweeping       bool
 
 	// These explain a lost lock.
-	pulse     pulse
-	renewedAt time.Duration // when a server last confirmed the renewal of a ticket
-	refusedAt time.Duration // when a connection last failed because of the client token or the configuration
+	pulse          pulse
+	renewedAt      time.Duration // when a server last confirmed the renewal of a ticket
+	tokenRefusedAt time.Duration // when a connection last failed because of the client token
+	mismatchAt     time.Duration // when one last failed because of the configuration
 
 	// Collected while mu is held, done by unlock.
 	finished     chain

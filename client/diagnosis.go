@@ -79,6 +79,7 @@ func (c *call) addDiagnosis(x *wire.Fields) {
 	if c.tellsOfLoss() {
 		x.GaveUp, x.Idle = c.released.gaveUp, c.released.idle(c.sentAt.mono)
 		x.Loss, x.LossTime = c.released.loss.reason, c.released.loss.lasted
+		x.InTime = c.released.endedInTime
 	}
 	if !c.renewsTicket() {
 		return

@@ -194,8 +194,11 @@ func (h *Handle) watch() {
 func (h *Handle) checkMaximum() {
 	held := h.holder.b.clock.mono() - h.began
 	if held >= h.maximum && h.ctx.Err() == nil {
-		h.holder.b.giveUpAtMaximum(h.locks, h.began-h.acquiredAt+h.maximum)
-		h.end(&lostError{key: h.locks[0].key, cause: fmt.Errorf("%w of %s", errMaximum, h.maximum)})
+		lost := h.holder.b.giveUpAtMaximum(h.locks, h.began-h.acquiredAt+h.maximum)
+		if lost == nil {
+			lost = &lostError{key: h.locks[0].key, cause: fmt.Errorf("%w of %s", errMaximum, h.maximum)}
+		}
+		h.end(lost)
 	}
 }
 
@@ -235,15 +238,20 @@ func (h *Handle) conclude(err error) {
 	b.endHold()
 }
 
-// giveUpAtMaximum notes that the locks of a handle are lost after they were held for this long.
-func (b *Broker) giveUpAtMaximum(locks []*Ticket, held time.Duration) {
+// giveUpAtMaximum notes that the locks of a handle are lost after they were held for this long. If one was
+// already lost for another reason, it returns that loss.
+func (b *Broker) giveUpAtMaximum(locks []*Ticket, held time.Duration) (earlier *lostError) {
 	now := b.clock.now()
 	b.mu.Lock()
 	defer b.unlock()
 	b.noteRunning(now) // a standstill that has outlasted the lease is the better reason
 	for _, t := range locks {
+		if t.gaveUp && earlier == nil {
+			earlier = &lostError{key: t.key, cause: t.lossCause()}
+		}
 		t.giveUpFor(loss{wire.LossMaximum, held})
 	}
+	return earlier
 }
 
 // letLapse ends the tickets of a lost handle. It doesn't release their locks, because the work may still be running.

@@ -306,7 +306,7 @@ func findLost(ctx context.Context, locks []*Ticket) error {
 		if s := t.currentState(); s == ticketNotCurrent && !t.mayBeReleased.Load() || s == ticketHeld && t.Remaining() == 0 {
 			cause := context.Cause(t.Context())
 			if s != ticketHeld || !errors.Is(cause, ErrNotCurrent) {
-				cause = t.lossCause()
+				cause = t.whyLost()
 			}
 			return &lostError{key: t.key, cause: cause}
 		}

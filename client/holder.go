@@ -189,7 +189,7 @@ func (h *holder) acquireEach(caller context.Context) (locks []*Ticket, err error
 			return locks, stop
 		}
 		if t.Context().Err() != nil || t.Remaining() == 0 {
-			return locks, &lostError{key: t.key, cause: leaseExpiredError(t.key)}
+			return locks, &lostError{key: t.key, cause: t.whyLost()}
 		}
 	}
 	return locks, nil

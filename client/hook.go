@@ -3,8 +3,10 @@ package client
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/bootclock"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
@@ -22,15 +24,32 @@ func (b *Broker) setHooks() {
 	if b.hasLogger {
 		logger = b.cfg.Logger
 	}
-	b.hookOfTickets = clienthook.NewTicketHook(logger, giveUpForCommand)
+	b.hookOfTickets = clienthook.NewTicketHook(logger, commandTickets{})
 }
 
-// giveUpForCommand implements clienthook.GiveUp.
-func giveUpForCommand(ticket clienthook.Ticket) {
+// commandTickets implements clienthook.Command.
+type commandTickets struct{}
+
+func (commandTickets) GiveUp(ticket clienthook.Ticket) clienthook.Loss {
 	t := ticket.(*Ticket)
 	t.b.mu.Lock()
 	defer t.b.unlock()
 	t.giveUp()
+	return clienthook.Loss{Reason: t.loss.reason, Lasted: t.loss.lasted}
+}
+
+func (commandTickets) EndWork(ticket clienthook.Ticket, at time.Duration) (inTime bool) {
+	t := ticket.(*Ticket)
+	ago := bootclock.Now() - at // first, so that a pause between the two readings can't hide an overlap
+	now := t.b.clock.now()
+	t.b.mu.Lock()
+	defer t.b.unlock()
+	t.endedInTime = t.left(now)+ago > 0
+	if !t.endedInTime {
+		t.giveUp()
+	}
+	t.workEnded = now.mono - ago
+	return t.endedInTime
 }
 
 // queryForCommand implements clienthook.Query.

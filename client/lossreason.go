@@ -23,6 +23,21 @@ type loss struct {
 	lasted time.Duration
 }
 
+// String returns the reason for an error's text, or "".
+func (l loss) String() string {
+	switch l.reason {
+	case wire.LossMaximum:
+		return errMaximum.Error()
+	case wire.LossNoAnswer:
+		return "no server answered for " + roundForDisplay(l.lasted).String()
+	case wire.LossStalled:
+		return "this process was paused for at least " + roundForDisplay(l.lasted).String()
+	case wire.LossRefused:
+		return "the server no longer accepts the client token"
+	}
+	return ""
+}
+
 // pulse is what the broker knows about when its process runs. The sweeper wakes at least once a second while a lock is
 // held, so this needs no timer of its own.
 type pulse struct {
@@ -90,13 +105,16 @@ func (t *Ticket) whyUnrenewed(now instant) loss {
 	}
 	end := time.Duration(t.endMono.Load())
 	renewedAt := end - time.Duration(k.lease)*time.Second
-	wasRefused := k.rejected != nil || b.refusedAt > renewedAt
 	due := k.dueBetween(never, t.left(now))
-	if wasRefused || due == 0 {
+	switch {
+	case due == 0:
 		return loss{}
-	}
-	if k.delay.stood > due/2 {
+	case k.delay.stood > due/2:
 		return loss{wire.LossStalled, k.delay.longest}
+	case b.tokenRefusedAt > renewedAt:
+		return loss{reason: wire.LossRefused}
+	case k.rejected != nil, b.mismatchAt > renewedAt:
+		return loss{}
 	}
 
 	// A server that has renewed another lock wasn't silent, although this one may have waited for a permit.

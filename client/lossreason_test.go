@@ -173,7 +173,7 @@ func TestAnOutageIsTheReasonUnlessTheServerRefusesTheClient(t *testing.T) {
 		least, most time.Duration
 	}{
 		"no leader":    {"E" + string(wire.NoLeader), wire.LossNoAnswer, 3700 * time.Millisecond, 4 * time.Second},
-		"wrong token":  {answer: "E" + string(wire.AuthFailed)},
+		"wrong token":  {answer: "E" + string(wire.AuthFailed), want: wire.LossRefused},
 		"wrong server": {answer: "?"},
 	} {
 		t.Run(name, func(t *testing.T) {

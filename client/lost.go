@@ -1,9 +1,11 @@
 package client
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // dataLost is the outcome of a release or renewal whose grant the server has lost.
@@ -12,15 +14,56 @@ var dataLost = &fault{kind: ErrNotCurrent, cause: ErrDataLost}
 // unknownToken replaces dataLost if the caller has passed the fencing token as a number, which can be wrong.
 var unknownToken = &fault{kind: ErrNotCurrent, cause: fmt.Errorf("the fencing token has a typo, or %w", ErrDataLost)}
 
-// notCurrent returns the outcome of a release or renewal of a grant that has ended.
-func notCurrent(lost, mayBeReleased bool) *fault {
+// forced is the outcome if the server says that an admin has ended the grant.
+var forced = &fault{kind: ErrNotCurrent, cause: clienthook.ErrForced}
+
+// endedEarly is the outcome if a grant has ended within its lease, and the server doesn't say why.
+var endedEarly = &fault{
+	kind:  ErrNotCurrent,
+	cause: errors.New("the lock was released before its lease ended, probably by an admin"),
+}
+
+// faultsByCode has the outcomes for the codes with which a server explains the end of a grant.
+var faultsByCode = map[string]*fault{wire.CodeLost: dataLost, wire.CodeForced: forced}
+
+// isExplained reports whether f says how a grant has ended. f may be nil.
+func (f *fault) isExplained() bool { return f == dataLost || f == forced || f == endedEarly }
+
+// notCurrent returns the outcome of c, a release or renewal of a grant that has ended. x are the fields of the reply,
+// or nil.
+func (s *session) notCurrent(c *call, x *wire.Fields, now instant) *fault {
 	switch {
-	case lost: // also after an unanswered release, which most likely went to the connection that the loss has broken
+	case s.saysLost(x): // also after an unanswered release, which most likely went to a connection that the loss broke
 		return dataLost
-	case mayBeReleased:
+	case c.mayBeReleased:
 		return maybeReleasedEarlier
+	case x != nil && x.Code == wire.CodeForced:
+		return forced
+	case c.released != nil && c.released.inHold && c.released.left(now) > 0:
+		return endedEarly
 	}
 	return replyFaults[wire.OpNotCurrent]
+}
+
+// notCurrent returns the outcome of a release of t, whose grant is known to have ended.
+func (t *Ticket) notCurrent() *fault {
+	stated := t.statedEnd.Load()
+	switch {
+	case stated != dataLost && t.mayBeReleased.Load():
+		return maybeReleasedEarlier
+	case stated.isExplained():
+		return stated
+	}
+	return replyFaults[wire.OpNotCurrent]
+}
+
+// noteStatedEnd remembers what the error of a release says about the end of the grant.
+func (t *Ticket) noteStatedEnd(err error) {
+	for _, stated := range []*fault{dataLost, forced, endedEarly} {
+		if errors.Is(err, stated.cause) {
+			t.statedEnd.Store(stated)
+		}
+	}
 }
 
 // mayBeLost reports whether the server may have lost the grant that c renews or releases. Only an extended reply can say
@@ -42,10 +85,40 @@ func (s *session) saysLost(x *wire.Fields) bool {
 	return x != nil && x.Code == wire.CodeLost || s.b.isForeign(s)
 }
 
-// lossCause returns why the lock of t has ended without a release.
+// whyLost is lossCause for callers that don't hold b.mu.
+func (t *Ticket) whyLost() error {
+	t.b.mu.Lock()
+	defer t.b.unlock()
+	return t.lossCause()
+}
+
+// lossCause returns why the lock of t has ended without a release. Callers hold b.mu, as for obstacle.
 func (t *Ticket) lossCause() error {
-	if t.dataLost.Load() {
-		return fmt.Errorf("%w: %q: %w", ErrNotCurrent, t.key, ErrDataLost)
+	if stated := t.statedEnd.Load(); stated.isExplained() {
+		return fmt.Errorf("%w: %q: %w", ErrNotCurrent, t.key, stated.cause)
 	}
-	return leaseExpiredError(t.key)
+	if t.renewal == nil && t.loss == (loss{}) {
+		return fmt.Errorf("%w: the lease of %q expired", ErrNotCurrent, t.key)
+	}
+	err := fmt.Errorf("%w: the lease of %q was not renewed in time", ErrNotCurrent, t.key)
+	for _, detail := range []string{t.loss.String(), t.obstacle()} {
+		if detail != "" {
+			err = fmt.Errorf("%w: %s", err, detail)
+		}
+	}
+	return err
+}
+
+// obstacle returns what keeps the client from renewing t, or "".
+func (t *Ticket) obstacle() string {
+	switch {
+	case t.renewal == nil, t.loss.reason == wire.LossStalled: // a standstill also breaks the connections
+		return ""
+	case t.renewal.rejected != nil:
+		return t.renewal.rejected.kind.Error() + ": " + t.renewal.rejected.detail
+	case t.b.serving == nil:
+		why, _ := t.b.whyNotServingLocked()
+		return why
+	}
+	return ""
 }

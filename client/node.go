@@ -155,9 +155,10 @@ func (b *Broker) ended(sl *slot, s *session, err error) (pause time.Duration, ag
 	sl.err = err
 	sl.countMismatch(err, ready)
 	sl.rejected = !ready && errors.Is(err, ErrAuthFailed)
-	wasRefused := errors.Is(err, ErrAuthFailed) || sl.mismatches > 0
-	if wasRefused {
-		b.refusedAt = now
+	if errors.Is(err, ErrAuthFailed) {
+		b.tokenRefusedAt = now
+	} else if sl.mismatches > 0 {
+		b.mismatchAt = now
 	}
 	if sl.rejected || isLastingMismatch(err) {
 		pause = backoffLongest

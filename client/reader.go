@@ -218,7 +218,7 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 	c.timeline.answer(now.mono)
 	var f *fault
 	if r.Op == wire.OpNotCurrent {
-		f = notCurrent(s.saysLost(r.Ext), c.mayBeReleased)
+		f = s.notCurrent(c, r.Ext, now)
 	} else {
 		s.b.patience.noteAnswer(now.mono - c.sentAt.mono)
 	}
@@ -229,7 +229,7 @@ func (s *session) handleTokenReply(r wire.Reply, now instant) {
 		f = s.b.applyRenewal(c, f, now)
 	case c.op == wire.OpRenew && f != nil && c.purpose == forCaller: // Broker.Renew
 		if t := s.b.heldTicket(c.key, c.token); t != nil && t.currentState() == ticketHeld {
-			s.b.markLost(t, f == dataLost)
+			s.b.markLost(t, f)
 		}
 	}
 	if f == dataLost && c.ticket == nil && c.purpose == forCaller {

@@ -19,8 +19,8 @@ import (
 func (t *Ticket) Renew(ctx context.Context, lease time.Duration) error {
 	if t.Remaining() == 0 {
 		f := fault{kind: ErrNotCurrent, detail: "the ticket no longer holds the lock"}
-		if t.dataLost.Load() {
-			f = *dataLost
+		if stated := t.statedEnd.Load(); stated.isExplained() {
+			f = *stated
 		}
 		return &callError{op: "renew", key: t.key, fault: f}
 	}
@@ -83,11 +83,11 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 	case t.currentState() != ticketHeld: // released or detached in the meantime
 		return refusal
 	case refusal != nil:
-		b.markLost(t, refusal == dataLost)
+		b.markLost(t, refusal)
 		return refusal
 	case t.list == nil || t.left(now) <= 0:
 		// The holder may have seen the end and stopped, so the ticket must not revive.
-		b.markLost(t, false)
+		b.markLost(t, nil)
 		t.owesRelease = t.owesRelease && t.inHold // only Hold is certain to release it after the work
 		if !t.owesRelease {
 			b.releaseDuringWork(t, now.mono)
@@ -105,19 +105,23 @@ func (b *Broker) applyRenewal(c *call, refusal *fault, now instant) *fault {
 	return nil
 }
 
-// markLost ends a ticket whose lock is lost. withData says that the server has lost its data.
-func (b *Broker) markLost(t *Ticket, withData bool) {
+// markLost ends a ticket whose lock is lost. refusal is the server's answer, or nil if that came too late.
+func (b *Broker) markLost(t *Ticket, refusal *fault) {
 	if t.left(b.clock.recent()) > 0 { // a server has ended it early
 		t.giveUpFor(loss{})
+		if refusal != nil && !refusal.isExplained() {
+			refusal = endedEarly
+		}
 	} else {
 		t.giveUp()
 	}
-	t.dataLost.Store(withData)
-	t.owesRelease = !withData && b.serving.mayDiagnose()
+	t.statedEnd.Store(refusal)
+	t.owesRelease = refusal != dataLost && b.serving.mayDiagnose()
 	b.untrack(t)
+	cause := t.lossCause()
 	b.stopRenewing(t)
 	t.state.Store(uint32(ticketNotCurrent))
-	b.endContext(t, t.lossCause())
+	b.endContext(t, cause)
 }
 
 func checkLease(lease time.Duration) *fault {

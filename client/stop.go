@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,7 +124,7 @@ func (b *Broker) applyWatch(t *Ticket, answer *wire.Fields) {
 	switch {
 	case t.currentState() != ticketHeld: // its own release may have ended the grant
 	case answer.Count == 0:
-		b.markLost(t, answer.Code == wire.CodeLost)
+		b.markLost(t, cmp.Or(faultsByCode[answer.Code], replyFaults[wire.OpNotCurrent]))
 	default:
 		b.noteStop(t, answer.Intervention)
 	}

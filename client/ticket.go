@@ -57,7 +57,7 @@ type Ticket struct {
 	// and is written only while the broker's mu is held.
 	endMono, endBoot atomic.Int64
 
-	dataLost      atomic.Bool                    // the lock was lost with the server's data
+	statedEnd     atomic.Pointer[fault]          // how a server has said that the grant is not current, or nil
 	mayBeReleased atomic.Bool                    // a release may have been sent, but was not answered
 	errored       atomic.Bool                    // the work of Hold has returned an error
 	with          atomic.Pointer[ReleaseOptions] // of the last release, for the client's own retries
@@ -78,6 +78,7 @@ type Ticket struct {
 	loss        loss          // with gaveUp: why
 	cutOff      bool          // its work has returned, but may have left a call running
 	workEnded   time.Duration // on the monotonic clock; 0 while the work may be running
+	endedInTime bool          // "ticketing run" knows that its command ended within the lease
 }
 
 // ticketState is the state of a ticket, apart from the expiry of its lease.
@@ -236,20 +237,7 @@ func (t *Ticket) checkEnd() {
 // renewal can't revive it. Callers hold b.mu, as for endContext and endCause.
 func (b *Broker) expire(t *Ticket, now instant) {
 	t.giveUp()
-	cause := leaseExpiredError(t.key)
-	if t.renewal != nil {
-		cause = fmt.Errorf("%w: the lease of %q was not renewed in time", ErrNotCurrent, t.key)
-		if f := t.renewal.rejected; f != nil {
-			cause = fmt.Errorf("%w: %s: %s", cause, f.kind.Error(), f.detail)
-		} else if b.serving == nil {
-			// Only as text: to callers, ErrAuthFailed and ErrNotConnected mean that no work was done.
-			why, kind := b.whyNotServingLocked()
-			if errors.Is(kind, ErrAuthFailed) {
-				why = "the server no longer accepts the client token: " + why
-			}
-			cause = fmt.Errorf("%w: %s", cause, why)
-		}
-	}
+	cause := t.lossCause()
 	if t.left(now) <= 0 {
 		b.untrack(t)
 		b.stopRenewing(t)
@@ -273,14 +261,10 @@ func (b *Broker) endCause(t *Ticket) error {
 	if b.closing && t.renewal != nil {
 		return errClosing
 	}
-	if t.dataLost.Load() {
+	if t.statedEnd.Load().isExplained() {
 		return t.lossCause()
 	}
 	return ticketEndedError(t.key)
-}
-
-func leaseExpiredError(key string) error {
-	return fmt.Errorf("%w: the lease of %q expired", ErrNotCurrent, key)
 }
 
 // errTicketEnded marks the end of a ticket that its holder released or detached.
@@ -353,7 +337,7 @@ func (r *ticketRelease) attempt(ctx context.Context) error {
 		t.b.mu.Lock()
 		t.b.releaseLost(t, options)
 		t.b.unlock()
-		f := notCurrent(t.dataLost.Load(), t.mayBeReleased.Load())
+		f := t.notCurrent()
 		return &callError{op: "release", key: t.key, fault: *f}
 	case ticketDetached:
 		return &callError{op: "release", key: t.key, fault: fault{kind: ErrClosed, detail: "the ticket was detached; call Broker.Release with its key and token"}}
@@ -371,7 +355,7 @@ func (r *ticketRelease) attempt(ctx context.Context) error {
 	case err == nil:
 		t.state.Store(uint32(ticketReleased))
 	case errors.Is(err, ErrNotCurrent):
-		t.dataLost.Store(errors.Is(err, ErrDataLost))
+		t.noteStatedEnd(err)
 		t.state.Store(uint32(ticketNotCurrent))
 	default:
 		t.b.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -73,14 +74,28 @@ type Ticket interface {
 
 // TicketHook has what package fence and "ticketing run" need from one ticket.
 type TicketHook struct {
-	logger *slog.Logger
-	giveUp func(Ticket)
+	logger  *slog.Logger
+	command Command
 }
 
-// NewTicketHook returns a hook with the logger that the program has configured, which may be nil, and with the
-// implementation of GiveUp.
-func NewTicketHook(logger *slog.Logger, giveUp func(Ticket)) TicketHook {
-	return TicketHook{logger: logger, giveUp: giveUp}
+// Command implements GiveUp and EndWork for all tickets.
+type Command interface {
+	GiveUp(t Ticket) Loss
+	EndWork(t Ticket, at time.Duration) (inTime bool)
+}
+
+// Loss is why a lock was given up, as in wire.Fields. It is zero if the client can't tell.
+type Loss struct {
+	Reason wire.Loss
+	Lasted time.Duration
+}
+
+// ErrForced marks client.ErrNotCurrent if the server says that an admin has ended the grant.
+var ErrForced = errors.New("an admin released the lock")
+
+// NewTicketHook returns a hook with the logger that the program has configured, which may be nil.
+func NewTicketHook(logger *slog.Logger, command Command) TicketHook {
+	return TicketHook{logger: logger, command: command}
 }
 
 func (h *TicketHook) hook() *TicketHook { return h }
@@ -89,8 +104,12 @@ func (h *TicketHook) hook() *TicketHook { return h }
 func Logger(t Ticket) *slog.Logger { return cmp.Or(t.hook().logger, slog.Default()) }
 
 // GiveUp makes the release of a ticket report a lost lock, although its lease may not be over. The first call fixes the
-// reason.
-func GiveUp(t Ticket) { t.hook().giveUp(t) }
+// reason, and every call returns it.
+func GiveUp(t Ticket) Loss { return t.hook().command.GiveUp(t) }
+
+// EndWork makes the release of a ticket say when its work ended, by bootclock.Now. It reports whether that was within
+// the lease. After it, GiveUp changes nothing.
+func EndWork(t Ticket, at time.Duration) (inTime bool) { return t.hook().command.EndWork(t, at) }
 
 // Start is what "ticketing run" and its Hold tell each other. Unattended, Label and Answer need a schedule.
 type Start struct {

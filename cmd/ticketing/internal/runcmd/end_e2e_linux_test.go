@@ -57,7 +57,7 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
 	}
 	r.AwaitStdout("got TERM")
-	r.AwaitLog("was lost: no server renewed it")
+	r.AwaitLog("was lost: no server renewed it within its lease of 5s: none answered for ")
 	wantGone(t, "after the lease", child)
 	if last := lastBeat(t, file); last.After(end) {
 		t.Errorf("the command was running until %s, but the lease expired before %s", last, end)
@@ -77,21 +77,6 @@ func TestRunTellsAServerThatWasFrozenWhyItGaveUp(t *testing.T) {
 		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
 	}
 	s.AwaitLog(`"reason":"no_answer"`)
-}
-
-func TestRunTellsTheServerThatItStoodStill(t *testing.T) {
-	t.Parallel()
-	s := clitest.StartServer(t)
-	r := startRun(t, s, "k", "--lease", "5s", "--", "sh", "-c", "echo token=$TICKETING_FENCE; exec sleep 600")
-	r.announced("token")
-	unix.Kill(r.guard(), unix.SIGSTOP)
-	r.Signal(unix.SIGSTOP)
-	clitest.AcquireToken(t, s.Env(), "k", "--wait", "60s")
-	r.Signal(unix.SIGCONT)
-	if code := r.Wait(); code != exitcode.RunLost {
-		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
-	}
-	s.AwaitLog(`"reason":"stalled"`)
 }
 
 func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {

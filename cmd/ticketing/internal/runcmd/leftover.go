@@ -9,7 +9,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/label"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 	"github.com/ticketing-io/ticketing/core/wire"
-	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // leavesRemoteWork reports whether a command was ended in a way that doesn't reach its work.
@@ -30,9 +29,6 @@ func withRemoteWork(report client.ReleaseOptions) client.ReleaseOptions {
 // finishWithoutTakeover is finish for a failed run that no other host may repeat. It returns run's result.
 func (r *runner) finishWithoutTakeover(lock *client.Ticket, end supervisor.End, report client.ReleaseOptions) error {
 	lost := context.Cause(lock.Context())
-	if isStoppedForLease(end) {
-		clienthook.GiveUp(lock)
-	}
 	err := r.deliver(lock, report)
 	lock.Detach()
 

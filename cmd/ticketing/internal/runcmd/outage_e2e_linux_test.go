@@ -117,4 +117,5 @@ func TestRunNamesARevokedToken(t *testing.T) {
 	}
 	r.AwaitLog("the server no longer accepts the client token")
 	r.AwaitLog("revoked or replaced")
+	s.AwaitLog(`"reason":"refused"`)
 }

@@ -22,7 +22,7 @@ import (
 
 // finish releases the lock after the job, and returns run's result. A non-nil err means that the
 // command was not started.
-func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor.Plan, err error) error {
+func (r *runner) finish(lock *client.Ticket, end supervisor.End, err error) error {
 	if err != nil {
 		_ = lock.ReleaseWith(context.Background(), client.ReleaseOptions{Outcome: client.Failed, Output: r.keptOutput(nil, err)}) // Close tries again
 		return cli.NewFault(exitcode.RunError, err, "The command was not started.", "Try again.")
@@ -30,6 +30,13 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 	if !end.Gone {
 		lock.Detach() // keep the lock until its lease expires, because processes are still running
 		return unkillableFault(end.Left, cli.Advice{Means: "They may continue while another client holds the lock.", Todo: "Check these processes: they may be blocked on a disk or network, or belong to another user."})
+	}
+	if isStoppedForLease(end) {
+		r.loss = clienthook.GiveUp(lock)
+	}
+	isRemote := r.leavesRemoteWork(end)
+	if !isRemote { // otherwise the work may outlast the command
+		end.Late = !clienthook.EndWork(lock, end.GoneAt)
 	}
 	report := reportOf(end)
 	succeeded := isSuccess(report)
@@ -39,7 +46,6 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 	if succeeded && r.flags.IsJob() {
 		return r.recordSuccess(lock, report, end.Exit)
 	}
-	isRemote := r.leavesRemoteWork(end)
 	if isRemote {
 		report = withRemoteWork(report)
 	}
@@ -50,13 +56,8 @@ func (r *runner) finish(lock *client.Ticket, end supervisor.End, plan supervisor
 		return r.finishWithoutTakeover(lock, end, report)
 	}
 	held := lock.Remaining() > 0
-	var release error
-	if isStoppedForLease(end) {
-		releaseLost(lock, end, plan, report)
-	} else {
-		release = lock.ReleaseWith(context.Background(), report) // takes at most 5 s
-	}
-	lock.Detach() // the broker must not try the release again
+	release := lock.ReleaseWith(context.Background(), report) // takes at most 5 s
+	lock.Detach()                                             // the broker must not try the release again
 	if isRemote {
 		r.warnOfRemoteWork(cli.Advice{Means: "Another client can get the lock meanwhile."})
 	}
@@ -78,25 +79,6 @@ func isSuccess(report client.ReleaseOptions) bool {
 
 func isStoppedForLease(end supervisor.End) bool {
 	return end.Cause == supervisor.NotRenewed || end.Cause == supervisor.Forgotten || end.Cause == supervisor.Suspended
-}
-
-// lateReleaseTimeout is how long run tries to tell the server that a command has outlasted its lock.
-const lateReleaseTimeout = time.Second
-
-// releaseLost releases the lock of a command that was stopped because of its lease. If the command ended in time and the lease is
-// almost over, it sends nothing: run may have been suspended since then, so its release would look like an overlap.
-func releaseLost(lock *client.Ticket, end supervisor.End, plan supervisor.Plan, report client.ReleaseOptions) {
-	clienthook.GiveUp(lock)
-	renewedSince := lock.Remaining() > plan.Term
-	outlastedLock := end.Started && (end.Late || end.Cause == supervisor.Forgotten)
-	switch {
-	case renewedSince:
-		_ = lock.ReleaseWith(context.Background(), report) // run fails anyway
-	case outlastedLock:
-		ctx, cancel := context.WithTimeout(context.Background(), lateReleaseTimeout)
-		defer cancel()
-		_ = lock.ReleaseWith(ctx, report) // the lock has ended anyway
-	}
 }
 
 // reportInterrupt says that the run of a job doesn't count, which its exit code may not show.
@@ -185,6 +167,9 @@ func (r *runner) forgottenAdvice(cause error) string {
 		return `The server has restarted, and has lost its data. ` +
 			`A server with --in-memory forgets its locks when it restarts.`
 	}
+	if errors.Is(cause, clienthook.ErrForced) {
+		return r.withKey("To see who released it, and why: ticketing history KEY")
+	}
 	if r.domain == client.DomainCluster {
 		return r.withKey("An admin has probably released it. To see who and why: ticketing history KEY")
 	}
@@ -219,6 +204,8 @@ func (r *runner) endedByRun(end supervisor.End, cause error) *cli.Fault {
 		f.Err = fmt.Errorf("lock %q was lost: the server no longer has it", r.key)
 		if errors.Is(cause, client.ErrDataLost) && r.domain == client.DomainCluster {
 			f.Err = fmt.Errorf("lock %q was lost: %w", r.key, client.ErrDataLost)
+		} else if errors.Is(cause, clienthook.ErrForced) {
+			f.Err = fmt.Errorf("lock %q was lost: %w", r.key, clienthook.ErrForced)
 		}
 		f.Means = "The command was stopped. Another client may have held the lock at the same time. Check the work."
 		f.Todo = r.forgottenAdvice(cause)
@@ -226,29 +213,44 @@ func (r *runner) endedByRun(end supervisor.End, cause error) *cli.Fault {
 		f.Exit = end.Exit
 		f.Err = errors.New("the guard process of run was killed")
 		f.Todo = "Check whether the host ran out of memory, and run it again."
-	case supervisor.Suspended:
-		f.Err = fmt.Errorf("lock %q was lost: ticketing run or its host was suspended or overloaded", r.key)
-		f.Todo = "Run it again."
 	default:
-		f.Err = fmt.Errorf("lock %q was lost: no server renewed it within its lease of %s", r.key, r.flags.Lease)
-		f.Todo = "Check the servers and the network. A longer --lease tolerates longer outages."
-		if denial := r.denial.Load(); denial != nil {
-			f.Err, f.Todo = fmt.Errorf("lock %q was lost: %w", r.key, *denial), "The namespaces or the client token changed while the command ran."
-		} else if err := r.dials.err(); errors.Is(err, client.ErrAuthFailed) {
-			f.Err = fmt.Errorf("lock %q was lost: the server no longer accepts the client token\n%w", r.key, err)
-			f.Todo = "The token was revoked or replaced. " + lockcli.TokenTodo
-		} else if err != nil {
-			f.Err = errors.Join(f.Err, err)
-		}
+		f.Todo, f.Err = r.whyNotRenewed(end)
+		f.Err = fmt.Errorf("lock %q was lost: %w", r.key, f.Err)
 	}
 	switch {
 	case !end.Started:
 		f.Means = "The command was not started."
 	case end.Late && end.Cause != supervisor.Forgotten:
-		f.Means = "The command was stopped, but some of its processes continued for a moment after the lock was lost. Check the work."
+		f.Means = "The command was stopped, but it may still have been running after the lock was lost. Check the work."
 	}
 	return f
 }
+
+// whyNotRenewed returns the advice and the reason for a lease that has run out.
+func (r *runner) whyNotRenewed(end supervisor.End) (todo string, reason error) {
+	const suspended = "ticketing run or its host was suspended or overloaded"
+	lasted := r.loss.Lasted.Round(lossPrecision)
+	denial, dialErr := r.denial.Load(), r.dials.err()
+	switch {
+	case r.loss.Reason == wire.LossStalled:
+		return "Run it again.", fmt.Errorf("%s for at least %s", suspended, lasted)
+	case denial != nil:
+		return "The namespaces or the client token changed while the command ran.", *denial
+	case r.loss.Reason == wire.LossRefused, errors.Is(dialErr, client.ErrAuthFailed):
+		reason = errors.New("the server no longer accepts the client token")
+		return "The token was revoked or replaced. " + lockcli.TokenTodo, errors.Join(reason, dialErr)
+	case r.loss.Reason == wire.LossNoAnswer:
+		reason = fmt.Errorf("no server renewed it within its lease of %s: none answered for %s", r.flags.Lease, lasted)
+	case end.Cause == supervisor.Suspended:
+		return "Run it again.", errors.New(suspended)
+	default:
+		reason = fmt.Errorf("no server renewed it within its lease of %s", r.flags.Lease)
+	}
+	return "Check the servers and the network. A longer --lease tolerates longer outages.", errors.Join(reason, dialErr)
+}
+
+// lossPrecision is how exactly a message gives the length of a pause or an outage.
+const lossPrecision = 100 * time.Millisecond
 
 // record keeps the events that can explain a lost lock.
 func (r *runner) record(e client.Event) {

@@ -99,6 +99,8 @@ type runner struct {
 	nested      bool                  // an enclosing run holds the same key
 	domain      client.Domain         // of the lock
 	end         supervisor.End
+
+	loss clienthook.Loss // why the lock was lost, if the command was stopped for that
 }
 
 // run acquires the lock and runs the command. Its error has run's exit code.
@@ -230,7 +232,7 @@ func (r *runner) runUnder(work context.Context, lock *client.Ticket) error {
 	defer stopReaping()
 	defer r.reportChildren(end)
 	defer r.reportLostOutput(end)
-	return r.finish(lock, end, plan, err)
+	return r.finish(lock, end, err)
 }
 
 // newJob returns the command with the settings that don't depend on a lock.

@@ -73,7 +73,7 @@ func TestOperatorsEndAJob(t *testing.T) {
 		{"deaf", "--kill-after=100ms", "", exitcode.RunTooLong, "stopped by an admin", "interrupted"},
 		{"finishing", "--finishes-on-term", "exit 0", 0, "to stop", "succeeded"},
 		{"failing", "--finishes-on-term", "exit 3", exitcode.RunTooLong, "stopped by an admin", "interrupted"},
-		{"released", "--kill-after=5m", "", exitcode.RunLost, "An admin has probably released it", ""},
+		{"released", "--kill-after=5m", "", exitcode.RunLost, "was lost: an admin released the lock", ""},
 	} {
 		t.Run(test.key, func(t *testing.T) {
 			t.Parallel()

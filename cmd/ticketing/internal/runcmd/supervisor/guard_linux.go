@@ -122,7 +122,7 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	if err != nil {
 		return 0, notStarted(err)
 	}
-	report{commandStarted, command}.send(control)
+	report{event: commandStarted, value: command}.send(control)
 	w := &watch{control: control, command: command, spareAfter: order.SpareAfter}
 	w.family = family{group: command, outputs: stringsOf(order.Outputs), alone: func() bool { return true }}
 	lost := make(chan struct{})
@@ -136,6 +136,7 @@ func guard(stderr io.Writer, control *os.File) (int, error) {
 	}
 	runEnded := bootTime() < kill.at
 	w.family.end(never)
+	report{event: allKilled}.send(control)
 	if runEnded {
 		fmt.Fprintf(stderr, "ticketing run: run was killed while it held %q, so all processes of its command were killed too. Their work may be incomplete.\n", os.Getenv("TICKETING_KEY"))
 	}
@@ -162,7 +163,7 @@ func (w *watch) untilEmpty(changes, interrupts <-chan os.Signal, lost <-chan str
 		case <-lost:
 			return false
 		case sig := <-interrupts:
-			report{guardSignalled, int(sig.(syscall.Signal))}.send(w.control)
+			report{event: guardSignalled, value: int(sig.(syscall.Signal))}.send(w.control)
 		case <-reaping:
 			if w.reap() {
 				return true
@@ -198,7 +199,7 @@ func (w *watch) reap() bool {
 		case !status.Stopped():
 			w.command, w.exit, w.searchDue = 0, shellStatus(status), time.After(firstSearchPause)
 			w.endedAt = bootTime()
-			report{commandEnded, int(status)}.send(w.control)
+			report{event: commandEnded, value: int(status)}.send(w.control)
 		case status.StopSignal() == syscall.SIGTSTP:
 			w.family.signalGroup(unix.SIGCONT)
 			report{event: commandResumed}.send(w.control)

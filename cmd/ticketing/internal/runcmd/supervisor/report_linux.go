@@ -3,6 +3,7 @@ package supervisor
 import (
 	"fmt"
 	"io"
+	"time"
 )
 
 // event is the kind of a report.
@@ -16,23 +17,27 @@ const (
 	guardSignalled                    // the value is the signal
 	onlyDaemonsLeft
 	nothingLeft // the guard exits
+	allKilled   // the guard has killed the job, because its time had come, and exits
 )
 
-// report is a message from the guard to run: one line with two numbers.
+// report is a message from the guard to run: one line with three numbers.
 type report struct {
 	event event
 	value int
+	at    time.Duration // when it was sent, by bootTime; run may read it much later
 }
 
 // send ignores errors. They mean that run has ended, which killTime notices.
-func (r report) send(control io.Writer) { _, _ = fmt.Fprintln(control, int(r.event), r.value) }
+func (r report) send(control io.Writer) {
+	_, _ = fmt.Fprintln(control, int(r.event), r.value, int64(bootTime()))
+}
 
 // readReports delivers reports until the guard ends or quit is closed. Then it closes reports.
 func readReports(control io.Reader, reports chan<- report, quit <-chan struct{}) {
 	defer close(reports)
 	for {
 		var r report
-		if _, err := fmt.Fscanln(control, &r.event, &r.value); err != nil {
+		if _, err := fmt.Fscanln(control, &r.event, &r.value, &r.at); err != nil {
 			return
 		}
 		select {

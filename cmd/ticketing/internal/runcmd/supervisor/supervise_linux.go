@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"slices"
@@ -19,6 +20,9 @@ const (
 	explainAfter           = 10 * time.Second
 	explainOnTerminalAfter = 2 * time.Second
 )
+
+// lastReportsTime is how long run waits for a guard that it has killed to close its connection.
+const lastReportsTime = time.Second
 
 // phase is the state of a job. It only advances.
 type phase int
@@ -81,7 +85,7 @@ func (s *supervisor) supervise() {
 				s.checkLease()
 				s.guard.kill() // it would kill the daemons when run exits
 				<-s.guard.done
-				s.end.Gone = true
+				s.end.Gone, s.end.GoneAt = true, r.at
 				return
 			}
 		case <-s.Stop:
@@ -181,6 +185,8 @@ func (s *supervisor) onReport(r report) (finished bool) {
 		return s.phase == waiting && s.family.sessions != nil
 	case nothingLeft:
 		return true
+	case allKilled:
+		s.end.GoneAt = r.at
 	}
 	return false
 }
@@ -408,6 +414,29 @@ func (s *supervisor) killAll() {
 		}
 		return now >= until || stuckAt == endless && s.interrupted()
 	})
+	now := bootTime()
+	s.readLastReports()
+	s.end.GoneAt = cmp.Or(s.end.GoneAt, now)
+}
+
+// readLastReports finds out whether the job had already ended while run was paused. The guard has been killed.
+func (s *supervisor) readLastReports() {
+	limit := time.After(lastReportsTime)
+	for {
+		select {
+		case r, open := <-s.guard.reports:
+			switch {
+			case !open:
+				return
+			case r.event == commandStarted:
+				s.end.Started = true
+			case r.event == nothingLeft, r.event == allKilled:
+				s.end.GoneAt = r.at
+			}
+		case <-limit:
+			return
+		}
+	}
 }
 
 // interrupted reads the pending signals and reports whether one of them is an interrupt.

@@ -110,6 +110,9 @@ type End struct {
 	Late    bool  // some processes were still running after the lock was lost
 	Left    []int // PIDs that are known to be running
 
+	// GoneAt is, with Gone, the time by bootclock.Now at which the job was first known to have no running process.
+	GoneAt time.Duration
+
 	// GoodExit means that the command exited with 0 or one of Job.SuccessCodes, and that run has not replaced that code.
 	GoodExit bool
 

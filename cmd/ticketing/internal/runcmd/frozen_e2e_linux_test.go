@@ -1,0 +1,63 @@
+//go:build e2e
+
+package runcmd
+
+import (
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
+	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
+)
+
+// A run that wakes up after another client has got its lock reports the pause. That is a possible overlap only if
+// the guard was frozen too, so that the command outlived the lease.
+func TestAFrozenRunReportsAnOverlapOnlyIfItsCommandOutlivedTheLease(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ freezesAll, wakesCommandFirst bool }{
+		"only run":           {},
+		"all, run first":     {freezesAll: true},
+		"all, command first": {freezesAll: true, wakesCommandFirst: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, admin := clitest.ConsoleServer(t)
+			r := startRun(t, s, "k", "--lease", "8s", "--", "sh", "-c", "echo command=$$; exec sleep 600")
+			others := []int{r.announced("command"), r.guard()}
+			signalOthers := func(signal unix.Signal) {
+				for _, pid := range others {
+					unix.Kill(pid, signal)
+				}
+			}
+			r.Signal(unix.SIGSTOP)
+			if c.freezesAll {
+				signalOthers(unix.SIGSTOP)
+			}
+			clitest.AcquireToken(t, s.Env(), "k", "--wait", "60s")
+			if c.wakesCommandFirst {
+				signalOthers(unix.SIGCONT)
+			}
+			r.Signal(unix.SIGCONT)
+			if code := r.Wait(); code != exitcode.RunLost {
+				t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
+			}
+			r.AwaitLog("was suspended or overloaded for at least ")
+			if c.freezesAll {
+				r.AwaitLog("Check the work.")
+			}
+
+			var history string
+			testenv.Await(t, "the pause in the history", func() bool {
+				history = clitest.Run(t, admin, "history", "k", "--json").Stdout
+				return strings.Contains(history, `"stalled"`)
+			})
+			hasOverlap, isInTime := strings.Contains(history, `"overlap"`), strings.Contains(history, `"in_time"`)
+			if hasOverlap != c.freezesAll || isInTime == c.freezesAll {
+				t.Errorf("got the history %s", history)
+			}
+		})
+	}
+}
