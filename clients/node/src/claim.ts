@@ -9,7 +9,8 @@ import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, Perio
 import { RejectedError, StoppedError, UnavailableError } from './errors';
 import type { Lease } from './lease';
 import type { Place } from './line';
-import { HeldKey, type Loss, type Renewal } from './renewal';
+import type { Loss } from './loss';
+import { HeldKey, type Renewal } from './renewal';
 import { Request } from './request';
 import { variable } from './settings';
 import type { Source } from './source';
@@ -436,6 +437,7 @@ function cooldownField(cooldown: number, passed: number): Fields {
 function lossHeaders(loss: Loss | undefined): Headers {
   const gaveUp = { 'Ticketing-Gave-Up': 'true' };
   if (!loss) return gaveUp;
+  if (loss.reason === 'refused') return { 'Ticketing-Loss': loss.reason, ...gaveUp };
   return { 'Ticketing-Loss': loss.reason, 'Ticketing-Loss-Ms': String(Math.max(1, Math.round(loss.time))), ...gaveUp };
 }
 

@@ -6,6 +6,7 @@ import { NODE_FAILURES, failure, isExclusive } from './api';
 import type { Endpoint } from './endpoint';
 import { Choice, type Identity, NONE, type Route, type Sighting, originOf } from './identity';
 import { Lateness } from './lateness';
+import { TIMED_OUT } from './loss';
 import { Outage } from './outage';
 import type { Reply } from './reply';
 import { CLUSTER_REQUIRED, Roster } from './roster';
@@ -92,7 +93,7 @@ export class Cluster implements Servers {
     void answered.then(onAnswer);
     const lacksConnection = operation === 'renew' && sent === Infinity;
     const code = lacksConnection ? 'unreachable' : 'unknown';
-    const overdue = { ...failure(code, `no answer within ${Math.round(timeout)} ms`), isOverdue: true };
+    const overdue = { ...failure(code, `${TIMED_OUT} ${Math.round(timeout)} ms`), isOverdue: true };
     return { ...this.#note(attempt, endpoint, overdue, began), isPending: true };
   }
 

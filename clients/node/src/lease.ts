@@ -1,5 +1,6 @@
 import { Aborter } from './abort';
 import { LockLostError, type StoppedError } from './errors';
+import { type Loss, describeExpiry } from './loss';
 import { TICK, after, now } from './time';
 
 const MARGIN = 1 / 20; // the part of the lease that the work gets for stopping
@@ -16,6 +17,10 @@ export class Lease {
   readonly ended = new Aborter();
   /** Why the last request failed, or "". */
   obstacle = '';
+  /** The message with which a server has refused the client token since the last renewal, or "". */
+  tokenRefusal = '';
+  /** For each key, a function that returns why its lease has run out, if that is known. */
+  readonly explanations = new Map<string, () => Loss | undefined>();
   /** When a handle reached its maximum, if that is why the lock was lost. */
   maximumReachedAt?: number;
   /** Called once, when the lock is lost. */
@@ -69,10 +74,12 @@ export class Lease {
   loss(): LockLostError | undefined {
     if (this.#loss || this.ended.aborted) return this.#loss;
     for (const key of this.#ends.keys()) {
-      if (this.#untilMaximum() <= 0) return this.#reachMaximum(key);
-      if (this.left(key) > 0) continue;
-      const reason = this.obstacle || 'this process was paused, or its event loop was blocked';
-      this.lose(key, `the lease was not renewed in time: ${reason}`);
+      const untilMaximum = this.#untilMaximum();
+      const maximumAt = now() + untilMaximum;
+      // After a long standstill, the lease may have run out before the maximum.
+      if (untilMaximum <= 0 && maximumAt <= this.endOf()) this.#reachMaximum(key, maximumAt);
+      else if (this.left(key) <= 0) this.#expire(key);
+      if (this.#loss) break;
     }
     return this.#loss;
   }
@@ -89,6 +96,7 @@ export class Lease {
     if (this.left(key) <= 0) return;
     this.#ends.set(key, validUntil - this.length * MARGIN);
     this.obstacle = '';
+    this.tokenRefusal = '';
     this.#watch();
   }
 
@@ -119,12 +127,15 @@ export class Lease {
     this.#work.abort(() => new LockLostError(key, 'released', message));
   }
 
-  /** After a long standstill, the lease may have run out before the maximum. */
-  #reachMaximum(key: string): LockLostError | undefined {
-    const reachedAt = now() + this.#untilMaximum();
-    if (reachedAt <= this.endOf()) this.maximumReachedAt = reachedAt;
+  #reachMaximum(key: string, reachedAt: number): void {
+    this.maximumReachedAt = reachedAt;
     this.lose(key, MAXIMUM_REACHED);
-    return this.#loss;
+  }
+
+  #expire(key: string): void {
+    const loss = this.explanations.get(key)?.();
+    const reason = describeExpiry(loss, this.tokenRefusal || this.obstacle);
+    this.lose(key, `the lease was not renewed in time: ${reason}`);
   }
 
   #watch(): void {

@@ -3,17 +3,12 @@
 import { Aborter } from './abort';
 import type { Answer, Fields, Headers } from './api';
 import type { Lease } from './lease';
+import type { Loss } from './loss';
 import type { Source } from './source';
 import { duration } from './terms';
 import { now } from './time';
 
 const DUE_AFTER = 1 / 3; // the part of a lease's pace after which its renewal is due
-
-/** Why a lock was lost, as its release reports it. */
-export interface Loss {
-  reason: 'maximum' | 'no_answer' | 'stalled';
-  time: number;
-}
 
 /** What the renewals of one held key tell the server. */
 export class HeldKey {

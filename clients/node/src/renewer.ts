@@ -4,7 +4,8 @@ import { Aborter, onAbort } from './abort';
 import { AnswerTimes } from './answer-times';
 import { type Answer, BATCH_REFUSED, type Servers, UNSERVED, isTemporary } from './api';
 import { messageOf } from './errors';
-import { type HeldKey, type Loss, Renewal } from './renewal';
+import type { Loss } from './loss';
+import { type HeldKey, Renewal } from './renewal';
 import { PAUSE_STEP, Request } from './request';
 import { Standstills } from './standstills';
 import { MINUTE, TICK, now, timer } from './time';
@@ -58,6 +59,7 @@ export class Renewer {
       this.#setTimer(Infinity);
       if (held.lease.ended.aborted) this.servers.shareConnections?.();
     });
+    held.lease.explanations.set(held.key, () => renewal.loss ?? this.#explainLoss(renewal));
     this.#open.add(renewal);
     this.#wakeBy(renewal.sendAt);
     return renewal;
@@ -173,6 +175,7 @@ export class Renewer {
 
         if (!UNSERVED.includes(answer.code)) this.#lastAnswer = now();
         noteObstacle(renewals, answer.message);
+        if (answer.code === 'unauthorized') noteTokenRefusal(renewals, answer.message);
         if (isBatch && answer.code === 'unknown') this.#suspect(renewals, suspicion, workedSingly);
         await request.pause(MAX_PAUSE);
       }
@@ -231,10 +234,11 @@ export class Renewer {
   }
 
   /** Returns what has used up most of the time between the moment that a renewal was due and the end of its lease. */
-  #explainLoss({ due, end, triedSince }: Renewal): Loss | undefined {
+  #explainLoss({ held, due, end, triedSince }: Renewal): Loss | undefined {
     const half = (end - due) / 2;
     const { total, longest } = this.#standstills.during(due, end);
     if (total > half) return { reason: 'stalled', time: longest };
+    if (held.lease.tokenRefusal) return { reason: 'refused', time: 0 };
 
     const silentSince = Math.max(triedSince, this.#lastAnswer);
     const start = Math.max(silentSince, due);
@@ -259,6 +263,11 @@ function noteObstacle(renewals: Renewal[], message: string): void {
   for (const { held, closed } of renewals) {
     if (!closed.aborted) held.lease.obstacle = message;
   }
+}
+
+/** A server delays such a refusal, so the last and shortest attempts of a lease end with a timeout instead. */
+function noteTokenRefusal(renewals: Renewal[], message: string): void {
+  for (const { held } of renewals.filter(isOpen)) held.lease.tokenRefusal = message;
 }
 
 /** Returns how many renewals fit into the body of a batch. */

@@ -3,6 +3,7 @@
 import { type Answer, BATCH_REFUSED, type Body, type Fields, NODE_FAILURES, failure } from './api';
 import { UntrustedError } from './connection';
 import { NONE, type Sighting } from './identity';
+import { TIMED_OUT } from './loss';
 import { NotHttpError, type Response } from './response';
 import { now } from './time';
 
@@ -29,7 +30,7 @@ export interface Reply extends Answer, Partial<Sighting> {
 
 export class SilenceError extends Error {
   constructor(since: number) {
-    super(`no answer within ${Math.round(now() - since)} ms`);
+    super(`${TIMED_OUT} ${Math.round(now() - since)} ms`);
   }
 }
 

@@ -61,6 +61,7 @@ function endingOf(error) {
     const name = Buffer.from(error.holder).toString('hex');
     return `${byClass} ${error.holderCount} ${error.heldFor} x${name} ${error}`;
   }
+  if (byClass === 'lost') return `lost ${error.message}`;
   const byName = { TimeoutError: 'failed', AbortError: 'cancelled' }[error.name];
   const byCode = { unauthorized: 'unauthorized', invalid: 'invalid', schedule: 'invalid' }[error.code];
   return byClass ?? byName ?? byCode ?? `error ${error.message.replaceAll('\n', ' ')}`;

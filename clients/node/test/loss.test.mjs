@@ -75,7 +75,7 @@ for (const [situation, lose, expected, options] of [
   ['a standstill, and then the maximum', block(20_000), ['stalled', 20_000 - FIRST_TICK], { maximum: 18_000 }],
   ['no leader', replyForLong(NO_LEADER), ['no_answer', LEASE_END - RENEWAL_DUE]],
   ['a forced release', replyForLong({ status: 410, body: NOT_CURRENT }), NO_REASON],
-  ['a rejected client token', replyForLong({ status: 401, body: { code: 'unauthorized' } }), NO_REASON],
+  ['a rejected client token', replyForLong({ status: 401, body: { code: 'unauthorized' } }), ['refused', 0]],
 ]) {
   test(`the release after ${situation} reports ${expected[0] ?? 'no reason'}`, async (t) => {
     assert.deepEqual(await reportedLoss(t, lose, options), expected);

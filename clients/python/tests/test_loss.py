@@ -52,10 +52,14 @@ def test_a_process_that_stood_still_says_for_how_long(proxy: Proxy, key: str, su
 
 @pytest.mark.parametrize(
     ("failure", "expected"),
-    [(refuse(503, "no_leader"), "no_answer"), (lambda send: None, "no_answer"), (refuse(401, "unauthorized"), None)],
+    [
+        (refuse(503, "no_leader"), "no_answer"),
+        (lambda send: None, "no_answer"),
+        (refuse(401, "unauthorized"), "refused"),
+    ],
 )
-def test_a_running_process_reports_only_the_lack_of_an_answer(
-    proxy: Proxy, key: str, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, failure: Any, expected: str | None
+def test_a_running_process_reports_silence_or_a_refused_token(
+    proxy: Proxy, key: str, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, failure: Any, expected: str
 ) -> None:
     monkeypatch.setattr(_loss, "MIN_STANDSTILL", 10 * LEASE)  # so the clock's jumps count as running time
     monkeypatch.setattr(_renewer, "TICK", 0.05)
@@ -67,7 +71,7 @@ def test_a_running_process_reports_only_the_lack_of_an_answer(
     release_lost(handle)
     eventually(lambda: proxy.sent("release"))
     ((name, seconds),) = reported(proxy)
-    assert name == expected and (LEASE / 2 < seconds < LEASE - 30 if expected else seconds == 0)
+    assert name == expected and (LEASE / 2 < seconds < LEASE - 30 if expected == "no_answer" else seconds == 0)
 
 
 def test_a_lock_that_the_server_has_ended_has_no_reason(proxy: Proxy, key: str, suspend: Suspend) -> None:

@@ -550,6 +550,11 @@ impl Cluster {
         self.nodes().iter().any(|node| node.rejects_token() || node.mismatches > 0)
     }
 
+    /// Reports whether a node rejects the client token.
+    pub fn is_token_refused(&self) -> bool {
+        self.nodes().iter().any(|node| node.rejects_token())
+    }
+
     /// Reports whether a session serves, and no other cluster keeps acquires from it.
     pub fn is_ready(&self) -> bool {
         let serving = self.serving.borrow();

@@ -166,6 +166,23 @@ pub struct Error {
     details: Option<Box<Details>>,
 }
 
+/// Why a server says that a grant has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum EndCause {
+    DataLost,
+    Forced,
+}
+
+impl EndCause {
+    pub fn from_code(code: &str) -> Option<Self> {
+        match code {
+            "lost" => Some(Self::DataLost),
+            "forced" => Some(Self::Forced),
+            _ => None,
+        }
+    }
+}
+
 /// What a server has said about a lock or a job.
 #[derive(Clone)]
 enum Details {
@@ -174,6 +191,7 @@ enum Details {
     Pause(Pause),
     Blocker(Blocker),
     Cooldown,
+    Forced,
 }
 
 /// What the caller asked for.
@@ -231,6 +249,19 @@ impl Error {
     pub(crate) fn data_lost(kind: ErrorKind) -> Self {
         let why = "it was restored, recovered, replaced or emptied; another client may have held the lock too";
         Self::new(kind, why).because(ErrorKind::DataLost)
+    }
+
+    /// The end of a lock that an admin has released.
+    pub(crate) fn forced(kind: ErrorKind) -> Self {
+        Self { details: Some(Box::new(Details::Forced)), ..Self::new(kind, "an admin released the lock") }
+    }
+
+    /// Returns why a server has said that the grant has ended.
+    pub(crate) fn end_cause(&self) -> Option<EndCause> {
+        if self.is(ErrorKind::DataLost) {
+            return Some(EndCause::DataLost);
+        }
+        matches!(self.details.as_deref(), Some(Details::Forced)).then_some(EndCause::Forced)
     }
 
     /// A `B` with this code and message.

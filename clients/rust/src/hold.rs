@@ -11,11 +11,12 @@ use crate::{
     broker::{LATER_TIME, RELEASE_TIME, check_cooldown, check_lease},
     claim::Claim,
     cutoff,
+    error::EndCause,
     kept::{Kept, first_of, first_stopped},
     key::check_key,
     limit::Limit,
     log,
-    loss::Loss,
+    loss::{Loss, Reason},
     parent,
     requests::Action,
     session::Session,
@@ -26,6 +27,7 @@ use crate::{
     work_end::WorkEnd,
 };
 
+const ENDED_EARLY: &str = "the lock was released before its lease ended, probably by an admin";
 /// The default lease of a hold. After a holder dies, others wait at most this long.
 const DEFAULT_LEASE: Duration = Duration::from_secs(15);
 /// The longest default lease of a job. It outlasts an ordinary reboot of a single server.
@@ -301,10 +303,10 @@ impl Hold {
 
     /// Fails if one of the locks is lost, or has been asked to stop.
     fn check_undisturbed(&self, kept: &[Kept]) -> Result<(), Error> {
-        let mut locks = kept.iter().map(|kept| &kept.ticket);
-        if let Some(lock) = locks.clone().find(|lock| lock.remaining().is_zero()) {
-            return Err(self.lost(lock));
+        if let Some(lost) = kept.iter().find(|kept| kept.ticket.remaining().is_zero()) {
+            return Err(self.lost(lost));
         }
+        let mut locks = kept.iter().map(|kept| &kept.ticket);
         let stopped = locks.find_map(|lock| Some(Error::stopped(lock.shared_key(), lock.stop_request()?.clone())));
         stopped.map_or(Ok(()), Err)
     }
@@ -536,25 +538,31 @@ impl Hold {
     async fn first_lost(&self, kept: &[Kept]) -> Error {
         let margin = self.margin();
         let (at, ()) = first_of(kept.iter().map(|kept| kept.ticket.ending(margin)).collect()).await;
-        self.lost(&kept[at].ticket)
+        self.lost(&kept[at])
     }
 
-    fn lost(&self, lock: &Lock) -> Error {
-        if lock.is_data_lost() {
-            return Error::data_lost(ErrorKind::Lost).during("hold", lock.shared_key(), None, Duration::ZERO);
-        }
-
-        // Only as text: to callers, the kinds of these reasons mean that no work was done.
-        let reason = match self.broker.ready() {
-            Ok(()) => String::new(),
-            Err(err) if err.is(ErrorKind::AuthenticationFailed) => {
-                format!(": the server no longer accepts the client token: {}", err.why())
-            }
-            Err(err) => format!(": {}", err.why()),
+    fn lost(&self, kept: &Kept) -> Error {
+        let lock = &kept.ticket;
+        let closed = self.broker.cluster().problem().filter(|problem| problem.is(ErrorKind::Closed));
+        let err = match (lock.stated_end(), closed) {
+            (Some(EndCause::DataLost), _) => Error::data_lost(ErrorKind::Lost),
+            (Some(EndCause::Forced), _) => Error::forced(ErrorKind::Lost),
+            (None, Some(closed)) => closed,
+            (None, None) if lock.was_ended_early() => Error::new(ErrorKind::Lost, ENDED_EARLY),
+            (None, None) => Error::new(ErrorKind::Lost, self.why_unrenewed(kept.renewals.why_lost())),
         };
-        let lost = || Error::new(ErrorKind::Lost, format!("the lease was not renewed in time{reason}"));
-        let why = self.broker.cluster().problem().filter(|problem| problem.is(ErrorKind::Closed));
-        why.unwrap_or_else(lost).during("hold", lock.shared_key(), None, Duration::ZERO)
+        err.during("hold", lock.shared_key(), None, Duration::ZERO)
+    }
+
+    /// Returns only text: to callers, the kinds of these reasons mean that no work was done.
+    fn why_unrenewed(&self, loss: Loss) -> String {
+        let mut parts = vec!["the lease was not renewed in time".to_owned()];
+        parts.extend(loss.describe());
+        let is_pause = matches!(loss.reason, Reason::Stalled); // it also breaks the connections
+        if !is_pause && let Err(err) = self.broker.ready() {
+            parts.push(err.why().to_owned());
+        }
+        parts.join(": ")
     }
 
     /// Releases all locks at once. Fails if the server says that one was lost, or confirms no cooldown or record.
@@ -579,8 +587,13 @@ impl Hold {
                     broker.release_later(key.clone(), ending, later_time);
                 } else if err.is(ErrorKind::DataLost) {
                     return Some(Error::data_lost(ErrorKind::Lost).during("hold", &key, None, Duration::ZERO));
+                } else if err.end_cause() == Some(EndCause::Forced) {
+                    return Some(Error::forced(ErrorKind::Lost).during("hold", &key, None, Duration::ZERO));
                 } else if !err.is(ErrorKind::Indeterminate) {
-                    return Some(failed(ErrorKind::Lost, "the server no longer knew the lock".into()));
+                    return Some(failed(
+                        ErrorKind::Lost,
+                        "the server no longer knew the lock, perhaps because an admin released it".into(),
+                    ));
                 }
                 let unconfirmed = |kind| failed(kind, err.why().into());
                 match (recording, cooling) {

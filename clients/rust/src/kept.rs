@@ -92,6 +92,7 @@ impl Renewer {
                 Err(_) if lock.remaining().is_zero() => break,
                 Err(_) => {
                     self.delay().note_refusal();
+                    self.check_token();
                     at = Instant::now() + group;
                 }
             }
@@ -107,7 +108,14 @@ impl Renewer {
             sleep(pause).await;
             if self.broker.cluster().is_refused() {
                 self.delay().note_refusal();
+                self.check_token();
             }
+        }
+    }
+
+    fn check_token(&self) {
+        if self.broker.cluster().is_token_refused() {
+            self.delay().note_token_refusal();
         }
     }
 

@@ -11,7 +11,7 @@ use std::{
 
 use tokio::{sync::Notify, time::sleep};
 
-use crate::{Stop, clock::Moment, source::Source, wire::extension::Trace};
+use crate::{Stop, clock::Moment, error::EndCause, source::Source, wire::extension::Trace};
 
 /// How often a lock is checked against the clock that counts while the machine sleeps.
 const CHECK_TIME: Duration = Duration::from_secs(1);
@@ -85,8 +85,8 @@ struct Lease {
     end: Moment,
     /// Released, lost, or expired by this client's count. It never comes back.
     over: bool,
-    /// It is over because the server has lost its data.
-    data_lost: bool,
+    /// Why it is over, if a server has said so.
+    ending: Option<EndCause>,
     /// A [`Hold`](crate::Hold) or a release with a cooldown ends this lock, also if the broker closes.
     kept: bool,
 }
@@ -102,7 +102,7 @@ impl Lock {
         trace: Option<Trace>,
     ) -> Self {
         let domain = if durable { Domain::Cluster } else { Domain::SingleProcess };
-        let lease = Mutex::new(Lease { end, over: false, data_lost: false, kept: false });
+        let lease = Mutex::new(Lease { end, over: false, ending: None, kept: false });
         let (over, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
         let (tick, source) = (OnceLock::new(), OnceLock::new());
         Self(Arc::new(Shared {
@@ -260,14 +260,21 @@ impl Lock {
         self.0.over.notify_waiters();
     }
 
-    /// Like [`finish`](Self::finish), because the server has lost its data.
-    pub(crate) fn finish_with_data_lost(&self) {
-        self.lease().data_lost = true;
+    /// Like [`finish`](Self::finish), with the reason that a server has given.
+    pub(crate) fn finish_because(&self, ending: Option<EndCause>) {
+        if ending.is_some() {
+            self.lease().ending = ending;
+        }
         self.finish();
     }
 
-    pub(crate) fn is_data_lost(&self) -> bool {
-        self.lease().data_lost
+    pub(crate) fn stated_end(&self) -> Option<EndCause> {
+        self.lease().ending
+    }
+
+    /// Reports whether the lock is over although its lease isn't.
+    pub(crate) fn was_ended_early(&self) -> bool {
+        self.remaining().is_zero() && !self.end().remaining().is_zero()
     }
 
     /// Keeps `close` from releasing the lock.

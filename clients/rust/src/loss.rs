@@ -17,12 +17,26 @@ pub(crate) enum Reason {
     Unknown = 0,
     NoAnswer = 2,
     Stalled = 3,
+    Refused = 4,
 }
 
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Loss {
     pub reason: Reason,
     pub lasted: Duration,
+}
+
+impl Loss {
+    /// Returns the reason for an error's text.
+    pub fn describe(self) -> Option<String> {
+        let seconds = self.lasted.as_secs_f64();
+        match self.reason {
+            Reason::Unknown => None,
+            Reason::NoAnswer => Some(format!("no server answered for {seconds:.1} s")),
+            Reason::Stalled => Some(format!("this process was paused for at least {seconds:.1} s, or a task blocked")),
+            Reason::Refused => Some("the server no longer accepts the client token".into()),
+        }
+    }
 }
 
 /// What has happened since the last renewal of a lock.
@@ -45,6 +59,8 @@ pub(crate) struct Delay {
     longest: Duration,
     /// A server has refused the renewal or the client.
     refused: bool,
+    /// A server has refused the client token.
+    token_refused: bool,
     /// The result of the first call of `conclude`.
     loss: Option<Loss>,
 }
@@ -63,6 +79,7 @@ impl Delay {
             unseen: Duration::ZERO,
             longest: Duration::ZERO,
             refused: false,
+            token_refused: false,
             loss: None,
         }
     }
@@ -78,14 +95,17 @@ impl Delay {
         self.refused = true;
     }
 
+    pub fn note_token_refusal(&mut self) {
+        self.token_refused = true;
+    }
+
     /// Returns why the lock is lost. `renewed_at` is when a server last renewed any lock of the broker.
     pub fn conclude(&mut self, lock: &Lock, renewed_at: Instant) -> Loss {
         if let Some(loss) = self.loss {
             return loss;
         }
         self.note_running();
-        let was_ended_early = lock.remaining().is_zero() && !lock.end().remaining().is_zero();
-        let loss = if self.refused || was_ended_early { Loss::default() } else { self.why_unrenewed(renewed_at) };
+        let loss = if lock.was_ended_early() { Loss::default() } else { self.why_unrenewed(renewed_at) };
         self.loss = Some(loss);
         loss
     }
@@ -115,7 +135,10 @@ impl Delay {
         if self.stood > due / 2 {
             return Loss { reason: Reason::Stalled, lasted: self.longest };
         }
-        let Some(tried_at) = self.tried_at else { return Loss::default() };
+        if self.token_refused {
+            return Loss { reason: Reason::Refused, lasted: Duration::ZERO };
+        }
+        let Some(tried_at) = self.tried_at.filter(|_| !self.refused) else { return Loss::default() };
 
         // A server that has renewed another lock wasn't silent, although this one may have waited for its turn.
         let silence = self.ran_at.timer.min(self.end.timer).saturating_duration_since(tried_at.max(renewed_at));

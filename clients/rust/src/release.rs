@@ -13,6 +13,7 @@ use crate::{
     broker::{Background, FIRST_PAUSE, LONGEST_PAUSE, RELEASE_TIME, check_cooldown, check_lease, place},
     clock::Moment,
     cluster::Cluster,
+    error::EndCause,
     key::check_key,
     requests::{Action, Change, Changed, Confirmed},
     unanswered::{Sent, Unanswered},
@@ -110,8 +111,7 @@ impl TicketBroker {
                 }
                 return Err(lost("renewed too late; the lock is being released"));
             }
-            Err(err) if err.is(ErrorKind::DataLost) => lock.finish_with_data_lost(),
-            Err(err) if err.kind() == ErrorKind::NotCurrent => lock.finish(),
+            Err(err) if err.kind() == ErrorKind::NotCurrent => lock.finish_because(err.end_cause()),
             _ => {}
         }
         result
@@ -160,14 +160,17 @@ impl TicketBroker {
                 node = Some(session.route.addr.clone());
                 match outcome {
                     Changed::Done(confirmed) => return Ok(confirmed),
-                    Changed::NotCurrent { data_lost } => {
+                    Changed::NotCurrent { cause } => {
                         // A server without an identity can't say so.
                         let is_stand_in = !broker.cluster.accepts(session.report().granting);
-                        if data_lost || is_stand_in {
+                        if cause == Some(EndCause::DataLost) || is_stand_in {
                             return Err(Error::data_lost(ErrorKind::NotCurrent));
                         }
-                        let err = Error::new(ErrorKind::NotCurrent, "already released, or the lease expired");
                         let retried = !action.is_renewal() && maybe_sent;
+                        if cause == Some(EndCause::Forced) && !retried {
+                            return Err(Error::forced(ErrorKind::NotCurrent));
+                        }
+                        let err = Error::new(ErrorKind::NotCurrent, "already released, or the lease expired");
                         return Err(if retried { err.because(ErrorKind::Indeterminate) } else { err });
                     }
                     Changed::Rejected(err) => return Err(err),
@@ -254,7 +257,7 @@ async fn apply_late_answers(cluster: Arc<Cluster>, mut others: Unanswered, lock:
             Changed::Done(confirmed) => {
                 lock.extend(confirmed.sent.after(Duration::from_secs(lease.into())));
             }
-            Changed::NotCurrent { data_lost: true } => lock.finish_with_data_lost(),
+            Changed::NotCurrent { cause } => lock.finish_because(cause),
             _ => lock.finish(),
         }
     }

@@ -17,6 +17,7 @@ use crate::{
     claim::Claim,
     clock::Moment,
     connect::closed_by_server,
+    error::EndCause,
     identity::{Age, Identity},
     places::Place,
     source::Source,
@@ -302,9 +303,9 @@ pub(crate) struct Confirmed {
 /// The outcome of an action.
 pub(crate) enum Changed {
     Done(Confirmed),
-    /// An `N`, which may say that the server has lost its data.
+    /// An `N`, which may say why the grant has ended.
     NotCurrent {
-        data_lost: bool,
+        cause: Option<EndCause>,
     },
     /// An `F`, or the server lacks a feature.
     Rejected(Error),
@@ -538,7 +539,9 @@ impl State {
                 sent: self.sent[at].sent.expect("it was sent"),
                 stop: reply.extended.as_ref().and_then(Stop::from_reply),
             }),
-            (b'N', _) => Changed::NotCurrent { data_lost: reply.extended.is_some_and(|fields| fields.code == "lost") },
+            (b'N', _) => {
+                Changed::NotCurrent { cause: reply.extended.and_then(|fields| EndCause::from_code(fields.code)) }
+            }
             (b'F', _) => Changed::Rejected(failure(&reply.extended.unwrap_or_default())),
             _ => return Err(unexpected(reply)),
         };

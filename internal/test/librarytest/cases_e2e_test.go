@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 // casesAtOnce is how many cases of one form run in parallel. They mostly wait, but a burst would delay renewals.
@@ -144,6 +146,7 @@ type play struct {
 	holders   map[grant]string    // a letter, or "rival"
 	route     *route
 	routeFile string
+	revocable *testcluster.Cluster // the server behind $revocable
 	mend      func()
 	periodEnd time.Time
 	calledAt  time.Time // of the latest hold
@@ -228,6 +231,9 @@ func (p *play) tidy() {
 func (p *play) expand(text string) string {
 	if strings.Contains(text, "$network") {
 		p.openRoute()
+	}
+	if strings.Contains(text, "$revocable") {
+		text = strings.ReplaceAll(text, "$revocable", p.revocableFile())
 	}
 	lastSecond := fmt.Sprint(p.periodEnd.Unix() - 1)
 	text = strings.NewReplacer("@", p.prefix, "$network", p.routeFile, "$last-second", lastSecond, "$block", p.lane.block).Replace(text)

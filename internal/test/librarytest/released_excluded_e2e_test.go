@@ -85,6 +85,13 @@ var excludedTests = map[string][]excludedTest{
 		{"clients/python/tests/test_client_file.py", "test_files_mean_the_same_as_in_go", expectsOldAdvice},
 		{rustTests + "input.rs", "token_files_mean_the_same_as_in_go", readsUTF16},
 		{rustTests + "client_file.rs", "", "It imports the private JSON parser, which serde_json has replaced."},
+		{"client/lossreason_test.go", "TestAnOutageIsTheReasonUnlessTheServerRefusesTheClient", expectsNoReason},
+		{"clients/node/test/loss.test.mjs", "", expectsNoReason},
+		{"clients/python/tests/test_loss.py", "test_a_running_process_reports_only_the_lack_of_an_answer", expectsNoReason},
+		{rustTests + "losses.rs", "an_outage_is_the_reason_unless_the_server_refuses_the_client", expectsNoReason},
+		{javaTests + "LeaseTest.java", "", expectsNoReason},
+		{javaTests + "RenewalsTest.java", "realServerDecidesEachLockOfABatch", expectsNoReason},
+		{javaTests + "HandOffTest.java", "", "It calls the private Hold.revoke, which has lost a parameter."},
 	},
 }
 
@@ -101,5 +108,6 @@ const (
 	passesConnect        = "It passes the argument connect to fence.PostgreSQL. frozen_after=None replaces that."
 	readsUTF16           = "It expects the library to read a file in UTF-16."
 	expectsOldAdvice     = "It expects other words in the errors for files that aren't in UTF-8."
+	expectsNoReason      = "It expects no reason for a loss through a refused client token or an admin's release."
 	checksInSavepoint    = "It expects a check inside a savepoint to pass, although that protects nothing."
 )

@@ -70,6 +70,9 @@ var runnerSteps = map[string]runnerStep{
 	"blocker age":     onBlocker((*play).blockerAge),
 	"blocker message": onBlocker((*play).blockerMessage),
 
+	"loss reason":  (*play).lossReason,
+	"token revoke": silent((*play).revokeToken),
+
 	"network cut":   silent(func(p *play, _ string) { p.mend = p.openRoute().cut() }),
 	"network mend":  silent(func(p *play, _ string) { p.mend() }),
 	"network reset": silent((*play).resetNetwork),

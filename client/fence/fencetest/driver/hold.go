@@ -46,9 +46,13 @@ func wordFor(err error, meanings []meaning) string {
 		return "ok"
 	}
 	for _, m := range meanings {
-		if errors.Is(err, m.err) {
-			return m.word + describeBlocker(err)
+		if !errors.Is(err, m.err) {
+			continue
 		}
+		if m.word == "lost" {
+			return m.word + " " + strings.ReplaceAll(err.Error(), "\n", " ")
+		}
+		return m.word + describeBlocker(err)
 	}
 	return "error " + err.Error()
 }

@@ -699,7 +699,8 @@ def _release_headers(lease: Lease, key: str) -> Headers:
         headers["Ticketing-Gave-Up"] = "true"
     if gave_up and lease.cause:
         headers["Ticketing-Loss"] = lease.cause.name
-        headers["Ticketing-Loss-Ms"] = str(max(1, round(lease.cause.seconds * 1000)))
+        if lease.cause.seconds:
+            headers["Ticketing-Loss-Ms"] = str(max(1, round(lease.cause.seconds * 1000)))
     if lease.returned_at is not None:
         idle = time.monotonic() - lease.returned_at
         if gave_up or idle >= MIN_IDLE:

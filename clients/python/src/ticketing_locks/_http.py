@@ -24,6 +24,7 @@ from ._threads import PerProcess, waiting
 from ._tls import Tls
 from ._values import now
 
+TIMED_OUT = "no answer within"  # begins the message of an attempt that has reached its limit
 MAX_ANSWER = 1 << 20
 MAX_LOOKUPS = 32  # of one host name at once; a lookup that hangs can't be ended, and keeps its thread
 LOOKUP_PAUSE = 0.01  # seconds between two looks for room among them
@@ -193,7 +194,7 @@ class Connection:
         deadline = now() + timeout
         while not (response := self.receive()):
             if now() >= deadline:
-                raise TimeoutError(f"no answer within {timeout:.1f} s")
+                raise TimeoutError(f"{TIMED_OUT} {timeout:.1f} s")
             wait_readable([self], max(0, deadline - now()))
         return response
 

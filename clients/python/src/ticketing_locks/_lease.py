@@ -12,8 +12,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
+from ._answer import NO_SERVICE, Answer
 from ._errors import Stopped
-from ._loss import Cause, Pulse, explain_expiry
+from ._loss import Cause, Pulse, describe_expiry, explain_expiry
 from ._outcome import INTERRUPTED, Ending
 from ._values import DAY, now
 
@@ -22,7 +23,6 @@ log = logging.getLogger("ticketing_locks")
 MARGIN = 1 / 20  # the part of the lease that the work gets for stopping
 MAX_INTERVAL = 25  # seconds between two renewals of a key; it keeps the connection in the pool
 TICK = 1  # timers stand still while the machine sleeps, so waits read the clock this often
-PAUSED = "this process paused, or a call kept the GIL or gevent's loop for too long"
 AT_MAXIMUM = "the handle has reached its maximum: release it sooner, extend it, or pass a greater maximum"
 INHERITED = (
     "lock %r: this process was forked after the handle was acquired, so it can't renew or release the lock, which "
@@ -77,6 +77,7 @@ class Lease:
         self.watchers: list[object] = []  # callbacks that must get their turn before the release
         self._ends: dict[str, float] = {}  # of the granted keys
         self._unanswered_since: dict[str, float] = {}  # the keys whose latest renewals have found no service
+        self._refusal: Answer | None = None  # the latest since a renewal has succeeded
         self._granted_at = math.inf
         self._maximum_at = math.inf  # of a handle
         self._first_end = math.inf  # the earliest of these times
@@ -119,13 +120,14 @@ class Lease:
         """Return when a key is due for its next renewal."""
         return self._ends[key] - self.length * (1 - MARGIN) + self.renewal_interval()
 
-    def note_failure(self, key: str, message: str, unanswered_since: float) -> None:
-        """Note that a renewal has failed. The time is infinite if a server has refused it."""
-        self.obstacle = message
-        if unanswered_since == math.inf:
-            self.note_answer(key)
+    def note_failure(self, key: str, answer: Answer, began: float) -> None:
+        """Note that a renewal has failed. A refusal outlasts later timeouts, because servers delay their refusals."""
+        self.obstacle = answer.message
+        if answer.code in NO_SERVICE:
+            self._unanswered_since.setdefault(key, began)
         else:
-            self._unanswered_since.setdefault(key, unanswered_since)
+            self._refusal = answer
+            self.note_answer(key)
 
     def note_answer(self, key: str) -> None:
         """Note that a server has answered this client, so a loss isn't due to the silence before."""
@@ -147,9 +149,17 @@ class Lease:
             if self._maximum_at <= self._ends[key]:
                 self.lose(key, AT_MAXIMUM, Cause("maximum", self._maximum_at - self._granted_at))
                 return
-            since = self._unanswered_since.get(key, math.inf)
-            cause = explain_expiry(self.pulse, self.renewal_time(key), self._ends[key], since) if self.pulse else None
-            self.lose(key, f"the lease was not renewed in time: {self.obstacle or PAUSED}", cause)
+            cause = self._explain_expiry(key)
+            has_other_cause = cause is not None and cause.name != "refused"
+            obstacle = self._refusal.message if self._refusal and not has_other_cause else self.obstacle
+            self.lose(key, f"the lease was not renewed in time: {describe_expiry(cause, obstacle)}", cause)
+
+    def _explain_expiry(self, key: str) -> Cause | None:
+        if not self.pulse:
+            return None
+        since = self._unanswered_since.get(key, math.inf)
+        is_token_refused = self._refusal is not None and self._refusal.code == "unauthorized"
+        return explain_expiry(self.pulse, self.renewal_time(key), self._ends[key], since, is_token_refused)
 
     def become_handle(self, maximum: float) -> None:
         """Start counting toward a handle's maximum."""
@@ -220,7 +230,8 @@ class Lease:
                 self._unanswered_since.pop(key, None)
             else:
                 return
-            self.obstacle, self._first_end = "", min(self._maximum_at, *self._ends.values())
+            self.obstacle, self._refusal = "", None
+            self._first_end = min(self._maximum_at, *self._ends.values())
 
     def lose(self, key: str, reason: str, cause: Cause | None = None) -> None:
         with self._mutex:

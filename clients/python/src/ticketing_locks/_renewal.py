@@ -5,7 +5,7 @@ import math
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from ._answer import NO_BATCHES, NO_SERVICE, NODE_FAILURES, Answer
+from ._answer import NO_BATCHES, NODE_FAILURES, Answer
 from ._lease import Lease
 from ._source import Source, source_headers, source_text
 from ._trace import Headers
@@ -64,7 +64,7 @@ class Renewal:
 
     def note_failure(self, answer: Answer, began: float) -> None:
         if answer.code != NO_BATCHES:
-            self.lease.note_failure(self.key, answer.message, began if answer.code in NO_SERVICE else math.inf)
+            self.lease.note_failure(self.key, answer, began)
 
 
 class _Body(dict[str, Any]):

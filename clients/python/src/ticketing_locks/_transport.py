@@ -26,7 +26,7 @@ from ._answer import (
 )
 from ._backlog import Backlog
 from ._config import Config, FromClientFile
-from ._http import Connection, Head, NotHTTP, Response, connect_once, header_lines, wait_readable
+from ._http import TIMED_OUT, Connection, Head, NotHTTP, Response, connect_once, header_lines, wait_readable
 from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
 from ._lateness import Lateness
 from ._lease import Lease
@@ -436,7 +436,7 @@ class Request:
 
     def _time_out(self, latest: _Attempt) -> Answer:
         self.has_timed_out = True
-        return self._judge(latest.node, Answer("unknown", f"no answer within {now() - latest.sent:.1f} s"))
+        return self._judge(latest.node, Answer("unknown", f"{TIMED_OUT} {now() - latest.sent:.1f} s"))
 
     def _earlier_answer(self, but: _Attempt | None = None) -> Answer | None:
         for attempt in self._pending.copy():

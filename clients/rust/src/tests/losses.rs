@@ -9,6 +9,7 @@ use crate::{TicketBroker, clock::tests::SLEPT};
 
 const NO_ANSWER: u64 = 2;
 const STALLED: u64 = 3;
+const REFUSED: u64 = 4;
 
 /// Starts a hold with a lease of 6 s, and returns right after its first renewal. The next one is due after 1.8 to 2 s,
 /// and the hold gives up after 5.7 s.
@@ -49,7 +50,7 @@ async fn a_silent_server_is_the_reason_despite_a_short_standstill() {
 
 #[tokio::test(start_paused = true)]
 async fn an_outage_is_the_reason_unless_the_server_refuses_the_client() {
-    for (error, reason, time) in [("Eno_leader\n", NO_ANSWER, 3600..=4100), ("Eauth_failed\n", 0, 0..=0)] {
+    for (error, reason, time) in [("Eno_leader\n", NO_ANSWER, 3600..=4100), ("Eauth_failed\n", REFUSED, 0..=0)] {
         let (_broker, mut node, peer) = hold_renewed().await;
         drop(peer);
         let refuse = async {

@@ -190,11 +190,13 @@ final class Holder {
     }
 
     private String describe(Throwable failure) {
-        List<String> codes = Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()))
-                .flatMap(each -> each instanceof TicketingException e ? Stream.of(e.code()) : Stream.empty()).toList();
+        List<TicketingException> errors = Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()))
+                .flatMap(each -> each instanceof TicketingException e ? Stream.of(e) : Stream.empty()).toList();
         for (String code : List.of("stopped", "lost")) {
-            if (codes.contains(code)) {
-                return code;
+            for (TicketingException error : errors) {
+                if (error.code().equals(code)) {
+                    return code.equals("lost") ? code + " " + error.getMessage() : code;
+                }
             }
         }
         if (failure == ownFailure) {

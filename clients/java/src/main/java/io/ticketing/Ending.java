@@ -24,7 +24,9 @@ record Ending(boolean errored, boolean gaveUp, Deadline returned, LossCause caus
         }
         if (cause != null) {
             add.accept("Ticketing-Loss", cause.name());
-            add.accept("Ticketing-Loss-Ms", Long.toString(Math.max(1, cause.millis())));
+            if (!cause.equals(LossCause.REFUSED)) {
+                add.accept("Ticketing-Loss-Ms", Long.toString(Math.max(1, cause.millis())));
+            }
         }
         if (returned == null) {
             return;

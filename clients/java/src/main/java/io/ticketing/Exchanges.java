@@ -20,6 +20,9 @@ import java.util.concurrent.TimeoutException;
  * <p>The first copy runs in the caller's thread, where an interrupt closes it. Later ones have a thread each.
  */
 final class Exchanges implements AutoCloseable {
+    /** Begins the message of an attempt that has reached its limit. */
+    static final String TIMED_OUT = "no answer within";
+
     /** The limit of unanswered copies. */
     static final int MAX_OPEN = 4;
 
@@ -147,7 +150,7 @@ final class Exchanges implements AutoCloseable {
     }
 
     static Answer silence(Duration timeout) {
-        String message = "no answer within " + Durations.show(Duration.ofMillis(timeout.toMillis()));
+        String message = TIMED_OUT + " " + Durations.show(Duration.ofMillis(timeout.toMillis()));
         return Answer.failure(Kind.SILENCE, Answer.UNKNOWN, message, null);
     }
 

@@ -47,7 +47,7 @@ public final class FakeLocks {
         if (!server.evict(key)) {
             throw new IllegalStateException("take away \"" + key + "\": nobody holds the key");
         }
-        holdsOf(key).forEach(hold -> hold.revoke(key, false));
+        holdsOf(key).forEach(hold -> hold.revoke(key));
     }
 
     /**

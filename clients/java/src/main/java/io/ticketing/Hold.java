@@ -16,6 +16,8 @@ import java.util.concurrent.TimeUnit;
  * listeners run under it, so the renewer and the keeper's checks never take it.
  */
 final class Hold {
+    private static final String ENDED_BY_SERVER = "the server has ended the lock";
+
     /** How often the leases are checked against the wall clock. Timers don't count while the machine sleeps. */
     static final Duration CHECK_TIME = Timer.TICK;
 
@@ -52,10 +54,13 @@ final class Hold {
     /** The cause is null if the client can't tell the server more than that knows. */
     private record Loss(String key, String reason, boolean isTimeout, LossCause cause) {
         /** Returns the loss of a grant that the server no longer has. */
-        static Loss revoked(String key, boolean hasLostData) {
-            String reason = hasLostData
-                    ? "the server has lost its data, or was restored or replaced, and no longer knows this grant"
-                    : "the server has ended the lock";
+        static Loss revoked(String key, Answer answer) {
+            String reason = ENDED_BY_SERVER;
+            if (answer.isLost()) {
+                reason = "the server has lost its data, or was restored or replaced, and no longer knows this grant";
+            } else if (answer.flag("forced")) {
+                reason = "an admin released the lock";
+            }
             return new Loss(key, reason, false, null);
         }
 
@@ -140,9 +145,10 @@ final class Hold {
         Lease lease = grant.lease;
         Optional<Answer> revocation = lease.revocation();
         if (revocation.isPresent()) {
-            return Loss.revoked(grant.key(), revocation.get().isLost());
+            return Loss.revoked(grant.key(), revocation.get());
         }
-        return new Loss(grant.key(), lease.whyExpired(), false, lease.causeOfExpiry(locks.keeper.stalls));
+        LossCause cause = lease.causeOfExpiry(locks.keeper.stalls);
+        return new Loss(grant.key(), lease.whyExpired(cause), false, cause);
     }
 
     synchronized boolean mayWork() {
@@ -238,9 +244,9 @@ final class Hold {
         return true;
     }
 
-    /** Takes note that the server has ended a grant, or has lost it with its data. */
-    synchronized void revoke(String key, boolean hasLostData) {
-        lose(Loss.revoked(key, hasLostData));
+    /** Takes note that the server has ended a grant. */
+    synchronized void revoke(String key) {
+        lose(new Loss(key, ENDED_BY_SERVER, false, null));
         notifyListeners();
     }
 
@@ -301,7 +307,7 @@ final class Hold {
             }
             String key = grant.key();
             if (answer.is("not_current")) {
-                failures.add(0, Loss.revoked(key, answer.isLost()).exception(null));
+                failures.add(0, Loss.revoked(key, answer).exception(null));
             } else if (mustRecord) {
                 failures.add(new TicketingException("release", key, "not_recorded",
                         "no server confirmed the success, so the job may run again: " + answer, answer.cause()));

@@ -25,6 +25,8 @@ final class Lease {
     /** When the first of a series of renewals began that no node has answered, or null. */
     private Deadline unansweredSince;
     private Answer failure;
+    /** The latest refusal of the client token since the last confirmation, or null. */
+    private Answer tokenRefusal;
     private Answer revocation;
 
     /** The answer is the server's grant. */
@@ -114,6 +116,9 @@ final class Lease {
             confirm(answer);
             return;
         }
+        if (answer.is("unauthorized")) {
+            tokenRefusal = answer;
+        }
         if (!answer.isNodeFailure()) {
             unansweredSince = null;
         } else if (unansweredSince == null) {
@@ -137,10 +142,21 @@ final class Lease {
         retry = null;
         unansweredSince = null;
         failure = null;
+        tokenRefusal = null;
     }
 
-    synchronized String whyExpired() {
-        return "the lease was not renewed in time" + (failure == null ? "" : ": " + failure);
+    /** The cause is that of {@link #causeOfExpiry}, and may be null. */
+    synchronized String whyExpired(LossCause cause) {
+        String lastFailure = failure == null ? "" : ": " + failure;
+        String reason = switch (cause == null ? "" : cause.name()) {
+            case "stalled" -> ": this process was paused for at least " + cause.time();
+            case "refused" -> ": the server no longer accepts the client token: " + tokenRefusal;
+            // One attempt's limit would read like the outage's length.
+            case "no_answer" -> ": no server answered for " + cause.time()
+                    + (lastFailure.contains(Exchanges.TIMED_OUT) ? "" : lastFailure);
+            default -> lastFailure;
+        };
+        return "the lease was not renewed in time" + reason;
     }
 
     /** Returns what has filled most of the time between the due renewal and the end of the lease, or null. */
@@ -150,6 +166,9 @@ final class Lease {
         Stalls.Sum stalled = stalls.between(due.wallMillis(), endMillis);
         if (stalled.total() > half) {
             return new LossCause("stalled", stalled.longest());
+        }
+        if (tokenRefusal != null) {
+            return LossCause.REFUSED;
         }
 
         if (unansweredSince == null) {

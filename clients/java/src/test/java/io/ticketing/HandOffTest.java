@@ -26,7 +26,7 @@ class HandOffTest {
         });
         try {
             Lock lock = Locks.builder().urls(proxy.url()).build().hold(UUID.randomUUID().toString()).handOff();
-            lock.hold.revoke(lock.key(), false);
+            lock.hold.revoke(lock.key());
             CompletableFuture.runAsync(() -> close.accept(lock)).exceptionally(lost -> null).get();
             return hasIdle.get();
         } finally {

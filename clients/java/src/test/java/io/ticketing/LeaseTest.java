@@ -38,7 +38,7 @@ class LeaseTest {
     void silenceAfterARefusedBatchIsTheReportedFailure() {
         lease.count(Answer.batchRefused(), at(80));
         lease.count(Answer.unknown("no answer in time"), at(81));
-        assertThat(lease.whyExpired()).contains("no answer in time");
+        assertThat(lease.whyExpired(null)).contains("no answer in time");
     }
 
     @Test
@@ -112,10 +112,10 @@ class LeaseTest {
     }
 
     @Test
-    void refusedClientIsNoCause() {
+    void refusedTokenOutlastsLaterSilence() {
         fail(80, 503, "no_leader");
         fail(230, 401, "unauthorized");
         fail(231, 503, "no_leader");
-        assertThat(lease.causeOfExpiry(stalls)).isNull();
+        assertThat(lease.causeOfExpiry(stalls)).isEqualTo(LossCause.REFUSED);
     }
 }
