@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,13 +23,17 @@ const TooOldTodo = "Use the server's own version of ticketing, or upgrade the se
 	"A single server only needs a restart with the new program.\n" +
 	"Upgrade a cluster to 0.10.0 first, or stop all of its nodes before you start one with the new program."
 
-// unsupported matches the versions before 0.10.0.
-var unsupported = regexp.MustCompile(`^0\.\d\.`)
+// isTooOld reports whether a version is before 0.10.0.
+func isTooOld(version string) bool {
+	rest, isZero := strings.CutPrefix(version, "0.")
+	minor, _, _ := strings.Cut(rest, ".")
+	return isZero && len(minor) == 1
+}
 
 // versionCheck is what a server has told about versions. All copies of its Endpoint share it.
 type versionCheck struct {
-	nodeIsSupported   atomic.Bool
-	leaderIsSupported atomic.Bool // or the server is its own leader
+	nodeIsSupported atomic.Bool
+	leaderIsSettled atomic.Bool // it is supported or too slow to tell, or the server is its own leader
 }
 
 // nodeVersion is the part of GET /node that every version sends.
@@ -60,7 +64,7 @@ func (c *Client) checkVersions(ctx context.Context, s Endpoint, q *Request) erro
 		}
 	}
 	mayBeForwarded := !q.Query.Has("local")
-	if mayBeForwarded && known.nodeIsSupported.Load() && !known.leaderIsSupported.Load() {
+	if mayBeForwarded && known.nodeIsSupported.Load() && !known.leaderIsSettled.Load() {
 		return c.checkLeader(ctx, s)
 	}
 	return nil
@@ -79,15 +83,16 @@ func (c *Client) checkNode(ctx context.Context, s Endpoint) error {
 		return err
 	}
 
-	if unsupported.MatchString(node.Version) {
+	if isTooOld(node.Version) {
 		return fmt.Errorf("%s runs version %s: %w", s.Name, node.Version, ErrTooOld)
 	}
-	s.versions.leaderIsSupported.Store(node.Leader.ID == node.ID)
+	s.versions.leaderIsSettled.Store(node.Leader.ID == node.ID)
 	s.versions.nodeIsSupported.Store(true)
 	return nil
 }
 
-// checkLeader asks for the overview, because a follower doesn't forward GET /node.
+// checkLeader asks for the overview, because a follower doesn't forward GET /node. A leader that is too slow is
+// asked only once, or each further request would lose that much of its own time limit.
 func (c *Client) checkLeader(ctx context.Context, s Endpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderVersionTimeout)
 	defer cancel()
@@ -96,9 +101,10 @@ func (c *Client) checkLeader(ctx context.Context, s Endpoint) error {
 	}
 	err := c.send(ctx, s, &Request{Path: "/overview"}, Decode(&overview))
 	leader := overview.Node
-	if unsupported.MatchString(leader.Version) {
+	if isTooOld(leader.Version) {
 		return fmt.Errorf("the leader, node %s, runs version %s: %w", leader.ID, leader.Version, ErrTooOld)
 	}
-	s.versions.leaderIsSupported.Store(err == nil)
+	isTooSlow := errors.Is(ctx.Err(), context.DeadlineExceeded)
+	s.versions.leaderIsSettled.Store(err == nil || isTooSlow)
 	return nil
 }
