@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
@@ -41,12 +42,14 @@ func splitAction(text string) (name, outcome, reason string) {
 	return name, outcome, reason
 }
 
-var pauseTarget = regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+))?$`)
+var pauseTarget = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+))?$`)
+})
 
 // splitPause returns the pause in the stored target of an action, and the fencing token of the grant that it stopped.
 // Without a pause, both are zero.
 func splitPause(target string) (pause units.Millis, token string) {
-	match := pauseTarget.FindStringSubmatch(target)
+	match := pauseTarget().FindStringSubmatch(target)
 	if match == nil {
 		return 0, ""
 	}
