@@ -2,7 +2,6 @@ package notify
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -25,7 +24,7 @@ const (
 type repeats struct {
 	at    time.Time      // of the next round
 	due   []string       // the subjects that this round has yet to post
-	ended map[string]end // by subject; at most one for each problem that has ended within endRepeatTime
+	ended map[string]end // by subject; it grows only while the receiver accepts messages
 }
 
 // end is a closing event that the receiver has accepted.
@@ -43,6 +42,17 @@ func (r *repeats) noteEnds(delivered []event) {
 	}
 }
 
+// forgetOldEnds forgets the ends that the receiver has just accepted for the last time. An end outlasts endRepeatTime
+// while the receiver is down, because it may lose that end, and only a request can show that it works again.
+func (r *repeats) forgetOldEnds(repeated []event) {
+	for _, e := range repeated {
+		id := e.Subject.String()
+		if time.Since(r.ended[id].deliveredAt)+repeatInterval > endRepeatTime {
+			delete(r.ended, id)
+		}
+	}
+}
+
 // startRound lists the problems to repeat. It leaves out those that have just been posted.
 func (j *journal) startRound(now time.Time) {
 	r := &j.repeats
@@ -53,7 +63,6 @@ func (j *journal) startRound(now time.Time) {
 			r.due = append(r.due, id)
 		}
 	}
-	maps.DeleteFunc(r.ended, func(_ string, e end) bool { return now.Sub(e.deliveredAt) > endRepeatTime })
 	for id, e := range r.ended {
 		if now.Sub(e.deliveredAt) >= repeatInterval/2 {
 			r.due = append(r.due, id)
@@ -85,7 +94,10 @@ func (s *sender) repeat(ctx context.Context, j *journal, v *view) {
 	}
 
 	_, err := s.post(ctx, s.format.next(b, s.target, v.Origin).body)
-	if err != nil && ctx.Err() == nil {
+	switch {
+	case err == nil:
+		r.forgetOldEnds(b.Events)
+	case ctx.Err() == nil:
 		s.Logger.Warn("cannot post to the webhook; the open problems are repeated in a minute", "error", err)
 		r.due = nil
 	}

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"net/http"
 	"slices"
 	"testing"
 	"time"
@@ -60,4 +61,30 @@ func TestTheEndOfAnOutageIsRepeatedOnlyIfNoNodeCanBeReportingOne(t *testing.T) {
 			t.Errorf("%s: want %v", name, c.want)
 		}
 	}
+}
+
+// A team's receiver gets no alert about its own failure, so only a repeat can show that it works again.
+func TestAnEndIsRepeatedUntilAlertmanagerIsBack(t *testing.T) {
+	inWorld(t, []config.Target{receiver("alerts", config.FormatAlertmanager, "billing/")}, func(w *world) {
+		w.run("billing/a", lock.Failed)
+		w.during(time.Minute)
+		w.run("billing/a", lock.Succeeded)
+		w.during(time.Minute)
+		w.status["alerts"] = http.StatusBadGateway
+		w.during(2 * endRepeatTime)
+
+		w.status["alerts"] = http.StatusOK
+		w.during(2 * repeatInterval)
+		got := slices.Concat(decoded[[]alert](w, "alerts")...)
+		if len(got) != 1 || got[0].EndsAt.After(time.Now()) {
+			t.Errorf("got %+v, want the end once", got)
+		}
+		if err := w.nodes["a"].LastError(); err != nil {
+			t.Errorf("the receiver still counts as failing: %v", err)
+		}
+		w.during(time.Hour)
+		if len(w.requests) > 0 {
+			t.Errorf("got %d further requests", len(w.requests))
+		}
+	})
 }
