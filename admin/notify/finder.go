@@ -125,14 +125,24 @@ func (f *finder) reportHealth(s subject, p phase, e event) bool {
 	f.record(&e, true)
 	f.Outbox.add(e)
 
-	// A chat's events about health have one subject in each ledger, so the newest ones say how things stand. No later
-	// event replaces the post of an outage, so that is dropped last.
 	if n := f.Outbox.waitingHealth(); !f.pages && n > maxChatHealthEvents {
-		oldest := max(0, slices.IndexFunc(f.Outbox.Waiting[:n-1], func(e event) bool { return e.Phase != passed }))
-		f.Outbox.Waiting = slices.Delete(f.Outbox.Waiting, oldest, oldest+1)
+		at := leastNeeded(f.Outbox.Waiting[:n])
+		f.Outbox.Waiting = slices.Delete(f.Outbox.Waiting, at, at+1)
 		f.omit()
 	}
 	return true
+}
+
+// leastNeeded returns the index of the event about health that a chat can best do without. That is the oldest one whose
+// subject has a later event, which says how things stand. The post of an outage is dropped last.
+func leastNeeded(events []event) int {
+	for i, e := range events {
+		replaces := func(next event) bool { return next.Subject == e.Subject && next.Phase != passed }
+		if e.Phase != passed && slices.ContainsFunc(events[i+1:], replaces) {
+			return i
+		}
+	}
+	return max(0, slices.IndexFunc(events[:len(events)-1], func(e event) bool { return e.Phase != passed }))
 }
 
 func (f *finder) omit() {

@@ -39,7 +39,11 @@ func (f *finder) hint(j *jobView, e event) {
 
 func (f *finder) forgetOldHints() {
 	before := len(f.Hints)
-	maps.DeleteFunc(f.Hints, func(_ string, at time.Duration) bool { return at+hintPause+maxEventAge < unix(f.view.now) })
+	_, hasStuckWarning := f.Hints[lastStuckWarning]
+	maps.DeleteFunc(f.Hints, func(about string, at time.Duration) bool {
+		isInUse := about == firstStuckWarning && hasStuckWarning
+		return !isInUse && at+hintPause+maxEventAge < unix(f.view.now)
+	})
 	f.changed = f.changed || len(f.Hints) < before
 }
 

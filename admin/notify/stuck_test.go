@@ -2,11 +2,13 @@ package notify
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
@@ -132,6 +134,46 @@ func TestAChatsStuckWarningIsNoOpenProblemOfItsLedger(t *testing.T) {
 		_, stored, err := readLedgers(w.dir + "/a-chat")
 		if err != nil || len(stored.Open) > 0 || stored.Hints[lastStuckWarning] == 0 {
 			w.t.Errorf("got %+v, %v", stored, err)
+		}
+	})
+}
+
+func TestChangesOfTheHealthDoNotPushOutAStuckWarning(t *testing.T) {
+	withChat(t, func(w *world) {
+		w.status["chat"] = http.StatusBadGateway
+		w.run("a", lock.Failed) // its message keeps the later events waiting
+		w.stick("inventory")
+		w.during(20 * time.Second)
+		for i := range 2 * maxChatHealthEvents {
+			problem := apitypes.Notice{Name: fmt.Sprint("problem", i), Message: "something is wrong"}
+			w.health.Problems = []apitypes.Notice{problem}
+			w.during(3 * time.Second)
+		}
+
+		w.status["chat"] = http.StatusOK
+		w.during(10 * time.Minute)
+		got := decoded[slackMessage](w, "chat")
+		if !slices.ContainsFunc(got, func(m slackMessage) bool { return strings.Contains(m.Text, "is stuck") }) {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
+func TestAStuckWarningKeepsItsStartForDays(t *testing.T) {
+	withChat(t, func(w *world) {
+		start := func() time.Duration {
+			_, stored, err := readLedgers(w.dir + "/a-chat")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return stored.Hints[firstStuckWarning]
+		}
+		w.stick("inventory")
+		w.during(time.Minute)
+		want := start()
+		w.during(hintPause + maxEventAge + 2*reminderPause)
+		if got := start(); got != want || got == 0 {
+			t.Errorf("got %d, want %d", got, want)
 		}
 	})
 }
