@@ -90,7 +90,6 @@ var excludedTests = map[string][]excludedTest{
 		{"clients/python/tests/test_loss.py", "test_a_running_process_reports_only_the_lack_of_an_answer", expectsNoReason},
 		{rustTests + "losses.rs", "an_outage_is_the_reason_unless_the_server_refuses_the_client", expectsNoReason},
 		{javaTests + "LeaseTest.java", "", expectsNoReason},
-		{javaTests + "RenewalsTest.java", "realServerDecidesEachLockOfABatch", expectsNoReason},
 		{javaTests + "HandOffTest.java", "", "It calls the private Hold.revoke, which has lost a parameter."},
 	},
 }
@@ -108,6 +107,6 @@ const (
 	passesConnect        = "It passes the argument connect to fence.PostgreSQL. frozen_after=None replaces that."
 	readsUTF16           = "It expects the library to read a file in UTF-16."
 	expectsOldAdvice     = "It expects other words in the errors for files that aren't in UTF-8."
-	expectsNoReason      = "It expects no reason for a loss through a refused client token or an admin's release."
+	expectsNoReason      = "It expects no reason for a loss through a refused client token."
 	checksInSavepoint    = "It expects a check inside a savepoint to pass, although that protects nothing."
 )

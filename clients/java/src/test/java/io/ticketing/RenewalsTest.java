@@ -140,7 +140,7 @@ class RenewalsTest {
             Server.forceRelease(taken.key());
             awaitRenewals(renewAll());
             assertThat(proxy.sent("renew").get(0).getAsJsonArray("locks")).hasSize(2);
-            assertThat(fails("lost", taken::close)).hasMessageContaining("an admin released the lock");
+            assertThat(fails("lost", taken::close)).hasMessageContaining("the server has ended the lock");
             kept.close();
         } finally {
             proxy.stop();

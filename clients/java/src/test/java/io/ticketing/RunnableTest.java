@@ -30,7 +30,7 @@ class RunnableTest {
 
     @Test
     void shortestGapsMatchTheVectors() throws IOException {
-        String text = Files.readString(Path.of("../../internal/calendar/schedule/testdata/shortest_gaps.json"));
+        String text = Files.readString(Path.of("../../core/calendar/schedule/testdata/shortest_gaps.json"));
         var vectors = JsonParser.parseString(text).getAsJsonArray();
         assertThat(vectors).isNotEmpty();
         for (JsonElement vector : vectors) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SettingsTest {
     @Test
     void periodsMatchTheVectors() throws IOException {
-        Path file = Path.of("../../internal/calendar/period/testdata/periods.json");
+        Path file = Path.of("../../core/calendar/period/testdata/periods.json");
         JsonObject vectors = JsonParser.parseString(Files.readString(file)).getAsJsonObject();
         assertThat(vectors.getAsJsonArray("ends")).map(JsonElement::getAsJsonObject).isNotEmpty().allSatisfy(v -> {
             long seconds = vectors.getAsJsonObject("seconds").get(v.get("period").getAsString()).getAsLong();
