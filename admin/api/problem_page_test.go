@@ -304,7 +304,7 @@ func TestTheLogsBeginWhereTheHoldBegan(t *testing.T) {
 			w.acquire(w.pod(oldPod), "stock", 2*time.Second)
 			time.Sleep(3 * time.Second)
 		}
-		page := w.pageOf(w.wantRows("", "now | Timeouts").Rows[0])
+		page := w.pageOf(w.wantRows("", "now | Stuck lock").Rows[0])
 		startsInTime := page.Logs.From <= began && page.Logs.From >= began-10_000
 		if !startsInTime || page.LogURL != fmt.Sprint("https://logs/db-1?from=", page.Logs.From) {
 			t.Errorf("got %+v and %s, but the hold began at %d", page.Logs, page.LogURL, began)

@@ -138,7 +138,7 @@ func TestTimeoutsThatGoOnAreCurrentInAnEarlierRange(t *testing.T) {
 			w.acquire(w.pod(oldPod), "order:1", 5*time.Second)
 			time.Sleep(time.Second)
 		}
-		got := w.wantRows(rangeOf(start, start.Add(time.Minute)), "now | Timeouts | order:1")
+		got := w.wantRows(rangeOf(start, start.Add(time.Minute)), "now | Stuck lock | order:1")
 		if r := got.Rows[0]; !strings.Contains(r.Summary, "reindex") {
 			t.Errorf("got %q, want the holder", r.Summary)
 		}

@@ -57,6 +57,8 @@ func TestChanges(t *testing.T) {
 // The output and the exit code when a server reports an error. A change that may have been made is not
 // repeated.
 func TestErrorsOfServers(t *testing.T) {
+	stale := answer.Problem{Status: 409, Code: answer.StaleToken, Message: "the key is no longer held"}.
+		WithHint("Nothing was changed.", "Check the key again.")
 	problem := func(status int, code answer.Code, message, todo string) *answer.Problem {
 		return &answer.Problem{Status: status, Code: code, Message: message, Hint: todo}
 	}
@@ -66,7 +68,7 @@ func TestErrorsOfServers(t *testing.T) {
 		exit    int
 	}{
 		{"refused", problem(409, answer.Rejected, `without "c", only 1 of 2 voters would be healthy, but the cluster needs 2 to serve`, "Start c again, or add another node first."), exitcode.Refused},
-		{"stale", problem(409, answer.StaleToken, "the key is no longer held", "Nothing was changed. Check the key again."), exitcode.Refused},
+		{"stale", stale, exitcode.Refused},
 		{"unknown", problem(502, answer.Unknown, `remove "c": leadership lost while committing log`, "Check the list of members before you try again."), exitcode.Indeterminate},
 		{"invalid", problem(400, answer.BadRequest, "id is missing", ""), exitcode.Usage},
 		{"no-code", problem(500, "", "disk\nfull \x1b[2J", ""), exitcode.Error},

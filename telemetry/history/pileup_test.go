@@ -1,7 +1,6 @@
 package history
 
 import (
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -420,69 +419,6 @@ func TestEachIDFindsItsEntry(t *testing.T) {
 		for _, id := range []string{"x", "1", "granted-999", "pile-up-1", "pile-up-", "outage-1", "-", "pile-up-" + attempt} {
 			want(t, l.Timeline(Query{View: View{ID: id}}))
 			want(t, l.Timeline(Query{View: View{In: id}}))
-		}
-	})
-}
-
-// as030 returns what a node of 0.3.0 keeps of a part, and passes on.
-func as030(t *testing.T, p Part) (passed *Part) {
-	var strip func(v any)
-	strip = func(v any) {
-		switch v := v.(type) {
-		case map[string]any:
-			for _, name := range []string{"background", "lost_by_room", "cause", "standby", "tally", "waits", "omitted_failures"} {
-				delete(v, name)
-			}
-			for _, inner := range v {
-				strip(inner)
-			}
-		case []any:
-			for _, inner := range v {
-				strip(inner)
-			}
-		}
-	}
-	var plain any
-	data, _ := json.Marshal(p)
-	if err := json.Unmarshal(data, &plain); err != nil {
-		t.Fatal(err)
-	}
-	strip(plain)
-	data, _ = json.Marshal(plain)
-	if err := json.Unmarshal(data, &passed); err != nil {
-		t.Fatal(err)
-	}
-	return passed
-}
-
-func TestCopiesThroughANodeOf030(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := locks{Store: New(16 * mib)}
-		l.holdLong()
-		l.drain(0, 300)
-		old := as030(t, l.Part(Cursor{}))
-		for _, e := range old.Events {
-			if e.Topic() != TopicWait || e.Kind == KindPileUp || e.Behind.Client != "reindex" {
-				t.Fatalf("0.3.0 would show %+v", e)
-			}
-		}
-
-		l.Merge(old)
-		third := New(16 * mib)
-		third.Merge(old)
-		guessed := groupedActivity(third).Events
-		if len(guessed) != listedMax || guessed[0].Cause != nil || guessed[0].Behind == nil {
-			t.Errorf("got %d entries, such as %+v", len(guessed), guessed[0])
-		}
-		copyAll(l.Store, third, Cursor{})
-		for _, s := range []*Store{l.Store, third} {
-			wantTexts(t, groupedActivity(s), "reindex held shop/stock for 22 s, and 300 waited")
-			want(t, s.Timeline(Query{Key: "shop/stock", View: View{ID: "granted-271"}}), "granted api checkout[298] waited 21s behind reindex")
-		}
-
-		third.Merge(&Part{Began: ago(0), Lost: ago(time.Second)})
-		if got := groupedActivity(third); got.FailuresSince != ago(time.Second) {
-			t.Error("0.3.0 may have evicted failures too")
 		}
 	})
 }

@@ -98,6 +98,12 @@ func (h savedHistory) facts() []object {
 			}
 		}
 	}
+	for _, fact := range list {
+		if fact["cause"] != nil { // up to 0.10.0, these repeat it
+			delete(fact, "behind")
+			delete(fact, "cooling")
+		}
+	}
 	return list
 }
 

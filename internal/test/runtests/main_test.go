@@ -271,7 +271,7 @@ func TestOnlyRaceTestsThatPassAtAnySpeedRunInTheBackground(t *testing.T) {
 		}
 	}
 	slices.Sort(got)
-	if !slices.Equal(got, atAnySpeed) {
+	if !slices.Equal(got, slices.Sorted(slices.Values(atAnySpeed))) {
 		t.Errorf("got %q, want %q", got, atAnySpeed)
 	}
 }

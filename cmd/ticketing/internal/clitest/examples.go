@@ -25,6 +25,7 @@ func ExampleOverview() *apitypes.Overview {
 	o.Node.ID, o.Node.Version, o.Node.Role, o.Node.Ready, o.Node.Clustered = "a", "v1.2.3", "leader", true, true
 	o.Node.Leader.ID, o.Node.Term, o.Node.Uptime = "a", 7, 3723004
 	o.Locks.Held, o.Locks.Waiters, o.Locks.LongestQueue, o.Locks.OldestWait = 12, 3, 2, 4230
+	o.Locks.LongestWait = o.Locks.OldestWait
 	o.Connections.Open, o.Connections.Limit = 5, 1024
 	p50, p99 := 1.25, 33010.5
 	o.Rates.Granted, o.Rates.Released, o.Waits.P50, o.Waits.P99 = 1203.26, 1200, &p50, &p99

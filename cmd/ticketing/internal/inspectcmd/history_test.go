@@ -181,11 +181,20 @@ func TestManyGapsAreSummedUp(t *testing.T) {
 	}
 }
 
+// setLastDay sets the events that a support archive gets from a node's history.
+func setLastDay(n *clitest.FakeNode, list ...apitypes.TimelineEvent) {
+	now := time.Now()
+	n.Answers["/timeline?local=1&since=15m"] = apitypes.Timeline{Now: units.UnixMillis(now)}
+	query := "/timeline?from=" + unixMillis(now.Add(-24*time.Hour))
+	day := apitypes.Timeline{Now: units.UnixMillis(now), Events: list}
+	n.Answers[query+"&local=1"], n.Answers[query+"&group=1&local=1"] = day, day
+}
+
 func TestSupportHidesTheKeysOfAPastDeadlockAndOverlap(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		deadlock := apitypes.TimelineEvent{Kind: "deadlock", Key: "payroll", Text: `web holds "payroll" and waits for "ledger"`}
 		lost := apitypes.TimelineEvent{Kind: "expired", Key: "payroll", Details: events.Details{Source: "ledger.py:7"}, Late: new(history.Late)}
-		f.Node("a").Answers["/timeline?local=1&since=24h"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{deadlock, lost}}
+		setLastDay(f.Node("a"), deadlock, lost)
 		r := f.Run("support", "--node", "a.example:5226", "--hash-keys", "--output", "-")
 		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
 		if err != nil {
@@ -201,7 +210,7 @@ func TestSupportHidesTheKeysOfAPastDeadlockAndOverlap(t *testing.T) {
 func TestSupportHidesASecretThatHistoryWouldWrap(t *testing.T) {
 	clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 		action := apitypes.TimelineEvent{Kind: "action", Text: "PASSWORD=" + strings.Repeat("sesame ", 30)}
-		f.Node("a").Answers["/timeline?local=1&since=24h"] = apitypes.Timeline{Events: []apitypes.TimelineEvent{action}}
+		setLastDay(f.Node("a"), action)
 		r := f.Run("support", "--node", "a.example:5226", "--output", "-")
 		zip, err := gzip.NewReader(strings.NewReader(r.Stdout))
 		if err != nil {

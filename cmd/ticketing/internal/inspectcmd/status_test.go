@@ -185,7 +185,9 @@ func TestApplicationsFailStatusOnlyWithStrict(t *testing.T) {
 		return apitypes.Overview{Health: apitypes.Health{State: apitypes.StateDegraded, Problems: make([]apitypes.Notice, problems), Deadlocks: make([]apitypes.Deadlock, 1)}}
 	}
 	withJob := func(s jobs.State) apitypes.Overview {
-		return apitypes.Overview{Health: apitypes.Health{State: apitypes.StateHealthy}, Jobs: jobs.Counts{s: 1}}
+		counts := jobs.Counts{s: 1}
+		health := apitypes.Health{State: apitypes.StateHealthy, Jobs: &jobs.Alerts{Alerting: counts.Bad()}}
+		return apitypes.Overview{Health: health, Jobs: counts}
 	}
 	for i, c := range []struct {
 		o             apitypes.Overview

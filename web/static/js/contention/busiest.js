@@ -10,7 +10,7 @@ export function busiestKeys(estimates, summary) {
   const keys = new Map();
   for (const { holds } of summary?.rows.flatMap((row) => row.by_key) ?? []) {
     const requests = (keys.get(holds.key)?.requests ?? 0) + holds.count;
-    keys.set(holds.key, { key: holds.key, requests, failed: 0, expired: 0, wait_ms: 0 });
+    keys.set(holds.key, { key: holds.key, requests, failed: 0, failed_tries: 0, expired: 0, wait_ms: 0 });
   }
   for (const row of estimates) {
     keys.set(row.key, { ...row, requests: Math.max(row.requests, keys.get(row.key)?.requests ?? 0) });

@@ -63,6 +63,9 @@ func (r *Remote) Fault(ctx context.Context, err error) error {
 			break
 		}
 	}
+	if errors.Is(err, adminclient.ErrTooOld) {
+		f.Todo = adminclient.TooOldTodo
+	}
 	if r.OwnNode != "" && errors.Is(err, link.ErrRemoved) {
 		f.Err = fmt.Errorf("node %s of this machine was removed from the cluster", r.OwnNode)
 		f.Todo = RemovedTodo
@@ -98,7 +101,6 @@ var linkAdvice = []struct {
 	err  error
 	todo string
 }{
-	{adminclient.ErrTooOld, adminclient.TooOldTodo},
 	{certs.ErrExpired, certs.Cure(false, certs.Expired) + ` "ticketing status" on a node still works.`},
 	{link.ErrRemoved, "The certificate belongs to a removed node. Use the certificate of another node or of an operator."},
 	{link.ErrInsecure, "Set --cert, --key and --ca, or --insecure if the cluster runs without TLS."},

@@ -19,10 +19,11 @@ import (
 )
 
 func TestUnknownEndpointAsksForAnUpgrade(t *testing.T) {
-	for message, want := range map[string]bool{`endpoint not found: POST "/x"`: true, "there is no POST of that path": true, "lock not found": false} {
-		f, _ := errors.AsType[*cli.Fault](new(Remote).Fault(t.Context(), &answer.Problem{Code: answer.NotFound, Message: message}))
+	for _, want := range []bool{true, false} {
+		problem := &answer.Problem{Code: answer.NotFound, Message: "not found", UnknownRoute: want}
+		f, _ := errors.AsType[*cli.Fault](new(Remote).Fault(t.Context(), problem))
 		if strings.Contains(f.Todo, "Upgrade all nodes first") != want || f.Exit != exitcode.Refused {
-			t.Errorf("%s: got advice %q and exit code %d", message, f.Todo, f.Exit)
+			t.Errorf("%+v: got advice %q and exit code %d", problem, f.Todo, f.Exit)
 		}
 	}
 }

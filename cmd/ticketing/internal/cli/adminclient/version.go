@@ -11,8 +11,9 @@ import (
 	"github.com/ticketing-io/ticketing/admin/answer"
 )
 
-// leaderVersionTimeout limits the question for the leader's version, so that a frozen leader delays a request little.
-const leaderVersionTimeout = 2 * time.Second
+// versionTimeout limits a question for a version, so that an overloaded server or a frozen leader delays a request
+// little.
+const versionTimeout = 2 * time.Second
 
 // ErrTooOld means that a server or its leader runs a version whose answers this program would misread. The request was
 // not sent.
@@ -32,7 +33,7 @@ func isTooOld(version string) bool {
 
 // versionCheck is what a server has told about versions. All copies of its Endpoint share it.
 type versionCheck struct {
-	nodeIsSupported atomic.Bool
+	nodeIsSettled   atomic.Bool // it is supported, or too slow to tell
 	leaderIsSettled atomic.Bool // it is supported or too slow to tell, or the server is its own leader
 }
 
@@ -58,23 +59,34 @@ func (c *Client) checkVersions(ctx context.Context, s Endpoint, q *Request) erro
 	if known == nil || q.Outside {
 		return nil
 	}
-	if !known.nodeIsSupported.Load() {
-		if err := c.checkNode(ctx, s); err != nil {
+	if !known.nodeIsSettled.Load() {
+		if err := c.checkNode(ctx, s, q); err != nil {
 			return err
 		}
 	}
 	mayBeForwarded := !q.Query.Has("local")
-	if mayBeForwarded && known.nodeIsSupported.Load() && !known.leaderIsSettled.Load() {
+	if mayBeForwarded && known.nodeIsSettled.Load() && !known.leaderIsSettled.Load() {
 		return c.checkLeader(ctx, s)
 	}
 	return nil
 }
 
-func (c *Client) checkNode(ctx context.Context, s Endpoint) error {
-	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
+// checkNode lets a request that only reads go ahead if the server is slow, because that is when admins need its answers.
+func (c *Client) checkNode(ctx context.Context, s Endpoint, q *Request) error {
+	timeout := versionTimeout
+	if q.Change {
+		timeout = RequestTimeout
+	}
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var node nodeVersion
-	err := c.send(ctx, s, &Request{Path: "/node"}, Decode(&node))
+	err := c.send(limited, s, &Request{Path: "/node"}, Decode(&node))
+	isTooSlow := err != nil && limited.Err() != nil && ctx.Err() == nil
+	if isTooSlow && !q.Change {
+		s.versions.leaderIsSettled.Store(true)
+		s.versions.nodeIsSettled.Store(true)
+		return nil
+	}
 	problem, isRefusal := errors.AsType[*answer.Problem](err)
 	if isRefusal && problem.Code != answer.Unauthenticated { // a wrong admin token should count as one attempt
 		return nil
@@ -87,14 +99,14 @@ func (c *Client) checkNode(ctx context.Context, s Endpoint) error {
 		return fmt.Errorf("%s runs version %s: %w", s.Name, node.Version, ErrTooOld)
 	}
 	s.versions.leaderIsSettled.Store(node.Leader.ID == node.ID)
-	s.versions.nodeIsSupported.Store(true)
+	s.versions.nodeIsSettled.Store(true)
 	return nil
 }
 
 // checkLeader asks for the overview, because a follower doesn't forward GET /node. A leader that is too slow is
 // asked only once, or each further request would lose that much of its own time limit.
 func (c *Client) checkLeader(ctx context.Context, s Endpoint) error {
-	ctx, cancel := context.WithTimeout(ctx, leaderVersionTimeout)
+	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
 	var overview struct {
 		Node nodeVersion `json:"node"`

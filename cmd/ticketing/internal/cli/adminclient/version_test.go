@@ -31,8 +31,8 @@ func TestASlowLeaderDelaysOnlyTheFirstRequest(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if took := time.Since(began); took != leaderVersionTimeout {
-			t.Errorf("three requests took %v, want %v", took, leaderVersionTimeout)
+		if took := time.Since(began); took != versionTimeout {
+			t.Errorf("three requests took %v, want %v", took, versionTimeout)
 		}
 	})
 }

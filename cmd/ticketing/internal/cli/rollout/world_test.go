@@ -226,7 +226,7 @@ func (o operator) Send(ctx context.Context, id string, dryRun bool) (plan apityp
 	err = o.request(ctx, id, func() error {
 		n, f := o.nodes[id], o.files
 		if n.rejects || o.member(id) == nil || !f.Revision.Descends(*n.state.Revision) {
-			return &answer.Problem{Code: answer.Rejected, Message: "rejected", Hint: "Nothing was changed. Ask the node."}
+			return answer.Problem{Code: answer.Rejected, Message: "rejected"}.WithHint("Nothing was changed.", "Ask the node.")
 		}
 		if f.setting != n.setting {
 			plan.NeedRestart = []string{"max_waiters"}
