@@ -73,13 +73,17 @@ func (t *Ticket) idle(now time.Duration) time.Duration {
 	return max(now-t.workEnded, time.Millisecond).Truncate(time.Millisecond)
 }
 
+// mayClaimInTime returns wire.Fields.InTime. If a server has ended the lock early without a reason, this host's clock
+// may have stopped, as in a paused virtual machine, and then its count of the lease proves nothing.
+func (t *Ticket) mayClaimInTime() bool { return t.endedInTime && t.statedEnd.Load() != endedEarly }
+
 // addDiagnosis adds the reports to an extended request.
 func (c *call) addDiagnosis(x *wire.Fields) {
 	x.Errored = c.errored
 	if c.tellsOfLoss() {
 		x.GaveUp, x.Idle = c.released.gaveUp, c.released.idle(c.sentAt.mono)
 		x.Loss, x.LossTime = c.released.loss.reason, c.released.loss.lasted
-		x.InTime = c.released.endedInTime
+		x.InTime = c.released.mayClaimInTime()
 	}
 	if !c.renewsTicket() {
 		return

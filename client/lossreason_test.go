@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/base/bootclock"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
@@ -249,4 +250,39 @@ func TestACommandFixesTheReasonWhenItGivesUp(t *testing.T) {
 		h.finish <- nil
 		p.wantLoss(wire.LossNoAnswer, 2*time.Second, 2*time.Second)
 	})
+}
+
+// A virtual machine whose clock stopped during a pause still counts its lease as running after the server has let it
+// expire. Its claim to have ended in time would hide a real overlap.
+func TestACommandIsNotInTimeIfTheServerContradictsItsClock(t *testing.T) {
+	for name, c := range map[string]struct {
+		answer     *wire.Fields // of the reply that refuses the renewal; nil for silence
+		wantInTime bool
+	}{
+		"no answer":             {nil, true},
+		"an admin's release":    {&wire.Fields{Code: wire.CodeForced}, true},
+		"an unexplained ending": {&wire.Fields{}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(l *lab) {
+				b, _, p := l.open()
+				h := l.holdRenewed(b, p)
+				renewal := p.renewal("k", 7)
+				if c.answer != nil {
+					p.send(extended(answer(wire.OpNotCurrent, renewal), *c.answer))
+				}
+				<-h.ctx.Done()
+				clienthook.EndWork(h.locks[0], bootclock.Now())
+				h.finish <- nil
+
+				release := p.next()
+				for release.Op != wire.OpRelease {
+					release = p.next()
+				}
+				if release.Ext.InTime != c.wantInTime {
+					l.Errorf("got the release %+v", release.Ext)
+				}
+			})
+		})
+	}
 }
