@@ -152,7 +152,7 @@ func TestReleasedTestsAreExcludedByName(t *testing.T) {
 	t.Parallel()
 	for _, e := range slices.Concat(neverRun, excludedTests[released.Latest]) {
 		text := load(t, filepath.Join(released.Source(t, released.Latest), e.file))
-		name, _, _ := strings.Cut(e.test, "/")
+		name, _, _ := strings.Cut(strings.Trim(e.test, "*"), "/")
 		if !strings.Contains(text, name) || e.reason == "" {
 			t.Errorf("%+v needs a reason, and the name of a test in that file", e)
 		}

@@ -7,7 +7,7 @@ import "github.com/ticketing-io/ticketing/internal/test/released"
 // excludedTest is a test of a release that TestReleasedTests doesn't run.
 type excludedTest struct {
 	file   string
-	test   string // empty for the whole file
+	test   string // empty for the whole file; for Node.js, a * at either end stands for the rest of a generated name
 	reason string
 }
 
@@ -86,10 +86,10 @@ var excludedTests = map[string][]excludedTest{
 		{rustTests + "input.rs", "token_files_mean_the_same_as_in_go", readsUTF16},
 		{rustTests + "client_file.rs", "", "It imports the private JSON parser, which serde_json has replaced."},
 		{"client/lossreason_test.go", "TestAnOutageIsTheReasonUnlessTheServerRefusesTheClient", expectsNoReason},
-		{"clients/node/test/loss.test.mjs", "", expectsNoReason},
+		{"clients/node/test/loss.test.mjs", "*a rejected client token*", expectsNoReason},
 		{"clients/python/tests/test_loss.py", "test_a_running_process_reports_only_the_lack_of_an_answer", expectsNoReason},
 		{rustTests + "losses.rs", "an_outage_is_the_reason_unless_the_server_refuses_the_client", expectsNoReason},
-		{javaTests + "LeaseTest.java", "", expectsNoReason},
+		{javaTests + "LeaseTest.java", "", "It calls the private Lease.whyExpired, which has gained a parameter."},
 		{javaTests + "HandOffTest.java", "", "It calls the private Hold.revoke, which has lost a parameter."},
 	},
 }

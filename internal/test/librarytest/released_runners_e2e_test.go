@@ -141,7 +141,7 @@ func (r *releasedRun) runNodeTests(env []string, flags ...string) {
 	command := append([]string{need.Tool(t, "node"), "--test", "--test-reporter=spec"}, flags...)
 	skipped := []string{"<root>"} // a test also runs if the name of its parent matches
 	for _, e := range r.excluded {
-		skipped = append(skipped, regexp.QuoteMeta(e.test))
+		skipped = append(skipped, strings.ReplaceAll(regexp.QuoteMeta(e.test), `\*`, ".*"))
 	}
 	command = append(command, "--test-name-pattern=^(?!("+strings.Join(skipped, "|")+")$)") // Node 20 has no --test-skip-pattern
 	for _, file := range r.files {
