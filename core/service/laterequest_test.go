@@ -254,3 +254,22 @@ func TestWorkThatEndedInTimeIsClearedHoweverLateItsReleaseArrives(t *testing.T) 
 		}
 	}
 }
+
+func TestAnIdleTimeDoesNotClearWorkThatMayGoOnElsewhere(t *testing.T) {
+	for exit, wantInTime := range map[uint64]bool{0: true, wire.ExitRemoteWork: false} {
+		synctest.Test(t, func(t *testing.T) {
+			var rec recorder
+			w := newWorld(t, DefaultLimits(), &rec)
+			w.sleep(time.Second)
+			c := w.named("shop")
+			c.acquire(1, "k", 0, 10*time.Second)
+			w.sleep(12 * time.Second)
+			x := wire.Fields{GaveUp: true, Idle: 3 * time.Second}
+			x.Outcome, x.Exit = wire.OutcomeInterrupted, exit
+			w.s.ReleaseWith(c.session, 2, "k", 1, &x)
+			if got := rec.releases[0].Late; got.InTime() != wantInTime {
+				t.Errorf("exit %d: got %+v", exit, got)
+			}
+		})
+	}
+}

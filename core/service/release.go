@@ -86,6 +86,9 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
 	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
 	ext.errored, ext.gaveUp, ext.idle, ext.inTime = x.Errored, x.GaveUp, x.Idle, x.InTime
+	if ext.report.Leftover() == lock.RemoteWork { // only the command that started the work has ended
+		ext.idle, ext.inTime = 0, false
+	}
 	explainsLoss := x.GaveUp && x.Loss.String() != ""
 	if explainsLoss {
 		ext.loss, ext.lossTime = x.Loss, x.LossTime
