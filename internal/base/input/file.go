@@ -123,9 +123,6 @@ func lineEnd(text []byte) int {
 
 var errEncoding = errors.New("the text is not in UTF-8; save it as UTF-8")
 
-// lineEnds are replaced with LF, in this order. Files that were joined with cat have a mark at the start of each part.
-var lineEnds = [][]byte{[]byte("\r\n"), []byte("\r"), []byte("\n\ufeff")}
-
 // Decode converts text in UTF-8, or in UTF-16 with a byte order mark, to UTF-8 with LF and without marks. Other bytes
 // pass, such as those of a comment in Latin-1, unless they include NUL.
 func Decode(data []byte) ([]byte, error) {
@@ -134,10 +131,17 @@ func Decode(data []byte) ([]byte, error) {
 	if err != nil || isDamaged || bytes.Contains(decoded, []byte{0}) {
 		return nil, errEncoding
 	}
-	for _, end := range lineEnds {
-		if bytes.Contains(decoded, end) { // ReplaceAll would copy a large file even without a match
-			decoded = bytes.ReplaceAll(decoded, end, []byte("\n"))
+	if !bytes.Contains(decoded, []byte("\n")) { // otherwise, a lone CR mustn't end a comment
+		decoded = bytes.ReplaceAll(decoded, []byte("\r"), []byte("\n"))
+	}
+	text := decoded[:0]
+	for line := range bytes.Lines(decoded) {
+		line, hasEnd := bytes.CutSuffix(line, []byte("\n"))
+		line = bytes.TrimLeft(line, "\ufeff") // files that were joined with cat have a mark at the start of each part
+		text = append(text, bytes.TrimRight(line, "\r")...)
+		if hasEnd {
+			text = append(text, '\n')
 		}
 	}
-	return decoded, nil
+	return text, nil
 }

@@ -52,6 +52,7 @@ func TestDecode(t *testing.T) {
 	for data, want := range map[string]string{
 		"a":                         "a",
 		"\ufeffa\r\n\ufeffb\r\n":    "a\nb\n",
+		"# a\rb\r\r\n":              "# a\rb\n",
 		"a\rb\r":                    "a\nb\n",
 		"# gr\xf6\xdfe\na":          "# gr\xf6\xdfe\na",
 		"\ufffd":                    "\ufffd",
