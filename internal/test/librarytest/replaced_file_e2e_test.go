@@ -31,16 +31,11 @@ func clientFileOf(t *testing.T, c *testcluster.Cluster, nodes ...*testcluster.No
 	return content
 }
 
+// The jobs first get the file of another cluster. Then their own cluster grows from one node to three, and loses the first.
 func TestReplacedClientFileInEveryLibrary(t *testing.T) {
 	t.Parallel()
-	testReplacedFile(t, testenv.Program(t))
-}
-
-// The jobs first get the file of another cluster. Then their own cluster grows from one node to three, and loses the first.
-func testReplacedFile(t *testing.T, server string) {
-	t.Parallel()
 	libraries := buildLibraries(t)
-	c := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1, Spares: 2, Program: server, ProductionTimers: true})
+	c := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1, Spares: 2, ProductionTimers: true})
 	staging := testcluster.Start(t, testcluster.Options{TLS: true, Size: 1})
 	first := c.Nodes[0]
 	env, path := clientFileEnv(t, clientFileOf(t, c, first))
