@@ -465,25 +465,24 @@ func testSliceAfterTakeover(t *testing.T, db *sql.DB, dsn string) {
 	t.Errorf("no check has passed after it ended the frozen holder: %v", err)
 }
 
-// Two checks that wait for each other fail as a deadlock, although their usual slices are too short to find one.
+// A check that is part of a deadlock fails, although its usual slices are too short to find one.
 func testDeadlock(t *testing.T, db *sql.DB, _ string) {
-	f := impatient(db)
-	holders := []ticket{{t.Name() + "/a", 1}, {t.Name() + "/b", 1}}
-	transactions := []*sql.Tx{begin(t, db), begin(t, db)}
-	for i, tx := range transactions {
-		err := f.Protect(t.Context(), fence.SQL(tx), holders[i])
-		if err != nil {
-			t.Fatal(err)
-		}
+	const otherLock = "SELECT pg_advisory_xact_lock(hashtext($1))"
+	f, holder := impatient(db), ticket{t.Name(), 1}
+	earlier, later := begin(t, db), begin(t, db)
+	err := f.Protect(t.Context(), fence.SQL(earlier), holder)
+	if err != nil {
+		t.Fatal(err)
 	}
+	executeIn(t, earlier, "SET LOCAL deadlock_timeout = '1h'") // so only the check can find it
+	executeIn(t, later, otherLock, t.Name())
 
 	first := inBackground(t, func(ctx context.Context) error {
-		return f.Protect(ctx, fence.SQL(transactions[0]), holders[1])
+		_, err := earlier.ExecContext(ctx, otherLock, t.Name())
+		return err
 	})
-	second := inBackground(t, func(ctx context.Context) error {
-		return f.Protect(ctx, fence.SQL(transactions[1]), holders[0])
-	})
-	err := errors.Join(<-first, <-second)
+	second := inBackground(t, func(ctx context.Context) error { return f.Protect(ctx, fence.SQL(later), holder) })
+	err = errors.Join(<-first, <-second)
 	if sqlState(err) != "40P01" {
 		t.Errorf("got %v, want a deadlock", err)
 	}
