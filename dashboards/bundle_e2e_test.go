@@ -146,7 +146,11 @@ func TestThePrintedStepsMonitorTwoNewClusters(t *testing.T) {
 	b.mustExit(0, "snapshot", "save", "--bundle", b.dir, t.TempDir())
 	p.awaitPanels(grafana, map[string]string{"Age of last backup": `[\d.]+ (ms|s|mins?): green`})
 
-	console := p.console(p.job, time.Now())
+	var console string
+	testenv.Await(t, "the console's address", func() bool { // one slow scrape hides it
+		console = p.console(p.job, time.Now())
+		return console != ""
+	})
 	if keys := b.get(console+"/api/v1/keys?contended=1", "admins/admin/admin-token"); !strings.Contains(keys, `"checkout"`) {
 		t.Errorf("the console at %s doesn't name the stuck lock: %s", console, keys)
 	}
