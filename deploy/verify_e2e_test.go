@@ -34,7 +34,7 @@ func TestVerifyFindsFaults(t *testing.T) {
 		}},
 		{"an added copy of a key", "mine.txt", "chmod 600", func(e *editedBundle) { e.write("mine.txt", e.b.File("nodes/a/tls/node-key.pem")) }},
 		{"an invalid manifest", "MANIFEST.json", "invalid character", func(e *editedBundle) { e.write("MANIFEST.json", []byte("what")) }},
-		{"a newer manifest", "MANIFEST.json", "format", func(e *editedBundle) { e.replace("MANIFEST.json", `"format": 4`, `"format": 99`) }},
+		{"a newer manifest", "MANIFEST.json", "format", func(e *editedBundle) { e.replace("MANIFEST.json", `"format": 6`, `"format": 99`) }},
 		{"an invalid Spec", "cluster.toml", "invalid name", func(e *editedBundle) { e.replace("cluster.toml", "name = 'orders'", "name = 'Orders!'") }},
 		{"an outdated Spec", "cluster.toml", "node c of the bundle is missing", func(e *editedBundle) { e.replace("cluster.toml", "id = 'c'", "id = 'z'") }},
 		{"no Spec", "cluster.toml", "has no cluster.toml", func(e *editedBundle) { e.remove("cluster.toml") }},

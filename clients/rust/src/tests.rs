@@ -40,11 +40,11 @@ fn modules_import_only_those_before_them() {
     // Each module, with the types that lib.rs exports from it.
     let order = [
         "wire",
+        "blocker Blocker",
         "clock",
         "log",
         "identity",
         "input",
-        "json",
         "client_file",
         "intervention Pause Stop",
         "error Error ErrorKind",
