@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,28 +14,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
-
-// announced matches the names of the latest release whose removal the changelog's upgrade steps announce.
-var announced = regexp.MustCompile("^(" + strings.Join([]string{
-	`metric ticketing_(admission_(close_ratio|open_ratio|refusals_total|state)|lane_(in_use|limit))`,
-	`metric ticketing_certificate_not_after_seconds`,
-	`described admin .*\.(gaps\[]\.partial|changes\[]\.whole_program)`,
-	`field /admission \.(lanes|refused|rejected\.quiet|in_flight\.\w+\.use)`,
-	`field (/admission|/overview|status) \.(gates|limits\[]\.(close_at|closed|open_below|refused|use))`,
-	`field (/overview|status) \.(longest|longest_waits\[]\.(left_ms|under_way)|contended\[]\.under_way|node\.why)`,
-	`field /cluster \.members\[]\.(applied|healthy_ms|reachable|why)`,
-	`field /connections \.(ended|closed\[]\.lasted_ms)`,
-	`field /keys? \S+\.(left_ms|under_way)`,
-	`field /node \.why`,
-	`field /traces\S* \S*\.(kept_for|took_ms)`,
-	`field error \.error\.todo`,
-	`field bench \.falling_tokens`,
-	`field check-config \.faults`,
-	`field generate verify \.skipped`,
-	`field members (add|remove) \.member`,
-	`field members list \.members\[]\.(healthy|healthy_for|leader|reachable|voter|why)`,
-	`field snapshot restore \.quiet_period_waived`,
-}, "|") + `)\b`)
 
 // Today's program must have all names of the latest release.
 func TestReleasedNamesStillWork(t *testing.T) {
@@ -55,7 +32,7 @@ func TestReleasedNamesStillWork(t *testing.T) {
 	}
 	o := observe(t, testenv.Program(t), root)
 	for _, name := range recorded(t, released.Latest, "names.txt") {
-		if !o.has(name) && !announced.MatchString(name) {
+		if !o.has(name) && !removedNames.MatchString(name) {
 			t.Errorf("the latest release has this, but today's program doesn't: %s", name)
 		}
 	}
