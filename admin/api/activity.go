@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -153,13 +154,28 @@ func pastActionOf(e *history.Event, withOperator bool) *apitypes.PastAction {
 func (a *historyRoutes) outagesSince(since units.Micros) []history.Outage {
 	list := a.Memory.History.Outages(since)
 	st := a.Node.State()
-	if st.Outage() == nil || st.Leader.ID != "" && st.Leader.ID != st.ID {
-		return list
-	}
-	if o, found := a.Memory.History.OutageUntil(time.Now()); found {
+	hasNoLeader := st.Outage() != nil && (st.Leader.ID == "" || st.Leader.ID == st.ID)
+	if o, found := a.Memory.History.OutageUntil(time.Now()); found && hasNoLeader {
 		list = append(list, o)
 	}
+	a.explainMajorities(list)
 	return list
+}
+
+// explainMajorities names the missing nodes in the texts of the outages in which the cluster had lost its majority.
+func (a *historyRoutes) explainMajorities(list []history.Outage) {
+	members := len(a.reader.nodeIDs())
+	if len(list) == 0 || members == 1 {
+		return
+	}
+	q := history.ActivityQuery{From: list[0].From, To: list[len(list)-1].To, Limit: math.MaxInt}
+	q.Topics = []history.Topic{history.TopicNode}
+	changes := a.Memory.History.Unusual(q).Events
+	for i, o := range list {
+		if down := history.MissingMajority(changes, units.MicroSpan{From: o.From, To: o.To}, members); down != nil {
+			list[i].Text = history.MajorityText(down)
+		}
+	}
 }
 
 func outageOf(o history.Outage) apitypes.Outage {

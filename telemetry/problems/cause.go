@@ -11,6 +11,9 @@ const (
 	SlowCommits CauseKind = "slow_commits"
 	Deadlock    CauseKind = "deadlock"
 
+	LostMajority CauseKind = "lost_majority" // the harm that it does has the cause Outage
+	NodeDown     CauseKind = "node_down"
+
 	LongHold   CauseKind = "long_hold"   // Is, Was, Holds
 	InTurn     CauseKind = "in_turn"     // long holds of one key, by the waiting program; Is, Was, Holds
 	OwnLock    CauseKind = "own_lock"    // the waiter's own process held the lock

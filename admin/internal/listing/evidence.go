@@ -17,6 +17,8 @@ import (
 const (
 	// recordDelay is how long a record may take to reach the journal, in ms.
 	recordDelay = 3 * units.SecondMillis
+	// copyDelay is how long a new leader may need to learn from the others which nodes were down, in ms.
+	copyDelay = 10 * units.SecondMillis
 	// maxAwaitedKeys is for how many keys the current holders are looked up, and maxOpenHolds how many are kept.
 	maxAwaitedKeys = 100
 	maxOpenHolds   = 2000
@@ -77,7 +79,9 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 
 	found, omitted := problems.Judge(in)
 	for i := range v.Facts {
-		if f := &v.Facts[i]; f.To >= recent.From {
+		f := &v.Facts[i]
+		mayLackCause := f.Kind == "outage" && len(e.past.Nodes) > 1 && now-f.To < copyDelay
+		if f.To >= recent.From && !mayLackCause {
 			found = append(found, problems.EpisodeOf(f))
 		}
 	}

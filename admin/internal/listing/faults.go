@@ -26,6 +26,17 @@ func faultKindOf(f *recent.Fact) problems.CauseKind {
 	return ""
 }
 
+// causeOf returns the cause that selects the advice for a detector's fact, or "".
+func causeOf(f *recent.Fact) problems.CauseKind {
+	switch {
+	case f.Kind == "outage" && f.Place != "":
+		return problems.LostMajority
+	case f.Kind == "node" && !f.Neutral:
+		return problems.NodeDown
+	}
+	return faultKindOf(f)
+}
+
 // faults returns the times in which the server or a deadlock kept clients waiting. They include planned restarts.
 func (v *review) faults() (list []problems.Fault) {
 	times := map[problems.CauseKind][]units.Span{}

@@ -276,7 +276,7 @@ func (e *entry) continues(past *entry, now units.Millis) bool {
 	sharesKey := slices.ContainsFunc(e.Keys, func(key string) bool { return hasKey(past.Keys, key) })
 	if past.judged == nil {
 		isSameNode := e.Kind == "nodes" && past.Kind == "node" && e.Where == past.Where && (past.Current || !past.Neutral)
-		return isSameNode || e.Kind == past.Kind && (e.Kind == "outage" || e.Kind == "deadlock" && sharesKey)
+		return isSameNode || e.Kind == "deadlock" && past.Kind == e.Kind && sharesKey
 	}
 	main := past.judged.Main()
 	switch e.Kind {

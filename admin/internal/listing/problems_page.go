@@ -153,7 +153,7 @@ func (e *entry) explanation(now units.Millis) problems.Explanation {
 			x.Effects = slices.DeleteFunc(x.Effects, isSaid)
 		}
 	case e.concern == nil:
-		return problems.ExplanationOf(&e.Fact, faultKindOf(&e.Fact))
+		return problems.ExplanationOf(&e.Fact, causeOf(&e.Fact))
 	default:
 		whole := units.Span{From: now, To: now}
 		if e.From != 0 {

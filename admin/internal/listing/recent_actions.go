@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
@@ -96,7 +97,11 @@ func (v *review) addActions() {
 	isInRange := func(a action) bool { return a.Overlaps(v.From, v.To) }
 	for _, list := range groupBy(filtered(v.actions, isInRange), func(a action) string { return a.Action + " " + a.Reason }) {
 		if words, isListed := actionWords[list[0].Action]; isListed {
-			facts = append(facts, v.actionFact(words.title, words.did, list))
+			f := v.actionFact(words.title, words.did, list)
+			if list[0].Action == "stop" {
+				v.addStopResult(&f, list)
+			}
+			facts = append(facts, f)
 		}
 	}
 	var pauses []action
@@ -107,6 +112,38 @@ func (v *review) addActions() {
 		facts = append(facts, v.pauseFact(list))
 	}
 	v.addNewest(facts)
+}
+
+// addStopResult says what became of some requests to stop. Only a job's record knows that.
+func (v *review) addStopResult(f *recent.Fact, stops []action) {
+	f.Identity = f.ID() // the title changes when the runs end
+	tooLate := filtered(stops, func(a action) bool {
+		ending := v.endingAfter(a)
+		return ending.Success() || ending == lock.Failed
+	})
+	if len(tooLate) > 0 {
+		keys := namesIn(tooLate, func(a action) string { return a.key })
+		f.Summary += " That didn't interrupt " + recent.List(keys) + ", whose work ended by itself."
+	}
+	switch {
+	case len(tooLate) == len(stops):
+		f.Title = "Stop came too late"
+	case slices.ContainsFunc(stops, func(a action) bool { return v.endingAfter(a) != lock.Interrupted }):
+		f.Title = "Stop requested"
+	}
+}
+
+// endingAfter returns how the run ended that an admin had asked to stop, or 0 if that isn't known.
+func (v *review) endingAfter(stop action) lock.Ending {
+	if j := v.past.Jobs[stop.key]; j != nil {
+		for _, r := range slices.Backward(slices.Concat(j.Runs, j.Current())) {
+			delay := (stop.From - units.MillisOf(r.Stopped.At)).Duration()
+			if r.Stopped.Reason == stop.Reason && -time.Second < delay && delay <= actionSlack {
+				return r.Ending
+			}
+		}
+	}
+	return 0
 }
 
 // actionFact describes some actions. If they concern one key, its first link shows what they did to that key.

@@ -3,6 +3,7 @@ package listing
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -30,97 +31,102 @@ const (
 // handOverActions can end a leadership.
 var handOverActions = []string{"transfer", "drain", "remove-member", "restart-node", "restore-snapshot"}
 
-// addInterruptions adds one fact for all unplanned leader changes and outages.
+// interruption is an unplanned leader change, or an outage.
+type interruption struct {
+	recent.Occurrence
+	last       history.Term
+	isFailover bool          // another node took over, although nobody had asked for that
+	lost       time.Duration // in which no locks were granted
+	story      string
+	missing    []string // the nodes that were down, if the others were no majority
+}
+
+// addInterruptions adds a fact for each set of nodes whose absence cost the majority, and one for all other
+// interruptions.
 func (v *review) addInterruptions() {
-	if len(v.past.Leaderships) == 0 {
-		return
+	groups := groupBy(v.interruptions(), func(i interruption) string { return strings.Join(i.missing, ", ") })
+	for _, missing := range slices.Sorted(maps.Keys(groups)) {
+		v.Facts = append(v.Facts, v.interruptionFact(missing, groups[missing]))
 	}
-	f := recent.Fact{Kind: "outage"}
-	f.Identity = diagnosis.TitleOutage + "/" // its title depends on which interruptions it has
-	outages := v.past.Outages
-	var changes int
-	var lost time.Duration
-	var stories, leaders []string // the oldest first
-	var hadCrash bool
-	var missing []string // in the last interruption
+}
+
+// interruptions returns those of the review's time, the oldest first.
+func (v *review) interruptions() (list []interruption) {
+	if len(v.past.Leaderships) == 0 {
+		return nil
+	}
 	latest := v.past.Leaderships[0]
 	for _, next := range v.past.Leaderships[1:] {
 		last := latest
 		if next.Until > v.endOfService(latest) {
 			latest = next
 		}
-		at := slices.IndexFunc(outages, func(o history.Outage) bool { return o.To == next.From })
+		at := slices.IndexFunc(v.past.Outages, func(o history.Outage) bool { return o.To == next.From })
 		stopped := v.endOfService(last)
-		pause := (next.From - stopped).Duration()
+		during := units.MicroSpan{From: min(stopped, next.From), To: next.From}
+		pause := (during.To - during.From).Duration()
 		isPlanned := v.wasPlanned(last)
 		isHarmless := isPlanned && (pause < maxHandOver || !v.past.WasInUse(stopped-units.MicrosOf(inUseWithin), stopped))
 		isNoticeable := at >= 0 || next.Node != last.Node
-		o := recent.Occurrence{From: min(stopped, next.From).Millis(), To: next.From.Millis(), Count: 1}
-		if !o.Overlaps(v.From, v.To) || isHarmless || !isNoticeable {
+		i := interruption{last: last, isFailover: next.Node != last.Node && !isPlanned}
+		i.Occurrence = recent.Occurrence{From: during.From.Millis(), To: during.To.Millis(), Count: 1}
+		if !i.Overlaps(v.From, v.To) || isHarmless || !isNoticeable {
 			continue
 		}
 
-		hadCrash = hadCrash || !last.Ended
-		f.Add(o)
-		leaders, missing = union(leaders, []string{last.Node}), v.missingMajority(o)
-		var story string
-		if next.Node != last.Node && !isPlanned {
-			changes++
-		}
-		if next.Node != last.Node {
-			story = "node " + next.Node + " took over from " + last.Node
-			if last.End() == history.EndedBySlowDisk {
-				story += ", whose disk was slow"
-			}
-		}
-		if at >= 0 {
-			story = outages[at].Text
-			if last.Node != "" { // the text begins with that ID
-				story = "node " + story
-			}
+		i.missing = history.MissingMajority(v.past.Events, during, len(v.past.Nodes))
+		i.story = "node " + next.Node + " took over from " + last.Node
+		switch {
+		case at >= 0 && last.Node == "":
+			i.story = v.past.Outages[at].Text
+		case at >= 0: // the text begins with the node's ID
+			i.story = "node " + v.past.Outages[at].Text
+		case last.End() == history.EndedBySlowDisk:
+			i.story += ", whose disk was slow"
 		}
 		if at >= 0 || stopped < last.Until {
-			lost += max(0, pause)
+			i.lost = pause
 		}
-		stories = append(stories, story)
+		list = append(list, i)
 	}
-	count := len(stories)
-	if count == 0 {
-		return
-	}
+	return list
+}
 
-	f.Title, f.Unit, f.Where = diagnosis.TitleOutage, "time", strings.Join(leaders, ", ")
-	f.Summary = interruptionsStory(stories)
+// interruptionFact describes the interruptions in which the same nodes were missing for a majority, or none.
+func (v *review) interruptionFact(missing string, list []interruption) recent.Fact {
+	f := recent.Fact{Kind: "outage"}
+	f.Name(diagnosis.TitleOutage, missing, "time")
+	f.Identity = f.ID() // its title depends on which interruptions it has
+	var lost time.Duration
+	var stories, leaders []string
+	for _, i := range list {
+		f.Add(i.Occurrence)
+		lost, stories, leaders = lost+i.lost, append(stories, i.story), union(leaders, []string{i.last.Node})
+	}
+	f.Where, f.Severe = cmp.Or(missing, strings.Join(leaders, ", ")), lost > 0
 	var harm string
-	if lost > 0 {
-		total := recent.Spoken(lost)
-		if count > 1 {
-			total += " in total"
-		}
-		harm = "No locks were granted for " + total + "."
-		f.Severe = true
-		f.Summary += " " + harm
+	switch {
+	case lost > 0 && len(list) > 1:
+		harm = " No locks were granted for " + recent.Spoken(lost) + " in total."
+	case lost > 0:
+		harm = " No locks were granted for " + recent.Spoken(lost) + "."
 	}
+	f.Headline = "The server stopped granting locks" + recent.Repeatedly(len(list))
+	f.Summary = interruptionsStory(stories) + harm
 	f.Detail = f.Summary
-	f.Headline = "The server stopped granting locks" + recent.Repeatedly(count)
-	if changes == count && missing == nil {
-		f.Title = "Unplanned failover"
-		f.Headline = "The leader changed unexpectedly" + recent.Repeatedly(count)
-	}
-	if missing != nil {
-		cause := "nodes " + recent.List(missing) + " were unreachable, so the cluster lost its majority."
-		if count > 1 {
-			cause = "the last time, " + cause
-		}
-		f.Where = strings.Join(missing, ", ")
-		f.Summary = cmp.Or(harm, f.Summary) + " " + capitalized(cause) + v.plannedStopsStory(lastOf(f.Occurrences))
+	switch {
+	case missing != "":
+		cause := capitalized(history.MajorityText(list[0].missing)) + "."
+		f.Summary = strings.TrimSpace(harm + " " + cause + v.plannedStopsStory(lastOf(list).Occurrence))
 		f.Detail = f.Summary + " " + interruptionsStory(stories)
+	case !slices.ContainsFunc(list, func(i interruption) bool { return !i.isFailover }):
+		f.Title, f.Headline = "Unplanned failover", "The leader changed unexpectedly"+recent.Repeatedly(len(list))
 	}
-	if hadCrash {
+	if slices.ContainsFunc(list, func(i interruption) bool { return !i.last.Ended }) {
 		f.Detail += " Events from the last moments before that may be missing."
 	}
 	f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
-	v.Facts = append(v.Facts, f)
+	return f
 }
 
 // endOfService returns the Unix time at which a leader stopped granting locks. After a short stall, a leader only notices
@@ -133,23 +139,6 @@ func (v *review) endOfService(t history.Term) units.Micros {
 		}
 	}
 	return t.Until
-}
-
-// missingMajority returns the nodes that were unreachable in the middle of an interruption, or nil if a majority was left.
-func (v *review) missingMajority(o recent.Occurrence) (down []string) {
-	middle := (o.From + o.To) / 2
-	for _, e := range v.events[events.NodeDown] {
-		if timeOf(e).Overlaps(middle, middle) && v.isCredible(e) {
-			down = union(down, []string{e.Client})
-		}
-	}
-	hadMajority := 2*len(down) < len(v.past.Nodes)
-	wereOnlyCutOff := len(down) >= len(v.past.Nodes) // each was recorded by another that was running
-	if len(down) < 2 || hadMajority || wereOnlyCutOff {
-		return nil
-	}
-	slices.Sort(down)
-	return down
 }
 
 // plannedStopsStory names the nodes that had been stopped on purpose before an interruption. Each sentence has a space before it.
