@@ -20,8 +20,9 @@ type Machine struct {
 func machinesOf(j *lock.Job) []Machine {
 	var list []Machine
 	for _, a := range j.Askers {
-		list = append(list, Machine{Host: a.Host, LastAsked: Time(a.At)})
+		list = append(list, Machine{Host: a.Host, LastAsked: Time(lastStart(j, a))})
 	}
+	slices.SortStableFunc(list, func(a, b Machine) int { return b.LastAsked.Compare(a.LastAsked) })
 	for _, d := range j.Declarations {
 		i := slices.IndexFunc(list, func(m Machine) bool { return m.Host == d.Host })
 		if i < 0 {
@@ -30,6 +31,17 @@ func machinesOf(j *lock.Job) []Machine {
 		list[i].DeclaredIn = append(list[i].DeclaredIn, d.File)
 	}
 	return list
+}
+
+// lastStart returns when a machine last started the job. An Asker leaves out a request that closely follows another.
+func lastStart(j *lock.Job, a lock.Asker) time.Duration {
+	last := a.At
+	for _, r := range slices.Concat(j.Runs, j.Current()) {
+		if r.Token != 0 && hostOf(r.Holder) == a.Host {
+			last = max(last, r.Start)
+		}
+	}
+	return last
 }
 
 // markSilent marks the machines that have missed the latest tick that is due. A pod asks once, so nobody expects it again.

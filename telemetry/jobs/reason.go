@@ -54,18 +54,24 @@ func (f *Job) currentProblem(j *lock.Job, now time.Time) string {
 // reason explains a state other than Paused and Slow.
 func (f *Job) reason(j *lock.Job, now time.Time, c Causes) string {
 	ran, missed := lastRuns(j, At(now))
+	earlierFailure := ""
+	if failed(ran.Ending) {
+		earlierFailure = "; before that: " + describeEntry(j, ran, now, c).Text
+	}
 	switch {
 	case f.State == Impossible:
 		future := Time(j.Impossible(unix(now))).Format(timeLayout)
 		return "its history contains a time in the future, " + future + ", so a clock was wrong: check the clocks, then reset the job"
+	case f.State == Overdue && f.endsWithoutRun():
+		return f.overdueReason(j) + earlierFailure
 	case f.State == Overdue:
 		return f.overdueReason(j)
 	case f.State == Late:
-		return f.lateReason(j)
+		return f.lateReason(j) + earlierFailure
 	case f.State == Conflict:
 		return f.conflictReason(j)
 	case f.State == Failing && missed.Ending != 0:
-		return missedReason(j, missed, now, c).Text + "; before that: " + describeEntry(j, ran, now, c).Text
+		return missedReason(j, missed, now, c).Text + earlierFailure
 	case f.State == Failing && (f.Stop != nil || IsSlow(j, now)): // the summary begins with the current run
 		return "before that: " + describeEntry(j, ran, now, c).Text
 	case f.State == Failing && lastRun(j).Ending == lock.Finished:
@@ -168,6 +174,9 @@ func (f *Job) overdueReason(j *lock.Job) string {
 	}
 	return text + "; " + last.Text
 }
+
+// endsWithoutRun reports whether the job's newest entry is a period in which no run has started.
+func (f *Job) endsWithoutRun() bool { return len(f.Runs) > 0 && f.Runs[len(f.Runs)-1].Token == "" }
 
 // awaitsRun reports whether a new period has begun since a success.
 func (f *Job) awaitsRun(success lock.Run, now time.Time) bool {

@@ -307,3 +307,46 @@ func TestAScheduleThatThisNodeCannotReadIsStillWatched(t *testing.T) {
 	w.wantOf(j, "2 02:04", Succeeded, "succeeded", "")
 	w.wantOf(j, "9 02:06", Late, "succeeded not_asked", "no host started the run scheduled for 2027-01-02")
 }
+
+func TestAMissedStartDoesNotHideTheFailureBeforeIt(t *testing.T) {
+	w := newTable(t)
+	w.run(request{host: "a", text: "0 2 * * *"}, "1 02:00", lock.Failed)
+	late := w.want("2 03:00", Late, "failed not_asked", "no host started")
+	record := w.record()
+	record.Overdue = day
+	overdue := w.wantOf(record, "2 03:00", Overdue, "failed not_asked", "no success")
+	for _, j := range []Job{late, overdue} {
+		if !strings.HasSuffix(j.Text, "; before that: "+j.LastFailure.Text) {
+			t.Errorf("%s: got %q", j.State, j.Text)
+		}
+	}
+}
+
+func TestOnlyATickThatWasExpectedMakesLatenessTheCauseOfAFailure(t *testing.T) {
+	w := newTable(t)
+	q := request{host: "a", text: "0 2 * * *"}
+	wantCause := func(at string, want State) {
+		t.Helper()
+		if got := statusAt(w.record(), w.time(at)).Verdict.Cause; got != want {
+			t.Errorf("at %s: got the cause %q, want %q", at, got, want)
+		}
+	}
+	w.run(q, "1 13:00", lock.Failed) // by hand, right after the job was set up
+	wantCause("1 14:00", Failing)
+	w.run(q, "1 15:00", lock.Succeeded)
+	w.run(q, "2 13:00", lock.Failed)
+	wantCause("2 14:00", Late)
+}
+
+func TestAHostsLastStartIncludesAQuickRetry(t *testing.T) {
+	w := newTable(t)
+	q := request{host: "a", text: "0 2 * * *"}
+	w.run(q, "1 02:00", lock.Failed)
+	retry := w.command(q, "1 02:00")
+	retry.Wall += 4 * time.Second
+	w.apply(retry)
+	j := w.want("1 02:01", Failing, "failed running", "")
+	if got := j.Machines[0].LastAsked; !got.Equal(Time(retry.Wall)) {
+		t.Errorf("got %s, want %s", got, Time(retry.Wall))
+	}
+}

@@ -31,8 +31,9 @@ func (d *unfinishedWork) cause(j *lock.Job) State {
 		return d.state
 	}
 	limit := WarnAfter(j)
+	wasExpected := d.For > max(j.Pause.Until, j.Plan.Since) // an earlier tick has never made the job late
 	switch {
-	case startedLate(j, &d.Run) && !d.Again && d.For > j.Pause.Until && d.PlanID != 0:
+	case startedLate(j, &d.Run) && !d.Again && wasExpected && d.PlanID != 0:
 		return Late
 	case limit != 0 && d.End-d.Start > limit:
 		return Slow

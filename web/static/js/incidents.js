@@ -27,7 +27,8 @@ export function IncidentNote({ of: job }) {
   if (!newest || newest.end) return null;
   const since = timeOf(job, newest.since, newest.runs?.[0]?.token);
   return html`<p class="order incident-note">
-    <b>An incident is open: ${words(newest.cause)} since ${since}.</b>
+    <b>An incident is open: ${words(newest.cause)} (opened ${at(job, newest.opened)}).</b>
+    <span class="muted">The trouble began ${since}.</span>
     ${newest.group && html`<span class="muted">This incident affects several jobs: <${Group} of=${newest.group} /></span>`}
   </p>`;
 }

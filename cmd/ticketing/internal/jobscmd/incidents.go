@@ -22,7 +22,8 @@ func printOpenIncident(t io.Writer, j *jobs.Job, at func(time.Time) string) {
 	}
 
 	open := &j.Incidents[0]
-	fmt.Fprintf(t, "incident\tOPEN: %s since %s\n", cli.Printable(open.Cause), at(open.Since))
+	cause := cli.Printable(open.Cause)
+	fmt.Fprintf(t, "incident\tOPEN: %s (opened %s); the trouble began %s\n", cause, at(open.Opened), at(open.Since))
 	if open.Group != nil {
 		fmt.Fprintf(t, "part of\t%s\n", cli.Printable(open.Group.Text))
 	}

@@ -15,7 +15,7 @@ func TestOutputOfAJobWithIncidents(t *testing.T) {
 	const day = 24 * time.Hour
 	record := &lock.Job{Key: "sync@db-1", Created: day, Overdue: 30 * day, OnlyWatched: true}
 	open := &jobs.Incident{Since: 9 * day, Cause: jobs.Late, Group: jobs.Group{ID: "a", Kind: jobs.SilentMachine, Name: "db\x1b-1"}}
-	open.Heard = 8 * day
+	open.Start, open.Heard = 9*day+5*time.Minute, 8*day
 	ended := &jobs.Incident{Since: 3 * day, End: 5 * day, EndedBy: jobs.BySuccess, Cause: jobs.Failing}
 	ended.Runs = []jobs.IncidentRun{{Token: 4, Start: 3 * day, Ending: lock.Failed, Code: 2, Host: "db-1"}, {Start: 4 * day}}
 	text := func(incidents ...*jobs.Incident) string {
