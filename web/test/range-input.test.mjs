@@ -55,6 +55,10 @@ test('a link can have its times in any form', () => {
   }
   assert.deepEqual(read('at=2031-05-20T17:30Z'), { params: { at: params.from } });
   assert.match(read('from=2030-11-31&to=now').reason, /2030-11-31 is not a valid date/);
+  assert.match(read(`from=${params.to}&to=${params.from}`).reason, /start must be before the end/);
+  for (const query of [`to=${params.to}`, 'to=now', 'since=1h&to=5000'])
+    assert.match(read(query).reason, /no start/, query);
+  assert.match(read(`from=1000&to=${params.to}000`).reason, /out of range/);
   for (const own of ['', 'since=1h', 'from=1000&to=5000', 'at=1000']) assert.deepEqual(read(own), {}, own);
 });
 

@@ -27,7 +27,10 @@ var (
 		return regexp.MustCompile(`^([A-Z][a-z]{2} [ \d]\d ` + printedRange + `)`)
 	})
 	inSentence = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?:[Ss]ince|from|FROM) (` + printedRange + `)`)
+		return regexp.MustCompile(`(?:[Ss]ince|[Ff]rom|FROM) (` + printedRange + `)`)
+	})
+	startsSentence = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^At (` + printedRange + `), `)
 	})
 
 	// moreOfTime matches what may still belong to the time that it follows.
@@ -42,7 +45,7 @@ var (
 
 // timeInLine returns the time or the range in a line that a program has printed, or "".
 func timeInLine(line string) string {
-	for _, form := range []*regexp.Regexp{inFirstColumn(), withDate(), inSyslog(), inSentence()} {
+	for _, form := range []*regexp.Regexp{inFirstColumn(), withDate(), inSyslog(), startsSentence(), inSentence()} {
 		m := form.FindStringSubmatch(line)
 		if m == nil {
 			continue

@@ -1,11 +1,13 @@
 // Turns what people type, paste or put into a link into the parameters of a range. No side effects.
 import { afterMidnight, wallTime } from '../zone.js';
-import { fixedParams, incidentParams, presets } from './range.js';
+import { fixedParams, incidentParams, parseRange, presets } from './range.js';
 import { resolve } from './time-resolve.js';
 import { readTime, readTimes, TimeError } from './time-text.js';
 
 /** @typedef {import('./time-text.js').Written} Written */
 /** @typedef {{params?: Record<string, string>, reason?: string}} Reading the parameters, or why there are none */
+
+const wrongOrder = 'The start must be before the end.';
 
 /**
  * Reads a text such as "21:00 to 21:03", "yesterday 9:30" or "2h". A single time is shown like an incident, and a date
@@ -33,9 +35,13 @@ export function parseLinked(query, now) {
   const isMillis = (/** @type {string} */ text) => /^[\d.]+$/.test(text) && !/^\d{10}$/.test(text);
   // An address turns the plus of an offset into a space.
   const read = (/** @type {string} */ text) => readTime(text.replace(/(:\d\d(?:\.\d+)?) (\d\d:?\d\d)$/, '$1+$2'));
-  if (isMillis(from) && isMillis(to)) return {};
+  if (isMillis(from) && isMillis(to)) {
+    if (Number(from) >= Number(to)) return { reason: wrongOrder };
+    return parseRange(new URLSearchParams({ from, to }), now).since ? { reason: 'Its times are out of range.' } : {};
+  }
   if (from) return reading(() => between(read(from), read(to || 'now'), now));
   if (at) return isMillis(at) ? {} : reading(() => ({ at: String(pastTime(read(at), now)) }));
+  if (to) return { reason: 'It has an end (to), but no start (from).' };
   if (!since || Object.hasOwn(presets, since)) return {};
   return reading(() => between(read(since), { ago: 0 }, now));
 }
@@ -62,7 +68,7 @@ function pastTime(written, now) {
 function between(start, end, now) {
   const from = pastTime(start, now);
   const to = resolve(end, now, start.ago === undefined ? from : undefined);
-  if (to - from < 1) throw new TimeError('The start must be before the end.');
+  if (to - from < 1) throw new TimeError(wrongOrder);
   const since = Object.keys(presets).find((name) => presets[name].ms === start.ago);
   return since && end.ago === 0 ? { since } : fixedParams(from, to);
 }

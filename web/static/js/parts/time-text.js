@@ -81,7 +81,8 @@ const lineForms = [
   `^(${printedRange})(?:  |: )`,
   `(${printedDate}${printedRange})`,
   `^([A-Z][a-z]{2} [ 0-9][0-9] ${printedRange})`,
-  `(?:[Ss]ince|from|FROM) (${printedRange})`,
+  `^At (${printedRange}), `,
+  `(?:[Ss]ince|[Ff]rom|FROM) (${printedRange})`,
 ].map((form) => new RegExp(form));
 
 /** Returns the time or the range in a line that a program has printed, or ''. @param {string} line */
