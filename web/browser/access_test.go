@@ -25,6 +25,17 @@ func TestOneTimeLinkWorksOnce(t *testing.T) {
 	other.awaitText("This sign-in link has expired or was already used")
 }
 
+func TestOneTimeLinkLeadsToThePageThatAskedForASignIn(t *testing.T) {
+	s := startAlone(t, "--print-link")
+	w := openTab(t)
+	w.expects("/api/v1/session")
+	w.open(s.AdminURL + "/#/history?q=order")
+	w.await("localStorage.length > 0")
+	linked := w.another()
+	linked.open(signInLink(t, s))
+	linked.await("location.hash === '#/history?q=order' && " + says("h1", "History"))
+}
+
 // Viewers see no actions, and the server rejects their requests for some.
 func TestViewerHasNoActions(t *testing.T) {
 	s, tokens := startSingle(t)

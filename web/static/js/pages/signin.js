@@ -3,7 +3,8 @@ import { useState, useEffect } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
 import { get, Problem, signIn } from '../api.js';
 import { Explain } from '../explain.js';
-import { currentPage, loadSession } from '../state.js';
+import { currentPage, loadSession, route } from '../state.js';
+import { keepWantedPage } from '../signin/link.js';
 import { NoGrant } from '../signin/no-grant.js';
 import { goToProvider, progress, signInAutomatically, stopAutomaticSignIn } from '../signin/provider.js';
 
@@ -90,6 +91,11 @@ export function SignIn() {
   useEffect(() => {
     document.title = 'Sign in · Ticketing';
   }, []);
+  useEffect(() => {
+    if (route.value === '/' || currentPage().path.startsWith('/signin')) return;
+    keepWantedPage(route.value);
+    return () => keepWantedPage();
+  }, [route.value]);
   const brand = html`<div class="brand"><img src="icon.svg" alt="" />Ticketing</div>`;
   const help = html`<p class="muted">
     <${Explain} topic="sign-in">Help with signing in</${Explain}> · <a class="explain" href="manual/">Manual</a>
