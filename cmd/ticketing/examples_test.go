@@ -230,3 +230,33 @@ func TestExamplesOfTheHelpParse(t *testing.T) {
 		t.Error("found no examples")
 	}
 }
+
+// consoleAdvice matches a command line that the console shows as code.
+var consoleAdvice = regexp.MustCompile(`<code[^>]*>(ticketing [^<$]*)</code>`)
+
+// A sentence may name a command without its arguments, so this checks only the command and its flags.
+func TestFlagsThatTheConsoleSuggestsParse(t *testing.T) {
+	checked := 0
+	check := func(file string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(file, ".js") {
+			return err
+		}
+		for _, m := range consoleAdvice.FindAllStringSubmatch(clitest.Document(t, file), -1) {
+			for _, args := range shellCalls(m[1]) {
+				checked++
+				cmd, rest, err := newRoot(clitest.NewProgram()).Find(args)
+				if err == nil {
+					err = cmd.ParseFlags(rest)
+				}
+				if err != nil {
+					t.Errorf("%s: %v: %s", file, err, m[1])
+				}
+			}
+		}
+		return nil
+	}
+	clitest.NoErrors(t, fs.WalkDir(os.DirFS(clitest.Path(".")), "web/static/js", check))
+	if checked == 0 {
+		t.Error("found no commands")
+	}
+}

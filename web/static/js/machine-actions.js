@@ -49,7 +49,7 @@ export function MachineActions({ machine, onDone }) {
   const all = useApi('/jobs', queryOf(machine), 5000);
   const [open, setOpen] = useState(/** @type {{verb: Verb, entries: Api.JobEntry[]} | null} */ (null));
   if (all.data?.next)
-    return html`<span class="muted">There are too many jobs to change here. Use <code>ticketing jobs --machine</code></span>`;
+    return html`<span class="muted">Too many jobs to change here. Use <code>ticketing jobs --machine HOST</code></span>`;
 
   /** The dialog keeps the jobs of the click. @param {Verb} verb @param {string} label */
   const button = (verb, label) => {
