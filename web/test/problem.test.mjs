@@ -68,3 +68,10 @@ test('a page says only once which limit to raise', () => {
   assert.deepEqual(adviceOf({ row: { kind: 'rejected', concern } }), ['Raise it.']);
   assert.deepEqual(adviceOf({ row: { kind: 'job', concern }, advice: 'Ask less.' }), ['Raise it.', 'Ask less.']);
 });
+
+test('a problem of jobs has no timeline of locks', () => {
+  const page = { symptom: 'failed_run', keys: ['sync@web-1'], culprit: {} };
+  for (const kind of ['job', 'line', 'machine', 'machines'])
+    assert.deepEqual(timelineKeys({ ...page, row: { kind } }), []);
+  assert.deepEqual(timelineKeys({ ...page, row: { kind: 'lost' } }), ['sync@web-1']);
+});

@@ -13,7 +13,7 @@ import { chosenRange } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { ProblemChart } from '../problems/chart.js';
-import { adviceOf, lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
+import { adviceOf, isOfJobs, lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
 import { KeyTimeline } from '../problems/key-timeline.js';
 import { NodesThen } from '../problems/nodes.js';
 import { problemLink, prose } from '../problems/row.js';
@@ -141,7 +141,8 @@ function NextSteps({ of: page }) {
   const links = (row.links ?? []).map(({ text, page }) => [text, `#/${page}`]);
   const hasHistory = links.some(([, address]) => address.startsWith('#/history'));
   if (isOfKeys && !hasHistory) links.push(['Show the history', evidenceLink('/history', subject, from, to)]);
-  if (isOfKeys && row.kind !== 'job') links.push(['Show the traces', evidenceLink('/traces', subject, from, to)]);
+  const traces = { ...subject, order: page.symptom === 'wait' ? 'slowest' : '' }; // long waits aren't failures
+  if (isOfKeys && !isOfJobs(row)) links.push(['Show the traces', evidenceLink('/traces', traces, from, to)]);
   const texts = adviceOf(page).map((text) => html`<p>${prose(text)}</p>`);
   const exact = (/** @type {number} */ time) => html`<code class="quantity">${new Date(time).toJSON()}</code>`;
   return html`<section class="card next-steps">

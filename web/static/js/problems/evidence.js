@@ -7,6 +7,9 @@ const minute = 60000;
 /** The kinds of problems that show in the commit time. */
 const commitKinds = ['disk', 'commits'];
 
+/** Whether a problem is about one job, a crontab entry or hosts. Jobs needn't have locks. @param {{kind: string}} row */
+export const isOfJobs = ({ kind }) => ['job', 'line', 'machine', 'machines'].includes(kind);
+
 /** How many keys of a deadlock get a timeline. */
 const deadlockKeys = 3;
 
@@ -45,7 +48,7 @@ export const lanesRange = (time) => around(time, leastMargins.lanes);
  */
 export function timelineKeys({ symptom, measure, culprit, chain = [], keys = [], row }) {
   if (row.kind === 'deadlock') return keys.slice(0, deadlockKeys);
-  if (row.kind === 'job' || (symptom === 'server' && row.kind !== 'queue')) return [];
+  if (isOfJobs(row) || (symptom === 'server' && row.kind !== 'queue')) return [];
   const hasSeveralKeys = chain.length > 0 || symptom === 'unprotected';
   const isOfAllKeys = keys.length > 1 && (measure === 'hold' || measure === 'rate'); // the chart shows that
   const candidates = hasSeveralKeys
@@ -60,7 +63,7 @@ export function timelineKeys({ symptom, measure, culprit, chain = [], keys = [],
  * @returns {{only: string[], field: 'requests' | 'hold_ms' | 'commit_ms', pattern?: string, program?: string} | null}
  */
 export function figuresOf({ symptom, measure, culprit, chain, pattern, row }) {
-  if (row.kind === 'job') return null;
+  if (isOfJobs(row)) return null;
   if (commitKinds.includes(row.kind)) return { only: ['Mean commit'], field: 'commit_ms' };
   const isBurst = symptom === 'rejected' && !culprit.key; // a key's timeline shows that better
   if (isBurst || measure === 'rate') return { only: ['Requests'], field: 'requests', pattern };
