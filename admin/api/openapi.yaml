@@ -1187,6 +1187,12 @@ paths:
           schema:
             type: string
           description: "lists only the rows about this key or pattern"
+        - name: key
+          in: query
+          required: false
+          schema:
+            type: string
+          description: "lists only the rows about this key, in which `*` and `?` are ordinary characters"
         - name: program
           in: query
           required: false
@@ -6920,6 +6926,10 @@ components:
         total: {type: integer}
         matched: {type: integer}
         states: {$ref: "#/components/schemas/JobCounts"}
+        found_states:
+          type: object
+          additionalProperties: {type: integer}
+          description: "like `states`, but counts only the jobs that the search finds. Absent without a search"
         next:
           type: string
           description: "empty on the last page"

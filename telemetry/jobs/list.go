@@ -56,6 +56,8 @@ type List struct {
 	States  Counts  `json:"states"` // of all jobs, or of all those of the filter's machine and line
 	Next    string  `json:"next"`
 	Machine string  `json:"machine,omitempty"` // that of the filter, so that a client can tell that it was applied
+
+	FoundStates Counts `json:"found_states,omitempty"` // like States, but only of the jobs that the filter's text finds
 }
 
 // Compare orders jobs like the Rows of a List: those that need attention by their urgency, and then by key.
@@ -115,6 +117,7 @@ type listing struct {
 	total   int
 	matched int // jobs, not items
 	states  Counts
+	found   Counts // nil without a text
 	items   []item // in the filter's order
 }
 
@@ -149,6 +152,10 @@ func (f Filter) apply(all []*Status, now time.Time) *listing {
 		if f.hasState(j) {
 			l.matched++
 		}
+	}
+
+	if f.Text != "" {
+		l.found = Count(found)
 	}
 
 	lines := f.linesOf(found)
@@ -205,6 +212,7 @@ func (p *Pager) Page(records Records, q Query, now time.Time) (List, error) {
 	}
 
 	list := List{Rows: []Job{}, Total: l.total, Matched: l.matched, States: l.states, Machine: q.Machine}
+	list.FoundStates = l.found
 	for i, it := range rest {
 		if len(list.Rows)+len(list.Entries) == q.Limit {
 			list.Next = rest[i-1].cursor()

@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { guessesIn, matches, searchText, spelledAsIn } from '../static/js/parts/match.js';
+import { guessesIn, looseSearches, matches, searchText, spelledAsIn } from '../static/js/parts/match.js';
 
 test('a filter matches any part in any case, and only a star is special', () => {
   for (const q of ['', 'ORDER', 'shop/*:42', '*']) assert.ok(matches(q, undefined, 'shop/Order:42'), q);
@@ -50,4 +50,12 @@ test('the names in other lines are among the guesses, before the words of the me
   }
   for (const name of ['order:4711', 'backup', '']) assert.deepEqual(guessesIn(name), []);
   assert.equal(guessesIn(Array.from({ length: 99 }, (_, i) => `k${i}`).join(' ')).length, 8);
+});
+
+test('a name as people write it is searched by its words, but a name alone or a whole line is not', () => {
+  assert.deepEqual(looseSearches('#4711'), ['4711']);
+  for (const text of ['order 4711', ' order #4711'])
+    assert.deepEqual(looseSearches(text), ['*order?4711', '*order*4711*']);
+  for (const text of ['', '#', 'order:4711', 'the job failed with exit code 1'])
+    assert.deepEqual(looseSearches(text), []);
 });

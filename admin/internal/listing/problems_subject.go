@@ -19,6 +19,7 @@ type Subject struct {
 	Area    string
 	Pattern string // or a key
 	Program string // or a client
+	Key     string // never read as a pattern
 }
 
 // Selects reports whether a problem is about the subject. Outages and missing nodes can affect every program. Slow commits
@@ -29,9 +30,11 @@ func (s Subject) Selects(p *Problem) bool {
 		return true
 	}
 	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)
+	coversKey := func(key string) bool { return key == s.Key || key != "*" && grouping.Match(key, s.Key) }
+	isOfKey := s.Key == "" || slices.ContainsFunc(p.Keys, coversKey)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area() || s.Area == AreaLocks && p.area() == AreaServer && len(p.Keys) > 0
-	return isInArea && hasPattern && hasProgram
+	return isInArea && hasPattern && isOfKey && hasProgram
 }
 
 // Gaps returns the gaps that can hide a problem about the subject.

@@ -4,6 +4,7 @@ import { html } from './ui.js';
 import { changeParams, currentPage, href, notify, replaceParams, route } from './state.js';
 import { chosenRange, incidentParams, parseIncident, rangeNames } from './parts/range.js';
 import { parseLinked } from './parts/range-input.js';
+import './place.js';
 import { ClientPage } from './pages/client.js';
 import { Clients } from './pages/clients.js';
 import { Cluster } from './pages/cluster.js';

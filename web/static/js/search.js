@@ -7,7 +7,7 @@ import { currentPlace } from './navigation.js';
 import { changeParams, currentPage, href, outage, traceLink } from './state.js';
 import { chosenTeam } from './team.js';
 import { useApi } from './parts/data.js';
-import { guessesIn, searchText } from './parts/match.js';
+import { guessesIn, looksLikeToken, looseSearches, searchText } from './parts/match.js';
 import { chosenRange, presetFor } from './parts/range.js';
 import { pageRange } from './parts/range-picker.js';
 
@@ -68,7 +68,7 @@ function filtersFor(q) {
     link: href(path, { ...Object.fromEntries(query), after: '', match: '', q }),
   };
   const [first, ...others] = [
-    currentPlace().page?.searched === true && here,
+    currentPlace().page?.searched === true && (path === '/history' || !looksLikeToken(q)) && here,
     path !== '/history' && { kind: 'filter', name: 'Matching events in History', link: href('/history', { q }) },
     path !== '/keys' && { kind: 'filter', name: 'All matching keys', link: href('/keys', { q }) },
   ].filter((choice) => choice !== false);
@@ -76,8 +76,8 @@ function filtersFor(q) {
 }
 
 /**
- * Searches once the user pauses. If nothing matches, it looks for a part of the text that is a known name, and returns
- * that as q. The status explains an empty list.
+ * Searches once the user pauses. If nothing matches, it looks for a name with the text's words, and then for a part of
+ * the text that is a known name. It returns what has matched as q. The status explains an empty list.
  * @param {string} text
  * @returns {{q: string, results: Found[], status?: string, isPending?: boolean, hasFailed?: boolean}}
  */
@@ -87,10 +87,14 @@ function useResults(text) {
     const timer = setTimeout(() => ask({ text, guess: 0 }), typingPause);
     return () => clearTimeout(timer);
   }, [text]);
-  const texts = [searchText(asked.text), ...guessesIn(asked.text)];
+  const loose = looseSearches(asked.text);
+  const texts = [searchText(asked.text), ...loose, ...guessesIn(asked.text)];
+  const isLoose = asked.guess > 0 && asked.guess <= loose.length;
   const q = texts[asked.guess];
   const { data, problem } = useApi('/search', q && !outage.value ? { q, limit: mostResults } : null, 0);
-  const results = data?.results?.filter(({ name }) => asked.guess === 0 || name === q) ?? [];
+  /** The server also offers a pattern itself, which the user hasn't typed here. @param {Found} found */
+  const fits = ({ kind, name }) => (isLoose ? kind !== 'pattern' || name !== q : asked.guess === 0 || name === q);
+  const results = data?.results?.filter(fits) ?? [];
   const triesNext = data && results.length === 0 && asked.guess + 1 < texts.length;
   useEffect(() => {
     if (triesNext) ask((last) => (last === asked ? { ...asked, guess: asked.guess + 1 } : last));
@@ -101,7 +105,9 @@ function useResults(text) {
   const isAsked = asked.text === text;
   if (isAsked && problem) return { ...none, status: `The search failed: ${problem.message}.`, hasFailed: true };
   if (!isAsked || !data || triesNext) return { ...none, status: 'Searching…', isPending: true };
-  if (results.length > 0) return { q, results };
+  if (results.length > 0) return { q: isLoose ? loose[loose.length - 1] : q, results };
+  if (looksLikeToken(none.q))
+    return { ...none, status: 'If this is a fencing token, History finds it if its lock was lost or its work failed.' };
   return { ...none, status: 'No known name matches. The server may have forgotten older ones.' };
 }
 

@@ -99,9 +99,8 @@ export function TimelineList({ of: timeline, held = [], tools, children }) {
     const showsEnd = !more || !paged.next; // older pages are offered once the list is unfolded
     const failuresKnown = now - data.failures_complete_since_ms;
     const errors = errorsIn(timeline.holds.data);
-    const hasForced = events.some(({ kind }) => kind === 'forced');
     return html`${children}
-      ${data.totals && html`<${Totals} of=${data.totals} errors=${errors} hasForced=${hasForced} now=${now} />`}
+      ${data.totals && html`<${Totals} of=${data.totals} errors=${errors} now=${now} />`}
       ${paged.frozen && isCurrent && html`<${Gap}>Newer entries are not loaded. ${newest}<//>`}
       <${Omitted} count=${data.omitted} />
       <${Missing} of=${data} from=${from} />

@@ -55,7 +55,8 @@ export function Story({ of: entry, brief }) {
 
 /** Says how late a holder was. A possible overlap stands out. @param {{of?: Api.Late, quiet?: boolean}} props */
 export function Lateness({ of: late, quiet = false }) {
-  return late && html`<div class="detail ${late.overlap && !quiet ? 'overlap' : 'muted'}">${keyText(late.text)}</div>`;
+  const tone = late?.overlap && !quiet ? 'overlap' : 'muted';
+  return late && html`<div class="detail lateness ${tone}">${keyText(late.text)}</div>`;
 }
 
 /** @param {{of: Entry}} props */

@@ -10,11 +10,10 @@ const minute = 60000;
 
 /**
  * Each count filters the timeline below it.
- * @param {{of: Api.Totals, errors: number, hasForced: boolean, now: number}} props
- * errors: holds that ended with one; hasForced: the list has a forced release, which the server counts as released;
- * now: when the totals were received
+ * @param {{of: Api.Totals, errors: number, now: number}} props
+ * errors: holds that ended with one; now: when the totals were received
  */
-export function Totals({ of: totals, errors, hasForced, now }) {
+export function Totals({ of: totals, errors, now }) {
   const unreported = Math.max(0, totals.grants - totals.succeeded - totals.failed - totals.expired - errors);
   /** @type {[count: number, name: string, tone: string, result: string][]} */
   const counts = [
@@ -22,7 +21,7 @@ export function Totals({ of: totals, errors, hasForced, now }) {
     [totals.failed + (totals.watched_failed ?? 0), 'failed', 'bad', 'failed'],
     [totals.expired, 'expired', 'bad', 'expired'],
     [errors, 'ended with an error', 'warn', 'errored'],
-    [unreported, hasForced ? 'released or forced' : 'released', '', 'released'],
+    [unreported, 'released or forced', '', 'released'], // the server has one count for both
     [totals.failed_tries ?? 0, totals.failed_tries === 1 ? 'failed try' : 'failed tries', 'warn', 'failed_tries'],
     [totals.timeout, totals.timeout === 1 ? 'timeout' : 'timeouts', 'warn', 'timeout'],
     [totals.rejected, 'rejected', 'warn', 'rejected'],

@@ -31,6 +31,9 @@ const interval = 15000;
 const firstItems = 6;
 const namedRuns = 4;
 
+/** @param {import('./findings.js').Kind} kind */
+const hasOutput = (kind) => kind === 'failed' || kind === 'stopped';
+
 /** An old run has a page only if it failed. Others open on the key's page. @param {string} key @param {Run} run */
 export function linkToRun(key, { event, token = '', outcome }) {
   return event && toneOf(outcome) !== 'bad' ? keyLink(event) : runLink(key, token);
@@ -98,7 +101,6 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events }
     const start = time(startOf(run));
     return html`${i > 0 && ', '}${run.token ? html`<a href=${linkToRun(key, run)}>${start}</a>` : start}`;
   });
-  const showsOutput = ['failed', 'stopped'].includes(kind);
   const isEmptyPeriod = last.outcome === 'not_asked' && !last.tick;
   const number = runs.reduce((sum, run) => sum + (run.periods ?? 1), 0);
   const headings = {
@@ -111,7 +113,7 @@ function itemOfRuns({ kind, runs, from, to }, { of: { key }, runs: all, events }
     ${!last.periods && html`<p>${runs.length > namedRuns ? 'Most recently at' : 'At'} ${starts}${last.token ? facts : '.'}</p>`}
     ${isEmptyPeriod && html`<${AfterGap} of=${last} runs=${all} events=${events} job=${key} />`}
     <${Aftermath} of=${last} runs=${all} job=${key} />
-    ${showsOutput && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;
+    ${hasOutput(kind) && html`<${OutputOfRun} query=${{ key, token: last.token }} every=${0} />`}`;
   const label = kind === 'stopped' ? words(last.outcome) : kind;
   return { from, to, label, tone: kind === 'failed' ? 'bad' : 'warn', content };
 }
@@ -140,7 +142,7 @@ export function UnusualRuns(props) {
   // A pause can have begun long before the range.
   const actions = useApi('/activity', { key: job.key, kind: 'action', since: '30d' }, interval, job.pause?.until ?? '');
   const isShown = (/** @type {import('./findings.js').Finding} */ finding) =>
-    finding.kind === 'failed' && finding.runs.some(({ token }) => token === shownFailure);
+    hasOutput(finding.kind) && finding.runs.some(({ token }) => token === shownFailure);
   const findings = findingsOf(runs, span, job.warn_after_ms).filter((finding) => !isShown(finding));
   const all = [
     ...findings.map((finding) => itemOfRuns(finding, props)),

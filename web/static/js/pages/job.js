@@ -76,7 +76,7 @@ function Sections({ of: job, onChanged }) {
   return html`<div class="grid aside job-page">
     <${Summary} of=${job} runs=${runs} />
     <${UnusualRuns} of=${job} runs=${runs} events=${events} shownFailure=${unresolvedFailure(job)?.token} />
-    <${Problems} pattern=${job.key} except=${isShownAbove} />
+    <${Problems} lockKey=${job.key} except=${isShownAbove} />
     <div class="stack span-8"><${Runs} of=${job} runs=${runs} gaps=${gaps} timeline=${timeline} /><${Incidents} of=${job} /></div>
     <div class="stack span-4"><${Settings} of=${job} onChanged=${onChanged} /><${Machines} of=${job} /></div>
   </div>`;
@@ -128,7 +128,8 @@ function Step({ of: { text, command } }) {
 
 /** @param {{of: Api.Job, onChanged: () => void}} props */
 function Settings({ of: job, onChanged }) {
-  const noLock = html`none, so it always runs. Use <code>ticketing crontab wrap --install --lock</code> to run it on one host.`;
+  const noLock = html`none, so it always runs. To run it on only one host, use${' '}
+    <code>ticketing crontab wrap --install --lock LINE</code> with its line number in the crontab.`;
   const lock = job.runs.some((run) => run.token && !run.watched)
     ? 'none in its latest run, unlike earlier ones'
     : noLock;

@@ -26,32 +26,30 @@ export function Jobs() {
   const subject = { machine, line };
   const query = { search: q, state, after, ...subject, limit: pageRows, ...mineParameter(), group: 'line' };
   const answer = useApi('/jobs', query, 2000);
-  const counts = useRef(/** @type {Record<string, number>} */ ({})); // the filters stay while another list loads
-  counts.current = answer.data?.states ?? counts.current;
+  const last = useRef(answer.data); // the filters stay while another list loads
+  last.current = answer.data ?? last.current;
+  const counts = last.current?.states ?? {};
+  const found = last.current?.found_states ?? counts;
   useNoFeed();
   const filters = Object.keys(states)
-    .filter((s) => counts.current[s] || s === state)
+    .filter((s) => found[s] || s === state)
     .map(
       (s) => html`<button type="button" class="small" key=${s} aria-pressed=${s === state ? 'true' : 'false'}
         onClick=${() => changeParams({ after: '', state: s === state ? '' : s })}>
-        ${count(counts.current[s] ?? 0)} ${words(s)}
+        ${count(found[s] ?? 0)} ${words(s)}
       </button>`,
     );
   const content = answered(answer, (list) => {
     const entries = entriesOf(list);
-    const here = { ...subject, q, state };
     const nothing = html`<${NoJobs} list=${list} subject=${subject} />`;
     return html`<section class="card flush">
         ${entries.length === 0 ? nothing : html`<${JobList} entries=${entries} subject=${subject} filter=${{ q, state }} />`}
       </section>
-      <div class="toolbar below">
-        ${after && html`<a class="button" href=${href('/jobs', here)}>First page</a>`}
-        ${list.next && html`<a class="button" href=${href('/jobs', { ...here, after: list.next })}>Next page</a>`}
-      </div>`;
+      <${Pager} filter=${{ ...subject, q, state }} after=${after} next=${list.next} />`;
   });
   const { data } = answer;
-  const hasJobs = Object.values(counts.current).some(Boolean);
-  return html`<${Heading} of=${subject} counts=${counts.current}>
+  const hasJobs = Object.values(counts).some(Boolean);
+  return html`<${Heading} of=${subject} counts=${counts}>
       ${machine && !line && hasJobs && html`<${MachineActions} key=${machine} machine=${machine} onDone=${answer.reload} />`}
     </${Heading}>
     <div class="toolbar">
@@ -59,6 +57,20 @@ export function Jobs() {
       ${data && data.total > 0 && html`<span class="count">${shownText(data)}</span>`}
     </div>
     ${content}`;
+}
+
+/** For each page that the user has turned to, the cursor of the one before it. The server pages only forward. */
+const previousPages = /** @type {Map<string, string>} */ (new Map());
+
+/** @param {{filter: Record<string, string>, after: string, next: string}} props */
+function Pager({ filter, after, next }) {
+  const page = (/** @type {string} */ cursor) => href('/jobs', { ...filter, after: cursor });
+  const previous = previousPages.get(after);
+  return html`<div class="toolbar below">
+    ${after && html`<a class="button" href=${page('')}>First page</a>`}
+    ${previous !== undefined && html`<a class="button" href=${page(previous)}>Previous page</a>`}
+    ${next && html`<a class="button" href=${page(next)} onClick=${() => previousPages.set(next, after)}>Next page</a>`}
+  </div>`;
 }
 
 /** @param {Api.Jobs} list @returns {Api.JobEntry[]} */

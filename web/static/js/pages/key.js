@@ -91,7 +91,7 @@ export function KeyPage() {
       <${LanesCard} recording=${recording} state=${data} timeline=${timeline} />
       <div class="stack present">${content}</div>
       <div class="stack past">
-        <${Problems} pattern=${key} />
+        <${Problems} lockKey=${key} />
         <${HoldsCard} of=${timeline.holds} by="program" ofKey />
         <${TimelineList} of=${timeline} held=${data ? holding(data, at) : []} tools=${listed} />
         ${data && html`<${RawJson} of=${data} />`}

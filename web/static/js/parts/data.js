@@ -10,7 +10,7 @@ import { html, Loading, Trouble } from '../ui.js';
  * The state of a polled request.
  * @template Data
  * @typedef {object} Polled
- * @property {Data | null} data null until the first response
+ * @property {Data | null} data null until the first response, and while the server denies access or knows no such item
  * @property {number} at when the response arrived, by performance.now()
  * @property {Problem | null} problem
  * @property {() => void} reload
@@ -73,7 +73,8 @@ export function useApi(route, query, every, again) {
       } catch (err) {
         if (!(err instanceof Problem)) throw err;
         status = err.status;
-        if (!ended) setState((s) => ({ ...s, data: s.path === path ? s.data : null, problem: err, path }));
+        const isGone = status === 403 || status === 404; // after other errors, the last response may still be true
+        if (!ended) setState((s) => ({ ...s, data: s.path === path && !isGone ? s.data : null, problem: err, path }));
       } finally {
         asking = false;
       }

@@ -23,6 +23,9 @@ const longestSearch = 128;
 /** How many words of a line are looked up, one after the other. */
 const mostGuesses = 8;
 
+/** A text with more words is a pasted line, and not a name. */
+const mostLooseWords = 4;
+
 const unescaped = (/** @type {string} */ text) => text.replace(/\\(["'\\])/g, '$1');
 
 /** Returns what to search for. In a pasted line, that is its key or else the quoted name. @param {string} typed */
@@ -47,6 +50,21 @@ export function guessesIn(typed) {
   const guesses = [...[...likeliest].slice(0, mostGuesses), ...client].map(searchText);
   return guesses.filter((guess) => guess !== searchText(typed));
 }
+
+/**
+ * Returns searches for a name that was typed as people write it in a message, such as "order 4711" or "#4711" for
+ * order:4711. The strictest comes first. The server reads a question mark as one character.
+ * @param {string} typed
+ */
+export function looseSearches(typed) {
+  const text = searchText(typed);
+  const words = text.split(/[\s#]+/).filter(Boolean);
+  if (words.length === 0 || words.length > mostLooseWords || words[0] === text) return [];
+  return words.length === 1 ? words : [`*${words.join('?')}`, `*${words.join('*')}*`].map(searchText);
+}
+
+/** Fencing tokens follow the clock, in microseconds. @param {string} text */
+export const looksLikeToken = (text) => /^\d{16}$/.test(text);
 
 /** @param {string} text @param {string[]} parts */
 function containsInOrder(text, parts) {

@@ -38,18 +38,19 @@ export function useProblems(more = {}) {
 
 /**
  * The rows about one subject, for other pages than Overview.
- * @param {{pattern?: string, program?: string, only?: 'locks' | 'server', except?: (row: Api.ProblemRow) => boolean}} props
- * pattern: can also be a key; except: selects the rows that the page shows in its own way
+ * @param {{lockKey?: string, pattern?: string, program?: string, only?: 'locks' | 'server',
+ *   except?: (row: Api.ProblemRow) => boolean}} props except: selects the rows that the page shows in its own way
  */
-export function Problems({ pattern = '', program = '', only, except }) {
-  const polled = useProblems({ pattern, program, only: only ?? '' });
+export function Problems({ lockKey = '', pattern = '', program = '', only, except }) {
+  const polled = useProblems({ key: lockKey, pattern, program, only: only ?? '' });
   if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed now.</p>`;
   const rows = polled.data?.rows.filter((row) => !except?.(row)) ?? [];
-  return rows.length > 0 ? html`<${ProblemList} of=${{ ...polled, data: { ...polled.data, rows } }} />` : null;
+  if (rows.length === 0) return null;
+  return html`<${ProblemList} of=${{ ...polled, data: { ...polled.data, rows } }} isRest=${Boolean(except)} />`;
 }
 
-/** @param {{of: PolledProblems}} props */
-export function ProblemList({ of: { data: list, problem } }) {
+/** @param {{of: PolledProblems, isRest?: boolean}} props isRest: the page shows further problems elsewhere */
+export function ProblemList({ of: { data: list, problem }, isRest = false }) {
   const isCurrent = !problem && (!overview.value || isOverviewCurrent());
   if (problem && isOverviewCurrent()) return html`<${Unlisted} problem=${problem} />`;
   if (!list) return isCurrent ? html`<${Loading} />` : html`<${Unlisted} problem=${problem} />`;
@@ -60,11 +61,11 @@ export function ProblemList({ of: { data: list, problem } }) {
   const changes = rows.filter((row) => row.neutral);
   const incidents = current.filter((row) => row.concern?.incident);
   const tally = `${current.length || 'none'} now, ${earlier.length || 'none'} earlier`;
-  const isClear = problems.length === 0 && isCurrent && list.complete && !isTrial();
+  const isClear = problems.length === 0 && !isRest && isCurrent && list.complete && !isTrial();
   const beginsLate = list.from_ms > pageRange().from + lateBegin;
   return html`<section class="card flush problem-list ${isCurrent ? '' : 'old'}" aria-labelledby="problems">
     <header>
-      <h2 id="problems">Problems</h2>
+      <h2 id="problems">${isRest ? 'Other problems' : 'Problems'}</h2>
       ${problems.length > 0 && isCurrent && html`<span class="tally">${tally}</span>`}
       ${isClear && html`<${AllClear} gaps=${list.gaps} />`}
       ${!isCurrent && html`<span class="not-known"><${Badge}>out of date<//> The leader is not responding.</span>`}
