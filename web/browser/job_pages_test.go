@@ -77,7 +77,9 @@ func TestAStoppedJobsPageSaysEachThingOnce(t *testing.T) {
 	}
 	stopped.Wait()
 
-	w.to("/job?key=export")
+	w.to("/")
+	w.clickMoving(".current[data-kind=job] a.what")
+	w.actIn(".next-steps", "Show the job")
 	w.await(says(".verdict .output", "half done") + " && " + says(".job-unusual", "wrong input"))
 	w.await(says(".problem-list", "Other problems"))
 	w.await("document.querySelectorAll('.output').length === 1 && !document.querySelector('.all-clear')")

@@ -5,6 +5,7 @@ import {
   chartRange,
   figuresOf,
   hasBeforeAndAfter,
+  linksOf,
   shadedTimes,
   timelineKeys,
 } from '../static/js/problems/evidence.js';
@@ -74,4 +75,15 @@ test('a problem of jobs has no timeline of locks', () => {
   for (const kind of ['job', 'line', 'machine', 'machines'])
     assert.deepEqual(timelineKeys({ ...page, row: { kind } }), []);
   assert.deepEqual(timelineKeys({ ...page, row: { kind: 'lost' } }), ['sync@web-1']);
+});
+
+test('a page offers one run, and the job if it has only one', () => {
+  const pages = (kind, keys, ...own) =>
+    linksOf({ row: { kind, links: own.map((page) => ({ page })) }, keys }).map(({ page }) => page);
+  assert.deepEqual(pages('line', ['a@1', 'a@2'], 'jobs?line=a', 'run?token=1', 'run?token=2'), [
+    'jobs?line=a',
+    'run?token=1',
+  ]);
+  assert.deepEqual(pages('job', ['a&b'], 'run?token=1'), ['run?token=1', 'job?key=a%26b']);
+  assert.deepEqual(pages('job', ['a'], 'job?key=a'), ['job?key=a']);
 });

@@ -13,7 +13,7 @@ import { chosenRange } from '../parts/range.js';
 import { pageRange } from '../parts/range-picker.js';
 import { Time } from '../parts/time.js';
 import { ProblemChart } from '../problems/chart.js';
-import { adviceOf, isOfJobs, lanesRange, shadedTimes, timelineKeys } from '../problems/evidence.js';
+import { adviceOf, isOfJobs, lanesRange, linksOf, shadedTimes, timelineKeys } from '../problems/evidence.js';
 import { KeyTimeline } from '../problems/key-timeline.js';
 import { NodesThen } from '../problems/nodes.js';
 import { problemLink, prose } from '../problems/row.js';
@@ -138,7 +138,7 @@ function NextSteps({ of: page }) {
   /** @type {Record<string, string>} */
   const subject = keys.length === 1 ? { key: keys[0] } : { q: pattern };
   const isOfKeys = Boolean(subject.key ?? subject.q) && !outage.value;
-  const links = (row.links ?? []).map(({ text, page }) => [text, `#/${page}`]);
+  const links = linksOf(page).map(({ text, page }) => [text, `#/${page}`]);
   const hasHistory = links.some(([, address]) => address.startsWith('#/history'));
   if (isOfKeys && !hasHistory) links.push(['Show the history', evidenceLink('/history', subject, from, to)]);
   const traces = { ...subject, order: page.symptom === 'wait' ? 'slowest' : '' }; // long waits aren't failures

@@ -91,3 +91,14 @@ export function adviceOf({ row, advice }) {
   const lines = row.kind === 'rejected' && advice ? [] : (row.concern?.lines ?? []);
   return [...new Set([...lines.map((line) => line.hint), advice])].flatMap((text) => text || []);
 }
+
+/**
+ * Returns the server's links, with one example run at most. A problem of one job always leads to that job.
+ * @param {Pick<Api.ProblemPage, 'row' | 'keys'>} page
+ */
+export function linksOf({ row: { kind, links = [] }, keys = [] }) {
+  const run = links.find(({ page }) => page.startsWith('run?'));
+  const shown = links.filter((link) => link === run || !link.page.startsWith('run?'));
+  const lacksJob = kind === 'job' && keys.length === 1 && !links.some(({ page }) => page.startsWith('job?'));
+  return lacksJob ? [...shown, { text: 'Show the job', page: `job?${new URLSearchParams({ key: keys[0] })}` }] : shown;
+}
