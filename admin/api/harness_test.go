@@ -63,7 +63,9 @@ func newWorld(t testing.TB) *world {
 func newWorldOf(t testing.TB, historyBytes int, firstToken uint64, serves func() bool) *world {
 	t.Helper()
 	kept := stores.New(historyBytes, 4<<20)
-	s := service.New(local.New(firstToken), service.Config{Profile: true, Limits: service.DefaultLimits(), Observer: observer{kept}})
+	s := service.New(local.New(firstToken), service.Config{
+		Profile: true, Durable: true, Limits: service.DefaultLimits(), Observer: observer{kept},
+	})
 	kept.StartCollecting(s, serves, nil)
 	log, err := audit.Open(filepath.Join(t.TempDir(), "audit.jsonl"))
 	if err != nil {

@@ -5915,8 +5915,9 @@ components:
           type: object
           additionalProperties: {type: integer}
           description: >-
-            like `counts`, but a pile-up counts as its waits, and a limit's change doesn't count. Absent if there are
-            no entries, and before 0.10.0
+            like `counts`, but a pile-up counts as its waits, and a limit's change doesn't count. It includes the
+            rejections, timeouts, expiries and failed runs that were only counted. Absent if there are no entries, and
+            before 0.10.0
         buckets_from_ms:
           type: integer
           description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"

@@ -17,7 +17,7 @@ import (
 )
 
 const adviceWithoutOutput = "No output is stored for this run. " +
-	"To save the end of a failed run's output, use ticketing run --keep-output."
+	"It printed nothing, or it was started without --keep-output."
 
 // problemPage is the answer to GET /problem.
 type problemPage struct {

@@ -47,7 +47,8 @@ func TestExpiriesAreOneFactFor15Minutes(t *testing.T) {
 		}
 
 		var linked apitypes.Activity
-		w.get(strings.Replace(got.Facts[0].Link.Page, "history", "/activity", 1), &linked)
+		asTheConsole := strings.NewReplacer("history", "/activity", "&q=", "&search=")
+		w.get(asTheConsole.Replace(got.Facts[0].Link.Page), &linked)
 		if len(linked.Entries) != 9 || linked.Entries[0].At < linked.From || linked.Entries[0].At > linked.To {
 			t.Errorf("the link leads to %+v", linked)
 		}

@@ -105,7 +105,7 @@ type Activity struct {
 	More    units.Micros           // as in a Timeline
 	Since   units.Micros           // as in a Timeline, but only for the topics of the query
 	Counts  map[Topic]int          // the entries of all pages, whatever the query's topics
-	Cases   map[Topic]int          // like Counts, but with each wait of a pile-up, and without a limit's changes
+	Cases   map[Topic]int          // like Counts, with each wait of a pile-up and each Counted, but no limit's change
 	Buckets [Buckets]map[Topic]int // the entries of all pages
 	Omitted int                    // unusual events of the query's key, or of all keys, that were only counted
 
@@ -124,6 +124,7 @@ type Activity struct {
 // never change.
 func (s *Store) Activity(q ActivityQuery) Activity {
 	a, r, log, recent := s.activityOf(&q)
+	counted := s.countedFor(&q, log)
 	log = withStates(log, units.UnixMicros(time.Now()))
 	log = withRecorded(log, q.Job, q.Key, q.View)
 	log = slices.DeleteFunc(log, func(e *Event) bool { return !q.hasKey(e.Key) })
@@ -148,6 +149,11 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 	for i := range all {
 		a.Counts[all[i].Topic()]++
 		a.Cases[all[i].Topic()] += all[i].cases()
+	}
+	for i := range counted {
+		if c := &counted[i]; inRange(&c.Event) && matches(&c.Event) {
+			a.Cases[c.Topic()] += c.N
+		}
 	}
 	if len(q.Topics) > 0 {
 		all = slices.DeleteFunc(all, func(e Event) bool { return !slices.Contains(q.Topics, e.Topic()) })
@@ -175,6 +181,20 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 		}
 	}
 	return a
+}
+
+// countedFor returns the cases of a query's keys that only the counters know.
+func (s *Store) countedFor(q *ActivityQuery, log []*Event) []Counted {
+	if q.target() != "" {
+		return nil
+	}
+	s.mu.Lock()
+	counts := s.minutesWithOmissions(q.From, q.To)
+	s.mu.Unlock()
+	return slices.DeleteFunc(countedIn(counts, log), func(c Counted) bool {
+		mayBeOutOfScope := c.Key == "" && q.Within != scope.Scope{}
+		return mayBeOutOfScope || !q.hasKey(c.Key) || c.isLongTimeout() // that may only continue a listed wait
+	})
 }
 
 // bucketRange returns the time that the buckets divide. The history is complete from known on, but it can have older

@@ -14,7 +14,8 @@ type Evidence struct {
 	// Events has the waits with their tallies, the rejections, the failed runs, the lost locks, and the unusual or stale
 	// releases and renewals. The newest comes first. Unlike a query, it doesn't join a client's retries.
 	Events       []Event
-	Omitted      []units.MicroSpan // the minutes in which more happened than the log takes
+	Counted      []Counted         // those beyond the log's limits, as far as their keys and causes are known
+	Omitted      []units.MicroSpan // the minutes in which still more happened
 	DroppedUntil units.Micros      // when the log has last dropped an event, or 0
 	JournalGaps  []units.MicroSpan
 }
@@ -22,7 +23,7 @@ type Evidence struct {
 // Evidence returns the events that ended between two Unix times, for the diagnosis.
 func (s *Store) Evidence(from, to units.Micros) (found Evidence) {
 	s.mu.Lock()
-	log, minutes := s.log.clone(), s.all.sums()
+	log, minutes := s.log.clone(), s.minutesWithOmissions(from, to)
 	found.DroppedUntil = slices.Max(s.log.lost[:])
 	s.mu.Unlock()
 
@@ -37,9 +38,18 @@ func (s *Store) Evidence(from, to units.Micros) (found Evidence) {
 	}
 	slices.SortFunc(found.Events, func(x, y Event) int { return cmp.Compare(y.At, x.At) })
 	found.Events = lastAttempts(found.Events)
+	known := map[uint32]int{} // by minute
+	for _, c := range countedIn(minutes, log) {
+		if c.isExplained || c.Kind == events.Expired { // the journal has each expiry
+			known[minuteOf(c.At)] += c.N
+		}
+		if c.isExplained && c.Kind != events.Expired && from <= c.At && c.At <= to {
+			found.Counted = append(found.Counted, c)
+		}
+	}
 	for _, m := range minutes {
-		if m.Omitted > 0 && overlapsMinute(m.Minute, from, to) {
-			found.Omitted = append(found.Omitted, units.MicroSpan{From: startOf(m.Minute), To: startOf(m.Minute+1) - 1})
+		if n := m.Minute.Minute; m.name == "" && int(m.Omitted) > known[n] {
+			found.Omitted = append(found.Omitted, units.MicroSpan{From: startOf(n), To: startOf(n+1) - 1})
 		}
 	}
 	found.JournalGaps = gapsIn(s.journalGaps(journal.OfHolds), from, to)

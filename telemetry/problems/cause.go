@@ -89,6 +89,8 @@ type Cause struct {
 	LateBy      units.Millis `json:"late_by,omitempty"` // how long an overlap may have lasted
 	OtherClient string       `json:"other_client,omitempty"`
 	OtherKey    string       `json:"other_key,omitempty"`
+	// IsOtherItself means that OtherClient is the culprit's own process.
+	IsOtherItself bool `json:"other_is_itself,omitempty"`
 
 	Admin  string `json:"admin,omitempty"` // only operators may see it
 	Reason string `json:"reason,omitempty"`
@@ -96,6 +98,15 @@ type Cause struct {
 	Token  uint64 `json:"token,omitempty,string"`
 
 	HasOutput bool `json:"has_output,omitempty"` // the server has kept the output of the run with that token
+}
+
+// pauseBehind tells the pauses that have skipped runs apart by their reasons. It returns "" for another cause or
+// symptom, and for nil.
+func (c *Cause) pauseBehind(s Symptom) CauseKind {
+	if c == nil || c.Kind != Paused || s != MissedRun {
+		return ""
+	}
+	return Paused + CauseKind(c.Reason)
 }
 
 // Culprit has the values that explain most of the harm. Each can be empty.

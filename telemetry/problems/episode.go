@@ -166,7 +166,7 @@ type topic struct {
 }
 
 func (e *Episode) topic() topic {
-	t := topic{symptom: e.Symptom, namespace: e.Namespace, pattern: e.Pattern}
+	t := topic{symptom: e.Symptom, namespace: e.Namespace, pattern: e.Pattern, fault: e.Cause.pauseBehind(e.Symptom)}
 	if e.Symptom == SettingChanged {
 		t.changed = e.Cause.Measure
 	}

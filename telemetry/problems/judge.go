@@ -92,13 +92,15 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 		for _, e := range ofFaults {
 			found, troubled = append(found, e), append(troubled, e.Span)
 		}
-		for _, s := range j.timesThatCount(symptom, harms) {
-			if symptom == Errors { // their share needs the total, which the samples have only for whole steps
-				s = units.Span{From: s.From / Step * Step, To: (s.To/Step+1)*Step - 1}
-			}
-			troubled = append(troubled, s)
-			if s.To >= j.Now-Revisable {
-				findings = append(findings, finding{s, endedIn(harms, s)})
+		for _, harms := range dividedByPause(harms) {
+			for _, s := range j.timesThatCount(symptom, harms) {
+				if symptom == Errors { // their share needs the total, which the samples have only for whole steps
+					s = units.Span{From: s.From / Step * Step, To: (s.To/Step+1)*Step - 1}
+				}
+				troubled = append(troubled, s)
+				if s.To >= j.Now-Revisable {
+					findings = append(findings, finding{s, endedIn(harms, s)})
+				}
 			}
 		}
 	}
@@ -117,6 +119,19 @@ func (j *judgment) harmEpisodes(pattern string) (found []*Episode) {
 	}
 	markShared(found)
 	return found
+}
+
+// dividedByPause keeps the runs that each pause has skipped apart, because it explains no others.
+func dividedByPause(harms []*Harm) (groups [][]*Harm) {
+	byPause := map[CauseKind][]*Harm{}
+	for _, h := range harms {
+		pause := h.Known.pauseBehind(h.Symptom)
+		byPause[pause] = append(byPause[pause], h)
+	}
+	for _, pause := range slices.Sorted(maps.Keys(byPause)) {
+		groups = append(groups, byPause[pause])
+	}
+	return groups
 }
 
 // hasNarrowerHarm reports whether an episode's pattern also matches harmed keys that have another one, as "order:*"

@@ -111,7 +111,7 @@ func (c *comparison) explainLosses(harms []*Harm) Cause {
 			who.Rollout = cmp.Or(who.Rollout, changed.Rollout)
 		}
 	}
-	cause.Culprit, cause.Token = who, described.Token
+	cause.Culprit, cause.Token, cause.IsOtherItself = who, described.Token, described.Known.IsOtherItself
 	for _, other := range c.harms[described.Pattern] {
 		if other.Symptom == Revoked && other.Token == described.Token {
 			cause.Kind, cause.Admin, cause.Reason = ByAdmin, other.Known.Admin, other.Known.Reason

@@ -133,7 +133,7 @@ func (e *Episode) belongsWith(graver *Episode) bool {
 		return isSamePattern || isSameCause
 	case e.IsOfFault() != graver.IsOfFault():
 		return isSameCause && isSamePattern
-	case e.Symptom == graver.Symptom && !isSamePattern:
+	case e.Symptom == graver.Symptom && e.topic() != graver.topic():
 		return isSameCause && e.Cause.Kind != Exit // two jobs fail for reasons of their own
 	}
 	return isSameCause || isWithin && (isSameCulprit || areAlike || e.Cause.Kind == "")

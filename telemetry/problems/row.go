@@ -132,7 +132,7 @@ func (p Part) Fact() recent.Fact {
 	if e.Cause.Source != "" {
 		f.Detail = "The lock was acquired in " + e.Cause.Source + "."
 	}
-	e.addLinks(&f)
+	e.addLinks(&f, places)
 	return f
 }
 
@@ -155,7 +155,7 @@ func FirstOf(names []string) string {
 }
 
 // addLinks adds the pages that have the episode's evidence, the best first.
-func (e *Episode) addLinks(f *recent.Fact) {
+func (e *Episode) addLinks(f *recent.Fact, places []string) {
 	c, during := &e.Cause, recent.Occurrence{From: e.From, To: e.To}
 	key := e.Pattern
 	if len(e.Keys) > 0 {
@@ -180,7 +180,15 @@ func (e *Episode) addLinks(f *recent.Fact) {
 		f.Links = append(f.Links, recent.NewLink("Show the run", "run", "key", key, "token", token))
 	}
 	if topics := historyTopics[e.Symptom]; topics != "" {
-		f.LinkTo("Show the history", "history", "kind", topics)
+		filter := []string{"kind", topics}
+		switch {
+		case e.Symptom == Revoked: // the action may have no key
+		case slices.Equal(places, e.Keys[:min(1, len(e.Keys))]):
+			filter = append(filter, "key", places[0])
+		case len(places) == 1:
+			filter = append(filter, "q", e.Pattern)
+		}
+		f.LinkTo("Show the history", "history", filter...)
 		return
 	}
 	f.Link = f.Links[0]

@@ -13,8 +13,8 @@ const (
 	// Name and Format identify the Store among the tables of package statefile.
 	Name   = "problems"
 	Format = 1
-	// Minor makes that format 1.1, which adds optional fields to causes and facts.
-	Minor = 1
+	// Minor makes that format 1.2. Both additions are optional fields of causes and facts.
+	Minor = 2
 	// MaxFile is the limit of the file in bytes.
 	MaxFile = 32 << 20
 	// partRows is how many rows Changes returns at most.

@@ -30,7 +30,7 @@ var wordings = map[Symptom]wording{
 	Revoked:        {"forced", "Released by force", "lock", "N ended by force"},
 	FailedRun:      {"job", "Job failed", "run", "N failed"},
 	MissedRun:      {"job", "Runs missed", "run", "N didn't take place"},
-	JobAlert:       {"job", "", "time", "The job needed attention N"},
+	JobAlert:       {"job", "", "time", "The job was "},
 	Rejected:       {"rejected", "Requests rejected", "attempt", "Counting retries, the server rejected N"},
 	Timeout:        {"requests", "Timeouts", "request", "N timed out"},
 	Errors:         {"errors", "Errors", "hold", "N ended in an error"},
@@ -76,8 +76,9 @@ func (p Part) Harm() string {
 		return "A request waited for " + spoken(longest) + "."
 	case sum.N == 0 && p[0].Symptom == MissedRun:
 		count = "a run"
-	case sum.N <= 1 && p[0].Symptom == JobAlert:
-		return "The job needed attention."
+	case p[0].Symptom == JobAlert:
+		state := strings.Replace(jobs.State(p.main().Cause.Reason).Words(), "conflict", "in conflict", 1)
+		return w.harm + state + recent.Repeatedly(max(1, int(sum.N))) + "."
 	case atLeast:
 		count = "at least " + count
 	case len(p) == 1 && p[0].hasTotals() && p[0].IsTotalRough && sum.Of > sum.N:

@@ -50,7 +50,10 @@ func (c *Cause) lossText() string {
 		return text
 	}
 	other := c.OtherClient
-	if other == c.Client {
+	switch {
+	case c.IsOtherItself:
+		other = "a later request of the same process"
+	case other == c.Client:
 		other = "a process of the same name"
 	}
 	if c.LateBy <= 1 {
@@ -82,6 +85,8 @@ func (e *Episode) jobText() string {
 	c := &e.Cause
 	host := cmp.Or(c.Host(), "several hosts")
 	switch {
+	case c.Kind == NotStarted && c.Client == "":
+		return "no host started the job"
 	case c.Kind == NotStarted:
 		return "no host started the job, which had last run on " + host
 	case c.Kind == Drift:
@@ -200,5 +205,5 @@ func (c *Cause) endingAdvice() string {
 	case c.HasOutput:
 		return "Read the run's output."
 	}
-	return "Read the job's log on its host. With --keep-output, the server keeps the end of a failed run's output."
+	return "Read the job's log on its host. The run printed nothing, or it was started without --keep-output."
 }

@@ -63,6 +63,16 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	for i := range logged.Events {
 		e.addEvent(in, &logged.Events[i], v, isSampled)
 	}
+	for i := range logged.Counted {
+		first := len(in.Harms)
+		e.addEvent(in, &logged.Counted[i].Event, v, isSampled)
+		for _, h := range in.Harms[first:] {
+			h.Weight = float64(logged.Counted[i].N)
+			if logged.Counted[i].Address == "" {
+				h.Process, h.Client, h.Program = "", "", ""
+			}
+		}
+	}
 	e.addForeignReleases(in, logged.Events)
 	e.addLateRequests(in, unread)
 	e.addOverlaps(in)

@@ -151,6 +151,7 @@ func (e *Evidence) addOverlaps(in *problems.Input) {
 		other := grouping.Client(lock.Holder{Name: o.Late.Overlap.Client, Addr: o.Late.Overlap.Address})
 		known := &problems.Cause{LateBy: max(1, o.Late.AliveFor), OtherClient: other}
 		known.Loss = lossOf(o.Late.Loss, o.Late.LossTime)
+		known.IsOtherItself = o.Late.Overlap.Client == o.Client && o.Client != events.Program(o.Client) // with a PID
 		in.Harms = append(in.Harms, &problems.Harm{
 			Call:    e.callOf(o.Key, holderOf(o), o.Token, o.Late.At-o.Late.By, o.At.Millis()),
 			Symptom: problems.Overlap, Known: known,

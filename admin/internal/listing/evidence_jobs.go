@@ -60,9 +60,21 @@ func (e *Evidence) callOfRun(j *jobs.Status, r *lock.Run, now units.Millis) prob
 	return e.callOf(j.Key, lock.Holder{Name: r.Holder}, r.Token, units.MillisOf(r.Start), end)
 }
 
-// lastClientOf returns the client of a job's last run.
-func lastClientOf(j *jobs.Status) lock.Holder {
-	return lock.Holder{Name: cmp.Or(j.Running.Holder, j.LastSuccess.Holder, j.LastFailure.Holder)}
+// missingCall returns a call for a time in which a job didn't do its work. It has the client of the last run before
+// that, or none.
+func (e *Evidence) missingCall(j *jobs.Status, from, to units.Millis) problems.Call {
+	var last lock.Run
+	for _, r := range slices.Concat(j.Runs, j.Current(), []lock.Run{j.LastSuccess, j.LastFailure}) {
+		mayBeEarlier := units.MillisOf(r.Start) <= from+earlyStart || len(j.Runs) >= lock.MaxRuns
+		if r.Token != 0 && mayBeEarlier && r.Start >= last.Start {
+			last = r
+		}
+	}
+	c := e.callOf(j.Key, lock.Holder{Name: last.Holder}, 0, from, to)
+	if last.Holder == "" {
+		c.Process, c.Client, c.Program = "", "", ""
+	}
+	return c
 }
 
 // addMissed adds the periods in which the job was started, but didn't run. Each counts when it has ended.
@@ -72,11 +84,11 @@ func (e *Evidence) addMissed(in *problems.Input, j *jobs.Status, v *review) {
 		if r.Ending != lock.Missed || units.MillisOf(r.End) < in.Now-problems.Lookback {
 			continue
 		}
-		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, units.MillisOf(r.Start), units.MillisOf(r.End))}
+		h := &problems.Harm{Call: e.missingCall(j, units.MillisOf(r.Start), units.MillisOf(r.End))}
 		h.Symptom = problems.MissedRun
 		switch {
 		case r.Paused:
-			h.Known = cmp.Or(v.pauseDuring(j.Key, h.Span), &problems.Cause{Kind: problems.Paused})
+			h.Known = cmp.Or(v.pausesDuring(j.Key, h.Span)...).cause()
 		case r.Holder != "" && h.Length() > problems.Revisable: // the holds of its start may be gone
 			h.Known = &problems.Cause{Kind: problems.Held, OtherClient: grouping.Client(lock.Holder{Name: r.Holder})}
 		}
@@ -124,26 +136,34 @@ func (e *Evidence) addGap(
 	if missing <= 0 || slices.ContainsFunc(skips, isSkip) {
 		return
 	}
-	who := lastClientOf(j)
-	if before.Token != 0 {
-		who.Name = before.Holder
+	var unpaused *problems.Cause
+	began := max(from, units.MillisOf(before.PeriodEnd))
+	if wasFree := before.End != 0 && units.MillisOf(before.End) <= began; wasFree {
+		unpaused = &problems.Cause{Kind: problems.NotStarted}
 	}
-	h := &problems.Harm{Call: e.callOf(j.Key, who, 0, max(from, units.MillisOf(before.PeriodEnd)), to)}
-	h.Symptom, h.Weight, h.Known = problems.MissedRun, float64(missing), v.pauseDuring(j.Key, h.Span)
-	wasFree := before.End != 0 && units.MillisOf(before.End) <= h.From
-	if h.Known == nil && wasFree {
-		h.Known = &problems.Cause{Kind: problems.NotStarted}
+	counted := from + earlyStart
+	addUntil := func(end units.Millis, cause *problems.Cause) {
+		if n := jobs.TimesDue(j.Job, int64(counted), int64(end), missing); n > 0 {
+			h := &problems.Harm{Call: e.missingCall(j, max(began, counted), min(end, to)), Symptom: problems.MissedRun}
+			h.Weight, h.Known, missing = float64(n), cause, missing-n
+			in.Harms = append(in.Harms, h)
+		}
+		counted = max(counted, end)
 	}
-	in.Harms = append(in.Harms, h)
+	for _, pause := range v.pausesDuring(j.Key, units.Span{From: from, To: to}) {
+		addUntil(pause.From, unpaused)
+		addUntil(pause.To, pause.cause())
+	}
+	addUntil(to+earlyStart, unpaused)
 }
 
-func (v *review) pauseDuring(key string, s units.Span) *problems.Cause {
-	for _, a := range slices.Backward(v.pauses[key]) {
-		if a.Overlaps(s.From, s.To) {
-			return &problems.Cause{Kind: problems.Paused, Admin: a.User, Reason: a.Reason}
-		}
-	}
-	return nil
+// pausesDuring returns a job's pauses that reach into a span, the oldest first.
+func (v *review) pausesDuring(key string, s units.Span) []action {
+	return filtered(v.pauses[key], func(a action) bool { return a.Overlaps(s.From, s.To) })
+}
+
+func (a action) cause() *problems.Cause {
+	return &problems.Cause{Kind: problems.Paused, Admin: a.User, Reason: a.Reason}
 }
 
 // addUnlockedOverlap adds a run that began during an earlier one, which is possible if one of them had no lock.
@@ -178,7 +198,7 @@ func (e *Evidence) addIncidents(in *problems.Input, j *jobs.Status) {
 		if hasOtherRow || units.MillisOf(incident.Start) > in.Now {
 			continue
 		}
-		h := &problems.Harm{Call: e.callOf(j.Key, lastClientOf(j), 0, units.UnixMillis(incident.Began()), min(end, in.Now))}
+		h := &problems.Harm{Call: e.missingCall(j, units.UnixMillis(incident.Began()), min(end, in.Now))}
 		h.Symptom, h.IsOpen = problems.JobAlert, incident.End == 0 || end > in.Now
 		h.Known = &problems.Cause{Kind: problems.Incident, Reason: string(incident.Cause)}
 		switch {
