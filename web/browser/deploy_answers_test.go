@@ -101,6 +101,7 @@ func settingsOf(t *testing.T, bundle string) (files []string) {
 func TestFormAndCommandCreateTheSameSettings(t *testing.T) {
 	page, url := startPage(t)
 	w := openTab(t)
+	w.open(url)
 	for _, answers := range sameAnswers {
 		t.Run(answers.name, func(t *testing.T) {
 			w.t = t
@@ -112,8 +113,7 @@ func TestFormAndCommandCreateTheSameSettings(t *testing.T) {
 			}
 
 			dir := t.TempDir()
-			w.open("about:blank")
-			w.open(url)
+			w.startOver()
 			w.downloads(dir)
 			answers.fill(w)
 			w.button("Create bundle")

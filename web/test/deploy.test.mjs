@@ -9,15 +9,19 @@ import {
   initialSpec,
   lean,
   nextId,
+  numberFaults,
+  numberOf,
   requestOf,
   unanswered,
   withNodes,
-  withTarget,
   words,
 } from '../static/js/deploy/spec.js';
+import { shownOf, typedOf } from '../static/js/deploy/shown.js';
+
+const defaults = () => lean(shownOf(initialSpec()));
 
 test('a link preserves all values of the form', () => {
-  const spec = { ...initialSpec(), name: 'läden & <script>', otlp_endpoint: 'http://[::1]:4318/?a=b+c' };
+  const spec = { ...defaults(), name: 'läden & <script>', otlp_endpoint: 'http://[::1]:4318/?a=b+c' };
   spec.node[1] = { id: 'b', hosts: ['fd00::1', 'b.example'], client_port: 7001, sans: ['*.example'] };
   assert.deepEqual(decode(encode(spec)), spec);
   assert.match(encode(spec), /^[A-Za-z0-9_-]+$/);
@@ -41,15 +45,15 @@ test('all values that differ from the defaults are listed', () => {
     settings: { log_level: 'debug', admin: { audit_file: '/dev/null' } },
   };
   spec.node[1] = { ...spec.node[1], sans: ['x.example'] };
-  assert.deepEqual(changes(spec), [
+  assert.deepEqual(changes(spec, initialSpec()), [
     { field: 'image', value: 'evil/image' },
     { field: 'metrics', value: 'false' },
     { field: 'node[1].sans[0]', value: 'x.example' },
     { field: 'settings.admin.audit_file', value: '/dev/null' },
     { field: 'settings.log_level', value: 'debug' },
   ]);
-  assert.deepEqual(changes(initialSpec()), []);
-  assert.deepEqual(changes({ ...initialSpec(), target: '' }), [{ field: 'target', value: 'empty' }]);
+  assert.deepEqual(changes(initialSpec(), initialSpec()), []);
+  assert.deepEqual(changes({ ...initialSpec(), target: '' }, initialSpec()), [{ field: 'target', value: 'empty' }]);
 });
 
 test('invalid links are rejected', () => {
@@ -88,7 +92,7 @@ test('added nodes have new IDs and hosts, and existing nodes are kept', () => {
     five.node.map((n) => n.id),
     ['a', 'b', 'c', 'd', 'e'],
   );
-  assert.equal(five.node[4].hosts[0], 'e.example.com');
+  assert.equal(shownOf(five).node[4].hosts[0], 'e.example.com');
   assert.deepEqual(withNodes(five, 1).node, [spec.node[0]]);
   assert.equal(nextId([{ id: 'b', hosts: [] }]), 'a');
   assert.equal(withNodes({ ...spec, node: [{ id: 'x', hosts: ['10.0.0.1'] }] }, 2).node[1].hosts[0], 'a.example.com');
@@ -101,7 +105,7 @@ test('empty values are removed', () => {
       image: '',
       namespace: undefined,
       metrics: false,
-      settings: { max_waiters: 0 },
+      settings: { max_waiters: undefined },
       target: '',
       node: [{ id: '', hosts: ['h'] }],
     }),
@@ -171,28 +175,62 @@ test('a request keeps the webhook URL apart from the spec, and a switched-off HT
   assert.equal(decode(encode(spec)).http, false);
 });
 
-test('a change of the target leaves no value in a hidden field', () => {
-  const servers = initialSpec();
-  servers.node[0].client_port = 7001;
-  servers.node[1].hosts = ['locks2'];
-  const appliances = withTarget(servers, 'appliance');
-  assert.deepEqual(appliances.node[0], { id: 'a', hosts: [] });
-  assert.deepEqual(unanswered(appliances), ['node[0].hosts', 'node[2].hosts']);
+test('the form suggests hosts and console changes by the target, until the user chooses', () => {
+  const typed = initialSpec();
+  typed.node[1].hosts = ['locks2'];
+  const shownAt = (target) => shownOf({ ...typed, target });
+  assert.deepEqual(unanswered(shownAt('appliance')), ['node[0].hosts', 'node[2].hosts']);
+  assert.equal(shownAt('appliance').console_changes, true);
+  assert.equal(shownAt('deb').console_changes, undefined);
 
-  Object.assign(appliances, { gateway: '10.0.0.1', dns: ['10.0.0.2'], search_domains: ['corp.local'] });
-  Object.assign(appliances.node[0], { address: '10.0.0.11/24', dns: ['10.0.0.3'] });
-  assert.deepEqual(decode(encode(appliances)), appliances);
-  assert.deepEqual(changes(withTarget(appliances, 'systemd')), [
-    { field: 'node[0].hosts[0]', value: '10.0.0.11' },
-    { field: 'node[1].hosts[0]', value: 'locks2' },
-  ]);
+  typed.node[0].address = '10.0.0.11/24';
+  typed.node[2].hosts = [];
+  typed.console_changes = false;
+  assert.deepEqual(
+    shownAt('deb').node.map((n) => n.hosts),
+    [['10.0.0.11'], ['locks2'], []],
+  );
+  assert.equal(shownAt('appliance').console_changes, undefined);
 });
 
-test('pasted values are sent without spaces and trailing commas, but key prefixes stay', () => {
+test('a link shows what its form showed', () => {
+  for (const target of ['systemd', 'appliance', 'compose', '']) {
+    for (const choice of [undefined, true, false]) {
+      const typed = { ...initialSpec(), target, console_changes: choice, gateway: '10.0.0.1', image: 'mine' };
+      Object.assign(typed.node[0], { address: '10.0.0.11/24', client_port: 7001 });
+      typed.node[1].hosts = [];
+      const shown = shownOf(typed);
+      assert.deepEqual(changes(shownOf(typedOf(decode(encode(shown)))), shown), []);
+    }
+  }
+});
+
+test('a field for a number takes only whole numbers above 0', () => {
+  const wrongFields = (text) => {
+    const value = numberOf(text);
+    const settings = { max_waiters: value, namespace: [{ max_locks: value }], metrics: { max_job_keys: 0 } };
+    return numberFaults({ node: [{ raft_port: value }], settings }).map((f) => f.field);
+  };
+  for (const text of ['', '7', ' 7001 ']) assert.deepEqual(wrongFields(text), [], text);
+  for (const text of ['0', '1.5', '-1', '1e3', 'x', '9'.repeat(30)]) {
+    const all = ['node[0].raft_port', 'settings.max_waiters', 'settings.namespace[0].max_locks'];
+    assert.deepEqual(wrongFields(text), all, text);
+  }
+});
+
+test('pasted values are sent without spaces, but key prefixes stay', () => {
   const admin = [{ name: 'eve', role: 'viewer', manages: ['', 'a '] }];
-  const client = [{ name: 'app' }, { name: '' }];
-  const { spec } = requestOf({ ...initialSpec(), gateway: '10.0.0.1 ', dns: ['10.0.0.2', ''], admin, client }, '');
-  assert.deepEqual(spec, { ...initialSpec(), gateway: '10.0.0.1', dns: ['10.0.0.2'], admin });
+  const { spec } = requestOf({ ...initialSpec(), gateway: '10.0.0.1 ', admin }, '');
+  assert.deepEqual(spec, { ...initialSpec(), gateway: '10.0.0.1', admin });
+});
+
+test('a link has no part of a password while that is being typed', () => {
+  for (const url of ['http://me:hunter2@proxy:3128', 'me:hunter2@proxy']) {
+    for (let end = url.indexOf('hunter2') + 1; end <= url.length; end++) {
+      const proxy = url.slice(0, end);
+      assert.equal(decode(encode({ ...initialSpec(), outbound: { proxy } })).outbound.proxy, undefined, proxy);
+    }
+  }
 });
 
 test('a link has the proxy and the CA, but no password or private key', () => {

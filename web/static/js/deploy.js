@@ -8,7 +8,7 @@ function App() {
   return html`<div class="alone">
     <header class="strip">
       <a class="brand" href="#main"><img src="icon.svg" alt="" />Ticketing</a>
-      <span class="muted">Only this machine can open this page. It stores nothing.</span>
+      <span class="muted">Only this machine can open this page. It stores no secrets.</span>
       <a class="last" href="manual/" target="_blank">Manual</a>
     </header>
     <main id="main" tabindex="-1"><${Deploy} alone /></main>

@@ -1,12 +1,15 @@
 // The form that describes a cluster. Each field shows its errors.
+import { useState } from '../../vendor/hooks.mjs';
 import { html } from '../ui.js';
-import { faultsAt, nextId, targets, withNodes, withTarget, words } from './spec.js';
+import { allowsChanges, hostsOf, shows } from './shown.js';
+import { faultsAt, nextId, numberOf, targets, withNodes, words } from './spec.js';
 
 /** @typedef {import('./spec.js').Spec} Spec */
 /** @typedef {import('./spec.js').Rules} Rules */
 /** @typedef {import('./spec.js').Node} Node */
 /** @typedef {import('./spec.js').User} User */
 /**
+ * spec has the typed values, including those of hidden fields.
  * completed is the spec with what the server has chosen for its empty fields. It lags behind the form by one request.
  * @typedef {{spec: Spec, completed?: Spec, faults: Api.Fault[], set: (change: Partial<Spec>) => void}} Props
  */
@@ -17,9 +20,10 @@ import { faultsAt, nextId, targets, withNodes, withTarget, words } from './spec.
  */
 
 /**
- * @param {FieldProps<string | number | undefined> & {onChange: (text: string) => void, type?: string, rows?: number}} props
+ * @param {FieldProps<string | number | undefined> & {onChange: (text: string) => void, type?: string, rows?: number,
+ *   inputmode?: string}} props
  */
-export function Field({ label, value, at, faults, onChange, hint, type = 'text', placeholder, rows }) {
+export function Field({ label, value, at, faults, onChange, hint, type = 'text', placeholder, rows, inputmode }) {
   const wrong = faultsAt(faults, at);
   const id = `field-${at.replaceAll(/[^a-z0-9]+/g, '-')}`;
   const typed = (/** @type {Typed} */ e) => onChange(e.currentTarget.value);
@@ -27,6 +31,7 @@ export function Field({ label, value, at, faults, onChange, hint, type = 'text',
     name: at,
     value: value ?? '',
     placeholder,
+    inputmode,
     autocomplete: type === 'password' ? 'new-password' : 'off', // or the browser fills in the saved admin token
     spellcheck: false,
     onInput: typed,
@@ -72,18 +77,27 @@ export function Wrong({ of, faults }) {
 }
 
 /**
- * A list in one line. A trailing separator is kept while the user types.
+ * A list in one line. The text stays as it was typed, until the list is changed in another way.
  * @param {FieldProps<string[] | undefined> & {onChange: (list: string[]) => void}} props
  */
 export function ListField({ value, onChange, ...rest }) {
-  const typed = (/** @type {string} */ text) => onChange(/[, ]$/.test(text) ? [...words(text), ''] : words(text));
-  return html`<${Field} ...${rest} value=${value?.join(', ')} onChange=${typed} />`;
+  const [text, setText] = useState('');
+  const typed = (/** @type {string} */ next) => {
+    setText(next);
+    onChange(words(next));
+  };
+  const listed = value?.join(', ') ?? '';
+  const isTyped = words(text).join(', ') === listed;
+  return html`<${Field} ...${rest} value=${isTyped ? text : listed} onChange=${typed} />`;
 }
 
-/** @param {FieldProps<number | undefined> & {onChange: (n: number | undefined) => void}} props */
+/**
+ * It isn't an input of the type number, which would report a typing error as an empty field.
+ * @param {FieldProps<number | string | undefined> & {onChange: (n: number | string | undefined) => void}} props
+ */
 function NumberField({ onChange, ...rest }) {
-  const typed = (/** @type {string} */ text) => onChange(text === '' ? undefined : Number(text));
-  return html`<${Field} ...${rest} type="number" onChange=${typed} />`;
+  const typed = (/** @type {string} */ text) => onChange(numberOf(text));
+  return html`<${Field} ...${rest} inputmode="numeric" onChange=${typed} />`;
 }
 
 /**
@@ -116,7 +130,7 @@ export function ClusterCard({ spec, completed, faults, set }) {
     size === 1
       ? 'no service while the node is down'
       : `keeps working if ${Math.floor((size - 1) / 2)} of ${size} nodes ${size < 5 ? 'fails' : 'fail'}`;
-  const setTarget = (/** @type {string} */ target) => set(withTarget(spec, target));
+  const setTarget = (/** @type {string} */ target) => set({ target });
   return html`<section class="card">
     <header><h2>Cluster</h2></header>
     <div class="form">
@@ -157,8 +171,8 @@ function NodeFields({ index, spec, completed, faults, set }) {
   const node = spec.node[index];
   const change = (/** @type {Partial<Node>} */ fields) => set({ node: spec.node.with(index, { ...node, ...fields }) });
   const remove = () => set({ node: spec.node.toSpliced(index, 1) });
-  const bind = binder(node, `node[${index}].`, faults, change);
-  const Fields = spec.target === 'appliance' ? ApplianceFields : ServerFields;
+  const bind = binder({ ...node, hosts: hostsOf(spec, node) }, `node[${index}].`, faults, change);
+  const Fields = shows(spec, 'node.address') ? ApplianceFields : ServerFields;
   const removeButton = html`<button type="button" class="small danger" onClick=${remove}>Remove node ${node.id}</button>`;
   return html`<fieldset class="node">
     <legend>Node ${node.id || index + 1}</legend>
@@ -176,8 +190,8 @@ function NodeFields({ index, spec, completed, faults, set }) {
 function ServerFields({ index, spec, completed, bind }) {
   const node = spec.node[index];
   const filled = completed?.node?.[index];
-  const clientPort = node.client_port ?? filled?.client_port ?? 5225;
-  const hasHTTP = spec.http ?? completed?.http;
+  const clientPort = Number(node.client_port) || (filled?.client_port ?? 5225);
+  const hasHTTP = shows(spec, 'node.http_port');
   const httpPort = String(clientPort + 2);
   return html`<${ListField} label="Names and addresses" ...${bind('hosts')}
       placeholder=${filled?.hosts?.[0] ?? 'a.example.com, 10.0.0.1'}
@@ -239,8 +253,8 @@ export function EncryptionCard({ spec, faults, set }) {
       <${Check} name="client_certificates" label="Require client certificates" hint="in addition to tokens"
         checked=${tls.client_certificates ?? false}
         onChange=${(/** @type {boolean} */ on) => change({ client_certificates: on })} />
-      ${tls.mode === 'provided' && ca}
-      ${tls.mode === 'off' && plaintext}
+      ${shows(spec, 'client_tls.ca') && ca}
+      ${shows(spec, 'client_tls.allow_plaintext') && plaintext}
       <${Wrong} of="client_tls.mode" faults=${faults} />
     </div>
   </section>`;
@@ -250,11 +264,10 @@ export function EncryptionCard({ spec, faults, set }) {
 export function PeopleCard({ spec, faults, set }) {
   const setClients = (/** @type {string[]} */ names) => set({ client: names.map((name) => ({ name })) });
   const add = () => set({ admin: [...spec.admin, { name: '', role: 'viewer' }] });
-  const offersEditing = spec.console_changes || !['compose', 'kubernetes'].includes(spec.target ?? '');
   const editing = html`<div class="whole">
-    <${Check} name="console_changes" label="Let admins make changes in the console" checked=${Boolean(spec.console_changes)}
+    <${Check} name="console_changes" label="Let admins make changes in the console" checked=${allowsChanges(spec)}
       hint="They can then add and remove clients, users and receivers on the Settings page."
-      onChange=${(/** @type {boolean} */ on) => set({ console_changes: on || undefined })} />
+      onChange=${(/** @type {boolean} */ on) => set({ console_changes: on })} />
   </div>`;
   return html`<section class="card">
     <header><h2>Clients and users</h2></header>
@@ -268,7 +281,7 @@ export function PeopleCard({ spec, faults, set }) {
       </div>
       ${spec.admin.map((_, i) => html`<${UserFields} key=${i} index=${i} spec=${spec} faults=${faults} set=${set} />`)}
       <button type="button" class="small" onClick=${add}>Add user</button>
-      ${offersEditing && editing}
+      ${shows(spec, 'console_changes') && editing}
     </div>
   </section>`;
 }
@@ -331,7 +344,7 @@ export function NamespacesCard({ spec, faults, set }) {
   const list = spec.settings?.namespace ?? [];
   const setList = (/** @type {Rules[]} */ namespace) => set({ settings: { ...spec.settings, namespace } });
   const add = () => {
-    const name = spec.client.find((c) => c.name && !list.some((n) => n.clients?.includes(c.name)))?.name;
+    const name = spec.client.find((c) => !list.some((n) => n.clients?.includes(c.name)))?.name;
     setList([...list, name ? { prefix: `${name}/`, clients: [name] } : { prefix: '' }]);
   };
   const fields = list.map(
@@ -379,7 +392,6 @@ export function RestCard({ spec, faults, set }) {
   const settings = spec.settings ?? {};
   const bind = binder(spec, '', faults, set);
   const bindSetting = binder(settings, 'settings.', faults, (fields) => set({ settings: { ...settings, ...fields } }));
-  const contained = spec.target === 'compose' || spec.target === 'kubernetes';
   const kubernetes = html`<${Field} label="Kubernetes namespace" ...${bind('namespace')} placeholder=${spec.name} />`;
   return html`<section class="card">
     <header><h2>Limits and telemetry</h2><span class="muted">empty fields use the defaults</span></header>
@@ -388,8 +400,8 @@ export function RestCard({ spec, faults, set }) {
       <${NumberField} label="Waiters in total" ...${bindSetting('max_total_waiters')} placeholder="16384" />
       <${NumberField} label="Connections" ...${bindSetting('max_connections')} placeholder="8192" />
       <${Field} label="OTLP collector for traces" ...${bind('otlp_endpoint')} placeholder="http://collector:4318" />
-      ${contained && html`<${Field} label="Image" ...${bind('image')} placeholder="the official image for this version" />`}
-      ${spec.target === 'kubernetes' && kubernetes}
+      ${shows(spec, 'image') && html`<${Field} label="Image" ...${bind('image')} placeholder="the official image for this version" />`}
+      ${shows(spec, 'namespace') && kubernetes}
       <${Check} name="metrics" label="Prometheus metrics" hint="protected by their own token" checked=${spec.metrics ?? true}
         onChange=${(/** @type {boolean} */ on) => set({ metrics: on ? undefined : false })} />
     </div>

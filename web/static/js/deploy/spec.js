@@ -1,7 +1,7 @@
 // The data of the form: a cluster.toml as JSON. The server completes it by the rules of "ticketing generate init".
 
 /**
- * @typedef {{id: string, hosts: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number,
+ * @typedef {{id: string, hosts?: string[], sans?: string[], listen?: string, client_port?: number, raft_port?: number,
  *   admin_port?: number, http_port?: number, data_dir?: string, address?: string, gateway?: string, dns?: string[],
  *   settings?: Settings}} Node
  * @typedef {{name: string, target?: string, image?: string, namespace?: string, otlp_endpoint?: string, metrics?: boolean,
@@ -26,18 +26,13 @@ export const targets = [
   { value: '', name: 'you start them yourself' },
 ];
 
-/** @param {string} id */
-function exampleHost(id) {
-  return `${id}.example.com`;
-}
-
 /** Returns the answers that an empty form suggests. @returns {Spec} */
 export function initialSpec() {
   return {
     name: 'locks',
     target: 'systemd',
     client_tls: { mode: 'generated' },
-    node: ['a', 'b', 'c'].map((id) => ({ id, hosts: [exampleHost(id)] })),
+    node: ['a', 'b', 'c'].map((id) => ({ id })),
     client: [{ name: 'app' }],
     admin: [{ name: 'admin', role: 'admin' }],
   };
@@ -63,52 +58,27 @@ export function withNodes(spec, count) {
   const node = spec.node.slice(0, count);
   while (node.length < count) {
     const id = nextId(node);
-    const first = spec.node[0]?.hosts[0] ?? '';
-    const domain = first.includes('.') && !/^[\d.]+$/.test(first) ? first.slice(first.indexOf('.')) : '.example.com';
-    const suggestsHost = first && spec.target !== 'appliance';
-    node.push({ id, hosts: suggestsHost ? [id + domain] : [] });
+    const first = spec.node[0]?.hosts;
+    node.push(first && spec.target !== 'appliance' ? { id, hosts: hostsLike(first, id) } : { id });
   }
   return { ...spec, node };
 }
 
-/**
- * Changes the target, and clears the fields that the form shows only for the old one.
- * @param {Spec} spec @param {string} target @returns {Spec}
- */
-export function withTarget(spec, target) {
-  if (target === spec.target) return spec;
-  if (target === 'appliance') {
-    return {
-      ...without(spec, ['image', 'namespace']),
-      target,
-      console_changes: true,
-      node: spec.node.map(toAppliance),
-    };
-  }
-  const node = spec.target === 'appliance' ? spec.node.map(fromAppliance) : spec.node;
-  return { ...without(spec, ['gateway', ...networkLists, 'syslog_server', 'console_changes']), target, node };
+/** Suggests a host in the domain of another node's hosts. @param {string[]} hosts @param {string} id */
+function hostsLike([first], id) {
+  if (!first) return [];
+  const hasDomain = first.includes('.') && !/^[\d.]+$/.test(first);
+  return [id + (hasDomain ? first.slice(first.indexOf('.')) : '.example.com')];
 }
 
 /** The lists that only appliances have. */
 const networkLists = /** @type {const} */ (['dns', 'search_domains', 'time_servers']);
 
-/** Also removes an example host, to which the nodes would connect instead of the address. @param {Node} node @returns {Node} */
-function toAppliance(node) {
-  const hosts = node.hosts.filter((host) => host !== exampleHost(node.id));
-  return { ...without(node, ['client_port', 'raft_port', 'admin_port', 'http_port', 'data_dir', 'listen']), hosts };
-}
-
-/** @param {Node} node @returns {Node} */
-function fromAppliance(node) {
-  const hosts = node.hosts.length > 0 ? node.hosts : [node.address || exampleHost(node.id)];
-  return { ...without(node, ['address', 'gateway', 'dns']), hosts: hosts.map((host) => host.split('/')[0]) };
-}
-
 /**
  * @template {object} T
  * @param {T} object @param {(keyof T)[]} names of optional members @returns {T}
  */
-function without(object, names) {
+export function without(object, names) {
   const rest = { ...object };
   for (const name of names) delete rest[name];
   return rest;
@@ -120,7 +90,28 @@ function without(object, names) {
  */
 export function unanswered(spec) {
   if (spec.target !== 'appliance') return [];
-  return spec.node.flatMap((n, i) => (n.address || n.hosts.length > 0 ? [] : [`node[${i}].hosts`]));
+  return spec.node.flatMap((n, i) => (n.address || n.hosts?.length ? [] : [`node[${i}].hosts`]));
+}
+
+/** The paths of the fields for numbers. */
+const numberFields =
+  /^(node\[\d+\]\.\w+_port|settings\.(namespace\[\d+\]\.)?max_(locks|waiters|total_waiters|connections))$/;
+
+/** Returns the value of a field for a number. Any other text stays, so that it can be corrected. @param {string} text */
+export function numberOf(text) {
+  const digits = text.trim();
+  if (digits === '') return undefined;
+  return /^[1-9]\d{0,14}$/.test(digits) ? Number(digits) : text;
+}
+
+/**
+ * Returns the errors in the fields for numbers. The server can't tell a port of 0 from an empty field.
+ * @param {Spec} spec @returns {Api.Fault[]}
+ */
+export function numberFaults(spec) {
+  return [...leaves(spec)]
+    .filter(([field, value]) => numberFields.test(field) && typeof numberOf(value) !== 'number')
+    .map(([field]) => ({ field, text: 'enter a whole number above 0, or leave the field empty' }));
 }
 
 /**
@@ -129,21 +120,20 @@ export function unanswered(spec) {
  * @param {string} webhookURL a secret, which is why it is not part of the spec and its link
  */
 export function requestOf(spec, webhookURL) {
-  const client = spec.client.filter((c) => c.name !== ''); // after a trailing comma
-  return { spec: lean(trimmed({ ...spec, client })), init: true, webhook_url: webhookURL };
+  return { spec: lean(trimmed(spec)), init: true, webhook_url: webhookURL };
 }
 
 /** The fields in which white space counts, and in which an empty text stands for the namespace of all other keys. */
 const keyPrefixFields = ['prefix', 'manages'];
 
 /**
- * Removes what comes along with pasted values: the white space around a text, and the empty entry after a trailing comma.
+ * Removes the white space that comes along with pasted values.
  * @param {unknown} value
  * @returns {unknown}
  */
 function trimmed(value) {
   if (typeof value === 'string') return value.trim();
-  if (Array.isArray(value)) return value.map(trimmed).filter((entry) => entry !== '');
+  if (Array.isArray(value)) return value.map(trimmed);
   if (!isObject(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, keyPrefixFields.includes(k) ? v : trimmed(v)]));
 }
@@ -194,30 +184,62 @@ export function lean(value) {
   if (!isObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([, v]) => v !== '' && v !== undefined && v !== 0 && !(Array.isArray(v) && v.length === 0))
+      .filter(([, v]) => v !== '' && v !== undefined && !(Array.isArray(v) && v.length === 0))
       .map(([k, v]) => [k, k === 'namespace' && Array.isArray(v) ? v.map(leanRules) : lean(v)]),
   );
 }
 
-/** In a namespace, an empty prefix or list has a meaning, and a quota of 0 is an error. @param {Rules} rules */
+/** In a namespace, an empty prefix or list of clients has a meaning. @param {Rules} rules */
 function leanRules(rules) {
-  const observers = rules.observers?.filter(Boolean);
-  return { ...rules, clients: rules.clients?.filter(Boolean), observers: observers?.length ? observers : undefined };
+  return rules.observers?.length ? rules : without(rules, ['observers']);
+}
+
+/** Reports whether a URL has a user, or a password whose @ is still to be typed. @param {string} url */
+function mayHavePassword(url) {
+  const afterScheme = url.trim().replace(/^\w+:\/\//, '');
+  const afterIPv6 = afterScheme.replace(/^\[[^\]]*/, '');
+  return url.includes('@') || /^[^/]*:\d*[^\d/]/.test(afterIPv6);
+}
+
+/** @param {string} text */
+function hasPrivateKey(text) {
+  return text.includes('PRIVATE KEY');
+}
+
+/** The fields into which a user may enter a secret by mistake. */
+const riskyFields = [
+  { path: 'client_tls.ca', label: 'Certificate of your CA', isSecret: hasPrivateKey },
+  { path: 'settings.admin.oidc.issuer', label: 'Issuer', isSecret: mayHavePassword },
+  { path: 'outbound.proxy', label: 'Proxy', isSecret: mayHavePassword },
+  { path: 'outbound.ca', label: 'Company CA certificate', isSecret: hasPrivateKey },
+  { path: 'otlp_endpoint', label: 'OTLP collector for traces', isSecret: mayHavePassword },
+];
+
+/** Returns the labels of the risky fields that aren't empty. @param {Spec} spec */
+export function filledRiskyFields(spec) {
+  const values = leaves(spec);
+  return riskyFields.filter(({ path }) => values.get(path)).map(({ label }) => label);
+}
+
+/** Returns a copy without the values that may contain a private key or a password. @param {Spec} spec @returns {Spec} */
+export function withoutSecrets(spec) {
+  const values = leaves(spec);
+  const copy = JSON.parse(JSON.stringify(spec));
+  for (const { path, isSecret } of riskyFields) {
+    if (!isSecret(values.get(path) ?? '')) continue;
+    const names = path.split('.');
+    const parent = names.slice(0, -1).reduce((object, name) => object[name], copy);
+    delete parent[names[names.length - 1]];
+  }
+  return copy;
 }
 
 /**
- * Encodes a spec for a link. A spec has no secrets. If the user has entered a private key or password by
- * mistake, it is omitted, so that it doesn't get into the browser's history.
+ * Encodes a spec for a link, without secrets.
  * @param {Spec} spec
  */
 export function encode(spec) {
-  let shown = { ...spec, client_tls: { ...spec.client_tls } };
-  if (String(providerOf(spec)?.issuer).includes('@')) shown = withProvider(shown, { ...providerOf(spec), issuer: '' });
-  if (shown.client_tls.ca?.includes('PRIVATE KEY')) delete shown.client_tls.ca;
-  if (shown.otlp_endpoint?.includes('@')) delete shown.otlp_endpoint;
-  if (shown.outbound?.ca?.includes('PRIVATE KEY')) shown.outbound = without(shown.outbound, ['ca']);
-  if (shown.outbound?.proxy?.includes('@')) shown.outbound = without(shown.outbound, ['proxy']);
-  const bytes = new TextEncoder().encode(JSON.stringify(lean(shown)));
+  const bytes = new TextEncoder().encode(JSON.stringify(lean(withoutSecrets(spec))));
   return btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join(''))
     .replaceAll('+', '-')
     .replaceAll('/', '_')
@@ -242,7 +264,7 @@ export function decode(text) {
  * @param {unknown} got
  * @returns {Spec | null}
  */
-function specOf(got) {
+export function specOf(got) {
   if (!isObject(got) || typeof got.name !== 'string') return null;
   const settings = isObject(got.settings) ? got.settings : {};
   const [nodes, clients, users, namespaces] = [got.node, got.client, got.admin, settings.namespace].map(objects);
@@ -321,10 +343,10 @@ export function folders(files) {
 }
 
 /**
- * Returns all values that differ from the form's defaults.
+ * Returns all values that differ from those of another spec.
  * @param {Spec} spec @param {Spec} defaults @returns {{field: string, value: string}[]}
  */
-export function changes(spec, defaults = initialSpec()) {
+export function changes(spec, defaults) {
   const now = leaves(spec),
     before = leaves(defaults);
   return [...new Set([...now.keys(), ...before.keys()])]

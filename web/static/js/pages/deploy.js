@@ -3,8 +3,10 @@ import { useEffect, useMemo, useRef, useState } from '../../vendor/hooks.mjs';
 import { html, Title, Trouble, Badge, Empty, Loading, Name } from '../ui.js';
 import { Dialog, ActionDialog, save } from '../dialog.js';
 import { get, post, download, Problem } from '../api.js';
-import { hasRole, currentPage, notify, changeParams, href, thisNode } from '../state.js';
-import { changes, decode, encode, initialSpec, requestOf, unanswered, withTarget } from '../deploy/spec.js';
+import { hasRole, notify, href, thisNode } from '../state.js';
+import { useDraft } from '../deploy/draft.js';
+import { shownOf, shows } from '../deploy/shown.js';
+import { changes, initialSpec, numberFaults, requestOf, unanswered } from '../deploy/spec.js';
 import {
   ClusterCard,
   EncryptionCard,
@@ -27,10 +29,10 @@ const pause = 250;
 /**
  * Lets the server check the form, shortly after its last change.
  * @param {BundleRequest} request
- * @param {boolean} allowed whether the user may use the generator
+ * @param {Api.Fault[]} faults those that the page has found itself, and that would keep the server from reading the form
  * @returns {{preview: Api.Preview | null, problem: Problem | null, checking: boolean}}
  */
-function useCheck(request, allowed) {
+function useCheck(request, faults) {
   const [state, setState] = useState({
     preview: /** @type {Api.Preview | null} */ (null),
     problem: /** @type {Problem | null} */ (null),
@@ -39,7 +41,7 @@ function useCheck(request, allowed) {
   const newest = useRef(request);
   newest.current = request;
   useEffect(() => {
-    if (!allowed) return undefined;
+    if (faults.length > 0) return undefined;
     const timer = setTimeout(async () => {
       try {
         const preview = /** @type {Api.Preview} */ (await post('/deploy/check', request));
@@ -51,7 +53,8 @@ function useCheck(request, allowed) {
       }
     }, pause);
     return () => clearTimeout(timer);
-  }, [request, allowed]);
+  }, [request]);
+  if (faults.length > 0) return { preview: { faults, notes: [], toml: '', files: [] }, problem: null, checking: false };
   return { preview: state.preview, problem: state.problem, checking: state.of !== request };
 }
 
@@ -66,35 +69,24 @@ export function Deploy({ alone = false }) {
     );
   }, []);
   if (isAppliance === undefined) return html`<${Loading} />`;
-  const defaults = isAppliance ? withTarget(initialSpec(), 'appliance') : initialSpec();
+  if (!alone && !hasRole('admin')) {
+    return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/>
+      <div class="banner" role="alert">Only users with the admin role can create keys and tokens here.
+        <small>To open this page on your own machine, run <code>ticketing generate --web</code>.</small></div>`;
+  }
+  const defaults = isAppliance ? { ...initialSpec(), target: 'appliance' } : initialSpec();
   return html`<${Form} alone=${alone} defaults=${defaults} />`;
 }
 
 /** @param {{alone: boolean, defaults: Spec}} props */
 function Form({ alone, defaults }) {
-  const given = useMemo(() => currentPage().query.get('spec'), []);
-  const [spec, setSpec] = useState(() => (given && decode(given)) || defaults);
+  const { draft, update, set, reset } = useDraft(defaults);
   const [dialog, setDialog] = useState('');
   const [made, setMade] = useState(false);
-  const allowed = alone || hasRole('admin');
-  const [webhookURL, setWebhookURL] = useState('');
-  const request = useMemo(() => requestOf(spec, webhookURL), [spec, webhookURL]);
-  const { preview, problem, checking } = useCheck(request, allowed);
-  useEffect(() => {
-    // An effect runs after the next frame. It must not bring back a user who has left by then.
-    const isOpen = alone || location.hash.startsWith('#/deploy');
-    if (isOpen) changeParams({ spec: encode(spec) });
-  }, [spec]);
-  useEffect(() => {
-    if (given && !decode(given)) notify('The link is invalid. The form shows the defaults.', true);
-  }, []);
-  if (!allowed) {
-    return html`<${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster"/>
-      <div class="banner" role="alert">Only users with the admin role can create keys and tokens here.
-        <small>To open this page on your own machine, run <code>ticketing generate --web</code>.</small></div>`;
-  }
+  const spec = useMemo(() => shownOf(draft.spec), [draft.spec]);
+  const request = useMemo(() => requestOf(spec, draft.webhookURL), [spec, draft.webhookURL]);
+  const { preview, problem, checking } = useCheck(request, numberFaults(spec));
 
-  const set = (/** @type {object} */ change) => setSpec((s) => ({ ...s, ...change }));
   const open = unanswered(spec);
   const isComplete = open.length === 0;
   const faults = (preview?.faults ?? []).filter((f) => !open.includes(f.field));
@@ -109,12 +101,13 @@ function Form({ alone, defaults }) {
     }
   };
   const completed = /** @type {Spec | undefined} */ (preview?.spec);
-  const props = { spec, completed, faults, set };
-  const linked = given && decode(given) ? changes(spec, defaults) : [];
+  const props = { spec: draft.spec, completed, faults, set };
+  const linked = draft.isLinked ? changes(spec, shownOf(defaults)) : [];
   const beside = html`<${Beside} spec=${completed?.node ? completed : spec} preview=${preview} checking=${checking} />`;
   const close = () => setDialog('');
   return html`${linked.length > 0 && html`<${FromLink} changed=${linked} />`}
     <${Title} title="Deploy" question="Create the certificates, tokens and configuration of a new cluster">
+      <button type="button" onClick=${() => setDialog('reset')}>Start over…</button>
       <button type="button" onClick=${() => setDialog('toml')} disabled=${!preview?.toml}>Show cluster.toml…</button>
       <button type="button" onClick=${copyLink}>Copy link</button>
       <button type="button" class="primary" disabled=${!ready} onClick=${() => (alone ? make() : setDialog('make'))}>
@@ -122,15 +115,17 @@ function Form({ alone, defaults }) {
       </button>
     </${Title}>
     ${thisNode.value?.clustered && html`<${NewCluster} />`}
+    ${draft.cleared.length > 0 && html`<${Cleared} labels=${draft.cleared} onAccept=${() => update({ cleared: [] })} />`}
     ${problem && html`<${Trouble} of=${problem} />`}
     <div class="deploy">
       <form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
         <${ClusterCard} ...${props} />
         <${NodesCard} ...${props} />
-        ${spec.target === 'appliance' && html`<${NetworkCard} ...${props} />`}
+        ${shows(spec, 'gateway') && html`<${NetworkCard} ...${props} />`}
         <${EncryptionCard} ...${props} />
         <${PeopleCard} ...${props} />
-        <${NotificationsCard} url=${webhookURL} faults=${faults} onChange=${setWebhookURL} />
+        <${NotificationsCard} url=${draft.webhookURL} faults=${faults}
+          onChange=${(/** @type {string} */ webhookURL) => update({ webhookURL })} />
         <${NamespacesCard} ...${props} />
         <${ProviderCard} ...${props} />
         <${OutboundCard} ...${props} />
@@ -144,6 +139,7 @@ function Form({ alone, defaults }) {
       onDone=${() => setMade(true)} />`
     }
     ${made && html`<${Made} spec=${spec} onClose=${() => setMade(false)} />`}
+    ${dialog === 'reset' && html`<${ResetDialog} onReset=${reset} onClose=${close} />`}
     ${dialog === 'toml' && html`<${TomlDialog} toml=${preview?.toml ?? ''} onClose=${close} />`}`;
 }
 
@@ -155,6 +151,32 @@ function NewCluster() {
     </div>
     <a class="button" href=${href('/settings')}>Open Settings</a>
   </div>`;
+}
+
+/** @param {{labels: string[], onAccept: () => void}} props */
+function Cleared({ labels, onAccept }) {
+  return html`<div class="banner reminder cleared" role="alert">
+    <div>
+      <span class="says">Enter again: ${labels.join(', ')}</span>
+      <small>This page doesn’t store anything that may contain a secret, so your input was cleared.</small>
+    </div>
+    <button type="button" onClick=${onAccept}>Leave empty</button>
+  </div>`;
+}
+
+/** @param {{onReset: () => void, onClose: () => void}} props */
+function ResetDialog({ onReset, onClose }) {
+  const confirm = () => {
+    onReset();
+    onClose();
+  };
+  return html`<${Dialog} title="Start over" onClose=${onClose}>
+    <p>This discards everything that you or a link have entered.</p>
+    <div class="buttons">
+      <button type="button" onClick=${onClose}>Cancel</button>
+      <button type="button" class="primary danger" onClick=${confirm}>Start over</button>
+    </div>
+  </${Dialog}>`;
 }
 
 function copyLink() {

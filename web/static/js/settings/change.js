@@ -34,7 +34,7 @@ export function ChangeDialog({ initial, inventory, isFresh, onClose, onOutcome }
   const [typed, setTyped] = useState(initial);
   const [review, setReview] = useState(/** @type {{busy?: boolean, problem?: Problem, preview?: Preview}} */ ({}));
   const Fields = forms[initial.kind];
-  const change = { ...typed, name: typed.name.trim(), to: typed.to?.filter(Boolean) };
+  const change = { ...typed, name: typed.name.trim() };
   const { busy, problem, preview } = review;
 
   /** @param {Event} [event] */
