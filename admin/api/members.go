@@ -38,7 +38,9 @@ func (a *clusterRoutes) addMember(w http.ResponseWriter, r *http.Request) error 
 	}
 	who := replica.Member{ID: body.ID, Raft: body.Raft, Client: body.Client, Admin: body.Admin}
 	if err := config.Member(who).Validate(); err != nil {
-		return badRequest(err.Error())
+		p := badRequest(err.Error())
+		p.Hint = "Correct the ID or the address. Write each address as HOST:PORT, such as d.example.com:5226."
+		return p
 	}
 	return a.actions.do(w, r, "add-member", body, func(ctx context.Context) error { return a.Node.AddMember(ctx, who) })
 }

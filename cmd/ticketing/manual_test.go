@@ -34,6 +34,18 @@ func firstResults(question string) (addresses []string) {
 	return addresses
 }
 
+func TestRoutineWorkLeadsToTheStepsForABundle(t *testing.T) {
+	t.Parallel()
+	for question, want := range map[string]string{
+		"replace a dead node": "operate-a-cluster#replace-a-node",
+		"download backup":     "operate-a-cluster#download-a-backup",
+	} {
+		if got := firstResults(question); len(got) == 0 || got[0] != want {
+			t.Errorf("%s: got %v, want first %s", question, got, want)
+		}
+	}
+}
+
 func TestTheManualHasTheDetailsOfTheHelp(t *testing.T) {
 	t.Parallel()
 	for words, want := range map[string]string{

@@ -118,6 +118,7 @@ func TestFormAndCommandCreateTheSameSettings(t *testing.T) {
 			answers.fill(w)
 			w.button("Create bundle")
 			testenv.Run(t, dir, nil, "tar", "-xzf", saved(t, filepath.Join(dir, "locks.tar.gz")))
+			w.button("Close")
 
 			got, want := settingsOf(t, filepath.Join(dir, "locks")), settingsOf(t, ofCommand)
 			for _, file := range slices.Concat(got, want) {

@@ -120,6 +120,11 @@ func TestStaleDataIsMarked(t *testing.T) {
 	w.await("!document.querySelector('.all-clear')") // never above a recent problem
 }
 
+// noteMisleadingAdvice records in window.misled if the page ever sends the user from a live node to another.
+const noteMisleadingAdvice = `new MutationObserver(() => {
+	window.misled ??= /doesn't respond|Open the console of node|Use node \S+ directly/.exec(document.body.textContent)?.[0];
+}).observe(document.body, {subtree: true, childList: true, characterData: true})`
+
 // Without a quorum, every page says what to do, and the cluster page shows the unreachable nodes.
 func TestLostQuorumIsShown(t *testing.T) {
 	t.Parallel()
@@ -128,6 +133,7 @@ func TestLostQuorumIsShown(t *testing.T) {
 	w := openTab(t)
 	w.expects("503", "502", "WebSocket", "Failed to load resource")
 	w.signIn(follows, c.tokens["admin"])
+	w.do(evaluate(noteMisleadingAdvice))
 	for _, s := range c.Nodes {
 		if s != follows {
 			s.Kill()
@@ -145,6 +151,17 @@ func TestLostQuorumIsShown(t *testing.T) {
 	if n := eval[int](w, "document.querySelectorAll('main button').length"); n != 0 {
 		t.Errorf("got %d actions, want none without a leader", n)
 	}
+
+	t.Log("the table is live although the feed is lost, and the survivor was never reported as dead")
+	const isGreyed = "getComputedStyle(document.querySelector('.node-list').closest('.data')).filter !== 'none'"
+	w.await("document.querySelector('.stale') && !(" + isGreyed + ")")
+	w.inspect("cluster-no-quorum", loadAxe(t))
+	if wrong := eval[string](w, "window.misled ?? ''"); wrong != "" {
+		t.Errorf("the page said %q", wrong)
+	}
+	follows.Kill()
+	w.await(isGreyed)
+	w.awaitText("Node " + follows.ID + " doesn't respond.")
 }
 
 // A server that can't write to its disk shows why, instead of empty lists, and continues when the disk has room.

@@ -315,13 +315,26 @@ func TestAChangeNeedsAnotherSignInAtTheProvider(t *testing.T) {
 	openSettings(b, "", timeout).addClient(t.TempDir())
 }
 
+// delayStatus holds back the status of the settings until resume is called, as a node that hangs does.
+const delayStatus = `{
+	const send = fetch, resumed = new Promise((resolve) => { window.resume = resolve; });
+	window.fetch = async (url, init) => {
+		if (url.endsWith('/settings/changes')) await resumed;
+		return send(url, init);
+	};
+	true;
+}`
+
 func TestSettingsShowTheCommandWhereEditingIsOff(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t)
 	b := openTab(t)
 	b.signIn(s, tokens["admin"])
+	b.do(evaluate(delayStatus))
 	b.to("/settings")
 	b.awaitText("No client tokens are set")
 	b.clickMoving(`button[aria-label="Remove the-viewer"]`)
+	b.awaitText("Contacting the nodes")
+	b.do(evaluate("resume()"))
 	b.awaitText("ticketing admin credential remove the-viewer --file FILE")
 }

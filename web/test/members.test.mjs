@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { otherConsoles, spareText, clusterHealth, groupByHint } from '../static/js/members.js';
+import { otherConsoles, spareText, clusterHealth, groupByHint, withoutBriefLag } from '../static/js/members.js';
 
 const member = (id, more = {}) => ({ id, role: 'voter', health: 'healthy', health_for_ms: 1000, reason: '', ...more });
 const leader = member('n1', { role: 'leader' });
@@ -52,4 +52,11 @@ test('problems with the same hint are grouped', () => {
       { messages: ['n2 is down', 'n3 is down'], hint: 'Start the node.' },
     ],
   );
+});
+
+test('a node is reported as behind only once a change has had time to reach it', () => {
+  const [behind, other] = [{ kind: 'behind' }, { kind: 'restart_due' }];
+  assert.equal(withoutBriefLag({ warnings: [behind] }, 2000).warnings, undefined);
+  assert.deepEqual(withoutBriefLag({ warnings: [behind, other] }, 2000).warnings, [other]);
+  assert.deepEqual(withoutBriefLag({ warnings: [behind] }, 10000).warnings, [behind]);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stepsOf } from '../static/js/settings/commands.js';
+import { memberStepsOf, stepsOf } from '../static/js/settings/commands.js';
 import { partsOf } from '../static/js/settings/words.js';
 
 /** @param {Parameters<typeof stepsOf>} args */
@@ -10,6 +10,10 @@ test('a cluster that refuses apply gets neither a pull nor --apply', () => {
   const remove = 'ticketing generate remove-client BUNDLE web';
   assert.deepEqual(commands('apply', 'remove-client', 'web'), ['ticketing generate pull BUNDLE', `${remove} --apply`]);
   assert.deepEqual(commands('install', 'remove-client', 'web'), [remove]);
+  assert.deepEqual(
+    memberStepsOf('install').map((step) => step.text),
+    ['ticketing generate add-node BUNDLE --id NEW --host HOST'],
+  );
 });
 
 test('the end of a rotation leaves time to hand out the new token', () => {

@@ -52,8 +52,7 @@ func displacedHint(id string, hasIntactVoter bool) string {
 	const save = "Don't stop it yet. First save the state to a FILE outside that directory: ticketing snapshot save FILE. " +
 		"If the directory was only moved or mounted over, put it back. "
 	if hasIntactVoter {
-		return save + "Otherwise replace the node: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + id +
-			". Without a bundle, remove it, then add a node with a new ID."
+		return save + "Otherwise " + replacementHint(id)
 	}
 	return save + "Otherwise stop each server, move all but .granted and .displaced out of its directory, start it, and run: ticketing snapshot restore FILE"
 }

@@ -46,7 +46,7 @@ func (s *Server) healthOfNodes() apitypes.Health {
 	for _, m := range s.Members {
 		if hint := hintsMember[m.Health]; hint != "" && m.ID != s.State.ID {
 			if m.Health == replica.Unreachable && s.Ready { // without a leader, no member can be replaced
-				hint += " If the node is gone for good, remove it, and then add a node with a new ID."
+				hint += " If it is gone for good, " + replacementHint(m.ID)
 			}
 			if m.Starting {
 				hint = startingHint
@@ -88,7 +88,12 @@ func emptyVoterHint(id string, hasLeader bool) string {
 		return cause + "Otherwise, replace the node when the others have a leader again. " +
 			"If most nodes have lost their data, see: ticketing help recover"
 	}
-	return cause + "Otherwise, replace the node: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + id +
+	return cause + "Otherwise, " + replacementHint(id)
+}
+
+// replacementHint returns the end of a sentence that says how to replace a node.
+func replacementHint(id string) string {
+	return "replace the node: ticketing generate add-node BUNDLE --id NEW --host HOST --replace " + id +
 		". Without a bundle, remove it, then add a node with a new ID."
 }
 

@@ -110,7 +110,8 @@ export function ActionDialog({
     setActing(true);
     setProblem(null);
     try {
-      const sent = { ...body, ...values, reason: reason.trim() };
+      const entered = Object.fromEntries(Object.entries(values).map(([name, text]) => [name, text.trim()]));
+      const sent = { ...body, ...entered, reason: reason.trim() };
       let answer;
       if (upload && uploaded) {
         const query = new URLSearchParams({ reason: sent.reason });

@@ -5,6 +5,7 @@ import { Concerns } from './attention.js';
 import { Explain } from './explain.js';
 import { clock, keyText } from './format.js';
 import {
+  isNodeLost,
   lastUpdate,
   thisNode,
   overview,
@@ -52,7 +53,8 @@ export function BusyNotice() {
 
 export function Notices() {
   const health = overview.value?.data.health;
-  if (stale.value && !serverProblem.value) return html`<${Lost} />`;
+  if (stale.value && isNodeLost.value) return html`<${Lost} />`;
+  if (stale.value && !serverProblem.value) return html`<${Interrupted} />`;
   const trouble = serverProblem.value && html`<${Trouble} of=${serverProblem.value} />`;
   if (!health || (health.state === 'healthy' && !health.warnings && !health.advisories)) return trouble;
 
@@ -140,6 +142,11 @@ export function Outage() {
       ${!explained && html`<p>Reason: ${outage.value}</p>`}
     </${Empty}>
   </div>`;
+}
+
+/** Shown until it is known why the feed has ended. */
+function Interrupted() {
+  return html`<div class="banner" role="alert"><span>Live updates were interrupted.</span> <small>Reconnecting…</small></div>`;
 }
 
 /** Shown if this console's node doesn't respond. It links to the same page on the other nodes. */

@@ -24,6 +24,22 @@ export function otherConsoles(members, lost) {
   return members.filter((m) => m.id !== lost && m.admin && m.health !== 'unreachable');
 }
 
+/** How long a change may take to reach all nodes, and the news of that to reach the console, in ms. */
+const spreadTime = 7000;
+
+/** Reports whether a warning says that a node lacks the newest revision. @param {Api.Notice} notice */
+export const isLag = ({ kind }) => kind === 'behind';
+
+/**
+ * Leaves out the warnings that every successful change of the settings causes for a moment.
+ * @param {Api.Health} health @param {number} lasted ms since the nodes last agreed @returns {Api.Health}
+ */
+export function withoutBriefLag(health, lasted) {
+  if (lasted >= spreadTime) return health;
+  const warnings = health.warnings?.filter((warning) => !isLag(warning));
+  return { ...health, warnings: warnings?.length ? warnings : undefined };
+}
+
 /**
  * Groups problems by their hint, so that each hint is shown once.
  * @param {{message: string, hint: string, topic?: string}[]} problems

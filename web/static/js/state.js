@@ -2,6 +2,7 @@
 import { signal, computed } from '../vendor/signals.mjs';
 import { Feed, protocol } from './feed.js';
 import { get, probeFeed, Problem } from './api.js';
+import { isLag, withoutBriefLag } from './members.js';
 import { chosenRange, incidentParams, rangeNames } from './parts/range.js';
 import { secretProtocol } from './signin/secret.js';
 
@@ -12,6 +13,10 @@ export const session = signal(/** @type {Session | null | undefined} */ (undefin
 export const feedState = signal('connecting');
 /** The node that serves this console. In a cluster, most data comes from the leader instead. */
 export const thisNode = signal(/** @type {Api.Node | null} */ (null));
+/** Whether that node has stopped responding. The feed also ends if only the leader fails. */
+export const isNodeLost = signal(false);
+/** When the feed was last lost, by performance.now(). */
+export const feedLostAt = signal(0);
 /** The last response of GET /overview and its time. It comes from the leader, or from this node if there is none. */
 export const overview = signal(/** @type {{data: Api.Overview, at: number} | null} */ (null));
 /** Why there is no true view of the locks, or ''. */
@@ -62,6 +67,7 @@ export const feed = new Feed(
   {
     changed: () => {
       const opened = feed.state === 'open' && feedState.value !== 'open';
+      if (feed.state === 'lost' && feedState.value !== 'lost') feedLostAt.value = performance.now();
       feedState.value = feed.state;
       if (!opened) return;
       feedFailures = 0;
@@ -89,10 +95,10 @@ export const feed = new Feed(
         if (!(err instanceof Problem)) throw err;
         if (err.status === 401) {
           forgetSession();
-        } else if (err.status) {
-          serverProblem.value = err;
-          refreshHealth();
+          return;
         }
+        if (err.status) serverProblem.value = err;
+        refreshHealth();
       }
     },
   },
@@ -122,11 +128,32 @@ export function isOverviewCurrent() {
   return age < healthLife && !healthFailed.value;
 }
 
+/** How long the console's node may take to describe itself before it counts as lost, in ms. */
+const nodeTimeout = 5000;
+
+async function refreshNode() {
+  const timer = setTimeout(() => (isNodeLost.value = true), nodeTimeout);
+  try {
+    thisNode.value = await get('/node');
+    isNodeLost.value = false;
+  } catch (err) {
+    isNodeLost.value = err instanceof Problem && err.status === 0;
+    throw err;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** When all nodes were last seen with the same revision, by performance.now(). */
+let agreedAt = -Infinity;
+
 export async function refreshHealth() {
   if (!session.value) return;
   try {
-    thisNode.value = await get('/node');
+    await refreshNode();
     const data = await get('/overview');
+    if (!data.health.warnings?.some(isLag)) agreedAt = performance.now();
+    data.health = withoutBriefLag(data.health, performance.now() - agreedAt);
     const resumed = outage.value && !data.node.outage;
     overview.value = { data, at: performance.now() };
     healthFailed.value = false;

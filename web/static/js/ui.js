@@ -8,7 +8,6 @@ import { renewalNote } from './feed-rows.js';
 import { useFit } from './parts/fit.js';
 import { shortKey, shortName } from './shorten.js';
 import { tick, serverNow, href, notice, serverProblem } from './state.js';
-import { consoleLink } from './signin/provider.js';
 
 /** @typedef {import('./feed-rows.js').Timed} Timed */
 
@@ -187,14 +186,22 @@ const noLeaderHint =
   'No locks are granted until a leader is elected, which takes about a second. ' +
   'If this continues, most nodes are down or can’t reach each other. Start them, or check the network.';
 
+const lostLeaderHint =
+  'If the leader has failed, the nodes elect another within seconds. ' +
+  'If this continues, check the network, or open the console of another node.';
+
+/** @param {import('./api.js').Problem} problem */
+function hintOf({ code, leader, unknownParameter, hint }) {
+  if (code === 'no_leader') return noLeaderHint;
+  if (code === 'unavailable' && leader) return lostLeaderHint; // the server's hint leads to that leader
+  if (unknownParameter) return 'The leader runs an older version. This view works once it is upgraded.';
+  return hint;
+}
+
 /** @param {{of: import('./api.js').Problem}} props */
 export function Trouble({ of }) {
   const forbidden = of.status === 403;
-  const isTooNew = Boolean(of.unknownParameter);
-  const advice = isTooNew ? 'The leader runs an older version. This view works once it is upgraded.' : of.hint;
-  const hint = of.code === 'no_leader' ? noLeaderHint : advice;
   return html`<div class="banner ${forbidden ? '' : 'bad'}" role="alert">
-    <span class="says">${forbidden ? 'Access denied' : of.message}</span> <small>${hint}</small>
-    ${of.leader?.admin && html`<a href=${consoleLink(of.leader.admin)}>Open the console of node ${of.leader.id}</a>`}
+    <span class="says">${forbidden ? 'Access denied' : of.message}</span> <small>${hintOf(of)}</small>
   </div>`;
 }

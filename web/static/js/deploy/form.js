@@ -392,6 +392,7 @@ export function RestCard({ spec, faults, set }) {
   const settings = spec.settings ?? {};
   const bind = binder(spec, '', faults, set);
   const bindSetting = binder(settings, 'settings.', faults, (fields) => set({ settings: { ...settings, ...fields } }));
+  const image = html`<${Field} label="Image" ...${bind('image')} placeholder="the official image for this version" />`;
   const kubernetes = html`<${Field} label="Kubernetes namespace" ...${bind('namespace')} placeholder=${spec.name} />`;
   return html`<section class="card">
     <header><h2>Limits and telemetry</h2><span class="muted">empty fields use the defaults</span></header>
@@ -400,7 +401,7 @@ export function RestCard({ spec, faults, set }) {
       <${NumberField} label="Waiters in total" ...${bindSetting('max_total_waiters')} placeholder="16384" />
       <${NumberField} label="Connections" ...${bindSetting('max_connections')} placeholder="8192" />
       <${Field} label="OTLP collector for traces" ...${bind('otlp_endpoint')} placeholder="http://collector:4318" />
-      ${shows(spec, 'image') && html`<${Field} label="Image" ...${bind('image')} placeholder="the official image for this version" />`}
+      ${shows(spec, 'image') && image}
       ${shows(spec, 'namespace') && kubernetes}
       <${Check} name="metrics" label="Prometheus metrics" hint="protected by their own token" checked=${spec.metrics ?? true}
         onChange=${(/** @type {boolean} */ on) => set({ metrics: on ? undefined : false })} />

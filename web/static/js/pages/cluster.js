@@ -1,8 +1,9 @@
+import { useState } from '../../vendor/hooks.mjs';
 import { html, Title, Badge } from '../ui.js';
 import { Appliance } from '../appliance.js';
 import { Appliances } from '../appliance-state.js';
 import { Commits } from '../commits.js';
-import { useAction } from '../dialog.js';
+import { ActionDialog, useAction } from '../dialog.js';
 import { count, duration, moment } from '../format.js';
 import { Limits } from '../limits.js';
 import { answered, useApi, useNoFeed } from '../parts/data.js';
@@ -10,12 +11,16 @@ import { Facts } from '../parts/facts.js';
 import { chosenRange } from '../parts/range.js';
 import { table } from '../parts/table.js';
 import { Problems } from '../problems/list.js';
+import { memberStepsOf } from '../settings/commands.js';
+import { StepsDialog, WaitingDialog } from '../settings/steps.js';
 import { currentPage, hasRole, href, outage, overview } from '../state.js';
 import { spareText, clusterHealth } from '../members.js';
 import { UnknownVitals, vitalColumns } from '../vitals.js';
 import { consoleLink } from '../signin/provider.js';
 
 /** @typedef {(action: import('../dialog.js').Action) => void} OnAct */
+/** @typedef {{action: import('../dialog.js').Action, leaving?: string}} MemberChange leaving: the ID of a removed node */
+/** @typedef {(change: MemberChange) => void} OnChange */
 /** @typedef {import('../vitals.js').Nodes} Nodes */
 
 export function Cluster() {
@@ -26,12 +31,14 @@ export function Cluster() {
     answer.reload();
     here.reload();
   });
+  const [change, openChange] = useState(/** @type {MemberChange | null} */ (null));
   useNoFeed();
   const { id, durable, draining, appliance } = here.data ?? {};
   const clustered = answer.data?.clustered;
   const hasLeader = answer.data && !(clustered && !answer.data.leader); // without a leader, all actions would fail
-  const actions = html`${clustered && html`<button type="button" onClick=${() => openDialog(add)}>Add member…</button>`}
-    ${durable && html`<button type="button" onClick=${() => openDialog(snapshot)}>Save snapshot…</button>`}
+  const addMember = () => openChange({ action: add });
+  const actions = html`${clustered && html`<button type="button" onClick=${addMember}>Add member…</button>`}
+    ${durable && html`<button type="button" onClick=${() => openDialog(snapshot)}>Download backup…</button>`}
     <button type="button" class="danger" onClick=${() => openDialog(drain(id))}>
       Drain ${id ? `node ${id}` : 'this server'}…
     </button>`;
@@ -40,7 +47,7 @@ export function Cluster() {
   </div>`;
   const content = answered(answer, (d) =>
     d.clustered
-      ? html`<${Members} of=${d} nodes=${nodes} onAct=${openDialog} />`
+      ? html`<${Members} of=${d} nodes=${nodes} onAct=${openDialog} onChange=${openChange} />`
       : html`<${Single} nodes=${nodes} durable=${durable} />`,
   );
   return html`<${Title} title="Cluster" question="Nodes, health and limits">
@@ -56,7 +63,24 @@ export function Cluster() {
     ${appliance && html`<${Appliances} />`}
     ${hasRole('admin') && appliance && html`<${Appliance} id=${id} onAct=${openDialog} />`}
     ${answer.data && !outage.value && html`<${Limits} />`}
-    ${dialog}`;
+    ${dialog}
+    ${change && html`<${MemberDialog} ...${change} onClose=${() => openChange(null)} onDone=${answer.reload} />`}`;
+}
+
+/**
+ * Adds or removes a member, or shows the steps if the cluster has a bundle.
+ * @param {MemberChange & {onClose: () => void, onDone: () => void}} props
+ */
+function MemberDialog({ action, leaving, onClose, onDone }) {
+  const { data, problem } = useApi('/settings', { local: 1 }, 0);
+  if (!data) return html`<${WaitingDialog} title=${action.title} problem=${problem} onClose=${onClose} />`;
+  if (data.changed_by === 'files') return html`<${ActionDialog} ...${action} onClose=${onClose} onDone=${onDone} />`;
+  return html`<${StepsDialog} title=${action.title} steps=${memberStepsOf(data.changed_by, leaving)} onClose=${onClose}>
+    <p>
+      This cluster was installed from a bundle. Change its nodes there, so that the settings and your clients’
+      files stay correct.
+    </p>
+  <//>`;
 }
 
 /** A rise of the feature level that is still to come. @param {{onAct?: OnAct}} props */
@@ -90,8 +114,8 @@ function Single({ nodes, durable }) {
   </section>`;
 }
 
-/** @param {{of: Api.Cluster, nodes: Nodes, onAct: OnAct}} props */
-function Members({ of: d, nodes, onAct }) {
+/** @param {{of: Api.Cluster, nodes: Nodes, onAct: OnAct, onChange: OnChange}} props */
+function Members({ of: d, nodes, onAct, onChange }) {
   const { spare, ill } = clusterHealth(d);
   const mayAct = hasRole('admin') && d.leader !== '';
   const list = table({
@@ -101,7 +125,7 @@ function Members({ of: d, nodes, onAct }) {
     columns: [
       { name: 'Node', class: 'subject', title: (m) => m.reason, cell: nodeCell },
       ...vitalColumns(nodes, true),
-      mayAct && { name: 'Actions', kind: 'actions', cell: (m) => memberActions(m, onAct) },
+      mayAct && { name: 'Actions', kind: 'actions', cell: (m) => memberActions(m, onAct, onChange) },
     ],
   });
   const total = d.members.length;
@@ -149,13 +173,13 @@ function nodeCell(m) {
   return html`<b>${m.id}</b> ${state(m)}${notes.length > 0 && html`<div class="muted detail">${notes.join(', ')}</div>`}`;
 }
 
-/** @param {Api.Member} m @param {OnAct} onAct */
-function memberActions(m, onAct) {
+/** @param {Api.Member} m @param {OnAct} onAct @param {OnChange} onChange */
+function memberActions(m, onAct, onChange) {
   const canLead = m.role === 'voter' && m.health === 'healthy';
   const canVote = m.role === 'nonvoter';
   return html`${canLead && html`<button type="button" class="small" onClick=${() => onAct(transfer(m))}>Make leader…</button> `}
     ${canVote && html`<button type="button" class="small" onClick=${() => onAct(promote(m))}>Promote to voter…</button> `}
-    <button type="button" class="small danger" onClick=${() => onAct(remove(m))}>Remove…</button>`;
+    <button type="button" class="small danger" onClick=${() => onChange({ action: remove(m), leaving: m.id })}>Remove…</button>`;
 }
 
 /** @type {Record<string, {kind: 'ok' | 'warn' | 'bad' | '', text: string}>} */
@@ -241,20 +265,20 @@ const add = {
   says: html`<p>The new node joins as a non-voter and receives all data. Choose an ID that this cluster has never used.</p>`,
   fields: [
     { name: 'id', label: 'Node ID', hint: 'cluster.node_id of the new node' },
-    { name: 'raft', label: 'Cluster address', hint: 'host:port, for the other nodes' },
+    { name: 'raft', label: 'Cluster address', hint: 'host:port, for the other nodes (raft)' },
     { name: 'client', label: 'Client address', hint: 'host:port, exactly as clients write it' },
     { name: 'admin', label: 'Console address', hint: 'host:port, optional', optional: true },
   ],
 };
 const snapshot = {
-  title: 'Save snapshot',
+  title: 'Download backup',
   path: '/actions/snapshot',
   body: {},
-  button: 'Save snapshot',
-  done: 'Snapshot saved.',
+  button: 'Download',
+  done: 'Backup downloaded.',
   file: 'locks.snapshot',
   says: html`<p>
-    The file contains all locks acknowledged so far, with their holders.
+    The backup is a snapshot file with the held locks and the job records.
     To restore it into a new cluster, use <code>ticketing snapshot restore</code>.
   </p>`,
 };

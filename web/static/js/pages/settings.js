@@ -11,6 +11,7 @@ import { Confirm } from '../settings/confirm.js';
 import { Certificates, Limits, Namespaces, SideCard } from '../settings/fixed.js';
 import { ClientTokens, Receivers, Users } from '../settings/lists.js';
 import { Reminders } from '../settings/reminders.js';
+import { WaitingDialog } from '../settings/steps.js';
 import { nodesText, titleOf } from '../settings/words.js';
 import { hasRole, notify } from '../state.js';
 
@@ -61,14 +62,15 @@ function AdminView() {
       ${[Namespaces, Limits, Certificates].map((Card) => html`<${Card} of=${of} open=${open} />`)}
     </div>
   </div>`;
-  const dialog =
-    task &&
-    status.data &&
-    html`<${TaskDialog} task=${task} inventory=${inventory.data} status=${status.data} onClose=${close} onOutcome=${conclude} />`;
+  // The status can take seconds if a node hangs.
+  const dialog = status.data
+    ? html`<${TaskDialog} task=${task} inventory=${inventory.data} status=${status.data}
+      onClose=${close} onOutcome=${conclude} />`
+    : html`<${WaitingDialog} title="Contacting the nodes" problem=${status.problem} onClose=${close} />`;
   return html`<${Trial} />
     ${status.data && html`<${Reminders} of=${status.data} onAct=${open} />`}
     ${answered(inventory, cards)}
-    ${!unreadOutcome.value && dialog}`;
+    ${task && !unreadOutcome.value && dialog}`;
 }
 
 /** @param {Api.ConsoleChangeResult} result */

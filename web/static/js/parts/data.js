@@ -1,7 +1,7 @@
 // Requests to the API, with the types of admin/api/openapi.yaml.
 import { useEffect, useRef, useState } from '../../vendor/hooks.mjs';
 import { get, pathOf, Problem } from '../api.js';
-import { feed, refusedRequests, serverProblem, stale } from '../state.js';
+import { feed, feedLostAt, isNodeLost, refusedRequests, serverProblem, stale } from '../state.js';
 import { html, Loading, Trouble } from '../ui.js';
 
 /** @typedef {import('../api.js').Query} Query */
@@ -119,12 +119,13 @@ export function answered(polled, show) {
  * @template Data
  * @param {{of: Polled<Data>, children: (data: Data) => Content}} props
  */
-function Answer({ of: { data, problem }, children: show }) {
+function Answer({ of: { data, at, problem }, children: show }) {
   // The header shows connection problems. Show other errors here.
   const isConnectionLost = Boolean(data) && (problem?.status === 0 || stale.value);
   const trouble = problem && !isConnectionLost && !serverProblem.value ? html`<${Trouble} of=${problem} />` : null;
   if (!data) return trouble ?? html`<${Loading} />`;
-  return html`${trouble}<div class="data">${show(data)}</div>`;
+  const isLive = stale.value && at > feedLostAt.value && !problem && !isNodeLost.value; // it doesn't need the feed
+  return html`${trouble}<div class="data ${isLive ? 'still-live' : ''}">${show(data)}</div>`;
 }
 
 /** Returns when a response arrived, by Date.now(). @param {number} at by performance.now() */

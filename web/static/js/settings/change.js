@@ -10,6 +10,7 @@ import { session, thisNode } from '../state.js';
 import { stepsOf } from './commands.js';
 import { Confirm, ProviderPrompt } from './confirm.js';
 import { ClientFields, ReceiverFields, UserFields } from './forms.js';
+import { StepsDialog } from './steps.js';
 import { connectionsText, newSuffix, nodesText, partsOf, rotatedUser, taskNames, titleOf } from './words.js';
 
 /** @typedef {{base: string, summary: string[], warnings: string[], unreachable: string[]}} Preview */
@@ -184,13 +185,6 @@ export function OutcomeDialog({ change, result: { secret, problem, pending } }) 
 
 /** @param {{task: import('./lists.js').Request, inventory: Api.Inventory, onClose: () => void}} props */
 export function CommandDialog({ task, inventory, onClose }) {
-  const steps = stepsOf(inventory.changed_by, task.kind, task.name).map(
-    ({ says, text }) => html`<li>
-      ${says}${text && html`<div class="copyable"><code>${text}</code><${Copy} text=${text} /></div>`}
-    </li>`,
-  );
-  return html`<${Dialog} title=${titleOf(task)} onClose=${onClose}>
-    <ol class="command-steps">${steps}</ol>
-    <div class="buttons"><button type="button" class="primary" onClick=${onClose}>Close</button></div>
-  <//>`;
+  const steps = stepsOf(inventory.changed_by, task.kind, task.name);
+  return html`<${StepsDialog} title=${titleOf(task)} steps=${steps} onClose=${onClose} />`;
 }

@@ -2,7 +2,11 @@
 import { userPrefix } from './words.js';
 
 /** @typedef {Api.ConsoleChange['kind'] | 'edit' | 'renew' | 'enable'} Task the last three have no form in the console */
-/** @typedef {{says: string, text: string}} Step what to do, and a text to copy */
+/** @typedef {{says: string, text: string, or?: Step}} Step what to do, a text to copy, and an alternative */
+
+const where = 'BUNDLE stands for your bundle’s directory.';
+const caKeys = '--ca-keys with the directory of the CA keys, unless they’re in the bundle.';
+const pull = { says: `Fetch the latest changes. ${where}`, text: 'ticketing generate pull BUNDLE' };
 
 /** @param {string} word */
 function shellWord(word) {
@@ -24,22 +28,39 @@ export function stepsOf(changedBy, task, name) {
   if (changedBy === 'files') return [fileStep(task, word), lastFileStep(task)];
 
   const { command = 'render BUNDLE', edit, note = '' } = bundleChange(task, word);
-  const where = 'BUNDLE stands for your bundle’s directory.';
   const generate = `ticketing generate ${command}`;
   const edits = edit ? [edit] : [];
   if (changedBy === 'install')
     return [...edits, { says: `Run this, and follow the steps that it prints. ${where}${note}`, text: generate }];
 
-  const pull = { says: `Fetch the latest changes. ${where}`, text: 'ticketing generate pull BUNDLE' };
   const hasFurtherSteps = task === 'finish-rotation'; // the programs need the new token before the old one is revoked
   if (hasFurtherSteps) return [pull, { says: 'Run this, and follow the steps that it prints.', text: generate }];
   return [pull, ...edits, { says: `Make the change on all nodes.${note}`, text: `${generate} --apply` }];
 }
 
+/**
+ * Returns the steps that add a node to a bundle's cluster, or that replace or remove one.
+ * @param {Api.Inventory['changed_by']} changedBy @param {string} [leaving] the ID of the node to remove
+ * @returns {Step[]}
+ */
+export function memberStepsOf(changedBy, leaving) {
+  const first = changedBy === 'apply' ? [pull] : [];
+  const add = 'ticketing generate add-node BUNDLE --id NEW --host HOST';
+  const note = `NEW is an ID that the cluster has never used. Add ${caKeys}`;
+  const follow = `run this, and follow all steps that it prints.${first.length > 0 ? '' : ` ${where}`}`;
+  if (!leaving) return [...first, { says: `To add the node, ${follow} ${note}`, text: add }];
+
+  const id = shellWord(leaving);
+  const remove = {
+    says: 'To remove it without a replacement, run this instead.',
+    text: `ticketing generate remove-node BUNDLE ${id}`,
+  };
+  return [...first, { says: `To replace the node, ${follow} ${note}`, text: `${add} --replace ${id}`, or: remove }];
+}
+
 /** @param {Task} task @param {string} name @returns {{command?: string, edit?: Step, note?: string}} */
 function bundleChange(task, name) {
   const edit = (/** @type {string} */ says, text = '') => ({ edit: { says, text } });
-  const caKeys = '--ca-keys with the directory of the CA keys, unless they’re in the bundle.';
   const receiver = `the receiver ${name} in cluster.toml, or the file webhook-url if it has no section there.`;
   return {
     'add-client': { command: `add-client BUNDLE ${name}`, note: ` If clients need certificates, add ${caKeys}` },

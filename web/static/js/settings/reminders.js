@@ -1,7 +1,7 @@
 // Reminds admins to resolve conflicting changes, update the remaining nodes, and save a copy.
 import { html } from '../ui.js';
 import { useApi } from '../parts/data.js';
-import { hasRole, href, thisNode } from '../state.js';
+import { hasRole, href, overview, thisNode } from '../state.js';
 import { nodesText } from './words.js';
 
 /** @typedef {Api.Routes['/settings/changes']} Status */
@@ -10,6 +10,12 @@ import { nodesText } from './words.js';
 /** How often Overview asks for the status, in ms. Each request asks all nodes. */
 const overviewInterval = 30000;
 const applyCommand = 'ticketing generate pull BUNDLE && ticketing apply BUNDLE';
+
+/** @param {string} id */
+function mayBeMember(id) {
+  const members = overview.value?.data.members ?? [];
+  return members.length === 0 || members.some((member) => member.id === id);
+}
 
 /** @param {Status} status @returns {Reminder[]} */
 function remindersOf(status) {
@@ -35,9 +41,19 @@ function remindersOf(status) {
       action: 'finish',
     });
   }
-  if (!problem && unreachable.length > 0) {
+  const strangers = unreachable.filter((id) => !mayBeMember(id));
+  const away = unreachable.filter(mayBeMember);
+  if (strangers.length > 0) {
     list.push({
-      says: `The console can’t reach ${nodesText(unreachable)}.`,
+      says: `The cluster’s members don’t include ${nodesText(strangers)}, but its bundle does.`,
+      hint:
+        'Run ticketing generate pull BUNDLE. If a node has left, run ticketing generate remove-node BUNDLE ID, ' +
+        'or add-node with --replace, and follow the steps. If it is new, run ticketing apply BUNDLE.',
+    });
+  }
+  if (!problem && away.length > 0) {
+    list.push({
+      says: `The console can’t reach ${nodesText(away)}.`,
       hint: 'You can still make changes, and finish them there later.',
     });
   }
