@@ -47,6 +47,7 @@ type action struct {
 	UpToToken  string `json:"up_to_token"`
 	Confirm    string `json:"confirm"`
 	Receiver   string `json:"receiver"`
+	Shorten    string `json:"shorten"`
 
 	// Milliseconds, as a number or a string.
 	PauseMs json.Number `json:"pause_ms"`
@@ -74,6 +75,7 @@ func (a *action) target() map[string]string {
 		"excluded": a.excluded, "pause_ms": a.PauseMs.String(), "for_ms": a.ForMs.String(),
 		"added": a.added, "revoked": a.revoked, "confirm": a.Confirm, "machine": a.Machine,
 		"now": a.now, "receiver": a.Receiver, "failed": a.failed, "change": a.change, "pending": a.pending,
+		"shorten": a.Shorten,
 	} {
 		if value != "" {
 			t[name] = value

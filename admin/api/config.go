@@ -61,7 +61,7 @@ type Locks interface {
 	ResetJob(key string, forget bool, done func(error))
 	ForgetMachine(key, host string, isOwn bool, done func(error))
 	Stop(key string, token uint64, by, reason string, pause time.Duration, done func(error))
-	Pause(key string, d time.Duration, by, reason string, done func(error))
+	PauseUnlessLonger(key string, d, mayShorten time.Duration, by, reason string, done func(error))
 	Resume(key string, done func(error))
 }
 

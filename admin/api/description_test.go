@@ -236,6 +236,7 @@ func TestActionsAcceptTheDescribedFields(t *testing.T) {
 			}
 			others := map[string]any{
 				"files": map[string][]byte{"tokens": {1}}, "dry_run": true, "confirm": apitypes.Waiver, "change": struct{}{}, "description": []byte{1},
+				"shorten": "2030-01-02T03:04:05Z",
 			}
 			if other, ok := others[field]; ok {
 				body[field] = other

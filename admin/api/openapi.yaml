@@ -2106,7 +2106,8 @@ paths:
       summary: "Pause a job, so that its runs are skipped for a while"
       description: >-
         A run that is already in progress continues. Clients whose runs are skipped are told your user name and your reason. If
-        the job is already paused, the new pause replaces the old one. A watched job still runs during a pause, because it doesn't
+        the job is already paused for longer, that pause stays, and the response has it in `kept_pause`. Otherwise the new pause
+        replaces the old one. A watched job still runs during a pause, because it doesn't
         need a lock. The request fails with 404 if the job doesn't exist, and with 409 if the cluster's feature level is below 7.
       x-role: admin
       x-node: leader
@@ -2134,6 +2135,12 @@ paths:
                 for_ms:
                   type: [integer, string]
                   description: "the length of the pause in milliseconds, up to 30 days"
+                shorten:
+                  type: string
+                  format: date-time
+                  description: >-
+                    to shorten the job's pause on purpose, pass its `until`. A pause that ends even later, because
+                    somebody has extended it meanwhile, still stays
       responses:
         "200":
           description: "OK"
@@ -3348,6 +3355,9 @@ components:
       required: [done]
       properties:
         done: {type: boolean}
+        kept_pause:
+          description: "after a pause or a stop, a longer pause that stays in effect instead of the requested one"
+          $ref: "#/components/schemas/Pause"
         rollback_ended:
           type: boolean
           description: "true if a restore raised the feature level, so that you can no longer roll back the upgrade"
@@ -4718,7 +4728,9 @@ components:
             outcome:
               type: string
               enum: [done, pending, rejected, unknown]
-            reason: {type: string}
+            reason:
+              type: string
+              description: "empty for a viewer, except after `stop` and `pause-job`. The event's `text` then lacks it too"
             pause_ms:
               type: integer
               description: "the length of the pause that it asked for"

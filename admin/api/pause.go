@@ -12,11 +12,14 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
+
+const tooLate = "the request to stop came too late: "
 
 // stopGrant asks the holder of a grant, or a watched run, to end its work. The same commit can pause its job.
 func (a *jobRoutes) stopGrant(w http.ResponseWriter, r *http.Request) error {
@@ -35,13 +38,29 @@ func (a *jobRoutes) stopGrant(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
-	return a.intervene(w, r, "stop", body, func(by string, done func(error)) {
-		a.Locks.Stop(body.Key, token, by, body.Reason, pause, done)
+	var kept *jobs.Pause
+	err = a.intervene(r, "stop", body, func(ctx context.Context, by string) error {
+		err := awaitCommit(ctx, func(done func(error)) { a.Locks.Stop(body.Key, token, by, body.Reason, pause, done) })
+		if err != nil || pause == 0 {
+			return err
+		}
+		current := jobs.PauseOf(a.Locks.Key(body.Key).Pause)
+		if current != nil && time.Until(current.Until) > pause {
+			kept, body.PauseMs = current, "" // so the history shows no pause that didn't take effect
+		}
+		return nil
 	})
+	if err != nil {
+		return err
+	}
+	answer.JSON(w, apitypes.Intervened{Done: true, KeptPause: kept})
+	return nil
 }
 
+// pauseJob pauses a job for at least the requested time. If a longer pause stays, the caller has what it asked for, but
+// the audit log and the history record a rejection, because nothing has changed.
 func (a *jobRoutes) pauseJob(w http.ResponseWriter, r *http.Request) error {
-	body, err := readAction(w, r, "key", "for_ms", "machine")
+	body, err := readAction(w, r, "key", "for_ms", "machine", "shorten")
 	if err != nil {
 		return err
 	}
@@ -49,9 +68,37 @@ func (a *jobRoutes) pauseJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return a.intervene(w, r, "pause-job", body, func(by string, done func(error)) {
-		a.Locks.Pause(body.Key, length, by, body.Reason, done)
+	mayShorten, err := parseShorten(body.Shorten)
+	if err != nil {
+		return err
+	}
+	var kept *jobs.Pause
+	err = a.intervene(r, "pause-job", body, func(ctx context.Context, by string) error {
+		err := awaitCommit(ctx, func(done func(error)) {
+			a.Locks.PauseUnlessLonger(body.Key, length, mayShorten, by, body.Reason, done)
+		})
+		if longer, ok := errors.AsType[*service.LongerPauseError](err); ok {
+			kept = jobs.PauseOf(&longer.Pause)
+		}
+		return err
 	})
+	if err != nil && kept == nil {
+		return err
+	}
+	answer.JSON(w, apitypes.Intervened{Done: true, KeptPause: kept})
+	return nil
+}
+
+// parseShorten returns the Unix time in the field shorten, or 0 without one.
+func parseShorten(text string) (time.Duration, error) {
+	if text == "" {
+		return 0, nil
+	}
+	until, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return 0, badRequest("shorten must be the field until of the job's pause, such as 2027-01-31T12:00:00.123Z")
+	}
+	return until.Sub(time.Unix(0, 0)), nil
 }
 
 func (a *jobRoutes) resumeJob(w http.ResponseWriter, r *http.Request) error {
@@ -59,9 +106,14 @@ func (a *jobRoutes) resumeJob(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return a.intervene(w, r, "resume-job", body, func(_ string, done func(error)) {
-		a.Locks.Resume(body.Key, done)
+	err = a.intervene(r, "resume-job", body, func(ctx context.Context, _ string) error {
+		return awaitCommit(ctx, func(done func(error)) { a.Locks.Resume(body.Key, done) })
 	})
+	if err != nil {
+		return err
+	}
+	answer.JSON(w, apitypes.Intervened{Done: true})
+	return nil
 }
 
 func parsePause(field string, value json.Number) (time.Duration, error) {
@@ -75,17 +127,17 @@ func parsePause(field string, value json.Number) (time.Duration, error) {
 
 // intervene carries out a stop, a pause or a resume in the name of the request's user.
 func (a *jobRoutes) intervene(
-	w http.ResponseWriter, r *http.Request, name string, body *action, propose func(by string, done func(error)),
+	r *http.Request, name string, body *action, commit func(ctx context.Context, by string) error,
 ) error {
 	if !validKey(body.Key) {
 		return badRequest(messageInvalidKey)
 	}
-	return a.actions.do(w, r, name, body, func(ctx context.Context) error {
+	return a.actions.perform(r, name, body, func(ctx context.Context) error {
 		err := a.checkMachine(body)
 		if err != nil {
 			return err
 		}
-		err = awaitCommit(ctx, func(done func(error)) { propose(access.Of(r.Context()).Name, done) })
+		err = commit(ctx, access.Of(r.Context()).Name)
 		return a.interventionProblem(body, err)
 	})
 }
@@ -95,8 +147,9 @@ func jobRejection(message, hint string) error {
 }
 
 func (a *jobRoutes) interventionProblem(body *action, err error) error {
+	_, isPausedLonger := errors.AsType[*service.LongerPauseError](err)
 	switch {
-	case errors.Is(err, service.ErrLevel):
+	case errors.Is(err, service.ErrLevel), isPausedLonger:
 		return jobRejection(err.Error(), "")
 	case errors.Is(err, service.ErrNotPaused):
 		return jobRejection(err.Error(), "Its pause may have ended by itself.")
@@ -107,11 +160,12 @@ func (a *jobRoutes) interventionProblem(body *action, err error) error {
 		return jobRejection("only a job can be paused, and this key is not a job", "Stop it without a pause.")
 	case errors.Is(err, service.ErrNotCurrent) && a.namesWatchedRun(body):
 		return answer.Problem{
-			Status: http.StatusConflict, Code: answer.StaleToken, Message: "the run has ended, or its reports have stopped",
+			Status: http.StatusConflict, Code: answer.StaleToken,
+			Message: tooLate + "the run has ended, or its reports have stopped",
 		}.WithHint(answer.NothingChanged, jobs.WithKey("To see how it ended: ticketing jobs KEY", body.Key))
 	case errors.Is(err, service.ErrNotCurrent):
 		return answer.Problem{
-			Status: http.StatusConflict, Code: answer.StaleToken, Message: err.Error(),
+			Status: http.StatusConflict, Code: answer.StaleToken, Message: tooLate + err.Error(),
 		}.WithHint(answer.NothingChanged, "Check the key again.")
 	}
 	return jobProblem(body.Key, err)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -64,6 +65,8 @@ func TestARejectedStopOrPauseSaysWhatToDo(t *testing.T) {
 		{"resume-job", `{"key":"old","reason":"x"}`, 409, "not paused"},
 		{"stop", w.stopBody("plain", `,"pause_ms":1000`), 409, "Stop it without a pause"},
 		{"stop", `{"key":"plain","token":"1","reason":"x"}`, 409, "stale_token"},
+		{"stop", `{"key":"idle","token":"1","reason":"x"}`, 409, "came too late"},
+		{"pause-job", `{"key":"idle","for_ms":1000,"shorten":"yes","reason":"x"}`, 400, "shorten must be"},
 		{"pause-job", `{"key":"plain","for_ms":1000,"reason":"x"}`, 404, "job not found"},
 		{"pause-job", `{"key":"idle","reason":"x"}`, 400, "for_ms must be"},
 		{"pause-job", `{"key":"idle","for_ms":1.5,"reason":"x"}`, 400, "for_ms must be"},
@@ -112,4 +115,35 @@ func TestASuccessWithoutTheJobsFlagsGetsAHint(t *testing.T) {
 			t.Errorf("no hint in %+v", w.jobNamed("report"))
 		}
 	})
+}
+
+func TestALongerPauseStaysUnlessItIsShortenedOnPurpose(t *testing.T) {
+	w := newWorld(t)
+	c, _ := w.session()
+	w.acquireWithOptions(c, "report", wire.Options{Overdue: time.Hour, Stoppable: true})
+	w.act("pause-job", `{"key":"report","for_ms":604800000,"reason":"legal hold"}`)
+	long := *w.jobNamed("report").Pause
+	shorten := func(until time.Time) string {
+		return fmt.Sprintf(`{"key":"report","for_ms":900000,"reason":"x","shorten":%q}`, until.Format(time.RFC3339Nano))
+	}
+	for _, step := range []struct {
+		action, body string
+		stays        bool
+	}{
+		{"pause-job", `{"key":"report","for_ms":900000,"reason":"x"}`, true},
+		{"stop", w.stopBody("report", `,"pause_ms":900000`), true},
+		{"pause-job", shorten(long.Until.Add(-time.Hour)), true},
+		{"pause-job", shorten(long.Until), false},
+	} {
+		got := w.as(access.Admin, http.MethodPost, "/actions/"+step.action, step.body)
+		var result apitypes.Intervened
+		err := json.Unmarshal(got.Body.Bytes(), &result)
+		saysSo := result.KeptPause != nil && *result.KeptPause == long
+		if now := *w.jobNamed("report").Pause; err != nil || !result.Done || saysSo != step.stays || (now == long) != step.stays {
+			t.Errorf("%+v: got %s and %+v", step, got.Body, now)
+		}
+	}
+	if log := w.as(access.Admin, http.MethodGet, "/audit", "").Body.String(); strings.Count(log, "already paused for longer") != 2 {
+		t.Errorf("audit log: %s", log)
+	}
 }

@@ -32,6 +32,12 @@ type KeyDetails struct {
 	Now int64 `json:"now_ms,omitempty"`
 }
 
+// Intervened is the answer to a stop, a pause or a resume.
+type Intervened struct {
+	Done      bool        `json:"done"`
+	KeptPause *jobs.Pause `json:"kept_pause,omitempty"` // a longer pause that stays instead of the requested one
+}
+
 // Waiter is an acquire in a key's queue.
 type Waiter struct {
 	ID         string `json:"id"`

@@ -40,16 +40,11 @@ func (b *backlog) addNote(cmd lock.Command) {
 	}
 }
 
-// moveOrders moves all orders, and up to maxRound job requests and as many notes, to the entry that is being sealed.
-func (b *backlog) moveOrders(f *flight) {
-	if len(b.orders)+len(b.jobRequests)+len(b.notes) == 0 {
+// moveJobCommands moves up to maxRound job requests, and as many notes, to the entry that is being sealed.
+func (b *backlog) moveJobCommands(f *flight) {
+	if len(b.jobRequests)+len(b.notes) == 0 {
 		return
 	}
-	for _, o := range b.orders {
-		f.addOrder(o.command, o.done)
-	}
-	b.orders = drop(b.orders, len(b.orders))
-
 	n := min(len(b.jobRequests), maxRound)
 	for _, r := range b.jobRequests[:n] {
 		f.addJobRequest(r)

@@ -3,6 +3,7 @@ package service
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -24,6 +25,11 @@ var (
 	ErrNotPaused = errors.New("the job is not paused")
 )
 
+// LongerPauseError means that a job keeps its pause, because the requested one would have ended sooner.
+type LongerPauseError struct{ Pause lock.Pause }
+
+func (*LongerPauseError) Error() string { return "the job is already paused for longer" }
+
 // Stop asks the holder of a grant to end its work. The grant stays until it is released or expires. Unless pause is 0,
 // the same commit pauses the job for at least that time. by and reason are cut to lock.MaxBy and lock.MaxReason.
 //
@@ -34,22 +40,37 @@ func (s *Service) Stop(key string, token uint64, by, reason string, pause time.D
 		done(ErrPauseLength)
 		return
 	}
-	s.intervene(lock.Command{Kind: lock.KindStop, Key: key, Token: token, Cooldown: pause, Cause: causeOf(by, reason)}, done)
+	cmd := lock.Command{Kind: lock.KindStop, Key: key, Token: token, Cooldown: pause, Cause: causeOf(by, reason)}
+	s.intervene(cmd, nil, done)
 }
 
 // Pause lets nobody acquire the key of a job for the time d, which replaces that of a current pause. It ends no grant.
 // It calls done like ProposeCommand, which can also get ErrLevel, ErrNoJob or ErrPauseLength.
 func (s *Service) Pause(key string, d time.Duration, by, reason string, done func(error)) {
+	s.PauseUnlessLonger(key, d, math.MaxInt64, by, reason, done)
+}
+
+// PauseUnlessLonger is Pause, but fails with a LongerPauseError instead of shortening a pause that lasts beyond the Unix
+// time mayShorten, in whole milliseconds. The leader decides that, because all versions must apply KindPause alike.
+func (s *Service) PauseUnlessLonger(key string, d, mayShorten time.Duration, by, reason string, done func(error)) {
 	if d <= 0 || d > lock.MaxPause {
 		done(ErrPauseLength)
 		return
 	}
-	s.intervene(lock.Command{Kind: lock.KindPause, Key: key, Cooldown: d, Cause: causeOf(by, reason)}, done)
+	check := func(c *lock.Command) error {
+		current, end := s.table.pauseWithEnd(key)
+		isLonger := current != nil && end > min(s.clock.now+d, s.table.overdueAt(c.Wall+d))
+		if isLonger && current.Until.Truncate(time.Millisecond) > mayShorten {
+			return &LongerPauseError{*current}
+		}
+		return nil
+	}
+	s.intervene(lock.Command{Kind: lock.KindPause, Key: key, Cooldown: d, Cause: causeOf(by, reason)}, check, done)
 }
 
 // Resume ends the pause of a job. It calls done like ProposeCommand, which can also get ErrLevel, ErrNoJob or ErrNotPaused.
 func (s *Service) Resume(key string, done func(error)) {
-	s.intervene(lock.Command{Kind: lock.KindResume, Key: key}, done)
+	s.intervene(lock.Command{Kind: lock.KindResume, Key: key}, nil, done)
 }
 
 // causeOf returns texts that the table can store, and that a client accepts in a reply.
@@ -57,8 +78,8 @@ func causeOf(by, reason string) *lock.Cause {
 	return &lock.Cause{By: input.Truncate(by, lock.MaxBy), Reason: input.Truncate(reason, lock.MaxReason)}
 }
 
-// intervene proposes a stop, a pause or a resume.
-func (s *Service) intervene(cmd lock.Command, done func(error)) {
+// intervene proposes a stop, a pause or a resume. check is that of its order.
+func (s *Service) intervene(cmd lock.Command, check func(*lock.Command) error, done func(error)) {
 	if len(cmd.Key) > lock.MaxKey { // no entry could hold it
 		done(ErrNoJob)
 		return
@@ -77,7 +98,7 @@ func (s *Service) intervene(cmd lock.Command, done func(error)) {
 		return
 	}
 	s.table.setCooldown(&cmd, cmd.Cooldown)
-	s.proposeOrder(cmd, answer)
+	s.proposeOrder(order{command: cmd, done: answer, check: check})
 }
 
 func interventionError(kind lock.Kind, status lock.Status) error {
@@ -97,21 +118,27 @@ func interventionError(kind lock.Kind, status lock.Status) error {
 // pause returns the pause that makes a key unavailable, or nil. It ignores one that is over, which the next entry
 // ends first.
 func (t *table) pause(key string) *lock.Pause {
+	p, _ := t.pauseWithEnd(key)
+	return p
+}
+
+// pauseWithEnd is pause, and also returns the service time at which the pause ends.
+func (t *table) pauseWithEnd(key string) (p *lock.Pause, end time.Duration) {
 	if t.summary.Paused == 0 {
-		return nil
+		return nil, 0
 	}
-	var p *lock.Pause
 	t.read(func(m *lock.Machine) {
 		j := m.Job(key)
 		if !j.Paused() {
 			return
 		}
 		deadline := j.Pause.Deadline - m.Now() + m.Elapsed()
-		if min(deadline, t.overdueAt(j.Pause.Until)) > t.clock.now {
+		end = min(deadline, t.overdueAt(j.Pause.Until))
+		if end > t.clock.now {
 			p = &j.Pause
 		}
 	})
-	return p
+	return p, end
 }
 
 // intervened updates the waiters of a key whose pause may have begun or ended.

@@ -367,3 +367,80 @@ func TestAlertsAloneAskForARecord(t *testing.T) {
 		}
 	})
 }
+
+func TestNoRaceLetsAPauseShortenAnother(t *testing.T) {
+	const week = 7 * 24 * time.Hour
+	for name, settle := range map[string]func(w *world){
+		"the longer pause is in flight":   func(*world) {},
+		"both wait for the same entry":    nil,
+		"its entry is lost, but applied":  func(w *world) { w.lose(true) },
+		"its entry is applied much later": loseUntilNextEntry,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSlowWorld(t, DefaultLimits(), nil)
+			c := w.withJob()
+			if settle == nil {
+				c.acquire(2, "other", 0, time.Second)
+			}
+			w.s.PauseUnlessLonger("k", week, 0, "bob", "legal hold", func(error) {})
+			var got error
+			w.s.PauseUnlessLonger("k", time.Hour, 0, "alice", "migration", func(err error) { got = err })
+			if settle != nil {
+				settle(w)
+			}
+			w.commitAll()
+			kept, isKept := errors.AsType[*LongerPauseError](got)
+			if p := w.s.Job("k").Pause; !isKept || kept.Pause != p || p.By != "bob" || p.Until-p.Since != week {
+				t.Errorf("%s: got %v and %+v", name, got, p)
+			}
+		})
+	}
+}
+
+// loseUntilNextEntry loses the entry in flight, and applies it only after the next one was sealed.
+func loseUntilNextEntry(w *world) {
+	lost := *w.slow.take(w.t)
+	lost.Commands = slices.Clone(lost.Commands)
+	w.s.Lost()
+	w.s.Next()
+	w.slow.Proposer.Propose(&lost)
+}
+
+func TestOnlyAKnownPauseIsShortened(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		w.withJob()
+		pause := func(d, mayShorten time.Duration) (left time.Duration, err error) {
+			w.s.PauseUnlessLonger("k", d, mayShorten, "alice", "migration", func(result error) { err = result })
+			w.commitAll()
+			return w.s.Job("k").Pause.Until - w.s.table.clock.wall(), err
+		}
+		end := w.s.table.clock.wall() + 3*time.Hour
+		for _, step := range []struct {
+			d, mayShorten, want time.Duration
+		}{
+			{time.Hour, 0, time.Hour},
+			{time.Hour, 0, time.Hour},
+			{3 * time.Hour, 0, 3 * time.Hour},
+			{time.Minute, end - time.Second, 3 * time.Hour},
+			{time.Minute, end, time.Minute},
+		} {
+			left, err := pause(step.d, step.mayShorten)
+			if left != step.want || (err == nil) != (step.d == step.want) {
+				t.Errorf("%+v: got %v, %v", step, left, err)
+			}
+		}
+	})
+}
+
+func TestALeaderThatCannotCommitDoesNotSayThatAPauseStays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSlowWorld(t, DefaultLimits(), nil)
+		w.withJob()
+		w.pause(time.Hour, nil)
+		w.operate(ErrUnknown, func(done func(error)) {
+			w.s.PauseUnlessLonger("k", time.Minute, 0, "bob", "a test", done)
+			w.lose(false)
+		})
+	})
+}

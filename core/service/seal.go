@@ -67,7 +67,8 @@ func (s *Service) seal() {
 	if s.table.nextOverdue() <= s.clock.now {
 		s.flight.addOrder(s.table.overdueCommand(), nil)
 	}
-	s.backlog.moveOrders(&s.flight)
+	s.sealOrders()
+	s.backlog.moveJobCommands(&s.flight)
 	s.sealSilentRuns() // after the reports, so that a result that has arrived counts
 	s.sealTokenRequests()
 	s.sealGrants()

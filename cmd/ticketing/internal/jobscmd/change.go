@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/admincli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
@@ -28,6 +30,8 @@ type jobChange struct {
 	onlyPaused bool   // a selection has only its paused jobs
 	// forgets means that --machine also selects the jobs that the machine shares, and that --prefix only narrows --machine.
 	forgets bool
+	// shortens is the flag --shorten, if the command has it.
+	shortens *bool
 	// fields returns those of the action, without the key. An error means invalid arguments.
 	fields func() (admincli.Fields, error)
 	// caveat returns text about a job after the action, to append to its key. briefCaveat is for the many jobs of a machine.
@@ -51,6 +55,7 @@ type jobResult struct {
 	Kept       bool        `json:"kept,omitempty"`    // forget has only taken the machine out of its record
 	Error      string      `json:"error,omitempty"`
 	EndedPause *jobs.Pause `json:"ended_pause,omitempty"` // the one that it had before
+	KeptPause  *jobs.Pause `json:"kept_pause,omitempty"`  // a longer one that stays instead of the requested one
 
 	problem *cli.Fault // nil if it is done, or was not tried
 }
@@ -76,19 +81,49 @@ func jobChangeCommand(p *cli.Program, cmd *cobra.Command, j jobChange) *cobra.Co
 }
 
 func (j *jobChange) forKey(ctx context.Context, c *admincli.Call, key string, of admincli.Fields, reason string) error {
-	of["key"] = key
-	one := admincli.Change{
-		Action: j.action,
-		Fields: func([]string) (admincli.Fields, error) { return of, nil },
-		Done:   j.verb + ` "{key}"`,
-		Caveat: func(ctx context.Context, c *admincli.Call) string {
-			return caveatOf(ctx, c, key, j.caveat) + j.undoLine(view.CommandFor("jobs resume", key))
-		},
+	before := jobs.Job{Key: key}
+	if j.mayShorten() {
+		if err := c.Get(ctx, "/job", url.Values{"key": {key}}, &before); err != nil {
+			return err
+		}
 	}
-	if j.forgets {
-		one.Done, one.Caveat = `removed the record of "{key}"`, nil
+	kept, err := j.act(ctx, c, &before, of, reason)
+	if err != nil {
+		return err
 	}
-	return one.Request(ctx, c, reason)
+
+	result := map[string]any{"done": true, "key": key}
+	for name, value := range of {
+		result[name] = value
+	}
+	text := fmt.Sprintf(`%s "%s"`, j.verb, cli.Printable(key))
+	switch {
+	case kept != nil:
+		result["kept_pause"] = kept
+		return c.Show(result, keptText(key, kept)+"\n"+shortenHint)
+	case j.forgets:
+		text = fmt.Sprintf(`removed the record of "%s"`, cli.Printable(key))
+	case !c.AsJSON:
+		text += caveatOf(ctx, c, key, j.caveat) + endedText(before.Pause) + j.undoLine(view.CommandFor("jobs resume", key))
+	}
+	return c.Show(result, c.Hints.Complete(text))
+}
+
+func (j *jobChange) mayShorten() bool { return j.shortens != nil && *j.shortens }
+
+// act requests the action for one job. It returns the job's pause if that stays, because it is longer than the requested
+// one. --shorten applies only to the pause that the command has seen.
+func (j *jobChange) act(
+	ctx context.Context, c *admincli.Call, before *jobs.Job, of admincli.Fields, reason string,
+) (kept *jobs.Pause, err error) {
+	of = maps.Clone(of)
+	of["key"] = before.Key
+	if j.mayShorten() && before.Pause != nil {
+		of["shorten"] = before.Pause.Until.Format(time.RFC3339Nano)
+	}
+	var result apitypes.Intervened
+	err = c.ActInto(ctx, j.action, reason, of, &result)
+	return result.KeptPause, err
 }
 
 func caveatOf(ctx context.Context, c *admincli.Call, key string, caveat func(*jobs.Job) string) string {
@@ -121,9 +156,11 @@ func (j *jobChange) forSelection(ctx context.Context, c *admincli.Call, s select
 	for _, e := range selected {
 		r := jobResult{Key: e.Job.Key, Error: "not tried"}
 		if goesOn {
-			of["key"] = e.Job.Key
-			err := c.Act(ctx, j.action, reason, of)
+			kept, err := j.act(ctx, c, &e.Job, of, reason)
 			r = j.resultOf(&e, s, c.Fault(ctx, err))
+			if kept != nil {
+				r.EndedPause, r.KeptPause = nil, kept
+			}
 			goesOn = err == nil || concernsOneJob(err)
 		}
 		result.Jobs = append(result.Jobs, r)
@@ -206,6 +243,8 @@ func (j *jobChange) selectionText(ctx context.Context, c *admincli.Call, r *sele
 		switch {
 		case j.forgets:
 			text = forgottenText(&before[i], r.Machine)
+		case job.KeptPause != nil:
+			text = keptText(job.Key, job.KeptPause)
 		case !answers:
 		case r.Machine != "":
 			text += caveatOf(ctx, c, job.Key, j.briefCaveat)
@@ -213,8 +252,8 @@ func (j *jobChange) selectionText(ctx context.Context, c *admincli.Call, r *sele
 			text += caveatOf(ctx, c, job.Key, j.caveat)
 		}
 		text = c.Hints.Complete(text)
-		if job.EndedPause != nil && !j.forgets {
-			text += "\nBefore, it was paused " + view.PauseText(job.EndedPause, time.Local)
+		if !j.forgets {
+			text += endedText(job.EndedPause)
 		}
 		lines = append(lines, cli.Indented(strings.TrimSuffix(text, "\n")))
 	}
@@ -232,6 +271,9 @@ func (j *jobChange) lastLines(r *selectionResult, others int) string {
 	}
 	if others > 0 {
 		text += fmt.Sprintf("\nJobs on this host that use a lock or also run on other hosts are not paused: %d.", others)
+	}
+	if slices.ContainsFunc(r.Jobs, func(job jobResult) bool { return job.KeptPause != nil }) {
+		return text + "\n" + shortenHint // resuming the selection would end the longer pauses too
 	}
 	return text + j.undoLine(cli.Printable("ticketing jobs resume"+r.flags()))
 }

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/admin/answer"
+	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -129,4 +131,29 @@ func TestPauseAndResumeNeedAKeyOrASelection(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAPauseSaysThatALongerOneStays(t *testing.T) {
+	long := &jobs.Pause{Until: time.Date(2030, 1, 2, 3, 4, 5, 6e6, time.UTC), By: "bob", Reason: "legal hold"}
+	for _, c := range []struct{ args, want, not string }{
+		{"db/b", `kept the longer pause of "db/b"`, `paused "db/b"`},
+		{"db/b --json", `"kept_pause"`, "ended_pause"},
+		{"--prefix db/", `kept the longer pause of "db/b"`, "jobs resume"},
+		{"--prefix db/ --json", `"kept_pause"`, "ended_pause"},
+		{"db/b --shorten", "Before, it was paused until 2030", "kept"},
+		{"--prefix db/ --shorten", "Before, it was paused until 2030", "kept"},
+	} {
+		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
+			a, job := f.Node("a"), jobs.Job{Key: "db/b", Pause: long}
+			a.Answers["/jobs?limit=200&q=db%2F&sort=key"] = jobs.List{Rows: []jobs.Job{{Key: "db/a"}, job}}
+			a.Answers["/job?key=db%2Fb"] = job
+			a.Answers["pause-job for_ms=1000 key=db/b"] = apitypes.Intervened{Done: true, KeptPause: long}
+			r := f.Run(strings.Fields("jobs pause --for 1s --node a.example:5226 " + c.args)...)
+			shortened := slices.Contains(a.Calls(), "pause-job for_ms=1000 key=db/b shorten=2030-01-02T03:04:05.006Z")
+			saysSo := strings.Contains(r.Stdout, c.want) && strings.Contains(r.Stdout, "legal hold") && !strings.Contains(r.Stdout, c.not)
+			if r.Code != exitcode.OK || !saysSo || shortened != strings.HasSuffix(c.args, "--shorten") {
+				t.Errorf("%q: got %v after %q", c.args, r, a.Calls())
+			}
+		})
+	}
 }

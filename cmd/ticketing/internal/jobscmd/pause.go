@@ -19,9 +19,11 @@ func newJobsPause(p *cli.Program) *cobra.Command {
 		Short: "Skip a job's runs for a while",
 	}
 	cli.DurationVar(cmd.Flags(), &length, "for", 0, "how long the pause lasts")
+	shortens := cmd.Flags().Bool("shorten", false, "replace the job's pause even if that would have lasted longer")
 	return jobChangeCommand(p, cmd, jobChange{
-		action: "pause-job",
-		verb:   "paused",
+		shortens: shortens,
+		action:   "pause-job",
+		verb:     "paused",
 		fields: func() (admincli.Fields, error) {
 			if !cmd.Flags().Changed("for") {
 				return nil, errors.New("missing --for: say how long the pause should last, as in --for 2h")
@@ -33,6 +35,21 @@ func newJobsPause(p *cli.Program) *cobra.Command {
 		briefCaveat: pauseEnd,
 		undo:        func(resume string) string { return "To end the pause sooner: " + resume },
 	})
+}
+
+const shortenHint = "To shorten a pause on purpose, add --shorten."
+
+// keptText says that a job's longer pause stays.
+func keptText(key string, p *jobs.Pause) string {
+	return `kept the longer pause of "` + cli.Printable(key) + `": ` + view.PauseText(p, time.Local)
+}
+
+// endedText returns a line about the pause that a job had before the action. p may be nil.
+func endedText(p *jobs.Pause) string {
+	if p == nil {
+		return ""
+	}
+	return "\nBefore, it was paused " + view.PauseText(p, time.Local)
 }
 
 // pauseEnd says when a pause ends.

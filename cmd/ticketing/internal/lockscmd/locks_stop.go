@@ -18,6 +18,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -55,6 +56,9 @@ type stopResult struct {
 	Pause   *jobs.Pause `json:"pause,omitempty"`
 	// StillRunning means that the holder could stop only its own end of the work, such as ssh.
 	StillRunning bool `json:"still_running,omitempty"`
+	// TooLate means that the run of a job has ended by itself, with Outcome, before the request took effect.
+	TooLate bool   `json:"too_late,omitempty"`
+	Outcome string `json:"outcome,omitempty"`
 
 	successor string // who holds the key now, if it is held exclusively
 	isJob     bool
@@ -247,11 +251,21 @@ func (s *stopResult) update(k *apitypes.KeyDetails) {
 	for _, past := range k.Grants {
 		if past.Token == s.Token {
 			s.End, s.StillRunning = past.End, past.StillRunning
+			if k.Job {
+				s.setOutcome(past.Outcome)
+			}
 		}
 	}
 	if s.Ended && k.Row.Held && k.Row.Holders == 0 {
 		s.successor = cmp.Or(k.Row.Client, k.Row.Address)
 	}
+}
+
+// setOutcome notes how the run of a job has ended. One that acts on a stop reports that it was interrupted.
+func (s *stopResult) setOutcome(outcome string) {
+	ownEndings := []lock.Ending{lock.Succeeded, lock.CutShort, lock.Failed}
+	s.Outcome = outcome
+	s.TooLate = slices.ContainsFunc(ownEndings, func(e lock.Ending) bool { return e.String() == outcome })
 }
 
 // workHasEnded reports whether the holder has released its lock after the end of all its work, or the watched run has
@@ -273,6 +287,10 @@ func (s *stopResult) askedText() string {
 
 func (s *stopResult) text(hints cli.Hints) string {
 	var lines []string
+	if s.TooLate {
+		outcome := strings.ReplaceAll(s.Outcome, "_", " ")
+		lines = append(lines, "the request came too late: the run was not stopped, and has ended by itself ("+outcome+")")
+	}
 	switch {
 	case s.Watched:
 		lines = append(lines, hints.Complete(s.watchedEndText()))

@@ -72,3 +72,19 @@ func TestOnlyItsReportProvesThatAWatchedRunHasEnded(t *testing.T) {
 		}
 	}
 }
+
+func TestAStopThatCameTooLateSaysSo(t *testing.T) {
+	for outcome, want := range map[string]bool{"succeeded": true, "failed": true, "interrupted": false, "lost": false} {
+		watched := stopResult{Key: "report", Token: "7", Watched: true}
+		watched.updateWatched(&jobs.Job{Runs: []jobs.Run{{Token: "7", Outcome: outcome, Watched: true}}})
+		past := apitypes.PastGrant{Token: "7", End: "released"}
+		past.Outcome = outcome
+		locked := stopResult{Key: "report", Token: "7"}
+		locked.update(&apitypes.KeyDetails{Job: true, Grants: []apitypes.PastGrant{past}})
+		for _, s := range []stopResult{watched, locked} {
+			if text := s.text(cli.Hints{}); s.TooLate != want || strings.Contains(text, "came too late") != want {
+				t.Errorf("%s: got %q", outcome, text)
+			}
+		}
+	}
+}

@@ -42,6 +42,7 @@ func (s *stopResult) updateWatched(j *jobs.Job) {
 			s.Ended = false
 		default:
 			s.End = r.Outcome
+			s.setOutcome(r.Outcome)
 		}
 	}
 }

@@ -95,13 +95,18 @@ func (c *Client) Get(ctx context.Context, path string, query url.Values, v any) 
 
 // Act requests an action with its fields. The server writes reason to its audit log.
 func (c *Client) Act(ctx context.Context, action, reason string, of map[string]string) error {
+	return c.ActInto(ctx, action, reason, of, new(json.RawMessage))
+}
+
+// ActInto is Act, and decodes the answer into result.
+func (c *Client) ActInto(ctx context.Context, action, reason string, of map[string]string, result any) error {
 	all := map[string]string{"reason": reason}
 	maps.Copy(all, of)
 	body, err := json.Marshal(all)
 	if err != nil {
 		return err
 	}
-	return c.Ask(ctx, &Request{Path: "/actions/" + action, Body: body, Change: true, Timeout: RequestTimeout}, Decode(new(json.RawMessage)))
+	return c.Ask(ctx, &Request{Path: "/actions/" + action, Body: body, Change: true, Timeout: RequestTimeout}, Decode(result))
 }
 
 // KeepNamedServer removes all servers except the one that the flags name, so that no other server
