@@ -63,6 +63,7 @@ func (a *historyRoutes) activity(w http.ResponseWriter, r *http.Request) error {
 		}
 		if e.Kind == events.Action {
 			entry.Action = pastActionOf(e, q.Operators)
+			entry.Event.Text = q.TextOf(e)
 		}
 		f.Entries = append(f.Entries, entry)
 	}
@@ -143,7 +144,10 @@ func actionEvent(line *audit.Line) events.Event {
 
 func pastActionOf(e *history.Event, withOperator bool) *apitypes.PastAction {
 	o := e.Operator.Complete(e.Text)
-	f := &apitypes.PastAction{Name: o.Action, Outcome: o.Outcome, Reason: o.Reason}
+	f := &apitypes.PastAction{Name: o.Action, Outcome: o.Outcome}
+	if withOperator || events.HasPublicReason(o.Action) {
+		f.Reason = o.Reason
+	}
 	if withOperator {
 		f.User, f.Target, f.Pause, f.Token = o.User, o.Target, o.Pause, o.Token
 	}

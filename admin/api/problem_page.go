@@ -50,7 +50,7 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 		during = units.Span{From: units.UnixMillis(from), To: units.UnixMillis(to)}
 	}
 	a.judge.Refresh(r.Context())
-	p := a.judge.Page(v.Get("id"), during, a.attentionOf(scope.Scope{}), units.UnixMillis(now))
+	p := a.judge.Page(a.realID(r, v.Get("id"), during), during, a.attentionOf(scope.Scope{}), units.UnixMillis(now))
 	if p == nil {
 		return &answer.Problem{
 			Status: http.StatusNotFound, Code: answer.NotFound, Message: "no current or stored problem has this ID",
@@ -71,8 +71,7 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 	if p.Judged != nil && p.Judged.Main().Cause.Kind == problems.Exit {
 		page.Advice = a.adviceOnOutput(&page)
 	}
-	answer.JSON(w, page)
-	return nil
+	return answerProblems(w, r, page)
 }
 
 // adviceOnOutput returns the advice for a failed run. It omits the hint about output if the page shows it, or if

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
-	"github.com/ticketing-io/ticketing/admin/answer"
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
@@ -76,8 +75,7 @@ func (a *statusRoutes) problems(w http.ResponseWriter, r *http.Request) error {
 		a.history.addChanges(list.Requests, requests.Query{From: from, To: to, Within: within})
 	}
 	a.addRestricted(list.Rows, a.permits.permitOf(r, access.Operator))
-	answer.JSON(w, list)
-	return nil
+	return answerProblems(w, r, list)
 }
 
 // problemRows keeps nil and empty lists apart, as JSON does.
@@ -98,6 +96,8 @@ func (a *statusRoutes) addRestricted(rows []problemRow, p permit) {
 		row := &rows[i]
 		if !p.limited() {
 			row.Summary, row.Detail = row.WithAdmins(row.Summary), row.WithAdmins(row.Detail)
+		} else if row.Kind == "action" {
+			row.ID = hiddenID(row.ID)
 		}
 		if kept, _ := a.Runs.Find(row.Run.Key, row.Run.Token); len(kept.Output) > 0 && p.allows(kept.Key) {
 			row.OutputOf = &row.Run
@@ -131,6 +131,5 @@ func (a *statusRoutes) recent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	now := time.Now()
-	answer.JSON(w, a.listing(r.Context(), now.Add(-recent.Window), now, within).Recent())
-	return nil
+	return answerProblems(w, r, a.listing(r.Context(), now.Add(-recent.Window), now, within).Recent())
 }

@@ -216,7 +216,7 @@ func TestOnlyOperatorsSeeAnAdminsNameAndARunsOutput(t *testing.T) {
 		for _, role := range []access.Role{access.Operator, access.Viewer} {
 			got := w.as(role, http.MethodGet, "/problems", "").Body.String()
 			maySee := role == access.Operator
-			for text, want := range map[string]bool{"looked stale": true, "The admin ": maySee, "output_of": maySee} {
+			for text, want := range map[string]bool{"looked stale": maySee, "The admin ": maySee, "output_of": maySee} {
 				if strings.Contains(got, text) != want {
 					t.Errorf("%v sees %q: want %v, got %s", role, text, want, got)
 				}

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/ticketing-io/ticketing/admin/access"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 )
 
@@ -29,6 +30,7 @@ func (a *lockRoutes) events(w http.ResponseWriter, r *http.Request) error {
 	watch := a.Events.Watch(filter)
 	defer watch.Close()
 	s := &stream{to: http.NewResponseController(w), json: json.NewEncoder(w)}
+	s.isOperator = access.Of(r.Context()).Role >= access.Operator
 	if err := s.to.SetReadDeadline(time.Time{}); err != nil { // streams last longer than other requests
 		return err
 	}
@@ -91,8 +93,9 @@ type droppedForm struct {
 }
 
 type stream struct {
-	to   *http.ResponseController
-	json *json.Encoder
+	to         *http.ResponseController
+	json       *json.Encoder
+	isOperator bool
 }
 
 // all sends an event and all others that are already queued.
@@ -106,7 +109,7 @@ func (s *stream) all(e events.Event, watch *events.Watch) error {
 				return err
 			}
 		}
-		if err := s.json.Encode(e.Form(time.Now())); err != nil {
+		if err := s.json.Encode(e.FormFor(s.isOperator, time.Now())); err != nil {
 			return err
 		}
 		select {

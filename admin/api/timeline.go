@@ -134,6 +134,7 @@ func (a *historyRoutes) timeline(w http.ResponseWriter, r *http.Request) error {
 	f.Events = a.withVictims(f.Events, scope.Scope{})
 	if access.Of(r.Context()).Role >= access.Operator {
 		for i, e := range t.Events {
+			f.Events[i].Text = e.Text
 			if e.Operator != nil {
 				f.Events[i].Operator = new(e.Operator.Complete(e.Text))
 			}
@@ -233,15 +234,16 @@ func ageOf(at units.Micros, now time.Time) units.Millis {
 	return max(0, units.UnixMicros(now)-at).Millis()
 }
 
+// timelineOf returns the events as all users may read them.
 func timelineOf(list []history.Event, now time.Time) []apitypes.TimelineEvent {
 	all := make([]apitypes.TimelineEvent, 0, len(list))
 	for i := range list {
 		e := &list[i]
 		f := apitypes.TimelineEvent{
 			ID: e.ID(), Ago: ageOf(e.At, now), Kind: string(e.Kind), Key: e.Key, Client: e.Client, Address: e.Address,
-			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Text: e.Text, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
+			Waited: e.Waited, HeldFor: e.Held, Renewals: e.Renewals, Cooldown: e.Cooldown, Details: e.Details.For(e.Kind),
 			At: e.At.Millis(), Ongoing: e.Ongoing, Cause: e.Cause.Shown(), Standby: e.Standby, Late: e.Late, Tries: e.Tries,
-			WhyLost: e.WhyLost(),
+			WhyLost: e.WhyLost(), Text: events.PublicText(e.Kind, e.Text),
 		}
 		if e.Token != 0 {
 			f.Token = decimal(e.Token)

@@ -272,7 +272,7 @@ func (c *console) takeEvents() (frames []eventFrame, isOpen bool) {
 			if !ok {
 				return frames, false
 			}
-			frames = append(frames, eventFrame{"event", e.Form(time.Now())})
+			frames = append(frames, eventFrame{"event", e.FormFor(c.user.Role >= access.Operator, time.Now())})
 		default:
 			return frames, true
 		}

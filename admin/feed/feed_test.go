@@ -465,3 +465,21 @@ func FuzzRequests(f *testing.F) {
 		}
 	})
 }
+
+func TestAViewersFeedLacksAReasonForTheAuditLog(t *testing.T) {
+	for user, want := range map[string]string{"alice": "drain, done", admin: "drain, done: leaked"} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			defer w.close()
+			c := w.connect(user)
+			c.subscribe(table.Query{}, 0, 1)
+			c.read(time.Second)
+			w.recorder.Add(events.Event{Kind: events.Action, Text: "drain, done: leaked"})
+			c.read(time.Second)
+			if len(c.events) != 1 || c.events[0].Text != want {
+				t.Errorf("%s: got %+v", user, c.events)
+			}
+			c.socket.Close()
+		})
+	}
+}

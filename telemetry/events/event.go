@@ -124,12 +124,12 @@ type Form struct {
 	At      units.Millis `json:"at_ms,omitempty"` // Unix time; servers up to 0.5.0 send none
 }
 
-// Form returns the JSON form, with the age of the event at the given time.
+// Form returns the JSON form, with the age of the event at the given time. Its text is the PublicText.
 func (e *Event) Form(now time.Time) Form {
 	f := Form{
 		Seq: strconv.FormatUint(e.Seq, 10), Ago: max(0, units.MillisOf(now.Sub(e.At))), Kind: e.Kind, Key: e.Key,
-		Waited: units.MillisOf(e.Waited), Held: units.MillisOf(e.Held), Renewed: e.Renewals, Text: e.Text, Cooldown: units.MillisOf(e.Cooldown),
-		Details: e.Details.For(e.Kind), Cause: e.Cause.Shown(), Standby: e.Standby,
+		Waited: units.MillisOf(e.Waited), Held: units.MillisOf(e.Held), Renewed: e.Renewals, Cooldown: units.MillisOf(e.Cooldown),
+		Text: PublicText(e.Kind, e.Text), Details: e.Details.For(e.Kind), Cause: e.Cause.Shown(), Standby: e.Standby,
 	}
 	f.At = units.UnixMillis(now) - f.Ago
 	if e.Token != 0 {
@@ -141,6 +141,15 @@ func (e *Event) Form(now time.Time) Form {
 		if hasKnownGrant {
 			f.Owner = strconv.FormatUint(e.Owner, 10)
 		}
+	}
+	return f
+}
+
+// FormFor is Form for a user who may have the role operator, and then gets the whole text.
+func (e *Event) FormFor(isOperator bool, now time.Time) Form {
+	f := e.Form(now)
+	if isOperator {
+		f.Text = e.Text
 	}
 	return f
 }

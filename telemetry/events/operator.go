@@ -35,6 +35,22 @@ func (o *Operator) Complete(text string) (whole Operator) {
 	return whole
 }
 
+// HasPublicReason reports whether all users may read the reason for an action. That of a stop or a pause is sent to
+// clients anyway. The others are meant for the audit log, so they need the role operator.
+func HasPublicReason(action string) bool { return action == "stop" || action == "pause-job" }
+
+// PublicText returns the text of an event as all users may read it, which is without a reason for the audit log.
+func PublicText(kind Kind, text string) string {
+	if kind != Action {
+		return text
+	}
+	name, outcome, _ := splitAction(text)
+	if HasPublicReason(name) || outcome == "" {
+		return text
+	}
+	return name + ", " + outcome
+}
+
 // splitAction splits the text of an action as the history stores it, such as "stop, done: stuck".
 func splitAction(text string) (name, outcome, reason string) {
 	name, rest, _ := strings.Cut(text, ", ")
@@ -43,7 +59,7 @@ func splitAction(text string) (name, outcome, reason string) {
 }
 
 var pauseTarget = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+))?$`)
+	return regexp.MustCompile(`^(?:for|pause)_ms (\d+)(?:, token (\d+)|, shorten \S+)?$`)
 })
 
 // splitPause returns the pause in the stored target of an action, and the fencing token of the grant that it stopped.

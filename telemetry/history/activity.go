@@ -88,7 +88,7 @@ type ActivityQuery struct {
 	Key, Prefix string      // outages match all keys
 	Within      scope.Scope // events without a key are in each scope
 	Text        string      // in lower case
-	Operators   bool        // Text may match Event.Operator
+	Operators   bool        // Text may match Event.Operator, and the reasons for the audit log
 	Before      int64       // as in a Query
 	Limit       int
 	Trim        bool                       // the buckets cover only the time from the first known moment until now
@@ -242,11 +242,19 @@ func (q *ActivityQuery) finds(text string) bool {
 	return grouping.Finds(q.Text, text)
 }
 
+// TextOf returns as much of an event's text as the query's user may read.
+func (q *ActivityQuery) TextOf(e *Event) string {
+	if q.Operators {
+		return e.Text
+	}
+	return events.PublicText(e.Kind, e.Text)
+}
+
 func (q *ActivityQuery) hasText(e *Event) bool {
 	has := func(texts ...string) bool { return slices.ContainsFunc(texts, q.finds) }
 	d := e.Details.For(e.Kind)
 	switch {
-	case has(e.Key, e.Client, e.Address, e.Text, string(e.Kind), d.Outcome, d.Note, d.ReleasedBy.Client):
+	case has(e.Key, e.Client, e.Address, q.TextOf(e), string(e.Kind), d.Outcome, d.Note, d.ReleasedBy.Client):
 	case d.Trace == q.Text, e.Token != 0 && strconv.FormatUint(e.Token, 10) == q.Text: // parts of them would match by chance
 	case q.Wildcards && e.Address != "" && has(grouping.ProgramOf(lock.Holder{Name: e.Client, Addr: e.Address})):
 	case e.Cause != nil && has(e.Cause.Client):
