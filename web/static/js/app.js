@@ -6,8 +6,8 @@ import { html, Loading, Title, Toasts } from './ui.js';
 import { Dialog } from './dialog.js';
 import { Announcer, NodeFacts, Strip } from './header.js';
 import { BusyNotice, Notices, Outage } from './health.js';
-import { session, feedState, outage, stale, currentPage, loadSession, forgetSession } from './state.js';
-import { signOut } from './api.js';
+import { session, feedState, outage, stale, currentPage, loadSession, forgetSession, notify } from './state.js';
+import { Problem, signOut } from './api.js';
 import { onHelp } from './keyboard.js';
 import { Rail, currentPlace } from './navigation.js';
 import { PageFilter } from './search.js';
@@ -27,7 +27,13 @@ function Account() {
 
 async function leave() {
   stopAutomaticSignIn(); // first, because other tabs may notice the end of the session before this one
-  await signOut();
+  try {
+    await signOut();
+  } catch (err) {
+    if (!(err instanceof Problem)) throw err;
+    const hadEnded = err.status === 401;
+    if (!hadEnded) return notify(`Sign-out failed: ${err.message}. You may still be signed in, so try again.`, true);
+  }
   forgetSession();
 }
 

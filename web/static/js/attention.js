@@ -3,8 +3,9 @@ import { html, Badge, Key } from './ui.js';
 import { Help } from './explain.js';
 import { count, keyText } from './format.js';
 import { groupByHint } from './members.js';
+import { PauseButton } from './pause.js';
 import { refreshHealth } from './state.js';
-import { PauseButton, StopButton } from './stop.js';
+import { StopButton } from './stop.js';
 
 /** Returns a text such as "3 open incidents, for 511 jobs", or ''. @param {Api.Attention} attention */
 export function incidentSummary({ causes }) {

@@ -161,7 +161,7 @@ export function ActionDialog({
         Reason
         <input name="reason" autofocus=${Boolean(children)} value=${reason} maxlength="500" autocomplete="off"
           onInput=${typing(setReason)} />
-        <small>Recorded in the audit log with your name.</small>
+        <small>${readersOfReason(path)}</small>
       </label>
       ${problem && html`<p class="wrong" role="alert">${problem.message}. <span class="muted">${problem.hint}</span></p>`}
       ${problem?.undoes && html`<${Undoes} changes=${problem.undoes} accepted=${mayUndo} onAccept=${setMayUndo} />`}
@@ -173,6 +173,16 @@ export function ActionDialog({
       </div>
     </form>
   </${Dialog}>`;
+}
+
+/** Says who can read the reason for an action. telemetry/events/operator.go has the server's rule. @param {string} path */
+function readersOfReason(path) {
+  if (path === '/actions/stop' || path === '/actions/pause-job')
+    return (
+      'All users can read it, including viewers, and see your name. Both also go to the affected clients, ' +
+      'and can appear in notifications.'
+    );
+  return 'Recorded with your name in the audit log and the server’s log. Operators and admins can read it, but viewers can’t.';
 }
 
 /**

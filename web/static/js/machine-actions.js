@@ -5,7 +5,7 @@ import { post, Problem } from './api.js';
 import { ActionDialog } from './dialog.js';
 import { count, keyText } from './format.js';
 import { useApi } from './parts/data.js';
-import { defaultPause, PauseField } from './stop.js';
+import { defaultPause, outlasts, PauseField, pauseText, ShortenField } from './pause.js';
 import { mayOperate } from './team.js';
 
 /** The largest page of jobs. */
@@ -14,6 +14,7 @@ const pageRows = '500';
 const errorsOfOneJob = ['forbidden', 'not_found', 'rejected'];
 
 /** @typedef {'pause' | 'resume' | 'forget'} Verb */
+/** @typedef {import('./pause.js').Pausable} Pausable */
 
 /** Which of a machine's jobs each action changes. @type {Record<Verb, (entry: Api.JobEntry, machine: string) => boolean>} */
 const selects = {
@@ -72,18 +73,30 @@ export function MachineActions({ machine, onDone }) {
 /** @param {{machine: string, verb: Verb, entries: Api.JobEntry[], onClose: () => void}} props */
 function MachineDialog({ machine, verb, entries, onClose }) {
   const [ms, setMs] = useState(defaultPause);
-  const [left] = useState(() => new Set(entries.map((entry) => entry.job.key)));
+  const [shortens, setShortens] = useState(false);
+  const [progress] = useState(() => ({ left: new Set(entries.map((entry) => entry.job)), kept: [] }));
   const name = html`<b><${Name} of=${machine} whole /></b>`;
   const own = entries.filter((entry) => isOwn(entry, machine)).length;
-  const common = { path: `/actions/${verb}-job`, body: { machine }, send: sendEach.bind(null, left), onClose };
+  const send = sendEach.bind(null, progress, shortens);
+  const common = { path: `/actions/${verb}-job`, body: { machine }, send, onClose };
 
   if (verb === 'pause') {
     const says = html`<p>This silences alerts for the ${jobs(own)} that only ${name} runs, with --watch-only.${' '}
       <b>They still run.</b></p>
       <p>Jobs that use a lock, or that other hosts also run, are not paused.</p>`;
+    const longer = entries.map((entry) => entry.job).filter((job) => outlasts(job.pause, ms));
+    const choice =
+      longer.length > 0 &&
+      html`<${ShortenField} warning=${`Already paused for longer: ${pausedJobs(longer)}.`}
+        label="Shorten longer pauses too" checked=${shortens} onChange=${setShortens} />`;
+    const done = () =>
+      progress.kept.length > 0
+        ? `Alerts paused. The jobs still run. Longer pauses stay: ${pausedJobs(progress.kept)}.`
+        : 'Alerts paused. The jobs still run.';
     return html`<${ActionDialog} ...${common} title="Pause host" body=${{ machine, for_ms: ms }} says=${says}
-      button=${`Pause ${jobs(own)}`} done="Alerts paused. The jobs still run.">
+      button=${`Pause ${jobs(own)}`} done=${done}>
       <${PauseField} label="Pause for" ms=${ms} effect="these jobs trigger no alerts." onChange=${setMs} />
+      ${choice}
     </${ActionDialog}>`;
   }
   if (verb === 'resume') {
@@ -92,26 +105,37 @@ function MachineDialog({ machine, verb, entries, onClose }) {
       button=${`Resume ${jobs(own)}`} done="Jobs resumed." />`;
   }
   const kept = entries.length - own;
-  const others = html`<p>The host also has ${jobs(kept)} with a lock or shared with other hosts. Each of those keeps its
+  const removed = html`<p>This removes the records of the ${jobs(own)} that only ${name} runs, with --watch-only.${' '}
+    Running and paused jobs are removed too.</p>`;
+  const others = html`<p>${name} has ${jobs(kept)} with a lock or shared with other hosts. Such a job keeps its
     history and its schedule, but the server no longer expects this host to start it.</p>`;
-  const says = html`<p>This removes the records of the ${jobs(own)} that only ${name} runs, with --watch-only.${' '}
-    Running and paused jobs are removed too.</p>
-    ${kept > 0 && others}
+  const says = html`${own > 0 && removed}${kept > 0 && others}
     <p><b>If the host still starts these jobs, they will reappear.</b></p>`;
   return html`<${ActionDialog} ...${common} title="Forget host" says=${says}
     button="Forget host" done="Host forgotten." />`;
 }
 
+/** Describes the pause of the first job, and counts the others. @param {Pausable[]} list */
+function pausedJobs([{ key, pause }, ...others]) {
+  const first = pause ? `${keyText(key)}, ${pauseText(pause)}` : keyText(key);
+  return others.length > 0 ? `${first}, and ${count(others.length)} more` : first;
+}
+
 /**
- * Requests an action for each key, and removes those that are done, so that a second try repeats none. It throws a Problem.
- * @param {Set<string>} left @param {string} path @param {object} body
+ * Requests an action for each job, and removes those that are done, so that a second try repeats none. It throws a Problem.
+ * @param {{left: Set<Pausable>, kept: Pausable[]}} progress kept: the jobs whose longer pause has stayed
+ * @param {boolean} shortens the pauses that the dialog knows of
+ * @param {string} path @param {object} body
  */
-async function sendEach(left, path, body) {
+async function sendEach({ left, kept }, shortens, path, body) {
   let failure;
-  for (const key of [...left]) {
+  for (const job of [...left]) {
+    const { key } = job;
+    const shorten = shortens ? job.pause?.until : undefined;
     try {
-      await post(path, { ...body, key });
-      left.delete(key);
+      const answer = /** @type {Api.Done} */ (await post(path, { ...body, key, shorten }));
+      if (answer.kept_pause) kept.push({ key, pause: answer.kept_pause });
+      left.delete(job);
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
       failure = { key, err };

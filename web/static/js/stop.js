@@ -1,10 +1,13 @@
-// Stopping a holder, and pausing and resuming a job: the buttons, their dialogs, and the notes about both.
+// Stopping a holder or a run: the button, its dialog, and the note about a stop.
 import { useState } from '../vendor/hooks.mjs';
 import { html, Key, Name } from './ui.js';
+import { get, Problem } from './api.js';
 import { ActionDialog, Dialog } from './dialog.js';
-import { duration, keyText, moment } from './format.js';
+import { duration, keyText } from './format.js';
 import { currentRuns } from './jobs.js';
 import { Time } from './parts/time.js';
+import { defaultPause, keptText, keyName, PauseField } from './pause.js';
+import { notify } from './state.js';
 import { mayOperate } from './team.js';
 
 /**
@@ -20,20 +23,16 @@ import { mayOperate } from './team.js';
  * @property {number} [age] how long a run has lasted, in ms
  */
 
-/** @typedef {Pick<Api.Job, 'key' | 'pause' | 'watched'>} Pausable */
+/** How long the console follows a run that was asked to stop, and how often it looks, in ms. */
+const followTime = 90000,
+  followInterval = 1000;
 
-const hour = 3600000;
-export const defaultPause = hour;
-
-/** @type {[ms: number, label: string][]} */
-const pauseLengths = [
-  [hour / 4, '15 minutes'],
-  [hour, '1 hour'],
-  [2 * hour, '2 hours'],
-  [6 * hour, '6 hours'],
-  [24 * hour, '24 hours'],
-  [7 * 24 * hour, '7 days'],
-];
+/** The outcomes of a run that has ended by itself. One that acts on a stop reports that it was interrupted. */
+const ownEndings = new Map([
+  ['succeeded', 'succeeded'],
+  ['cut_short', 'succeeded'],
+  ['failed', 'failed'],
+]);
 
 /**
  * Opens the dialog for the grants that the page shows at the click. The dialog keeps these grants, so that it
@@ -62,15 +61,21 @@ export function StopButton({ of, others = [], small = false, onDone }) {
 function StopDialog({ choices, onClose, onDone }) {
   const [target, setTarget] = useState(choices[0]);
   const { key, token, client, job, pause, watched } = target;
-  const [pauseMs, setPauseMs] = useState(job && !pause && !watched ? hour : 0);
+  const [pauseMs, setPauseMs] = useState(job && !pause && !watched ? defaultPause : 0);
   const effect = watched
     ? 'This run uses --watch-only and holds no lock, so no other host takes over. A stop can take up to a minute to reach it.'
     : 'The lock stays held until the work has ended, so no second copy overlaps with it.';
   const says = html`<p>This asks <b><${Name} of=${client} whole /></b> to end its work on ${keyName(key)}.</p><p>${effect}</p>`;
   const body = pauseMs ? { key, token, pause_ms: pauseMs } : { key, token };
+  const requested = pauseMs ? 'Stop requested. The job is paused.' : 'Stop requested.';
+  const done = (/** @type {Api.Done} */ answer) =>
+    answer.kept_pause ? `Stop requested. ${keptText(answer)}` : requested;
+  const follow = () => {
+    onDone();
+    if (job) reportLateStop(target);
+  };
   return html`<${ActionDialog} title=${job ? 'Stop this run' : 'Stop the holder'} path="/actions/stop" body=${body} says=${says}
-    button=${pauseMs ? 'Stop and pause' : 'Stop'} done=${pauseMs ? 'Stop requested. The job is paused.' : 'Stop requested.'}
-    onClose=${onClose} onDone=${onDone}>
+    button=${pauseMs ? 'Stop and pause' : 'Stop'} done=${done} onClose=${onClose} onDone=${follow}>
     ${choices.length > 1 && html`<${RunField} choices=${choices} chosen=${target} onChange=${setTarget} />`}
     ${
       job &&
@@ -78,6 +83,24 @@ function StopDialog({ choices, onClose, onDone }) {
       without=${withoutPause(target)} onChange=${setPauseMs} />`
     }
   </${ActionDialog}>`;
+}
+
+/** Follows a run that was asked to stop, and says so if it ends by itself first. @param {Target} target */
+async function reportLateStop({ key, token }) {
+  const began = performance.now();
+  while (performance.now() - began < followTime) {
+    await new Promise((resolve) => setTimeout(resolve, followInterval));
+    try {
+      const job = await get('/job', { key });
+      const outcome = job.runs?.find((run) => run.token === token)?.outcome ?? '';
+      const ending = ownEndings.get(outcome);
+      if (ending) notify(`The stop came too late: ${keyText(key)} ran to its end, and ${ending}.`, true);
+      if (outcome !== 'running') return;
+    } catch (err) {
+      if (!(err instanceof Problem)) throw err;
+      if ([401, 403, 404].includes(err.status)) return;
+    }
+  }
 }
 
 /** Describes the choice to stop without a new pause. @param {Target} target */
@@ -119,71 +142,6 @@ function CannotStop({ of: { key, client, job }, onClose }) {
 }
 
 /**
- * @param {object} props
- * @param {string} props.label
- * @param {number} props.ms
- * @param {boolean} [props.watched] a pause skips no run of the job
- * @param {string} [props.effect] replaces the text about one job
- * @param {{label: string, means: string}} [props.without] offers 0
- * @param {(ms: number) => void} props.onChange
- */
-export function PauseField({ label, ms, watched, effect, without, onChange }) {
-  const end = moment(new Date(Date.now() + ms), new Date());
-  const onOneJob = watched
-    ? 'the job triggers no alerts. It still runs.'
-    : 'all hosts skip the job, and it triggers no alerts.';
-  const choose = (/** @type {Typed} */ event) => onChange(Number(event.currentTarget.value));
-  return html`<label class="field">
-    ${label}
-    <select name="pause" value=${ms} onChange=${choose}>
-      ${without && html`<option value="0">${without.label}</option>`}
-      ${pauseLengths.map(([length, text]) => html`<option value=${length}>${text}</option>`)}
-    </select>
-    <small>${ms ? `Until ${end}, ${effect ?? onOneJob}` : without?.means}</small>
-  </label>`;
-}
-
-/** Pause, or Resume while the job is paused. @param {{of: Pausable, onDone: () => void}} props */
-export function PauseButton({ of: { key, pause, watched }, onDone }) {
-  const [open, setOpen] = useState(/** @type {'' | 'pause' | 'resume'} */ (''));
-  if (!mayOperate(key)) return null;
-  const common = { jobKey: key, watched, onClose: () => setOpen(''), onDone };
-  return html`<button type="button" onClick=${() => setOpen(pause ? 'resume' : 'pause')}>${pause ? 'Resume…' : 'Pause…'}</button>
-    ${open && html`<${open === 'pause' ? PauseDialog : ResumeDialog} ...${common} />`}`;
-}
-
-/** @typedef {{jobKey: string, watched?: boolean, onClose: () => void, onDone: () => void}} PauseProps */
-
-/** @param {PauseProps} props */
-function PauseDialog({ jobKey: key, watched, onClose, onDone }) {
-  const [ms, setMs] = useState(defaultPause);
-  const skips = html`<p>No new run of ${keyName(key)} starts during the pause. A run that has already started continues.</p>
-    <p>If a scheduled run is skipped, the job shows as missed or late after the pause.</p>`;
-  const stillRuns = html`<p>${keyName(key)} uses --watch-only, so <b>it still runs during the pause</b>. Only its alerts stop.</p>
-    <p>To keep it from running, disable its crontab entry, or remove <code>--watch-only</code> from the entry.</p>`;
-  const says = watched ? stillRuns : skips;
-  return html`<${ActionDialog} title="Pause job" path="/actions/pause-job" body=${{ key, for_ms: ms }} says=${says}
-    button="Pause job" done=${watched ? 'Alerts paused. The job still runs.' : 'Job paused.'} onClose=${onClose} onDone=${onDone}>
-    <${PauseField} label="Pause for" ms=${ms} watched=${watched} onChange=${setMs} />
-  </${ActionDialog}>`;
-}
-
-/** @param {PauseProps} props */
-function ResumeDialog({ jobKey: key, watched, onClose, onDone }) {
-  const effect = watched
-    ? 'can trigger alerts again. It uses --watch-only, so it kept running during the pause.'
-    : 'runs again the next time a host starts it. Skipped runs are not repeated.';
-  const says = html`<p>${keyName(key)} ${effect}</p>`;
-  return html`<${ActionDialog} title="Resume job" path="/actions/resume-job" body=${{ key }} says=${says} harmless
-    button="Resume job" done="Job resumed." onClose=${onClose} onDone=${onDone} />`;
-}
-
-/** @param {string} key */
-function keyName(key) {
-  return html`<${Key} of=${key} whole link=${false} />`;
-}
-
-/**
  * Says who asked for a stop.
  * @param {{of?: Api.Stop, pending?: boolean, watched?: boolean}} props pending: the work has not ended yet
  */
@@ -193,14 +151,6 @@ export function StopNote({ of, pending = false, watched = false }) {
   return html`<p class="order stop-note">
     <b>${keyText(of.by)}</b> asked it to stop (<${Time} at=${of.at} />): <q>${keyText(of.reason)}</q>
     ${pending && html`<span class="muted">${meanwhile}</span>`}
-  </p>`;
-}
-
-/** Says who paused a job. @param {{of?: Api.Pause}} props */
-export function PauseNote({ of }) {
-  if (!of) return null;
-  return html`<p class="order pause-note">
-    <b>${keyText(of.by)}</b> paused the job until <${Time} at=${of.until} />: <q>${keyText(of.reason)}</q>
   </p>`;
 }
 

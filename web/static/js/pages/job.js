@@ -32,7 +32,8 @@ import { pageRange } from '../parts/range-picker.js';
 import { Problems } from '../problems/list.js';
 import { OutageLink, runLink } from '../runs.js';
 import { back, currentPage, href } from '../state.js';
-import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
+import { PauseButton, PauseNote } from '../pause.js';
+import { StopButton, StopNote, targetsOf } from '../stop.js';
 import { mayOperate } from '../team.js';
 
 /** @typedef {import('../parts/facts.js').Fact} Fact */

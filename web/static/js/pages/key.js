@@ -7,7 +7,8 @@ import { renewalNote, timed } from '../feed-rows.js';
 import { back, feed, currentPage, hasRole, href, tick, serverNow } from '../state.js';
 import { useKeys } from '../keyboard.js';
 import { answered, arrival, useApi } from '../parts/data.js';
-import { PauseNote, StopButton, StopNote } from '../stop.js';
+import { PauseNote } from '../pause.js';
+import { StopButton, StopNote } from '../stop.js';
 import { mayOperate } from '../team.js';
 import { Chosen, closeEntry } from '../history/chosen.js';
 import { pastEvent } from '../history/entry.js';
@@ -163,9 +164,14 @@ function drop(key, w) {
     button: 'Drop waiter',
     done: 'Waiter dropped.',
     says: html`<p>
-      <b>${whoText(w)}</b>, number ${w.position} in the queue, gets the result <i>busy</i>: it does not get the lock.
-      It can try again.
-    </p>`,
+        <b>${whoText(w)}</b>, number ${w.position} in the queue, doesn’t get the lock, and its call ends with an error.
+        If it is <code>ticketing run</code>, it doesn’t run its command.
+      </p>
+      <p class=${w.standby ? 'order' : ''}>
+        ${w.standby ? 'This waiter is a standby. It' : 'A dropped standby'} stops standing by, so it won’t take over
+        from the holder unless its program asks again or is restarted.
+      </p>
+      <p class="muted">A client older than version 0.11.0 may simply ask again, and then get the lock.</p>`,
   };
 }
 

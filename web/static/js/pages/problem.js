@@ -16,8 +16,9 @@ import { ProblemChart } from '../problems/chart.js';
 import { adviceOf, isOfJobs, lanesRange, linksOf, shadedTimes, timelineKeys } from '../problems/evidence.js';
 import { KeyTimeline } from '../problems/key-timeline.js';
 import { NodesThen } from '../problems/nodes.js';
+import { PausedJobs, usePausedJobs } from '../problems/paused.js';
 import { problemLink, prose } from '../problems/row.js';
-import { back, currentPage, evidenceLink, outage, overview } from '../state.js';
+import { back, currentPage, evidenceLink, outage, overview, refreshHealth } from '../state.js';
 import { chosenTeam, managesKey } from '../team.js';
 
 /** @typedef {{of: Api.ProblemPage}} Props */
@@ -42,15 +43,24 @@ export function ProblemPage() {
   const [from, to] = during.split('-');
   const concerns = overview.value?.data.attention?.items.length; // an action on this page can end one
   const polled = useApi('/problem', { id, from, to, local: outage.value ? '1' : '' }, interval, `${concerns}`);
+  const keys = polled.data ? (polled.data.keys ?? polled.data.row.keys ?? []) : [];
+  const paused = usePausedJobs(outage.value ? [] : keys, interval, `${concerns}`);
   useNoFeed();
   useKeys({ Escape: () => back('/') });
 
+  const reload = () => {
+    paused.reload();
+    polled.reload();
+    refreshHealth();
+  };
+  const pauses = paused.list.length > 0 && html`<${PausedJobs} list=${paused.list} onChanged=${reload} />`;
+  const untitled = html`<${Title} title="Problem" question="" />`;
   const isUnknown = polled.problem?.status === 404 || polled.problem?.status === 400;
-  if (isUnknown)
-    return html`<${Title} title="Problem" question="" /><${Unknown} from=${Number(from)} to=${Number(to)} />`;
-  const sections = (/** @type {Api.ProblemPage} */ page) => html`<${Sections} of=${page} />`;
+  if (isUnknown) return html`${untitled}${pauses || html`<${Unknown} from=${Number(from)} to=${Number(to)} />`}`;
+  const sections = (/** @type {Api.ProblemPage} */ page) => html`<${Sections} of=${page} pauses=${pauses} />`;
   const isFreshInOutage = outage.value && !polled.problem; // answered would dim it, because the feed is down
-  return html`${polled.data ? html`<${Heading} of=${polled.data} />` : html`<${Title} title="Problem" question="" />`}
+  const isPaused = keys.length > 0 && paused.list.length === keys.length;
+  return html`${polled.data ? html`<${Heading} of=${polled.data} isPaused=${isPaused} />` : untitled}
     ${polled.data && isFreshInOutage ? sections(polled.data) : answered(polled, sections)}`;
 }
 
@@ -64,16 +74,17 @@ function Unknown({ from, to }) {
   </section>`;
 }
 
-/** @param {Props} props */
-function Heading({ of: { row, times } }) {
+/** @param {Props & {isPaused: boolean}} props isPaused: all of the problem's keys are paused jobs */
+function Heading({ of: { row, times }, isPaused }) {
   const place = row.where && html`: <span class="name"><${Key} of=${row.where} whole link=${false} /></span>`;
   const title = [row.title, keyText(row.where)].filter(Boolean).join(': ');
   const { id, during } = linkedProblem();
   const tone = row.severe ? 'bad' : 'warn';
   const state = row.current
     ? html`<${Badge} kind=${row.neutral ? '' : tone}>still happening<//>`
-    : html`<${Badge}>over<//>`;
-  const when = html`${state} <${Period} of=${row} />${times.length > 1 && `, ${counted(times.length, 'time')}`}`;
+    : !isPaused && html`<${Badge}>over<//>`;
+  const pause = isPaused && html` <${Badge} kind="warn">the job is paused<//>`;
+  const when = html`${state} <${Period} of=${row} />${times.length > 1 && `, ${counted(times.length, 'time')}`}${pause}`;
   return html`<${Title} title=${title} head=${html`${row.title}${place}`} question=${when}>
     ${during && row.from_ms && html`<a href=${problemLink({ id, during: '' })}>Show all repeats in 30 days</a>`}
   <//>`;
@@ -87,8 +98,8 @@ function Period({ of: { from_ms: from, to_ms: to = 0, current } }) {
   return html`From <${Time} at=${from} /> to <${Time} at=${to} />`;
 }
 
-/** The page has the problem's own time, until the user zooms in or out. @param {Props} props */
-function Sections({ of: page }) {
+/** The page has the problem's own time, until the user zooms in or out. @param {Props & {pauses: Content}} props */
+function Sections({ of: page, pauses }) {
   const { row, nodes } = page;
   const isZoomed = Object.keys(chosenRange(currentPage().query)).length > 0;
   const zoom = isZoomed ? pageRange() : undefined;
@@ -102,6 +113,7 @@ function Sections({ of: page }) {
   const awaitsRepair = row.concern && nodes; // the advice refers to "the nodes below"
   return html`<div class="problem-page ${isZoomed ? '' : 'own-time'} ${row.concern ? 'with-concern' : ''}">
     <${Verdict} of=${page} />
+    ${pauses}
     ${awaitsRepair && steps}
     ${isZoomed && html`<a class="unzoom" href=${problemLink(linkedProblem())}>Back to the problem’s time</a>`}
     <${Shaded.Provider} value=${shadedTimes(page)}>

@@ -13,7 +13,8 @@ import { fixedParams } from '../parts/range.js';
 import { Time } from '../parts/time.js';
 import { OutageLink, RunClient, runLink, runText, toneOf } from '../runs.js';
 import { back, currentPage, href, traceLink } from '../state.js';
-import { PauseButton, PauseNote, StopButton, StopNote, targetsOf } from '../stop.js';
+import { PauseButton, PauseNote } from '../pause.js';
+import { StopButton, StopNote, targetsOf } from '../stop.js';
 import { whyLink } from '../timeline.js';
 import { JobPage } from './job.js';
 
