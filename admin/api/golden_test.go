@@ -127,7 +127,7 @@ func TestGoldenAnswersHaveEveryKindOfProblem(t *testing.T) {
 	const (
 		rules    = "../internal/diagnosis/"
 		constant = `\b(?:[cC]ause|[kK]ind)[A-Z]\w* += "(\w+)"`
-		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:fact|factOf|factAt|addNotices|addRest)\()"(\w+)"`
+		literal  = `(?:\bKind: +|\.Kind(?:, [\w.]+)* = |\b(?:episode|episodeOf|Detected|addNotices|addRest)\()"(\w+)"`
 	)
 	for part, kinds := range map[string][]string{
 		"health":    kindsInSource(t, constant, rules+"*.go", "../backups/*.go"),

@@ -188,7 +188,7 @@ func TestAProblemsPageNamesAnAdminOnlyToOperators(t *testing.T) {
 		path := "/problem?id=" + w.wantRows("", "earlier | Released by force").Rows[0].ID
 		for role, maySee := range map[access.Role]bool{access.Operator: true, access.Viewer: false} {
 			got := w.as(role, http.MethodGet, path, "").Body.String()
-			if strings.Contains(got, "The admin ") != maySee || strings.Contains(got, recent.AnAdmin) == maySee {
+			if strings.Contains(got, "The admin ") != maySee || strings.Contains(got, problems.AnAdmin) == maySee {
 				t.Errorf("%v: got %s", role, got)
 			}
 		}

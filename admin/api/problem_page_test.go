@@ -95,7 +95,7 @@ func TestTheLinkToAnOutageOutlastsTheNextOne(t *testing.T) {
 			t.Errorf("got %+v, want only the second failover", page)
 		}
 		w.get("/problem?id="+url.QueryEscape(first.ID), &page)
-		if len(page.Times) != 2 || page.Last.Length() != 9000 || !strings.HasPrefix(page.Cause, recent.LastTime) {
+		if len(page.Times) != 2 || page.Last.Length() != 9000 || !strings.HasPrefix(page.Cause, problems.LastTime) {
 			t.Errorf("got %+v, want both failovers", page)
 		}
 	})
@@ -353,7 +353,7 @@ func TestAProblemOfSeveralPodsLinksToOneOfThemAndNamesOtherPrograms(t *testing.T
 			t.Fatalf("got %+v, want only the export", page.Others)
 		}
 		other := page.Others[0]
-		linked := w.pageOf(problemRow{Row: recent.Row{ID: other.ID, From: other.From, To: other.To}})
+		linked := w.pageOf(problemRow{Row: problems.Row{ID: other.ID, From: other.From, To: other.To}})
 		if linked.Row.Where != "billing/export" {
 			t.Errorf("its link opens %s", linked.Row.line())
 		}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,9 +13,13 @@ import (
 	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
+
+// maxCurrentRows is how many current problems a list has. Each of the others still has its page.
+const maxCurrentRows = 500
 
 // problemList is the answer to GET /problems.
 type problemList struct {
@@ -30,10 +35,10 @@ type problemList struct {
 }
 
 type problemRow struct {
-	recent.Row
+	problems.Row
 	Concern  *apitypes.Concern `json:"concern,omitempty"`
 	HasPage  bool              `json:"has_page,omitempty"`
-	OutputOf *recent.Run       `json:"output_of,omitempty"`
+	OutputOf *problems.Run     `json:"output_of,omitempty"`
 }
 
 func (a *statusRoutes) problems(w http.ResponseWriter, r *http.Request) error {
@@ -69,6 +74,7 @@ func (a *statusRoutes) problems(w http.ResponseWriter, r *http.Request) error {
 		From: l.From, To: l.To, Now: l.Now, Complete: now.Causes != nil, OnlyJobs: counted.onlyJobs,
 		Rows: problemRows(rows), Gaps: subject.Gaps(l.Gaps),
 	}
+	list.limitCurrentRows()
 	list.Console = a.ConsoleURL()
 	if withRequests {
 		list.Requests = new(*counted.requests)
@@ -76,6 +82,19 @@ func (a *statusRoutes) problems(w http.ResponseWriter, r *http.Request) error {
 	}
 	a.addRestricted(list.Rows, a.permits.permitOf(r, access.Operator))
 	return answerProblems(w, r, list)
+}
+
+// limitCurrentRows replaces the current rows beyond maxCurrentRows with a gap that counts them.
+func (l *problemList) limitCurrentRows() {
+	end := slices.IndexFunc(l.Rows, func(r problemRow) bool { return !r.Current || r.Neutral })
+	if end < 0 {
+		end = len(l.Rows)
+	}
+	if end > maxCurrentRows {
+		text := fmt.Sprintf("Only %d of %d current problems are listed.", maxCurrentRows, end)
+		l.Rows = slices.Delete(l.Rows, maxCurrentRows, end)
+		l.Gaps = append(l.Gaps, recent.Gap{From: l.Now, To: l.Now, Text: text})
+	}
 }
 
 // problemRows keeps nil and empty lists apart, as JSON does.
@@ -122,7 +141,7 @@ func (a *statusRoutes) attentionOf(within scope.Scope) *apitypes.Attention {
 	stats := a.stats()
 	server := a.collectShownServer(&stats, a.Node.Members())
 	present := a.collectPresent(&stats, server, diagnosis.ShownHealthOf(server), a.Board.Look())
-	return diagnosis.AttentionOf(present, within, "")
+	return diagnosis.CompleteAttentionOf(present, within)
 }
 
 func (a *statusRoutes) recent(w http.ResponseWriter, r *http.Request) error {
@@ -131,5 +150,5 @@ func (a *statusRoutes) recent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	now := time.Now()
-	return answerProblems(w, r, a.listing(r.Context(), now.Add(-recent.Window), now, within).Recent())
+	return answerProblems(w, r, a.listing(r.Context(), now.Add(-listing.RecentWindow), now, within).Recent())
 }

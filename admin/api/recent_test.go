@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/internal/listing"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -17,9 +18,9 @@ import (
 )
 
 // wantFacts checks that each fact contains its text.
-func (w *world) wantFacts(query string, want ...string) recent.Report {
+func (w *world) wantFacts(query string, want ...string) listing.Recent {
 	w.t.Helper()
-	var got recent.Report
+	var got listing.Recent
 	w.get("/recent"+query, &got)
 	if len(got.Facts) != len(want) {
 		w.t.Fatalf("got %+v, want %q", got.Facts, want)

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // Attention lists what is wrong now, the worst first. It has one item for each cause.
@@ -42,11 +42,11 @@ type Concern struct {
 	Incident *OpenIncident `json:"incident,omitempty"` // nil if no pager has it
 
 	// The server uses these for its row in the list of problems, if Kind, Label and Key don't say enough.
-	Title, Where, Who string     `json:"-"`
-	Keys, Programs    []string   `json:"-"`
-	JobState          jobs.State `json:"-"` // the one that Label names, if any
-	Run               recent.Run `json:"-"` // the failed one that Lines describes
-	StuckSince        time.Time  `json:"-"` // of a stuck lock: its first timeout
+	Title, Where, Who string       `json:"-"`
+	Keys, Programs    []string     `json:"-"`
+	JobState          jobs.State   `json:"-"` // the one that Label names, if any
+	Run               problems.Run `json:"-"` // the failed one that Lines describes
+	Since             time.Time    `json:"-"` // of a job or a stuck lock: earlier harm is not part of it
 }
 
 // SetJobState sets JobState, and labels the concern with it.

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"slices"
+	"strings"
 
+	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/units"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // maxNames limits each list of names in an Episode.
@@ -23,7 +25,7 @@ const (
 	Repeated       Symptom = "repeated"    // a task ran twice
 	Lost           Symptom = "lost"
 	Revoked        Symptom = "revoked" // by an admin, or by another client
-	OfServer       Symptom = "server"  // a detector's fact
+	OfServer       Symptom = "server"  // it has a Finding
 	FailedRun      Symptom = "failed_run"
 	MissedRun      Symptom = "missed_run"
 	JobAlert       Symptom = "job_alert" // a bad state without a failed or missed run
@@ -78,8 +80,8 @@ func (s Symptom) pause() units.Millis {
 	return 90 * second
 }
 
-// Episode is a time in which one symptom occurred for one pattern. It has no sentences, and never changes once it
-// is stored. Its JSON form is the stored format.
+// Episode is a time in which one symptom occurred for one pattern. It never changes once it is stored.
+// Its JSON form is the stored format.
 type Episode struct {
 	ID        string `json:"id"`
 	Version   int64  `json:"version"` // a higher one replaces a lower one
@@ -104,7 +106,7 @@ type Episode struct {
 	Longest      units.Millis `json:"longest,omitempty"` // of the harms
 	Cause        Cause        `json:"cause,omitzero"`
 
-	Fact *recent.Stored `json:"fact,omitempty"` // only for OfServer
+	Finding *Finding `json:"fact,omitempty"` // only for OfServer
 }
 
 // Count is how many harms ended in a part of an episode.
@@ -115,10 +117,18 @@ type Count struct {
 }
 
 // IsHarmless reports whether the episode is only a change.
-func (e *Episode) IsHarmless() bool { return e.Symptom.isHarmless() || e.Fact != nil && e.Fact.Neutral }
+func (e *Episode) IsHarmless() bool {
+	return e.Symptom.isHarmless() || e.Finding != nil && e.Finding.Neutral
+}
 
 // IsOfFault reports whether the episode has waits or lost locks that belong to an outage or a stall of the server.
 func (e *Episode) IsOfFault() bool { return e.Symptom.canBeOfFault() && e.Cause.Kind.isOfServer() }
+
+// HasKey reports whether the episode is about a key. If it has too many keys to name them all, its pattern decides.
+func (e *Episode) HasKey(key string) bool {
+	mayBeUnnamed := len(e.Keys) == maxNames && (grouping.Match(e.Pattern, key) || strings.HasPrefix(key, e.Pattern+"@"))
+	return mayBeUnnamed || slices.Contains(e.Keys, key)
+}
 
 // size returns how many harms the episode has.
 func (e *Episode) size() (n int64) {

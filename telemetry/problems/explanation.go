@@ -59,25 +59,70 @@ var measureTitles = map[Measure]string{
 }
 
 // Explanation describes the whole problem.
-func (p *Problem) Explanation() Explanation {
+func (p *Problem) Explanation(now units.Millis) Explanation {
 	main, e := p.Parts[0], p.Main()
 	x := Explanation{
-		Harm: main.Harm(), Cause: main.Cause(), Advice: p.Advice(), Culprit: e.Cause.Culprit, Chain: e.Cause.Chain,
-		Comparison: e.Cause.comparison(), Pattern: e.Pattern, Effects: p.effects(),
-		Symptom: e.Symptom, Measure: e.Cause.Measure, Also: e.Cause.Also,
+		Advice: p.Advice(), Culprit: e.Cause.Culprit, Chain: e.Cause.Chain, Comparison: e.Cause.comparison(),
+		Effects: p.effects(), Symptom: e.Symptom, Measure: e.Cause.Measure, Also: e.Cause.Also, Counts: main.Counts(),
 	}
-	for _, one := range slices.Concat(Part{e}, main) { // the names begin with those that the cause is about
-		x.Keys, x.Clients = union(x.Keys, one.Keys...), union(x.Clients, one.Clients...)
-	}
-	for _, one := range slices.Backward(main) {
-		x.Times, x.Counts = append(x.Times, one.Span), append(x.Counts, one.Counts...)
+	x.Keys, x.Clients, _ = main.victims()
+	for _, one := range main {
+		x.Times = append(x.Times, one.times(now)...)
 	}
 	x.Times = units.United(x.Times, margin)
-	x.Last, x.Explained = lastOf(x.Times), e.Span
-	if at := slices.IndexFunc(x.Times, e.Overlaps); at >= 0 {
-		x.Explained = x.Times[at]
+	x.Last, x.Explained = lastOf(x.Times), lastOf(x.Times)
+
+	if f := e.Finding; f != nil {
+		x.Harm, x.Cause, x.Advice = f.Headline+".", cmp.Or(f.Detail, f.Summary), f.advice()
+		if f.Neutral { // its headline only repeats its title, and its detail may leave out its summary
+			x.Harm, x.Cause = "", f.Summary+" "+strings.TrimSpace(strings.TrimPrefix(f.Detail, f.Summary))
+		}
+		x.Cause = strings.TrimSpace(main.whichFinding() + x.Cause + " " + p.sequel(now))
+	} else {
+		x.Harm, x.Cause, x.Pattern = main.Harm(), main.Cause(), e.Pattern
+		x.Explained = x.Times[max(0, slices.IndexFunc(x.Times, e.Overlaps))]
+		if ongoing := p.stillHappening(now); ongoing != "" && ongoing == p.sequel(now) {
+			x.Cause += " " + ongoing
+			x.Effects = where(x.Effects, func(effect Effect) bool { return !strings.Contains(ongoing, effect.Text) })
+		}
+	}
+	if p.State != nil {
+		x.addState(p)
 	}
 	return x
+}
+
+// times returns when the episode happened. A detector knows each occurrence, and a state may know only the present.
+func (e *Episode) times(now units.Millis) (list []units.Span) {
+	if e.Finding == nil || len(e.Counts) == 0 {
+		return []units.Span{cmp.Or(e.Span, units.Span{From: now, To: now})}
+	}
+	for _, c := range e.Counts {
+		list = append(list, c.Span)
+	}
+	return list
+}
+
+// addState adds the sentences of a problem's state, of which its detail has one in each line.
+func (x *Explanation) addState(p *Problem) {
+	s := p.State.Finding
+	x.Present = strings.FieldsFunc(s.Detail, func(r rune) bool { return r == '\n' })
+	if !p.StateLeads {
+		return
+	}
+	first := x.Present[0]
+	x.Present = x.Present[1:]
+	switch {
+	case p.State == p.Main():
+		x.Harm, x.Cause, x.Advice = first, "", ""
+	case x.Symptom == JobAlert && s.Kind == "job": // its episodes only count the alerts
+		x.Harm, x.Cause = first, ""
+	case x.Symptom == FailedRun && s.Kind == "job" && s.Run.Token != 0: // the cause describes the same run
+	case s.Kind == "deadlock":
+		x.Harm, x.Cause, x.Keys = first, x.Harm, p.State.Keys
+	default:
+		x.Harm = first
+	}
 }
 
 // Onset returns when the culprit began what led to the harm: its hold, or the silence before it lost its lock.
@@ -106,15 +151,19 @@ func (e *Episode) Suspect() string {
 func (p *Problem) effects() (list []Effect) {
 	main, _ := p.Parts[0].total()
 	for _, part := range p.Parts[1:] {
-		effect := Effect{part.title(), FirstOf(part.places()), part.Harm()}
-		if part[0].causeID() != p.Main().causeID() {
+		if f := part[0].Finding; f != nil {
+			list = append(list, Effect{f.Title, f.Where, f.Headline + ". " + f.Detail})
+			continue
+		}
+		effect, isOfFault := Effect{part.title(), FirstOf(part.places()), part.Harm()}, p.Main().Finding != nil
+		if part[0].causeID() != p.Main().causeID() && !isOfFault {
 			effect.Text = strings.TrimSpace(effect.Text + " " + part.Cause())
 		}
 		sum, _ := part.total()
-		isSameLocks := p.Main().Symptom == Overlap && part[0].Symptom == Lost && sum.N == main.N
+		isCounted := part[0].Symptom == Lost && (isOfFault || p.Main().Symptom == Overlap && sum.N == main.N)
 		isContext := part[0].Symptom == SettingChanged && part[0].Cause.Measure != p.Main().Cause.Measure
 		isItsAlert := part[0].Symptom == JobAlert
-		if isContext || !part[0].IsHarmless() && !isSameLocks && !isItsAlert {
+		if isContext || !part[0].IsHarmless() && !isCounted && !isItsAlert {
 			list = append(list, effect)
 		}
 	}

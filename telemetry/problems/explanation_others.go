@@ -25,16 +25,17 @@ type Other struct {
 }
 
 // AddOthers names the other programs that had an episode in the explained time, which points to a shared database or
-// machine. The one that began closest to this problem comes first. own has the IDs of the page's own problems.
+// machine. The one that began closest to this problem comes first. own is the page's problem.
 // The harm of an outage or a deadlock is left out, because their own pages describe it.
-func (x *Explanation) AddOthers(all []*Problem, own []string) {
+func (x *Explanation) AddOthers(all []*Problem, own *Problem) {
 	var found []Other
 	mayShareCause := func(e *Episode) bool {
 		hasRowOfFault := e.IsOfFault() || e.Cause.Kind == Deadlock
-		return !hasRowOfFault && coincide(e.Span, x.Explained)
+		isOwn := func(other *Episode) bool { return other.ID == e.ID }
+		return !hasRowOfFault && coincide(e.Span, x.Explained) && !own.Has(isOwn)
 	}
 	earliestFirst := func(a, b *Episode) int { return cmp.Compare(a.From, b.From) }
-	for _, p := range where(all, func(p *Problem) bool { return !slices.Contains(own, p.ID) }) {
+	for _, p := range all {
 		for _, part := range p.Parts {
 			for _, e := range slices.SortedStableFunc(slices.Values(where(part, mayShareCause)), earliestFirst) {
 				program, key := cmp.Or(e.Cause.Program, cmp.Or(e.Programs...)), cmp.Or(cmp.Or(e.Keys...), e.Pattern)

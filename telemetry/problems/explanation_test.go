@@ -1,12 +1,12 @@
 package problems
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 func TestTheComparisonPutsTheCulpritBesideWhatIsUsual(t *testing.T) {
@@ -55,7 +55,7 @@ func TestABurstOnSeveralKeysIsOneTimeWithItsEffects(t *testing.T) {
 		{episode(Rejected, "cart", 104, 104, Refusal), episode(Rejected, "sale", 100, 101, Refusal)},
 		{episode(Timeout, "sale", 100, 104, Deadlock)},
 	}}
-	x, whole := p.Explanation(), units.Span{From: 100 * second, To: 104 * second}
+	x, whole := p.Explanation(0), units.Span{From: 100 * second, To: 104 * second}
 	if len(x.Times) != 1 || x.Last != whole {
 		t.Errorf("got the times %v, and the last one %v", x.Times, x.Last)
 	}
@@ -66,11 +66,11 @@ func TestABurstOnSeveralKeysIsOneTimeWithItsEffects(t *testing.T) {
 }
 
 func TestAStoredDeadlockKeepsItsKeys(t *testing.T) {
-	found := recent.Fact{Kind: "deadlock"}
+	found, _ := Detected("deadlock", "Deadlock", "ledger", "time")
 	found.Keys = []string{"ledger", "orders"}
-	found.Add(recent.Occurrence{From: second, To: 2 * second, Count: 1})
-	stored := FactsOf([]*Episode{EpisodeOf(&found)}, units.Span{To: minute})
-	if got := ExplanationOf(&stored[0], Deadlock).Keys; !slices.Equal(got, found.Keys) {
+	found.Add(units.Span{From: second, To: 2 * second}, 1)
+	stored := Problem{Parts: []Part{{found.Stored()}}}
+	if got := stored.Explanation(0).Keys; !slices.Equal(got, found.Keys) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -79,8 +79,8 @@ func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
 	var all []*Problem
 	add := func(program string, from, to int64) {
 		span := units.Span{From: units.Millis(from) * second, To: units.Millis(to) * second}
-		e := &Episode{Symptom: Timeout, Span: span, Programs: []string{program}}
-		all = append(all, &Problem{ID: program, Parts: []Part{{e}}})
+		e := &Episode{ID: fmt.Sprint(len(all)), Symptom: Timeout, Span: span, Programs: []string{program}}
+		all = append(all, &Problem{Parts: []Part{{e}}})
 	}
 	add("lagging", 1120, 1300)
 	add("together", 1002, 1010)
@@ -90,13 +90,14 @@ func TestOnlyProgramsWhoseTroubleCoincidesAreNamed(t *testing.T) {
 	add("before", 950, 960)
 	add("culprit", 1000, 1300)
 	add("own", 1000, 1300)
+	own := lastOf(all)
 	for _, kind := range []CauseKind{Outage, SlowCommits, Deadlock} {
 		add("victim of "+string(kind), 1000, 1300)
 		lastOf(all).Main().Cause.Kind = kind
 	}
 
 	x := Explanation{Explained: units.Span{From: 1000 * second, To: 1300 * second}, Culprit: Culprit{Program: "culprit"}}
-	x.AddOthers(all, []string{"own"})
+	x.AddOthers(all, own)
 	var got []string
 	for _, other := range x.Others {
 		got = append(got, other.Program)
@@ -142,28 +143,29 @@ func TestABurstIsNamedAfterItsMainKeyAndNotAfterALaterBystander(t *testing.T) {
 			Cause: Cause{Kind: Crowd, Culprit: Culprit{Program: "sale"}},
 		}
 	}
-	burst := &Problem{ID: "burst", Parts: []Part{{rejected("gateway", 103, 4), rejected("sale", 100, 15)}}}
-	if got := burst.Explanation().Keys; !slices.Equal(got, []string{"sale", "gateway"}) {
+	burst := &Problem{Parts: []Part{{rejected("gateway", 103, 4), rejected("sale", 100, 15)}}}
+	if got := burst.Explanation(0).Keys; !slices.Equal(got, []string{"sale", "gateway"}) {
 		t.Errorf("its page has the keys %q", got)
 	}
 
 	x := Explanation{Explained: units.Span{From: 100 * second, To: 110 * second}}
-	x.AddOthers([]*Problem{burst}, nil)
+	x.AddOthers([]*Problem{burst}, new(Problem))
 	if len(x.Others) != 1 || x.Others[0].Where != "sale" {
 		t.Errorf("another page has %+v", x.Others)
 	}
 }
 
-func TestEachStoredFactGathersOnlyItsOwnRepeats(t *testing.T) {
-	var stored []*Episode
-	for i, node := range []string{"a", "b", "b"} {
-		f, at := recent.Fact{Kind: "node"}, units.Millis(3-i)*hour
-		f.Name("Node down", node, "time")
-		f.Add(recent.Occurrence{From: at, To: at, Count: 1})
-		stored = append(stored, EpisodeOf(&f))
+func TestTheLatestFindingContinuesOnlyTheStoredOneOfItsTime(t *testing.T) {
+	down := func(from, to units.Millis) *Episode {
+		e, _ := Detected("node", "Node down", "b", "time")
+		e.Add(units.Span{From: from, To: to}, 1)
+		return e
 	}
-	got := FactsOf(stored, units.Span{To: 3 * hour})
-	if len(got) != 2 || got[0].IsRepeated || !got[1].IsRepeated || len(got[1].Occurrences) != 2 {
+	latest := down(3*hour, 4*hour)
+	latest.CurrentUntil = 4*hour + 1
+	p := Problem{Parts: []Part{Part{down(2*hour, 3*hour).Stored(), down(hour, hour).Stored()}.WithLatest(latest)}}
+	got := p.Row(always, 4*hour)
+	if len(p.Parts[0]) != 2 || p.Main().From != 2*hour || !got.Current || !strings.HasPrefix(got.Summary, "Last time:") {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -34,7 +34,7 @@ func (s *scene) wantRows(t *testing.T, now int64, want ...string) {
 	found, _ := Judge(&s.Input)
 	var got []string
 	for _, p := range Group(found) {
-		got = append(got, p.Fact(s.Now).Summary)
+		got = append(got, p.Row(always, s.Now).Summary)
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

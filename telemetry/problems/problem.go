@@ -14,9 +14,13 @@ const margin = 30 * second
 
 // Problem is harm with one cause, or a harmless change. It is one row of the list.
 type Problem struct {
-	ID string // is the same in all parts that are cut from one result of Group
 	// Parts has the episodes of each symptom. The first one leads the row, and the others follow by their gravity.
 	Parts []Part
+
+	// State is what is wrong with the problem's job, key or node right now, or nil. It has a Finding, and isn't stored.
+	State       *Episode
+	StateLeads  bool // its sentences replace those of the first part
+	HasNoLosses bool // it is an outage, and no lock was lost around its time
 }
 
 // Part has episodes of one symptom, the last one first.
@@ -52,7 +56,7 @@ func (e *Episode) causeID() causeID {
 	return id
 }
 
-// Group joins episodes, which have the gravest first, to problems. It leaves out the detectors' facts.
+// Group joins episodes, which have the gravest first, to problems. It leaves out the detectors' findings.
 func Group(episodes []*Episode) (list []*Problem) {
 	type member struct {
 		*Episode
@@ -83,7 +87,7 @@ func Group(episodes []*Episode) (list []*Problem) {
 		ofProgram[e.Cause.Program] = append(ofProgram[e.Cause.Program], m)
 	}
 	for _, own := range members {
-		list = append(list, problemOf(lastOf(own).ID, own))
+		list = append(list, problemOf(own))
 	}
 	return list
 }
@@ -152,13 +156,13 @@ func PartsOf(episodes []*Episode) (parts []Part) {
 }
 
 // problemOf returns the problem that consists of some episodes, or nil if there are none.
-func problemOf(id string, episodes []*Episode) *Problem {
+func problemOf(episodes []*Episode) *Problem {
 	parts := PartsOf(episodes)
 	if parts == nil {
 		return nil
 	}
 	at := leadOf(parts)
-	return &Problem{id, slices.Concat(parts[at:at+1], parts[:at], parts[at+1:])}
+	return &Problem{Parts: slices.Concat(parts[at:at+1], parts[:at], parts[at+1:])}
 }
 
 // leadOf returns which of some parts, the gravest first, leads their row. That is a safety finding, or else the harm
@@ -177,6 +181,14 @@ func leadOf(parts []Part) int {
 	})
 }
 
+// Join returns a problem with the episodes of both. p may be nil.
+func (p *Problem) Join(other *Problem) *Problem {
+	if p == nil {
+		return other
+	}
+	return problemOf(slices.Concat(slices.Concat(p.Parts, other.Parts)...))
+}
+
 // Has reports whether a test is true for any of the problem's episodes.
 func (p *Problem) Has(matches func(*Episode) bool) bool {
 	return slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.ContainsFunc(part, matches) })
@@ -184,7 +196,16 @@ func (p *Problem) Has(matches func(*Episode) bool) bool {
 
 // Only returns the problem with those of its episodes for which a test is true, or nil if there are none.
 func (p *Problem) Only(matches func(*Episode) bool) *Problem {
-	return problemOf(p.ID, where(slices.Concat(p.Parts...), matches))
+	return problemOf(where(slices.Concat(p.Parts...), matches))
+}
+
+// Without returns what remains of the problem without some episodes, or nil if no harm does.
+func (p *Problem) Without(matches func(*Episode) bool) *Problem {
+	rest := p.Only(func(e *Episode) bool { return !matches(e) })
+	if rest == nil || rest.IsHarmless() != p.IsHarmless() {
+		return nil
+	}
+	return rest
 }
 
 // In returns what happened in a span, or nil. With isCurrent, it includes the episodes for which that is true.
@@ -205,7 +226,7 @@ func (p *Problem) In(asked units.Span, isCurrent func(*Episode) bool) *Problem {
 			kept = append(kept, &cut)
 		}
 	}
-	return problemOf(p.ID, kept)
+	return problemOf(kept)
 }
 
 // During returns the whole episodes that happened at the same time as a span, or nil. It follows the leading one to its
@@ -222,8 +243,10 @@ func (p *Problem) overlapping(asked units.Span) *Problem {
 	return p.Only(func(e *Episode) bool { return e.Overlaps(asked.Widened(margin)) })
 }
 
-// IsCurrent reports whether any of the problem's harms is still happening, or the change if it has none.
-func (p *Problem) IsCurrent(now units.Millis) bool { return p.ongoing(now) != nil }
+// IsCurrent reports whether the problem's state or any of its harms goes on, or the change if it has no harm.
+func (p *Problem) IsCurrent(now units.Millis) bool {
+	return p.State != nil && p.State.IsCurrent(now) || p.ongoing(now) != nil
+}
 
 // ongoing returns the part of the problem that is still happening, or nil.
 func (p *Problem) ongoing(now units.Millis) *Problem {
@@ -233,13 +256,13 @@ func (p *Problem) ongoing(now units.Millis) *Problem {
 // IsCurrent reports whether the episode is still happening.
 func (e *Episode) IsCurrent(now units.Millis) bool { return now < e.CurrentUntil }
 
-// End returns when the problem's last harm of any kind ended.
-func (p *Problem) End() units.Millis {
-	return slices.MaxFunc(slices.Concat(p.Parts...), func(a, b *Episode) int { return cmp.Compare(a.To, b.To) }).To
-}
-
 // IsHarmless reports whether the problem is only a change.
 func (p *Problem) IsHarmless() bool { return p.Parts[0][0].IsHarmless() }
+
+// IsSevere reports whether work may have overlapped, or no locks were granted.
+func (p *Problem) IsSevere() bool {
+	return p.Has(func(e *Episode) bool { return e.Symptom == Overlap || e.Finding != nil && e.Finding.Severe })
+}
 
 // IsSafety reports whether the problem has a safety finding.
 func (p *Problem) IsSafety() bool { return p.Parts[0][0].Symptom.isSafety() }
@@ -247,10 +270,10 @@ func (p *Problem) IsSafety() bool { return p.Parts[0][0].Symptom.isSafety() }
 // Main returns the episode whose cause is the problem's.
 func (p *Problem) Main() *Episode { return p.Parts[0].main() }
 
-// main returns the largest episode, so that a small repeat doesn't replace its cause. Of a job's failures and of
+// main returns the largest episode, so that a small repeat doesn't replace its cause. Of a job's failures, findings and
 // changes it returns the last one, because their sentences describe the last run and today's value.
 func (p Part) main() *Episode {
-	if p[0].Symptom == FailedRun || p[0].IsHarmless() {
+	if p[0].Symptom == FailedRun || p[0].Finding != nil || p[0].IsHarmless() {
 		return p[0]
 	}
 	return slices.MaxFunc(p, func(a, b *Episode) int { return cmp.Compare(a.size(), b.size()) })
@@ -261,6 +284,23 @@ func (p Part) first() *Episode {
 }
 
 func (p Part) began() units.Millis { return p.first().began() }
+
+// Span returns the time from the first episode's start to the last one's end.
+func (p Part) Span() (whole units.Span) {
+	for _, e := range p {
+		whole = covering(whole, e.Span)
+	}
+	return whole
+}
+
+// Counts returns the counts of all episodes, those of the oldest first.
+func (p Part) Counts() []Count {
+	counts := []Count{}
+	for _, e := range slices.Backward(p) {
+		counts = append(counts, e.Counts...)
+	}
+	return counts
+}
 
 // total adds up the episodes' counts. The sum has no span.
 func (p Part) total() (sum Count, atLeast bool) {

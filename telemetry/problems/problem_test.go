@@ -46,8 +46,8 @@ func TestTheHarmThatBeganFirstLeadsUnlessThereIsASafetyFinding(t *testing.T) {
 		"an earlier change":    {blamed(Timeout, Blocker, "web-1", 60, 90, 5), blamed(RateChanged, Shift, "", 0, 100, 50)},
 	} {
 		p := onlyProblem(t, c.lead, c.other)
-		if p.Main() != c.lead || p.Fact(0).Identity != c.lead.ID {
-			t.Errorf("%s: got %+v", name, p.Fact(0))
+		if p.Main() != c.lead || p.Row(always, 0).ID != c.lead.ID {
+			t.Errorf("%s: got %+v", name, p.Row(always, 0))
 		}
 	}
 }
@@ -60,7 +60,7 @@ func TestTheLargestEpisodeGivesTheCause(t *testing.T) {
 	} {
 		first, later := blamed(Timeout, Blocker, "web-1", 0, 100, sizes[0]), blamed(Timeout, Blocker, "web-2", 640, 641, sizes[1])
 		p := onlyProblem(t, first, later)
-		if got := p.Fact(start + hour).Summary; !strings.HasPrefix(got, want) {
+		if got := p.Row(always, start+hour).Summary; !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -99,8 +99,8 @@ func TestARowIsCurrentWhileAnyHarmGoesOnAndNamesIt(t *testing.T) {
 		"nothing":          {overlap(), blamed(Lost, NoRenewal, "web-1", 0, 300, 36), false, ""},
 	} {
 		p, now := onlyProblem(t, c.lead, c.other), units.Millis(start+310*second)
-		row := p.Fact(now)
-		if got := p.StillHappening(now); got != c.want || row.Current != c.isCurrent || !strings.HasSuffix(row.Summary, got) {
+		row := p.Row(always, now)
+		if got := p.stillHappening(now); got != c.want || row.Current != c.isCurrent || !strings.HasSuffix(row.Summary, got) {
 			t.Errorf("%s: got %q in %+v", name, got, row)
 		}
 	}
@@ -120,7 +120,7 @@ func TestARowNamesTheCallSiteIfItIsKnown(t *testing.T) {
 	for _, source := range []string{"", "cart.go:17"} {
 		e := blamed(Timeout, Blocker, "web-1", 0, 100, 5)
 		e.Cause.Source = source
-		detail := onlyProblem(t, e).Fact(0).Detail
+		detail := onlyProblem(t, e).Row(always, 0).Detail
 		if strings.Contains(detail, "The lock was acquired in "+source) != (source != "") {
 			t.Errorf("%q: got %q", source, detail)
 		}
@@ -130,7 +130,7 @@ func TestARowNamesTheCallSiteIfItIsKnown(t *testing.T) {
 func TestTheVictimsOfTheLargestEpisodeComeFirst(t *testing.T) {
 	large, later := blamed(Timeout, Blocker, "web-1", 0, 100, 52), blamed(Timeout, Blocker, "web-1", 640, 641, 4)
 	large.Programs, later.Programs = []string{"sale"}, []string{"payments"}
-	if got := onlyProblem(t, large, later).Fact(0).Who; got != "sale and 1 more" {
+	if got := onlyProblem(t, large, later).Row(always, 0).Who; got != "sale and 1 more" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -149,7 +149,7 @@ func TestARowNamesItsOnlyVictimOrElseTheirProgram(t *testing.T) {
 	for want, clients := range map[string][]string{"shop-1": {"shop-1"}, "shop": {"shop-1", "shop-2"}} {
 		e := blamed(Timeout, Blocker, "web-1", 0, 100, 5)
 		e.Clients, e.Programs = clients, []string{"shop"}
-		if got := onlyProblem(t, e).Fact(0).Who; got != want {
+		if got := onlyProblem(t, e).Row(always, 0).Who; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -159,7 +159,7 @@ func TestARowNamesTheAdminWhoEndedItsProblem(t *testing.T) {
 	timeouts, forced := blamed(Timeout, "", "web-1", 0, 100, 50), blamed(Revoked, ByAdmin, "web-1", 40, 100, 1)
 	forced.Cause.Admin = "alice"
 	p := onlyProblem(t, timeouts, forced)
-	if got := p.Fact(0).Admins; p.Main() != timeouts || !slices.Equal(got, []string{"alice"}) {
+	if got := p.Row(always, 0).admins; p.Main() != timeouts || !slices.Equal(got, []string{"alice"}) {
 		t.Errorf("got %q for a row of the symptom %s", got, p.Main().Symptom)
 	}
 }
@@ -168,7 +168,7 @@ func TestTheRowsOfAJobLinkToItsPage(t *testing.T) {
 	for symptom, want := range map[Symptom]bool{
 		FailedRun: true, MissedRun: true, JobAlert: true, RanAtOnce: true, Timeout: false,
 	} {
-		link := onlyProblem(t, blamed(symptom, "", "web-1", 0, 100, 1)).Fact(0).Links[0]
+		link := onlyProblem(t, blamed(symptom, "", "web-1", 0, 100, 1)).Row(always, 0).Links[0]
 		if (link.Text == "Show the job") != want {
 			t.Errorf("%s: got %+v", symptom, link)
 		}
@@ -190,7 +190,7 @@ func TestARowNamesTheGraverHarmThatFollowed(t *testing.T) {
 		blamed(Wait, "", "web-1", 0, 100, 6):         "",
 	} {
 		p := onlyProblem(t, timeouts, other)
-		if got := strings.TrimPrefix(p.Fact(start+hour).Summary, p.Parts[0].Fact().Summary); got != want {
+		if got := strings.TrimPrefix(p.Row(always, start+hour).Summary, p.Parts[0].Finding().Summary); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -4,35 +4,201 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/ticketing-io/ticketing/core/grouping"
 	"github.com/ticketing-io/ticketing/internal/base/units"
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
-	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
-// Fact returns the problem's row. Its numbers are those of the leading symptom, and its detail has the others.
-func (p *Problem) Fact(now units.Millis) recent.Fact {
-	f := p.Parts[0].Fact()
-	f.Identity, f.Current = p.Parts[0].first().ID, p.IsCurrent(now)
-	f.Summary = strings.TrimSpace(f.Summary + " " + cmp.Or(p.StillHappening(now), p.graverEnding()))
-	for _, part := range p.Parts[1:] {
-		effect := part.Fact()
-		f.AddNames(&effect)
-		f.Admins, f.Run = union(f.Admins, effect.Admins...), cmp.Or(f.Run, effect.Run)
-	}
-	for _, effect := range p.effects() {
-		f.Detail += "\n" + effect.Title + " (" + effect.Where + "): " + effect.Text
-	}
-	f.Detail = strings.TrimSpace(f.Detail + "\n" + p.Advice())
-	return f
+// allJobs ends the ID of a row about several jobs. So the ID of a job's episode always means that job alone.
+const allJobs = "/all"
+
+// Row is a problem as the list shows it. admin/api/openapi.yaml describes its fields under ProblemRow.
+type Row struct {
+	ID string `json:"id"`
+	Description
+	Current  bool         `json:"current,omitempty"`
+	Keys     []string     `json:"keys,omitempty"`
+	Programs []string     `json:"programs,omitempty"`
+	From     units.Millis `json:"from_ms,omitempty"`
+	To       units.Millis `json:"to_ms,omitempty"`
+	Count    int64        `json:"count,omitempty"`
+	AtLeast  bool         `json:"at_least,omitempty"`
+	Chart    []int64      `json:"chart,omitempty"`
+
+	admins []string
 }
 
-// StillHappening names the harm that goes on, if that isn't the one that the row begins with. Otherwise it returns "".
-func (p *Problem) StillHappening(now units.Millis) string {
+// WithAdmins puts the admins' names into a text.
+func (r *Row) WithAdmins(text string) string {
+	switch {
+	case len(r.admins) == 1:
+		return strings.Replace(text, AnAdmin, "The admin "+r.admins[0], 1)
+	case len(r.admins) > 1:
+		return strings.Replace(text, AnAdmin, "The admins "+List(r.admins), 1)
+	}
+	return text
+}
+
+// IsOfSeveralJobs reports whether a row's ID stands for more than one job.
+func IsOfSeveralJobs(id string) bool { return strings.HasSuffix(id, allJobs) }
+
+// RowID returns the ID of the problem's row.
+func (p *Problem) RowID() string {
+	first := p.Parts[0].first()
+	isOfGroup := p.StateLeads && p.State.Finding.IsOfJobs() && p.State.Finding.Kind != "job"
+	isElsewhere := func(e *Episode) bool { return e.Pattern != first.Pattern }
+	switch {
+	case first.Finding != nil:
+		return first.Pattern
+	case p.StateLeads && p.State.Finding.Kind == "deadlock": // its waits will belong to its finding
+		return p.State.Pattern
+	case isOfGroup, first.Symptom.IsOfJob() && p.Has(isElsewhere):
+		return first.ID + allJobs
+	}
+	return first.ID
+}
+
+// Row returns the problem's row. Its numbers are those of the leading symptom in a range, and its detail has the others.
+func (p *Problem) Row(asked units.Span, now units.Millis) Row {
+	lead, f := p.Parts[0], p.Parts[0].Finding()
+	r := Row{ID: p.RowID(), Description: f.Description, Current: p.IsCurrent(now)}
+	r.Severe = p.IsSevere()
+	r.addCounts(lead, asked)
+	r.Summary = strings.TrimSpace(lead.whichFinding() + r.Summary + " " + p.sequel(now))
+	if r.Detail == f.Summary {
+		r.Detail = ""
+	}
+	for _, part := range p.Parts {
+		own := part.Finding()
+		r.addNames(part.names())
+		r.admins, r.Run = union(r.admins, own.Admins...), cmp.Or(r.Run, own.Run)
+		if part[0].Finding != nil {
+			r.cover(part.Span())
+		}
+	}
+	for _, effect := range p.effects() {
+		r.Detail += "\n" + effect.Title + " (" + effect.Where + "): " + effect.Text
+	}
+	r.Detail = strings.TrimSpace(r.Detail + "\n" + p.Advice())
+	if p.State != nil && p.State != lead[0] {
+		r.addState(p.State, p.StateLeads)
+	}
+	return r
+}
+
+func (r *Row) addCounts(p Part, asked units.Span) {
+	r.cover(p.Span())
+	counts := where(p.Counts(), func(c Count) bool { return c.Overlaps(asked) })
+	for i := range counts {
+		if r.Unit == "" {
+			counts[i].N = 0
+		}
+		r.Count += counts[i].N
+	}
+	_, atLeast := p.total()
+	r.Chart, r.AtLeast = chartOf(counts, asked), atLeast && r.Count > 0
+}
+
+func (r *Row) cover(s units.Span) {
+	whole := covering(units.Span{From: r.From, To: r.To}, s)
+	r.From, r.To = whole.From, whole.To
+}
+
+// addNames lets the row appear on the pages of further keys and programs.
+func (r *Row) addNames(keys, programs []string) {
+	r.Keys, r.Programs = withMissing(r.Keys, keys), withMissing(r.Programs, programs)
+}
+
+// withMissing is union without a limit.
+func withMissing(names, more []string) []string {
+	return slices.Concat(names, where(more, func(name string) bool { return !slices.Contains(names, name) }))
+}
+
+// addState adds the present state of the row's subject.
+func (r *Row) addState(state *Episode, leads bool) {
+	s, past := state.Finding, r.Description
+	switch {
+	case leads:
+		r.Description = s.Description
+		r.Who, r.Unit, r.Run = cmp.Or(s.Who, past.Who), past.Unit, cmp.Or(s.Run, past.Run)
+		r.Detail = strings.TrimSpace(past.Summary + "\n" + past.Detail)
+		r.cover(state.Span)
+	case s.IsOfJobs():
+		r.Kind = "job"
+		if s.Code != past.Code {
+			r.Summary += " Now: " + s.Summary
+		}
+	default:
+		r.Detail = strings.TrimSpace(s.Summary + "\n" + r.Detail)
+		if s.Kind == "queue" || s.Kind == "quota" {
+			r.Kind = s.Kind
+		}
+		if isStuck := s.Kind == "queue" && state.From != 0; isStuck && s.Where == r.Where {
+			r.Title = s.Title
+		}
+	}
+	r.Severe = s.Severe || past.Severe
+	r.addNames(Part{state}.names())
+	for _, link := range slices.Concat(past.Links, s.Links) {
+		if !slices.ContainsFunc(r.Links, func(own PageLink) bool { return own.Text == link.Text }) {
+			r.Links = append(slices.Clip(r.Links), link)
+		}
+	}
+}
+
+// sequel returns what the summary says after the leading symptom, or "".
+func (p *Problem) sequel(now units.Millis) string {
+	switch {
+	case p.Main().Finding != nil:
+		return strings.TrimSpace(p.stallStory() + " " + p.lossStory())
+	case p.State != nil && p.State.Finding.IsOfJobs(): // the state says how it went on
+		return ""
+	}
+	return cmp.Or(p.stillHappening(now), p.graverEnding())
+}
+
+// stallStory says which nodes stood still during a fault, and for how long.
+func (p *Problem) stallStory() string {
+	var nodes []string
+	var longest units.Millis
+	for _, part := range where(p.Parts[1:], func(p Part) bool { return p[0].Finding != nil && p[0].Finding.Kind == "stall" }) {
+		nodes = union(nodes, part[0].Finding.Where)
+		for _, c := range part.Counts() {
+			longest = max(longest, c.Length())
+		}
+	}
+	slices.Sort(nodes)
+	who := "The server"
+	switch {
+	case longest == 0:
+		return ""
+	case len(nodes) == 1:
+		who = "Node " + nodes[0]
+	case len(nodes) > 1:
+		who = "Nodes " + List(nodes)
+	}
+	return who + " stood still for up to " + spoken(longest) + "."
+}
+
+// lossStory counts the locks that a fault has cost, and names their keys and programs.
+func (p *Problem) lossStory() string {
+	for _, part := range where(p.Parts, func(part Part) bool { return part[0].Symptom == Lost }) {
+		sum, atLeast := part.total()
+		count := Counted(int(sum.N), "lock")
+		if atLeast {
+			count = "at least " + count
+		}
+		_, programs := part.names()
+		return fmt.Sprintf("It cost %s: %s, held by %s.", count, List(part.places()), List(programs))
+	}
+	if p.HasNoLosses {
+		return "No lock is known to have been lost."
+	}
+	return ""
+}
+
+// stillHappening names the harm that goes on, if that isn't the one that the row begins with. Otherwise it returns "".
+func (p *Problem) stillHappening(now units.Millis) string {
 	ongoing, main := p.ongoing(now), p.Main()
 	if ongoing == nil || main.IsCurrent(now) || p.IsHarmless() {
 		return ""
@@ -53,199 +219,4 @@ func (p *Problem) graverEnding() string {
 		return ""
 	}
 	return "Later: " + p.Parts[1].Harm()
-}
-
-// whichTime returns what comes before the cause of one among several repeats, or "" if there are no repeats.
-func (p Part) whichTime() string {
-	main := p.main()
-	isRepeat := func(e *Episode) bool { return e != main && (e.Pattern == main.Pattern || !e.isNear(main)) }
-	isLater := func(e *Episode) bool { return isRepeat(e) && e.To > main.To }
-	sum, _ := p.total()
-	switch {
-	case slices.ContainsFunc(p, isLater):
-		return fmt.Sprintf("Worst time (%d of %d): ", main.size(), sum.N)
-	case slices.ContainsFunc(p, isRepeat):
-		return recent.LastTime
-	}
-	return ""
-}
-
-// code returns the recent.Brief.Code of the episode's row.
-func (e *Episode) code() string {
-	switch {
-	case e.Symptom == JobAlert:
-		return AlertCode(jobs.State(e.Cause.Reason))
-	case e.Symptom.IsOfJob():
-		return string(e.Symptom)
-	}
-	return ""
-}
-
-// AlertCode returns the recent.Brief.Code of a row about a job's state.
-func AlertCode(state jobs.State) string { return "job_" + string(state) }
-
-// Fact describes the episodes of one symptom.
-func (p Part) Fact() recent.Fact {
-	e, w, places := p.main(), wordings[p[0].Symptom], p.places()
-	f := recent.Fact{Kind: w.kind, Severe: e.Symptom == Overlap}
-	f.Title, f.Unit, f.Neutral = p.title(), w.unit, e.IsHarmless()
-	f.Where, f.Summary = FirstOf(places), strings.TrimSpace(p.Harm()+" "+p.Cause())
-	f.Headline, f.Code = f.Title+": "+f.Where, e.code()
-	_, f.AtLeast = p.total()
-
-	var clients []string
-	f.Keys, f.Programs = e.Keys, e.Programs
-	for _, one := range p {
-		f.Keys, f.Programs = union(f.Keys, one.Keys...), union(f.Programs, one.Programs...)
-		clients = union(clients, one.Clients...)
-		for _, c := range one.Counts {
-			o := recent.Occurrence{From: c.From, To: c.To}
-			if w.unit != "" {
-				o.Count = c.N
-			}
-			f.Add(o)
-		}
-	}
-	f.Who = FirstOf(f.Programs)
-	switch {
-	case len(clients) == 1:
-		f.Who = clients[0]
-	case len(f.Programs) == maxNames:
-		f.Who = "many programs"
-	}
-	if len(f.Keys) == maxNames || len(places) > 1 {
-		f.Keys = places[:min(len(places), maxEpisodes)]
-	}
-	var causing recent.Fact
-	causing.Programs = union(nil, e.Cause.Program)
-	for _, link := range e.Cause.Chain {
-		causing.Programs, causing.Keys = union(causing.Programs, link.Program), union(causing.Keys, link.WaitsFor)
-	}
-	if e.Cause.Kind == ByClient {
-		causing.Programs = []string{grouping.Program(e.Cause.OtherClient)}
-	}
-	if e.Cause.Kind == KeyChanged {
-		causing.Keys = []string{e.Cause.Key}
-	}
-	f.AddNames(&causing)
-	f.Admins = union(nil, e.Cause.Admin)
-	if e.Cause.Source != "" {
-		f.Detail = "The lock was acquired in " + e.Cause.Source + "."
-	}
-	e.addLinks(&f, places)
-	return f
-}
-
-// Losses counts some lost locks for the row of the fault that has caused them, and names their keys and programs.
-func (p Part) Losses() string {
-	sum, atLeast := p.total()
-	count := recent.Count(int(sum.N), "lock")
-	if atLeast {
-		count = "at least " + count
-	}
-	return fmt.Sprintf("It cost %s: %s, held by %s.", count, recent.List(p.places()), recent.List(p.Fact().Programs))
-}
-
-// FirstOf returns the first name, and counts the others.
-func FirstOf(names []string) string {
-	if len(names) <= 1 {
-		return strings.Join(names, "")
-	}
-	return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
-}
-
-// addLinks adds the pages that have the episode's evidence, the best first.
-func (e *Episode) addLinks(f *recent.Fact, places []string) {
-	c, during := &e.Cause, recent.Occurrence{From: e.From, To: e.To}
-	key := e.Pattern
-	if len(e.Keys) > 0 {
-		key = e.Keys[0]
-	}
-	if c.Key != "" && !grouping.IsPattern(c.Key) && len(c.Chain) == 0 {
-		key = c.Key
-	}
-	holders := during.Evidence("Show who held the key", "key", "key", key)
-	ofPattern := during.Evidence("Show the requests", "requests", "pattern", e.Pattern)
-	switch {
-	case e.Symptom.IsOfJob():
-		f.Links = []recent.Link{during.Evidence("Show the job", "job", "key", key)}
-	case c.Key != "", e.Symptom == Lost:
-		f.Links = []recent.Link{holders, ofPattern}
-	default:
-		f.Links = []recent.Link{ofPattern, holders}
-	}
-	if e.Symptom == FailedRun {
-		f.Run = recent.Run{Key: key, Token: c.Token}
-		token := strconv.FormatUint(c.Token, 10)
-		f.Links = append(f.Links, recent.NewLink("Show the run", "run", "key", key, "token", token))
-	}
-	if topics := historyTopics[e.Symptom]; topics != "" {
-		filter := []string{"kind", topics}
-		switch {
-		case e.Symptom == Revoked: // the action may have no key
-		case slices.Equal(places, e.Keys[:min(1, len(e.Keys))]):
-			filter = append(filter, "key", places[0])
-		case len(places) == 1:
-			filter = append(filter, "q", e.Pattern)
-		}
-		f.LinkTo("Show the history", "history", filter...)
-		return
-	}
-	f.Link = f.Links[0]
-}
-
-// historyTopics has the filter of the page History for the symptoms whose events it lists.
-var historyTopics = map[Symptom]string{
-	Overlap: "lost", Lost: "lost", Revoked: "lost,action", FailedRun: "failure", Rejected: "rejection", Wait: "wait",
-}
-
-// changeKinds has the released kind of change for the symptoms that the request counts show.
-var changeKinds = map[Symptom]string{
-	Lost: "expired", Rejected: "failed", Timeout: "failed", FailedTry: "failed", Cancelled: "cancelled",
-	Wait: "wait", HoldsChanged: "hold", RateChanged: "rate",
-}
-
-// ChangesOf returns the episodes in the form of the request report, in the same order. Their texts have no names.
-func ChangesOf(episodes []*Episode, now units.Millis) []requests.Change {
-	changes := []requests.Change{}
-	for _, e := range episodes {
-		if c := e.change(); c.Kind != "" {
-			c.Ongoing = e.IsCurrent(now)
-			changes = append(changes, c)
-		}
-	}
-	return changes
-}
-
-func (e *Episode) change() requests.Change {
-	c := requests.Change{Span: e.Span, Kind: changeKinds[e.Symptom], Harmful: !e.IsHarmless()}
-	if e.Symptom == OfServer {
-		if e.Fact.SlowsCommits {
-			c.Kind, c.Text = "commit", "The server's commits were slow."
-		}
-		return c
-	}
-	c.Namespace, c.Pattern, c.Count = e.Namespace, e.Pattern, e.size()
-	if len(e.Programs) > 0 {
-		c.Program = e.Programs[0]
-	}
-	c.Text, c.Key = Part{e}.Harm(), e.Cause.Key
-	c.Sustained = e.Symptom == Timeout && e.Cause.WaitLimit >= second
-	if e.Symptom.IsWaiting() && e.Cause.Measure == HoldTime {
-		c.Holder = cmp.Or(e.Cause.Client, e.Cause.Program)
-	} else {
-		c.Client = e.Cause.Client
-	}
-	if e.Cause.Program == c.Program {
-		c.Rollout = e.Cause.Rollout
-	}
-	if e.Symptom == Unprotected && e.Cause.Measure == HoldTime {
-		c.Kind = "hold"
-	}
-	if c.Kind == "hold" || c.Kind == "rate" {
-		unnamed := *e
-		unnamed.Cause = Cause{Measure: e.Cause.Measure, Is: e.Cause.Is, Was: e.Cause.Was, Holds: e.Cause.Holds}
-		c.Text, c.Fell = capitalized(unnamed.shiftText("the program"))+".", e.Cause.Is < e.Cause.Was
-	}
-	return c
 }

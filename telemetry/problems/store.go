@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -153,7 +154,7 @@ func continued(old, found *Episode, hasBaseline bool) *Episode {
 	e.Keys, e.Clients = union(old.Keys, found.Keys...), union(old.Clients, found.Clients...)
 	e.Programs, e.IsTotalRough = union(old.Programs, found.Programs...), old.IsTotalRough || found.IsTotalRough
 	hasGrown := func(c Count) bool { // a state, such as that a node is down, counts once however long it lasts
-		isState := found.Fact != nil || c.N == 0 && c.Of == 0 || found.Symptom == RateChanged
+		isState := found.Finding != nil || c.N == 0 && c.Of == 0 || found.Symptom == RateChanged
 		isLonger := func(later Count) bool { return later.From == c.From && later.To > c.To }
 		return isState && slices.ContainsFunc(found.Counts, isLonger)
 	}
@@ -168,7 +169,7 @@ func continued(old, found *Episode, hasBaseline bool) *Episode {
 	switch {
 	case hasBaseline:
 	case found.To <= old.To:
-		e.Cause, e.Fact = old.Cause, old.Fact
+		e.Cause, e.Finding = old.Cause, old.Finding
 	case is.Kind == "", neededBaseline && !hasNewCulprit:
 		e.Cause = old.Cause
 	}
@@ -305,7 +306,9 @@ func (s *Store) Problems() []*Problem {
 
 // Find returns the problem that a link means, or nil. That is the one that has the link's episode and harm in the
 // link's time. If later evidence has changed that, it is the one that has taken over this harm.
+// The link of one job leaves out the others that have the same cause.
 func (s *Store) Find(id string, during units.Span) *Problem {
+	id, hasAllJobs := strings.CutSuffix(id, allJobs)
 	list := s.Problems()
 	s.mu.Lock()
 	linked := s.episodes[id].Episode
@@ -324,7 +327,10 @@ func (s *Store) Find(id string, during units.Span) *Problem {
 		if at < 0 {
 			return nil
 		}
-		return list[at]
+		isOfSubject := func(e *Episode) bool {
+			return hasAllJobs || !linked.Symptom.IsOfJob() || e.Pattern == linked.Pattern
+		}
+		return cmp.Or(list[at].Only(isOfSubject), list[at])
 	}
 	own := cmp.Or(having(isLinked), having(linked.isRevisedAs))
 	if own != nil && own.During(during) != nil {

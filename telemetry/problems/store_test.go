@@ -154,7 +154,7 @@ func TestALinkToAChangeShowsTheHarmThatFollowedButNoLaterRepeat(t *testing.T) {
 		s, change := NewStore(10), episode(RateChanged, "a", 12, 11, 10, 9, 8)
 		s.Record(verdict(change, episode(Timeout, "a", 11, 10, 9, 8), episode(Timeout, "a", 2)))
 		copied := units.Span{From: change.From, To: change.From + second}
-		if got := s.Find(change.firstID(), copied).During(copied).Explanation().Harm; got != "4 requests timed out." {
+		if got := s.Find(change.firstID(), copied).During(copied).Explanation(0).Harm; got != "4 requests timed out." {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -169,7 +169,7 @@ func TestUnexplainedRepeatsAreOneProblemOfWhichARangeCountsItsOwnMinutes(t *test
 			t.Fatalf("got %d problems", len(list))
 		}
 		part := list[0].In(units.Span{From: now - 4*minute, To: now}, func(*Episode) bool { return false })
-		if got := part.Explanation().Harm; got != "2 requests timed out." {
+		if got := part.Explanation(0).Harm; got != "2 requests timed out." {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -277,10 +277,14 @@ func FuzzMerge(f *testing.F) {
 				return
 			}
 			for _, p := range Group(s.Episodes()) {
-				p.Fact(0)
-				p.Explanation()
+				p.Row(always, 0)
+				p.Explanation(0)
 			}
-			FactsOf(s.Episodes(), units.Span{To: units.UnixMillis(time.Now())})
+			for _, e := range s.Episodes() {
+				alone := Problem{Parts: []Part{{e}}}
+				alone.Row(always, 0)
+				alone.Explanation(0)
+			}
 			ChangesOf(s.Episodes(), 0)
 			mergeAll(t, NewStore(10), partsOf(s, 0))
 		})
@@ -356,7 +360,7 @@ func TestTodaysLinkOutlastsTheOldestRepeat(t *testing.T) {
 		time.Sleep(Kept.Duration() - time.Hour)
 		today := episode(FailedRun, "a", 1)
 		s.Record(verdict(today))
-		id := s.Problems()[0].In(today.Span, func(*Episode) bool { return false }).Fact(0).Identity
+		id := s.Problems()[0].In(today.Span, func(*Episode) bool { return false }).Row(always, 0).ID
 		time.Sleep(2 * time.Hour)
 		s.Record(verdict())
 		if s.Find(id, today.Span) == nil {

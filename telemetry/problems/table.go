@@ -13,7 +13,7 @@ const (
 	// Name and Format identify the Store among the tables of package statefile.
 	Name   = "problems"
 	Format = 1
-	// Minor makes that format 1.2. Both additions are optional fields of causes and facts.
+	// Minor makes that format 1.2. Both additions are optional fields of causes and findings.
 	Minor = 2
 	// MaxFile is the limit of the file in bytes.
 	MaxFile = 32 << 20
@@ -95,7 +95,7 @@ func (r row) isInvalid() bool {
 	if e == nil {
 		return r.Coverage == nil
 	}
-	lacksFact := e.Symptom == OfServer && e.Fact == nil
-	lacksParts := !e.Withdrawn && (lacksFact || len(e.Counts) == 0)
+	lacksFinding := e.Symptom == OfServer && e.Finding == nil
+	lacksParts := !e.Withdrawn && (lacksFinding || len(e.Counts) == 0)
 	return r.Coverage != nil || e.ID == "" || lacksParts || len(e.Counts) > maxCounts
 }

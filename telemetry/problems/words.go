@@ -13,7 +13,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // This file and words_endings.go have all sentences about harm and its causes. Nothing reads them.
@@ -66,7 +65,7 @@ func (p Part) Harm() string {
 	for _, e := range p {
 		longest = max(longest, e.Longest)
 	}
-	count := recent.Count(int(sum.N), w.unit)
+	count := Counted(int(sum.N), w.unit)
 	switch {
 	case w.harm == "":
 		return ""
@@ -78,13 +77,13 @@ func (p Part) Harm() string {
 		count = "a run"
 	case p[0].Symptom == JobAlert:
 		state := strings.Replace(jobs.State(p.main().Cause.Reason).Words(), "conflict", "in conflict", 1)
-		return w.harm + state + recent.Repeatedly(max(1, int(sum.N))) + "."
+		return w.harm + state + Repeatedly(max(1, int(sum.N))) + "."
 	case atLeast:
 		count = "at least " + count
 	case len(p) == 1 && p[0].hasTotals() && p[0].IsTotalRough && sum.Of > sum.N:
-		count = fmt.Sprintf("%d of about %s", sum.N, recent.Count(int(sum.Of), w.unit))
+		count = fmt.Sprintf("%d of about %s", sum.N, Counted(int(sum.Of), w.unit))
 	case len(p) == 1 && p[0].hasTotals() && !p[0].IsTotalRough && sum.Of > 1:
-		count = fmt.Sprintf("%d of %s", sum.N, recent.Count(int(sum.Of), w.unit))
+		count = fmt.Sprintf("%d of %s", sum.N, Counted(int(sum.Of), w.unit))
 	}
 	text := capitalized(strings.Replace(w.harm, "N", count, 1))
 	if p[0].Symptom == Wait {
@@ -185,7 +184,7 @@ func (e *Episode) causeText(who string) string {
 	case Cooldown:
 		return fmt.Sprintf("%s left a cooldown of %s%s", who, spoken(c.Is), insteadOf(c.Was, c.Is))
 	case Paused:
-		return recent.AnAdmin + " had paused the job" + reasonText(c.Reason)
+		return AnAdmin + " had paused the job" + reasonText(c.Reason)
 	case Refusal:
 		return rejectionText(c.Reason)
 	case Quota:
@@ -234,7 +233,7 @@ func (e *Episode) shiftText(who string) string {
 		return fmt.Sprintf("some holds of %s took about %s instead of the usual %s", who, is, was)
 	case c.Measure == HoldTime && c.Holds > 0:
 		return fmt.Sprintf("%s of %s took about %s instead of the usual %s",
-			recent.Count(int(c.Holds), "hold"), who, is, was)
+			Counted(int(c.Holds), "hold"), who, is, was)
 	case c.Measure == HoldTime:
 		return fmt.Sprintf("the holds of %s took %s instead of %s", who, is, was)
 	case c.Measure == ErrorShare && usual == 0:
@@ -297,7 +296,7 @@ func spoken[T units.Millis | float64](ms T) string {
 	if ms < 1 {
 		return "under 1 ms"
 	}
-	return recent.Spoken(time.Duration(ms) * time.Millisecond)
+	return Spoken(time.Duration(ms) * time.Millisecond)
 }
 
 // capitalized is only for our own words, never for a name.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // This file says how a lock was lost, or why a job's run failed.
@@ -20,7 +19,7 @@ func (c *Cause) lossText() string {
 		return fmt.Sprintf("%s started a run while one on %s was going on, and at least one of them had no lock",
 			who, hostOf(c.OtherClient))
 	case c.Kind == ByAdmin:
-		text = recent.AnAdmin + " released the lock of " + who + " by force" + reasonText(c.Reason)
+		text = AnAdmin + " released the lock of " + who + " by force" + reasonText(c.Reason)
 	case c.Why == ReachedMaximum:
 		text = who + " reached its maximum hold time" + c.lastedText(" after ") + ", and lost its lock"
 	case c.Why == GotNoAnswer:
@@ -177,7 +176,7 @@ func timesText(n int64) string {
 	if n == 1 {
 		return "once"
 	}
-	return recent.Count(int(n), "time")
+	return Counted(int(n), "time")
 }
 
 var adviceByLoss = map[LossReason]string{

@@ -9,10 +9,11 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 const (
-	// A healthy client sometimes abandons a handshake, for example when it exits. So that is a fact only if it happened
+	// A healthy client sometimes abandons a handshake, for example when it exits. So that is a problem only if it happened
 	// minAbandoned times, and in minAbandonedSlots of abandonedWithin successive slots.
 	minAbandoned      = 10
 	minAbandonedSlots = 3
@@ -28,7 +29,7 @@ const (
 
 const (
 	invalidToken    = "Clients were rejected for an invalid client token"
-	failedHandshake = "Clients couldn't finish their handshake"
+	failedHandshake = problems.FailedHandshake
 	connectionLimit = "Clients were turned away at a connection limit"
 	invalidRequest  = "Clients were disconnected for an invalid request"
 )
@@ -137,8 +138,8 @@ func (all Slots) Failures() []Failure {
 	return sums
 }
 
-// failedClients returns one fact for each kind of failure.
-func (all Slots) failedClients() (facts []Fact) {
+// failedClients returns one episode for each kind of failure.
+func (all Slots) failedClients() (found []*problems.Episode) {
 	groups := map[string][]Failure{}
 	for _, f := range all.Failures() {
 		headline, isKnown := failureTexts[f.Reason]
@@ -147,50 +148,47 @@ func (all Slots) failedClients() (facts []Fact) {
 		}
 	}
 	for headline, group := range groups {
-		facts = append(facts, failureFact(headline, group))
+		found = append(found, failureEpisode(headline, group))
 	}
-	return facts
+	return found
 }
 
-func failureFact(headline string, group []Failure) Fact {
-	fact := Fact{Kind: "clients", Headline: headline, Link: Link{"Show the clients", "clients?show=failures"}}
+func failureEpisode(headline string, group []Failure) *problems.Episode {
+	e, finding := problems.Detected("clients", "Connections failed", headline, "attempt")
+	finding.Headline, finding.Link = headline, problems.PageLink{Text: "Show the clients", Page: "clients?show=failures"}
 	total, clients, nodes := 0, map[string]int{}, []string{}
 	for _, f := range group {
-		fact.Add(Occurrence{f.From, f.To, int64(f.Count)})
+		e.Add(units.Span{From: f.From, To: f.To}, int64(f.Count))
 		total += f.Count
 		clients[f.who()] += f.Count
 		for _, id := range f.Nodes {
 			nodes = including(nodes, id)
 		}
 	}
-	fact.Name("Connections failed", headline, "attempt")
-	fact.Where, fact.Who, fact.Summary = group[0].Host, group[0].Client, headline+"."
+	finding.Where, finding.Who, finding.Summary = group[0].Host, group[0].Client, headline+"."
 	if len(clients) > 1 {
-		fact.Where, fact.Who = Count(len(clients), "client"), ""
+		finding.Where, finding.Who = problems.Counted(len(clients), "client"), ""
 	}
-	fact.Links = []Link{fact.Link}
-	fact.Detail = fmt.Sprintf("%s by %s failed", Count(total, "attempt"), List(ByCount(clients)))
+	finding.Links = []problems.PageLink{finding.Link}
+	finding.Detail = fmt.Sprintf("%s by %s failed", problems.Counted(total, "attempt"), problems.List(ByCount(clients)))
 	switch {
 	case len(nodes) == 1:
-		fact.Detail += " on node " + nodes[0]
+		finding.Detail += " on node " + nodes[0]
 	case len(nodes) > 1:
-		fact.Detail += " on nodes " + List(nodes)
+		finding.Detail += " on nodes " + problems.List(nodes)
 	}
 	switch main := group[0]; {
 	case slices.Contains(distrustErrors, main.Error) && main.Reason == server.ClosedTLS:
-		fact.Detail += ". The client probably rejected the server's certificate, so check its CA and the host name that it uses"
+		finding.Detail += ". The client probably rejected the server's certificate, so check its CA and the host name that it uses"
 	case main.Error == hungUp && main.Reason == server.ClosedTLS:
-		fact.Detail += ". The client closed the connection without saying why. Clients do that if the server is too slow," +
+		finding.Detail += ". The client closed the connection without saying why. Clients do that if the server is too slow," +
 			" and Node.js also if it rejects the server's certificate"
 	case main.Error != "":
-		fact.Detail += ". The most common error was: " + main.Error
+		finding.Detail += ". The most common error was: " + main.Error
 	}
-	fact.Detail += "."
-	return fact
+	finding.Detail += "."
+	return e
 }
-
-// IsOfHandshakes reports whether the fact counts handshakes that weren't finished.
-func (f *Fact) IsOfHandshakes() bool { return f.Kind == "clients" && f.Place == failedHandshake }
 
 // Peak is the most connections that a client had on all nodes together.
 type Peak struct {
@@ -236,15 +234,15 @@ func (all Slots) Peaks() map[string]Peak {
 	return peaks
 }
 
-// piledUpConnections returns one fact for all clients whose connections kept growing.
-func (all Slots) piledUpConnections() []Fact {
-	fact := Fact{Kind: "connections", Link: Link{"Show the clients", "clients"}}
+// piledUpConnections returns one episode for all clients whose connections kept growing.
+func (all Slots) piledUpConnections() []*problems.Episode {
+	e, finding := problems.Detected("connections", "Connections piled up", "", "")
 	peaks, counts := all.Peaks(), map[string]int{}
 	for client, p := range peaks {
 		keptGrowing := p.rises >= pileUpRises && p.Count >= pileUpFactor*p.first
 		cameAtOnce := p.Count > suddenFactor*p.before[0]
 		if keptGrowing && !cameAtOnce && p.Count >= minPileUp {
-			fact.Add(Occurrence{From: p.began, To: p.At})
+			e.Add(units.Span{From: p.began, To: p.At}, 0)
 			counts[client] = p.Count
 		}
 	}
@@ -255,9 +253,10 @@ func (all Slots) piledUpConnections() []Fact {
 	for _, client := range ByCount(counts) {
 		growths = append(growths, fmt.Sprintf("from %d to %d for %s", peaks[client].first, counts[client], client))
 	}
-	fact.Headline = Count(len(counts), "client") + " kept opening more connections"
-	fact.Detail = "Open connections grew " + List(growths) + "."
-	fact.Title, fact.Where, fact.Summary = "Connections piled up", ByCount(counts)[0], fact.Detail
-	fact.Links = []Link{fact.Link}
-	return []Fact{fact}
+	finding.Headline = problems.Counted(len(counts), "client") + " kept opening more connections"
+	finding.Detail = "Open connections grew " + problems.List(growths) + "."
+	finding.Where, finding.Summary = ByCount(counts)[0], finding.Detail
+	finding.Link = problems.PageLink{Text: "Show the clients", Page: "clients"}
+	finding.Links = []problems.PageLink{finding.Link}
+	return []*problems.Episode{e}
 }

@@ -1,23 +1,25 @@
 package recent
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 const (
 	// A slot is slow if its typical time is slowFactor times the usual one. It takes minSlowSlots of them, with at most slowPause
-	// between two, to make a fact. So the occasional slow sync of a busy machine isn't one.
+	// between two, to make a problem. So the occasional slow sync of a busy machine isn't one.
 	slowFactor   = 4
 	minSlowSlots = 3
 	slowPause    = 15 * time.Second
 
-	// hungSync is how long a single write must take to be a fact.
+	// hungSync is how long a single write must take to be a problem.
 	hungSync = 5 * time.Second
-	// minStall is how long a process must stand still to be a fact.
+	// minStall is how long a process must stand still to be a problem.
 	minStall = 2 * time.Second
 	// maxDelay is how long the leader may need to get a node's measurements. Shorter gaps aren't reported.
 	maxDelay = 25 * time.Second
@@ -39,25 +41,25 @@ var (
 	commits = measure{func(s *Slot) Timing { return s.Commits }, 80 * time.Millisecond, 500 * time.Millisecond}
 )
 
-// Facts returns what the nodes have seen since a time. It compares with the earlier slots.
-func (all Slots) Facts(from units.Millis) []Fact {
+// Episodes returns what the nodes have seen since a time. It compares with the earlier slots.
+func (all Slots) Episodes(from units.Millis) []*problems.Episode {
 	current := all.Since(from)
-	facts := slices.Concat(current.failedClients(), current.piledUpConnections())
+	found := slices.Concat(current.failedClients(), current.piledUpConnections())
 	slowCommits := commits.slowSlots(all).Since(from)
 	unexplained := slowCommits
 	for _, node := range current.nodes() {
 		own := all.of(node)
-		facts = append(facts, own.Since(from).stalls()...)
+		found = append(found, own.Since(from).stalls()...)
 		slow := own.slowWrites().Since(from)
 		if len(slow) > 0 {
-			facts = append(facts, slowDisk(all, slow, slowCommits))
+			found = append(found, slowDisk(all, slow, slowCommits))
 			unexplained = slices.DeleteFunc(slices.Clone(unexplained), slow.touches)
 		}
 	}
 	if len(unexplained) >= minSlowSlots {
-		facts = append(facts, slowReplication(all, unexplained))
+		found = append(found, slowReplication(all, unexplained))
 	}
-	return facts
+	return found
 }
 
 // usual returns the lower quartile of the typical times below the ceiling, so that even a long incident doesn't change it. It is 0 if unknown.
@@ -104,11 +106,11 @@ func (m measure) figures(slow, all Slots) string {
 	}
 	slices.Sort(means)
 	mean := means[len(means)/2] // the many quick writes at both ends of an incident would hide its size
-	text := "about " + Spoken(mean)
+	text := "about " + problems.Spoken(mean)
 	if usual := m.usual(all); usual > 0 && 2*usual <= mean {
-		text += " instead of " + Spoken(usual)
+		text += " instead of " + problems.Spoken(usual)
 	}
-	return text + ", and up to " + Spoken(longest)
+	return text + ", and up to " + problems.Spoken(longest)
 }
 
 // slowWrites returns the slots of one node in which its disk was slow or hung. A write also seems to hang while the process
@@ -129,27 +131,26 @@ func (all Slots) touches(s *Slot) bool {
 	return slices.ContainsFunc(all, func(other *Slot) bool { return max(s.number()-other.number(), other.number()-s.number()) <= 1 })
 }
 
-// fact begins the fact about some slow slots. Its link shows their last series.
-func (all Slots) fact(kind, headline string) Fact {
+// episode begins the episode of some slow slots. Its link shows their last series.
+func (all Slots) episode(kind, title, node, headline string) (*problems.Episode, *problems.Finding) {
 	rounded := func(at units.Millis) units.Millis { return units.UnixMillis(at.Time().Truncate(SlotTime)) }
-	f, series := Fact{Kind: kind}, 0
+	e, f := problems.Detected(kind, title, node, "")
+	var starts []units.Millis // of the series
 	for _, s := range all {
-		if s.From-f.To > units.MillisOf(slowPause) {
-			f.From = rounded(s.From)
-			series++
+		if len(starts) == 0 || s.From-e.To > units.MillisOf(slowPause) {
+			starts = append(starts, rounded(s.From))
 		}
-		f.Add(Occurrence{From: rounded(s.From), To: rounded(s.To)})
+		e.Add(units.Span{From: rounded(s.From), To: rounded(s.To)}, 0)
 	}
-	f.LinkTo("Show the effect", "requests")
-	f.From, f.Headline = rounded(all[0].From), headline+Repeatedly(series)
-	return f
+	f.Headline = headline + problems.Repeatedly(len(starts))
+	f.LinkTo(units.Span{From: starts[len(starts)-1], To: e.To}, "Show the effect", "requests")
+	return e, f
 }
 
-func slowDisk(all, slow, slowCommits Slots) Fact {
+func slowDisk(all, slow, slowCommits Slots) *problems.Episode {
 	node := slow[0].Node
-	f := slow.fact("disk", "The disk of "+nodeName(node)+" was slow")
+	e, f := slow.episode("disk", "Slow disk", node, "The disk of "+nodeName(node)+" was slow")
 	f.Detail = "Writes took " + syncs.figures(slow, all.of(node)) + "."
-	f.Name("Slow disk", node, "")
 	f.Summary = f.Detail
 	meanwhile := slices.DeleteFunc(slices.Clone(slowCommits), func(s *Slot) bool { return !slow.touches(s) })
 	if len(meanwhile) == 0 { // after an hour, slow commits are the usual ones
@@ -163,7 +164,7 @@ func slowDisk(all, slow, slowCommits Slots) Fact {
 	case !wasLeader:
 		f.Detail += " It was a follower, which delays locks only if the majority needs it."
 	}
-	return f
+	return e
 }
 
 // waitedForOwnDisk reports whether a leader's commits took about as long as its slow writes.
@@ -177,10 +178,9 @@ func commitText(slow, all Slots) string {
 	return "A single commit took " + commits.figures(slow, all) + ". Every acquire and release waits for its own commit, and for any earlier ones."
 }
 
-func slowReplication(all, slow Slots) Fact {
+func slowReplication(all, slow Slots) *problems.Episode {
 	last := slow[len(slow)-1]
-	f := slow.fact("commits", "Commits were slow on "+nodeName(last.Node))
-	f.Name("Slow commits", last.Node, "")
+	e, f := slow.episode("commits", "Slow commits", last.Node, "Commits were slow on "+nodeName(last.Node))
 	f.SlowsCommits = true
 	f.Summary = "A commit took " + commits.figures(slow, all) + "."
 	f.Detail = commitText(slow, all) + " No slow disk was recorded, so check the CPU load"
@@ -188,28 +188,27 @@ func slowReplication(all, slow Slots) Fact {
 		f.Detail += " and the network between the nodes"
 	}
 	f.Detail += "."
-	return f
+	return e
 }
 
-// stalls returns one fact for the times in which a node's process didn't run.
-func (all Slots) stalls() []Fact {
-	f := Fact{Kind: "stall"}
+// stalls returns one episode for the times in which a node's process didn't run.
+func (all Slots) stalls() []*problems.Episode {
+	e, f := problems.Detected("stall", "Server stood still", all[0].Node, "time")
 	var sum Timing
 	for _, s := range all {
 		if s.Stall >= minStall {
-			f.Add(Occurrence{s.Resumed - units.MillisOf(s.Stall), s.Resumed, 1})
+			e.Add(units.Span{From: s.Resumed - units.MillisOf(s.Stall), To: s.Resumed}, 1)
 			sum.add(Timing{1, s.Stall, s.Stall})
 		}
 	}
 	if sum.Count == 0 {
 		return nil
 	}
-	f.Name("Server stood still", all[0].Node, "time")
-	f.Summary = "Its process didn't run for up to " + Spoken(sum.Longest) + "."
-	f.Headline = "The process of " + nodeName(all[0].Node) + " stood still" + Repeatedly(sum.Count)
-	f.Detail = fmt.Sprintf("It didn't run for up to %s. It may have been paused, or short of CPU time or memory.", Spoken(sum.Longest))
-	f.LinkTo("Show the history", "history")
-	return []Fact{f}
+	f.Summary = "Its process didn't run for up to " + problems.Spoken(sum.Longest) + "."
+	f.Headline = "The process of " + nodeName(all[0].Node) + " stood still" + problems.Repeatedly(sum.Count)
+	f.Detail = fmt.Sprintf("It didn't run for up to %s. It may have been paused, or short of CPU time or memory.", problems.Spoken(sum.Longest))
+	f.LinkTo(e.Span, "Show the history", "history")
+	return []*problems.Episode{e}
 }
 
 // WasShutDown reports whether a node that went missing at some time had announced that.
@@ -222,16 +221,33 @@ func (all Slots) WasShutDown(node string, at units.Millis) bool {
 // MayHaveForgotten reports whether the slot that WasShutDown needs for a time may have expired by now.
 func MayHaveForgotten(at, now units.Millis) bool { return now-at >= units.MillisOf(Kept-noticedWithin) }
 
+// Gap is a time in which problems may be missing from a list.
+type Gap struct {
+	From units.Millis `json:"from_ms"`
+	To   units.Millis `json:"to_ms"`
+	Text string       `json:"text"`
+	// OfNodes means that only the nodes' own measurements are missing.
+	OfNodes bool `json:"-"`
+}
+
+// nodeName names a node within a sentence.
+func nodeName(id string) string {
+	if id == "" {
+		return "the server"
+	}
+	return "node " + id
+}
+
 // Gaps returns for each of the nodes from when to when its slots are missing in a range. Nodes with the same times share a gap.
 // A planned restart doesn't count.
 func (all Slots) Gaps(nodes []string, from, to units.Millis) []Gap {
 	gaps, names := []Gap{}, map[Gap][]string{}
 	for _, node := range nodes {
-		var missing Fact
+		var missing units.Span
 		known, allowed := from, maxDelay
 		for _, s := range append(all.of(node), &Slot{From: to, To: to}) {
 			if s.From-known > units.MillisOf(allowed) {
-				missing.Cover(known, s.From)
+				missing = units.Span{From: cmp.Or(missing.From, known), To: s.From}
 			}
 			known, allowed = max(known, s.To), maxDelay
 			if s.ShutDown {
@@ -245,7 +261,7 @@ func (all Slots) Gaps(nodes []string, from, to units.Millis) []Gap {
 		names[gap] = append(names[gap], nodeName(node))
 	}
 	for i, gap := range gaps {
-		gaps[i].Text = "Stalls, slow disks and failed connections aren't known for " + List(names[gap]) + "."
+		gaps[i].Text = "Stalls, slow disks and failed connections aren't known for " + problems.List(names[gap]) + "."
 	}
 	return gaps
 }

@@ -48,7 +48,7 @@ func halfHour(inject func(i int, a, b *Slot)) (all Slots) {
 	return all
 }
 
-func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
+func TestEachIncidentIsOneEpisodeTenMinutesLater(t *testing.T) {
 	for want, inject := range map[string]func(i int, a, b *Slot){
 		"The disk of node a was slow: Writes took about 156 ms instead of 6 ms": func(_ int, a, _ *Slot) {
 			a.Syncs, a.Commits = steady(60, 156*ms), steady(60, 170*ms)
@@ -72,16 +72,16 @@ func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
 		},
 	} {
 		all := halfHour(inject)
-		facts := all.Facts(start + units.MillisOf(Window))
-		if len(facts) != 1 || !strings.Contains(facts[0].Headline+": "+facts[0].Detail, want) {
-			t.Errorf("got %+v, want one fact with %q", facts, want)
+		found := all.Episodes(start + 15*units.MinuteMillis)
+		if len(found) != 1 || !strings.Contains(found[0].Finding.Headline+": "+found[0].Finding.Detail, want) {
+			t.Errorf("got %+v, want one episode with %q", found, want)
 			continue
 		}
 		const began, ended = start + incident*10_000, start + (incident+6)*10_000
-		if f := facts[0]; f.From < began || f.From > began+10_000 || f.To != ended {
+		if f := found[0]; f.From < began || f.From > began+10_000 || f.To != ended {
 			t.Errorf("%s: got the time %d to %d, want %d to %d", want, f.From, f.To, int64(began), int64(ended))
 		}
-		if later := all.Facts(ended); len(later) > 0 {
+		if later := all.Episodes(ended); len(later) > 0 {
 			t.Errorf("after its time, got %+v", later)
 		}
 	}
@@ -89,9 +89,9 @@ func TestEachIncidentIsOneFactTenMinutesLater(t *testing.T) {
 
 func TestBusyMachineShowsNoProblem(t *testing.T) {
 	all := halfHour(func(int, *Slot, *Slot) {})
-	facts, gaps := all.Facts(start), all.Gaps([]string{"a", "b"}, start, start+1_811_000)
-	if len(facts)+len(gaps) > 0 {
-		t.Errorf("got %+v and %+v", facts, gaps)
+	found, gaps := all.Episodes(start), all.Gaps([]string{"a", "b"}, start, start+1_811_000)
+	if len(found)+len(gaps) > 0 {
+		t.Errorf("got %+v and %+v", found, gaps)
 	}
 }
 
@@ -104,8 +104,8 @@ func TestOnlyLastingGrowthIsALeak(t *testing.T) {
 		{50, 55, 60, 65, 70, 75}: 0,
 	} {
 		all := halfHour(func(i int, a, _ *Slot) { a.Open["10.0.0.8"] = counts[i] })
-		if facts := all.Facts(start); len(facts) != want {
-			t.Errorf("%v: got %+v", counts, facts)
+		if found := all.Episodes(start); len(found) != want {
+			t.Errorf("%v: got %+v", counts, found)
 		}
 	}
 }
@@ -194,9 +194,9 @@ func TestADiskThatIsAlwaysSlowStillDelaysTheCommits(t *testing.T) {
 		for _, s := range all.of("a") {
 			s.Syncs, s.Commits = steady(20, 400*ms), steady(20, commit)
 		}
-		facts := all.Facts(start)
-		if len(facts) != 1 || facts[0].SlowsCommits != want || strings.Contains(facts[0].Summary, "instead") {
-			t.Errorf("with commits of %v: got %+v", commit, facts)
+		found := all.Episodes(start)
+		if len(found) != 1 || found[0].Finding.SlowsCommits != want || strings.Contains(found[0].Finding.Summary, "instead") {
+			t.Errorf("with commits of %v: got %+v", commit, found)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 
@@ -36,11 +37,31 @@ type survey struct {
 	counts *apitypes.CauseCounts
 	// explained has the keys whose holders and waiters an earlier item explains.
 	explained map[string]bool
+	// isComplete means that no list is shortened.
+	isComplete bool
+}
+
+// most returns how many items a list with some limit may have.
+func (s *survey) most(limit int) int {
+	if s.isComplete {
+		return math.MaxInt
+	}
+	return limit
 }
 
 // AttentionOf lists what is wrong with the server, and with the keys of a scope. allClear is what it says if nothing is.
 func AttentionOf(p *Present, within scope.Scope, allClear string) *apitypes.Attention {
-	s := survey{Present: p, within: within, items: []apitypes.Concern{}, explained: map[string]bool{}}
+	return (&survey{Present: p, within: within}).attention(allClear)
+}
+
+// CompleteAttentionOf is AttentionOf with an item for every job, key and namespace that has a problem.
+func CompleteAttentionOf(p *Present, within scope.Scope) *apitypes.Attention {
+	return (&survey{Present: p, within: within, isComplete: true}).attention("")
+}
+
+func (s *survey) attention(allClear string) *apitypes.Attention {
+	p := s.Present
+	s.items, s.explained = []apitypes.Concern{}, map[string]bool{}
 	h := &p.Health
 	isElsewhere := func(n apitypes.Notice) bool { return isAboutNodes(n) || n.HasCause(causeDeadlock) }
 	s.addNodes(h, p.Clustered)
@@ -66,7 +87,7 @@ func AttentionOf(p *Present, within scope.Scope, allClear string) *apitypes.Atte
 
 // addRest adds the item that stands for those beyond maxConcerns. what is a plural.
 func (s *survey) addRest(kind string, total int, severe bool, what string, link apitypes.PageLink) {
-	if total <= maxConcerns {
+	if total <= s.most(maxConcerns) {
 		return
 	}
 	s.items = append(s.items, apitypes.Concern{
@@ -129,7 +150,7 @@ func (s *survey) addDeadlocks() {
 			s.explained[step.Holds] = true
 		}
 		total++
-		if total <= maxConcerns {
+		if total <= s.most(maxConcerns) {
 			s.items = append(s.items, s.deadlockConcern(cycle))
 		}
 	}
@@ -184,7 +205,7 @@ func (s *survey) addNearQuotas() {
 	fullness := func(n apitypes.Namespace) float64 { return max(n.Locks.Ratio(), n.Waiters.Ratio()) }
 	near := slices.DeleteFunc(slices.Clone(s.Namespaces), func(n apitypes.Namespace) bool { return fullness(n) < nearQuota || !s.within.Contains(n.Prefix) })
 	slices.SortStableFunc(near, func(x, y apitypes.Namespace) int { return cmp.Compare(fullness(y), fullness(x)) })
-	for _, n := range near[:min(len(near), maxConcerns)] {
+	for _, n := range near[:min(len(near), s.most(maxConcerns))] {
 		quota, what := n.Locks, "locks"
 		if n.Waiters.Ratio() > n.Locks.Ratio() {
 			quota, what = n.Waiters, "waiters"

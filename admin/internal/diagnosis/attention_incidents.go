@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // maxIncidents is how many open incidents the attention names. One more item counts the rest.
@@ -21,16 +21,17 @@ func (s *survey) addIncidents(list []*jobs.Status, now time.Time) {
 	for i, t := range groups {
 		s.counts.Incidents++
 		s.counts.Jobs += len(t.Jobs)
-		if i >= maxIncidents {
+		if i >= s.most(maxIncidents) {
 			continue
 		}
 		c := s.groupConcern(t, list, now)
 		c.Severe, c.Headline = true, t.Headline(list)
-		c.Incident = &apitypes.OpenIncident{ID: t.ID, Since: beginningOf(t), Jobs: len(t.Jobs)}
+		c.Keys, c.Since = namesOf(t.Jobs, keyOf), beginningOf(t)
+		c.Incident = &apitypes.OpenIncident{ID: t.ID, Since: c.Since, Jobs: len(t.Jobs)}
 		s.items = append(s.items, c)
 	}
 
-	if len(groups) > maxIncidents {
+	if len(groups) > s.most(maxIncidents) {
 		s.items = append(s.items, apitypes.Concern{
 			Kind: "job", Label: fmt.Sprintf("%d more", len(groups)-maxIncidents), Severe: true, Title: "More incidents",
 			Lines: oneLine("", "only %d of %d open incidents are shown", maxIncidents, len(groups)), Links: []apitypes.PageLink{showJobs},
@@ -99,7 +100,7 @@ func failingLineConcern(t *jobs.IncidentGroup) apitypes.Concern {
 	}
 	example := keyPage("run", alike[0].Key) + "&token=" + decimal(alike[0].LastFailure.Token)
 	c.Links = append(c.Links, apitypes.PageLink{Text: "Show a run", Page: example})
-	c.Run = recent.Run{Key: alike[0].Key, Token: alike[0].LastFailure.Token}
+	c.Run = problems.Run{Key: alike[0].Key, Token: alike[0].LastFailure.Token}
 	return c
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // itemsPerTurn is how many locked jobs, groups or watched jobs are listed before it is the turn of the next kind.
@@ -38,7 +38,7 @@ func (s *survey) addJobs() {
 	slices.SortFunc(others, compareUrgency)
 	others = inTurns(others, func(j *jobs.Status) []*jobs.Status { return []*jobs.Status{j} })
 	s.counts.Others = len(others)
-	for _, j := range others[:min(len(others), maxConcerns)] {
+	for _, j := range others[:min(len(others), s.most(maxConcerns))] {
 		s.items = append(s.items, s.jobConcern(j, now))
 	}
 	s.addRest("job", len(others), false, "jobs with a problem but no incident", showJobs)
@@ -85,7 +85,7 @@ func inTurns[T any](causes []T, jobsOf func(T) []*jobs.Status) []T {
 func (s *survey) jobConcern(status *jobs.Status, now time.Time) apitypes.Concern {
 	record := status.Job
 	j := jobs.Explained(record, now, s.Causes)
-	c := apitypes.Concern{Kind: "job", Key: j.Key, Who: j.Label}
+	c := apitypes.Concern{Kind: "job", Key: j.Key, Who: j.Label, Since: jobs.Time(record.LastSuccess.Start)}
 	c.SetJobState(j.State)
 	if j.Label != "" {
 		c.Headline = fmt.Sprintf("job %s is %s", jobs.Title(record), c.Label)
@@ -111,7 +111,7 @@ func (s *survey) jobConcern(status *jobs.Status, now time.Time) apitypes.Concern
 		c.Stop = s.stopTargetOfRun(record)
 	case j.State == jobs.Failing && j.LastFailure != nil && j.LastFailure.Token != "":
 		c.Lines = oneLine(topic, "%s (on %s, %s ago)", text, j.LastFailure.Host, age(now.Sub(j.LastFailure.End)))
-		c.Links, c.Run = runLink(j.LastFailure.Token), recent.Run{Key: j.Key, Token: record.LastFailure.Token}
+		c.Links, c.Run = runLink(j.LastFailure.Token), problems.Run{Key: j.Key, Token: record.LastFailure.Token}
 		c.Pause = &apitypes.PauseTarget{Key: j.Key, Watched: j.Watched}
 	case !j.State.Bad():
 		c.Lines = oneLine(explain.Incidents, "its state is now %q, but the incident is still open", j.State.Words())
@@ -164,6 +164,7 @@ func machineConcern(machine string) apitypes.Concern {
 
 func machineFlag(machine string) string { return "--machine " + display.ShellWord(machine) }
 
+func keyOf(j *jobs.Status) string     { return j.Key }
 func lineOf(j *jobs.Status) string    { return j.ShortName() }
 func machineOf(j *jobs.Status) string { return j.Machine }
 

@@ -45,7 +45,7 @@ func (s *survey) addQueues() {
 			continue
 		}
 		total++
-		if total <= maxConcerns {
+		if total <= s.most(maxConcerns) {
 			s.items = append(s.items, s.queueConcern(&w))
 		}
 	}

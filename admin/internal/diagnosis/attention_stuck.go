@@ -19,7 +19,7 @@ func (s *survey) addStuckLocks() {
 		}
 		s.explained[key] = true
 		total++
-		if total <= maxConcerns {
+		if total <= s.most(maxConcerns) {
 			s.items = append(s.items, s.stuckConcern(&l))
 		}
 	}
@@ -33,7 +33,7 @@ func (s *survey) stuckConcern(l *stuck.Lock) apitypes.Concern {
 	c := apitypes.Concern{Kind: "queue", Label: "stuck", Severe: l.Alerts(), Key: k.Key, Title: "Stuck lock"}
 	c.Lines = []apitypes.Notice{{Topic: explain.StuckLock, Message: l.Describe(), Hint: stuck.Advice}}
 	c.Links = []apitypes.PageLink{{Text: "Show the lock", Page: keyPage("key", k.Key)}}
-	c.Who, c.StuckSince = grouping.Client(k.Holder), l.First
+	c.Who, c.Since = grouping.Client(k.Holder), l.First
 	c.Programs = slices.Clone(l.Programs)
 	if holder := grouping.ProgramOf(k.Holder); !slices.Contains(c.Programs, holder) {
 		c.Programs = append(c.Programs, holder)

@@ -25,7 +25,7 @@ type Present struct {
 	Connections apitypes.Quota
 	Namespaces  []apitypes.Namespace
 
-	// These look up details for the few items that are shown, because collecting them for all keys would be too slow.
+	// These look up details for the keys that have a problem, because collecting them for all keys would be too slow.
 	Key    func(key string) service.Key
 	IsJob  func(key string) bool
 	Causes jobs.Causes

@@ -88,11 +88,10 @@ func (e *Evidence) Judge(at, now units.Millis) *problems.Verdict {
 	in.Incomplete = slices.Concat(unseen, e.missing, spansOf(logged.Omitted))
 
 	found, omitted := problems.Judge(in)
-	for i := range v.Facts {
-		f := &v.Facts[i]
-		mayLackCause := f.Kind == "outage" && len(e.past.Nodes) > 1 && now-f.To < copyDelay
+	for _, f := range v.found {
+		mayLackCause := f.Finding.Kind == "outage" && len(e.past.Nodes) > 1 && now-f.To < copyDelay
 		if f.To >= recent.From && !mayLackCause {
-			found = append(found, problems.EpisodeOf(f))
+			found = append(found, f.Stored())
 		}
 	}
 	verdict := &problems.Verdict{Episodes: found, Final: recent, Incomplete: append(in.Incomplete, omitted...)}

@@ -12,7 +12,6 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // losses records events of the key "k", and judges them. It needs a synctest bubble.
@@ -118,7 +117,7 @@ func TestAReleaseByAnotherClientCountsOnlyIfTheHolderStillUsedItsLock(t *testing
 
 func TestAForcedReleaseNamesTheAdminWhoCausedIt(t *testing.T) {
 	did := func(user, what, key string, second int) action {
-		return action{events.Operator{User: user, Action: what}, recent.Occurrence{From: atSecond(second)}, key}
+		return action{events.Operator{User: user, Action: what}, units.Span{From: atSecond(second)}, key}
 	}
 	forced := did("alice", "force-release", "k", 100)
 	for name, c := range map[string]struct {

@@ -159,7 +159,7 @@ func (e *Evidence) addGap(
 
 // pausesDuring returns a job's pauses that reach into a span, the oldest first.
 func (v *review) pausesDuring(key string, s units.Span) []action {
-	return filtered(v.pauses[key], func(a action) bool { return a.Overlaps(s.From, s.To) })
+	return filtered(v.pauses[key], func(a action) bool { return a.Overlaps(s) })
 }
 
 func (a action) cause() *problems.Cause {

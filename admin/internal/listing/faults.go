@@ -2,40 +2,17 @@ package listing
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // This file tells the engine about the server's faults and about deadlocks, and adds their harm to their rows.
 
-// faultKindOf returns the kind of cause that a detector's fact is for the clients' harm, or "".
-func faultKindOf(f *recent.Fact) problems.CauseKind {
-	switch {
-	case f.Kind == "outage", f.Kind == "stall":
-		return problems.Outage
-	case f.Kind == "deadlock":
-		return problems.Deadlock
-	case f.SlowsCommits:
-		return problems.SlowCommits
-	}
-	return ""
-}
-
-// causeOf returns the cause that selects the advice for a detector's fact, or "".
-func causeOf(f *recent.Fact) problems.CauseKind {
-	switch {
-	case f.Kind == "outage" && f.Place != "":
-		return problems.LostMajority
-	case f.Kind == "node" && !f.Neutral:
-		return problems.NodeDown
-	}
-	return faultKindOf(f)
-}
+// sameTime is how far apart two measurements of one moment can be.
+const sameTime = 30 * units.SecondMillis
 
 // faults returns the times in which the server or a deadlock kept clients waiting. They include planned restarts.
 func (v *review) faults() (list []problems.Fault) {
@@ -43,11 +20,11 @@ func (v *review) faults() (list []problems.Fault) {
 	for _, o := range v.past.Outages {
 		times[problems.Outage] = append(times[problems.Outage], units.Span{From: o.From.Millis(), To: o.To.Millis()})
 	}
-	for _, f := range v.Facts {
-		kind := faultKindOf(&f)
-		for _, o := range f.Occurrences {
-			if f.Kind != "stall" || v.wasLeader(f.Where, o) {
-				times[kind] = append(times[kind], units.Span{From: o.From, To: o.To})
+	for _, e := range v.found {
+		f := e.Finding
+		for _, c := range e.Counts {
+			if f.Kind != "stall" || v.wasLeader(f.Where, c.Span) {
+				times[f.Fault()] = append(times[f.Fault()], c.Span)
 			}
 		}
 	}
@@ -55,16 +32,15 @@ func (v *review) faults() (list []problems.Fault) {
 		list = append(list, problems.FaultsOf(kind, times[kind])...)
 	}
 	for _, e := range v.eventsOf(events.Deadlock) {
-		during := units.Span{From: timeOf(e).From, To: timeOf(e).To}
-		list = append(list, problems.Fault{Span: during, Kind: problems.Deadlock, Keys: namesIn(stepsOf(e), keyOf)})
+		list = append(list, problems.Fault{Span: timeOf(e), Kind: problems.Deadlock, Keys: namesIn(stepsOf(e), keyOf)})
 	}
 	return list
 }
 
 // wasLeader reports whether a node was serving when its stall began. A single server has no ID.
-func (v *review) wasLeader(node string, stall recent.Occurrence) bool {
+func (v *review) wasLeader(node string, stall units.Span) bool {
 	return node == "" || slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool {
-		return t.Node == node && stall.Overlaps(t.From.Millis(), t.Until.Millis()+units.MillisOf(noticeTime))
+		return t.Node == node && stall.Overlaps(units.Span{From: t.From.Millis(), To: t.Until.Millis() + units.MillisOf(noticeTime)})
 	})
 }
 
@@ -80,81 +56,89 @@ func (e *Evidence) victimsAmong(holds []*problems.Hold) map[uint64]bool {
 	return victims
 }
 
-// addHarms adds to the detectors' rows the harm that each has caused, even if that came after the listing's range.
-func (l *Listing) addHarms(detected []*entry) {
-	taken := groupBy(l.episodes, func(e *problems.Episode) *entry { return faultBehind(e, detected) })
+// problems returns the detectors' problems with their harm, even if that came after the range, and what remains of
+// the judged ones.
+func (l *Listing) problems() []*problems.Problem {
+	faults := l.faults()
+	taken := groupBy(l.episodes, func(e *problems.Episode) *problems.Problem { return faultBehind(e, faults) })
 	losses := filtered(l.episodes, func(e *problems.Episode) bool { return e.Symptom == problems.Lost })
-	for _, fault := range detected {
-		fault.addHarm(taken[fault], l.Now)
-		if fault.Kind == "outage" && !slices.ContainsFunc(losses, fault.precedes) {
-			fault.addSentence("No lock is known to have been lost.")
-		}
-	}
-}
-
-// withoutFaults returns what remains of the judged problems beside the detectors' rows. Safety findings and jobs keep
-// their own rows, although their lost locks count for the fault too.
-func (l *Listing) withoutFaults(detected []*entry) (remaining []*problems.Problem) {
+	list := slices.Clone(faults)
 	for _, p := range l.judged {
-		keepsRow := p.IsSafety() || p.Has(func(e *problems.Episode) bool { return e.Symptom.IsOfJob() })
-		rest := p.Only(func(e *problems.Episode) bool { return keepsRow || faultBehind(e, detected) == nil })
-		if rest != nil && rest.IsHarmless() == p.IsHarmless() {
-			remaining = append(remaining, rest)
+		if rest := withoutFaults(p, faults); rest != nil {
+			list = append(list, rest)
 		}
 	}
-	return remaining
+	for _, fault := range faults {
+		fault.Parts = append(fault.Parts, problems.PartsOf(taken[fault])...)
+		isAfter := func(loss *problems.Episode) bool { return precedes(fault, loss) }
+		fault.HasNoLosses = fault.Main().Finding.Kind == "outage" && !slices.ContainsFunc(losses, isAfter)
+	}
+	return list
 }
 
-// faultBehind returns the row of the fault that has caused an episode, or nil. It prefers an outage to a stall.
-func faultBehind(e *problems.Episode, detected []*entry) *entry {
+// faults gives one incident one problem. An interruption includes the nodes that stood still or were down only at that
+// time, and the slow commits and abandoned handshakes of its recovery. A node that was down includes its own stalls.
+func (l *Listing) faults() (list []*problems.Problem) {
+	for _, part := range l.findings {
+		list = append(list, &problems.Problem{Parts: []problems.Part{part}})
+	}
+	for _, kind := range []string{"outage", "node"} {
+		for _, whole := range filtered(list, func(p *problems.Problem) bool { return p.Main().Finding.Kind == kind }) {
+			list = slices.DeleteFunc(list, func(p *problems.Problem) bool {
+				isPart := !p.IsCurrent(l.Now) && !whole.IsHarmless() && isPartOf(p.Parts[0], whole.Parts[0])
+				if isPart {
+					whole.Parts = append(whole.Parts, p.Parts...)
+				}
+				return isPart
+			})
+		}
+	}
+	return list
+}
+
+func isPartOf(part, whole problems.Part) bool {
+	f, of := part[0].Finding, whole[0].Finding
+	comesWithOutages := f.Kind == "node" || f.Kind == "stall" || f.Kind == "commits" || f.Place == problems.FailedHandshake
+	isOwnStall := f.Kind == "stall" && f.Where == of.Where
+	isAtOtherTime := func(c problems.Count) bool {
+		return !slices.ContainsFunc(whole.Counts(), func(w problems.Count) bool {
+			return c.From >= w.From-sameTime && c.To <= w.To+sameTime
+		})
+	}
+	return (of.Kind == "outage" && comesWithOutages || isOwnStall) && !slices.ContainsFunc(part.Counts(), isAtOtherTime)
+}
+
+// withoutFaults returns what remains of a judged problem beside the faults, or nil. Safety findings and jobs keep
+// their own rows, although their lost locks count for the fault too.
+func withoutFaults(p *problems.Problem, faults []*problems.Problem) *problems.Problem {
+	if p.IsSafety() || p.Has(func(e *problems.Episode) bool { return e.Symptom.IsOfJob() }) {
+		return p
+	}
+	return p.Without(func(e *problems.Episode) bool { return faultBehind(e, faults) != nil })
+}
+
+// faultBehind returns the fault that has caused an episode, or nil. It prefers an outage to a stall.
+func faultBehind(e *problems.Episode, faults []*problems.Problem) (found *problems.Problem) {
 	isOfDeadlock := e.Cause.Kind == problems.Deadlock && e.Symptom.IsWaiting()
 	if !e.IsOfFault() && !isOfDeadlock {
 		return nil
 	}
-	var found *entry
-	for _, fault := range detected {
-		hasItsKey := func(key string) bool { return hasKey(fault.Keys, key) }
-		if isOfDeadlock && !slices.ContainsFunc(e.Keys, hasItsKey) {
-			continue
-		}
-		hasItsCommits := fault.SlowsCommits && e.Cause.Kind == problems.SlowCommits // as an outage can have
-		isOfKind := faultKindOf(&fault.Fact) == e.Cause.Kind || hasItsCommits
-		if isOfKind && fault.precedes(e) && (found == nil || fault.Kind == "outage") {
+	sharesKey := func(other *problems.Episode) bool { return slices.ContainsFunc(e.Keys, other.HasKey) }
+	for _, fault := range faults {
+		f := fault.Main().Finding
+		isOfKind := f.Fault() == e.Cause.Kind || e.Cause.Kind == problems.SlowCommits && fault.Has(slowsCommits)
+		isOnItsKeys := !isOfDeadlock || fault.Has(sharesKey)
+		if isOfKind && isOnItsKeys && precedes(fault, e) && (found == nil || f.Kind == "outage") {
 			found = fault
 		}
 	}
 	return found
 }
 
+func slowsCommits(e *problems.Episode) bool { return e.Finding != nil && e.Finding.SlowsCommits }
+
 // precedes reports whether a fault happened during an episode, or just before it.
-func (e *entry) precedes(harm *problems.Episode) bool {
-	return e.HappenedIn(harm.From-sameTime, harm.To)
-}
-
-// addHarm puts a fault's lost locks into its summary, and each pattern's waiting into its detail.
-func (e *entry) addHarm(episodes []*problems.Episode, now units.Millis) {
-	var lost problems.Part
-	for _, part := range problems.PartsOf(episodes) {
-		effect := part.Fact()
-		e.AddNames(&effect)
-		e.Current = e.Current || slices.ContainsFunc(part, func(h *problems.Episode) bool { return h.IsCurrent(now) })
-		if part[0].Symptom == problems.Lost {
-			lost = part
-			continue
-		}
-		e.Detail += "\n" + effect.Where + ": " + part.Harm()
-	}
-	if lost != nil {
-		e.addSentence(lost.Losses())
-	}
-}
-
-// addSentence appends to the summary, and to the first line of the detail, which the page shows.
-func (e *entry) addSentence(text string) {
-	e.Summary += " " + text
-	first, rest, hasMore := strings.Cut(e.Detail, "\n")
-	e.Detail = first + " " + text
-	if hasMore {
-		e.Detail += "\n" + rest
-	}
+func precedes(fault *problems.Problem, harm *problems.Episode) bool {
+	during := units.Span{From: harm.From - sameTime, To: harm.To}
+	return slices.ContainsFunc(fault.Parts[0], func(e *problems.Episode) bool { return e.HappenedIn(during) })
 }

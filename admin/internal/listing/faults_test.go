@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/server"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
@@ -38,8 +39,7 @@ func TestAnOutagesRowCountsItsLostLocks(t *testing.T) {
 		"a failed job":     {[]*problems.Episode{lost, harmAt(problems.MissedRun, problems.Outage, "cart")}, cost, 2},
 		"a crash":          {[]*problems.Episode{harmAt(problems.Lost, problems.NoRenewal, "cart")}, "Down.", 2},
 	} {
-		l := &Listing{Report: recent.Report{To: 3_600_000}, judged: problems.Group(c.harms), episodes: c.harms}
-		l.Facts = []recent.Fact{pastFact("outage", 600_000, recent.Brief{Summary: "Down."})}
+		l := listingOf(0, append(c.harms, pastFinding("outage", "", 600_000))...)
 		rows := l.Problems(new(apitypes.Attention))
 		outage := rows[slices.IndexFunc(rows, func(p Problem) bool { return p.Kind == "outage" })]
 		hasNames := slices.Contains(outage.Keys, "cart") && slices.Contains(outage.Programs, "shop")
@@ -103,9 +103,9 @@ func TestAbandonedHandshakesDuringAnOutageJoinItsRow(t *testing.T) {
 func TestTheEndOfAHungRunDoesNotReplaceItsDiagnosis(t *testing.T) {
 	missed, killed := harmAt(problems.MissedRun, problems.LongHold, "upload"), harmAt(problems.FailedRun, problems.Exit, "upload")
 	killed.Noticed += 60_000
-	l := &Listing{Report: recent.Report{To: 3_600_000}, Now: 700_000}
-	l.judged = problems.Group([]*problems.Episode{killed, missed})
-	failing := apitypes.Concern{Kind: "job", Label: "failing", Key: "upload", Severe: true, Lines: oneLine("", "it failed")}
+	l := listingOf(700_000, killed, missed)
+	failing := apitypes.Concern{Kind: "job", Key: "upload", Severe: true, Lines: oneLine("", "it failed")}
+	failing.SetJobState(jobs.Failing)
 	failing.Incident = &apitypes.OpenIncident{Since: time.UnixMilli(600_000)}
 	rows := l.Problems(&apitypes.Attention{Items: []apitypes.Concern{failing}})
 	row := rows[0]
@@ -123,44 +123,29 @@ func TestTheRestartThatSetsUpAnApplianceIsPlanned(t *testing.T) {
 }
 
 func TestTheLinkOfAClosedAlertOpensItsJobsProblem(t *testing.T) {
-	l := &Listing{Report: recent.Report{To: 3_600_000}}
-	l.judged = problems.Group([]*problems.Episode{harmAt(problems.MissedRun, problems.NotStarted, "billing/tax")})
+	l := listingOf(0, harmAt(problems.MissedRun, problems.NotStarted, "billing/tax"))
 	for id, want := range map[string]bool{
 		"Job late/job/billing/tax": true, "Job late/billing/tax/job/billing/tax": true, "Job late/job/tax": false,
 	} {
-		if got := l.detectedEntry(id); (got != nil) != want {
+		if got := l.detected(id, nil); (got != nil) != want {
 			t.Errorf("%s: got %+v", id, got)
 		}
 	}
 }
 
 func TestAnOutageCountsTheLocksThatExpiredAfterTheRange(t *testing.T) {
-	l := &Listing{Report: recent.Report{To: 590_000}}
-	l.episodes = []*problems.Episode{harmAt(problems.Lost, problems.Outage, "cart")}
-	l.Facts = []recent.Fact{pastFact("outage", 590_000, recent.Brief{Summary: "Down."})}
-	if got := l.entries()[0].Summary; got != "Down. It cost 3 locks: cart, held by shop." {
+	l := listingOf(0, harmAt(problems.Lost, problems.Outage, "cart"), pastFinding("outage", "", 590_000))
+	l.To, l.judged = 590_000, nil
+	if got := l.Problems(new(apitypes.Attention))[0].Summary; got != "Down. It cost 3 locks: cart, held by shop." {
 		t.Errorf("got %q", got)
 	}
 }
 
 func TestADeadlockTakesOnlyTheWaitsForItsKeys(t *testing.T) {
 	for key, want := range map[string]int{"cart": 1, "stock": 2} {
-		harms := []*problems.Episode{harmAt(problems.Timeout, problems.Deadlock, key)}
-		l := &Listing{Report: recent.Report{To: 3_600_000}, judged: problems.Group(harms), episodes: harms}
-		l.Facts = []recent.Fact{pastFact("deadlock", 600_000, recent.Brief{Keys: []string{"cart", "order"}})}
-		if got := l.entries(); len(got) != want {
+		l := listingOf(0, harmAt(problems.Timeout, problems.Deadlock, key), pastFinding("deadlock", "", 600_000, "cart", "order"))
+		if got := l.problems(); len(got) != want {
 			t.Errorf("%s: got %d rows", key, len(got))
-		}
-	}
-}
-
-func TestAFaultsLossesFollowItsFirstLineAndKeepTheOthers(t *testing.T) {
-	for detail, want := range map[string]string{"Down.": "Down. Lost.", "Down.\nWaits.": "Down. Lost.\nWaits."} {
-		var e entry
-		e.Detail = detail
-		e.addSentence("Lost.")
-		if e.Detail != want {
-			t.Errorf("got %q, want %q", e.Detail, want)
 		}
 	}
 }

@@ -6,18 +6,16 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
-	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
-
-// maxAbsorbed is how many of the rows that a concern has absorbed its page describes.
-const maxAbsorbed = 5
 
 // Page explains one problem. Its row's chart covers only the problem's own time.
 type Page struct {
 	Problem
+	Judged      *problems.Problem // nil unless the engine has found it
 	Explanation problems.Explanation
 	Nodes       *NodeLanes // nil unless the problem is about the nodes
 	LacksHolds  bool
@@ -27,178 +25,103 @@ type Page struct {
 // so a link follows an ongoing problem to its end and ignores later repeats.
 func (s *Sources) Page(id string, during units.Span, attention *apitypes.Attention, now units.Millis) *Page {
 	l := s.listing(during, scope.Scope{}, now, false)
-	var e *entry
+	sinceLink := s.Listing(units.Span{From: min(during.From, now), To: now}, scope.Scope{}, now).subjects(attention.Items)
+	var linked *problems.Problem
 	if p := s.Store.Find(id, during); p != nil {
-		e = l.judgedEntry(cmp.Or(p.During(during), p)) // later evidence may have moved it
+		linked = cmp.Or(p.During(during), p)                       // later evidence may have moved it
+		linked = cmp.Or(withoutFaults(linked, l.faults()), linked) // one that went into a fault keeps its own page
+	} else {
+		linked = l.detected(id, sinceLink)
 	}
-	if len(attention.Items) > 0 {
-		sinceLink := s.Listing(units.Span{From: min(during.From, now), To: now}, scope.Scope{}, now)
-		e = cmp.Or(sinceLink.concernOf(id, e, attention), e)
-	}
-	if e == nil {
-		e = l.detectedEntry(id)
-	}
-	if e == nil {
+	found := presentOf(id, linked, sinceLink, now)
+	if found.Problem == nil {
 		return nil
 	}
 
-	p := &Page{Problem: e.problem(e.From, e.To), Explanation: e.explanation(now)}
-	if p.Who == "" && e.judged != nil { // the row of a job's alert names no client, but scripts read it here
-		p.Who = e.judged.Fact(now).Who
+	whole := found.Row(during, now)
+	p := &Page{Problem: l.row(found, units.Span{From: whole.From, To: whole.To}), Explanation: found.Explanation(now)}
+	if found.Main().Finding == nil {
+		p.Judged = found.Problem
 	}
 	x := &p.Explanation
-	p.LacksHolds = len(e.Keys) > 0 && x.Explained.To < s.holdsSince(now)
-	if e.From != 0 {
-		x.AddOthers(s.Store.Problems(), e.judgedIDs())
+	p.LacksHolds = len(p.Keys) > 0 && x.Explained.To < s.holdsSince(now)
+	if p.From != 0 {
+		x.AddOthers(s.Store.Problems(), found.Problem)
 	}
-	if slices.Contains([]string{"outage", "node", "nodes", "stall"}, e.Kind) {
+	if slices.Contains([]string{"outage", "node", "nodes", "stall"}, p.Kind) {
 		p.Nodes = s.nodeLanes(x.Explained, now)
 	}
 	return p
 }
 
-// judgedEntry returns the row that the list has for a problem. One that went into a fault's row keeps its own page.
-func (l *Listing) judgedEntry(p *problems.Problem) *entry {
-	alone := *l
-	alone.judged = []*problems.Problem{p}
-	for _, e := range alone.entries() {
-		if e.judged != nil {
-			return e
+// presentOf returns the list's row if a link's state lasts, or its problem goes on. Otherwise it returns the linked
+// problem, which may be nil. A link to one job never leads to the row of several, or the other way round.
+func presentOf(id string, linked *problems.Problem, list []subject, now units.Millis) subject {
+	list = filtered(list, func(s subject) bool { return s.state != nil })
+	for _, s := range list {
+		if s.state.concern != nil && (s.State.Pattern == id || namesJob(id, s.state.concern.Key)) {
+			return s
 		}
 	}
-	return &entry{Fact: p.Fact(l.Now), judged: p}
-}
-
-// concernOf returns the list's row for a concern that has the ID, or that is the present state of the linked part of
-// a judged problem. It returns nil if there is none.
-func (l *Listing) concernOf(id string, linked *entry, attention *apitypes.Attention) *entry {
-	for _, e := range l.entriesWith(attention) {
-		if e.concern == nil {
-			continue
-		}
-		own := diagnosis.FactOf(e.concern, l.Now)
-		if own.ID() == id || e.goesBackTo(linked) {
-			return e
+	isLinked := func(e *problems.Episode) bool {
+		return linked.Has(func(own *problems.Episode) bool { return own.ID == e.ID && own.Pattern == e.Pattern })
+	}
+	for _, s := range list {
+		switch {
+		case linked == nil, !s.Has(isLinked), !s.state.continues(linked, now):
+		case problems.IsOfSeveralJobs(id) == problems.IsOfSeveralJobs(s.RowID()):
+			return s
+		default:
+			return s.state.beside(linked)
 		}
 	}
-	return nil
+	return subject{Problem: linked}
 }
 
-// goesBackTo reports whether a concern's row continues a part of its problem, which isn't just an earlier repeat.
-func (e *entry) goesBackTo(linked *entry) bool {
-	if linked == nil || e.judged == nil || e.judged.ID != linked.judged.ID {
-		return false
+// detected returns the detector's problem with an ID, or else the record of the state that had it, or nil.
+func (l *Listing) detected(id string, later []subject) *problems.Problem {
+	list := l.problems()
+	for _, part := range l.findings { // an outage may have taken a node's row since somebody copied its link
+		list = append(list, &problems.Problem{Parts: []problems.Part{part}})
 	}
-	end, incident := linked.judged.End(), e.concern.Incident
-	return end >= e.judged.End() || incident != nil && end >= units.UnixMillis(incident.Since)
+	if at := slices.IndexFunc(list, func(p *problems.Problem) bool { return p.RowID() == id }); at >= 0 {
+		return list[at]
+	}
+	for _, s := range filtered(later, func(s subject) bool { return s.State == nil }) {
+		list = append(list, s.Problem)
+	}
+	isRecord := func(e *problems.Episode) bool { return isRecordOf(id, e) }
+	list = filtered(list, func(p *problems.Problem) bool { return p.Has(isRecord) })
+	harmful := filtered(list, func(p *problems.Problem) bool { return !p.IsHarmless() })
+	found := cmp.Or(append(harmful, list...)...)
+	if found != nil && found.Main().Finding == nil {
+		return found.Only(isRecord)
+	}
+	return found
 }
 
-// detectedEntry returns the row of a detector's fact, or nil.
-func (l *Listing) detectedEntry(id string) *entry {
-	entries := l.entries()
-	for _, f := range l.Facts { // an outage may have absorbed a node's row since somebody copied its link
-		entries = append(entries, &entry{Fact: f})
-	}
-	for _, matches := range []func(*entry, string) bool{(*entry).hasID, (*entry).remainsOf} {
-		for _, e := range entries {
-			if matches(e, id) {
-				return e
-			}
-		}
-	}
-	return nil
-}
-
-func (e *entry) hasID(id string) bool { return e.ID() == id }
-
-// remainsOf reports whether a stored row is the record of a concern that has ended.
-// Such a concern's ID has its title, its kind and its place.
-func (e *entry) remainsOf(id string) bool {
+// isRecordOf reports whether an episode is about the subject of a state's ID, which has its title, kind and place.
+func isRecordOf(id string, e *problems.Episode) bool {
 	_, rest, _ := strings.Cut(id, "/")
-	kind, place, isConcern := strings.Cut(rest, "/")
-	isOfJob := func(h *problems.Episode) bool {
-		endsID := func(key string) bool { return strings.HasSuffix(id, "/job/"+key) }
-		return h.Symptom.IsOfJob() && slices.ContainsFunc(h.Keys, endsID)
-	}
-	switch {
-	case !isConcern:
-		return false
-	case e.judged != nil:
-		return e.judged.Has(isOfJob)
-	case kind == "outage":
-		return e.Kind == kind
+	kind, place, _ := strings.Cut(rest, "/")
+	isOfJob := slices.ContainsFunc(e.Keys, func(key string) bool { return namesJob(id, key) })
+	switch f := e.Finding; {
 	case kind == "deadlock":
-		return e.Kind == kind && hasKey(e.Keys, place)
-	}
-	return kind == "nodes" && e.Kind == "node" && strings.HasSuffix(place, "/"+e.Where)
-}
-
-func (e *entry) judgedIDs() (ids []string) {
-	for _, each := range append([]*entry{e}, e.absorbed...) {
-		if each.judged != nil {
-			ids = append(ids, each.judged.ID)
-		}
-	}
-	return ids
-}
-
-func (e *entry) explanation(now units.Millis) problems.Explanation {
-	var x problems.Explanation
-	switch {
-	case e.judged != nil:
-		x = e.judged.Explanation()
-		if ongoing := e.judged.StillHappening(now); ongoing != "" {
-			x.Cause += " " + ongoing
-			isSaid := func(effect problems.Effect) bool { return strings.Contains(ongoing, effect.Text) }
-			x.Effects = slices.DeleteFunc(x.Effects, isSaid)
-		}
-	case e.concern == nil:
-		return problems.ExplanationOf(&e.Fact, causeOf(&e.Fact))
+		return e.HasKey(place) && (e.Cause.Kind == problems.Deadlock || f != nil && f.Kind == kind)
+	case f == nil:
+		return isOfJob && e.Symptom.IsOfJob()
+	case f.Neutral: // a stopped run has no episode, but the stop has
+		return isOfJob
+	case kind == "nodes":
+		return f.Kind == "node" && strings.HasSuffix(place, "/"+f.Where)
 	default:
-		whole := units.Span{From: now, To: now}
-		if e.From != 0 {
-			whole.From = e.From
-		}
-		x = problems.Explanation{
-			Symptom: problems.OfServer, Keys: e.Keys,
-			Last: whole, Explained: whole, Times: []units.Span{whole}, Counts: []problems.Count{},
-		}
+		return kind == "outage" && f.Kind == kind
 	}
-	if e.concern != nil {
-		e.addConcern(&x, now)
-	}
-	return x
 }
 
-// addConcern adds what a concern says beyond the stored problem. It leads the page if that only counts its alerts,
-// or if there is none.
-func (e *entry) addConcern(x *problems.Explanation, now units.Millis) {
-	x.Present = diagnosis.SentencesOf(e.concern)
-	own := diagnosis.FactOf(e.concern, now)
-	isGroup := e.concern.Incident != nil && e.concern.Key == ""
-	switch {
-	case e.judged == nil, x.Symptom == problems.JobAlert && own.HasCodeOf(&e.Brief):
-		x.Harm, x.Cause, x.Present = x.Present[0], "", x.Present[1:]
-	case e.Kind == "deadlock":
-		x.Harm, x.Cause, x.Present, x.Keys = x.Present[0], x.Harm, x.Present[1:], e.Keys
-	case isGroup:
-		x.Harm, x.Present = x.Present[0], x.Present[1:]
-	case x.Symptom == problems.FailedRun && own.Run.Token != 0:
-		x.Present = x.Present[1:] // the cause describes the last failed run too
-	}
-
-	isUnsaid := func(past *entry) bool {
-		if past.judged != nil {
-			return past.judged != e.judged
-		}
-		return !past.Current
-	}
-	unsaid := filtered(e.absorbed, isUnsaid)
-	for _, past := range unsaid[:min(len(unsaid), maxAbsorbed)] {
-		effect := problems.Effect{Title: past.Title, Where: past.Where, Text: past.Summary}
-		if past.judged == nil {
-			effect.Title = "Earlier"
-		}
-		x.Effects = append(x.Effects, effect)
-	}
+// namesJob reports whether an ID is that of any state of a job.
+func namesJob(id, key string) bool {
+	_, rest, _ := strings.Cut(id, "/")
+	place, isOfKey := strings.CutSuffix(rest, "job/"+key)
+	return key != "" && isOfKey && (place == "" || strings.HasPrefix(place, jobs.Label(key))) // 0.10.0 added the incident's ID
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -26,12 +27,12 @@ type Subject struct {
 // affect every program and key.
 func (s Subject) Selects(p *Problem) bool {
 	isOfNodes := p.Kind == "outage" || p.Kind == "node" || p.Kind == "nodes"
-	if s.Program != "" && isOfNodes || s.Area != AreaJobs && p.slowsCommits {
+	if s.Program != "" && isOfNodes || s.Area != AreaJobs && p.of.Has(slowsCommits) {
 		return true
 	}
 	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)
-	coversKey := func(key string) bool { return key == s.Key || key != "*" && grouping.Match(key, s.Key) }
-	isOfKey := s.Key == "" || slices.ContainsFunc(p.Keys, coversKey)
+	isOnKey := func(e *problems.Episode) bool { return e != nil && e.HasKey(s.Key) }
+	isOfKey := s.Key == "" || slices.Contains(p.Keys, s.Key) || p.of.Has(isOnKey) || isOnKey(p.of.State)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area() || s.Area == AreaLocks && p.area() == AreaServer && len(p.Keys) > 0
 	return isInArea && hasPattern && isOfKey && hasProgram
@@ -51,9 +52,10 @@ func hasKey(keys []string, wanted string) bool {
 }
 
 func (p *Problem) area() string {
-	switch p.Kind {
-	case "job", "line", "machine", "machines":
+	if p.IsOfJobs() {
 		return AreaJobs
+	}
+	switch p.Kind {
 	case "deadlock", "queue", "quota":
 		return AreaLocks
 	case "outage", "disk", "commits":

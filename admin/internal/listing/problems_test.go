@@ -1,7 +1,6 @@
 package listing
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,29 +8,40 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
-// pastFact returns a fact that happened once, at a Unix time.
-func pastFact(kind string, at units.Millis, brief recent.Brief) recent.Fact {
-	f := recent.Fact{Kind: kind, Brief: brief}
-	f.Add(recent.Occurrence{From: at, To: at, Count: 1})
-	return f
+// pastFinding returns a detector's episode that happened once, at a Unix time.
+func pastFinding(kind, place string, at units.Millis, keys ...string) *problems.Episode {
+	e, f := problems.Detected(kind, kind, place, "time")
+	e.Add(units.Span{From: at, To: at}, 1)
+	e.Keys, f.Summary = keys, "Down."
+	return e
 }
 
-func TestACurrentProblemContinuesOnlyOneOfItsKindAndPlace(t *testing.T) {
+// listingOf returns the first hour's listing with some episodes.
+func listingOf(now units.Millis, episodes ...*problems.Episode) *Listing {
+	l := &Listing{Span: units.Span{To: 3_600_000}, Now: now, episodes: episodes, judged: problems.Group(episodes)}
+	l.addFindings(nil)
+	return l
+}
+
+func TestAConcernContinuesOnlyWhatGoesOnAndHasItsKindAndPlace(t *testing.T) {
 	for name, test := range map[string]struct {
-		kind, pastKind string
-		past           recent.Brief
-		rows           int
+		kind, pastKind, place string
+		currentUntil          units.Millis
+		rows                  int
 	}{
-		"the same node":       {"nodes", "node", recent.Brief{Title: "Down", Where: "a"}, 1},
-		"a node like the key": {"queue", "node", recent.Brief{Title: "Down", Where: "a"}, 2},
-		"the node's disk":     {"nodes", "disk", recent.Brief{Title: "Slow disk", Where: "a"}, 2},
+		"the same node":       {"nodes", "node", "a", 201, 1},
+		"its earlier absence": {"nodes", "node", "a", 0, 2},
+		"another node":        {"nodes", "node", "b", 201, 2},
+		"a node like the key": {"queue", "node", "a", 201, 2},
+		"the node's disk":     {"nodes", "disk", "a", 201, 2},
+		"an earlier failover": {"outage", "outage", "a", 0, 2},
 	} {
-		now := apitypes.Attention{Items: []apitypes.Concern{{Kind: test.kind, Key: "a", Lines: oneLine("", "it is stuck")}}}
-		past := recent.Report{To: 200, Facts: []recent.Fact{pastFact(test.pastKind, 50, test.past)}}
-		if got := (&Listing{Report: past, Now: 200}).Problems(&now); len(got) != test.rows {
+		past := pastFinding(test.pastKind, test.place, 50)
+		past.CurrentUntil = test.currentUntil
+		now := apitypes.Attention{Items: []apitypes.Concern{concernAbout(test.kind, "a")}}
+		if got := listingOf(200, past).Problems(&now); len(got) != test.rows {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}
@@ -41,17 +51,17 @@ func TestEachOpenIncidentHasItsOwnRowSinceItBegan(t *testing.T) {
 	var now apitypes.Attention
 	for _, id := range []string{"a", "b"} {
 		incident := &apitypes.OpenIncident{ID: id, Since: time.UnixMilli(50)}
-		now.Items = append(now.Items, apitypes.Concern{Kind: "job", Lines: oneLine("", "jobs fail"), Incident: incident})
+		c := apitypes.Concern{Kind: "job", Lines: oneLine("", "jobs fail"), Incident: incident, Since: incident.Since}
+		now.Items = append(now.Items, c)
 	}
-	past := recent.Report{To: 200}
-	if got := (&Listing{Report: past, Now: 200}).Problems(&now); got[0].ID == got[1].ID || got[0].From != 50 || got[0].To != 200 {
+	if got := listingOf(200).Problems(&now); got[0].ID == got[1].ID || got[0].From != 50 || got[0].To != 200 {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestAKeySelectsTheProblemsOfItsPattern(t *testing.T) {
 	for pattern, want := range map[string]bool{"order:*": true, "cart:*": false, "*": false} {
-		var p Problem
+		p := Problem{of: new(problems.Problem)}
 		p.Keys = []string{pattern}
 		if got := (Subject{Pattern: "order:1"}).Selects(&p); got != want {
 			t.Errorf("%s: got %v", pattern, got)
@@ -60,7 +70,10 @@ func TestAKeySelectsTheProblemsOfItsPattern(t *testing.T) {
 }
 
 func TestTheServersFaultsAreListedForThoseWhomTheyCanAffect(t *testing.T) {
-	outage, slow := &Problem{Row: recent.Row{Kind: "outage"}}, &Problem{slowsCommits: true}
+	disk := pastFinding("disk", "a", 50)
+	disk.Finding.SlowsCommits = true
+	rows := listingOf(200, pastFinding("outage", "", 100), disk).Problems(new(apitypes.Attention))
+	outage, slow := &rows[0], &rows[1]
 	if !(Subject{Program: "shop"}).Selects(outage) {
 		t.Error("a program's list lacks the outage")
 	}
@@ -71,16 +84,12 @@ func TestTheServersFaultsAreListedForThoseWhomTheyCanAffect(t *testing.T) {
 
 // listingWith returns the first hour's listing with a problem that happened once, after ten minutes.
 func listingWith(symptom problems.Symptom, cause problems.CauseKind) *Listing {
-	at := units.Span{From: 600_000, To: 600_000}
-	e := &problems.Episode{Symptom: symptom, Span: at, Pattern: "stock", Counts: []problems.Count{{Span: at, N: 3}}}
-	e.Cause.Kind = cause
-	return &Listing{Report: recent.Report{To: 3_600_000}, Now: at.To, judged: problems.Group([]*problems.Episode{e})}
+	return listingOf(600_000, harmAt(symptom, cause, "stock"))
 }
 
 func TestAnOutageTakesOverOnlyTheTimeoutsOfItsOwnTime(t *testing.T) {
 	for at, want := range map[int64]int{600_000: 1, 1000: 2} {
-		l := listingWith(problems.Timeout, problems.Outage)
-		l.Facts = []recent.Fact{pastFact("outage", units.Millis(at), recent.Brief{Title: "No leader"})}
+		l := listingOf(600_000, harmAt(problems.Timeout, problems.Outage, "stock"), pastFinding("outage", "", units.Millis(at)))
 		if got := l.Problems(new(apitypes.Attention)); len(got) != want {
 			t.Errorf("at %d: got %+v", at, got)
 		}
@@ -107,9 +116,11 @@ func TestARowSaysWhenItsHoldsAreGone(t *testing.T) {
 }
 
 func TestAStallNamesItsNode(t *testing.T) {
-	stall := pastFact("stall", 50, recent.Brief{Where: "a"})
-	if got := stallStory([]recent.Fact{stall}); !strings.HasPrefix(got, " Node a stood still") {
-		t.Errorf("got %q", got)
+	stall := pastFinding("stall", "a", 5000)
+	stall.Add(units.Span{From: 2000, To: 5000}, 1)
+	rows := listingOf(9000, pastFinding("outage", "", 5000), stall).Problems(new(apitypes.Attention))
+	if len(rows) != 1 || !strings.HasPrefix(rows[0].Summary, "Down. Node a stood still for up to 3 s.") {
+		t.Errorf("got %+v", rows)
 	}
 }
 
@@ -121,7 +132,7 @@ func oneLine(name, message string) []apitypes.Notice {
 func listingWithCurrent(symptom problems.Symptom, cause problems.CauseKind) *Listing {
 	e := harmAt(symptom, cause, "cart")
 	e.CurrentUntil = e.To + 60_000
-	return &Listing{Report: recent.Report{To: 3_600_000}, Now: e.To, judged: problems.Group([]*problems.Episode{e})}
+	return listingOf(e.To, e)
 }
 
 func concernAbout(kind, key string) apitypes.Concern {
@@ -142,15 +153,5 @@ func TestOnlyAQueueIsLeftOutIfAnotherRowAlreadyExplainsIt(t *testing.T) {
 		if got := listingWithCurrent(problems.Timeout, problems.Deadlock).Problems(&now); len(got) != want {
 			t.Errorf("%s: got %+v", kind, got)
 		}
-	}
-}
-
-func TestThePageOfANodeThatIsDownAgainMarksItsEarlierAbsence(t *testing.T) {
-	l := &Listing{Report: recent.Report{To: 200}, Now: 200}
-	l.Facts = []recent.Fact{pastFact("node", 50, recent.Brief{Title: "Node down", Where: "a", Summary: "It was away."})}
-	now := apitypes.Attention{Items: []apitypes.Concern{concernAbout("nodes", "a")}}
-	want := []problems.Effect{{Title: "Earlier", Where: "a", Text: "It was away."}}
-	if got := l.entriesWith(&now)[0].explanation(l.Now).Effects; !slices.Equal(got, want) {
-		t.Errorf("got %+v", got)
 	}
 }

@@ -7,16 +7,17 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
-// maxPlaces is in how many places one kind of deadlock, action or change gets a fact.
+// maxPlaces is in how many places one kind of deadlock, action or change gets an episode.
 const maxPlaces = 10
 
-// review finds the facts that have detectors of their own: the server's faults, deadlocks and what admins did.
+// review runs the detectors of the server's faults, of deadlocks and of what admins did.
 // Package problems judges everything else.
 type review struct {
-	recent.Report
+	units.Span
+	found   []*problems.Episode
 	past    *Past
 	events  map[events.Kind][]*history.Event // the newest first
 	actions []action
@@ -24,7 +25,7 @@ type review struct {
 }
 
 func reviewOf(p *Past) *review {
-	v := &review{Report: recent.Report{From: p.From, To: p.To}, past: p, events: map[events.Kind][]*history.Event{}}
+	v := &review{Span: units.Span{From: p.From, To: p.To}, past: p, events: map[events.Kind][]*history.Event{}}
 	for i := range p.Events {
 		e := &p.Events[i]
 		v.events[e.Kind] = append(v.events[e.Kind], e)
@@ -32,7 +33,7 @@ func reviewOf(p *Past) *review {
 	v.actions = actionsOf(v.events[events.Action])
 	v.pauses = v.findPauses()
 
-	v.Facts = p.Slots.Until(v.To).Facts(v.From)
+	v.found = p.Slots.Until(v.To).Episodes(v.From)
 	v.addInterruptions()
 	v.addNodesDown(p.Slots)
 	v.addHandOvers()
@@ -42,52 +43,55 @@ func reviewOf(p *Past) *review {
 	return v
 }
 
-// addNewest adds the facts that happened in the review's time, but only in maxPlaces places for each title.
-func (v *review) addNewest(facts []recent.Fact) {
-	slices.SortFunc(facts, func(x, y recent.Fact) int { return cmp.Or(cmp.Compare(y.To, x.To), cmp.Compare(x.Place, y.Place)) })
+// addNewest adds the episodes that happened in the review's time, but only in maxPlaces places for each title.
+// Those of one place become one, with the sentences of the last.
+func (v *review) addNewest(found []*problems.Episode) {
+	slices.SortFunc(found, latestFirst)
 	places := map[string]int{}
-	for _, f := range facts {
-		listed := slices.IndexFunc(v.Facts, func(other recent.Fact) bool { return other.ID() == f.ID() })
+	for _, e := range found {
+		f := e.Finding
+		listed := slices.IndexFunc(v.found, func(other *problems.Episode) bool { return other.Pattern == e.Pattern })
 		switch {
-		case !f.HappenedIn(v.From, v.To):
+		case !e.HappenedIn(v.Span):
 		case listed >= 0:
-			v.Facts[listed].Join(&f)
+			for _, c := range e.Counts {
+				v.found[listed].Add(c.Span, c.N)
+			}
+			v.found[listed].Keys = union(v.found[listed].Keys, e.Keys)
 		case places[f.Title] < maxPlaces:
 			places[f.Title]++
 			f.Headline = cmp.Or(f.Headline, f.Title+": "+f.Where)
-			v.Facts = append(v.Facts, f)
+			v.found = append(v.found, e)
 		}
 	}
 }
 
-// eventsOf returns the events of some kinds that reach into the report's time, the newest first.
+// eventsOf returns the events of some kinds that reach into the review's time, the newest first.
 func (v *review) eventsOf(kinds ...events.Kind) (list []*history.Event) {
 	for _, kind := range kinds {
 		list = append(list, v.events[kind]...)
 	}
-	list = slices.DeleteFunc(list, func(e *history.Event) bool { return !v.covers(e) })
+	list = slices.DeleteFunc(list, func(e *history.Event) bool { return !v.Overlaps(timeOf(e)) })
 	slices.SortFunc(list, func(x, y *history.Event) int { return cmp.Compare(y.At, x.At) })
 	return list
 }
 
-func (v *review) covers(e *history.Event) bool { return timeOf(e).Overlaps(v.From, v.To) }
-
 // timeOf returns the time of an event, or of the state that it begins.
-func timeOf(e *history.Event) recent.Occurrence {
-	o := recent.Occurrence{From: e.At.Millis(), To: e.At.Millis(), Count: 1}
+func timeOf(e *history.Event) units.Span {
+	s := units.Span{From: e.At.Millis(), To: e.At.Millis()}
 	if e.Begins() {
-		o.To += e.Held
+		s.To += e.Held
 	}
-	return o
+	return s
 }
 
-// factOf returns a fact that counts some events.
-func factOf(kind string, list []*history.Event) recent.Fact {
-	f := recent.Fact{Kind: kind}
+// episodeOf begins an episode that counts some events.
+func episodeOf(kind, title, place string, list []*history.Event) (*problems.Episode, *problems.Finding) {
+	found, f := problems.Detected(kind, title, place, "time")
 	for _, e := range list {
-		f.Add(timeOf(e))
+		found.Add(timeOf(e), 1)
 	}
-	return f
+	return found, f
 }
 
-func spokenMillis(ms units.Millis) string { return recent.Spoken(ms.Duration()) }
+func spokenMillis(ms units.Millis) string { return problems.Spoken(ms.Duration()) }

@@ -14,13 +14,12 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // actionSlack is how long after its effect an action can be recorded.
 const actionSlack = 15 * time.Second
 
-// actionWords has the actions that clients can notice. Pauses have their own facts, and forced releases are problems.
+// actionWords has the actions that clients can notice. Pauses have their own episodes, and forced releases are problems.
 var actionWords = map[string]struct{ title, did string }{
 	"stop":               {"Stopped by an admin", "asked the holder to stop"},
 	"end-cooldown":       {"Cooldown ended", "ended the cooldown early"},
@@ -44,7 +43,7 @@ var actionWords = map[string]struct{ title, did string }{
 // action is something that an admin did. A pause lasts until its end.
 type action struct {
 	events.Operator
-	recent.Occurrence
+	units.Span
 	key string
 }
 
@@ -91,17 +90,17 @@ func (v *review) findPauses() map[string][]action {
 	return pauses
 }
 
-// addActions adds a neutral fact for each kind of action and reason.
+// addActions adds a neutral episode for each kind of action and reason.
 func (v *review) addActions() {
-	var facts []recent.Fact
-	isInRange := func(a action) bool { return a.Overlaps(v.From, v.To) }
+	var found []*problems.Episode
+	isInRange := func(a action) bool { return a.Overlaps(v.Span) }
 	for _, list := range groupBy(filtered(v.actions, isInRange), func(a action) string { return a.Action + " " + a.Reason }) {
 		if words, isListed := actionWords[list[0].Action]; isListed {
-			f := v.actionFact(words.title, words.did, list)
+			e := v.actionEpisode(words.title, words.did, list)
 			if list[0].Action == "stop" {
-				v.addStopResult(&f, list)
+				v.addStopResult(e.Finding, list)
 			}
-			facts = append(facts, f)
+			found = append(found, e)
 		}
 	}
 	var pauses []action
@@ -109,21 +108,20 @@ func (v *review) addActions() {
 		pauses = append(pauses, filtered(list, isInRange)...)
 	}
 	for _, list := range groupBy(pauses, func(a action) string { return a.Reason }) {
-		facts = append(facts, v.pauseFact(list))
+		found = append(found, v.pauseEpisode(list))
 	}
-	v.addNewest(facts)
+	v.addNewest(found)
 }
 
 // addStopResult says what became of some requests to stop. Only a job's record knows that.
-func (v *review) addStopResult(f *recent.Fact, stops []action) {
-	f.Identity = f.ID() // the title changes when the runs end
+func (v *review) addStopResult(f *problems.Finding, stops []action) {
 	tooLate := filtered(stops, func(a action) bool {
 		ending := v.endingAfter(a)
 		return ending.Success() || ending == lock.Failed
 	})
 	if len(tooLate) > 0 {
 		keys := namesIn(tooLate, func(a action) string { return a.key })
-		f.Summary += " That didn't interrupt " + recent.List(keys) + ", whose work ended by itself."
+		f.Summary += " That didn't interrupt " + problems.List(keys) + ", whose work ended by itself."
 	}
 	switch {
 	case len(tooLate) == len(stops):
@@ -146,45 +144,42 @@ func (v *review) endingAfter(stop action) lock.Ending {
 	return 0
 }
 
-// actionFact describes some actions. If they concern one key, its first link shows what they did to that key.
-func (v *review) actionFact(title, did string, list []action) recent.Fact {
-	f := recent.Fact{Kind: "action"}
+// actionEpisode describes some actions. If they concern one key, its first link shows what they did to that key.
+func (v *review) actionEpisode(title, did string, list []action) *problems.Episode {
+	e, f := problems.Detected("action", title, list[0].Reason, "time")
 	for _, a := range list {
-		f.Add(a.Occurrence)
+		e.Add(a.Span, 1)
 	}
-	f.Title, f.Place, f.Unit, f.Neutral = title, list[0].Reason, "time", true
-	f.Summary = recent.AnAdmin + " " + did + "."
+	f.Neutral, f.Summary = true, problems.AnAdmin+" "+did+"."
 	if lastOf(list).Outcome == audit.Unknown {
 		f.Summary += " The server couldn't confirm that it took effect."
 	}
-	addAdmins(&f, list)
-	f.Keys = slices.DeleteFunc(namesIn(list, func(a action) string { return a.key }), func(key string) bool { return key == "" })
-	if len(f.Keys) > 0 {
-		f.Where = problems.FirstOf(f.Keys)
-	}
+	addAdmins(f, list)
+	e.Keys = slices.DeleteFunc(namesIn(list, func(a action) string { return a.key }), func(key string) bool { return key == "" })
+	f.Where = problems.FirstOf(e.Keys)
 	switch {
-	case len(f.Keys) > 1:
-		f.Detail = "This affected " + recent.List(f.Keys) + "."
-	case len(f.Keys) == 0:
-	case v.past.Jobs[f.Keys[0]] != nil:
-		f.LinkTo("Show the job", "job", "key", f.Keys[0])
+	case len(e.Keys) > 1:
+		f.Detail = "This affected " + problems.List(e.Keys) + "."
+	case len(e.Keys) == 0:
+	case v.past.Jobs[e.Keys[0]] != nil:
+		f.LinkTo(e.Span, "Show the job", "job", "key", e.Keys[0])
 	default:
-		f.LinkTo("Show who held the key", "key", "key", f.Keys[0])
+		f.LinkTo(e.Span, "Show who held the key", "key", "key", e.Keys[0])
 	}
-	f.LinkTo("Show the history", "history", "kind", string(history.TopicAction))
-	return f
+	f.LinkTo(e.Span, "Show the history", "history", "kind", string(history.TopicAction))
+	return e
 }
 
 // addAdmins adds who carried out some actions, and the last reason.
-func addAdmins(f *recent.Fact, list []action) {
+func addAdmins(f *problems.Finding, list []action) {
 	f.Admins = union(nil, namesIn(list, func(a action) string { return a.User }))
 	if len(list) > 0 && lastOf(list).Reason != "" {
 		f.Summary += fmt.Sprintf(" The reason was %q.", lastOf(list).Reason)
 	}
 }
 
-// pauseFact reports the pauses with one reason. If some are still in effect, its summary describes only those.
-func (v *review) pauseFact(all []action) recent.Fact {
+// pauseEpisode reports the pauses with one reason. If some are still in effect, its summary describes only those.
+func (v *review) pauseEpisode(all []action) *problems.Episode {
 	list := filtered(all, func(a action) bool { return a.To == v.past.Now })
 	goesOn := len(list) > 0
 	if !goesOn {
@@ -195,18 +190,21 @@ func (v *review) pauseFact(all []action) recent.Fact {
 		longest = max(longest, a.To-a.From)
 	}
 	keys := namesIn(list, func(a action) string { return a.key })
-	did := fmt.Sprintf("paused %s for %s", recent.List(keys), spokenMillis(longest))
+	did := fmt.Sprintf("paused %s for %s", problems.List(keys), spokenMillis(longest))
 	switch {
 	case goesOn:
-		did = fmt.Sprintf("paused %s %s ago", recent.List(keys), spokenMillis(longest))
+		did = fmt.Sprintf("paused %s %s ago", problems.List(keys), spokenMillis(longest))
 	case len(list) > 1:
-		did = fmt.Sprintf("paused %s for up to %s", recent.List(keys), spokenMillis(longest))
+		did = fmt.Sprintf("paused %s for up to %s", problems.List(keys), spokenMillis(longest))
 	}
-	f := v.actionFact("Job paused", did, all)
-	f.Kind, f.Unit, f.Current = "job", "", goesOn
-	f.Detail = "A paused job doesn't trigger alerts."
-	if len(f.Keys) > 1 && v.past.Jobs[keys[0]] != nil {
-		f.LinkTo("Show the job", "job", "key", keys[0])
+	e := v.actionEpisode("Job paused", did, all)
+	f := e.Finding
+	f.Kind, f.Unit, f.Detail = "job", "", "A paused job doesn't trigger alerts."
+	if goesOn {
+		e.CurrentUntil = v.past.Now + 1
 	}
-	return f
+	if len(e.Keys) > 1 && v.past.Jobs[keys[0]] != nil {
+		f.LinkTo(e.Span, "Show the job", "job", "key", keys[0])
+	}
+	return e
 }

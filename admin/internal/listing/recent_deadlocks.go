@@ -10,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // stepsOf returns a copy of a deadlock's event for each holder and key in its cycle.
@@ -26,32 +25,33 @@ func stepsOf(e *history.Event) (steps []*history.Event) {
 	return steps
 }
 
-// addDeadlocks adds a fact for each pattern and set of programs whose deadlocks have ended. The attention has the
+// addDeadlocks adds an episode for each pattern and set of programs whose deadlocks have ended. The attention has the
 // current ones.
 func (v *review) addDeadlocks() {
 	ended := filtered(v.eventsOf(events.Deadlock), func(e *history.Event) bool { return !e.Ongoing })
 	placeOf := func(e *history.Event) string {
 		return v.patternOf(e) + " " + strings.Join(namesIn(stepsOf(e), programOf), " ")
 	}
-	var facts []recent.Fact
+	var all []*problems.Episode
 	for place, list := range groupBy(ended, placeOf) {
-		f, last := factOf("deadlock", list), list[0]
-		f.Name(diagnosis.TitleDeadlock, place, "time")
+		found, f := episodeOf("deadlock", diagnosis.TitleDeadlock, place, list)
+		last := list[0]
 		f.Where, f.Who = last.Key, problems.FirstOf(namesIn(stepsOf(last), programOf))
 		if len(namesIn(list, keyOf)) > 1 {
 			f.Where = v.patternOf(last)
 		}
 		f.Summary = v.cycleStory(last)
-		f.Headline = "Clients were in a deadlock" + recent.Repeatedly(len(list))
+		f.Headline = "Clients were in a deadlock" + problems.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), last.CycleText())
 		for _, e := range list[:min(len(list), maxPlaces)] {
 			steps := stepsOf(e)
-			f.Keys, f.Programs = union(f.Keys, namesIn(steps, keyOf)), union(f.Programs, namesIn(steps, programOf))
+			found.Keys = union(found.Keys, namesIn(steps, keyOf))
+			found.Programs = union(found.Programs, namesIn(steps, programOf))
 		}
-		f.LinkTo("Show the history", "history", "kind", string(history.TopicDeadlock), "id", last.ID())
-		facts = append(facts, f)
+		f.LinkTo(found.Span, "Show the history", "history", "kind", string(history.TopicDeadlock), "id", last.ID())
+		all = append(all, found)
 	}
-	v.addNewest(facts)
+	v.addNewest(all)
 }
 
 func keyOf(e *history.Event) string { return e.Key }
@@ -73,5 +73,5 @@ func (v *review) cycleStory(e *history.Event) string {
 	if len(sides) < 2 {
 		return text + "."
 	}
-	return text + ": " + recent.List(sides) + "."
+	return text + ": " + problems.List(sides) + "."
 }

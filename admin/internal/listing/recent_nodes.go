@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -33,7 +34,7 @@ var handOverActions = []string{"transfer", "drain", "remove-member", "restart-no
 
 // interruption is an unplanned leader change, or an outage.
 type interruption struct {
-	recent.Occurrence
+	units.Span
 	last       history.Term
 	isFailover bool          // another node took over, although nobody had asked for that
 	lost       time.Duration // in which no locks were granted
@@ -41,12 +42,12 @@ type interruption struct {
 	missing    []string // the nodes that were down, if the others were no majority
 }
 
-// addInterruptions adds a fact for each set of nodes whose absence cost the majority, and one for all other
+// addInterruptions adds an episode for each set of nodes whose absence cost the majority, and one for all other
 // interruptions.
 func (v *review) addInterruptions() {
 	groups := groupBy(v.interruptions(), func(i interruption) string { return strings.Join(i.missing, ", ") })
 	for _, missing := range slices.Sorted(maps.Keys(groups)) {
-		v.Facts = append(v.Facts, v.interruptionFact(missing, groups[missing]))
+		v.found = append(v.found, v.interruptionEpisode(missing, groups[missing]))
 	}
 }
 
@@ -69,8 +70,8 @@ func (v *review) interruptions() (list []interruption) {
 		isHarmless := isPlanned && (pause < maxHandOver || !v.past.WasInUse(stopped-units.MicrosOf(inUseWithin), stopped))
 		isNoticeable := at >= 0 || next.Node != last.Node
 		i := interruption{last: last, isFailover: next.Node != last.Node && !isPlanned}
-		i.Occurrence = recent.Occurrence{From: during.From.Millis(), To: during.To.Millis(), Count: 1}
-		if !i.Overlaps(v.From, v.To) || isHarmless || !isNoticeable {
+		i.Span = units.Span{From: during.From.Millis(), To: during.To.Millis()}
+		if !i.Overlaps(v.Span) || isHarmless || !isNoticeable {
 			continue
 		}
 
@@ -92,41 +93,39 @@ func (v *review) interruptions() (list []interruption) {
 	return list
 }
 
-// interruptionFact describes the interruptions in which the same nodes were missing for a majority, or none.
-func (v *review) interruptionFact(missing string, list []interruption) recent.Fact {
-	f := recent.Fact{Kind: "outage"}
-	f.Name(diagnosis.TitleOutage, missing, "time")
-	f.Identity = f.ID() // its title depends on which interruptions it has
+// interruptionEpisode describes the interruptions in which the same nodes were missing for a majority, or none.
+func (v *review) interruptionEpisode(missing string, list []interruption) *problems.Episode {
+	e, f := problems.Detected("outage", diagnosis.TitleOutage, missing, "time")
 	var lost time.Duration
 	var stories, leaders []string
 	for _, i := range list {
-		f.Add(i.Occurrence)
+		e.Add(i.Span, 1)
 		lost, stories, leaders = lost+i.lost, append(stories, i.story), union(leaders, []string{i.last.Node})
 	}
 	f.Where, f.Severe = cmp.Or(missing, strings.Join(leaders, ", ")), lost > 0
 	var harm string
 	switch {
 	case lost > 0 && len(list) > 1:
-		harm = " No locks were granted for " + recent.Spoken(lost) + " in total."
+		harm = " No locks were granted for " + problems.Spoken(lost) + " in total."
 	case lost > 0:
-		harm = " No locks were granted for " + recent.Spoken(lost) + "."
+		harm = " No locks were granted for " + problems.Spoken(lost) + "."
 	}
-	f.Headline = "The server stopped granting locks" + recent.Repeatedly(len(list))
+	f.Headline = "The server stopped granting locks" + problems.Repeatedly(len(list))
 	f.Summary = interruptionsStory(stories) + harm
 	f.Detail = f.Summary
 	switch {
 	case missing != "":
 		cause := capitalized(history.MajorityText(list[0].missing)) + "."
-		f.Summary = strings.TrimSpace(harm + " " + cause + v.plannedStopsStory(lastOf(list).Occurrence))
+		f.Summary = strings.TrimSpace(harm + " " + cause + v.plannedStopsStory(lastOf(list).Span))
 		f.Detail = f.Summary + " " + interruptionsStory(stories)
 	case !slices.ContainsFunc(list, func(i interruption) bool { return !i.isFailover }):
-		f.Title, f.Headline = "Unplanned failover", "The leader changed unexpectedly"+recent.Repeatedly(len(list))
+		f.Title, f.Headline = "Unplanned failover", "The leader changed unexpectedly"+problems.Repeatedly(len(list))
 	}
 	if slices.ContainsFunc(list, func(i interruption) bool { return !i.last.Ended }) {
 		f.Detail += " Events from the last moments before that may be missing."
 	}
-	f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
-	return f
+	f.LinkTo(e.Span, "Show the history", "history", "kind", "outage,leader,node")
+	return e
 }
 
 // endOfService returns the Unix time at which a leader stopped granting locks. After a short stall, a leader only notices
@@ -142,17 +141,17 @@ func (v *review) endOfService(t history.Term) units.Micros {
 }
 
 // plannedStopsStory names the nodes that had been stopped on purpose before an interruption. Each sentence has a space before it.
-func (v *review) plannedStopsStory(o recent.Occurrence) (text string) {
+func (v *review) plannedStopsStory(o units.Span) (text string) {
 	for _, e := range v.events[events.NodeDown] {
 		lead := o.From - e.At.Millis()
-		if lead >= units.MillisOf(plannedWithin) && timeOf(e).Overlaps(o.From, o.To) && wasStopped(e, v.past.Slots) {
+		if lead >= units.MillisOf(plannedWithin) && timeOf(e).Overlaps(o) && wasStopped(e, v.past.Slots) {
 			text += fmt.Sprintf(" Node %s had been stopped on purpose %s earlier.", e.Client, spokenMillis(lead))
 		}
 	}
 	return text
 }
 
-// maxStories is how many interruptions a fact describes.
+// maxStories is how many interruptions a finding describes.
 const maxStories = 3
 
 // interruptionsStory joins the stories of the last interruptions, without repeats.
@@ -185,31 +184,30 @@ func (v *review) wasShutDown(t history.Term) bool {
 	return t.End() == history.EndedByShutdown || v.past.Slots.WasShutDown(t.Node, t.Until.Millis())
 }
 
-// addHandOvers adds a neutral fact for the leaders that were shut down, unless another fact already covers that time.
+// addHandOvers adds a neutral episode for the leaders that were shut down, unless another one covers that time.
 func (v *review) addHandOvers() {
 	terms := v.past.Leaderships
-	var facts []recent.Fact
+	var found []*problems.Episode
 	for i := 1; i < len(terms); i++ {
 		last, next := terms[i-1], terms[i]
-		o := recent.Occurrence{From: min(last.Until, next.From).Millis(), To: next.From.Millis(), Count: 1}
-		isListed := slices.ContainsFunc(v.Facts, func(f recent.Fact) bool {
-			isOfNode := f.Kind == "outage" || f.Kind == "node" && f.Where == last.Node
-			return isOfNode && f.HappenedIn(o.From, o.To+units.MillisOf(plannedWithin))
+		o := units.Span{From: min(last.Until, next.From).Millis(), To: next.From.Millis()}
+		isListed := slices.ContainsFunc(v.found, func(e *problems.Episode) bool {
+			isOfNode := e.Finding.Kind == "outage" || e.Finding.Kind == "node" && e.Finding.Where == last.Node
+			return isOfNode && e.HappenedIn(units.Span{From: o.From, To: o.To + units.MillisOf(plannedWithin)})
 		})
 		if !v.wasShutDown(last) || isListed {
 			continue
 		}
-		f := recent.Fact{Kind: "node"}
-		f.Add(o)
-		f.Name("Planned shutdown", last.Node, "time")
+		e, f := problems.Detected("node", "Planned shutdown", last.Node, "time")
+		e.Add(o, 1)
 		f.Neutral, f.Summary = true, "The server was shut down. Locks were granted again after "+spokenMillis(o.To-o.From)+"."
-		f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
-		facts = append(facts, f)
+		f.LinkTo(e.Span, "Show the history", "history", "kind", "outage,leader,node")
+		found = append(found, e)
 	}
-	v.addNewest(facts)
+	v.addNewest(found)
 }
 
-// addNodesDown adds one fact for each node that was down. Its planned restarts get a separate, neutral one.
+// addNodesDown adds one episode for each node that was down. Its planned restarts get a separate, neutral one.
 func (v *review) addNodesDown(slots recent.Slots) {
 	type absence struct {
 		node      string
@@ -222,14 +220,17 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		return !wasStopped(e, slots) && recent.MayHaveForgotten(e.At.Millis(), v.past.Now)
 	}
 	for a, list := range groupBy(filtered(v.eventsOf(events.NodeDown), v.isCredible), absenceOf) {
-		id := a.node
-		f, last := factOf("node", list), list[0]
+		id, last, title := a.node, list[0], "Node down"
+		if a.isPlanned {
+			title = "Node down as planned"
+		}
+		e, f := episodeOf("node", title, id, list)
 		longest := slices.MaxFunc(list, func(x, y *history.Event) int { return cmp.Compare(x.Held, y.Held) })
 		length := spokenMillis(longest.Held)
 		if len(list) > 1 {
 			length = "up to " + length
 		}
-		f.Headline = "Node " + id + " went down" + recent.Repeatedly(len(list))
+		f.Headline = "Node " + id + " went down" + problems.Repeatedly(len(list))
 		f.Detail = fmt.Sprintf("For %s, it was %s.", length, longest.Text)
 		if last.Text != longest.Text {
 			f.Detail += " The last time, it was " + last.Text + "."
@@ -237,23 +238,20 @@ func (v *review) addNodesDown(slots recent.Slots) {
 		if slices.ContainsFunc(list, isUncertain) {
 			f.Detail += " After an hour, it's no longer known whether a stop was planned."
 		}
-		f.Name("Node down", id, "time")
-		f.Summary, f.Current = f.Detail, last.Ongoing
-		if a.isPlanned {
-			f.Title, f.Neutral = "Node down as planned", true
-		}
+		f.Summary, f.Neutral = f.Detail, a.isPlanned
 		if wasStopped(last, slots) {
 			f.Detail += " It had been stopped on purpose."
 		}
-		isRestart := func(e *history.Event) bool { return e.Client == id && e.At.Millis() >= f.From }
+		isRestart := func(start *history.Event) bool { return start.Client == id && start.At.Millis() >= e.From }
 		switch {
 		case last.Ongoing:
 			f.Detail += " It isn't back yet."
+			e.CurrentUntil = v.past.Now + 1
 		case slices.ContainsFunc(v.eventsOf(events.Started), isRestart):
 			f.Detail += " Its process was restarted."
 		}
-		f.LinkTo("Show the history", "history", "kind", "outage,leader,node")
-		v.Facts = append(v.Facts, f)
+		f.LinkTo(e.Span, "Show the history", "history", "kind", "outage,leader,node")
+		v.found = append(v.found, e)
 	}
 }
 

@@ -23,7 +23,9 @@ func newHour() *Past {
 }
 
 func rowsOf(p *Past) []Problem {
-	return (&Listing{Report: reviewOf(p).Report}).Problems(new(apitypes.Attention))
+	l := &Listing{Span: units.Span{From: p.From, To: p.To}, Now: p.Now}
+	l.addFindings(reviewOf(p).found)
+	return l.Problems(new(apitypes.Attention))
 }
 
 // wantRows checks that each row begins with its text. A problem begins with "!".
@@ -56,7 +58,7 @@ func TestAnOutageNamesTheMissingNodes(t *testing.T) {
 	wantRows(t, p, "!"+diagnosis.TitleOutage+": No locks were granted for 34 s. Nodes b and c were unreachable, so the cluster lost its majority.")
 
 	p.Events[1].At, p.Events[1].Held = micros(60), 100_000
-	if got := reviewOf(p).Facts; slices.ContainsFunc(got, func(f recent.Fact) bool { return strings.Contains(f.Summary, "on purpose") }) {
+	if got := rowsOf(p); slices.ContainsFunc(got, func(f Problem) bool { return strings.Contains(f.Summary, "on purpose") }) {
 		t.Errorf("node c had crashed, but got %+v", got)
 	}
 	p.Slots = recent.Slots{{Node: "c", From: atSecond(50), To: atSecond(60), ShutDown: true}}
@@ -132,7 +134,7 @@ func TestAnOldAbsenceSaysThatItMayHaveBeenPlanned(t *testing.T) {
 	p := newHour()
 	down := history.Event{Kind: events.NodeDown, Client: "c", Text: "unreachable from a", At: atSecond(100).Micros(), Held: 50_000}
 	p.Events = []history.Event{down}
-	if got := reviewOf(p).Facts[0].Summary; got != summary {
+	if got := reviewOf(p).found[0].Finding.Summary; got != summary {
 		t.Errorf("within the hour: got %q", got)
 	}
 	p.Now = atSecond(3700)
@@ -140,13 +142,12 @@ func TestAnOldAbsenceSaysThatItMayHaveBeenPlanned(t *testing.T) {
 }
 
 func TestANodeThatIsDownNowDoesNotContinueAnEarlierPlannedRestart(t *testing.T) {
-	current, planned := recent.Fact{Kind: "nodes"}, recent.Fact{Kind: "node"}
-	current.Name("Node down", "c", "time")
-	planned.Name("Node down as planned", "c", "time")
-	planned.Neutral = true
-	for _, planned.Current = range []bool{false, true} {
-		if got := (&entry{Fact: current}).continues(&entry{Fact: planned}, 0); got != planned.Current {
-			t.Errorf("the restart is still going on: %v, but got %v", planned.Current, got)
+	now := apitypes.Attention{Items: []apitypes.Concern{concernAbout("nodes", "c")}}
+	for currentUntil, want := range map[units.Millis]int{0: 2, 201: 1} {
+		planned := pastFinding("node", "c", 50)
+		planned.Finding.Neutral, planned.CurrentUntil = true, currentUntil
+		if got := listingOf(200, planned).Problems(&now); len(got) != want || got[0].Neutral || !got[0].Current {
+			t.Errorf("current until %d: got %+v", currentUntil, got)
 		}
 	}
 }
@@ -161,7 +162,7 @@ func TestARowForSeveralFailoversNamesEachLeader(t *testing.T) {
 	}
 	leadFor("a", "b", "c")
 	wantRows(t, p, "!Unplanned failover: Node b took over from a. Later, node c took over from b.")
-	if got := reviewOf(p).Facts[0].Where; got != "a, b" {
+	if got := reviewOf(p).found[0].Finding.Where; got != "a, b" {
 		t.Errorf("the place is %q", got)
 	}
 	leadFor("a", "b", "c", "a", "b")

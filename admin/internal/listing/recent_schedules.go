@@ -4,65 +4,58 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 // addSchedules adds the changes to the jobs' schedules.
 func (v *review) addSchedules() {
-	var facts []recent.Fact
+	var found []*problems.Episode
 	for _, j := range v.past.Jobs {
 		if j.Retired || len(j.Replaced) > 0 {
-			facts = append(facts, v.scheduleFacts(j)...)
+			found = append(found, v.scheduleChanges(j)...)
 		}
 	}
-	v.addNewest(facts)
+	v.addNewest(found)
 }
 
 // placeOfJob is the same for the jobs of one crontab entry on all hosts.
 func placeOfJob(j *jobs.Status) string { return cmp.Or(j.Line, j.Key) }
 
-// jobFact returns a neutral fact about a job.
-func jobFact(j *jobs.Status, title string, at recent.Occurrence) recent.Fact {
-	f := recent.Fact{Kind: "job"}
-	f.Add(at)
-	f.Name(title, placeOfJob(j), "")
-	f.Where, f.Keys, f.Neutral = j.Key, []string{j.Key}, true
-	f.LinkTo("Show the job", "job", "key", j.Key)
-	return f
+// jobChange returns a harmless change of a job at a Unix time.
+func jobChange(j *jobs.Status, title, place string, at time.Duration) (*problems.Episode, *problems.Finding) {
+	e, f := problems.Detected("job", title, place, "")
+	e.Add(units.Span{From: units.MillisOf(at), To: units.MillisOf(at)}, 0)
+	e.Keys, f.Where, f.Neutral = []string{j.Key}, j.Key, true
+	f.LinkTo(e.Span, "Show the job", "job", "key", j.Key)
+	return e, f
 }
 
-// scheduleFacts reports when a job got another schedule, or lost its last crontab entry.
-func (v *review) scheduleFacts(j *jobs.Status) (facts []recent.Fact) {
-	moment := func(at time.Duration) recent.Occurrence {
-		return recent.Occurrence{From: units.MillisOf(at), To: units.MillisOf(at)}
-	}
+// scheduleChanges reports when a job got another schedule, or lost its last crontab entry.
+func (v *review) scheduleChanges(j *jobs.Status) (found []*problems.Episode) {
 	for i, plan := range plansOf(j.Job) {
 		summary := v.changeStory(j.Job, i)
 		if plan.ID == 0 || summary == "" {
 			continue
 		}
-		f := jobFact(j, "Schedule changed", moment(plan.Since))
-		f.Where = f.Place
-		f.Place += " " + strconv.FormatUint(plan.ID, 10)
-		f.Summary = summary
+		e, f := jobChange(j, "Schedule changed", fmt.Sprint(placeOfJob(j), " ", plan.ID), plan.Since)
+		f.Where, f.Summary = placeOfJob(j), summary
 		f.Detail = "This is when the schedule reached the server. It may have been edited earlier."
 		if i > 0 {
 			f.Summary += " Another schedule followed. The last host with this one was " + lastHostOf(&plan) + "."
 		}
-		facts = append(facts, f)
+		found = append(found, e)
 	}
 	if j.Retired {
-		f := jobFact(j, "Job retired", moment(j.Used))
+		e, f := jobChange(j, "Job retired", placeOfJob(j), j.Used)
 		f.Summary = "Its last crontab entry was removed, so it is no longer expected to run."
-		facts = append(facts, f)
+		found = append(found, e)
 	}
-	return facts
+	return found
 }
 
 // plansOf returns a job's known schedules, the latest first. One that came back appears only at its latest use.
@@ -84,7 +77,7 @@ func (v *review) changeStory(j *lock.Job, i int) string {
 	text := "The schedule changed from " + planText(&plans[i+1]) + " to " + to + "."
 	for _, in := range v.past.IncidentsOf(j.Key) {
 		if i == 0 && isChangeBack(j, in) {
-			text += " Changing it back counted as a conflict for " + recent.Spoken(in.End-in.Start) + "."
+			text += " Changing it back counted as a conflict for " + problems.Spoken(in.End-in.Start) + "."
 		}
 	}
 	return text

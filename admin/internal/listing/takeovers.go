@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/events"
 	"github.com/ticketing-io/ticketing/telemetry/history"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 const (
@@ -40,7 +40,7 @@ func OtherStartsStory(failure *history.Event, timelineOf func(history.Query) his
 	first := lastOf(starts)
 	text := " Another start on " + hostOfStart(first) + " " + fateOf(&first) + "."
 	if later := starts[:len(starts)-1]; len(later) > 0 {
-		text += " Further starts on " + recent.List(namesIn(later, hostOfStart)) + " didn't run either."
+		text += " Further starts on " + problems.List(namesIn(later, hostOfStart)) + " didn't run either."
 	}
 	if failure.Cooldown > 0 {
 		text += " The failed run left a cooldown of " + spokenMillis(failure.Cooldown) + "."

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/adminclient"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
@@ -39,7 +40,7 @@ type problemList struct {
 }
 
 type problemRow struct {
-	recent.Row
+	problems.Row
 	HasPage bool `json:"has_page,omitempty"`
 	Concern *struct {
 		Lines []struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -195,7 +195,7 @@ func TestAListSaysHowManyRowsItLeavesOutOrThatItHasNone(t *testing.T) {
 		2: "  They failed.\n",
 		5: "  They failed.\n          The console lists 3 more.\n",
 	} {
-		row := problemRow{Row: recent.Row{Brief: recent.Brief{Title: "Timeouts", Summary: "They failed."}}}
+		row := problemRow{Row: problems.Row{Description: problems.Description{Title: "Timeouts", Summary: "They failed."}}}
 		l.Rows = slices.Repeat([]problemRow{row}, rows)
 		var got strings.Builder
 		l.print(&got, style)

@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/view"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
@@ -163,9 +164,9 @@ func (r *problemRow) headline() string {
 		return text
 	}
 	if r.AtLeast {
-		return text + ", at least " + recent.Count(int(r.Count), r.Unit)
+		return text + ", at least " + problems.Counted(int(r.Count), r.Unit)
 	}
-	return text + ", " + recent.Count(int(r.Count), r.Unit)
+	return text + ", " + problems.Counted(int(r.Count), r.Unit)
 }
 
 // beside prints a text from the server beside a label. It breaks lines only at spaces, so keys and links stay whole.

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
-	"github.com/ticketing-io/ticketing/telemetry/recent"
 )
 
 // The titles that current and past problems share.
@@ -55,41 +53,44 @@ var noticeTitles = map[string]string{
 	backups.KindStopped:      "Backups stopped",
 }
 
-// FactOf returns a concern as a fact that lasts until now, a Unix time.
-func FactOf(c *apitypes.Concern, now units.Millis) recent.Fact {
-	first := c.Lines[0]
+// EpisodeOf returns a concern as an episode that goes on at a Unix time. Its detail has one sentence in each line.
+func EpisodeOf(c *apitypes.Concern, now units.Millis) *problems.Episode {
+	first, sentences := c.Lines[0], sentencesOf(c)
 	cause, subject, _ := strings.Cut(first.Name, "/")
 	if first.HasCause(causeCertificate, causeCA) { // their subject is the urgency
 		subject = ""
 	}
+	where := cmp.Or(c.Where, c.Key, subject)
+	place := c.Kind + "/" + cmp.Or(first.Name, where)
+	if isGroup(c) {
+		place = c.Incident.ID + "/" + place
+	}
 
-	f := recent.Fact{Kind: c.Kind, Severe: c.Severe}
-	f.Current, f.Summary = true, SentencesOf(c)[0]
+	title := cmp.Or(c.Title, titleOfKind(c), noticeTitles[cause], capitalized(c.Label))
+	e, f := problems.Detected(c.Kind, title, place, "")
+	f.Severe, f.Code, f.Where, f.Who, f.Run = c.Severe, jobCode(c), where, c.Who, c.Run
+	f.Summary, f.Detail = sentences[0], strings.Join(sentences, "\n")
 	if isOfNodes := c.Kind == "outage" || c.Kind == "nodes"; isOfNodes { // the other lines say which nodes are missing
-		f.Summary = strings.Join(SentencesOf(c), " ")
-	}
-	f.Title = cmp.Or(c.Title, titleOfKind(c), noticeTitles[cause], capitalized(c.Label))
-	f.Code = jobCode(c)
-	f.Where, f.Who = cmp.Or(c.Where, c.Key, subject), c.Who
-	f.Place = c.Kind + "/" + cmp.Or(first.Name, f.Where)
-	f.Keys, f.Programs = c.Keys, c.Programs
-	if c.Key != "" && !slices.Contains(f.Keys, c.Key) {
-		f.Keys = append(slices.Clone(f.Keys), c.Key)
-	}
-	if c.Incident != nil {
-		f.Place = c.Incident.ID + "/" + f.Place
-		f.Add(recent.Occurrence{From: units.UnixMillis(c.Incident.Since), To: now})
+		f.Summary = strings.Join(sentences, " ")
 	}
 	for _, l := range c.Links {
-		f.Links = append(f.Links, recent.Link(l))
+		f.Links = append(f.Links, problems.PageLink(l))
 	}
-	f.Run = c.Run
-	return f
+	e.Keys, e.Programs, e.CurrentUntil = c.Keys, c.Programs, now+1
+	if c.Key != "" {
+		e.Keys = []string{c.Key}
+	}
+	if knowsStart := c.Incident != nil || c.Kind == "queue" && !c.Since.IsZero(); knowsStart {
+		e.Add(units.Span{From: units.UnixMillis(c.Since), To: now}, 0)
+	}
+	return e
 }
 
-// SentencesOf returns what is wrong, the most important first. A group of jobs begins with its headline.
-func SentencesOf(c *apitypes.Concern) (list []string) {
-	if isGroup := c.Incident != nil && c.Key == ""; isGroup {
+func isGroup(c *apitypes.Concern) bool { return c.Incident != nil && c.Key == "" }
+
+// sentencesOf returns what is wrong, the most important first. A group of jobs begins with its headline.
+func sentencesOf(c *apitypes.Concern) (list []string) {
+	if isGroup(c) {
 		list = append(list, c.Headline)
 	}
 	for _, line := range c.Lines {
