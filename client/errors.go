@@ -57,6 +57,9 @@ var (
 	// ErrNoTakeover means that "ticketing run" had to stop a run for the same scheduled time or period, which must not be
 	// repeated without HoldOptions.Again. For example, its work may still be running. Hold didn't call work.
 	ErrNoTakeover = errors.New("no takeover")
+	// ErrDropped means that an admin removed the request of Hold from the lock's queue. Hold didn't call work, and
+	// doesn't retry. [Broker.Acquire] returns ErrBusy instead.
+	ErrDropped = errors.New("dropped")
 	// ErrDenied means that the key's namespace doesn't allow the request for this client token.
 	ErrDenied = errors.New("denied")
 	// ErrOverQuota means that the key's namespace has reached its limit of locks or waiters. The lock
@@ -166,6 +169,7 @@ var codeKinds = map[string]error{
 	wire.CodeClock:       ErrClock,
 	wire.CodeJobsFull:    ErrJobsFull,
 	wire.CodeNoTakeover:  ErrNoTakeover,
+	wire.CodeDropped:     ErrDropped,
 	wire.CodeCrowded:     errCrowded,
 }
 

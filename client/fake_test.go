@@ -519,6 +519,7 @@ var kinds = map[string]error{
 	"context canceled": context.Canceled, "context deadline": context.DeadlineExceeded, "bad configuration": ErrConfig,
 	"data lost": ErrDataLost, "held": ErrHeld, "nested": ErrNested, "unsupported": ErrUnsupported, "no cooldown": ErrNoCooldown,
 	"done": ErrDone, "period over": ErrPeriodOver, "not recorded": ErrNotRecorded, "zone": ErrZone, "clock": ErrClock, "jobs full": ErrJobsFull, "no takeover": ErrNoTakeover,
+	"dropped":  ErrDropped,
 	"schedule": ErrSchedule, "interrupted": ErrInterrupted, "stopped": ErrStopped, "paused": ErrPaused,
 	"denied": ErrDenied, "over quota": ErrOverQuota, "cut off": ErrCutOff, "invalid options": ErrInvalidOptions,
 }

@@ -172,6 +172,7 @@ type HoldOptions struct {
 //	ErrDone                    the job has already succeeded in this period
 //	ErrPaused                  an admin has paused the job; it also matches ErrHeld
 //	ErrStopped                 an admin stopped the run before work could start
+//	ErrDropped                 an admin removed the request from the queue
 //	ErrPeriodOver              the period ended during the wait
 //	ErrTimeout                 the wait is over for any reason, such as a busy server or an outage
 //	ErrNested                  ctx belongs to a holder of one of the locks, or a parent process holds one

@@ -124,7 +124,7 @@ func TestOutcomesOfWork(t *testing.T) {
 }
 
 func TestRejectionsAreNeitherRetriedNorHeld(t *testing.T) {
-	for code, kind := range map[string]string{"denied": "denied", "over_quota": "over quota", "zone": "zone", "clock": "clock", "schedule": "schedule", "jobs_full": "jobs full", "no_takeover": "no takeover", "in_memory": "unsupported"} {
+	for code, kind := range map[string]string{"denied": "denied", "over_quota": "over quota", "zone": "zone", "clock": "clock", "schedule": "schedule", "jobs_full": "jobs full", "no_takeover": "no takeover", "dropped": "dropped", "in_memory": "unsupported"} {
 		inLab(t, func(l *lab) {
 			b, _, p := l.openExtended(wire.JobLevel)
 			for _, try := range []bool{false, true} {

@@ -70,6 +70,7 @@ var outcomes = []struct {
 	{ErrSchedule, "schedule", true},
 	{ErrJobsFull, "jobs_full", true},
 	{ErrNoTakeover, "no_takeover", true},
+	{ErrDropped, "dropped", true},
 	{ErrBusy, "busy", false},
 	{ErrCancelled, "cancelled", false},
 	{ErrInsufficientLease, "insufficient_lease", false},

@@ -723,6 +723,7 @@ components:
             - `jobs_full` (422): The server has no room to record another job.
             - `no_takeover` (422): `ticketing run` had to stop a run for the same scheduled time or period, and that run is
               repeated only with `again`.
+            - `dropped` (422): An admin removed your request from the queue. Don't repeat it automatically.
             - `in_memory` (422): The request needs a server that has a data directory.
             - `level` (422): The request needs a feature that stays off until the cluster's feature level rises.
             - `unsupported` (422): The server, or its cluster's leader, runs a version that is too old for the request.

@@ -308,7 +308,7 @@ func unknown(message string) *answer.Problem {
 	return &answer.Problem{Status: http.StatusBadGateway, Code: answer.Unknown, Message: message, Hint: "Check the key before you try again."}
 }
 
-// dropWaiter removes an acquire from the queue. The client receives "busy".
+// dropWaiter removes an acquire from the queue. The client's call fails.
 func (a *lockRoutes) dropWaiter(w http.ResponseWriter, r *http.Request) error {
 	body, err := readAction(w, r, "key", "waiter")
 	if err != nil {

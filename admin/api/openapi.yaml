@@ -2184,7 +2184,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /actions/drop-waiter:
     post:
-      summary: "Remove a waiter from a queue, so that its acquire fails with the error busy"
+      summary: "Remove a waiter from a queue, so that its acquire fails with the error dropped, or with busy in the basic protocol"
       x-role: admin
       x-node: leader
       requestBody:

@@ -31,6 +31,8 @@ func (s *Service) admit(w *waiter, p *prospect) verdict {
 		return busy(RefusedDropped)
 	case p.own: // it takes no further room
 		return undecided
+	case w.claimed() && s.claims.dropped.get(w.claim):
+		return busy(RefusedDropped)
 	}
 	if w.hasPeriod() {
 		v := s.admitRun(w, p.taken)

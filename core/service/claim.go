@@ -14,7 +14,7 @@ const (
 	// Regroup is how long a new leader grants nothing to claims that can wait. Otherwise the first
 	// waiter to return would overtake the others.
 	Regroup = 50 * time.Millisecond
-	// attemptsKept is for how many resent or cancelled claims a leader remembers the last attempt.
+	// attemptsKept is for how many resent, cancelled or dropped claims a leader remembers the last attempt.
 	attemptsKept = 4096
 	// cancelledAttempt supersedes all attempts.
 	cancelledAttempt = math.MaxUint32
@@ -30,14 +30,22 @@ type claims struct {
 	// attempts has the last attempts, so that an earlier one that was delayed in the network doesn't get a
 	// grant that nobody wants.
 	attempts recent[lock.Claim, uint32]
-	spent    spentClaims
-	used     bool // an acquire has had a claim
+	// dropped has the claims that an admin has removed from a queue. Their clients may have missed the answer, for
+	// example between two polls.
+	dropped recent[lock.Claim, bool]
+	spent   spentClaims
+	used    bool // an acquire has had a claim
 
 	era, lastStamp uint64
 }
 
 func newClaims() claims {
-	return claims{waiting: make(map[lock.Claim]*waiter), attempts: recent[lock.Claim, uint32]{kept: attemptsKept}, spent: newSpentClaims()}
+	return claims{
+		waiting:  make(map[lock.Claim]*waiter),
+		attempts: recent[lock.Claim, uint32]{kept: attemptsKept},
+		dropped:  recent[lock.Claim, bool]{kept: attemptsKept},
+		spent:    newSpentClaims(),
+	}
 }
 
 func (c *claims) add(w *waiter) {
@@ -97,7 +105,8 @@ func (s *Service) inTheWay(w *waiter) bool {
 	return !q.shared && s.table.attemptOf(w.key, w.claim) != 0
 }
 
-// supersede makes an attempt the latest of its claim. It ends an earlier one that waits, and inherits its place.
+// supersede makes an attempt the latest of its claim. It ends an earlier one that waits, and inherits its place
+// and its ID.
 func (s *Service) supersede(w *waiter) {
 	s.claims.used = true
 	if w.attempt > 1 {
@@ -105,7 +114,7 @@ func (s *Service) supersede(w *waiter) {
 	}
 	earlier := s.claims.waiting[w.claim]
 	if earlier != nil && earlier.state != proposed { // it is only proposed if the node drains, and rejects w
-		w.stamp = earlier.stamp
+		w.stamp, w.id = earlier.stamp, earlier.id
 		w.continueCall(earlier)
 		s.finish(earlier, superseded)
 	}

@@ -60,7 +60,7 @@ func TestAnEvictedGrantLastsUntilItsLeaseEnds(t *testing.T) {
 		a.startJob(2)
 		w.s.ReleaseWith(a.session, 7, "k", 1, &wire.Fields{GaveUp: true}) // the work may go on
 		a.Flush()
-		a.want("3s N k token=1", "3s B k owner=1", "3s N k token=1")
+		a.want("3s N k token=1", "3s F k owner=1", "3s N k token=1")
 		w.sleep(8 * time.Second)
 		b.want("10s A k owner=2 token=2")
 		w.wantEvicted(e, ErrNotCurrent)

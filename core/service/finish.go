@@ -147,6 +147,10 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 	if !w.extended {
 		return
 	}
+	if why == RefusedDropped { // after Busy, the client would ask again, and keep its place
+		a.Outcome, a.Ext = Failed, droppedFields
+		return
+	}
 	a.Ext = noFields
 	switch a.Outcome {
 	case Failed:

@@ -14,7 +14,8 @@ var (
 	ErrGrantInProgress = errors.New("a grant for this acquire is already in progress")
 )
 
-// DropWaiter removes the waiter with the given Waiter.ID for an operator, and answers it with Busy.
+// DropWaiter removes the waiter with the given Waiter.ID for an operator. It answers an acquire with the extension
+// with Failed, which ends the client's call, and a basic one with Busy.
 // It fails with ErrNoWaiter, ErrGrantInProgress or ErrNotServing.
 func (s *Service) DropWaiter(key string, id uint64) error {
 	s.lock(nil)
@@ -32,6 +33,9 @@ func (s *Service) DropWaiter(key string, id uint64) error {
 		}
 		if w.state == proposed {
 			return ErrGrantInProgress
+		}
+		if w.claimed() {
+			s.claims.dropped.set(w.claim, true)
 		}
 		s.finish(w, busy(RefusedDropped))
 		return nil

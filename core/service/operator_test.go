@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // forcedResult records the results of forced releases.
@@ -174,3 +176,33 @@ func (e *endRecorder) first() End {
 
 func (e *endRecorder) ReleaseDecided(r *ReleaseEvent) { e.list = append(e.list, r.End) }
 func (e *endRecorder) LeaseEnded(l *LeaseEvent)       { e.list = append(e.list, l.End) }
+
+// A client polls while the admin fills in the dialog, and may miss the answer between two polls.
+func TestADroppedCallStaysDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, DefaultLimits(), nil)
+		w.watchKeys()
+		a, b := w.open(), w.open()
+		wait := func(claim byte, attempt uint64) {
+			x := &wire.Fields{Claim: wire.Claim{claim}, Attempt: attempt, Wait: time.Minute}
+			w.s.Acquire(b.session, Acquire{Key: "k", Owner: attempt, Wait: time.Minute, Lease: time.Minute, Ext: x})
+			b.Flush()
+		}
+		a.acquire(1, "k", 0, time.Minute)
+		wait(1, 1)
+		seen, _ := w.s.Queue("k", 0, 10)
+		wait(1, 2)
+		b.wantBrief("F1:superseded")
+
+		if err := w.s.DropWaiter("k", seen[0].ID); err != nil {
+			t.Fatal(err)
+		}
+		b.wantBrief("F2:dropped")
+		a.release("k", 1)
+		wait(1, 3)
+		b.wantBrief("F3:dropped")
+		wait(2, 1)
+		b.wantBrief("A1")
+		w.check()
+	})
+}

@@ -42,6 +42,8 @@ func (t *table) jobsFull(cmd *lock.Command) *wire.Fields {
 	return watchedJobsFullFields
 }
 
+var droppedFields = failure(wire.CodeDropped, "an admin removed this request: ask why before you repeat it")
+
 func failure(code, format string, args ...any) *wire.Fields {
 	return &wire.Fields{Code: code, Message: input.Truncate(fmt.Sprintf(format, args...), wire.MaxMessage)}
 }

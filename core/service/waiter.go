@@ -54,7 +54,7 @@ type waiter struct {
 	waitStart  time.Duration // parsedAt, or later if the node did not serve yet
 	waitEnd    time.Duration // equals waitStart for an immediate attempt
 	proposedAt time.Duration // when its grant was last put into an entry, or 0
-	id         uint64        // unique in this process
+	id         uint64        // unique in this process, and the same for the attempts of one wait
 	position   int           // number of acquires ahead of it when it joined the queue
 
 	// These fields describe the call's earlier attempts, for its event.
@@ -111,7 +111,10 @@ func (s *Service) setState(w *waiter, to state) {
 // join makes an acquire a member of a queue, and lets cancels, resends and Leave find it. The caller then gives it
 // a state and a place.
 func (s *Service) join(w *waiter, q *queue) {
-	w.queue, w.id = q, s.queues.newID()
+	w.queue = q
+	if w.id == 0 {
+		w.id = s.queues.newID()
+	}
 	w.stamp = s.claims.stampOf(w.stamp)
 	s.cancels.add(w)
 	s.claims.add(w)

@@ -100,6 +100,8 @@ const (
 	CodeJobsFull = "jobs_full"
 	// CodeNoTakeover means that a run of the same period has ended with ExitRemoteWork or ExitStoppedChildren.
 	CodeNoTakeover = "no_takeover"
+	// CodeDropped means that an admin has removed the acquire from its queue, or is releasing its claim's grant.
+	CodeDropped = "dropped"
 	// CodeInMemory means that the server would forget a period's success when it restarts.
 	CodeInMemory = "in_memory"
 	// CodeOutdated means that the job's record was removed after the watched run began, or that the record can't tell

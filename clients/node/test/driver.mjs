@@ -63,7 +63,8 @@ function endingOf(error) {
   }
   if (byClass === 'lost') return `lost ${error.message}`;
   const byName = { TimeoutError: 'failed', AbortError: 'cancelled' }[error.name];
-  const byCode = { unauthorized: 'unauthorized', invalid: 'invalid', schedule: 'invalid' }[error.code];
+  const codes = { unauthorized: 'unauthorized', dropped: 'dropped', invalid: 'invalid', schedule: 'invalid' };
+  const byCode = codes[error.code];
   return byClass ?? byName ?? byCode ?? `error ${error.message.replaceAll('\n', ' ')}`;
 }
 

@@ -78,7 +78,7 @@ def release_in_another_thread(handle):
 
 
 def end_of(error):
-    if isinstance(error, tl.Rejected) and error.code in ("unauthorized", "invalid"):
+    if isinstance(error, tl.Rejected) and error.code in ("unauthorized", "dropped", "invalid"):
         return error.code
     word = next((word for kind, word in ENDS if isinstance(error, kind)), f"error {error!r}")
     if isinstance(error, tl.Held | tl.PeriodOver) and error.holder is not None:

@@ -104,6 +104,9 @@ pub enum ErrorKind {
     /// `ticketing run` had to stop a run for the same scheduled time or period, which must not be repeated without
     /// [`again`](crate::Job::again). For example, its work may still be running. Your work didn't run.
     NoTakeover,
+    /// An admin removed the request from the lock's queue. Your work didn't run.
+    /// [`Broker::acquire`](crate::Broker::acquire) reports `Busy` instead.
+    Dropped,
 }
 
 impl fmt::Display for ErrorKind {
@@ -143,6 +146,7 @@ impl fmt::Display for ErrorKind {
             Self::Paused => "the job is paused",
             Self::DataLost => "the server has lost its data",
             Self::NoTakeover => "no takeover",
+            Self::Dropped => "dropped",
         })
     }
 }
@@ -290,6 +294,7 @@ impl Error {
             "schedule" => ErrorKind::Schedule,
             "jobs_full" => ErrorKind::JobsFull,
             "no_takeover" => ErrorKind::NoTakeover,
+            "dropped" => ErrorKind::Dropped,
             "invalid" => ErrorKind::InvalidOptions,
             _ => return Self::new(ErrorKind::Protocol, format!("{code:?}: {message:?}")),
         };

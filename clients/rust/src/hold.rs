@@ -203,6 +203,7 @@ impl Hold {
     /// - [`ErrorKind::Lost`]: a lock was lost before `work` was done.
     /// - [`ErrorKind::Stopped`]: an admin asked the holder to stop before `work` was done.
     /// - [`ErrorKind::Paused`]: the key belongs to a paused job, and the wait is over. The error is also `Held`.
+    /// - [`ErrorKind::Dropped`]: an admin removed the request from the queue.
     /// - [`ErrorKind::Unsupported`]: the server can't provide an option. `work` was not called.
     /// - [`ErrorKind::Config`]: the settings, such as the CA or the client certificate, work with none of the servers,
     ///   or the addresses lead to two different clusters.

@@ -53,6 +53,7 @@ var runnerSteps = map[string]runnerStep{
 	"operator stop":    func(p *play, key, _ string) string { return p.actOnHolder("stop", key) },
 	"operator release": func(p *play, key, _ string) string { return p.actOnHolder("force-release?now=1", key) },
 	"operator evict":   func(p *play, key, _ string) string { return p.actOnHolder("force-release", key) },
+	"operator drop":    (*play).dropFirstWaiter,
 	"operator pause": func(p *play, key, _ string) string {
 		return p.act("pause-job", object{"key": key, "for_ms": time.Hour.Milliseconds()})
 	},
@@ -181,6 +182,16 @@ func (p *play) act(action string, request object) string {
 		return r.Error.Code
 	}
 	return r.result()
+}
+
+// dropFirstWaiter takes its time between seeing the waiter and removing it, as an admin does.
+func (p *play) dropFirstWaiter(key, _ string) string {
+	r := p.askAsOperator("key?key="+url.QueryEscape(key), nil)
+	if len(r.Queue) == 0 {
+		return "no waiter"
+	}
+	time.Sleep(2 * time.Second)
+	return p.act("drop-waiter", object{"key": key, "waiter": r.Queue[0].ID})
 }
 
 func (p *play) holdersOf(key string) string {

@@ -98,6 +98,7 @@ type reply struct {
 	Code, Token string
 	Error       struct{ Code string } // of the admin API
 	Holders     []struct{ Token, Name string }
+	Queue       []struct{ ID string }
 	QueueTotal  int                      `json:"queue_total"`
 	LastRun     struct{ Outcome string } `json:"last_run"`
 }

@@ -32,6 +32,7 @@ var holdEndings = []meaning{
 	{client.ErrPeriodOver, "period-over"},
 	{client.ErrHeld, "held"},
 	{client.ErrNested, "nested"},
+	{client.ErrDropped, "dropped"},
 	{client.ErrAuthFailed, "unauthorized"},
 	{client.ErrTimeout, "unavailable"},
 	{client.ErrNotRecorded, "unconfirmed"},

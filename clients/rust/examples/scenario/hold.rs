@@ -12,7 +12,7 @@ use crate::{Dialog, Driver};
 type Options<'a> = HashMap<&'a str, &'a str>;
 
 /// The word for each kind of error. The first one that fits counts.
-const WORDS: [(ErrorKind, &str); 15] = [
+const WORDS: [(ErrorKind, &str); 16] = [
     (ErrorKind::Stopped, "stopped"),
     (ErrorKind::Lost, "lost"),
     (ErrorKind::Interrupted, "cancelled"),
@@ -21,6 +21,7 @@ const WORDS: [(ErrorKind, &str); 15] = [
     (ErrorKind::PeriodOver, "period-over"),
     (ErrorKind::Held, "held"),
     (ErrorKind::Nested, "nested"),
+    (ErrorKind::Dropped, "dropped"),
     (ErrorKind::AuthenticationFailed, "unauthorized"),
     (ErrorKind::Timeout, "unavailable"),
     (ErrorKind::NoCooldown, "unconfirmed"),

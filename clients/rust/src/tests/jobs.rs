@@ -153,6 +153,7 @@ async fn rejections_are_neither_retried_nor_held() {
         ("schedule", ErrorKind::Schedule),
         ("jobs_full", ErrorKind::JobsFull),
         ("no_takeover", ErrorKind::NoTakeover),
+        ("dropped", ErrorKind::Dropped),
         ("in_memory", ErrorKind::Unsupported),
     ] {
         let run = start(minutely(&broker));

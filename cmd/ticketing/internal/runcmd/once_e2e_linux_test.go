@@ -3,6 +3,7 @@
 package runcmd
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -137,6 +138,22 @@ func TestNoHostTakesOverFromSSHAfterAnAdminsRelease(t *testing.T) {
 	waiter := startRun(t, c, weekly("k", "--", "echo", "repeated")...)
 	c.MustOperate(c.Serving(), "locks", "release", "k", "--token", token)
 	wantNoTakeover(t, waiter.result(), "may still be running")
+}
+
+func TestADroppedRunEndsWithoutItsCommand(t *testing.T) {
+	t.Parallel()
+	c := clitest.StartCluster(t, 1, 0)
+	c.Acquire("k", time.Minute)
+	waiter := startWaiter(c, "k")
+	var key struct{ Queue []struct{ ID string } }
+	if err := json.Unmarshal([]byte(c.Operate(c.Serving(), "locks", "show", "k", "--json").Stdout), &key); err != nil {
+		t.Fatal(err)
+	}
+	c.MustOperate(c.Serving(), "locks", "drop-waiter", "k", key.Queue[0].ID)
+	r := waiter.result()
+	if r.Code != exitcode.RunError || r.Stdout != "" || !strings.Contains(r.Stderr, "an admin removed this request") {
+		t.Errorf("the dropped run: %v", r)
+	}
 }
 
 func TestAStandbyTakesOverFromSSHButStopSaysThatTheWorkMayGoOn(t *testing.T) {

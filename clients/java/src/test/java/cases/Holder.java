@@ -204,7 +204,7 @@ final class Holder {
         }
         if (failure instanceof TicketingException e) {
             return switch (e.code()) {
-                case "nested", "unauthorized", "invalid", "unconfirmed" -> e.code();
+                case "nested", "dropped", "unauthorized", "invalid", "unconfirmed" -> e.code();
                 case "period_over" -> "period-over"
                         + e.blocker().map(held -> describeBlocker(held, e.getMessage())).orElse("");
                 case "unreachable", "unknown", "no_leader" -> "unavailable " + Driver.error(e);
