@@ -59,6 +59,7 @@ func (w *world) block(key string) {
 		w.acquire(web, key, 2*time.Second)
 		time.Sleep(3 * time.Second)
 	}
+	synctest.Wait() // for the detectors whose timers end at this instant
 	w.release(batch, key)
 }
 

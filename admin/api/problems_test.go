@@ -30,6 +30,7 @@ func (r problemRow) line() string {
 // wantRows checks that the line of each row begins with its text.
 func (w *world) wantRows(query string, want ...string) (list problemList) {
 	w.t.Helper()
+	synctest.Wait() // for the detectors whose timers end at this instant
 	w.get("/problems?"+query, &list)
 	got := convertAll(list.Rows, problemRow.line)
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
