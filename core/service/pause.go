@@ -123,9 +123,13 @@ func (t *table) pause(key string) *lock.Pause {
 }
 
 // pauseWithEnd is pause, and also returns the service time at which the pause ends.
-func (t *table) pauseWithEnd(key string) (p *lock.Pause, end time.Duration) {
+func (t *table) pauseWithEnd(key string) (*lock.Pause, time.Duration) {
 	if t.summary.Paused == 0 {
 		return nil, 0
+	}
+	var found struct { // it escapes, so named results would be allocated even while no job is paused
+		pause *lock.Pause
+		end   time.Duration
 	}
 	t.read(func(m *lock.Machine) {
 		j := m.Job(key)
@@ -133,12 +137,11 @@ func (t *table) pauseWithEnd(key string) (p *lock.Pause, end time.Duration) {
 			return
 		}
 		deadline := j.Pause.Deadline - m.Now() + m.Elapsed()
-		end = min(deadline, t.overdueAt(j.Pause.Until))
-		if end > t.clock.now {
-			p = &j.Pause
+		if end := min(deadline, t.overdueAt(j.Pause.Until)); end > t.clock.now {
+			found.pause, found.end = &j.Pause, end
 		}
 	})
-	return p, end
+	return found.pause, found.end
 }
 
 // intervened updates the waiters of a key whose pause may have begun or ended.
