@@ -117,6 +117,19 @@ func TestThePageOfAPausedJobsProblemOffersResume(t *testing.T) {
 	w.await(says("dialog", "viewers can’t"))
 	w.confirm("it is back", "Resume job", "^Job resumed")
 	w.await("!document.querySelector('.paused-job')")
+
+	t.Log("and that of a stopped run, also when its link is opened again")
+	runJob(t, s, "sleep 600", "backup", "--once-per", "24h")
+	testenv.Await(t, "the run starts", func() bool { return get(s, tokens["viewer"], "/job?key=backup", new(any)) == nil })
+	operate(t, s, tokens, "locks", "stop", "backup")
+	w.to("/")
+	w.actOn("backup", "Pause…")
+	w.confirm("it hangs", "Pause job", "^Job paused")
+	link := eval[string](w, "location.hash")
+	w.to("/jobs")
+	w.await("!document.querySelector('.problem-page, .paused-job')")
+	w.to(link)
+	w.await(says(".paused-job", "backup is skipped.*Resume…"))
 }
 
 func TestAStopThatComesTooLateSaysSo(t *testing.T) {
