@@ -6,6 +6,7 @@
 package manual
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"path"
@@ -92,6 +93,21 @@ func addressOf(file string) string {
 		return path.Dir(name)
 	}
 	return path.Base(name)
+}
+
+// mergedPages has the address of the page that now contains a former page, by the former page's address. Released
+// versions print those addresses. A browser keeps the anchor, so the headings that they name must stay the same.
+var mergedPages = map[string]string{
+	"load-balancers": "reverse-proxy",
+}
+
+// pageFor returns the page for an address that isn't a page's own: that of a merged page, or the name of a file, as the
+// help prints it. It returns nil if there is none.
+func (b *book) pageFor(address string) *page {
+	if path.Ext(address) == ".md" {
+		address = addressOf("docs/" + address)
+	}
+	return b.pages[cmp.Or(mergedPages[address], address)]
 }
 
 // load renders and indexes all pages.

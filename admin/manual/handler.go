@@ -82,8 +82,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.attach(w, r, s.attachments[address])
 	case isTopic:
 		redirect(w, v.Up+s.hrefOf(explain.Section(topic)))
-	case path.Ext(address) == ".md" && s.pages[addressOf("docs/"+address)] != nil: // the help names the files
-		redirect(w, v.Up+"./"+addressOf("docs/"+address))
+	case s.pageFor(address) != nil:
+		redirect(w, v.Up+s.pageFor(address).Href())
 	default:
 		s.show(w, http.StatusNotFound, v)
 	}

@@ -222,7 +222,10 @@ func TestContentsOrderThePages(t *testing.T) {
 
 func TestOtherAddresses(t *testing.T) {
 	b := browse(t, own())
-	for link, want := range map[string]string{"../manual": "", "README.md": "", "COMMANDS.md": "COMMANDS", "start/install.md": "install"} {
+	for link, want := range map[string]string{
+		"../manual": "", "README.md": "", "COMMANDS.md": "COMMANDS", "start/install.md": "install",
+		"load-balancers": "reverse-proxy", "operate/load-balancers.md": "reverse-proxy",
+	} {
 		if to := b.arrives(front, link); to.Path != front.Path+want {
 			t.Errorf("%s: got %s, want the page %q", link, to, want)
 		}

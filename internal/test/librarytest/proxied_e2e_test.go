@@ -14,7 +14,7 @@ import (
 // In seconds: the lease that must survive a frozen node, and the wait that must get a free key.
 const frozenLease, frozenWait = 10, "wait=3"
 
-// The libraries know only the address of a proxy from docs/operate/load-balancers.md. Go and Rust pass it in TCP mode.
+// The libraries know only the address of a proxy from docs/operate/reverse-proxy.md. Go and Rust pass it in TCP mode.
 func TestLibrariesThroughProxies(t *testing.T) {
 	libraries := buildLibraries(t)
 	for _, program := range testcluster.Proxies {

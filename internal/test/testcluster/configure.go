@@ -7,7 +7,7 @@ import (
 	"github.com/ticketing-io/ticketing/deploy"
 )
 
-// proxyName is in the certificates of all nodes, as the proxies of docs/operate/load-balancers.md need it.
+// proxyName is in the certificates of all nodes, as the proxies of docs/operate/reverse-proxy.md need it.
 const proxyName = "locks.example.com"
 
 // writeBundle writes the files of the nodes, of the client and of the admin to dir.

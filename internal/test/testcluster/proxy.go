@@ -12,7 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// Proxies are the programs that docs/operate/load-balancers.md has a configuration for.
+// Proxies are the programs that docs/operate/reverse-proxy.md has a configuration for.
 var Proxies = []string{"nginx", "haproxy"}
 
 // streamModule is where Debian installs nginx's proxy for TCP.
@@ -39,7 +39,7 @@ type Proxy struct {
 	Env       []string // like Cluster.Env, with only the proxy's addresses
 }
 
-// StartProxy runs one of the Proxies with its configuration from docs/operate/load-balancers.md. The cluster needs TLS. edits are
+// StartProxy runs one of the Proxies with its configuration from docs/operate/reverse-proxy.md. The cluster needs TLS. edits are
 // pairs of a text in the configuration and its replacement.
 func (c *Cluster) StartProxy(program string, edits ...string) Proxy {
 	c.t.Helper()
@@ -75,12 +75,12 @@ func (c *Cluster) StartProxy(program string, edits ...string) Proxy {
 	return proxy
 }
 
-// documented returns the block of docs/operate/load-balancers.md in this language.
+// documented returns the first block of docs/operate/reverse-proxy.md in this language.
 func (c *Cluster) documented(language string) string {
-	manual := string(c.read(filepath.Join(testenv.Root(c.t), "docs/operate/load-balancers.md")))
+	manual := string(c.read(filepath.Join(testenv.Root(c.t), "docs/operate/reverse-proxy.md")))
 	_, block, found := strings.Cut(manual, "```"+language+"\n")
 	if !found {
-		c.t.Fatalf("docs/operate/load-balancers.md has no configuration for %s", language)
+		c.t.Fatalf("docs/operate/reverse-proxy.md has no configuration for %s", language)
 	}
 	block, _, _ = strings.Cut(block, "```")
 	return block
