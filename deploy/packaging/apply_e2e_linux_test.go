@@ -54,7 +54,7 @@ func TestApplyOnPackages(t *testing.T) {
 		t.Errorf("the job: %v\n%s", err, &output)
 	}
 	c.nodes[0].run("dpkg --purge ticketing; ls /etc/ticketing/tls/node-key.pem /var/lib/ticketing/node.json")
-	c.nodes[0].enter(printed(t, installGuide, "Uninstall a node")[1:]...)
+	c.nodes[0].enter(printed(t, uninstallGuide, "Uninstall a node")[1:]...)
 	if left := c.nodes[0].run("grep -rls 'PRIVATE KEY' /etc/ticketing /var/lib/ticketing ~ /tmp || true"); left != "" {
 		t.Errorf("keys are left after the uninstallation:\n%s", left)
 	}

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	cronGuide    = "start/cron-tutorial.md"
-	installGuide = "start/install.md"
-	moveGuide    = "operate/move-a-cluster.md"
+	cronGuide      = "start/cron-tutorial.md"
+	uninstallGuide = "operate/uninstall.md"
+	moveGuide      = "operate/move-a-cluster.md"
 
 	home          = "/mnt" // of the shell that enters the commands
 	useClientFile = "export TICKETING_CLIENT_FILE=/etc/ticketing-client/app.json"
@@ -166,7 +166,7 @@ func TestCronTutorialOnOneMachineAndUninstall(t *testing.T) {
 	t.Log("the package is upgraded and purged")
 	pid := m.run(mainPID)
 	m.enter("dpkg --install *.deb")
-	m.follow(installGuide, "Remove the package from a node")
+	m.follow(uninstallGuide, "Remove the package from a node")
 	m.wantUntouched(pid)
 	m.awaitRecordedRun()
 	m.wantHeld()
@@ -183,10 +183,10 @@ func TestCronTutorialOnOneMachineAndUninstall(t *testing.T) {
 	t.Log("everything goes")
 	m.enter("systemctl start ticketing-backup")
 	m.enter("ticketing crontab unwrap --line backup.sh")
-	m.follow(installGuide, "Uninstall a client")
-	node := strings.Join(printed(t, installGuide, "Uninstall a node"), "\n")
+	m.follow(uninstallGuide, "Uninstall a client")
+	node := strings.Join(printed(t, uninstallGuide, "Uninstall a node"), "\n")
 	m.enter(strings.ReplaceAll(node, "/var/lib/ticketing ", "/srv/locks "))
-	m.follow(installGuide, "Uninstall the program")
+	m.follow(uninstallGuide, "Uninstall the program")
 	left := m.enter(`find /etc /usr /srv /var/lib/ticketing* ! -type d \( -path '*ticketing*' -o -path '/srv/*' \) ! -name .granted`,
 		"pgrep -a ticketing || crontab -l | grep ticketing || true")
 	if left != "" {
