@@ -150,7 +150,7 @@ func TestEachTopicLeadsToItsSection(t *testing.T) {
 	for _, state := range jobs.States {
 		leads(explain.State(string(state)), explain.Section(explain.State(string(state))))
 	}
-	leads(explain.State("late"), "docs/jobs/job-states.md#late")
+	leads(explain.State("late"), "docs/jobs/watching-jobs.md#late")
 	leads("of/a-newer-version", "docs/operate/troubleshooting.md")
 }
 

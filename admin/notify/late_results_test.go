@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// These tests follow the section "Missing results of watched jobs" in docs/jobs/job-states.md.
+// These tests follow the section "Missing results of watched jobs" in docs/jobs/watching-jobs.md.
 
 // watchedJob is a job whose machine stores the results that it can't deliver.
 type watchedJob struct {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// This file judges a simulation by the rules in docs/jobs/job-states.md. It knows only what the simulated machines did and
+// This file judges a simulation by the rules in docs/jobs/watching-jobs.md. It knows only what the simulated machines did and
 // what the pager received. It reads no job record, and has its own constants.
 
 const (

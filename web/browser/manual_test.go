@@ -137,8 +137,8 @@ func TestManual(t *testing.T) {
 		w.follow("main > .findings a")
 		w.awaitSection("Rotate a token")
 		w.follow(".to-contents")
-		w.follow(`article a[href="./job-states"]`)
-		w.await("document.title.startsWith('Job states')")
+		w.follow(`article a[href="./watching-jobs"]`)
+		w.await("document.title.startsWith('Check, stop and pause jobs')")
 	})
 
 	subtest("all links arrive, and each page fits a phone", phone, func(t *testing.T) {

@@ -58,9 +58,9 @@ const (
 
 const (
 	cures   = "docs/operate/troubleshooting.md"
+	jobs    = "docs/jobs/watching-jobs.md"
 	operate = "docs/operate/operate-a-cluster.md"
 	runbook = "dashboards/RUNBOOK.md"
-	states  = "docs/jobs/job-states.md"
 )
 
 // Sections has the file and the anchor for each topic. It is an array, so that it costs nothing at the start.
@@ -80,8 +80,8 @@ var Sections = [...]struct{ Topic, Section string }{
 	{Diverged, runbook + "#ticketingstatediverged"},
 	{FirstStart, cures + "#a-new-cluster-doesnt-start"},
 	{GracePeriod, operate + "#back-up-and-restore"},
-	{Incidents, states + "#when-somebody-must-act"},
-	{JobStates, states},
+	{Incidents, jobs + "#when-somebody-must-act"},
+	{JobStates, jobs + "#job-states"},
 	{LostGrants, cures + "#lost-grants"},
 	{LostRecords, operate + "#undo-a-loss-of-data"},
 	{NodeBehind, runbook + "#ticketingfollowerlagging"},
@@ -123,7 +123,7 @@ func Section(topic string) string {
 	}
 	state, isState := strings.CutPrefix(topic, statePrefix)
 	if isState {
-		return states + "#" + strings.ReplaceAll(state, "_", "-")
+		return jobs + "#" + strings.ReplaceAll(state, "_", "-")
 	}
 	return cures
 }
