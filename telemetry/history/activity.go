@@ -151,7 +151,7 @@ func (s *Store) Activity(q ActivityQuery) Activity {
 		a.Cases[all[i].Topic()] += all[i].cases()
 	}
 	for i := range counted {
-		if c := &counted[i]; inRange(&c.Event) && matches(&c.Event) {
+		if c := &counted[i]; inRange(&c.Event) && matches(c.searchable()) {
 			a.Cases[c.Topic()] += c.N
 		}
 	}
@@ -193,7 +193,7 @@ func (s *Store) countedFor(q *ActivityQuery, log []*Event) []Counted {
 	s.mu.Unlock()
 	return slices.DeleteFunc(countedIn(counts, log), func(c Counted) bool {
 		mayBeOutOfScope := c.Key == "" && q.Within != scope.Scope{}
-		return mayBeOutOfScope || !q.hasKey(c.Key) || c.isLongTimeout() // that may only continue a listed wait
+		return mayBeOutOfScope || !q.hasKey(c.Key)
 	})
 }
 

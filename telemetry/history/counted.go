@@ -23,6 +23,14 @@ type Counted struct {
 	isExplained bool // the stored event has its key, or all such rejections had one reason
 }
 
+// searchable returns the event without what identifies the stored one, so that a search for that counts it only once.
+func (c *Counted) searchable() *Event {
+	e, details := c.Event, c.Details.For(c.Kind)
+	details.Trace, details.Note = "", ""
+	e.Token, e.Details = 0, &details
+	return &e
+}
+
 // countedKinds are the kinds of harm that a Minute counts. Released stands for a failed run.
 var countedKinds = [...]events.Kind{events.Busy, events.Rejected, events.Timeout, events.Expired, events.Released}
 
@@ -113,6 +121,8 @@ func countedIn(counts []namedMinute, log []*Event) (list []Counted) {
 	for _, s := range all {
 		list = append(list, s.counted()...)
 	}
+	mayContinueWait := func(c Counted) bool { return c.isLongTimeout() }
+	list = slices.DeleteFunc(list, mayContinueWait)
 	slices.SortStableFunc(list, func(a, b Counted) int { return cmp.Compare(a.At, b.At) })
 	return list
 }
