@@ -171,7 +171,7 @@ function drop(key, w) {
         ${w.standby ? 'This waiter is a standby. It' : 'A dropped standby'} stops standing by, so it won’t take over
         from the holder unless its program asks again or is restarted.
       </p>
-      <p class="muted">A client older than version 0.11.0 may simply ask again, and then get the lock.</p>`,
+      <p class="muted">A program can still ask again by itself, and then get the lock.</p>`,
   };
 }
 
