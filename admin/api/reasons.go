@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -54,6 +55,9 @@ func answerProblems(w http.ResponseWriter, r *http.Request, v any) error {
 
 // stringWithoutReasons is textWithoutReasons for an encoded JSON string.
 func stringWithoutReasons(encoded []byte) []byte {
+	if !bytes.Contains(encoded, []byte(`\"`)) { // most strings quote nothing
+		return encoded
+	}
 	text, _ := strconv.Unquote(string(encoded)) // json.Marshal uses only escapes that Go has too
 	encoded, _ = json.Marshal(textWithoutReasons(text))
 	return encoded
