@@ -98,6 +98,7 @@ func addressOf(file string) string {
 // mergedPages has the address of the page that now contains a former page, by the former page's address. Released
 // versions print those addresses. A browser keeps the anchor, so the headings that they name must stay the same.
 var mergedPages = map[string]string{
+	"cron-tutorial":  "crontab",
 	"job-states":     "watching-jobs",
 	"load-balancers": "reverse-proxy",
 }

@@ -28,9 +28,9 @@ var (
 	signInLink    = regexp.MustCompile(`(http://127\.0\.0\.1:\d+)/signin\S+`)
 )
 
-// A user with sudo types the first commands of docs/start/cron-tutorial.md. The machine's own cron then starts the jobs.
+// A user with sudo types the first commands of docs/jobs/crontab.md. The machine's own cron then starts the jobs.
 func TestFiveCommandsLeadFromACrontabToTheJobsPage(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/start/cron-tutorial.md")
+	manual, err := os.ReadFile("../../docs/jobs/crontab.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	cronGuide      = "start/cron-tutorial.md"
+	cronGuide      = "jobs/crontab.md"
 	uninstallGuide = "operate/uninstall.md"
 	moveGuide      = "operate/move-a-cluster.md"
 

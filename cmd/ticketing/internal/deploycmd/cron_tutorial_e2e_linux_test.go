@@ -20,7 +20,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// These names are those of docs/start/cron-tutorial.md.
+// These names are those of docs/jobs/crontab.md.
 const (
 	guideHeading = "## Run a cron job on two machines\n"
 	guideServer  = "locks.example.com"
@@ -38,7 +38,7 @@ var guideMachines = []string{"web1.example.com", "web2.example.com"}
 // broken version, and then a working one.
 func TestCronTutorialLeadsToAWatchedCronJob(t *testing.T) {
 	t.Parallel()
-	guide := clitest.Document(t, "docs/start/cron-tutorial.md")
+	guide := clitest.Document(t, "docs/jobs/crontab.md")
 	typed := printedCommands(t, clitest.SectionOf(guide, guideHeading))
 	numbers := strings.Fields("one two three four five six seven eight nine ten")
 	if len(typed) == 0 || len(typed) > len(numbers) {
@@ -112,7 +112,7 @@ func TestCronTutorialLeadsToAWatchedCronJob(t *testing.T) {
 func TestCronTutorialLeadsToATestMessage(t *testing.T) {
 	t.Parallel()
 	const onServer = "ssh root@" + guideServer + " "
-	guide := clitest.Document(t, "docs/start/cron-tutorial.md")
+	guide := clitest.Document(t, "docs/jobs/crontab.md")
 	h := newHosts(t, guideServer, guideChat)
 	messages := serveChat(h)
 	h.installProgram()

@@ -101,7 +101,7 @@ func TestCronTutorialWorksForAUserWhoIsNotRoot(t *testing.T) {
 	h.exits(exitcode.Error, on(packageHost, wrap+" --user alice --client-file /etc/ticketing/local-client.json"),
 		"the user alice may not read", "~alice/ticketing.json", changed)
 
-	guide := clitest.Document(t, "docs/start/cron-tutorial.md")
+	guide := clitest.Document(t, "docs/jobs/crontab.md")
 	section, _, _ := strings.Cut(clitest.SectionOf(guide, "## Watch your crontab\n"), "    JOB ")
 	for _, command := range printedCommands(t, section)[2:] { // after those that install and start the server
 		if strings.HasPrefix(command, "sudo ") {
