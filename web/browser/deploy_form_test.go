@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"encoding/base64"
 	"fmt"
 	"maps"
 	"strings"
@@ -94,7 +95,7 @@ func TestDeploySendsWhatItsFormShows(t *testing.T) {
 			delete(shown, "allow_plaintext")
 			shown["client_tls.allow_plaintext"] = on
 		}
-		if !maps.Equal(shown, sent) {
+		if !maps.Equal(shown, sent) || strings.Contains(w.text(), "Other settings") {
 			t.Errorf("%v: the form shows\n%v\nbut sends\n%v", choice, shown, sent)
 		}
 		if got, want := sent["console_changes"] != "", choice[0] == "appliance"; got != want {
@@ -112,6 +113,56 @@ func TestDeploySendsWhatItsFormShows(t *testing.T) {
 	}
 	if strings.Contains(w.text(), "A link filled in") {
 		t.Error("the user's own form counts as a link")
+	}
+}
+
+// storedForm evaluates to the text of the browser's storage and of the spec in the address.
+const storedForm = `(JSON.stringify([{...sessionStorage}, {...localStorage}, history.state]) +
+	atob(location.hash.split('spec=')[1].replaceAll('-', '+').replaceAll('_', '/')))`
+
+func TestDeployWithholdsAURLWhileItIsTyped(t *testing.T) {
+	t.Parallel()
+	_, url := startPage(t)
+	w := openTab(t)
+	w.open(url)
+	for _, keys := range []string{"http://me:9753", "1/86", "@proxy"} {
+		w.fill(`[name="outbound.proxy"]`, keys)
+		w.await("!document.querySelector('.beside header .badge')")
+		if got := eval[string](w, storedForm); strings.Contains(got, "me:") {
+			t.Errorf("after %s: the storage or the address has a part of the password: %s", keys, got)
+		}
+	}
+
+	t.Log("a URL is complete once the user leaves its field or the page")
+	w.set("outbound.proxy", "proxy:3128")
+	w.fill(`[name="otlp_endpoint"]`, "http://collector:4318")
+	w.await(storedForm + ".split('proxy:3128').length === 3")
+	w.do(chromedp.Reload())
+	w.awaitValue("otlp_endpoint", "http://collector:4318")
+	w.await("!document.querySelector('.cleared, .from-link')")
+}
+
+func TestDeployShowsTheSettingsOfALinkThatHaveNoField(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t)
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	const spec = `{"name":"locks","node":[{"id":"a"}],"certificate_days":90,"settings":{"log_level":"debug"}}`
+	w.to("/deploy?spec=" + base64.RawURLEncoding.EncodeToString([]byte(spec)))
+	w.await(says(".deploy form .extras", "certificate_days = 90"))
+	w.click(`[aria-label="Remove certificate_days"]`)
+	w.click(`.rail a[href="#/cluster"]`)
+	w.awaitText("Single server")
+	w.click(`.rail a[href="#/deploy"]`)
+	w.await("location.hash.includes('spec=')")
+	w.do(chromedp.Reload())
+	w.await(says(".deploy form .extras", "log_level = .debug"))
+	w.await("document.querySelector('.file')")
+	w.inspect("deploy-extras", loadAxe(t))
+	w.button("Show cluster.toml…")
+	w.awaitText("log_level = 'debug'")
+	if strings.Contains(w.text(), "certificate_days = 90") {
+		t.Error("the removed setting is still in effect")
 	}
 }
 
@@ -163,9 +214,7 @@ func TestDeployKeepsItsInputButStoresNoSecret(t *testing.T) {
 	w.click(`.rail a[href="#/deploy"]`)
 	w.awaitValue("webhook_url", secretWebhook)
 	w.awaitValue("outbound.proxy", proxy)
-	const stored = `JSON.stringify([{...sessionStorage}, {...localStorage}, history.state]) +
-		atob(location.hash.split('spec=')[1].replaceAll('-', '+').replaceAll('_', '/'))`
-	if got := eval[string](w, stored); strings.Contains(got, "hunter2") || !strings.Contains(got, "7001") {
+	if got := eval[string](w, storedForm); strings.Contains(got, "hunter2") || !strings.Contains(got, "7001") {
 		t.Errorf("want the form without secrets in the storage and the address, got %s", got)
 	}
 

@@ -16,6 +16,7 @@ import {
   withNodes,
   words,
 } from '../static/js/deploy/spec.js';
+import { extrasOf, withoutExtra } from '../static/js/deploy/extras.js';
 import { shownOf, typedOf } from '../static/js/deploy/shown.js';
 
 const defaults = () => lean(shownOf(initialSpec()));
@@ -238,4 +239,30 @@ test('a link has the proxy and the CA, but no password or private key', () => {
   assert.deepEqual(decode(encode({ ...initialSpec(), outbound })).outbound, outbound);
   const mistakes = { proxy: 'http://me:hunter2@proxy', ca: 'PRIVATE KEY hunter2' };
   assert.doesNotMatch(JSON.stringify(decode(encode({ ...initialSpec(), outbound: mistakes }))), /hunter2/);
+});
+
+test('every value of a link that has no field is found, and can be removed', () => {
+  const grant = { group: '', role: 'admin' };
+  const plain = { ...initialSpec(), settings: { namespace: [{ prefix: 'a/' }], admin: { oidc: { grant: [grant] } } } };
+  assert.deepEqual(extrasOf(plain), []);
+
+  const spec = JSON.parse(JSON.stringify(plain));
+  Object.assign(spec, { certificate_days: 1, Image: 'other', 'outbound.proxy': 'proxy', constructor: {} });
+  spec.node[1].settings = { log_level: 'debug' };
+  spec.settings.namespace[0].Clients = [];
+  spec.settings.admin.oidc.grant[0].email = 'eve@example.com';
+  const extras = extrasOf(spec);
+  assert.deepEqual(
+    extras.map(({ field, value }) => `${field} = ${value}`),
+    [
+      'node[1].settings = {"log_level":"debug"}',
+      'settings.namespace[0].Clients = []',
+      'settings.admin.oidc.grant[0].email = "eve@example.com"',
+      'certificate_days = 1',
+      'Image = "other"',
+      'outbound.proxy = "proxy"',
+      'constructor = {}',
+    ],
+  );
+  assert.deepEqual(extras.reduce(withoutExtra, spec), plain);
 });

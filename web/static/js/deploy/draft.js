@@ -24,8 +24,18 @@ const current = signal(readStored());
 
 session.subscribe((now) => {
   const draft = current.peek();
-  if (now === null && draft) current.value = storable(draft);
+  if (now === null && draft) current.value = storable(draft, focusedField());
 });
+
+addEventListener('pagehide', () => {
+  const draft = current.peek();
+  if (draft) store(storable(draft)); // the user has finished typing
+});
+
+/** Returns the path of the field that the user is typing in. It stays the same during a visit to another window. */
+function focusedField() {
+  return document.activeElement?.getAttribute('name') ?? undefined;
+}
 
 /** @returns {Draft | null} */
 function readStored() {
@@ -40,8 +50,13 @@ function readStored() {
 /** @param {Draft} draft */
 function keep(draft) {
   current.value = draft;
+  store(storable(draft, focusedField()));
+}
+
+/** @param {Draft} draft without secrets */
+function store(draft) {
   try {
-    sessionStorage.setItem(storageKey, JSON.stringify(storable(draft)));
+    sessionStorage.setItem(storageKey, JSON.stringify(draft));
   } catch {
     // After a reload, the address fills in the form.
   }
@@ -52,9 +67,12 @@ function filled({ spec, webhookURL }) {
   return [...(webhookURL ? ['Webhook URL'] : []), ...filledRiskyFields(spec)];
 }
 
-/** Returns the draft without its secrets, and with a note of each. @param {Draft} draft @returns {Draft} */
-function storable(draft) {
-  const safe = { ...draft, spec: withoutSecrets(draft.spec), webhookURL: '' };
+/**
+ * Returns the draft without its secrets, and with a note of each.
+ * @param {Draft} draft @param {string} [unfinished] as in withoutSecrets @returns {Draft}
+ */
+function storable(draft, unfinished) {
+  const safe = { ...draft, spec: withoutSecrets(draft.spec, unfinished), webhookURL: '' };
   const kept = filled(safe);
   const lost = filled(draft).filter((label) => !kept.includes(label));
   return { ...safe, cleared: [...draft.cleared, ...lost] };
@@ -86,7 +104,7 @@ function followLink(draft, link, defaults) {
 function syncAddress(before, defaults) {
   const given = currentPage().query.get('spec');
   const draft = given && given !== before.address ? followLink(before, given, defaults) : before;
-  const address = encode(shownOf(draft.spec));
+  const address = encode(withoutSecrets(shownOf(draft.spec), focusedField()));
   if (draft !== before || address !== before.address) keep({ ...draft, address });
   if (address !== given) changeParams({ spec: address });
 }
@@ -106,6 +124,7 @@ export function useDraft(defaults) {
     draft: latest(),
     update,
     set: (/** @type {Partial<Spec>} */ fields) => update({ spec: { ...latest().spec, ...fields } }),
+    leaveField: () => update({}), // stores what was withheld while the field had the focus
     reset: () => update({ ...empty, address: latest().address }),
   };
 }

@@ -157,7 +157,7 @@ export function conditionOf(grant) {
 }
 
 /** @param {unknown} value @returns {value is Record<string, unknown>} */
-function isObject(value) {
+export function isObject(value) {
   return value !== null && typeof value === 'object';
 }
 
@@ -212,6 +212,7 @@ const riskyFields = [
   { path: 'settings.admin.oidc.issuer', label: 'Issuer', isSecret: mayHavePassword },
   { path: 'outbound.proxy', label: 'Proxy', isSecret: mayHavePassword },
   { path: 'outbound.ca', label: 'Company CA certificate', isSecret: hasPrivateKey },
+  { path: 'syslog_server', label: 'Syslog server', isSecret: mayHavePassword },
   { path: 'otlp_endpoint', label: 'OTLP collector for traces', isSecret: mayHavePassword },
 ];
 
@@ -221,12 +222,19 @@ export function filledRiskyFields(spec) {
   return riskyFields.filter(({ path }) => values.get(path)).map(({ label }) => label);
 }
 
-/** Returns a copy without the values that may contain a private key or a password. @param {Spec} spec @returns {Spec} */
-export function withoutSecrets(spec) {
+/**
+ * Returns a copy without the values that may contain a private key or a password.
+ * @param {Spec} spec
+ * @param {string} [unfinished] the path of the field that the user is typing in. Until its @ follows, a password can
+ *   look like a port, and a token like a host
+ * @returns {Spec}
+ */
+export function withoutSecrets(spec, unfinished) {
   const values = leaves(spec);
   const copy = JSON.parse(JSON.stringify(spec));
   for (const { path, isSecret } of riskyFields) {
-    if (!isSecret(values.get(path) ?? '')) continue;
+    const value = values.get(path);
+    if (!value || (path !== unfinished && !isSecret(value))) continue;
     const names = path.split('.');
     const parent = names.slice(0, -1).reduce((object, name) => object[name], copy);
     delete parent[names[names.length - 1]];

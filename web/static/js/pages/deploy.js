@@ -16,6 +16,7 @@ import {
   PeopleCard,
   RestCard,
 } from '../deploy/form.js';
+import { ExtrasCard } from '../deploy/extras-card.js';
 import { NetworkCard, OutboundCard } from '../deploy/network.js';
 import { ProviderCard } from '../deploy/provider.js';
 import { Copy, Files, Findings, Picture, Snippets } from '../deploy/preview.js';
@@ -80,7 +81,7 @@ export function Deploy({ alone = false }) {
 
 /** @param {{alone: boolean, defaults: Spec}} props */
 function Form({ alone, defaults }) {
-  const { draft, update, set, reset } = useDraft(defaults);
+  const { draft, update, set, leaveField, reset } = useDraft(defaults);
   const [dialog, setDialog] = useState('');
   const [made, setMade] = useState(false);
   const spec = useMemo(() => shownOf(draft.spec), [draft.spec]);
@@ -118,7 +119,7 @@ function Form({ alone, defaults }) {
     ${draft.cleared.length > 0 && html`<${Cleared} labels=${draft.cleared} onAccept=${() => update({ cleared: [] })} />`}
     ${problem && html`<${Trouble} of=${problem} />`}
     <div class="deploy">
-      <form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()}>
+      <form onSubmit=${(/** @type {Event} */ e) => e.preventDefault()} onfocusout=${leaveField}>
         <${ClusterCard} ...${props} />
         <${NodesCard} ...${props} />
         ${shows(spec, 'gateway') && html`<${NetworkCard} ...${props} />`}
@@ -130,6 +131,7 @@ function Form({ alone, defaults }) {
         <${ProviderCard} ...${props} />
         <${OutboundCard} ...${props} />
         <${RestCard} ...${props} />
+        <${ExtrasCard} spec=${draft.spec} onChange=${(/** @type {Spec} */ rest) => update({ spec: rest })} />
       </form>
       ${isComplete ? beside : html`<${Unanswered} />`}
     </div>
