@@ -110,7 +110,7 @@ func (a *API) routes() []route {
 		get("/node", a.status.node).with(needsNothing).unlimited(),
 		get("/overview", a.status.overview).with(needsNothing).unlimited(),
 		get("/problems", a.status.problems, "since", "from", "to", "mine", "requests", "only", "pattern",
-			"program", "key").with(needsHistory),
+			"program").with(needsHistory),
 		get("/problem", a.status.oneProblem, "id", "from", "to").with(needsHistory),
 		get("/recent", a.status.recent, "mine").with(needsHistory),
 		get("/history", a.history.history, "span").with(needsNothing),

@@ -1187,12 +1187,6 @@ paths:
           schema:
             type: string
           description: "lists only the rows about this key or pattern"
-        - name: key
-          in: query
-          required: false
-          schema:
-            type: string
-          description: "lists only the rows about this key, in which `*` and `?` are ordinary characters"
         - name: program
           in: query
           required: false

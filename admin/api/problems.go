@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/access"
@@ -125,14 +126,15 @@ func (a *statusRoutes) addRestricted(rows []problemRow, p permit) {
 }
 
 func problemSubject(v url.Values) (listing.Subject, error) {
-	s := listing.Subject{Area: v.Get("only"), Pattern: v.Get("pattern"), Program: v.Get("program"), Key: v.Get("key")}
+	s := listing.Subject{Area: v.Get("only"), Pattern: v.Get("pattern"), Program: v.Get("program")}
 	switch {
 	case !slices.Contains([]string{"", listing.AreaLocks, listing.AreaJobs, listing.AreaServer}, s.Area):
 		return s, badRequest("only must be locks, jobs or server")
 	case max(len(s.Pattern), len(s.Program)) > programMax:
 		return s, badRequest("pattern or program is too long")
-	case s.Key != "" && !validKey(s.Key):
-		return s, badRequest(messageInvalidKey)
+	}
+	if !strings.ContainsAny(s.Pattern, "*?") {
+		s.Key, s.Pattern = s.Pattern, ""
 	}
 	return s, nil
 }

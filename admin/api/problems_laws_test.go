@@ -141,7 +141,7 @@ func TestEveryStuckKeyAndDeadlockIsCurrent(t *testing.T) {
 		w.pass(20 * time.Second)
 		for _, key := range keys {
 			var list problemList
-			w.get("/problems?key="+key, &list)
+			w.get("/problems?pattern="+key, &list)
 			if len(list.Rows) != 1 || !list.Rows[0].Current || list.Rows[0].Concern == nil {
 				t.Fatalf("%s has the rows %q", key, convertAll(list.Rows, problemRow.line))
 			}
@@ -180,6 +180,6 @@ func TestOnlyTheListIsShortenedIfVeryManyJobsFail(t *testing.T) {
 		if len(list.Rows) != maxCurrentRows || len(list.Gaps) != 1 || !strings.Contains(list.Gaps[0].Text, "500 of 502") {
 			t.Errorf("got %d rows and the gaps %+v", len(list.Rows), list.Gaps)
 		}
-		w.wantSamePage(w.wantRows("key=job-0501", "now | Job failed | job-0501").Rows[0])
+		w.wantSamePage(w.wantRows("pattern=job-0501", "now | Job failed | job-0501").Rows[0])
 	})
 }

@@ -82,8 +82,8 @@ func TestAProblemOfManyPodsIsOneRowInEveryRangeThatHasIt(t *testing.T) {
 		}
 		w.wantRows(rangeOf(start, start.Add(3*time.Minute)), row)
 		w.wantRows("since=24h&only=locks&pattern=order:*&program=web-3+shop", row)
-		w.wantRows("since=24h&key=order:1", row)
-		for _, filter := range []string{"mine=1", "only=server", "pattern=cart:*", "program=billing", "key=ord*"} {
+		w.wantRows("since=24h&pattern=order:1", row)
+		for _, filter := range []string{"mine=1", "only=server", "pattern=cart:*", "program=billing", "pattern=ord"} {
 			w.wantRows("since=24h&" + filter)
 		}
 		w.wantRows("from=0&to=253402300799000", row)

@@ -1,6 +1,6 @@
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { guessesIn, looseSearches, matches, searchText, spelledAsIn } from '../static/js/parts/match.js';
+import { guessesIn, isAboutKey, looseSearches, matches, searchText, spelledAsIn } from '../static/js/parts/match.js';
 
 test('a filter matches any part in any case, and only a star is special', () => {
   for (const q of ['', 'ORDER', 'shop/*:42', '*']) assert.ok(matches(q, undefined, 'shop/Order:42'), q);
@@ -58,4 +58,14 @@ test('a name as people write it is searched by its words, but a name alone or a 
     assert.deepEqual(looseSearches(text), ['*order?4711', '*order*4711*']);
   for (const text of ['', '#', 'order:4711', 'the job failed with exit code 1'])
     assert.deepEqual(looseSearches(text), []);
+});
+
+test('a key with a wildcard has only its own problems', () => {
+  assert.equal(isAboutKey(['report'], 're*'), false);
+  assert.equal(isAboutKey(['report:*'], 're*'), false);
+  assert.equal(isAboutKey(['red'], 're?'), false);
+  assert.equal(isAboutKey(['report', 're*'], 're*'), true);
+  assert.equal(isAboutKey(['order:*'], 'order:1?'), true);
+  assert.equal(isAboutKey(undefined, 're*'), true);
+  assert.equal(isAboutKey(['stock'], 'report'), true); // the server knows more keys than a row names
 });

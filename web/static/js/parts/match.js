@@ -11,6 +11,16 @@ export function matches(q, ...texts) {
   return texts.some((text = '') => spellings.some((parts) => containsInOrder(text.toLowerCase(), parts)));
 }
 
+/**
+ * Reports whether a problem that the server has listed for a key is about it. The server reads a key with * or ? as a
+ * pattern, and then lists the problems of other keys too.
+ * @param {string[] | undefined} names the problem's keys and patterns @param {string} key
+ */
+export function isAboutKey(names, key) {
+  if (!names?.length || !/[*?]/.test(key)) return true;
+  return names.some((name) => name === key || (name.includes('*') && matches(name, key)));
+}
+
 /** The first quoted part of a text. A quote within a word, as in "isn't", doesn't count. */
 const quoted = /(?:^|[\s=(])(?:"((?:\\.|[^"])+)"|'((?:\\.|[^'])+)'|`([^`]+)`|[“‘]([^”’]+)[”’])(?=$|[\s.,:;)])/;
 

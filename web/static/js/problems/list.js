@@ -12,6 +12,7 @@ import { Time } from '../parts/time.js';
 import { href, isOverviewCurrent, outage, overview } from '../state.js';
 import { chosenTeam, mineParameter } from '../team.js';
 import { Gaps } from './gaps.js';
+import { isAboutKey } from '../parts/match.js';
 import { Row } from './row.js';
 
 /** @typedef {import('../parts/data.js').Polled<Api.ProblemList>} PolledProblems */
@@ -42,9 +43,9 @@ export function useProblems(more = {}) {
  *   except?: (row: Api.ProblemRow) => boolean}} props except: selects the rows that the page shows in its own way
  */
 export function Problems({ lockKey = '', pattern = '', program = '', only, except }) {
-  const polled = useProblems({ key: lockKey, pattern, program, only: only ?? '' });
+  const polled = useProblems({ pattern: lockKey || pattern, program, only: only ?? '' });
   if (polled.problem) return html`<p class="problem-list muted">Problems can't be listed now.</p>`;
-  const rows = polled.data?.rows.filter((row) => !except?.(row)) ?? [];
+  const rows = polled.data?.rows.filter((row) => isAboutKey(row.keys, lockKey) && !except?.(row)) ?? [];
   if (rows.length === 0) return null;
   return html`<${ProblemList} of=${{ ...polled, data: { ...polled.data, rows } }} isRest=${Boolean(except)} />`;
 }
