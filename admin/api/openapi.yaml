@@ -6937,6 +6937,10 @@ components:
           type: object
           additionalProperties: {type: integer}
           description: "like `states`, but counts only the jobs that the search finds. Absent without a search"
+        also_failed:
+          type: object
+          additionalProperties: {type: integer}
+          description: "with `state=failing`, counts the jobs whose last run failed too, but that are late or overdue"
         next:
           type: string
           description: "empty on the last page"

@@ -58,6 +58,7 @@ type List struct {
 	Machine string  `json:"machine,omitempty"` // that of the filter, so that a client can tell that it was applied
 
 	FoundStates Counts `json:"found_states,omitempty"` // like States, but only of the jobs that the filter's text finds
+	AlsoFailed  Counts `json:"also_failed,omitempty"`  // for the state Failing: the failed jobs that show another state
 }
 
 // Compare orders jobs like the Rows of a List: those that need attention by their urgency, and then by key.
@@ -118,6 +119,7 @@ type listing struct {
 	matched int // jobs, not items
 	states  Counts
 	found   Counts // nil without a text
+	failed  Counts // nil unless the filter's state is Failing
 	items   []item // in the filter's order
 }
 
@@ -157,6 +159,9 @@ func (f Filter) apply(all []*Status, now time.Time) *listing {
 	if f.Text != "" {
 		l.found = Count(found)
 	}
+	if f.State == Failing {
+		l.failed = hiddenFailures(found, now)
+	}
 
 	lines := f.linesOf(found)
 	for _, line := range lines {
@@ -170,6 +175,20 @@ func (f Filter) apply(all []*Status, now time.Time) *listing {
 	}
 	slices.SortFunc(l.items, func(a, b item) int { return f.compare(a.place, b.place) })
 	return l
+}
+
+// hiddenFailures counts the late and overdue jobs whose last run has failed. Those states go before Failing.
+func hiddenFailures(list []*Status, now time.Time) Counts {
+	counts := Counts{}
+	for _, j := range list {
+		if j.State != Late && j.State != Overdue {
+			continue
+		}
+		if ran, _ := lastRuns(j.Job, At(now)); failed(ran.Ending) {
+			counts[j.State]++
+		}
+	}
+	return counts
 }
 
 func (f Filter) itemOf(j *Status) item {
@@ -212,7 +231,7 @@ func (p *Pager) Page(records Records, q Query, now time.Time) (List, error) {
 	}
 
 	list := List{Rows: []Job{}, Total: l.total, Matched: l.matched, States: l.states, Machine: q.Machine}
-	list.FoundStates = l.found
+	list.FoundStates, list.AlsoFailed = l.found, l.failed
 	for i, it := range rest {
 		if len(list.Rows)+len(list.Entries) == q.Limit {
 			list.Next = rest[i-1].cursor()

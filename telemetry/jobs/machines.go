@@ -34,10 +34,12 @@ func machinesOf(j *lock.Job) []Machine {
 }
 
 // lastStart returns when a machine last started the job. An Asker leaves out a request that closely follows another.
+// A run that begins later than that has waited for its lock, so its start is not that of the job.
 func lastStart(j *lock.Job, a lock.Asker) time.Duration {
 	last := a.At
 	for _, r := range slices.Concat(j.Runs, j.Current()) {
-		if r.Token != 0 && hostOf(r.Holder) == a.Host {
+		isLeftOut := !j.WouldNoteAsker(a.Host, r.Start, &lock.Schedule{})
+		if r.Token != 0 && hostOf(r.Holder) == a.Host && isLeftOut {
 			last = max(last, r.Start)
 		}
 	}

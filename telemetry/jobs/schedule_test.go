@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -322,6 +323,23 @@ func TestAMissedStartDoesNotHideTheFailureBeforeIt(t *testing.T) {
 	}
 }
 
+func TestTheListOfFailingJobsCountsTheLateOnesThatHaveFailed(t *testing.T) {
+	var all []*Status
+	var now time.Time
+	for _, ending := range []lock.Ending{lock.Failed, lock.Succeeded} {
+		w := newTable(t)
+		w.run(request{host: "a", text: "0 2 * * *"}, "1 02:00", ending)
+		now = w.time("2 03:00")
+		all = append(all, &Status{Job: w.record(), State: Late})
+	}
+	if got := (Filter{State: Failing}).apply(all, now); got.matched != 0 || !maps.Equal(got.failed, Counts{Late: 1}) {
+		t.Errorf("got %d matches and the other failures %v, want only one late job", got.matched, got.failed)
+	}
+	if got := (Filter{State: Failing, Text: "other"}).apply(all, now); len(got.failed) != 0 {
+		t.Errorf("the search finds no job, but got %v", got.failed)
+	}
+}
+
 func TestOnlyATickThatWasExpectedMakesLatenessTheCauseOfAFailure(t *testing.T) {
 	w := newTable(t)
 	q := request{host: "a", text: "0 2 * * *"}
@@ -348,5 +366,11 @@ func TestAHostsLastStartIncludesAQuickRetry(t *testing.T) {
 	j := w.want("1 02:01", Failing, "failed running", "")
 	if got := j.Machines[0].LastAsked; !got.Equal(Time(retry.Wall)) {
 		t.Errorf("got %s, want %s", got, Time(retry.Wall))
+	}
+
+	waited := w.record()
+	waited.Askers = []lock.Asker{{Host: "a", At: retry.Wall - time.Hour}}
+	if got, want := machinesOf(waited)[0].LastAsked, Time(retry.Wall-time.Hour); !got.Equal(want) {
+		t.Errorf("after a wait for the lock: got %s, want %s", got, want)
 	}
 }

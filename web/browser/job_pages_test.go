@@ -14,9 +14,15 @@ func TestTheListOfJobsFollowsItsSearchAndKeepsItsPlace(t *testing.T) {
 	for i := range 110 {
 		list = append(list, pastJob{fmt.Sprint("job-", 100+i), "web", time.Hour, time.Second, 0, "+x", ""})
 	}
+	list = append(list, pastJob{"stuck", "web", time.Hour, time.Second, time.Hour, "+xxx", ""})
 	restoreJobs(t, s, tokens["admin"], list)
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
+
+	w.to("/jobs?state=failing")
+	w.await(says(".also-failed", "also failed for 1 overdue job"))
+	w.click(".also-failed a")
+	w.await(`document.querySelector('[data-job="stuck"]')`)
 
 	w.to("/jobs")
 	w.await(says(".toolbar button", "111 failing"))

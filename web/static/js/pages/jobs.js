@@ -42,7 +42,8 @@ export function Jobs() {
   const content = answered(answer, (list) => {
     const entries = entriesOf(list);
     const nothing = html`<${NoJobs} list=${list} subject=${subject} />`;
-    return html`<section class="card flush">
+    return html`<${AlsoFailed} counts=${list.also_failed} filter=${{ ...subject, q }} />
+      <section class="card flush">
         ${entries.length === 0 ? nothing : html`<${JobList} entries=${entries} subject=${subject} filter=${{ q, state }} />`}
       </section>
       <${Pager} filter=${{ ...subject, q, state }} after=${after} next=${list.next} />`;
@@ -57,6 +58,18 @@ export function Jobs() {
       ${data && data.total > 0 && html`<span class="count">${shownText(data)}</span>`}
     </div>
     ${content}`;
+}
+
+/**
+ * Leads to the jobs that the filter "failing" leaves out although their last run failed.
+ * @param {{counts?: Record<string, number>, filter: Record<string, string>}} props counts: by their state
+ */
+function AlsoFailed({ counts = {}, filter }) {
+  const links = Object.entries(counts).map(([state, n], i) => {
+    const label = `${count(n)} ${words(state)} ${n === 1 ? 'job' : 'jobs'}`;
+    return html`${i > 0 && ' and '}<a href=${href('/jobs', { ...filter, state })}>${label}</a>`;
+  });
+  return links.length > 0 && html`<p class="also-failed">The last run also failed for ${links}.</p>`;
 }
 
 /** For each page that the user has turned to, the cursor of the one before it. The server pages only forward. */
