@@ -148,7 +148,7 @@ func TestExamplesOfTheOverlayWorkAndOutlastARender(t *testing.T) {
 	}
 }
 
-// The README's steps for Argo CD and Flux.
+// The manual's steps for Argo CD and Flux.
 func TestManifestsInGitFindTheSecretsThatAreAppliedSeparately(t *testing.T) {
 	s := specOf(3, deploy.TargetKubernetes)
 	s.ClientTLS.Mode = deploy.TLSOwn

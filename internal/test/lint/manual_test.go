@@ -50,3 +50,29 @@ func TestManualLinksOnlyToPagesThatItServes(t *testing.T) {
 		}
 	}
 }
+
+// A bundle has no copy of the manual, so its README names the manual's sections by their titles.
+func TestBundleReadmeNamesOnlySectionsThatExist(t *testing.T) {
+	t.Parallel()
+	const readme = "deploy/templates/guide.md.tmpl"
+	headings := map[string]bool{}
+	var named [][]string
+	for _, f := range tree(t) {
+		if f.path == readme {
+			named = regexp.MustCompile(`"([^"]+)"\s+in\s+the\s+manual`).FindAllStringSubmatch(string(f.text), -1)
+		}
+		if isServed(f.path) {
+			for _, heading := range headingLine.FindAllStringSubmatch(string(f.text), -1) {
+				headings[heading[1]] = true
+			}
+		}
+	}
+	if len(named) == 0 {
+		t.Fatalf("found no titles in %s", readme)
+	}
+	for _, title := range named {
+		if !headings[title[1]] {
+			t.Errorf("%s names the section %q, which the manual doesn't have", readme, title[1])
+		}
+	}
+}
