@@ -206,6 +206,9 @@ func TestAPauseExplainsOnlyTheRunsThatItSkipped(t *testing.T) {
 			for _, cause := range []string{"first", "second", "No host started"} {
 				if row.Title == "Runs missed" && strings.Contains(row.Summary, cause) {
 					blamed[cause] += row.Count
+					if row.Current != (cause == "second") {
+						t.Errorf("only the runs that the current pause skips go on, but got %s", row.line())
+					}
 				}
 			}
 		}

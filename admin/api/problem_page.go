@@ -58,8 +58,8 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 		}
 	}
 	page := problemPage{Now: now.UnixMilli(), HoldsGone: p.LacksHolds, Nodes: p.Nodes, Explanation: p.Explanation}
-	if p.Judged != nil {
-		a.addLogs(&page, p.Judged.Main())
+	if p.Of.Main().Finding == nil {
+		a.addLogs(&page, p.Of.Main())
 	}
 	rows := problemRows([]listing.Problem{p.Problem})
 	permit := a.permits.permitOf(r, access.Operator)
@@ -68,7 +68,7 @@ func (a *statusRoutes) oneProblem(w http.ResponseWriter, r *http.Request) error 
 		page.Cause = p.WithAdmins(page.Cause)
 	}
 	page.Row = rows[0]
-	if p.Judged != nil && p.Judged.Main().Cause.Kind == problems.Exit {
+	if p.Of.Main().Cause.Kind == problems.Exit {
 		page.Advice = a.adviceOnOutput(&page)
 	}
 	return answerProblems(w, r, page)

@@ -111,8 +111,13 @@ func ranked[T caller](list []T, d dimension) []string {
 		weights[d(c.call())] += c.call().Weight
 	}
 	delete(weights, "")
-	return slices.SortedFunc(maps.Keys(weights), func(a, b string) int {
-		return cmp.Or(cmp.Compare(weights[b], weights[a]), cmp.Compare(a, b))
+	return ByCount(weights)
+}
+
+// ByCount returns some names, the one with the highest count first.
+func ByCount[N cmp.Ordered](counts map[string]N) []string {
+	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
 	})
 }
 
@@ -156,13 +161,19 @@ func clustersOf[T caller](list []T, pause units.Millis) []units.Span {
 	return units.United(spans, pause)
 }
 
-// union appends the names that a list lacks, up to maxNames.
-func union(names []string, more ...string) []string {
+// Union returns a list followed by the further names that it lacks, without empty ones.
+func Union(names []string, more ...string) []string {
 	names = slices.Clone(names)
 	for _, name := range more {
-		if name != "" && len(names) < maxNames && !slices.Contains(names, name) {
+		if name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// union is Union up to maxNames.
+func union(names []string, more ...string) []string {
+	all := Union(names, more...)
+	return all[:min(len(all), maxNames)]
 }

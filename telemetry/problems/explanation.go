@@ -66,8 +66,11 @@ func (p *Problem) Explanation(now units.Millis) Explanation {
 		Effects: p.effects(), Symptom: e.Symptom, Measure: e.Cause.Measure, Also: e.Cause.Also, Counts: main.Counts(),
 	}
 	x.Keys, x.Clients, _ = main.victims()
-	for _, one := range main {
-		x.Times = append(x.Times, one.times(now)...)
+	for _, one := range where(main, func(e *Episode) bool { return e.Finding == nil || len(e.Counts) == 0 }) {
+		x.Times = append(x.Times, cmp.Or(one.Span, units.Span{From: now, To: now})) // a state may know only the present
+	}
+	for _, c := range x.Counts { // a finding's span includes the pauses between its occurrences
+		x.Times = append(x.Times, c.Span)
 	}
 	x.Times = units.United(x.Times, margin)
 	x.Last, x.Explained = lastOf(x.Times), lastOf(x.Times)
@@ -77,7 +80,7 @@ func (p *Problem) Explanation(now units.Millis) Explanation {
 		if f.Neutral { // its headline only repeats its title, and its detail may leave out its summary
 			x.Harm, x.Cause = "", f.Summary+" "+strings.TrimSpace(strings.TrimPrefix(f.Detail, f.Summary))
 		}
-		x.Cause = strings.TrimSpace(main.whichFinding() + x.Cause + " " + p.sequel(now))
+		x.Cause = strings.TrimSpace(main.whichTime() + x.Cause + " " + p.sequel(now))
 	} else {
 		x.Harm, x.Cause, x.Pattern = main.Harm(), main.Cause(), e.Pattern
 		x.Explained = x.Times[max(0, slices.IndexFunc(x.Times, e.Overlaps))]
@@ -90,17 +93,6 @@ func (p *Problem) Explanation(now units.Millis) Explanation {
 		x.addState(p)
 	}
 	return x
-}
-
-// times returns when the episode happened. A detector knows each occurrence, and a state may know only the present.
-func (e *Episode) times(now units.Millis) (list []units.Span) {
-	if e.Finding == nil || len(e.Counts) == 0 {
-		return []units.Span{cmp.Or(e.Span, units.Span{From: now, To: now})}
-	}
-	for _, c := range e.Counts {
-		list = append(list, c.Span)
-	}
-	return list
 }
 
 // addState adds the sentences of a problem's state, of which its detail has one in each line.

@@ -163,7 +163,7 @@ func TestTheLatestFindingContinuesOnlyTheStoredOneOfItsTime(t *testing.T) {
 	}
 	latest := down(3*hour, 4*hour)
 	latest.CurrentUntil = 4*hour + 1
-	p := Problem{Parts: []Part{Part{down(2*hour, 3*hour).Stored(), down(hour, hour).Stored()}.WithLatest(latest)}}
+	p := Group(WithLatest([]*Episode{down(2*hour, 3*hour).Stored(), down(hour, hour).Stored()}, latest))[0]
 	got := p.Row(always, 4*hour)
 	if len(p.Parts[0]) != 2 || p.Main().From != 2*hour || !got.Current || !strings.HasPrefix(got.Summary, "Last time:") {
 		t.Errorf("got %+v", got)

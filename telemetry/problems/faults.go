@@ -22,14 +22,6 @@ type Fault struct {
 	Keys []string // empty if it affected all
 }
 
-// FaultsOf returns one fault of the server for each time that some spans cover without a break.
-func FaultsOf(kind CauseKind, spans []units.Span) (faults []Fault) {
-	for _, s := range units.United(spans, 0) {
-		faults = append(faults, Fault{Span: s, Kind: kind})
-	}
-	return faults
-}
-
 func (k CauseKind) isOfServer() bool { return k == Outage || k == SlowCommits }
 
 // canBeOfFault is false for safety findings and jobs, which keep their own rows.

@@ -10,7 +10,7 @@ import (
 
 func (s *scene) fault(kind CauseKind, from, to int64) {
 	span := units.Span{From: start + units.Millis(from)*second, To: start + units.Millis(to)*second}
-	s.Faults = append(s.Faults, FaultsOf(kind, []units.Span{span})...)
+	s.Faults = append(s.Faults, Fault{Span: span, Kind: kind})
 }
 
 // wantShares checks how many harms each problem has, and whether it belongs to a fault.

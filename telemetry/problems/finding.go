@@ -88,18 +88,17 @@ func (e *Episode) Stored() *Episode {
 	return &stored
 }
 
-// WithLatest returns the stored episodes of a finding together with the detector's latest result, the last one first.
-func (p Part) WithLatest(found *Episode) Part {
+// WithLatest returns some stored episodes with a detector's latest result, which replaces those of its time and place.
+func WithLatest(stored []*Episode, found *Episode) []*Episode {
+	isSame := func(old *Episode) bool { return old.Pattern == found.Pattern && old.Overlaps(found.Span) }
 	latest := found
-	for _, old := range p {
-		if old.Overlaps(found.Span) && old.From < found.From {
+	for _, old := range where(stored, isSame) {
+		if old.From < found.From {
 			latest = continued(old, found.Stored(), false)
 			latest.CurrentUntil = found.CurrentUntil
 		}
 	}
-	all := append(where(p, func(old *Episode) bool { return !old.Overlaps(found.Span) }), latest)
-	slices.SortFunc(all, byGravity)
-	return all
+	return append(slices.DeleteFunc(stored, isSame), latest)
 }
 
 // Fault returns the kind of cause that the finding is for the clients' harm, or "".
@@ -151,5 +150,6 @@ func evidenceLink(during units.Span, text, page string, params ...string) PageLi
 func (f *Finding) LinkTo(during units.Span, text, page string, params ...string) {
 	f.Links = append(f.Links, evidenceLink(during, text, page, params...))
 	shown := during.Widened(margin)
-	f.Link = newLink(text, page, append([]string{"from", fmt.Sprint(shown.From), "to", fmt.Sprint(shown.To)}, params...)...)
+	times := []string{"from", fmt.Sprint(shown.From), "to", fmt.Sprint(shown.To)}
+	f.Link = newLink(text, page, append(times, params...)...)
 }

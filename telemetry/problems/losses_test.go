@@ -3,8 +3,6 @@ package problems
 import (
 	"strings"
 	"testing"
-
-	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
 // expire adds a hold whose lease of ten seconds has run out.
@@ -121,7 +119,7 @@ func TestAnOutageTakesNoLossThatItsHolderExplainsOtherwise(t *testing.T) {
 		var s scene
 		h := s.expire("web", 1, 100, 110)
 		h.Loss.Why = why
-		s.Now, s.Faults, s.Victims = h.To, FaultsOf(Outage, []units.Span{h.Span}), map[uint64]bool{h.Token: true}
+		s.Now, s.Faults, s.Victims = h.To, []Fault{{Span: h.Span, Kind: Outage}}, map[uint64]bool{h.Token: true}
 		if found, _ := Judge(&s.Input); len(found) != 1 || found[0].Cause.Kind != want {
 			t.Errorf("%q: got %+v", why, found)
 		}

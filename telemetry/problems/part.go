@@ -15,27 +15,19 @@ func (p Part) whichTime() string {
 	main := p.main()
 	isRepeat := func(e *Episode) bool { return e != main && (e.Pattern == main.Pattern || !e.isNear(main)) }
 	isLater := func(e *Episode) bool { return isRepeat(e) && e.To > main.To }
+	isDescribedInPart := main.Finding != nil && main.Finding.Unit != "" && main.From < main.Finding.Since-margin
 	sum, _ := p.total()
 	switch {
 	case slices.ContainsFunc(p, isLater):
 		return fmt.Sprintf("Worst time (%d of %d): ", main.size(), sum.N)
-	case slices.ContainsFunc(p, isRepeat):
+	case slices.ContainsFunc(p, isRepeat), isDescribedInPart:
 		return LastTime
 	}
 	return ""
 }
 
-// whichFinding returns what comes before a detector's sentences if they describe only the last occurrences, or "".
-func (p Part) whichFinding() string {
-	f := p[0].Finding
-	if f != nil && (len(p) > 1 || f.Unit != "" && p[0].From < f.Since-margin) {
-		return LastTime
-	}
-	return ""
-}
-
-// Code returns the Description.Code of the episode's row.
-func (e *Episode) Code() string {
+// code returns the Description.Code of the episode's row.
+func (e *Episode) code() string {
 	switch {
 	case e.Symptom == JobAlert:
 		return AlertCode(jobs.State(e.Cause.Reason))
@@ -56,7 +48,7 @@ func (p Part) Finding() Finding {
 	e, w := p.main(), wordings[p[0].Symptom]
 	f := Finding{Admins: union(nil, e.Cause.Admin)}
 	f.Kind, f.Severe, f.Neutral = w.kind, e.Symptom == Overlap, e.IsHarmless()
-	f.Title, f.Code, f.Unit = p.title(), e.Code(), w.unit
+	f.Title, f.Code, f.Unit = p.title(), e.code(), w.unit
 	f.Where, f.Who, f.Summary = FirstOf(p.places()), p.who(), strings.TrimSpace(p.Harm()+" "+p.Cause())
 	f.Headline = f.Title + ": " + f.Where
 	if e.Cause.Source != "" {
@@ -92,17 +84,17 @@ func (p Part) names() (keys, programs []string) {
 		keys = places[:min(len(places), maxEpisodes)]
 	}
 	c := &p.main().Cause
-	culprits, awaited := union(nil, c.Program), []string(nil)
+	programs = Union(programs, c.Program)
 	for _, link := range c.Chain {
-		culprits, awaited = union(culprits, link.Program), union(awaited, link.WaitsFor)
+		keys, programs = Union(keys, link.WaitsFor), Union(programs, link.Program)
 	}
 	switch c.Kind {
 	case ByClient:
-		culprits = []string{grouping.Program(c.OtherClient)}
+		programs = Union(programs, grouping.Program(c.OtherClient))
 	case KeyChanged:
-		awaited = []string{c.Key}
+		keys = Union(keys, c.Key)
 	}
-	return withMissing(keys, awaited), withMissing(programs, culprits)
+	return keys, programs
 }
 
 // addLinks adds the pages that have the evidence, the best first.

@@ -2,7 +2,6 @@ package problems
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/grouping"
@@ -17,10 +16,9 @@ type Problem struct {
 	// Parts has the episodes of each symptom. The first one leads the row, and the others follow by their gravity.
 	Parts []Part
 
-	// State is what is wrong with the problem's job, key or node right now, or nil. It has a Finding, and isn't stored.
-	State       *Episode
-	StateLeads  bool // its sentences replace those of the first part
-	HasNoLosses bool // it is an outage, and no lock was lost around its time
+	State       *Episode // of its job, key or node right now, or nil
+	StateLeads  bool     // its sentences replace those of the first part
+	HasNoLosses bool     // it is an outage, and no lock was lost around its time
 }
 
 // Part has episodes of one symptom, the last one first.
@@ -56,7 +54,7 @@ func (e *Episode) causeID() causeID {
 	return id
 }
 
-// Group joins episodes, which have the gravest first, to problems. It leaves out the detectors' findings.
+// Group joins episodes, which have the gravest first, to problems. A finding joins only its own repeats.
 func Group(episodes []*Episode) (list []*Problem) {
 	type member struct {
 		*Episode
@@ -65,9 +63,6 @@ func Group(episodes []*Episode) (list []*Problem) {
 	var members [][]*Episode // of each problem
 	ofPattern, ofCause, ofProgram := map[string][]member{}, map[causeID][]member{}, map[string][]member{}
 	for _, e := range episodes {
-		if e.Symptom == OfServer {
-			continue
-		}
 		m := member{e, len(members)}
 		belongs := func(other member) bool {
 			mayBelong := e.mayRepeat(other.Episode) || e.isNear(other.Episode) // this is quick
@@ -181,14 +176,6 @@ func leadOf(parts []Part) int {
 	})
 }
 
-// Join returns a problem with the episodes of both. p may be nil.
-func (p *Problem) Join(other *Problem) *Problem {
-	if p == nil {
-		return other
-	}
-	return problemOf(slices.Concat(slices.Concat(p.Parts, other.Parts)...))
-}
-
 // Has reports whether a test is true for any of the problem's episodes.
 func (p *Problem) Has(matches func(*Episode) bool) bool {
 	return slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.ContainsFunc(part, matches) })
@@ -245,7 +232,7 @@ func (p *Problem) overlapping(asked units.Span) *Problem {
 
 // IsCurrent reports whether the problem's state or any of its harms goes on, or the change if it has no harm.
 func (p *Problem) IsCurrent(now units.Millis) bool {
-	return p.State != nil && p.State.IsCurrent(now) || p.ongoing(now) != nil
+	return p.hasCurrentState() || p.ongoing(now) != nil
 }
 
 // ongoing returns the part of the problem that is still happening, or nil.
@@ -258,11 +245,6 @@ func (e *Episode) IsCurrent(now units.Millis) bool { return now < e.CurrentUntil
 
 // IsHarmless reports whether the problem is only a change.
 func (p *Problem) IsHarmless() bool { return p.Parts[0][0].IsHarmless() }
-
-// IsSevere reports whether work may have overlapped, or no locks were granted.
-func (p *Problem) IsSevere() bool {
-	return p.Has(func(e *Episode) bool { return e.Symptom == Overlap || e.Finding != nil && e.Finding.Severe })
-}
 
 // IsSafety reports whether the problem has a safety finding.
 func (p *Problem) IsSafety() bool { return p.Parts[0][0].Symptom.isSafety() }
@@ -324,8 +306,7 @@ func (p Part) places() (names []string) {
 		}
 		harms[e.Pattern] += e.size()
 	}
-	byHarm := func(a, b string) int { return cmp.Or(cmp.Compare(harms[b], harms[a]), cmp.Compare(a, b)) }
-	for _, pattern := range slices.SortedFunc(maps.Keys(harms), byHarm) {
+	for _, pattern := range ByCount(harms) {
 		names = append(names, nameOf[pattern])
 	}
 	return names

@@ -53,7 +53,7 @@ func (e *Episode) change() requests.Change {
 	if c.Kind == "hold" || c.Kind == "rate" {
 		unnamed := *e
 		unnamed.Cause = Cause{Measure: e.Cause.Measure, Is: e.Cause.Is, Was: e.Cause.Was, Holds: e.Cause.Holds}
-		c.Text, c.Fell = capitalized(unnamed.shiftText("the program"))+".", e.Cause.Is < e.Cause.Was
+		c.Text, c.Fell = Capitalized(unnamed.shiftText("the program"))+".", e.Cause.Is < e.Cause.Was
 	}
 	return c
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
-// allJobs ends the ID of a row about several jobs. So the ID of a job's episode always means that job alone.
-const allJobs = "/all"
+// AllJobs ends the ID of a row about several jobs. So the ID of a job's episode always means that job alone.
+const AllJobs = "/all"
 
 // Row is a problem as the list shows it. admin/api/openapi.yaml describes its fields under ProblemRow.
 type Row struct {
@@ -39,9 +39,6 @@ func (r *Row) WithAdmins(text string) string {
 	return text
 }
 
-// IsOfSeveralJobs reports whether a row's ID stands for more than one job.
-func IsOfSeveralJobs(id string) bool { return strings.HasSuffix(id, allJobs) }
-
 // RowID returns the ID of the problem's row.
 func (p *Problem) RowID() string {
 	first := p.Parts[0].first()
@@ -53,24 +50,28 @@ func (p *Problem) RowID() string {
 	case p.StateLeads && p.State.Finding.Kind == "deadlock": // its waits will belong to its finding
 		return p.State.Pattern
 	case isOfGroup, first.Symptom.IsOfJob() && p.Has(isElsewhere):
-		return first.ID + allJobs
+		return first.ID + AllJobs
 	}
 	return first.ID
 }
 
-// Row returns the problem's row. Its numbers are those of the leading symptom in a range, and its detail has the others.
+// Row returns the problem's row. It counts the leading symptom within a range, and its detail has the others.
 func (p *Problem) Row(asked units.Span, now units.Millis) Row {
 	lead, f := p.Parts[0], p.Parts[0].Finding()
 	r := Row{ID: p.RowID(), Description: f.Description, Current: p.IsCurrent(now)}
-	r.Severe = p.IsSevere()
+	r.Severe = p.Has(func(e *Episode) bool { return e.Symptom == Overlap || e.Finding != nil && e.Finding.Severe })
 	r.addCounts(lead, asked)
-	r.Summary = strings.TrimSpace(lead.whichFinding() + r.Summary + " " + p.sequel(now))
+	r.Summary = strings.TrimSpace(r.Summary + " " + p.sequel(now))
+	if lead[0].Finding != nil {
+		r.Summary = lead.whichTime() + r.Summary
+	}
 	if r.Detail == f.Summary {
 		r.Detail = ""
 	}
 	for _, part := range p.Parts {
 		own := part.Finding()
-		r.addNames(part.names())
+		keys, programs := part.names()
+		r.Keys, r.Programs = Union(r.Keys, keys...), Union(r.Programs, programs...)
 		r.admins, r.Run = union(r.admins, own.Admins...), cmp.Or(r.Run, own.Run)
 		if part[0].Finding != nil {
 			r.cover(part.Span())
@@ -104,16 +105,6 @@ func (r *Row) cover(s units.Span) {
 	r.From, r.To = whole.From, whole.To
 }
 
-// addNames lets the row appear on the pages of further keys and programs.
-func (r *Row) addNames(keys, programs []string) {
-	r.Keys, r.Programs = withMissing(r.Keys, keys), withMissing(r.Programs, programs)
-}
-
-// withMissing is union without a limit.
-func withMissing(names, more []string) []string {
-	return slices.Concat(names, where(more, func(name string) bool { return !slices.Contains(names, name) }))
-}
-
 // addState adds the present state of the row's subject.
 func (r *Row) addState(state *Episode, leads bool) {
 	s, past := state.Finding, r.Description
@@ -125,7 +116,7 @@ func (r *Row) addState(state *Episode, leads bool) {
 		r.cover(state.Span)
 	case s.IsOfJobs():
 		r.Kind = "job"
-		if s.Code != past.Code {
+		if s.Code != past.Code || s.Neutral {
 			r.Summary += " Now: " + s.Summary
 		}
 	default:
@@ -138,7 +129,7 @@ func (r *Row) addState(state *Episode, leads bool) {
 		}
 	}
 	r.Severe = s.Severe || past.Severe
-	r.addNames(Part{state}.names())
+	r.Keys, r.Programs = Union(r.Keys, union(nil, state.Keys...)...), Union(r.Programs, state.Programs...)
 	for _, link := range slices.Concat(past.Links, s.Links) {
 		if !slices.ContainsFunc(r.Links, func(own PageLink) bool { return own.Text == link.Text }) {
 			r.Links = append(slices.Clip(r.Links), link)
@@ -150,51 +141,34 @@ func (r *Row) addState(state *Episode, leads bool) {
 func (p *Problem) sequel(now units.Millis) string {
 	switch {
 	case p.Main().Finding != nil:
-		return strings.TrimSpace(p.stallStory() + " " + p.lossStory())
+		return p.faultStory()
 	case p.State != nil && p.State.Finding.IsOfJobs(): // the state says how it went on
 		return ""
 	}
 	return cmp.Or(p.stillHappening(now), p.graverEnding())
 }
 
-// stallStory says which nodes stood still during a fault, and for how long.
-func (p *Problem) stallStory() string {
-	var nodes []string
-	var longest units.Millis
-	for _, part := range where(p.Parts[1:], func(p Part) bool { return p[0].Finding != nil && p[0].Finding.Kind == "stall" }) {
-		nodes = union(nodes, part[0].Finding.Where)
-		for _, c := range part.Counts() {
-			longest = max(longest, c.Length())
+// faultStory says which processes stood still during a fault, and which locks it has cost.
+func (p *Problem) faultStory() string {
+	var sentences []string
+	for _, part := range p.Parts[1:] {
+		switch e := part[0]; {
+		case e.Finding != nil && e.Finding.Kind == "stall":
+			sentences = append(sentences, e.Finding.Headline+".")
+		case e.Symptom == Lost:
+			sum, atLeast := part.total()
+			count := Counted(int(sum.N), "lock")
+			if atLeast {
+				count = "at least " + count
+			}
+			_, programs := part.names()
+			sentences = append(sentences, fmt.Sprintf("It cost %s: %s, held by %s.", count, List(part.places()), List(programs)))
 		}
-	}
-	slices.Sort(nodes)
-	who := "The server"
-	switch {
-	case longest == 0:
-		return ""
-	case len(nodes) == 1:
-		who = "Node " + nodes[0]
-	case len(nodes) > 1:
-		who = "Nodes " + List(nodes)
-	}
-	return who + " stood still for up to " + spoken(longest) + "."
-}
-
-// lossStory counts the locks that a fault has cost, and names their keys and programs.
-func (p *Problem) lossStory() string {
-	for _, part := range where(p.Parts, func(part Part) bool { return part[0].Symptom == Lost }) {
-		sum, atLeast := part.total()
-		count := Counted(int(sum.N), "lock")
-		if atLeast {
-			count = "at least " + count
-		}
-		_, programs := part.names()
-		return fmt.Sprintf("It cost %s: %s, held by %s.", count, List(part.places()), List(programs))
 	}
 	if p.HasNoLosses {
-		return "No lock is known to have been lost."
+		sentences = append(sentences, "No lock is known to have been lost.")
 	}
-	return ""
+	return strings.Join(sentences, " ")
 }
 
 // stillHappening names the harm that goes on, if that isn't the one that the row begins with. Otherwise it returns "".

@@ -294,12 +294,13 @@ func (s *Store) Episodes() (list []*Episode) {
 	return list
 }
 
-// Problems returns the result of Group for all episodes. Callers share it.
+// Problems returns the result of Group for all episodes without a Finding. Callers share it.
 func (s *Store) Problems() []*Problem {
 	s.grouping.Lock()
 	defer s.grouping.Unlock()
 	if stamp := s.Stamp(); stamp != s.groupedAt {
-		s.grouped, s.groupedAt = Group(s.Episodes()), stamp
+		judged := where(s.Episodes(), func(e *Episode) bool { return e.Finding == nil })
+		s.grouped, s.groupedAt = Group(judged), stamp
 	}
 	return s.grouped
 }
@@ -308,7 +309,7 @@ func (s *Store) Problems() []*Problem {
 // link's time. If later evidence has changed that, it is the one that has taken over this harm.
 // The link of one job leaves out the others that have the same cause.
 func (s *Store) Find(id string, during units.Span) *Problem {
-	id, hasAllJobs := strings.CutSuffix(id, allJobs)
+	id, hasAllJobs := strings.CutSuffix(id, AllJobs)
 	list := s.Problems()
 	s.mu.Lock()
 	linked := s.episodes[id].Episode

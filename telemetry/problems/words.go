@@ -50,7 +50,7 @@ func (p Part) title() string {
 	case e.Symptom == RateChanged && hasFallen:
 		return "Fewer requests"
 	case e.Symptom == SettingChanged:
-		return capitalized(string(e.Cause.Measure)) + " changed"
+		return Capitalized(string(e.Cause.Measure)) + " changed"
 	case e.Symptom == JobAlert:
 		return "Job " + jobs.State(e.Cause.Reason).Words()
 	}
@@ -85,7 +85,7 @@ func (p Part) Harm() string {
 	case len(p) == 1 && p[0].hasTotals() && !p[0].IsTotalRough && sum.Of > 1:
 		count = fmt.Sprintf("%d of %s", sum.N, Counted(int(sum.Of), w.unit))
 	}
-	text := capitalized(strings.Replace(w.harm, "N", count, 1))
+	text := Capitalized(strings.Replace(w.harm, "N", count, 1))
 	if p[0].Symptom == Wait {
 		text += ", the longest " + spoken(longest)
 	}
@@ -115,7 +115,7 @@ func (p Part) Cause() string {
 		text = fmt.Sprintf("all %d slots were in use, and %s", e.Cause.Slots, text)
 	}
 	if !e.Cause.beginsWithName(text) {
-		text = capitalized(text)
+		text = Capitalized(text)
 	}
 	text = p.whichTime() + text + "."
 	if e.Cause.Rollout != 0 {
@@ -299,8 +299,8 @@ func spoken[T units.Millis | float64](ms T) string {
 	return Spoken(time.Duration(ms) * time.Millisecond)
 }
 
-// capitalized is only for our own words, never for a name.
-func capitalized(text string) string {
+// Capitalized is only for our own words, never for a name.
+func Capitalized(text string) string {
 	_, size := utf8.DecodeRuneInString(text)
 	return strings.ToUpper(text[:size]) + text[size:]
 }

@@ -126,9 +126,8 @@ func (all Slots) Failures() []Failure {
 				at, places[f.id()] = len(sums), len(sums)
 				sums = append(sums, f)
 			}
-			if s.Node != "" {
-				sums[at].Nodes = including(sums[at].Nodes, s.Node)
-			}
+			sums[at].Nodes = problems.Union(sums[at].Nodes, s.Node)
+			slices.Sort(sums[at].Nodes)
 			if s.Stall < time.Second {
 				sums[at].slots = append(sums[at].slots, s.number())
 			}
@@ -161,16 +160,15 @@ func failureEpisode(headline string, group []Failure) *problems.Episode {
 		e.Add(units.Span{From: f.From, To: f.To}, int64(f.Count))
 		total += f.Count
 		clients[f.who()] += f.Count
-		for _, id := range f.Nodes {
-			nodes = including(nodes, id)
-		}
+		nodes = problems.Union(nodes, f.Nodes...)
 	}
+	slices.Sort(nodes)
 	finding.Where, finding.Who, finding.Summary = group[0].Host, group[0].Client, headline+"."
 	if len(clients) > 1 {
 		finding.Where, finding.Who = problems.Counted(len(clients), "client"), ""
 	}
 	finding.Links = []problems.PageLink{finding.Link}
-	finding.Detail = fmt.Sprintf("%s by %s failed", problems.Counted(total, "attempt"), problems.List(ByCount(clients)))
+	finding.Detail = fmt.Sprintf("%s by %s failed", problems.Counted(total, "attempt"), problems.List(problems.ByCount(clients)))
 	switch {
 	case len(nodes) == 1:
 		finding.Detail += " on node " + nodes[0]
@@ -250,12 +248,12 @@ func (all Slots) piledUpConnections() []*problems.Episode {
 		return nil
 	}
 	var growths []string
-	for _, client := range ByCount(counts) {
+	for _, client := range problems.ByCount(counts) {
 		growths = append(growths, fmt.Sprintf("from %d to %d for %s", peaks[client].first, counts[client], client))
 	}
 	finding.Headline = problems.Counted(len(counts), "client") + " kept opening more connections"
 	finding.Detail = "Open connections grew " + problems.List(growths) + "."
-	finding.Where, finding.Summary = ByCount(counts)[0], finding.Detail
+	finding.Where, finding.Summary = problems.ByCount(counts)[0], finding.Detail
 	finding.Link = problems.PageLink{Text: "Show the clients", Page: "clients"}
 	finding.Links = []problems.PageLink{finding.Link}
 	return []*problems.Episode{e}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/internal/base/wakeup"
+	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
 const (
@@ -153,13 +153,8 @@ func CountByClient(open []server.Connection, most int) map[string]int {
 		counts[lock.Holder{Name: cmp.Or(c.Name, c.Client), Addr: c.Address}.Program()]++
 	}
 	largest := map[string]int{}
-	for _, name := range ByCount(counts)[:min(most, len(counts))] {
+	for _, name := range problems.ByCount(counts)[:min(most, len(counts))] {
 		largest[name] = counts[name]
 	}
 	return largest
-}
-
-// ByCount returns the names, the most frequent one first.
-func ByCount(counts map[string]int) []string {
-	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
 }

@@ -67,16 +67,8 @@ func (all Slots) of(node string) Slots {
 
 func (all Slots) nodes() (ids []string) {
 	for _, s := range all {
-		ids = including(ids, s.Node)
+		ids = append(ids, s.Node)
 	}
-	return ids
-}
-
-// including adds a name to a sorted set.
-func including(names []string, name string) []string {
-	at, found := slices.BinarySearch(names, name)
-	if found {
-		return names
-	}
-	return slices.Insert(names, at, name)
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }

@@ -78,3 +78,18 @@ func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
 	w.to("/problem?id=0123")
 	w.await("document.querySelector('.unknown-problem')")
 }
+
+func TestEightFailingJobsAreAllCurrentAndEachPagePausesItsOwn(t *testing.T) {
+	t.Parallel()
+	s, tokens := startSingle(t, "--data-dir", t.TempDir())
+	for i := range 8 {
+		awaitEnd(runJob(t, s, "exit 3", fmt.Sprint("nightly-", i), "--once-per", "24h"))
+	}
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	w.await(says(".problem-list .tally", "^8 now, none earlier$"))
+	w.await(fmt.Sprintf("[...document.querySelectorAll(%s)].every((row) => /Failed with exit code 3/.test(row.innerText))", js(currentRows)))
+	w.inspect("eight-failing-jobs", loadAxe(t))
+	w.actOn("nightly-7", "Pause…")
+	w.await(says("dialog", "nightly-7"))
+}

@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"cmp"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/admin/backups"
@@ -53,7 +52,7 @@ var noticeTitles = map[string]string{
 	backups.KindStopped:      "Backups stopped",
 }
 
-// EpisodeOf returns a concern as an episode that goes on at a Unix time. Its detail has one sentence in each line.
+// EpisodeOf returns a concern as a state at a Unix time. Its detail has one sentence in each line.
 func EpisodeOf(c *apitypes.Concern, now units.Millis) *problems.Episode {
 	first, sentences := c.Lines[0], sentencesOf(c)
 	cause, subject, _ := strings.Cut(first.Name, "/")
@@ -66,7 +65,7 @@ func EpisodeOf(c *apitypes.Concern, now units.Millis) *problems.Episode {
 		place = c.Incident.ID + "/" + place
 	}
 
-	title := cmp.Or(c.Title, titleOfKind(c), noticeTitles[cause], capitalized(c.Label))
+	title := cmp.Or(c.Title, titleOfKind(c), noticeTitles[cause], problems.Capitalized(c.Label))
 	e, f := problems.Detected(c.Kind, title, place, "")
 	f.Severe, f.Code, f.Where, f.Who, f.Run = c.Severe, jobCode(c), where, c.Who, c.Run
 	f.Summary, f.Detail = sentences[0], strings.Join(sentences, "\n")
@@ -76,12 +75,15 @@ func EpisodeOf(c *apitypes.Concern, now units.Millis) *problems.Episode {
 	for _, l := range c.Links {
 		f.Links = append(f.Links, problems.PageLink(l))
 	}
-	e.Keys, e.Programs, e.CurrentUntil = c.Keys, c.Programs, now+1
+	e.Keys, e.Programs, e.Noticed = c.Keys, c.Programs, units.UnixMillis(c.Since)
+	if first.IsAboutLimit() {
+		e.Cause.Kind = problems.Refusal
+	}
 	if c.Key != "" {
 		e.Keys = []string{c.Key}
 	}
 	if knowsStart := c.Incident != nil || c.Kind == "queue" && !c.Since.IsZero(); knowsStart {
-		e.Add(units.Span{From: units.UnixMillis(c.Since), To: now}, 0)
+		e.Add(units.Span{From: e.Noticed, To: now}, 0)
 	}
 	return e
 }
@@ -99,7 +101,7 @@ func sentencesOf(c *apitypes.Concern) (list []string) {
 	mayBeginWithClient := c.Kind == "queue" || c.Kind == "deadlock" || c.JobState == jobs.Conflict
 	for i, text := range list {
 		if !mayBeginWithClient {
-			text = capitalized(text)
+			text = problems.Capitalized(text)
 		}
 		list[i] = strings.TrimSuffix(text, ".") + "."
 	}
@@ -139,10 +141,4 @@ func jobCode(c *apitypes.Concern) string {
 		return string(problems.FailedRun)
 	}
 	return problems.AlertCode(c.JobState)
-}
-
-// capitalized is only for our own words, never for a name.
-func capitalized(text string) string {
-	_, size := utf8.DecodeRuneInString(text)
-	return strings.ToUpper(text[:size]) + text[size:]
 }

@@ -194,7 +194,7 @@ func (e *Evidence) addIncidents(in *problems.Input, j *jobs.Status) {
 		if end < in.Now-problems.Revisable {
 			return
 		}
-		hasOtherRow := incident.Cause == jobs.Failing || isChangeBack(j.Job, incident)
+		hasOtherRow := incident.Cause == jobs.Failing
 		if hasOtherRow || units.MillisOf(incident.Start) > in.Now {
 			continue
 		}

@@ -29,7 +29,9 @@ func (v *review) faults() (list []problems.Fault) {
 		}
 	}
 	for _, kind := range []problems.CauseKind{problems.Outage, problems.SlowCommits} {
-		list = append(list, problems.FaultsOf(kind, times[kind])...)
+		for _, s := range units.United(times[kind], 0) {
+			list = append(list, problems.Fault{Span: s, Kind: kind})
+		}
 	}
 	for _, e := range v.eventsOf(events.Deadlock) {
 		list = append(list, problems.Fault{Span: timeOf(e), Kind: problems.Deadlock, Keys: namesIn(stepsOf(e), keyOf)})
@@ -78,10 +80,8 @@ func (l *Listing) problems() []*problems.Problem {
 
 // faults gives one incident one problem. An interruption includes the nodes that stood still or were down only at that
 // time, and the slow commits and abandoned handshakes of its recovery. A node that was down includes its own stalls.
-func (l *Listing) faults() (list []*problems.Problem) {
-	for _, part := range l.findings {
-		list = append(list, &problems.Problem{Parts: []problems.Part{part}})
-	}
+func (l *Listing) faults() []*problems.Problem {
+	list := problems.Group(l.findings)
 	for _, kind := range []string{"outage", "node"} {
 		for _, whole := range filtered(list, func(p *problems.Problem) bool { return p.Main().Finding.Kind == kind }) {
 			list = slices.DeleteFunc(list, func(p *problems.Problem) bool {

@@ -127,7 +127,7 @@ func TestTheLinkOfAClosedAlertOpensItsJobsProblem(t *testing.T) {
 	for id, want := range map[string]bool{
 		"Job late/job/billing/tax": true, "Job late/billing/tax/job/billing/tax": true, "Job late/job/tax": false,
 	} {
-		if got := l.detected(id, nil); (got != nil) != want {
+		if got := l.detected(id, l.Problems(new(apitypes.Attention))); (got != nil) != want {
 			t.Errorf("%s: got %+v", id, got)
 		}
 	}

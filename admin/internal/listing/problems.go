@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
+	"github.com/ticketing-io/ticketing/admin/internal/diagnosis"
 	"github.com/ticketing-io/ticketing/internal/base/scope"
 	"github.com/ticketing-io/ticketing/internal/base/units"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
@@ -23,7 +24,7 @@ type Problem struct {
 	problems.Row
 	Concern *apitypes.Concern // nil unless it is an item of the attention
 
-	of *problems.Problem
+	Of *problems.Problem
 }
 
 // Listing has what is known about a time range, for the keys of a scope.
@@ -32,27 +33,20 @@ type Listing struct {
 	Now        units.Millis
 	Gaps       []recent.Gap
 
-	findings  []problems.Part     // the detectors', the last one first
-	judged    []*problems.Problem // the gravest first
-	episodes  []*problems.Episode // of any time
-	jobs      map[string]*jobs.Status
-	keptSince units.Millis
+	findings []*problems.Episode // the detectors', the last one first
+	judged   []*problems.Problem // the gravest first
+	episodes []*problems.Episode // of any time
+	pauses   []*problems.Episode // the states of the paused jobs
 }
 
 // Listing returns the stored problems of a range. It adds the detectors' latest findings, because those must be known on
 // a node that doesn't serve, and so doesn't judge.
 func (s *Sources) Listing(asked units.Span, within scope.Scope, now units.Millis) *Listing {
-	return s.listing(asked, within, now, true)
-}
-
-// listing includes the current problems that lie outside the range only if withCurrent is set.
-func (s *Sources) listing(asked units.Span, within scope.Scope, now units.Millis, withCurrent bool) *Listing {
-	coverage, recorded := s.Store.Coverage(), units.Span{From: s.RecordedSince(now), To: now}
-	known := recorded.From
+	coverage, known := s.Store.Coverage(), s.RecordedSince(now)
 	if len(coverage.Judged) > 0 {
 		known = min(known, coverage.Judged[0].From)
 	}
-	l := &Listing{Now: now, episodes: s.episodesIn(within), keptSince: s.holdsSince(now)}
+	l := &Listing{Now: now, episodes: s.episodesIn(within)}
 	l.From, l.To, l.Gaps = max(asked.From, known), min(asked.To, now), []recent.Gap{}
 	if l.From > l.To {
 		l.From = min(asked.From, l.To)
@@ -72,9 +66,17 @@ func (s *Sources) listing(asked units.Span, within scope.Scope, now units.Millis
 	}
 	measured := max(l.From, now-units.MillisOf(recent.Kept))
 	l.Gaps = append(l.Gaps, latest.Slots.Until(l.To).Gaps(latest.Nodes, measured, l.To)...)
-	l.jobs = latest.Jobs
+	for _, j := range latest.Jobs {
+		if j.State == jobs.Paused {
+			e, f := problems.Detected("job", "Job paused", j.Key, "")
+			e.Keys, e.Noticed = []string{j.Key}, units.MillisOf(j.LastSuccess.Start)
+			f.Neutral, f.Since, f.Summary = true, units.MillisOf(j.Pause.Since), "The job is paused."
+			l.pauses = append(l.pauses, e)
+		}
+	}
+	slices.SortFunc(l.pauses, latestFirst)
 
-	isCurrent := func(e *problems.Episode) bool { return withCurrent && e.IsCurrent(now) && !e.IsHarmless() }
+	isCurrent := func(e *problems.Episode) bool { return e.IsCurrent(now) && !e.IsHarmless() }
 	isWanted := func(e *problems.Episode) bool {
 		return isInScope(e.Keys, within) && (isCurrent(e) || e.HappenedIn(asked))
 	}
@@ -98,15 +100,11 @@ func (l *Listing) addGaps(text string, spans ...units.Span) {
 
 // addFindings adds the stored findings of the range, and what the detectors know beyond them.
 func (l *Listing) addFindings(latest []*problems.Episode) {
-	stored := filtered(l.episodes, func(e *problems.Episode) bool { return e.Finding != nil && e.Overlaps(l.Span) })
-	repeats := groupBy(stored, func(e *problems.Episode) string { return e.Pattern })
+	l.findings = filtered(l.episodes, func(e *problems.Episode) bool { return e.Finding != nil && e.Overlaps(l.Span) })
 	for _, e := range latest {
-		repeats[e.Pattern] = problems.Part(repeats[e.Pattern]).WithLatest(e)
+		l.findings = problems.WithLatest(l.findings, e)
 	}
-	for _, part := range repeats {
-		l.findings = append(l.findings, part)
-	}
-	slices.SortFunc(l.findings, func(x, y problems.Part) int { return latestFirst(x[0], y[0]) })
+	slices.SortFunc(l.findings, latestFirst)
 }
 
 // Recent is the answer to GET /recent. admin/api/openapi.yaml describes its fields.
@@ -130,8 +128,8 @@ type RecentFact struct {
 
 // Recent returns each symptom by itself, and no harmless changes.
 func (l *Listing) Recent() Recent {
-	r, parts := Recent{l.From, l.To, []RecentFact{}, l.Gaps}, slices.Clone(l.findings)
-	for _, p := range l.judged {
+	r, parts := Recent{l.From, l.To, []RecentFact{}, l.Gaps}, []problems.Part{}
+	for _, p := range append(problems.Group(l.findings), l.judged...) {
 		parts = append(parts, p.Parts...)
 	}
 	for _, part := range filtered(parts, func(p problems.Part) bool { return !p[0].IsHarmless() }) {
@@ -150,27 +148,29 @@ func (l *Listing) Recent() Recent {
 // Problems returns the rows: the current problems, the earlier ones with the gravest first, and the harmless changes.
 // now must be complete, because a problem without its concern reads as over.
 func (l *Listing) Problems(now *apitypes.Attention) []Problem {
-	list := []Problem{}
-	for _, s := range l.subjects(now.Items) {
-		list = append(list, l.row(s, l.Span))
+	states, concerns := []*problems.Episode{}, map[*problems.Episode]*apitypes.Concern{}
+	for i := range now.Items {
+		states = append(states, diagnosis.EpisodeOf(&now.Items[i], l.Now))
+		concerns[states[i]] = &now.Items[i]
 	}
+	list := []Problem{}
+	for _, p := range problems.WithStates(l.problems(), append(states, l.pauses...), l.Now) {
+		list = append(list, Problem{p.Row(l.Span, l.Now), concerns[p.State], p})
+	}
+	slices.SortStableFunc(list, func(x, y Problem) int { return x.rank() - y.rank() })
 	return list
 }
 
-func (l *Listing) row(s subject, asked units.Span) Problem {
-	p := Problem{Row: s.Row(asked, l.Now), of: s.Problem}
-	if s.state != nil {
-		p.Concern = s.state.concern
+func (p *Problem) rank() int {
+	switch {
+	case p.Neutral:
+		return 3
+	case p.Current:
+		return 0
+	case p.Severe:
+		return 1
 	}
-	if s.Main().Finding == nil && p.To < l.keptSince {
-		p.Detail = strings.TrimSpace(p.Detail + "\nThe holds of that time are no longer kept, so the links show less.")
-	}
-	return p
-}
-
-// holdsSince returns the time before which the journal has no holds.
-func (s *Sources) holdsSince(now units.Millis) units.Millis {
-	return max(s.RecordedSince(now), s.History.HoldsSince().Millis())
+	return 2
 }
 
 // Changes returns the episodes of a range for the request report.

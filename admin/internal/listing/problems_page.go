@@ -15,7 +15,6 @@ import (
 // Page explains one problem. Its row's chart covers only the problem's own time.
 type Page struct {
 	Problem
-	Judged      *problems.Problem // nil unless the engine has found it
 	Explanation problems.Explanation
 	Nodes       *NodeLanes // nil unless the problem is about the nodes
 	LacksHolds  bool
@@ -24,29 +23,25 @@ type Page struct {
 // Page returns the page of the row with an ID, or nil. It covers the occurrences that reach into a span, each in full,
 // so a link follows an ongoing problem to its end and ignores later repeats.
 func (s *Sources) Page(id string, during units.Span, attention *apitypes.Attention, now units.Millis) *Page {
-	l := s.listing(during, scope.Scope{}, now, false)
-	sinceLink := s.Listing(units.Span{From: min(during.From, now), To: now}, scope.Scope{}, now).subjects(attention.Items)
-	var linked *problems.Problem
-	if p := s.Store.Find(id, during); p != nil {
-		linked = cmp.Or(p.During(during), p)                       // later evidence may have moved it
+	l := s.Listing(units.Span{From: min(during.From, now), To: now}, scope.Scope{}, now)
+	rows := l.Problems(attention)
+	l.findings = filtered(l.findings, func(e *problems.Episode) bool { return e.Overlaps(during) })
+	linked := cmp.Or(s.Store.Find(id, during), l.detected(id, rows))
+	if linked != nil && linked.Main().Finding == nil {
+		linked = cmp.Or(linked.During(during), linked)             // later evidence may have moved it
 		linked = cmp.Or(withoutFaults(linked, l.faults()), linked) // one that went into a fault keeps its own page
-	} else {
-		linked = l.detected(id, sinceLink)
 	}
-	found := presentOf(id, linked, sinceLink, now)
-	if found.Problem == nil {
+	p := &Page{Problem: presentOf(id, linked, rows, now)}
+	if p.Of == nil {
 		return nil
 	}
 
-	whole := found.Row(during, now)
-	p := &Page{Problem: l.row(found, units.Span{From: whole.From, To: whole.To}), Explanation: found.Explanation(now)}
-	if found.Main().Finding == nil {
-		p.Judged = found.Problem
-	}
+	whole := p.Of.Row(during, now)
+	p.Row, p.Explanation = p.Of.Row(units.Span{From: whole.From, To: whole.To}, now), p.Of.Explanation(now)
 	x := &p.Explanation
-	p.LacksHolds = len(p.Keys) > 0 && x.Explained.To < s.holdsSince(now)
+	p.LacksHolds = len(p.Keys) > 0 && x.Explained.To < max(s.RecordedSince(now), s.History.HoldsSince().Millis())
 	if p.From != 0 {
-		x.AddOthers(s.Store.Problems(), found.Problem)
+		x.AddOthers(s.Store.Problems(), p.Of)
 	}
 	if slices.Contains([]string{"outage", "node", "nodes", "stall"}, p.Kind) {
 		p.Nodes = s.nodeLanes(x.Explained, now)
@@ -54,46 +49,42 @@ func (s *Sources) Page(id string, during units.Span, attention *apitypes.Attenti
 	return p
 }
 
-// presentOf returns the list's row if a link's state lasts, or its problem goes on. Otherwise it returns the linked
+// presentOf returns the list's row if a link's state lasts, or its problem goes on. Otherwise it has only the linked
 // problem, which may be nil. A link to one job never leads to the row of several, or the other way round.
-func presentOf(id string, linked *problems.Problem, list []subject, now units.Millis) subject {
-	list = filtered(list, func(s subject) bool { return s.state != nil })
-	for _, s := range list {
-		if s.state.concern != nil && (s.State.Pattern == id || namesJob(id, s.state.concern.Key)) {
-			return s
+func presentOf(id string, linked *problems.Problem, rows []Problem, now units.Millis) Problem {
+	for _, row := range rows {
+		if row.Concern != nil && (row.Of.State.Pattern == id || namesJob(id, row.Concern.Key)) {
+			return row
 		}
 	}
 	isLinked := func(e *problems.Episode) bool {
 		return linked.Has(func(own *problems.Episode) bool { return own.ID == e.ID && own.Pattern == e.Pattern })
 	}
-	for _, s := range list {
-		switch {
-		case linked == nil, !s.Has(isLinked), !s.state.continues(linked, now):
-		case problems.IsOfSeveralJobs(id) == problems.IsOfSeveralJobs(s.RowID()):
-			return s
+	for _, row := range rows {
+		switch state := row.Of.State; {
+		case linked == nil, state == nil, !row.Of.Has(isLinked), !state.Continues(linked, now):
+		case strings.HasSuffix(id, problems.AllJobs) == strings.HasSuffix(row.ID, problems.AllJobs):
+			return row
 		default:
-			return s.state.beside(linked)
+			return Problem{Of: linked.With(state, false)}
 		}
 	}
-	return subject{Problem: linked}
+	return Problem{Of: linked}
 }
 
 // detected returns the detector's problem with an ID, or else the record of the state that had it, or nil.
-func (l *Listing) detected(id string, later []subject) *problems.Problem {
-	list := l.problems()
-	for _, part := range l.findings { // an outage may have taken a node's row since somebody copied its link
-		list = append(list, &problems.Problem{Parts: []problems.Part{part}})
-	}
+func (l *Listing) detected(id string, rows []Problem) *problems.Problem {
+	// An outage may have taken a node's row since somebody copied its link.
+	list := append(l.problems(), problems.Group(l.findings)...)
 	if at := slices.IndexFunc(list, func(p *problems.Problem) bool { return p.RowID() == id }); at >= 0 {
 		return list[at]
 	}
-	for _, s := range filtered(later, func(s subject) bool { return s.State == nil }) {
-		list = append(list, s.Problem)
+	list = slices.DeleteFunc(list, (*problems.Problem).IsHarmless)
+	for _, row := range rows { // a pause can be later than the link
+		list = append(list, row.Of)
 	}
 	isRecord := func(e *problems.Episode) bool { return isRecordOf(id, e) }
-	list = filtered(list, func(p *problems.Problem) bool { return p.Has(isRecord) })
-	harmful := filtered(list, func(p *problems.Problem) bool { return !p.IsHarmless() })
-	found := cmp.Or(append(harmful, list...)...)
+	found := cmp.Or(filtered(list, func(p *problems.Problem) bool { return p.Has(isRecord) })...)
 	if found != nil && found.Main().Finding == nil {
 		return found.Only(isRecord)
 	}

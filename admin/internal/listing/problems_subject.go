@@ -27,12 +27,12 @@ type Subject struct {
 // affect every program and key.
 func (s Subject) Selects(p *Problem) bool {
 	isOfNodes := p.Kind == "outage" || p.Kind == "node" || p.Kind == "nodes"
-	if s.Program != "" && isOfNodes || s.Area != AreaJobs && p.of.Has(slowsCommits) {
+	if s.Program != "" && isOfNodes || s.Area != AreaJobs && p.Of.Has(slowsCommits) {
 		return true
 	}
 	hasPattern := s.Pattern == "" || hasKey(p.Keys, s.Pattern)
 	isOnKey := func(e *problems.Episode) bool { return e != nil && e.HasKey(s.Key) }
-	isOfKey := s.Key == "" || slices.Contains(p.Keys, s.Key) || p.of.Has(isOnKey) || isOnKey(p.of.State)
+	isOfKey := s.Key == "" || slices.Contains(p.Keys, s.Key) || p.Of.Has(isOnKey) || isOnKey(p.Of.State)
 	hasProgram := s.Program == "" || slices.Contains(p.Programs, grouping.Program(s.Program))
 	isInArea := s.Area == "" || s.Area == p.area() || s.Area == AreaLocks && p.area() == AreaServer && len(p.Keys) > 0
 	return isInArea && hasPattern && isOfKey && hasProgram
@@ -52,16 +52,12 @@ func hasKey(keys []string, wanted string) bool {
 }
 
 func (p *Problem) area() string {
-	if p.IsOfJobs() {
+	switch {
+	case p.IsOfJobs():
 		return AreaJobs
-	}
-	switch p.Kind {
-	case "deadlock", "queue", "quota":
-		return AreaLocks
-	case "outage", "disk", "commits":
+	case p.Kind == "outage", p.Kind == "disk", p.Kind == "commits": // their keys are only their victims
 		return AreaServer
-	}
-	if len(p.Keys) > 0 {
+	case p.Kind == "quota", len(p.Keys) > 0:
 		return AreaLocks
 	}
 	return AreaServer

@@ -20,7 +20,8 @@ func pastFinding(kind, place string, at units.Millis, keys ...string) *problems.
 
 // listingOf returns the first hour's listing with some episodes.
 func listingOf(now units.Millis, episodes ...*problems.Episode) *Listing {
-	l := &Listing{Span: units.Span{To: 3_600_000}, Now: now, episodes: episodes, judged: problems.Group(episodes)}
+	l := &Listing{Span: units.Span{To: 3_600_000}, Now: now, episodes: episodes}
+	l.judged = problems.Group(filtered(episodes, func(e *problems.Episode) bool { return e.Finding == nil }))
 	l.addFindings(nil)
 	return l
 }
@@ -61,7 +62,7 @@ func TestEachOpenIncidentHasItsOwnRowSinceItBegan(t *testing.T) {
 
 func TestAKeySelectsTheProblemsOfItsPattern(t *testing.T) {
 	for pattern, want := range map[string]bool{"order:*": true, "cart:*": false, "*": false} {
-		p := Problem{of: new(problems.Problem)}
+		p := Problem{Of: new(problems.Problem)}
 		p.Keys = []string{pattern}
 		if got := (Subject{Pattern: "order:1"}).Selects(&p); got != want {
 			t.Errorf("%s: got %v", pattern, got)
@@ -98,28 +99,18 @@ func TestAnOutageTakesOverOnlyTheTimeoutsOfItsOwnTime(t *testing.T) {
 
 func TestOnlyAWarningAboutALimitTakesOverRejections(t *testing.T) {
 	for kind, want := range map[string]int{apitypes.KindRefusedWork: 1, apitypes.KindCertificateEnding: 2} {
-		now := apitypes.Attention{Items: []apitypes.Concern{{Lines: []apitypes.Notice{{Kind: kind, Message: "look"}}}}}
+		now := apitypes.Attention{Items: []apitypes.Concern{{Kind: "warning", Lines: []apitypes.Notice{{Kind: kind, Message: "look"}}}}}
 		if got := listingWith(problems.Rejected, problems.Refusal).Problems(&now); len(got) != want {
 			t.Errorf("%s: got %+v", kind, got)
 		}
 	}
 }
 
-func TestARowSaysWhenItsHoldsAreGone(t *testing.T) {
-	for keptSince, want := range map[units.Millis]bool{600_000: false, 600_001: true} {
-		l := listingWith(problems.Timeout, "")
-		l.keptSince = keptSince
-		if got := l.Problems(new(apitypes.Attention))[0].Detail; strings.Contains(got, "no longer kept") != want {
-			t.Errorf("since %d: got %q", keptSince, got)
-		}
-	}
-}
-
 func TestAStallNamesItsNode(t *testing.T) {
 	stall := pastFinding("stall", "a", 5000)
-	stall.Add(units.Span{From: 2000, To: 5000}, 1)
+	stall.Finding.Headline = "Node a stood still"
 	rows := listingOf(9000, pastFinding("outage", "", 5000), stall).Problems(new(apitypes.Attention))
-	if len(rows) != 1 || !strings.HasPrefix(rows[0].Summary, "Down. Node a stood still for up to 3 s.") {
+	if len(rows) != 1 || !strings.HasPrefix(rows[0].Summary, "Down. Node a stood still.") {
 		t.Errorf("got %+v", rows)
 	}
 }

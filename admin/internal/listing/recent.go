@@ -57,7 +57,7 @@ func (v *review) addNewest(found []*problems.Episode) {
 			for _, c := range e.Counts {
 				v.found[listed].Add(c.Span, c.N)
 			}
-			v.found[listed].Keys = union(v.found[listed].Keys, e.Keys)
+			v.found[listed].Keys = problems.Union(v.found[listed].Keys, e.Keys...)
 		case places[f.Title] < maxPlaces:
 			places[f.Title]++
 			f.Headline = cmp.Or(f.Headline, f.Title+": "+f.Where)
@@ -66,14 +66,9 @@ func (v *review) addNewest(found []*problems.Episode) {
 	}
 }
 
-// eventsOf returns the events of some kinds that reach into the review's time, the newest first.
-func (v *review) eventsOf(kinds ...events.Kind) (list []*history.Event) {
-	for _, kind := range kinds {
-		list = append(list, v.events[kind]...)
-	}
-	list = slices.DeleteFunc(list, func(e *history.Event) bool { return !v.Overlaps(timeOf(e)) })
-	slices.SortFunc(list, func(x, y *history.Event) int { return cmp.Compare(y.At, x.At) })
-	return list
+// eventsOf returns the events of a kind that reach into the review's time, the newest first.
+func (v *review) eventsOf(kind events.Kind) []*history.Event {
+	return filtered(v.events[kind], func(e *history.Event) bool { return v.Overlaps(timeOf(e)) })
 }
 
 // timeOf returns the time of an event, or of the state that it begins.

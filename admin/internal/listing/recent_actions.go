@@ -1,11 +1,8 @@
 package listing
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/ticketing-io/ticketing/admin/audit"
@@ -57,18 +54,11 @@ func actionsOf(newestFirst []*history.Event) (list []action) {
 	return list
 }
 
-// pauseLength returns for how many ms the action paused a job, or 0.
-func (a *action) pauseLength() units.Millis {
-	first, _, _ := strings.Cut(a.Target, ",")
-	ms, _ := strconv.ParseInt(strings.TrimPrefix(first, "for_ms "), 10, 64)
-	return cmp.Or(a.Pause, units.Millis(ms))
-}
-
 // findPauses returns each job's pauses. A job's record has only the last one, but also if that began long before the range.
 func (v *review) findPauses() map[string][]action {
 	pauses := map[string][]action{}
 	for _, a := range v.actions {
-		earlier, length := pauses[a.key], a.pauseLength()
+		earlier, length := pauses[a.key], a.Pause
 		endsEarlier := len(earlier) > 0 && (length > 0 || a.Action == "resume-job")
 		if endsEarlier {
 			earlier[len(earlier)-1].To = min(lastOf(earlier).To, a.From)
@@ -154,8 +144,11 @@ func (v *review) actionEpisode(title, did string, list []action) *problems.Episo
 	if lastOf(list).Outcome == audit.Unknown {
 		f.Summary += " The server couldn't confirm that it took effect."
 	}
-	addAdmins(f, list)
-	e.Keys = slices.DeleteFunc(namesIn(list, func(a action) string { return a.key }), func(key string) bool { return key == "" })
+	if reason := list[0].Reason; reason != "" {
+		f.Summary += fmt.Sprintf(" The reason was %q.", reason)
+	}
+	f.Admins = problems.Union(nil, namesIn(list, func(a action) string { return a.User })...)
+	e.Keys = problems.Union(nil, namesIn(list, func(a action) string { return a.key })...)
 	f.Where = problems.FirstOf(e.Keys)
 	switch {
 	case len(e.Keys) > 1:
@@ -168,14 +161,6 @@ func (v *review) actionEpisode(title, did string, list []action) *problems.Episo
 	}
 	f.LinkTo(e.Span, "Show the history", "history", "kind", string(history.TopicAction))
 	return e
-}
-
-// addAdmins adds who carried out some actions, and the last reason.
-func addAdmins(f *problems.Finding, list []action) {
-	f.Admins = union(nil, namesIn(list, func(a action) string { return a.User }))
-	if len(list) > 0 && lastOf(list).Reason != "" {
-		f.Summary += fmt.Sprintf(" The reason was %q.", lastOf(list).Reason)
-	}
 }
 
 // pauseEpisode reports the pauses with one reason. If some are still in effect, its summary describes only those.

@@ -45,8 +45,8 @@ func (v *review) addDeadlocks() {
 		f.Detail = fmt.Sprintf("This cycle lasted %s: %s.", spokenMillis(last.Held), last.CycleText())
 		for _, e := range list[:min(len(list), maxPlaces)] {
 			steps := stepsOf(e)
-			found.Keys = union(found.Keys, namesIn(steps, keyOf))
-			found.Programs = union(found.Programs, namesIn(steps, programOf))
+			found.Keys = problems.Union(found.Keys, namesIn(steps, keyOf)...)
+			found.Programs = problems.Union(found.Programs, namesIn(steps, programOf)...)
 		}
 		f.LinkTo(found.Span, "Show the history", "history", "kind", string(history.TopicDeadlock), "id", last.ID())
 		all = append(all, found)
@@ -67,7 +67,7 @@ func (v *review) patternOf(e *history.Event) string {
 func (v *review) cycleStory(e *history.Event) string {
 	var sides []string
 	for _, step := range stepsOf(e) {
-		sides = union(sides, []string{programOf(step) + " held " + v.patternOf(step)})
+		sides = problems.Union(sides, programOf(step)+" held "+v.patternOf(step))
 	}
 	text := "Clients waited for each other for " + spokenMillis(e.Held)
 	if len(sides) < 2 {

@@ -100,7 +100,7 @@ func (v *review) interruptionEpisode(missing string, list []interruption) *probl
 	var stories, leaders []string
 	for _, i := range list {
 		e.Add(i.Span, 1)
-		lost, stories, leaders = lost+i.lost, append(stories, i.story), union(leaders, []string{i.last.Node})
+		lost, stories, leaders = lost+i.lost, append(stories, i.story), problems.Union(leaders, i.last.Node)
 	}
 	f.Where, f.Severe = cmp.Or(missing, strings.Join(leaders, ", ")), lost > 0
 	var harm string
@@ -115,7 +115,7 @@ func (v *review) interruptionEpisode(missing string, list []interruption) *probl
 	f.Detail = f.Summary
 	switch {
 	case missing != "":
-		cause := capitalized(history.MajorityText(list[0].missing)) + "."
+		cause := problems.Capitalized(history.MajorityText(list[0].missing)) + "."
 		f.Summary = strings.TrimSpace(harm + " " + cause + v.plannedStopsStory(lastOf(list).Span))
 		f.Detail = f.Summary + " " + interruptionsStory(stories)
 	case !slices.ContainsFunc(list, func(i interruption) bool { return !i.isFailover }):
@@ -164,7 +164,7 @@ func interruptionsStory(all []string) string {
 	case len(stories) == 1 && len(all) > 1:
 		return "Each time, " + text
 	}
-	return capitalized(text)
+	return problems.Capitalized(text)
 }
 
 // wasPlanned reports whether an admin has ended a leadership.

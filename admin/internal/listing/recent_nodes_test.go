@@ -77,7 +77,7 @@ func TestAStallWithAFailoverIsOneRowUnlessANodeStaysDown(t *testing.T) {
 		p.Slots = append(p.Slots, &stall)
 	}
 	const failover = "!" + diagnosis.TitleOutage + ": No locks were granted for 3 s. Nodes b and c were unreachable, so the cluster lost its majority. " +
-		"Nodes b and c stood still for up to 3 s."
+		"The process of node b stood still. The process of node c stood still."
 	wantRows(t, p, failover)
 	p.Events[1].Held = 600_000
 	wantRows(t, p, failover, "!Node down")

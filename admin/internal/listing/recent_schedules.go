@@ -17,7 +17,7 @@ func (v *review) addSchedules() {
 	var found []*problems.Episode
 	for _, j := range v.past.Jobs {
 		if j.Retired || len(j.Replaced) > 0 {
-			found = append(found, v.scheduleChanges(j)...)
+			found = append(found, scheduleChanges(j)...)
 		}
 	}
 	v.addNewest(found)
@@ -36,9 +36,9 @@ func jobChange(j *jobs.Status, title, place string, at time.Duration) (*problems
 }
 
 // scheduleChanges reports when a job got another schedule, or lost its last crontab entry.
-func (v *review) scheduleChanges(j *jobs.Status) (found []*problems.Episode) {
+func scheduleChanges(j *jobs.Status) (found []*problems.Episode) {
 	for i, plan := range plansOf(j.Job) {
-		summary := v.changeStory(j.Job, i)
+		summary := changeStory(j.Job, i)
 		if plan.ID == 0 || summary == "" {
 			continue
 		}
@@ -62,7 +62,7 @@ func (v *review) scheduleChanges(j *jobs.Status) (found []*problems.Episode) {
 func plansOf(j *lock.Job) []lock.Plan { return append([]lock.Plan{j.Plan}, j.Replaced...) }
 
 // changeStory says how a job got the schedule at an index of plansOf. It returns "" if that isn't known to be a change.
-func (v *review) changeStory(j *lock.Job, i int) string {
+func changeStory(j *lock.Job, i int) string {
 	plans := plansOf(j)
 	to := planText(&plans[i])
 	// A schedule that came back later has left its place in the list, so the next one there may not be the predecessor.
@@ -74,21 +74,7 @@ func (v *review) changeStory(j *lock.Job, i int) string {
 	case hasHole, i == len(j.Replaced):
 		return ""
 	}
-	text := "The schedule changed from " + planText(&plans[i+1]) + " to " + to + "."
-	for _, in := range v.past.IncidentsOf(j.Key) {
-		if i == 0 && isChangeBack(j, in) {
-			text += " Changing it back counted as a conflict for " + problems.Spoken(in.End-in.Start) + "."
-		}
-	}
-	return text
-}
-
-// isChangeBack reports whether an ended conflict was only the return to an earlier schedule, which the job has kept since.
-func isChangeBack(j *lock.Job, in *jobs.Incident) bool {
-	cameBack := len(j.Replaced) > 0 && j.Replaced[0].Rival
-	beganThen := (in.Start - j.Plan.Since).Abs() < actionSlack
-	wasOnlyConflict := in.Cause == jobs.Conflict && in.State == jobs.Conflict && len(in.Runs) == 0
-	return cameBack && beganThen && wasOnlyConflict && in.End != 0
+	return "The schedule changed from " + planText(&plans[i+1]) + " to " + to + "."
 }
 
 func planText(p *lock.Plan) string { return fmt.Sprintf("%q (%s)", p.Text, p.Zone) }

@@ -21,10 +21,19 @@ import { Row } from './row.js';
 const interval = 5000;
 
 /** How many rows each part of the list shows at first. */
-const firstRows = { incidents: 9, earlier: 20, changes: 15 };
+const firstRows = { alike: 9, earlier: 20, changes: 15 };
 
 /** How much later than the range the records may begin without a note, in ms. The browser's clock can be off. */
 const lateBegin = 30000;
+
+/** Many jobs or keys can have the same trouble, which must not push the other current rows off the screen. */
+const plentifulKinds = ['job', 'deadlock', 'queue', 'quota'];
+
+/** Returns the current rows that come after the first ones of their kind. @param {Api.ProblemRow[]} rows */
+function beyondFirst(rows) {
+  const kindOf = (/** @type {Api.ProblemRow} */ { concern }) => (concern?.incident ? 'job' : concern?.kind);
+  return plentifulKinds.flatMap((kind) => rows.filter((row) => kindOf(row) === kind).slice(firstRows.alike));
+}
 
 function currentConcerns() {
   return (chosenTeam() ?? overview.value?.data)?.attention?.items ?? [];
@@ -60,7 +69,6 @@ export function ProblemList({ of: { data: list, problem }, isRest = false }) {
   const current = problems.filter((row) => row.current);
   const earlier = problems.filter((row) => !row.current);
   const changes = rows.filter((row) => row.neutral);
-  const incidents = current.filter((row) => row.concern?.incident);
   const tally = `${current.length || 'none'} now, ${earlier.length || 'none'} earlier`;
   const isClear = problems.length === 0 && !isRest && isCurrent && list.complete && !isTrial();
   const beginsLate = list.from_ms > pageRange().from + lateBegin;
@@ -73,7 +81,7 @@ export function ProblemList({ of: { data: list, problem }, isRest = false }) {
       ${beginsLate && html`<span class="muted">The records begin at <${Time} at=${list.from_ms} />.</span>`}
       <a class="more" href=${href('/history')}>Show all events</a>
     </header>
-    <${Rows} of=${current} now=${now} folded=${incidents.slice(firstRows.incidents)} />
+    <${Rows} of=${current} now=${now} folded=${beyondFirst(current)} />
     <${Rows} of=${earlier} now=${now} folded=${earlier.slice(firstRows.earlier)} />
     ${changes.length > 0 && html`<${Changes} of=${changes} now=${now} />`}
     <${Gaps} of=${list.gaps} />
