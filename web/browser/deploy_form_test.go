@@ -158,6 +158,7 @@ func TestDeployShowsTheSettingsOfALinkThatHaveNoField(t *testing.T) {
 	w.do(chromedp.Reload())
 	w.await(says(".deploy form .extras", "log_level = .debug"))
 	w.await("document.querySelector('.file')")
+	w.do(evaluate("document.querySelector('.extras').scrollIntoView()"))
 	w.inspect("deploy-extras", loadAxe(t))
 	w.button("Show cluster.toml…")
 	w.awaitText("log_level = 'debug'")
