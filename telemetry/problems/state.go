@@ -95,10 +95,10 @@ func (s *Episode) leads(p *Problem) bool {
 	switch s.Finding.Kind {
 	case "job":
 		return !s.IsHarmless() && s.Finding.Code == p.Main().code()
-	case "queue", "quota", "warning":
-		return false
+	case "limit", "deadlock", "nodes", "line", "machine", "machines":
+		return !p.IsSafety()
 	}
-	return !p.IsSafety()
+	return false
 }
 
 // hasCurrentState is false if the state only adds to the row: a warning outlasts its rejections, and a pause goes on
@@ -108,5 +108,5 @@ func (p *Problem) hasCurrentState() bool {
 		return p.StateLeads
 	}
 	isSkipped := p.Main().Cause.Kind == Paused && p.Main().To >= p.State.Finding.Since
-	return p.State.Finding.Kind != "warning" && (!p.State.IsHarmless() || isSkipped)
+	return p.State.Cause.Kind != Refusal && (!p.State.IsHarmless() || isSkipped)
 }

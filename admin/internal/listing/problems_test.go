@@ -106,6 +106,19 @@ func TestOnlyAWarningAboutALimitTakesOverRejections(t *testing.T) {
 	}
 }
 
+func TestRejectionsKeepTheirWordsAndTheirTenseUnlessTheServerIsStillAtItsLimit(t *testing.T) {
+	for kind, notice := range map[string]string{
+		"problem": apitypes.KindRefusedWork, "warning": apitypes.KindRefusedWork, "limit": apitypes.KindLimitReached,
+	} {
+		c := apitypes.Concern{Kind: kind, Lines: []apitypes.Notice{{Kind: notice, Message: "look"}}}
+		rows := listingWith(problems.Rejected, problems.Refusal).Problems(&apitypes.Attention{Items: []apitypes.Concern{c}})
+		isAtLimit := kind == "limit"
+		if len(rows) != 1 || rows[0].Current != isAtLimit || (rows[0].Kind == "rejected") == isAtLimit {
+			t.Errorf("%s: got %+v", kind, rows)
+		}
+	}
+}
+
 func TestAStallNamesItsNode(t *testing.T) {
 	stall := pastFinding("stall", "a", 5000)
 	stall.Finding.Headline = "Node a stood still"
