@@ -6399,7 +6399,7 @@ components:
           description: "where people open the console, for links to the rows' pages; absent before 0.10.0"
         rows:
           type: array
-          description: "the current problems whatever the range, then the earlier ones with the gravest first, then the neutral changes"
+          description: "up to 500 current problems whatever the range (a gap counts any others), then the earlier ones with the gravest first, then the neutral changes"
           items: {$ref: "#/components/schemas/ProblemRow"}
         gaps:
           type: array
