@@ -183,3 +183,29 @@ func TestOnlyTheListIsShortenedIfVeryManyJobsFail(t *testing.T) {
 		w.wantSamePage(w.wantRows("pattern=job-0501", "now | Job failed | job-0501").Rows[0])
 	})
 }
+
+func TestALinkKeepsItsJobIfSeveralHaveLostTheirLocks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSituation(t)
+		keys := []string{"archive", "backup", "export"}
+		for _, key := range keys {
+			w.startRun(key)
+		}
+		time.Sleep(3 * time.Minute)
+		var links []copiedLink
+		for _, row := range w.problemsNow() {
+			links = append(links, copiedLink{row, time.Now()})
+			w.wantSamePage(row)
+		}
+		if len(links) != len(keys) {
+			t.Fatalf("got %+v", links)
+		}
+		for _, l := range links {
+			w.runJob(l.row.Where, lock.Succeeded)
+			time.Sleep(time.Minute)
+			if got := w.open(l); got.Current || got.Concern != nil || !slices.Contains(got.Keys, l.row.Where) {
+				t.Errorf("after its success, the link of %s opens %s", l.row.Where, got.line())
+			}
+		}
+	})
+}

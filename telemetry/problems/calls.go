@@ -3,6 +3,7 @@ package problems
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/internal/base/units"
@@ -162,18 +163,17 @@ func clustersOf[T caller](list []T, pause units.Millis) []units.Span {
 }
 
 // Union returns a list followed by the further names that it lacks, without empty ones.
-func Union(names []string, more ...string) []string {
-	names = slices.Clone(names)
+func Union(names []string, more ...string) []string { return unionUpTo(math.MaxInt, names, more) }
+
+// union is Union up to maxNames.
+func union(names []string, more ...string) []string { return unionUpTo(maxNames, names, more) }
+
+func unionUpTo(limit int, names, more []string) []string {
+	names = slices.Clone(names[:min(len(names), limit)])
 	for _, name := range more {
-		if name != "" && !slices.Contains(names, name) {
+		if name != "" && len(names) < limit && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
 	return names
-}
-
-// union is Union up to maxNames.
-func union(names []string, more ...string) []string {
-	all := Union(names, more...)
-	return all[:min(len(all), maxNames)]
 }

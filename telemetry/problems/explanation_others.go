@@ -31,8 +31,7 @@ func (x *Explanation) AddOthers(all []*Problem, own *Problem) {
 	var found []Other
 	mayShareCause := func(e *Episode) bool {
 		hasRowOfFault := e.IsOfFault() || e.Cause.Kind == Deadlock
-		isOwn := func(other *Episode) bool { return other.ID == e.ID }
-		return !hasRowOfFault && coincide(e.Span, x.Explained) && !own.Has(isOwn)
+		return !hasRowOfFault && coincide(e.Span, x.Explained) && !own.Includes(e)
 	}
 	earliestFirst := func(a, b *Episode) int { return cmp.Compare(a.From, b.From) }
 	for _, p := range all {

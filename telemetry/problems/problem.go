@@ -181,6 +181,11 @@ func (p *Problem) Has(matches func(*Episode) bool) bool {
 	return slices.ContainsFunc(p.Parts, func(part Part) bool { return slices.ContainsFunc(part, matches) })
 }
 
+// Includes reports whether the problem has an episode, or a part of it.
+func (p *Problem) Includes(e *Episode) bool {
+	return p.Has(func(own *Episode) bool { return own.ID == e.ID && own.Pattern == e.Pattern })
+}
+
 // Only returns the problem with those of its episodes for which a test is true, or nil if there are none.
 func (p *Problem) Only(matches func(*Episode) bool) *Problem {
 	return problemOf(where(slices.Concat(p.Parts...), matches))

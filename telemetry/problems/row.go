@@ -9,7 +9,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/units"
 )
 
-// AllJobs ends the ID of a row about several jobs. So the ID of a job's episode always means that job alone.
+// AllJobs ends the ID of a row about several jobs. So the ID of a job's episode means only that job or crontab entry.
 const AllJobs = "/all"
 
 // Row is a problem as the list shows it. admin/api/openapi.yaml describes its fields under ProblemRow.
@@ -42,14 +42,14 @@ func (r *Row) WithAdmins(text string) string {
 // RowID returns the ID of the problem's row.
 func (p *Problem) RowID() string {
 	first := p.Parts[0].first()
-	isOfGroup := p.StateLeads && p.State.Finding.IsOfJobs() && p.State.Finding.Kind != "job"
+	isOfHosts := p.StateLeads && (p.State.Finding.Kind == "machine" || p.State.Finding.Kind == "machines")
 	isElsewhere := func(e *Episode) bool { return e.Pattern != first.Pattern }
 	switch {
 	case first.Finding != nil:
 		return first.Pattern
 	case p.StateLeads && p.State.Finding.Kind == "deadlock": // its waits will belong to its finding
 		return p.State.Pattern
-	case isOfGroup, first.Symptom.IsOfJob() && p.Has(isElsewhere):
+	case isOfHosts, first.Symptom.IsOfJob() && p.Has(isElsewhere):
 		return first.ID + AllJobs
 	}
 	return first.ID

@@ -13,6 +13,7 @@ import (
 // WithStates gives each state the problems that it continues, or else a problem of its own. Those come first.
 // A state needs none if it is harmless, or if a row about several keys already stands for it and it isn't an incident.
 func WithStates(list []*Problem, states []*Episode, now units.Millis) (current []*Problem) {
+	all := slices.Clone(list)
 	for _, s := range states {
 		var own *Problem
 		list, own = s.take(list, now)
@@ -22,12 +23,14 @@ func WithStates(list []*Problem, states []*Episode, now units.Millis) (current [
 		case own != nil:
 			current = append(current, own.With(s, s.leads(own)))
 		case s.IsHarmless():
-		case !mayShareRow || !slices.ContainsFunc(list, isContinued) && !slices.ContainsFunc(current, isContinued):
+		case !mayShareRow || !slices.ContainsFunc(all, isContinued):
 			current = append(current, problemOf(Part{s}).With(s, true))
 		}
 	}
 	for i, p := range list { // what remains of a job's problem may be shared with other hosts
-		isShared := func(s *Episode) bool { return s.Finding.Kind == "job" && s.Continues(p, now) && !p.Has(s.owns) }
+		isShared := func(s *Episode) bool {
+			return s.Finding.Kind == "job" && s.Continues(p, now) && s.Continues(p.Without(s.owns), now)
+		}
 		if at := slices.IndexFunc(states, isShared); at >= 0 {
 			list[i] = p.With(new(*states[at]), false)
 		}
@@ -37,7 +40,7 @@ func WithStates(list []*Problem, states []*Episode, now units.Millis) (current [
 
 // With returns a copy of the problem that has a state. leads means that the state's sentences come first.
 func (p *Problem) With(state *Episode, leads bool) *Problem {
-	return &Problem{Parts: p.Parts, State: state, StateLeads: leads}
+	return &Problem{Parts: p.Parts, State: state, StateLeads: leads, HasNoLosses: p.HasNoLosses}
 }
 
 // take removes from a list what a state continues, and returns that as one problem, or nil.
@@ -56,7 +59,7 @@ func (s *Episode) take(list []*Problem, now units.Millis) (rest []*Problem, own 
 		if p.Main().Finding != nil || !s.Finding.IsOfJobs() && s.Finding.Kind != "deadlock" {
 			return slices.Delete(list, i, i+1), p
 		}
-		if part := p.Only(s.owns); part != nil && s.Continues(part, now) && !part.Has(hasOtherCause) {
+		if part := p.Only(s.owns); s.Continues(part, now) && !part.Has(hasOtherCause) {
 			taken, list[i] = append(taken, slices.Concat(part.Parts...)...), p.Without(s.owns)
 		}
 	}
@@ -67,8 +70,11 @@ func (s *Episode) owns(e *Episode) bool {
 	return s.Finding.Kind != "job" && slices.ContainsFunc(s.Keys, e.HasKey) || slices.Equal(e.Keys, s.Keys)
 }
 
-// Continues reports whether a state is how a problem stands now. A job's safety finding keeps its own row.
+// Continues reports whether a state is how a problem stands now. p may be nil. A job's safety finding keeps its row.
 func (s *Episode) Continues(p *Problem, now units.Millis) bool {
+	if p == nil {
+		return false
+	}
 	kind, detected := s.Finding.Kind, p.Parts[0][0].Finding
 	return p.Has(func(e *Episode) bool {
 		isOnItsKeys := func() bool { return slices.ContainsFunc(s.Keys, e.HasKey) }

@@ -50,26 +50,33 @@ func (s *Sources) Page(id string, during units.Span, attention *apitypes.Attenti
 }
 
 // presentOf returns the list's row if a link's state lasts, or its problem goes on. Otherwise it has only the linked
-// problem, which may be nil. A link to one job never leads to the row of several, or the other way round.
+// problem, which may be nil. A link to one job never leads to the row of another or of several, or the other way round.
 func presentOf(id string, linked *problems.Problem, rows []Problem, now units.Millis) Problem {
 	for _, row := range rows {
-		if row.Concern != nil && (row.Of.State.Pattern == id || namesJob(id, row.Concern.Key)) {
+		if c := row.Concern; c != nil && (row.Of.State.Pattern == id || c.Kind == "job" && namesJob(id, c.Key)) {
 			return row
 		}
 	}
-	isLinked := func(e *problems.Episode) bool {
-		return linked.Has(func(own *problems.Episode) bool { return own.ID == e.ID && own.Pattern == e.Pattern })
+	if linked == nil {
+		return Problem{}
 	}
-	for _, row := range rows {
+	id, hasAllJobs := strings.CutSuffix(id, problems.AllJobs)
+	isNamed := func(e *problems.Episode) bool { return e.ID == id }
+	own := slices.IndexFunc(rows, func(row Problem) bool { return row.Of.Has(isNamed) })
+	var present *problems.Episode
+	for i, row := range rows {
+		isOwn := i == own || own < 0 // later evidence may have replaced the link's episode
 		switch state := row.Of.State; {
-		case linked == nil, state == nil, !row.Of.Has(isLinked), !state.Continues(linked, now):
-		case strings.HasSuffix(id, problems.AllJobs) == strings.HasSuffix(row.ID, problems.AllJobs):
+		case state == nil, !row.Of.Has(linked.Includes), !state.Continues(linked, now):
+		case isOwn && hasAllJobs == strings.HasSuffix(row.ID, problems.AllJobs):
 			return row
+		case isOwn, hasAllJobs:
+			present = cmp.Or(present, state)
 		default:
-			return Problem{Of: linked.With(state, false)}
+			linked = cmp.Or(linked.Without(row.Of.Includes), linked)
 		}
 	}
-	return Problem{Of: linked}
+	return Problem{Of: linked.With(present, false)}
 }
 
 // detected returns the detector's problem with an ID, or else the record of the state that had it, or nil.
