@@ -17,13 +17,13 @@ func WithStates(list []*Problem, states []*Episode, now units.Millis) (current [
 	for _, s := range states {
 		var own *Problem
 		list, own = s.take(list, now)
-		isContinued := func(p *Problem) bool { return s.Continues(p, now) }
+		standsForIt := func(p *Problem) bool { return s.Continues(p, now) && (s.Finding.Kind == "queue" || s.leads(p)) }
 		mayShareRow := s.Finding.Kind == "queue" || s.Finding.Kind == "job" && s.From == 0
 		switch {
 		case own != nil:
 			current = append(current, own.With(s, s.leads(own)))
 		case s.IsHarmless():
-		case !mayShareRow || !slices.ContainsFunc(all, isContinued):
+		case !mayShareRow || !slices.ContainsFunc(all, standsForIt):
 			current = append(current, problemOf(Part{s}).With(s, true))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 	"github.com/ticketing-io/ticketing/telemetry/problems"
 )
 
@@ -25,6 +26,7 @@ func TestAHostThatFailedAloneEarlierKeepsItsEntrysRowCurrent(t *testing.T) {
 	together := harmOfEntry("2", problems.FailedRun, "backup", 2_000_000, "a", "b")
 	c := concernAbout("job", "backup@a")
 	c.Since = time.UnixMilli(1_000_000)
+	c.SetJobState(jobs.Failing)
 	rows := listingOf(3_000_000, together, alone).Problems(&apitypes.Attention{Items: []apitypes.Concern{c}})
 	if len(rows) != 1 || !rows[0].Current {
 		t.Errorf("got %+v", rows)
@@ -71,6 +73,17 @@ func TestALinkKeepsItsHostOrEntryAmongOthersWithTheSameCause(t *testing.T) {
 			if got.Of.IsCurrent(l.Now) || got.Of.Includes(test.episodes[1-i]) {
 				t.Errorf("%s: after its recovery, the link of %s opens %+v", name, row.Where, got.Of.Row(l.Span, l.Now))
 			}
+		}
+	}
+}
+
+func TestAHostSharesItsEntrysRowOnlyIfItHasTheSameTrouble(t *testing.T) {
+	for state, want := range map[jobs.State]int{jobs.Failing: 1, jobs.Slow: 2} {
+		c := concernAbout("job", "backup@a")
+		c.SetJobState(state)
+		l := listingOf(3_000_000, harmOfEntry("1", problems.FailedRun, "backup", 1000, "a", "b"))
+		if rows := l.Problems(&apitypes.Attention{Items: []apitypes.Concern{c}}); len(rows) != want {
+			t.Errorf("%s: got %+v", state, rows)
 		}
 	}
 }
