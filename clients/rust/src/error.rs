@@ -105,7 +105,7 @@ pub enum ErrorKind {
     /// [`again`](crate::Job::again). For example, its work may still be running. Your work didn't run.
     NoTakeover,
     /// An admin removed the request from the lock's queue. Your work didn't run.
-    /// [`Broker::acquire`](crate::Broker::acquire) reports `Busy` instead.
+    /// [`acquire`](crate::TicketBroker::acquire) reports `Busy` instead.
     Dropped,
 }
 
