@@ -174,9 +174,10 @@ func (a *historyRoutes) explainMajorities(list []history.Outage) {
 	}
 	q := history.ActivityQuery{From: list[0].From, To: list[len(list)-1].To, Limit: math.MaxInt}
 	q.Topics = []history.Topic{history.TopicNode}
-	changes := a.Memory.History.Unusual(q).Events
+	changes, terms := a.Memory.History.Unusual(q).Events, a.Memory.History.Terms()
 	for i, o := range list {
-		if down := history.MissingMajority(changes, units.MicroSpan{From: o.From, To: o.To}, members); down != nil {
+		during := units.MicroSpan{From: o.From, To: o.To}
+		if down := history.MissingMajority(changes, terms, during, members); down != nil {
 			list[i].Text = history.MajorityText(down)
 		}
 	}

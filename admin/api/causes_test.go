@@ -212,7 +212,7 @@ func TestAPauseExplainsOnlyTheRunsThatItSkipped(t *testing.T) {
 				}
 			}
 		}
-		if !maps.Equal(blamed, map[string]int64{"first": 8 * 2, "No host started": 8 * 10, "second": 8}) {
+		if !maps.Equal(blamed, map[string]int64{"No host started": 8 * 12, "second": 8}) {
 			t.Errorf("got %q", convertAll(list.Rows, problemRow.line))
 		}
 	})

@@ -46,7 +46,7 @@ func (e *Evidence) addJobs(in *problems.Input, v *review) {
 				in.Harms = append(in.Harms, h)
 			}
 			if i > 0 && units.MillisOf(r.Start) >= in.Now-problems.Lookback {
-				e.addGap(in, j, &runs[i-1], r, skips, v)
+				e.addGap(in, j, &runs[i-1], r, skips)
 				e.addUnlockedOverlap(in, j, runs[:i], r)
 			}
 		}
@@ -123,9 +123,8 @@ func (e *Evidence) skipsOf(j *jobs.Status, runs []lock.Run) (harms []*problems.H
 }
 
 // addGap adds the scheduled times between two entries of a job's record, for which no start has reached the server.
-func (e *Evidence) addGap(
-	in *problems.Input, j *jobs.Status, before, after *lock.Run, skips []*problems.Harm, v *review,
-) {
+// A pause explains none of them, because a start that it skips has an entry.
+func (e *Evidence) addGap(in *problems.Input, j *jobs.Status, before, after *lock.Run, skips []*problems.Harm) {
 	from, to := units.MillisOf(before.Start), units.MillisOf(after.Start)
 	isNextPeriod := before.PeriodEnd != 0 && after.For != 0 && after.For <= before.PeriodEnd
 	if isNextPeriod || units.MillisOf(j.Plan.Since) > from+earlyStart {
@@ -136,25 +135,13 @@ func (e *Evidence) addGap(
 	if missing <= 0 || slices.ContainsFunc(skips, isSkip) {
 		return
 	}
-	var unpaused *problems.Cause
-	began := max(from, units.MillisOf(before.PeriodEnd))
-	if wasFree := before.End != 0 && units.MillisOf(before.End) <= began; wasFree {
-		unpaused = &problems.Cause{Kind: problems.NotStarted}
+	h := &problems.Harm{Call: e.missingCall(j, max(from, units.MillisOf(before.PeriodEnd)), to)}
+	h.Symptom, h.Weight = problems.MissedRun, float64(missing)
+	wasFree := before.End != 0 && units.MillisOf(before.End) <= h.From
+	if wasFree {
+		h.Known = &problems.Cause{Kind: problems.NotStarted}
 	}
-	counted := from + earlyStart
-	addUntil := func(end units.Millis, cause *problems.Cause) {
-		if n := jobs.TimesDue(j.Job, int64(counted), int64(end), missing); n > 0 {
-			h := &problems.Harm{Call: e.missingCall(j, max(began, counted), min(end, to)), Symptom: problems.MissedRun}
-			h.Weight, h.Known, missing = float64(n), cause, missing-n
-			in.Harms = append(in.Harms, h)
-		}
-		counted = max(counted, end)
-	}
-	for _, pause := range v.pausesDuring(j.Key, units.Span{From: from, To: to}) {
-		addUntil(pause.From, unpaused)
-		addUntil(pause.To, pause.cause())
-	}
-	addUntil(to+earlyStart, unpaused)
+	in.Harms = append(in.Harms, h)
 }
 
 // pausesDuring returns a job's pauses that reach into a span, the oldest first.

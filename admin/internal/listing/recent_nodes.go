@@ -75,7 +75,7 @@ func (v *review) interruptions() (list []interruption) {
 			continue
 		}
 
-		i.missing = history.MissingMajority(v.past.Events, during, len(v.past.Nodes))
+		i.missing = history.MissingMajority(v.past.Events, v.past.Leaderships, during, len(v.past.Nodes))
 		i.story = "node " + next.Node + " took over from " + last.Node
 		switch {
 		case at >= 0 && last.Node == "":
@@ -260,25 +260,12 @@ func wasStopped(down *history.Event, slots recent.Slots) bool {
 	return down.Absence().WasDrained || slots.WasShutDown(down.Client, down.At.Millis())
 }
 
-// isCredible reports whether a node was really down. A node that is cut off records all others as unreachable, although one
-// of them keeps serving. And the nodes of a new cluster miss each other until they have all started.
+// isCredible reports whether a node was really down. The nodes of a new cluster miss each other until they have all
+// started.
 func (v *review) isCredible(down *history.Event) bool {
 	isNewCluster := v.past.HistoryBegan.Millis() >= v.From && len(v.past.Leaderships) > 0
 	if isNewCluster && down.At < v.past.Leaderships[0].From {
 		return false
 	}
-	witness := down.Absence().Witness
-	if witness == "" {
-		return true
-	}
-	middle := down.At + down.Held.Micros()/2
-	witnessWasDown := slices.ContainsFunc(v.events[events.NodeDown], func(e *history.Event) bool {
-		return e.Client == witness && e.At <= middle && middle.Millis() <= timeOf(e).To
-	})
-	anotherServed := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool { return t.Node != witness && t.From <= middle && middle <= t.Until })
-	witnessWasLeader := slices.ContainsFunc(v.past.Leaderships, func(t history.Term) bool {
-		return t.Node == witness && t.From <= down.At && down.At+units.MicrosOf(maxHandOver) <= t.Until
-	})
-	wasCutOff := witnessWasDown && anotherServed && !witnessWasLeader
-	return !wasCutOff
+	return !down.IsFromCutOffNode(v.past.Events, v.past.Leaderships)
 }

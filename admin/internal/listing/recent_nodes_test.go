@@ -211,3 +211,15 @@ func TestANodeThatWasCutOffReportsNoOtherAsDown(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatACutOffNodeReportsCostsNoMajority(t *testing.T) {
+	micros := func(second int) units.Micros { return atSecond(second).Micros() }
+	down := func(id, from string) history.Event {
+		text := history.UnreachableFrom + from
+		return history.Event{Kind: events.NodeDown, Client: id, Text: text, At: micros(100), Held: 600_000}
+	}
+	p := newHour()
+	p.Nodes, p.Events = []string{"a", "b", "c"}, []history.Event{down("c", "a"), down("b", "c")}
+	p.Leaderships = []history.Term{{Node: "a", Until: micros(200)}, {Node: "b", From: micros(202), Until: micros(3600)}}
+	wantRows(t, p, "!Node down", "!Unplanned failover")
+}
