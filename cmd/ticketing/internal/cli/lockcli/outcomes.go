@@ -78,7 +78,7 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "The command was not started.", Todo: "To see that run: ticketing jobs KEY"},
 		cli.Advice{}},
 	{client.ErrDropped, "dropped", exitcode.Error, exitcode.RunError,
-		cli.Advice{Means: "Nothing was acquired.", Todo: "To see which admin it was: ticketing history KEY"},
+		cli.Advice{Means: "Nothing was acquired.", Todo: "An operator can see who did it: ticketing history KEY"},
 		cli.Advice{}},
 	{client.ErrDenied, "denied", exitcode.Error, exitcode.RunError,
 		cli.Advice{Means: "Nothing was acquired.", Todo: "Check the key and the client token."},
