@@ -13,6 +13,9 @@ func (n *Notifier) Inventory() (list []inventory.Receiver) {
 		if s := senders[t.Name]; s != nil {
 			r.Last = s.last.delivery.Load()
 		}
+		if test := n.lastTestOf(t); test != nil && (r.Last == nil || !r.Last.At.After(test.At)) {
+			r.Last = test
+		}
 		list = append(list, r)
 	}
 	if settings.HeartbeatURL != "" {

@@ -69,7 +69,8 @@ type Notifier struct {
 	settings           atomic.Pointer[Settings]
 	delivered, dropped atomic.Uint64 // messages
 	heartbeat          lastFailure
-	fallbackID         string // the cluster's ID while it has no identity; set by Run
+	fallbackID         string   // the cluster's ID while it has no identity; set by Run
+	tests              sync.Map // a lastTest for each receiver's name
 
 	mu      sync.Mutex
 	senders map[string]*sender // by the receiver's name
@@ -139,6 +140,7 @@ func (n *Notifier) updateSenders(ctx context.Context, c Config, receivers []conf
 	for name, s := range n.senders {
 		if current[name] == nil {
 			s.stop()
+			n.tests.Delete(name)
 		}
 	}
 	n.senders = current

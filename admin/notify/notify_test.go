@@ -386,3 +386,25 @@ func TestTheListOfReceiversShowsTheLastTest(t *testing.T) {
 		}
 	})
 }
+
+func TestATestRightAfterAChangeIsListedUntilTheAddressChanges(t *testing.T) {
+	withChat(t, func(w *world) {
+		var n Notifier // it has no sender yet
+		settings := w.nodes["a"].Settings()
+		n.Configure(settings)
+		w.mu.Unlock()
+		_, err := n.Try(w.t.Context(), w, "chat")
+		w.mu.Lock()
+		if last := n.Inventory()[0].Last; err != nil || last == nil || !last.Test {
+			t.Errorf("got %+v and %v, want the test", last, err)
+		}
+
+		moved := settings.Receivers[0]
+		moved.URL += "/other"
+		settings.Receivers = []config.Target{moved}
+		n.Configure(settings)
+		if last := n.Inventory()[0].Last; last != nil {
+			t.Errorf("got %+v for a new address", last)
+		}
+	})
+}

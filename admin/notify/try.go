@@ -43,17 +43,34 @@ func Try(ctx context.Context, transport http.RoundTripper, s Settings, name stri
 
 // Try is the function Try with the current settings. The list of receivers then shows each result as the last delivery.
 func (n *Notifier) Try(ctx context.Context, transport http.RoundTripper, name string) ([]apitypes.ReceiverTest, error) {
-	results, err := Try(ctx, transport, n.Settings(), name)
-	senders := n.currentSenders()
+	settings := n.Settings()
+	results, err := Try(ctx, transport, settings, name)
 	for _, result := range results {
 		delivery := &inventory.Delivery{At: time.Now(), Error: result.Error, Test: true}
 		if result.Receiver == config.HeartbeatName {
 			n.heartbeat.delivery.Store(delivery)
-		} else if s := senders[result.Receiver]; s != nil {
-			s.last.delivery.Store(delivery)
+			continue
 		}
+		at := slices.IndexFunc(settings.Receivers, func(t config.Target) bool { return t.Name == result.Receiver })
+		n.tests.Store(result.Receiver, lastTest{addressOf(settings.Receivers[at]), delivery})
 	}
 	return results, err
+}
+
+// lastTest is the result of a receiver's last test. Its sender can't keep that, because a test may come before the
+// sender has noticed a new receiver or address.
+type lastTest struct {
+	address  string
+	delivery *inventory.Delivery
+}
+
+// lastTestOf returns the result of the last test of a receiver's current address, or nil.
+func (n *Notifier) lastTestOf(t config.Target) *inventory.Delivery {
+	stored, _ := n.tests.Load(t.Name)
+	if last, ok := stored.(lastTest); ok && last.address == addressOf(t) {
+		return last.delivery
+	}
+	return nil
 }
 
 func receiverNotFound(targets config.Targets, name string) error {

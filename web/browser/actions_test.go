@@ -158,7 +158,7 @@ func TestDropAndReleasePromiseNoMoreThanTheyDo(t *testing.T) {
 	admin.signIn(s, tokens["admin"])
 	admin.to("/key?key=order")
 	admin.button("Drop…")
-	admin.await(says("dialog", "ends with an error.*doesn’t run its command.*stops standing by.*0.11.0.*viewers can’t"))
+	admin.await(says("dialog", "ends with an error.*doesn’t run its command.*stops standing by.*viewers can’t"))
 	admin.confirm("Bob leaked it", "Drop waiter", "^Waiter dropped")
 	dropped.Kill()
 

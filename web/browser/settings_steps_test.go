@@ -122,7 +122,7 @@ func (p settingsPage) connectReceiver(host string) {
 	p.shows("Slack · all alerts")
 	p.choose("Send test to chat")
 	p.shows("Test delivered")
-	p.shows("test delivered") // in the receiver's row
+	p.await(says(`section[aria-label="Receivers"] table`, "delivered")) // a notification may follow the test
 	if got := tests.Load(); got != 1 {
 		p.t.Errorf("the receiver got %d tests, want 1", got)
 	}
