@@ -32,25 +32,41 @@ func (s *Service) Acquire(c *Session, request Acquire) {
 	t := termsOf(&request, job) // without the lock, because parsing a schedule is slow
 	s.lock(c)
 	defer s.unlock()
+	if s.acquire(c, &request, &t) == placedForEntry {
+		s.proposeNext()
+	}
+}
+
+// placement is what has become of an acquire by the end of its own call.
+type placement uint8
+
+const (
+	notGranted     placement = iota // it has failed, or it waits in its queue
+	grantedAtOnce                   // by the fast path
+	placedForEntry                  // the next entry decides it
+)
+
+// acquire checks and places an acquire. The caller proposes the next entry.
+func (s *Service) acquire(c *Session, request *Acquire, t *terms) placement {
 	w := s.records.take()
-	w.receive(c, &request, &t, s.clock.now)
+	w.receive(c, request, t, s.clock.now)
 
 	served := s.awaitTable(w)
 	if !served {
 		s.finish(w, redirected)
-		return
+		return notGranted
 	}
 	s.prepare(w)
 	v := s.checkRules(w)
 	if v.ends() {
 		s.finish(w, v)
-		return
+		return notGranted
 	}
 	s.profile.arrived(w)
 	if w.claimed() {
 		s.supersede(w)
 	}
-	s.place(w)
+	return s.place(w)
 }
 
 // receive fills a zero record with a request.
@@ -74,14 +90,14 @@ func (w *waiter) receive(c *Session, request *Acquire, t *terms, now time.Durati
 
 // awaitTable blocks like await, and then until the table shows what an acquire must know.
 func (s *Service) awaitTable(w *waiter) (served bool) {
-	for {
+	for flushed := false; ; flushed = true {
 		served = s.await(w.session, kindAcquire)
 		if !served || s.role.draining || !s.needsOutcome(w) {
 			return served
 		}
 		// The next entry may be sealed before this call runs again. It can't contain an earlier attempt forever:
 		// a waiter is not proposed again while another grant is current.
-		s.wait(w.session)
+		s.giveWay(w.session, flushed)
 	}
 }
 
@@ -138,7 +154,7 @@ func (s *Service) lookAtKey(p *prospect, w *waiter) {
 }
 
 // place rejects, grants or queues an acquire.
-func (s *Service) place(w *waiter) {
+func (s *Service) place(w *waiter) placement {
 	var p prospect
 	s.lookAtKey(&p, w)
 	v := s.admit(w, &p)
@@ -149,20 +165,24 @@ func (s *Service) place(w *waiter) {
 	if !v.ends() && p.free() && !p.paused && s.canApplyAtOnce() {
 		v = s.grantAtOnce(w)
 	}
+	if v.result == AcquireGranted {
+		s.finish(w, v)
+		return grantedAtOnce
+	}
 	if v.ends() {
 		s.finish(w, v)
-		return
+		return notGranted
 	}
 	s.join(w, s.queueFor(w, &p))
 	if p.taken && !p.own {
 		s.startWaiting(w, &p)
-		return
+		return notGranted
 	}
 	w.reclaims = p.own
 	s.setState(w, arriving)
 	s.enqueue(w)
 	s.queues.markReady(w.queue)
-	s.proposeNext()
+	return placedForEntry
 }
 
 // queueFor returns the queue of an acquire's key, which it adds if there is none.

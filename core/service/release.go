@@ -84,6 +84,10 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
+	s.submit(releaseOf(c, id, key, token, x), kindRelease)
+}
+
+func releaseOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) *tokenRequest {
 	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
 	ext.errored, ext.gaveUp, ext.idle, ext.inTime = x.Errored, x.GaveUp, x.Idle, x.InTime
 	if ext.report.Leftover() == lock.RemoteWork { // only the command that started the work has ended
@@ -99,7 +103,7 @@ func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x
 	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
 		ext.cooldown = 0
 	}
-	s.submit(&tokenRequest{session: c, key: key, token: token, ext: ext}, kindRelease)
+	return &tokenRequest{session: c, key: key, token: token, ext: ext}
 }
 
 // Renew handles a renewal of session c. The grant then lasts for the given lease from now, or until
@@ -111,15 +115,27 @@ func (s *Service) Renew(c *Session, key string, token uint64, lease time.Duratio
 
 // RenewWith is Renew for an extended request.
 func (s *Service) RenewWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
+	s.submit(renewalOf(c, id, key, token, x), kindRenewal)
+}
+
+func renewalOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) *tokenRequest {
 	ext := &tokenTerms{id: id, source: cleanSource(x.Source), remarks: remarksOf(x)}
-	s.submit(&tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: ext}, kindRenewal)
+	return &tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: ext}
 }
 
 // submit handles a release or renewal of a session.
 func (s *Service) submit(r *tokenRequest, kind requestKind) {
-	c := r.session
-	s.lock(c)
+	s.lock(r.session)
 	defer s.unlock()
+	s.accept(r, kind)
+	if !s.backlog.empty() {
+		s.proposeNext()
+	}
+}
+
+// accept answers a release or renewal, or puts it into the backlog. The caller proposes the next entry.
+func (s *Service) accept(r *tokenRequest, kind requestKind) {
+	c := r.session
 	r.since = s.clock.now
 	if r.token == 0 && r.ext == nil {
 		kind = kindProbe
@@ -138,10 +154,10 @@ func (s *Service) submit(r *tokenRequest, kind requestKind) {
 	case r.ext != nil && !s.table.allows(r.kind()):
 		s.out.deliver(c, &Answer{Outcome: Failed, Owner: r.ext.id, Ext: s.table.levelTooLow(r.kind())})
 	case r.renews():
-		s.proposeTokenRequest(r)
+		s.queueTokenRequest(r)
 	case r.revoke:
 		s.withdraw(c, r.ext.claim)
-		s.proposeTokenRequest(r)
+		s.queueTokenRequest(r)
 	default:
 		s.release(r)
 	}
@@ -152,7 +168,7 @@ func (s *Service) release(r *tokenRequest) {
 	s.spendClaim(r)
 	if !s.canReleaseAtOnce(r) {
 		s.profile.releasing(r)
-		s.proposeTokenRequest(r)
+		s.queueTokenRequest(r)
 		return
 	}
 	s.usage.countTokenRequest(r, 1)
@@ -173,8 +189,14 @@ func (s *Service) AbandonAttempt(key string, token uint64, attempt uint32) {
 	}
 }
 
-// proposeTokenRequest counts a release or renewal, and puts it into the next entry.
+// proposeTokenRequest queues a release that comes from no session, and proposes it as soon as possible.
 func (s *Service) proposeTokenRequest(r *tokenRequest) {
+	s.queueTokenRequest(r)
+	s.proposeNext()
+}
+
+// queueTokenRequest counts a release or renewal, and puts it into the backlog.
+func (s *Service) queueTokenRequest(r *tokenRequest) {
 	s.usage.countTokenRequest(r, 1)
 	s.backlog.addTokenRequest(r)
 	if s.clustered && !r.renews() {
@@ -182,7 +204,6 @@ func (s *Service) proposeTokenRequest(r *tokenRequest) {
 		handsOver := q != nil && q.waiters.len > 0 && !q.inReady.listed()
 		s.backlog.handovers += count(handsOver)
 	}
-	s.proposeNext()
 }
 
 // answerTokenRequest ends a release or renewal that the table has decided. stop is that of a renewed grant, or nil.

@@ -119,21 +119,27 @@ func (r *role) turnOf(c *Session, kind requestKind, hasRoom bool) turn {
 }
 
 // await blocks until a request of session c is served or refused. The caller must have locked the service with
-// lock(c). Before await blocks, it flushes the answers to earlier requests of the session, so that they are not delayed.
+// lock(c).
 func (s *Service) await(c *Session, kind requestKind) (served bool) {
 	for flushed := false; ; flushed = true {
 		turn := s.role.turnOf(c, kind, s.usage.hasRoom(kind))
 		if turn != turnLater {
 			return turn == turnServed
 		}
-		if flushed {
-			s.wait(c)
-			continue
-		}
-		s.unlock()
-		c.sink.Flush()
-		s.lock(c)
+		s.giveWay(c, flushed)
 	}
+}
+
+// giveWay lets other calls run while a request of session c can't go on. The first time, it only ends the call and
+// starts it again, so that the session's earlier requests are proposed and answered meanwhile. After that, it waits.
+func (s *Service) giveWay(c *Session, flushed bool) {
+	if flushed {
+		s.wait(c)
+		return
+	}
+	s.unlock()
+	c.sink.Flush()
+	s.lock(c)
 }
 
 // turnAway ends the session of a request that await has refused, unless it has ended already.

@@ -80,6 +80,8 @@ const (
 	// connections. It is separate from the limit for acquires, so that acquires never delay
 	// a release.
 	MaxReleasesInFlight = 512
+	// MaxRenewalsInFlight is how many renewals can be unanswered on all connections.
+	MaxRenewalsInFlight = MaxReleasesInFlight * 3 / 4
 	// MaxKeysSingle is the largest number of active keys on a server with its locks in memory.
 	MaxKeysSingle = 1 << 20
 	// MaxKeysCluster is the largest number of active keys in a cluster, or with locks on disk.

@@ -1,0 +1,66 @@
+package service
+
+import "github.com/ticketing-io/ticketing/core/wire"
+
+// Release is a request of ReleaseAll, with the arguments of ReleaseWith.
+type Release struct {
+	ID    uint64
+	Key   string
+	Token uint64
+	Ext   *wire.Fields // must not be nil; the service doesn't keep it
+}
+
+// Renewal is a request of RenewAll. Its lease is in Ext.
+type Renewal = Release
+
+// AcquireAll is Acquire for several requests, which share an entry. It returns how many it has handled. If ordered is
+// set, it stops after the first one that is rejected or must wait. A key that looks free can still turn out to be
+// taken when the entry is applied, so a later key may be granted although an earlier one is not.
+func (s *Service) AcquireAll(c *Session, requests []Acquire, ordered bool) (handled int) {
+	all := make([]terms, len(requests))
+	for i := range requests {
+		job := s.viewJob(c, requests[i].Key, requests[i].Ext)
+		all[i] = termsOf(&requests[i], job)
+	}
+	return s.handleAll(c, len(requests), func(i int) (goOn bool) {
+		placed := s.acquire(c, &requests[i], &all[i])
+		return !ordered || placed != notGranted
+	})
+}
+
+// ReleaseAll is ReleaseWith for several requests, which share an entry.
+func (s *Service) ReleaseAll(c *Session, requests []Release) {
+	s.handleAll(c, len(requests), func(i int) (goOn bool) {
+		r := &requests[i]
+		s.accept(releaseOf(c, r.ID, r.Key, r.Token, r.Ext), kindRelease)
+		return true
+	})
+}
+
+// RenewAll is RenewWith for several requests, which share an entry.
+func (s *Service) RenewAll(c *Session, requests []Renewal) {
+	s.handleAll(c, len(requests), func(i int) (goOn bool) {
+		r := &requests[i]
+		s.accept(renewalOf(c, r.ID, r.Key, r.Token, r.Ext), kindRenewal)
+		return true
+	})
+}
+
+// handleAll calls handle under the lock for the n requests of session c, until it returns false. It returns the number
+// of calls. After each round of requests, it proposes the next entry and lets other calls run.
+func (s *Service) handleAll(c *Session, n int, handle func(i int) (goOn bool)) (handled int) {
+	perRound := maxRound
+	if s.immediate { // an entry costs no commit, and the fast path needs the state that a finished call leaves
+		perRound = 1
+	}
+	for goOn := true; goOn && handled < n; {
+		s.lock(c)
+		for end := min(handled+perRound, n); goOn && handled < end; handled++ {
+			goOn = handle(handled)
+			s.usage.updateGates(&s.events) // so that the limits apply to the next request
+		}
+		s.proposeNext()
+		s.unlock()
+	}
+	return handled
+}
