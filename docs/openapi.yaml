@@ -21,6 +21,9 @@ paths:
     post:
       operationId: acquire
       summary: "Acquire a lock. You have the lock only if the status is 200."
+      description: >-
+        To acquire many locks at once, send an `AcquireMany` instead. The response is then an `AcquireResults`, and you
+        have only the locks whose result is a `Grant`.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
         - {$ref: "#/components/parameters/KeepAlive"}
@@ -96,6 +99,9 @@ paths:
     post:
       operationId: release
       summary: Release a lock, and report how its job ended.
+      description: >-
+        To release many locks at once, send a `ReleaseMany` instead. The response is then a `ReleaseResults`, and you
+        must check the result for each lock.
       parameters:
         - {$ref: "#/components/parameters/Cluster"}
         - {$ref: "#/components/parameters/KeepAlive"}
@@ -510,6 +516,75 @@ components:
           items: {$ref: "#/components/schemas/Token"}
           description: >-
             The fencing tokens of other locks that you hold while you wait. The server uses them to detect deadlocks.
+    AcquireMany:
+      type: object
+      description: >-
+        Acquires up to 1,000 locks with one request of up to 512 KiB. It never waits for a lock: an entry that joins a
+        queue gets the result `waiting` at once, and keeps its place for 2 seconds. If a node of version 0.10.0 receives
+        the request or leads the cluster, the request has no effect, and fails with `invalid`, `too_large` or
+        `unsupported`.
+      additionalProperties: false
+      required: [locks]
+      properties:
+        locks:
+          type: array
+          minItems: 1
+          items:
+            description: >-
+              An entry that isn't a valid `AcquireEntry` gets the result `invalid`, or `too_large` if it exceeds 8 KiB.
+            anyOf:
+              - {$ref: "#/components/schemas/AcquireEntry"}
+              - {}
+        name: {$ref: "#/components/schemas/Name"}
+        ordered:
+          type: boolean
+          description: >-
+            If true, the server stops at the first entry that it can't grant at once, and later ones get the result
+            `not_tried`. It may notice that only after it has tried later entries, so cancel those before you wait.
+    AcquireEntry:
+      type: object
+      description: "The fields mean the same as in `Acquire`. A job needs a request of its own."
+      additionalProperties: false
+      required: [key, claim]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        claim: {$ref: "#/components/schemas/Claim"}
+        lease: {$ref: "#/components/schemas/Lease"}
+        wait:
+          type: string
+          format: ticketing-duration
+        poll:
+          type: string
+          format: ticketing-duration
+        stamp: {$ref: "#/components/schemas/Stamp"}
+        waited:
+          type: string
+          format: ticketing-duration
+        slots:
+          type: integer
+          format: int64
+          minimum: 1
+          maximum: 4294967295
+        shared: {type: boolean}
+        note:
+          type: string
+          maxLength: 256
+        minimum:
+          type: string
+          format: ticketing-duration
+        holding:
+          type: array
+          maxItems: 16
+          items: {$ref: "#/components/schemas/Token"}
+        stoppable: {type: boolean}
+        traceparent: {$ref: "#/components/schemas/EntryTrace"}
+        tracestate: {$ref: "#/components/schemas/EntryTraceState"}
+    EntryTrace:
+      type: string
+      description: "Replaces the header `traceparent`. An invalid value is ignored."
+    EntryTraceState:
+      type: string
+      description: "Replaces the header `tracestate`. An invalid value is ignored."
     Renew:
       type: object
       additionalProperties: false
@@ -522,8 +597,7 @@ components:
     RenewMany:
       type: object
       description: >-
-        Renews up to 1,000 locks with one request of up to 512 KiB. A larger request gets the error `too_large`. A server before
-        version 0.10.0 rejects this form with `invalid` or `too_large`.
+        Renews up to 1,000 locks with one request of up to 512 KiB. A larger request gets the error `too_large`.
       additionalProperties: false
       required: [locks]
       properties:
@@ -547,12 +621,8 @@ components:
         source:
           type: string
           description: "Replaces the header `Ticketing-Source`, but isn't percent-encoded. An invalid value is ignored."
-        traceparent:
-          type: string
-          description: "Replaces the header `traceparent`. An invalid value is ignored."
-        tracestate:
-          type: string
-          description: "Replaces the header `tracestate`. An invalid value is ignored."
+        traceparent: {$ref: "#/components/schemas/EntryTrace"}
+        tracestate: {$ref: "#/components/schemas/EntryTraceState"}
     Release:
       type: object
       additionalProperties: false
@@ -583,6 +653,47 @@ components:
             The job's output, which the web console shows on the run's page. The server keeps the last 4096 bytes.
             Operators and the namespace's managers can read it, so keep secrets out of it.
         name: {$ref: "#/components/schemas/Name"}
+    ReleaseMany:
+      type: object
+      description: >-
+        Releases up to 1,000 locks with one request of up to 512 KiB. Version 0.10.0 rejects it like an `AcquireMany`.
+      additionalProperties: false
+      required: [locks]
+      properties:
+        locks:
+          type: array
+          minItems: 1
+          items:
+            description: "An entry that isn't a valid `ReleaseEntry` gets the result `invalid`, and doesn't affect the others."
+            anyOf:
+              - {$ref: "#/components/schemas/ReleaseEntry"}
+              - {}
+        name: {$ref: "#/components/schemas/Name"}
+    ReleaseEntry:
+      type: object
+      description: >-
+        The fields mean the same as in `Release`. A job's exit code and output, and the report of a lost lock, need a
+        request of their own.
+      additionalProperties: false
+      required: [key, token]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        token: {$ref: "#/components/schemas/Token"}
+        cooldown:
+          type: string
+          format: ticketing-duration
+        outcome:
+          type: string
+          enum: [succeeded, failed, signalled, timed_out, cut_short, interrupted]
+        errored:
+          type: boolean
+          description: "Replaces the header `Ticketing-Errored`. An invalid value is ignored."
+        idle_ms:
+          type: integer
+          format: int64
+          description: "Replaces the header `Ticketing-Idle-Ms`. An invalid value is ignored."
+        traceparent: {$ref: "#/components/schemas/EntryTrace"}
+        tracestate: {$ref: "#/components/schemas/EntryTraceState"}
     Cancel:
       type: object
       additionalProperties: false
@@ -633,6 +744,17 @@ components:
         reason:
           type: string
           description: "The admin's reason, if `stop` is true."
+    AcquireResults:
+      type: object
+      required: [results]
+      properties:
+        results:
+          type: array
+          description: "Like those of `RenewResults`, with the bodies of single acquires."
+          items:
+            oneOf:
+              - {$ref: "#/components/schemas/Grant"}
+              - {$ref: "#/components/schemas/Problem"}
     Renewed:
       type: object
       required: [valid_ms]
@@ -663,6 +785,17 @@ components:
       required: [released]
       properties:
         released: {type: boolean}
+    ReleaseResults:
+      type: object
+      required: [results]
+      properties:
+        results:
+          type: array
+          description: "Like those of `RenewResults`, with the bodies of single releases."
+          items:
+            oneOf:
+              - {$ref: "#/components/schemas/Released"}
+              - {$ref: "#/components/schemas/Problem"}
     Holders:
       type: object
       required: [version, count, holders]
@@ -699,8 +832,9 @@ components:
 
             - `held` (409): The lock stayed unavailable for your whole wait, because of another holder, a cooldown or a paused
               job.
-            - `waiting` (409): You limited the length of one request with the field `poll`, and that time is up. You're still in
-              the queue, so send the request again to keep waiting.
+            - `waiting` (409): The time in your field `poll` is up, or you sent the acquire in a batch, which never waits. You're
+              still in the queue, so send the request again to keep waiting.
+            - `not_tried` (409): An earlier entry of your `ordered` batch wasn't granted at once, so this one had no effect.
             - `done` (409): The job has already succeeded for this scheduled time or interval.
             - `period_over` (409): While you were waiting for a job's lock, the job's next run became due. No host completed the
               current run.

@@ -6,13 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
+	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// A batch is a renewal with the field locks. Each item of that list is an entry, which is checked, decided and answered
-// like a single renewal. This file has the formats; batch_decide.go gets the results.
+// A batch is an acquire, renewal or release with the field locks. Each item of that list is an entry, which is checked,
+// decided and answered like a single request. This file has the formats; batch_decide.go gets the results.
 
 const (
 	// maxBatchEntries is the most entries of a batch, and maxBatchBody its longest body in bytes.
@@ -20,27 +22,36 @@ const (
 	maxBatchBody    = 512 << 10
 )
 
-// headerFields are the fields of an entry that a single renewal has in its headers. An invalid one is ignored.
-var headerFields = []string{"source", "traceparent", "tracestate"}
+// headerFields are the fields of an entry that a single request has in its headers. An invalid one is ignored.
+var headerFields = []string{"source", "errored", "idle_ms", "traceparent", "tracestate"}
 
-var (
-	batchForm = &operation{"renew", wire.OpRenew, []string{"locks"}, []string{"name"}}
-	entryForm = &operation{"renew", wire.OpRenew, []string{"key", "token"}, append([]string{"lease"}, headerFields...)}
-)
+// batchForm has the fields of a batch, and those of its entries.
+type batchForm struct{ whole, entry *operation }
+
+var batchForms = map[wire.Op]*batchForm{
+	wire.OpAcquire: newBatchForm(wire.OpAcquire, "name ordered", "key claim",
+		"lease wait poll stamp waited slots shared note minimum holding stoppable traceparent tracestate"),
+	wire.OpRenew: newBatchForm(wire.OpRenew, "name", "key token", "lease source traceparent tracestate"),
+	wire.OpRelease: newBatchForm(wire.OpRelease, "name", "key token",
+		"cooldown outcome errored idle_ms traceparent tracestate"),
+}
+
+// newBatchForm takes the optional fields of the batch, and the required and optional ones of an entry.
+func newBatchForm(op wire.Op, common, required, optional string) *batchForm {
+	return &batchForm{
+		whole: &operation{op: op, required: []string{"locks"}, optional: strings.Fields(common)},
+		entry: &operation{op: op, required: strings.Fields(required), optional: strings.Fields(optional)},
+	}
+}
 
 var (
 	errTooManyEntries = fmt.Errorf("there are more than %d: split them over several requests", maxBatchEntries)
 	errNoEntries      = errors.New("use a list with an object for each lock, and at least one")
-	errEntryType      = errors.New("an entry of locks must be an object with key and token")
+	errEntryType      = errors.New("an entry of locks must be an object")
+	errLongEntry      = errors.New("the entry is longer than a single request may be")
+
+	notTried = problem{Code: codeNotTried, Message: "an earlier entry of the batch wasn't granted at once"}.reply()
 )
-
-// batches has what the batches of a node share.
-type batches struct {
-	memory memoryPool
-	window window // for their renewals in this node's service
-}
-
-func (r *request) isBatch() bool { return r.locks != nil }
 
 func (v value) entries() ([]value, error) {
 	entries, ok := v.list(maxBatchEntries)
@@ -53,22 +64,16 @@ func (v value) entries() ([]value, error) {
 	return entries, nil
 }
 
-// parseEntry turns an entry of a batch into a single renewal. It overwrites r, and returns a call without a body.
-func (t *task) parseEntry(entry value, r *request) (call, error) {
-	if entry[0] != '{' {
-		return call{}, errEntryType
+// parseEntry fills a zero request from an entry of a batch. It sets in c what a single request has in its headers.
+func (t *task) parseEntry(text value, r *request, c *call) error {
+	if text[0] != '{' {
+		return errEntryType
 	}
-	*r = request{op: wire.OpRenew, name: t.request.name}
-	d := draft{request: r}
-	err := entryForm.decode(entry, &d)
-	if err != nil {
-		return call{}, err
+	if len(text) > t.operation.singleLimit() {
+		return errLongEntry
 	}
-	r.Lease = cmp.Or(r.Lease, defaultLease)
-	c := call{Operation: t.Operation, Client: t.Client, Addr: t.Addr, Source: r.Source}
-	c.setTrace(d.traceParent, r.TraceState)
-	r.Source, r.TraceState = "", "" // prepare takes them from the call
-	return c, nil
+	r.op, r.name = t.request.op, t.request.name
+	return batchForms[r.op].entry.complete(text, &draft{request: r, headers: c}, time.Time{})
 }
 
 // results builds the reply to a batch from the replies to its entries.
@@ -76,8 +81,8 @@ type results struct {
 	body       []byte
 	codes      map[string]int
 	hasDecided bool          // the leader has decided an entry
-	identity   lock.Identity // of that leader, if it is another node
-	failure    reply         // the first one that concerns the node or the client token, not its entry
+	identity   lock.Identity // of the first grant
+	failure    problem       // one that concerns the node, not its entry
 }
 
 func newResults(entries int) *results {
@@ -94,21 +99,21 @@ func (rs *results) add(a reply) {
 	rs.body = append(rs.body, bytes.TrimSuffix(a.Body, []byte("\n"))...)
 	rs.codes[a.Code]++
 
-	switch a.Status {
-	case http.StatusBadRequest:
-	case http.StatusServiceUnavailable, http.StatusUnauthorized:
-		if rs.failure.Status == 0 {
-			rs.failure = a
-		}
+	switch a.Code {
+	case wire.CodeInvalid, codeTooLarge, codeNotTried:
+	case codeUnknown: // it outranks draining, which says that the request had no effect
+		rs.failure = unknown
+	case codeNoLeader:
+		rs.failure = cmp.Or(rs.failure, draining)
 	default:
-		rs.hasDecided, rs.identity = true, a.Identity
+		rs.hasDecided, rs.identity = true, cmp.Or(rs.identity, a.Identity)
 	}
 }
 
 // reply returns all results. If a failure has kept the leader from deciding any entry, it returns only that failure.
 func (rs *results) reply() reply {
-	if !rs.hasDecided && rs.failure.Status != 0 {
-		return rs.failure
+	if !rs.hasDecided && rs.failure.Code != "" {
+		return rs.failure.reply()
 	}
 	body := append(rs.body, "]}\n"...)
 	return reply{Status: http.StatusOK, Code: codeOK, Body: body, Identity: rs.identity, Codes: rs.codes}

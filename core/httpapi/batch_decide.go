@@ -8,118 +8,173 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// batchRenewals is how many entries of all batches the service may have at once. The service lets renewals fill three
-// quarters of wire.MaxReleasesInFlight, and serves any further ones in no order. So batches leave an eighth to others.
-const batchRenewals = wire.MaxReleasesInFlight * 5 / 8
+// These limit how many entries of all batches the service may have at once. Beyond its own limits, the service serves
+// renewals and releases in no order, and it rejects acquires well before its limit. So batches leave room for others.
+const (
+	batchAcquires = wire.MaxAcquiresInFlight / 2
+	batchRenewals = wire.MaxRenewalsInFlight * 7 / 8
+	batchReleases = wire.MaxReleasesInFlight * 7 / 8
+)
 
-// batchSession is the one session of the service for all entries of a batch.
-//
-// Invariant: an entry has a slot of the window from before the service gets it until its answer arrives. Deliver writes
-// outcome and fields under the service's lock, so they may be read only after Leave.
-type batchSession struct {
-	token    service.TokenSum
-	entries  []entryState
-	share    *share
-	answered chan struct{}      // gets a value for each answer
-	end      context.CancelFunc // says that no further answer will come
+// lane has what all batches of one operation share on a node. Lanes share nothing, so that no other batch can delay
+// a renewal.
+type lane struct {
+	memory memoryPool
+	window window // for their entries in this node's service
 }
 
-// entryState is what the result of an entry is made from.
-type entryState struct {
-	err     error // why the entry is invalid, or nil
-	lease   time.Duration
-	outcome service.Outcome // 0 without an answer
-	fields  *wire.Fields
+func newLanes() map[wire.Op]*lane {
+	return map[wire.Op]*lane{
+		wire.OpAcquire: {window: window{size: batchAcquires}},
+		wire.OpRenew:   {window: window{size: batchRenewals}},
+		wire.OpRelease: {window: window{size: batchReleases}},
+	}
 }
-
-var _ service.TokenSink = (*batchSession)(nil)
 
 // decideBatch answers a batch with this node's service.
 func (s *Server) decideBatch(ctx context.Context, t *task) reply {
-	memory := s.batches.memory.open()
+	memory := s.openAccount(t.request.op)
 	defer memory.close()
 	hasRoom := memory.add(t.batchSize())
 	if !hasRoom {
 		return noMemory.reply()
 	}
 
+	opened := time.Now()
+	entries := s.decideEntries(ctx, t)
+	took := time.Since(opened)
+
 	rs := newResults(len(t.request.locks))
-	r := &request{op: wire.OpRenew}
-	for _, e := range s.renewEntries(ctx, t) {
+	r := &request{op: t.request.op}
+	for i := range entries {
+		e := &entries[i]
 		if e.err != nil {
-			rs.add(failure(wire.CodeInvalid, e.err.Error()))
+			rs.add(refusalOf(e.err))
 			continue
 		}
-		r.Lease = e.lease
-		body := s.bodyOf(&t.call, r, &service.Answer{Outcome: e.outcome, Ext: e.fields}, 0)
-		if p, failed := body.(problem); failed {
-			rs.add(p.reply())
-		} else {
-			rs.add(success(body))
-		}
+		e.terms.restore(r)
+		rs.add(s.replyTo(r, &e.decision, took, true))
+	}
+	for range len(t.request.locks) - len(entries) {
+		rs.add(notTried)
 	}
 	return rs.reply()
 }
 
-// renewEntries passes the entries of a batch to the service, until ctx ends. Even then it waits for their answers until
-// the request's deadline, or clients that give up and retry would fill the service beyond the window.
-func (s *Server) renewEntries(ctx context.Context, t *task) []entryState {
-	open, end := context.WithDeadline(s.running, t.arrived.Add(t.request.answerLimit()))
-	defer end()
-	n := len(t.request.locks)
-	b := &batchSession{token: t.from.sum, entries: make([]entryState, n), answered: make(chan struct{}, n), end: end}
-	b.share = s.batches.window.join(n)
+// decideEntries passes the entries of a batch to the service, until ctx ends. It returns them with their answers,
+// except for those that an ordered batch hasn't tried. It never waits for a key.
+func (s *Server) decideEntries(ctx context.Context, t *task) []entry {
+	// When its client leaves, an acquire must not get a lock, so the session ends. Renewals keep their slots until
+	// they are answered, or clients that give up and retry would fill the service beyond the window.
+	patience := ctx
+	if t.request.op == wire.OpRenew {
+		var cancel context.CancelFunc
+		patience, cancel = context.WithDeadline(s.running, t.arrived.Add(t.request.answerLimit()))
+		defer cancel()
+	}
+	b := s.openBatch(t)
 	defer b.share.leave()
-	session := s.openSession(b, t, t.request.name)
-	defer s.Service.Leave(session)
-	stop := context.AfterFunc(open, func() { s.Service.Leave(session) }) // ends a call that blocks
-	defer stop()
+	stop := context.AfterFunc(patience, b.leave) // also ends a call that blocks
 
-	submitted := 0
-	r := new(request)
-	for i, entry := range t.request.locks {
-		hasSlot := b.share.take(ctx.Done(), open.Done())
-		if !hasSlot {
+	tried := s.submitEntries(ctx, t, b)
+	b.share.withdraw()
+	b.awaitAnswers()
+	isOpen := stop() && !isClosed(b.ended)
+	if !isOpen {
+		b.leave()
+	}
+	entries, hasWaiters := b.takeEntries(isOpen)
+	if hasWaiters {
+		s.keepWaiters(t, b.leaveAfterWaiters)
+	} else {
+		b.leave()
+	}
+	return entries[:tried]
+}
+
+// submitEntries submits the entries in groups, as the window allows. It returns how many of them count as tried, which
+// is all unless an ordered batch has stopped.
+func (s *Server) submitEntries(ctx context.Context, t *task, b *batchSession) (tried int) {
+	all, isOrdered := len(t.request.locks), t.request.isOrdered
+	for next := 0; next < all; {
+		slots := b.share.take(ctx.Done(), b.ended)
+		if slots == 0 {
 			break
 		}
-		c, err := t.parseEntry(entry, r)
-		if err != nil {
-			b.entries[i].err = err
-			b.share.free()
+		if isOrdered && b.hasRefusal.Load() {
+			return next
+		}
+
+		group, end := s.parseGroup(t, b, next, next+slots)
+		b.share.free(slots - len(group))
+		isOpen := b.expect(group)
+		if !isOpen {
+			break
+		}
+		handled := s.submitGroup(b.session, &t.request, group)
+		if handled < len(group) {
+			b.forget(group[handled:])
+			return group[handled].index
+		}
+		if isOrdered && b.entries[end-1].err != nil {
+			return end
+		}
+		next = end
+	}
+	return all
+}
+
+// parsedEntry is a valid entry, with its index in the batch.
+type parsedEntry struct {
+	request
+	index int
+}
+
+// parseGroup returns the valid entries from start up to limit, and notes the errors of the others. An ordered batch
+// ends after an invalid entry. end is the first entry that it hasn't read.
+func (s *Server) parseGroup(t *task, b *batchSession, start, limit int) (group []parsedEntry, end int) {
+	group = make([]parsedEntry, 0, limit-start)
+	delay := time.Since(t.arrived) // it must not be too long, so it is measured before the service gets the entries
+	c := new(call)
+	for i := start; i < limit; i++ {
+		*c = call{Delay: delay}
+		group = append(group, parsedEntry{index: i})
+		r, e := &group[len(group)-1].request, &b.entries[i]
+		e.err = t.parseEntry(t.request.locks[i], r, c)
+		if e.err == nil {
+			s.prepare(c, r)
+			e.terms, e.delay = termsOf(r), delay
 			continue
 		}
-		s.prepare(&c, r)
-		b.entries[i].lease = r.Lease
-		s.Service.RenewWith(session, uint64(i), r.key, r.token, &r.Fields)
-		submitted++
-	}
-	b.share.withdraw()
-
-	for range submitted {
-		select {
-		case <-b.answered:
-		case <-open.Done():
+		group = group[:len(group)-1]
+		if t.request.isOrdered {
+			return group, i + 1
 		}
 	}
-	return b.entries
+	return group, limit
 }
 
-// Deliver implements service.Sink.
-func (b *batchSession) Deliver(a service.Answer) {
-	e := &b.entries[a.Owner]
-	e.outcome, e.fields = a.Outcome, a.Ext
-	b.share.free()
-	b.answered <- struct{}{}
+// submitGroup passes entries to the service with one call, so that they share a commit. It returns how many the service
+// has taken, which is all unless the batch is ordered. It can block until the session ends.
+func (s *Server) submitGroup(session *service.Session, batch *request, group []parsedEntry) (handled int) {
+	if batch.op == wire.OpAcquire {
+		acquires := make([]service.Acquire, len(group))
+		for i := range group {
+			acquires[i] = group[i].acquire()
+			acquires[i].Owner = uint64(group[i].index)
+		}
+		return s.Service.AcquireAll(session, acquires, batch.isOrdered)
+	}
+
+	requests := make([]service.Release, len(group))
+	for i := range group {
+		e := &group[i]
+		requests[i] = service.Release{ID: uint64(e.index), Key: e.key, Token: e.token, Ext: &e.Fields}
+	}
+	if batch.op == wire.OpRenew {
+		s.Service.RenewAll(session, requests)
+	} else {
+		s.Service.ReleaseAll(session, requests)
+	}
+	return len(group)
 }
-
-// End implements service.Sink.
-func (b *batchSession) End(service.EndReason, string) { b.end() }
-
-// Flush implements service.Sink.
-func (*batchSession) Flush() {}
-
-// Leader implements service.Sink.
-func (*batchSession) Leader(string) {}
-
-// TokenSum implements service.TokenSink.
-func (b *batchSession) TokenSum() service.TokenSum { return b.token }

@@ -15,6 +15,9 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
+// smallWindow replaces batchRenewals, so that one batch can fill the window.
+const smallWindow = 200
+
 // withSlowCommits runs a test at a leader that holds the key k, and commits only when the test says so.
 func withSlowCommits(t *testing.T, test func(n *testNode, log *slowLog)) {
 	synctest.Test(t, func(t *testing.T) {
@@ -23,12 +26,14 @@ func withSlowCommits(t *testing.T, test func(n *testNode, log *slowLog)) {
 		p := n.claim(1, longLease)
 		log.commit()
 		p.want(200)
+		n.api.lanes[wire.OpRenew].window.size = smallWindow
 		test(n, log)
 
 		synctest.Wait()
-		b := &n.api.batches
-		if b.window.used != 0 || b.window.waiting.Len() != 0 || b.memory.used.Load() != 0 {
-			t.Errorf("batches still use %d slots and %d bytes", b.window.used, b.memory.used.Load())
+		for _, l := range n.api.lanes {
+			if l.window.used != 0 || l.window.waiting.Len() != 0 || l.memory.used.Load() != 0 {
+				t.Errorf("batches still use %d slots and %d bytes", l.window.used, l.memory.used.Load())
+			}
 		}
 	})
 }
@@ -54,9 +59,9 @@ func batchTask(t *testing.T, entries int) *task {
 
 func TestEntriesOfABatchShareCommits(t *testing.T) {
 	withSlowCommits(t, func(n *testNode, log *slowLog) {
-		for _, entries := range []int{2, min(batchRenewals, maxBatchEntries), maxBatchEntries} {
+		for _, entries := range []int{2, smallWindow, maxBatchEntries} {
 			p := n.post("renew", copiesOf(firstEntry, entries))
-			most := 1 + (entries+batchRenewals-1)/batchRenewals // like a single renewal, it can just miss a commit
+			most := (entries + smallWindow - 1) / smallWindow
 			if commits := log.commitsUntil(p); commits > most {
 				t.Errorf("%d entries took %d commits", entries, commits)
 			}
@@ -72,16 +77,16 @@ func TestFullBatchesDelayNeitherSingleRenewalsNorSmallBatches(t *testing.T) {
 			full = append(full, n.post("renew", copiesOf(firstEntry, maxBatchEntries)))
 		}
 		log.commitOne()
-		single, small := n.post("renew", firstEntry), n.post("renew", copiesOf(firstEntry, 50))
+		single, small := n.post("renew", firstEntry), n.post("renew", copiesOf(firstEntry, 30))
 		st := n.service.Stats()
-		if st.Renewals != batchRenewals+1 {
+		if st.Renewals != smallWindow+1 {
 			t.Errorf("the service has %d renewals", st.Renewals)
 		}
 		if commits := log.commitsUntil(single, small); commits > 2 {
 			t.Errorf("they took %d commits", commits)
 		}
 		single.want(200)
-		small.wantCodes(map[string]int{codeOK: 50})
+		small.wantCodes(map[string]int{codeOK: 30})
 
 		log.commitsUntil(full...)
 		for _, p := range full {
@@ -97,12 +102,12 @@ func TestAbandonedBatchesStopAndStayWithinTheWindow(t *testing.T) {
 			n.post("renew", full).hangUp()
 			synctest.Wait()
 		}
-		if got := n.service.Stats().Renewals; got != batchRenewals {
+		if got := n.service.Stats().Renewals; got != smallWindow {
 			t.Errorf("the service has %d renewals", got)
 		}
 		live := n.post("renew", batchOf(firstEntry))
 		log.commitOne()
-		if got := n.service.Stats().Renewals; got != batchRenewals {
+		if got := n.service.Stats().Renewals; got != 1 {
 			t.Errorf("the free slot didn't go to the batch whose client waits: the service has %d renewals", got)
 		}
 		log.commitsUntil(live)
@@ -128,7 +133,7 @@ func TestBatchKeepsItsDecidedResultsIfTheLeaderFails(t *testing.T) {
 				log.commitOne()
 				undecided := n.post("renew", batchOf(firstEntry, "{}"))
 				test.fail(n.service)
-				begun.wantCodes(map[string]int{codeOK: 1, codeUnknown: maxBatchEntries - 1})
+				begun.wantCodes(map[string]int{codeOK: smallWindow, codeUnknown: maxBatchEntries - smallWindow})
 				if took := time.Since(start); took != test.takes {
 					t.Errorf("answered after %v", took)
 				}
@@ -142,13 +147,19 @@ func TestBatchEndsAtItsDeadlineWhileTheServiceMakesItWait(t *testing.T) {
 	withSlowCommits(t, func(n *testNode, _ *slowLog) {
 		other := n.service.Open(silentSink{}, lock.Holder{})
 		defer n.service.Leave(other)
-		for range wire.MaxReleasesInFlight {
+		for range wire.MaxRenewalsInFlight {
+			n.service.Renew(other, "other", 1, time.Second)
+		}
+		for n.service.Stats().Releases < wire.MaxReleasesInFlight {
 			n.service.Release(other, "other", 1)
 		}
 		start := time.Now()
-		n.post("renew", batchOf(firstEntry)).want(503, "code=unknown")
-		if took := time.Since(start); took != answerTime {
-			t.Errorf("answered after %v", took)
+		renewals, releases := n.post("renew", batchOf(firstEntry)), n.post("release", batchOf(firstEntry))
+		for _, p := range []*pending{renewals, releases} {
+			p.want(503, "code=unknown")
+			if took := time.Since(start); took != answerTime {
+				t.Errorf("answered after %v", took)
+			}
 		}
 	})
 }
@@ -164,7 +175,7 @@ func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
 	anywhere(t, func(t *testing.T, n *testNode) {
 		n.claim(1, longLease).want(200)
 		manyEntries, longBody := copiesOf("{}", maxBatchEntries), firstEntry+strings.Repeat(" ", freeMemory)
-		others := n.api.batches.memory.open()
+		others := n.api.openAccount(wire.OpRenew)
 		if !others.add(freeMemory + batchMemory) {
 			t.Fatal("the pool is too small")
 		}
@@ -172,12 +183,13 @@ func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
 		n.post("renew", manyEntries).want(413, "code=too_large")
 		n.post("renew", longBody).want(413, "code=too_large")
 		n.post("renew", copiesOf(firstEntry, 100)).wantCodes(map[string]int{codeOK: 100})
+		n.post("release", manyEntries).want(200) // each operation has its own memory
 		output := strings.Repeat(`\u0000`, wire.MaxOutput)
 		n.post("release", `{"key": "k", "token": "1", "output": "`+output+`"}`).want(200)
 
 		others.close()
 		n.post("renew", manyEntries).want(200)
-		if used := n.api.batches.memory.used.Load(); used != 0 {
+		if used := n.api.lanes[wire.OpRenew].memory.used.Load(); used != 0 {
 			t.Errorf("%d bytes are still counted", used)
 		}
 	})
@@ -185,20 +197,31 @@ func TestOnlyLargeBatchesAreRefusedForLackOfMemory(t *testing.T) {
 
 func TestFollowerPassesOnThatItsLeaderHasNoMemoryForABatch(t *testing.T) {
 	at(t, "b", func(t *testing.T, n *testNode) {
-		n.nodes["a"].api.batches.memory.open().add(freeMemory + batchMemory)
+		others := n.nodes["a"].api.openAccount(wire.OpRenew)
+		others.add(freeMemory + batchMemory)
 		n.post("renew", copiesOf(firstEntry, maxBatchEntries)).want(413, "code=too_large")
 	})
 }
 
 func TestServiceKeepsNothingOfAnAnsweredBatch(t *testing.T) {
 	at(t, "a", func(t *testing.T, n *testNode) {
-		entries := weak.Make(&n.api.renewEntries(t.Context(), batchTask(t, 1))[0])
+		entries := weak.Make(&n.api.decideEntries(t.Context(), batchTask(t, 1))[0])
 		n.post("renew", firstEntry).want(410) // the service remembers its last entry
 		runtime.GC()
 		if entries.Value() != nil {
 			t.Error("the batch's session is still open")
 		}
 	})
+}
+
+func TestLargeRenewalsHaveTheirOwnQueueOnAStream(t *testing.T) {
+	u := &uplink{queue: make(chan *call), bulk: make(chan *call), bulkRenewals: make(chan *call)}
+	for name := range operations {
+		got := u.queueFor(&call{Operation: name, Body: make([]byte, maxBatchBody)})
+		if (got == u.bulkRenewals) != (name == "renew") || got == u.queue {
+			t.Errorf("a large %s is in the wrong queue", name)
+		}
+	}
 }
 
 func TestSingleRenewalOvertakesLargeBatchesOnASlowStream(t *testing.T) {

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
@@ -149,7 +149,8 @@ func TestBatchIsRefusedAsAWholeOnlyForWhatConcernsAllEntries(t *testing.T) {
 		for _, body := range malformed {
 			n.post("renew", body).want(400, "code=invalid")
 		}
-		n.post("release", batchOf(firstEntry)).want(400, "code=invalid")
+		n.post("cancel", batchOf(firstEntry)).want(400, "code=invalid")
+		n.post("renew", orderedBatchOf(firstEntry)).want(400, "code=invalid")
 		n.nodes["a"].api.SetTokens(testTokens[1:])
 		n.post("renew", batchOf("{}", firstEntry)).want(401, "code=unauthorized")
 		n.elect("", 0)
@@ -167,48 +168,53 @@ func TestDrainingNodeStillRenewsBatches(t *testing.T) {
 	})
 }
 
-func TestConnectionServesOtherRequestsAfterALargeBatch(t *testing.T) {
-	at(t, "a", func(t *testing.T, n *testNode) {
-		n.claim(1, longLease).want(200)
-		l := n.connect()
-		small, large := copiesOf(firstEntry, 2), copiesOf(firstEntry, 500)
-		for _, body := range []string{small, large, firstEntry, small} {
-			l.send(rawPost("renew", body))
-			_, answer := l.want(200)
-			if strings.Count(answer, "valid_ms") != strings.Count(body, "token") {
-				t.Errorf("got %s", answer)
+func FuzzBatch(f *testing.F) {
+	f.Add(`{"name": "n", "locks": [{"key": "k", "token": "7", "lease": "1ms", "source": "a\n"}, 1, {}]}`)
+	f.Add(`{"lock\u0073": [{"key": "<\u2028>", "token": "18446744073709551615", "traceparent": "` + someTrace + `"}]}`)
+	f.Add(`{"locks": [{"key": "k", "token": "7", "source": {"a": [null]}}, {"locks": []}]}`)
+	f.Add(`{"locks": [{"key": "k", "token": "7", "errored": true, "idle_ms": 1e3, "tracestate": null}]}`)
+	f.Add(orderedBatchOf(acquireOf("k", 1, `"wait": "2h", "poll": "1s", "waited": "1s", "holding": ["7"]`), "{}"))
+	f.Add(batchOf(acquireOf("k", 1, `"slots": 2, "minimum": "1s"`), acquireOf("l", 2, `"shared": true, "note": "n"`)))
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, name := range []string{"acquire", "renew", "release"} {
+			batch := &task{call: call{Body: []byte(text)}, operation: operations[name]}
+			err := batch.parse(noon)
+			if err != nil || !batch.request.isBatch {
+				continue
+			}
+			rs := newResults(len(batch.request.locks))
+			for _, entry := range batch.request.locks {
+				rs.add(checkEntry(t, batch, entry))
+			}
+			var answer struct{ Results []map[string]any }
+			err = json.Unmarshal(rs.reply().Body, &answer)
+			if err != nil || len(answer.Results) != len(batch.request.locks) {
+				t.Errorf("answered %s: %v", rs.reply().Body, err)
 			}
 		}
 	})
 }
 
-func FuzzBatch(f *testing.F) {
-	f.Add(`{"name": "n", "locks": [{"key": "k", "token": "7", "lease": "1ms", "source": "a\n"}, 1, {}]}`)
-	f.Add(`{"lock\u0073": [{"key": "<\u2028>", "token": "18446744073709551615", "traceparent": "` + someTrace + `"}]}`)
-	f.Add(`{"locks": [{"key": "k", "token": "7", "source": {"a": [null]}}, {"locks": []}]}`)
-	f.Fuzz(func(t *testing.T, text string) {
-		batch := &task{call: call{Body: []byte(text)}, operation: operations["renew"]}
-		err := batch.parse(noon)
-		if err != nil || !batch.request.isBatch() {
-			return
+// checkEntry checks that a valid entry means the same as a single request with its fields, and returns a result for it.
+func checkEntry(t *testing.T, batch *task, entry value) reply {
+	var got request
+	err := batch.parseEntry(entry, &got, new(call))
+	if err != nil {
+		return refusalOf(err)
+	}
+	if err := got.check(); err != nil {
+		t.Fatalf("the entry %+v was accepted: %v", got, err)
+	}
+	var fields []string
+	for name, v := range entry.fields {
+		if !slices.Contains(headerFields, name) {
+			fields = append(fields, fmt.Sprintf("%q: %s", name, v))
 		}
-		rs := newResults(len(batch.request.locks))
-		for _, entry := range batch.request.locks {
-			var r request
-			_, err := batch.parseEntry(entry, &r)
-			if err != nil {
-				rs.add(failure(wire.CodeInvalid, err.Error()))
-				continue
-			}
-			if err := r.check(); err != nil {
-				t.Fatalf("the entry %+v was accepted: %v", r, err)
-			}
-			rs.add(success(renewal{Valid: 1}))
-		}
-		var answer struct{ Results []map[string]any }
-		err = json.Unmarshal(rs.reply().Body, &answer)
-		if err != nil || len(answer.Results) != len(batch.request.locks) {
-			t.Errorf("answered %s: %v", rs.reply().Body, err)
-		}
-	})
+	}
+	want, err := parsed(batch.operation, []byte("{"+strings.Join(fields, ",")+"}"), noon)
+	want.name = batch.request.name
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %+v, but a single request is %+v, %v", got, want, err)
+	}
+	return success(renewal{Valid: 1})
 }

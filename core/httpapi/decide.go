@@ -66,12 +66,12 @@ func (t *task) parse(arrived time.Time) error {
 
 // decide answers a task with this node's service.
 func (s *Server) decide(ctx context.Context, t *task) reply {
-	if t.request.isBatch() {
-		return s.decideBatch(ctx, t)
-	}
 	refusal, ok := s.checkIdentity(ctx, &t.call)
 	if !ok {
 		return refusal
+	}
+	if t.request.isBatch {
+		return s.decideBatch(ctx, t)
 	}
 	e := s.attempt(t, nil)
 	return s.conclude(t, e, e.run(ctx, &t.attempted))
@@ -91,22 +91,10 @@ func (s *Server) attempt(t *task, fast *fastConn) *exchange {
 // conclude returns the reply for the service's answer to an attempt. It doesn't block.
 func (s *Server) conclude(t *task, e *exchange, a service.Answer) reply {
 	r, claimed := &t.attempted, t.request.Claim != wire.Claim{}
-	body := s.bodyOf(&t.call, r, &a, time.Since(e.opened))
-	p, failed := body.(problem)
+	answer := s.replyTo(r, &decision{answer: a, place: e.place.Load(), delay: t.Delay}, time.Since(e.opened), claimed)
 	switch {
-	case !failed:
-		answer := success(body)
-		answer.Identity = lock.Identity{Origin: a.Ext.Origin, Life: a.Ext.Life, Generation: a.Ext.Generation} // only a grant has one
-		return answer
 	case a.Outcome == service.Queued:
-		p = waiting.withPause(pauseOf(s.Service.Job(r.key)))
-		p.jobInfo = jobInfoOf(r, e.place.Load())
-		valid := t.from.valid
-		s.background(func() {
-			ctx, cancel := context.WithTimeout(valid, linger)
-			defer cancel()
-			e.await(ctx, 0) // the next poll replaces this waiter, or receives its grant
-		})
+		s.keepWaiters(t, func(ctx context.Context) { e.await(ctx, 0) })
 	case a.Outcome == 0 && r.op == wire.OpAcquire && !claimed:
 		// Cancel the generated claim, which no caller can repeat. Never cancel a caller's own: this may be a duplicate.
 		cancellation := &request{op: wire.OpCancel, key: r.key, name: r.name}
@@ -118,11 +106,48 @@ func (s *Server) conclude(t *task, e *exchange, a service.Answer) reply {
 			withdrawal.run(ctx, cancellation)
 		})
 	}
-	place := e.place.Load()
-	if place == nil {
+	return answer
+}
+
+// keepWaiters keeps the session of a task that was answered with codeWaiting, until the next poll replaces its waiter
+// or receives its grant. await must end the session, at the latest when its context ends.
+func (s *Server) keepWaiters(t *task, await func(context.Context)) {
+	valid := t.from.valid
+	s.background(func() {
+		ctx, cancel := context.WithTimeout(valid, linger)
+		defer cancel()
+		await(ctx)
+	})
+}
+
+// decision is what the service has said about a request.
+type decision struct {
+	answer service.Answer // zero if the outcome is unknown
+	place  *wire.Fields   // of the latest answer with a stamp; may be nil
+	delay  time.Duration  // from the request's arrival until the service got it; never too long
+}
+
+func hasStamp(a *service.Answer) bool { return a.Ext != nil && a.Ext.Stamp != wire.Stamp{} }
+
+// replyTo returns the reply to a single request or an entry of a batch, which the service has had for the given time.
+// claimed says that the caller has chosen the claim.
+func (s *Server) replyTo(r *request, d *decision, took time.Duration, claimed bool) reply {
+	a := &d.answer
+	body := s.bodyOf(r, a, d.delay, took)
+	p, failed := body.(problem)
+	if !failed {
+		answer := success(body)
+		answer.Identity = lock.Identity{Origin: a.Ext.Origin, Life: a.Ext.Life, Generation: a.Ext.Generation} // only a grant has one
+		return answer
+	}
+	if a.Outcome == service.Queued {
+		p = waiting.withPause(pauseOf(s.Service.Job(r.key)))
+		p.jobInfo = jobInfoOf(r, d.place)
+	}
+	if d.place == nil {
 		return p.reply()
 	}
-	stamp := place.Stamp
+	stamp := d.place.Stamp
 	if !claimed {
 		answer := p.reply()
 		answer.Stamp = stamp[:]

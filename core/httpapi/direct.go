@@ -23,7 +23,7 @@ func (f *fastConn) begin() {
 		f.work <- (*fastConn).serve
 		return
 	}
-	mayReadFile := bytes.Contains(f.body, []byte(`"zone"`)) // the rules of a time zone come from the disk
+	mayReadFile := bytes.Contains(f.incoming.arrived, []byte(`"zone"`)) // the rules of a time zone come from the disk
 	isKnown := s.recognize(t)
 	if mayReadFile || !isKnown {
 		f.work <- (*fastConn).serve
@@ -42,7 +42,7 @@ func (f *fastConn) begin() {
 
 // decidesPromptly reports whether this node's own service can start on a task now.
 func (s *Server) decidesPromptly(t *task) bool {
-	needsWorker := t.request.op == wire.OpObserve || t.request.isBatch()
+	needsWorker := t.request.op == wire.OpObserve || t.request.isBatch
 	isOwn := !needsWorker && s.leader().Self && !s.turnsAway(&t.request)
 	if !isOwn {
 		return false

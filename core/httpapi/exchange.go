@@ -53,12 +53,19 @@ func (s *Server) openSession(sink service.Sink, t *task, name string) *service.S
 	return session
 }
 
+// acquire returns an acquire as the service takes it.
+func (r *request) acquire() service.Acquire {
+	return service.Acquire{Key: r.key, Wait: r.Wait, Lease: r.Lease, Ext: &r.Fields, Stateless: true}
+}
+
 // submit passes the request to the service. It can block until the session ends, but calls WillBlock first.
 func (e *exchange) submit(r *request) {
 	svc := e.server.Service
 	switch x := &r.Fields; r.op {
 	case wire.OpAcquire:
-		svc.Acquire(e.session, service.Acquire{Key: r.key, Wait: r.Wait, Lease: r.Lease, Ext: x, Crowded: e.crowded, Stateless: true})
+		acquire := r.acquire()
+		acquire.Crowded = e.crowded
+		svc.Acquire(e.session, acquire)
 	case wire.OpRenew:
 		svc.RenewWith(e.session, 0, r.key, r.token, x)
 	case wire.OpRelease:
@@ -121,7 +128,7 @@ func taken(a service.Answer) service.Answer {
 
 // Deliver implements service.Sink.
 func (e *exchange) Deliver(a service.Answer) {
-	if a.Ext != nil && a.Ext.Stamp != (wire.Stamp{}) {
+	if hasStamp(&a) {
 		if earlier := e.place.Swap(a.Ext); earlier == nil && e.queued != nil {
 			close(e.queued)
 		}

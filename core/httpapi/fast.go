@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
+	"io"
 	"net"
 	"net/http"
 	"runtime/debug"
@@ -12,7 +14,7 @@ import (
 )
 
 const (
-	// fastBuffer is the most bytes of a request on the fast path. It is below maxHeader and maxBody.
+	// fastBuffer is the most bytes of a request that the reader checks itself. It is below maxHeader and maxBody.
 	fastBuffer = 4096
 	// maxStrayBytes is how many CR and LF are ignored before a request, as in package http.
 	maxStrayBytes = 4
@@ -37,8 +39,9 @@ type fastConn struct {
 
 	// These fields belong to the owner of the request.
 	request  usualRequest
-	body     []byte
-	incoming incoming // points to request and body
+	incoming incoming // points to request
+	bodyErr  error    // why a long body is missing, or nil
+	memory   account  // for a long body
 	task     task
 	isLast   bool   // no further request may be answered
 	out      []byte // for the next response
@@ -67,7 +70,8 @@ func (s *Server) serveFast(c *conn) (rest net.Conn) {
 
 	ctx, hangUp := context.WithCancel(context.Background())
 	defer hangUp()
-	f.incoming = incoming{head: &f.request.head, ctx: ctx, conn: c, hasArrived: true, readBody: func(int64) ([]byte, error) { return f.body, nil }}
+	f.incoming = incoming{head: &f.request.head, ctx: ctx, conn: c}
+	f.incoming.readBody = func(*operation) ([]byte, error) { return f.incoming.arrived, f.bodyErr }
 	f.in = bufio.NewReaderSize(f.stream, fastBuffer)
 	c.isFast = true
 	f.overdue = time.AfterFunc(maxUnattended, f.attend)
@@ -94,12 +98,18 @@ func (f *fastConn) read() (rest net.Conn) {
 		if !first {
 			deadline = time.Now().Add(readTime)
 		}
-		isUsual := f.readRequest(deadline)
-		if !isUsual {
+		bodyStart, isUsual := f.parseHead()
+		switch {
+		case isUsual && f.readShort(bodyStart, deadline):
+			f.stream.SetReadDeadline(time.Time{})
+			f.take((*fastConn).begin)
+		case isUsual && f.acceptsLong(bodyStart):
+			f.readLong(bodyStart, deadline)
+			f.stream.SetReadDeadline(time.Time{})
+			f.work <- (*fastConn).serve
+		default:
 			return f.handOver(deadline)
 		}
-		f.stream.SetReadDeadline(time.Time{})
-		f.take((*fastConn).begin)
 	}
 	return nil
 }
@@ -155,32 +165,61 @@ func (f *fastConn) skipLineEnds() error {
 	}
 }
 
-// readRequest consumes a usual request whose head has arrived in one piece, and that nothing follows yet. Otherwise,
-// it consumes nothing and returns false. The body may arrive until the deadline.
-func (f *fastConn) readRequest(deadline time.Time) bool {
+// parseHead parses the head of a request without consuming it. It returns false unless that is usual, and has arrived in
+// one piece.
+func (f *fastConn) parseHead() (bodyStart int, isUsual bool) {
 	const headEnd = lineEnd + lineEnd
 	arrived, _ := f.in.Peek(f.in.Buffered())
 	head, _, isComplete := bytes.Cut(arrived, []byte(headEnd))
-	if !isComplete {
-		return false
-	}
-	isUsual := f.request.parse(string(head))
-	bodyStart := len(head) + len(headEnd)
-	length := bodyStart + f.request.length
-	if !isUsual || length > fastBuffer {
-		return false
-	}
+	return len(head) + len(headEnd), isComplete && f.request.parse(string(head))
+}
 
-	if len(arrived) < length {
+// readShort consumes a request that fits into the buffer, and that nothing follows yet. Otherwise, it consumes nothing and
+// returns false. The body may arrive until the deadline.
+func (f *fastConn) readShort(bodyStart int, deadline time.Time) bool {
+	length := bodyStart + f.request.length
+	if length > fastBuffer {
+		return false
+	}
+	if f.in.Buffered() < length {
 		f.stream.SetReadDeadline(deadline)
 	}
 	whole, _ := f.in.Peek(length) // after an error, package http meets it again
 	if f.in.Buffered() != length {
 		return false
 	}
-	f.body = bytes.Clone(whole[bodyStart:])
+	f.incoming.arrived = bytes.Clone(whole[bodyStart:])
 	f.in.Discard(length)
 	return true
+}
+
+// acceptsLong reports whether a request exceeds the buffer, and may still stay on the fast path. A stranger's doesn't,
+// because package http rejects it without keeping its body.
+func (f *fastConn) acceptsLong(bodyStart int) bool {
+	o, length := f.request.operation(), f.request.length
+	if bodyStart+length <= fastBuffer || o == nil || length > o.bodyLimit() {
+		return false
+	}
+	f.task.Client = f.conn.bearer.digest(f.request.get(authorization))
+	return f.server.findClient(&f.task)
+}
+
+// readLong consumes a request for which acceptsLong is true. It sets either the body or bodyErr.
+func (f *fastConn) readLong(bodyStart int, deadline time.Time) {
+	f.stream.SetReadDeadline(deadline)
+	f.in.Discard(bodyStart)
+	f.memory = f.server.openAccount(f.request.operation().op)
+	unread := &io.LimitedReader{R: f.in, N: int64(f.request.length)}
+	body, err := f.memory.readAll(unread)
+	if errors.Is(err, errNoMemory) { // skip the rest, so that the connection stays usable
+		body = nil
+		f.memory.close()
+		io.Copy(io.Discard, unread)
+	}
+	if unread.N > 0 {
+		err = io.ErrUnexpectedEOF
+	}
+	f.incoming.arrived, f.bodyErr = body, err
 }
 
 // runWorker takes the steps that can block, until the reader has ended.
@@ -224,7 +263,8 @@ func (f *fastConn) answer(a reply) { f.send(f.server.responseTo(&f.incoming, f.t
 
 // send writes a response, and ends the turn. It leaves a client that is slow to read to the worker.
 func (f *fastConn) send(r response) {
-	r.isLast = r.isLast || f.server.closing.Err() != nil
+	isCutOff := f.bodyErr != nil && !errors.Is(f.bodyErr, errNoMemory)
+	r.isLast = r.isLast || isCutOff || f.server.closing.Err() != nil
 	out := r.appendTo(f.out[:0])
 	if cap(out) <= fastBuffer { // an idle connection doesn't keep the memory of a long response
 		f.out = out
@@ -240,8 +280,9 @@ func (f *fastConn) send(r response) {
 
 // endTurn waits until the client has accepted the answer, and then allows the next request.
 func (f *fastConn) endTurn() {
-	f.task = task{}
+	f.task, f.incoming.arrived, f.bodyErr = task{}, nil, nil
 	err := f.conn.drain()
+	f.memory.close()
 	if err != nil || f.isLast {
 		f.close()
 	} else {

@@ -129,6 +129,7 @@ func TestRequestsInEveryFormAreAnswered(t *testing.T) {
 		"line end first":    {[]string{lineEnd + whole}, []int{200}},
 		"line end alone":    {[]string{lineEnd, whole}, []int{200}},
 		"long":              {[]string{rawPost("holders", body+strings.Repeat(" ", fastBuffer))}, []int{200}},
+		"long and another":  {[]string{rawPost("holders", body+strings.Repeat(" ", fastBuffer)) + rawPost("lock", body)}, []int{200, 404}},
 		"chunked":           {[]string{rawHead("holders") + "Transfer-Encoding: chunked\r\n\r\nc\r\n" + body + "\r\n0\r\n\r\n"}, []int{200}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -254,5 +255,63 @@ func TestPanicEndsOnlyItsConnection(t *testing.T) {
 		l.send(rawPost("acquire", `{"key": "k"}`))
 		l.wantClosedAfter(0)
 		n.post("renew", `{"key": "k", "token": "1"}`).want(410)
+	})
+}
+
+// isOnFastPath reports whether package http has taken over none of the connections.
+func (n *testNode) isOnFastPath() bool {
+	synctest.Wait()
+	n.api.conns.mu.Lock()
+	defer n.api.conns.mu.Unlock()
+	for _, c := range n.api.conns.open {
+		if !c.isFast {
+			return false
+		}
+	}
+	return true
+}
+
+func TestConnectionStaysOnTheFastPathAfterLongRequests(t *testing.T) {
+	anywhere(t, func(t *testing.T, n *testNode) {
+		l := n.connect()
+		long := rawPost("acquire", batchOf(freeKeys("k", maxBatchEntries)...))
+		renewal := rawPost("renew", `{"key": "k0", "token": "1"}`)
+		l.send(long[:200], long[200:5000], long[5000:])
+		_, grants := l.want(200)
+		if got := strings.Count(grants, "valid_ms"); got != maxBatchEntries {
+			t.Errorf("got %d grants", got)
+		}
+
+		others := n.api.openAccount(wire.OpAcquire)
+		others.add(freeMemory + batchMemory)
+		l.send(long)
+		l.want(413)
+		others.close()
+		l.send(renewal)
+		l.want(200)
+		if !n.isOnFastPath() {
+			t.Error("the connection has left the fast path")
+		}
+		if used := n.api.lanes[wire.OpAcquire].memory.used.Load(); used != 0 {
+			t.Errorf("%d bytes are still counted", used)
+		}
+
+		l.send(strings.Replace(long, "app-secret", "stranger", 1)[:200])
+		if n.isOnFastPath() {
+			t.Error("the fast path reads the long body of a stranger")
+		}
+	})
+}
+
+func TestLongBodyMustArriveInTime(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, n *testNode, connect func() line) {
+		l := connect()
+		long := rawPost("acquire", batchOf(acquireOf("k", 1, patient))+strings.Repeat(" ", 2*freeMemory))
+		l.send(long[:len(long)-1])
+		l.wantClosedAfter(readTime)
+		n.wantHolders("k", 0)
+		if used := n.api.lanes[wire.OpAcquire].memory.used.Load(); used != 0 {
+			t.Errorf("%d bytes are still counted", used)
+		}
 	})
 }

@@ -31,11 +31,11 @@ func unknownPath(path string) reply {
 // incoming is a request of a client, from either parser.
 type incoming struct {
 	*head
-	ctx        context.Context // ends when the client has left
-	conn       *conn
-	hasArrived bool // with its whole body, so readBody doesn't wait
-	// readBody returns the body, or an *http.MaxBytesError if that is longer than limit, or errNoMemory.
-	readBody func(limit int64) ([]byte, error)
+	ctx     context.Context // ends when the client has left
+	conn    *conn
+	arrived []byte // the body, if the fast path has read it
+	// readBody returns the body, or an *http.MaxBytesError if that is longer than the operation allows, or errNoMemory.
+	readBody func(*operation) ([]byte, error)
 }
 
 // serve returns the response to a request. It blocks.
@@ -67,11 +67,18 @@ func (s *Server) serve(in *incoming) response {
 	return s.responseTo(in, name, a)
 }
 
+// operation returns nil unless the request is a POST for an operation.
+func (h *head) operation() *operation {
+	if h.method != http.MethodPost {
+		return nil
+	}
+	return operations[strings.TrimPrefix(h.path, "/v1/")]
+}
+
 // receive fills a zero task from the head of a request. It returns false unless that is a POST for an operation.
 func (t *task) receive(in *incoming) bool {
-	name := strings.TrimPrefix(in.path, "/v1/")
-	t.operation = operations[name]
-	if t.operation == nil || in.method != http.MethodPost {
+	t.operation = in.operation()
+	if t.operation == nil {
 		return false
 	}
 	t.Operation, t.Addr = t.operation.name, in.conn.address
@@ -86,13 +93,13 @@ func (t *task) receive(in *incoming) bool {
 	if in.has(lossReason) {
 		t.Loss, t.LossTime = lossOf(in.get(lossReason)), durationOf(in.get(lossMillis))
 	}
-	t.setTrace(in.get(traceParent), in.get(traceState))
+	t.Trace = in.get(traceParent)
+	t.setTraceState(in.get(traceState))
 	return true
 }
 
-// setTrace sets the W3C trace context of a call.
-func (c *call) setTrace(parent, state string) {
-	c.Trace = parent
+// setTraceState sets the W3C trace state of a call.
+func (c *call) setTraceState(state string) {
 	if len(state) <= wire.MaxTraceState { // the tracer ignores an invalid one
 		c.TraceState = strings.Clone(state) // a trace must not keep the rest of the request, with its client token
 	}
@@ -125,9 +132,9 @@ func (s *Server) admit(in *incoming, t *task) (refusal reply, ok bool) {
 	if err != nil {
 		return failure(wire.CodeInvalid, err.Error()), false
 	}
-	body, err := in.readBody(o.bodyLimit())
+	body, err := in.readBody(o)
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
-		return failure(codeTooLarge, fmt.Sprintf("the body is longer than %d bytes", o.bodyLimit())), false
+		return tooLong(o.bodyLimit()), false
 	} else if errors.Is(err, errNoMemory) {
 		return noMemory.reply(), false
 	} else if err != nil {
@@ -135,10 +142,10 @@ func (s *Server) admit(in *incoming, t *task) (refusal reply, ok bool) {
 	}
 	t.Body = jsonbody.Decode(body)
 	err = t.parse(time.Now())
-	if errors.Is(err, errTooManyEntries) {
-		return failure(codeTooLarge, err.Error()), false
+	if !t.request.isBatch && len(body) > o.singleLimit() {
+		return tooLong(o.singleLimit()), false
 	} else if err != nil {
-		return failure(wire.CodeInvalid, err.Error()), false
+		return refusalOf(err), false
 	}
 
 	if o.op == wire.OpAcquire && in.conn.isAbandoned(s.TLS != nil) {
@@ -149,6 +156,10 @@ func (s *Server) admit(in *incoming, t *task) (refusal reply, ok bool) {
 		t.Crowded = 100*s.waits.Add(1) > waitPercent*int64(s.MaxConnections)
 	}
 	return reply{}, true
+}
+
+func tooLong(limit int) reply {
+	return failure(codeTooLarge, fmt.Sprintf("the body is longer than %d bytes", limit))
 }
 
 // dismiss stops counting an admitted task.

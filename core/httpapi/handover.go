@@ -109,12 +109,13 @@ func (c *handedOver) CloseWrite() error { return closeWrite(c.Conn) }
 
 // serveHTTP answers a request that package http has read.
 func (s *Server) serveHTTP(w http.ResponseWriter, req *http.Request) {
-	memory := s.batches.memory.open()
+	var memory account
 	defer memory.close()
-	r := s.serve(&incoming{
-		head: headOf(req), ctx: req.Context(), conn: connOfRequest(req),
-		readBody: func(limit int64) ([]byte, error) { return memory.readAll(http.MaxBytesReader(w, req.Body, limit)) },
-	})
+	readBody := func(o *operation) ([]byte, error) {
+		memory = s.openAccount(o.op)
+		return memory.readAll(http.MaxBytesReader(w, req.Body, int64(o.bodyLimit())))
+	}
+	r := s.serve(&incoming{head: headOf(req), ctx: req.Context(), conn: connOfRequest(req), readBody: readBody})
 	r.eachHeader(w.Header().Set)
 	// Without a length, package http would send a long body in chunks.
 	w.Header().Set("Content-Length", strconv.Itoa(len(r.Body)))

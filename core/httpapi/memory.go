@@ -4,11 +4,13 @@ import (
 	"errors"
 	"io"
 	"sync/atomic"
+
+	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
-	// batchMemory is how many bytes the large batches of a node may use together. Without it, each connection could use
-	// more than a megabyte.
+	// batchMemory is how many bytes the large batches of one operation may use together on a node. Without it, each
+	// connection could use more than a megabyte.
 	batchMemory = 64 << 20
 	// freeMemory is how many bytes of an account don't count. So only a large batch is ever refused.
 	freeMemory = maxReleaseBody
@@ -18,9 +20,9 @@ const (
 
 var (
 	errNoMemory = errors.New("the memory for batches is used up")
-	// noMemory isn't "busy", because a client must not wait for memory while single renewals would work.
+	// noMemory isn't "busy", because a client must not wait for memory while smaller requests would work.
 	noMemory = problem{
-		Code: codeTooLarge, Message: "other batches have used up this node's memory for them: renew these locks singly",
+		Code: codeTooLarge, Message: "other batches have used up this node's memory for them: send these locks in smaller requests",
 	}
 )
 
@@ -33,8 +35,15 @@ type account struct {
 	bytes int
 }
 
-// open returns an empty account. The caller must close it.
-func (p *memoryPool) open() *account { return &account{pool: p} }
+// openAccount returns an empty account for a request. The caller must close it. An operation without batches has no pool,
+// because its bodies are shorter than freeMemory.
+func (s *Server) openAccount(op wire.Op) account {
+	l := s.lanes[op]
+	if l == nil {
+		return account{}
+	}
+	return account{pool: &l.memory}
+}
 
 // counted returns the bytes that count in the pool.
 func (a *account) counted() int64 { return int64(max(a.bytes-freeMemory, 0)) }
@@ -51,7 +60,13 @@ func (a *account) add(bytes int) (hasRoom bool) {
 	return used <= batchMemory
 }
 
-func (a *account) close() { a.pool.used.Add(-a.counted()) }
+// close empties the account. It may be the zero account.
+func (a *account) close() {
+	if counted := a.counted(); counted > 0 {
+		a.pool.used.Add(-counted)
+	}
+	a.bytes = 0
+}
 
 // readAll reads a body, or fails with errNoMemory. Bytes count as they arrive, so announcing a long body
 // reserves nothing.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -20,6 +21,7 @@ const (
 	codeDisconnected = "disconnected"
 	codeHeld         = "held"
 	codeWaiting      = "waiting"
+	codeNotTried     = "not_tried"
 	codeDone         = "done"
 	codePeriodOver   = "period_over"
 	codeNotCurrent   = "not_current"
@@ -46,6 +48,7 @@ var statuses = map[string]int{
 	codeMethod:          http.StatusMethodNotAllowed,
 	codeHeld:            http.StatusConflict,
 	codeWaiting:         http.StatusConflict,
+	codeNotTried:        http.StatusConflict,
 	codeDone:            http.StatusConflict,
 	codePeriodOver:      http.StatusConflict,
 	codeNotCurrent:      http.StatusGone,
@@ -176,6 +179,14 @@ func (p problem) stamped(stamp []byte) reply {
 
 func failure(code, message string) reply { return problem{Code: code, Message: message}.reply() }
 
+// refusalOf returns the reply to a body or an entry that can't be parsed.
+func refusalOf(err error) reply {
+	if errors.Is(err, errTooManyEntries) || errors.Is(err, errLongEntry) {
+		return failure(codeTooLarge, err.Error())
+	}
+	return failure(wire.CodeInvalid, err.Error())
+}
+
 func success(body any) reply {
 	switch body := body.(type) {
 	case release:
@@ -263,10 +274,10 @@ type holder struct {
 }
 
 // bodyOf returns the body for an answer of the service. It is a problem unless the request succeeded.
-func (s *Server) bodyOf(c *call, r *request, a *service.Answer, took time.Duration) any {
+func (s *Server) bodyOf(r *request, a *service.Answer, delay, took time.Duration) any {
 	switch a.Outcome {
 	case service.Granted:
-		waited := c.Delay + a.Ext.Waited
+		waited := delay + a.Ext.Waited
 		valid := waited - waited/driftShare + r.Lease
 		return grant{r.key, a.Token, valid.Milliseconds(), r.Slots <= 1, s.Durable, ignoredOptions(r, a.Ext), jobInfoOf(r, a.Ext), stopInfoOf(a.Ext)}
 	case service.Renewed:

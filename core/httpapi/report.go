@@ -94,14 +94,10 @@ func (s *Server) tokenRejected(in *incoming) {
 
 // claimedName returns the client's name in a request that was rejected, or "". It never waits for a stranger's body.
 func claimedName(in *incoming) string {
-	if !in.hasArrived {
+	if jsonbody.Check(in.arrived) != nil {
 		return ""
 	}
-	body, _ := in.readBody(maxBody)
-	if jsonbody.Check(body) != nil {
-		return ""
-	}
-	for field, v := range value(body).fields {
+	for field, v := range value(in.arrived).fields {
 		if field == "name" {
 			name, _ := v.text(1, wire.MaxKey, "\n")
 			return name

@@ -46,9 +46,11 @@ type request struct {
 	key, name string
 	token     uint64
 	wire.Fields
-	locks   []value // the entries of a batch, still unchecked; nil for other requests
+	locks   []value // the entries of a batch, still unchecked
 	poll    time.Duration
 	release releaseID // set by prepare
+	// isBatch is also set if the batch is invalid. isOrdered stops it at the first acquire that isn't granted at once.
+	isBatch, isOrdered bool
 	// untilPeriodEnd means that the end of the period ends the wait.
 	untilPeriodEnd bool
 	// inComingPeriod is the same request for the next period, if the caller may be early for that. Otherwise it is nil.
@@ -56,7 +58,15 @@ type request struct {
 }
 
 // bodyLimit returns the longest body in bytes.
-func (o *operation) bodyLimit() int64 {
+func (o *operation) bodyLimit() int {
+	if batchForms[o.op] != nil {
+		return maxBatchBody
+	}
+	return maxBody
+}
+
+// singleLimit returns the longest body that isn't a batch, and the longest entry of a batch.
+func (o *operation) singleLimit() int {
 	switch o.op {
 	case wire.OpRelease:
 		return maxReleaseBody
@@ -88,11 +98,11 @@ type draft struct {
 	shared                    bool
 	oncePer, zone             string
 	scheduled, started, clock time.Time
-	traceParent               string
+	headers                   *call // gets the headerFields of an entry
 }
 
 // plainFields are the fields that no rule of the protocol limits further than decode does.
-var plainFields = []string{"key", "token", "claim", "lease", "wait", "name", "poll", "waited", "stoppable", "locks"}
+var plainFields = []string{"key", "token", "claim", "lease", "wait", "name", "poll", "waited", "stoppable"}
 
 // parse fills a zero request from a body that arrived at the given time. Its errors never contain a claim.
 func (o *operation) parse(r *request, body []byte, arrived time.Time) error {
@@ -104,11 +114,17 @@ func (o *operation) parse(r *request, body []byte, arrived time.Time) error {
 	if err := jsonbody.Check(body); err != nil {
 		return fmt.Errorf("the body must be one JSON object: %w", err)
 	}
-	object, form := value(body), o
-	if o.op == wire.OpRenew && object.has("locks") {
-		form = batchForm
+	object, batch := value(body), batchForms[o.op]
+	r.isBatch = batch != nil && object.has("locks")
+	if r.isBatch {
+		return batch.whole.decode(object, d)
 	}
-	if err := form.decode(object, d); err != nil {
+	return o.complete(object, d, arrived)
+}
+
+// complete decodes a single request or an entry of a batch, and checks its fields together.
+func (o *operation) complete(object value, d *draft, arrived time.Time) error {
+	if err := o.decode(object, d); err != nil {
 		return err
 	}
 	if o.op == wire.OpAcquire || o.op == wire.OpRenew {
@@ -153,7 +169,7 @@ func (o *operation) decode(object value, d *draft) error {
 			return fmt.Errorf("invalid %s: %w", name, err)
 		}
 		seen = append(seen, name)
-		d.hasRareField = d.hasRareField || !slices.Contains(plainFields, name)
+		d.hasRareField = d.hasRareField || !slices.Contains(plainFields, name) && !slices.Contains(headerFields, name)
 	}
 	for _, name := range o.required {
 		if !slices.Contains(seen, name) {
@@ -234,12 +250,18 @@ func (d *draft) set(name string, v value) (err error) {
 		d.Holding, err = v.tokens()
 	case "locks":
 		d.locks, err = v.entries()
+	case "ordered":
+		d.isOrdered, err = v.boolean()
 	case "source":
-		d.Source = v.string()
+		d.headers.Source = v.string()
+	case "errored":
+		d.headers.Errored = v == "true"
+	case "idle_ms":
+		d.headers.Idle = durationOf(string(v))
 	case "traceparent":
-		d.traceParent = v.string()
+		d.headers.Trace = v.string()
 	case "tracestate":
-		d.TraceState = v.string()
+		d.headers.setTraceState(v.string())
 	}
 	return err
 }

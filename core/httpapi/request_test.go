@@ -160,7 +160,7 @@ func FuzzParse(f *testing.F) {
 		}
 		for name, o := range operations {
 			r, err := parsed(o, jsonbody.Decode([]byte(text)), noon)
-			if r.isBatch() { // FuzzBatch has the rules for those
+			if r.isBatch { // FuzzBatch has the rules for those
 				continue
 			}
 			if err == nil && (!wire.ValidKey(r.key) || r.name != "" && !wire.ValidName(r.name) || r.open() < 0 || r.open() > maxOpenWait || r.Lease%time.Millisecond != 0) {
@@ -235,10 +235,13 @@ func TestOpenAPIFileListsEveryFieldAndCode(t *testing.T) {
 			t.Errorf("openapi.yaml lacks the code %s", entry)
 		}
 	}
-	forms := map[string]*operation{"RenewMany": batchForm, "RenewEntry": entryForm}
+	forms := map[string]*operation{}
 	names := map[string]string{"acquire": "Acquire", "renew": "Renew", "release": "Release", "cancel": "Cancel", "holders": "Observe"}
 	for name, o := range operations {
 		forms[names[name]] = o
+		if batch := batchForms[o.op]; batch != nil {
+			forms[names[name]+"Many"], forms[names[name]+"Entry"] = batch.whole, batch.entry
+		}
 	}
 	for name, o := range forms {
 		schema, fields := schemas[name], slices.Concat(o.required, o.optional)

@@ -168,21 +168,15 @@ func (s *Server) askLeader(ctx context.Context, t *task) reply {
 	return s.outOfService().stamped(t.Stamp)
 }
 
-// forward returns the reply of another node that leads.
+// forward returns the reply of another node that leads. This node counts the memory of a batch meanwhile.
 func (s *Server) forward(ctx context.Context, t *task, u *uplink) reply {
-	if t.request.isBatch() {
-		return s.forwardBatch(ctx, t, u)
-	}
-	return u.forward(ctx, t.call)
-}
-
-// forwardBatch returns the leader's reply to a batch, whose memory this node counts meanwhile.
-func (s *Server) forwardBatch(ctx context.Context, t *task, u *uplink) reply {
-	memory := s.batches.memory.open()
-	defer memory.close()
-	hasRoom := memory.add(t.batchSize())
-	if !hasRoom {
-		return noMemory.reply()
+	if t.request.isBatch {
+		memory := s.openAccount(t.request.op)
+		defer memory.close()
+		hasRoom := memory.add(t.batchSize())
+		if !hasRoom {
+			return noMemory.reply()
+		}
 	}
 	return u.forward(ctx, t.call)
 }

@@ -89,7 +89,7 @@ type Server struct {
 	places   places
 	releases releases
 	router   router
-	batches  batches
+	lanes    map[wire.Op]*lane
 
 	identities latest[lock.Identity]
 
@@ -131,7 +131,7 @@ func New(c Config) *Server {
 		ReadTimeout: readTime, WriteTimeout: readTime, IdleTimeout: idleTime, MaxHeaderBytes: maxHeader,
 		ErrorLog: slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug), // Report logs failed handshakes
 	}
-	s.batches.window.size = batchRenewals
+	s.lanes = newLanes()
 	s.identities.toText = lock.Identity.String
 	s.SetTokens(c.Tokens)
 	s.releases.start = time.Now()

@@ -94,7 +94,7 @@ func TestAlertOptionsReachTheRecord(t *testing.T) {
 func TestAGrantNamesTheOptionsThatItsLevelIgnores(t *testing.T) {
 	answer := service.Answer{Outcome: service.Granted, Ext: &wire.Fields{Level: wire.PauseLevel - 1}}
 	for _, options := range []wire.Options{{WarnAfter: time.Hour}, {AlertAfter: 2}, {}} {
-		body := new(Server).bodyOf(&call{}, &request{Fields: wire.Fields{Options: options}}, &answer, 0)
+		body := new(Server).bodyOf(&request{Fields: wire.Fields{Options: options}}, &answer, 0, 0)
 		warns := strings.Contains(string(encode(body)), `"ignored":"warn_after and alert_after have no effect`)
 		if want := options != (wire.Options{}); warns != want {
 			t.Errorf("%+v: got %s", options, encode(body))

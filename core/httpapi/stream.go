@@ -35,8 +35,9 @@ const (
 var errLeaderChanged = errors.New("it is no longer the leader")
 
 // transmit writes messages until a write fails or ctx ends. Those that are ready together share one write.
-// A write has at most one message from bulk, so that the others never wait behind many of those. bulk may be nil.
-func transmit[T any](ctx context.Context, conn net.Conn, queue, bulk <-chan T) error {
+// A write has at most one message from bulk or bulkRenewals, so that no message waits behind many of another channel.
+// Those two may be nil.
+func transmit[T any](ctx context.Context, conn net.Conn, queue, bulk, bulkRenewals <-chan T) error {
 	w := bufio.NewWriter(conn)
 	enc := gob.NewEncoder(w)
 	for {
@@ -46,6 +47,7 @@ func transmit[T any](ctx context.Context, conn net.Conn, queue, bulk <-chan T) e
 			return nil
 		case first = <-queue:
 		case first = <-bulk:
+		case first = <-bulkRenewals:
 		}
 		runtime.Gosched() // one commit wakes many senders
 		err := errors.Join(conn.SetWriteDeadline(time.Now().Add(wire.WriteTimeout)), enc.Encode(first))
@@ -89,15 +91,16 @@ type uplink struct {
 	ctx       context.Context // ends with the stream
 	connected chan struct{}
 	queue     chan *call
-	bulk      chan *call // for calls with a longer body than maxReleaseBody
 	lastID    atomic.Uint64
 	calls     unanswered[chan reply]
+
+	bulk, bulkRenewals chan *call // for calls with a longer body than maxReleaseBody
 }
 
 func (s *Server) newUplink(leader Leader) *uplink {
 	ctx, end := context.WithCancelCause(s.running)
 	u := &uplink{leader: leader, started: time.Now(), ctx: ctx, connected: make(chan struct{}), queue: make(chan *call, sendQueue)}
-	u.bulk = make(chan *call)
+	u.bulk, u.bulkRenewals = make(chan *call), make(chan *call)
 	s.background(func() {
 		s.awaitOtherLeader(ctx, leader)
 		pause(ctx, deposedTime)
@@ -111,7 +114,7 @@ func (s *Server) newUplink(leader Leader) *uplink {
 		}
 		context.AfterFunc(ctx, func() { conn.Close() })
 		close(u.connected)
-		s.background(func() { end(transmit(ctx, conn, u.queue, u.bulk)) })
+		s.background(func() { end(transmit(ctx, conn, u.queue, u.bulk, u.bulkRenewals)) })
 		end(u.receive(conn))
 	})
 	return u
@@ -158,12 +161,8 @@ func (u *uplink) forward(ctx context.Context, c call) reply {
 
 // ask sends a message and waits for the answer, until ctx or the stream ends. The queue is full if the leader is frozen.
 func (u *uplink) ask(ctx context.Context, c *call, answer <-chan reply) (a reply, answered bool) {
-	queue := u.queue
-	if len(c.Body) > maxReleaseBody {
-		queue = u.bulk
-	}
 	select {
-	case queue <- c:
+	case u.queueFor(c) <- c:
 	case <-ctx.Done():
 	case <-u.ctx.Done():
 	}
@@ -177,6 +176,16 @@ func (u *uplink) ask(ctx context.Context, c *call, answer <-chan reply) (a reply
 		return reply{}, false
 	}
 	return <-answer, true
+}
+
+func (u *uplink) queueFor(c *call) chan<- *call {
+	switch {
+	case len(c.Body) <= maxReleaseBody:
+		return u.queue
+	case c.Operation == "renew":
+		return u.bulkRenewals
+	}
+	return u.bulk
 }
 
 // ServeNodes answers the streams of other nodes in the background. The listener must authenticate them.
@@ -194,7 +203,7 @@ func (s *Server) serveNode(conn net.Conn) {
 	defer end(nil)
 	context.AfterFunc(stream, func() { conn.Close() })
 	queue := make(chan *reply, sendQueue)
-	s.background(func() { end(transmit(stream, conn, queue, nil)) })
+	s.background(func() { end(transmit(stream, conn, queue, nil, nil)) })
 	var calls unanswered[context.CancelFunc]
 	idle := s.startWorkers()
 	defer close(idle)

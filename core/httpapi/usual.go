@@ -19,6 +19,8 @@ const (
 	lineEnd = "\r\n"
 	// maxUsualHeaders is the most headers of a usual request.
 	maxUsualHeaders = 32
+	// lengthBits is the most bits of a Content-Length. That is enough for maxBatchBody, and far from an overflow.
+	lengthBits = 24
 )
 
 // usualRequest is the head of a usual request, with the length of its body.
@@ -63,7 +65,7 @@ func (r *usualRequest) addHeader(line string) bool {
 		r.host = value
 		return isFirst && hostBytes.isWord(value)
 	case isName(name, "Content-Length"):
-		length, err := strconv.ParseUint(value, 10, 16)
+		length, err := strconv.ParseUint(value, 10, lengthBits)
 		isFirst := !r.hasLength
 		r.length, r.hasLength = int(length), true
 		return isFirst && err == nil

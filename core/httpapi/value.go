@@ -60,6 +60,10 @@ func (v value) fields(yield func(string, value) bool) {
 
 // has reports whether an object has a field.
 func (v value) has(field string) bool {
+	mayHave := strings.Contains(string(v), field) || strings.Contains(string(v), `\u`) // much quicker than the loop
+	if !mayHave {
+		return false
+	}
 	for name := range v.fields {
 		if name == field {
 			return true

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// window limits how many entries of all batches are in progress. Each needs a slot, and the batches that wait get free
+// window limits how many entries of the batches of one operation are in progress. Each needs a slot, and the batches that wait get free
 // slots in turn. So a small batch doesn't wait for the end of a large one.
 //
 // Invariant: used is the sum of all shares' held slots, and at most size. A share is in waiting while it wants slots,
@@ -21,16 +21,17 @@ type window struct {
 // share is the part of one batch in a window.
 type share struct {
 	window  *window
-	offered chan struct{} // has a value for each slot that the batch holds, but hasn't taken yet
+	offered chan struct{} // gets a value when untaken rises from 0
 
 	// Guarded by window.mu.
 	wanted, held int
+	untaken      int           // the part of held that take hasn't returned yet
 	place        *list.Element // in window.waiting, while it wants slots
 }
 
 // join asks for one slot for each entry of a batch. The caller must call leave.
 func (w *window) join(entries int) *share {
-	s := &share{window: w, offered: make(chan struct{}, entries), wanted: entries}
+	s := &share{window: w, offered: make(chan struct{}, 1), wanted: entries}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s.place = w.waiting.PushBack(s)
@@ -45,7 +46,10 @@ func (w *window) deal() {
 		w.used++
 		s.held++
 		s.wanted--
-		s.offered <- struct{}{}
+		s.untaken++
+		if s.untaken == 1 {
+			s.offered <- struct{}{}
+		}
 		if s.wanted == 0 {
 			w.waiting.Remove(s.place)
 		} else {
@@ -54,15 +58,21 @@ func (w *window) deal() {
 	}
 }
 
-// take waits for the next slot. It returns false once either channel is closed, even if there is a slot.
-func (s *share) take(canceled, ended <-chan struct{}) bool {
+// take waits for a slot, and returns how many the batch can take now. It returns 0 once either channel is closed, even if
+// there is a slot.
+func (s *share) take(canceled, ended <-chan struct{}) (slots int) {
 	select {
 	case <-s.offered:
-		return !isClosed(canceled) && !isClosed(ended)
 	case <-canceled:
 	case <-ended:
 	}
-	return false
+	if isClosed(canceled) || isClosed(ended) {
+		return 0
+	}
+	s.window.mu.Lock()
+	defer s.window.mu.Unlock()
+	slots, s.untaken = s.untaken, 0
+	return slots
 }
 
 func isClosed(c <-chan struct{}) bool {
@@ -74,11 +84,11 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// free returns a slot that was taken. It doesn't block.
-func (s *share) free() {
+// free returns slots that were taken. It doesn't block.
+func (s *share) free(slots int) {
 	s.window.mu.Lock()
 	defer s.window.mu.Unlock()
-	s.giveBack(1)
+	s.giveBack(slots)
 }
 
 // withdraw asks for no more slots.

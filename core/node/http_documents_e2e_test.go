@@ -59,8 +59,8 @@ func TestServerConformsToItsOpenAPIFile(t *testing.T) {
 	}
 }
 
-// openAPIWithBatches returns the path of a copy of the OpenAPI file in which /v1/renew has the schemas of both its forms.
-// The file itself mentions those of a batch only in a description.
+// openAPIWithBatches returns the path of a copy of the OpenAPI file in which the routes that take batches have the schemas
+// of both their forms. The file itself mentions those of a batch only in a description.
 func openAPIWithBatches(t *testing.T) string {
 	data, err := os.ReadFile("../../docs/openapi.yaml")
 	if err != nil {
@@ -68,12 +68,16 @@ func openAPIWithBatches(t *testing.T) string {
 	}
 	text := string(data)
 	ref := func(name string) string { return `{$ref: "#/components/schemas/` + name + `"}` }
-	for single, batch := range map[string]string{"Renew": "RenewMany", "Renewed": "RenewResults"} {
+	batches := map[string]string{
+		"Acquire": "AcquireMany", "Grant": "AcquireResults", "Renew": "RenewMany", "Renewed": "RenewResults",
+		"Release": "ReleaseMany", "Released": "ReleaseResults",
+	}
+	for single, batch := range batches {
 		schema := "schema: " + ref(single)
-		if strings.Count(text, schema) != 1 {
-			t.Fatalf("want one body with %s", schema)
+		if !strings.Contains(text, schema) {
+			t.Fatalf("want a body with %s", schema)
 		}
-		text = strings.Replace(text, schema, "schema: {oneOf: ["+ref(single)+", "+ref(batch)+"]}", 1)
+		text = strings.Replace(text, schema, "schema: {oneOf: ["+ref(single)+", "+ref(batch)+"]}", 1) // /v1/cancel comes last
 	}
 	return write(t, t.TempDir(), "openapi.yaml", []byte(text))
 }
