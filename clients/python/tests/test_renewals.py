@@ -15,13 +15,13 @@ from conftest import TIMEOUT, Proxy, eventually, post, refuse, run_python
 import ticketing_locks as tl
 from ticketing_locks import (
     _answer,
-    _batching,
-    _concurrency,
+    _batch_size,
     _driver,
     _http,
     _lease,
     _renewal,
     _renewer,
+    _rescue,
     _threads,
     _transport,
     _turns,
@@ -93,8 +93,23 @@ def sizes(proxy: Proxy) -> list[int]:
     return [len(keys) for keys in sent_keys(proxy)]
 
 
-def for_batches(fault: Callable[[Any], Any]) -> Callable[[Any], Any]:
-    return lambda send: fault(send) if "locks" in send.body else send()
+def above(entries: int, fault: Callable[[Any], Any]) -> Callable[[Any], Any]:
+    return lambda send: fault(send) if len(send.body.get("locks", [1])) > entries else send()
+
+
+def page(status: int) -> Callable[[Any], Any]:
+    return lambda send: (status, b"<html>")
+
+
+def count_warnings(caplog: pytest.LogCaptureFixture) -> int:
+    eventually(lambda: not any(thread.name == "ticketing log" for thread in threading.enumerate()))
+    return caplog.text.count("smaller requests")
+
+
+def await_round(handles: list[tl.Handle]) -> None:
+    """Wait until the locks are renewed, and the renewer has nothing left to do."""
+    (renewer,) = _renewer._process.get().renewers.values()
+    eventually(lambda: are_renewed(handles) and count_renewers() == 1 and renewer._plan_at > _values.now())
 
 
 def are_renewed(locks: list[Any]) -> bool:
@@ -161,13 +176,13 @@ def test_each_entry_has_its_own_lease_source_and_trace(proxy: Proxy, key: str, s
 def test_a_batch_is_split_at_either_limit(
     proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, limit: str, value: int
 ) -> None:
-    monkeypatch.setattr(_batching, limit, value)
+    monkeypatch.setattr(_batch_size, limit, value)
     handles = hold(proxy.locks, 12)
     suspend(DUE)
     eventually(lambda: are_renewed(handles))
     assert sum(sizes(proxy)) == 12 and 1 < len(sizes(proxy)) <= 3
-    assert max(sizes(proxy)) <= _batching.MAX_ENTRIES
-    assert all(len(json.dumps(body.get("locks"))) <= _batching.MAX_BYTES for body in proxy.sent("renew"))
+    assert max(sizes(proxy)) <= _batch_size.MAX_ENTRIES
+    assert all(len(json.dumps(body.get("locks"))) <= _batch_size.MAX_BYTES for body in proxy.sent("renew"))
 
 
 def test_a_request_that_exceeds_the_send_buffer_arrives_whole(proxy: Proxy) -> None:
@@ -200,7 +215,7 @@ def test_an_overdue_batch_is_resent_without_ended_locks_and_its_answer_counts_on
         eventually(lambda: late._tenure._claims[0]._renewing)
         may_answer = threading.Event()
         proxy.once["renew"] = lambda send: may_answer.wait(TIMEOUT) and send()
-        late._tenure._claims[0]._renewing[1].put_off(20)
+        late._tenure._claims[0]._renewing[1].put_off(_values.now() + 20)
         suspend(15)
         eventually(lambda: proxy.sent("renew"))
         ended.release()
@@ -236,34 +251,117 @@ def test_one_timeout_moves_all_renewals_from_a_frozen_node(
             handle.release()
 
 
-REFUSALS = {
-    "an old node": refuse(400, "invalid"),
-    "an old node's limit": refuse(413, "too_large"),
-    "a proxy's page": lambda send: (403, b"<html>"),
+@pytest.mark.parametrize("refusal", [page(413), refuse(413, "too_large")])
+def test_a_batch_that_is_too_large_is_halved_for_a_minute(
+    proxy: Proxy, hold: Hold, suspend: Suspend, caplog: pytest.LogCaptureFixture, refusal: Any
+) -> None:
+    handles = hold(proxy.locks, 8)
+    proxy.always["renew"] = above(4, refusal)
+    for expected in ({8, 4}, {4}, {8, 4}):
+        proxy.requests.clear()
+        suspend(DUE)
+        await_round(handles)
+        assert set(sizes(proxy)) == expected
+    assert count_warnings(caplog) == 1 and "status 413" in caplog.text
+
+
+FAILURES = {
+    "a refusal": refuse(400, "invalid"),
+    "a proxy's page": page(403),
     "too few results": lambda send: (200, b'{"results": [{"valid_ms": 250000}]}'),
     "a single result": lambda send: (200, b'{"valid_ms": 250000}'),
+    "a single loss": refuse(410, "not_current"),
     "a reset": lambda send: None,
-    "a proxy's failure": lambda send: (502, b"<html>"),
+    "a proxy's failure": page(500),
 }
 
 
-@pytest.mark.parametrize("refusal", REFUSALS)
-def test_a_refused_batch_is_sent_singly_and_tried_again_after_a_minute(
-    proxy: Proxy, hold: Hold, suspend: Suspend, refusal: str
+@pytest.mark.parametrize("failure", FAILURES)
+def test_a_batch_that_keeps_failing_is_joined_by_small_requests_and_stays_on(
+    proxy: Proxy, hold: Hold, suspend: Suspend, caplog: pytest.LogCaptureFixture, failure: str
 ) -> None:
     handles = hold(proxy.locks, 5)
-    proxy.always["renew"] = for_batches(REFUSALS[refusal])
+    proxy.always["renew"] = above(1, FAILURES[failure])
+    suspend(DUE)
+    await_round(handles)
+    assert sizes(proxy)[:2] == [5, 5]
+    assert next(keys for keys in sent_keys(proxy) if len(keys) == 1) == [handles[0].key]
+    assert count_warnings(caplog) == 1
+
+    proxy.always.clear()
+    proxy.requests.clear()
     suspend(DUE)
     eventually(lambda: are_renewed(handles))
-    assert sizes(proxy).count(1) >= 5 and sum(size > 1 for size in sizes(proxy)) <= 2
+    assert 5 in sizes(proxy)
 
-    proxy.always.clear()  # as if a balancer led to an upgraded node now
-    for seconds, size in ((DUE, 1), (_batching.SINGLES_FOR, 5)):
-        eventually(lambda: count_renewers() == 1)
-        proxy.requests.clear()
-        suspend(seconds)
-        eventually(lambda: are_renewed(handles))
-        assert set(sizes(proxy)) == {size}
+
+def test_the_warning_is_repeated_only_after_a_full_batch_has_succeeded(
+    proxy: Proxy, hold: Hold, suspend: Suspend, caplog: pytest.LogCaptureFixture
+) -> None:
+    handles = hold(proxy.locks, 4)
+    for most, warnings in ((1, 1), (1, 1), (4, 1), (1, 2)):
+        proxy.always["renew"] = above(most, page(500))
+        suspend(DUE)
+        await_round(handles)
+        assert count_warnings(caplog) == warnings
+
+
+def stranded(count: int) -> list[_renewal.Renewal]:
+    """Return renewals whose batch has failed twice, the most urgent first."""
+    renewals = []
+    for number in range(count):
+        lease = _lease.Lease(LEASE)
+        lease.extend("key", _values.now() + LEASE + number)
+        renewals.append(_renewal.Renewal("key", 1, lease, {}, {}, lambda answer: None))
+    for _ in range(2):
+        _renewal.note_failed_batch(renewals, _values.now(), has_timed_out=False)
+    return renewals
+
+
+def test_small_requests_grow_until_one_fails_and_begin_anew_with_the_next_failing_batch() -> None:
+    rescue = _rescue.Rescue()
+    for _ in range(2):
+        renewals, tried, renewed = stranded(60), [], []
+        rescue.add(reversed(renewals))
+        assert rescue.admit("sender")
+        while request := rescue.take("sender", 1000):
+            tried.append(len(request))
+            if len(request) <= 20:
+                rescue.note_answer(len(request))
+                renewed += request
+                for renewal in request:
+                    renewal.take(_answer.Answer("ok", "ok"), 0)
+            else:
+                rescue.note_failure(len(request))
+            rescue.give_back(request)
+        rescue.leave("sender")
+        assert tried == [1, 4, 16, 39, 16, 16, 7]
+        assert renewed == renewals
+
+
+@pytest.mark.parametrize(
+    ("answers", "failures", "senders"), [(0, 0, 1), (5, 0, 6), (99, 0, 64), (99, 2, 16), (3, 9, 1)]
+)
+def test_each_answer_allows_another_small_request_and_a_failure_halves_them(
+    answers: int, failures: int, senders: int
+) -> None:
+    rescue = _rescue.Rescue()
+    rescue.add(stranded(1))
+    for _ in range(answers):
+        rescue.note_answer(1)
+    for _ in range(failures):
+        rescue.note_failure(1)
+    assert sum(rescue.admit(number) for number in range(100)) == senders
+
+
+def test_an_overdue_batch_strands_its_locks_only_after_a_fifth_of_the_lease(suspend: Suspend) -> None:
+    (renewal,) = stranded(1)
+    renewal.take(_answer.Answer("ok", "ok"), 0)
+    for _ in range(5):
+        assert not renewal.is_stranded()
+        _renewal.note_failed_batch([renewal], _values.now(), has_timed_out=True)
+        suspend(LEASE / 24)
+    assert renewal.is_stranded()
 
 
 def test_batches_that_a_proxy_swallows_cost_no_lock(
@@ -277,69 +375,74 @@ def test_batches_that_a_proxy_swallows_cost_no_lock(
 
     def wait(connections: list[_http.Connection], timeout: float) -> None:
         if silent.issuperset(connections):
-            suspend(timeout)
-        else:
-            _http.wait_readable(connections, timeout)
+            suspend(min(timeout, 1))
+        _http.wait_readable(connections, min(timeout, 0.002))
 
     silent: set[_http.Connection] = set()
-    send, handles = _http.Connection.send, hold(proxy.locks, 5)
+    send, handles = _http.Connection.send, hold(proxy.locks, 3)
+    ends = [handle._lease._first_end for handle in handles]
     monkeypatch.setattr(_http.Connection, "send", swallow_batch)
     monkeypatch.setattr(_transport, "wait_readable", wait)
     suspend(DUE)
-    eventually(lambda: are_renewed(handles))
-    assert silent
+    eventually(lambda: all(handle._lease._first_end > end for handle, end in zip(handles, ends, strict=True)))
+    assert silent and not any(handle.lost for handle in handles)
 
 
-@pytest.mark.parametrize("failure", [refuse(503, "no_leader"), refuse(429, "busy"), refuse(401, "unauthorized")])
-def test_what_a_single_renewal_would_get_too_does_not_end_the_batches(
-    proxy: Proxy, hold: Hold, suspend: Suspend, failure: Any
+@pytest.mark.parametrize(
+    ("failure", "times"),
+    [(refuse(503, "no_leader"), 3), (refuse(401, "unauthorized"), 3), (page(429), 1), (page(503), 1)],
+)
+def test_a_single_failure_or_one_that_cannot_depend_on_the_size_only_repeats_the_batch(
+    proxy: Proxy, hold: Hold, suspend: Suspend, failure: Any, times: int
 ) -> None:
     handles = hold(proxy.locks, 5)
-    proxy.always["renew"] = lambda send: failure(send) if len(proxy.sent("renew")) <= 3 else send()
+    proxy.always["renew"] = lambda send: failure(send) if len(proxy.sent("renew")) <= times else send()
     suspend(DUE)
     eventually(lambda: are_renewed(handles))
-    assert sizes(proxy) == [5] * 4
+    assert sizes(proxy) == [5] * (times + 1)
 
 
-def test_single_renewals_use_more_connections_up_to_a_limit(
+def test_several_batches_use_more_connections_up_to_a_limit(
     proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_concurrency, "MAX_SENDERS", 4)
+    monkeypatch.setattr(_renewer, "MAX_SENDERS", 4)
+    monkeypatch.setattr(_batch_size, "MAX_ENTRIES", 2)
     handles = hold(proxy.locks, 20)
-    proxy.once["renew"] = refuse(400, "invalid")
     suspend(DUE)
-    eventually(lambda: len(proxy.sent("renew")) >= 1 + 4)
+    eventually(lambda: len(proxy.sent("renew")) >= 4)
     assert count_renewers() == 4
     thaw.set()
     eventually(lambda: are_renewed(handles))
     assert sum("renew" in operations for operations in proxy.connections) == 4
 
 
-def test_answers_after_a_timeout_count_as_slow_ones(
+def test_each_overdue_batch_has_at_most_three_copies(
     proxy: Proxy, hold: Hold, thaw: threading.Event, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    durations: list[float] = []
-    monkeypatch.setattr(_concurrency.Concurrency, "note", lambda _, duration, is_slow: durations.append(duration))
-    monkeypatch.setattr(_transport, "FIRST_TIMEOUT", TIMEOUT)
-    handles = hold(proxy.locks, 8)
-    proxy.once["renew"] = refuse(400, "invalid")
-    suspend(DUE)
-    eventually(lambda: len(proxy.sent("renew")) == 1 + 8)
-    suspend(LEASE / 4)
-    eventually(lambda: all(handle._lease.obstacle for handle in handles))
+    def count_copies(key: str) -> int:
+        attempts = [attempt for sender in renewer._senders.copy() for attempt in sender.request._pending.copy()]
+        return sum(attempt.body["locks"][0]["key"] == key for attempt in attempts)
+
+    monkeypatch.setattr(_batch_size, "MAX_ENTRIES", 2)
+    monkeypatch.setattr(_renewal, "SILENCE_PART", 1)
+    monkeypatch.setattr(_transport.Request, "_timeout", lambda request, limit: 20)
+    handles = hold(proxy.locks, 4)
+    (renewer,) = _renewer._process.get().renewers.values()
+    for attempts in range(1, 6):
+        suspend(DUE)
+        eventually(lambda attempts=attempts: len(proxy.sent("renew")) == 2 * attempts)
+        expected = [min(attempts, 3)] * 2
+        eventually(lambda expected=expected: [count_copies(handle.key) for handle in handles[::2]] == expected)
     thaw.set()
-    eventually(lambda: sum(duration >= LEASE / 4 for duration in durations) >= 2)
 
 
-def test_an_answer_ends_the_silence_for_the_locks_that_still_wait(
-    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_an_answer_ends_the_silence_for_the_locks_that_still_wait(proxy: Proxy, hold: Hold, suspend: Suspend) -> None:
     may_answer = threading.Event()
-    monkeypatch.setattr(_transport, "FIRST_TIMEOUT", TIMEOUT)
     handles = hold(proxy.locks, 2)
     proxy.once["renew"] = refuse(503, "no_leader")
-    old_node = refuse(400, "invalid")
-    proxy.always["renew"] = lambda send: old_node(send) if "locks" in send.body else may_answer.wait(TIMEOUT) and send()
+    proxy.always["renew"] = lambda send: (
+        page(413)(send) if "locks" in send.body else may_answer.wait(TIMEOUT) and send()
+    )
     suspend(DUE)
     eventually(lambda: 1 in sizes(proxy))
     silences = [handle._lease._unanswered_since.copy() for handle in handles]
@@ -347,111 +450,10 @@ def test_an_answer_ends_the_silence_for_the_locks_that_still_wait(
     assert silences == [{}, {}]
 
 
-@pytest.mark.parametrize(
-    ("locks", "fastest", "is_slow", "expected"),
-    [
-        (8000, 0.001, False, 16),
-        (1000, 0.1, False, 50),
-        (1000, 1, False, 64),
-        (8000, 0.1, False, 250),
-        (10**6, 1, False, 1024),
-        (1000, 1, True, 500),
-        (8000, 1, True, 1024),
-    ],
-)
-def test_only_slow_answers_and_many_locks_bring_more_connections(
-    locks: int, fastest: float, is_slow: bool, expected: int
-) -> None:
-    concurrency = _concurrency.Concurrency()
-    for duration in [fastest, 5] * _concurrency.SAMPLES:
-        concurrency.note(duration, is_slow or duration > fastest)
-    assert concurrency.wanted(locks, 2, locks) == expected
-
-
-def test_a_slow_old_server_gets_more_than_the_usual_limit(
+def test_while_no_node_serves_renewals_are_sent_one_at_a_time(
     proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_concurrency, "USUAL_LIMIT", 2)
-    monkeypatch.setattr(_concurrency, "SLOW_SAMPLES", 1)
-    monkeypatch.setattr(_transport, "FIRST_TIMEOUT", TIMEOUT)
-    handles = hold(proxy.locks, 20)
-    turns = threading.Semaphore(0)
-    proxy.once["renew"] = refuse(400, "invalid")
-    proxy.always["renew"] = lambda send: turns.acquire(timeout=TIMEOUT) and send()
-    suspend(DUE)
-    eventually(lambda: len(proxy.sent("renew")) == 1 + 2)
-    suspend(2 * LEASE * _renewal.SLOW_PART)
-    (renewer,) = _renewer._process.get().renewers.values()
-    eventually(lambda: all(attempt.looks == 2 for sender in renewer._senders for attempt in sender.request._pending))
-    turns.release()
-    eventually(lambda: len(proxy.sent("renew")) >= 1 + _concurrency.MIN_SENDERS)
-    turns.release(100)
-    eventually(lambda: are_renewed(handles))
-
-
-@pytest.mark.parametrize("takes_batches", [True, False])
-def test_acquires_give_way_only_to_late_single_renewals(
-    proxy: Proxy, key: str, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch, takes_batches: bool
-) -> None:
-    monkeypatch.setattr(_turns, "MAX_BEHIND", 1)
-    monkeypatch.setattr(_renewal, "PROMPT", 10 * LEASE)
-    handles = hold(proxy.locks, 3)
-    if not takes_batches:
-        proxy.always["renew"] = for_batches(refuse(400, "invalid"))
-    with monkeypatch.context() as slow_machine:
-        slow_machine.setattr(_renewer, "CATCH_UP", 100)
-        suspend(DUE)
-        eventually(lambda: are_renewed(handles))
-    suspend(2 * DUE)
-    eventually(lambda: are_renewed(handles))
-
-    may_answer = threading.Event()
-    proxy.requests.clear()
-    proxy.always["acquire"] = lambda send: may_answer.wait(TIMEOUT) and send()
-    with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
-        cleanup.callback(may_answer.set)
-        calls = [pool.submit(proxy.locks.hold(f"{key}/burst/{number}")(list)) for number in range(4)]
-        if not takes_batches:
-            eventually(lambda: len(_turns._lines.get().lines.get(proxy.locks._real.config, ())) == 4)
-        eventually(lambda: len({body["key"] for body in proxy.sent("acquire")}) == (4 if takes_batches else 1))
-    assert [call.result() for call in calls] == [[]] * 4
-    assert not _turns._lines.get().lines
-
-
-def test_acquires_do_not_give_way_to_renewals_that_an_outage_has_delayed(
-    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(_renewal, "PROMPT", 10 * LEASE)
-    handles = hold(proxy.locks, 3)
-    (renewer,) = _renewer._process.get().renewers.values()
-    proxy.once["renew"] = refuse(400, "invalid")
-    proxy.always["renew"] = refuse(503, "no_leader")
-    suspend(DUE)
-    eventually(lambda: renewer._is_failing)
-    suspend(DUE)
-    del proxy.always["renew"]
-    eventually(lambda: are_renewed(handles))
-    assert not proxy.locks._real.is_behind()
-
-
-def test_an_answer_that_this_process_reads_late_is_not_slow(locks: tl.Locks, key: str, suspend: Suspend) -> None:
-    locks.acquire(key, maximum=None).release()  # leaves a connection
-    with locks._real.request("renew") as request:
-        request.look_times = [1]
-        body = {"key": key, "token": "1", "lease": "1s"}
-        request.post(body)
-        attempt = request.awaited()
-        assert attempt
-        _http.wait_readable([attempt.connection], TIMEOUT)
-        suspend(2)
-        answer = request.send(body)
-    assert (answer.code, answer.looks) == ("not_current", 0)
-
-
-def test_while_no_node_serves_single_renewals_are_sent_one_at_a_time(
-    proxy: Proxy, hold: Hold, suspend: Suspend, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(_batching, "MAX_ENTRIES", 1)
+    monkeypatch.setattr(_batch_size, "MAX_ENTRIES", 1)
     handles = hold(proxy.locks, 20)
     proxy.always["renew"] = refuse(503, "no_leader")
     suspend(DUE)
@@ -485,8 +487,8 @@ def test_a_stranger_can_end_the_locks_of_a_batch_but_not_prolong_them(
 )
 def test_a_malformed_answer_extends_nothing(body: bytes) -> None:
     response = _http._parse(b"HTTP/1.0 200 OK\r\n\r\n" + body, closed=True)
-    answer = _answer.parse_batch(response, 0, 2)
-    assert answer.code == _answer.NO_BATCHES and not answer.parts
+    answer = _answer.parse_batch("renew", response, 0, 2)
+    assert answer.code == "unknown" and not answer.parts
 
 
 def test_the_fake_renews_many_locks(suspend: Suspend) -> None:

@@ -9,12 +9,15 @@ from typing import Any
 from ._errors import Error, Rejected, Unavailable
 from ._http import NotHTTP, Response
 
-# "unreachable", "certificate", "protocol" and NO_BATCHES are this library's codes.
+# "unreachable", "certificate" and "protocol" are this library's codes.
 REFUSALS = ("unauthorized", "certificate", "protocol")
 NO_SERVICE = ("unreachable", "no_leader", "unknown")
 NODE_FAILURES = (*NO_SERVICE, "other_cluster", *REFUSALS)  # another node may succeed
 TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
-NO_BATCHES = "no_batches"  # a node or a proxy refuses a batch of renewals, but may accept single ones
+TOO_LARGE = "too_large"
+
+# Only a leader gives these answers, so one without an identity proves that its cluster has none.
+DECISIONS = ("ok", "waiting", "held", "done", "period_over", "not_current", "other_cluster")
 
 TOO_OLD = "the server is too old for this client; upgrade it"
 LOST_DATA = "the server has lost its data, or was restored or replaced, and no longer knows this grant"
@@ -39,7 +42,7 @@ class Answer:
     is_conflict: bool = False  # as in Route
     parts: "tuple[Answer, ...]" = ()  # of a batch, one for each of its locks
     asked: dict[str, Any] | None = None  # the body of the attempt that got this response
-    looks: int = 0  # at how many of Request.look_times it was still missing
+    status: int = 0  # of that response
 
     @property
     def lacks_leader(self) -> bool:
@@ -66,8 +69,9 @@ def parse_answer(op: str, response: Response, sent: float) -> Answer:
         body = _decode(response.body.decode().lstrip())[0]
         if status == 200 and body[PROOF[op]] is not None:
             return Answer("ok", "ok", body, sent + body.get("valid_ms", 0) / 1000)
-        if status >= 400 and body["code"] != "ok" and (status < 500 or body["code"] in NODE_FAILURES):
-            return Answer(str(body["code"]), _explain(str(body["message"])), body)
+        is_error = status >= 400 and isinstance(body["code"], str) and body["code"] != "ok"
+        if is_error and (status < 500 or body["code"] in NODE_FAILURES):
+            return Answer(body["code"], _explain(str(body["message"])), body)
     except MALFORMED:
         pass
     if status == 400 and b"HTTPS" in response.body:
@@ -77,33 +81,41 @@ def parse_answer(op: str, response: Response, sent: float) -> Answer:
     return Answer(code, f"status {status} without an answer of the lock API: check the URL and any proxy")
 
 
-def parse_batch(response: Response, sent: float, count: int) -> Answer:
-    """Return the answer to `count` renewals. It has the code of the part that proves the most about the node."""
+def parse_batch(op: str, response: Response, sent: float, count: int) -> Answer:
+    """Return the answer to a batch of `count` entries. It has the code of the part that proves the most about the node.
+
+    An answer without parts is a failure, so it never decides an entry.
+    """
     status = response.head.status
-    parts = _parse_parts(response, sent) if status == 200 else ()
+    parts = _parse_parts(op, response, sent) if status == 200 else ()
     if len(parts) == count:
-        decisions = (part for code in ("ok", "not_current") for part in parts if part.code == code)
+        decisions = (part for code in DECISIONS for part in parts if part.code == code)
         best = next(decisions, parts[0])
         answer = Answer(best.code, best.message, best.body, parts=parts)
         answer.note_lost_data(is_stranger=False)
         return answer
 
-    answer = parse_answer("renew", response, sent)
-    hits_singles_too = status >= 500 or status in (408, 429) or answer.code in ("unauthorized", "not_cluster", "busy")
-    return answer if hits_singles_too else Answer(NO_BATCHES, f"status {status} for a batch of renewals")
+    if status == 413:
+        return Answer(TOO_LARGE, "status 413: the request is too large")
+    answer = parse_answer(op, response, sent)
+    is_about_one_lock = answer.code in DECISIONS and answer.code != "other_cluster"
+    return Answer("unknown", f"status {status} without a result for each lock") if is_about_one_lock else answer
 
 
-def _parse_parts(response: Response, sent: float) -> tuple[Answer, ...]:
+def _parse_parts(op: str, response: Response, sent: float) -> tuple[Answer, ...]:
     try:
-        return tuple(_parse_part(result, sent) for result in _decode(response.body.decode().lstrip())[0]["results"])
+        results = _decode(response.body.decode().lstrip())[0]["results"]
+        return tuple(_parse_part(op, result, sent) for result in results)
     except MALFORMED:
         return ()
 
 
-def _parse_part(result: dict[str, Any], sent: float) -> Answer:
-    if result.get("code", "ok") == "ok":
-        return Answer("ok", "ok", result, sent + result["valid_ms"] / 1000)
-    return Answer(str(result["code"]), str(result["message"]), result)
+def _parse_part(op: str, result: dict[str, Any], sent: float) -> Answer:
+    if result.get("code", "ok") != "ok":
+        return Answer(str(result["code"]), str(result["message"]), result)
+    if result[PROOF[op]] is None:
+        raise ValueError("the result proves no success")
+    return Answer("ok", "ok", result, sent + result.get("valid_ms", 0) / 1000)
 
 
 def connection_failure(error: OSError) -> Answer:

@@ -110,7 +110,7 @@ class Claim(Driver):
         self._warn_at = caller.began + FIRST_WARNING
         self._stuck_at = math.inf
         self._key_line = Line((self._transport.config, key))
-        self._start_line = Line(self._transport.config, self._transport.is_behind)
+        self._start_line = Line(self._transport.config)
         self._loop_line: Line | None = None  # once the claim has joined it
         self._is_in_start_line = False
         self._resumes_at_turn = False  # the keeper then hands the claim back to its caller
@@ -174,10 +174,6 @@ class Claim(Driver):
         if self.grant:  # a thread has acquired it since the caller last looked
             return True
         has_turn = self._key_line.join(self.hand_over)
-        must_take_turns = not (self._caller.loop or self._is_later_key) and self._transport.is_behind()
-        if has_turn and must_take_turns:
-            self._is_in_start_line = True
-            has_turn = self._start_line.join(self.hand_over)
         if not has_turn:
             return False
         hold = self._set_times(self._body)
@@ -245,6 +241,7 @@ class Claim(Driver):
         self._keeper.pulse.beat(math.inf)  # waiting for a server is no standstill
         with sender.request:
             sender.send([renewal])
+        sender.put_off([renewal])
         self._transport.unreserve()
 
     def _keep_holding(self) -> bool:
@@ -278,16 +275,11 @@ class Claim(Driver):
 
         limit = self._give_up_after() + LATE_TURN
         has_turn = self._stand_in_loop_line(limit)
-        is_task = self._caller.loop is not None
-        may_resume = has_turn and is_task and self._resumes_at_turn
-        if is_task:
-            self._resumes_at_turn = not has_turn
+        may_resume = has_turn and self._resumes_at_turn
+        self._resumes_at_turn = not has_turn
         if has_turn and not may_resume:
             self._is_in_start_line = True
             has_turn = self._stand_in_or_jump(self._start_line, limit)
-        if not is_task:
-            may_resume = has_turn and self._resumes_at_turn and self._transport.is_behind()
-            self._resumes_at_turn = not has_turn
         self._is_crowded |= not has_turn
         self._caller.is_in_burst |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit

@@ -109,6 +109,9 @@ class Lease:
     def has(self, key: str) -> bool:
         return key in self._ends
 
+    def end_of(self, key: str) -> float:
+        return self._ends[key]
+
     def left(self, key: str | None = None) -> float:
         """Return the seconds that one key has left, or the hold as a whole."""
         return (self._ends[key] if key else self._first_end) - now()

@@ -28,6 +28,7 @@ class Node:
         self.failed = -math.inf
         self.failures = 0  # a host name can have several addresses, and each failure moves on to the next
         self.not_leader = -math.inf  # when it last forwarded a request or failed
+        self.has_answered = False  # as a node, so the URL is right
         self.probe_timeout = 0.0  # the least that the next probe gets
         self._identity: Identity | None = None  # see expect
         self._listed_in = 0  # the process whose Pools have this node

@@ -21,6 +21,7 @@ def probe_node(
     """Return None if the node doesn't serve. After a probe that has timed out, the next one gets twice the time."""
     began, timeout = now(), max(timeout, node.probe_timeout)
     readiness = _ask(node, tls, outage, timeout, rotation, followed)
+    node.has_answered |= bool(readiness.sighting or readiness.answer.body)
     has_timed_out = not readiness.sighting and now() - began >= timeout
     node.probe_timeout = min(2 * timeout, SPARE_TIMEOUT) if has_timed_out else 0
     outage.note(node.address, node.url.netloc, began, readiness.answer)

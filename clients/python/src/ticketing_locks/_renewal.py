@@ -2,10 +2,11 @@
 
 import json
 import math
-from collections.abc import Callable, Iterator, Sequence
+import time
+from collections.abc import Callable, Sequence
 from typing import Any
 
-from ._answer import NO_BATCHES, NODE_FAILURES, Answer
+from ._answer import NODE_FAILURES, TOO_LARGE, Answer
 from ._lease import Lease
 from ._source import Source, source_headers, source_text
 from ._trace import Headers
@@ -16,14 +17,20 @@ from ._values import millis, now
 MAX_PAUSE = 0.25  # before a retry
 PART_PAUSE = 0.05  # replaces it if the leader was lost in the middle of a batch
 MIN_LIMIT = 0.1  # for one attempt, however little of the lease is left
-PROMPT = 0.01  # an answer that is there by then hasn't made its thread wait
 
 STUCK_PART = 1 / 4  # of a lease; an attempt that takes longer no longer keeps the key from being sent again
-SLOW_PART = 1 / 100  # of a lease; an answer that is still missing by then is slow
+SILENCE_PART = 1 / 5  # of a batch's shortest lease; after that long without an answer, its locks are stranded
+MAX_FAILURES = 2  # of a batch, after which its locks are stranded too
+
+# These failures can't depend on the size of a request.
+SIZE_BLIND = ("no_leader", "unauthorized", "unreachable", "certificate")
 
 
 class Renewal:
-    """When a key is sent next. It has no mutex, because a race between two senders costs at most another renewal."""
+    """When a key is sent next. It has no mutex, because a race between two senders costs at most another renewal.
+
+    It is *stranded* while the batches that carry it keep failing, and then goes into small requests too.
+    """
 
     def __init__(
         self, key: str, token: int, lease: Lease, source: Source, trace: Headers, on_success: Callable[[Answer], None]
@@ -39,18 +46,23 @@ class Renewal:
         self._schedule()
 
     def _schedule(self) -> None:
-        self.ends_at = now() + self.lease.left(self.key)
+        self.failures = 0  # of its batches
+        self.stranded_at = math.inf  # set by the first batch that is overdue, or has failed too often
+        self.ends_at = self.lease.end_of(self.key)
         self.send_at = self.lease.renewal_time(self.key)
         self.slack = self.lease.renewal_interval()  # a part of it lets the renewal go early, along with others
 
-    def put_off(self, seconds: float) -> None:
-        self.send_at, self.slack = now() + seconds, 0
+    def put_off(self, until: float) -> None:
+        self.send_at, self.slack = until, 0
 
     def is_over(self) -> bool:
         return not self.lease.needs_renewals(self.key)
 
-    def take(self, answer: Answer, began: float, retry_at: float) -> None:
-        """Use the answer to an attempt, and decide when to send again."""
+    def is_stranded(self) -> bool:
+        return now() >= self.stranded_at and not self.is_over()
+
+    def take(self, answer: Answer, began: float) -> None:
+        """Use the answer to an attempt."""
         if answer.code == "ok":
             self.lease.extend(self.key, answer.valid_until)
             self.confirmed_at = now()
@@ -59,12 +71,20 @@ class Renewal:
         elif answer.code == "not_current":
             self.lease.revoke(self.key, answer.message)
         elif self.confirmed_at < began:
-            self.note_failure(answer, began)
-            self.send_at, self.slack = retry_at, 0
-
-    def note_failure(self, answer: Answer, began: float) -> None:
-        if answer.code != NO_BATCHES:
             self.lease.note_failure(self.key, answer, began)
+
+
+def note_failed_batch(renewals: Sequence[Renewal], began: float, has_timed_out: bool) -> None:
+    """Note a failure that may be due to the size of a batch. An overdue batch hasn't failed, as its answer may come."""
+    silence_end = began + min(renewal.lease.length for renewal in renewals) * SILENCE_PART
+    for renewal in renewals:
+        if renewal.confirmed_at >= began:
+            continue
+        renewal.failures += not has_timed_out
+        if renewal.failures >= MAX_FAILURES:
+            renewal.stranded_at = -math.inf
+        elif has_timed_out:
+            renewal.stranded_at = min(renewal.stranded_at, silence_end)
 
 
 class _Body(dict[str, Any]):
@@ -84,58 +104,53 @@ class Sender:
         self.breaker = Breaker()
         self.request = transport.request("renew", self.breaker)
         self.began = 0.0  # the latest attempt
+        self.retry_at = 0.0  # for the renewals that it has left unconfirmed
+        self.entries = 0  # of the attempt that got the latest answer, which may be an earlier one
         self._name = name
 
-    def send(
-        self, renewals: Sequence[Renewal], min_limit: float = 0, is_patient: bool = False, slow_time: float = 0
-    ) -> Answer:
-        """Make one attempt, and pass its results to the renewals. A patient one is overdue only at its limit.
-
-        The timeout begins after `slow_time`, which the server is known to need.
-        """
-        least_left = min(renewal.ends_at for renewal in renewals) - now()
-        limit = max(least_left / 4, MIN_LIMIT, min_limit)  # leaves time for the other nodes
+    def send(self, renewals: Sequence[Renewal]) -> Answer:
+        """Make one attempt, and pass its results to the renewals."""
         body = _Body(self._name, renewals)
         self.began, self.request.fresh_headers = body.began, body.headers.copy
-        self.request.look_times = PROMPT, max(renewals[0].lease.length * SLOW_PART, PROMPT)
         try:
-            answer = self.request.send(body, hold=limit if is_patient else slow_time, limit=limit)
+            answer = self.request.send(body, limit=_time_limit(renewals))
         except Exception as error:  # it must not end the renewals for good
             answer = Answer("error", str(error))
-        is_for_earlier = answer.asked is not None and answer.asked is not body
-        if is_for_earlier:
-            for renewal in renewals:
-                renewal.put_off(0)
-        self._pass_on(answer, renewals)
+
+        answered = answer.asked if isinstance(answer.asked, _Body) else body
+        self.entries = len(answered.renewals)
+        for renewal, part in zip(answered.renewals, answer.parts or [answer] * self.entries, strict=True):
+            renewal.take(part, self.began)
+        self.retry_at = now() + (self._pause_after(answer) if answered is body else 0)
         return answer
 
-    def listen(self, renewals: Sequence[Renewal]) -> Iterator[Answer]:
-        """Pass on and yield the answers to overdue attempts, as long as any of these renewals has no other."""
-        while self.request.is_pending() and any(self._awaits(renewal) for renewal in renewals):
-            answer = self.request.listen(MAX_PAUSE)
-            if answer:
-                self._pass_on(answer, renewals)
-                yield answer
+    def unconfirmed(self, renewals: Sequence[Renewal]) -> list[Renewal]:
+        """Return the renewals that are still needed after the latest attempt."""
+        return [renewal for renewal in renewals if renewal.confirmed_at < self.began and not renewal.is_over()]
 
-    def time_of(self, answer: Answer) -> float:
-        """Return how long an answer has taken, which may belong to an earlier attempt."""
-        return now() - (answer.asked.began if isinstance(answer.asked, _Body) else self.began)
+    def put_off(self, renewals: Sequence[Renewal]) -> None:
+        """Set the time for the retry of the renewals that the latest attempt has left unconfirmed."""
+        for renewal in self.unconfirmed(renewals):
+            renewal.put_off(self.retry_at)
 
-    def _awaits(self, renewal: Renewal) -> bool:
-        return renewal.confirmed_at < self.began and not renewal.is_over()
+    def pause(self) -> None:
+        time.sleep(max(self.retry_at - now(), 0))
 
-    def _pass_on(self, answer: Answer, latest: Sequence[Renewal]) -> None:
-        renewals = answer.asked.renewals if isinstance(answer.asked, _Body) else latest
-        clock = now()  # read once, so that the retries share a batch
-        if answer.parts:
-            for renewal, part in zip(renewals, answer.parts, strict=True):
-                renewal.take(part, self.began, clock + (PART_PAUSE if part.code in NODE_FAILURES else MAX_PAUSE))
-            return
-        retry_at = clock + self._pause_after(answer)
-        for renewal in renewals:
-            renewal.take(answer, self.began, retry_at)
+    def must_halve(self, answer: Answer) -> bool:
+        return answer.code == TOO_LARGE and self.entries > 1
 
     def _pause_after(self, answer: Answer) -> float:
-        if answer.code == NO_BATCHES:
+        if self.must_halve(answer):
             return 0
+        if any(part.code in NODE_FAILURES for part in answer.parts):
+            return PART_PAUSE
         return self.request.pause(MAX_PAUSE) if self.request.failures else MAX_PAUSE
+
+
+def _time_limit(renewals: Sequence[Renewal]) -> float:
+    """Return the longest timeout of an attempt. It leaves time for the other nodes, and delays no small request."""
+    clock = now()
+    least_left = min(renewal.ends_at for renewal in renewals) - clock
+    until_stranded = min(renewal.stranded_at for renewal in renewals) - clock
+    limit = min(least_left / 4, until_stranded) if until_stranded > 0 else least_left / 4
+    return max(limit, MIN_LIMIT)

@@ -10,20 +10,24 @@ from contextlib import suppress
 from operator import attrgetter
 
 from ._answer import NODE_FAILURES, Answer
-from ._batching import Batching
-from ._concurrency import Concurrency
+from ._batch_size import BatchSize
 from ._lease import TICK
-from ._renewal import MAX_PAUSE, STUCK_PART, Renewal, Sender
+from ._log import warn
+from ._renewal import MAX_PAUSE, SIZE_BLIND, STUCK_PART, Renewal, Sender, note_failed_batch
+from ._rescue import MAX_SMALL, Rescue
 from ._threads import PerProcess, Thread
 from ._transport import Transport
 from ._values import now
 
-# The part of its interval by which a renewal may go early. Single ones must not fall into step, and all be due at once.
-BATCH_EARLY, SINGLE_EARLY = 1 / 2, 1 / 6
+EARLY = 1 / 2  # the part of its interval by which a renewal may go early, so that the locks fall into step
 
-CATCH_UP = 1 / 2  # the part of their interval within which the senders should get through all due renewals
-
+MAX_SENDERS = 64  # of batches, if more than one is due
 NEW_HELPERS = 2  # that a sender starts at once, so that their number doubles while each start waits for the GIL
+
+SMALLER = (
+    "renewing locks in smaller requests, because a batch of %d failed: %s; "
+    "if this repeats, check that each proxy accepts request bodies of 512 KiB"
+)
 
 
 class _Process:
@@ -48,24 +52,26 @@ def start_renewing(transport: Transport, name: str, keeper: Hashable, renewal: R
 
 
 class Renewer:
-    """It ends with its last renewal. If more than one request is due, short-lived helpers send the others.
+    """It ends with its last renewal. Short-lived helpers send further batches that are due, and the small requests.
 
-    Its threads take no common mutex, because a thread that has won one must wait for the GIL, and all others with it.
+    Batches take no common mutex, because a thread that has won one must wait for the GIL, and all others with it.
     """
 
     def __init__(self, process: _Process, client: Hashable, transport: Transport, name: str) -> None:
         self._process, self._client, self._transport, self._name = process, client, transport, name
         self._members: set[Renewal] = set()
-        self._batching = Batching()
-        self._concurrency = Concurrency()
+        self._size = BatchSize()
+        self._rescue = Rescue()
+        self._failure = 0, ""  # the entries of the latest batch that has failed, and why
+        self._warned_of = 0  # the entries of the batch whose failure was logged
+        self._warning_mutex = threading.Lock()
         self._requests: deque[list[Renewal]] = deque()  # to be sent now, the most urgent first
         self._plan_at = -math.inf
         self._retry_at = -math.inf  # after a failure, no plan is made before then
         self._times: queue.SimpleQueue[float] = queue.SimpleQueue()  # at which a new plan is needed
         self._senders: dict[Sender, Thread] = {}
         self._answered_at = -math.inf
-        self._is_failing = False  # no node has answered since a failed attempt began, so no helper may send
-        self._recovered_at = -math.inf  # when that last ended
+        self._is_failing = False  # no node has answered since a failed attempt began, so no further batch is sent
         self._has_ended = False
         self._leading: Sender | None = None  # the sender of the thread that plans
         self._busy_since = math.inf  # when that thread began its current attempt
@@ -93,29 +99,32 @@ class Renewer:
     def replace_if_stuck(self, renewal: Renewal) -> None:
         """Let a new thread take over if one attempt, or its name lookup, takes too long for this renewal's lease."""
         is_stuck = now() - self._busy_since >= renewal.lease.length * STUCK_PART
-        if is_stuck and len(self._senders) <= self._concurrency.limit(len(self._members)):
+        if is_stuck and len(self._senders) <= MAX_SENDERS + MAX_SMALL:
             self._busy_since = math.inf
             with suppress(RuntimeError):  # the interpreter exits, or has too many threads
                 self._start(self._lead)
 
-    def _start(self, work: Callable[[Sender], None], limit: float = math.inf) -> None:
+    def _start(self, work: Callable[[Sender], None], is_needed: Callable[[Sender], bool] = bool) -> None:
         def run() -> None:
             try:
                 with sender.request:
                     work(sender)
             finally:
-                del self._senders[sender]
+                forget()
+
+        def forget() -> None:
+            del self._senders[sender]
+            self._rescue.leave(sender)
 
         sender = Sender(self._transport, self._name)
         thread = self._senders[sender] = Thread("renewer", run, renews=True)
-        is_surplus = list(self._senders).index(sender) >= limit  # another thread has started one at the same moment
-        if is_surplus:
-            del self._senders[sender]
+        if not is_needed(sender):
+            forget()
             return
         try:
             thread.start()
         except RuntimeError:
-            del self._senders[sender]
+            forget()
             raise
 
     # The thread that plans.
@@ -131,7 +140,7 @@ class Renewer:
         except BaseException:  # under gevent, a signal handler can raise in any greenlet
             if thread.is_running() and self._leading is sender:
                 for renewal in self._members.copy():  # some may have been under way
-                    renewal.put_off(0)
+                    renewal.put_off(now())
                 self._start(self._lead)
             raise
 
@@ -151,97 +160,132 @@ class Renewer:
         renewals = list(self._members.copy())
         is_any_due = any(renewal.send_at <= clock for renewal in renewals)
         if is_any_due:
-            early = BATCH_EARLY if self._batching.is_on() else SINGLE_EARLY
-            joining = [renewal for renewal in renewals if renewal.send_at - renewal.slack * early <= clock]
+            joining = [renewal for renewal in renewals if renewal.send_at - renewal.slack * EARLY <= clock]
             joining.sort(key=attrgetter("ends_at"))
-            self._requests = deque(self._batching.split(joining))
+            self._requests = deque(self._size.split(joining))
             renewals = list(set(renewals).difference(joining))
         self._plan_at = _first_time(renewals)
 
-    # All its threads.
+    # Batches.
 
     def _help(self, sender: Sender) -> None:
         while self._requests and not (self._is_failing or self._has_ended):
             self._send_next(sender)
 
     def _send_next(self, sender: Sender) -> None:
-        renewals = self._take_request()
-        if not renewals:
+        try:
+            renewals = _reserve(self._requests.popleft())
+        except IndexError:
             return
-        self._start_helpers(renewals[0].lease.renewal_interval() * CATCH_UP)
-        self._note_delay(renewals[0])
-        is_patient = self._batching.is_last_chance and len(renewals) > 1
+        if self._requests:
+            self._start_helpers(self._help, self._needs_helper)
+        while renewals:
+            self._send_batch(sender, renewals)
+            # Only the sender that has the copies of an overdue batch can limit them. The planner gets its own back.
+            must_repeat = sender.request.is_pending() and sender is not self._leading
+            if not must_repeat:
+                sender.put_off(renewals)
+                self._times.put(_first_time(renewals))
+                return
+            self._times.put(_first_time(renewals))
+            sender.pause()
+            renewals = _reserve(sender.unconfirmed(renewals))
+
+    def _send_batch(self, sender: Sender, renewals: list[Renewal]) -> None:
+        """Make one attempt, and decide what follows from it."""
+        is_first_attempt = not any(renewal.failures or renewal.stranded_at < math.inf for renewal in renewals)
         if sender is self._leading:
             self._busy_since = now()
-            answer = sender.send(renewals, 0, is_patient)
-        else:  # in a backlog, the locks have little time left, but an early timeout would only add to it
-            slow_time = 0 if self._batching.is_on() else self._concurrency.slow_time()
-            answer = sender.send(renewals, 2 * self._transport.latency, is_patient, slow_time)
-        self._note(sender, renewals, answer)
-
+        answer = sender.send(renewals)
         if sender is self._leading:
             self._busy_since = math.inf
-        elif sender.request.is_pending():
-            for late_answer in sender.listen(renewals):
-                self._note_answer(sender, late_answer)
-            self._times.put(_first_time(renewals))
 
-    def _note_delay(self, renewal: Renewal) -> None:
-        """Let acquires give way for an interval if a single renewal is late, unless the server is to blame."""
-        if self._batching.is_on() or self._is_failing or self._concurrency.answer_time() > 0:
-            return
-        clock, interval = now(), renewal.lease.renewal_interval()
-        waiting_since = max(renewal.lease.renewal_time(renewal.key), self._recovered_at)
-        is_late = clock - waiting_since > interval * CATCH_UP
-        if is_late:
-            self._transport.behind_until = clock + interval
-
-    def _note(self, sender: Sender, renewals: list[Renewal], answer: Answer) -> None:
-        """Decide what follows an attempt."""
-        was_batching = self._batching.is_on()
-        self._batching.note(renewals, answer, sender.began, sender.request.has_timed_out)
+        unsent: list[Renewal] = []
         if answer.code not in NODE_FAILURES:
-            self._note_answer(sender, answer)
+            self._note_answer()
         elif self._answered_at < sender.began:
-            self._is_failing, self._retry_at = True, min(_first_time(renewals), now() + MAX_PAUSE)
-            self._drop_requests(answer, sender.began)
-        must_split_again = self._batching.is_on() != was_batching
-        self._times.put(-math.inf if must_split_again else _first_time(renewals))
+            self._is_failing, self._retry_at = True, min(sender.retry_at, now() + MAX_PAUSE)
+            unsent = self._drop_requests(answer, sender.began)
 
-    def _note_answer(self, sender: Sender, answer: Answer) -> None:
+        if sender.must_halve(answer):
+            self._size.halve(sender.entries)
+            self._warn_once(sender.entries, answer.message)
+        elif answer.parts and is_first_attempt:
+            self._note_success(sender.entries)
+        elif sender.entries > 1 and not answer.parts and answer.code not in SIZE_BLIND:
+            self._failure = sender.entries, answer.message
+            note_failed_batch(renewals + unsent, sender.began, sender.request.has_timed_out)
+            self._rescue.add(renewals + unsent)
+            self._start_helpers(self._send_small, self._rescue.admit)
+
+    def _note_answer(self) -> None:
         was_failing = self._is_failing
-        if was_failing:  # first, because other threads go on as soon as the failure has ended
-            self._recovered_at = now()
         self._is_failing, self._answered_at = False, now()
-        was_prompt, is_slow = answer.looks == 0, answer.looks == 2  # a Sender looks twice
-        self._concurrency.note(0 if was_prompt else sender.time_of(answer), is_slow)
         if was_failing:
             for renewal in self._members.copy():
                 renewal.lease.note_answer(renewal.key)
 
-    def _drop_requests(self, failure: Answer, began: float) -> None:
-        """Let the requests that wait share a failure. The next plan lines them up again."""
-        unsent, self._requests = self._requests.copy(), deque()
-        for renewal in itertools.chain.from_iterable(unsent):
-            renewal.note_failure(failure, began)
+    def _drop_requests(self, failure: Answer, began: float) -> list[Renewal]:
+        """Let the renewals that wait share a failure, and return them. The next plan lines them up again."""
+        requests, self._requests = self._requests.copy(), deque()
+        unsent = list(itertools.chain.from_iterable(requests))
+        for renewal in unsent:
+            renewal.take(failure, began)
+        self._times.put(_first_time(unsent))
+        return unsent
 
-    def _take_request(self) -> list[Renewal]:
-        try:
-            request = self._requests.popleft()
-        except IndexError:
-            return []
-        for renewal in request:
-            renewal.put_off(renewal.lease.length * STUCK_PART)
-        return [renewal for renewal in request if not renewal.is_over()]
+    def _needs_helper(self, sender: Sender) -> bool:
+        """Count only the earlier senders, because other threads may start helpers at the same moment."""
+        return not self._is_failing and list(self._senders).index(sender) < MAX_SENDERS
 
-    def _start_helpers(self, seconds: float) -> None:
-        """Start more senders if the requests that wait or are under way would take longer than `seconds`."""
-        backlog = len(self._requests) + len(self._senders)
-        wanted = self._concurrency.wanted(backlog, seconds, len(self._members))
+    def _start_helpers(self, work: Callable[[Sender], None], is_needed: Callable[[Sender], bool]) -> None:
         with suppress(RuntimeError):  # the interpreter exits, or has too many threads
             for _ in range(NEW_HELPERS):
-                if self._requests and not self._is_failing and len(self._senders) < wanted:
-                    self._start(self._help, wanted)
+                self._start(work, is_needed)
+
+    # Small requests.
+
+    def _send_small(self, sender: Sender) -> None:
+        while renewals := self._rescue.take(sender, self._size.entries()):
+            try:
+                self._start_helpers(self._send_small, self._rescue.admit)
+                self._send_small_request(sender, renewals)
+            finally:
+                self._rescue.give_back(renewals)
+
+    def _send_small_request(self, sender: Sender, renewals: list[Renewal]) -> None:
+        answer = sender.send(renewals)
+        if answer.code in ("ok", "not_current"):
+            self._rescue.note_answer(sender.entries)
+            self._note_answer()
+            self._warn_once(*self._failure)
+            self._times.put(_first_time(renewals))
+        else:
+            self._rescue.note_failure(sender.entries)
+        if sender.unconfirmed(renewals):
+            sender.pause()
+
+    # The warning.
+
+    def _warn_once(self, entries: int, reason: str) -> None:
+        with self._warning_mutex:
+            if self._warned_of:
+                return
+            self._warned_of = entries
+        warn(SMALLER, entries, reason)
+
+    def _note_success(self, entries: int) -> None:
+        """Allow the next warning if a full batch has got through at its first attempt."""
+        if entries >= min(self._warned_of, len(self._members)):
+            self._warned_of = 0
+
+
+def _reserve(renewals: list[Renewal]) -> list[Renewal]:
+    """Keep renewals out of the plans while they are under way, and return those that are still needed."""
+    clock = now()
+    for renewal in renewals:
+        renewal.put_off(clock + renewal.lease.length * STUCK_PART)
+    return [renewal for renewal in renewals if not renewal.is_over()]
 
 
 def _first_time(renewals: list[Renewal]) -> float:

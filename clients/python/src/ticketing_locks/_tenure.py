@@ -105,8 +105,6 @@ class Tenure:
                 with spare_thread(self.keys[0]):
                     for is_over, timeout in self._parts(condition):
                         self._wait(is_over, timeout)
-                        if not condition():
-                            self._claims[-1].resume()
         assert self.lock
         return self.lock
 

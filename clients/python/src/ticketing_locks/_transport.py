@@ -15,6 +15,7 @@ from typing import Any
 from urllib.parse import SplitResult, urlsplit
 
 from ._answer import (
+    DECISIONS,
     NODE_FAILURES,
     REFUSALS,
     TEMPORARY,
@@ -50,12 +51,9 @@ JUST_RELOADED = 0.002  # files that were read this recently count as unchanged
 RENEWAL_RELOAD = 0.1  # the same after a renewal, of which there can be hundreds in a second
 AVOID_FAILED = 60  # for how long other nodes are preferred
 
-MAX_PENDING = 4  # unanswered attempts of one request
+MAX_PENDING = 3  # unanswered attempts of one request
 MAX_DOUBLINGS = 10  # of a timeout
 MAX_HEADER_SETS = 4  # that a client keeps encoded
-
-# Only a leader gives these answers, so one without an identity proves that its cluster has none.
-DECISIONS = ("ok", "waiting", "held", "done", "period_over", "not_current", "other_cluster")
 
 # A running node answers this at once with "100 Continue", however slow its disk is.
 EXPECT_CONTINUE = b"Expect: 100-continue\r\n"
@@ -81,7 +79,6 @@ class Transport:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
         self.lateness = Lateness()
-        self.behind_until = -math.inf
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
         self._refreshed_at = -math.inf
         self._nodes = Nodes({url.geturl(): Node(url) for url in config.urls})
@@ -116,10 +113,6 @@ class Transport:
         """Let any request use the renewer's connections."""
         for node in self._nodes.copy().values():
             node.unreserve()
-
-    def is_behind(self) -> bool:
-        """Report whether single renewals are so late that acquires must leave CPU time to them."""
-        return self.behind_until > -math.inf and now() < self.behind_until  # saves each acquire a look at the clock
 
     def backlog(self) -> Backlog:
         return _backlogs.get().setdefault(self, Backlog())
@@ -174,7 +167,6 @@ class _Attempt:
     body: dict[str, Any]
     deadline: float
     response: Response | None = None  # complete, but not judged yet
-    looks: int = 0  # in vain, at the times of Request.look_times
 
 
 class Request:
@@ -195,7 +187,6 @@ class Request:
         self.was_held_back = False  # the latest attempt has only waited for the probes
         self.has_heard_all = False  # since the last attempt that was sent, the probes of all URLs have failed
         self.wait_end = math.inf  # once it has heard all, an attempt waits for the probes only until then
-        self.look_times: Sequence[float] = ()  # after the write; at each, it notes whether the answer is still missing
         self.fresh_headers: Callable[[], Headers] | None = None  # called just before each attempt is written
         self._transport, self._config = transport, transport.config
         self._outage = transport.scout.outage
@@ -207,6 +198,7 @@ class Request:
         self._hold = 0.0  # how long the server may keep the latest attempt
         self.began = 0.0  # the latest attempt
         self.has_timed_out = False  # the latest attempt
+        self._has_polled = False  # an attempt has asked the server to wait
         self._was_late = False  # the previous attempt
         self._patience = 0.0  # replaces the latest attempt's timeout once its node has confirmed it; 0 doesn't ask
         self._latest: list[Answer] = []  # the last failures, one for each address
@@ -272,11 +264,6 @@ class Request:
 
     def is_pending(self) -> bool:
         return bool(self._pending)
-
-    def listen(self, timeout: float) -> Answer | None:
-        """Wait for a final answer to an attempt that has timed out."""
-        wait_readable([attempt.connection for attempt in self._pending], timeout)
-        return self._earlier_answer()
 
     def _conclude(self, answer: Answer) -> None:
         """Note how the latest attempt has ended."""
@@ -416,17 +403,14 @@ class Request:
         deadline = 0 if latest.response else latest.deadline
         while True:
             clock = now()  # read before the sockets, so that a pause of this process is not blamed on the node
-            has_looks_left = latest.looks < len(self.look_times)
-            look_at = min(deadline, latest.sent + self.look_times[latest.looks]) if has_looks_left else deadline
             self._breaker.watch(latest.connection.socket)
             try:
-                wait_readable([attempt.connection for attempt in self._pending], max(0, look_at - now()))
+                wait_readable([attempt.connection for attempt in self._pending], max(0, deadline - now()))
             finally:
                 self._breaker.watch(None)
             answer = self._earlier_answer(but=latest) or self._read(latest)
             if answer:
                 return answer
-            latest.looks = sum(clock >= min(deadline, latest.sent + time) for time in self.look_times)
             slow_deadline = latest.sent + self._hold + self._patience
             gets_more_time = self._patience > 0 and deadline < slow_deadline and latest.connection.has_input()
             if gets_more_time:
@@ -452,12 +436,7 @@ class Request:
             if not response:
                 return None
             head, clock = response.head, now()
-            batch = attempt.body.get("locks")
-            answer = (
-                parse_batch(response, attempt.sent, len(batch))
-                if batch
-                else parse_answer(self._op, response, attempt.sent)
-            )
+            answer = self._parse(attempt, response)
             sighting = parse_sighting(head.identity, head.age)
             is_usual = answer.code == "ok" and scout.confirms(node.address, sighting, clock)
             if not is_usual:
@@ -483,8 +462,21 @@ class Request:
             self._transport.latency = min(clock - attempt.sent, MAX_LATENCY)
         if answer.code not in NODE_FAILURES:
             self._transport.lateness.note(clock - attempt.sent - self._hold, clock)
-        answer.asked, answer.looks = attempt.body, attempt.looks
+        answer.asked, answer.status = attempt.body, attempt.response.head.status if attempt.response else 0
         return self._judge(node, answer)
+
+    def _parse(self, attempt: _Attempt, response: Response) -> Answer:
+        """A call that waits outlasts a proxy's error page at a URL that has worked, whose route may be changing."""
+        batch, node = attempt.body.get("locks"), attempt.node
+        if batch:
+            answer = parse_batch(self._op, response, attempt.sent, len(batch))
+        else:
+            answer = parse_answer(self._op, response, attempt.sent)
+            self._has_polled |= self._hold > 0
+        node.has_answered |= bool(answer.body)
+        if answer.code == "protocol" and self._has_polled and node.has_answered:
+            answer.code = "unknown"
+        return answer
 
     def _awaits_leader(self, answer: Answer) -> bool:
         return answer.lacks_leader and self._outage.keeps_connections

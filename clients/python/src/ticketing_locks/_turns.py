@@ -7,7 +7,6 @@ from collections.abc import Callable, Hashable
 from ._threads import PerProcess
 
 MAX_WAITERS = 64  # that have their turn in one line; each needs a thread and a connection
-MAX_BEHIND = 4  # replaces it in the line of a client's acquires while its single renewals are behind
 
 Waiter = Callable[[], None]  # called when its turn comes; it never blocks
 
@@ -24,17 +23,14 @@ _lines = PerProcess(_Lines)
 class Line:
     """A thread can repeat `join` or `leave` after a signal has interrupted its caller."""
 
-    def __init__(self, name: Hashable, is_behind: Callable[[], bool] | None = None) -> None:
-        self._name, self._shared, self._is_behind = name, _lines.get(), is_behind
-
-    def _turns(self) -> int:
-        return MAX_BEHIND if self._is_behind and self._is_behind() else MAX_WAITERS
+    def __init__(self, name: Hashable) -> None:
+        self._name, self._shared = name, _lines.get()
 
     def join(self, waiter: Waiter) -> bool:
         """Stand in the line, and report whether the waiter is among the first, which may send."""
         with self._shared.mutex:
             line = self._shared.lines.setdefault(self._name, {})
-            return line.setdefault(waiter, not line or len(line) < self._turns())
+            return line.setdefault(waiter, len(line) < MAX_WAITERS)
 
     def jump(self, waiter: Waiter) -> None:
         """Take a turn at once, even in a full line. It counts toward the limit, so the others wait longer."""
@@ -52,7 +48,7 @@ class Line:
             if not line:
                 self._shared.lines.pop(self._name, None)
                 return
-            admitted = [waiter for waiter, has_turn in itertools.islice(line.items(), self._turns()) if not has_turn]
+            admitted = [waiter for waiter, has_turn in itertools.islice(line.items(), MAX_WAITERS) if not has_turn]
             for waiter in admitted:
                 waiter()  # first, so that a repeated leave calls it if a signal interrupts this one
                 line[waiter] = True

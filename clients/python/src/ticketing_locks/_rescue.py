@@ -1,0 +1,89 @@
+"""The small requests that renew the locks of a failing batch, in case a proxy fails or drops large ones."""
+
+import heapq
+import threading
+from collections.abc import Iterable
+
+from ._renewal import Renewal
+
+MAX_SMALL = 64  # requests at a time
+GROWTH = 4  # a request has up to this multiple of the entries of the largest one that was answered
+
+
+class Rescue:
+    """Decides which locks go into the next small request, and how many threads send those requests."""
+
+    def __init__(self) -> None:
+        self._mutex = threading.Lock()  # only the renewer's threads take it, and only while a batch fails
+        self._waiting: list[tuple[float, int, Renewal]] = []  # a heap, with the most urgent first
+        self._members: set[Renewal] = set()  # those that wait, and those under way
+        self._senders: set[object] = set()
+        self._forget()
+
+    def _forget(self) -> None:
+        self._allowed = 1  # senders
+        self._largest = 0  # of the requests that were answered
+        self._may_grow = True
+
+    def add(self, renewals: Iterable[Renewal]) -> None:
+        with self._mutex:
+            for renewal in renewals:
+                if renewal not in self._members:
+                    self._line_up(renewal)
+
+    def admit(self, sender: object) -> bool:
+        """Report whether another sender is needed and allowed. If so, it must `leave` in the end."""
+        with self._mutex:
+            is_admitted = bool(self._waiting) and len(self._senders) < self._allowed
+            if is_admitted:
+                self._senders.add(sender)
+            return is_admitted
+
+    def leave(self, sender: object) -> None:
+        with self._mutex:
+            self._senders.discard(sender)
+            if not (self._senders or self._members):
+                self._forget()
+
+    def take(self, sender: object, most: int) -> list[Renewal]:
+        """Return the renewals of a sender's next request, which it must `give_back`. Without any, it must leave."""
+        with self._mutex:
+            size = max(self._largest * GROWTH if self._may_grow else self._largest, 1)
+            has_turn = len(self._senders) <= self._allowed
+            renewals = self._pop(min(size, most)) if has_turn else []
+            if not renewals:
+                self._senders.discard(sender)  # at once, so that the other senders don't leave for the same reason
+            return renewals
+
+    def give_back(self, renewals: Iterable[Renewal]) -> None:
+        """End a request. Those of its locks that are still stranded wait for another one."""
+        with self._mutex:
+            for renewal in renewals:
+                self._members.discard(renewal)
+                self._line_up(renewal)
+
+    def note_answer(self, entries: int) -> None:
+        with self._mutex:
+            self._allowed = min(self._allowed + 1, MAX_SMALL)
+            self._largest = max(self._largest, entries)
+
+    def note_failure(self, entries: int) -> None:
+        with self._mutex:
+            self._allowed = max(self._allowed // 2, 1)
+            if entries > max(self._largest, 1):
+                self._may_grow = False
+
+    def _line_up(self, renewal: Renewal) -> None:
+        if renewal.is_stranded():
+            self._members.add(renewal)
+            heapq.heappush(self._waiting, (renewal.ends_at, id(renewal), renewal))
+
+    def _pop(self, count: int) -> list[Renewal]:
+        renewals: list[Renewal] = []
+        while self._waiting and len(renewals) < count:
+            _, _, renewal = heapq.heappop(self._waiting)
+            if renewal.is_stranded():
+                renewals.append(renewal)
+            else:
+                self._members.discard(renewal)
+        return renewals
