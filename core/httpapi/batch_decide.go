@@ -2,6 +2,8 @@ package httpapi
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/service"
@@ -9,9 +11,10 @@ import (
 )
 
 // These limit how many entries of all batches the service may have at once. Beyond its own limits, the service serves
-// renewals and releases in no order, and it rejects acquires well before its limit. So batches leave room for others.
+// renewals and releases in no order, and it can reject a namespace's acquires from half of its limit on. So batches
+// leave room for others.
 const (
-	batchAcquires = wire.MaxAcquiresInFlight / 2
+	batchAcquires = wire.MaxAcquiresInFlight * 3 / 8
 	batchRenewals = wire.MaxRenewalsInFlight * 7 / 8
 	batchReleases = wire.MaxReleasesInFlight * 7 / 8
 )
@@ -95,33 +98,18 @@ func (s *Server) decideEntries(ctx context.Context, t *task) []entry {
 // submitEntries submits the entries in groups, as the window allows. It returns how many of them count as tried, which
 // is all unless an ordered batch has stopped.
 func (s *Server) submitEntries(ctx context.Context, t *task, b *batchSession) (tried int) {
-	all, isOrdered := len(t.request.locks), t.request.isOrdered
-	for next := 0; next < all; {
+	all := len(t.request.locks)
+	for goOn := true; goOn && tried < all; {
 		slots := b.share.take(ctx.Done(), b.ended)
 		if slots == 0 {
+			return all
+		}
+		if t.request.isOrdered && b.hasRefusal.Load() {
 			break
 		}
-		if isOrdered && b.hasRefusal.Load() {
-			return next
-		}
-
-		group, end := s.parseGroup(t, b, next, next+slots)
-		b.share.free(slots - len(group))
-		isOpen := b.expect(group)
-		if !isOpen {
-			break
-		}
-		handled := s.submitGroup(b.session, &t.request, group)
-		if handled < len(group) {
-			b.forget(group[handled:])
-			return group[handled].index
-		}
-		if isOrdered && b.entries[end-1].err != nil {
-			return end
-		}
-		next = end
+		tried, goOn = s.submitNext(t, b, tried, slots)
 	}
-	return all
+	return tried
 }
 
 // parsedEntry is a valid entry, with its index in the batch.
@@ -130,28 +118,41 @@ type parsedEntry struct {
 	index int
 }
 
-// parseGroup returns the valid entries from start up to limit, and notes the errors of the others. An ordered batch
-// ends after an invalid entry. end is the first entry that it hasn't read.
-func (s *Server) parseGroup(t *task, b *batchSession, start, limit int) (group []parsedEntry, end int) {
-	group = make([]parsedEntry, 0, limit-start)
+// groups has the memory for groups of entries, because a request is too large to allocate for each renewal.
+var groups = sync.Pool{New: func() any { return new([]parsedEntry) }}
+
+// submitNext parses as many entries from start on as it has slots, and submits the valid ones as one group.
+func (s *Server) submitNext(t *task, b *batchSession, start, slots int) (tried int, goOn bool) {
+	memory := groups.Get().(*[]parsedEntry)
+	defer groups.Put(memory)
+	*memory = slices.Grow((*memory)[:0], slots)
+	group, c := *memory, new(call)
+
 	delay := time.Since(t.arrived) // it must not be too long, so it is measured before the service gets the entries
-	c := new(call)
-	for i := start; i < limit; i++ {
+	for tried, goOn = start, true; goOn && tried < start+slots; tried++ {
 		*c = call{Delay: delay}
-		group = append(group, parsedEntry{index: i})
-		r, e := &group[len(group)-1].request, &b.entries[i]
-		e.err = t.parseEntry(t.request.locks[i], r, c)
-		if e.err == nil {
-			s.prepare(c, r)
-			e.terms, e.delay = termsOf(r), delay
+		group = append(group, parsedEntry{index: tried})
+		r, e := &group[len(group)-1].request, &b.entries[tried]
+		e.err = t.parseEntry(t.request.locks[tried], r, c)
+		if e.err != nil {
+			group, goOn = group[:len(group)-1], !t.request.isOrdered
 			continue
 		}
-		group = group[:len(group)-1]
-		if t.request.isOrdered {
-			return group, i + 1
-		}
+		s.prepare(c, r)
+		e.terms, e.delay = termsOf(r), delay
 	}
-	return group, limit
+	b.share.free(slots - len(group))
+
+	isOpen := b.expect(group)
+	if !isOpen {
+		return len(t.request.locks), false
+	}
+	handled := s.submitGroup(b.session, &t.request, group)
+	if handled < len(group) {
+		b.forget(group[handled:])
+		return group[handled].index, false
+	}
+	return tried, goOn
 }
 
 // submitGroup passes entries to the service with one call, so that they share a commit. It returns how many the service

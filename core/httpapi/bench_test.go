@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/core/local"
@@ -73,6 +74,22 @@ func BenchmarkRenew(b *testing.B) {
 			})
 		})
 	}
+}
+
+// BenchmarkBatchPair measures a batch of ten acquires, and one of their releases.
+func BenchmarkBatchPair(b *testing.B) {
+	const keys = 10
+	benchmark(b, func(b *testing.B, c *rawClient) {
+		acquires := strings.ReplaceAll(orderedBatchOf(freeKeys("k", keys)...), claimText(1), "0123456789abcdef%016[1]x")
+		releases := make([]string, keys)
+		for token := 1; b.Loop(); token += keys {
+			c.post(b, "acquire", acquires, token)
+			for i := range releases {
+				releases[i] = fmt.Sprintf(`{"key":"k%d","token":"%d"}`, i, token+i)
+			}
+			c.post(b, "release", withField(`"name":"web-%d"`, batchOf(releases...)), 3)
+		}
+	})
 }
 
 type rawClient struct {

@@ -260,7 +260,6 @@ func TestPanicEndsOnlyItsConnection(t *testing.T) {
 
 // isOnFastPath reports whether package http has taken over none of the connections.
 func (n *testNode) isOnFastPath() bool {
-	synctest.Wait()
 	n.api.conns.mu.Lock()
 	defer n.api.conns.mu.Unlock()
 	for _, c := range n.api.conns.open {
@@ -289,6 +288,7 @@ func TestConnectionStaysOnTheFastPathAfterLongRequests(t *testing.T) {
 		others.close()
 		l.send(renewal)
 		l.want(200)
+		synctest.Wait()
 		if !n.isOnFastPath() {
 			t.Error("the connection has left the fast path")
 		}

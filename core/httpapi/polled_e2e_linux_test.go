@@ -100,6 +100,23 @@ func TestPackageHTTPTakesOverAPolledConnection(t *testing.T) {
 	})
 }
 
+func TestLongBatchKeepsItsConnectionPolled(t *testing.T) {
+	withPoller(t, func(t *testing.T, n *polledNode) {
+		n.commitAll()
+		l := n.dial()
+		io.WriteString(l, rawPost("acquire", batchOf(freeKeys("k", maxBatchEntries)...)))
+		_, grants := l.want(200)
+		if got := strings.Count(grants, "valid_ms"); got != maxBatchEntries {
+			t.Errorf("got %d grants", got)
+		}
+		io.WriteString(l, rawPost("acquire", `{"key": "k0"}`))
+		l.want(409)
+		if !n.isOnFastPath() {
+			t.Error("the connection has left the fast path")
+		}
+	})
+}
+
 func TestPolledWaiterLeavesWithItsConnection(t *testing.T) {
 	withPoller(t, func(t *testing.T, n *polledNode) {
 		n.commitAll()

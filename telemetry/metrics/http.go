@@ -15,7 +15,7 @@ func newHTTPAPI(f factory) httpAPI {
 	h := httpAPI{
 		requests: f.counters("ticketing_http_requests_total",
 			"Total number of requests that this node's HTTP API for locks has answered, by operation and result code. "+
-				"Each lock in a batch of renewals counts as a request.", "operation", "code"),
+				"Each lock in a batch counts as a request.", "operation", "code"),
 		forwarded: f.counter("ticketing_http_forwarded_total", "Total number of HTTP requests that this node forwarded to the leader."),
 		handshakes: f.counter("ticketing_http_handshake_failures_total",
 			"Total number of failed TLS handshakes on the HTTP API for locks. Excludes health checks."),

@@ -67,7 +67,7 @@ var limitSentences = map[string]string{
 	"The server starts to reject":  "service.RejectPercent, service.AcceptPercent",
 	"A cluster therefore grants":   "(wire.MaxKeysCluster*service.RejectPercent+99)/100",
 	"HTTP requests that would":     "httpapi.waitPercent",
-	"One request can renew":        "httpapi.maxBatchEntries, httpapi.maxBatchBody",
+	"One request can acquire":      "httpapi.maxBatchEntries, httpapi.maxBatchBody",
 	"The log needs":                "replica.trailingBytes+replica.snapshotBytes+2*store.SegmentSize",
 	"By default, the history gets": "config.defaultHistory<<20",
 	"| who caused the waiting":     "24*time.Hour, 30*24*time.Hour, 3*contention.MaxMemory",
