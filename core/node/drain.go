@@ -69,7 +69,7 @@ func (n *Node) awaitReleases(ctx context.Context) {
 	last, held := start, 0 // last is when held changed or a request was in flight
 	for now := start; now.Sub(last) < releasesIdle && now.Sub(start) < maxReleasesWait && ctx.Err() == nil; now = time.Now() {
 		st := n.service.Stats()
-		inFlight := st.Acquires + st.Releases
+		inFlight := st.Acquires + st.Releases + st.Renewals
 		if st.Held+inFlight == 0 {
 			return
 		}

@@ -164,7 +164,7 @@ func TestClosedGateRejectsAcquires(t *testing.T) {
 
 // fill sets all limits that are zero to 1000, so that they are not reached.
 func fill(l Limits) Limits {
-	for _, n := range []*int{&l.WaitersPerKey, &l.Waiters, &l.Keys, &l.Acquires, &l.Releases} {
+	for _, n := range []*int{&l.WaitersPerKey, &l.Waiters, &l.Keys, &l.Acquires, &l.Releases, &l.Renewals} {
 		if *n == 0 {
 			*n = 1000
 		}

@@ -9,8 +9,9 @@ import (
 // backlog has the commands that wait for the next entry. Grants are not among them: seal chooses those from the
 // ready queues.
 //
-// Invariant: commands leave each list in the order in which they came. Releases and renewals share one list, so
-// the requests for a token are answered in order. The backlog is empty while the node doesn't serve.
+// Invariant: commands leave each list in the order in which they came, except that a release and a renewal of different
+// keys may pass each other. So the requests for a token are answered in order. The backlog is empty while the node
+// doesn't serve.
 type backlog struct {
 	tokenRequests []tokenRequest
 	orders        []order
@@ -27,10 +28,29 @@ func (b *backlog) empty() bool {
 
 func (b *backlog) addTokenRequest(r *tokenRequest) { b.tokenRequests = append(b.tokenRequests, *r) }
 
-// dropTokenRequests removes the first n releases and renewals.
-func (b *backlog) dropTokenRequests(n int) {
-	b.tokenRequests = drop(b.tokenRequests, n)
-	b.handovers = 0
+// takeTokenRequests removes up to the given numbers of renewals and releases, and calls take for each in their order.
+// A request stays if an earlier one for its key stays.
+func (b *backlog) takeTokenRequests(renewals, releases int, take func(*tokenRequest)) {
+	var keysLeft map[string]bool
+	left := b.tokenRequests[:0]
+	for i := range b.tokenRequests {
+		r, room := &b.tokenRequests[i], &releases
+		if r.renews() {
+			room = &renewals
+		}
+		if *room > 0 && !keysLeft[r.key] {
+			*room--
+			take(r)
+			continue
+		}
+		if keysLeft == nil {
+			keysLeft = make(map[string]bool)
+		}
+		keysLeft[r.key] = true
+		left = append(left, *r)
+	}
+	clear(b.tokenRequests[len(left):])
+	b.tokenRequests, b.handovers = left, 0
 }
 
 // addNote queues a note for a job's record. It drops the note if lock.MaxJobs notes are queued.

@@ -47,20 +47,31 @@ func (s *Service) RenewAll(c *Session, requests []Renewal) {
 }
 
 // handleAll calls handle under the lock for the n requests of session c, until it returns false. It returns the number
-// of calls. After each round of requests, it proposes the next entry and lets other calls run.
+// of calls. Other calls run after each round of requests, but only the end of the last round proposes an entry.
 func (s *Service) handleAll(c *Session, n int, handle func(i int) (goOn bool)) (handled int) {
-	perRound := maxRound
-	if s.immediate { // an entry costs no commit, and the fast path needs the state that a finished call leaves
-		perRound = 1
-	}
-	for goOn := true; goOn && handled < n; {
-		s.lock(c)
-		for end := min(handled+perRound, n); goOn && handled < end; handled++ {
-			goOn = handle(handled)
-			s.usage.updateGates(&s.events) // so that the limits apply to the next request
+	s.lock(c)
+	defer s.unlock()
+	for goOn := true; goOn && handled < n; handled++ {
+		if handled > 0 {
+			s.betweenRequests(c, handled)
 		}
+		goOn = handle(handled)
+	}
+	s.proposeNext()
+	return handled
+}
+
+// betweenRequests prepares the service for the next request of handleAll.
+func (s *Service) betweenRequests(c *Session, handled int) {
+	if s.immediate { // an entry costs no commit, and the fast path needs the state that a finished call leaves
 		s.proposeNext()
 		s.unlock()
+		s.lock(c)
+		return
 	}
-	return handled
+	s.usage.updateGates(&s.events) // so that the limits apply to the next request
+	if handled%maxRound == 0 {
+		s.out.unlockAndSend(&s.mu) // unlock would wake the timer, which would propose the requests so far
+		s.lock(c)
+	}
 }

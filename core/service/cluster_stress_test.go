@@ -70,7 +70,7 @@ type fakeReplica struct {
 
 func newFakeReplica(seed uint64) *fakeReplica {
 	r := &fakeReplica{rng: rand.New(rand.NewPCG(seed, 99)), machine: local.New(1), kick: make(chan struct{}, 1)}
-	r.s = New(r, Config{Limits: fill(Limits{Releases: 4}), Clustered: true})
+	r.s = New(r, Config{Limits: fill(Limits{Releases: 4, Renewals: 3}), Clustered: true})
 	return r
 }
 

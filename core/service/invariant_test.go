@@ -73,7 +73,7 @@ func (s *Service) check() error {
 		{"arrivals", c.arrived, c.wereParked},
 		{"running waits", s.queues.timeouts.Len(), c.waits},
 		{"acquires in flight", s.usage.acquiring, c.inFlight},
-		{"releases and renewals in flight", s.usage.releasing, c.releases},
+		{"releases in flight", s.usage.releasing, c.releases},
 		{"renewals in flight", s.usage.renewing, c.renewals},
 		{"forced releases", s.usage.forced, c.forced},
 		{"observers", s.usage.observers, s.watches.ends.Len()},
@@ -270,7 +270,7 @@ func (c *census) countWaiter(w *waiter) {
 }
 
 func (c *census) countTokenRequest(r *tokenRequest) {
-	c.releases += count(r.session != nil)
+	c.releases += count(r.session != nil && !r.renews())
 	c.renewals += count(r.renew != 0)
 	c.forced += count(r.forced != nil)
 }

@@ -200,7 +200,7 @@ func (m *model) compare(t *rapid.T, c *client) {
 // Each session receives exactly the answers that the protocol specifies, at exactly the right time.
 func TestServiceAgreesWithANaiveModel(t *testing.T) {
 	keys := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"}
-	limits := Limits{WaitersPerKey: 4, Waiters: 10, Keys: 8, Acquires: 5, Releases: 5}
+	limits := Limits{WaitersPerKey: 4, Waiters: 10, Keys: 8, Acquires: 5, Releases: 5, Renewals: 3}
 	rapid.Check(t, func(t *rapid.T) {
 		rapid.SyncTest(t, func(t *rapid.T) {
 			var rec recorder

@@ -7,16 +7,6 @@ import (
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
-// Renewals can use at most this share of the release slots (Limits.Releases), so that they can't
-// delay releases.
-const (
-	renewalShare   = 3
-	renewalShareOf = 4
-)
-
-// renewals returns the limit of renewals in flight.
-func (l *Limits) renewals() int { return max(1, l.Releases*renewalShare/renewalShareOf) }
-
 // tokenRequest is a release or renewal. It comes from a session, from an operator (forced), or from the service
 // itself, for an undelivered grant. It ends in answerTokenRequest or abandonTokenRequest.
 type tokenRequest struct {
@@ -107,8 +97,8 @@ func releaseOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) 
 }
 
 // Renew handles a renewal of session c. The grant then lasts for the given lease from now, or until
-// its previous end if that is later. Renew blocks like Release, and while the limit of renewals in
-// flight is reached. Token 0 is answered like a probe.
+// its previous end if that is later. Renew blocks while the limit of renewals in flight is reached,
+// and in the same cases as Acquire. Token 0 is answered like a probe.
 func (s *Service) Renew(c *Session, key string, token uint64, lease time.Duration) {
 	s.submit(&tokenRequest{session: c, key: key, token: token, renew: lease}, kindRenewal)
 }
@@ -242,7 +232,7 @@ func (s *Service) abandonTokenRequest(r *tokenRequest, err error) {
 
 // uncountTokenRequest frees the slot of a release or renewal, and wakes the calls that may wait for it.
 func (s *Service) uncountTokenRequest(r *tokenRequest) {
-	if !s.usage.hasRoom(kindRenewal) { // the stricter of the two limits
+	if !s.usage.hasRoom(kindRelease) || !s.usage.hasRoom(kindRenewal) {
 		s.cond.Broadcast()
 	}
 	s.usage.countTokenRequest(r, -1)

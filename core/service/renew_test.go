@@ -117,11 +117,11 @@ func TestLostRenewal(t *testing.T) {
 	}
 }
 
-// A renewal beyond the share of renewals blocks, but a release still works.
+// A renewal beyond the limit of renewals blocks, but a release still works.
 func TestRenewalsLeaveCapacityForReleases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := DefaultLimits()
-		l.Releases = 4
+		l.Renewals, l.Releases = 3, 1
 		w := newSlowWorld(t, l, nil)
 		a, b := w.open(), w.open()
 		a.acquire(1, "k", 0, 30*time.Second)
@@ -136,7 +136,7 @@ func TestRenewalsLeaveCapacityForReleases(t *testing.T) {
 			waits.Store(false)
 		}()
 		synctest.Wait()
-		if st := w.s.Stats(); !waits.Load() || st.Renewals != 3 || st.Releases != 3 {
+		if st := w.s.Stats(); !waits.Load() || st.Renewals != 3 || st.Releases != 0 {
 			t.Fatalf("fourth renewal blocked: got %v, want true; stats: %+v", waits.Load(), st)
 		}
 		b.release("k", 7)

@@ -11,6 +11,9 @@ import (
 // (docs/internals/PROTOCOL.md, section 3), so a leader commits at least this often.
 const Tick = time.Second
 
+// shareDivisor gives the part of an entry that renewals must leave to releases, and likewise to grants.
+const shareDivisor = 8
+
 // proposeNext proposes the next entry if it has work and no entry is in flight.
 func (s *Service) proposeNext() {
 	if !s.flight.idle() || !s.hasWork() {
@@ -70,26 +73,33 @@ func (s *Service) seal() {
 	s.sealOrders()
 	s.backlog.moveJobCommands(&s.flight)
 	s.sealSilentRuns() // after the reports, so that a result that has arrived counts
-	s.sealTokenRequests()
-	s.sealGrants()
+	s.sealClientRequests()
 	s.table.voidRenewals(&s.flight.entry)
 }
 
-// sealTokenRequests adds the releases and renewals to the entry, as many as fit.
-func (s *Service) sealTokenRequests() {
-	n := min(len(s.backlog.tokenRequests), s.flight.room())
-	for i := range n {
-		r := &s.backlog.tokenRequests[i]
-		s.applyEviction(r)
-		if r.revoke && r.wasHeld {
-			r.revoke = !s.releasedMeanwhile(r)
-		}
-		s.table.writeTokenRequest(s.flight.addTokenRequest(r), r)
-		if r.kind() == lock.KindRelease && !r.void {
-			s.prepareHandOver(r)
-		}
+// sealClientRequests divides the rest of the entry among renewals, releases and grants, so that none of them can
+// starve another. What one kind doesn't need goes to the others.
+func (s *Service) sealClientRequests() {
+	room := s.flight.room()
+	share := room / shareDivisor
+	renewals := min(s.usage.renewing, room-2*share) // no entry is in flight, so all of them are in the backlog
+	releases := room - renewals - share
+	s.backlog.takeTokenRequests(renewals, releases, s.sealTokenRequest)
+	s.sealGrants()
+	// All commands of an entry take effect at the same time, so it doesn't matter that these renewals follow the grants.
+	s.backlog.takeTokenRequests(s.flight.room(), 0, s.sealTokenRequest)
+}
+
+// sealTokenRequest adds a release or renewal to the entry.
+func (s *Service) sealTokenRequest(r *tokenRequest) {
+	s.applyEviction(r)
+	if r.revoke && r.wasHeld {
+		r.revoke = !s.releasedMeanwhile(r)
 	}
-	s.backlog.dropTokenRequests(n)
+	s.table.writeTokenRequest(s.flight.addTokenRequest(r), r)
+	if r.kind() == lock.KindRelease && !r.void {
+		s.prepareHandOver(r)
+	}
 }
 
 // prepareHandOver makes the next waiter ready if a release will free its key. So a hand-over takes a single entry.

@@ -19,7 +19,8 @@ type Limits struct {
 	Waiters       int // in total
 	Keys          int // active keys
 	Acquires      int // acquires in flight
-	Releases      int // releases and renewals in flight
+	Releases      int // releases in flight
+	Renewals      int // renewals in flight
 }
 
 // DefaultLimits returns the default limits of a single server.
@@ -30,6 +31,7 @@ func DefaultLimits() Limits {
 		Keys:          wire.MaxKeysSingle,
 		Acquires:      wire.MaxAcquiresInFlight,
 		Releases:      wire.MaxReleasesInFlight,
+		Renewals:      wire.MaxRenewalsInFlight,
 	}
 }
 
@@ -48,7 +50,7 @@ type Service struct {
 	stateMu sync.Mutex
 
 	mu sync.Mutex // guards the fields below
-	// cond wakes blocked calls when a release slot is free, the serving state changes, a session
+	// cond wakes blocked calls when a release or renewal makes room, the serving state changes, a session
 	// ends, the node starts to drain or an entry is settled.
 	cond sync.Cond
 

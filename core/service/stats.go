@@ -16,8 +16,8 @@ type Stats struct {
 	OldestWait   time.Duration // age of the oldest waiter, or 0
 	Overdue      time.Duration // how long ago the wait of an unanswered acquire has ended, or 0
 	Acquires     int           // acquires in flight
-	Releases     int           // releases and renewals in flight
-	Renewals     int           // renewals among them
+	Releases     int           // releases in flight
+	Renewals     int           // renewals in flight
 	Limits       Limits
 	Draining     bool
 	Gates        [gateCount]GateState

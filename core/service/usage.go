@@ -25,8 +25,8 @@ type usage struct {
 	unheld    int // queues whose key has no grant
 	reserved  int // proposed grants that add a holder to others
 	observers int
-	releasing int // releases and renewals of sessions
-	renewing  int // renewals among them
+	releasing int // releases of sessions
+	renewing  int
 	forced    int // releases by operators
 
 	lengths  lengths      // of the queues
@@ -147,9 +147,10 @@ func (u *usage) countTokenRequest(r *tokenRequest, change int) {
 	switch {
 	case r.forced != nil:
 		u.forced += change
+	case r.renews():
+		u.renewing += change
 	case r.session != nil:
 		u.releasing += change
-		u.renewing += change * count(r.renews())
 	}
 }
 
@@ -270,7 +271,7 @@ func (u *usage) hasRoom(kind requestKind) bool {
 	case kindRelease:
 		return u.releasing < u.limits.Releases
 	case kindRenewal:
-		return u.releasing < u.limits.Releases && u.renewing < u.limits.renewals()
+		return u.renewing < u.limits.Renewals
 	}
 	return true
 }

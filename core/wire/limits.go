@@ -76,12 +76,12 @@ const (
 	// MaxAcquiresInFlight is how many acquires can be in flight on all connections:
 	// decoded, but not yet granted, queued or rejected.
 	MaxAcquiresInFlight = 4096
-	// MaxReleasesInFlight is how many releases and renewals can be unanswered on all
-	// connections. It is separate from the limit for acquires, so that acquires never delay
-	// a release.
+	// MaxReleasesInFlight is how many releases can be unanswered on all connections. It is
+	// separate from the limit for acquires, so that acquires never delay a release.
 	MaxReleasesInFlight = 512
-	// MaxRenewalsInFlight is how many renewals can be unanswered on all connections.
-	MaxRenewalsInFlight = MaxReleasesInFlight * 3 / 4
+	// MaxRenewalsInFlight is how many renewals can be unanswered on all connections. They fill
+	// the log entry that is being committed and the next one. More would only wait longer.
+	MaxRenewalsInFlight = 2048
 	// MaxKeysSingle is the largest number of active keys on a server with its locks in memory.
 	MaxKeysSingle = 1 << 20
 	// MaxKeysCluster is the largest number of active keys in a cluster, or with locks on disk.

@@ -116,8 +116,10 @@ func (s *serviceState) Collect(ch chan<- prometheus.Metric) {
 	s.openAt(ch, service.AcceptPercent/100.)
 	s.inFlight(ch, float64(st.Acquires), "acquire")
 	s.inFlight(ch, float64(st.Releases), "release")
+	s.inFlight(ch, float64(st.Renewals), "renewal")
 	s.inFlightLimit(ch, float64(st.Limits.Acquires), "acquire")
 	s.inFlightLimit(ch, float64(st.Limits.Releases), "release")
+	s.inFlightLimit(ch, float64(st.Limits.Renewals), "renewal")
 	s.draining(ch, boolValue(st.Draining))
 }
 

@@ -20,8 +20,8 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 	m.Watch(Sources{
 		Service: func() service.Stats {
 			st := service.Stats{
-				Held: 1, Waiters: 2, LongestQueue: 3, OldestWait: 4 * time.Second, Acquires: 5, Releases: 6,
-				Limits: service.Limits{Acquires: 7, Releases: 8}, Draining: true,
+				Held: 1, Waiters: 2, LongestQueue: 3, OldestWait: 4 * time.Second, Acquires: 5, Releases: 6, Renewals: 61,
+				Limits: service.Limits{Acquires: 7, Releases: 8, Renewals: 81}, Draining: true,
 			}
 			st.Gates[service.GateWaiters] = service.GateState{Limit: 9, Use: 10, Closed: true}
 			return st
@@ -66,8 +66,10 @@ func TestScrapeReadsTheCurrentState(t *testing.T) {
 		{"ticketing_longest_held_waiters", []string{"2"}, 36},
 		{"ticketing_requests_in_flight", []string{"acquire"}, 5},
 		{"ticketing_requests_in_flight", []string{"release"}, 6},
+		{"ticketing_requests_in_flight", []string{"renewal"}, 61},
 		{"ticketing_requests_in_flight_limit", []string{"acquire"}, 7},
 		{"ticketing_requests_in_flight_limit", []string{"release"}, 8},
+		{"ticketing_requests_in_flight_limit", []string{"renewal"}, 81},
 		{"ticketing_draining", nil, 1},
 		{"ticketing_admission_limit", []string{"waiters"}, 9},
 		{"ticketing_admission_in_use", []string{"waiters"}, 10},
