@@ -30,10 +30,10 @@ const (
 	retryLongest = 100 * time.Millisecond
 	// maxReleases is the maximum number of pending releases.
 	maxReleases = 128
-	// maxRenewals is the maximum number of pending renewals. It is a third of what a server
-	// accepts from all its clients. Beyond its limit, the server would stop reading from
-	// the connection.
-	maxRenewals = 128
+	// maxRenewals is the maximum number of pending renewals. They fill one log entry, and
+	// are half of what a server accepts from all its clients. Beyond its limit, the server
+	// would stop reading from the connection.
+	maxRenewals = wire.MaxRenewalsInFlight / 2
 	// maxCompensations is the maximum number of pending compensations, including those
 	// that wait for a permit.
 	maxCompensations = 1024

@@ -118,14 +118,14 @@ func TestHoldRenewalsHavePriority(t *testing.T) {
 		<-h.started
 		ctx, cancel := context.WithCancel(context.Background())
 		l.cleanup(cancel)
-		for i := range 20 * maxRenewals {
+		for i := range 8 * maxRenewals {
 			go func() {
 				for ctx.Err() == nil {
 					b.Renew(ctx, fmt.Sprint("other-", i), uint64(100+i), time.Minute)
 				}
 			}()
 		}
-		for end := time.Now().Add(20 * time.Second); time.Now().Before(end); l.sleep(500 * time.Millisecond) {
+		for end := time.Now().Add(8 * time.Second); time.Now().Before(end); l.sleep(500 * time.Millisecond) {
 			synctest.Wait()
 			p.drain()
 			requests := p.pending
@@ -137,5 +137,33 @@ func TestHoldRenewalsHavePriority(t *testing.T) {
 			p.send(answers...)
 		}
 		wantKinds(l, h.ctx.Err())
+	})
+}
+
+// A renewal waits for the commit in progress and for its own.
+func TestManyLocksSurviveAnswersThatTakeTwoSyncsOfASecond(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.open()
+		var holds []*holdCall
+		for i := range 2000 {
+			holds = append(holds, l.holdKeys(b, HoldOptions{}, fmt.Sprint("job-", i)))
+			p.send(grant(p.next(), uint64(i+1)))
+		}
+		var committing []wire.Reply
+		for range 2 * DefaultHoldLease / time.Second {
+			l.sleep(time.Second)
+			p.drain()
+			committed := committing
+			committing = nil
+			for _, r := range p.pending {
+				committing = append(committing, answer(wire.OpRenew, r))
+			}
+			p.pending = nil
+			p.send(committed...)
+		}
+		for _, h := range holds {
+			<-h.started
+			wantKinds(l, h.ctx.Err())
+		}
 	})
 }
