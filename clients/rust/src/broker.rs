@@ -37,8 +37,10 @@ pub(crate) const ANSWER_TIME: Duration = Duration::from_millis(250);
 /// The first and the longest pause before an unsent request is tried again.
 pub(crate) const FIRST_PAUSE: Duration = Duration::from_millis(10);
 pub(crate) const LONGEST_PAUSE: Duration = Duration::from_millis(100);
-/// The highest number of pending releases, and of pending renewals.
-const MAX_CHANGES: usize = 128;
+/// The highest number of pending releases.
+const MAX_RELEASES: usize = 128;
+/// The highest number of pending renewals. They fill one log entry, and are half of what a server accepts.
+const MAX_RENEWALS: usize = 1024;
 /// The highest number of pending requests for holders.
 const MAX_OBSERVERS: usize = 1024;
 /// The highest number of releases in the background.
@@ -82,8 +84,8 @@ impl TicketBroker {
             started: Instant::now(),
             owner: AtomicU64::new(0),
             acquires: Places::new(max_pending),
-            releases: Arc::new(Semaphore::new(MAX_CHANGES)),
-            renewals: Arc::new(Semaphore::new(MAX_CHANGES)),
+            releases: Arc::new(Semaphore::new(MAX_RELEASES)),
+            renewals: Arc::new(Semaphore::new(MAX_RENEWALS)),
             observers: Arc::new(Semaphore::new(MAX_OBSERVERS)),
             held: Mutex::default(),
             renewed_at: Mutex::new(Instant::now()),
@@ -211,14 +213,14 @@ impl TicketBroker {
 impl Leases for Broker {
     fn is_idle(&self) -> bool {
         self.acquires.is_empty()
-            && self.releases.available_permits() == MAX_CHANGES
+            && self.releases.available_permits() == MAX_RELEASES
             && self.observers.available_permits() == MAX_OBSERVERS
             && !self.is_renewing()
             && self.held.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
     }
 
     fn is_renewing(&self) -> bool {
-        self.renewals.available_permits() < MAX_CHANGES
+        self.renewals.available_permits() < MAX_RENEWALS
     }
 
     /// Releases a lock that was granted to no acquire, unless a ticket holds it: a server may answer

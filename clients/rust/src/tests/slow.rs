@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tokio::{
-    task::JoinHandle,
+    task::{JoinHandle, JoinSet},
     time::{Instant, sleep, sleep_until, timeout},
 };
 
@@ -42,7 +42,8 @@ async fn answer_late(mut peer: Peer, ready: &str, delay: Duration) {
             },
             () = sleep_until(due), if !owed.is_empty() => {
                 let (_, asked) = owed.remove(0);
-                peer.send(asked.op, &asked, 7).await;
+                let token = asked.key[1..].parse().unwrap_or(7); // the number in a key such as k12
+                peer.send(asked.op, &asked, token).await;
             }
         }
     }
@@ -53,6 +54,19 @@ async fn a_hold_gets_and_keeps_its_lock_while_each_answer_takes_three_syncs_of_2
     for ready in LEADERS {
         let broker = slow_leader(ready, 3 * millis(2300));
         broker.hold(["k"]).try_once().run(async |_| sleep(secs(45)).await).await.unwrap();
+    }
+}
+
+/// A renewal waits for the commit in progress and for its own.
+#[tokio::test(start_paused = true)]
+async fn two_thousand_holds_keep_their_locks_while_each_answer_takes_two_syncs_of_a_second() {
+    let broker = slow_leader(LEADERS[0], secs(2));
+    let mut holds = JoinSet::new();
+    for number in 1..=2000 {
+        holds.spawn(broker.hold([format!("k{number}")]).run(async |_| sleep(secs(20)).await));
+    }
+    for result in holds.join_all().await {
+        result.unwrap();
     }
 }
 
