@@ -91,6 +91,10 @@ var excludedTests = map[string][]excludedTest{
 		{rustTests + "losses.rs", "an_outage_is_the_reason_unless_the_server_refuses_the_client", expectsNoReason},
 		{javaTests + "LeaseTest.java", "", "It calls the private Lease.whyExpired, which has gained a parameter."},
 		{javaTests + "HandOffTest.java", "", "It calls the private Hold.revoke, which has lost a parameter."},
+		{javaTests + "BatchingTest.java", "", "It tests the private rule that turned batches of renewals off."},
+		{javaTests + "RenewalsTest.java", "", "It imports the private Concurrency, which limited single renewals."},
+		{javaTests + "SlowNodesTest.java", "", "It constructs the private Renewal, whose parameters have changed."},
+		{javaTests + "BurstTest.java", "", "It constructs the private Throttle, whose parameters have changed."},
 	},
 }
 

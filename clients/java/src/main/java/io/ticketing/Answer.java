@@ -15,13 +15,14 @@ import java.util.Set;
 /**
  * The result of one request.
  *
+ * @param status that of the HTTP response, or zero if there was none
  * @param body the server's JSON; empty if no server answered
  * @param sent a moment before the request was sent, or null if no server answered
  * @param cause the exception behind a failure, or null
  * @param identity that of the cluster which answered
  * @param age that of its origin; zero if the answer has none
  */
-record Answer(Kind kind, String code, String message, JsonObject body, Deadline sent, Throwable cause,
+record Answer(Kind kind, String code, String message, int status, JsonObject body, Deadline sent, Throwable cause,
         Identity identity, Duration age) {
     static final String OK = "ok";
     /** The request certainly did not reach a server. */
@@ -32,8 +33,8 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     static final String OTHER_CLUSTER = "other_cluster";
     /** The addresses lead to servers that don't share their locks. */
     static final String NOT_CLUSTER = "not_cluster";
-    /** A node or a proxy has refused a batch of renewals, and may still accept single ones. */
-    static final String BATCH_REFUSED = "batch_refused";
+    /** A node or a proxy has refused a request because of its size. */
+    static final String TOO_LARGE = "too_large";
 
     /** The flag of an answer that a follower has passed on from the leader. */
     static final String FORWARDED = "forwarded";
@@ -48,9 +49,6 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             Set.of(UNREACHABLE, UNKNOWN, OTHER_CLUSTER, "no_leader", "busy", "superseded");
     private static final Set<String> DECISIONS =
             Set.of(OK, OTHER_CLUSTER, "waiting", "held", "done", "period_over", "not_current");
-    /** With these codes and statuses, a single renewal would have failed like a batch. */
-    private static final Set<String> NOT_ABOUT_BATCHES = Set.of("unauthorized", NOT_CLUSTER, "busy");
-    private static final Set<Integer> OVERLOAD_STATUSES = Set.of(408, 429);
 
     /** Where a result comes from. */
     enum Kind {
@@ -65,7 +63,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     }
 
     static Answer failure(Kind kind, String code, String message, Throwable cause) {
-        return new Answer(kind, code, message, new JsonObject(), null, cause, Identity.NONE, Duration.ZERO);
+        return new Answer(kind, code, message, 0, new JsonObject(), null, cause, Identity.NONE, Duration.ZERO);
     }
 
     /** Returns the result of a request that has no address to go to. */
@@ -88,24 +86,19 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
         return failure(Kind.FAILURE, UNKNOWN, cause.toString(), cause);
     }
 
-    static Answer batchRefused() {
-        return failure(Kind.FAILURE, BATCH_REFUSED, "the batch of renewals was refused", null);
-    }
-
     /**
      * Reads a response. Anything that is not of the API, such as the page of a proxy, is an unknown result. A batch has
-     * the code of its best result, so that it steers the client as a single renewal would.
+     * the code of its best result, so that it steers the client as a single request would.
      */
     static Answer parse(String operation, int status, String text, Deadline sent) {
         Answer answer = parseBody(operation, status, text, sent);
-        if (!operation.equals(Endpoint.RENEW_BATCH)) {
+        if (!Batch.isBatch(operation)) {
             return answer;
         }
-        if (status == 200) {
-            return answer.is(OK) ? answer.withCodeOfBestResult() : batchRefused();
+        if (status == 413) {
+            return failure(Kind.FAILURE, TOO_LARGE, "status 413", null).withStatus(status);
         }
-        boolean isAboutBatches = !NOT_ABOUT_BATCHES.contains(answer.code) && !OVERLOAD_STATUSES.contains(status);
-        return status / 100 == 4 && isAboutBatches ? batchRefused() : answer;
+        return answer.is(OK) ? answer.withCodeOfBestResult(Batch.single(operation)) : answer;
     }
 
     private static Answer parseBody(String operation, int status, String text, Deadline sent) {
@@ -113,7 +106,7 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             if (!(JsonParser.parseString(text) instanceof JsonObject body)) {
                 return foreign(status);
             }
-            Answer success = new Answer(Kind.SERVER, OK, "", body, sent, null, Identity.NONE, Duration.ZERO);
+            Answer success = new Answer(Kind.SERVER, OK, "", status, body, sent, null, Identity.NONE, Duration.ZERO);
             if (status == 200) {
                 return success.isComplete(operation) ? success : foreign(status);
             }
@@ -122,22 +115,24 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
             boolean isError = status < 500 ? code.matches("[a-z_]+") && !code.equals(OK)
                     : code.equals("no_leader") || code.equals(UNKNOWN) || code.equals(OTHER_CLUSTER);
             String message = success.text("message").map(Answer::explain).orElse("status " + status);
-            Answer error = new Answer(Kind.SERVER, code, message, body, sent, null, Identity.NONE, Duration.ZERO);
-            return isError ? error : foreign(status);
+            return isError ? success.withCode(code, message) : foreign(status);
         } catch (JsonParseException e) {
             return foreign(status);
         }
     }
 
-    private static Answer foreign(int status) {
-        return unknown("status " + status + " without an answer of Ticketing; check the address");
+    /** Returns the result of a response that isn't one of the API. */
+    static Answer foreign(int status) {
+        return unknown("status " + status + " without an answer of Ticketing; check the address").withStatus(status);
     }
 
     private boolean isComplete(String operation) {
+        if (Batch.isBatch(operation)) {
+            return hasResults();
+        }
         return switch (operation) {
             case "acquire" -> millis("valid_ms").isPresent() && Text.isDigits(text("token").orElse(""), 20);
             case "renew" -> millis("valid_ms").isPresent();
-            case Endpoint.RENEW_BATCH -> hasResults();
             case "holders" -> text("version").isPresent() && body.has("holders") && body.get("holders").isJsonArray();
             case Endpoint.READY -> flag("ready");
             default -> text("released").isPresent();
@@ -146,34 +141,39 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
 
     /** Reports whether the body has the results of a batch. */
     boolean hasResults() {
-        return body.get("results") instanceof JsonArray results && !results.isEmpty();
+        return status == 200 && body.get("results") instanceof JsonArray results && !results.isEmpty();
     }
 
-    /** Returns the results of a batch as the answers that single renewals would have got. */
-    List<Answer> results() {
+    /** Returns the results of a batch as the answers that single requests for an operation would have got. */
+    List<Answer> results(String operation) {
         List<Answer> results = new ArrayList<>();
         for (JsonElement element : body.getAsJsonArray("results")) {
-            Answer result = element instanceof JsonObject fields ? result(fields) : foreign(200);
+            Answer result = element instanceof JsonObject fields ? result(operation, fields) : foreign(200);
             results.add(isLost() ? result.withFlag("lost") : result);
         }
         return results;
     }
 
-    private Answer result(JsonObject fields) {
-        Answer success = new Answer(kind, OK, "", fields, sent, null, identity, age);
+    private Answer result(String operation, JsonObject fields) {
+        Answer success = new Answer(kind, OK, "", status, fields, sent, null, identity, age);
         String error = success.text("code").orElse(OK);
         if (error.equals(OK)) {
-            return success.isComplete("renew") ? success : foreign(200);
+            return success.isComplete(operation) ? success : foreign(200);
         }
-        return new Answer(kind, error, success.text("message").orElse(error), fields, sent, null, identity, age);
+        return success.withCode(error, success.text("message").orElse(error));
     }
 
-    private Answer withCodeOfBestResult() {
-        List<Answer> results = results();
-        Answer best = results.stream().filter(result -> result.is(OK)).findFirst()
-                .or(() -> results.stream().filter(Answer::isDecision).findFirst())
-                .orElse(results.get(0));
-        return new Answer(kind, best.code, best.message, body, sent, null, identity, age);
+    private Answer withCodeOfBestResult(String operation) {
+        Answer best = null;
+        for (Answer result : results(operation)) {
+            if (result.is(OK)) {
+                return this;
+            }
+            if (best == null || result.isDecision() && !best.isDecision()) {
+                best = result;
+            }
+        }
+        return withCode(best.code, best.message);
     }
 
     /** Returns a string, number or boolean of the body as text. A second name selects a field of an object. */
@@ -241,17 +241,25 @@ record Answer(Kind kind, String code, String message, JsonObject body, Deadline 
     }
 
     Answer withMessage(String text) {
-        return new Answer(kind, code, text, body, sent, cause, identity, age);
+        return withCode(code, text);
+    }
+
+    private Answer withCode(String other, String text) {
+        return new Answer(kind, other, text, status, body, sent, cause, identity, age);
+    }
+
+    Answer withStatus(int received) {
+        return new Answer(kind, code, message, received, body, sent, cause, identity, age);
     }
 
     Answer withIdentity(Identity announced, Duration announcedAge) {
-        return new Answer(kind, code, message, body, sent, cause, announced, announcedAge);
+        return new Answer(kind, code, message, status, body, sent, cause, announced, announcedAge);
     }
 
     Answer withFlag(String name) {
         JsonObject flagged = body.deepCopy();
         flagged.addProperty(name, true);
-        return new Answer(kind, code, message, flagged, sent, cause, identity, age);
+        return new Answer(kind, code, message, status, flagged, sent, cause, identity, age);
     }
 
     TicketingException exception(String operation, String key) {

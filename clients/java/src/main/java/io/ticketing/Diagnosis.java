@@ -1,31 +1,48 @@
 package io.ticketing;
 
+import com.google.gson.JsonObject;
 import java.util.function.BiConsumer;
 
 /**
- * What a request says only for admins. It travels in headers, because a server rejects fields that it doesn't know.
+ * What a request says only for admins. It travels in headers, or in the entry of a batch.
  *
  * @param trace the caller's trace context, or null
- * @param source the result of {@link Source#header} in a renewal, and otherwise empty
+ * @param source the code that acquired the lock in a renewal, and otherwise null
  * @param ending how the work ended in a release, and otherwise null
  */
-record Diagnosis(TraceContext trace, String source, Ending ending) {
+record Diagnosis(TraceContext trace, Source source, Ending ending) {
     Diagnosis(TraceContext trace) {
-        this(trace, "", null);
+        this(trace, null, null);
     }
 
     void forEachHeader(BiConsumer<String, String> add) {
+        forEachTraceField(add);
+        if (hasSource()) {
+            add.accept("Ticketing-Source", source.header());
+        }
+        if (ending != null) {
+            ending.forEachHeader(add);
+        }
+    }
+
+    /** Adds the fields that stand for the headers in the entry of a batch. */
+    void addTo(JsonObject entry) {
+        forEachTraceField(entry::addProperty);
+        if (hasSource()) {
+            entry.addProperty("source", source.text());
+        }
+    }
+
+    private boolean hasSource() {
+        return source != null && !source.text().isEmpty();
+    }
+
+    private void forEachTraceField(BiConsumer<String, String> add) {
         if (trace != null) {
             add.accept("traceparent", trace.parent());
         }
         if (trace != null && !trace.state().isEmpty()) {
             add.accept("tracestate", trace.state());
-        }
-        if (!source.isEmpty()) {
-            add.accept("Ticketing-Source", source);
-        }
-        if (ending != null) {
-            ending.forEachHeader(add);
         }
     }
 }

@@ -4,11 +4,11 @@ package io.ticketing;
 interface Endpoint {
     /** The operation that asks a node whether it serves. It has no body, and needs no token. */
     String READY = "ready";
-    /** The operation that renews several locks. It has the path of "renew". */
+    /** The operation that renews a {@link Batch} of locks. It has the path of "renew". */
     String RENEW_BATCH = "renew_batch";
 
     static boolean isRenewal(String operation) {
-        return operation.equals("renew") || operation.equals(RENEW_BATCH);
+        return Batch.single(operation).equals("renew");
     }
 
     /**

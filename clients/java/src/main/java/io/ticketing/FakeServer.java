@@ -104,16 +104,36 @@ final class FakeServer implements Endpoint {
             return Answer.parse(operation, 200, "{\"ready\": true}", sent);
         }
         Request request = new Request(JsonParser.parseString(json).getAsJsonObject());
+        JsonObject body = Batch.isBatch(operation) ? decideBatch(Batch.single(operation), request, sent)
+                : decide(operation, request, sent);
+        return Answer.parse(operation, body.has("code") ? 409 : 200, body.toString(), sent);
+    }
+
+    private JsonObject decide(String operation, Request request, Deadline arrived) throws InterruptedException {
         Key key = key(request.text("key"));
-        JsonObject body = switch (operation) {
-            case "acquire" -> acquire(key, request, sent);
+        return switch (operation) {
+            case "acquire" -> acquire(key, request, arrived);
             case "renew" -> renew(key, request);
-            case RENEW_BATCH -> renewBatch(request);
             case "release" -> release(key, request);
             case "cancel" -> cancel(key, request);
             default -> holders(key, request);
         };
-        return Answer.parse(operation, body.has("code") ? 409 : 200, body.toString(), sent);
+    }
+
+    private JsonObject decideBatch(String operation, Request batch, Deadline arrived) throws InterruptedException {
+        JsonArray results = new JsonArray();
+        boolean hasStopped = false;
+        for (JsonElement element : batch.fields().getAsJsonArray("locks")) {
+            JsonObject entry = element.getAsJsonObject();
+            entry.addProperty("name", batch.text("name"));
+            JsonObject result = hasStopped ? error("not_tried", "an earlier entry was not granted")
+                    : decide(operation, new Request(entry), arrived);
+            hasStopped = batch.has("ordered") && result.has("code");
+            results.add(result);
+        }
+        JsonObject body = new JsonObject();
+        body.add("results", results);
+        return body;
     }
 
     synchronized boolean evict(String name) {
@@ -233,17 +253,6 @@ final class FakeServer implements Endpoint {
         }
         JsonObject body = new JsonObject();
         body.addProperty("valid_ms", request.time("lease").toMillis());
-        return body;
-    }
-
-    private JsonObject renewBatch(Request batch) {
-        JsonArray results = new JsonArray();
-        for (JsonElement entry : batch.fields().getAsJsonArray("locks")) {
-            Request request = new Request(entry.getAsJsonObject());
-            results.add(renew(key(request.text("key")), request));
-        }
-        JsonObject body = new JsonObject();
-        body.add("results", results);
         return body;
     }
 

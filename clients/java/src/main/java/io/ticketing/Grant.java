@@ -87,7 +87,7 @@ final class Grant {
         }
         TraceContext trace = Optional.ofNullable(Tracing.current()).orElse(claim.trace);
         Ending ending = new Ending(hasThrown && outcome != Outcome.SUCCEEDED, gaveUp, returned, lossCause);
-        Diagnosis diagnosis = new Diagnosis(trace, "", ending);
+        Diagnosis diagnosis = new Diagnosis(trace, null, ending);
         Attempts attempts = transport.attempts(Attempts.URGENT);
         Answer result = deliver(attempts, body, output, diagnosis, deadline);
         if (result.is("not_current")) {

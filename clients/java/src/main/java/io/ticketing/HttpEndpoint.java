@@ -144,14 +144,14 @@ final class HttpEndpoint implements Endpoint {
             if (ownPool == renewalPool) { // the other connections would lead to the same node without a leader
                 call.goFirst(redials.lacksLeader(renewalPool) ? null : pool);
             }
-            if (CAN_WAIT.contains(operation)) {
+            if (CAN_WAIT.contains(Batch.single(operation))) {
                 call.giveWay();
             }
         }
 
         private byte[] encode(String host) {
             boolean isProbe = operation.equals(READY);
-            String resource = operation.equals(RENEW_BATCH) ? "renew" : operation;
+            String resource = Batch.single(operation);
             StringBuilder head = new StringBuilder(USUAL_HEAD_BYTES).append(isProbe ? "GET " : "POST ");
             head.append(address.path()).append("/v1/").append(resource).append(" HTTP/1.1\r\n");
             addHeader(head, "Host", host + address.portSuffix());
@@ -237,14 +237,15 @@ final class HttpEndpoint implements Endpoint {
             hasWorked = true;
             return answer;
         }
-        if (!REFUSALS.contains(status) || answer.is(Answer.BATCH_REFUSED)) {
+        if (!REFUSALS.contains(status)) {
             return answer;
         }
         if (!address.tls() && text.contains("HTTPS")) {
             return mismatch("the port needs TLS: use https://", null);
         }
         String message = "status " + status + " without an answer of Ticketing; " + CHECK_PORT;
-        return hasWorked ? unreachable(message, null) : mismatch(message, null);
+        Answer refusal = hasWorked ? unreachable(message, null) : mismatch(message, null);
+        return refusal.withStatus(status);
     }
 
     private Answer explain(IOException e, boolean wasSent) {

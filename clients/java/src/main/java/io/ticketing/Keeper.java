@@ -77,10 +77,7 @@ final class Keeper {
         }
         Duration untilEvent = Hold.CHECK_TIME;
         try {
-            boolean isAnyDue = grants.stream().anyMatch(grant -> grant.lease.untilRenewal().isZero());
-            if (isAnyDue) {
-                renewer.add(grants);
-            }
+            renewer.add(grants);
             renewer.dispatch();
             for (Grant grant : grants) {
                 untilEvent = Deadline.min(untilEvent, watch(grant));
@@ -98,7 +95,7 @@ final class Keeper {
             startEnding(grant);
             return Deadline.FOREVER;
         }
-        return Deadline.min(left, grant.lease.untilRenewal());
+        return Deadline.min(left, grant.lease.untilRequest());
     }
 
     /** Each end has a thread, so that a slow listener can't delay the signal of another loss. */

@@ -8,9 +8,14 @@ import java.util.Optional;
  * that monitor, so the renewer can take it while a listener blocks the {@link Hold}.
  */
 final class Lease {
+    /** After this many failed batches, a lock also goes in small requests. */
+    private static final int MAX_FAILED_BATCHES = 2;
+
     private final Terms terms;
     /** When the request was sent whose answer gave the current times. */
     private Deadline confirmed;
+    /** When that answer arrived. */
+    private Deadline renewed;
     private Deadline serverEnd;
     /** The holder stops a little before the server does. */
     private Deadline end;
@@ -24,6 +29,11 @@ final class Lease {
     private Deadline retry;
     /** When the first of a series of renewals began that no node has answered, or null. */
     private Deadline unansweredSince;
+    /** The batches since the last confirmation that may have failed because of their size. */
+    private int failedBatches;
+    /** When the lock needs small requests unless it is confirmed first, or null. */
+    private Deadline smallRequestsDue;
+    private boolean isInSmallRequests;
     private Answer failure;
     /** The latest refusal of the client token since the last confirmation, or null. */
     private Answer tokenRefusal;
@@ -54,6 +64,11 @@ final class Lease {
         return end;
     }
 
+    /** Returns the time that the last confirmation gave, counted from its request. */
+    synchronized Duration length() {
+        return Deadline.min(Duration.ofNanos(serverEnd.nanos() - confirmed.nanos()), terms.lease());
+    }
+
     synchronized boolean hasEndedAtServer() {
         return serverEnd.leaseLeft().isZero();
     }
@@ -71,9 +86,50 @@ final class Lease {
         return retry == null ? due.leaseLeft() : retry.left();
     }
 
-    /** Reports whether the renewal is overdue by more than a share of the usual interval. */
-    synchronized boolean isLate(double share) {
-        return due.elapsed().toNanos() > share * interval.toNanos();
+    /** Returns the time until a renewal or a small request must be queued. */
+    synchronized Duration untilRequest() {
+        return Deadline.min(untilRenewal(), untilSmallRequests());
+    }
+
+    private Duration untilSmallRequests() {
+        return smallRequestsDue == null || isInSmallRequests ? Deadline.FOREVER : smallRequestsDue.left();
+    }
+
+    /** Takes note that a batch is on its way, which must have an answer by a time. An earlier such time stays. */
+    synchronized void planSmallRequests(Deadline start) {
+        smallRequestsDue = smallRequestsDue == null ? start : Deadline.earlier(smallRequestsDue, start);
+    }
+
+    /** Takes note of what has become of a batch that began at this moment. */
+    synchronized void countBatch(Renewal.Result result, Deadline began) {
+        if (isRenewedSince(began) || result == Renewal.Result.OVERDUE) {
+            return;
+        }
+        if (result != Renewal.Result.FAILED) {
+            smallRequestsDue = null;
+            return;
+        }
+        failedBatches++;
+        if (failedBatches >= MAX_FAILED_BATCHES) {
+            smallRequestsDue = Deadline.now();
+        }
+    }
+
+    /** Begins small requests if they are due, and reports whether it did. They go on until a confirmation. */
+    synchronized boolean beginSmallRequests() {
+        boolean begins = untilSmallRequests().isZero();
+        isInSmallRequests |= begins;
+        return begins;
+    }
+
+    /** Reports whether a renewal has failed since the last confirmation. */
+    synchronized boolean hasFailed() {
+        return failure != null;
+    }
+
+    /** Reports whether a confirmation has arrived since a moment. */
+    synchronized boolean isRenewedSince(Deadline moment) {
+        return moment.isBefore(renewed);
     }
 
     synchronized void renewNow() {
@@ -116,6 +172,9 @@ final class Lease {
             confirm(answer);
             return;
         }
+        if (isRenewedSince(began)) { // by another copy, so the lock needs no retry
+            return;
+        }
         if (answer.is("unauthorized")) {
             tokenRefusal = answer;
         }
@@ -124,7 +183,7 @@ final class Lease {
         } else if (unansweredSince == null) {
             unansweredSince = began;
         }
-        boolean wasRejected = failure != null && !failure.is(Answer.BATCH_REFUSED);
+        boolean wasRejected = failure != null && !failure.is(Answer.TOO_LARGE);
         if (!wasRejected || !answer.is(Answer.UNKNOWN)) { // a rejection says more than a later timeout
             failure = answer;
         }
@@ -132,6 +191,7 @@ final class Lease {
 
     private void confirm(Answer answer) {
         confirmed = answer.sent();
+        renewed = Deadline.now();
         serverEnd = answer.leaseEnd();
         end = terms.usableEnd(serverEnd);
         // At least two thirds of the lease are left for the next renewal, also if this answer took long.
@@ -141,6 +201,9 @@ final class Lease {
         isStale = false;
         retry = null;
         unansweredSince = null;
+        failedBatches = 0;
+        smallRequestsDue = null;
+        isInSmallRequests = false;
         failure = null;
         tokenRefusal = null;
     }

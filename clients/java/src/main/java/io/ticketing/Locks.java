@@ -44,14 +44,13 @@ public final class Locks {
     final Executor holderLookups = WaitLog.newLookups();
     final Turns turns = new Turns();
     final Keeper keeper;
-    final Throttle throttle;
+    final Throttle throttle = new Throttle();
 
     private final Duration retryTime;
 
     private Locks(Transport transport, Builder settings) {
         this.transport = transport;
         keeper = new Keeper(transport);
-        throttle = new Throttle(keeper.renewer::isBehind);
         retryTime = settings.retryTime;
         poll = settings.poll != null ? settings.poll : settings.defaultPoll();
         firstWarning = settings.firstWarning;

@@ -1,40 +1,58 @@
 package io.ticketing;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.gson.JsonObject;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.StringJoiner;
 import java.util.function.Consumer;
 
 /**
  * One request of the {@link Renewer}, for one lock or for a batch. Its answer extends only its own locks, counted from
- * before it was sent. One thread uses it.
+ * before it was sent. One thread runs it.
  */
 final class Renewal implements AutoCloseable {
+    /** Small requests begin when a batch has had no answer for its shortest lease divided by this. */
+    private static final int LEASE_PER_PATIENCE = 5;
+
+    /** The least time that a node gets for its answer, if the leases allow it. */
+    final Duration silence;
+    /** It is one of the {@link SmallRequests}. */
+    final boolean isSmall;
+    /** No renewal of its locks has failed since their last confirmations. */
+    final boolean isFirstAttempt;
+
     private final Transport transport;
-    private final Duration silence;
-    private final Duration minTimeout;
-    private final boolean isRetry;
     private final Deadline began = Deadline.now();
-    private List<Grant> grants;
+    private volatile List<Grant> grants;
+    /** Null for a single renewal. */
+    private Batch batch;
     /** Null until the request has an address. */
     private Transport.Call call;
 
-    /**
-     * The silence is the least time that a node gets for its answer, if the leases allow it. The minimum timeout
-     * may take up to half of what they have left, because a slow server would answer a repeat no sooner.
-     */
-    Renewal(Transport transport, List<Grant> grants, Duration silence, Duration minTimeout, boolean isRetry) {
+    /** What an answer says about requests of this size. */
+    enum Result {
+        /** A server has decided the locks. */
+        ANSWERED,
+        /** The request has failed, perhaps because of its size. */
+        FAILED,
+        /** The request was written, and has no answer yet. */
+        OVERDUE,
+        /** A request of any size would have failed. */
+        UNAVAILABLE
+    }
+
+    Renewal(Transport transport, List<Grant> grants, Duration silence, boolean isSmall) {
         this.transport = transport;
         this.grants = grants;
         this.silence = silence;
-        this.minTimeout = minTimeout;
-        this.isRetry = isRetry;
+        this.isSmall = isSmall;
+        boolean hasFailed = false;
+        for (Grant grant : grants) {
+            hasFailed |= grant.lease.hasFailed();
+        }
+        isFirstAttempt = !hasFailed;
     }
 
     /** Returns the grants of this request. {@link #send} leaves out those that have ended or don't fit. */
@@ -42,32 +60,74 @@ final class Renewal implements AutoCloseable {
         return grants;
     }
 
+    /** Returns those of the grants that no request has renewed since this one began. */
+    List<Grant> unrenewed() {
+        return grants.stream().filter(grant -> !grant.lease.isRenewedSince(began)).toList();
+    }
+
     boolean isBatch() {
         return grants.size() > 1;
     }
 
-    Deadline began() {
-        return began;
+    /** Reports whether this request repeats a part of an earlier one, whose answer can still matter. */
+    boolean isCopyOf(Renewal earlier) {
+        return isSmall == earlier.isSmall && earlier.isNeeded()
+                && !Collections.disjoint(new HashSet<>(grants), earlier.grants);
     }
 
-    Duration silence() {
-        return silence;
+    boolean isTooLarge(Answer answer) {
+        return isBatch() && answer.is(Answer.TOO_LARGE);
     }
 
-    boolean wasWritten() {
-        return call != null && call.exchange().sinceWrite().isPresent();
+    Result resultOf(Answer answer) {
+        boolean isTokenRefused = answer.is("unauthorized")
+                || answer.kind() == Answer.Kind.MISMATCH && !answer.flag(Answer.TURNED_AWAY);
+        if (!wasWritten() || isTokenRefused || answer.is("no_leader")) {
+            return Result.UNAVAILABLE;
+        }
+        if (answer.kind() == Answer.Kind.SILENCE) {
+            return Result.OVERDUE;
+        }
+        boolean isAboutLocks = isBatch() ? answer.hasResults() : answer.kind() == Answer.Kind.SERVER;
+        if (!isAboutLocks) {
+            return Result.FAILED;
+        }
+        return answer.isTemporary() ? Result.UNAVAILABLE : Result.ANSWERED;
     }
 
-    /** Returns the time until one of the locks ends or needs another renewal. */
+    /** Tells the leases when they need small requests if this batch gets no answer, and returns the time until then. */
+    Duration planSmallRequests() {
+        Duration shortest = Deadline.FOREVER;
+        for (Grant grant : grants) {
+            shortest = Deadline.min(shortest, grant.lease.length());
+        }
+        Deadline start = Deadline.after(shortest.dividedBy(LEASE_PER_PATIENCE));
+        for (Grant grant : grants) {
+            grant.lease.planSmallRequests(start);
+        }
+        return start.left();
+    }
+
+    /** Tells the leases what has become of this batch. */
+    void noteInLeases(Result result) {
+        for (Grant grant : grants) {
+            grant.lease.countBatch(result, began);
+        }
+    }
+
+    /** Returns the time until one of the locks ends or needs another request. */
     Duration untilEvent() {
-        return grants.stream().map(grant -> Deadline.min(grant.timeLeft(), grant.lease.untilRenewal()))
-                .reduce(Deadline.FOREVER, Deadline::min);
+        Duration time = Deadline.FOREVER;
+        for (Grant grant : grants) {
+            time = Deadline.min(time, Deadline.min(grant.timeLeft(), grant.lease.untilRequest()));
+        }
+        return time;
     }
 
     /** Sends the request, and returns its answer or silence. The consumer gets the grants that don't fit into it. */
     Answer send(Consumer<List<Grant>> surplus) throws InterruptedException {
-        Duration share = Attempts.shareOf(shortestLease());
-        transport.followFile(isRetry, share.dividedBy(4));
+        Duration share = Attempts.shareOf(leastTimeLeft());
+        transport.followFile(!isFirstAttempt, share.dividedBy(4));
         Route route = transport.scout.route("renew", share.dividedBy(2));
         grants = grants.stream().filter(grant -> !grant.timeLeft().isZero()).toList();
         if (grants.isEmpty()) {
@@ -78,8 +138,7 @@ final class Renewal implements AutoCloseable {
         }
 
         call = isBatch() ? prepareBatch(route, surplus) : prepareSingle(route);
-        Duration least = Deadline.min(minTimeout, shortestLease().dividedBy(2));
-        Duration timeout = Deadline.max(Deadline.min(transport.patience(silence), share), least);
+        Duration timeout = Deadline.min(transport.patience(silence), share);
         Answer answer = Exchanges.awaitFromWrite(call.exchange(), timeout, timeout)
                 .orElseGet(() -> Exchanges.silence(timeout));
         noteLateness(answer);
@@ -102,52 +161,54 @@ final class Renewal implements AutoCloseable {
         return Optional.empty();
     }
 
-    private Duration shortestLease() {
-        return grants.stream().map(grant -> grant.lease.usable()).min(Duration::compareTo).orElse(Duration.ZERO);
+    private boolean wasWritten() {
+        return call != null && call.exchange().sinceWrite().isPresent();
+    }
+
+    private Duration leastTimeLeft() {
+        Duration least = Deadline.FOREVER;
+        for (Grant grant : grants) {
+            least = Deadline.min(least, grant.lease.usable());
+        }
+        return least;
     }
 
     private boolean isNeeded() {
-        return grants.stream().anyMatch(grant -> grant.lease.awaits(began) && !grant.timeLeft().isZero());
+        for (Grant grant : grants) {
+            if (grant.lease.awaits(began) && !grant.timeLeft().isZero()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private Transport.Call prepareSingle(Route route) {
         Grant grant = grants.get(0);
-        JsonObject body = grant.request();
-        body.addProperty("lease", grant.hold.nextLease());
-        Diagnosis diagnosis = new Diagnosis(grant.claim.trace, grant.hold.source.header(), null);
-        return transport.prepare(route, "renew", body.toString(), diagnosis);
+        return transport.prepare(route, "renew", requestOf(grant).toString(), diagnosisOf(grant));
     }
 
     private Transport.Call prepareBatch(Route route, Consumer<List<Grant>> surplus) {
-        StringJoiner body = new StringJoiner(",", "{\"name\":" + Text.quote(transport.name) + ",\"locks\":[", "]}");
-        int bytes = body.toString().getBytes(UTF_8).length;
-        List<Grant> fitting = new ArrayList<>();
-        for (Grant grant : grants) {
-            String entry = entryOf(grant);
-            bytes += entry.getBytes(UTF_8).length + ",".length();
-            if (bytes > Batching.MAX_BYTES) {
+        batch = new Batch(Endpoint.RENEW_BATCH, transport.name);
+        List<Grant> all = grants;
+        for (Grant grant : all) {
+            boolean fits = batch.add(requestOf(grant), diagnosisOf(grant));
+            if (!fits) {
+                grants = all.subList(0, batch.size());
+                surplus.accept(all.subList(batch.size(), all.size()));
                 break;
             }
-            body.add(entry);
-            fitting.add(grant);
         }
-        List<Grant> rest = grants.subList(fitting.size(), grants.size());
-        grants = fitting;
-        surplus.accept(rest);
-        return transport.prepare(route, Endpoint.RENEW_BATCH, body.toString(), null);
+        return transport.prepare(route, batch.operation, batch.json(), null);
     }
 
-    private static String entryOf(Grant grant) {
-        JsonObject entry = new JsonObject();
-        entry.addProperty("key", grant.key());
-        entry.addProperty("token", Long.toUnsignedString(grant.token()));
-        entry.addProperty("lease", grant.hold.nextLease());
-        String source = grant.hold.source.text();
-        if (!source.isEmpty()) {
-            entry.addProperty("source", source);
-        }
-        new Diagnosis(grant.claim.trace).forEachHeader(entry::addProperty);
-        return entry.toString();
+    private static JsonObject requestOf(Grant grant) {
+        JsonObject body = grant.request();
+        body.addProperty("lease", grant.hold.nextLease());
+        return body;
+    }
+
+    private static Diagnosis diagnosisOf(Grant grant) {
+        return new Diagnosis(grant.claim.trace, grant.hold.source, null);
     }
 
     /** An answer that no lock needs any more comes from a node that was frozen, and says nothing about the others. */
@@ -157,13 +218,10 @@ final class Renewal implements AutoCloseable {
         }
     }
 
-    /** Gives each lock its result, and returns the answer, or a refusal if the results don't match the locks. */
-    private Answer apply(Answer answer) {
-        boolean hasResults = isBatch() && answer.hasResults();
-        List<Answer> results = hasResults ? answer.results() : Collections.nCopies(grants.size(), answer);
-        if (results.size() != grants.size()) {
-            return apply(Answer.batchRefused());
-        }
+    /** Gives each lock its result, and returns the answer, or a failure if the results don't match the locks. */
+    private Answer apply(Answer received) {
+        Answer answer = batch == null ? received : batch.check(received);
+        List<Answer> results = batch == null ? Collections.nCopies(grants.size(), answer) : batch.results(answer);
         for (int i = 0; i < results.size(); i++) {
             Grant grant = grants.get(i);
             grant.lease.count(results.get(i), began);

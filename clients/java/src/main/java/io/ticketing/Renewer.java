@@ -5,51 +5,46 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.PriorityQueue;
-import java.util.Queue;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /**
- * Renews all locks of a client, with as few requests as it can. The lease that ends first goes first. Each request is a
- * {@link Renewal}, and borrows a thread until its answer. No code of the application runs here.
+ * Renews all locks of a client, with as few requests as it can, by the rules of docs/internals/CLIENT.md. Each request
+ * is a {@link Renewal}, and borrows a thread until its answer. No code of the application runs here.
  *
  * <p>Its monitor guards all state, and is never held during a request.
  */
 final class Renewer {
-    /** The limit of overdue requests that still listen for their answers. A slow server answers the oldest first. */
+    /** The limit of overdue requests that still listen for their answers. */
     static final int MAX_OVERDUE = 64;
+    /** The limit of a batch's unanswered copies. */
+    static final int MAX_COPIES = 3;
 
+    /** The limit of different batches under way. It matters only if a proxy forces them to be tiny. */
+    private static final int MAX_BATCHES = 64;
     /** How early a lock joins a batch, as a share of its interval. With more than half, all locks fall into step. */
-    private static final double BATCH_LEAD = 2.0 / 3;
-    /** The same for single renewals, where it only saves checks of the {@link Keeper}. */
-    private static final double SINGLE_LEAD = 1.0 / 20;
-    /** The renewer is behind if a single renewal has waited for its turn for this share of its interval. */
-    private static final double MAX_LAG = 1.0 / 4;
+    private static final double LEAD = 2.0 / 3;
+    private static final Duration LONGEST_PAUSE = Duration.ofMillis(250);
+    /** How long batches keep the size that halving has found. */
+    private static final Duration HALVED_TIME = Duration.ofMinutes(1);
 
     private final Transport transport;
     private final Consumer<Duration> checkWithin;
-    private final Batching batching = new Batching();
-    private final Concurrency concurrency = new Concurrency();
-    private final Semaphore overdue = new Semaphore(MAX_OVERDUE);
-    /** Has at most one entry for each grant. */
-    private final Queue<Waiting> queue = new PriorityQueue<>();
-    private int requests;
-    private int locks;
-    /** The time that a request gets for its answer. It doubles with each silence, until a server decides. */
+    private final Backlog backlog = new Backlog(this::skip);
+    private final List<Renewal> overdue = new ArrayList<>();
+    /** Null while no batch is failing. */
+    private SmallRequests small;
+    private int batches;
+    private int halvedSize;
+    private Deadline halvedUntil = Deadline.now();
+    /** The time that a batch gets for its answer. It doubles with each silence, until a server decides. */
     private Duration silence = Attempts.FIRST_SILENCE;
-    /** The longest pause before a retry. It is zero unless the latest request has failed. */
+    /** The longest pause before a retry. It is zero unless the latest batch has failed. */
     private Duration pause = Duration.ZERO;
     private Deadline lastStart = Deadline.now();
+    /** Why the latest batch has failed, or null if it was answered. */
+    private Answer failure;
+    private boolean hasWarned;
     private volatile boolean hasConnections;
-    private volatile boolean isBehind;
-
-    private record Waiting(Deadline leaseEnd, Grant grant) implements Comparable<Waiting> {
-        @Override
-        public int compareTo(Waiting other) {
-            return Long.signum(leaseEnd.nanos() - other.leaseEnd.nanos());
-        }
-    }
 
     /** The consumer asks the {@link Keeper} for a check within a time. */
     Renewer(Transport transport, Consumer<Duration> checkWithin) {
@@ -57,51 +52,42 @@ final class Renewer {
         this.checkWithin = checkWithin;
     }
 
-    /** Queues those of the client's grants that are due or nearly due. */
+    /** Returns the pause that follows another failure. */
+    static Duration longer(Duration pause) {
+        return Deadline.min(Deadline.max(pause.plus(pause), Attempts.FIRST_PAUSE), LONGEST_PAUSE);
+    }
+
+    /** Queues those of the client's grants that are nearly due, if one is due, and those whose batches keep failing. */
     synchronized void add(Collection<Grant> grants) {
-        locks = grants.size();
-        double lead = batching.isOn() ? BATCH_LEAD : SINGLE_LEAD;
+        boolean isAnyDue = false;
         for (Grant grant : grants) {
-            boolean hasBegun = grant.lease.beginRenewal(lead);
+            isAnyDue |= grant.lease.untilRenewal().isZero();
+            boolean needsSmallRequest = grant.lease.beginSmallRequests();
+            if (needsSmallRequest) {
+                small = small == null ? new SmallRequests() : small;
+                small.backlog.add(grant);
+            }
+        }
+        if (!isAnyDue) {
+            return;
+        }
+        for (Grant grant : grants) {
+            boolean hasBegun = grant.lease.beginRenewal(LEAD);
             if (hasBegun) {
-                enqueue(grant);
+                backlog.add(grant);
             }
         }
     }
 
-    /** Starts requests for the queued grants. While requests fail, it starts only two in each pause. */
+    /** Starts requests for the queued grants. */
     synchronized void dispatch() {
-        startRequests();
-        isBehind = !queue.isEmpty() && !batching.isOn() && queue.element().grant().lease.isLate(MAX_LAG);
-    }
-
-    /** Reports whether single renewals don't keep up with the locks. Batches always do. */
-    boolean isBehind() {
-        return isBehind;
-    }
-
-    private void startRequests() {
-        while (!queue.isEmpty() && requests < concurrency.limit(locks, queue.size() + requests)) {
-            Deadline nextStart = lastStart.plus(Duration.ofNanos(pause.toNanos() / 2));
-            if (!nextStart.passed()) {
-                checkWithin.accept(nextStart.left());
-                return;
-            }
-            List<Grant> grants = take(batching.nextSize());
-            if (grants.isEmpty()) {
-                return;
-            }
-            Duration minTimeout = batching.isOn() ? Duration.ZERO : concurrency.slowTime().multipliedBy(2);
-            Renewal renewal = new Renewal(transport, grants, silence, minTimeout, !pause.isZero());
-            try {
-                Transport.THREADS.execute(() -> run(renewal));
-            } catch (OutOfMemoryError e) { // the system has no thread, so the keeper's next check tries again
-                grants.forEach(this::enqueue);
-                return;
-            }
-            requests++;
-            lastStart = Deadline.now();
-            hasConnections = true;
+        startBatches();
+        if (small != null && small.isOver()) {
+            small = null;
+            pause = Duration.ZERO;
+        }
+        if (small != null) {
+            startSmallRequests();
         }
     }
 
@@ -113,24 +99,65 @@ final class Renewer {
         }
     }
 
-    private void enqueue(Grant grant) {
-        queue.add(new Waiting(grant.lease.end(), grant));
-    }
-
-    /** Returns the most urgent grants, and forgets those that have ended. */
-    private List<Grant> take(int limit) {
-        List<Grant> grants = new ArrayList<>();
-        while (!queue.isEmpty() && grants.size() < limit) {
-            Grant grant = queue.remove().grant();
-            if (!grant.timeLeft().isZero()) {
-                grants.add(grant);
+    /** While batches fail, it starts only two in each pause. */
+    private void startBatches() {
+        while (batches < MAX_BATCHES && !backlog.isEmpty()) {
+            Deadline nextStart = lastStart.plus(Duration.ofNanos(pause.toNanos() / 2));
+            if (!nextStart.passed()) {
+                checkWithin.accept(nextStart.left());
+                return;
             }
+            boolean hasStarted = start(new Renewal(transport, backlog.take(batchSize()), silence, false));
+            if (!hasStarted) {
+                return;
+            }
+            batches++;
+            lastStart = Deadline.now();
         }
-        return grants;
     }
 
-    private synchronized void putBack(List<Grant> grants) {
-        grants.forEach(this::enqueue);
+    private void startSmallRequests() {
+        while (small.untilNext().isZero()) {
+            List<Grant> grants = small.backlog.take(Math.min(small.nextSize(), batchSize()));
+            boolean hasStarted = start(new Renewal(transport, grants, Attempts.FIRST_SILENCE, true));
+            if (!hasStarted) {
+                return;
+            }
+            small.noteStart();
+        }
+        checkWithin.accept(small.untilNext());
+    }
+
+    private int batchSize() {
+        return halvedUntil.passed() ? Batch.MAX_ENTRIES : halvedSize;
+    }
+
+    private boolean start(Renewal renewal) {
+        if (!renewal.isSmall && renewal.isBatch()) {
+            checkWithin.accept(renewal.planSmallRequests());
+        }
+        try {
+            Transport.THREADS.execute(() -> run(renewal));
+        } catch (OutOfMemoryError e) { // the system has no thread, so the keeper's next check tries again
+            renewal.grants().forEach(backlogOf(renewal)::add);
+            return false;
+        }
+        hasConnections = true;
+        return true;
+    }
+
+    private Backlog backlogOf(Renewal renewal) {
+        return renewal.isSmall ? small.backlog : backlog;
+    }
+
+    /** Takes note that a queued grant needs no batch any more. */
+    private void skip(Grant grant) {
+        grant.lease.endRenewal(Duration.ZERO);
+        checkWithin.accept(grant.lease.untilRenewal());
+    }
+
+    private synchronized void putBack(Renewal renewal, List<Grant> grants) {
+        grants.forEach(backlogOf(renewal)::add);
         dispatch();
     }
 
@@ -138,7 +165,7 @@ final class Renewer {
         try (renewal) {
             Answer answer = Answer.unknown("the renewal has failed in this process");
             try {
-                answer = renewal.send(this::putBack);
+                answer = renewal.send(surplus -> putBack(renewal, surplus));
             } finally {
                 finish(renewal, answer);
             }
@@ -152,19 +179,36 @@ final class Renewer {
 
     /** Waits for the answer to an overdue request, while its locks are sent again. */
     private void listen(Renewal renewal) throws InterruptedException {
-        boolean hasRoom = overdue.tryAcquire();
+        boolean hasRoom = admitOverdue(renewal);
         if (!hasRoom) {
             return;
         }
         try {
             renewal.awaitLateAnswer().ifPresent(answer -> noteLateAnswer(renewal, answer));
         } finally {
-            overdue.release();
+            forgetOverdue(renewal);
         }
     }
 
+    /** The newest copy makes room for the next one, because a slow server answers the oldest first. */
+    private synchronized boolean admitOverdue(Renewal renewal) {
+        long copies = 1 + overdue.stream().filter(renewal::isCopyOf).count();
+        boolean hasRoom = copies < MAX_COPIES && overdue.size() < MAX_OVERDUE;
+        if (hasRoom) {
+            overdue.add(renewal);
+        }
+        return hasRoom;
+    }
+
+    private synchronized void forgetOverdue(Renewal renewal) {
+        overdue.remove(renewal);
+    }
+
     private synchronized void noteLateAnswer(Renewal renewal, Answer answer) {
-        if (!answer.isNodeFailure()) {
+        if (answer.isDecision()) {
+            silence = Attempts.FIRST_SILENCE;
+        }
+        if (!renewal.isSmall && !answer.isNodeFailure()) {
             learn(renewal, answer);
         }
         checkWithin.accept(renewal.untilEvent());
@@ -172,39 +216,74 @@ final class Renewer {
     }
 
     private synchronized void finish(Renewal renewal, Answer answer) {
-        requests--;
+        if (answer.isDecision()) {
+            silence = Attempts.FIRST_SILENCE;
+        }
+        if (renewal.isSmall) {
+            finishSmallRequest(renewal, answer);
+        } else {
+            finishBatch(renewal, answer);
+        }
+        checkWithin.accept(renewal.untilEvent());
+        dispatch();
+    }
+
+    private void finishSmallRequest(Renewal renewal, Answer answer) {
+        Renewal.Result result = renewal.resultOf(answer);
+        List<Grant> left = renewal.unrenewed();
+        // The lock itself may be what a server or a filter rejects, and it must not take all turns.
+        boolean mayBeAtFault = !renewal.isBatch() && answer.status() != 0 && !answer.is("no_leader");
+        left.forEach(mayBeAtFault ? small.backlog::addLast : small.backlog::add);
+        small.noteEnd(renewal.grants().size(), result, left.isEmpty());
+        if (result == Renewal.Result.ANSWERED) {
+            warnOnce();
+        }
+    }
+
+    private void finishBatch(Renewal renewal, Answer answer) {
+        batches--;
         learn(renewal, answer);
-        if (answer.is(Answer.BATCH_REFUSED)) {
-            putBack(renewal.grants());
+        if (renewal.isTooLarge(answer)) {
+            renewal.grants().forEach(backlog::add);
             return;
+        }
+        boolean isFullSuccess = renewal.isBatch() && renewal.isFirstAttempt && failure == null;
+        if (isFullSuccess && small == null && halvedUntil.passed()) {
+            hasWarned = false;
         }
 
         // If the request has worked, only a lock that was rejected needs a retry.
         Duration untilRetry = pause.isZero() ? Attempts.URGENT : Attempts.withJitter(pause);
         renewal.grants().forEach(grant -> grant.lease.endRenewal(untilRetry));
-        checkWithin.accept(renewal.untilEvent());
-        dispatch();
     }
 
+    /** Learns from the answer to a batch or a lone renewal, or from its silence. */
     private void learn(Renewal renewal, Answer answer) {
         if (renewal.grants().isEmpty()) { // all had ended, so nothing was sent
             return;
         }
+        Renewal.Result result = renewal.resultOf(answer);
+        failure = result == Renewal.Result.ANSWERED ? null : answer;
+        if (renewal.isTooLarge(answer)) {
+            halvedSize = Math.min(batchSize(), (renewal.grants().size() + 1) / 2);
+            halvedUntil = Deadline.after(HALVED_TIME);
+            warnOnce();
+            return;
+        }
         if (renewal.isBatch()) {
-            batching.noteBatch(answer, renewal.began(), renewal.wasWritten());
-        } else {
-            batching.noteSingle(answer, renewal.began());
+            renewal.noteInLeases(result);
         }
-
         if (answer.kind() == Answer.Kind.SILENCE) {
-            silence = Deadline.max(silence, Attempts.doubled(renewal.silence()));
-        } else if (answer.isDecision()) {
-            silence = Attempts.FIRST_SILENCE;
+            silence = Deadline.max(silence, Attempts.doubled(renewal.silence));
         }
-        if (answer.is(Answer.OK)) {
-            concurrency.noteAnswer(answer.sent().elapsed(), renewal.grants().get(0).hold.terms.lease());
+        pause = failure == null ? Duration.ZERO : longer(pause);
+    }
+
+    private void warnOnce() {
+        if (!hasWarned) {
+            hasWarned = true;
+            Transport.warnLater("renewing locks in smaller requests, because a batch has failed; if this repeats, "
+                    + "check that your proxy accepts bodies of 512 KiB: " + (failure == null ? "no answer" : failure));
         }
-        Duration longer = Deadline.min(Deadline.max(pause.plus(pause), Attempts.FIRST_PAUSE), Attempts.URGENT);
-        pause = answer.isTemporary() ? longer : Duration.ZERO;
     }
 }

@@ -11,9 +11,7 @@ import com.google.gson.JsonObject;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -95,17 +93,6 @@ class BurstTest {
             lock.check();
         }
         assertThat(server.isHeld("k")).isFalse();
-    }
-
-    @Test
-    void acquiresPassOneByOneWhileTheRenewalsAreBehind() throws Exception {
-        Throttle throttle = new Throttle(() -> true);
-        Deadline began = Deadline.now();
-        Callable<Boolean> caller = () -> throttle.enter(Server.TIMEOUT);
-        for (Future<Boolean> result : Transport.THREADS.invokeAll(Collections.nCopies(3, caller))) {
-            assertThat(result.get()).isTrue();
-        }
-        assertThat(began.elapsed()).isGreaterThanOrEqualTo(ofMillis(300));
     }
 
     @Test

@@ -36,7 +36,7 @@ class LeaseTest {
 
     @Test
     void silenceAfterARefusedBatchIsTheReportedFailure() {
-        lease.count(Answer.batchRefused(), at(80));
+        lease.count(Answer.parse(Endpoint.RENEW_BATCH, 413, "", at(80)), at(80));
         lease.count(Answer.unknown("no answer in time"), at(81));
         assertThat(lease.whyExpired(null)).contains("no answer in time");
     }
@@ -78,9 +78,31 @@ class LeaseTest {
 
     @Test
     void retryBeginsAlthoughTheLeaseHadJoinedItsBatchEarly() {
-        fail(1, 503, "no_leader");
+        fail(70, 503, "no_leader");
         lease.endRenewal(ZERO);
         assertThat(lease.beginRenewal(0)).isTrue();
+    }
+
+    @Test
+    void failureOfACopyNeedsNoRetryIfAnotherHasRenewedTheLockMeanwhile() {
+        Lease renewedMeanwhile = new Lease(TERMS, confirmation(-10));
+        renewedMeanwhile.count(Answer.unknown("no answer in time"), at(-5));
+        assertThat(renewedMeanwhile.hasFailed()).isFalse();
+    }
+
+    @Test
+    void smallRequestsBeginAfterTwoFailedBatchesAndEndWithAConfirmation() {
+        for (Renewal.Result result : Renewal.Result.values()) {
+            lease.countBatch(result, at(80));
+        }
+        assertThat(lease.beginSmallRequests()).isFalse();
+        lease.countBatch(Renewal.Result.FAILED, at(81));
+        assertThat(lease.beginSmallRequests()).isTrue();
+        assertThat(lease.beginSmallRequests()).as("twice").isFalse();
+
+        lease.count(confirmation(82), at(82));
+        lease.countBatch(Renewal.Result.FAILED, at(160));
+        assertThat(lease.beginSmallRequests()).isFalse();
     }
 
     @Test

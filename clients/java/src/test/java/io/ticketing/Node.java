@@ -15,6 +15,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 final class Node implements Endpoint {
     /** Faults by operation. */
     final Map<String, Fault> faults = new ConcurrentHashMap<>();
+    /** A wait for an answer ends after this time, as if its deadline had come. */
+    volatile Duration patience = Deadline.FOREVER;
 
     private final FakeServer server;
     private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
@@ -83,6 +85,21 @@ final class Node implements Endpoint {
         Request request = new Request(operation, json, diagnosis, sent, pass);
         Optional<Fault> fault = Optional.ofNullable(faults.get(operation));
         requests.add(request);
-        return Exchange.inThread(fault.isEmpty() ? pass : () -> fault.get().answer(request));
+        Exchange exchange = Exchange.inThread(fault.isEmpty() ? pass : () -> fault.get().answer(request));
+        return fault.isEmpty() ? exchange : impatient(exchange);
+    }
+
+    private Exchange impatient(Exchange exchange) {
+        return new Exchange() {
+            @Override
+            public Optional<Answer> await(Deadline end) throws InterruptedException {
+                return exchange.await(Deadline.earlier(end, Deadline.after(patience)));
+            }
+
+            @Override
+            public void close() {
+                exchange.close();
+            }
+        };
     }
 }

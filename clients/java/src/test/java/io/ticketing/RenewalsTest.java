@@ -25,6 +25,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -121,11 +123,11 @@ class RenewalsTest {
         Scope scope = Span.wrap(SpanContext.create(trace, "b7ad6b7169203331", TraceFlags.getSampled(), state))
                 .makeCurrent();
         try (scope) {
-            hold(Batching.MAX_LOCKS);
+            hold(Batch.MAX_ENTRIES);
         }
         assertAllAreRenewed();
         assertThat(node.got(RENEW_BATCH)).hasSizeGreaterThan(1)
-                .allMatch(batch -> batch.json().getBytes(UTF_8).length <= Batching.MAX_BYTES);
+                .allMatch(batch -> batch.json().getBytes(UTF_8).length <= Batch.MAX_BYTES);
         assertThat(node.got(RENEW_BATCH).get(0).entries().get(0).toString())
                 .contains("\"lease\":\"240000ms\"", "\"source\":", "\"traceparent\":\"00-" + trace, "\"tracestate\":");
     }
@@ -158,27 +160,96 @@ class RenewalsTest {
         assertThat(node.got("renew")).flatMap(Node.Request::keys).containsOnly("k2");
     }
 
+    /** Returns the sizes of the batches so far. */
+    private List<Integer> batchSizes() {
+        return node.got(RENEW_BATCH).stream().map(batch -> batch.keys().size()).toList();
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             400 | {"code": "invalid"}
-            413 | {"code": "too_large"}
             403 | <html>
             200 | {"results": [{"valid_ms": 240000}]}
-            502 | <html>
+            500 | <html>
             """)
-    void locksGoSinglyIfOnlyBatchesFail(int status, String body) throws Throwable {
-        node.faults.put(RENEW_BATCH, request -> request.respond(status, body));
+    void locksGoInSmallRequestsIfOnlyLargeOnesFail(int status, String body) throws Throwable {
+        node.faults.put(RENEW_BATCH,
+                request -> request.keys().size() > 16 ? request.respond(status, body) : request.pass().call());
         hold(200);
+        locks.transport.noteLateness(Server.TIMEOUT);
         assertAllAreRenewed();
-        assertThat(node.got(RENEW_BATCH)).hasSizeLessThan(50);
-        assertThat(node.got("renew")).hasSizeGreaterThanOrEqualTo(held.size());
+        assertThat(batchSizes()).startsWith(200, 200).contains(4, 16);
+        assertThat(node.got("renew").get(0).keys()).as("the most urgent").containsExactly("k0");
+
+        node.faults.clear();
+        node.forgetRequests();
+        assertAllAreRenewed();
+        assertThat(batchSizes()).as("batches are still on").anyMatch(size -> size > 16);
     }
 
     @Test
-    void proxyThatSwallowsBatchesCostsNoLock() throws Throwable {
-        node.faults.put(RENEW_BATCH, Node::freeze);
-        hold(20);
+    void batchThatIsTooLargeIsHalvedWithOneWarning() throws Throwable {
+        Checks.recordLog();
+        String warning = node + ": status 413";
+        node.faults.put(RENEW_BATCH,
+                request -> request.keys().size() > 30 ? request.respond(413, "<html>") : request.pass().call());
+        hold(100);
+        locks.transport.noteLateness(Server.TIMEOUT);
         assertAllAreRenewed();
+        assertThat(batchSizes()).startsWith(100, 50).containsOnly(100, 50, 25);
+
+        node.forgetRequests();
+        assertAllAreRenewed();
+        assertThat(batchSizes()).containsOnly(25);
+        Server.await(() -> !Checks.logged(warning).isEmpty());
+        assertThat(Checks.logged(warning)).singleElement().asString().contains("smaller requests");
+    }
+
+    @Test
+    void electionCausesNoSmallRequests() throws Throwable {
+        node.faults.put(RENEW_BATCH,
+                request -> node.got(RENEW_BATCH).size() < 5 ? Node.lackLeader(request) : request.pass().call());
+        hold(20);
+        locks.transport.noteLateness(Server.TIMEOUT);
+        assertAllAreRenewed();
+        assertThat(batchSizes()).containsOnly(20);
+        assertThat(node.got("renew")).isEmpty();
+    }
+
+    @Test
+    void smallRequestsBeginWhenABatchHasHadNoAnswerForAFifthOfItsLease() throws Throwable {
+        node.faults.put(RENEW_BATCH, Node::freeze);
+        held.add(locks.request("a").lease(LONG_LEASE).hold());
+        held.add(locks.request("b").lease(LONG_LEASE.minusSeconds(40)).hold());
+        locks.transport.noteLateness(Server.TIMEOUT);
+        Deadline began = renewAll();
+        Server.await(() -> !node.got(RENEW_BATCH).isEmpty());
+        Lease lease = held.get(0).hold.grant("a").lease;
+        assertThat(lease.untilRequest()).isBetween(ofSeconds(30), ofSeconds(40));
+
+        lease.planSmallRequests(Deadline.now());
+        locks.keeper.checkWithin(ZERO);
+        Server.await(() -> !lease.awaits(began));
+    }
+
+    @Test
+    void batchHasThreeCopiesAtMostAndTheOldestStillCounts() throws Throwable {
+        var open = new AtomicInteger();
+        node.faults.put(RENEW_BATCH, request -> {
+            open.incrementAndGet();
+            try {
+                return request == node.got(RENEW_BATCH).get(0) ? passAfterThaw(request) : Node.freeze(request);
+            } finally {
+                open.decrementAndGet();
+            }
+        });
+        node.patience = ofMillis(10);
+        hold(2);
+        Deadline began = renewAll();
+        Server.await(() -> node.got(RENEW_BATCH).size() > Renewer.MAX_COPIES + 1);
+        Server.await(() -> open.get() <= Renewer.MAX_COPIES);
+        thaw.countDown();
+        awaitRenewals(began);
     }
 
     @Test
@@ -192,70 +263,23 @@ class RenewalsTest {
     }
 
     @Test
-    void singleRenewalsAreLimitedAndTheLeaseThatEndsFirstGoesFirst() throws Throwable {
-        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
-        node.faults.put("renew", this::passAfterThaw);
-        hold(4 * Concurrency.USUAL_REQUESTS);
-        held.add(locks.request("short").lease(ofSeconds(200)).hold());
+    void eachAnsweredSmallRequestAllowsOneMoreAtOnce() throws Throwable {
+        var answers = new Semaphore(2);
+        node.onRenewal(request -> {
+            if (request.keys().size() > 16) {
+                return request.respond(500, "<html>");
+            }
+            answers.acquire();
+            return request.pass().call();
+        });
+        hold(200);
         locks.transport.noteLateness(Server.TIMEOUT);
         Deadline began = renewAll();
-        Server.await(() -> node.got("renew").size() >= Concurrency.USUAL_REQUESTS);
-        assertThat(node.got("renew")).flatMap(Node.Request::keys).hasSize(Concurrency.USUAL_REQUESTS).contains("short");
-        thaw.countDown();
+        LongSupplier small = () -> node.got("renew").size() + batchSizes().stream().filter(size -> size <= 16).count();
+        Server.await(() -> small.getAsLong() >= 2 + 3);
+        assertThat(small.getAsLong()).isEqualTo(2 + 3);
+        answers.release(held.size());
         awaitRenewals(began);
-    }
-
-    @Test
-    void limitOfSingleRenewalsGrowsForThousandsOfLocks() {
-        assertThat(Stream.of(2000, 8000, 100_000).map(count -> new Concurrency().limit(count, count)))
-                .containsExactly(64, 250, 1024);
-    }
-
-    @Test
-    void limitOfSingleRenewalsIsLiftedOnlyWhileAllAnswersAreSlow() {
-        Concurrency concurrency = new Concurrency();
-        for (int i = 0; i < Concurrency.SAMPLES; i++) {
-            assertThat(concurrency.limit(1000, 400)).isEqualTo(64);
-            concurrency.noteAnswer(ofSeconds(2), ofSeconds(15));
-        }
-        assertThat(concurrency.limit(1000, 400)).isEqualTo(800);
-        assertThat(concurrency.limit(1000, 1000)).isEqualTo(1024);
-
-        concurrency.noteAnswer(ofMillis(100), ofSeconds(15));
-        assertThat(concurrency.limit(1000, 1000)).isEqualTo(64);
-    }
-
-    @Test
-    void slowOldServerGetsMoreThanTheUsualRequests() throws Throwable {
-        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
-        var firstAnswers = new Semaphore(Concurrency.USUAL_REQUESTS);
-        node.faults.put("renew", request -> {
-            boolean answersNow = firstAnswers.tryAcquire();
-            Deadline longAgo = request.sent().plus(ofSeconds(-5));
-            return answersNow ? Answer.parse("renew", 200, "{\"valid_ms\": 240000}", longAgo) : passAfterThaw(request);
-        });
-        hold(4 * Concurrency.USUAL_REQUESTS);
-        locks.transport.noteLateness(Server.TIMEOUT);
-        renewAll();
-        Server.await(() -> node.got("renew").size() >= held.size());
-    }
-
-    @Test
-    void acquiresGiveWayOnlyWhileSingleRenewalsAreBehind() throws Throwable {
-        node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
-        node.faults.put("renew", this::passAfterThaw);
-        hold(Concurrency.USUAL_REQUESTS);
-        locks.transport.noteLateness(Server.TIMEOUT);
-        renewAll();
-        Server.await(() -> node.got("renew").size() >= Concurrency.USUAL_REQUESTS);
-        assertThat(locks.keeper.renewer.isBehind()).isFalse();
-
-        Lock late = locks.request("late").lease(ofSeconds(6)).hold();
-        Server.await(locks.keeper.renewer::isBehind);
-        assertThat(locks.throttle.notSent().message()).contains("upgrade the server");
-        thaw.countDown();
-        Server.await(() -> !locks.keeper.renewer.isBehind());
-        late.hold.abandon();
     }
 
     @Test
@@ -303,7 +327,7 @@ class RenewalsTest {
         node.faults.put(RENEW_BATCH, request -> request.reject(400, "invalid"));
         node.faults.put("renew", request -> request.keys().contains("k0") ? request.reject(409, code)
                 : request.pass().call());
-        hold(2 * Concurrency.USUAL_REQUESTS);
+        hold(100);
         Deadline began = renewAll();
         Lock failing = held.remove(0);
         awaitRenewals(began);

@@ -98,9 +98,8 @@ class SlowNodesTest {
 
     @Test
     void renewalLeavesAFrozenNodeInTimeAlsoAfterLateAnswers() throws Exception {
-        assertThat(firstTimeoutOfARenewal(ZERO, ZERO)).isLessThanOrEqualTo(ofSeconds(1));
-        assertThat(firstTimeoutOfARenewal(ofSeconds(5), ZERO)).isLessThanOrEqualTo(Duration.ofMillis(3250));
-        assertThat(firstTimeoutOfARenewal(ZERO, ofSeconds(10))).isLessThanOrEqualTo(Duration.ofMillis(4500));
+        assertThat(firstTimeoutOfARenewal(ZERO)).isLessThanOrEqualTo(ofSeconds(1));
+        assertThat(firstTimeoutOfARenewal(ofSeconds(5))).isLessThanOrEqualTo(Duration.ofMillis(3250));
     }
 
     @Test
@@ -166,7 +165,7 @@ class SlowNodesTest {
     }
 
     /** The lease has nine seconds left. */
-    private static Duration firstTimeoutOfARenewal(Duration lateness, Duration minTimeout) throws InterruptedException {
+    private static Duration firstTimeoutOfARenewal(Duration lateness) throws InterruptedException {
         List<Duration> timeouts = new CopyOnWriteArrayList<>();
         FakeServer server = new FakeServer();
         Endpoint frozen = (operation, json, trace, required) -> operation.equals("renew")
@@ -174,7 +173,7 @@ class SlowNodesTest {
         Locks locks = Locks.builder().build(List.of(frozen));
         Hold hold = locks.request("k").lease(ofSeconds(9)).hold().hold;
         locks.transport.noteLateness(lateness);
-        try (var renewal = new Renewal(locks.transport, hold.grants(), Attempts.FIRST_SILENCE, minTimeout, false)) {
+        try (var renewal = new Renewal(locks.transport, hold.grants(), Attempts.FIRST_SILENCE, false)) {
             renewal.send(surplus -> { });
         }
         hold.abandon();

@@ -1,0 +1,66 @@
+package io.ticketing;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.Consumer;
+
+/**
+ * Grants that wait for a request of the {@link Renewer}. The lease that ends first goes first. A grant drops out when
+ * it ends, or when another request renews it. Its user adds each grant only once, and provides the mutual exclusion.
+ */
+final class Backlog {
+    private final Queue<Waiting> queue = new PriorityQueue<>();
+    private final Consumer<Grant> onRenewed;
+    private long lastRank;
+
+    /** The rank is zero unless the grant was put behind the others. */
+    private record Waiting(long rank, Deadline leaseEnd, Grant grant) implements Comparable<Waiting> {
+        @Override
+        public int compareTo(Waiting other) {
+            return Long.signum(rank == other.rank ? leaseEnd.nanos() - other.leaseEnd.nanos() : rank - other.rank);
+        }
+    }
+
+    /** The consumer gets the grants that drop out because they were renewed. */
+    Backlog(Consumer<Grant> onRenewed) {
+        this.onRenewed = onRenewed;
+    }
+
+    void add(Grant grant) {
+        queue.add(new Waiting(0, grant.lease.end(), grant));
+    }
+
+    /** Adds a grant behind all others, however urgent it is. */
+    void addLast(Grant grant) {
+        lastRank++;
+        queue.add(new Waiting(lastRank, grant.lease.end(), grant));
+    }
+
+    /** Reports whether no grant needs a request. */
+    boolean isEmpty() {
+        while (!queue.isEmpty()) {
+            Waiting first = queue.element();
+            boolean hasEnded = first.grant().timeLeft().isZero();
+            boolean isRenewed = first.grant().lease.end().nanos() != first.leaseEnd().nanos();
+            if (!hasEnded && !isRenewed) {
+                return false;
+            }
+            queue.remove();
+            if (!hasEnded) {
+                onRenewed.accept(first.grant());
+            }
+        }
+        return true;
+    }
+
+    /** Removes the most urgent grants, and returns them. */
+    List<Grant> take(int limit) {
+        List<Grant> grants = new ArrayList<>();
+        while (grants.size() < limit && !isEmpty()) {
+            grants.add(queue.remove().grant());
+        }
+        return grants;
+    }
+}
