@@ -425,12 +425,13 @@ func (s *StableStore) Set(key, value []byte) error {
 	return nil
 }
 
-// votingStore is a StableStore that stores a vote in one write, like the real one.
+// votingStore is a StableStore that stores a term and a vote in one write, like the real one.
 type votingStore struct{ *StableStore }
 
-// SetVote stores both parts of a vote or neither. Like Set, it returns no error after a crash.
+// SetVote stores a term and the vote in it, or nothing. Like Set, it returns no error after a crash.
 func (s votingStore) SetVote(term uint64, candidate []byte) error {
 	_ = s.disk.write(s.run, &write{kind: valueWrite, do: func() error {
+		s.disk.values["CurrentTerm"] = fmt.Appendf(nil, "%d", term)
 		s.disk.values["LastVoteTerm"] = fmt.Appendf(nil, "%d", term)
 		s.disk.values["LastVoteCand"] = bytes.Clone(candidate)
 		return nil

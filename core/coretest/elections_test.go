@@ -14,7 +14,7 @@ const (
 	// slowestSync is the slowest disk with which a majority must elect a leader.
 	slowestSync = 2 * time.Second
 	// voteSyncs is how many syncs a vote costs each node.
-	voteSyncs = 6
+	voteSyncs = 3
 	// stopTime is how long a stopping leader may wait for the others.
 	stopTime = 10 * time.Second
 )
@@ -27,6 +27,16 @@ func lagBehind(n *Node, sync time.Duration, lockOnce func() time.Duration) {
 	n.Disk.Slow(sync)
 	lockOnce()
 	lockOnce()
+}
+
+// awaitTermAfter waits until a node has stored a later term.
+func awaitTermAfter(t *testing.T, c *Cluster, n *Node, term uint64) {
+	t.Helper()
+	for start := time.Now(); n.Replica().Status().Term <= term; c.Run(10 * time.Millisecond) {
+		if time.Since(start) > time.Minute {
+			t.Fatal("no election")
+		}
+	}
 }
 
 // stopGracefully stops a node as SIGTERM does, and returns how long that took.
@@ -46,7 +56,8 @@ func TestOneElectionIsEnoughWithASlowVoter(t *testing.T) {
 			lagBehind(slow, sync, lockOnce)
 			leader.stop()
 
-			c.Run(voteSyncs * sync)
+			awaitTermAfter(t, c, fast, term)
+			c.Run(voteSyncs*sync - 100*time.Millisecond)
 			for _, n := range []*Node{slow, fast} {
 				st := n.Replica().Status()
 				if got := st.Reason; st.ReasonCode != replica.ReasonSlowElection || !strings.HasSuffix(got, " on "+slow.Name) {
@@ -225,6 +236,42 @@ func TestAStoppingLeaderStaysNoLongerThanItHelps(t *testing.T) {
 			s.harm(c, follower)
 			if took := stopGracefully(t, leader); took > s.limit {
 				t.Errorf("a follower %s: the leader stayed for %v, want at most %v", name, took, s.limit)
+			}
+		})
+	}
+}
+
+// A holder with the default lease has 9.25 seconds left at worst, and its renewal takes one more sync.
+func TestAFailoverWithOneSlowFollowerLeavesTimeForARenewal(t *testing.T) {
+	const sync = time.Second
+	for name, s := range map[string]struct {
+		slowWins bool
+		limit    time.Duration // from the start of the election
+	}{
+		"the fast node wins": {false, voteSyncs*sync + sync},  // the missed entries, the no-op and the epoch share a sync
+		"the slow node wins": {true, voteSyncs*sync + 2*sync}, // it stores the no-op, and then the epoch
+	} {
+		withLocker(t, defaults(3), func(t *testing.T, c *Cluster, lockOnce func() time.Duration) {
+			leader, slow, winner := roles(c)
+			term := leader.Replica().Status().Term
+			lockOnce()
+			c.Run(time.Second)
+			if s.slowWins {
+				winner = slow
+				slow.Disk.Slow(sync)
+			} else {
+				lagBehind(slow, sync, lockOnce)
+			}
+			leader.Crash()
+			if s.slowWins {
+				c.Network.Elect(slow.raftAddr())
+			} else {
+				awaitTermAfter(t, c, winner, term)
+			}
+
+			const slack = 200 * time.Millisecond
+			if c.AwaitOther(leader, s.limit+slack) != winner {
+				t.Errorf("%s: after %v, it has %+v", name, s.limit+slack, winner.Replica().Status())
 			}
 		})
 	}

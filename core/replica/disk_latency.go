@@ -12,7 +12,7 @@ const (
 	// member's round trip and write. The member must take less than fastMember.
 	slowWrite  = 100 * time.Millisecond
 	slowFactor = 4
-	// fastMember keeps a hand-over, which costs about 19 syncs of the members, below three seconds. A much longer one would
+	// fastMember keeps a hand-over, which costs about eight syncs of the members, near one second. A much longer one would
 	// end locks whose renewals the slow leader has already delayed.
 	fastMember = 150 * time.Millisecond
 	// A streak lasts while it has lossesPerWin lost entries for each other one.

@@ -102,6 +102,7 @@ type stableStore struct {
 	measure   func(write func() error) error // calls write
 	onError   func(error)
 	enterTerm func(term uint64, write func() error) error // calls write
+	hasTerm   func(term uint64) bool                      // whether that is the stored term
 }
 
 // Set stores a value.
@@ -112,15 +113,23 @@ func (s stableStore) Set(key, value []byte) error {
 // SetUint64 stores a number.
 func (s stableStore) SetUint64(key []byte, value uint64) error {
 	write := func() error { return s.StableStore.SetUint64(key, value) }
-	if bytes.Equal(key, raftTermKey) {
-		return s.enterTerm(value, func() error { return s.retry(write) })
+	if !bytes.Equal(key, raftTermKey) {
+		return s.retry(write)
 	}
-	return s.retry(write)
+	return s.enterTerm(value, func() error {
+		// Raft stores its term again when a candidate hears from the leader. On a slow disk, that leader would step down
+		// before it gets its answer.
+		if s.hasTerm(value) {
+			return nil
+		}
+		return s.retry(write)
+	})
 }
 
 // SetVote implements raftfix.VoteSetter.
 func (s stableStore) SetVote(term uint64, candidate []byte) error {
-	return s.retry(func() error { return raftfix.SetVote(s.StableStore, term, candidate) })
+	write := func() error { return raftfix.SetVote(s.StableStore, term, candidate) }
+	return s.enterTerm(term, func() error { return s.retry(write) })
 }
 
 func (s stableStore) retry(write func() error) error {

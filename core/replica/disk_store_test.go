@@ -22,8 +22,8 @@ func (s *site) transactions(i int) uint64 {
 	return binary.LittleEndian.Uint64(mark[offset:])
 }
 
-// The timeouts of an election depend on that number. The store's tests count the syncs of each write.
-func TestAnElectionCostsEachNodeTwoWrites(t *testing.T) {
+// The store's tests count the syncs of each write.
+func TestAnElectionCostsEachNodeOneWrite(t *testing.T) {
 	oneSegment := func(o *Options) { o.segmentSize = 1 << 16 }
 	onSite(t, 3, func(s *site) {
 		leader, next, third := s.roles()
@@ -33,8 +33,8 @@ func TestAnElectionCostsEachNodeTwoWrites(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		for i := range before {
-			if got := s.transactions(i) - before[i]; got != voteWrites {
-				s.t.Errorf("node %s: got %d writes, want %d", s.options[i].NodeID, got, voteWrites)
+			if got := s.transactions(i) - before[i]; got != 1 {
+				s.t.Errorf("node %s: got %d writes, want 1", s.options[i].NodeID, got)
 			}
 		}
 	}, oneSegment)

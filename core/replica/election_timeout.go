@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// voteWrites is how often a node writes for one vote: first the term, and then the vote itself.
+	// voteWrites is how often a node writes for one vote at most. Usually the term and the vote share one write.
 	voteWrites = 2
 	// syncsPerVoteWrite is how many syncs each of those writes takes.
 	syncsPerVoteWrite = 3
-	// voteTimeout is how long a candidate repeats its request to one voter. A vote takes 12 seconds at two seconds per sync.
+	// voteTimeout is how long a candidate repeats its request to one voter. A vote takes up to 12 seconds at two seconds per sync.
 	voteTimeout = 30 * time.Second
 	// maxElectionTimeout has room for the candidate's own vote, and then for those of the others.
 	maxElectionTimeout = 2 * voteTimeout
@@ -67,7 +67,7 @@ func (p *pace) electionTimeout(configured time.Duration) time.Duration {
 		return max(configured, maxElectionTimeout)
 	}
 	// The vote is split. Waiting for the remaining voters pays only while it's faster than another election.
-	return max(configured, min(2*voteWrites*p.write, voteTimeout))
+	return max(configured, min(2*p.write, voteTimeout))
 }
 
 // transferTimeout returns how long each step of a leadership transfer may take, judging by this node's own election.

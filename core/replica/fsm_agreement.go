@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
@@ -124,18 +126,16 @@ func (ri *raftInstance) confirmState() error {
 	if len(voters) == 0 {
 		return nil
 	}
-	index := ri.fsm.checkpoint().Index
-	if err := ri.barrier(); err != nil { // tells the followers that the entry is committed
-		return err
-	}
+	own := ri.fsm.checkpoint()
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	ctx, cancel := context.WithTimeout(ri.r.ctx, askTimeout)
 	defer cancel()
 	confirmed := make(chan struct{}, len(voters))
 	for _, m := range voters {
+		ri.wg.Go(func() { ri.raft.AnnounceCommit(raft.ServerID(m.ID), raft.ServerAddress(m.Raft), own.Index, own.Term) })
 		wg.Go(func() {
-			if ri.confirms(ctx, m, index) {
+			if ri.confirms(ctx, m, own.Index) {
 				confirmed <- struct{}{}
 			}
 		})
@@ -149,7 +149,7 @@ func (ri *raftInstance) confirmState() error {
 				return errLeadershipChanged
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("%w at index %d", errUnconfirmed, index)
+			return fmt.Errorf("%w at index %d", errUnconfirmed, own.Index)
 		case <-ri.stop:
 			return errStopped
 		}

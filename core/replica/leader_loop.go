@@ -79,29 +79,27 @@ func (ri *raftInstance) forward(notify <-chan bool) {
 	}
 }
 
-// enterTerm ends the leadership, and calls write, which stores a term. Raft itself reports the loss only after it has
+// enterTerm ends the leadership, and calls write, which stores a term or a vote. Raft itself reports the loss only after it has
 // stored the term, and the vote or entries that came with it. On a slow disk, the next leader serves by then, and
 // clients would choose between two. Like every write of a leader, this last one ends the raft instance if it hangs.
 //
-// Invariant: raft's main loop writes a term only while it doesn't lead, and reports an election only after that write.
-// No other goroutine of raft writes one, because raftfix passes heartbeats to that loop. So this never ends a leadership
+// Invariant: raft's main loop writes those only while it doesn't lead, and reports an election only after that write.
+// No other goroutine of raft writes them, because raftfix passes heartbeats to that loop. So this never ends a leadership
 // that raft still has.
 func (ri *raftInstance) enterTerm(term uint64, write func() error) error {
 	wasLeader, _ := ri.leadership.get()
 	ri.enteredTerm.Store(term)
 	ri.leadership.set(false)
-
-	// Raft stores its term again when a candidate hears from the leader. On a slow disk, that leader would step down before
-	// it gets its answer.
-	isStored := ri.started() && ri.raft.CurrentTerm() == term
-	if isStored {
-		return nil
-	}
 	if wasLeader {
 		stalled := time.AfterFunc(termTimeout, func() { ri.fail(errStalled) })
 		defer stalled.Stop()
 	}
 	return write()
+}
+
+// hasTerm reports whether raft is in a term, which it has then stored.
+func (ri *raftInstance) hasTerm(term uint64) bool {
+	return ri.started() && ri.raft.CurrentTerm() == term
 }
 
 // lead is the leading loop of a raft instance. It updates the service's serving state when
@@ -172,9 +170,7 @@ func (ri *raftInstance) whyNotLeader(term uint64) string {
 	return "lost contact with the majority of the voters"
 }
 
-// begin makes this node serve in a new epoch. First it applies everything that was
-// committed before, then the entry that starts the epoch. It fails if the leadership
-// has changed since change.
+// begin makes this node serve in a new epoch. It fails if the leadership has changed since change.
 func (ri *raftInstance) begin(change uint64) error {
 	select {
 	case <-ri.looked:
@@ -184,10 +180,7 @@ func (ri *raftInstance) begin(change uint64) error {
 	if err := ri.yieldToLaterMember(); err != nil {
 		return err
 	}
-	if err := ri.barrier(); err != nil {
-		return err
-	}
-	epoch, err := ri.beginEpoch()
+	epoch, err := ri.catchUpAndBeginEpoch()
 	if err != nil {
 		return err
 	}
@@ -249,6 +242,39 @@ func (ri *raftInstance) barrier() error {
 	return nil
 }
 
+// catchUpAndBeginEpoch applies everything that was committed before, and starts an epoch.
+//
+// The commands in the epoch's entry depend on the earlier entries, so it follows a barrier. But an ordinary failover
+// needs no commands, and saves a sync by using an empty entry of an epoch as that barrier.
+func (ri *raftInstance) catchUpAndBeginEpoch() (uint64, error) {
+	term := ri.raft.CurrentTerm()
+	isFirstAttempt := term != ri.begunTerm
+	ri.begunTerm = term
+	hasFollowed := ri.fsm.applied.Load() > 0 // otherwise the whole log must be replayed first
+	if !isFirstAttempt || !hasFollowed || ri.epochNeedsCommands() {
+		if err := ri.barrier(); err != nil {
+			return 0, err
+		}
+		return ri.beginEpoch()
+	}
+
+	start := time.Now()
+	epoch, err := ri.applyEpoch(ri.epochEntry())
+	isLate := time.Since(start) >= outcomeTimeout // that wait must not count against the leases
+	if err == nil && (isLate || ri.epochNeedsCommands()) {
+		return ri.beginEpoch()
+	}
+	return epoch, err
+}
+
+// epochNeedsCommands reports whether beginEpoch may add commands to its entry, judging by the entries applied so far.
+func (ri *raftInstance) epochNeedsCommands() bool {
+	var lacksMembers bool
+	ri.r.view(func(m *lock.Machine) { lacksMembers = len(ri.missingMembers(m)) > 0 })
+	isFirst := ri.r.Status().Epoch == 0
+	return isFirst || lacksMembers || len(ri.r.recoveredLife()) > 0 || ri.owesMovedLife()
+}
+
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
 func (ri *raftInstance) beginEpoch() (uint64, error) {
@@ -263,6 +289,11 @@ func (ri *raftInstance) beginEpoch() (uint64, error) {
 	ri.absentFounder.Store(nil)
 	e := ri.epochEntry(slices.Concat(level, ri.firstEpochRecovery(level), ri.r.recoveredLife(), ri.movedLife())...)
 	ri.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, ri.missingMembers(m)...) })
+	return ri.applyEpoch(e)
+}
+
+// applyEpoch commits an entry that starts an epoch, and returns that epoch.
+func (ri *raftInstance) applyEpoch(e lock.Entry) (uint64, error) {
 	out, err := ri.apply(lock.AppendEntry(nil, &e), func() {})
 	if err != nil {
 		return 0, fmt.Errorf("start serving: %w", err)

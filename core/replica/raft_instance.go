@@ -60,6 +60,7 @@ type raftInstance struct {
 	configuring sync.Mutex // held while raft's configuration changes
 
 	reachedFailed time.Time // when recordReached last failed; zero after a success
+	begunTerm     uint64    // the last term in which this node has tried to serve; of the leading loop
 	judgedTerm    uint64    // the last term whose election needs no further grace period; of the leading loop
 
 	awaitedReturn atomic.Pointer[string] // the last result of firstAbsentNode, for Status
@@ -170,7 +171,7 @@ func (ri *raftInstance) open() error {
 	}
 	r.hints.watch(stores)
 	log := &logStore{LogStore: stores.Log, check: ri.checkEntries, onError: ri.fail, observer: r.opts.Observer, progress: &r.progress}
-	stable := stableStore{stores.Stable, ri.timeWrite, ri.stableFailed, ri.enterTerm}
+	stable := stableStore{stores.Stable, ri.timeWrite, ri.stableFailed, ri.enterTerm, ri.hasTerm}
 	if err := r.relearnLineage(stores); err != nil {
 		return err
 	}
@@ -206,7 +207,8 @@ func (ri *raftInstance) open() error {
 	go ri.forward(notify)
 	snapshots := watchedSnapshots{interruptibleSnapshots{stores.Snapshots, ri}, r.snapshotStored}
 	elections := pacedTransport{campaign{routedTransport{ri.transport, &r.moving}, ri}, ri}
-	transport := &parallelTransport{catchUpTransport{elections, &r.progress, &ri.fsm.lastStep}, ri.log}
+	parallel := &parallelTransport{catchUpTransport{elections, &r.progress, &ri.fsm.lastStep}, ri.log}
+	transport := newTermTransport{parallel, ri}
 	ri.began = time.Now()
 	ri.raft, err = raftfix.New(cfg, ri.fsm, &replayLog{LogStore: ri.log, ri: ri}, stable, snapshots, transport, ri.raftFailed)
 	close(ri.ready)

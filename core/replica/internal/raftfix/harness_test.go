@@ -18,6 +18,7 @@ type node struct {
 	*Raft
 	t         *testing.T
 	store     *store
+	stable    raft.StableStore // usually store
 	snapshots raft.SnapshotStore
 	fsm       *fsm
 	peers     *peers
@@ -32,6 +33,7 @@ func withNode(t *testing.T, do func(t *testing.T, n *node)) {
 		snapshots, err := raft.NewFileSnapshotStore(t.TempDir(), 2, io.Discard)
 		must(t, err)
 		n := &node{t: t, store: &store{InmemStore: raft.NewInmemStore()}, snapshots: snapshots}
+		n.stable = n.store
 		must(t, n.store.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(members)}))
 		must(t, n.store.SetUint64([]byte("CurrentTerm"), 1))
 		must(t, n.restart())
@@ -62,7 +64,7 @@ func (n *node) restart() (err error) {
 	if err := FinishInstall(n.store, n.snapshots); err != nil {
 		return err
 	}
-	n.Raft, err = New(c, n.fsm, n.store, n.store, n.snapshots, n.peers, func(err error) { n.failed <- err })
+	n.Raft, err = New(c, n.fsm, n.store, n.stable, n.snapshots, n.peers, func(err error) { n.failed <- err })
 	return err
 }
 

@@ -55,13 +55,15 @@ func New(c *raft.Config, fsm raft.BatchingFSM, log raft.LogStore, stable raft.St
 		inbox:  make(chan raft.RPC), snapshotting: make(chan struct{}, 1),
 		started: make(chan struct{}), stop: make(chan struct{}),
 	}
+	votes := &voteStore{StableStore: stable, r: r}
 	err := withoutPanics(log, fail, func(log raft.LogStore) (err error) {
-		r.Raft, err = raft.NewRaft(c, exclusiveFSM{fsm, r}, log, &voteStore{StableStore: stable}, snapshots, transport{t, r})
+		r.Raft, err = raft.NewRaft(c, exclusiveFSM{fsm, r}, log, votes, snapshots, transport{t, r})
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
+	r.RegisterObserver(raft.NewObserver(nil, false, votes.observe))
 	r.noteSnapshot()
 	close(r.started)
 	r.wg.Go(r.receive)

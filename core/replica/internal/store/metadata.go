@@ -30,9 +30,10 @@ type Stable struct {
 	meta *metadata
 }
 
-// SetVote stores both parts of a vote in one transaction.
+// SetVote stores the current term and a vote in that term, in one transaction.
 func (s Stable) SetVote(term uint64, candidate []byte) error {
-	vote := map[string][]byte{voteTermKey: le.AppendUint64(nil, term), candidateKey: slices.Clone(candidate)}
+	number := le.AppendUint64(nil, term)
+	vote := map[string][]byte{termKey: number, voteTermKey: number, candidateKey: slices.Clone(candidate)}
 	return s.meta.set(metadb.StableBucket, vote)
 }
 

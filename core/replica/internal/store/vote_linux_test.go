@@ -106,24 +106,27 @@ func voteAfterStart(t *testing.T, dir string, i image) string {
 	return voteIn(s.Stable)
 }
 
-func TestATermAndAVoteCostSixSyncs(t *testing.T) {
+func TestATermAndAVoteCostThreeSyncs(t *testing.T) {
 	s, dir := filled(t)
 	defer s.Close()
 	disk := &watchedDisk{dir: dir}
-	check(disk.watch(t, func() error { return errors.Join(enterTerm(s), castVote(s)) }))
-	if want := slices.Repeat(writeSyncs, 2); !slices.Equal(disk.synced, want) {
-		t.Errorf("got syncs of %v, want %v", disk.synced, want)
+	check(disk.watch(t, func() error { return castVote(s) }))
+	if !slices.Equal(disk.synced, writeSyncs) {
+		t.Errorf("got syncs of %v, want %v", disk.synced, writeSyncs)
 	}
 }
 
 func TestACrashLeavesAllOfATermOrAVoteOrNothing(t *testing.T) {
 	t.Parallel()
-	s, dir := filled(t)
-	defer s.Close()
 	for _, step := range []struct {
 		write         func(*Store) error
 		before, after string
-	}{{enterTerm, oldTerm, newTerm}, {castVote, newTerm, newVote}} {
+	}{{enterTerm, oldTerm, newTerm}, {castVote, newTerm, newVote}, {castVote, oldTerm, newVote}} {
+		s, dir := filled(t)
+		defer s.Close()
+		if step.before == newTerm {
+			check(enterTerm(s))
+		}
 		disk, previous := &watchedDisk{dir: dir}, imageOf(dir)
 		check(disk.watch(t, func() error { return step.write(s) }))
 		for i, crash := range disk.crashes {
@@ -218,7 +221,7 @@ func TestAClosedStoreTakesNoVote(t *testing.T) {
 // Older versions read the vote with raft-wal.
 func TestOlderVersionsFindTheVote(t *testing.T) {
 	s, dir := filled(t)
-	check(enterTerm(s), castVote(s), s.Close())
+	check(castVote(s), s.Close())
 	old := must(wal.Open(LogDir(dir), wal.WithSegmentSize(testSegment)))
 	defer old.Close()
 	if got := voteIn(old); got != newVote {
