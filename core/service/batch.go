@@ -32,7 +32,8 @@ func (s *Service) AcquireAll(c *Session, requests []Acquire, ordered bool) (hand
 func (s *Service) ReleaseAll(c *Session, requests []Release) {
 	s.handleAll(c, len(requests), func(i int) (goOn bool) {
 		r := &requests[i]
-		s.accept(releaseOf(c, r.ID, r.Key, r.Token, r.Ext), kindRelease)
+		release := releaseOf(c, r.ID, r.Key, r.Token, r.Ext)
+		s.accept(&release, kindRelease)
 		return true
 	})
 }
@@ -41,7 +42,8 @@ func (s *Service) ReleaseAll(c *Session, requests []Release) {
 func (s *Service) RenewAll(c *Session, requests []Renewal) {
 	s.handleAll(c, len(requests), func(i int) (goOn bool) {
 		r := &requests[i]
-		s.accept(renewalOf(c, r.ID, r.Key, r.Token, r.Ext), kindRenewal)
+		renewal := renewalOf(c, r.ID, r.Key, r.Token, r.Ext)
+		s.accept(&renewal, kindRenewal)
 		return true
 	})
 }

@@ -74,10 +74,11 @@ func (s *Service) Release(c *Session, key string, token uint64) {
 
 // ReleaseWith is Release for an extended request.
 func (s *Service) ReleaseWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	s.submit(releaseOf(c, id, key, token, x), kindRelease)
+	r := releaseOf(c, id, key, token, x)
+	s.submit(&r, kindRelease)
 }
 
-func releaseOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) *tokenRequest {
+func releaseOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) tokenRequest {
 	ext := &tokenTerms{id: id, cooldown: x.Cooldown, report: reportOf(x), remarks: remarksOf(x)}
 	ext.errored, ext.gaveUp, ext.idle, ext.inTime = x.Errored, x.GaveUp, x.Idle, x.InTime
 	if ext.report.Leftover() == lock.RemoteWork { // only the command that started the work has ended
@@ -93,7 +94,7 @@ func releaseOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) 
 	if ext.report.Ending == lock.Interrupted { // another machine must be able to take over
 		ext.cooldown = 0
 	}
-	return &tokenRequest{session: c, key: key, token: token, ext: ext}
+	return tokenRequest{session: c, key: key, token: token, ext: ext}
 }
 
 // Renew handles a renewal of session c. The grant then lasts for the given lease from now, or until
@@ -105,12 +106,13 @@ func (s *Service) Renew(c *Session, key string, token uint64, lease time.Duratio
 
 // RenewWith is Renew for an extended request.
 func (s *Service) RenewWith(c *Session, id uint64, key string, token uint64, x *wire.Fields) {
-	s.submit(renewalOf(c, id, key, token, x), kindRenewal)
+	r := renewalOf(c, id, key, token, x)
+	s.submit(&r, kindRenewal)
 }
 
-func renewalOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) *tokenRequest {
+func renewalOf(c *Session, id uint64, key string, token uint64, x *wire.Fields) tokenRequest {
 	ext := &tokenTerms{id: id, source: cleanSource(x.Source), remarks: remarksOf(x)}
-	return &tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: ext}
+	return tokenRequest{session: c, key: key, token: token, renew: x.Lease, ext: ext}
 }
 
 // submit handles a release or renewal of a session.
