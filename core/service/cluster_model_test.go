@@ -18,6 +18,7 @@ type nodeModel struct {
 	leader       string
 	timeout      time.Duration
 	sealedAt     time.Duration
+	firstEntryAt time.Duration
 	outcomeLost  bool          // an entry was lost, and no entry has been applied since
 	lost         []*lock.Entry // lost entries that may still be applied, before the next one
 	lenient      bool          // the next entry may lack the latest request
@@ -253,6 +254,9 @@ func (m *slowModel) lead(clients []*client, addr string) {
 	}
 	if m.node.servingState != serving {
 		m.node.sealedAt = m.now()
+	}
+	if m.node.servingState == elected {
+		m.node.firstEntryAt = m.now() + startPause(m.now()-m.node.timeout+ElectedTimeout)
 	}
 	m.node.servingState, m.node.leader = serving, addr
 	if request := m.node.retry; request != nil {

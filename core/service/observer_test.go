@@ -124,7 +124,7 @@ func TestEventsIncludeWaitForElectedNode(t *testing.T) {
 		over := []func() bool{startAcquire(1, "a")(a), startRelease("x", 9)(b)}
 		w.sleepUntil(5 * time.Second)
 		w.s.Lead("self")
-		synctest.Wait()
+		w.sleep(maxStartPause)
 		w.commitAll()
 		synctest.Wait()
 		for _, over := range over {
@@ -133,11 +133,12 @@ func TestEventsIncludeWaitForElectedNode(t *testing.T) {
 			}
 		}
 		parsed := w.s.clock.start.Add(time.Second)
-		if e := rec.acquires[1]; !e.At.Equal(parsed) || e.Waited != 4*time.Second || e.Proposed != 4*time.Second {
-			t.Errorf("acquire: got %+v, want one that was parsed at 1s and waited 4s", e)
+		const took = 4*time.Second + maxStartPause
+		if e := rec.acquires[1]; !e.At.Equal(parsed) || e.Waited != took || e.Proposed != took {
+			t.Errorf("acquire: got %+v, want one that was parsed at 1s and waited %v", e, took)
 		}
-		if len(rec.releases) != 1 || rec.releases[0].Took != 4*time.Second {
-			t.Errorf("releases: got %+v, want one that took 4s", rec.releases)
+		if len(rec.releases) != 1 || rec.releases[0].Took != took {
+			t.Errorf("releases: got %+v, want one that took %v", rec.releases, took)
 		}
 	})
 }

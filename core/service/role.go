@@ -6,6 +6,15 @@ import "time"
 // with not_active (docs/internals/PROTOCOL.md, section 2).
 const ElectedTimeout = 5 * time.Second
 
+// A node that took slowStart or longer from its election to serving has slow commits, and many requests wait for it. It
+// proposes nothing for 1/startPauseDivisor of that time, up to maxStartPause, so that they all share its first entry.
+// Otherwise, the first request to wake up would be committed alone.
+const (
+	slowStart         = 200 * time.Millisecond
+	startPauseDivisor = 32
+	maxStartPause     = 50 * time.Millisecond
+)
+
 // servingState decides what happens to requests.
 type servingState uint8
 
@@ -32,6 +41,7 @@ type role struct {
 	leader          string        // the leader's client address, or "" if unknown
 	electedDeadline time.Duration // an elected node must serve by then
 	servesSince     time.Duration // when it last began to serve
+	firstEntryAt    time.Duration // it proposes nothing before then
 	draining        bool          // all acquires are rejected
 	retired         bool
 }
@@ -57,10 +67,21 @@ func (r *role) otherLeader() string {
 
 // become changes the state and the leader.
 func (r *role) become(state servingState, leader string, now time.Duration) {
+	if r.state == elected && state == serving {
+		r.firstEntryAt = now + startPause(now-(r.electedDeadline-ElectedTimeout))
+	}
 	r.state, r.leader = state, leader
 	if state == elected {
 		r.electedDeadline = now + ElectedTimeout
 	}
+}
+
+// startPause returns how long a node proposes nothing after it took this long from its election to serving.
+func startPause(took time.Duration) time.Duration {
+	if took < slowStart {
+		return 0
+	}
+	return min(took/startPauseDivisor, maxStartPause)
 }
 
 // stallsAt returns when an elected node has taken too long to serve, or never.

@@ -31,10 +31,13 @@ func (s *Service) proposeNext() {
 // hasWork reports whether an entry should be proposed now.
 func (s *Service) hasWork() bool { return s.nextEntry() <= s.clock.now }
 
-// nextEntry returns when the next entry is due: 0 for at once, or never.
+// nextEntry returns when the next entry may be due: 0 for at once, or never.
 func (s *Service) nextEntry() time.Duration {
 	if !s.role.serves() {
 		return never
+	}
+	if s.clock.now < s.role.firstEntryAt {
+		return s.role.firstEntryAt
 	}
 	// Only a later entry reveals what has become of a lost one.
 	if !s.backlog.empty() || s.queues.ready.len > 0 || s.flight.lost {

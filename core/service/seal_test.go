@@ -126,3 +126,28 @@ func TestAReleaseWaitsOnlyForEarlierRenewalsOfItsKey(t *testing.T) {
 		w.check()
 	})
 }
+
+func TestRequestsThatWaitedForASlowLeaderShareItsFirstEntry(t *testing.T) {
+	for took, pause := range map[time.Duration]time.Duration{slowStart - 1: 0, time.Second: time.Second / 32, 4 * time.Second: maxStartPause} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newCluster(t, DefaultLimits(), nil)
+			w.s.Elected()
+			a := w.open()
+			go func() {
+				w.s.Renew(a.session, "a", 1, time.Second)
+				w.s.Renew(a.session, "b", 2, time.Second)
+			}()
+			w.sleep(took)
+			w.s.Lead("self")
+			synctest.Wait()
+			if pause == 0 {
+				w.wantInFlight("renew a 1")
+				return
+			}
+			w.sleep(pause - 1)
+			w.wantInFlight()
+			w.sleep(1)
+			w.wantInFlight("renew a 1", "renew b 2")
+		})
+	}
+}

@@ -278,8 +278,8 @@ func TestRequestsWaitForAnElectedNode(t *testing.T) {
 		release  []string
 		optional string // a message that a session may receive, too
 	}{
-		{"it serves", func(w *world) { w.s.Lead("self"); synctest.Wait(); w.commitAll() },
-			[]string{"4s L self", "4s A a owner=1 token=1"}, []string{"4s L self", "4s N x token=9"}, ""},
+		{"it serves", func(w *world) { w.s.Lead("self"); w.sleep(maxStartPause); w.commitAll() },
+			[]string{"4s L self", "4.05s A a owner=1 token=1"}, []string{"4s L self", "4.05s N x token=9"}, ""},
 		// The blocked request may end its session before the session receives L.
 		{"another leads after all", func(w *world) { w.s.Follow("n2") },
 			[]string{"4s M n2"}, []string{"4s M n2"}, "4s L n2"},
@@ -287,8 +287,8 @@ func TestRequestsWaitForAnElectedNode(t *testing.T) {
 			[]string{"4s E no_leader"}, []string{"4s E no_leader"}, ""},
 		{"it is elected again and takes too long", func(w *world) { w.s.Elected(); w.sleep(time.Second) },
 			[]string{"5s E not_active"}, []string{"5s E not_active"}, ""},
-		{"it drains, then serves", func(w *world) { w.s.Drain(); w.s.Lead("self"); synctest.Wait(); w.commitAll() },
-			[]string{"4s B a owner=1", "4s L self"}, []string{"4s L self", "4s N x token=9"}, ""},
+		{"it drains, then serves", func(w *world) { w.s.Drain(); w.s.Lead("self"); w.sleep(maxStartPause); w.commitAll() },
+			[]string{"4s B a owner=1", "4s L self"}, []string{"4s L self", "4.05s N x token=9"}, ""},
 		{"it retires", func(w *world) { w.s.Retire() },
 			[]string{"4s B a owner=1"}, []string{"4s E not_active"}, ""},
 	} {

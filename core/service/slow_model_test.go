@@ -311,6 +311,9 @@ func (m *slowModel) next() time.Duration {
 			at = min(at, m.node.sealedAt+Tick)
 		}
 	}
+	if m.now() < m.node.firstEntryAt && m.node.servingState == serving {
+		at = m.node.firstEntryAt
+	}
 	if m.node.servingState == elected {
 		at = min(at, m.node.timeout)
 	}
@@ -349,7 +352,7 @@ func (m *slowModel) check(t *rapid.T, clients []*client) {
 		t.Fatalf("at %v: %s", m.now(), m.problem)
 	}
 	m.operator.check(t)
-	if m.w.slow.inFlight == nil {
+	if m.w.slow.inFlight == nil && m.now() >= m.node.firstEntryAt {
 		if len(m.releases) > 0 || len(m.proposed) > 0 || len(m.probes) > 0 {
 			t.Fatalf("at %v: commands are pending, but no entry is in flight", m.now())
 		}
