@@ -14,6 +14,8 @@ const (
 	gapDivisor    = 8
 	gatherDivisor = 2
 	gatherMax     = 2 * time.Millisecond
+	// After a slow commit, it waits for 1/slowGatherDivisor of that time if that is longer than gatherMax.
+	slowGatherDivisor = 32
 	// The loop first yields gatherYields times, for other goroutines. Then it sleeps for 1/napDivisor of the gap
 	// at a time, for other processes. gatherNaps limits the sleeps where the clock stands still, as in tests.
 	gatherYields = 16
@@ -84,9 +86,10 @@ func (ri *raftInstance) setPolling(byLoop bool) {
 //
 // Invariant: gatherNaps naps last for the total time. So a running clock ends the wait, and not their number.
 func gatherTimes(took time.Duration) (most, gap, step time.Duration) {
-	most = min(took/gatherDivisor, gatherMax)
+	limit := max(took/slowGatherDivisor, gatherMax)
+	most = min(took/gatherDivisor, limit)
 	gap = max(took/gapDivisor, gatherGap)
-	step = min(gap/napDivisor, gatherMax/gatherNaps)
+	step = min(gap/napDivisor, (limit+gatherNaps-1)/gatherNaps)
 	return most, gap, step
 }
 
@@ -112,9 +115,12 @@ func (ri *raftInstance) gather(enough int, took time.Duration) {
 		if gathered >= enough || now.Sub(last) >= gap || now.Sub(start) >= most {
 			return
 		}
-		if i < yields {
+		switch {
+		case i < yields:
 			runtime.Gosched()
-		} else {
+		case most > gatherMax: // a timer is punctual enough, and needs no thread
+			time.Sleep(step)
+		default:
 			nap(step)
 		}
 	}

@@ -98,3 +98,31 @@ func TestNapsLastForTheWholeWaitAfterAnyCommit(t *testing.T) {
 		}
 	}
 }
+
+// distantCallers is a service whose callers send their next requests at the given time.
+type distantCallers struct {
+	Service
+	commands int
+	at       time.Time
+}
+
+func (c distantCallers) QueuedCommands() int {
+	if time.Now().Before(c.at) {
+		return 0
+	}
+	return c.commands
+}
+
+func TestLoopWaitsForDistantCallersAfterASlowCommit(t *testing.T) {
+	const commands, longest = 128, time.Second / slowGatherDivisor
+	for roundTrip, want := range map[time.Duration]time.Duration{20 * time.Millisecond: 20 * time.Millisecond, time.Hour: longest} {
+		synctest.Test(t, func(t *testing.T) {
+			start := time.Now()
+			ri := &raftInstance{r: &Replica{service: distantCallers{commands: commands, at: start.Add(roundTrip)}}}
+			ri.gather(commands, time.Second)
+			if got := time.Since(start); got < want || got > want+time.Millisecond {
+				t.Errorf("with a round trip of %v, the loop waited for %v, want %v", roundTrip, got, want)
+			}
+		})
+	}
+}
