@@ -31,8 +31,9 @@ def test_several_keys_are_acquired_in_byte_order_and_released_together(proxy, lo
         assert lock.key == keys[0] and lock.tokens == {key: locks.holders(key)[0].token for key in keys}
         assert (lock.of(keys[1]).key, lock.of(keys[1]).token) == (keys[1], lock.tokens[keys[1]])
         fails(tl.Nested, proxy.locks.hold([key, keys[2]]))
-    assert [body["key"] for body in proxy.sent("acquire")] == sorted(keys, key=str.encode)
-    assert [len(body.get("holding", [])) for body in proxy.sent("acquire")] == [0, 1, 2, 3, 4]
+    (acquire,), (release,) = proxy.sent("acquire"), proxy.sent("release")
+    assert [entry["key"] for entry in acquire["locks"]] == sorted(keys, key=str.encode)
+    assert len(release["locks"]) == len(keys)
     assert not any(map(locks.holders, keys))
 
 

@@ -14,6 +14,7 @@ REFUSALS = ("unauthorized", "certificate", "protocol")
 NO_SERVICE = ("unreachable", "no_leader", "unknown")
 NODE_FAILURES = (*NO_SERVICE, "other_cluster", *REFUSALS)  # another node may succeed
 TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
+MAY_HOLD = ("ok", "waiting", "unknown", "superseded")  # after these, an acquire's claim may have a grant
 TOO_LARGE = "too_large"
 
 # Only a leader gives these answers, so one without an identity proves that its cluster has none.

@@ -5,13 +5,16 @@ import logging
 import math
 import os
 import time
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from functools import partial
 from typing import Any
 
-from ._answer import NODE_FAILURES, TEMPORARY, Answer
+from ._answer import MALFORMED, MAY_HOLD, NODE_FAILURES, TEMPORARY, Answer
+from ._batch import Batch
+from ._collector import Collector, collector_of_turn
 from ._driver import Driver, latest_start
 from ._errors import AlreadyDone, Blocked, Error, Held, Nested, Paused, PeriodOver, Rejected, Unavailable
 from ._lease import Lease, Stop
@@ -95,6 +98,8 @@ class Claim(Driver):
         self.grant: Grant | None = None
         self.accepted = False  # the work starts, so the claim must never be cancelled
         self.was_queued = False  # a server has answered that the claim must wait
+        self.is_granted_in_batch = False
+        self.is_dropped = False  # its ordered batch has stopped at an earlier key, so it can only be cancelled
         self.release: Answer | None = None
         self._breaker = Breaker()  # of the acquire
         self._caller, self._transport, self._options = caller, caller.transport, caller.options
@@ -119,6 +124,9 @@ class Claim(Driver):
         self._renewing: tuple[Renewer, Renewal] | None = None
         self._keepers_renewal: tuple[Sender, Renewal] | None = None  # if there is no renewer
         self._releasing: Request | None = None
+        self._batch: Batch | None = None  # it has the claim's first acquire or release, and no thread may start
+        self._may_join_batch = not caller.options.is_job  # with its acquire
+        self._cancels: tuple[Sequence[Claim], float] = (), 0  # the dropped claims that it awaits, and for how long
 
     @property
     def awaits_turn(self) -> bool:
@@ -126,14 +134,42 @@ class Claim(Driver):
 
     # The caller's steps.
 
-    def start(self, previous: "Claim | None" = None) -> None:
-        """`previous` has acquired the call's previous key, and passes on its turn in the event loop's line."""
+    def start(self, previous: "Claim | None" = None, replaced: "Claim | None" = None) -> None:
+        """`previous` has acquired the call's previous key, and passes on its turn in the event loop's line.
+
+        `replaced` is a dropped claim for the same key. Until its cancel has arrived, its grant would block this one.
+        """
+        if replaced and replaced.running:
+            self._cancels = [replaced], self._lease.length
+        self._may_join_batch &= replaced is None
         self._is_later_key = previous is not None
         self._begin(is_task=self._caller.loop is not None)
         if previous and previous._loop_line:
             self._step(partial(self._take_loop_turn, previous._loop_line))
             previous.leave_loop_line()
         self._step(self._post_acquire)
+
+    def start_in_batch(self, collector: Collector) -> bool:
+        """Report whether the claim has joined the ordered batch of its call. Otherwise, it has ended unused."""
+        with self._mutex:  # so that no thread asks for this key out of order
+            self._begin(is_task=self._caller.loop is not None)
+            has_joined = self._join(collector)
+            if not has_joined:
+                self.is_dropped = True
+                self._end()
+        return has_joined
+
+    def collect(self, deadline: float) -> None:
+        batch = self._batch
+        if batch:
+            batch.collect(deadline)
+        super().collect(deadline)
+
+    async def collect_async(self) -> None:
+        batch = self._batch
+        if batch and not (self._is_handed_over or self._lease.inherited()):
+            await batch.collect_async()
+        await super().collect_async()
 
     def resume(self) -> None:
         """Send the first acquire, if the keeper has handed the claim back. That costs far less than a thread."""
@@ -145,9 +181,9 @@ class Claim(Driver):
         if self._loop_line:
             self._loop_line.leave(self.hand_over)
 
-    def finish(self) -> None:
+    def finish(self, collector: Collector | None) -> None:
         """Start the release or the cancel, after the lease has ended. The caller must then collect the answer."""
-        self._step(self._post_release)
+        self._step(partial(self._post_release, collector))
         if self._is_handed_over:
             self.abandon()
 
@@ -155,6 +191,8 @@ class Claim(Driver):
         """Leave the release or the cancel to the thread, after the lease has ended. This never waits."""
         if self.running and not self._lease.inherited():
             self._breaker.trip()
+            if batch := self._batch:
+                batch.abandon()
             self._lease.notify()  # in case a signal has interrupted the lease's end
             self.hand_over()
 
@@ -171,16 +209,32 @@ class Claim(Driver):
         return True
 
     def _post_acquire(self) -> bool:
-        if self.grant:  # a thread has acquired it since the caller last looked
+        if self.grant or self._batch:  # a thread may have acquired it since the caller last looked
             return True
         has_turn = self._key_line.join(self.hand_over)
-        if not has_turn:
+        cancels, _ = self._cancels
+        if cancels or not has_turn:
             return False
+        if self._join_turn():
+            return True
         hold = self._set_times(self._body)
-        self._acquiring.post(self._body, hold=hold, limit=self._attempt_limit())
+        self._acquiring.post(self._body, hold=hold, limit=self.attempt_limit())
         return self._expect(self._acquiring)
 
-    def _post_release(self) -> bool:
+    def _join_turn(self) -> bool:
+        """Report whether the acquire goes into a batch with other tasks' acquires. That would only delay a waiter."""
+        loop = self._caller.loop
+        if not (loop and self._may_join_batch and self._key_line.is_first(self.hand_over)):
+            return False
+        return self._join(collector_of_turn(self._transport, "acquire", self._caller.name, loop))
+
+    def _join(self, collector: Collector | None) -> bool:
+        self._batch = collector.add(self) if collector else None
+        if self._batch:
+            self._may_join_batch, self.due = False, math.inf
+        return self._batch is not None
+
+    def _post_release(self, collector: Collector | None) -> bool:
         if self._releasing:
             return True
         is_plain = self.accepted and not self._lease.watchers and not self._lease.lost_key
@@ -188,8 +242,11 @@ class Claim(Driver):
             return False
         self._stop_renewals()
         self._releasing = self._final_request("release")
-        self._releasing.post(self._release_fields(self.grant))
-        return self._expect(self._releasing)
+        return self._join(collector) or self._post_lone_release(self._releasing, self.grant)
+
+    def _post_lone_release(self, request: Request, grant: Grant) -> bool:
+        request.post(self._release_fields(grant))
+        return self._expect(request)
 
     def _take(self, answer: Answer) -> bool:
         if self._releasing:
@@ -198,7 +255,7 @@ class Claim(Driver):
                 self._end()
             return answer.code == "ok"
 
-        is_verdict = answer.code in VERDICTS and self._ancestors_checked
+        is_verdict = answer.code in VERDICTS and self._ancestors_checked and not self._unanswered
         if not (is_verdict or self._is_usable(answer)):
             return False
         self._learn(answer)
@@ -222,6 +279,84 @@ class Claim(Driver):
             self.key,
             self._waited(),
         )
+
+    # Its batch (see Member). Any thread may call these.
+
+    def entry(self, batch: Batch) -> dict[str, Any] | None:
+        if self._lease.inherited():
+            return None
+        with self._mutex:
+            if self._batch is not batch or (self._lease.over() and not self._releasing):
+                return None
+            if self.grant:
+                fields = self._release_fields(self.grant) | _ending_fields(self._lease, self.key)
+            else:
+                self._set_times(self._body)
+                fields = self._body
+            entry = fields | self._caller.trace
+        del entry["name"]  # the batch has it
+        return entry
+
+    def take_result(self, batch: Batch, result: Answer) -> bool:
+        with self._mutex:
+            if self._batch is not batch:
+                return self.grant is not None
+            self._may_hold |= result.code in MAY_HOLD
+            try:
+                is_final = self._take(result)
+            except MALFORMED:  # a single request reports that to this claim's own caller
+                is_final = False
+            if not is_final:
+                return False
+            self.is_granted_in_batch = self.grant is not None
+            if not self._has_ended:
+                self._set_due(self._latest_start)
+            self._batch = None
+        if self._is_handed_over:  # its caller has given up
+            self.hand_over()
+        self._lease.notify()
+        return self.grant is not None
+
+    def go_on_alone(self, batch: Batch, result: Answer, may_post: bool) -> None:
+        with self._mutex:
+            if self._batch is not batch:
+                return
+            request = self._releasing or self._acquiring
+            request.follow(batch.request)
+            if not self._releasing:
+                self._note_attempt(result)
+            elif result.code in ("not_current", "unknown"):  # what either means depends on the time of the attempt
+                request.posted = result
+            if result.code in NODE_FAILURES:
+                self._lease.obstacle = result.message
+            self._set_due(self._latest_start)
+            self._batch = None
+        if may_post and not self._is_handed_over:
+            self._step(partial(self._post_lone_release, request, self.grant) if self.grant else self._post_acquire)
+        else:
+            self.hand_over()
+
+    def drop(self, batch: Batch, must_cancel: bool) -> None:
+        with self._mutex:
+            if self._batch is not batch:
+                return
+            self.is_dropped, self._may_hold = True, must_cancel
+            if must_cancel:
+                self.hand_over()
+            else:
+                self._end()
+            self._batch = None
+        self._lease.notify()
+
+    def stand_between(self, earlier: Sequence["Claim"], later: Sequence["Claim"]) -> None:
+        tokens = [str(claim.grant.token) for claim in earlier if claim.grant]
+        with self._mutex:
+            if not self._batch:
+                return
+            self._is_later_key |= bool(earlier)
+            self._cancels = [claim for claim in later if claim.running], OWN_CANCEL
+            if tokens:
+                self._body["holding"] = [*self._body.get("holding", ()), *tokens][-MAX_HOLDING:]
 
     # The keeper.
 
@@ -263,7 +398,10 @@ class Claim(Driver):
 
         When its wait is over, a call skips the key's line, because only a server can say that the key is held.
         """
-        if self.grant or self._acquiring.posted:
+        if self._batch:
+            self.due = math.inf
+            return True
+        if self.grant or self._acquiring.posted or self.is_dropped:
             return False
         self._stuck_at = math.inf
         limit = self._caller.limit.seconds
@@ -284,7 +422,8 @@ class Claim(Driver):
         self._caller.is_in_burst |= not has_turn
         is_too_late = self._is_crowded and self._waited() >= limit
         if is_too_late or self._lease.over():
-            self._end_unsent()
+            if not self._may_hold:  # otherwise, a batch has sent it
+                self._end_unsent()
             return False
         if may_resume:
             self._hand_back(until=min(self._caller.began + limit, self._caller.gives_up_at))
@@ -323,6 +462,9 @@ class Claim(Driver):
     # The thread.
 
     def _run(self) -> None:
+        if self.is_dropped:
+            self._run_cancel()
+            return
         lease, grant = self._lease, self.grant
         try:
             grant = grant or self._acquire_in_turn()
@@ -354,11 +496,22 @@ class Claim(Driver):
                 if lease.is_handle and self.release.code == "not_current":
                     lease.log_handle_loss(self.key, self.release.message)
             elif self._may_hold or self._acquiring.posted:
-                self._cancel()
+                self._cancel(OWN_CANCEL)
         finally:
             self._expect_thread_end()
             self._end()
             lease.notify()
+
+    def _run_cancel(self) -> None:
+        """Cancel a dropped claim. The next claim for its key waits for that, so it gets more than the usual time."""
+        self._keeper.remove(self)
+        try:
+            if self._may_hold:
+                self._cancel(self._lease.length)
+        finally:
+            self._expect_thread_end()
+            self._end()
+            self._lease.notify()
 
     # Acquire.
 
@@ -370,7 +523,7 @@ class Claim(Driver):
         try_timeout = HANDLE_TRY_TIMEOUT if self._options.is_handle else TRY_TIMEOUT
         return min(self._caller.limit.seconds or try_timeout, max(self._options.period, TRY_TIMEOUT))
 
-    def _attempt_limit(self) -> float:
+    def attempt_limit(self) -> float:
         """Return how late an answer may be. The first silent attempt leaves the caller time for another node."""
         if self._caller.gives_up_at == math.inf:
             return ANSWER_TIMEOUT
@@ -379,7 +532,9 @@ class Claim(Driver):
         return min(ANSWER_TIMEOUT, max(share, MIN_TIMEOUT))
 
     def _acquire_in_turn(self) -> Grant:
+        cancels, patience = self._cancels
         try:
+            self._lease.wait(lambda: self._lease.over() or not any(claim.running for claim in cancels), patience)
             with self._acquiring as request:
                 return self._acquire(request)
         finally:
@@ -400,7 +555,6 @@ class Claim(Driver):
             if self._is_usable(answer):
                 return self._use_grant(answer)
             if answer.code == "waiting":
-                self.was_queued = True
                 lease.obstacle, self._warn_at = "", now() + FIRST_WARNING
                 self._check_ancestors()
                 self._report_wait(answer)
@@ -463,22 +617,24 @@ class Claim(Driver):
         return min(left, poll)
 
     def _ask(self, request: Request, body: dict[str, Any]) -> Answer:
-        """Send one attempt, and note its stamp in the body."""
+        """Send one attempt."""
         hold = self._set_times(body)
-        answer = request.send(body, hold=hold, limit=self._attempt_limit())
-        if request.was_held_back:
-            return answer
+        answer = request.send(body, hold=hold, limit=self.attempt_limit())
+        if not request.was_held_back:
+            self._note_attempt(answer)
+        return answer
+
+    def _note_attempt(self, answer: Answer) -> None:
+        """Note what an answer says about the claim, and prepare the body for the next attempt."""
         self._learn(answer)
         if "stamp" in answer.body:
-            body["stamp"] = answer.body["stamp"]
-        if request.took_back:  # that cancel may still be on its way, and would end a later grant of the same claim
-            self._id = body["claim"] = os.urandom(16).hex()
-            request.took_back = False
-        if answer.code in ("ok", "waiting", "unknown", "superseded"):
-            self._may_hold = True
-        if answer.code == "unknown":
-            self._unanswered = True
-        return answer
+            self._body["stamp"] = answer.body["stamp"]
+        if self._acquiring.took_back:  # that cancel may still be on its way, and would end a later grant of the claim
+            self._id = self._body["claim"] = os.urandom(16).hex()
+            self._acquiring.took_back = False
+        self.was_queued |= answer.code == "waiting"
+        self._may_hold |= answer.code in MAY_HOLD
+        self._unanswered |= answer.code == "unknown"
 
     def _learn(self, answer: Answer) -> None:
         if "period_end" in answer.body:
@@ -629,10 +785,10 @@ class Claim(Driver):
         period_left = (grant.period_end - datetime.now(timezone.utc)).total_seconds() if grant.period_end else 0
         return min(max(RELEASE_RETRIES, period_left, self._options.cooldown), MAX_REPORT)
 
-    def _cancel(self) -> None:
-        """Cancel the claim. If no server answers soon, leave that to the client's backlog."""
+    def _cancel(self, patience: float) -> None:
+        """Cancel the claim. If no server answers within `patience`, leave that to the client's backlog."""
         began, fields = now(), {**self._common, "claim": self._id}
-        answer = self._deliver("cancel", fields, began + min(OWN_CANCEL, RELEASE_RETRIES))
+        answer = self._deliver("cancel", fields, began + min(patience, RELEASE_RETRIES))
         if answer.code not in TEMPORARY or self._lease.inherited():
             return
 
@@ -681,11 +837,21 @@ def _rest_of(cooldown: float, passed: float) -> float:
     return max(0, cooldown - passed // 60 * 60)
 
 
-def _release_headers(lease: Lease, key: str) -> Headers:
+def _ending_fields(lease: Lease, key: str) -> dict[str, Any]:
     """Return how and when the work ended. The time is rounded down, because too much would hide an overlap."""
-    headers = {}
+    fields: dict[str, Any] = {"errored": True} if lease.ending.errored else {}
+    if lease.returned_at is not None:
+        idle = time.monotonic() - lease.returned_at
+        if key in lease.given_up or idle >= MIN_IDLE:
+            fields["idle_ms"] = max(1, int(idle * 1000))
+    return fields
+
+
+def _release_headers(lease: Lease, key: str) -> Headers:
+    """Return the `_ending_fields` as a single release has them, and the report of a loss."""
+    headers, fields = {}, _ending_fields(lease, key)
     gave_up = key in lease.given_up
-    if lease.ending.errored:
+    if "errored" in fields:
         headers["Ticketing-Errored"] = "true"
     if gave_up:
         headers["Ticketing-Gave-Up"] = "true"
@@ -693,10 +859,8 @@ def _release_headers(lease: Lease, key: str) -> Headers:
         headers["Ticketing-Loss"] = lease.cause.name
         if lease.cause.seconds:
             headers["Ticketing-Loss-Ms"] = str(max(1, round(lease.cause.seconds * 1000)))
-    if lease.returned_at is not None:
-        idle = time.monotonic() - lease.returned_at
-        if gave_up or idle >= MIN_IDLE:
-            headers["Ticketing-Idle-Ms"] = str(max(1, int(idle * 1000)))
+    if "idle_ms" in fields:
+        headers["Ticketing-Idle-Ms"] = str(fields["idle_ms"])
     return headers
 
 

@@ -150,7 +150,7 @@ class Driver(ABC):
     async def collect_async(self) -> None:
         """Wait for the answer to a posted request. It needs no timer, because `take_over` ends the wait."""
         if self._awaited:  # in a busy loop, the answer arrives during one turn, and the selector is not needed
-            await _next_turn()
+            await next_turn()
             self._step(self._read)
         while self._awaited:
             has_waited = await self._wait_readable(asyncio.get_running_loop())
@@ -289,7 +289,7 @@ def latest_start(lease: Lease) -> float:
 
 
 @types.coroutine
-def _next_turn() -> Generator[None, None, None]:
+def next_turn() -> Generator[None, None, None]:
     """Like asyncio.sleep(0), but cheaper."""
     yield
 

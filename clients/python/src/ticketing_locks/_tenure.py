@@ -2,6 +2,7 @@
 
 import asyncio
 import dataclasses
+import itertools
 import logging
 import math
 import os
@@ -13,7 +14,9 @@ from typing import Any, NoReturn
 
 from ._abandoned import after_all
 from ._answer import Answer
+from ._batch import MAX_ENTRIES
 from ._claim import HANDLE_TRY_TIMEOUT, NOT_SENT, TRY_TIMEOUT, Caller, Claim
+from ._collector import Collector, collector_of_turn
 from ._errors import Error, Held, LockLost, Nested, PeriodOver, Stopped, Unavailable, Unconfirmed
 from ._exit import is_exiting, outlives_main_thread
 from ._lease import Check, Lease, stop_error
@@ -27,6 +30,7 @@ from ._source import Source
 from ._threads import must_settle, settle, settle_async
 from ._trace import Headers
 from ._transport import Transport
+from ._turns import Line
 from ._values import now
 
 log = logging.getLogger("ticketing_locks")
@@ -79,6 +83,7 @@ class Tenure:
         self._grace_end = self._began + _longest_call(options)
         self._yields_to_exit = options.for_scheduler and not outlives_main_thread()
         self._claims: list[Claim] = []
+        self._current: Claim  # the one for which the caller waits
         self._work: Work | None = None
         self._ended = False
 
@@ -111,14 +116,14 @@ class Tenure:
     async def acquire_async(self, holding: Sequence[int] = (), ancestors: Sequence[int] = ()) -> Lock:
         self.options = for_task(self.options)
         for condition in self._steps(holding, ancestors, is_task=True):
-            await self._claims[-1].collect_async()
+            await self._current.collect_async()
             if condition():
                 continue
             for is_over, timeout in self._parts(condition):
                 await self.lease.wait_async(is_over, timeout, self._must_poll)
                 if not condition():
-                    self._claims[-1].resume()
-                    await self._claims[-1].collect_async()
+                    self._current.resume()
+                    await self._current.collect_async()
         assert self.lock
         return self.lock
 
@@ -136,7 +141,7 @@ class Tenure:
 
     def _parts(self, condition: Check) -> Iterator[tuple[Check, float]]:
         """Divide the wait for a condition into parts. Once the claim has a thread, the caller looks at it regularly."""
-        claim = self._claims[-1]
+        claim = self._current
         if self.parent_leases:
             yield condition, min(self._began + NESTED_WAIT, self._deadline) - now()
             if not condition():
@@ -157,7 +162,7 @@ class Tenure:
         """Report whether the wait can end without a notification. Thousands of polling callers starve renewals."""
         if self._ended or self._yields_to_exit or self.outer_leases:
             return True
-        claim = self._claims[-1]
+        claim = self._current
         return not (claim.awaits_thread or claim.was_queued)
 
     def _thread_must_poll(self) -> bool:
@@ -179,13 +184,18 @@ class Tenure:
             self._grace_end - GRACE_CLEANUP,
             asyncio.get_running_loop() if is_task else None,
         )
+        keys = sorted(self.keys)  # the order of their bytes, as in all libraries, so that none deadlock
         while True:
+            ahead: dict[str, Claim] = {}  # the claims of an ordered batch
             grants: dict[str, Grant] = {}
             tokens = [*holding]
-            for key in sorted(self.keys):  # the order of their bytes, as in all libraries, so that none deadlock
-                claim, asked_at = Claim(caller, self.lease, key, tokens), now()
-                self._claims.append(claim)
-                claim.start(previous=self._claims[-2] if grants else None)
+            claim = None
+            for index, key in enumerate(keys):
+                asked_at = now()
+                may_batch = key not in ahead and index + 1 < len(keys) and (not claim or claim.is_granted_in_batch)
+                if may_batch:
+                    ahead = self._start_batch(caller, keys[index : index + MAX_ENTRIES], tokens)
+                claim = self._current = self._claim_for(caller, key, tokens, claim, ahead.get(key))
                 yield self._decided
                 self._check_stops()
                 if self._ended or self.lease.over():
@@ -198,7 +208,7 @@ class Tenure:
                     raise claim.error or Unavailable(key, self._explain_timeout(len(grants), asked_at), "unknown")
                 grants[key], tokens = claim.grant, [*tokens, claim.grant.token]
             else:
-                claim.leave_loop_line()
+                self._current.leave_loop_line()
                 self._accept(grants, self._started_at)
                 return
 
@@ -211,15 +221,42 @@ class Tenure:
                 raise failure
             self._claims, self.lease = [], self._new_lease()
 
+    def _start_batch(self, caller: Caller, keys: Sequence[str], tokens: list[int]) -> dict[str, Claim]:
+        """Ask for keys in one request, up to the first for which another of this client's calls is already waiting."""
+        keys = list(itertools.takewhile(lambda key: Line((self.transport.config, key)).is_empty(), keys))
+        if len(keys) < 2 or self.options.is_job or not self.transport.takes_batches("acquire"):
+            return {}
+        claims: dict[str, Claim] = {}
+        collector = Collector(self.transport, "acquire", self._name)
+        for key in keys:
+            claim = claims[key] = Claim(caller, self.lease, key, tokens)
+            self._claims.append(claim)
+            has_joined = claim.start_in_batch(collector)
+            if not has_joined:
+                break
+        collector.send()
+        return claims
+
+    def _claim_for(
+        self, caller: Caller, key: str, tokens: list[int], previous: Claim | None, batched: Claim | None
+    ) -> Claim:
+        """Return the claim that a batch has for a key, or else start a new one."""
+        if batched and not batched.is_dropped:
+            return batched
+        claim = Claim(caller, self.lease, key, tokens)
+        self._claims.append(claim)
+        claim.start(previous, replaced=batched)
+        return claim
+
     def _explain_timeout(self, acquired: int, asked_at: float) -> str:
         """Return why the time ran out during the request for a key, which began at `asked_at`."""
         if self.lease.obstacle:
             return self.lease.obstacle
         earlier_keys_took_longer = acquired > 0 and asked_at - self._began > now() - asked_at
         if not earlier_keys_took_longer:
-            return NOT_SENT if self._claims[-1].awaits_turn else "no server answered"
+            return NOT_SENT if self._current.awaits_turn else "no server answered"
         return (
-            f"the wait was too short for {len(self.keys)} keys, which are acquired one by one: "
+            f"the wait was too short for {len(self.keys)} keys, which had to be acquired one by one: "
             f"the time ran out after {acquired} of them; pass a longer wait, or hold fewer keys"
         )
 
@@ -227,10 +264,10 @@ class Tenure:
         """Report whether a scheduler's call keeps the program from exiting. A job whose lock is free still runs."""
         if not (self._yields_to_exit and is_exiting()):
             return False
-        return self._claims[-1].was_queued or now() - self._began >= EXIT_PATIENCE
+        return self._current.was_queued or now() - self._began >= EXIT_PATIENCE
 
     def _decided(self) -> bool:
-        claim = self._claims[-1]
+        claim = self._current
         if claim.grant or claim.error or self._delays_exit():
             return True
         return self._ended or self.lease.must_stop() or any(outer.stop for outer in self.outer_leases)
@@ -245,6 +282,7 @@ class Tenure:
 
     def _accept(self, grants: dict[str, Grant], started_at: datetime) -> None:
         self._check_period(grants[self.keys[0]], started_at)
+        self._claims = [claim for claim in self._claims if not claim.is_dropped]
         for claim in self._claims:
             claim.accepted = True
         if self.options.is_handle:
@@ -341,7 +379,7 @@ class Tenure:
     def finish(self, ending: Ending = INTERRUPTED) -> None:
         """Release or cancel, and wait for the result."""
         try:
-            self._begin_finish(ending)
+            self._begin_finish(ending, None)
             self._wait(self._finished, self._finish_timeout())
         except BaseException:
             self.end(ending)
@@ -352,7 +390,7 @@ class Tenure:
     async def finish_async(self) -> None:
         try:
             began = now()
-            self._begin_finish(INTERRUPTED)
+            self._begin_finish(INTERRUPTED, asyncio.get_running_loop())
             for claim in self._claims:
                 await claim.collect_async()
         except BaseException:
@@ -363,10 +401,19 @@ class Tenure:
         if must_settle():
             await settle_async(self._time_left())
 
-    def _begin_finish(self, ending: Ending) -> None:
+    def _begin_finish(self, ending: Ending, loop: asyncio.AbstractEventLoop | None) -> None:
+        """Release several keys in one batch. A task's only key can share a batch with those of other tasks."""
         self.end_work(ending)
+        own = shared = None
+        may_batch = self.lock is not None and not self.options.is_job
+        if may_batch and len(self._claims) > 1:
+            own = Collector(self.transport, "release", self._name)
+        elif may_batch and loop:
+            shared = collector_of_turn(self.transport, "release", self._name, loop)
         for claim in self._claims:
-            claim.finish()
+            claim.finish(own or shared)
+        if own:
+            own.send()
 
     def _time_left(self) -> float:
         """Return how long the clean-up may take, as far as the grace of a failed call limits it."""

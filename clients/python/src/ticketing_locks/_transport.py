@@ -16,6 +16,7 @@ from urllib.parse import SplitResult, urlsplit
 
 from ._answer import (
     DECISIONS,
+    MAY_HOLD,
     NODE_FAILURES,
     REFUSALS,
     TEMPORARY,
@@ -26,6 +27,7 @@ from ._answer import (
     request_failure,
 )
 from ._backlog import Backlog
+from ._batch_switch import BatchSwitch
 from ._config import Config, FromClientFile
 from ._http import TIMED_OUT, Connection, Head, NotHTTP, Response, connect_once, header_lines, wait_readable
 from ._identity import NO_IDENTITY, Identity, Route, Sighting, parse_sighting
@@ -79,6 +81,7 @@ class Transport:
         self.config = config
         self.latency = 0.0  # of the last answer that didn't wait for a lock
         self.lateness = Lateness()
+        self.batch_switches = {"acquire": BatchSwitch(), "release": BatchSwitch()}
         self.headers = functools.lru_cache(MAX_HEADER_SETS)(_common_headers)
         self._refreshed_at = -math.inf
         self._nodes = Nodes({url.geturl(): Node(url) for url in config.urls})
@@ -113,6 +116,10 @@ class Transport:
         """Let any request use the renewer's connections."""
         for node in self._nodes.copy().values():
             node.unreserve()
+
+    def takes_batches(self, op: str) -> bool:
+        """Report whether acquires or releases may share a request. In an outage, each waits for the probes itself."""
+        return self.batch_switches[op].is_on() and not self.scout.outage.is_on
 
     def backlog(self) -> Backlog:
         return _backlogs.get().setdefault(self, Backlog())
@@ -261,6 +268,11 @@ class Request:
         answer = attempt if isinstance(attempt, Answer) else self._await(attempt)
         self._conclude(answer)
         return answer
+
+    def follow(self, batch: "Request") -> None:
+        """Count the attempt of a batch as this request's first one."""
+        self.began, self.has_timed_out, self._was_late = batch.began, batch.has_timed_out, batch._was_late
+        self.silences, self.new_silences, self.took_back = batch.silences, batch.new_silences, batch.took_back
 
     def is_pending(self) -> bool:
         return bool(self._pending)
@@ -488,24 +500,28 @@ class Request:
         scout, identity = self._transport.scout, sighting.identity
         counts = scout.admits(self._op, attempt.node.address, sighting, attempt.route, answer.code == "ok")
         if not counts:
-            if self._op == "acquire" and answer.code in ("ok", "waiting"):
-                self._take_back(attempt, head)
+            if self._op == "acquire":
+                self._take_back(attempt, head, answer)
             problem = f"the server has the identity {identity}, but this client follows {scout.followed}"
             return Answer("other_cluster", problem)
 
         answer.note_lost_data(is_stranger=identity != scout.followed)
         return answer
 
-    def _take_back(self, attempt: _Attempt, head: Head) -> None:
-        """Cancel a claim at a server that has ignored the followed identity. If this fails, the lease ends it."""
-        self.took_back, url = True, attempt.node.url
-        body = json.dumps({name: attempt.body[name] for name in ("key", "name", "claim")}).encode()
+    def _take_back(self, attempt: _Attempt, head: Head, answer: Answer) -> None:
+        """Cancel the claims at a server that has ignored the followed identity. If this fails, their leases end."""
+        url = attempt.node.url
+        entries = attempt.body.get("locks") or [attempt.body]
+        results = zip(entries, answer.parts or [answer] * len(entries), strict=True)
         with suppress(OSError, HTTPException, NotHTTP):
-            if not head.reusable:  # otherwise the same connection leads past a load balancer to the same server
-                attempt.connection.close()
-                attempt.connection = connect_once(url, self._config.source.credentials(url).tls, TAKE_BACK_TIMEOUT)
-            attempt.connection.send("POST", "/v1/cancel", self._headers(), body)
-            attempt.connection.await_response(TAKE_BACK_TIMEOUT)
+            for entry in [entry for entry, result in results if result.code in MAY_HOLD]:
+                self.took_back = True
+                if not head.reusable:  # otherwise the same connection leads past a load balancer to the same server
+                    attempt.connection.close()
+                    attempt.connection = connect_once(url, self._config.source.credentials(url).tls, TAKE_BACK_TIMEOUT)
+                body = {"key": entry["key"], "name": attempt.body["name"], "claim": entry["claim"]}
+                attempt.connection.send("POST", "/v1/cancel", self._headers(), json.dumps(body).encode())
+                head = attempt.connection.await_response(TAKE_BACK_TIMEOUT).head
 
     def _judge(self, node: Node, answer: Answer) -> Answer:
         """Note what an answer says about its node, and name the node in the message."""

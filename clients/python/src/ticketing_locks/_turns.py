@@ -37,6 +37,9 @@ class Line:
         with self._shared.mutex:
             self._shared.lines[self._name] = {waiter: True} | self._shared.lines.get(self._name, {})
 
+    def is_empty(self) -> bool:
+        return self._name not in self._shared.lines
+
     def is_first(self, waiter: Waiter) -> bool:
         with self._shared.mutex:
             return next(iter(self._shared.lines.get(self._name, {})), None) == waiter

@@ -262,6 +262,9 @@ class _FakeTransport(Transport):
     def request(self, op: str, breaker: Breaker | None = None, headers: Headers | None = None) -> Request:
         return _FakeRequest(self, op, breaker or Breaker(), headers)
 
+    def takes_batches(self, op: str) -> bool:
+        return False
+
     def shares_servers(self, other: Transport) -> bool:
         return isinstance(other, _FakeTransport) and other.server is self.server
 
