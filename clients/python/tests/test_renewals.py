@@ -295,6 +295,15 @@ def test_a_batch_that_keeps_failing_is_joined_by_small_requests_and_stays_on(
     assert 5 in sizes(proxy)
 
 
+def test_a_lock_that_a_proxy_rejects_keeps_no_other_from_its_renewal(
+    proxy: Proxy, hold: Hold, suspend: Suspend
+) -> None:
+    rejected, *others = hold(proxy.locks, 3)
+    proxy.always["renew"] = lambda send: page(403)(send) if rejected.key in json.dumps(send.body) else send()
+    suspend(DUE)
+    eventually(lambda: are_renewed(others))
+
+
 def test_the_warning_is_repeated_only_after_a_full_batch_has_succeeded(
     proxy: Proxy, hold: Hold, suspend: Suspend, caplog: pytest.LogCaptureFixture
 ) -> None:

@@ -140,6 +140,8 @@ def test_a_greenlet_that_survives_a_fork_leaves_the_handshake_to_the_parent(cert
 @pytest.mark.parametrize("form", ["thread", "task"])
 def test_a_wait_that_is_too_short_for_many_free_keys_says_so(proxy, locks, key, suspend, monkeypatch, form):
     def take_long(send):
+        if "locks" in send.body:
+            return 413, b"<html>"
         suspend(40)
         time.sleep(2 * _tenure.SHORT_WAIT)
         return send()

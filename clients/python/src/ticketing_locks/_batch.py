@@ -125,6 +125,9 @@ class Batch(Driver):
 
     # The keeper.
 
+    def is_holding(self) -> bool:
+        return False
+
     def _keep_holding(self) -> bool:
         return False
 

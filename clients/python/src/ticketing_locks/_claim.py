@@ -360,6 +360,9 @@ class Claim(Driver):
 
     # The keeper.
 
+    def is_holding(self) -> bool:
+        return self.grant is not None and not self._lease.ended
+
     def take_over(self) -> None:
         """If no renewer can start, as during the interpreter's exit, the keeper sends the renewals itself."""
         super().take_over()

@@ -54,6 +54,10 @@ class Driver(ABC):
         """Do what needs a wait, and then call `_rest` or `_end`."""
 
     @abstractmethod
+    def is_holding(self) -> bool:
+        """Report whether the claim has a lock that needs renewals."""
+
+    @abstractmethod
     def _keep_holding(self) -> bool:
         """Report whether the claim only holds its key. If so, have it renewed, and set when it is `due` again."""
 

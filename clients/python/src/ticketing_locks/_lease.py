@@ -5,6 +5,7 @@ import logging
 import math
 import os
 import queue
+import random
 import threading
 import time
 from collections.abc import Callable
@@ -315,4 +316,7 @@ class Lease:
     def pause(self, deadline: float = math.inf, ticks: bool = True) -> float:
         """Return how long a waiter may sleep before it reads the clock again."""
         longest = TICK if ticks else DAY  # timers need a finite time
-        return max(0, min(longest, deadline - now(), math.inf if self.over() else self.left()))
+        left = math.inf if self.over() else self.left()
+        if not ticks and left > TICK:  # a client's leases end together, but its threads must not all wake up at once
+            left *= random.uniform(0.5, 1)
+        return max(0, min(longest, deadline - now(), left))

@@ -13,7 +13,7 @@ from typing import Any, NoReturn, TypeVar, get_args
 from ._errors import LockLost
 from ._lease import Lease, Stop, stop_error
 from ._outcome import MAX_EXIT, Ending, Outcome
-from ._threads import Thread
+from ._threads import Thread, is_main_thread
 from ._values import Duration, seconds
 
 F = TypeVar("F", bound="asyncio.Future[Any] | concurrent.futures.Future[Any]")
@@ -116,7 +116,8 @@ class Lock:
 
     def sleep(self, duration: Duration) -> None:
         """Sleep like `time.sleep`, but raise `LockLost` or `Stopped` as soon as the work must end."""
-        self._lease.wait(self._lease.must_stop, seconds("duration", duration, 0, math.inf))
+        # Hundreds of polling threads would starve the renewals. Only the main thread polls, for its signal handlers.
+        self._lease.wait(self._lease.must_stop, seconds("duration", duration, 0, math.inf), is_main_thread)
         self.check()
 
     def on_end(self, callback: Callable[[], object]) -> None:

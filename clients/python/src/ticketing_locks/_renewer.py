@@ -247,13 +247,15 @@ class Renewer:
 
     def _send_small(self, sender: Sender) -> None:
         while renewals := self._rescue.take(sender, self._size.entries()):
+            is_suspect = False  # a proxy's filter may reject this one lock, which must not keep the others waiting
             try:
                 self._start_helpers(self._send_small, self._rescue.admit)
-                self._send_small_request(sender, renewals)
+                answer = self._send_small_request(sender, renewals)
+                is_suspect = len(renewals) == 1 and answer.code not in SIZE_BLIND and not sender.request.has_timed_out
             finally:
-                self._rescue.give_back(renewals)
+                self._rescue.give_back(renewals, goes_last=is_suspect)
 
-    def _send_small_request(self, sender: Sender, renewals: list[Renewal]) -> None:
+    def _send_small_request(self, sender: Sender, renewals: list[Renewal]) -> Answer:
         answer = sender.send(renewals)
         if answer.code in ("ok", "not_current"):
             self._rescue.note_answer(sender.entries)
@@ -264,6 +266,7 @@ class Renewer:
             self._rescue.note_failure(sender.entries)
         if sender.unconfirmed(renewals):
             sender.pause()
+        return answer
 
     # The warning.
 

@@ -1,10 +1,12 @@
 """The small requests that renew the locks of a failing batch, in case a proxy fails or drops large ones."""
 
 import heapq
+import math
 import threading
 from collections.abc import Iterable
 
 from ._renewal import Renewal
+from ._values import now
 
 MAX_SMALL = 64  # requests at a time
 GROWTH = 4  # a request has up to this multiple of the entries of the largest one that was answered
@@ -15,7 +17,7 @@ class Rescue:
 
     def __init__(self) -> None:
         self._mutex = threading.Lock()  # only the renewer's threads take it, and only while a batch fails
-        self._waiting: list[tuple[float, int, Renewal]] = []  # a heap, with the most urgent first
+        self._waiting: list[tuple[float, float, int, Renewal]] = []  # a heap of _line_up's items
         self._members: set[Renewal] = set()  # those that wait, and those under way
         self._senders: set[object] = set()
         self._forget()
@@ -55,12 +57,12 @@ class Rescue:
                 self._senders.discard(sender)  # at once, so that the other senders don't leave for the same reason
             return renewals
 
-    def give_back(self, renewals: Iterable[Renewal]) -> None:
+    def give_back(self, renewals: Iterable[Renewal], goes_last: bool = False) -> None:
         """End a request. Those of its locks that are still stranded wait for another one."""
         with self._mutex:
             for renewal in renewals:
                 self._members.discard(renewal)
-                self._line_up(renewal)
+                self._line_up(renewal, now() if goes_last else -math.inf)
 
     def note_answer(self, entries: int) -> None:
         with self._mutex:
@@ -73,15 +75,16 @@ class Rescue:
             if entries > max(self._largest, 1):
                 self._may_grow = False
 
-    def _line_up(self, renewal: Renewal) -> None:
+    def _line_up(self, renewal: Renewal, sent_back_at: float = -math.inf) -> None:
+        """The most urgent lock goes first, unless it was sent to the back."""
         if renewal.is_stranded():
             self._members.add(renewal)
-            heapq.heappush(self._waiting, (renewal.ends_at, id(renewal), renewal))
+            heapq.heappush(self._waiting, (sent_back_at, renewal.ends_at, id(renewal), renewal))
 
     def _pop(self, count: int) -> list[Renewal]:
         renewals: list[Renewal] = []
         while self._waiting and len(renewals) < count:
-            _, _, renewal = heapq.heappop(self._waiting)
+            renewal = heapq.heappop(self._waiting)[-1]
             if renewal.is_stranded():
                 renewals.append(renewal)
             else:

@@ -27,7 +27,7 @@ from ._options import Options, for_task
 from ._outcome import INTERRUPTED, STOPPED, Ending, ending_of, is_clean_exit, is_error, output_of
 from ._pools import spare_thread
 from ._source import Source
-from ._threads import must_settle, settle, settle_async
+from ._threads import is_main_thread, must_settle, settle, settle_async
 from ._trace import Headers
 from ._transport import Transport
 from ._turns import Line
@@ -129,8 +129,7 @@ class Tenure:
 
     def prepare_fork(self) -> None:
         """Let the thread that has acquired a handle end, because the main thread may fork next (see _threads)."""
-        may_fork_next = threading.get_ident() == threading.main_thread().ident
-        if may_fork_next and must_settle():
+        if is_main_thread() and must_settle():
             settle(self._grace_end - GRACE_MARGIN - now())
 
     def _wait(self, condition: Check, timeout: float) -> bool:
@@ -167,7 +166,7 @@ class Tenure:
 
     def _thread_must_poll(self) -> bool:
         """The main thread runs the signal handlers, and not every signal interrupts its sleep."""
-        return self._must_poll() or threading.get_ident() == threading.main_thread().ident
+        return self._must_poll() or is_main_thread()
 
     def _steps(self, holding: Sequence[int], ancestors: Sequence[int], is_task: bool) -> Iterator[Check]:
         """Acquire all keys. Each step is a condition for which the caller waits, as a thread or as a task."""

@@ -102,6 +102,10 @@ def waiting() -> Iterator[None]:
         thread.waits_since = math.inf
 
 
+def is_main_thread() -> bool:
+    return threading.get_ident() == threading.main_thread().ident
+
+
 def must_settle() -> bool:
     return bool(_ending.get())
 
