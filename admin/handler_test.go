@@ -2,6 +2,7 @@ package admin
 
 import (
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"io"
 	"net/http"
@@ -209,6 +210,36 @@ func TestUnchangedFilesAreNotSentAgain(t *testing.T) {
 	h.ServeHTTP(again, r)
 	if again.Code != http.StatusNotModified {
 		t.Errorf("got status %d, want 304", again.Code)
+	}
+}
+
+func TestFilesAreCompressedForClientsThatAcceptIt(t *testing.T) {
+	h := localServer(nil).handler()
+	tags := map[string]bool{}
+	for accepted, want := range map[string]string{"gzip, deflate, br": "gzip", "": "", "br": "", "gzip;q=0": ""} {
+		r := httptest.NewRequest("GET", "http://localhost/js/app.js", nil)
+		r.Header.Set("Accept-Encoding", accepted)
+		answer := httptest.NewRecorder()
+		h.ServeHTTP(answer, r)
+		if got := answer.Header(); got.Get("Content-Encoding") != want || got.Get("Vary") != "Accept-Encoding" {
+			t.Fatalf("%q: got the headers %v", accepted, got)
+		}
+		tags[answer.Header().Get("ETag")] = true
+
+		var body io.Reader = answer.Body
+		if want == "gzip" {
+			unzipped, err := gzip.NewReader(body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			body = unzipped
+		}
+		if text, err := io.ReadAll(body); string(text) != "run()" || err != nil {
+			t.Errorf("%q: got %q, %v", accepted, text, err)
+		}
+	}
+	if len(tags) != 2 {
+		t.Errorf("got the ETags %v, want one for each encoding", tags)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"io/fs"
+	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -15,9 +16,12 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
+// sources are all files, of which Files has only those that browsers load.
+var sources = os.DirFS("static")
+
 func read(t *testing.T, name string) []byte {
 	t.Helper()
-	data, err := fs.ReadFile(Files(), name)
+	data, err := fs.ReadFile(sources, name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,12 +44,15 @@ func TestVendoredLibrariesMatchTheirList(t *testing.T) {
 		if got := hex.EncodeToString(sum[:]); got != v.SHA256 {
 			t.Errorf("%s of %s %s: got hash %s, want %s", v.File, v.Package, v.Version, got, v.SHA256)
 		}
+		if _, err := fs.Stat(Files(), path.Join("vendor", v.LicenceFile)); err != nil {
+			t.Errorf("the licence of %s is not served: %v", v.Package, err)
+		}
 		want := map[string]string{"MIT": "Permission is hereby granted", "Apache-2.0": "Apache License"}[v.Licence]
 		if want == "" || !strings.Contains(string(read(t, path.Join("vendor", v.LicenceFile))), want) {
 			t.Errorf("%s: %s is not the licence %q", v.Package, v.LicenceFile, v.Licence)
 		}
 	}
-	entries, err := fs.ReadDir(Files(), "vendor")
+	entries, err := fs.ReadDir(sources, "vendor")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,25 +74,18 @@ func TestPageCompliesWithContentSecurityPolicy(t *testing.T) {
 		}
 	}
 	for _, m := range regexp.MustCompile(`(?:src|href)="([^"]+)"`).FindAllStringSubmatch(html, -1) {
-		read(t, m[1])
+		if _, err := fs.Stat(Files(), m[1]); err != nil {
+			t.Error(err)
+		}
 	}
 }
 
-// Imports must be relative paths of existing files, because browsers don't resolve package names.
-func TestImportedFilesExist(t *testing.T) {
-	err := fs.WalkDir(Files(), ".", func(name string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || path.Ext(name) != ".js" && path.Ext(name) != ".mjs" {
-			return err
+// A page of version 0.10.0 asks for these files, and must not run with those of another version.
+func TestSingleModulesAreNotServed(t *testing.T) {
+	for _, name := range []string{"js/app.js", "js/pages/overview.js", "vendor/preact.mjs"} {
+		if _, err := fs.Stat(Files(), name); err == nil {
+			t.Errorf("%s is served", name)
 		}
-		for _, m := range regexp.MustCompile(`(?:^|[\s;}])(?:from|import)\s*["']([^"'\s>]+)["']`).FindAllStringSubmatch(string(read(t, name)), -1) {
-			if _, err := fs.Stat(Files(), path.Join(path.Dir(name), m[1])); err != nil || !strings.HasPrefix(m[1], ".") {
-				t.Errorf("%s: invalid import %s", name, m[1])
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 

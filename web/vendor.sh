@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the console's libraries to static/vendor. It changes only their imports of other packages to
-# relative paths, because browsers don't resolve package names. It needs npm. To update a library, change
-# its version in the list, run this script and review the diff.
+# relative paths, so that they resolve without node_modules. It needs npm. To update a library, change
+# its version in the list, run this script, review the diff, and run "go generate ./web".
 set -euo pipefail
 cd "$(dirname "$0")"
 

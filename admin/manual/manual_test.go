@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"path"
 	"regexp"
 	"strings"
@@ -16,7 +17,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/manual/explain"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
-	"github.com/ticketing-io/ticketing/web"
 )
 
 // own serves the program's manual to all tests.
@@ -155,11 +155,12 @@ func TestEachTopicLeadsToItsSection(t *testing.T) {
 }
 
 func TestConsoleNamesOnlyKnownTopics(t *testing.T) {
-	scripts, _ := fs.Glob(web.Files(), "js/*.js") // the patterns are valid
-	nested, _ := fs.Glob(web.Files(), "js/*/*.js")
+	static := os.DirFS("../../web/static")
+	scripts, _ := fs.Glob(static, "js/*.js") // the patterns are valid
+	nested, _ := fs.Glob(static, "js/*/*.js")
 	named := 0
 	for _, name := range append(scripts, nested...) {
-		text, err := fs.ReadFile(web.Files(), name)
+		text, err := fs.ReadFile(static, name)
 		if err != nil {
 			t.Fatal(err)
 		}

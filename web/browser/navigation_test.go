@@ -76,6 +76,8 @@ func TestNavigationChartsAndTimeZones(t *testing.T) {
 	}
 
 	subtest("the console has at most 16 pages in ten sections", func(t *testing.T) {
+		w := w.another()
+		w.openSources()
 		const sections = "import('./js/navigation.js').then(({sections}) => %s)"
 		if n := awaitPromise(w, fmt.Sprintf(sections, "sections.length")); n > 10 {
 			t.Errorf("got %d sections", n)

@@ -107,9 +107,8 @@ func TestReasonForWait(t *testing.T) {
 }
 
 func TestParameterChangeDoesNotUndoNavigation(t *testing.T) {
-	s, tokens := startSingle(t)
 	w := openTab(t)
-	w.signIn(s, tokens["viewer"])
+	w.openSources()
 	eval[any](w, `import('./js/state.js').then(({changeParams}) => {
 		location.hash = '#/clients';
 		changeParams({since: '15m'});

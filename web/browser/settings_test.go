@@ -122,11 +122,17 @@ const breakNextDownload = `{
 }`
 
 // changeBehindTheForm changes the receiver as a colleague would.
-const changeBehindTheForm = `import('./js/api.js').then(async ({post}) => {
+const changeBehindTheForm = `(async () => {
+	const post = async (path, body) => {
+		const init = {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(body)};
+		const answer = await ` + fetchInSession + `('api/v1' + path, init);
+		if (!answer.ok) throw new Error(await answer.text());
+		return answer.json();
+	};
 	const change = {kind: 'change-receiver', name: 'chat', format: 'slack', namespaces: ['']};
 	const {base} = await post('/settings/preview', {change});
 	return (await post('/actions/change-settings', {change, base, reason: 'only jobs'})).revision;
-})`
+})()`
 
 func TestAnAdminManagesAClusterInTheBrowser(t *testing.T) {
 	t.Parallel()

@@ -249,8 +249,8 @@ func (b *tab) signInAt(console, token string) {
 
 // fetchInSession is a JavaScript function like fetch, which adds the session's secret as the console does.
 const fetchInSession = `(async (address, init = {}) => {
-	const { readSecret } = await import(new URL('js/signin/secret.js', location.href));
-	return fetch(address, {...init, headers: {...init.headers, 'Ticketing-Session': readSecret()}});
+	const secret = localStorage.getItem('ticketing-session ' + new URL('.', location.href).pathname) ?? '';
+	return fetch(address, {...init, headers: {...init.headers, 'Ticketing-Session': secret}});
 })`
 
 // to opens a page of the console.

@@ -38,7 +38,7 @@ func report(t *testing.T, found []finding) {
 }
 
 // skipped are directories with generated or downloaded files.
-var skipped = []string{".git", ".cluster", ".data", "bin", "build", "vendor", "node_modules", "target"}
+var skipped = []string{".git", ".cluster", ".data", "bin", "build", "generated", "vendor", "node_modules", "target"}
 
 // tree returns all text files of the project, including those of nested modules.
 func tree(t *testing.T) []file {
