@@ -10,7 +10,7 @@ const consoleCAField = "console_tls.ca"
 // ConsoleTLS lets admins replace a node's tls/admin.pem and tls/admin-key.pem with a certificate from their own CA.
 // The nodes' settings and the clients' CA stay the same.
 type ConsoleTLS struct {
-	// CA is the root CA of those certificates in PEM form. Commands and Prometheus verify the console with it.
+	// CA is the root CA of that certificate, as PEM text. Commands and Prometheus verify the console with it.
 	CA string `toml:"ca,multiline" json:"ca"`
 }
 

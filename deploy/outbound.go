@@ -21,11 +21,11 @@ const maxNoProxy = 256
 
 // Outbound says how the nodes reach receivers, the identity provider and the trace collector in a company's network.
 type Outbound struct {
-	// Proxy is the URL of an HTTP proxy. It may name a user, whose password is in the bundle's file proxy-password.
+	// Proxy is the URL of an HTTP proxy. It may name a user, whose password is in the bundle's file `proxy-password`.
 	Proxy string `toml:"proxy,omitempty" json:"proxy,omitempty"`
 	// NoProxy lists the domains, addresses and subnets that the nodes reach directly.
 	NoProxy []string `toml:"no_proxy,omitempty" json:"no_proxy,omitempty"`
-	// CA has certificates in PEM form, which the nodes trust for these connections in addition to the system's.
+	// CA is your company's CA as PEM text. The nodes trust it for these connections, in addition to the system's.
 	CA string `toml:"ca,omitempty,multiline" json:"ca,omitempty"`
 }
 

@@ -28,56 +28,66 @@ const SpecFile = "cluster.toml"
 const MaxSpec = 64 << 10
 
 // Spec describes a cluster. It is the content of cluster.toml and contains no secrets.
+//
+// docs/reference/cluster-toml.md is generated from the comments above the fields of Spec and its tables. So write them
+// for admins, and then run "go test ./deploy -run SpecReference -update".
 type Spec struct {
-	// Name is the cluster's name: lower-case letters, digits and hyphens. It is part of service names.
+	// Name is the cluster's name, which is part of service names. It may have lowercase letters, digits and hyphens.
 	Name string `toml:"name" json:"name"`
-	// Target is how the nodes run, TargetSystemd to TargetKubernetes. By default, each node gets a
-	// directory for "ticketing serve --config".
+	// Target is how the nodes run: `systemd`, `deb`, `appliance`, `compose` or `kubernetes`. Without it, each node
+	// gets a directory for `ticketing serve --config`.
 	Target string `toml:"target,omitempty" json:"target,omitempty"`
-	// Image is the container image for compose and kubernetes. The default is the released
-	// image of the version that renders the bundle.
+	// Image is the container image for `compose` and `kubernetes`. The default is the released image of the version
+	// that renders the bundle.
 	Image string `toml:"image,omitempty" json:"image,omitempty"`
 	// Namespace is the Kubernetes namespace. The default is the cluster's name.
 	Namespace string `toml:"namespace,omitempty" json:"namespace,omitempty"`
-	// OTLPEndpoint is the collector that receives traces, such as http://collector:4318. Without
-	// it, no traces are sent.
+	// OTLPEndpoint is the collector that receives traces, such as `https://collector.example.com:4318`. Without it, no
+	// traces are sent.
 	OTLPEndpoint string `toml:"otlp_endpoint,omitempty" json:"otlp_endpoint,omitempty"`
-	// Metrics adds the credential and configuration for Prometheus. The default is true.
+	// Metrics adds a token and configuration files for Prometheus to the bundle. The default is `true`.
 	Metrics *bool `toml:"metrics,omitempty" json:"metrics,omitempty"`
 	// HTTP turns on the HTTP API for locks.
 	HTTP bool `toml:"http,omitempty" json:"http,omitempty"`
 	// ConsoleChanges lets admins change the clients, users and receivers in the console.
 	ConsoleChanges bool `toml:"console_changes,omitempty" json:"console_changes,omitempty"`
-	// CertificateDays is how long new certificates are valid. The default is five years and three months.
+	// CertificateDays is how many days new certificates are valid, up to 3650. The default is 1920.
 	CertificateDays int `toml:"certificate_days,omitempty" json:"certificate_days,omitempty"`
 	// Gateway is the router of the appliances that have a static address.
 	Gateway string `toml:"gateway,omitempty" json:"gateway,omitempty"`
-	// DNS has the addresses of the appliances' name servers. They replace those from DHCP.
+	// DNS is the list of the appliances' name servers. They replace those from DHCP.
 	DNS []string `toml:"dns,omitempty" json:"dns,omitempty"`
-	// SearchDomains complete short host names on appliances, in addition to those from DHCP.
+	// SearchDomains are the domains that complete short host names on appliances, in addition to those from DHCP.
 	SearchDomains []string `toml:"search_domains,omitempty" json:"search_domains,omitempty"`
 	// TimeServers are the NTP servers of appliances. The default is those from DHCP, or else Debian's.
 	TimeServers []string `toml:"time_servers,omitempty" json:"time_servers,omitempty"`
-	// SyslogServer receives the logs of appliances: tcp://HOST:PORT or udp://HOST:PORT.
+	// SyslogServer receives the logs of appliances: `tcp://HOST:PORT` or `udp://HOST:PORT`.
 	SyslogServer string `toml:"syslog_server,omitempty" json:"syslog_server,omitempty"`
 
-	// Targets, KeyType and NameConstraints are for clusters that commit 98929e1 created. Targets
-	// replaces Target in a bundle with several. KeyType is p256 (the default) or ed25519.
-	// NameConstraints limits a new service CA to the hosts of the nodes.
-	Targets         []string `toml:"targets,omitempty" json:"targets,omitempty"`
-	KeyType         string   `toml:"key_type,omitempty" json:"key_type,omitempty"`
-	NameConstraints bool     `toml:"name_constraints,omitempty" json:"name_constraints,omitempty"`
+	// Targets replaces `target` in a converted bundle that has several targets.
+	Targets []string `toml:"targets,omitempty" json:"targets,omitempty"`
+	// KeyType is the type of new keys in a converted bundle: `p256` (the default) or `ed25519`.
+	KeyType string `toml:"key_type,omitempty" json:"key_type,omitempty"`
+	// NameConstraints limits a converted bundle's new service CA to the hosts of the nodes.
+	NameConstraints bool `toml:"name_constraints,omitempty" json:"name_constraints,omitempty"`
 
+	// ClientTLS decides how the connections of clients are encrypted.
 	ClientTLS ClientTLS `toml:"client_tls" json:"client_tls"`
-	// ConsoleTLS allows a company's certificate for the console. It may be nil.
+	// ConsoleTLS lets you use your company's certificate for the console.
 	ConsoleTLS *ConsoleTLS `toml:"console_tls,omitempty" json:"console_tls,omitempty"`
-	// Outbound has a company's CA and proxy. It may be nil.
+	// Outbound says how the nodes reach receivers, the identity provider and the trace collector in a company's
+	// network.
 	Outbound *Outbound `toml:"outbound,omitempty" json:"outbound,omitempty"`
-	// Settings are further settings of all servers, in the form of ticketing.toml.
+	// Settings contains server settings for all nodes. It accepts every setting that doesn't follow from the rest of
+	// this file. Their sections get a prefix here, as in `[settings.admin]` and `[[settings.namespace]]`.
 	Settings map[string]any `toml:"settings,omitempty" json:"settings,omitempty"`
-	Nodes    []Node         `toml:"node" json:"node"`
-	Clients  []Client       `toml:"client" json:"client"`
-	Admins   []Admin        `toml:"admin" json:"admin"`
+	// Nodes describes one node. A cluster usually has 1, 3 or 5, and at most 7.
+	Nodes []Node `toml:"node" json:"node"`
+	// Clients gives a token to a program that uses locks. You need at least one.
+	Clients []Client `toml:"client" json:"client"`
+	// Admins gives a token to a user of the console. At least one user needs the role `admin`, which also gets an
+	// operator certificate.
+	Admins []Admin `toml:"admin" json:"admin"`
 
 	oldNames []config.Rename // that the parsed file used
 }
@@ -105,59 +115,65 @@ const (
 
 // ClientTLS configures the encryption of client connections.
 type ClientTLS struct {
-	// Mode is generated (the default), provided or off.
+	// Mode is `generated` (the default) for certificates from the bundle's own CA, `provided` for your own, or `off`.
 	Mode string `toml:"mode,omitempty" json:"mode,omitempty"`
-	// AllowPlaintext permits the mode off if clients run on other machines.
+	// AllowPlaintext permits the mode `off` although clients run on other machines.
 	AllowPlaintext bool `toml:"allow_plaintext,omitempty" json:"allow_plaintext,omitempty"`
 	// ClientCertificates requires a certificate from each client, in addition to its token.
 	ClientCertificates bool `toml:"client_certificates,omitempty" json:"client_certificates,omitempty"`
-	// CA is the operator's CA in PEM form, for the mode provided. Without it, clients trust the
-	// CAs of their system.
+	// CA is the certificate of your CA for the mode `provided`, as PEM text and not as a file name. Without it,
+	// clients trust the CAs of their system.
 	CA string `toml:"ca,omitempty,multiline" json:"ca,omitempty"`
 }
 
 // Node is a node of the cluster.
 type Node struct {
+	// ID is the node's name in the cluster.
 	ID string `toml:"id" json:"id"`
-	// Hosts are the node's names and addresses. Clients and other nodes connect to the first. The
+	// Hosts are the node's names and its IPv4 or IPv6 addresses. Clients and other nodes connect to the first, and the
 	// certificates contain all of them.
 	Hosts []string `toml:"hosts" json:"hosts"`
-	// SANs are additional names in the certificates, such as that of a load balancer for the
-	// console.
+	// SANs are additional names in the certificates, such as that of a load balancer.
 	SANs []string `toml:"sans,omitempty" json:"sans,omitempty"`
-	// Listen is the IP address to listen on. The default is all addresses of the machine, or
-	// loopback if the first host is a loopback address. With Compose, 127.0.0.1 publishes the ports there.
+	// Listen is the IP address to listen on. The default is all addresses of the machine, or loopback if the first
+	// host is a loopback address. With Compose, `127.0.0.1` publishes the ports only there.
 	Listen string `toml:"listen,omitempty" json:"listen,omitempty"`
-	// The default ports are 5225, 5226 and 5280.
+	// ClientPort is the port for clients. The default is 5225.
 	ClientPort int `toml:"client_port,omitempty" json:"client_port,omitempty"`
-	RaftPort   int `toml:"raft_port,omitempty" json:"raft_port,omitempty"`
-	AdminPort  int `toml:"admin_port,omitempty" json:"admin_port,omitempty"`
-	// HTTPPort is the port of the HTTP API, if that is on. The default is ClientPort plus 2.
+	// RaftPort is the port for the other nodes. The default is 5226.
+	RaftPort int `toml:"raft_port,omitempty" json:"raft_port,omitempty"`
+	// AdminPort is the port of the console and the metrics. The default is 5280.
+	AdminPort int `toml:"admin_port,omitempty" json:"admin_port,omitempty"`
+	// HTTPPort is the port of the HTTP API, if that is on. The default is `client_port` plus 2.
 	HTTPPort int `toml:"http_port,omitempty" json:"http_port,omitempty"`
-	// DataDir is the data directory. The default is /var/lib/ticketing. A relative path starts at
-	// the node's directory.
+	// DataDir is the data directory. The default is `/var/lib/ticketing`. A relative path starts at the node's
+	// directory.
 	DataDir string `toml:"data_dir,omitempty" json:"data_dir,omitempty"`
-	// Address is the static address of an appliance with its prefix length, such as 10.0.0.5/24. The
-	// default is DHCP.
+	// Address is the static address of an appliance with its prefix length, such as `10.0.0.5/24`. Without it, the
+	// appliance uses DHCP.
 	Address string `toml:"address,omitempty" json:"address,omitempty"`
-	// Gateway and DNS override those of the Spec. They need Address.
-	Gateway string   `toml:"gateway,omitempty" json:"gateway,omitempty"`
-	DNS     []string `toml:"dns,omitempty" json:"dns,omitempty"`
-	// Settings are further settings of this node. They override those of the Spec.
+	// Gateway overrides the cluster's `gateway`. It needs `address`.
+	Gateway string `toml:"gateway,omitempty" json:"gateway,omitempty"`
+	// DNS overrides the cluster's `dns`. It needs `address`.
+	DNS []string `toml:"dns,omitempty" json:"dns,omitempty"`
+	// Settings contains server settings for the node above it. They override those in `[settings]`.
 	Settings map[string]any `toml:"settings,omitempty" json:"settings,omitempty"`
 }
 
 // Client is a program that uses locks. Several programs can share a client and its token.
 type Client struct {
+	// Name is the client's name, which the console shows beside its locks.
 	Name string `toml:"name" json:"name"`
 }
 
 // Admin is a user of the console. Users with the role admin also get an operator certificate.
 type Admin struct {
+	// Name is the user's name.
 	Name string `toml:"name" json:"name"`
-	Role string `toml:"role" json:"role"` // viewer, operator or admin
-	// Manages has the prefixes of the namespaces that the user may operate. It is a pointer, so that Admin stays comparable.
-	Manages *[]string `toml:"manages,omitempty" json:"manages,omitempty"`
+	// Role is `viewer`, `operator` or `admin`.
+	Role string `toml:"role" json:"role"`
+	// Manages is the list of namespaces, by their prefixes, whose locks and jobs the user may act on.
+	Manages *[]string `toml:"manages,omitempty" json:"manages,omitempty"` // a pointer, so that Admin stays comparable
 }
 
 const defaultDataDir = "/var/lib/ticketing"
@@ -243,7 +259,7 @@ func decodeText(err *toml.DecodeError) string {
 	case strings.HasPrefix(needed, "int"):
 		return "the value must be a whole number, without quotes"
 	}
-	return "this key is the name of a section: see the example in ticketing help generate init"
+	return "this key is the name of a section: see the manual's page \"The cluster.toml file\""
 }
 
 func line(row int) string { return "line " + strconv.Itoa(row) }
