@@ -11,13 +11,13 @@ import (
 	"github.com/ticketing-io/ticketing/deploy/internal/overlay"
 )
 
-// The manifests of a bundle up to 0.4.0.
+// The manifests of a bundle without an overlay.
 const (
 	oldManifests = "kubernetes.yaml"
 	oldRules     = "monitoring/prometheus-rule.yaml"
 )
 
-// conversion is what this render has done with the edits of a bundle up to 0.4.0.
+// conversion is what this render has done with the edits of a bundle without an overlay.
 type conversion struct {
 	isDone     bool
 	ownObjects string // a new file, or "". It is the user's, so the manifest doesn't list it, and no later render removes it.
@@ -69,7 +69,7 @@ func (m *maker) hasOldManifests() bool {
 	return hadFile && !overlay.Lists(m.keep.text(kustomizationFile), overlay.Base)
 }
 
-// convertedOverlay returns the overlay for a bundle up to 0.4.0. It keeps the monitoring, which was always on, and the user's edits.
+// convertedOverlay returns the overlay for a bundle that has none. It keeps the monitoring, which was always on, and the user's edits.
 // Those of format 1 are only saved: its files can take two nodes down, and don't work with restart.sh.
 func (m *maker) convertedOverlay(v podsView, fresh overlay.Overlay) ([]byte, error) {
 	isEdited := m.editOf(oldManifests) != nil || m.editOf(kustomizationFile) != nil
@@ -115,7 +115,7 @@ func (m *maker) earlierPods() Spec {
 	return m.before.Cluster.withDefaults().asPods()
 }
 
-// earlierManifests describes the files of a bundle up to 0.4.0. One that was deleted counts as unedited.
+// earlierManifests describes the files of a bundle without an overlay. One that was deleted counts as unedited.
 func (m *maker) earlierManifests(v podsView) (overlay.Earlier, error) {
 	before := *m
 	before.s = m.earlierPods()

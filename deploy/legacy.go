@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
-// This file reads the cluster.toml and the bundles of commit 98929e1. The next change of such a bundle
+// This file reads a cluster.toml with former keys, and bundles in former layouts. The next change of such a bundle
 // writes it in today's form, atomically like every change.
 
 // anySpec is a cluster.toml of any release: a Spec, and the keys that have other names today.
@@ -133,7 +133,7 @@ func (s Spec) otherTargets() (list []Spec) {
 	return list
 }
 
-// oldChoices checks the choices that only commit 98929e1 documented.
+// oldChoices checks the choices that remain only for converted bundles.
 func (c *checker) oldChoices() {
 	if t := c.s.KeyType; t != "" && t != keyP256 && t != keyEd25519 {
 		c.fault("key_type", "invalid key type %q: use %s or %s", t, keyP256, keyEd25519)
@@ -229,7 +229,7 @@ func (m *maker) completeOldManifest() {
 	}
 }
 
-// oldSuffix marks a client's previous token, in a rotation that commit 98929e1 began. The client has
+// oldSuffix marks a client's previous token, in a rotation that began before the bundle's conversion. The client has
 // its new token already.
 const oldSuffix = ".old"
 
@@ -266,7 +266,7 @@ func (m *maker) noteOldForms() {
 	if m.appliesSetup() {
 		m.out.Notes = append(m.out.Notes, Note{kustomizationFile,
 			"still lists setup.yaml, so \"kubectl delete -k\" deletes the namespace with all data. " +
-				"Read \"A Kubernetes bundle of 0.1.0\" in the manual before you remove it"})
+				"Before you remove it, follow the steps for setup.yaml in the manual's changelog"})
 	}
 	if m.s.oldNames != nil {
 		m.out.Notes = append(m.out.Notes, Note{SpecFile, config.RenameWarning(m.s.oldNames)})
@@ -276,6 +276,6 @@ func (m *maker) noteOldForms() {
 			"To do without it, set it to false below [settings.cluster]"})
 	}
 	if m.before.old {
-		m.out.Notes = append(m.out.Notes, Note{manifestFile, "converted from an older version, with the same CAs and tokens. The new service and container files need today's program or image: upgrade the nodes first"})
+		m.out.Notes = append(m.out.Notes, Note{manifestFile, "converted from an older format, with the same CAs and tokens. The new service and container files need today's program or image: upgrade the nodes first"})
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
 
-// Choices for certificates that only commit 98929e1 documented.
+// Choices for certificates that remain only for converted bundles.
 const (
 	keyP256    = "p256"
 	keyEd25519 = "ed25519"

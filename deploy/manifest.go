@@ -56,7 +56,7 @@ type manifest struct {
 	// AppliesSetup is the last result of maker.appliesSetup.
 	AppliesSetup bool `json:"applies_setup,omitempty"`
 
-	old bool // it has the layout of commit 98929e1
+	old bool // it has the first layout, which legacy.go converts
 }
 
 type manifestItem struct {

@@ -82,7 +82,7 @@ func (m *maker) trackNewcomers(confirmed bool) error {
 // doesn't count: it is the default of a new file, which operators then edit.
 func (m *maker) moved(i int) bool {
 	was := m.before.Cluster.index(m.s.Nodes[i].ID)
-	if was < 0 || m.before.old { // the preview's manifest has no hosts
+	if was < 0 || m.before.old { // a manifest in the first layout has no hosts
 		return false
 	}
 	before := m.before.Cluster.raftHost(was)

@@ -24,7 +24,7 @@ func (s *Spec) allowsManyConnections() bool {
 
 // containerLimits returns the limits for the manifest in a file: the raised ones if the nodes allow many connections.
 //
-// A bundle that allowed them before 0.7.0 keeps its limits. Its admin has sized it already, and a pod with a larger memory request
+// A bundle that already allowed them with lower limits keeps those. Its admin has sized it already, and a pod with a larger memory request
 // might not be scheduled.
 func (m *maker) containerLimits(file, usual, raised string) string {
 	before := &m.before.Cluster

@@ -17,11 +17,11 @@ import (
 // revisionFormat is the first format of the manifest whose bundles have revisions.
 const revisionFormat = 3
 
-// lacksRevision reports whether an earlier release wrote the manifest.
+// lacksRevision reports whether the manifest has a format without revisions.
 func (m *manifest) lacksRevision() bool { return m.Format > 0 && m.Format < revisionFormat }
 
-// ErrNoRevision means that an earlier release made the bundle, and that it was not rendered since.
-var ErrNoRevision = errors.New("an earlier release made this bundle: convert it with ticketing generate render")
+// ErrNoRevision means that the bundle has a format without revisions.
+var ErrNoRevision = errors.New("this bundle has an older format: convert it with ticketing generate render")
 
 // Revision returns the revision of the nodes' files.
 func (b *Bundle) Revision() (revision.Revision, error) {
@@ -109,7 +109,7 @@ func (m *maker) madeAt(id string, isNewRevision bool) time.Time {
 		return m.now
 	}
 	made, err := revision.ParseMade(m.keep.text(nodeDir(id) + "/" + revision.MadeFile))
-	if err != nil { // an earlier release made the bundle, or the file was handed out
+	if err != nil { // the bundle has no revisions, or the file was handed out
 		return m.before.Made
 	}
 	return made

@@ -151,7 +151,6 @@ func TestAVoterThatHasExitedWithoutDataIsNotToBeStarted(t *testing.T) {
 	}
 }
 
-// A node of 0.4.0 doesn't say that it starts, but it does say whether it is empty.
 func TestAStartingVoterIsNotToBeReplaced(t *testing.T) {
 	s := apitypes.Stats{Node: apitypes.Node{ID: "a", Ready: true}}
 	for says, want := range map[bool]string{true: "node c is starting", false: "node c is waiting to join the cluster"} {

@@ -4740,7 +4740,7 @@ components:
         cause:
           $ref: "#/components/schemas/WaitCause"
           description: >-
-            the cause of a wait or a pile-up. Absent if the cause is unknown, as for waits that version 0.3.0 recorded
+            the cause of a wait or a pile-up. Absent if the cause is unknown
         standby: {$ref: "#/components/schemas/Standby"}
         late: {$ref: "#/components/schemas/Late"}
         tries:
@@ -4914,7 +4914,7 @@ components:
               grants: {type: integer}
     Blocker:
       description: >-
-        the holder that caused the wait, or null if none is known. Versions up to 0.3.0 didn't record causes, so for their waits
+        the holder that caused the wait, or null if none is known. If a wait was stored without a cause,
         this is just a client that held the lock at the time
       type: [object, "null"]
       additionalProperties: false

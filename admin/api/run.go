@@ -71,7 +71,7 @@ func (a *jobRoutes) runDetails(w http.ResponseWriter, r *http.Request) error {
 		Key: key, Run: *jobs.RunOf(run, now), Job: record != nil,
 		Address: kept.Address, Waited: kept.Waited, TraceID: kept.Trace, HasOutput: len(kept.Output) > 0,
 	}
-	if !recorded && !kept.Watched { // 0.4.0 didn't store how a run was started, but only a grant has a wait
+	if !recorded && !kept.Watched { // a stored run may not say how it was started, but only a grant has a wait
 		f.Run.Watched = kept.Waited == nil && record != nil && record.OnlyWatched
 	}
 	f.LogURL = a.logURL(&f, now)

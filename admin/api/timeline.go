@@ -261,7 +261,7 @@ func timelineOf(list []history.Event, now time.Time) []apitypes.TimelineEvent {
 	return all
 }
 
-// setHolder sets the fields that releases up to 0.3.0 have instead of Cause. Their waits have nothing else.
+// setHolder sets the holder and the cooldown from the Cause. A wait that was stored without one has only these fields.
 func setHolder(f *apitypes.TimelineEvent, e *history.Event) {
 	holder, cooling := e.Behind, e.Cooling
 	if c := e.Cause; c != nil {

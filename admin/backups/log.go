@@ -19,7 +19,7 @@ const (
 	// logFile is hidden, because all releases ignore hidden files when they check a data directory.
 	logFile   = ".backups"
 	logFormat = 1
-	// endSuffix names a second file, which has series.Ended as a number. So logFile keeps the format that 0.6.0 can read.
+	// endSuffix names a second file, which has series.Ended as a number. So logFile keeps its format.
 	endSuffix = "-ended"
 	// maxLogFile is the limit for each file in bytes. They have up to about 200.
 	maxLogFile = 4 << 10

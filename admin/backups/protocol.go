@@ -2,8 +2,7 @@ package backups
 
 // A command tells the server that it has stored a snapshot, because only then does the backup count.
 const (
-	// WillConfirm is the Accept header with which a command announces that. Servers before 0.6.0 reject unknown fields and
-	// parameters, but they ignore this header, and forward it to a newer leader.
+	// WillConfirm is the Accept header with which a command announces that.
 	WillConfirm = "application/octet-stream; confirm=stored"
 	// ConfirmPath is the route for the confirmation, below /api/v1.
 	ConfirmPath = "/snapshot/stored"

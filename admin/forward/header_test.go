@@ -25,7 +25,7 @@ func TestManagedNamespacesArriveUnchanged(t *testing.T) {
 		if got != who || err != nil {
 			t.Errorf("%.80q: got %+v, %v", prefixes, got, err)
 		}
-		// A leader of 0.2.0 knows only the role, which must not rise.
+		// The role must not rise, even for a leader that reads nothing else.
 		if h.Get(roleHeader) != "viewer" || len(h.Get(managesHeader)) > maxHeader*3/4 {
 			t.Errorf("%.80q: the headers are %.200v", prefixes, h)
 		}

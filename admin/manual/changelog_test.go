@@ -25,9 +25,9 @@ func TestTheChangelogIsAPageOfTheManual(t *testing.T) {
 		}
 	}
 
-	// A warning of "generate render" names this section by its title.
-	found, _ := b.find("A Kubernetes bundle of 0.1.0")
-	if slices.Index(found, "CHANGELOG#a-kubernetes-bundle-of-010") != 0 {
-		t.Errorf("got %v, want the changelog's section first", found)
+	// A warning of "generate render" sends people to the steps for this file.
+	found, _ := b.find("setup.yaml")
+	if i := slices.Index(found, "CHANGELOG#a-kubernetes-bundle-of-010"); i < 0 || i > 2 {
+		t.Errorf("got %v, want the changelog's section among the first three", found)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // A cluster's ID keeps its incidents apart from those of a cluster with the same name. It may change at any time,
-// because all events of a problem have the ID of the first one. Problems that 0.3.0 has opened have none.
+// because all events of a problem have the ID of the first one. A stored problem may have none.
 
 // randomClusterID returns the ID for a server that has no identity. It has the same form as the others.
 func randomClusterID() string {

@@ -88,7 +88,7 @@ type event struct {
 	Text    string    `json:"text"`
 	Page    string    `json:"page,omitempty"` // of the console, such as "job?key=a"
 
-	Group   string `json:"group,omitempty"`   // the ID of the incident's group; "" in the files of 0.4.0
+	Group   string `json:"group,omitempty"`   // the ID of the incident's group; "" in a ledger without groups
 	Job     string `json:"job,omitempty"`     // the label of its job or of one in its group, if that is not the subject's name
 	Members int    `json:"members,omitempty"` // the number of jobs, if it is about a group of several
 	Digest  string `json:"digest,omitempty"`  // of these jobs and their states
@@ -119,7 +119,7 @@ func (e *event) key() string {
 // job returns the label of the event's job, or of one in its group.
 func (e *event) job() string { return cmp.Or(e.Job, e.Subject.Name) }
 
-// groupID returns the ID of the event's group. Up to 0.4.0, each job was a group of its own.
+// groupID returns the ID of the event's group. In a ledger without groups, each job is a group of its own.
 func (e *event) groupID() string { return cmp.Or(e.Group, e.Subject.Name) }
 
 // headline describes the event in one short line. For the health, that includes its first problem.

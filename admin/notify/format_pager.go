@@ -56,7 +56,7 @@ func encodePagerDuty(b batch, t config.Target, o Origin) ([]byte, bool) {
 	return encode(m), true
 }
 
-// dedupKey returns the identity of an incident. Without a cluster's ID, it must stay that of 0.3.0.
+// dedupKey returns the identity of an incident. It must never change, also for a stored problem without a cluster's ID.
 func dedupKey(e *event) string {
 	identity := e.Cluster + "\n" + e.Subject.String()
 	if e.ClusterID != "" {

@@ -53,7 +53,7 @@ func (f *finder) isOfGroup(p *problem) bool {
 	return s.Topic == topicGroup || f.pages && s.isJob()
 }
 
-// deliveredGroups returns the open problems of groups by their IDs. If 0.3.0 has opened two for a job, it has the usual one.
+// deliveredGroups returns the open problems of groups by their IDs. If a stored ledger has two for a job, it has the usual one.
 func (f *finder) deliveredGroups() map[string]*problem {
 	byID := map[string]*problem{}
 	for _, p := range f.Open {
@@ -71,7 +71,7 @@ func (f *finder) newSubject(t *jobs.IncidentGroup) subject {
 		return subject{topicGroup, t.ID}
 	}
 	s := f.subjectOf(t.ID, t.Jobs[0].Incident)
-	for f.Open[s.String()] != nil { // in a ledger of 0.5.0, another group can have this subject
+	for f.Open[s.String()] != nil { // in a stored ledger, another group can have this subject
 		s.Name += " again"
 	}
 	return s

@@ -164,7 +164,7 @@ func (f *finder) causesOf(h apitypes.Health) map[subject]healthCause {
 	return causes
 }
 
-// subjectOfNotice returns a pager's subject for a notice. Up to 0.5.0, that had a hash instead of the name. An incident that is
+// subjectOfNotice returns a pager's subject for a notice. A stored one may have a hash instead of the name. An incident that is
 // still open under that hash keeps it, so that an upgrade alerts nobody again.
 func (f *finder) subjectOfNotice(n apitypes.Notice) subject {
 	old := subject{topicHealth, shortHash(n.Hint)}

@@ -59,7 +59,7 @@ func (f *finder) withEntry(j *jobView, change func(*reported)) {
 // ofAlert gives Alertmanager one alert for a job's incident.
 func (f *finder) ofAlert(j *jobView, r *reported) {
 	if j.Incident == nil {
-		f.closeIfOver(topicSlow, j, r) // 0.3.0 can have opened both
+		f.closeIfOver(topicSlow, j, r) // a stored ledger can have both open
 		f.closeIfOver(topicJob, j, r)
 		return
 	}

@@ -32,7 +32,7 @@ func (l *ledger) stored() *ledger {
 	return &merged
 }
 
-// separateNotes reverses stored. Version 0.8.0 also has notes in the batch that it is sending.
+// separateNotes reverses stored. A stored ledger may also have notes in the batch that was being sent.
 func (l *ledger) separateNotes() {
 	withoutNotes := func(events []event) (alerts []event) {
 		for _, e := range events {

@@ -24,7 +24,7 @@ const (
 	maxHandOver = 2 * pageTime
 )
 
-// clusterOutage is the subject of all outages. Up to 0.3.0, each node has added its ID as the name.
+// clusterOutage is the subject of all outages. A stored one may have a node's ID as its name.
 var clusterOutage = subject{Topic: topicOutage}
 
 // outageMarks says which recorded outages a receiver knows, by their ends, as Unix times. Their beginnings can move.
@@ -218,7 +218,7 @@ func (f *finder) ofRemovedMembers() {
 		if _, isMember := current[id]; !isMember {
 			e := event{State: f.view.health.State, Text: "node " + id + " is no longer a member", Cluster: cluster, ClusterID: f.MemberIDs[id]}
 			f.reportHealth(clusterOutage, closes, e)
-			e.ClusterID = "" // as 0.3.0 has opened it
+			e.ClusterID = "" // an incident that is named after its node has none
 			f.reportHealth(subject{topicOutage, id}, closes, e)
 		}
 	}

@@ -20,7 +20,7 @@ const (
 	overlapMargin = 30 * time.Second
 )
 
-// A program's entries in ledger.Hints begin with these texts. Version 0.7.0 keeps and copies them, as it wouldn't a new field.
+// A program's entries in ledger.Hints begin with these texts. They are part of the stored format.
 const (
 	lastOverlapNote    = "overlap note "
 	lastOverlapCounted = "overlap counted "

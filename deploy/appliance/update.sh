@@ -3,7 +3,7 @@
 #
 #   update.sh PARTS KEY BUILD DIRECTORY
 #
-# BUILD is a version and a build number, such as 0.7.0.20270115093000. KERNEL_OPTIONS is appended to the kernel's command line.
+# BUILD is a version and a build number, such as 0.10.0.20270115093000. KERNEL_OPTIONS is appended to the kernel's command line.
 set -euo pipefail
 umask 022
 # shellcheck source=deploy/appliance/layout.sh

@@ -221,13 +221,13 @@ func TestDisagreement(t *testing.T) {
 		own, other facts.Facts
 		want       bool
 	}{
-		"other credentials":    {bundle, facts.Facts{Revision: &second, Credentials: "y"}, true},
-		"only other settings":  {bundle, facts.Facts{Revision: &second, Credentials: "x"}, false},
-		"an edit":              {bundle, facts.Facts{Revision: &first, Credentials: "y", Tokens: "y"}, false},
-		"0.3.0 is ahead":       {bundle, facts.Facts{Revision: &second}, true},
-		"caught up with 0.3.0": {facts.Facts{Revision: &first, Taken: &facts.Label{Number: second.Number, ID: second.ID}}, facts.Facts{Revision: &second}, false},
-		"no bundle":            {facts.Facts{Tokens: "x"}, facts.Facts{Tokens: "y"}, true},
-		"0.3.0 without bundle": {facts.Facts{Tokens: "x"}, facts.Facts{}, false},
+		"other credentials":         {bundle, facts.Facts{Revision: &second, Credentials: "y"}, true},
+		"only other settings":       {bundle, facts.Facts{Revision: &second, Credentials: "x"}, false},
+		"an edit":                   {bundle, facts.Facts{Revision: &first, Credentials: "y", Tokens: "y"}, false},
+		"ahead, without hashes":     {bundle, facts.Facts{Revision: &second}, true},
+		"caught up, without hashes": {facts.Facts{Revision: &first, Taken: &facts.Label{Number: second.Number, ID: second.ID}}, facts.Facts{Revision: &second}, false},
+		"no bundle":                 {facts.Facts{Tokens: "x"}, facts.Facts{Tokens: "y"}, true},
+		"no bundle, and no hashes":  {facts.Facts{Tokens: "x"}, facts.Facts{}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFake()

@@ -217,7 +217,7 @@ func TestRevocationChangesASecretThatRunningPodsSee(t *testing.T) {
 	}
 }
 
-// Up to 0.4.0, kubectl read the nodes' files itself, so scripts may not render.
+// A script may change the nodes' files without a render.
 func TestEditWithoutARenderReachesNewPods(t *testing.T) {
 	_, dir := rendered(t, specOf(3, deploy.TargetKubernetes))
 	edit(t, dir, "nodes/b/ticketing.toml", `^`, "log_level = 'debug'\n")

@@ -16,7 +16,7 @@ const (
 	maxBuildFile = 256
 )
 
-// Build returns the version and the build number of the running system, such as 0.7.0.20270115093000, and the time in that number.
+// Build returns the version and the build number of the running system, such as 0.10.0.20270115093000, and the time in that number.
 // Each result is zero if it is unknown.
 func Build() (build string, built time.Time) {
 	build = readBuild(buildFile)

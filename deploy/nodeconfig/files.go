@@ -114,8 +114,8 @@ func (in installation) original(name string) ([]byte, error) {
 
 // hasCopies reports whether original knows the merged files of the installed revision without their edits.
 //
-// If SettingsFile was edited, installers before 0.4.0 leave the copy of an earlier revision, whose grants may be
-// revoked. Only later ones copy the revision too.
+// If SettingsFile was edited, its copy can be that of an earlier revision, whose grants may be revoked.
+// It is known to be current only if the installer has copied the revision too.
 func (in installation) hasCopies() bool {
 	copyOf := func(name string) []byte { return in.content(filepath.Join(CopiesDir, name)) }
 	isCopied := func(name string) bool { return bytes.Equal(copyOf(name), in.content(name)) }

@@ -19,7 +19,7 @@ const previousFormat = 1
 // previousForm is the content of previousFile.
 type previousForm struct {
 	Format int `json:"format"`
-	// Revision is the ID of the installed revision. Installers before 0.4.0 leave the file of another one behind.
+	// Revision is the ID of the installed revision. An installer can have left the file of another one behind.
 	Revision string            `json:"revision"`
 	Values   map[string]string `json:"values"`
 }

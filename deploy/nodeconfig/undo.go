@@ -21,7 +21,7 @@ func (m *Manager) Undoes(files map[string][]byte) ([]string, error) {
 
 	running := m.running.Load()
 	own := running.CredentialRevision()
-	sent, _ := revision.Parse(files[revision.File]) // files from before 0.3.0 have none
+	sent, _ := revision.Parse(files[revision.File]) // files of a bundle without revisions have none
 	if own.IsZero() || sent.Descends(own) {
 		return nil, nil
 	}

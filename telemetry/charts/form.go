@@ -75,10 +75,7 @@ func (s *Series) add(p *Point) {
 	if p != nil {
 		point := *p // a copy, because the caller reads it without the lock
 		waiters, held, connections := float64(p.Waiters), float64(p.Held), float64(p.Connections)
-		peak := waiters
-		if p.PeakWaiters != nil {
-			peak = float64(*p.PeakWaiters)
-		}
+		peak := float64(p.PeakWaiters)
 		r := &point.Rates
 		values = []*float64{
 			&r.Granted, &r.Released, &r.Expired, &r.Timeout, &r.Busy, &waiters, &held, &connections, point.Waits.P50, point.Waits.P99,

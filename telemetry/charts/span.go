@@ -17,7 +17,7 @@ type Point struct {
 	Waiters     int   `json:"waiters"` // at the end of the step, like the next two
 	Held        int   `json:"held"`
 	Connections int   `json:"connections"`
-	PeakWaiters *int  `json:"peak_waiters"` // among the step's samples, without standbys; nil from a node before 0.8.0
+	PeakWaiters int   `json:"peak_waiters"` // among the step's samples, without standbys
 }
 
 // span is a ring of the last points. The step number of a point determines its slot, and missing
@@ -49,7 +49,7 @@ func (s *span) take(sample *timed) {
 	case s.number(sample.at) != s.number(s.before.at):
 		p := Point{Step: s.number(sample.at) - 1, Rates: rates(s.before, sample), Waits: waits(s.before, sample)}
 		p.Waiters, p.Held, p.Connections = sample.Waiters, sample.Held, sample.Connections
-		p.PeakWaiters = new(s.peak)
+		p.PeakWaiters = s.peak
 		s.put(p)
 		s.before = sample
 		s.peak = 0

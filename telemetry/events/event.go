@@ -121,7 +121,7 @@ type Form struct {
 	Details
 	Cause   *ShownCause  `json:"cause,omitempty"`
 	Standby bool         `json:"standby,omitempty"`
-	At      units.Millis `json:"at_ms,omitempty"` // Unix time; servers up to 0.5.0 send none
+	At      units.Millis `json:"at_ms,omitempty"` // Unix time
 }
 
 // Form returns the JSON form, with the age of the event at the given time. Its text is the PublicText.

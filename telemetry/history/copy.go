@@ -40,22 +40,19 @@ type Part struct {
 	Keys    []KeyPart    `json:"keys"`
 	Minutes []Minute     `json:"minutes"`
 
-	// Earlier releases ignore these.
+	// A stored part may lack any of the following fields.
 	Missed       units.Micros `json:"missed,omitempty"`
 	PushedClient units.Micros `json:"pushed_client,omitempty"`
 	Clients      []KeyPart    `json:"clients,omitempty"`
 	Terms        []Term       `json:"terms,omitempty"`
 
-	// Releases up to 0.3.0 ignore these.
 	Background []Event        `json:"background,omitempty"`   // see Event.isBackground
 	LostByRoom []units.Micros `json:"lost_by_room,omitempty"` // replaces Lost, which is the latest of them
 
-	// Releases up to 0.4.0 ignore these.
 	Watched     []Event      `json:"watched,omitempty"`      // the events of watchedRoom
 	WatchedLost units.Micros `json:"watched_lost,omitempty"` // what that room has lost
 	WatchedKeys []KeyPart    `json:"watched_keys,omitempty"` // the keys that only count watched runs
 
-	// Releases up to 0.6.0 ignore this.
 	Bypassed units.Micros `json:"bypassed,omitempty"`
 }
 

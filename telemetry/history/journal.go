@@ -25,7 +25,7 @@ const (
 var endKinds = [...]events.Kind{journal.Released: events.Released, journal.Expired: events.Expired, journal.Forced: events.Forced}
 
 // Journal returns the table of all holds, with the format number and the size limit for its file. Part and Open leave it
-// out, so that versions up to 0.6.0 never see it.
+// out, because it is copied and saved separately.
 func (s *Store) Journal() (table interface {
 	Stamp() int64
 	Changes(after int64) (rows any, next int64, more bool)

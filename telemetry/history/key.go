@@ -60,7 +60,7 @@ type key struct {
 const (
 	keySize     = 320
 	holdingSize = 112
-	minuteSize  = 52 // 12 too few, so that a full history of 0.3.0 still fits
+	minuteSize  = 52 // 12 too few, so that every full history that was stored still fits
 	waitSize    = 24
 )
 

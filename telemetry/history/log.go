@@ -48,7 +48,7 @@ func (e *Event) room() room {
 	return e.Topic().room()
 }
 
-// isBackground reports whether a stored event is not unusual itself. Releases up to 0.3.0 would list it as if it were.
+// isBackground reports whether a stored event is not unusual itself.
 func (e *Event) isBackground() bool {
 	return e.stoodBy() || e.Kind == kindHold || e.Tally != nil || e.wentWell()
 }

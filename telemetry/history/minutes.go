@@ -183,8 +183,8 @@ func (m *minutes) at(r row, most int) *Minute {
 	return &list[i-1]
 }
 
-// withRoom returns the rows with room for one more. The capacity counts as memory, and grows in the steps of 0.3.0,
-// so that a full history of that release still fits.
+// withRoom returns the rows with room for one more. The capacity counts as memory, and its steps must stay as they are,
+// so that every full history that was stored still fits.
 func (m minutes) withRoom(most int) minutes {
 	if len(m) < cap(m) {
 		return m

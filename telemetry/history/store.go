@@ -33,7 +33,7 @@ type Event struct {
 	Waited   units.Millis `json:"waited,omitempty"`
 	Held     units.Millis `json:"held,omitempty"`
 	Renewals uint64       `json:"renewals,omitempty"`
-	Behind   *Holder      `json:"behind,omitempty"` // a holder during a wait that a release up to 0.3.0 recorded; it need not be the cause
+	Behind   *Holder      `json:"behind,omitempty"` // a holder during a wait that was stored without a Cause; it need not be the cause
 	Text     string       `json:"text,omitempty"`
 	Cooldown units.Millis `json:"cooldown,omitempty"`
 	Attempt  uint32       `json:"attempt,omitempty"`

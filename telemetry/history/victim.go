@@ -106,7 +106,7 @@ type silence struct {
 // Unrenewed is a time of the lock table, so it leaves out the outages in which leases stood still. Held can lack them too; see realStart.
 func (e *Event) silenceBeforeEnd(outages []Outage, leasesRan bool) (s silence) {
 	unrenewed := e.Unrenewed
-	if e.Kind == events.Expired { // 0.3.0 has stored only the lease
+	if e.Kind == events.Expired { // a stored event may have only the lease
 		unrenewed = max(unrenewed, e.Lease)
 	}
 	window := unrenewed.Micros() + renewalSlack

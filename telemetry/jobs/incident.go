@@ -56,7 +56,7 @@ const (
 // Invariant: open incidents with the same ID have the same Group, and are in the same namespace. A pager gets a new
 // incident exactly when a new ID appears, and resolves it when the ID is gone. So a group that alerts again gets another ID.
 type Group struct {
-	// ID is the label of the job that has founded it, which is how releases up to 0.4.0 name a job's incident. If that
+	// ID is the label of the job that has founded it, which also names a job's incident in a ledger without groups. If that
 	// would not be new, a time follows.
 	ID     string        `json:"id"`
 	Kind   GroupKind     `json:"kind,omitempty"`

@@ -195,7 +195,7 @@ func (s *jobState) collectAlerting(ch chan<- prometheus.Metric, st *Jobs, all []
 }
 
 // collectVerdicts names up to MaxKeys jobs, like collectAlerting. A job keeps its key while it is undecided, so that the rules
-// can keep its alert. One series of undecided jobs always exists: the rules tell older servers by its absence.
+// can keep its alert. One series of undecided jobs always exists, so that a query finds the metric.
 func (s *jobState) collectVerdicts(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {
 	actionable, undecided, named := map[jobSeries]int{}, map[jobSeries]int{{prefix: "*"}: 0}, 0
 	for _, j := range all {
@@ -223,7 +223,7 @@ func (s *jobState) collectVerdicts(ch chan<- prometheus.Metric, st *Jobs, all []
 }
 
 // collectIncidents names up to MaxKeys jobs, with their machine and line, and counts the rest by namespace.
-// One series always exists: the rules tell older servers by its absence.
+// One series always exists: the rules tell a server that has just started by its absence.
 func (s *jobState) collectIncidents(ch chan<- prometheus.Metric, st *Jobs, all []*jobs.Status) {
 	type series struct {
 		jobSeries

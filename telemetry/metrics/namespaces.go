@@ -196,9 +196,9 @@ func newNamespaceState(m *Metrics) *namespaceState {
 	s.quota = s.gauge("ticketing_namespace_quota",
 		"Maximum number of locks or waiting requests in a namespace. Absent if it has no quota.", "prefix", "resource")
 	s.waits = prometheus.NewDesc("ticketing_namespace_wait_seconds",
-		"Older form of ticketing_namespace_wait_duration_seconds, with buckets too coarse for percentiles.", []string{"prefix"}, nil)
+		"The same as ticketing_namespace_wait_duration_seconds, but with buckets too coarse for percentiles.", []string{"prefix"}, nil)
 	s.holds = prometheus.NewDesc("ticketing_namespace_hold_seconds",
-		"Older form of ticketing_namespace_hold_duration_seconds, with buckets too coarse for percentiles.", []string{"prefix"}, nil)
+		"The same as ticketing_namespace_hold_duration_seconds, but with buckets too coarse for percentiles.", []string{"prefix"}, nil)
 	s.descriptions = append(s.descriptions, s.waits, s.holds)
 	s.longestWait = s.gauge("ticketing_namespace_longest_wait_seconds",
 		"Age of the oldest request that is waiting for a lock in a namespace, in seconds, or 0 if there is none. Excludes standbys.", "prefix")

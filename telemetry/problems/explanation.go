@@ -118,7 +118,7 @@ func (x *Explanation) addState(p *Problem) {
 }
 
 // Onset returns when the culprit began what led to the harm: its hold, or the silence before it lost its lock.
-// Episodes of 0.9.0 lack that time, so it is estimated, and then rather too early.
+// If a stored episode lacks that time, it is estimated, and then rather too early.
 func (e *Episode) Onset() units.Millis {
 	c := &e.Cause
 	switch {
@@ -131,7 +131,7 @@ func (e *Episode) Onset() units.Millis {
 }
 
 // Suspect returns the client whose logs show the cause best, or "".
-// Episodes of 0.9.0 have no example of a program's clients, unless the program harmed itself.
+// A stored episode may have no example of a program's clients, unless the program harmed itself.
 func (e *Episode) Suspect() string {
 	c := &e.Cause
 	own := where(e.Clients, func(client string) bool { return c.Program == "" || grouping.Program(client) == c.Program })

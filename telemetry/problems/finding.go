@@ -41,7 +41,7 @@ type Finding struct {
 	Link         PageLink `json:"link"`
 	Admins       []string `json:"admins,omitempty"` // who AnAdmin stands for
 	SlowsCommits bool     `json:"slows_commits,omitempty"`
-	// Since is the time of the first occurrence that the sentences describe. It is 0 in the findings of 0.9.0.
+	// Since is the time of the first occurrence that the sentences describe. It may be 0 in a stored finding.
 	Since units.Millis `json:"since,omitempty"`
 }
 

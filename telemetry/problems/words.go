@@ -92,7 +92,7 @@ func (p Part) Harm() string {
 	return text + "."
 }
 
-// hasTotals reports whether each of an episode's counts has its denominator. Version 0.9.0 stored it only for errors.
+// hasTotals reports whether each of an episode's counts has its denominator. A stored episode may have it only for errors.
 func (e *Episode) hasTotals() bool {
 	return e.size() > 0 && !slices.ContainsFunc(e.Counts, func(c Count) bool { return c.Of < c.N })
 }

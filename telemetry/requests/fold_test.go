@@ -131,7 +131,6 @@ func TestAProgramsRowHasEachOutcomeOfBothPeriods(t *testing.T) {
 	})
 }
 
-// Version 0.7.0 would list a key once for each of its rows.
 func TestAKeyOfSeveralProgramsIsStoredOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, start := newLeader(t), time.Now()

@@ -40,7 +40,7 @@ type Totals interface {
 type Cursor struct {
 	history.Cursor
 	Points int64 `json:"points"`
-	// Tables names the tables to send. A node of an earlier release asks for none.
+	// Tables names the tables to send.
 	Tables *ByName[int64] `json:"tables,omitempty"`
 }
 
@@ -50,7 +50,7 @@ type Part struct {
 	Charts  charts.Part          `json:"charts"`
 	Tables  map[string]TablePart `json:"tables,omitempty"`
 	Totals  json.RawMessage      `json:"totals,omitempty"`
-	// Now is the node's clock, as a Unix time in µs. Versions up to 0.9.0 don't send it.
+	// Now is the node's clock, as a Unix time in µs.
 	Now int64 `json:"now,omitempty"`
 }
 

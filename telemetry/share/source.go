@@ -156,14 +156,14 @@ func (s *source) copyPart(ctx context.Context) (more bool, err error) {
 }
 
 // place moves the cursor past what other nodes have supplied, and back from the node's future, where a clock that has
-// since been corrected can have left it. For a node that doesn't send its time, the own clock stands in.
+// since been corrected can have left it.
 func (s *source) place(ctx context.Context) error {
 	own := time.Now().UnixMicro()
 	p, err := s.ask(ctx, Cursor{Cursor: history.Cursor{Events: units.Micros(own), Keys: units.Micros(own)}, Points: own})
 	if err != nil {
 		return err
 	}
-	now := cmp.Or(p.Now, own)
+	now := p.Now
 	complete := s.completeUntil(now)
 	placed := func(stamp int64) int64 {
 		if stamp > now {

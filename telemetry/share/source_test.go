@@ -161,18 +161,15 @@ func TestAFollowerThatHasCaughtUpCopiesSlowly(t *testing.T) {
 	})
 }
 
-// setClock gives the node a's table and answers a clock that is ahead. Nodes of version 0.9.0 don't send their time.
-func (n *nodes) setClock(ahead time.Duration, sendTime bool) {
+// setClock gives the node a's table and answers a clock that is ahead.
+func (n *nodes) setClock(ahead time.Duration) {
 	r := n.rows("a")
 	r.mu.Lock()
 	r.ahead = ahead
 	r.mu.Unlock()
 	n.setIntercept(func(_ context.Context, to string, after Cursor, answer func(Cursor) Part) (Part, error) {
 		p := answer(after)
-		switch {
-		case !sendTime:
-			p.Now = 0
-		case to == "a":
+		if to == "a" {
 			p.Now += ahead.Microseconds()
 		}
 		return p, nil
@@ -180,31 +177,29 @@ func (n *nodes) setClock(ahead time.Duration, sendTime bool) {
 }
 
 func TestALeaderWhoseClockWasAheadDoesNotStopTheCopying(t *testing.T) {
-	for _, sendTime := range []bool{true, false} {
-		synctest.Test(t, func(t *testing.T) {
-			n := newNodes(t, "a", "b", "c")
-			leadAndAdd := func(id, row string) {
-				n.elect(id)
-				n.rows(id).add(row)
-				time.Sleep(10 * time.Second)
-				n.wantRows("c", row)
-			}
-			n.setClock(time.Hour, sendTime)
-			leadAndAdd("a", "with the wrong clock")
-			leadAndAdd("b", "from the next leader")
+	synctest.Test(t, func(t *testing.T) {
+		n := newNodes(t, "a", "b", "c")
+		leadAndAdd := func(id, row string) {
+			n.elect(id)
+			n.rows(id).add(row)
+			time.Sleep(10 * time.Second)
+			n.wantRows("c", row)
+		}
+		n.setClock(time.Hour)
+		leadAndAdd("a", "with the wrong clock")
+		leadAndAdd("b", "from the next leader")
 
-			n.kill("a")
-			n.start("a")
-			n.setClock(0, sendTime)
-			leadAndAdd("a", "with the corrected clock")
-		})
-	}
+		n.kill("a")
+		n.start("a")
+		n.setClock(0)
+		leadAndAdd("a", "with the corrected clock")
+	})
 }
 
 func TestAFollowerWhoseClockIsAheadCopiesTheNextLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNodes(t, "b", "a", "c")
-		n.setClock(-time.Hour, true)
+		n.setClock(-time.Hour)
 		time.Sleep(time.Minute)
 		n.elect("a")
 		n.rows("a").add("new")

@@ -26,7 +26,7 @@ test('a leader change has its reason if the server knows it', () => {
 });
 
 test('only the server names the cause of a wait, and the standbys', () => {
-  const holder = { client: 'restock' }; // the guess of 0.3.0
+  const holder = { client: 'restock' }; // a guess, as in a wait that was stored without a cause
   const cause = { kind: 'no_leader', text: 'there was no leader' };
   assert.equal(sentence({ holder, cause }), 'checkout waited 12 s because there was no leader');
   assert.equal(sentence({ holder }), 'checkout waited 12 s (holder at that time: restock)');

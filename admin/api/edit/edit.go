@@ -160,5 +160,5 @@ type Description struct {
 const (
 	CopyNeeded  = "needed"  // the revision came from a console
 	CopyMade    = "made"    // an admin has pulled or downloaded it
-	CopyUnknown = "unknown" // neither; versions before 0.8.0 report nothing
+	CopyUnknown = "unknown" // neither
 )

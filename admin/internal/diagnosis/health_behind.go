@@ -15,7 +15,7 @@ const catchUpHint = "If the change was made in the console, finish it in Setting
 func behindWarnings(nodes []nodeFacts) (warnings []apitypes.Notice) {
 	var newest revision.Revision
 	var newestNode string
-	var inPods bool // a pod of 0.4.0 doesn't say so itself
+	var inPods bool
 	for _, n := range nodes {
 		if n.Revision != nil && n.Revision.Number > newest.Number {
 			newest, newestNode, inPods = *n.Revision, n.id, n.InPod

@@ -39,7 +39,7 @@ func TestNodesThatAreBehind(t *testing.T) {
 	}
 }
 
-// Pods refuse "ticketing apply". One with the image of 0.4.0 stays behind until its restart.
+// Pods refuse "ticketing apply".
 func TestAPodThatIsBehindNeedsKubectl(t *testing.T) {
 	warnings := behindWarnings([]nodeFacts{
 		{"a", &facts.Facts{Revision: &revision.Revision{Number: 1, ID: "one"}}},

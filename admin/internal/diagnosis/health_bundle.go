@@ -72,7 +72,7 @@ func refusedSecret(n nodeFacts) apitypes.Notice {
 }
 
 // addDisagreement adds a problem if nodes have had different credentials for too long. Its kind is one that
-// "status --can-restart" of 0.3.0 tolerates too: in Kubernetes, a restart is the cure.
+// "status --can-restart" tolerates, because in Kubernetes, a restart is the fix.
 func (s *Server) addDisagreement(h *apitypes.Health) {
 	if s.DisagreedFor < maxDisagreement {
 		return

@@ -51,7 +51,7 @@ type nodeFacts struct {
 }
 
 // knownFacts returns the facts of this node, and then the last known facts of the other members. It leaves out members
-// that have sent none: those of earlier releases, and those that this node has not reached since its start.
+// that this node has not reached since its start.
 func (s *Server) knownFacts() (list []nodeFacts) {
 	own := &s.State
 	if own.Facts != nil {

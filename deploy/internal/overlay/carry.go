@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// The files of a bundle up to 0.4.0.
+// The files of a bundle without an overlay.
 const (
 	oldManifests = "kubernetes.yaml"
 	oldRules     = "monitoring/prometheus-rule.yaml"
@@ -20,7 +20,7 @@ const (
 // operatorGroup is the API group of the Prometheus operator.
 const operatorGroup = "monitoring.coreos.com"
 
-// Earlier is a bundle up to 0.4.0, whose user may have edited both of its files.
+// Earlier is a bundle without an overlay, whose user may have edited both of its files.
 type Earlier struct {
 	Name          string // of the cluster
 	Kustomization []byte

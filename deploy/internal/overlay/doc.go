@@ -1,5 +1,5 @@
 // Package overlay handles kustomization.yaml, the file in which users customize the generated Kubernetes manifests. Carry creates
-// that file from the edits that a user made to the manifests of version 0.4.0 or earlier. Check finds customizations that would
+// that file from the edits that a user made to the manifests of a bundle without one. Check finds customizations that would
 // keep a change in cluster.toml from reaching the pods.
 package overlay
 

@@ -45,8 +45,8 @@ type Record struct {
 	ReleaserName, ReleaserAddress string
 }
 
-// Marks are what a release has said about a lost lock. They are stored in Record.Count, where version 0.7.0 keeps and ignores
-// them. It would take a new flag for damage.
+// Marks are what a release has said about a lost lock. They are stored in Record.Count, because a reader of
+// the format takes an unknown flag for damage.
 type Marks uint64
 
 // The marks. The numbers are part of the stored format.

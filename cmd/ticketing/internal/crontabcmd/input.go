@@ -25,7 +25,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/input"
 )
 
-// The manual of 0.4.0 taught people to pipe the output of wrap into "crontab -", which installs whatever it gets, also nothing.
+// People pipe the output of wrap into "crontab -", which installs whatever it gets, also nothing.
 // So however a command line that was meant as wrap ends, stdout has the wrapped crontab, or the whole input, or noCrontab.
 
 // noCrontab is a line that crontab rejects.

@@ -294,7 +294,7 @@ func TestGenerateNeverNestsABundleOrDeletesASecret(t *testing.T) {
 	}
 }
 
-// Scripts for 0.2.0 make a second cluster in this way.
+// Scripts make a second cluster in this way.
 func TestACopyOfTheSpecRendersIntoANewDirectory(t *testing.T) {
 	g := &generated{t, t.TempDir()}
 	g.mustRun("init @first --name locks --nodes 1")

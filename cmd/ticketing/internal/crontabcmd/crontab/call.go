@@ -45,7 +45,7 @@ type call struct {
 	isCut   bool         // an unescaped % cuts it off, so that cron doesn't start it
 }
 
-// programName allows for names such as ticketing-0.4.0-linux-amd64.
+// programName allows for names such as ticketing-0.10.0-linux-amd64.
 var programName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^ticketing([-_.](v?\d|linux).*)?$`)
 })
@@ -125,7 +125,7 @@ func (c *call) zone() string {
 const (
 	// shellOfLine is the shell to which Wrap gives a command. Supercronic sets no SHELL.
 	shellOfLine = `"${SHELL:-/bin/sh}"`
-	// formerShellOfLine is what 0.4.0 wrote instead.
+	// formerShellOfLine is what an entry that was wrapped earlier may have instead.
 	formerShellOfLine = `"$SHELL"`
 )
 
