@@ -2,7 +2,6 @@
 
 import asyncio
 import gc
-import json
 import math
 import re
 import sqlite3
@@ -74,8 +73,7 @@ def test_a_forgotten_handle_leaves_no_memory_behind(locks: tl.Locks, key: str) -
 def test_a_loss_that_only_the_release_finds_is_logged_once(
     proxy: Proxy, key: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    results = [{"code": "not_current", "message": "it has ended"}] * 2
-    proxy.always["release"] = lambda send: (200, json.dumps({"results": results}).encode())
+    proxy.always["release"] = refuse(410, "not_current")
     pytest.raises(tl.LockLost, proxy.locks.acquire([key, key + "/2"], maximum=None).release)
     assert logged_losses(caplog) == ["ERROR"]
 

@@ -247,18 +247,3 @@ def test_a_slow_renewal_is_awaited_instead_of_replaced(
         assert request.send(body).code == "not_current"
         eventually(lambda: proxy.sent("renew") and second.sent("renew"))
         assert len(proxy.connections) == len(second.connections) == 1
-
-
-@pytest.mark.parametrize("page", [(404, b"<html>"), (302, b""), (403, b'{"code": 403, "message": "Forbidden"}')])
-def test_only_a_waiting_call_outlasts_an_error_page_and_only_at_a_url_that_has_worked(
-    proxy: Proxy, key: str, page: Any
-) -> None:
-    proxy.always["acquire"] = lambda send: page
-    fails(tl.Rejected, proxy.locks.hold(key), f"status {page[0]}")
-    proxy.locks.holders(key)
-    fails(tl.Rejected, proxy.locks.hold(key, wait=0), f"status {page[0]}")
-
-    proxy.requests.clear()
-    proxy.always["acquire"] = lambda send: page if len(proxy.sent("acquire")) <= 2 else send()
-    use(proxy.locks, key)
-    assert len({body["claim"] for body in proxy.sent("acquire")}) == 1

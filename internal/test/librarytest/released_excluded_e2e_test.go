@@ -64,6 +64,10 @@ var excludedTests = map[string][]excludedTest{
 		{rustTests + "schedules.rs", "a_skip_has_a_doubt_unless_it_is_certainly_intended", playsOldServer},
 		{rustTests + "sessions.rs", "an_old_server_gets_one_probe", playsOldServer},
 
+		{pythonTests + "test_renewals.py", "", "It imports the private modules that turned batches off, and limited single renewals."},
+		{pythonTests + "test_features.py", "test_several_keys_are_acquired_in_byte_order_and_released_together", countsRequestPerKey},
+		{pythonTests + "test_slow_connections.py", "", countsRequestPerKey + " Today's file differs only in that."},
+
 		{"client/fence/fence_test.go", "TestInvalidTicketsAreRejectedBeforeTransaction", advisesDataDir},
 		{"client/fence/fencetest/databases_test.go", "", callsLenientCheck},
 		{"client/fence/fencetest/own_test.go", "", callsLenientCheck},
@@ -101,10 +105,12 @@ var excludedTests = map[string][]excludedTest{
 const (
 	javaTests         = "clients/java/src/test/java/io/ticketing/"
 	rustTests         = "clients/rust/src/tests/"
+	pythonTests       = "clients/python/tests/"
 	pythonIntegration = "clients/python/integration/"
 
 	wrapperNeedsSchedule = "It gives a scheduler's wrapper no schedule, period, cooldown or minimum, which is refused."
 	blockNeedsOutcome    = "It calls hold for a job with a schedule, a period or a cooldown, which needs defaultOutcome."
+	countsRequestPerKey  = "It expects a request for each key of a call, but those keys share a batch."
 	playsOldServer       = "Its server behaves like one that is too old for the libraries."
 	advisesDataDir       = "It expects the advice to pass --data-dir, which only servers of 0.10.0 need."
 	callsLenientCheck    = "It calls Fence.Check, itself or through one of its steps. Protect replaces that."

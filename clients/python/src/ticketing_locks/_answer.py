@@ -100,7 +100,9 @@ def parse_batch(op: str, response: Response, sent: float, count: int) -> Answer:
         return Answer(TOO_LARGE, "status 413: the request is too large")
     answer = parse_answer(op, response, sent)
     is_about_one_lock = answer.code in DECISIONS and answer.code != "other_cluster"
-    return Answer("unknown", f"status {status} without a result for each lock") if is_about_one_lock else answer
+    if not is_about_one_lock:
+        return answer
+    return Answer("unknown" if status == 200 else "protocol", f"status {status} without a result for each lock")
 
 
 def _parse_parts(op: str, response: Response, sent: float) -> tuple[Answer, ...]:
