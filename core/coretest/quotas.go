@@ -19,13 +19,16 @@ func (c Config) namespaces() []service.Namespace {
 
 // checkQuota checks the grants and cooling keys of the namespace after an entry.
 func (l *Ledger) checkQuota(index uint64) {
+	if l.quota == 0 {
+		return
+	}
 	locks := 0
 	for key, rows := range l.machine.Rows() {
 		if strings.HasPrefix(key, quotaPrefix) {
 			locks += rows
 		}
 	}
-	if l.quota > 0 && locks > l.quota {
+	if locks > l.quota {
 		l.violation("entry %d leaves %d locks in a namespace with a quota of %d", index, locks, l.quota)
 	}
 }

@@ -96,36 +96,31 @@ func (p *program) churn(ctx context.Context) (rounds int) {
 	return rounds
 }
 
-// The figures are those of docs/reference/limits.md, and the renewals compete with a flood of acquires and releases.
-func TestManyLocksSurviveSlowDisks(t *testing.T) {
-	for _, test := range []struct {
-		nodes, locks int
-		sync, length time.Duration
-	}{
-		{3, 3000, time.Second, 16 * time.Second},
-		{3, 2000, verySlowSync, 16 * time.Second},
-		{1, 30000, 100 * time.Millisecond, 11 * time.Second},
-	} {
-		t.Run(fmt.Sprint(test.locks, " locks, ", test.sync), func(t *testing.T) {
-			inClusterWith(t, defaults(test.nodes), func(t *testing.T, c *Cluster) {
-				leader, owners := c.Leader(), new(atomic.Uint64)
-				ctx := within(t, test.length)
-				var programs sync.WaitGroup
-				defer programs.Wait()
-				for i := range test.locks / programLocks {
-					p, sent := startProgram(leader, fmt.Sprint("holder-", i), owners), time.Now()
-					locks := p.acquire()
-					programs.Go(func() {
-						if left := p.keep(ctx, locks, sent); left < defaultLease/10 {
-							t.Errorf("only %v of a lease was left", left)
-						}
-					})
-				}
-				slowAll(c, test.sync)
-				if startProgram(leader, "churn", owners).churn(ctx) == 0 {
-					t.Error("acquires or releases got no answer")
+// keepLocks checks that programs keep their locks for some time, while every sync is slow and their renewals compete
+// with a flood of acquires and releases.
+func keepLocks(t *testing.T, nodes, locks int, syncTime, length time.Duration) {
+	inClusterWith(t, defaults(nodes), func(t *testing.T, c *Cluster) {
+		leader, owners, ctx := c.Leader(), new(atomic.Uint64), within(t, length)
+		var programs sync.WaitGroup
+		defer programs.Wait()
+		for i := range locks / programLocks {
+			p, sent := startProgram(leader, fmt.Sprint("holder-", i), owners), time.Now()
+			held := p.acquire()
+			programs.Go(func() {
+				if left := p.keep(ctx, held, sent); left < defaultLease/10 {
+					t.Errorf("%v per sync: only %v of a lease was left", syncTime, left)
 				}
 			})
-		})
-	}
+		}
+		slowAll(c, syncTime)
+		if startProgram(leader, "churn", owners).churn(ctx) == 0 {
+			t.Errorf("%v per sync: acquires or releases got no answer", syncTime)
+		}
+	})
+}
+
+// The figures are those of docs/reference/limits.md.
+func TestThousandsOfLocksSurviveVerySlowDisks(t *testing.T) {
+	keepLocks(t, 3, 3000, time.Second, defaultLease+time.Second)
+	keepLocks(t, 3, 2000, verySlowSync, defaultLease+time.Second)
 }

@@ -33,7 +33,8 @@ func (c *client) acquireAll(ordered bool, keys ...string) (handled int) {
 // requestsFor returns releases or renewals of the keys. The tokens count from 1.
 func requestsFor(keys []string) (requests []Release) {
 	for i, key := range keys {
-		requests = append(requests, Release{ID: uint64(i), Key: key, Token: uint64(i + 1), Ext: &wire.Fields{Lease: time.Hour}})
+		fields := &wire.Fields{Lease: time.Hour}
+		requests = append(requests, Release{ID: uint64(i), Key: key, Token: uint64(i + 1), Ext: fields})
 	}
 	return requests
 }
@@ -58,6 +59,7 @@ func TestABatchNeedsOneCommit(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newLeader(t, DefaultLimits(), nil)
 			a, keys := w.open(), numberedKeys(n)
+			synctest.Wait() // otherwise, the timer's first run could propose a part of the batch
 			a.acquireAll(true, keys...)
 			w.commit()
 			a.wantOutcomes(map[Outcome]int{Granted: n})
@@ -175,7 +177,8 @@ func TestOtherCallsRunDuringALargeBatch(t *testing.T) {
 		a.acquire(1, "held", 0, time.Hour)
 		w.commit()
 		attempt := func(n uint64) Acquire {
-			return Acquire{Key: "held", Wait: time.Minute, Lease: time.Hour, Ext: &wire.Fields{Claim: wire.Claim{1}, Attempt: n}}
+			fields := &wire.Fields{Claim: wire.Claim{1}, Attempt: n}
+			return Acquire{Key: "held", Wait: time.Minute, Lease: time.Hour, Ext: fields}
 		}
 		seen := 0
 		other := flushFunc{&client{w: w}, func() { seen = w.s.Stats().Acquires }}

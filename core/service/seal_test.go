@@ -67,8 +67,8 @@ func TestRequestsForAKeyKeepTheirOrderWhenOthersPassThem(t *testing.T) {
 				renewals -= count(r.renews())
 				releases -= count(!r.renews())
 			})
-			if renewals < 0 || releases < 0 || len(b.tokenRequests) == before {
-				t.Fatalf("took %d requests, with room for %d and %d left", before-len(b.tokenRequests), renewals, releases)
+			if taken := before - len(b.tokenRequests); renewals < 0 || releases < 0 || taken == 0 {
+				t.Fatalf("took %d requests, with room for %d and %d left", taken, renewals, releases)
 			}
 		}
 		if !maps.EqualFunc(got, want, slices.Equal) {
@@ -128,7 +128,10 @@ func TestAReleaseWaitsOnlyForEarlierRenewalsOfItsKey(t *testing.T) {
 }
 
 func TestRequestsThatWaitedForASlowLeaderShareItsFirstEntry(t *testing.T) {
-	for took, pause := range map[time.Duration]time.Duration{slowStart - 1: 0, time.Second: time.Second / 32, 4 * time.Second: maxStartPause} {
+	pauses := map[time.Duration]time.Duration{
+		slowStart - 1: 0, time.Second: time.Second / 32, 4 * time.Second: maxStartPause,
+	}
+	for took, pause := range pauses {
 		synctest.Test(t, func(t *testing.T) {
 			w := newCluster(t, DefaultLimits(), nil)
 			w.s.Elected()
