@@ -55,6 +55,19 @@ export function onAbort(signal: Signal | undefined, callback: () => void): () =>
   return follower.listen(callback);
 }
 
+/** Returns a signal that aborts when the last of some signals does. None of them may have aborted yet. */
+export function whenAllAbort(signals: (Signal | undefined)[]): Aborter {
+  const all = new Aborter();
+  let left = signals.length;
+  for (const signal of signals) {
+    onAbort(signal, () => {
+      left--;
+      if (left === 0) all.abort();
+    });
+  }
+  return all;
+}
+
 function follow(signal: AbortSignal): Aborter {
   const follower = new Aborter();
   followers.set(signal, follower);

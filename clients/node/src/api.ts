@@ -47,6 +47,8 @@ export interface Answer {
   /** A time before the request was sent. */
   sent: number;
   cause?: Error;
+  /** The status of a response that isn't a success. */
+  status?: number;
   /** The result for each entry of a batch. The other fields then repeat the one that says most about the node. */
   results?: Map<Fields, Answer>;
   /** The attempt wasn't sent, because no node serves. The other fields say why. */
@@ -69,15 +71,18 @@ export const REFUSALS = ['unauthorized', 'certificate', 'protocol'];
 export const UNSERVED = ['unreachable', 'no_leader', 'unknown'];
 /** The codes after which another node may succeed. */
 export const NODE_FAILURES = [...UNSERVED, 'other_cluster', ...REFUSALS];
-const TEMPORARY = ['busy', 'superseded', ...NODE_FAILURES];
-
-/** The library's code for a batch that a proxy doesn't accept. Single renewals may work there. */
+/** The library's code for a batch that a proxy or a node doesn't accept. Single requests may work there. */
 export const BATCH_REFUSED = 'batch_refused';
+const TEMPORARY = ['busy', 'superseded', BATCH_REFUSED, ...NODE_FAILURES];
+const REGARDLESS_OF_SIZE = ['no_leader', 'unauthorized', 'unreachable', 'certificate'];
 
 /** The failures in a row that count as trying every node behind one URL, which can be a load balancer. */
 export const MIN_ROUND = 3;
 
 export const isTemporary = (answer: Answer) => TEMPORARY.includes(answer.code);
+
+/** Reports whether a smaller request might have been spared a failure. */
+export const mayDependOnSize = (answer: Answer) => !REGARDLESS_OF_SIZE.includes(answer.code);
 
 /** Reports whether only the followed cluster may get an operation. The others are those of a holder. */
 export const isExclusive = (operation: Operation) => operation === 'acquire' || operation === 'holders';
@@ -89,6 +94,8 @@ export interface Content {
   freshHeaders?: () => Headers;
   /** Returns the locks of a batch renewal, just before the request is written. */
   entries?: () => Fields[];
+  /** The caller can wait, so a proxy's error page is no reason to give up if the URL has worked before. */
+  mayWait?: boolean;
 }
 
 export interface Attempt extends Content {

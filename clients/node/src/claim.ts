@@ -116,10 +116,13 @@ export class Claim {
 
   /** Waits for the grant, and then renews it until the lease has ended. `holding` has the caller's other tokens. */
   async acquire(holding: string[]): Promise<Body> {
-    const { client, trace, source } = this.call;
-    this.#beganAfterWait = this.#waited() >= this.call.terms.wait;
+    const { client, terms, trace, source } = this.call;
+    this.#beganAfterWait = this.#waited() >= terms.wait;
     const place = client.join(this.key);
-    const request = new Request(client.servers, 'acquire', this.lease.signal, { headers: trace });
+    const request = new Request(client.servers, 'acquire', this.lease.signal, {
+      headers: trace,
+      mayWait: terms.wait > 0,
+    });
     const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#undecided()));
     try {
       if (place.turn) {

@@ -23,7 +23,7 @@ export class Client {
     readonly warn: (message: string) => void,
     readonly logError: (message: string) => void,
   ) {
-    this.renewer = new Renewer(servers, name);
+    this.renewer = new Renewer(servers, name, warn);
   }
 
   /** Joins the waiters for a key. */

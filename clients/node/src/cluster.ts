@@ -112,7 +112,7 @@ export class Cluster implements Servers {
     began: number,
     onSent?: (time: number) => void,
   ): Promise<Answer> {
-    const { operation, fields, signal, poll, slowTimeout, freshHeaders, entries, request } = attempt;
+    const { operation, fields, signal, poll, slowTimeout, freshHeaders, entries, mayWait, request } = attempt;
     const headers: Headers = Object.assign({}, attempt.headers, this.urls.length > 1 && CLUSTER_REQUIRED);
     if (isExclusive(operation) && this.followed !== NONE) headers['Ticketing-Identity'] = this.followed;
     const openFor = operation === 'renew' ? Infinity : ANSWER_TIMEOUT; // the end of the lock closes a renewal
@@ -125,6 +125,7 @@ export class Cluster implements Servers {
       headers,
       freshHeaders,
       entries,
+      mayWait,
       request,
       signal,
       poll,

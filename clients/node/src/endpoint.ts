@@ -37,6 +37,7 @@ export class Endpoint {
   readonly #hostHeader: string;
   readonly #postHeaders: string;
   #unanswered = 0; // requests
+  #hasLedToNode = false;
 
   constructor(url: string, { tls, token, urls }: Version, turn = new SharedTurn()) {
     const parsed = new URL(url);
@@ -161,7 +162,9 @@ export class Endpoint {
       cancelTimer();
       ignoreSignal();
       if (result instanceof Error) return resolve(explain(result, true));
-      const reply = entries ? parseBatch(entries, result, sent) : parse(operation, result, sent);
+      const reply = entries ? parseBatch(operation, entries, result, sent) : parse(operation, result, sent);
+      this.#hasLedToNode ||= reply.identity !== undefined;
+      if (reply.isPage && exchange.mayWait && this.#hasLedToNode) reply.code = 'unknown';
       this.#reconnects.note(reply.code);
       if (operation === 'renew') this.#pool.reserve(connection, !NODE_FAILURES.includes(reply.code));
       resolve(reply);

@@ -18,7 +18,7 @@ export interface Observation {
 }
 
 export async function* observe(client: Client, key: string, signal?: AbortSignal): AsyncGenerator<Observation, void> {
-  const request = new Request(client.servers, 'holders', signal);
+  const request = new Request(client.servers, 'holders', signal, { mayWait: true });
   const poll = Math.min(client.poll, MAX_POLL);
   let state: Observation = { holders: [], count: 0 };
   let version: string | undefined;

@@ -1,7 +1,7 @@
-// A held key, and its next renewal.
+// A held key, its next renewal, and the request for some renewals.
 
-import { Aborter } from './abort';
-import type { Answer, Fields, Headers } from './api';
+import { Aborter, whenAllAbort } from './abort';
+import type { Answer, Content, Fields, Headers } from './api';
 import type { Lease } from './lease';
 import type { Loss } from './loss';
 import type { Source } from './source';
@@ -9,6 +9,8 @@ import { duration } from './terms';
 import { now } from './time';
 
 const DUE_AFTER = 1 / 3; // the part of a lease's pace after which its renewal is due
+const MAX_BATCH_BYTES = 511 * 1024; // of the entries; the rest of the server's limit is for the client's name
+const MIN_TIMEOUT = 100;
 
 /** What the renewals of one held key tell the server. */
 export class HeldKey {
@@ -57,7 +59,6 @@ export class Renewal {
   triedSince = Infinity;
   /** The requests that have ended without deciding it. */
   failures = 0;
-  isConfirmed = false;
   /** Why the lease ran out, if it did and the renewer knows the reason. */
   loss?: Loss;
   #resolve: (decision: Answer) => void = () => {};
@@ -79,9 +80,44 @@ export class Renewal {
   /** Only the first call counts. */
   close(decision?: Answer): void {
     if (this.closed.aborted) return;
-    this.isConfirmed = decision?.code === 'ok';
     if (decision) this.#resolve(decision);
     this.onClose();
     this.closed.abort();
   }
+}
+
+export const isOpen = (renewal: Renewal) => renewal.isOpen;
+
+export const byUrgency = (a: Renewal, b: Renewal) => a.end - b.end;
+
+export const whenAllClosed = (renewals: Renewal[]) => whenAllAbort(renewals.map(({ closed }) => closed));
+
+/** Removes the first renewals from a queue, and returns as many open ones as fit into a request. */
+export function takeBatch(queue: Renewal[], maxEntries: number): Renewal[] {
+  const batch: Renewal[] = [];
+  let bytes = 0;
+  let taken = 0;
+  for (const renewal of queue) {
+    if (renewal.isOpen) {
+      bytes += renewal.held.size + ','.length;
+      if (batch.length === maxEntries || bytes > MAX_BATCH_BYTES) break;
+      batch.push(renewal);
+    }
+    taken++;
+  }
+  queue.splice(0, taken);
+  return batch;
+}
+
+/** Returns what a request for some renewals sends. A batch leaves out those that have closed when it is written. */
+export function contentOf(renewals: Renewal[], name: string): Content & { fields: Fields } {
+  const [first] = renewals;
+  if (first && renewals.length === 1) return { fields: { ...first.held.fields, name }, headers: first.held.headers };
+  return { fields: { name }, entries: () => renewals.filter(isOpen).map(({ held }) => held.entry) };
+}
+
+/** Returns the longest timeout for an attempt that still leaves time for other nodes. The most urgent must be first. */
+export function timeLimitOf(renewals: Renewal[]): number {
+  const end = renewals.find(isOpen)?.end ?? 0;
+  return Math.max((end - now()) / 4, MIN_TIMEOUT);
 }

@@ -1,26 +1,22 @@
 // Renews all locks of a client (README.md, "Renewals").
 
-import { Aborter, onAbort } from './abort';
-import { AnswerTimes } from './answer-times';
-import { type Answer, BATCH_REFUSED, type Servers, UNSERVED, isTemporary } from './api';
+import { onAbort } from './abort';
+import { type Answer, type Servers, UNSERVED, isTemporary, mayDependOnSize } from './api';
 import { messageOf } from './errors';
 import type { Loss } from './loss';
-import { type HeldKey, Renewal } from './renewal';
-import { PAUSE_STEP, Request } from './request';
+import { type HeldKey, Renewal, byUrgency, contentOf, isOpen, takeBatch, timeLimitOf, whenAllClosed } from './renewal';
+import { MAX_RENEWAL_PAUSE, Request, renewalPause } from './request';
+import { SmallRequests } from './small-requests';
 import { Standstills } from './standstills';
-import { MINUTE, TICK, now, timer } from './time';
+import { MINUTE, TICK, after, now, timer } from './time';
 
 const MAX_BATCH = 1000; // entries
-const MAX_BATCH_BYTES = 511 * 1024; // of the entries; the rest of the server's limit is for the client's name
-const USUAL_REQUESTS = 64; // at once
-const LOCKS_PER_REQUEST = 32; // a client with many locks may exceed that, if its server is far away
-const MAX_REQUESTS = 1024; // if the server is slow
-const QUEUE_TIME = 1 / 10; // the part of a lease within which the queue should be served
+const MAX_REQUESTS = 64; // at once, not counting small requests
 const NEARLY_DUE = 1 / 6; // of a lease; more than half the time between two renewals, so all locks fall into step
-const SINGLY_FOR = MINUTE; // after a batch was refused
-const SUSPECT_AFTER = 2; // attempts of a batch that were sent, and got no answer of the lock API
-const MAX_PAUSE = 250; // between two attempts
-const MIN_TIMEOUT = 100;
+const HALVED_FOR = MINUTE; // after a batch was too large
+const TOO_LARGE = 413;
+const FAILING_AFTER = 2; // failed attempts of a batch, after which its locks also go in small requests
+const SILENT_AFTER = 1 / 5; // the part of a lease without an answer that has the same effect
 const PULSE = 100; // the timer's interval while requests are under way, so that it notices a standstill
 
 const UNSENT =
@@ -34,18 +30,20 @@ const UNSENT =
 export class Renewer {
   readonly #open = new Set<Renewal>();
   readonly #standstills = new Standstills();
-  readonly #answerTimes = new AnswerTimes(() => this.#requests > 0);
   #queue: Renewal[] = []; // those that wait for a request to end, the most urgent first
   #requests = 0; // under way
-  #singlyUntil = -Infinity;
+  #halved = { size: MAX_BATCH, until: -Infinity };
+  #smallRequests?: SmallRequests;
+  #batchFailure = ''; // the latest reason for smaller requests
+  #hasWarned = false; // about smaller requests
   #lastAnswer = -Infinity; // when a server last did anything but fail to serve
-  #latestAnswerTime = 0; // including the delays of this process
   #wakeAt = Infinity;
   #cancelTimer = () => {};
 
   constructor(
     private readonly servers: Servers,
     private readonly name: string,
+    private readonly warn: (message: string) => void,
   ) {}
 
   /** Schedules the next renewal of a key. */
@@ -65,8 +63,8 @@ export class Renewer {
     return renewal;
   }
 
-  get #sendsSingly(): boolean {
-    return now() < this.#singlyUntil;
+  #batchSize(): number {
+    return now() < this.#halved.until ? this.#halved.size : MAX_BATCH;
   }
 
   #wakeBy(time: number): void {
@@ -87,7 +85,7 @@ export class Renewer {
     for (const renewal of this.#open) {
       if (renewal.end <= time) renewal.close();
     }
-    this.#enqueue(this.#nextSendAt() <= time ? this.#nearlyDue(time) : []);
+    if (this.#nextSendAt() <= time) void this.#takeUp(this.#nearlyDue(time));
     this.#wakeBy(this.#nextSendAt());
   }
 
@@ -97,39 +95,31 @@ export class Renewer {
     return next;
   }
 
-  /** An early renewal saves a request only as a part of a batch. */
   #nearlyDue(time: number): Renewal[] {
-    const maxAdvance = this.#sendsSingly ? PULSE : Infinity;
-    const advanceOf = ({ lease }: HeldKey) => Math.min(lease.pace * NEARLY_DUE, maxAdvance);
-    return [...this.#open].filter(({ sendAt, held }) => sendAt <= time + advanceOf(held));
+    return [...this.#open].filter(({ sendAt, held }) => sendAt <= time + held.lease.pace * NEARLY_DUE);
   }
 
-  /** Those whose answer would come too late go last. Otherwise, an overload would make each one too late in turn. */
-  #enqueue(renewals: Renewal[]): void {
+  async #takeUp(renewals: Renewal[]): Promise<void> {
     const time = now();
     for (const renewal of renewals) {
       renewal.sendAt = Infinity;
       renewal.triedSince = Math.min(renewal.triedSince, time);
     }
-    const tooLate = ({ end }: Renewal) => Number(end < time + PULSE + 2 * this.#latestAnswerTime);
-    this.#queue = [...this.#queue, ...renewals].sort((a, b) => tooLate(a) - tooLate(b) || a.end - b.end);
-    this.#startRequests();
-    if (renewals.length > 0) noteObstacle(this.#queue, UNSENT);
+    const undescribed = renewals.filter(({ held }) => held.size === 0);
+    await Promise.all(undescribed.map(({ held }) => held.describe()));
+    this.#enqueue(renewals);
+    this.#wakeBy(Infinity);
   }
 
-  /** Only a distant or slow server calls for more connections. A process that lacks CPU time would gain nothing. */
-  #requestLimit(): number {
-    const roundTrip = this.servers.lateness?.unavoidable ?? 0;
-    const lease = this.#queue[0]?.held.lease.length ?? Infinity;
-    const queueTime = lease * QUEUE_TIME;
-    const forDistance = Math.min((this.#queue.length * roundTrip) / queueTime, this.#open.size / LOCKS_PER_REQUEST);
-    const forSlowness = ((this.#queue.length + this.#requests) * this.#answerTimes.fastest) / queueTime;
-    return Math.min(Math.max(USUAL_REQUESTS, forDistance, forSlowness), MAX_REQUESTS);
+  #enqueue(renewals: Renewal[]): void {
+    this.#queue = [...this.#queue, ...renewals].sort(byUrgency);
+    this.#startRequests();
+    noteObstacle(this.#queue, UNSENT);
   }
 
   #startRequests(): void {
-    while (this.#queue.length > 0 && this.#requests < this.#requestLimit()) {
-      const renewals = this.#queue.splice(0, this.#sendsSingly ? 1 : MAX_BATCH).filter(isOpen);
+    while (this.#queue.length > 0 && this.#requests < MAX_REQUESTS) {
+      const renewals = takeBatch(this.#queue, this.#batchSize());
       if (renewals.length > 0) void this.#run(renewals);
     }
   }
@@ -137,13 +127,8 @@ export class Renewer {
   /** Makes one request, and schedules another one for whatever stays undecided. It never rejects. */
   async #run(renewals: Renewal[]): Promise<void> {
     this.#requests++;
-    if (this.#sendsSingly) this.#answerTimes.watch();
     try {
-      const undescribed = renewals.filter(({ held }) => held.size === 0);
-      await Promise.all(undescribed.map(({ held }) => held.describe()));
-      const surplus = renewals.splice(countFitting(renewals));
-      if (surplus.length > 0) this.#enqueue(surplus);
-      await this.#request(renewals.filter(isOpen));
+      await this.#request(renewals);
     } catch (error) {
       noteObstacle(renewals, messageOf(error));
       for (const renewal of renewals) this.#retry(renewal);
@@ -154,61 +139,72 @@ export class Renewer {
 
   /** Repeats a lone renewal or a batch until a server answers it, or all of its renewals have closed. */
   async #request(renewals: Renewal[]): Promise<void> {
-    const [first] = renewals;
-    if (!first) return;
     const isBatch = renewals.length > 1;
-    const entries = () => renewals.filter(isOpen).map(({ held }) => held.entry);
-    const fields = isBatch ? { name: this.name } : { ...first.held.fields, name: this.name };
-    const content = isBatch ? { entries } : { headers: first.held.headers };
+    const isFullBatch = isBatch && this.#batchSize() === MAX_BATCH;
+    const { fields, ...content } = contentOf(renewals, this.name);
     const request = new Request(this.servers, 'renew', whenAllClosed(renewals), content);
-    const suspicion: Suspicion = { failures: 0, isProven: false };
+    const watch = new BatchWatch(renewals, (reason) => this.#addSmallRequests(renewals, reason));
     try {
-      for (let urgent = renewals.find(isOpen); urgent; urgent = renewals.find(isOpen)) {
-        const workedSingly = suspicion.sample?.isConfirmed ?? false;
-        const left = urgent.end - now();
-        const limit = Math.max(left / 4, MIN_TIMEOUT); // leaves time for other nodes
-        // A slow server would answer a repeat no sooner.
-        const least = this.#sendsSingly ? Math.min(2 * this.#answerTimes.fastest, left / 2) : 0;
-        const answer = await request.send(fields, 0, limit, least);
+      for (let attempt = 1; renewals.some(isOpen); attempt++) {
+        const began = now();
+        const answer = await request.send(fields, 0, timeLimitOf(renewals));
         if (!renewals.some(isOpen)) return;
-        if (!isTemporary(answer)) return this.#settle(renewals, answer, suspicion);
+        if (isFullBatch && attempt === 1 && answer.results) this.#hasWarned = false;
+        if (!isTemporary(answer)) return this.#settle(renewals, answer);
 
         if (!UNSERVED.includes(answer.code)) this.#lastAnswer = now();
         noteObstacle(renewals, answer.message);
         if (answer.code === 'unauthorized') noteTokenRefusal(renewals, answer.message);
-        if (isBatch && answer.code === 'unknown') this.#suspect(renewals, suspicion, workedSingly);
-        await request.pause(MAX_PAUSE);
+        if (isBatch && answer.status === TOO_LARGE) return this.#halve(renewals.filter(isOpen), answer.message);
+        if (isBatch) watch.note(answer, began);
+        await request.pause(MAX_RENEWAL_PAUSE);
       }
     } finally {
+      watch.stop();
       request.close();
     }
   }
 
-  /**
-   * Finds out whether a proxy drops a batch without saying so. It does if one of the locks is renewed singly, and the
-   * batch's next attempt fails again. The batch goes on even then, because its node may only be slow.
-   */
-  #suspect(renewals: Renewal[], suspicion: Suspicion, workedSingly: boolean): void {
-    suspicion.failures++;
-    if (suspicion.failures < SUSPECT_AFTER || suspicion.isProven) return;
-    if (workedSingly) {
-      suspicion.isProven = true;
-      this.#sendSingly(renewals);
-    } else if (!suspicion.sample?.isOpen && !suspicion.sample?.isConfirmed) {
-      suspicion.sample = renewals.find(isOpen);
-      if (suspicion.sample) void this.#run([suspicion.sample]);
-    }
-  }
-
-  #sendSingly(renewals: Renewal[]): void {
-    this.#singlyUntil = now() + SINGLY_FOR;
+  #halve(renewals: Renewal[], reason: string): void {
+    const size = Math.min(Math.ceil(renewals.length / 2), this.#batchSize());
+    this.#halved = { size, until: now() + HALVED_FOR };
+    this.#batchFailure = reason;
     this.#enqueue(renewals);
+    this.#warnOnce();
   }
 
-  #settle(renewals: Renewal[], answer: Answer, suspicion: Suspicion): void {
-    if (answer.code === BATCH_REFUSED) return this.#sendSingly(renewals);
-    if (suspicion.isProven) this.#singlyUntil = -Infinity;
+  /** The batch goes on meanwhile, because its node may only be slow. */
+  #addSmallRequests(renewals: Renewal[], reason: string): void {
+    this.#batchFailure = reason;
+    if (!this.#smallRequests?.isBusy) {
+      this.#smallRequests = new SmallRequests({
+        servers: this.servers,
+        name: this.name,
+        batchSize: () => this.#batchSize(),
+        onAnswer: (answered, answer) => {
+          this.#closeDecided(answered, answer);
+          this.#warnOnce();
+        },
+      });
+    }
+    this.#smallRequests.add(renewals);
+  }
 
+  /** The logger is the application's code, so it runs only after the confirmed leases are extended. */
+  #warnOnce(): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const advice = 'if this repeats, check the load of the servers, and which request sizes any proxy allows';
+    const message = `renewing locks in smaller requests, because a batch failed: ${this.#batchFailure}; ${advice}`;
+    queueMicrotask(() => this.warn(message));
+  }
+
+  #settle(renewals: Renewal[], answer: Answer): void {
+    this.#closeDecided(renewals, answer);
+    for (const renewal of renewals) this.#retry(renewal);
+  }
+
+  #closeDecided(renewals: Renewal[], answer: Answer): void {
     // Plain confirmations go first, so that their leases are extended before any listener of the application runs.
     const news: [Renewal, Answer][] = [];
     for (const renewal of renewals) {
@@ -219,17 +215,14 @@ export class Renewer {
     for (const [renewal, result] of news) {
       if (result.code === 'ok' || result.code === 'not_current') renewal.close(result);
       noteObstacle([renewal], result.message);
-      this.#retry(renewal);
     }
     this.#lastAnswer = now();
-    this.#latestAnswerTime = now() - answer.sent;
-    this.#answerTimes.note(answer.sent);
   }
 
   #retry(renewal: Renewal): void {
     if (!renewal.isOpen) return;
     renewal.failures++;
-    renewal.sendAt = now() + Math.min(PAUSE_STEP * (renewal.failures - 1), MAX_PAUSE);
+    renewal.sendAt = now() + renewalPause(renewal.failures - 1);
     this.#wakeBy(renewal.sendAt);
   }
 
@@ -247,16 +240,40 @@ export class Renewer {
   }
 }
 
-/** What the failures of one batch say about batches as such. */
-interface Suspicion {
-  failures: number;
-  /** The renewal that is also sent singly. */
-  sample?: Renewal;
-  isProven: boolean;
-}
+/** Decides when a batch counts as failing, and then calls back once with the reason. */
+class BatchWatch {
+  #failures = 0;
+  #hasCalled = false;
+  #cancelTimer?: () => void;
 
-function isOpen(renewal: Renewal): boolean {
-  return renewal.isOpen;
+  constructor(
+    private readonly renewals: Renewal[],
+    private readonly onFailing: (reason: string) => void,
+  ) {}
+
+  /** Notes the failure of an attempt that began at some time. */
+  note(answer: Answer, began: number): void {
+    if (answer.code === 'no_leader') this.stop(); // the batch gets through, so the silence was that of a node
+    if (!mayDependOnSize(answer)) return;
+    if (answer.isPending) {
+      const shortest = Math.min(...this.renewals.map(({ held }) => held.lease.length));
+      this.#cancelTimer ??= after(began + shortest * SILENT_AFTER - now(), () => this.#call(answer.message));
+      return;
+    }
+    this.#failures++;
+    if (this.#failures >= FAILING_AFTER) this.#call(answer.message);
+  }
+
+  stop(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+  }
+
+  #call(reason: string): void {
+    if (this.#hasCalled) return;
+    this.#hasCalled = true;
+    this.onFailing(reason);
+  }
 }
 
 function noteObstacle(renewals: Renewal[], message: string): void {
@@ -268,25 +285,4 @@ function noteObstacle(renewals: Renewal[], message: string): void {
 /** A server delays such a refusal, so the last and shortest attempts of a lease end with a timeout instead. */
 function noteTokenRefusal(renewals: Renewal[], message: string): void {
   for (const { held } of renewals.filter(isOpen)) held.lease.tokenRefusal = message;
-}
-
-/** Returns how many renewals fit into the body of a batch. */
-function countFitting(renewals: Renewal[]): number {
-  let bytes = 0;
-  for (const [count, { held }] of renewals.entries()) {
-    bytes += held.size + ','.length;
-    if (bytes > MAX_BATCH_BYTES) return count;
-  }
-  return renewals.length;
-}
-
-function whenAllClosed(renewals: Renewal[]): Aborter {
-  const allClosed = new Aborter();
-  let left = renewals.length;
-  const countDown = () => {
-    left--;
-    if (left === 0) allClosed.abort();
-  };
-  for (const { closed } of renewals) onAbort(closed, countDown);
-  return allClosed;
 }

@@ -17,7 +17,7 @@ const PROOF = {
   ready: 'ready',
 } as const;
 
-/** The codes and statuses with which a single renewal would have been rejected too. */
+/** The codes and statuses with which a single request would have been rejected too. */
 const NOT_ABOUT_BATCH = ['unauthorized', 'not_cluster', 'other_cluster', 'busy', 408, 429];
 
 export type Path = keyof typeof PROOF;
@@ -26,6 +26,8 @@ export interface Reply extends Answer, Partial<Sighting> {
   isForwarded?: boolean;
   /** The request was given up, because no answer came in time. */
   isOverdue?: boolean;
+  /** The response isn't from the lock API. */
+  isPage?: boolean;
 }
 
 export class SilenceError extends Error {
@@ -36,12 +38,16 @@ export class SilenceError extends Error {
 
 export function parse(operation: Path, response: Response, sent: number): Reply {
   const reply = read(response, sent);
-  const { status, text } = response;
+  const { status } = response;
   const { code, message } = reply.body;
   if (status === 200 && reply.body[PROOF[operation]] !== undefined) return reply;
   const hasCode = status >= 400 && typeof code === 'string' && code !== 'ok';
-  if (hasCode && (status < 500 || NODE_FAILURES.includes(code))) return { ...reply, code, message: String(message) };
+  const isFromNode = hasCode && (status < 500 || NODE_FAILURES.includes(code));
+  if (isFromNode) return { ...reply, code, message: String(message), status };
+  return { ...explainPage(response), status, isPage: true };
+}
 
+function explainPage({ status, text }: Response): Answer {
   if (status === 400 && text.includes('HTTPS')) return failure('protocol', 'the server requires TLS: use https://');
   if (status === 417) return failure('unknown', 'a proxy rejects the Expect header'); // the next attempt has none
   const mayBeCutOff = [200, 408, 409, 410, 429].includes(status) || status >= 500;
@@ -50,27 +56,28 @@ export function parse(operation: Path, response: Response, sent: number): Reply 
 }
 
 /** Parses the response to a batch with these entries. */
-export function parseBatch(entries: Fields[], response: Response, sent: number): Reply {
+export function parseBatch(operation: Path, entries: Fields[], response: Response, sent: number): Reply {
   const { status } = response;
-  const reply = status === 200 ? read(response, sent) : parse('renew', response, sent);
+  const reply = status === 200 ? read(response, sent) : parse(operation, response, sent);
   const bodies = reply.body.results;
   const isAnswered = status === 200 && Array.isArray(bodies) && bodies.length === entries.length;
   if (!isAnswered) {
     const isAboutBatch = !NOT_ABOUT_BATCH.includes(reply.code) && !NOT_ABOUT_BATCH.includes(status);
-    const isRefused = status === 200 || (status >= 400 && status < 500 && isAboutBatch);
-    return isRefused ? { ...failure(BATCH_REFUSED, `status ${status} for a batch`), sent } : reply;
+    if (status >= 500 || !isAboutBatch) return reply;
+    const problem = status === 200 ? 'status 200 without a result for each lock' : `status ${status} for a batch`;
+    return { ...failure(BATCH_REFUSED, problem), sent, status };
   }
 
-  const results = new Map(entries.map((entry, i) => [entry, resultOf(bodies[i] ?? {}, sent)]));
+  const results = new Map(entries.map((entry, i) => [entry, resultOf(operation, bodies[i] ?? {}, sent)]));
   const all = [...results.values()];
   const first = (codes: string[]) => all.find(({ code }) => codes.includes(code));
   const foremost = first(['ok']) ?? first(['not_current']) ?? first(NODE_FAILURES) ?? all[0];
   return { ...reply, ...foremost, results };
 }
 
-function resultOf(body: Body, sent: number): Answer {
-  const { code, message, valid_ms } = body;
-  if (valid_ms !== undefined && code === undefined) return { code: 'ok', message: 'ok', body, sent };
+function resultOf(operation: Path, body: Body, sent: number): Answer {
+  const { code, message } = body;
+  if (body[PROOF[operation]] !== undefined && code === undefined) return { code: 'ok', message: 'ok', body, sent };
   if (typeof code === 'string' && code !== 'ok') return { code, message: String(message), body, sent };
   return failure('unknown', 'a result of the batch is not from the lock API');
 }

@@ -4,11 +4,16 @@ import { isExclusive, isTemporary } from './api';
 import { RejectedError } from './errors';
 import { SECOND, now, sleep } from './time';
 
-const FIRST_TIMEOUT = SECOND; // an answer that is this late gets another attempt
+export const FIRST_TIMEOUT = SECOND; // an answer that is this late gets another attempt
 const MAX_TIMEOUT = 10 * SECOND;
 const MAX_OPEN = 8; // unanswered attempts of one request
-export const PAUSE_STEP = 50; // the pause grows by this after each round
+const MAX_OPEN_BATCHES = 3; // replaces it for a batch
+const PAUSE_STEP = 50; // the pause grows by this after each round
+export const MAX_RENEWAL_PAUSE = 250;
 const CROWDED_PAUSE = 2 * SECOND; // after the server had no room for a waiter
+
+/** Returns the pause before a renewal that has failed so many times is sent again. */
+export const renewalPause = (failures: number) => Math.min(PAUSE_STEP * failures, MAX_RENEWAL_PAUSE);
 
 /**
  * The attempts of one request. Its user decides whether to send another one, and must close it.
@@ -44,13 +49,13 @@ export class Request {
     return Math.max(this.servers.urls.length, MIN_ROUND);
   }
 
-  /** Makes one attempt. The server may wait for `poll`, and the answer gets from `least` to `limit` more. */
-  async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT, least = 0): Promise<Answer> {
+  /** Makes one attempt. The server may wait for `poll`, and the answer gets up to `limit` more. */
+  async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT): Promise<Answer> {
     if (this.#final) return this.#final;
     const { operation } = this;
-    const { headers, freshHeaders, entries } = this.content;
+    const { headers, freshHeaders, entries, mayWait } = this.content;
     const began = now();
-    const timeout = Math.max(Math.min(this.#timeout(), limit), least);
+    const timeout = Math.min(this.#timeout(), limit);
     const slowTimeout = Math.min(this.#slowTimeout(), limit);
     const signal = this.#openAttempt();
     const onAnswer = isExclusive(operation) ? undefined : (late: Answer) => this.#offer(late, signal);
@@ -61,6 +66,7 @@ export class Request {
       headers,
       freshHeaders,
       entries,
+      mayWait,
       request: this,
       poll,
       timeout,
@@ -134,7 +140,8 @@ export class Request {
 
   /** Returns an attempt's signal. At the limit it replaces the newest, since a slow server answers the oldest first. */
   #openAttempt(): Aborter {
-    for (const surplus of [...this.#open].slice(MAX_OPEN - 1)) {
+    const limit = this.content.entries ? MAX_OPEN_BATCHES : MAX_OPEN;
+    for (const surplus of [...this.#open].slice(limit - 1)) {
       this.#open.delete(surplus);
       surplus.abort();
     }

@@ -32,6 +32,7 @@ export class Network {
   sockets = [];
   requests = [];
   errors = [];
+  warnings = [];
   /** Returns how long a new connection needs. */
   handshakeTime = () => 0;
   /** Returns how long the answer to a request needs. */
@@ -53,7 +54,8 @@ export class Network {
       object[name] = fake;
       t.after(() => (object[name] = real));
     }
-    this.locks = new Locks({ urls, name: 'test', logger: { warn() {}, error: (text) => this.errors.push(text) } });
+    const logger = { warn: (text) => this.warnings.push(text), error: (text) => this.errors.push(text) };
+    this.locks = new Locks({ urls, name: 'test', logger });
   }
 
   get renewals() {

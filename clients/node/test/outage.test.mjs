@@ -163,3 +163,23 @@ test("a scheduled job's lock is renewed as often as any other, and survives a re
   network.reply = () => undefined;
   await network.run(hold);
 });
+
+for (const status of [302, 403, 404]) {
+  test(`a proxy's status ${status} ends only a try, or a call to a URL that has never worked`, async (t) => {
+    const network = new Network(t);
+    const hold = (options) => network.run(network.locks.hold('k', options, () => 'held'));
+    const failFor = (time) => {
+      const end = network.clock + time;
+      network.reply = () => (network.clock < end ? { status, body: 'No such route' } : undefined);
+    };
+    failFor(3000);
+    await assert.rejects(hold({}), { name: 'RejectedError', code: 'protocol' });
+    failFor(0);
+    await hold({});
+
+    failFor(10_000);
+    await assert.rejects(hold({ wait: 0 }), { name: 'RejectedError', code: 'protocol' });
+    await assert.rejects(hold({ wait: 1000 }), { name: 'UnavailableError', message: new RegExp(`status ${status}`) });
+    assert.equal(await hold({}), 'held');
+  });
+}

@@ -5,18 +5,20 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FakeLocks } from 'ticketing-locks/testing';
-import { LEASE, LEASE_END, NEVER, NOT_CURRENT, Network, RENEWAL_DUE, RESET, STEP, confirm } from './network.mjs';
+import { LEASE, LEASE_END, NEVER, NOT_CURRENT, NO_LEADER, Network, RENEWAL_DUE } from './network.mjs';
+import { RESET, STEP, confirm } from './network.mjs';
 
-const LONG_LEASE = 240_000;
-const SINGLY_FOR = 60_000;
-const OLD_NODE = { status: 400, body: { code: 'invalid', message: 'unknown field "locks"' } };
+const HALVED_FOR = 60_000;
+const TOO_LARGE = { status: 413, body: 'Too Large' };
+const SERVER_ERROR = { status: 500, body: 'Internal Server Error' };
 const IDENTITY = 'Ticketing-Identity: 000000000000000a-000000000000000b-1';
 const OTHER_IDENTITY = 'Ticketing-Identity: 000000000000000c-000000000000000d-1';
 
 const keysOf = (requests) => new Set(requests.flatMap(({ keys }) => keys));
 const isBatch = ({ locks }) => locks !== undefined;
 const isSingle = (request) => !isBatch(request);
-const forBatches = (reply) => (request) => (isBatch(request) ? reply : undefined);
+const sizeOf = ({ keys }) => keys.length;
+const above = (size, reply) => (request) => (sizeOf(request) > size ? reply : undefined);
 const eachEntry = (result) => (request) => request.locks && { body: { results: request.locks.map(result) } };
 
 test('1,000 locks need as few requests as 10, and one connection', async (t) => {
@@ -138,142 +140,165 @@ test("another cluster's answer to a batch extends no lock", async (t) => {
   assert.match(network.errors[0], /but this client follows/);
 });
 
-test('answers that the process reads late bring no more connections', async (t) => {
+test('1,000 locks keep a third of their lease when each answer suddenly takes 2 s', async (t) => {
   const network = new Network(t);
-  await network.acquire(500);
-  network.reply = forBatches(OLD_NODE);
-  network.answerTime = () => 1; // so each takes a step
-  await network.pass(LEASE, 500);
-  assert.deepEqual([network.errors, network.sockets.length], [[], 64]);
+  const handles = await network.acquire(1000, { pause: STEP });
+  network.answerTime = () => 2000;
+  while (network.clock < 20_000) {
+    await network.pass(500);
+    const least = Math.min(...handles.map(({ remaining }) => remaining));
+    assert.ok(least > LEASE / 3, `${least} ms left at ${network.clock}`);
+  }
+  assert.ok(network.renewals.every(isBatch));
 });
 
-for (const [server, reply] of [['a new server'], ['an old server', OLD_NODE]]) {
-  test(`1,000 locks keep a third of their lease when each answer of ${server} suddenly takes 2 s`, async (t) => {
-    const network = new Network(t);
-    network.reply = forBatches(reply);
-    const handles = await network.acquire(1000, { pause: STEP });
-    network.answerTime = () => 2000;
-    while (network.clock < 20_000) {
-      await network.pass(500);
-      const least = Math.min(...handles.map(({ remaining }) => remaining));
-      assert.ok(least > LEASE / 3, `${least} ms left at ${network.clock}`);
-    }
-  });
-
-  test(`100 locks survive synchronous steps of a second with ${server}`, async (t) => {
-    const network = new Network(t);
-    await network.acquire(100);
-    network.reply = forBatches(reply);
-    network.answerTime = () => 1; // so each takes a step
-    network.handshakeTime = () => 1001; // two steps
-    await network.pass(2 * LEASE, 1000);
-    assert.deepEqual(network.errors, []);
-  });
-}
-
-for (const [name, reply] of Object.entries({
-  'an old node': OLD_NODE,
-  "a proxy's page": { status: 403, body: 'Forbidden' },
-  'too few results': { body: { results: [{ valid_ms: LEASE }] } },
-})) {
-  test(`after ${name}, the locks go singly at once over 64 connections`, async (t) => {
-    const network = new Network(t);
-    await network.acquire(300);
-    network.reply = forBatches(reply);
-    network.answerTime = () => STEP;
-    await network.pass(RENEWAL_DUE + 7 * STEP);
-    const singles = network.renewals.filter(isSingle);
-    assert.deepEqual([singles.length, keysOf(singles).size, network.sockets.length], [300, 300, 64]);
-  });
-}
-
-test('a minute after a refusal, the client tries a batch again', async (t) => {
+test('a server that needs 6 s for each answer costs no lock, and gets three copies of a batch at most', async (t) => {
   const network = new Network(t);
-  await network.acquire(3);
-  network.reply = forBatches(OLD_NODE);
-  await network.pass(RENEWAL_DUE);
-  network.reply = () => undefined;
-  network.requests = [];
-  await network.pass(SINGLY_FOR - 250, 250);
-  assert.ok(network.renewals.every(isSingle));
-  network.requests = [];
-  await network.pass(2 * RENEWAL_DUE, 250);
-  assert.deepEqual(network.renewals.map(isBatch), [true, true]);
+  await network.acquire(100);
+  const counts = [];
+  network.answerTime = (request) => {
+    const isOpen = ({ socket, sent }) => !socket.isClosed && sent + 6000 > network.clock;
+    if (isBatch(request)) counts.push(network.renewals.filter(isBatch).filter(isOpen).length);
+    return 6000;
+  };
+  await network.pass(2 * LEASE);
+  assert.deepEqual([network.errors, Math.max(...counts)], [[], 3]);
+  assert.ok(network.renewals.filter(isSingle).length < 20);
+});
+
+test('100 locks survive synchronous steps of a second', async (t) => {
+  const network = new Network(t);
+  await network.acquire(100);
+  network.answerTime = () => 1; // so each takes a step
+  network.handshakeTime = () => 1001; // two steps
+  await network.pass(2 * LEASE, 1000);
+  assert.deepEqual(network.errors, []);
+});
+
+test('a batch that is too large is halved, with one warning, and a full one is tried after a minute', async (t) => {
+  const network = new Network(t);
+  await network.acquire(100);
+  network.reply = above(30, TOO_LARGE);
+  await network.pass(2 * RENEWAL_DUE + STEP);
+  assert.deepEqual(network.renewals.map(sizeOf), [100, 50, 50, ...Array(8).fill(25)]);
+  await network.pass(HALVED_FOR, 250);
+  assert.equal(network.renewals.filter((request) => sizeOf(request) === 100).length, 2);
+  assert.deepEqual([network.errors, network.warnings.length], [[], 1]);
+  assert.match(network.warnings[0], /smaller requests.*status 413/);
+});
+
+test('halved batches use at most 64 connections, and the locks behind them say why they are lost', async (t) => {
+  const network = new Network(t);
+  await network.acquire(300);
+  network.reply = above(1, TOO_LARGE);
+  network.answerTime = (request) => (isBatch(request) ? 0 : NEVER);
+  await network.pass(LEASE);
+  assert.equal(keysOf(network.renewals.filter(isSingle)).size, 64);
+  assert.equal(network.errors.filter((text) => text.includes('had to wait')).length, 300 - 64);
 });
 
 for (const [name, reply, time] of [
-  ['resets', RESET, 0],
-  ['answers 502 to', { status: 502, body: 'Bad Gateway' }, 0],
+  ['resets', RESET, STEP],
+  ['answers 500 to', SERVER_ERROR, STEP],
+  ['answers 403 to', { status: 403, body: 'Forbidden' }, STEP],
+  ['cuts the results of', { body: { results: [{ valid_ms: LEASE }] } }, STEP],
   ['swallows', undefined, NEVER],
 ]) {
-  test(`a proxy that ${name} batches costs no lock`, async (t) => {
+  for (const limit of [1, 20]) {
+    test(`a proxy that ${name} requests with over ${limit} entries costs no lock, and one warning`, async (t) => {
+      const network = new Network(t);
+      await network.acquire(200);
+      network.reply = above(limit, reply);
+      network.answerTime = (request) => (sizeOf(request) > limit ? time : STEP);
+      await network.pass(LEASE + RENEWAL_DUE);
+      assert.deepEqual([network.errors, network.warnings.length], [[], 1]);
+      assert.match(network.warnings[0], /smaller requests/);
+    });
+  }
+}
+
+test('small requests begin with the most urgent lock, and grow until one fails', async (t) => {
+  const network = new Network(t);
+  await network.acquire(300);
+  await network.acquire(1, { prefix: 'urgent', lease: LEASE - 300 });
+  network.reply = above(20, SERVER_ERROR);
+  network.answerTime = () => STEP;
+  await network.pass(RENEWAL_DUE + 1500);
+  assert.deepEqual(network.renewals.slice(0, 2).map(sizeOf), [301, 301]);
+  assert.deepEqual(network.renewals[2].keys, ['urgent0']);
+  const sizes = network.renewals.map(sizeOf).filter((size) => size <= 20);
+  assert.deepEqual([sizes.slice(0, 3), Math.max(...sizes)], [[1, 4, 4], 16]);
+  assert.equal(keysOf(network.renewals.filter((request) => sizeOf(request) <= 20)).size, 301);
+});
+
+test('small requests also get through if the server behind the proxy needs 2 s', async (t) => {
+  const network = new Network(t);
+  await network.acquire(10);
+  network.reply = above(5, SERVER_ERROR);
+  network.answerTime = (request) => (sizeOf(request) > 5 ? 0 : 2000);
+  await network.pass(2 * LEASE);
+  assert.deepEqual(network.errors, []);
+});
+
+test('the warning returns only after a full batch has succeeded at once', async (t) => {
+  const network = new Network(t);
+  await network.acquire(10);
+  for (const limit of [1, 1, 10, 1]) {
+    network.reply = above(limit, SERVER_ERROR);
+    await network.pass(RENEWAL_DUE + 500);
+  }
+  assert.equal(network.warnings.length, 2);
+});
+
+for (const status of [429, 503]) {
+  test(`two answers with status ${status} don't turn batches off`, async (t) => {
     const network = new Network(t);
-    await network.acquire(100);
-    network.reply = forBatches(reply);
-    network.answerTime = (request) => (isBatch(request) ? time : 0);
-    await network.pass(2 * LEASE);
-    assert.deepEqual(network.errors, []);
+    await network.acquire(300);
+    network.reply = () => (network.renewals.length <= 2 ? { status, body: 'Try again' } : undefined);
+    network.answerTime = () => STEP;
+    await network.pass(RENEWAL_DUE + 1000);
+    assert.ok(network.renewals.length < 20, `${network.renewals.length} requests`);
+    const before = network.renewals.length;
+    await network.pass(RENEWAL_DUE);
+    assert.deepEqual([network.errors, network.renewals.slice(before).map(sizeOf)], [[], [300]]);
   });
 }
 
-test('neither silence nor a rejected client makes the locks go singly', async (t) => {
+test('neither an election nor a rejected client token brings small requests', async (t) => {
   const network = new Network(t);
   await network.acquire(100);
-  network.answerTime = () => NEVER;
+  network.answerTime = () => (network.renewals.length === 1 ? NEVER : 0);
+  network.reply = () => NO_LEADER;
   await network.pass(RENEWAL_DUE + 3500);
-  network.answerTime = () => 0;
   network.reply = () => ({ status: 401, body: { code: 'unauthorized', message: 'wrong token' } });
   await network.pass(2500);
   network.reply = () => undefined;
   await network.pass(LEASE);
-  assert.deepEqual([network.errors, keysOf(network.renewals.filter(isSingle)).size], [[], 1]);
+  assert.deepEqual([network.errors, network.warnings, network.renewals.filter(isSingle)], [[], [], []]);
 });
 
-test('a silent old server gets the renewals of only 64 locks, and the others say why they are lost', async (t) => {
+test('a silent server gets only one single renewal at a time beside the batch', async (t) => {
   const network = new Network(t);
-  await network.acquire(300);
-  network.reply = forBatches(OLD_NODE);
-  network.answerTime = (request) => (isBatch(request) ? 0 : NEVER);
+  await network.acquire(100);
+  network.answerTime = () => NEVER;
   await network.pass(LEASE);
-  assert.equal(keysOf(network.renewals.filter(isSingle)).size, 64);
-  assert.equal(network.errors.length, 300);
-  assert.equal(network.errors.filter((text) => text.includes('had to wait')).length, 300 - 64);
+  const small = network.renewals.filter((request) => sizeOf(request) < 100);
+  assert.ok(small.every(isSingle) && small.length <= 10, `${small.length} small requests`);
+  assert.equal(small[0].sent - network.renewals[0].sent, LEASE / 5);
 });
 
-test("if an old server is too slow for all locks, it doesn't cost them all", async (t) => {
-  const network = new Network(t);
-  network.reply = forBatches(OLD_NODE);
-  await network.acquire(600, { pause: STEP, lease: 4000 });
-  network.answerTime = () => 500;
-  await network.pass(LEASE);
-  assert.ok(network.errors.length < 400, `${network.errors.length} locks were lost`);
-});
-
-test("with an old server, a short lease doesn't wait behind many long ones", async (t) => {
-  const network = new Network(t);
-  await network.acquire(600, { prefix: 'long', lease: LONG_LEASE });
-  network.reply = forBatches(OLD_NODE);
-  network.clock += LONG_LEASE / 3; // so all are due before the short one
-  await network.acquire(1);
-  network.answerTime = () => 900;
-  await network.pass(RENEWAL_DUE + 900);
-  const singles = keysOf(network.renewals.filter(isSingle));
-  assert.ok(singles.has('k0'));
-  assert.ok(singles.size < 600, 'the long leases must still be waiting');
-});
-
-test("a single renewal isn't repeated while the node is still answering earlier ones", async (t) => {
+test("a renewal isn't repeated while the node is still answering earlier ones", async (t) => {
   const network = new Network(t);
   await network.acquire(40);
-  network.reply = forBatches(OLD_NODE);
-  network.answerTime = () => network.renewals.length * STEP;
+  network.reply = above(1, TOO_LARGE);
+  network.answerTime = (request) => (isBatch(request) ? 0 : network.renewals.filter(isSingle).length * STEP);
   await network.pass(RENEWAL_DUE + 3000);
   assert.equal(network.renewals.filter(isSingle).length, 40);
 });
 
-test('a single renewal is repeated after a second if later ones are answered, as behind a balancer', async (t) => {
+test('a renewal is repeated after a second if later ones are answered, as behind a balancer', async (t) => {
   const network = new Network(t);
-  network.reply = forBatches(OLD_NODE);
+  network.reply = above(1, TOO_LARGE);
   network.answerTime = ({ operation, key }) => (operation === 'renew' && key === 'k0' ? NEVER : 0);
   await network.acquire(400, { pause: STEP });
   await network.pass(RENEWAL_DUE);
@@ -296,18 +321,6 @@ test("the last lock's release uses the renewer's connection", async (t) => {
   await network.pass(RENEWAL_DUE);
   await handle.release();
   assert.deepEqual([network.renewals.length, network.sockets.length], [1, 1]);
-});
-
-test('a distant old server gets up to one connection for each 32 locks', async (t) => {
-  const network = new Network(t);
-  network.reply = forBatches(OLD_NODE);
-  network.answerTime = () => 100;
-  const acquire = (_, i) => network.locks.acquire(`k${i}`, { maximum: Infinity });
-  await network.run(Promise.all(Array.from({ length: 2560 }, acquire)));
-  network.requests = [];
-  await network.pass(RENEWAL_DUE);
-  const used = new Set(network.renewals.map(({ socket }) => socket)).size;
-  assert.ok(used > 64 && used <= 2560 / 32, `${used} connections`);
 });
 
 test("no acquire takes the renewer's connection", async (t) => {

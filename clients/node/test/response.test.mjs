@@ -97,7 +97,7 @@ test('whatever a batch gets, only a result with valid_ms in a complete list conf
   for (const status of [200, 204, 302, 400, 410, 503]) {
     for (const results of lists) {
       const text = JSON.stringify({ results, ...confirmation });
-      const reply = parseBatch(entries, { status, headers: new Map(), text }, 0);
+      const reply = parseBatch('renew', entries, { status, headers: new Map(), text }, 0);
       const isComplete = status === 200 && Array.isArray(results) && results.length === entries.length;
       const expected = entries.map((_, i) => isComplete && results[i] === confirmation);
       const confirmed = entries.map((entry) => reply.results?.get(entry).code === 'ok');
