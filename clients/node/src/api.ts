@@ -51,6 +51,8 @@ export interface Answer {
   status?: number;
   /** The result for each entry of a batch. The other fields then repeat the one that says most about the node. */
   results?: Map<Fields, Answer>;
+  /** What became of each follower, if they were sent along. */
+  followers?: Answer[];
   /** The attempt wasn't sent, because no node serves. The other fields say why. */
   isUnsent?: boolean;
   /** The attempt has timed out but is still open, and `onAnswer` will get its result. */
@@ -65,6 +67,8 @@ export function failure(code: string, message: string, cause?: Error): Answer {
   return { code, message, body: {}, sent: now(), cause };
 }
 
+export const CANCELLED = 'the request was cancelled';
+
 /** The codes with which a node refuses this client. */
 export const REFUSALS = ['unauthorized', 'certificate', 'protocol'];
 /** The codes of a node that doesn't serve. */
@@ -73,7 +77,7 @@ export const UNSERVED = ['unreachable', 'no_leader', 'unknown'];
 export const NODE_FAILURES = [...UNSERVED, 'other_cluster', ...REFUSALS];
 /** The library's code for a batch that a proxy or a node doesn't accept. Single requests may work there. */
 export const BATCH_REFUSED = 'batch_refused';
-const TEMPORARY = ['busy', 'superseded', BATCH_REFUSED, ...NODE_FAILURES];
+const TEMPORARY = ['busy', 'superseded', 'not_tried', BATCH_REFUSED, ...NODE_FAILURES];
 const REGARDLESS_OF_SIZE = ['no_leader', 'unauthorized', 'unreachable', 'certificate'];
 
 /** The failures in a row that count as trying every node behind one URL, which can be a load balancer. */
@@ -92,15 +96,22 @@ export interface Content {
   headers?: Headers;
   /** Returns further headers, just before the request is written. */
   freshHeaders?: () => Headers;
-  /** Returns the locks of a batch renewal, just before the request is written. */
+  /** Returns the entries of a batch, just before the request is written. */
   entries?: () => Fields[];
   /** The caller can wait, so a proxy's error page is no reason to give up if the URL has worked before. */
   mayWait?: boolean;
 }
 
+/** Allows an acquire or a release to be an entry of a batch. */
+export interface Batching {
+  /** The `key` and `claim` of the caller's next keys, which an ordered batch asks for on the same terms. */
+  followers: Fields[];
+}
+
 export interface Attempt extends Content {
   operation: Operation;
   fields: Fields;
+  batching?: Batching;
   /** The same object for all attempts of one request. */
   request?: { readonly began: number };
   /** Closes the connection. */
@@ -124,6 +135,8 @@ export interface Servers {
   readonly lateness?: Lateness;
   /** Makes one attempt. It never rejects. */
   send(attempt: Attempt): Promise<Answer>;
+  /** Makes the attempts that the running code starts next leave together. */
+  gather?(): void;
   /** Lets all requests use the renewer's connections again. */
   shareConnections?(): void;
   /** Pauses after an unsent attempt, until the time is up or a node serves again. */

@@ -2,7 +2,8 @@
 
 import { randomUUID } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
-import { type Answer, type Body, type Fields, type Headers, NODE_FAILURES, failure, isTemporary } from './api';
+import type { Answer, Body, Fields, Headers } from './api';
+import { NODE_FAILURES, REFUSALS, failure, isTemporary } from './api';
 import { describeBlocker, quote, withBlocker } from './blocker';
 import type { Client } from './client';
 import { AlreadyDoneError, HeldError, LockError, NestedError, PausedError, PeriodOverError } from './errors';
@@ -35,6 +36,7 @@ const DELIVERY = 5 * MINUTE; // for a release or cancel, because leases don't ex
 const MAX_REPORT = 7 * DAY; // for a success, which is sent while it can keep other hosts from repeating the run
 const MIN_IDLE = 100; // a release that is this late says when the work ended
 const MAX_HOLDING = 16;
+const GAP_WAIT = 250; // for the cancels of later keys, before the call waits for an earlier one
 
 const TRY_ADVICE =
   `with wait: 0, a call looks for a server for up to ${TRY_TIMEOUT / SECOND} seconds; ` +
@@ -46,6 +48,9 @@ const UNSENT =
 
 /** The failures of a cluster that is alive, and may soon have a new leader. */
 const FAILOVER = ['no_leader', 'unknown'];
+
+/** The failures of a batch that no node has acted on. */
+const WITHOUT_EFFECT = ['unreachable', 'no_leader', 'busy', 'not_cluster', ...REFUSALS];
 
 /** What the claims of one hold have in common. */
 export interface Call {
@@ -98,6 +103,10 @@ export class Claim {
   #returnedAt?: number; // by performance.now; unset while any part of the work may still run
   #mayHold = false; // an attempt may have been granted
   #isUnanswered = false; // an attempt may still arrive at the leader
+  #isNew = true; // the call hasn't asked for this key yet, so it may do so in a batch
+  #answerAsFollower?: Answer; // from the ordered batch of an earlier key, until `acquire` has used it
+  #withdrawal?: Promise<void>; // the cancel of this key's claim in such a batch
+  #laterWithdrawals?: Promise<unknown>; // those of the later keys, if that batch has stopped at this one
   #beganAfterWait = false; // only the grace was left for this key
   #lastFailure?: Answer; // of the latest attempt
   #periodEnd = Infinity; // by the wall clock
@@ -114,40 +123,28 @@ export class Claim {
     if (terms.isPeriodic && terms.wait === Infinity) this.#periodEnd = terms.earliestEnd(startedAt);
   }
 
-  /** Waits for the grant, and then renews it until the lease has ended. `holding` has the caller's other tokens. */
-  async acquire(holding: string[]): Promise<Body> {
-    const { client, terms, trace, source } = this.call;
-    this.#beganAfterWait = this.#waited() >= terms.wait;
-    const place = client.join(this.key);
-    const request = new Request(client.servers, 'acquire', this.lease.signal, {
-      headers: trace,
-      mayWait: terms.wait > 0,
-    });
-    const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#undecided()));
-    try {
-      if (place.turn) {
-        leaveStarts(this.call);
-        await within(this.#waitLeft(), place.turn, this.lease.signal);
-      }
-      if (!this.call.start) {
-        this.call.start = client.joinStarts();
-        if (this.call.start?.turn) await this.#awaitStart(this.call.start.turn);
-      }
-      const grant = await this.#awaitGrant(request, [...this.#ancestors, ...holding], place.isFirst);
-      this.#token = grant.body.token;
-      this.#grantedAt = now();
-      this.#count(grant);
-      this.#renew(new HeldKey(this.lease, this.key, this.#token, trace, source));
-      return grant.body;
-    } finally {
-      cancelTimer();
-      request.close();
-      place.leave();
-    }
+  /**
+   * Waits for the grant, and then renews it until the lease has ended. `holding` returns the caller's other tokens.
+   * `next` has the claims that the caller needs afterward, in order, so that one request can ask for them too.
+   */
+  async acquire(holding: () => string[], next: Claim[]): Promise<Body> {
+    const { trace, source } = this.call;
+    this.lease.signal.throwIfAborted();
+    const early = this.#answerAsFollower;
+    const grant = early?.code === 'ok' ? early : await this.#ask(holding, next);
+    this.#token = grant.body.token;
+    this.#grantedAt = now();
+    this.#count(grant);
+    this.#renew(new HeldKey(this.lease, this.key, this.#token, trace, source));
+    return grant.body;
   }
 
   /** Frees the key of a claim whose work never starts. Unlike a release, it voids a minimum and records no run. */
   async cancel(): Promise<void> {
+    await Promise.all([this.#withdrawal, this.#sendCancel()]);
+  }
+
+  async #sendCancel(): Promise<void> {
     if (!this.#mayHold) return;
     const fields = { claim: this.#id };
     const deadline = now() + DELIVERY;
@@ -191,6 +188,80 @@ export class Claim {
     this.call.client.warn(`lock ${JSON.stringify(this.key)}: ${message}`);
   }
 
+  /** Waits for this call's turn in the client, and then for the grant. */
+  async #ask(holding: () => string[], next: Claim[]): Promise<Answer> {
+    const { client, terms, trace } = this.call;
+    this.#beganAfterWait = this.#waited() >= terms.wait;
+    const place = client.join(this.key);
+    const request = new Request(client.servers, 'acquire', this.lease.signal, {
+      headers: trace,
+      mayWait: terms.wait > 0,
+    });
+    const cancelTimer = after(timeLeft(this.call), () => this.lease.cancel(this.#undecided()));
+    try {
+      // Until then, the old claim's grant would look like another holder.
+      if (this.#withdrawal) await within(this.lease.length, this.#withdrawal, this.lease.signal);
+      if (place.turn) {
+        leaveStarts(this.call);
+        await within(this.#waitLeft(), place.turn, this.lease.signal);
+      }
+      if (!this.call.start && !this.#answerAsFollower) {
+        this.call.start = client.joinStarts();
+        if (this.call.start?.turn) await this.#awaitStart(this.call.start.turn);
+      }
+      const tokens = [...this.#ancestors, ...holding()];
+      return await this.#awaitGrant(request, tokens, place.isFirst, this.#followersAmong(next, place));
+    } finally {
+      cancelTimer();
+      request.close();
+      place.leave();
+    }
+  }
+
+  /**
+   * Returns the claims that go along with the first attempt, or nothing if that is no entry of a batch. A key for which
+   * this client already waits would only be told to wait, or would overtake a call that hasn't been sent yet.
+   */
+  #followersAmong(next: Claim[], place: Place): Claim[] | undefined {
+    const { client, terms } = this.call;
+    if (!this.#isNew || terms.isJob || !place.isFirst()) return undefined;
+    const end = next.findIndex((claim) => !claim.#isNew || client.hasWaiters(claim.key));
+    return end < 0 ? next : next.slice(0, end);
+  }
+
+  /**
+   * Hands out the results of an ordered batch. A caller must never keep a key while it waits for an earlier one, or two
+   * callers could wait for each other. So each claim behind the first key without a grant is replaced.
+   */
+  #distribute(own: Answer, followers: Claim[], results: Answer[]): void {
+    let gap: Claim | undefined = own.code === 'ok' ? undefined : this;
+    const withdrawals: Promise<void>[] = [];
+    for (const [i, result] of results.entries()) {
+      const follower = followers[i];
+      if (!follower || result.code === 'not_tried') {
+        gap ??= follower;
+        continue;
+      }
+      follower.#isNew = false;
+      if (gap) {
+        if (mayHaveEffect(result)) withdrawals.push(follower.#withdraw());
+        continue;
+      }
+      follower.#answerAsFollower = follower.#note(result);
+      if (follower.#answerAsFollower.code !== 'ok') gap = follower;
+    }
+    if (gap && withdrawals.length > 0) gap.#laterWithdrawals = Promise.all(withdrawals);
+  }
+
+  /** Cancels the claim and takes a new one, because the cancel would also end a later grant of the same claim. */
+  #withdraw(): Promise<void> {
+    this.#mayHold = true;
+    this.#withdrawal = this.#sendCancel();
+    this.#id = randomUUID();
+    this.#mayHold = false;
+    return this.#withdrawal;
+  }
+
   /** Waits for the turn to send the first attempt, even beyond the caller's wait. It throws if that comes too late. */
   async #awaitStart(turn: Promise<void>): Promise<void> {
     const tryLeft = this.call.terms.wait === 0 ? TRY_TIMEOUT - this.#waited() : Infinity;
@@ -207,12 +278,13 @@ export class Claim {
   }
 
   /** Only the first of a client's waiters for the key logs why it takes long. */
-  async #awaitGrant(request: Request, holding: string[], isFirst: () => boolean): Promise<Answer> {
+  async #awaitGrant(request: Request, holding: string[], isFirst: () => boolean, followers?: Claim[]): Promise<Answer> {
     const giveUpAfter = this.call.terms.wait || TRY_TIMEOUT;
     let lateFailures = 0;
     for (;;) {
       this.lease.signal.throwIfAborted();
-      const answer = await this.#attempt(request, holding);
+      const answer = this.#answerAsFollower ?? (await this.#attempt(request, holding, followers));
+      this.#answerAsFollower = followers = undefined;
       this.lease.signal.throwIfAborted();
       if (answer.code === 'ok') return answer;
       this.#lastFailure = isTemporary(answer) ? answer : undefined;
@@ -261,9 +333,11 @@ export class Claim {
     return `the wait was too short for ${keys.length} keys, and ended after ${acquired} of them: use a longer wait`;
   }
 
-  /** Sends one attempt, and notes what its answer says about the claim. */
-  async #attempt(request: Request, holding: string[]): Promise<Answer> {
+  /** Sends one attempt. It can be an entry of a batch only if there is a list of followers. */
+  async #attempt(request: Request, holding: string[], followers?: Claim[]): Promise<Answer> {
     const { client, terms, startedAt } = this.call;
+    if (this.#laterWithdrawals) await within(GAP_WAIT, this.#laterWithdrawals, this.lease.signal);
+    this.#laterWithdrawals = undefined;
     const [waited, wait] = [this.#waited(), Math.min(this.#waitLeft(), MAX_WAIT)];
     const useful = this.#stamp && !request.failures ? Math.min(POLL_GROWTH * waited, this.#waitWarning - waited) : 0;
     const poll = Math.min(Math.max(useful, FIRST_POLL), client.poll);
@@ -277,8 +351,15 @@ export class Claim {
     if (terms.isPeriodic && !fields.scheduled_at) fields.started_at = new Date(startedAt).toISOString();
 
     const limit = Math.max(this.#searchLeft(), 0) + PERIOD_MARGIN / 2;
-    const sent = await within(limit, request.send(fields, Math.min(wait, poll)));
-    const answer = sent ?? failure('unknown', 'no server answered before the end of the period');
+    const batching = followers && { followers: followers.map((claim) => ({ key: claim.key, claim: claim.#id })) };
+    const sent = await within(limit, request.send(fields, { poll: Math.min(wait, poll), batching }));
+    const answer = this.#note(sent ?? failure('unknown', 'no server answered before the end of the period'));
+    if (followers && sent?.followers) this.#distribute(answer, followers, sent.followers);
+    return answer;
+  }
+
+  /** Notes what an answer says about the claim, and returns what the call makes of it. */
+  #note(answer: Answer): Answer {
     const { code, body } = answer;
     const keepsTurn = code === 'ok' || NODE_FAILURES.includes(code);
     if (!keepsTurn) leaveStarts(this.call);
@@ -292,7 +373,7 @@ export class Claim {
 
     // That cancel may still be on its way, and would end a later grant of the same claim.
     if (answer.isTakenBack) {
-      void this.cancel();
+      void this.#sendCancel();
       this.#id = randomUUID();
     }
     const isTooShort = code === 'ok' && validUntil(answer) - now() <= this.lease.length / 3;
@@ -380,7 +461,7 @@ export class Claim {
 
   /** Repeats a release or cancel until a server decides. Its pauses don't keep the process alive. */
   async #deliver(operation: 'release' | 'cancel', own: Fields, deadline: number): Promise<Answer> {
-    const { client, trace } = this.call;
+    const { client, terms, trace } = this.call;
     const fields = { key: this.key, name: client.name, ...own };
     const workEnd = now();
     const headers = this.#hasErrored ? { ...trace, 'Ticketing-Errored': 'true' } : trace;
@@ -388,9 +469,11 @@ export class Claim {
     const request = new Request(client.servers, operation, undefined, { headers, freshHeaders });
     let firstSent: number | undefined; // of the first attempt that may have arrived
     let answer: Answer;
+    const mayBatch = operation === 'release' && !terms.isJob && !this.#gaveUp;
     for (;;) {
       const began = now();
-      answer = await request.send({ ...fields, ...cooldownField(this.#cooldown, began - workEnd) });
+      const batching = mayBatch && request.failures === 0 ? { followers: [] } : undefined;
+      answer = await request.send({ ...fields, ...cooldownField(this.#cooldown, began - workEnd) }, { batching });
       const mayHaveArrived = !answer.isUnsent && (answer.code === 'unknown' || !isTemporary(answer));
       if (mayHaveArrived) firstSent ??= began;
       if (!isTemporary(answer) || now() >= deadline) break;
@@ -442,6 +525,11 @@ function lossHeaders(loss: Loss | undefined): Headers {
   if (!loss) return gaveUp;
   if (loss.reason === 'refused') return { 'Ticketing-Loss': loss.reason, ...gaveUp };
   return { 'Ticketing-Loss': loss.reason, 'Ticketing-Loss-Ms': String(Math.max(1, Math.round(loss.time))), ...gaveUp };
+}
+
+/** Reports whether an entry behind the gap of an ordered batch may have reached the leader. */
+function mayHaveEffect({ code, isUnsent }: Answer): boolean {
+  return !isUnsent && !WITHOUT_EFFECT.includes(code);
 }
 
 function validUntil({ sent, body }: Answer): number {

@@ -34,6 +34,10 @@ export class Client {
     return line.join();
   }
 
+  hasWaiters(key: string): boolean {
+    return this.#lines.has(key);
+  }
+
   /**
    * Joins the acquires that no server has answered yet. Thousands of them at once would leave no CPU time for renewals.
    * A call for a held key gets its first answer after a short poll, so it doesn't keep other keys waiting.

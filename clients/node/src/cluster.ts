@@ -3,6 +3,7 @@
 import type { Signal } from './abort';
 import type { Answer, Attempt, Fields, Headers, Operation, Servers } from './api';
 import { NODE_FAILURES, failure, isExclusive } from './api';
+import { Batcher } from './batcher';
 import type { Endpoint } from './endpoint';
 import { Choice, type Identity, NONE, type Route, type Sighting, originOf } from './identity';
 import { Lateness } from './lateness';
@@ -32,6 +33,7 @@ export class Cluster implements Servers {
   readonly #roster: Roster;
   readonly #outage: Outage;
   readonly #probes = new Map<Endpoint, Promise<Sighting | undefined>>(); // those under way
+  readonly #batcher = new Batcher((attempt) => this.#send(attempt));
   #urls: string[] = [];
   #needsRound = true;
   #lastRound = -Infinity;
@@ -58,7 +60,16 @@ export class Cluster implements Servers {
     return this.#best(this.#choice.own());
   }
 
-  async send(attempt: Attempt): Promise<Answer> {
+  /** Renewals never wait for the end of the event loop's turn, which can be long in an overloaded process. */
+  send(attempt: Attempt): Promise<Answer> {
+    return attempt.operation === 'renew' ? this.#send(attempt) : this.#batcher.add(attempt);
+  }
+
+  gather(): void {
+    this.#batcher.gather();
+  }
+
+  async #send(attempt: Attempt): Promise<Answer> {
     const { operation, timeout, signal, onAnswer } = attempt;
     if (attempt.isRepeat) await this.#roster.updateUrgently(signal);
     else this.#roster.update();
@@ -135,7 +146,7 @@ export class Cluster implements Servers {
     };
     const received = await endpoint.send(exchange);
     let reply = this.#checkIdentity(attempt, endpoint, route, received);
-    if (reply.isTakenBack) await within(Infinity, takeBack(endpoint, fields), signal);
+    if (reply.isTakenBack) await within(Infinity, takeBack(endpoint, fields, received), signal);
     if (reply.code === 'unauthorized') reply = await this.#checkToken(reply, token, signal);
     return this.#note(attempt, endpoint, reply, began);
   }
@@ -301,7 +312,10 @@ function explainLostData<T extends Answer>(answer: T, isForeign: boolean): T {
   return isDataLost ? { ...answer, message: LOST_DATA, body: { lost: true } } : answer;
 }
 
-/** Cancels a claim at a server that the client doesn't follow. If that fails, the lease ends the grant. */
-function takeBack(endpoint: Endpoint, { key, name, claim }: Fields): Promise<Reply> {
-  return endpoint.send({ operation: 'cancel', fields: { key, name, claim }, timeout: SECOND });
+/** Cancels the claims of a request at a server that the client doesn't follow. If that fails, their leases end. */
+function takeBack(endpoint: Endpoint, fields: Fields, { results }: Reply): Promise<Reply[]> {
+  const entries = results ? [...results.keys()].filter((entry) => results.get(entry)?.code !== 'not_tried') : [fields];
+  const cancel = ({ key, claim }: Fields) =>
+    endpoint.send({ operation: 'cancel', fields: { key, name: fields.name, claim }, timeout: SECOND });
+  return Promise.all(entries.map(cancel));
 }

@@ -1,11 +1,11 @@
 import { onAbort } from './abort';
-import { type Attempt, type Fields, MIN_ROUND, NODE_FAILURES, failure, isExclusive } from './api';
+import { type Attempt, CANCELLED, type Fields, MIN_ROUND, NODE_FAILURES, failure, isExclusive } from './api';
 import type { Connection } from './connection';
 import { Pool, type Priority, type Taker } from './pool';
 import { Reconnects, SharedTurn } from './reconnects';
 import { type Path, type Reply, SilenceError, explain, parse, parseBatch } from './reply';
 import type { Version } from './settings';
-import { after, endOfTurn, now } from './time';
+import { after, now } from './time';
 
 /** A running node answers this at once with "100 Continue", however slow its disk is. */
 const EXPECT_CONTINUE = 'Expect: 100-continue\r\n';
@@ -36,7 +36,6 @@ export class Endpoint {
   readonly #path: string;
   readonly #hostHeader: string;
   readonly #postHeaders: string;
-  #unanswered = 0; // requests
   #hasLedToNode = false;
 
   constructor(url: string, { tls, token, urls }: Version, turn = new SharedTurn()) {
@@ -79,23 +78,9 @@ export class Endpoint {
     return reply;
   }
 
-  /**
-   * Sends one request. It never rejects.
-   *
-   * Concurrent requests leave together at the end of the event loop's turn, so that the server can write them to disk
-   * together. Renewals don't wait for that, because a turn can be long in an overloaded process.
-   */
-  async send(exchange: Exchange): Promise<Reply> {
-    const joinsBatch = this.#unanswered > 0 && exchange.operation !== 'renew';
-    this.#unanswered++;
-    if (joinsBatch) await endOfTurn();
-    const reply = await this.#sendNow(exchange);
-    this.#unanswered--;
-    return reply;
-  }
-
-  #sendNow(exchange: Exchange): Promise<Reply> {
-    if (exchange.signal?.aborted) return Promise.resolve(failure('unreachable', 'the request was cancelled'));
+  /** Sends one request. It never rejects. */
+  send(exchange: Exchange): Promise<Reply> {
+    if (exchange.signal?.aborted) return Promise.resolve(failure('unreachable', CANCELLED));
     const hasTurn = this.#reconnects.takeTurn();
     if (hasTurn) this.#pool.rotate();
 

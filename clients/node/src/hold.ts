@@ -3,6 +3,7 @@
 import { inspect } from 'node:util';
 import { onAbort } from './abort';
 import { type Answer, type Body, type Fields, failure } from './api';
+import { MAX_ENTRIES } from './batcher';
 import type { Children } from './children';
 import { type Call, Claim, leaveStarts, timeLeft, timeWaited } from './claim';
 import { type Client, traceHeaders } from './client';
@@ -88,8 +89,9 @@ export async function acquireAll<T>(
     const tenure: Tenure = { lease, grants: new Map() };
     client.leases.add(lease);
     try {
-      for (const claim of claims) {
-        const acquire = claim.acquire([...nesting.tokens(), ...tokensOf(tenure)]);
+      for (const [i, claim] of claims.entries()) {
+        const holding = () => [...nesting.tokens(), ...tokensOf(tenure)];
+        const acquire = claim.acquire(holding, claims.slice(i + 1, i + MAX_ENTRIES));
         const grant = await (terms.isHandle ? acquire : nesting.watch(claim.key, lease, acquire));
         tenure.grants.set(claim.key, grant);
       }
@@ -213,6 +215,7 @@ export async function finish<T>({ call, tenure, claims }: Acquired, result: Resu
     const answer = await within(lease.loss() ? CLEANUP_WAIT : usualWait, delivery);
     return { key: claim.key, ...(answer ?? failure('unknown', lease.obstacle || 'no server answered')) };
   };
+  if (claims.length > 1) client.servers.gather?.();
   const answers = await Promise.all(claims.map(release));
 
   const taken = answers.find(({ code }) => code === 'not_current');

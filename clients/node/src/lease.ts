@@ -72,7 +72,7 @@ export class Lease {
 
   /** Reads the clock, and returns the loss if there is one. */
   loss(): LockLostError | undefined {
-    if (this.#loss || this.ended.aborted) return this.#loss;
+    if (this.#loss || this.ended.aborted || this.#ends.size === 0 || this.remaining() > 0) return this.#loss;
     for (const key of this.#ends.keys()) {
       const untilMaximum = this.#untilMaximum();
       const maximumAt = now() + untilMaximum;

@@ -25,7 +25,7 @@ export async function* observe(client: Client, key: string, signal?: AbortSignal
   try {
     while (!signal?.aborted) {
       const isCurrent = version !== undefined && request.failures === 0;
-      const sent = isCurrent ? request.send({ key, version, wait: duration(poll) }, poll) : request.send({ key });
+      const sent = isCurrent ? request.send({ key, version, wait: duration(poll) }, { poll }) : request.send({ key });
       const answer = await keepAlive(sent);
       if (signal?.aborted) return;
       if (answer.code === 'ok') {

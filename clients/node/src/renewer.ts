@@ -147,7 +147,7 @@ export class Renewer {
     try {
       for (let attempt = 1; renewals.some(isOpen); attempt++) {
         const began = now();
-        const answer = await request.send(fields, 0, timeLimitOf(renewals));
+        const answer = await request.send(fields, { limit: timeLimitOf(renewals) });
         if (!renewals.some(isOpen)) return;
         if (isFullBatch && attempt === 1 && answer.results) this.#hasWarned = false;
         if (!isTemporary(answer)) return this.#settle(renewals, answer);

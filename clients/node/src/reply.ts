@@ -71,7 +71,7 @@ export function parseBatch(operation: Path, entries: Fields[], response: Respons
   const results = new Map(entries.map((entry, i) => [entry, resultOf(operation, bodies[i] ?? {}, sent)]));
   const all = [...results.values()];
   const first = (codes: string[]) => all.find(({ code }) => codes.includes(code));
-  const foremost = first(['ok']) ?? first(['not_current']) ?? first(NODE_FAILURES) ?? all[0];
+  const foremost = first(['ok', 'waiting']) ?? first(['not_current', 'held']) ?? first(NODE_FAILURES) ?? all[0];
   return { ...reply, ...foremost, results };
 }
 

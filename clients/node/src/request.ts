@@ -1,6 +1,6 @@
 import { Aborter, type Signal, onAbort } from './abort';
 import { type Answer, type Content, type Fields, MIN_ROUND, type Operation, REFUSALS, type Servers } from './api';
-import { isExclusive, isTemporary } from './api';
+import { type Batching, isExclusive, isTemporary } from './api';
 import { RejectedError } from './errors';
 import { SECOND, now, sleep } from './time';
 
@@ -14,6 +14,14 @@ const CROWDED_PAUSE = 2 * SECOND; // after the server had no room for a waiter
 
 /** Returns the pause before a renewal that has failed so many times is sent again. */
 export const renewalPause = (failures: number) => Math.min(PAUSE_STEP * failures, MAX_RENEWAL_PAUSE);
+
+interface SendOptions {
+  /** How long the server may wait. */
+  poll?: number;
+  /** The most further time that the answer gets. */
+  limit?: number;
+  batching?: Batching;
+}
 
 /**
  * The attempts of one request. Its user decides whether to send another one, and must close it.
@@ -49,8 +57,8 @@ export class Request {
     return Math.max(this.servers.urls.length, MIN_ROUND);
   }
 
-  /** Makes one attempt. The server may wait for `poll`, and the answer gets up to `limit` more. */
-  async send(fields: Fields, poll = 0, limit = MAX_TIMEOUT): Promise<Answer> {
+  /** Makes one attempt. */
+  async send(fields: Fields, { poll = 0, limit = MAX_TIMEOUT, batching }: SendOptions = {}): Promise<Answer> {
     if (this.#final) return this.#final;
     const { operation } = this;
     const { headers, freshHeaders, entries, mayWait } = this.content;
@@ -63,6 +71,7 @@ export class Request {
     const attempt = {
       operation,
       fields,
+      batching,
       headers,
       freshHeaders,
       entries,

@@ -22,6 +22,8 @@ interface Owner {
  * merely slow gets almost no further load. What it learns lasts only while it is busy.
  */
 export class SmallRequests {
+  /** Those that have failed even alone go last, because a proxy may reject one key, and that must not stop the others. */
+  readonly #rejected = new Set<Renewal>();
   #waiting: Renewal[] = []; // the most urgent first
   #running = 0;
   #allowed = 1; // at once
@@ -37,7 +39,9 @@ export class SmallRequests {
   }
 
   add(renewals: Renewal[]): void {
-    this.#waiting = [...new Set([...this.#waiting, ...renewals])].filter(isOpen).sort(byUrgency);
+    const rank = (renewal: Renewal) => Number(this.#rejected.has(renewal));
+    this.#waiting = [...new Set([...this.#waiting, ...renewals])].filter(isOpen);
+    this.#waiting.sort((a, b) => rank(a) - rank(b) || byUrgency(a, b));
     this.#start();
   }
 
@@ -64,7 +68,7 @@ export class SmallRequests {
       timeout: Math.min(timeLimitOf(renewals), FIRST_TIMEOUT),
       onAnswer: (late) => this.#count(renewals, late),
     });
-    if (!signal.aborted && !this.#count(renewals, answer)) this.#noteFailure(renewals.length, answer);
+    if (!signal.aborted && !this.#count(renewals, answer)) this.#noteFailure(renewals, answer);
 
     const undecided = renewals.filter(isOpen);
     if (undecided.length > 0) await sleep(renewalPause(++this.#pauses), signal);
@@ -83,8 +87,11 @@ export class SmallRequests {
     return true;
   }
 
-  #noteFailure(size: number, answer: Answer): void {
+  #noteFailure(renewals: Renewal[], answer: Answer): void {
     this.#allowed = Math.max(Math.floor(this.#allowed / 2), 1);
-    if (mayDependOnSize(answer)) this.#largestFailed = Math.max(this.#largestFailed, size);
+    if (!mayDependOnSize(answer)) return;
+    this.#largestFailed = Math.max(this.#largestFailed, renewals.length);
+    const [first] = renewals;
+    if (first && renewals.length === 1 && !answer.isPending) this.#rejected.add(first);
   }
 }

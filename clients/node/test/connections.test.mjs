@@ -13,6 +13,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Locks, UnavailableError } from 'ticketing-locks';
+import { Cluster } from '../dist/cluster.js';
 import { Endpoint } from '../dist/endpoint.js';
 import { Pool } from '../dist/pool.js';
 import { Settings } from '../dist/settings.js';
@@ -116,12 +117,12 @@ test('200 simultaneous requests of a warm client open no connection', async (t) 
   assert.equal(sockets.length, 200);
 });
 
-test('concurrent requests leave together, but a single request or a renewal leaves at once', async (t) => {
+test('concurrent requests leave together, but the first one or a renewal leaves at once', async (t) => {
   const sent = [];
   const connection = { send: (request) => sent.push(/v1\/(\w+)/.exec(request)[1]) };
   t.mock.method(Pool.prototype, 'takeIdle', () => connection);
-  const endpoint = endpointOf({ urls: 'http://127.0.0.1' });
-  const send = (operation, signal) => void endpoint.send({ operation, fields: {}, timeout: Infinity, signal });
+  const cluster = new Cluster(new Settings({ urls: 'http://127.0.0.1' }), logger.warn);
+  const send = (operation, signal) => void cluster.send({ operation, fields: {}, timeout: Infinity, signal });
   const caller = new AbortController();
   for (const operation of ['acquire', 'release', 'cancel', 'renew']) send(operation);
   send('acquire', caller.signal);
@@ -273,7 +274,8 @@ test('100 calls end on time if the server answers only probes, and their cancels
   const awake = new Promise((resolve) => (wake = resolve));
   const answer = (fields) => (fields.operation === 'ready' ? succeed(fields) : awake.then(() => succeed(fields)));
   const { locks, requests } = await scripted(t, answer);
-  const claimsOf = (wanted) => new Set(requests.filter((r) => r.operation === wanted).map(({ claim }) => claim));
+  const entriesOf = (wanted) => requests.filter((r) => r.operation === wanted).flatMap((r) => r.locks ?? [r]);
+  const claimsOf = (wanted) => new Set(entriesOf(wanted).map(({ claim }) => claim));
 
   const began = performance.now();
   await times(100, (i) => assert.rejects(locks.hold(`k${i}`, { wait: 100 }, assert.fail), UnavailableError));

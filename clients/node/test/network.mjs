@@ -22,8 +22,9 @@ export const NOT_CURRENT = { code: 'not_current', message: 'not held' };
 export const confirm = ({ lease }) => ({ valid_ms: parseInt(lease, 10) });
 
 function succeed(request) {
-  if (request.locks) return { body: { results: request.locks.map(confirm) } };
-  return { body: { token: '1', ...confirm(request), released: true, ready: true, holders: [], version: '1' } };
+  const resultOf = (entry) => ({ token: '1', ...confirm(entry), released: true });
+  if (request.locks) return { body: { results: request.locks.map(resultOf) } };
+  return { body: { ...resultOf(request), ready: true, holders: [], version: '1' } };
 }
 
 export class Network {
@@ -109,10 +110,10 @@ export class Network {
     return handles;
   }
 
-  /** Starts holds for free keys. They keep the process alive until `finish` has let them succeed. */
+  /** Starts jobs, which need a request each. They keep the process alive until `finish` has let them succeed. */
   burst(count) {
     let left = count;
-    for (let i = 0; i < count; i++) void this.locks.hold(`other${i}`, () => {}).then(() => left--);
+    for (let i = 0; i < count; i++) void this.locks.hold(`other${i}`, { job: true }, () => {}).then(() => left--);
     const finish = async () => {
       this.handshakeTime = this.answerTime = () => 0;
       this.reply = () => undefined;

@@ -231,6 +231,15 @@ test('small requests begin with the most urgent lock, and grow until one fails',
   assert.equal(keysOf(network.renewals.filter((request) => sizeOf(request) <= 20)).size, 301);
 });
 
+test('a proxy that rejects the most urgent key costs only that lock', async (t) => {
+  const network = new Network(t);
+  await network.acquire(20);
+  await network.acquire(1, { prefix: 'bad', lease: LEASE - 10 });
+  network.reply = ({ keys }) => (keys.includes('bad0') ? SERVER_ERROR : undefined);
+  await network.pass(RENEWAL_DUE + 1000);
+  assert.equal(keysOf(network.renewals.filter(({ keys }) => !keys.includes('bad0'))).size, 20);
+});
+
 test('small requests also get through if the server behind the proxy needs 2 s', async (t) => {
   const network = new Network(t);
   await network.acquire(10);

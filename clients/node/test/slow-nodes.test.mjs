@@ -21,6 +21,7 @@ class Network {
   clock = 0;
   /** Each attempt of an operation gets the next delay, and the last delay repeats. */
   delays = { acquire: [0], renew: [0], release: [0], cancel: [0], ready: [0] };
+  /** When each single request, and each entry of a batch, was sent. */
   sent = { acquire: [], renew: [], release: [], cancel: [], ready: [] };
   requests = [];
   open = new Set();
@@ -45,12 +46,13 @@ class Network {
     };
     const send = (request, callback) => {
       const [, operation] = /v1\/(\w+)/.exec(request);
-      const { lease } = JSON.parse(request.split('\r\n\r\n')[1] || '{}');
-      const text = JSON.stringify({ token: '1', valid_ms: parseInt(lease), released: true, ready: true });
+      const fields = JSON.parse(request.split('\r\n\r\n')[1] || '{}');
+      const resultOf = ({ lease }) => ({ token: '1', valid_ms: parseInt(lease), released: true, ready: true });
+      const text = JSON.stringify(fields.locks ? { results: fields.locks.map(resultOf) } : resultOf(fields));
       onResult = callback;
       this.open.add(onResult);
       this.mostOpen = Math.max(this.mostOpen, this.open.size);
-      this.sent[operation].push(this.clock);
+      this.sent[operation].push(...(fields.locks ?? [fields]).map(() => this.clock));
       this.requests.push(request);
       const delays = this.delays[operation];
       const expects = request.includes('Expect: 100-continue');
@@ -206,10 +208,10 @@ test("extend lets the renewals go on, but doesn't prolong the lease", async (t) 
   await network.run(assert.rejects(handle.release(), /not renewed in time/));
 });
 
-test('in a burst, a call that has its first key keeps its turn for the others', async (t) => {
+test('in a burst, a job that has its first key keeps its turn for the others', async (t) => {
   const network = new Network(t);
   network.delays.acquire = [350];
-  const call = (_, i) => network.locks.hold([`a${i}`, `b${i}`], { wait: 200 }, () => 'ok').catch(String);
+  const call = (_, i) => network.locks.hold([`a${i}`, `b${i}`], { wait: 200, job: true }, () => 'ok').catch(String);
   const endings = await network.run(Promise.all(Array.from({ length: 400 }, call)));
   assert.equal(endings.filter((ending) => ending === 'ok').length, 192);
   assert.deepEqual([network.sent.acquire.length, network.sent.cancel.length], [2 * 192, 0]);
