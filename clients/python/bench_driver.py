@@ -6,6 +6,7 @@ cmd/peers/README.md describes the drivers. One caller is a thread, and several a
 import asyncio
 import itertools
 import os
+import random
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -20,6 +21,8 @@ from ticketing_locks import Locks
 REDIS_LEASE = 30  # seconds
 PAUSE = int(os.environ.get("BENCH_PAUSE_MS", "0")) / 1000
 KEYS_PER_CALL = int(os.environ.get("BENCH_KEYS_PER_CALL", "1"))
+RANDOM_PAUSE = int(os.environ.get("BENCH_RANDOM_MS", "0")) / 1000
+IS_COLD = "BENCH_COLD" in os.environ
 
 Hold = Callable[[str], AbstractContextManager[object]]
 AsyncHold = Callable[[str], AbstractAsyncContextManager[object]]
@@ -78,18 +81,39 @@ async def repeat_async(hold: AsyncHold, key: str, end: float) -> int:
     return locks
 
 
+async def repeat_at_random(hold: AsyncHold, key: str, end: float) -> int:
+    locks = 0
+    while time.monotonic() + (pause := random.expovariate(1 / RANDOM_PAUSE)) < end:
+        await asyncio.sleep(pause)
+        async with hold(key):
+            locks += 1
+            await asyncio.sleep(random.uniform(0.001, 0.005))
+    return locks
+
+
+async def hold_once(hold: AsyncHold, key: str, _end: float) -> int:
+    async with hold(key):
+        return 1
+
+
 async def repeat_in_tasks(hold: AsyncHold, callers: int, end: float) -> int:
     keys = [os.environ.get("BENCH_KEY", f"python-{caller}") for caller in range(callers)]
-    return sum(await asyncio.gather(*(repeat_async(hold, key, end) for key in keys)))
+    task = hold_once if IS_COLD else repeat_at_random if RANDOM_PAUSE else repeat_async
+    return sum(await asyncio.gather(*(task(hold, key, end) for key in keys)))
+
+
+def open_system() -> tuple[Hold, AsyncHold]:
+    holds = {"ticketing": open_ticketing, "redis": open_redis}[sys.argv[1]]()
+    return with_new_keys(*holds) if "BENCH_NEW_KEYS" in os.environ else holds
 
 
 def main() -> None:
-    hold, hold_async = {"ticketing": open_ticketing, "redis": open_redis}[sys.argv[1]]()
-    if "BENCH_NEW_KEYS" in os.environ:
-        hold, hold_async = with_new_keys(hold, hold_async)
+    hold, hold_async = open_system()
     loop = asyncio.new_event_loop()
     for line in sys.stdin:
         callers, milliseconds = map(int, line.split())
+        if IS_COLD:
+            hold, hold_async = open_system()
         end = time.monotonic() + milliseconds / 1000
         if callers == 1:
             print(repeat(hold, end), flush=True)

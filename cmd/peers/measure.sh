@@ -15,6 +15,7 @@ stop_tenths=150       # timeout for all servers to stop, in tenths of a second
 
 # The caller's own settings must not affect the measurements.
 unset "${!TICKETING_@}" "${!OTEL_@}" "${!TRACE_@}" BENCH_KEY BENCH_NEW_KEYS BENCH_PAUSE_MS BENCH_KEYS_PER_CALL
+unset BENCH_RANDOM_MS BENCH_COLD
 
 mkdir -p "${BENCH_DIR:-build}"
 work=$(mktemp -d -p "$(realpath "${BENCH_DIR:-build}")")

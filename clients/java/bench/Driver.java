@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import javax.net.ssl.TrustManagerFactory;
 import org.redisson.Redisson;
 import org.redisson.api.RLock;
@@ -32,6 +33,8 @@ import org.redisson.config.Config;
 public final class Driver {
     private static final long REDIS_LEASE_SECONDS = 30;
     private static final boolean NEW_KEYS = System.getenv("BENCH_NEW_KEYS") != null;
+    private static final String COMMON_KEY = System.getenv("BENCH_KEY");
+    private static final int KEYS_PER_CALL = Integer.parseInt(System.getenv().getOrDefault("BENCH_KEYS_PER_CALL", "1"));
     private static final AtomicLong LAST_NUMBER = new AtomicLong();
     /** Keeps the callers' threads, so that the benchmark counts only those that a library starts. */
     private static final ExecutorService CALLERS = Executors.newCachedThreadPool();
@@ -64,7 +67,14 @@ public final class Driver {
 
     private static Client ticketing() {
         Locks locks = Locks.fromEnvironment();
+        if (KEYS_PER_CALL > 1) {
+            return key -> locks.requestAll(keysOfCall(key)).run(lock -> { });
+        }
         return key -> locks.request(key).run(lock -> { });
+    }
+
+    private static List<String> keysOfCall(String key) {
+        return IntStream.range(0, KEYS_PER_CALL).mapToObj(number -> key + ":" + number).toList();
     }
 
     private static Client redis() throws IOException, GeneralSecurityException {
@@ -74,7 +84,9 @@ public final class Driver {
                 .setSslTrustManagerFactory(trust(Path.of(System.getenv("REDIS_CA"))));
         RedissonClient redisson = Redisson.create(config);
         return key -> {
-            RLock lock = redisson.getLock(key);
+            RLock lock = KEYS_PER_CALL > 1
+                    ? redisson.getMultiLock(keysOfCall(key).stream().map(redisson::getLock).toArray(RLock[]::new))
+                    : redisson.getLock(key);
             lock.lock(REDIS_LEASE_SECONDS, TimeUnit.SECONDS);
             lock.unlock();
         };
@@ -103,7 +115,7 @@ public final class Driver {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         List<Callable<Long>> loops = new ArrayList<>();
         for (int i = 0; i < callers; i++) {
-            String key = "java-" + i;
+            String key = COMMON_KEY != null ? COMMON_KEY : "java-" + i;
             loops.add(() -> loop(client, key, end));
         }
 

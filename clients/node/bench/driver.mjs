@@ -2,12 +2,15 @@
 
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import Redis from 'ioredis';
 import Redlock from 'redlock';
 import { Locks } from 'ticketing-locks';
 
 const REDIS_LEASE = 30_000;
 const KEYS_PER_CALL = Number(process.env.BENCH_KEYS_PER_CALL ?? 1);
+const RANDOM_PAUSE = Number(process.env.BENCH_RANDOM_MS ?? 0);
+const { BENCH_KEY, BENCH_COLD } = process.env;
 
 const keysOf = (key) => (KEYS_PER_CALL > 1 ? Array.from({ length: KEYS_PER_CALL }, (_, n) => `${key}:${n}`) : [key]);
 
@@ -36,18 +39,31 @@ function withNewKeys(holdKey) {
   };
 }
 
-const system = SYSTEMS[process.argv[2]]();
-const hold = process.env.BENCH_NEW_KEYS ? withNewKeys(system) : system;
+function open() {
+  const system = SYSTEMS[process.argv[2]]();
+  return process.env.BENCH_NEW_KEYS ? withNewKeys(system) : system;
+}
+
+let hold = open();
 for await (const line of createInterface({ input: process.stdin })) {
   const [callers, milliseconds] = line.split(' ').map(Number);
   const end = performance.now() + milliseconds;
   let locks = 0;
   const work = async () => {
     locks++;
+    if (RANDOM_PAUSE) await sleep(1 + 4 * Math.random());
   };
   const repeat = async (_, caller) => {
-    while (performance.now() < end) await hold(`node-${caller}`, work);
+    const key = BENCH_KEY ?? `node-${caller}`;
+    if (BENCH_COLD) return hold(key, work);
+    for (;;) {
+      const pause = RANDOM_PAUSE && -RANDOM_PAUSE * Math.log(1 - Math.random());
+      if (performance.now() + pause >= end) return;
+      if (pause) await sleep(pause);
+      await hold(key, work);
+    }
   };
+  if (BENCH_COLD) hold = open();
   await Promise.all(Array.from({ length: callers }, repeat));
   process.stdout.write(`${locks}\n`);
 }

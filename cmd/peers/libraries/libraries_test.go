@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,5 +31,24 @@ func TestADriverThatFailsGivesNoFigure(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", script, err, want)
 		}
 		_ = d.close() // the status is the script's
+	}
+}
+
+func TestABaselineGetsARowOfItsOwn(t *testing.T) {
+	library, earlier, peer := &driver{}, &driver{}, &driver{}
+	for _, c := range []struct {
+		plan plan
+		want [][2]*driver
+	}{
+		{plan{drivers: []*driver{library, peer}}, [][2]*driver{{library, peer}}},
+		{plan{drivers: []*driver{library, earlier}, hasBaseline: true}, [][2]*driver{{library, earlier}}},
+		{
+			plan{drivers: []*driver{library, earlier, peer}, hasBaseline: true},
+			[][2]*driver{{library, earlier}, {library, peer}, {earlier, peer}},
+		},
+	} {
+		if got := c.plan.pairs(); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got %v, want %v", c.plan, got, c.want)
+		}
 	}
 }

@@ -5,6 +5,8 @@
 // driver's name and command, and the last driver is the one for the other service:
 //
 //	libraries FLAGS NAME COMMAND... -- NAME COMMAND...
+//
+// With -baseline, the second driver has an earlier version of the first one's library, and the other service is optional.
 package main
 
 import (
@@ -26,11 +28,12 @@ const settle = 200 * time.Millisecond
 
 // plan is what to measure.
 type plan struct {
-	drivers              []*driver // the last one is the peer's
+	drivers              []*driver // the last one is the peer's, if there is a peer
 	servers, peerServers numbers   // PIDs
 	callers              numbers
 	rounds               int
 	length, warmUp       time.Duration
+	hasBaseline          bool // the second driver is an earlier version of the first
 }
 
 func main() {
@@ -43,6 +46,7 @@ func main() {
 	flag.Func("servers", "PIDs of Ticketing's servers, separated by commas", p.servers.set)
 	flag.Func("peer-servers", "PIDs of the peer's servers", p.peerServers.set)
 	flag.Func("callers", "numbers of concurrent callers", p.callers.set)
+	flag.BoolVar(&p.hasBaseline, "baseline", false, "also compare the first driver with the second")
 	onlyHeading := flag.Bool("heading", false, "print only the table's heading")
 	flag.Parse()
 	if *onlyHeading {
@@ -97,7 +101,27 @@ func (p *plan) startDrivers(args []string) error {
 	return nil
 }
 
-func (p *plan) peer() *driver { return p.drivers[len(p.drivers)-1] }
+// peer returns the other service's driver, or nil if only two versions of a library are compared.
+func (p *plan) peer() *driver {
+	if p.hasBaseline && len(p.drivers) == 2 {
+		return nil
+	}
+	return p.drivers[len(p.drivers)-1]
+}
+
+// pairs returns the two drivers of each row.
+func (p *plan) pairs() (pairs [][2]*driver) {
+	if p.hasBaseline {
+		pairs = append(pairs, [2]*driver{p.drivers[0], p.drivers[1]})
+	}
+	if p.peer() == nil {
+		return pairs
+	}
+	for _, d := range p.drivers[:len(p.drivers)-1] {
+		pairs = append(pairs, [2]*driver{d, p.peer()})
+	}
+	return pairs
+}
 
 func (p *plan) run(out io.Writer) error {
 	for _, callers := range p.callers {
@@ -106,8 +130,9 @@ func (p *plan) run(out io.Writer) error {
 			return err
 		}
 		workload := describeWorkload(callers)
-		for _, d := range p.drivers[:len(p.drivers)-1] {
-			fmt.Fprintf(out, "| %s | %s | %s | %s |\n", d.system, p.peer().system, workload, compare(measured[d], measured[p.peer()]))
+		for _, pair := range p.pairs() {
+			figures := compare(measured[pair[0]], measured[pair[1]])
+			fmt.Fprintf(out, "| %s | %s | %s | %s |\n", pair[0].system, pair[1].system, workload, figures)
 		}
 	}
 	return nil
@@ -124,6 +149,12 @@ func describeWorkload(callers int) string {
 	}
 	if keys := os.Getenv("BENCH_KEYS_PER_CALL"); keys != "" {
 		workload += ", with " + keys + " keys"
+	}
+	if pause := os.Getenv("BENCH_RANDOM_MS"); pause != "" {
+		workload += ", at random every " + pause + " ms"
+	}
+	if os.Getenv("BENCH_COLD") != "" {
+		workload += ", in a cold burst"
 	}
 	return workload
 }
