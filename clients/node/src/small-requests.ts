@@ -22,8 +22,11 @@ interface Owner {
  * merely slow gets almost no further load. What it learns lasts only while it is busy.
  */
 export class SmallRequests {
-  /** Those that have failed even alone go last, because a proxy may reject one key, and that must not stop the others. */
-  readonly #rejected = new Set<Renewal>();
+  /**
+   * The size of the last request with which each lock was rejected. A proxy may object to one key, so those locks go on
+   * in smaller requests, and one that was rejected alone goes last.
+   */
+  readonly #rejectedAt = new Map<Renewal, number>();
   #waiting: Renewal[] = []; // the most urgent first
   #running = 0;
   #allowed = 1; // at once
@@ -39,20 +42,21 @@ export class SmallRequests {
   }
 
   add(renewals: Renewal[]): void {
-    const rank = (renewal: Renewal) => Number(this.#rejected.has(renewal));
+    const rank = (renewal: Renewal) => Number(this.#rejectedAt.get(renewal) === 1);
     this.#waiting = [...new Set([...this.#waiting, ...renewals])].filter(isOpen);
     this.#waiting.sort((a, b) => rank(a) - rank(b) || byUrgency(a, b));
     this.#start();
   }
 
-  #size(): number {
+  #sizeFor(first: Renewal): number {
     const growth = this.#largestFailed > this.#largestAnswered ? 1 : GROWTH;
-    return Math.min(Math.max(growth * this.#largestAnswered, 1), this.owner.batchSize());
+    const ownLimit = Math.ceil((this.#rejectedAt.get(first) ?? Infinity) / GROWTH);
+    return Math.min(Math.max(growth * this.#largestAnswered, 1), ownLimit, this.owner.batchSize());
   }
 
   #start(): void {
-    while (this.#running < this.#allowed && this.#waiting.length > 0) {
-      const renewals = takeBatch(this.#waiting, this.#size());
+    while (this.#running < this.#allowed && this.#waiting[0]) {
+      const renewals = takeBatch(this.#waiting, this.#sizeFor(this.#waiting[0]));
       if (renewals.length > 0) void this.#run(renewals);
     }
   }
@@ -91,7 +95,7 @@ export class SmallRequests {
     this.#allowed = Math.max(Math.floor(this.#allowed / 2), 1);
     if (!mayDependOnSize(answer)) return;
     this.#largestFailed = Math.max(this.#largestFailed, renewals.length);
-    const [first] = renewals;
-    if (first && renewals.length === 1 && !answer.isPending) this.#rejected.add(first);
+    if (answer.isPending) return;
+    for (const renewal of renewals) this.#rejectedAt.set(renewal, renewals.length);
   }
 }

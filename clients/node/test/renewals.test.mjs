@@ -231,14 +231,16 @@ test('small requests begin with the most urgent lock, and grow until one fails',
   assert.equal(keysOf(network.renewals.filter((request) => sizeOf(request) <= 20)).size, 301);
 });
 
-test('a proxy that rejects the most urgent key costs only that lock', async (t) => {
-  const network = new Network(t);
-  await network.acquire(20);
-  await network.acquire(1, { prefix: 'bad', lease: LEASE - 10 });
-  network.reply = ({ keys }) => (keys.includes('bad0') ? SERVER_ERROR : undefined);
-  await network.pass(RENEWAL_DUE + 1000);
-  assert.equal(keysOf(network.renewals.filter(({ keys }) => !keys.includes('bad0'))).size, 20);
-});
+for (const [name, lease] of Object.entries({ most: LEASE - 10, least: LEASE + 10 })) {
+  test(`a proxy that rejects the ${name} urgent key lets the others be renewed`, async (t) => {
+    const network = new Network(t);
+    await network.acquire(30);
+    await network.acquire(1, { prefix: 'bad', lease });
+    network.reply = ({ keys }) => (keys.includes('bad0') ? SERVER_ERROR : undefined);
+    await network.pass(RENEWAL_DUE + 1000);
+    assert.equal(keysOf(network.renewals.filter(({ keys }) => !keys.includes('bad0'))).size, 30);
+  });
+}
 
 test('small requests also get through if the server behind the proxy needs 2 s', async (t) => {
   const network = new Network(t);
