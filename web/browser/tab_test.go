@@ -130,7 +130,16 @@ func (b *tab) open(url string) {
 func (b *tab) await(expression string) {
 	b.t.Helper()
 	var so bool
-	b.do(chromedp.Poll("!!("+expression+")", &so, chromedp.WithPollingInterval(50*time.Millisecond), chromedp.WithPollingTimeout(timeout)))
+	poll := chromedp.Poll("!!("+expression+")", &so, chromedp.WithPollingInterval(50*time.Millisecond), chromedp.WithPollingTimeout(timeout))
+	b.do(chromedp.ActionFunc(func(ctx context.Context) error {
+		for {
+			// After a page that loads quickly, chromedp may still use the previous page's context.
+			err := poll.Do(ctx)
+			if err == nil || !strings.Contains(err.Error(), "Cannot find context") {
+				return err
+			}
+		}
+	}))
 }
 
 // awaitText waits until the page contains a text.
