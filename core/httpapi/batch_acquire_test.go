@@ -345,3 +345,19 @@ func TestRepeatOfAnUnansweredReleaseIsNotCalledALoss(t *testing.T) {
 		}
 	})
 }
+
+func TestBatchOfAcquiresEndsWithItsClientToken(t *testing.T) {
+	withSlowCommits(t, func(n *testNode, log *slowLog) {
+		n.post("renew", firstEntry) // the batch must wait for this commit
+		p := n.post("acquire", batchOf(acquireOf("free", 2, patient)))
+		n.api.SetTokens(testTokens[1:])
+		synctest.Wait()
+		for log.inFlight.Load() != nil {
+			log.commitOne()
+		}
+		p.want(401)
+		if held := n.service.Stats().Held; held != 1 {
+			t.Errorf("%d keys are held", held)
+		}
+	})
+}

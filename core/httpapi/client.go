@@ -136,8 +136,8 @@ func (s *Server) awaitClient(ctx context.Context, t *task) (isValid bool) {
 	return s.findClient(t)
 }
 
-// interruptible calls answer with a context that ends at the request's answerLimit. For a request that waits, it also
-// ends with the client token, and when the node has drained.
+// interruptible calls answer with a context that ends at the request's answerLimit. For a request that may wait, it
+// also ends with the client token, and when the node has drained.
 func (s *Server) interruptible(ctx context.Context, t *task, answer func(context.Context, *task) reply) reply {
 	r := &t.request
 	if r.op == wire.OpRelease || r.op == wire.OpCancel {
@@ -145,7 +145,7 @@ func (s *Server) interruptible(ctx context.Context, t *task, answer func(context
 	}
 	ctx, cancel := context.WithDeadline(ctx, t.arrived.Add(r.answerLimit()))
 	defer cancel()
-	if r.Wait == 0 {
+	if !r.mayWait() {
 		return answer(ctx, t)
 	}
 	defer context.AfterFunc(t.from.waits, cancel)()

@@ -76,6 +76,9 @@ func (o *operation) singleLimit() int {
 	return maxBody
 }
 
+// mayWait reports whether the request, or one of its entries, can wait for a key.
+func (r *request) mayWait() bool { return r.Wait > 0 || r.isBatch && r.op == wire.OpAcquire }
+
 // open returns how long the request can stay unanswered on a working server.
 func (r *request) open() time.Duration { return min(r.Wait, cmp.Or(r.poll, r.Wait)) }
 
