@@ -16,6 +16,8 @@ const (
 	freeMemory = maxReleaseBody
 	// entryMemory is about how many bytes an entry needs for its state and its result.
 	entryMemory = 256
+	// answerMemory is how many more an acquire needs, because the service's answer has wire.Fields of its own.
+	answerMemory = 1024
 )
 
 var (
@@ -87,4 +89,10 @@ func (r countedReader) Read(b []byte) (int, error) {
 }
 
 // batchSize returns about how many bytes a batch needs besides its body: the parser's copy, and the entries.
-func (t *task) batchSize() int { return len(t.Body) + entryMemory*len(t.request.locks) }
+func (t *task) batchSize() int {
+	each := entryMemory
+	if t.request.op == wire.OpAcquire {
+		each += answerMemory
+	}
+	return len(t.Body) + each*len(t.request.locks)
+}
