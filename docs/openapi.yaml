@@ -520,7 +520,7 @@ components:
       type: object
       description: >-
         Acquires up to 1,000 locks with one request of up to 512 KiB. It never waits for a lock: an entry that joins a
-        queue gets the result `waiting` at once, and keeps its place for 2 seconds. If a node of version 0.10.0 receives
+        queue gets the result `waiting` at once, and stays in the queue for 2 seconds. If a node of version 0.10.0 receives
         the request or leads the cluster, the request has no effect, and fails with `invalid`, `too_large` or
         `unsupported`.
       additionalProperties: false

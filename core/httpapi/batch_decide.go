@@ -67,7 +67,7 @@ func (s *Server) decideBatch(ctx context.Context, t *task) reply {
 // decideEntries passes the entries of a batch to the service, until ctx ends. It returns them with their answers,
 // except for those that an ordered batch hasn't tried. It never waits for a key.
 func (s *Server) decideEntries(ctx context.Context, t *task) []entry {
-	// When its client leaves, an acquire must not get a lock, so the session ends. Renewals keep their slots until
+	// When its client leaves, no further acquire may get a lock, so the session ends. Renewals keep their slots until
 	// they are answered, or clients that give up and retry would fill the service beyond the window.
 	patience := ctx
 	if t.request.op == wire.OpRenew {

@@ -2,12 +2,14 @@ package httpapi
 
 import (
 	"encoding/gob"
+	"fmt"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+	"unsafe"
 	"weak"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -215,9 +217,9 @@ func TestServiceKeepsNothingOfAnAnsweredBatch(t *testing.T) {
 }
 
 func TestLargeRenewalsHaveTheirOwnQueueOnAStream(t *testing.T) {
-	u := &uplink{queue: make(chan *call), bulk: make(chan *call), bulkRenewals: make(chan *call)}
+	u := newOutbox[*call]()
 	for name := range operations {
-		got := u.queueFor(&call{Operation: name, Body: make([]byte, maxBatchBody)})
+		got := u.queueFor(name, make([]byte, maxBatchBody))
 		if (got == u.bulkRenewals) != (name == "renew") || got == u.queue {
 			t.Errorf("a large %s is in the wrong queue", name)
 		}
@@ -247,6 +249,54 @@ func TestSingleRenewalOvertakesLargeBatchesOnASlowStream(t *testing.T) {
 		place := slices.Index(bodies, firstEntry)
 		if place > 2 { // one batch was being written, and one may share its write
 			t.Errorf("%d batches came first", place)
+		}
+	})
+}
+
+func TestReplyToARenewalOvertakesLargeRepliesOnASlowStream(t *testing.T) {
+	at(t, "a", func(t *testing.T, n *testNode) {
+		conn, _ := n.link.dial(t.Context(), "", "")
+		defer conn.Close()
+		enc := gob.NewEncoder(conn)
+		send := func(id uint64, operation, body string) {
+			enc.Encode(call{ID: id, Operation: operation, Body: []byte(body), Client: digest(testTokens[0].Secret)})
+			synctest.Wait()
+		}
+		const batches = 5
+		for id := range uint64(batches) {
+			send(id, "acquire", batchOf(freeKeys(fmt.Sprint(id, "-"), maxBatchEntries)...))
+		}
+		send(batches, "renew", firstEntry)
+
+		var ids []uint64
+		for dec := gob.NewDecoder(conn); len(ids) <= batches; {
+			var a reply
+			if err := dec.Decode(&a); err != nil {
+				t.Fatal(err)
+			}
+			ids = append(ids, a.ID)
+		}
+		place := slices.Index(ids, batches)
+		if place > 2 { // one reply was being written, and one may share its write
+			t.Errorf("%d large replies came first", place)
+		}
+	})
+}
+
+func TestBatchCountsTheMemoryOfItsAnswers(t *testing.T) {
+	at(t, "a", func(t *testing.T, n *testNode) {
+		const entries = 10
+		batch := &task{call: call{Body: []byte(batchOf(freeKeys("k", entries)...))}, operation: operations["acquire"]}
+		if err := batch.parse(time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		answers := map[*wire.Fields]bool{}
+		for _, e := range n.api.decideEntries(t.Context(), batch) {
+			answers[e.answer.Ext] = true
+		}
+		used := entries*int(unsafe.Sizeof(entry{})) + len(answers)*int(unsafe.Sizeof(wire.Fields{}))
+		if counted := batch.batchSize() - len(batch.Body); counted < used {
+			t.Errorf("the entries use %d bytes, but count as %d", used, counted)
 		}
 	})
 }

@@ -34,10 +34,30 @@ const (
 
 var errLeaderChanged = errors.New("it is no longer the leader")
 
+// outbox has the calls or replies that wait for a stream.
+type outbox[T any] struct {
+	queue              chan T
+	bulk, bulkRenewals chan T // for those with a longer body than maxReleaseBody
+}
+
+func newOutbox[T any]() outbox[T] {
+	return outbox[T]{queue: make(chan T, sendQueue), bulk: make(chan T), bulkRenewals: make(chan T)}
+}
+
+// queueFor returns the channel for a call of an operation, or for its reply.
+func (o outbox[T]) queueFor(operation string, body []byte) chan<- T {
+	switch {
+	case len(body) <= maxReleaseBody:
+		return o.queue
+	case operation == "renew":
+		return o.bulkRenewals
+	}
+	return o.bulk
+}
+
 // transmit writes messages until a write fails or ctx ends. Those that are ready together share one write.
 // A write has at most one message from bulk or bulkRenewals, so that no message waits behind many of another channel.
-// Those two may be nil.
-func transmit[T any](ctx context.Context, conn net.Conn, queue, bulk, bulkRenewals <-chan T) error {
+func (o outbox[T]) transmit(ctx context.Context, conn net.Conn) error {
 	w := bufio.NewWriter(conn)
 	enc := gob.NewEncoder(w)
 	for {
@@ -45,14 +65,14 @@ func transmit[T any](ctx context.Context, conn net.Conn, queue, bulk, bulkRenewa
 		select {
 		case <-ctx.Done():
 			return nil
-		case first = <-queue:
-		case first = <-bulk:
-		case first = <-bulkRenewals:
+		case first = <-o.queue:
+		case first = <-o.bulk:
+		case first = <-o.bulkRenewals:
 		}
 		runtime.Gosched() // one commit wakes many senders
 		err := errors.Join(conn.SetWriteDeadline(time.Now().Add(wire.WriteTimeout)), enc.Encode(first))
-		for n := len(queue); n > 0 && err == nil; n-- {
-			err = enc.Encode(<-queue)
+		for n := len(o.queue); n > 0 && err == nil; n-- {
+			err = enc.Encode(<-o.queue)
 		}
 		if err = errors.Join(err, w.Flush()); err != nil {
 			return err
@@ -90,17 +110,15 @@ type uplink struct {
 	started   time.Time
 	ctx       context.Context // ends with the stream
 	connected chan struct{}
-	queue     chan *call
 	lastID    atomic.Uint64
 	calls     unanswered[chan reply]
-
-	bulk, bulkRenewals chan *call // for calls with a longer body than maxReleaseBody
+	outbox[*call]
 }
 
 func (s *Server) newUplink(leader Leader) *uplink {
 	ctx, end := context.WithCancelCause(s.running)
-	u := &uplink{leader: leader, started: time.Now(), ctx: ctx, connected: make(chan struct{}), queue: make(chan *call, sendQueue)}
-	u.bulk, u.bulkRenewals = make(chan *call), make(chan *call)
+	u := &uplink{leader: leader, started: time.Now(), ctx: ctx, connected: make(chan struct{})}
+	u.outbox = newOutbox[*call]()
 	s.background(func() {
 		s.awaitOtherLeader(ctx, leader)
 		pause(ctx, deposedTime)
@@ -114,7 +132,7 @@ func (s *Server) newUplink(leader Leader) *uplink {
 		}
 		context.AfterFunc(ctx, func() { conn.Close() })
 		close(u.connected)
-		s.background(func() { end(transmit(ctx, conn, u.queue, u.bulk, u.bulkRenewals)) })
+		s.background(func() { end(u.transmit(ctx, conn)) })
 		end(u.receive(conn))
 	})
 	return u
@@ -162,7 +180,7 @@ func (u *uplink) forward(ctx context.Context, c call) reply {
 // ask sends a message and waits for the answer, until ctx or the stream ends. The queue is full if the leader is frozen.
 func (u *uplink) ask(ctx context.Context, c *call, answer <-chan reply) (a reply, answered bool) {
 	select {
-	case u.queueFor(c) <- c:
+	case u.queueFor(c.Operation, c.Body) <- c:
 	case <-ctx.Done():
 	case <-u.ctx.Done():
 	}
@@ -176,16 +194,6 @@ func (u *uplink) ask(ctx context.Context, c *call, answer <-chan reply) (a reply
 		return reply{}, false
 	}
 	return <-answer, true
-}
-
-func (u *uplink) queueFor(c *call) chan<- *call {
-	switch {
-	case len(c.Body) <= maxReleaseBody:
-		return u.queue
-	case c.Operation == "renew":
-		return u.bulkRenewals
-	}
-	return u.bulk
 }
 
 // ServeNodes answers the streams of other nodes in the background. The listener must authenticate them.
@@ -202,8 +210,8 @@ func (s *Server) serveNode(conn net.Conn) {
 	stream, end := context.WithCancelCause(s.running)
 	defer end(nil)
 	context.AfterFunc(stream, func() { conn.Close() })
-	queue := make(chan *reply, sendQueue)
-	s.background(func() { end(transmit(stream, conn, queue, nil, nil)) })
+	replies := newOutbox[*reply]()
+	s.background(func() { end(replies.transmit(stream, conn)) })
 	var calls unanswered[context.CancelFunc]
 	idle := s.startWorkers()
 	defer close(idle)
@@ -228,7 +236,7 @@ func (s *Server) serveNode(conn net.Conn) {
 			a := s.identified(s.answerNode(ctx, c))
 			a.ID = c.ID
 			select {
-			case queue <- &a:
+			case replies.queueFor(c.Operation, a.Body) <- &a:
 			case <-stream.Done():
 			}
 		}

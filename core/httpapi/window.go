@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// window limits how many entries of the batches of one operation are in progress. Each needs a slot, and the batches that wait get free
-// slots in turn. So a small batch doesn't wait for the end of a large one.
+// window limits how many entries of the batches of one operation are in progress. Each needs a slot, and the batches
+// that wait get free slots in turn. So a small batch doesn't wait for the end of a large one.
 //
 // Invariant: used is the sum of all shares' held slots, and at most size. A share is in waiting while it wants slots,
 // which happens only if used equals size.
