@@ -103,6 +103,8 @@ var excludedTests = map[string][]excludedTest{
 		{javaTests + "RenewalsTest.java", "", "It imports the private Concurrency, which limited single renewals."},
 		{javaTests + "SlowNodesTest.java", "", "It constructs the private Renewal, whose parameters have changed."},
 		{javaTests + "BurstTest.java", "", "It constructs the private Throttle, whose parameters have changed."},
+		{javaTests + "AdviceTest.java", "waitThatIsTooShortForManyFreeKeysDoesNotBlameTheServer", "It expects a request for each key."},
+		{javaTests + "AdviceTest.java", "silentServerIsBlamedAlsoForALaterKey", "It expects a request for each key."},
 	},
 }
 

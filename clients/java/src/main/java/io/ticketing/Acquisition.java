@@ -137,7 +137,7 @@ final class Acquisition {
         findOwnLocks();
         while (true) {
             Hold hold = new Hold(locks, terms, owner, source);
-            List<Claim> claims = new ArrayList<>();
+            Claims claims = new Claims(locks, terms);
             boolean accepted = false;
             try {
                 if (!acquireKeys(hold, claims)) {
@@ -148,7 +148,7 @@ final class Acquisition {
                     return Optional.of(new Lock(hold, hold.grant(terms.keys().get(0))));
                 }
                 if (limits.retryEnd().passed()) {
-                    throw new TicketingException("acquire", claims.get(0).key, Answer.UNKNOWN,
+                    throw new TicketingException("acquire", hold.grants().get(0).key(), Answer.UNKNOWN,
                             "a key was lost before the work could start; use a longer lease");
                 }
             } finally {
@@ -157,7 +157,7 @@ final class Acquisition {
                     hold.abandon();
                     Duration wait = terms.minimum().isZero() ? CANCEL_WAIT : CANCEL_WAIT_WITH_MINIMUM;
                     Duration left = Deadline.min(limits.left(), untilYield().plus(YIELD_OVERRUN));
-                    Claim.cancelAll(claims, Deadline.min(wait, left));
+                    claims.cancelAll(Deadline.min(wait, left));
                 }
             }
         }
@@ -188,18 +188,21 @@ final class Acquisition {
     }
 
     /** Returns false if a key stayed locked. It stops early if an earlier key is lost. */
-    private boolean acquireKeys(Hold hold, List<Claim> claims) throws InterruptedException {
+    private boolean acquireKeys(Hold hold, Claims claims) throws InterruptedException {
         List<Long> tokens = new ArrayList<>(holding);
-        for (String key : terms.keys().stream().sorted(BYTE_ORDER).toList()) {
+        List<String> keys = terms.keys().stream().sorted(BYTE_ORDER).toList();
+        for (int acquired = 0; acquired < keys.size(); acquired++) {
+            String key = keys.get(acquired);
             checkInTime(key, "no request was sent", null);
             if (limits.end().passed()) {
-                throw waitTooShort(key, Answer.UNREACHABLE, claims.size());
+                throw waitTooShort(key, Answer.UNREACHABLE, acquired);
             }
-            int acquired = claims.size();
             boolean hasLittleTime = acquired > 0 && limits.end().left().compareTo(SHORT_ATTEMPT) < 0;
-            Claim claim = new Claim(locks, key, terms, tokens);
-            claims.add(claim);
-            Answer answer = decide(claim, hold);
+            Claim claim = claims.next(key, tokens);
+            if (!claim.wasInBatch()) {
+                tryInOrder(claims, claim, claims.batchable(keys.subList(acquired, keys.size())), tokens);
+            }
+            Answer answer = settle(claims, claim, hold);
             // The earlier keys have used up the time, so this silence says nothing about the server.
             if (hasLittleTime && answer.kind() == Answer.Kind.SILENCE) {
                 throw waitTooShort(key, answer.code(), acquired);
@@ -210,7 +213,9 @@ final class Acquisition {
                 case Answer.OK -> {
                     checkInTime(key, "the grant came too late", null);
                     hold.add(claim, answer);
-                    awaitFreshLease(hold, key);
+                    if (!claims.isNextGranted()) { // otherwise, that grant would not be renewed meanwhile
+                        awaitFreshLeases(hold, key);
+                    }
                     tokens.add(answer.token());
                 }
                 case "held" -> {
@@ -229,11 +234,43 @@ final class Acquisition {
         return true;
     }
 
-    /** Waits for the renewal of a grant that arrived late, so that the work doesn't begin just before a loss. */
-    private void awaitFreshLease(Hold hold, String key) throws InterruptedException {
-        Grant grant = hold.grant(key);
+    /** Makes the first attempts for several keys in one request. The claim is for the first of them. */
+    private void tryInOrder(Claims claims, Claim first, List<String> keys, List<Long> tokens)
+            throws InterruptedException {
+        if (keys.size() < 2) {
+            return;
+        }
+        boolean maySend = enterThrottle(first, limits.forThrottle());
+        if (maySend) {
+            claims.tryInOrder(first, keys.subList(1, keys.size()), tokens, waitLeft(), limits.forAttempt(false));
+        }
+    }
+
+    /** Returns the final answer for a claim, from its batch or from single attempts. */
+    private Answer settle(Claims claims, Claim claim, Hold hold) throws InterruptedException {
+        Optional<Answer> decision = claim.batchDecision();
+        if (decision.isPresent()) {
+            if (decision.get().is("held") && !suspects.isEmpty()) {
+                isHeldByOthers(claim.key);
+            }
+            return decision.get();
+        }
+        if (claim.isQueued() || claims.hasOpenCancel()) {
+            leaveThrottle();
+        }
+        if (claim.wasInBatch()) { // the later keys must be free while this call waits
+            claims.awaitCancels(Deadline.min(CANCEL_WAIT, Deadline.min(waitLeft(), limits.forThrottle())));
+        }
+        boolean isEarlierClaimGone = claims.awaitCancel(claim.key, Deadline.min(terms.lease(), limits.forThrottle()));
+        Answer answer = decide(claim, hold);
+        boolean mayBeOwnGrant = answer.is("held") && !isEarlierClaimGone;
+        return mayBeOwnGrant ? Answer.unknown("the key may still be held by an earlier attempt of this call") : answer;
+    }
+
+    /** Waits for the renewals of grants that arrived late, so that the work doesn't begin just before a loss. */
+    private void awaitFreshLeases(Hold hold, String key) throws InterruptedException {
         Deadline end = Deadline.after(Deadline.min(limits.left(), untilYield()).dividedBy(2));
-        while (grant.lease.isStale() && hold.mayWork() && !end.passed()) {
+        while (hold.isStale() && hold.mayWork() && !end.passed()) {
             leaveThrottle();
             hold.awaitEnd(Deadline.min(end.left(), RENEWAL_CHECK));
             checkInTime(key, "the grant came too late", null);
@@ -251,7 +288,9 @@ final class Acquisition {
         boolean triesOnce = untilYield().isZero();
         Answer obstacle = null; // why the earlier attempts have not decided
         try (WaitLog log = new WaitLog(locks, claim.key, limits); Turns.Place place = locks.turns.join(claim.key)) {
-            awaitTurn(place, claim.key, hold);
+            if (!claim.isQueued()) { // a batch has already given it a place at the server
+                awaitTurn(place, claim.key, hold);
+            }
             while (true) {
                 Duration poll = Deadline.min(locks.poll, log.untilNext());
                 Deadline yieldEnd = Deadline.after(triesOnce ? Deadline.FOREVER : untilYield().plus(YIELD_OVERRUN));
@@ -316,12 +355,8 @@ final class Acquisition {
     }
 
     private Attempt sendThrottled(Claim claim, Duration poll, Deadline yieldEnd) throws InterruptedException {
-        if (!isInsideThrottle) {
-            // Inside the throttle, this wait would keep the other calls from learning of the outage.
-            claim.attempts.awaitProbe(Deadline.min(limits.forThrottle(), yieldEnd.left()));
-            isInsideThrottle = locks.throttle.enter(Deadline.min(limits.forThrottle(), yieldEnd.left()));
-        }
-        if (!isInsideThrottle) {
+        boolean maySend = enterThrottle(claim, Deadline.min(limits.forThrottle(), yieldEnd.left()));
+        if (!maySend) {
             return new Attempt(locks.throttle.notSent(), true);
         }
         Attempt attempt = send(claim, locks.throttle.limitPoll(poll), yieldEnd);
@@ -329,6 +364,17 @@ final class Acquisition {
             leaveThrottle();
         }
         return attempt;
+    }
+
+    /** Returns false if the time has ended first. */
+    private boolean enterThrottle(Claim claim, Duration time) throws InterruptedException {
+        if (!isInsideThrottle) {
+            Deadline end = Deadline.after(time);
+            // Inside the throttle, this wait would keep the other calls from learning of the outage.
+            claim.attempts.awaitProbe(time);
+            isInsideThrottle = locks.throttle.enter(end.left());
+        }
+        return isInsideThrottle;
     }
 
     private void leaveThrottle() {

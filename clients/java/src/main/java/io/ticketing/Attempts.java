@@ -63,6 +63,22 @@ final class Attempts {
     /** Sends an attempt that the server may keep for the time of a poll. It takes no longer than the limit. */
     Answer send(String operation, JsonObject body, Diagnosis diagnosis, Duration poll, Duration limit)
             throws InterruptedException {
+        return sendAlone(operation, body.toString(), diagnosis, poll, limit);
+    }
+
+    /** Sends a batch as an attempt, and returns the result of {@link Batch#check}. */
+    Answer send(Batch batch, Duration poll, Duration limit) throws InterruptedException {
+        return batch.check(sendAlone(batch.operation, batch.json(), null, poll, limit));
+    }
+
+    /** Counts an entry of a batch as the first attempt of this series. The other series has sent that batch. */
+    void follow(Attempts batch, Answer result) {
+        firstSent = batch.firstSent;
+        hadUnknown = result.is(Answer.UNKNOWN) && !result.flag(Answer.UNSENT);
+    }
+
+    private Answer sendAlone(String operation, String body, Diagnosis diagnosis, Duration poll, Duration limit)
+            throws InterruptedException {
         try (Exchanges single = new Exchanges()) {
             Answer answer = send(single, operation, body, diagnosis, poll, limit);
             if (single.isFirstUnsent()) { // it needs no cancel, which would compete with the renewals in a burst
@@ -72,11 +88,12 @@ final class Attempts {
         }
     }
 
-    private Answer send(Exchanges copies, String operation, JsonObject body, Diagnosis diagnosis, Duration poll,
+    private Answer send(Exchanges copies, String operation, String body, Diagnosis diagnosis, Duration poll,
             Duration limit) throws InterruptedException {
         Deadline end = Deadline.after(limit);
         transport.followFile(hasFailed, limit.dividedBy(4));
-        boolean isFirstRelease = operation.equals("release") && !hasFailed; // a draining server still accepts it
+        // A draining server still accepts a release.
+        boolean isFirstRelease = Batch.single(operation).equals("release") && !hasFailed;
         Optional<Answer> obstacle = isFirstRelease ? Optional.empty() : findObstacle(end.left());
         if (obstacle.isPresent()) {
             hasFailed = true;
@@ -131,7 +148,7 @@ final class Attempts {
     /** Adds a copy of a request that the server answers at once. It leaves a part of the time for others. */
     private Answer hedge(Exchanges copies, String operation, JsonObject body, Diagnosis diagnosis, Duration left)
             throws InterruptedException {
-        Answer answer = send(copies, operation, body, diagnosis, Duration.ZERO, shareOf(left));
+        Answer answer = send(copies, operation, body.toString(), diagnosis, Duration.ZERO, shareOf(left));
         copies.resume();
         return answer;
     }

@@ -3,6 +3,7 @@ package io.ticketing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import java.util.Collections;
 import java.util.List;
 import java.util.StringJoiner;
@@ -25,7 +26,7 @@ final class Batch {
     /** The name is the client's. Acquires are always ordered. */
     Batch(String operation, String name) {
         this.operation = operation;
-        String order = single(operation).equals("acquire") ? ",\"ordered\":true" : "";
+        String order = operation.equals(Endpoint.ACQUIRE_BATCH) ? ",\"ordered\":true" : "";
         body = new StringJoiner(",", "{\"name\":" + Text.quote(name) + order + ",\"locks\":[", "]}");
         bytes = json().getBytes(UTF_8).length;
     }
@@ -37,6 +38,15 @@ final class Batch {
     /** Returns the operation of a batch's entries, or else the operation itself. */
     static String single(String operation) {
         return isBatch(operation) ? operation.substring(0, operation.length() - SUFFIX.length()) : operation;
+    }
+
+    /** Returns the entries of a request's body, or the body itself unless it is a batch. */
+    static List<JsonObject> entries(String json) {
+        JsonObject request = JsonParser.parseString(json).getAsJsonObject();
+        if (!request.has("locks")) {
+            return List.of(request);
+        }
+        return request.getAsJsonArray("locks").asList().stream().map(JsonObject.class::cast).toList();
     }
 
     /** Adds the body and the diagnosis of a single request as an entry. Returns false if the batch is full. */

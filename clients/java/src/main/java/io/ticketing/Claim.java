@@ -5,16 +5,20 @@ import com.google.gson.JsonObject;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** The place of one caller in the queue of one key. Its secret makes the acquire safe to repeat. */
 final class Claim {
+    /** The first poll is short. Its answer shows that the node works, and has the stamp that keeps the place. */
+    static final Duration FIRST_POLL = Duration.ofMillis(500);
+
     private static final Duration MAX_WAIT = Duration.ofDays(365);
     private static final int MAX_HOLDING = 16;
-    /** The first poll is short. Its answer shows that the node works, and has the stamp that keeps the place. */
-    private static final Duration FIRST_POLL = Duration.ofMillis(500);
     private static final Duration SHORTEST_POLL = Duration.ofMillis(1);
     private static final Duration CANCEL_TIME = Duration.ofSeconds(30);
     private static final Duration LONGEST_CANCEL_PAUSE = Duration.ofSeconds(5);
@@ -31,9 +35,13 @@ final class Claim {
     /** Null before the first attempt. A whole burst at the random generator would block a renewal's TLS handshake. */
     private String secret;
     private boolean isQueued;
-    private boolean mayHold;
+    private volatile boolean mayHold;
+    /** The result of the attempt in a batch, or null. */
+    private Answer batchResult;
+    /** The end of the cancel, or null before that has begun. */
+    private CompletableFuture<Void> cancel;
 
-    /** The tokens are those that the caller holds while it waits, so that the server can show deadlocks. */
+    /** See {@link #setHolding} for the tokens. */
     Claim(Locks locks, String key, Terms terms, List<Long> holding) {
         this.locks = locks;
         this.key = key;
@@ -42,6 +50,11 @@ final class Claim {
         body = locks.transport.request(key);
         terms.options().entrySet().forEach(option -> body.add(option.getKey(), option.getValue()));
         body.addProperty("lease", terms.leaseWithin(terms.maximum()));
+        setHolding(holding);
+    }
+
+    /** Names the tokens that the caller holds while it waits, so that the server can show deadlocks. */
+    void setHolding(List<Long> holding) {
         if (!holding.isEmpty()) {
             JsonArray tokens = new JsonArray();
             holding.stream().skip(Math.max(0, holding.size() - MAX_HOLDING))
@@ -55,6 +68,11 @@ final class Claim {
         return isQueued;
     }
 
+    /** Reports whether the claim may have a grant or a place in the queue. */
+    boolean mayHold() {
+        return mayHold;
+    }
+
     private void chooseSecret() {
         secret = UUID.randomUUID().toString();
         body.addProperty("claim", secret);
@@ -62,20 +80,55 @@ final class Claim {
 
     /** Asks for the key once. It returns after about the poll, and within the limit. */
     Answer attempt(Duration waitLeft, Duration longestPoll, Duration limit) throws InterruptedException {
+        Duration wait = Deadline.min(waitLeft, MAX_WAIT);
+        Duration poll = Deadline.max(isQueued ? longestPoll : Deadline.min(FIRST_POLL, longestPoll), SHORTEST_POLL);
+        prepare(wait, poll);
+        boolean earlierMayHold = mayHold;
+        mayHold = true; // stays so after an interrupt
+        Answer answer = attempts.send("acquire", body, new Diagnosis(trace), Deadline.min(wait, poll), limit);
+        return note(answer, earlierMayHold);
+    }
+
+    /** Adds the first attempt to a batch. Returns false if that is full. */
+    boolean joinBatch(Batch batch, Duration waitLeft) {
+        prepare(Deadline.min(waitLeft, MAX_WAIT), SHORTEST_POLL);
+        mayHold = batch.add(body, new Diagnosis(trace)); // stays so after an interrupt
+        return mayHold;
+    }
+
+    void noteBatchResult(Answer result) {
+        batchResult = note(result, false);
+    }
+
+    boolean wasInBatch() {
+        return batchResult != null;
+    }
+
+    boolean isGrantedInBatch() {
+        return wasInBatch() && batchResult.is(Answer.OK);
+    }
+
+    /** Returns the result of a batch that has left nothing to ask. Otherwise, single attempts must follow. */
+    Optional<Answer> batchDecision() {
+        return Optional.ofNullable(batchResult).filter(result -> result.is(Answer.OK) || result.is("held"));
+    }
+
+    private void prepare(Duration wait, Duration poll) {
+        if (cancel != null) {
+            throw new IllegalStateException("a cancelled claim must not be sent again");
+        }
         if (secret == null) {
             chooseSecret();
         }
-        Duration wait = Deadline.min(waitLeft, MAX_WAIT);
-        Duration poll = Deadline.max(isQueued ? longestPoll : Deadline.min(FIRST_POLL, longestPoll), SHORTEST_POLL);
         body.addProperty("wait", Durations.millis(wait));
         body.addProperty("poll", Durations.millis(poll));
         if (terms.period() != null) {
             terms.period().addClock(body);
         }
+    }
 
-        boolean earlierMayHold = mayHold;
-        mayHold = true; // stays so after an interrupt
-        Answer answer = attempts.send("acquire", body, new Diagnosis(trace), Deadline.min(wait, poll), limit);
+    /** Takes note of what the answer to the latest attempt says about this claim. */
+    private Answer note(Answer answer, boolean earlierMayHold) {
         mayHold = switch (answer.code()) {
             case Answer.OK, "waiting", "superseded" -> true;
             case Answer.UNKNOWN -> earlierMayHold || !answer.flag(Answer.UNSENT);
@@ -95,11 +148,25 @@ final class Claim {
         return answer;
     }
 
-    /** Ends the wait or the grant of this claim in the background, and voids its minimum. */
-    CompletableFuture<Void> cancel() {
-        if (!mayHold) {
-            return CompletableFuture.completedFuture(null);
+    /** Ends the wait or the grant of this claim in the background, and voids its minimum. Only one call counts. */
+    synchronized CompletableFuture<Void> cancel() {
+        if (cancel == null) {
+            cancel = mayHold ? startCancel() : CompletableFuture.completedFuture(null);
         }
+        return cancel;
+    }
+
+    /** Cancels the claim, waits for up to a time, and reports whether it certainly holds nothing. */
+    boolean awaitCancel(Duration time) throws InterruptedException {
+        try {
+            cancel().get(time.toNanos(), TimeUnit.NANOSECONDS);
+            return !mayHold;
+        } catch (ExecutionException | TimeoutException e) {
+            return false;
+        }
+    }
+
+    private CompletableFuture<Void> startCancel() {
         Deadline deadline = Deadline.after(Deadline.max(terms.minimum(), CANCEL_TIME));
         return locks.transport.cancels.add(() -> sendCancel(deadline),
                 () -> logUncancelled(Level.WARNING, "limit of " + Cancels.MAX_QUEUED + " waiting cancels reached"));
@@ -115,7 +182,8 @@ final class Claim {
     /** Sends at least one attempt, also if the deadline has passed in the queue. */
     private void sendCancel(Deadline deadline) {
         Answer answer = locks.transport.attempts(LONGEST_CANCEL_PAUSE).finish("cancel", request(), null, deadline);
-        if (!answer.is(Answer.OK)) {
+        mayHold = !answer.is(Answer.OK);
+        if (mayHold) {
             // A port with another protocol can reset the connection before its refusal arrives. That looks like an
             // acquire with an unknown result, but settings that have never worked have locked nothing.
             boolean hasWrongSettings = answer.kind() == Answer.Kind.MISMATCH && !locks.transport.hasWorked();

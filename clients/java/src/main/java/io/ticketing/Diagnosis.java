@@ -31,6 +31,9 @@ record Diagnosis(TraceContext trace, Source source, Ending ending) {
         if (hasSource()) {
             entry.addProperty("source", source.text());
         }
+        if (ending != null) {
+            ending.addTo(entry);
+        }
     }
 
     private boolean hasSource() {

@@ -1,5 +1,6 @@
 package io.ticketing;
 
+import com.google.gson.JsonObject;
 import java.util.function.BiConsumer;
 
 /**
@@ -14,7 +15,6 @@ record Ending(boolean errored, boolean gaveUp, Deadline returned, LossCause caus
     /** A release that is this late says when the work ended. */
     private static final long MIN_IDLE_MILLIS = 100;
 
-    /** Rounds the time down, because too much would hide an overlap. */
     void forEachHeader(BiConsumer<String, String> add) {
         if (errored) {
             add.accept("Ticketing-Errored", "true");
@@ -28,12 +28,29 @@ record Ending(boolean errored, boolean gaveUp, Deadline returned, LossCause caus
                 add.accept("Ticketing-Loss-Ms", Long.toString(Math.max(1, cause.millis())));
             }
         }
+        long idle = idleMillis();
+        if (idle > 0) {
+            add.accept("Ticketing-Idle-Ms", Long.toString(idle));
+        }
+    }
+
+    /** Adds the fields for the entry of a batch, which has none for a loss. */
+    void addTo(JsonObject entry) {
+        if (errored) {
+            entry.addProperty("errored", true);
+        }
+        long idle = idleMillis();
+        if (idle > 0) {
+            entry.addProperty("idle_ms", idle);
+        }
+    }
+
+    /** Returns zero if the release leaves the time out. It rounds down, because too much would hide an overlap. */
+    private long idleMillis() {
         if (returned == null) {
-            return;
+            return 0;
         }
         long idle = returned.elapsed().toMillis();
-        if (gaveUp || idle >= MIN_IDLE_MILLIS) {
-            add.accept("Ticketing-Idle-Ms", Long.toString(Math.max(1, idle)));
-        }
+        return gaveUp || idle >= MIN_IDLE_MILLIS ? Math.max(1, idle) : 0;
     }
 }

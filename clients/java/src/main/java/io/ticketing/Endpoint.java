@@ -4,8 +4,10 @@ package io.ticketing;
 interface Endpoint {
     /** The operation that asks a node whether it serves. It has no body, and needs no token. */
     String READY = "ready";
-    /** The operation that renews a {@link Batch} of locks. It has the path of "renew". */
+    /** The operations of a {@link Batch}. Each has the path of its single form. */
+    String ACQUIRE_BATCH = "acquire_batch";
     String RENEW_BATCH = "renew_batch";
+    String RELEASE_BATCH = "release_batch";
 
     static boolean isRenewal(String operation) {
         return Batch.single(operation).equals("renew");

@@ -119,6 +119,16 @@ final class Hold {
                 () -> new IllegalArgumentException("this lock has the keys " + terms.keys() + ", not " + key));
     }
 
+    /** Reports whether a grant has arrived late, and has not been renewed yet. */
+    boolean isStale() {
+        for (Grant grant : grants) {
+            if (grant.lease.isStale()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     synchronized boolean isHeld() {
         if (closed || loss != null) {
             return false;
@@ -299,13 +309,19 @@ final class Hold {
     private void release(Outcome outcome, Duration cooldown) {
         boolean mustRecord = outcome == Outcome.SUCCEEDED && terms.mustRecord();
         Deadline deadline = Deadline.after(mustRecord ? REPORT_TIME : RELEASE_TIME);
-        List<TicketingException> failures = new ArrayList<>();
+        List<Release> releases = new ArrayList<>();
         for (Grant grant : grants) {
-            Answer answer = grant.release(outcome, outcome == Outcome.SUCCEEDED ? null : output, cooldown, deadline);
+            releases.add(new Release(grant, outcome, outcome == Outcome.SUCCEEDED ? null : output, cooldown));
+        }
+        Release.tryTogether(releases, deadline);
+
+        List<TicketingException> failures = new ArrayList<>();
+        for (Release release : releases) {
+            Answer answer = release.finish(deadline);
             if (answer.is(Answer.OK)) {
                 continue;
             }
-            String key = grant.key();
+            String key = release.grant.key();
             if (answer.is("not_current")) {
                 failures.add(0, Loss.revoked(key, answer).exception(null));
             } else if (mustRecord) {

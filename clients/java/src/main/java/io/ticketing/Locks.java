@@ -43,6 +43,8 @@ public final class Locks {
     final Set<String> reportedKeys = ConcurrentHashMap.newKeySet();
     final Executor holderLookups = WaitLog.newLookups();
     final Turns turns = new Turns();
+    final Batching acquireBatching = new Batching();
+    final Batching releaseBatching = new Batching();
     final Keeper keeper;
     final Throttle throttle = new Throttle();
 

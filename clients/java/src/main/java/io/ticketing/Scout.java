@@ -76,7 +76,7 @@ final class Scout {
 
     /** Reports whether only the followed cluster may get an operation. */
     static boolean isExclusive(String operation) {
-        return operation.equals("acquire") || operation.equals("holders");
+        return Batch.single(operation).equals("acquire") || operation.equals("holders");
     }
 
     Identity followed() {

@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * The checked options of one call of a {@link LockRequest}.
@@ -32,6 +33,8 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration pac
     private static final Duration OVERHANG = Duration.ofSeconds(3);
     /** The holder learns of a loss when a twentieth of the lease is left, but not more than this. */
     private static final Duration MAX_MARGIN = Duration.ofSeconds(1);
+    /** The options that don't make a key a job. */
+    private static final Set<String> LOCK_OPTIONS = Set.of("slots", "shared", "note", "minimum", "stoppable");
 
     /** Returns terms with the usual pace, without a release at the maximum, and without a default outcome. */
     Terms(List<String> keys, JsonObject options, Duration lease, Duration minimum, Duration maximum,
@@ -45,6 +48,11 @@ record Terms(List<String> keys, JsonObject options, Duration lease, Duration pac
                 : Objects.requireNonNullElse(oncePer, Duration.ZERO);
         Duration share = Duration.ofSeconds(interval.toSeconds() / LEASES_IN_INTERVAL);
         return Deadline.min(Deadline.max(share, DEFAULT_LEASE), MAX_JOB_LEASE);
+    }
+
+    /** Reports whether the server records the runs. Their requests can't share a {@link Batch}. */
+    boolean isJob() {
+        return !LOCK_OPTIONS.containsAll(options.keySet());
     }
 
     /** Reports whether others can hold the keys at the same time. */

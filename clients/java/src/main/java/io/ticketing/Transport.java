@@ -134,15 +134,15 @@ final class Transport {
      * Sends a copy of a request that the server may keep for the time of a poll. The message of a failure names the
      * address. The diagnosis may be null.
      */
-    Answer send(Exchanges copies, Route route, String operation, JsonObject body, Diagnosis diagnosis, Duration poll,
+    Answer send(Exchanges copies, Route route, String operation, String json, Diagnosis diagnosis, Duration poll,
             Duration timeout) throws InterruptedException {
         if (route.isRefused()) {
             return copies.decision().orElse(Answer.refusal(route));
         }
-        Call call = prepare(route, operation, body.toString(), diagnosis);
+        Call call = prepare(route, operation, json, diagnosis);
         Answer answer = copies.add(call.exchange(), timeout);
         if (answer.flag(TAKEN_BACK)) {
-            takeBack(call.endpoint(), body, call.began().plus(timeout).left());
+            takeBack(call.endpoint(), json, call.began().plus(timeout).left());
         }
         return learn(call, answer, poll);
     }
@@ -236,18 +236,23 @@ final class Transport {
         String problem = "the server has the identity " + answer.identity() + ", but this client follows " + followed;
         Answer refusal = Answer.failure(Answer.Kind.FAILURE, Answer.OTHER_CLUSTER, problem, null);
         boolean hasClaim = operation.equals("acquire") && (answer.is(Answer.OK) || answer.is("waiting"));
-        return hasClaim ? refusal.withFlag(TAKEN_BACK) : refusal;
+        return hasClaim || operation.equals(Endpoint.ACQUIRE_BATCH) ? refusal.withFlag(TAKEN_BACK) : refusal;
     }
 
     /**
-     * Cancels a claim at a server that has ignored the followed identity. If this fails, the lease ends it. It waits
-     * for the answer, so that the next attempt doesn't find the key held by this one.
+     * Cancels the claims of a request at a server that has ignored the followed identity. If this fails, the leases
+     * end them. It waits for the answers, so that the next attempt doesn't find a key held by this one.
      */
-    private void takeBack(Endpoint endpoint, JsonObject acquire, Duration limit) throws InterruptedException {
-        JsonObject cancel = request(acquire.get("key").getAsString());
-        cancel.add("claim", acquire.get("claim"));
-        Duration timeout = Deadline.min(limit, TAKE_BACK_TIME);
-        Exchanges.once(endpoint.exchange("cancel", cancel.toString(), null, Identity.NONE), timeout);
+    private void takeBack(Endpoint endpoint, String json, Duration limit) throws InterruptedException {
+        Deadline end = Deadline.after(Deadline.min(limit, TAKE_BACK_TIME));
+        for (JsonObject acquire : Batch.entries(json)) {
+            JsonObject cancel = request(acquire.get("key").getAsString());
+            cancel.add("claim", acquire.get("claim"));
+            Exchanges.once(endpoint.exchange("cancel", cancel.toString(), null, Identity.NONE), end.left());
+            if (end.passed()) {
+                return;
+            }
+        }
     }
 
     @Override

@@ -57,6 +57,11 @@ final class Turns {
         return place;
     }
 
+    /** Reports whether no call is in the line of a key. */
+    synchronized boolean isUnused(String key) {
+        return !lines.containsKey(key);
+    }
+
     private synchronized void leave(Place place) {
         Line line = lines.get(place.key);
         boolean wasWaiting = line.waiting.remove(place);

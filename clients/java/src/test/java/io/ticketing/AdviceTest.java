@@ -30,8 +30,13 @@ class AdviceTest {
         proxy.stop();
     }
 
+    private void refuseBatches() {
+        locks.acquireBatching.note(Answer.foreign(400));
+    }
+
     @Test
     void waitThatIsTooShortForManyFreeKeysDoesNotBlameTheServer() {
+        refuseBatches();
         proxy.always.put("acquire", (exchange, status, body) -> {
             LockSupport.parkNanos(ofMillis(100).toNanos());
             Proxy.pass(exchange, status, body);
@@ -44,6 +49,7 @@ class AdviceTest {
 
     @Test
     void silentServerIsBlamedAlsoForALaterKey() {
+        refuseBatches();
         proxy.once.put("acquire", Proxy::pass);
         proxy.always.put("acquire", Proxy::stall);
         assertThat(Checks.fails("unknown", () -> locks.requestAll(key + 1, key + 2).tryHold(ofMillis(100))))

@@ -50,6 +50,26 @@ class BatchingTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            400 | {"code": "invalid"}       | 1
+            422 | {"code": "unsupported"}   | 1
+            413 | <html>                    | 1
+            200 | {"released": true}        | 1
+            500 | <html>                    | 2
+            429 | <html>                    | 0
+            503 | <html>                    | 0
+            401 | {"code": "unauthorized"}  | 0
+            200 | {"results": [{}]}         | 0
+            """)
+    void someFailuresTurnBatchesOfReleasesOff(int status, String body, int untilOff) {
+        Batching batching = new Batching();
+        for (int count = 1; count <= 3; count++) {
+            batching.note(Answer.parse(Endpoint.RELEASE_BATCH, status, body, time));
+            assertThat(batching.isOn()).isEqualTo(untilOff == 0 || count < untilOff);
+        }
+    }
+
     @Test
     void smallRequestsGrowFourfoldUntilALargerOneFails() {
         SmallRequests small = new SmallRequests();

@@ -109,6 +109,7 @@ class BurstTest {
 
     @Test
     void laterKeysOfACallDontQueueBehindOtherCalls() throws Exception {
+        locks.acquireBatching.note(Answer.foreign(400));
         fillThrottle();
         Future<?> call = Transport.THREADS.submit(() -> locks.requestAll(List.of("a", "b")).run(Lock::check));
         Server.await(() -> !locks.throttle.limitPoll(ofSeconds(1)).equals(ofSeconds(1)));

@@ -1,7 +1,6 @@
 package io.ticketing;
 
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,10 +29,7 @@ final class Node implements Endpoint {
     record Request(String operation, String json, Diagnosis diagnosis, Deadline sent, Callable<Answer> pass) {
         /** Returns the entries of a batch, or else the body. */
         List<JsonObject> entries() {
-            JsonObject body = JsonParser.parseString(json).getAsJsonObject();
-            return body.has("locks")
-                    ? body.getAsJsonArray("locks").asList().stream().map(JsonObject.class::cast).toList()
-                    : List.of(body);
+            return Batch.entries(json);
         }
 
         List<String> keys() {

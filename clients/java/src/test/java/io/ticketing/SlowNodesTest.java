@@ -5,7 +5,6 @@ import static java.time.Duration.ofHours;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonObject;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -160,7 +159,7 @@ class SlowNodesTest {
     private static Answer renew(Transport transport, Duration poll, Duration timeout) throws InterruptedException {
         try (Exchanges copies = new Exchanges()) {
             Route all = Route.to(transport.scout.addresses(), false);
-            return transport.send(copies, all, "renew", new JsonObject(), null, poll, timeout);
+            return transport.send(copies, all, "renew", "{}", null, poll, timeout);
         }
     }
 
