@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
@@ -32,7 +33,7 @@ final class Choice {
     /** Any thread may read it. */
     private volatile Identity followed = Identity.NONE;
     /** When the followed identity last served. */
-    private long followedSeen;
+    private final AtomicLong followedSeen = new AtomicLong();
     /** The only identity that has served since candidateSince, or null. */
     private Identity candidate;
     private long candidateSince;
@@ -70,7 +71,7 @@ final class Choice {
             born.put(address, now - age.toNanos());
         }
         if (identity.equals(followed)) {
-            followedSeen = now;
+            noteFollowedSeen(now);
         }
         if (!identity.equals(candidate)) {
             candidate = null;
@@ -80,6 +81,20 @@ final class Choice {
         } else if (identity.succeeds(followed)) {
             follow(identity, "the cluster was restored or recovered", now);
         }
+    }
+
+    /** Takes note that the followed identity serves. Any thread may call it. */
+    void noteFollowedSeen(long now) {
+        long seen = followedSeen.get();
+        while (now - seen > 0 && !followedSeen.compareAndSet(seen, now)) {
+            seen = followedSeen.get();
+        }
+    }
+
+    /** Reports whether only the followed identity serves, so that its further answers change nothing but that time. */
+    boolean isSteady() {
+        boolean isAlone = !serving.isEmpty() && own().size() == serving.size();
+        return isAlone && addresses.containsAll(serving.keySet()) && candidate == null && conflictSince == null;
     }
 
     /** Takes note that an address doesn't serve. */
@@ -101,7 +116,7 @@ final class Choice {
         Identity newest = serving.get(newest());
         if (followed.isNone()) {
             followed = rivals().isEmpty() ? newest : followed;
-            followedSeen = now;
+            followedSeen.set(now);
             return;
         }
         if (Set.copyOf(serving.values()).size() > 1 || newest.equals(followed)) {
@@ -169,7 +184,7 @@ final class Choice {
     private void follow(Identity identity, String reason, long now) {
         warnings.add("following the identity " + identity + " instead of " + followed + ": " + reason);
         followed = identity;
-        followedSeen = now;
+        followedSeen.set(now);
         candidate = null;
         announced = null;
         conflictSince = null;
@@ -191,7 +206,7 @@ final class Choice {
         boolean hasMajority = 2 * listed.stream().filter(serving::containsKey).count() > listed.size();
         boolean ageCounts = isOtherOrigin && hasMajority;
         long age = ageCounts ? born.values().stream().mapToLong(time -> now - time).max().orElse(0) : 0;
-        return Math.max(now - candidateSince, Math.min(age, now - followedSeen));
+        return Math.max(now - candidateSince, Math.min(age, now - followedSeen.get()));
     }
 
     private List<String> where(Predicate<Identity> test) {

@@ -20,6 +20,8 @@ final class Keeper {
     private Future<?> alarm = CompletableFuture.completedFuture(null);
     /** When the next check begins, or null if none is planned. The monitor guards its changes. */
     private volatile Deadline nextCheck;
+    /** When the check that is running was due, or null. */
+    private volatile Deadline runningCheck;
 
     Keeper(Transport transport) {
         renewer = new Renewer(transport, this::checkWithin);
@@ -45,6 +47,15 @@ final class Keeper {
         }
     }
 
+    /** Reports whether this process is late with a check or a renewal right now. It takes no monitor. */
+    boolean isLate() {
+        return isLate(nextCheck) || isLate(runningCheck) || renewer.isLate();
+    }
+
+    private static boolean isLate(Deadline due) {
+        return due != null && due.plus(Renewal.USUAL_DELAY).passed();
+    }
+
     private boolean isPlannedBy(Deadline due) {
         Deadline planned = nextCheck;
         return planned != null && !due.isBefore(planned);
@@ -63,8 +74,9 @@ final class Keeper {
     /** Returns false if there is nothing to watch. */
     private synchronized boolean beginCheck() {
         alarm.cancel(false);
-        nextCheck = null;
         boolean hasGrants = !grants.isEmpty();
+        runningCheck = hasGrants ? nextCheck : null;
+        nextCheck = null;
         stalls.expect(hasGrants ? System.currentTimeMillis() : Stalls.NEVER);
         return hasGrants;
     }
@@ -83,6 +95,7 @@ final class Keeper {
                 untilEvent = Deadline.min(untilEvent, watch(grant));
             }
         } finally { // all locks of the client depend on the next check
+            runningCheck = null;
             checkWithin(untilEvent);
         }
     }

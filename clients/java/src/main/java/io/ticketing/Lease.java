@@ -64,6 +64,11 @@ final class Lease {
         return end;
     }
 
+    /** Returns when the next renewal is due, or was. */
+    synchronized Deadline due() {
+        return due;
+    }
+
     /** Returns the time that the last confirmation gave, counted from its request. */
     synchronized Duration length() {
         return Deadline.min(Duration.ofNanos(serverEnd.nanos() - confirmed.nanos()), terms.lease());

@@ -46,13 +46,14 @@ public final class Locks {
     final Batching acquireBatching = new Batching();
     final Batching releaseBatching = new Batching();
     final Keeper keeper;
-    final Throttle throttle = new Throttle();
+    final Throttle throttle;
 
     private final Duration retryTime;
 
     private Locks(Transport transport, Builder settings) {
         this.transport = transport;
         keeper = new Keeper(transport);
+        throttle = new Throttle(keeper::isLate);
         retryTime = settings.retryTime;
         poll = settings.poll != null ? settings.poll : settings.defaultPoll();
         firstWarning = settings.firstWarning;

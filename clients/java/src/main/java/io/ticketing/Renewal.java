@@ -10,9 +10,12 @@ import java.util.function.Consumer;
 
 /**
  * One request of the {@link Renewer}, for one lock or for a batch. Its answer extends only its own locks, counted from
- * before it was sent. One thread runs it.
+ * before it was sent. One thread runs it, and others may ask about it.
  */
 final class Renewal implements AutoCloseable {
+    /** A healthy process sends a renewal within this time after it is due. */
+    static final Duration USUAL_DELAY = Duration.ofMillis(50);
+
     /** Small requests begin when a batch has had no answer for its shortest lease divided by this. */
     private static final int LEASE_PER_PATIENCE = 5;
 
@@ -25,11 +28,13 @@ final class Renewal implements AutoCloseable {
 
     private final Transport transport;
     private final Deadline began = Deadline.now();
+    /** When the request should have been sent. */
+    private final Deadline due;
     private volatile List<Grant> grants;
     /** Null for a single renewal. */
     private Batch batch;
     /** Null until the request has an address. */
-    private Transport.Call call;
+    private volatile Transport.Call call;
 
     /** What an answer says about requests of this size. */
     enum Result {
@@ -49,10 +54,13 @@ final class Renewal implements AutoCloseable {
         this.silence = silence;
         this.isSmall = isSmall;
         boolean hasFailed = false;
+        Deadline earliest = began;
         for (Grant grant : grants) {
             hasFailed |= grant.lease.hasFailed();
+            earliest = Deadline.earlier(earliest, grant.lease.due());
         }
         isFirstAttempt = !hasFailed;
+        due = isFirstAttempt && !isSmall ? earliest : began;
     }
 
     /** Returns the grants of this request. {@link #send} leaves out those that have ended or don't fit. */
@@ -67,6 +75,17 @@ final class Renewal implements AutoCloseable {
 
     boolean isBatch() {
         return grants.size() > 1;
+    }
+
+    /**
+     * Reports whether this process is late with the request. The answer to a late one is likely to be read late too, so
+     * that lasts as long again after the write, up to a second. A slow server alone never makes a request late.
+     */
+    boolean isLate() {
+        Transport.Call prepared = call;
+        Duration sinceWrite = prepared == null ? Duration.ZERO : prepared.exchange().sinceWrite().orElse(Duration.ZERO);
+        Duration delay = due.elapsed().minus(sinceWrite).minus(USUAL_DELAY);
+        return sinceWrite.compareTo(Deadline.min(delay, Attempts.FIRST_SILENCE)) < 0;
     }
 
     /** Reports whether this request repeats a part of an earlier one, whose answer can still matter. */

@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
@@ -30,6 +32,8 @@ final class Renewer {
     private final Transport transport;
     private final Consumer<Duration> checkWithin;
     private final Backlog backlog = new Backlog(this::skip);
+    /** The requests that have neither ended nor timed out. It can be read without the monitor. */
+    private final Set<Renewal> underWay = ConcurrentHashMap.newKeySet();
     private final List<Renewal> overdue = new ArrayList<>();
     /** Null while no batch is failing. */
     private SmallRequests small;
@@ -91,6 +95,16 @@ final class Renewer {
         }
     }
 
+    /** See {@link Renewal#isLate}. */
+    boolean isLate() {
+        for (Renewal renewal : underWay) {
+            if (renewal.isLate()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Lets other requests have the renewals' connections, because the client holds no lock any more. */
     void rest() {
         if (hasConnections) {
@@ -136,9 +150,11 @@ final class Renewer {
         if (!renewal.isSmall && renewal.isBatch()) {
             checkWithin.accept(renewal.planSmallRequests());
         }
+        underWay.add(renewal);
         try {
             Transport.THREADS.execute(() -> run(renewal));
         } catch (OutOfMemoryError e) { // the system has no thread, so the keeper's next check tries again
+            underWay.remove(renewal);
             renewal.grants().forEach(backlogOf(renewal)::add);
             return false;
         }
@@ -216,6 +232,7 @@ final class Renewer {
     }
 
     private synchronized void finish(Renewal renewal, Answer answer) {
+        underWay.remove(renewal);
         if (answer.isDecision()) {
             silence = Attempts.FIRST_SILENCE;
         }

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 
 /**
  * Asks the addresses for their identities, and lets all threads of a client share one {@link Choice}. Its monitor
- * guards all changes, and is never held during a request. Plain lookups don't take it, because in a burst with little
- * CPU time, a renewal can wait seconds for a busy monitor.
+ * guards all changes, and is never held during a request. While all is well, requests don't take it, because in a
+ * burst with little CPU time, a renewal can wait seconds for a busy monitor.
  */
 final class Scout {
     /** The bounds of the time for which a round goes on after its first serving answer. */
@@ -50,6 +50,12 @@ final class Scout {
     private long lastRefresh;
     /** The time for an outage's probe of a single URL, where only a new connection gets around a frozen node. */
     private Duration balancerTime = Attempts.FIRST_SILENCE;
+    /** Null unless only the followed identity serves. Each change of the choice clears it first. */
+    private volatile Steady steady;
+
+    /** The route of all operations for a list of endpoints. */
+    private record Steady(List<Endpoint> listed, Identity followed, Route route) {
+    }
 
     /** One GET /v1/ready. No caller owns it, so an interrupt ends only the wait for it. */
     private static final class Probe {
@@ -84,7 +90,13 @@ final class Scout {
     }
 
     /** Returns where a request may go. If the addresses must be asked first, that takes at most the limit. */
-    synchronized Route route(String operation, Duration limit) throws InterruptedException {
+    Route route(String operation, Duration limit) throws InterruptedException {
+        Steady known = steady;
+        boolean isCurrent = known != null && known.listed().equals(source.get());
+        return isCurrent ? known.route() : findRoute(operation, limit);
+    }
+
+    private synchronized Route findRoute(String operation, Duration limit) throws InterruptedException {
         update();
         boolean isDue = needsRound && isExclusive(operation);
         if (!isDue) {
@@ -100,7 +112,20 @@ final class Scout {
     }
 
     /** Takes note of the identity of an answer, and reports whether the answer counts. */
-    synchronized boolean admits(String operation, String address, Answer answer, Route route) {
+    boolean admits(String operation, String address, Answer answer, Route route) {
+        Steady known = steady;
+        if (known != null && known.followed().equals(answer.identity())) {
+            // The time is noted first, so a change that begins after the check below can't switch clusters too early.
+            choice.noteFollowedSeen(clock.getAsLong());
+            if (steady == known && known.route().addresses().contains(address)) {
+                return true;
+            }
+        }
+        return examine(operation, address, answer, route);
+    }
+
+    private synchronized boolean examine(String operation, String address, Answer answer, Route route) {
+        steady = null;
         Identity identity = answer.identity();
         if (!identity.equals(choice.followed())) {
             needsRound = isList;
@@ -109,6 +134,7 @@ final class Scout {
         choice.see(address, identity, isList ? Duration.ZERO : answer.age(), clock.getAsLong());
         settle();
         if (identity.equals(choice.followed())) {
+            steady = !needsRound && choice.isSteady() ? new Steady(listed, identity, choice.forHolder()) : null;
             return true;
         }
         if (isExclusive(operation)) {
@@ -126,6 +152,7 @@ final class Scout {
 
     /** Takes note that a request to an address has failed. */
     synchronized void lose(String address) {
+        steady = null;
         choice.forget(address);
         needsRound = isList;
     }
@@ -164,6 +191,7 @@ final class Scout {
     private synchronized void update() {
         List<Endpoint> current = source.get();
         if (!current.equals(listed)) {
+            steady = null;
             current.forEach(endpoint -> endpoints.put(endpoint.toString(), endpoint));
             addresses = current.stream().map(Endpoint::toString).toList();
             listed = current; // last, because other threads read these without the monitor
@@ -210,6 +238,7 @@ final class Scout {
 
     /** A silent address doesn't count. One that is known to be slow counts until its probe fails. */
     private void endRound(List<Probe> round) {
+        steady = null;
         for (Probe probe : round) {
             probe.isLate = !probe.isDone;
             if (probe.isLate && !slow.contains(probe.address)) {
@@ -263,6 +292,7 @@ final class Scout {
     }
 
     private synchronized void finish(Probe probe, Answer answer) {
+        steady = null;
         slow.remove(probe.address);
         if (answer.is(Answer.OK)) {
             choice.see(probe.address, answer.identity(), answer.age(), clock.getAsLong());

@@ -3,17 +3,33 @@ package io.ticketing;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Limits a client's acquires that the server has neither decided nor queued. Without it, a burst would use up
  * the CPU time and the connections that renewals and releases need. Those never pass through here.
+ *
+ * <p>Running threads get equal shares of the CPU time, so in a small container even this many can delay a renewal by
+ * seconds. A burst therefore gives way while a renewal is late inside this process.
  */
 final class Throttle {
     static final int MAX_UNANSWERED = 128;
+    /** This many acquires never give way. */
+    static final int HARMLESS = 4;
 
     private static final Duration CROWDED_POLL = Duration.ofMillis(10);
+    /** How long an acquire gives way at most. It also keeps half of its time, so that giving way never fails it. */
+    private static final Duration LONGEST_YIELD = Duration.ofSeconds(3);
+    private static final Duration YIELD_CHECK = Duration.ofMillis(10);
 
     private final Semaphore permits = new Semaphore(MAX_UNANSWERED, true);
+    /** Lets only one of the callers that give way watch the renewals. */
+    private final Semaphore watch = new Semaphore(1, true);
+    private final BooleanSupplier isRenewalLate;
+
+    Throttle(BooleanSupplier isRenewalLate) {
+        this.isRenewalLate = isRenewalLate;
+    }
 
     /**
      * Waits for up to a time, and reports whether the caller may send. If so, it must call {@link #leave}. A caller
@@ -21,6 +37,20 @@ final class Throttle {
      */
     boolean enter(Duration time) throws InterruptedException {
         Deadline end = Deadline.after(time);
+        boolean hasPermit = takePermit(end);
+        if (!hasPermit) {
+            return false;
+        }
+        try {
+            giveWay(end);
+        } catch (InterruptedException e) {
+            leave();
+            throw e;
+        }
+        return true;
+    }
+
+    private boolean takePermit(Deadline end) throws InterruptedException {
         boolean hasRoom = permits.tryAcquire(0, TimeUnit.NANOSECONDS); // without a timeout, it would jump the queue
         if (hasRoom) {
             return true;
@@ -31,6 +61,25 @@ final class Throttle {
             return false;
         }
         return hasTurn;
+    }
+
+    private void giveWay(Deadline callEnd) throws InterruptedException {
+        boolean isBurst = MAX_UNANSWERED - permits.availablePermits() > HARMLESS;
+        if (!isBurst || !isRenewalLate.getAsBoolean()) {
+            return;
+        }
+        Deadline end = Deadline.after(Deadline.min(callEnd.left().dividedBy(2), LONGEST_YIELD));
+        boolean hasWatch = watch.tryAcquire(end.left().toNanos(), TimeUnit.NANOSECONDS);
+        if (!hasWatch) {
+            return;
+        }
+        try {
+            while (isRenewalLate.getAsBoolean() && !end.passed()) {
+                TimeUnit.NANOSECONDS.sleep(YIELD_CHECK.toNanos());
+            }
+        } finally {
+            watch.release();
+        }
     }
 
     void leave() {

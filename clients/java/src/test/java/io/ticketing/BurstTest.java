@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -93,6 +94,20 @@ class BurstTest {
             lock.check();
         }
         assertThat(server.isHeld("k")).isFalse();
+    }
+
+    @Test
+    void onlyABurstGivesWayToALateRenewalAndNoCallFailsForIt() throws Exception {
+        var checks = new AtomicInteger();
+        Throttle throttle = new Throttle(() -> checks.incrementAndGet() > 0);
+        for (int i = 0; i < Throttle.HARMLESS; i++) {
+            assertThat(throttle.enter(Server.TIMEOUT)).isTrue();
+        }
+        assertThat(checks).hasValue(0);
+
+        Deadline began = Deadline.now();
+        assertThat(throttle.enter(ofMillis(200))).isTrue();
+        assertThat(began.elapsed()).isGreaterThanOrEqualTo(ofMillis(50));
     }
 
     @Test

@@ -300,6 +300,28 @@ class RenewalsTest {
     }
 
     @Test
+    void lateTimerHoldsABurstBackButASlowServerDoesNot() throws Throwable {
+        node.onRenewal(Node::freeze);
+        hold(1);
+        locks.transport.noteLateness(Server.TIMEOUT);
+        whileTimerStandsStill(() -> {
+            held.get(0).extend(ofHours(1));
+            Server.await(locks.keeper::isLate);
+        });
+        Server.await(() -> !node.got("renew").isEmpty() && !locks.keeper.isLate());
+    }
+
+    @Test
+    void renewalsDontWaitForTheScoutWhileAllIsWell() throws Throwable {
+        hold(2);
+        locks.transport.noteLateness(Server.TIMEOUT);
+        assertAllAreRenewed();
+        synchronized (locks.transport.scout) {
+            assertAllAreRenewed();
+        }
+    }
+
+    @Test
     void lossIsSignalledWhileTheRenewalHangs() throws Exception {
         node.onRenewal(Node::freeze);
         var lost = new CountDownLatch(1);
