@@ -30,14 +30,15 @@ class Collector:
             batch.send()
 
 
-_turns: PerProcess[dict[Hashable, Collector]] = PerProcess(dict)
+_turns: PerProcess[dict[Hashable, Collector | None]] = PerProcess(dict)
 
 
 def collector_of_turn(transport: Transport, op: str, name: str, loop: asyncio.AbstractEventLoop) -> Collector | None:
     """Return None for the first request in this turn of the running loop, which is sent at once."""
     turns, turn = _turns.get(), (transport, op, name, loop)
-    collector = turns.get(turn)
-    if not collector:
+    if turn not in turns:
         loop.call_soon(turns.pop, turn, None)
+        turns[turn] = None
+    elif not turns[turn]:
         turns[turn] = Collector(transport, op, name, is_shared=True)
-    return collector
+    return turns[turn]
