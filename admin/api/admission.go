@@ -46,7 +46,9 @@ func (a *lockRoutes) admission(w http.ResponseWriter, _ *http.Request) error {
 	answer.JSON(w, admissionForm{
 		Gates: a.limitForms(&st),
 		Lanes: map[string]apitypes.Lane{
-			"acquires": {Use: st.Acquires, Limit: st.Limits.Acquires}, "releases": {Use: st.Releases, Limit: st.Limits.Releases},
+			"acquires": {Use: st.Acquires, Limit: st.Limits.Acquires},
+			"releases": {Use: st.Releases, Limit: st.Limits.Releases},
+			"renewals": {Use: st.Renewals, Limit: st.Limits.Renewals},
 		},
 		Limits: map[string]int{
 			"waiters_per_key": st.Limits.WaitersPerKey, "waiters": st.Limits.Waiters, "keys": st.Limits.Keys,

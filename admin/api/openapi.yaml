@@ -6726,7 +6726,7 @@ components:
           items: {$ref: "#/components/schemas/Limit"}
         in_flight:
           type: object
-          description: "requests in flight by type: acquires, releases"
+          description: "requests in flight by type: acquires, releases, renewals"
           additionalProperties: {$ref: "#/components/schemas/InFlight"}
         capacity:
           type: object
