@@ -81,7 +81,7 @@ func (s *Service) seal() {
 }
 
 // sealClientRequests divides the rest of the entry among renewals, releases and grants, so that none of them can
-// starve another. What one kind doesn't need goes to the others.
+// starve another. What one kind doesn't need goes to the others, but releases never get the share of the grants.
 func (s *Service) sealClientRequests() {
 	room := s.flight.room()
 	share := room / shareDivisor
