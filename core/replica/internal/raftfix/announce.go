@@ -9,7 +9,8 @@ import "github.com/hashicorp/raft"
 // this node leads in the entry's term, has committed the entry, and knows that the member has it.
 // If the request fails, raft tells the member later.
 func (r *Raft) AnnounceCommit(id raft.ServerID, a raft.ServerAddress, index, term uint64) {
-	if !r.transfer.has(id, index, term) || r.CommitIndex() < index { // only the leader of a term has acknowledgments in it
+	hasEntry := r.transfer.has(id, index, term) // only the leader of a term has acknowledgments in it
+	if !hasEntry || r.CommitIndex() < index {
 		return
 	}
 	request := &raft.AppendEntriesRequest{

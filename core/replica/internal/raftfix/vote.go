@@ -118,7 +118,7 @@ func (s *voteStore) expectedCandidate(term uint64) []byte {
 	if term <= s.r.CurrentTerm() {
 		return nil
 	}
-	if s.r.State() == raft.Candidate { // for any other term than that of its own election, raft becomes a follower first
+	if s.r.State() == raft.Candidate { // except in its own election, raft becomes a follower before a new term
 		return s.r.header.Addr
 	}
 	own := position{s.r.LastIndex(), s.r.LastTerm()}
