@@ -20,6 +20,8 @@ final class Lease {
     /** The holder stops a little before the server does. */
     private Deadline end;
     private Deadline due;
+    /** When the holder last asked for a renewal, or null. Only a request that is sent later satisfies that. */
+    private Deadline requested;
     /** The usual time from one renewal to the next. */
     private Duration interval;
     private boolean isStale;
@@ -138,7 +140,8 @@ final class Lease {
     }
 
     synchronized void renewNow() {
-        due = Deadline.earlier(due, Deadline.now());
+        requested = Deadline.now();
+        due = Deadline.earlier(due, requested);
     }
 
     /** Begins a renewal if it is a retry or is due within a share of the usual interval, and reports whether it did. */
@@ -203,6 +206,9 @@ final class Lease {
         long whole = Math.max(Math.min(end.nanos() - confirmed.nanos(), terms.lease().toNanos()), 0);
         interval = Duration.ofNanos(Math.min(whole, terms.pace().toNanos()) / 3);
         due = end.plus(interval.minusNanos(whole));
+        if (requested != null && confirmed.isBefore(requested)) {
+            due = Deadline.earlier(due, requested);
+        }
         isStale = false;
         retry = null;
         unansweredSince = null;

@@ -59,6 +59,16 @@ class LeaseTest {
     }
 
     @Test
+    void answerToAnEarlierRequestDoesNotReplaceARequestedRenewal() {
+        Lease extended = new Lease(TERMS, confirmation(-2));
+        extended.renewNow();
+        extended.count(confirmation(-1), at(-1));
+        assertThat(extended.untilRenewal()).isZero();
+        extended.count(confirmation(100), at(100));
+        assertThat(extended.untilRenewal()).isPositive();
+    }
+
+    @Test
     void endedLeaseStaysEnded() {
         Lease expired = new Lease(TERMS, confirmation(-240));
         fail(1, 410, "not_current");
