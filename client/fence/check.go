@@ -41,6 +41,8 @@ type check struct {
 	tx      transaction
 	tickets []Ticket // one for each key, in the order of the keys
 	once    bool     // an equal token is already applied
+
+	uninspected bool // in PostgreSQL, the next store must look for a late check
 }
 
 // protect checks the application's transaction. After an error, it makes sure that none of its writes can commit.
@@ -88,27 +90,11 @@ func (c *check) join(ctx context.Context, tickets []Ticket) error {
 	if err != nil {
 		return err
 	}
-	first := tickets[0]
-	late, err := c.dialect.inspect(ctx, c.tx)
-	if err != nil {
-		return failed("check transaction", first, err)
-	}
-	if late != "" {
-		return lateError(first, late)
-	}
-
-	if err := c.raiseAll(ctx, tickets); err != nil {
+	c.tickets = tickets
+	if err := c.dialect.inspect(c, ctx); err != nil {
 		return err
 	}
-
-	late, err = c.findSavepoint(ctx) // only a write shows a savepoint
-	if err != nil {
-		return failed("check transaction", first, err)
-	}
-	if late != "" {
-		return lateError(first, late)
-	}
-	return nil
+	return c.raiseAll(ctx)
 }
 
 // sortTickets returns one ticket for each key. The order of the keys prevents a deadlock of two transactions.
@@ -128,22 +114,22 @@ func (f *Fence) sortTickets(tickets []Ticket) ([]Ticket, error) {
 }
 
 // raiseAll stores the tokens. A stale one wins over an applied one, and both over a lost lock.
-func (c *check) raiseAll(ctx context.Context, tickets []Ticket) error {
-	c.tickets = tickets
+func (c *check) raiseAll(ctx context.Context) error {
 	var applied, lost error
-	for _, ticket := range tickets {
-		raise := c.raise
-		lost = cmp.Or(lost, findLost(tickets))
+	for rest := c.tickets; len(rest) > 0; {
+		store := c.dialect.store
+		lost = cmp.Or(lost, findLost(c.tickets))
 		if lost != nil {
-			raise = c.compare
+			store = (*check).compare
 		}
-		err := raise(ctx, ticket)
+		done, err := store(c, ctx, rest)
 		if err != nil && !errors.Is(err, ErrApplied) {
 			return err
 		}
 		applied = cmp.Or(applied, err)
+		rest = rest[done:]
 	}
-	return cmp.Or(applied, lost, findLost(tickets)) // the statements may have waited for longer than a lock has lasted
+	return cmp.Or(applied, lost, findLost(c.tickets)) // the statements may have waited for longer than a lock has lasted
 }
 
 func findLost(tickets []Ticket) error {
@@ -153,17 +139,11 @@ func findLost(tickets []Ticket) error {
 	return nil
 }
 
-// raise stores the token if the database accepts it, and locks the key's row until the transaction ends.
-func (c *check) raise(ctx context.Context, ticket Ticket) error {
-	stored, accepted, err := c.dialect.store(c, ctx, ticket)
-	if errors.Is(err, client.ErrLost) {
-		return err
-	}
+// explainRejection returns the error for a token that the database has not accepted.
+func (c *check) explainRejection(ctx context.Context, ticket Ticket) error {
+	stored, err := c.readStored(ctx, ticket)
 	if err != nil {
 		return failed("check token", ticket, err)
-	}
-	if accepted {
-		return nil
 	}
 	return rejection(ticket, stored)
 }
@@ -181,18 +161,19 @@ func (c *check) readStored(ctx context.Context, ticket Ticket) (uint64, error) {
 	return strconv.ParseUint(text, 10, 64)
 }
 
-// compare replaces raise once a lock is lost. It finds a stale or applied token, but waits for no other holder.
-func (c *check) compare(ctx context.Context, ticket Ticket) error {
+// compare replaces the store once a lock is lost. It finds a stale or applied token, but waits for no other holder.
+func (c *check) compare(ctx context.Context, tickets []Ticket) (done int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lostReadTimeout)
 	defer cancel()
+	ticket := tickets[0]
 	stored, err := c.readStored(ctx, ticket)
 	if err != nil {
-		return failed("the lock has ended, and the stored token is unknown", ticket, err)
+		return 0, failed("the lock has ended, and the stored token is unknown", ticket, err)
 	}
 	if isRejected := stored > ticket.Token() || stored == ticket.Token() && c.once; isRejected {
-		return rejection(ticket, stored)
+		return 1, rejection(ticket, stored)
 	}
-	return nil
+	return 1, nil
 }
 
 // isLost reports whether the library knows that the lock has ended.

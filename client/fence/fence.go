@@ -136,8 +136,8 @@ func (f *Fence) run(ctx context.Context, ticket Ticket, once bool, work func(tx 
 	defer tx.Rollback() // also after a panic; does nothing after the commit
 	// Check the token before any read. Otherwise the transaction might not see what earlier
 	// holders committed.
-	c := &check{Fence: f, tx: sqlTransaction{tx}, once: once}
-	if err := c.raiseAll(ctx, []Ticket{ticket}); err != nil {
+	c := &check{Fence: f, tx: sqlTransaction{tx}, tickets: []Ticket{ticket}, once: once}
+	if err := c.raiseAll(ctx); err != nil {
 		return err
 	}
 	if err := work(tx); err != nil {

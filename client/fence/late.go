@@ -2,7 +2,6 @@ package fence
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 )
@@ -19,44 +18,26 @@ const (
 	lateAdvice = "check first in the outermost transaction, with all tickets in one call of Protect or ProtectOnce"
 )
 
-func unknownLateness(err error) lateness {
-	return lateness("the database doesn't say whether the transaction has already used a table: " + err.Error())
+func unknownLateness(reason string) lateness {
+	return lateness("the database doesn't say whether the transaction has already used a table: " + reason)
 }
 
 func lateError(ticket Ticket, late lateness) error {
 	return fmt.Errorf("fence: %w: key %q: %s; %s", ErrLate, ticket.Key(), late, lateAdvice)
 }
 
-// inspectPostgreSQL asks inside a savepoint. PostgreSQL rejects that outside a transaction, and it keeps a
-// failed question from failing the transaction.
-func inspectPostgreSQL(ctx context.Context, tx transaction) (late lateness, err error) {
-	if _, err := tx.exec(ctx, postgreSQLSavepoint); err != nil {
-		state, hasState := errors.AsType[sqlStateError](err)
-		if hasState && state.SQLState() == "25P01" || isClosedInPgx(err) {
-			return "", fmt.Errorf("%w: %w", ErrNoTransaction, err)
+// inspectWith returns a dialect's inspect for a database that needs statements of its own for that.
+func inspectWith(ask func(context.Context, transaction) (lateness, error)) func(*check, context.Context) error {
+	return func(c *check, ctx context.Context) error {
+		late, err := ask(ctx, c.tx)
+		if err != nil {
+			return failed("check transaction", c.tickets[0], err)
 		}
-		return "", err
-	}
-
-	var tables int64
-	if err := tx.queryRow(ctx, postgreSQLUsedTables).Scan(&tables); err != nil {
-		if _, undoErr := tx.exec(ctx, postgreSQLUndo); undoErr != nil {
-			return "", err
+		if late != "" {
+			return lateError(c.tickets[0], late)
 		}
-		late = unknownLateness(err)
+		return nil
 	}
-	if tables > 0 {
-		late = usedTable
-	}
-
-	_, err = tx.exec(ctx, postgreSQLRelease)
-	return late, err
-}
-
-// sqlStateError is an error of the drivers for PostgreSQL.
-type sqlStateError interface {
-	error
-	SQLState() string
 }
 
 // inspectMySQL sets a savepoint. MySQL forgets it outside a transaction, and counts it only after the use of a table.
@@ -76,9 +57,9 @@ func inspectMySQL(ctx context.Context, tx transaction) (lateness, error) {
 
 	switch {
 	case beforeErr != nil:
-		return unknownLateness(beforeErr), nil
+		return unknownLateness(beforeErr.Error()), nil
 	case afterErr != nil:
-		return unknownLateness(afterErr), nil
+		return unknownLateness(afterErr.Error()), nil
 	case after != before:
 		return usedTable, nil
 	}
@@ -96,16 +77,4 @@ func inspectSQLite(ctx context.Context, tx transaction) (lateness, error) {
 		return "", nil
 	}
 	return "", err
-}
-
-// findSavepoint reports whether the token was stored inside a savepoint, if the database can tell.
-func (c *check) findSavepoint(ctx context.Context) (lateness, error) {
-	if c.dialect.inSavepoint == "" {
-		return "", nil
-	}
-	var savepoints int64
-	if err := c.tx.queryRow(ctx, c.dialect.inSavepoint).Scan(&savepoints); err != nil || savepoints <= 0 {
-		return "", err
-	}
-	return inSavepoint, nil
 }

@@ -49,6 +49,9 @@ func readStatements(t *testing.T) (all []statement) {
 			}
 			s := statement{database, parts[1], strings.Split(strings.TrimSpace(parts[2]), "\n-- "), parts[3]}
 			s.text = body.ReplaceAllStringFunc(s.text, plainString)
+			for _, earlier := range all {
+				s.text = strings.ReplaceAll(s.text, "<"+earlier.name+">", earlier.text)
+			}
 			if strings.ContainsAny(s.text, "%?$\\\"`") {
 				t.Fatalf("%s: %s has a character that is special in a driver or a string", file, s.name)
 			}

@@ -11,16 +11,22 @@ ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
 WHERE ticketing_fences.token < excluded.token;
 
 -- prepare_store: Passes the arguments of try_store, all as text, in settings that end with the transaction.
--- once is true or false. frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
+-- keys and tokens are arrays in PostgreSQL's syntax, which may be empty. once is true or false.
+-- frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
 -- Unless it is 0, the transaction's first key marks the session, because an uncommitted row hides its token.
 -- The mark is three shared advisory locks: the key's hash, and the halves of the token. Releases rely on that form.
+-- idle_ms limits the idle time of this transaction, unless it is 0.
+-- inspect is tables to look for an earlier use of a table, all to look for a savepoint too, or none.
 -- The first slice is short, so that prepare_retry can end a frozen predecessor before a timeout ends the check.
 -- It fails until store_outcome has reported the end of the previous store. Two checks that overlap in one
 -- transaction would otherwise share these settings, and one would take the other's outcome for its own.
-SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
-  set_config('ticketing.token', token, true) AS token,
+SELECT set_config('ticketing.keys', keys, true) AS keys,
+  set_config('ticketing.tokens', tokens, true) AS tokens,
+  set_config('ticketing.first', '1', true) AS first_place,
+  set_config('ticketing.last', cardinality(keys::text[])::text, true) AS last_place,
   set_config('ticketing.once', once, true) AS once,
   set_config('ticketing.frozen_ms', frozen_ms, true) AS frozen_ms,
+  set_config('ticketing.inspect', inspect, true) AS inspect,
   set_config('ticketing.since', extract(epoch FROM clock_timestamp())::text, true) AS since,
   set_config('ticketing.lock_timeout', current_setting('lock_timeout'), true) AS lock_timeout,
   set_config('ticketing.slice_ms', least(
@@ -30,38 +36,112 @@ SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
   )::integer::text, true) AS slice_ms,
   set_config('ticketing.storing', 'true', true) AS storing,
   set_config('ticketing.outcome', 'new', true) AS outcome,
+  set_config('ticketing.accepted', '0', true) AS accepted,
   set_config('ticketing.blocker', '', true) AS blocker,
   set_config('ticketing.obstacle', '', true) AS obstacle,
   set_config('ticketing.warning', '', true) AS warning,
-  CASE WHEN frozen_ms <> '0' AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
+  CASE WHEN idle_ms <> '0' THEN set_config('idle_in_transaction_session_timeout', idle_ms, true) END AS idle_ms,
+  CASE WHEN frozen_ms <> '0' AND token > 0
+    AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
     set_config('ticketing.marked', (
       pg_try_advisory_xact_lock_shared(1953195520, hashtext(lock_key)) AND
-      pg_try_advisory_xact_lock_shared(1953195521, div(token::numeric, 4294967296)::bigint::bit(32)::integer) AND
-      pg_try_advisory_xact_lock_shared(1953195522, mod(token::numeric, 4294967296)::bigint::bit(32)::integer)
+      pg_try_advisory_xact_lock_shared(1953195521, div(token, 4294967296)::bigint::bit(32)::integer) AND
+      pg_try_advisory_xact_lock_shared(1953195522, mod(token, 4294967296)::bigint::bit(32)::integer)
     )::text, true)
   END AS marked
-FROM (SELECT {key}::text, {token}::text, {once}::text, {frozen_ms}::text) AS given (lock_key, token, once, frozen_ms)
+FROM (
+  SELECT {keys}::text, {tokens}::text, {once}::text, {frozen_ms}::text, {idle_ms}::text, {inspect}::text
+) AS given (keys, tokens, once, frozen_ms, idle_ms, inspect),
+  LATERAL (SELECT (keys::text[])[1], (tokens::numeric[])[1]) AS head (lock_key, token)
 WHERE CASE WHEN current_setting('ticketing.storing', true) = 'true' THEN
-  CAST((SELECT text 'another check of this transaction has not ended: pass all locks to one check') AS boolean)
+  CAST((SELECT text 'a check of this transaction has not ended: await the check, and pass all locks') AS boolean)
 ELSE true END;
 
--- try_store: Compares and stores the token like once, but waits for the key's row only for one slice of time.
--- The server compiles it for each check, so keep it short. An assignment is cheaper than PERFORM.
+-- try_store: Inspects the transaction. It then compares and stores each token like once, until one isn't accepted.
+-- It waits for a key's row only for one slice of time. If it is run again after that, it tries only that key.
+-- The server compiles each expression for each check, so keep them few. An assignment is cheaper than PERFORM.
 DO $$
+#variable_conflict use_column
 DECLARE
+  commit_guard refcursor;
+  keys text[];
+  tokens numeric[];
+  -- It stands in for the column of that name if the table is a view.
+  xmin xid;
+  is_exact boolean;
+  may_be_nested boolean;
   ignored text;
 BEGIN
-  ignored := set_config('lock_timeout', current_setting('ticketing.slice_ms'), true);
-  INSERT INTO ticketing_fences (lock_key, token)
-  VALUES (current_setting('ticketing.key'), current_setting('ticketing.token')::numeric)
-  ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-  WHERE ticketing_fences.token < excluded.token
-    OR ticketing_fences.token = excluded.token AND current_setting('ticketing.once') = 'false';
-  ignored := set_config('ticketing.outcome', CASE WHEN FOUND THEN 'accepted' ELSE 'rejected' END, true);
-  ignored := set_config('lock_timeout', current_setting('ticketing.lock_timeout'), true);
-EXCEPTION WHEN lock_not_available THEN
-  -- The rollback of the block has restored lock_timeout.
-  ignored := set_config('ticketing.outcome', 'waiting', true);
+  IF current_setting('ticketing.storing', true) IS DISTINCT FROM 'true' THEN
+    -- Either the cursor of forbid_commit has the arguments, or they have ended with their transaction.
+    commit_guard := 'ticketing_check';
+    BEGIN
+      MOVE commit_guard;
+    EXCEPTION WHEN invalid_cursor_name THEN
+      RETURN;
+    END;
+  END IF;
+  IF current_setting('ticketing.inspect') <> 'none' AND current_setting('ticketing.outcome') = 'new' THEN
+    BEGIN
+      -- The use of a table leaves a lock until the transaction ends. Smaller numbers belong to the system's catalogs.
+      -- An SIReadLock doesn't count, because it can be left from an earlier serializable transaction.
+      PERFORM set_config('ticketing.outcome', 'used_table', true) FROM pg_locks
+      WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384 AND mode <> 'SIReadLock';
+      IF FOUND THEN
+        RETURN;
+      END IF;
+    EXCEPTION WHEN OTHERS THEN
+      ignored := set_config('ticketing.outcome', 'uninspected', true);
+      ignored := set_config('ticketing.warning', SQLERRM, true);
+      RETURN;
+    END;
+  END IF;
+  keys := current_setting('ticketing.keys');
+  tokens := current_setting('ticketing.tokens');
+  FOR place IN current_setting('ticketing.first') .. current_setting('ticketing.last') LOOP
+    BEGIN
+      ignored := set_config('lock_timeout', current_setting('ticketing.slice_ms'), true);
+      INSERT INTO ticketing_fences (lock_key, token) VALUES (keys[place], tokens[place])
+      ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+      WHERE ticketing_fences.token < excluded.token
+        OR ticketing_fences.token = excluded.token AND current_setting('ticketing.once') = 'false'
+      -- The write gives an ID to the transaction, to each open savepoint, and to this block, in that order.
+      -- So there is no savepoint if the row's ID directly follows the transaction's.
+      -- A partitioned table has no file, and can't return xmin. A later SELECT of the row would make transactions of
+      -- other keys fail at SERIALIZABLE.
+      RETURNING set_config('ticketing.accepted', place::text, true), token::text = tokens[place]::text, CASE
+        WHEN current_setting('ticketing.inspect') <> 'all' OR NOT may_be_nested THEN false
+        WHEN pg_relation_filenode('ticketing_fences') IS NULL THEN true
+        ELSE age(xmin) <> -1
+      END INTO ignored, is_exact, may_be_nested;
+      ignored := set_config('lock_timeout', current_setting('ticketing.lock_timeout'), true);
+    EXCEPTION WHEN lock_not_available THEN
+      -- The rollback of the block has restored lock_timeout.
+      ignored := set_config('ticketing.outcome', 'waiting', true);
+      ignored := set_config('ticketing.key', keys[place], true);
+      ignored := set_config('ticketing.token', tokens[place]::text, true);
+      ignored := set_config('ticketing.first', place::text, true);
+      ignored := set_config('ticketing.last', place::text, true);
+      RETURN;
+    END;
+    CONTINUE WHEN is_exact;
+    IF NOT is_exact THEN
+      RAISE datatype_mismatch USING MESSAGE = 'the table ticketing_fences has altered a token: use numeric(20)';
+    END IF;
+    ignored := set_config('ticketing.outcome', 'rejected', true);
+    RETURN;
+  END LOOP;
+  -- A gap in the IDs can also come from another session. Only the transaction and its open savepoints lock their IDs.
+  IF may_be_nested THEN
+    IF (SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'transactionid') > 1 THEN
+      ignored := set_config('ticketing.outcome', 'in_savepoint', true);
+      RETURN;
+    END IF;
+  END IF;
+  ignored := set_config('ticketing.outcome', 'accepted', true);
+  IF commit_guard IS NOT NULL THEN
+    CLOSE commit_guard;
+  END IF;
 END
 $$;
 
@@ -203,19 +283,21 @@ BEGIN
 END
 $$;
 
--- store_outcome: After try_store, returns accepted, rejected or waiting, and the latest warning or an empty text.
--- Unless the outcome is waiting, it allows the next prepare_store.
-SELECT current_setting('ticketing.outcome') AS outcome, current_setting('ticketing.warning') AS warning
-FROM set_config('ticketing.storing', (current_setting('ticketing.outcome') = 'waiting')::text, true);
+-- store_outcome: After try_store, returns as text its outcome, the number of accepted keys, and the latest warning.
+-- README.md lists the outcomes. Unless the outcome is waiting, it allows the next prepare_store.
+-- It reports each final outcome only once, so that no later check of the transaction can take it for its own.
+-- OFFSET makes it read the settings before it changes one.
+SELECT outcome, accepted, warning FROM (
+  SELECT CASE current_setting('ticketing.storing', true)
+      WHEN 'true' THEN current_setting('ticketing.outcome') ELSE 'no_transaction'
+    END AS outcome,
+    coalesce(nullif(current_setting('ticketing.accepted', true), ''), '0') AS accepted,
+    coalesce(current_setting('ticketing.warning', true), '') AS warning
+  OFFSET 0
+) AS latest, set_config('ticketing.storing', (outcome = 'waiting')::text, true);
 
 -- result: Reads the stored token as text.
 SELECT token::text AS token FROM ticketing_fences WHERE lock_key = {key};
-
--- savepoint: Fails with SQLSTATE 25P01 outside a transaction.
-SAVEPOINT ticketing_fence;
-
--- release: Removes the savepoint.
-RELEASE SAVEPOINT ticketing_fence;
 
 -- set_flag: Sets a flag until the transaction ends. With has_flag, it finds autocommit without an error.
 SELECT set_config('ticketing.in_transaction', '1', true);
@@ -223,28 +305,9 @@ SELECT set_config('ticketing.in_transaction', '1', true);
 -- has_flag: Returns 1 if the transaction of set_flag is still open, otherwise 0 or NULL.
 SELECT length(current_setting('ticketing.in_transaction', true));
 
--- used_tables: Returns more than 0 if the transaction has used a table, because that leaves a lock until its end.
--- Smaller numbers belong to the system's catalogs.
--- An SIReadLock doesn't count, because it can be left from an earlier serializable transaction.
-SELECT count(*) FROM pg_locks
-WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384 AND mode <> 'SIReadLock';
-
--- in_savepoint: After try_store, returns more than 0 if that ran inside a savepoint, which then has a transaction
--- ID of its own. A read of the row's xmin would make transactions of other keys fail at SERIALIZABLE.
-SELECT count(*) - 1 FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'transactionid';
-
--- limit_idle: Limits the idle time of this transaction. The milliseconds are text.
-SELECT set_config('idle_in_transaction_session_timeout', {milliseconds}, true);
-
 -- seal: After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
 -- SET TRANSACTION would not last if the driver puts each statement into a savepoint.
 START TRANSACTION READ ONLY;
-
--- read_only: Returns on if the transaction can't write, otherwise off.
-SELECT current_setting('transaction_read_only');
-
--- undo: Returns to the savepoint after a failed statement.
-ROLLBACK TO SAVEPOINT ticketing_fence;
 
 -- fail: Fails the transaction, so that its commit fails too.
 SELECT CAST('the fence has rejected this transaction' AS integer);
@@ -258,10 +321,13 @@ SET TRANSACTION READ ONLY;
 -- require_outermost: Fails inside a savepoint.
 SELECT pg_export_snapshot();
 
--- forbid_commit: Makes a commit fail until allow_commit, for a language whose caller can go on during the check.
--- Only the commit runs the cursor's query. So this fails at once outside a transaction.
-DECLARE ticketing_check CURSOR WITH HOLD FOR
+-- forbid_commit: Replaces the first prepare_store in a language whose caller can go on during the check.
+-- It makes a commit fail, because that reads the cursor to its end. So it fails at once outside a transaction.
+-- try_store reads only the first row. It closes the cursor if it accepts all keys at the first attempt.
+DECLARE ticketing_check NO SCROLL CURSOR WITH HOLD FOR SELECT 0 FROM (
+<prepare_store>
+) AS prepared UNION ALL
 SELECT CAST((SELECT text 'the commit came before the end of the fence''s check: await the check') AS integer);
 
--- allow_commit: Undoes forbid_commit. Fails in any other transaction.
+-- allow_commit: Undoes forbid_commit, if try_store hasn't. Fails in any other transaction.
 CLOSE ticketing_check;

@@ -21,6 +21,7 @@
 //!   retry it after any error.
 //! - [`Fence::begin_one_of_many`] is for several transactions under the same lock.
 //! - [`Fence::check_once`] and [`Fence::check`] do the same in a transaction that you have begun.
+//! - [`Fence::check_all_once`] and [`Fence::check_all`] check several locks in one call.
 //!
 //! Read all data that the writes depend on inside the transaction: an earlier holder may have committed
 //! since a read before it. Commit or roll back before you release the lock.
@@ -34,12 +35,16 @@ mod sql;
 #[cfg(feature = "sqlite")]
 mod sqlite;
 
-use std::{fmt, time::Duration};
+use std::{
+    cmp::{Ordering, Reverse},
+    fmt,
+    time::Duration,
+};
 
 use sqlx::{AssertSqlSafe, Database, Pool, RawSql, Transaction, raw_sql};
 use sqlx_core::transaction::{TransactionManager, begin_ansi_transaction_sql};
 
-use self::private::{Progress, Verdict};
+use self::private::{Request, Verdict};
 use crate::{Domain, Lock, log};
 
 /// The default of `Fence::frozen_after`.
@@ -126,36 +131,40 @@ mod private {
 
     use crate::Lock;
 
-    /// How far the caller's transaction is.
-    #[derive(Debug, PartialEq)]
-    pub enum Progress {
-        /// The database can end a transaction without the driver's knowledge.
-        Ended,
-        Fresh,
-        /// It may have read what an earlier holder changes before the check passes.
-        Used,
+    /// What a store is asked to do.
+    #[derive(Debug)]
+    pub struct Request<'a> {
+        /// All locks of the check, in the order of their keys.
+        pub locks: &'a [&'a Lock],
+        /// Those whose tokens are still to be stored. There may be none.
+        pub rest: &'a [&'a Lock],
+        /// Whether an equal token is accepted too.
+        pub again: bool,
+        /// Whether to make sure first that the transaction is open and unused.
+        pub inspect: bool,
     }
 
     #[derive(Debug)]
     pub enum Verdict {
-        Accepted,
-        /// With the stored token.
-        Rejected(Option<String>),
+        /// This many locks from the start of the rest have passed.
+        Accepted(usize),
+        /// This many have passed, but not the next one.
+        Rejected { accepted: usize, stored: Option<String> },
+        /// The database can end a transaction without the driver's knowledge.
+        Ended,
+        /// Nothing was stored. The transaction may have read what an earlier holder changes before the check passes.
+        Used,
     }
 
     pub trait Statements: Database {
         /// Creates the table `ticketing_fences`.
         fn migrate(db: &mut Self::Connection) -> impl Future<Output = Result<()>> + Send;
 
-        fn progress(db: &mut Self::Connection) -> impl Future<Output = Result<Progress>> + Send;
-
-        /// Compares the token with the stored one and stores it, in one step. With `again`, an equal one
-        /// is accepted too.
+        /// Compares tokens with the stored ones and stores them, each in one step. It may stop after the first one.
         fn store(
             fence: &super::Fence<Self>,
             db: &mut Self::Connection,
-            lock: &Lock,
-            again: bool,
+            request: &Request<'_>,
         ) -> impl Future<Output = Result<Verdict>> + Send;
 
         /// Reads the stored token, without a lock on its row.
@@ -246,7 +255,7 @@ impl<DB: Dialect> Fence<DB> {
     /// If you drop the future, as a timeout does, drop the transaction too, because it is unchecked and can still
     /// write.
     pub async fn check_once(&self, tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
-        self.join(tx, lock, false).await
+        self.join(tx, vec![lock], false).await
     }
 
     /// Like [`begin_one_of_many`](Self::begin_one_of_many), for a transaction that you have begun. The rules of
@@ -256,58 +265,83 @@ impl<DB: Dialect> Fence<DB> {
     ///
     /// See [`check_once`](Self::check_once). `Applied` is never returned.
     pub async fn check(&self, tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
-        self.join(tx, lock, true).await
+        self.join(tx, vec![lock], true).await
+    }
+
+    /// Like [`check_once`](Self::check_once), for several locks. It checks them in the order of their keys, so that two
+    /// transactions can't wait for each other.
+    ///
+    /// # Errors
+    ///
+    /// See [`check_once`](Self::check_once). If one lock is stale and another is applied, it returns `Stale`. Without
+    /// any lock, it returns `NotExclusive`.
+    pub async fn check_all_once(&self, tx: &mut Transaction<'_, DB>, locks: &[Lock]) -> Result<(), FenceError> {
+        self.join(tx, locks.iter().collect(), false).await
+    }
+
+    /// Like [`check`](Self::check), for several locks.
+    ///
+    /// # Errors
+    ///
+    /// See [`check_all_once`](Self::check_all_once). `Applied` is never returned.
+    pub async fn check_all(&self, tx: &mut Transaction<'_, DB>, locks: &[Lock]) -> Result<(), FenceError> {
+        self.join(tx, locks.iter().collect(), true).await
     }
 
     async fn begin(&self, lock: &Lock, again: bool) -> Result<Transaction<'static, DB>, FenceError> {
         self.check_lock(lock)?;
         let mut tx = self.pool.begin().await?;
         // Before any read, so that the transaction sees all that earlier holders committed.
-        self.check_token(&mut tx, lock, again).await?;
+        self.check_tokens(&mut tx, &[lock], again, false).await?;
         Ok(tx)
     }
 
     /// Checks the caller's transaction. After an error, the caller has one that can commit no write.
-    async fn join(&self, tx: &mut Transaction<'_, DB>, lock: &Lock, again: bool) -> Result<(), FenceError> {
+    async fn join(&self, tx: &mut Transaction<'_, DB>, mut locks: Vec<&Lock>, again: bool) -> Result<(), FenceError> {
+        locks.sort_by_key(|&lock| (lock.key(), Reverse(lock.token().get()))); // so a key's older token is stale
+        locks.dedup_by_key(|&mut lock| (lock.key(), lock.token()));
         let savepoints = DB::TransactionManager::get_transaction_depth(tx).saturating_sub(1);
-        let result = self.check_joined(tx, lock, again, savepoints).await;
+        let result = self.check_joined(tx, &locks, again, savepoints).await;
         if result.is_ok() {
             return result;
         }
         if let Err(err) = DB::seal(tx, savepoints).await {
-            log::always("cannot make a rejected transaction read-only: roll it back", lock.key(), &err);
+            let key = locks.first().map_or("", |lock| lock.key());
+            log::always("cannot make a rejected transaction read-only: roll it back", key, &err);
             return result;
         }
         if matches!(result, Err(FenceError::Applied)) {
-            Self::confirm_applied(tx, lock).await?;
+            Self::confirm_applied(tx, &locks).await?;
         }
         result
     }
 
-    /// After the rollback, fails if the token is gone, because only that transaction had stored it.
-    async fn confirm_applied(tx: &mut Transaction<'_, DB>, lock: &Lock) -> Result<(), FenceError> {
-        let stored = DB::stored(tx, lock).await?;
-        let stored = stored.map(|text| parse_stored(lock.key(), &text)).transpose()?;
-        if stored < Some(lock.token().get()) { Err(FenceError::CheckedTwice) } else { Ok(()) }
+    /// After the rollback, fails if the tokens are gone, because only that transaction had stored them.
+    async fn confirm_applied(tx: &mut Transaction<'_, DB>, locks: &[&Lock]) -> Result<(), FenceError> {
+        for lock in locks {
+            let stored = DB::stored(tx, lock).await?;
+            let stored = stored.map(|text| parse_stored(lock.key(), &text)).transpose()?;
+            if stored >= Some(lock.token().get()) {
+                return Ok(());
+            }
+        }
+        Err(FenceError::CheckedTwice)
     }
 
     async fn check_joined(
         &self,
         tx: &mut Transaction<'_, DB>,
-        lock: &Lock,
+        locks: &[&Lock],
         again: bool,
         savepoints: usize,
     ) -> Result<(), FenceError> {
-        self.check_lock(lock)?;
-        let progress = DB::progress(tx).await?;
-        if progress == Progress::Ended {
-            return Err(FenceError::NoTransaction);
-        }
-        self.check_token(tx, lock, again).await?;
+        let first = locks.first().ok_or(FenceError::NotExclusive)?;
+        locks.iter().try_for_each(|lock| self.check_lock(lock))?;
+        let was_used = self.check_tokens(tx, locks, again, true).await?;
         if savepoints > 0 {
-            late::warn(lock, late::IN_SAVEPOINT);
-        } else if progress == Progress::Used {
-            late::warn(lock, late::AFTER_USE);
+            late::warn(first, late::IN_SAVEPOINT);
+        } else if was_used {
+            late::warn(first, late::AFTER_USE);
         }
         Ok(())
     }
@@ -322,29 +356,58 @@ impl<DB: Dialect> Fence<DB> {
         Ok(())
     }
 
-    async fn check_token(&self, tx: &mut Transaction<'_, DB>, lock: &Lock, again: bool) -> Result<(), FenceError> {
-        // A lost lock only reads, so it waits for no other transaction. It can still learn that a retry is needless.
-        let verdict = if is_lost(lock) {
-            Verdict::Rejected(DB::stored(tx, lock).await?)
-        } else {
-            match DB::store(self, tx, lock, again).await {
-                Err(_) if is_lost(lock) => return Err(FenceError::Stale), // a retry would be useless
-                verdict => verdict?,
+    /// Stores the tokens. With `inspect`, it reports whether the transaction had already used a table.
+    async fn check_tokens(
+        &self,
+        tx: &mut Transaction<'_, DB>,
+        locks: &[&Lock],
+        again: bool,
+        inspect: bool,
+    ) -> Result<bool, FenceError> {
+        let mut request = Request { locks, rest: locks, again, inspect };
+        let (mut was_used, mut is_applied, mut is_lost) = (false, false, false);
+        while !request.rest.is_empty() {
+            match self.decide(tx, &request).await? {
+                Verdict::Ended => return Err(FenceError::NoTransaction),
+                Verdict::Used => was_used = true,
+                Verdict::Accepted(count) => request.rest = &request.rest[count..],
+                Verdict::Rejected { accepted, stored } => {
+                    let lock = request.rest[accepted];
+                    let stored = stored.map(|text| parse_stored(lock.key(), &text)).transpose()?;
+                    match stored.cmp(&Some(lock.token().get())) {
+                        Ordering::Greater => return Err(FenceError::Stale),
+                        Ordering::Equal if !again => is_applied = true,
+                        _ => is_lost = true,
+                    }
+                    request.rest = &request.rest[accepted + 1..];
+                }
             }
-        };
-        let Verdict::Rejected(stored) = verdict else {
-            // The statement may have waited, so the lock is asked again.
-            return if is_lost(lock) { Err(FenceError::Stale) } else { Ok(()) };
-        };
+            request.inspect = false;
+        }
+        if is_applied {
+            return Err(FenceError::Applied);
+        }
+        // The statements may have waited, so the locks are asked again.
+        if is_lost || any_lost(locks) { Err(FenceError::Stale) } else { Ok(was_used) }
+    }
 
-        let stored = stored.map(|text| parse_stored(lock.key(), &text)).transpose()?;
-        let is_applied = !again && stored == Some(lock.token().get());
-        Err(if is_applied { FenceError::Applied } else { FenceError::Stale })
+    /// After a loss, it only reads, so it waits for no other transaction. It can still learn that a retry is needless.
+    async fn decide(&self, tx: &mut Transaction<'_, DB>, request: &Request<'_>) -> Result<Verdict, FenceError> {
+        if !any_lost(request.locks) {
+            return match DB::store(self, tx, request).await {
+                Err(_) if any_lost(request.locks) => Err(FenceError::Stale), // a retry would be useless
+                verdict => Ok(verdict?),
+            };
+        }
+        if request.inspect {
+            return Ok(DB::store(self, tx, &Request { rest: &[], ..*request }).await?);
+        }
+        Ok(Verdict::Rejected { accepted: 0, stored: DB::stored(tx, request.rest[0]).await? })
     }
 }
 
-fn is_lost(lock: &Lock) -> bool {
-    lock.remaining().is_zero()
+fn any_lost(locks: &[&Lock]) -> bool {
+    locks.iter().any(|lock| lock.remaining().is_zero())
 }
 
 /// Returns these statements, and those for the savepoints that sqlx expects. They are sent together, so that a dropped
@@ -355,16 +418,6 @@ fn with_savepoints(statements: &[&str], savepoints: usize) -> RawSql {
         script = format!("{script}; {}", begin_ansi_transaction_sql(depth).as_str());
     }
     raw_sql(AssertSqlSafe(script))
-}
-
-/// Reports whether the database has rejected a statement with this SQLSTATE. Returns any other error.
-#[cfg(any(feature = "postgres", feature = "mysql"))]
-fn failed_with<T>(result: sqlx::Result<T>, state: &str) -> sqlx::Result<bool> {
-    match result {
-        Ok(_) => Ok(false),
-        Err(sqlx::Error::Database(err)) if err.code().is_some_and(|code| code == state) => Ok(true),
-        Err(err) => Err(err),
-    }
 }
 
 fn parse_stored(key: &str, stored: &str) -> sqlx::Result<u64> {

@@ -30,6 +30,7 @@ type database struct {
 	// insertToken is the format of a statement with a key and a token.
 	insertToken string
 	blocks      bool
+	trips       tripCounter // between the driver and PostgreSQL
 
 	client *testcluster.Process
 	input  io.Writer
@@ -48,8 +49,10 @@ func (w *world) openDatabase(t *testing.T, kind string) *database {
 		if isFirst {
 			w.postgreSQL = testdb.PostgreSQL(lasting{t, w.root})
 		}
-		db.url = "postgresql://postgres@" + w.postgreSQL + "/postgres"
-		db.connect(t, need.Tool(t, "psql"), "-XAtq", "--set=ON_ERROR_STOP=on", db.url)
+		server := w.postgreSQL
+		proxy := accept(lasting{t, w.root}, "127.0.0.1:0", func(client net.Conn) { db.trips.forward(client, server) })
+		db.url = "postgresql://postgres@" + proxy + "/postgres"
+		db.connect(t, need.Tool(t, "psql"), "-XAtq", "--set=ON_ERROR_STOP=on", "postgresql://postgres@"+server+"/postgres")
 		if isFirst {
 			db.query(t, createRole)
 		}

@@ -94,6 +94,7 @@ var runnerSteps = map[string]runnerStep{
 	"database successor": silent(func(p *play, key string) { p.db.storeToken(p.t, key, p.tokenOf(key)+1) }),
 	"database block":     silent(func(p *play, key string) { p.db.block(p.t, key) }),
 	"database unblock":   silent(func(p *play, _ string) { p.db.unblock(p.t) }),
+	"database trips":     (*play).countTrips,
 	"database rows":      func(p *play, _, _ string) string { return listed(p.db.rows(p.t, p.prefix)) },
 }
 

@@ -18,11 +18,15 @@ import (
 	"github.com/ticketing-io/ticketing/client/fence"
 )
 
-func protect(ctx context.Context, guard *fence.Fence, tx fence.Tx, ticket *client.Ticket, once bool) error {
-	if once {
-		return guard.ProtectOnce(ctx, tx, ticket)
+func protect(ctx context.Context, guard *fence.Fence, tx fence.Tx, locks []*client.Ticket, once bool) error {
+	var more []fence.Ticket
+	for _, lock := range locks[1:] {
+		more = append(more, lock)
 	}
-	return guard.Protect(ctx, tx, ticket)
+	if once {
+		return guard.ProtectOnce(ctx, tx, locks[0], more...)
+	}
+	return guard.Protect(ctx, tx, locks[0], more...)
 }
 
 func openPgx(address string) (block, error) {
@@ -47,8 +51,8 @@ type pgxTransaction struct {
 	guard *fence.Fence
 }
 
-func (t pgxTransaction) check(ctx context.Context, ticket *client.Ticket, once bool) error {
-	return protect(ctx, t.guard, fence.Pgx(t.tx), ticket, once)
+func (t pgxTransaction) check(ctx context.Context, locks []*client.Ticket, once bool) error {
+	return protect(ctx, t.guard, fence.Pgx(t.tx), locks, once)
 }
 
 func (t pgxTransaction) exec(ctx context.Context, statement string) error {
@@ -83,8 +87,8 @@ type gormTransaction struct {
 
 type caseRow struct{ Name string }
 
-func (t gormTransaction) check(ctx context.Context, ticket *client.Ticket, once bool) error {
-	return protect(ctx, t.guard, fence.GORM(t.tx), ticket, once)
+func (t gormTransaction) check(ctx context.Context, locks []*client.Ticket, once bool) error {
+	return protect(ctx, t.guard, fence.GORM(t.tx), locks, once)
 }
 
 func (t gormTransaction) exec(_ context.Context, statement string) error {

@@ -122,7 +122,7 @@ func (a *actor) work(ctx context.Context, broker *client.Broker, locks []*client
 	for _, lock := range locks {
 		tokens = append(tokens, fmt.Sprint(lock.Token()))
 	}
-	tickets.Store(a.id, locks[0])
+	tickets.Store(a.id, locks)
 	a.print("held", strings.Join(tokens, ","), tickOf(locks[0]))
 
 	for {

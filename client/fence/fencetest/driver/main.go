@@ -25,7 +25,7 @@ type actor struct {
 	cancel   context.CancelFunc
 }
 
-// tickets has the lock of each hold that has started, by its ID.
+// tickets has the locks of each hold that has started, by its ID.
 var tickets sync.Map
 
 func main() {

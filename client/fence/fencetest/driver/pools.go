@@ -73,8 +73,8 @@ type sqlTransaction struct {
 	guard *fence.Fence
 }
 
-func (t sqlTransaction) check(ctx context.Context, ticket *client.Ticket, once bool) error {
-	return protect(ctx, t.guard, fence.SQL(t.tx), ticket, once)
+func (t sqlTransaction) check(ctx context.Context, locks []*client.Ticket, once bool) error {
+	return protect(ctx, t.guard, fence.SQL(t.tx), locks, once)
 }
 
 func (t sqlTransaction) exec(ctx context.Context, statement string) error {

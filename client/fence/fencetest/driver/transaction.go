@@ -28,7 +28,7 @@ type block func(ctx context.Context, work func(transaction) error) error
 
 // transaction is that of one database driver or framework.
 type transaction interface {
-	check(ctx context.Context, ticket *client.Ticket, once bool) error
+	check(ctx context.Context, locks []*client.Ticket, once bool) error
 	exec(ctx context.Context, statement string) error
 	write(ctx context.Context, name string) error
 	savepoint(ctx context.Context, work func(transaction) error) error
@@ -70,8 +70,8 @@ func (a *actor) serve(ctx context.Context, tx transaction) error {
 		case "rollback":
 			return errRollback
 		case "fence":
-			ticket, _ := tickets.Load(command[1])
-			a.print(wordFor(tx.check(ctx, ticket.(*client.Ticket), len(command) > 2), rejections))
+			locks, _ := tickets.Load(command[1])
+			a.print(wordFor(tx.check(ctx, locks.([]*client.Ticket), len(command) > 2), rejections))
 		case "read":
 			a.print(wordFor(tx.exec(ctx, "SELECT count(*) FROM case_rows"), nil))
 		case "execute":

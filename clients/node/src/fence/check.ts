@@ -3,6 +3,7 @@
 // A caller that forgets its await goes on during the check, and then gives the connection to somebody else. So the
 // first statement makes a commit fail. The last step, which allows the commit or seals the transaction, waits for the
 // caller's await. The mistake then never passes by luck, and the seal doesn't hit another caller's transaction.
+// If the caller already awaits the check, the statement that stores the tokens allows the commit too.
 
 import type { Lock } from '../lock';
 import { SECOND, now } from '../time';
@@ -20,7 +21,19 @@ export interface Rules {
   awaited: Promise<void>;
 }
 
+/** The result of the statement try_store. clients/fence-sql describes the statements and their outcomes. */
+interface Attempt {
+  outcome: string | undefined;
+  /** How many keys have passed. */
+  accepted: number;
+  warning: string;
+}
+
 export class Check {
+  /** Whether the statement that has stored the tokens has also allowed the commit. */
+  #mayCommit = false;
+  #isAwaited = false;
+
   constructor(
     private readonly transaction: Query,
     private readonly clientTimeout: number,
@@ -29,29 +42,21 @@ export class Check {
   ) {}
 
   async run(): Promise<void> {
+    const awaited = this.rules.awaited.then(() => (this.#isAwaited = true));
     await this.#forbidCommit();
     try {
-      await this.#decide().finally(() => this.rules.awaited);
-      await this.transaction(sql.POSTGRESQL_ALLOW_COMMIT);
+      await this.#storeTokens().finally(() => awaited);
+      if (!this.#mayCommit) await this.transaction(sql.POSTGRESQL_ALLOW_COMMIT);
     } catch (error) {
       await seal(this.transaction, error);
       throw error;
     }
   }
 
-  async #decide(): Promise<void> {
-    await this.#inspect();
-    await this.#storeTokens();
-
-    // Only a write shows a savepoint.
-    const savepoints = await this.#value(sql.POSTGRESQL_IN_SAVEPOINT);
-    if (savepoints !== '0') throw this.#late('is inside a savepoint, whose rollback would undo it');
-  }
-
-  /** Throws unless a transaction is open. */
+  /** Also passes the arguments of the first store. Throws unless a transaction is open. */
   async #forbidCommit(): Promise<void> {
     try {
-      await this.transaction(sql.POSTGRESQL_FORBID_COMMIT);
+      await this.transaction(sql.POSTGRESQL_FORBID_COMMIT, ...this.#arguments(this.locks, 'all'));
     } catch (error) {
       // Each library wraps the error in its own way, so two more statements look for its cause.
       const mayBeOpen = await this.#isInTransaction().catch(() => true);
@@ -59,8 +64,7 @@ export class Check {
         await seal(this.transaction, error);
         throw error;
       }
-      const message = 'each statement would commit by itself: pass a transaction that has begun, not the pool';
-      throw new UnprotectedError(this.locks[0].key, 'no_transaction', message);
+      throw this.#noTransaction();
     }
   }
 
@@ -70,8 +74,7 @@ export class Check {
     return flag === '1';
   }
 
-  /** Throws unless the locks can fence, and the transaction is unused. */
-  async #inspect(): Promise<void> {
+  #requireFencingLocks(): void {
     for (const { key, exclusive, durable } of this.locks) {
       if (!exclusive) throw new UnprotectedError(key, 'not_exclusive', "a shared lock or a slot can't fence");
       if (durable || this.rules.allowInMemory) continue;
@@ -79,20 +82,13 @@ export class Check {
         'start it without --in-memory (version 0.10.0 needs --data-dir), or set allowInMemory to accept the risk';
       throw new UnprotectedError(key, 'in_memory', `the server's tokens can repeat after a restart: ${advice}`);
     }
-
-    const tables = await this.#value(sql.POSTGRESQL_USED_TABLES);
-    if (tables !== '0') throw this.#late('follows the use of a table, which an earlier holder may have changed');
   }
 
   /** A stale token wins over an applied one, and both over a lost lock. */
   async #storeTokens(): Promise<void> {
+    this.#requireFencingLocks();
     let applied: AlreadyAppliedError | undefined;
-    for (const lock of this.locks) {
-      // After a loss, it only reads, which waits for no other holder.
-      const isAccepted = this.#loss() ? false : await this.#store(lock);
-      if (isAccepted) continue;
-
-      const { key, token } = lock;
+    for await (const { key, token } of this.#unstored()) {
       const stored = BigInt((await this.#value(sql.POSTGRESQL_RESULT, key)) ?? 0);
       if (stored > token) {
         throw new StaleError(key, 'stale', `token ${token} is stale: a newer holder has written with token ${stored}`);
@@ -108,28 +104,87 @@ export class Check {
     if (rejection) throw rejection;
   }
 
-  /** Locks the key's row until the transaction ends, and reports whether the database has accepted the token. */
-  async #store({ key, token, tenure }: Lock): Promise<boolean> {
-    const { once, frozenAfter } = this.rules;
-    const frozenMs = frozenAfter === Infinity ? 0n : BigInt(Math.ceil(frozenAfter));
-    const deadline = now() + this.clientTimeout; // the driver itself sees only one slice
-    let logged = '';
-    try {
-      await this.transaction(sql.POSTGRESQL_PREPARE_STORE, key, String(token), String(once), String(frozenMs));
-      for (;;) {
-        await this.transaction(sql.POSTGRESQL_TRY_STORE); // waits for one slice of time
-        const [outcome, warning = ''] = await this.transaction(sql.POSTGRESQL_STORE_OUTCOME);
-        if (warning !== logged) tenure.lease.warn(`lock ${JSON.stringify(key)}: fence: ${warning}`);
-        logged = warning;
+  /** Stores the tokens in order, and yields each lock whose token wasn't stored. A loss ends the stores. */
+  async *#unstored(): AsyncGenerator<Lock> {
+    let rest: Lock[] = this.locks;
+    if (this.#loss()) {
+      await this.#store([], this.#arguments([], 'all')); // a late check must not count as already applied
+      return yield* rest;
+    }
+    do {
+      const isFirst = rest === this.locks;
+      const values = this.#arguments(rest, isFirst ? 'all' : 'none');
+      const { outcome, accepted } = await this.#store(rest, isFirst && this.#isAwaited ? undefined : values);
+      const done = outcome === 'accepted' ? accepted : accepted + 1;
+      yield* rest.slice(accepted, done);
+      rest = rest.slice(done);
+    } while (rest.length > 0 && !this.#loss());
+    yield* rest;
+  }
 
-        // A lost lock must end no other session.
-        if (outcome !== 'waiting' || this.#loss()) return outcome === 'accepted';
-        if (now() >= deadline) throw new Error(`Query read timeout: another transaction blocks the fence of "${key}"`);
-        await this.transaction(sql.POSTGRESQL_PREPARE_RETRY);
-      }
+  /** Returns the parameters of the statements prepare_store and forbid_commit. */
+  #arguments(locks: Lock[], inspect: 'all' | 'none'): string[] {
+    const { once, frozenAfter } = this.rules;
+    const keys = array(locks.map((lock) => lock.key));
+    const tokens = array(locks.map((lock) => String(lock.token)));
+    const frozenMs = frozenAfter === Infinity ? 0n : BigInt(Math.ceil(frozenAfter));
+    const idleMs = '0';
+    return [keys, tokens, String(once), String(frozenMs), idleMs, inspect];
+  }
+
+  /**
+   * Locks the keys' rows until the transaction ends, up to one that is rejected or has to wait. Without `values`, it
+   * uses the arguments of `#forbidCommit`, and allows the commit if all keys pass at once.
+   */
+  async #store(locks: Lock[], values?: string[]): Promise<Attempt> {
+    let result: Attempt;
+    try {
+      if (values) await this.transaction(sql.POSTGRESQL_PREPARE_STORE, ...values);
+      const deadline = now() + this.clientTimeout; // the driver itself sees only one slice
+      result = await this.#tryStore();
+      this.#mayCommit = !values && result.outcome === 'accepted';
+      const blocked = locks[result.accepted];
+      if (blocked) result = await this.#wait(blocked, result, deadline);
     } catch (cause) {
       throw this.#loss({ cause }) ?? cause;
     }
+
+    switch (result.outcome) {
+      case 'accepted':
+      case 'rejected':
+      case 'waiting':
+        return result;
+      case 'no_transaction':
+        throw this.#noTransaction();
+      case 'used_table':
+        throw this.#late('follows the use of a table, which an earlier holder may have changed');
+      case 'in_savepoint':
+        throw this.#late('is inside a savepoint, whose rollback would undo it');
+      case 'uninspected':
+        throw new Error(`fence: cannot tell whether the transaction has already used a table: ${result.warning}`);
+      default:
+        throw new Error('fence: the database did not report whether it accepted the tokens');
+    }
+  }
+
+  /** Repeats an attempt while the key's row is blocked. A lost lock stops, because it must end no other session. */
+  async #wait({ key, tenure }: Lock, first: Attempt, deadline: number): Promise<Attempt> {
+    let result = first;
+    while (result.outcome === 'waiting' && !this.#loss()) {
+      if (now() >= deadline) throw new Error(`Query read timeout: another transaction blocks the fence of "${key}"`);
+      const logged = result.warning;
+      await this.transaction(sql.POSTGRESQL_PREPARE_RETRY);
+      result = await this.#tryStore();
+      if (result.warning !== logged) tenure.lease.warn(`lock ${JSON.stringify(key)}: fence: ${result.warning}`);
+    }
+    return result;
+  }
+
+  /** Waits for at most one slice of time at each key. */
+  async #tryStore(): Promise<Attempt> {
+    await this.transaction(sql.POSTGRESQL_TRY_STORE);
+    const [outcome, accepted, warning = ''] = await this.transaction(sql.POSTGRESQL_STORE_OUTCOME);
+    return { outcome, accepted: Number(accepted), warning };
   }
 
   /** Returns the first column of a statement's first row. */
@@ -144,6 +199,11 @@ export class Check {
     return lost && new StaleError(lost.key, 'lost', message, options);
   }
 
+  #noTransaction(): UnprotectedError {
+    const message = 'each statement would commit by itself: pass a transaction that has begun, not the pool';
+    return new UnprotectedError(this.locks[0].key, 'no_transaction', message);
+  }
+
   #late(reason: string): UnprotectedError {
     const advice = 'await the check first in the outermost transaction, with all locks in one call';
     const [{ key, tenure }] = this.locks;
@@ -151,6 +211,12 @@ export class Check {
     tenure.lease.warn(error.message); // Knex replaces the error when it misses its savepoint
     return error;
   }
+}
+
+/** Returns an array in PostgreSQL's syntax, because each driver has its own way to pass one. */
+function array(values: string[]): string {
+  const elements = values.map((value) => `"${value.replace(/["\\]/g, '\\$&')}"`);
+  return `{${elements.join(',')}}`;
 }
 
 /**

@@ -120,7 +120,7 @@ fn job(hold: Hold, options: &Options) -> Job {
 }
 
 async fn work(dialog: &mut Dialog, locks: Vec<Lock>) -> Result<(), String> {
-    dialog.driver.locks.borrow_mut().entry(dialog.id.clone()).or_insert_with(|| locks[0].clone());
+    dialog.driver.locks.borrow_mut().entry(dialog.id.clone()).or_insert_with(|| locks.clone());
     let tokens: Vec<_> = locks.iter().map(|lock| lock.token().to_string()).collect();
     let tick = locks[0].tick().map(|tick| tick.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().to_string());
     dialog.say(format!("held {} {}", tokens.join(","), tick.as_deref().unwrap_or("-")));

@@ -44,7 +44,7 @@ struct Driver {
     /// The brokers of the option `client`, by their files.
     other_brokers: RefCell<HashMap<String, TicketBroker>>,
     /// The first lock of each ID that has held one.
-    locks: RefCell<HashMap<String, Lock>>,
+    locks: RefCell<HashMap<String, Vec<Lock>>>,
     databases: transaction::Databases,
 }
 

@@ -72,12 +72,12 @@ where
                 Err(err) => format!("error {err}"),
             },
             ["fence", hold, ref once @ ..] => {
-                let lock = dialog.driver.locks.borrow()[hold].clone();
-                let is_once = !once.is_empty();
-                verdict(if is_once {
-                    fence.check_once(&mut tx, &lock).await
-                } else {
-                    fence.check(&mut tx, &lock).await
+                let locks = dialog.driver.locks.borrow()[hold].clone();
+                verdict(match (&locks[..], once) {
+                    ([lock], []) => fence.check(&mut tx, lock).await,
+                    ([lock], _) => fence.check_once(&mut tx, lock).await,
+                    (_, []) => fence.check_all(&mut tx, &locks).await,
+                    _ => fence.check_all_once(&mut tx, &locks).await,
                 })
             }
             _ => "unsupported".into(),

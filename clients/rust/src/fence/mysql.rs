@@ -1,8 +1,8 @@
-use sqlx::{Executor, MySql, MySqlConnection, Result, Row, query, query_as, query_scalar};
+use sqlx::{Error, Executor, MySql, MySqlConnection, Result, Row, query, query_as, query_scalar};
 
 use super::{
-    Dialect, Fence, failed_with,
-    private::{Progress, Statements, Verdict},
+    Dialect, Fence,
+    private::{Request, Statements, Verdict},
     sql, with_savepoints,
 };
 use crate::Lock;
@@ -16,22 +16,17 @@ impl Statements for MySql {
         query(sql::MYSQL_TABLE).execute(db).await.map(drop)
     }
 
-    async fn progress(db: &mut MySqlConnection) -> Result<Progress> {
-        let before = savepoint_calls(db).await?;
-        db.execute(sql::MYSQL_SAVEPOINT).await?;
-        let release = db.execute(sql::MYSQL_RELEASE).await;
-        if failed_with(release, NO_SUCH_SAVEPOINT)? {
-            return Ok(Progress::Ended);
+    async fn store(_: &Fence<Self>, db: &mut MySqlConnection, request: &Request<'_>) -> Result<Verdict> {
+        if request.inspect
+            && let Some(finding) = inspect(db).await?
+        {
+            return Ok(finding);
         }
-        let after = savepoint_calls(db).await?;
-        Ok(if after == before { Progress::Fresh } else { Progress::Used })
-    }
-
-    async fn store(_: &Fence<Self>, db: &mut MySqlConnection, lock: &Lock, again: bool) -> Result<Verdict> {
-        let statement = if again { sql::MYSQL_MANY } else { sql::MYSQL_ONCE };
+        let Some(lock) = request.rest.first() else { return Ok(Verdict::Accepted(0)) };
+        let statement = if request.again { sql::MYSQL_MANY } else { sql::MYSQL_ONCE };
         query(statement).bind(lock.key()).bind(lock.token().get()).execute(&mut *db).await?;
         let (stored, is_accepted) = query_as(sql::MYSQL_RESULT).bind(lock.key()).fetch_one(db).await?;
-        Ok(if is_accepted { Verdict::Accepted } else { Verdict::Rejected(stored) })
+        Ok(if is_accepted { Verdict::Accepted(1) } else { Verdict::Rejected { accepted: 0, stored } })
     }
 
     async fn stored(db: &mut MySqlConnection, lock: &Lock) -> Result<Option<String>> {
@@ -41,6 +36,21 @@ impl Statements for MySql {
     async fn seal(db: &mut MySqlConnection, savepoints: usize) -> Result<()> {
         db.execute(with_savepoints(&["ROLLBACK", sql::MYSQL_SEAL], savepoints)).await.map(drop)
     }
+}
+
+/// Returns `None` if the transaction is open and unused.
+async fn inspect(db: &mut MySqlConnection) -> Result<Option<Verdict>> {
+    let before = savepoint_calls(db).await?;
+    db.execute(sql::MYSQL_SAVEPOINT).await?;
+    match db.execute(sql::MYSQL_RELEASE).await {
+        Ok(_) => {}
+        Err(Error::Database(err)) if err.code().is_some_and(|code| code == NO_SUCH_SAVEPOINT) => {
+            return Ok(Some(Verdict::Ended));
+        }
+        Err(err) => return Err(err),
+    }
+    let after = savepoint_calls(db).await?;
+    Ok((after != before).then_some(Verdict::Used))
 }
 
 /// Returns `None` from a compatible server that has no such counter.

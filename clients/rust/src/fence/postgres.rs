@@ -3,13 +3,19 @@ use std::time::Duration;
 use sqlx::{Error, Executor, PgConnection, Postgres, Result, query, query_as, query_scalar};
 
 use super::{
-    Dialect, Fence, failed_with, is_lost,
-    private::{Progress, Statements, Verdict},
+    Dialect, Fence, any_lost,
+    private::{Request, Statements, Verdict},
     sql, with_savepoints,
 };
 use crate::{Lock, log};
 
-const NO_ACTIVE_TRANSACTION: &str = "25P01";
+/// The result of the statement `try_store`. clients/fence-sql describes the statements and their outcomes.
+struct Attempt {
+    outcome: String,
+    /// How many keys have passed.
+    accepted: usize,
+    warning: String,
+}
 
 impl Dialect for Postgres {}
 
@@ -18,39 +24,28 @@ impl Statements for Postgres {
         query(sql::POSTGRESQL_TABLE).execute(db).await.map(drop)
     }
 
-    async fn progress(db: &mut PgConnection) -> Result<Progress> {
-        let savepoint = query(sql::POSTGRESQL_SAVEPOINT).execute(&mut *db).await;
-        if failed_with(savepoint, NO_ACTIVE_TRANSACTION)? {
-            return Ok(Progress::Ended);
-        }
-        // Not every role may read pg_locks. That must not fail the transaction, and leaves only a warning.
-        let used_tables: Result<i64> = query_scalar(sql::POSTGRESQL_USED_TABLES).fetch_one(&mut *db).await;
-        if used_tables.is_err() {
-            query(sql::POSTGRESQL_UNDO).execute(&mut *db).await?;
-        }
-        query(sql::POSTGRESQL_RELEASE).execute(db).await?;
-        Ok(if matches!(used_tables, Ok(0)) { Progress::Fresh } else { Progress::Used })
-    }
-
-    /// Waits for the key's row in slices, and asks the lock between them. The statements end a frozen predecessor.
-    async fn store(fence: &Fence<Self>, db: &mut PgConnection, lock: &Lock, again: bool) -> Result<Verdict> {
-        prepare_store(fence, db, lock, again).await?;
-        let mut logged = String::new();
-        loop {
-            query(sql::POSTGRESQL_TRY_STORE).execute(&mut *db).await?;
-            let (outcome, warning): (String, String) =
-                query_as(sql::POSTGRESQL_STORE_OUTCOME).fetch_one(&mut *db).await?;
-            if warning != logged {
-                log::always("the fence's check was blocked", lock.key(), &warning);
-                logged = warning;
+    /// Passes all locks at once, and stops after one that is rejected or has to wait. It waits for that key's row in
+    /// slices, and asks the locks between them. The statements end a frozen predecessor.
+    async fn store(fence: &Fence<Self>, db: &mut PgConnection, request: &Request<'_>) -> Result<Verdict> {
+        prepare_store(fence, db, request).await?;
+        let mut attempt = try_store(db).await?;
+        while attempt.outcome == "waiting" && !any_lost(request.locks) {
+            let (blocked, logged) = (request.rest[attempt.accepted], attempt.warning);
+            db.execute(sql::POSTGRESQL_PREPARE_RETRY).await?;
+            attempt = try_store(db).await?;
+            if attempt.warning != logged {
+                log::always("the fence's check was blocked", blocked.key(), &attempt.warning);
             }
+        }
 
-            match outcome.as_str() {
-                "accepted" => return Ok(Verdict::Accepted),
-                "waiting" if !is_lost(lock) => db.execute(sql::POSTGRESQL_PREPARE_RETRY).await.map(drop)?,
-                "waiting" | "rejected" => return Self::stored(db, lock).await.map(Verdict::Rejected),
-                _ => return Err(Error::Protocol(format!("unexpected outcome {outcome:?} of the fence's check"))),
-            }
+        let Attempt { outcome, accepted, .. } = attempt;
+        match outcome.as_str() {
+            "accepted" => Ok(Verdict::Accepted(accepted)),
+            "rejected" => Ok(Verdict::Rejected { accepted, stored: Self::stored(db, request.rest[accepted]).await? }),
+            "waiting" => Ok(Verdict::Accepted(accepted)), // the loss decides about the others
+            "no_transaction" => Ok(Verdict::Ended),
+            "used_table" | "uninspected" => Ok(Verdict::Used), // not every role may read pg_locks
+            _ => Err(Error::Protocol(format!("unexpected outcome {outcome:?} of the fence's check"))),
         }
     }
 
@@ -63,15 +58,34 @@ impl Statements for Postgres {
     }
 }
 
-/// Applies `idle_timeout`, and passes the arguments of the slices.
-async fn prepare_store(fence: &Fence<Postgres>, db: &mut PgConnection, lock: &Lock, again: bool) -> Result<()> {
-    if let Some(idle) = fence.idle_timeout {
-        query(sql::POSTGRESQL_LIMIT_IDLE).bind(milliseconds(idle)).execute(&mut *db).await?;
-    }
-    let once = !again;
-    let frozen_after = fence.frozen_after.map_or_else(|| "0".into(), milliseconds);
-    let prepare = query(sql::POSTGRESQL_PREPARE_STORE).bind(lock.key()).bind(lock.token().to_string());
-    prepare.bind(once.to_string()).bind(frozen_after).execute(db).await.map(drop)
+/// Passes the arguments of `try_store`.
+async fn prepare_store(fence: &Fence<Postgres>, db: &mut PgConnection, request: &Request<'_>) -> Result<()> {
+    let once = !request.again;
+    query(sql::POSTGRESQL_PREPARE_STORE)
+        .bind(array(request.rest, |lock| lock.key().to_owned()))
+        .bind(array(request.rest, |lock| lock.token().to_string()))
+        .bind(once.to_string())
+        .bind(fence.frozen_after.map_or_else(|| "0".into(), milliseconds))
+        .bind(fence.idle_timeout.map_or_else(|| "0".into(), milliseconds))
+        .bind(if request.inspect { "tables" } else { "none" })
+        .execute(db)
+        .await
+        .map(drop)
+}
+
+/// Waits for at most one slice at each key.
+async fn try_store(db: &mut PgConnection) -> Result<Attempt> {
+    query(sql::POSTGRESQL_TRY_STORE).execute(&mut *db).await?;
+    let (outcome, accepted, warning): (_, String, _) = query_as(sql::POSTGRESQL_STORE_OUTCOME).fetch_one(db).await?;
+    let accepted = accepted.parse().map_err(|err| Error::Decode(Box::new(err)))?;
+    Ok(Attempt { outcome, accepted, warning })
+}
+
+/// Returns a value of each lock in PostgreSQL's syntax for an array.
+fn array(locks: &[&Lock], value: fn(&Lock) -> String) -> String {
+    let quoted = |lock: &&Lock| format!("\"{}\"", value(lock).replace('\\', "\\\\").replace('"', "\\\""));
+    let elements: Vec<_> = locks.iter().map(quoted).collect();
+    format!("{{{}}}", elements.join(","))
 }
 
 /// Returns a duration as text, in the range of PostgreSQL's timeouts.

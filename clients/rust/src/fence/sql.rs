@@ -18,18 +18,24 @@ ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
 WHERE ticketing_fences.token < excluded.token";
 
 // Passes the arguments of try_store, all as text, in settings that end with the transaction.
-// once is true or false. frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
+// keys and tokens are arrays in PostgreSQL's syntax, which may be empty. once is true or false.
+// frozen_ms is the idle time after which a predecessor counts as frozen, or 0 for never.
 // Unless it is 0, the transaction's first key marks the session, because an uncommitted row hides its token.
 // The mark is three shared advisory locks: the key's hash, and the halves of the token. Releases rely on that form.
+// idle_ms limits the idle time of this transaction, unless it is 0.
+// inspect is tables to look for an earlier use of a table, all to look for a savepoint too, or none.
 // The first slice is short, so that prepare_retry can end a frozen predecessor before a timeout ends the check.
 // It fails until store_outcome has reported the end of the previous store. Two checks that overlap in one
 // transaction would otherwise share these settings, and one would take the other's outcome for its own.
-// Parameters: {key}, {token}, {once}, {frozen_ms}.
+// Parameters: {keys}, {tokens}, {once}, {frozen_ms}, {idle_ms}, {inspect}.
 pub(super) const POSTGRESQL_PREPARE_STORE: &str = "\
-SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
-  set_config('ticketing.token', token, true) AS token,
+SELECT set_config('ticketing.keys', keys, true) AS keys,
+  set_config('ticketing.tokens', tokens, true) AS tokens,
+  set_config('ticketing.first', '1', true) AS first_place,
+  set_config('ticketing.last', cardinality(keys::text[])::text, true) AS last_place,
   set_config('ticketing.once', once, true) AS once,
   set_config('ticketing.frozen_ms', frozen_ms, true) AS frozen_ms,
+  set_config('ticketing.inspect', inspect, true) AS inspect,
   set_config('ticketing.since', extract(epoch FROM clock_timestamp())::text, true) AS since,
   set_config('ticketing.lock_timeout', current_setting('lock_timeout'), true) AS lock_timeout,
   set_config('ticketing.slice_ms', least(
@@ -39,38 +45,103 @@ SELECT set_config('ticketing.key', lock_key, true) AS lock_key,
   )::integer::text, true) AS slice_ms,
   set_config('ticketing.storing', 'true', true) AS storing,
   set_config('ticketing.outcome', 'new', true) AS outcome,
+  set_config('ticketing.accepted', '0', true) AS accepted,
   set_config('ticketing.blocker', '', true) AS blocker,
   set_config('ticketing.obstacle', '', true) AS obstacle,
   set_config('ticketing.warning', '', true) AS warning,
-  CASE WHEN frozen_ms <> '0' AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
+  CASE WHEN idle_ms <> '0' THEN set_config('idle_in_transaction_session_timeout', idle_ms, true) END AS idle_ms,
+  CASE WHEN frozen_ms <> '0' AND token > 0
+    AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
     set_config('ticketing.marked', (
       pg_try_advisory_xact_lock_shared(1953195520, hashtext(lock_key)) AND
-      pg_try_advisory_xact_lock_shared(1953195521, div(token::numeric, 4294967296)::bigint::bit(32)::integer) AND
-      pg_try_advisory_xact_lock_shared(1953195522, mod(token::numeric, 4294967296)::bigint::bit(32)::integer)
+      pg_try_advisory_xact_lock_shared(1953195521, div(token, 4294967296)::bigint::bit(32)::integer) AND
+      pg_try_advisory_xact_lock_shared(1953195522, mod(token, 4294967296)::bigint::bit(32)::integer)
     )::text, true)
   END AS marked
-FROM (SELECT $1::text, $2::text, $3::text, $4::text) AS given (lock_key, token, once, frozen_ms)
+FROM (
+  SELECT $1::text, $2::text, $3::text, $4::text, $5::text, $6::text
+) AS given (keys, tokens, once, frozen_ms, idle_ms, inspect),
+  LATERAL (SELECT (keys::text[])[1], (tokens::numeric[])[1]) AS head (lock_key, token)
 WHERE CASE WHEN current_setting('ticketing.storing', true) = 'true' THEN
-  CAST((SELECT text 'another check of this transaction has not ended: pass all locks to one check') AS boolean)
+  CAST((SELECT text 'a check of this transaction has not ended: await the check, and pass all locks') AS boolean)
 ELSE true END";
 
-// Compares and stores the token like once, but waits for the key's row only for one slice of time.
-// The server compiles it for each check, so keep it short. An assignment is cheaper than PERFORM.
+// Inspects the transaction. It then compares and stores each token like once, until one isn't accepted.
+// It waits for a key's row only for one slice of time. If it is run again after that, it tries only that key.
+// The server compiles each expression for each check, so keep them few. An assignment is cheaper than PERFORM.
 pub(super) const POSTGRESQL_TRY_STORE: &str = "\
 DO '
+#variable_conflict use_column
 DECLARE
+  commit_guard refcursor;
+  keys text[];
+  tokens numeric[];
+  xmin xid;
+  is_exact boolean;
+  may_be_nested boolean;
   ignored text;
 BEGIN
-  ignored := set_config(''lock_timeout'', current_setting(''ticketing.slice_ms''), true);
-  INSERT INTO ticketing_fences (lock_key, token)
-  VALUES (current_setting(''ticketing.key''), current_setting(''ticketing.token'')::numeric)
-  ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
-  WHERE ticketing_fences.token < excluded.token
-    OR ticketing_fences.token = excluded.token AND current_setting(''ticketing.once'') = ''false'';
-  ignored := set_config(''ticketing.outcome'', CASE WHEN FOUND THEN ''accepted'' ELSE ''rejected'' END, true);
-  ignored := set_config(''lock_timeout'', current_setting(''ticketing.lock_timeout''), true);
-EXCEPTION WHEN lock_not_available THEN
-  ignored := set_config(''ticketing.outcome'', ''waiting'', true);
+  IF current_setting(''ticketing.storing'', true) IS DISTINCT FROM ''true'' THEN
+    commit_guard := ''ticketing_check'';
+    BEGIN
+      MOVE commit_guard;
+    EXCEPTION WHEN invalid_cursor_name THEN
+      RETURN;
+    END;
+  END IF;
+  IF current_setting(''ticketing.inspect'') <> ''none'' AND current_setting(''ticketing.outcome'') = ''new'' THEN
+    BEGIN
+      PERFORM set_config(''ticketing.outcome'', ''used_table'', true) FROM pg_locks
+      WHERE pid = pg_backend_pid() AND locktype = ''relation'' AND relation >= 16384 AND mode <> ''SIReadLock'';
+      IF FOUND THEN
+        RETURN;
+      END IF;
+    EXCEPTION WHEN OTHERS THEN
+      ignored := set_config(''ticketing.outcome'', ''uninspected'', true);
+      ignored := set_config(''ticketing.warning'', SQLERRM, true);
+      RETURN;
+    END;
+  END IF;
+  keys := current_setting(''ticketing.keys'');
+  tokens := current_setting(''ticketing.tokens'');
+  FOR place IN current_setting(''ticketing.first'') .. current_setting(''ticketing.last'') LOOP
+    BEGIN
+      ignored := set_config(''lock_timeout'', current_setting(''ticketing.slice_ms''), true);
+      INSERT INTO ticketing_fences (lock_key, token) VALUES (keys[place], tokens[place])
+      ON CONFLICT (lock_key) DO UPDATE SET token = excluded.token
+      WHERE ticketing_fences.token < excluded.token
+        OR ticketing_fences.token = excluded.token AND current_setting(''ticketing.once'') = ''false''
+      RETURNING set_config(''ticketing.accepted'', place::text, true), token::text = tokens[place]::text, CASE
+        WHEN current_setting(''ticketing.inspect'') <> ''all'' OR NOT may_be_nested THEN false
+        WHEN pg_relation_filenode(''ticketing_fences'') IS NULL THEN true
+        ELSE age(xmin) <> -1
+      END INTO ignored, is_exact, may_be_nested;
+      ignored := set_config(''lock_timeout'', current_setting(''ticketing.lock_timeout''), true);
+    EXCEPTION WHEN lock_not_available THEN
+      ignored := set_config(''ticketing.outcome'', ''waiting'', true);
+      ignored := set_config(''ticketing.key'', keys[place], true);
+      ignored := set_config(''ticketing.token'', tokens[place]::text, true);
+      ignored := set_config(''ticketing.first'', place::text, true);
+      ignored := set_config(''ticketing.last'', place::text, true);
+      RETURN;
+    END;
+    CONTINUE WHEN is_exact;
+    IF NOT is_exact THEN
+      RAISE datatype_mismatch USING MESSAGE = ''the table ticketing_fences has altered a token: use numeric(20)'';
+    END IF;
+    ignored := set_config(''ticketing.outcome'', ''rejected'', true);
+    RETURN;
+  END LOOP;
+  IF may_be_nested THEN
+    IF (SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = ''transactionid'') > 1 THEN
+      ignored := set_config(''ticketing.outcome'', ''in_savepoint'', true);
+      RETURN;
+    END IF;
+  END IF;
+  ignored := set_config(''ticketing.outcome'', ''accepted'', true);
+  IF commit_guard IS NOT NULL THEN
+    CLOSE commit_guard;
+  END IF;
 END
 '";
 
@@ -195,24 +266,24 @@ BEGIN
 END
 '";
 
-// After try_store, returns accepted, rejected or waiting, and the latest warning or an empty text.
-// Unless the outcome is waiting, it allows the next prepare_store.
+// After try_store, returns as text its outcome, the number of accepted keys, and the latest warning.
+// README.md lists the outcomes. Unless the outcome is waiting, it allows the next prepare_store.
+// It reports each final outcome only once, so that no later check of the transaction can take it for its own.
+// OFFSET makes it read the settings before it changes one.
 pub(super) const POSTGRESQL_STORE_OUTCOME: &str = "\
-SELECT current_setting('ticketing.outcome') AS outcome, current_setting('ticketing.warning') AS warning
-FROM set_config('ticketing.storing', (current_setting('ticketing.outcome') = 'waiting')::text, true)";
+SELECT outcome, accepted, warning FROM (
+  SELECT CASE current_setting('ticketing.storing', true)
+      WHEN 'true' THEN current_setting('ticketing.outcome') ELSE 'no_transaction'
+    END AS outcome,
+    coalesce(nullif(current_setting('ticketing.accepted', true), ''), '0') AS accepted,
+    coalesce(current_setting('ticketing.warning', true), '') AS warning
+  OFFSET 0
+) AS latest, set_config('ticketing.storing', (outcome = 'waiting')::text, true)";
 
 // Reads the stored token as text.
 // Parameters: {key}.
 pub(super) const POSTGRESQL_RESULT: &str = "\
 SELECT token::text AS token FROM ticketing_fences WHERE lock_key = $1";
-
-// Fails with SQLSTATE 25P01 outside a transaction.
-pub(super) const POSTGRESQL_SAVEPOINT: &str = "\
-SAVEPOINT ticketing_fence";
-
-// Removes the savepoint.
-pub(super) const POSTGRESQL_RELEASE: &str = "\
-RELEASE SAVEPOINT ticketing_fence";
 
 // Sets a flag until the transaction ends. With has_flag, it finds autocommit without an error.
 pub(super) const POSTGRESQL_SET_FLAG: &str = "\
@@ -222,35 +293,10 @@ SELECT set_config('ticketing.in_transaction', '1', true)";
 pub(super) const POSTGRESQL_HAS_FLAG: &str = "\
 SELECT length(current_setting('ticketing.in_transaction', true))";
 
-// Returns more than 0 if the transaction has used a table, because that leaves a lock until its end.
-// Smaller numbers belong to the system's catalogs.
-// An SIReadLock doesn't count, because it can be left from an earlier serializable transaction.
-pub(super) const POSTGRESQL_USED_TABLES: &str = "\
-SELECT count(*) FROM pg_locks
-WHERE pid = pg_backend_pid() AND locktype = 'relation' AND relation >= 16384 AND mode <> 'SIReadLock'";
-
-// After try_store, returns more than 0 if that ran inside a savepoint, which then has a transaction
-// ID of its own. A read of the row's xmin would make transactions of other keys fail at SERIALIZABLE.
-pub(super) const POSTGRESQL_IN_SAVEPOINT: &str = "\
-SELECT count(*) - 1 FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'transactionid'";
-
-// Limits the idle time of this transaction. The milliseconds are text.
-// Parameters: {milliseconds}.
-pub(super) const POSTGRESQL_LIMIT_IDLE: &str = "\
-SELECT set_config('idle_in_transaction_session_timeout', $1, true)";
-
 // After a rollback, begins a transaction that can't write, for drivers that would begin a normal one.
 // SET TRANSACTION would not last if the driver puts each statement into a savepoint.
 pub(super) const POSTGRESQL_SEAL: &str = "\
 START TRANSACTION READ ONLY";
-
-// Returns on if the transaction can't write, otherwise off.
-pub(super) const POSTGRESQL_READ_ONLY: &str = "\
-SELECT current_setting('transaction_read_only')";
-
-// Returns to the savepoint after a failed statement.
-pub(super) const POSTGRESQL_UNDO: &str = "\
-ROLLBACK TO SAVEPOINT ticketing_fence";
 
 // Fails the transaction, so that its commit fails too.
 pub(super) const POSTGRESQL_FAIL: &str = "\
@@ -268,13 +314,52 @@ SET TRANSACTION READ ONLY";
 pub(super) const POSTGRESQL_REQUIRE_OUTERMOST: &str = "\
 SELECT pg_export_snapshot()";
 
-// Makes a commit fail until allow_commit, for a language whose caller can go on during the check.
-// Only the commit runs the cursor's query. So this fails at once outside a transaction.
+// Replaces the first prepare_store in a language whose caller can go on during the check.
+// It makes a commit fail, because that reads the cursor to its end. So it fails at once outside a transaction.
+// try_store reads only the first row. It closes the cursor if it accepts all keys at the first attempt.
+// Parameters: {keys}, {tokens}, {once}, {frozen_ms}, {idle_ms}, {inspect}.
 pub(super) const POSTGRESQL_FORBID_COMMIT: &str = "\
-DECLARE ticketing_check CURSOR WITH HOLD FOR
+DECLARE ticketing_check NO SCROLL CURSOR WITH HOLD FOR SELECT 0 FROM (
+SELECT set_config('ticketing.keys', keys, true) AS keys,
+  set_config('ticketing.tokens', tokens, true) AS tokens,
+  set_config('ticketing.first', '1', true) AS first_place,
+  set_config('ticketing.last', cardinality(keys::text[])::text, true) AS last_place,
+  set_config('ticketing.once', once, true) AS once,
+  set_config('ticketing.frozen_ms', frozen_ms, true) AS frozen_ms,
+  set_config('ticketing.inspect', inspect, true) AS inspect,
+  set_config('ticketing.since', extract(epoch FROM clock_timestamp())::text, true) AS since,
+  set_config('ticketing.lock_timeout', current_setting('lock_timeout'), true) AS lock_timeout,
+  set_config('ticketing.slice_ms', least(
+    100, nullif(frozen_ms::bigint, 0),
+    nullif(1000 * extract(epoch FROM current_setting('lock_timeout')::interval), 0),
+    nullif(ceil(500 * extract(epoch FROM current_setting('statement_timeout')::interval)), 0)
+  )::integer::text, true) AS slice_ms,
+  set_config('ticketing.storing', 'true', true) AS storing,
+  set_config('ticketing.outcome', 'new', true) AS outcome,
+  set_config('ticketing.accepted', '0', true) AS accepted,
+  set_config('ticketing.blocker', '', true) AS blocker,
+  set_config('ticketing.obstacle', '', true) AS obstacle,
+  set_config('ticketing.warning', '', true) AS warning,
+  CASE WHEN idle_ms <> '0' THEN set_config('idle_in_transaction_session_timeout', idle_ms, true) END AS idle_ms,
+  CASE WHEN frozen_ms <> '0' AND token > 0
+    AND current_setting('ticketing.marked', true) IS DISTINCT FROM 'true' THEN
+    set_config('ticketing.marked', (
+      pg_try_advisory_xact_lock_shared(1953195520, hashtext(lock_key)) AND
+      pg_try_advisory_xact_lock_shared(1953195521, div(token, 4294967296)::bigint::bit(32)::integer) AND
+      pg_try_advisory_xact_lock_shared(1953195522, mod(token, 4294967296)::bigint::bit(32)::integer)
+    )::text, true)
+  END AS marked
+FROM (
+  SELECT $1::text, $2::text, $3::text, $4::text, $5::text, $6::text
+) AS given (keys, tokens, once, frozen_ms, idle_ms, inspect),
+  LATERAL (SELECT (keys::text[])[1], (tokens::numeric[])[1]) AS head (lock_key, token)
+WHERE CASE WHEN current_setting('ticketing.storing', true) = 'true' THEN
+  CAST((SELECT text 'a check of this transaction has not ended: await the check, and pass all locks') AS boolean)
+ELSE true END
+) AS prepared UNION ALL
 SELECT CAST((SELECT text 'the commit came before the end of the fence''s check: await the check') AS integer)";
 
-// Undoes forbid_commit. Fails in any other transaction.
+// Undoes forbid_commit, if try_store hasn't. Fails in any other transaction.
 pub(super) const POSTGRESQL_ALLOW_COMMIT: &str = "\
 CLOSE ticketing_check";
 

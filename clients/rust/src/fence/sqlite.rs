@@ -2,7 +2,7 @@ use sqlx::{AssertSqlSafe, Error, Executor, Result, Sqlite, SqliteConnection, que
 
 use super::{
     Dialect, Fence,
-    private::{Progress, Statements, Verdict},
+    private::{Request, Statements, Verdict},
     sql, with_savepoints,
 };
 use crate::Lock;
@@ -14,25 +14,21 @@ impl Statements for Sqlite {
         query(sql::SQLITE_TABLE).execute(db).await.map(drop)
     }
 
-    /// Earlier reads do no harm, because SQLite fails a write after an outdated one.
-    async fn progress(db: &mut SqliteConnection) -> Result<Progress> {
-        let has_begun = begin_if_none(db).await?;
-        if !has_begun {
-            return Ok(Progress::Fresh);
+    async fn store(_: &Fence<Self>, db: &mut SqliteConnection, request: &Request<'_>) -> Result<Verdict> {
+        // Earlier reads do no harm, because SQLite fails a write after an outdated one.
+        if request.inspect && begin_if_none(db).await? {
+            db.execute("ROLLBACK").await?;
+            return Ok(Verdict::Ended);
         }
-        db.execute("ROLLBACK").await?;
-        Ok(Progress::Ended)
-    }
-
-    async fn store(_: &Fence<Self>, db: &mut SqliteConnection, lock: &Lock, again: bool) -> Result<Verdict> {
-        let statement = if again { sql::SQLITE_MANY } else { sql::SQLITE_ONCE };
+        let Some(lock) = request.rest.first() else { return Ok(Verdict::Accepted(0)) };
+        let statement = if request.again { sql::SQLITE_MANY } else { sql::SQLITE_ONCE };
         let result = query(statement).bind(lock.key()).bind(lock.token().to_string()).execute(&mut *db).await?;
         if result.rows_affected() != 1 {
-            return Self::stored(db, lock).await.map(Verdict::Rejected);
+            return Ok(Verdict::Rejected { accepted: 0, stored: Self::stored(db, lock).await? });
         }
         // The commit of a sealed transaction leaves its triggers on the connection.
         run_generated(db, sql::SQLITE_UNSEAL_TRIGGERS).await?;
-        Ok(Verdict::Accepted)
+        Ok(Verdict::Accepted(1))
     }
 
     async fn stored(db: &mut SqliteConnection, lock: &Lock) -> Result<Option<String>> {

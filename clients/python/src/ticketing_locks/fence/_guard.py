@@ -26,7 +26,15 @@ log = logging.getLogger("ticketing_locks")
 
 MIGRATE_ATTEMPTS = 3  # of several processes that create the table at once, PostgreSQL fails all but one
 
-_IN_SAVEPOINT = (
+NO_TRANSACTION = (
+    "the connection commits each statement at once, so the fence would protect nothing: "
+    "begin a transaction, or turn autocommit off"
+)
+USED_TABLE = (
+    "the transaction has used tables before the check, and an earlier holder may have written since: "
+    "check first, or pass first=False if the writes don't depend on what was read"
+)
+IN_SAVEPOINT = (
     "the check is inside a savepoint, whose rollback would leave the transaction unprotected: "
     "move it to the outermost block, or pass first=False if only this block needs protection"
 )
@@ -144,9 +152,7 @@ class Fence:
             else:
                 await self._require_fresh_reads(transaction)
             transaction.forget_reads()
-            await self._raise_tokens(transaction, locks, once)
-            if must_be_first:
-                await self._require_outermost(transaction)
+            await self._raise_tokens(transaction, locks, once, must_be_first)
         except GeneratorExit:  # a coroutine that is being closed can't wait
             raise
         except BaseException:  # the caller can also catch a cancellation, as the TimeoutError of asyncio.timeout
@@ -185,7 +191,7 @@ class Fence:
             if explicit:
                 execute("BEGIN")
             _complete(self._require_transaction(transaction, locks))
-            _complete(self._raise_tokens(transaction, locks, once))
+            _complete(self._raise_tokens(transaction, locks, once, first=False))
 
             # Drivers begin an unfenced transaction after a commit or rollback in the block, and PostgreSQL answers
             # the commit of a failed one without an error. The savepoint reveals both.
@@ -216,31 +222,22 @@ class Fence:
     async def _require_transaction(self, transaction: Transaction, locks: Sequence[Grant]) -> None:
         if first_ended(locks):
             return  # it fails anyway, and SQLite's probe would wait for another writer
-        if not await self._keeps_transaction(transaction):
-            raise ValueError(
-                "the connection commits each statement at once, so the fence would protect nothing: "
-                "begin a transaction, or turn autocommit off"
-            )
+        if await self._commits_at_once(transaction):
+            raise ValueError(NO_TRANSACTION)
 
     async def _require_first(self, transaction: Transaction) -> None:
         if transaction.in_savepoint:
-            raise ValueError(_IN_SAVEPOINT)
+            raise ValueError(IN_SAVEPOINT)
         if await self._has_used_tables(transaction):
-            raise ValueError(
-                "the transaction has used tables before the check, and an earlier holder may have written since: "
-                "check first, or pass first=False if the writes don't depend on what was read"
-            )
+            raise ValueError(USED_TABLE)
 
-    async def _require_outermost(self, transaction: Transaction) -> None:
-        if await transaction.stored_in_savepoint():
-            raise ValueError(_IN_SAVEPOINT)
-
-    async def _raise_tokens(self, transaction: Transaction, locks: Sequence[Grant], once: bool) -> None:
+    async def _raise_tokens(self, transaction: Transaction, locks: Sequence[Grant], once: bool, first: bool) -> None:
         """Store the tokens, and lock their rows until the transaction ends."""
         if first_ended(locks):
+            await self._store_all(transaction, [], once, first)  # a late check must not count as already applied
             obstacles = [await self._read_obstacle(transaction, lock, once) for lock in locks]
         else:
-            obstacles = [await self._store(transaction, lock, once, locks) for lock in locks]
+            obstacles = await self._store_all(transaction, locks, once, first)
         await self._require_table(transaction)
 
         rejected = [(lock, stored) for lock, stored in zip(locks, obstacles, strict=True) if stored is not None]
@@ -262,8 +259,17 @@ class Fence:
 
     # What differs between the databases:
 
-    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
-        """Compare and store the token of one of the locks. Return None if it is accepted, otherwise the stored one."""
+    async def _store_all(
+        self, transaction: Transaction, locks: Sequence[Grant], once: bool, first: bool
+    ) -> list[int | None]:
+        """Return the result of `_store` for each lock.
+
+        PostgreSQL also looks for a missing transaction here, and with `first` for a late check, to save round trips.
+        """
+        return [await self._store(transaction, lock, once) for lock in locks]
+
+    async def _store(self, transaction: Transaction, lock: Grant, once: bool) -> int | None:
+        """Compare and store a lock's token. Return None if it is accepted, otherwise the stored one."""
         raise NotImplementedError
 
     async def _is_open(self, transaction: Plain) -> bool:
@@ -274,8 +280,8 @@ class Fence:
         """Report whether the fence must send BEGIN and COMMIT, because the driver doesn't."""
         raise NotImplementedError
 
-    async def _keeps_transaction(self, transaction: Transaction) -> bool:
-        """Try whether a transaction lasts from one statement to the next. The settings of drivers don't prove that."""
+    async def _commits_at_once(self, transaction: Transaction) -> bool:
+        """Try whether the transaction ends with each statement. The settings of drivers don't prove that."""
         raise NotImplementedError
 
     async def _has_used_tables(self, transaction: Transaction) -> bool:

@@ -1,6 +1,5 @@
 """The fence for MySQL and MariaDB."""
 
-from collections.abc import Sequence
 from typing import Any
 
 from . import _sql
@@ -16,7 +15,7 @@ class MySQL(Fence):
     _DATABASE = "mysql"
     _STORED = _sql.MYSQL_STORED
 
-    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
+    async def _store(self, transaction: Transaction, lock: Grant, once: bool) -> int | None:
         await transaction.execute(_sql.MYSQL_ONCE if once else _sql.MYSQL_MANY, lock.key, str(lock.token))
         result = await transaction.execute(_sql.MYSQL_RESULT, lock.key)
         stored, accepted = result.row
@@ -30,8 +29,8 @@ class MySQL(Fence):
     def _needs_begin(self, connection: Any) -> bool:
         return True
 
-    async def _keeps_transaction(self, transaction: Transaction) -> bool:
-        return await transaction.keeps_savepoint()
+    async def _commits_at_once(self, transaction: Transaction) -> bool:
+        return not await transaction.keeps_savepoint()
 
     async def _has_used_tables(self, transaction: Transaction) -> bool:
         # The server's flag "in transaction" doesn't help, because BEGIN alone sets it.

@@ -3,12 +3,12 @@
 import asyncio
 import math
 import time
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
 
 from .._values import DAY, Duration, seconds
 from . import _sql
-from ._guard import Fence, log, require_held
+from ._guard import IN_SAVEPOINT, NO_TRANSACTION, USED_TABLE, Fence, log, require_held
 from ._locks import Grant
 from ._transactions import Plain, Transaction
 
@@ -48,45 +48,88 @@ class PostgreSQL(Fence):
     def _needs_begin(self, connection: Any) -> bool:
         return bool(connection.autocommit)
 
-    async def _keeps_transaction(self, transaction: Transaction) -> bool:
-        await transaction.execute(_sql.POSTGRESQL_SET_FLAG)
-        flag = await transaction.execute(_sql.POSTGRESQL_HAS_FLAG)
-        if not flag.row:
-            raise ValueError("the driver returned no result: don't use the fence in a pipeline")
-        return bool(flag.row[0])
+    async def _commits_at_once(self, transaction: Transaction) -> bool:
+        return False  # `_store_all` finds out
 
     async def _has_used_tables(self, transaction: Transaction) -> bool:
-        return await transaction.number(_sql.POSTGRESQL_USED_TABLES) > 0
+        return False  # `_store_all` finds out
 
-    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
-        """Wait for the key's row in slices, and ask the locks between them. The statements end a frozen predecessor."""
-        if self._idle_ms:
-            await transaction.execute(_sql.POSTGRESQL_LIMIT_IDLE, str(self._idle_ms))
-        arguments = (lock.key, str(lock.token), "true" if once else "false", str(self._frozen_ms))
-        await transaction.execute(_sql.POSTGRESQL_PREPARE_STORE, *arguments)
-
-        deadline = time.monotonic() + transaction.command_timeout()  # the driver itself sees only one slice
-        logged = ""
+    async def _store_all(
+        self, transaction: Transaction, locks: Sequence[Grant], once: bool, first: bool
+    ) -> list[int | None]:
+        obstacles: list[int | None] = []
         while True:
-            await transaction.execute(_sql.POSTGRESQL_TRY_STORE)
-            result = await transaction.execute(_sql.POSTGRESQL_STORE_OUTCOME)
-            outcome, warning = map(_text, result.row)
-            if warning != logged:
-                logged = warning
-                log.warning("lock %r: fence: %s", lock.key, warning)
+            rest = locks[len(obstacles) :]
+            await self._prepare_store(transaction, rest, once, inspect=first and not obstacles)
+            attempt = await _store_in_slices(transaction, rest, locks)
+            obstacles += [None] * attempt.accepted
+            if attempt.outcome == "rejected":
+                obstacles.append(await transaction.number(self._STORED, rest[attempt.accepted].key))
+            elif attempt.outcome != "accepted":
+                raise _refusal(attempt)
+            if len(obstacles) == len(locks):
+                return obstacles
 
-            if outcome == "accepted":
-                return None
-            if outcome == "rejected":
-                return await transaction.number(self._STORED, lock.key)
-            if outcome != "waiting":
-                raise ValueError(f"the database did not report whether it accepted the token: {outcome!r}")
-            require_held(locks)
-            if time.monotonic() >= deadline:
-                raise asyncio.TimeoutError(
-                    f"another transaction has blocked the fence of {lock.key!r} for longer than command_timeout"
-                )
-            await transaction.execute(_sql.POSTGRESQL_PREPARE_RETRY)
+    async def _prepare_store(self, transaction: Transaction, locks: Sequence[Grant], once: bool, inspect: bool) -> None:
+        result = await transaction.execute(
+            _sql.POSTGRESQL_PREPARE_STORE,
+            _array(lock.key for lock in locks),
+            _array(str(lock.token) for lock in locks),
+            "true" if once else "false",
+            str(self._frozen_ms),
+            str(self._idle_ms),
+            "all" if inspect else "none",
+        )
+        if not result.row:
+            raise ValueError("the driver returned no result: don't use the fence in a pipeline")
+
+
+class _Attempt(NamedTuple):
+    outcome: str
+    accepted: int  # how many keys have passed
+    warning: str
+
+
+async def _store_in_slices(transaction: Transaction, rest: Sequence[Grant], locks: Sequence[Grant]) -> _Attempt:
+    """Wait for a blocked key's row in slices, and ask the locks between them. The SQL ends a frozen predecessor."""
+    deadline = time.monotonic() + transaction.command_timeout()  # the driver itself sees only one slice
+    attempt = await _try_store(transaction)
+    while attempt.outcome == "waiting":
+        key, logged = rest[attempt.accepted].key, attempt.warning
+        require_held(locks)
+        if time.monotonic() >= deadline:
+            raise asyncio.TimeoutError(
+                f"another transaction has blocked the fence of {key!r} for longer than command_timeout"
+            )
+        await transaction.execute(_sql.POSTGRESQL_PREPARE_RETRY)
+        attempt = await _try_store(transaction)
+        if attempt.warning != logged:
+            log.warning("lock %r: fence: %s", key, attempt.warning)
+    return attempt
+
+
+async def _try_store(transaction: Transaction) -> _Attempt:
+    await transaction.execute(_sql.POSTGRESQL_TRY_STORE)
+    result = await transaction.execute(_sql.POSTGRESQL_STORE_OUTCOME)
+    outcome, accepted, warning = map(_text, result.row)
+    return _Attempt(outcome, int(accepted), warning)
+
+
+def _refusal(attempt: _Attempt) -> ValueError:
+    messages = {
+        "no_transaction": NO_TRANSACTION,
+        "used_table": USED_TABLE,
+        "in_savepoint": IN_SAVEPOINT,
+        "uninspected": f"the database doesn't say whether the transaction has already used a table: {attempt.warning}",
+    }
+    unknown = f"the database did not report whether it accepted the token: {attempt.outcome!r}"
+    return ValueError(messages.get(attempt.outcome, unknown))
+
+
+def _array(values: Iterable[str]) -> str:
+    """Return an array in PostgreSQL's syntax, because each driver has its own way to pass a list."""
+    escaped = (value.replace("\\", "\\\\").replace('"', '\\"') for value in values)
+    return "{" + ",".join(f'"{value}"' for value in escaped) + "}"
 
 
 def _text(value: str | bytes) -> str:

@@ -1,7 +1,6 @@
 """The fence for SQLite."""
 
 import os
-from collections.abc import Sequence
 from contextlib import closing
 from typing import Any
 
@@ -18,7 +17,7 @@ class SQLite(Fence):
     _DATABASE = "sqlite"
     _STORED = _sql.SQLITE_RESULT
 
-    async def _store(self, transaction: Transaction, lock: Grant, once: bool, locks: Sequence[Grant]) -> int | None:
+    async def _store(self, transaction: Transaction, lock: Grant, once: bool) -> int | None:
         result = await transaction.execute(_sql.SQLITE_ONCE if once else _sql.SQLITE_MANY, lock.key, str(lock.token))
         if result.changed == 1:
             return None
@@ -33,10 +32,10 @@ class SQLite(Fence):
         always_in_transaction = getattr(connection, "autocommit", None) is False
         return not always_in_transaction
 
-    async def _keeps_transaction(self, transaction: Transaction) -> bool:
+    async def _commits_at_once(self, transaction: Transaction) -> bool:
         # By default, sqlite3 begins a transaction only before a write.
         await transaction.execute(_sql.SQLITE_EMPTY_WRITE)
-        return transaction.driver_connection().in_transaction is True
+        return transaction.driver_connection().in_transaction is not True
 
     async def _has_used_tables(self, transaction: Transaction) -> bool:
         return False  # SQLite itself fails a write after an outdated read in the same transaction

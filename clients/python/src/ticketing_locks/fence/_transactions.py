@@ -80,10 +80,6 @@ class Transaction:
         connection = self.driver_connection()
         connection.set_trace_callback(callback_for(connection))
 
-    async def stored_in_savepoint(self) -> bool:
-        """After an accepted token, report a savepoint that `in_savepoint` doesn't show. Only PostgreSQL tells."""
-        return self.database == "postgresql" and await self.number(_sql.POSTGRESQL_IN_SAVEPOINT) > 0
-
     async def savepoints(self) -> list[str]:
         """Return the savepoints of the owner's open blocks, from the outermost one. The rollback must follow."""
         return []

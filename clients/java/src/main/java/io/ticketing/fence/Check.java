@@ -13,33 +13,38 @@ import java.util.Optional;
 final class Check {
     /** The read that explains a lost lock waits only at some isolation levels, and in SQLite during a commit. */
     private static final int EXPLAIN_SECONDS = 1;
+    private static final String READ_ONLY_TRANSACTION = "25006";
+    private static final String DATATYPE_MISMATCH = "42804";
 
     private final Connection connection;
     private final Dialect dialect;
     private final List<Ticket> tickets;
     private final boolean once;
-    private final int timeoutSeconds;
-    private final Duration frozenAfter;
+    private final Upsert upsert;
     private boolean hasLiftedSeal;
+    private boolean isInSavepoint;
 
     Check(Connection connection, List<Ticket> tickets, boolean once, int timeoutSeconds, Duration frozenAfter)
             throws SQLException {
         this.connection = connection;
         this.tickets = tickets;
         this.once = once;
-        this.timeoutSeconds = timeoutSeconds;
-        this.frozenAfter = frozenAfter;
+        upsert = new Upsert(connection, once, timeoutSeconds, frozenAfter, () -> ended().isPresent());
         dialect = Dialect.of(connection);
     }
 
     /** Asks the locks before the statements, and again after them, because they may have waited. */
-    void run() throws SQLException {
+    void run(boolean findsSavepoint) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             hasLiftedSeal = dialect.requireNewTransaction(statement);
             requireHeld();
             try {
-                for (Ticket ticket : tickets) {
-                    raise(ticket);
+                if (dialect == Dialect.POSTGRESQL) {
+                    raiseTogether(statement, findsSavepoint ? "all" : "tables");
+                } else {
+                    for (Ticket ticket : tickets) {
+                        verify(ticket, Watch.store(upsert, ticket, dialect));
+                    }
                 }
             } catch (SQLException e) {
                 requireHeld(); // a loss cancels the statement
@@ -54,8 +59,51 @@ final class Check {
         return hasLiftedSeal;
     }
 
-    boolean isInSavepoint() throws SQLException {
-        return dialect.isInSavepoint(connection);
+    /** Reports whether the tokens were stored inside a savepoint. Only PostgreSQL can tell. */
+    boolean isInSavepoint() {
+        return isInSavepoint;
+    }
+
+    /** In PostgreSQL, one store inspects the transaction and takes all tickets, unless one of them has to wait. */
+    private void raiseTogether(Statement statement, String inspect) throws SQLException {
+        int done = passed(tickets, storeFirst(statement, inspect));
+        while (done < tickets.size()) {
+            List<Ticket> rest = tickets.subList(done, tickets.size());
+            done += passed(rest, new Slices(upsert, rest).store("none"));
+        }
+    }
+
+    /** Lifts the {@link Seal} of an earlier check if that makes the store fail. */
+    private Slices.Attempt storeFirst(Statement statement, String inspect) throws SQLException {
+        try {
+            return new Slices(upsert, tickets).store(inspect);
+        } catch (SQLException e) {
+            if (DATATYPE_MISMATCH.equals(e.getSQLState())) {
+                throw wrongTable(tickets.get(0));
+            }
+            if (!READ_ONLY_TRANSACTION.equals(e.getSQLState())) {
+                throw e;
+            }
+        }
+        hasLiftedSeal = Seal.rewind(statement);
+        if (!hasLiftedSeal) { // not a refusal: after a failover, a retry can reach the new primary
+            throw new SQLException(Dialect.READ_ONLY, READ_ONLY_TRANSACTION);
+        }
+        connection.rollback();
+        return new Slices(upsert, tickets).store(inspect);
+    }
+
+    /** Returns how many of the given tickets an attempt has accepted, or throws if the check has failed. */
+    private int passed(List<Ticket> given, Slices.Attempt attempt) throws SQLException {
+        switch (attempt.outcome()) {
+            case "accepted", "in_savepoint" -> isInSavepoint |= attempt.outcome().equals("in_savepoint");
+            case "rejected" -> verify(given.get(attempt.accepted()), 0); // throws, because no row has changed
+            case "no_transaction" -> throw Dialect.noTransaction();
+            case "used_table" -> throw Dialect.tooLate();
+            case "uninspected" -> throw new SQLException(attempt.warning());
+            default -> throw new SQLException("unexpected outcome \"" + attempt.outcome() + "\"");
+        }
+        return attempt.accepted();
     }
 
     private Optional<Ticket> ended() {
@@ -95,9 +143,7 @@ final class Check {
     }
 
     /** The row is read also after a success, so that a table with other columns or keys can't accept every token. */
-    private void raise(Ticket ticket) throws SQLException {
-        Upsert upsert = new Upsert(connection, ticket, once, timeoutSeconds, frozenAfter, () -> ended().isPresent());
-        int changedRows = dialect.store(upsert);
+    private void verify(Ticket ticket, int changedRows) throws SQLException {
         long stored;
         boolean accepted;
         try (PreparedStatement statement = connection.prepareStatement(dialect.result)) {

@@ -10,45 +10,9 @@ import java.util.List;
 /** What differs between the databases. The tables and comparisons are those of the other libraries. */
 enum Dialect {
     POSTGRESQL(Sql.POSTGRESQL_TABLE, Sql.POSTGRESQL_RESULT, Sql.POSTGRESQL_RESULT) {
-        private static final String STATE =
-                "SELECT (" + Sql.POSTGRESQL_USED_TABLES + "), (" + Sql.POSTGRESQL_READ_ONLY + ")";
-        private static final String NO_ACTIVE_TRANSACTION = "25P01";
-        private static final String READ_ONLY_TRANSACTION = "25006";
-
         @Override
-        boolean requireNewTransaction(Statement statement) throws SQLException {
-            try {
-                statement.execute(Sql.POSTGRESQL_SAVEPOINT);
-            } catch (SQLException e) {
-                if (NO_ACTIVE_TRANSACTION.equals(e.getSQLState())) {
-                    throw noTransaction();
-                }
-                throw e;
-            }
-            statement.execute(Sql.POSTGRESQL_RELEASE);
-
-            boolean isReadOnly;
-            try (ResultSet state = statement.executeQuery(STATE)) {
-                state.next();
-                if (state.getInt(1) > 0) {
-                    throw tooLate();
-                }
-                isReadOnly = "on".equals(state.getString(2));
-            }
-            if (!isReadOnly) {
-                return false;
-            }
-            boolean wasSealed = Seal.rewind(statement);
-            if (!wasSealed) { // not a refusal: after a failover, a retry can reach the new primary
-                throw new SQLException(READ_ONLY, READ_ONLY_TRANSACTION);
-            }
-            statement.getConnection().rollback();
-            return true;
-        }
-
-        @Override
-        int store(Upsert upsert) throws SQLException {
-            return new Slices(upsert).store();
+        boolean requireNewTransaction(Statement statement) {
+            return false; // the first store finds out, which saves round trips
         }
 
         /** Without autocommit, the driver would first begin a transaction of its own, and perhaps a savepoint. */
@@ -57,13 +21,6 @@ enum Dialect {
             statement.getConnection().setAutoCommit(true);
             statement.execute(Sql.POSTGRESQL_SEAL);
             statement.getConnection().setAutoCommit(false);
-        }
-
-        @Override
-        boolean isInSavepoint(Connection connection) throws SQLException {
-            try (Statement statement = connection.createStatement()) {
-                return !column(statement, Sql.POSTGRESQL_IN_SAVEPOINT, 1).contains("0");
-            }
         }
     },
 
@@ -106,11 +63,6 @@ enum Dialect {
         @Override
         void beginReadOnly(Statement statement) throws SQLException {
             statement.execute(Sql.MYSQL_SEAL);
-        }
-
-        @Override
-        int store(Upsert upsert) throws SQLException {
-            return Watch.store(upsert, upsert.once() ? Sql.MYSQL_ONCE : Sql.MYSQL_MANY);
         }
 
         @Override
@@ -161,11 +113,6 @@ enum Dialect {
             throw noTransaction(); // the rollback that follows ends the transaction that has just begun
         }
 
-        @Override
-        int store(Upsert upsert) throws SQLException {
-            return Watch.store(upsert, upsert.once() ? Sql.SQLITE_ONCE : Sql.SQLITE_MANY);
-        }
-
         /** The query of the tables gets a transaction of its own, because its lock would block other writers. */
         @Override
         void beginReadOnly(Statement statement) throws SQLException {
@@ -184,10 +131,10 @@ enum Dialect {
         }
     };
 
-    private static final String READ_ONLY = "the transaction is read-only, but the fence must store the token";
+    static final String READ_ONLY = "the transaction is read-only, but the fence must store the token";
 
     final String table;
-    /** Reads a key's row after {@link #store}. */
+    /** Reads a key's row after its token was compared. */
     final String result;
     /** Reads a key's token, and doesn't wait for its row. */
     final String stored;
@@ -216,22 +163,11 @@ enum Dialect {
      */
     abstract boolean requireNewTransaction(Statement statement) throws SQLException;
 
-    /**
-     * Compares and stores a token, locks its row until the transaction ends, and returns the number of changed rows.
-     * It fails if a lock ends during its wait.
-     */
-    abstract int store(Upsert upsert) throws SQLException;
-
     /** After a rollback, begins a transaction in which writes fail. The one after it is normal again. */
     abstract void beginReadOnly(Statement statement) throws SQLException;
 
     /** Verifies that the rows which the upserts have written stay locked. */
     void requireRowLocks(Statement statement) throws SQLException {
-    }
-
-    /** Reports whether an accepted token was stored inside a savepoint. It is false if the database can't tell. */
-    boolean isInSavepoint(Connection connection) throws SQLException {
-        return false;
     }
 
     boolean accepted(int changedRows, ResultSet row) throws SQLException {
@@ -253,7 +189,7 @@ enum Dialect {
                 + "call setAutoCommit(false) first, or check inside a @Transactional method");
     }
 
-    private static FenceException tooLate() {
+    static FenceException tooLate() {
         return FenceException.refused("the transaction has already used a table, and an earlier holder may have "
                 + "changed it since: check once, as the first statement, with all locks in one call");
     }

@@ -202,7 +202,7 @@ public final class Fence {
                 throw FenceException.refused("the connection is not that of Spring's current transaction, so the "
                         + "check would not protect its writes: leave the connection out of the call");
             }
-            check.run();
+            check.run(!hasWarnedOfSavepoint.get());
             if (check.hasLiftedSeal() && !hasWarnedOfSecondCheck.get()) {
                 warnOfSecondCheck(tickets);
             }

@@ -32,11 +32,14 @@ final class Watch {
     }
 
     /** Returns the number of changed rows. */
-    static int store(Upsert upsert, String sql) throws SQLException {
+    static int store(Upsert upsert, Ticket ticket, Dialect dialect) throws SQLException {
+        String once = dialect == Dialect.MYSQL ? Sql.MYSQL_ONCE : Sql.SQLITE_ONCE;
+        String many = dialect == Dialect.MYSQL ? Sql.MYSQL_MANY : Sql.SQLITE_MANY;
+        String sql = upsert.once() ? once : many;
         try (PreparedStatement statement = upsert.connection().prepareStatement(sql)) {
             statement.setQueryTimeout(upsert.timeoutSeconds());
-            statement.setString(1, upsert.ticket().key());
-            statement.setString(2, upsert.ticket().digits());
+            statement.setString(1, ticket.key());
+            statement.setString(2, ticket.digits());
             Watch watch = new Watch(statement, upsert.lockHasEnded());
             try {
                 THREADS.execute(watch::attend);
