@@ -295,10 +295,12 @@ def test_a_batch_that_keeps_failing_is_joined_by_small_requests_and_stays_on(
     assert 5 in sizes(proxy)
 
 
+@pytest.mark.parametrize("place", [0, 7])
 def test_a_lock_that_a_proxy_rejects_keeps_no_other_from_its_renewal(
-    proxy: Proxy, hold: Hold, suspend: Suspend
+    proxy: Proxy, hold: Hold, suspend: Suspend, place: int
 ) -> None:
-    rejected, *others = hold(proxy.locks, 3)
+    others = hold(proxy.locks, 10)
+    rejected = others.pop(place)
     proxy.always["renew"] = lambda send: page(403)(send) if rejected.key in json.dumps(send.body) else send()
     suspend(DUE)
     eventually(lambda: are_renewed(others))

@@ -247,13 +247,14 @@ class Renewer:
 
     def _send_small(self, sender: Sender) -> None:
         while renewals := self._rescue.take(sender, self._size.entries()):
-            is_suspect = False  # a proxy's filter may reject this one lock, which must not keep the others waiting
+            was_rejected = False
             try:
                 self._start_helpers(self._send_small, self._rescue.admit)
                 answer = self._send_small_request(sender, renewals)
-                is_suspect = len(renewals) == 1 and answer.code not in SIZE_BLIND and not sender.request.has_timed_out
+                has_failed = answer.code not in ("ok", "not_current") and not sender.request.has_timed_out
+                was_rejected = has_failed and answer.code not in SIZE_BLIND
             finally:
-                self._rescue.give_back(renewals, goes_last=is_suspect)
+                self._rescue.give_back(renewals, was_rejected)
 
     def _send_small_request(self, sender: Sender, renewals: list[Renewal]) -> Answer:
         answer = sender.send(renewals)

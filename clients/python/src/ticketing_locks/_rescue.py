@@ -3,7 +3,8 @@
 import heapq
 import math
 import threading
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from ._renewal import Renewal
 from ._values import now
@@ -12,12 +13,22 @@ MAX_SMALL = 64  # requests at a time
 GROWTH = 4  # a request has up to this multiple of the entries of the largest one that was answered
 
 
+class _Place(NamedTuple):
+    """The most urgent lock goes first, unless it was sent to the back."""
+
+    sent_back_at: float
+    ends_at: float
+    tiebreaker: int
+    most_entries: float  # of a request with this lock
+    renewal: Renewal
+
+
 class Rescue:
     """Decides which locks go into the next small request, and how many threads send those requests."""
 
     def __init__(self) -> None:
         self._mutex = threading.Lock()  # only the renewer's threads take it, and only while a batch fails
-        self._waiting: list[tuple[float, float, int, Renewal]] = []  # a heap of _line_up's items
+        self._waiting: list[_Place] = []  # a heap
         self._members: set[Renewal] = set()  # those that wait, and those under way
         self._senders: set[object] = set()
         self._forget()
@@ -57,12 +68,18 @@ class Rescue:
                 self._senders.discard(sender)  # at once, so that the other senders don't leave for the same reason
             return renewals
 
-    def give_back(self, renewals: Iterable[Renewal], goes_last: bool = False) -> None:
-        """End a request. Those of its locks that are still stranded wait for another one."""
+    def give_back(self, renewals: Sequence[Renewal], was_rejected: bool = False) -> None:
+        """End a request. Those of its locks that are still stranded wait for another one.
+
+        A proxy may object to one key, which must not cost the others their leases. So the locks of a rejected request
+        go on in smaller ones, and a lock that was rejected alone goes last.
+        """
+        most_entries = math.ceil(len(renewals) / GROWTH) if was_rejected else math.inf
+        sent_back_at = now() if was_rejected and len(renewals) == 1 else -math.inf
         with self._mutex:
             for renewal in renewals:
                 self._members.discard(renewal)
-                self._line_up(renewal, now() if goes_last else -math.inf)
+                self._line_up(renewal, sent_back_at, most_entries)
 
     def note_answer(self, entries: int) -> None:
         with self._mutex:
@@ -75,18 +92,18 @@ class Rescue:
             if entries > max(self._largest, 1):
                 self._may_grow = False
 
-    def _line_up(self, renewal: Renewal, sent_back_at: float = -math.inf) -> None:
-        """The most urgent lock goes first, unless it was sent to the back."""
+    def _line_up(self, renewal: Renewal, sent_back_at: float = -math.inf, most_entries: float = math.inf) -> None:
         if renewal.is_stranded():
             self._members.add(renewal)
-            heapq.heappush(self._waiting, (sent_back_at, renewal.ends_at, id(renewal), renewal))
+            heapq.heappush(self._waiting, _Place(sent_back_at, renewal.ends_at, id(renewal), most_entries, renewal))
 
-    def _pop(self, count: int) -> list[Renewal]:
+    def _pop(self, count: float) -> list[Renewal]:
         renewals: list[Renewal] = []
-        while self._waiting and len(renewals) < count:
-            renewal = heapq.heappop(self._waiting)[-1]
-            if renewal.is_stranded():
-                renewals.append(renewal)
+        while self._waiting and len(renewals) < min(count, self._waiting[0].most_entries):
+            place = heapq.heappop(self._waiting)
+            if place.renewal.is_stranded():
+                renewals.append(place.renewal)
+                count = min(count, place.most_entries)
             else:
-                self._members.discard(renewal)
+                self._members.discard(place.renewal)
         return renewals
