@@ -11,7 +11,7 @@ import pytest
 from conftest import TIMEOUT, Proxy, eventually, fails, has_no_threads, post, refuse, swallow
 
 import ticketing_locks as tl
-from ticketing_locks import _batch, _batch_switch, _claim, _driver, _tenure, _threads, _turns
+from ticketing_locks import _batch, _batch_switch, _claim, _collector, _driver, _tenure, _threads, _turns
 
 Suspend = Callable[[float], None]
 Fault = Callable[[Any], Any]
@@ -299,6 +299,21 @@ def test_the_first_call_of_a_turn_is_sent_alone_and_the_others_together(
     assert sorted(sizes(proxy, "acquire")) == sorted(sizes(proxy, "release")) == [1, 3]
     assert not any("ordered" in body for body in proxy.sent("acquire"))
     assert not any(map(locks.holders, keys)) and not _turns._lines.get().lines
+
+
+def test_a_crowd_stays_together_and_a_later_lone_call_is_sent_at_once(proxy: Proxy, keys: list[str]) -> None:
+    async def main() -> None:
+        for _ in range(3):
+            await release_all(await asyncio.gather(*start_tasks(proxy.locks, keys)))
+        assert sorted(sizes(proxy, "acquire")) == sorted(sizes(proxy, "release")) == [1, 3, 4, 4]
+
+        for _ in range(_collector.TURNS_AFTER_CROWD):
+            await release_all(await asyncio.gather(*start_tasks(proxy.locks, keys[:1])))
+        proxy.requests.clear()
+        await release_all(await asyncio.gather(*start_tasks(proxy.locks, keys)))
+        assert sorted(sizes(proxy, "acquire")) == [1, 3]
+
+    asyncio.run(main())
 
 
 def test_a_batch_has_each_key_once_and_a_lone_entry_has_the_single_form(proxy: Proxy, keys: list[str]) -> None:

@@ -13,6 +13,7 @@ class BatchSwitch:
     """It has no mutex. A race between threads costs at most another failed batch."""
 
     def __init__(self) -> None:
+        self.turns_since_crowd = math.inf  # of event loops, with such requests (see collector_of_turn)
         self._failures = 0
         self._off_until = -math.inf
 

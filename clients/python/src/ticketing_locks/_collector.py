@@ -7,6 +7,9 @@ from ._batch import Batch, Member
 from ._threads import PerProcess
 from ._transport import Transport
 
+CROWD = 3  # requests in one turn
+TURNS_AFTER_CROWD = 2  # in which no request goes ahead of the others
+
 
 class Collector:
     """Puts the acquires or the releases of one thread into as few batches as possible."""
@@ -30,15 +33,35 @@ class Collector:
             batch.send()
 
 
-_turns: PerProcess[dict[Hashable, Collector | None]] = PerProcess(dict)
+class _Turn:
+    """The acquires or the releases that a client's tasks make in one turn of their event loop."""
+
+    def __init__(self, follows_crowd: bool) -> None:
+        self.follows_crowd = follows_crowd
+        self.collector: Collector | None = None
+        self.requests = 0
+
+
+_turns: PerProcess[dict[Hashable, _Turn]] = PerProcess(dict)
 
 
 def collector_of_turn(transport: Transport, op: str, name: str, loop: asyncio.AbstractEventLoop) -> Collector | None:
-    """Return None for the first request in this turn of the running loop, which is sent at once."""
-    turns, turn = _turns.get(), (transport, op, name, loop)
-    if turn not in turns:
-        loop.call_soon(turns.pop, turn, None)
-        turns[turn] = None
-    elif not turns[turn]:
-        turns[turn] = Collector(transport, op, name, is_shared=True)
-    return turns[turn]
+    """Return None for the first request in this turn of the running loop, which is sent at once.
+
+    Just after a crowded turn, that request joins the batch too. Otherwise, each turn would split one more task off from
+    the others, until hardly any of them shared a request.
+    """
+    turns, key, switch = _turns.get(), (transport, op, name, loop), transport.batch_switches[op]
+    turn = turns.get(key)
+    if not turn:
+        loop.call_soon(turns.pop, key, None)
+        turn = turns[key] = _Turn(follows_crowd=switch.turns_since_crowd < TURNS_AFTER_CROWD)
+        switch.turns_since_crowd += 1
+    turn.requests += 1
+    if turn.requests == CROWD:
+        switch.turns_since_crowd = 0
+    if turn.requests == 1 and not turn.follows_crowd:
+        return None
+    if not turn.collector:
+        turn.collector = Collector(transport, op, name, is_shared=True)
+    return turn.collector
