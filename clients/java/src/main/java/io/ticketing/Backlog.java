@@ -15,8 +15,8 @@ final class Backlog {
     private final Consumer<Grant> onRenewed;
     private long lastRank;
 
-    /** The rank is zero unless the grant was put behind the others. */
-    private record Waiting(long rank, Deadline leaseEnd, Grant grant) implements Comparable<Waiting> {
+    /** The rank is zero unless the grant was put behind the others. Its request may have up to mostEntries. */
+    private record Waiting(long rank, Deadline leaseEnd, int mostEntries, Grant grant) implements Comparable<Waiting> {
         @Override
         public int compareTo(Waiting other) {
             return Long.signum(rank == other.rank ? leaseEnd.nanos() - other.leaseEnd.nanos() : rank - other.rank);
@@ -29,13 +29,18 @@ final class Backlog {
     }
 
     void add(Grant grant) {
-        queue.add(new Waiting(0, grant.lease.end(), grant));
+        add(grant, Batch.MAX_ENTRIES);
     }
 
-    /** Adds a grant behind all others, however urgent it is. */
+    /** Adds a grant for a request of at most this size. */
+    void add(Grant grant, int mostEntries) {
+        queue.add(new Waiting(0, grant.lease.end(), mostEntries, grant));
+    }
+
+    /** Adds a grant for a request of its own, behind all others, however urgent it is. */
     void addLast(Grant grant) {
         lastRank++;
-        queue.add(new Waiting(lastRank, grant.lease.end(), grant));
+        queue.add(new Waiting(lastRank, grant.lease.end(), 1, grant));
     }
 
     /** Reports whether no grant needs a request. */
@@ -58,7 +63,12 @@ final class Backlog {
     /** Removes the most urgent grants, and returns them. */
     List<Grant> take(int limit) {
         List<Grant> grants = new ArrayList<>();
-        while (grants.size() < limit && !isEmpty()) {
+        int size = limit;
+        while (!isEmpty()) {
+            size = Math.min(size, queue.element().mostEntries());
+            if (grants.size() >= size) {
+                break;
+            }
             grants.add(queue.remove().grant());
         }
         return grants;

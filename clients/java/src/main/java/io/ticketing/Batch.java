@@ -73,9 +73,11 @@ final class Batch {
         return body.toString();
     }
 
-    /** Returns the answer to this batch, or an unknown result if its results don't match the entries. */
+    /** Returns the answer to this batch, or an unknown result if it decides something, but not entry by entry. */
     Answer check(Answer answer) {
-        boolean isMismatch = answer.hasResults() && answer.body().getAsJsonArray("results").size() != entries;
+        boolean isAboutOneLock = answer.isDecision() && !answer.is(Answer.OTHER_CLUSTER);
+        boolean isMismatch =
+                answer.hasResults() ? answer.body().getAsJsonArray("results").size() != entries : isAboutOneLock;
         return isMismatch ? Answer.foreign(answer.status()) : answer;
     }
 

@@ -248,10 +248,10 @@ final class Renewer {
     private void finishSmallRequest(Renewal renewal, Answer answer) {
         Renewal.Result result = renewal.resultOf(answer);
         List<Grant> left = renewal.unrenewed();
-        // The lock itself may be what a server or a filter rejects, and it must not take all turns.
-        boolean mayBeAtFault = !renewal.isBatch() && answer.status() != 0 && !answer.is("no_leader");
-        left.forEach(mayBeAtFault ? small.backlog::addLast : small.backlog::add);
-        small.noteEnd(renewal.grants().size(), result, left.isEmpty());
+        int size = renewal.grants().size();
+        boolean isRejected = answer.status() != 0 && !answer.hasResults() && !answer.is("no_leader");
+        left.forEach(isRejected ? grant -> small.addRejected(grant, size) : small.backlog::add);
+        small.noteEnd(size, result, left.isEmpty());
         if (result == Renewal.Result.ANSWERED) {
             warnOnce();
         }

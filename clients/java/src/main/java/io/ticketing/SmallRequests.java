@@ -39,6 +39,18 @@ final class SmallRequests {
         return Math.max(1, hasFoundLimit ? largestAnswered : GROWTH * largestAnswered);
     }
 
+    /**
+     * Queues a lock again whose request with this many entries was rejected. A proxy may object to one key, which must
+     * not cost the others their leases. So they go on in smaller requests, and one that was rejected alone goes last.
+     */
+    void addRejected(Grant grant, int size) {
+        if (size == 1) {
+            backlog.addLast(grant);
+        } else {
+            backlog.add(grant, (size + GROWTH - 1) / GROWTH);
+        }
+    }
+
     void noteStart() {
         running++;
     }

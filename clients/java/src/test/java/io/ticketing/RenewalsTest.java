@@ -358,6 +358,26 @@ class RenewalsTest {
         failing.close();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 7})
+    void keyThatAProxyRejectsKeepsNoOtherFromItsRenewal(int place) throws Throwable {
+        node.onRenewal(request -> request.keys().contains("k" + place) ? request.reject(403, "denied")
+                : request.pass().call());
+        hold(10);
+        Deadline began = renewAll();
+        Lock rejected = held.remove(place);
+        awaitRenewals(began);
+        rejected.close();
+    }
+
+    @Test
+    void refusalWithoutResultsEndsNoLockOfABatch() throws Throwable {
+        node.faults.put(RENEW_BATCH, request -> request.reject(409, "not_current"));
+        hold(3);
+        awaitRenewals(renewAll());
+        assertThat(held).allMatch(Lock::isHeld);
+    }
+
     @Test
     void slowListenersDelayNeitherRenewalsNorEachOther() throws Throwable {
         hold(20);
