@@ -19,6 +19,7 @@ func TestRefusalsInPostgreSQL(t *testing.T) {
 	db := open(t, "pgx", dsn)
 	execute(t, db, fence.PostgreSQLTable)
 	t.Run("lateness", func(t *testing.T) { testLateness(t, db, dsn) })
+	t.Run("loss during a late check", func(t *testing.T) { testLossDuringLateCheck(t, db) })
 	t.Run("unreadable locks", func(t *testing.T) { testUnreadableLocks(t, db) })
 	t.Run("rounding table", func(t *testing.T) { testRoundingTable(t, db, dsn) })
 }
@@ -57,6 +58,33 @@ func testLateness(t *testing.T, db *sql.DB, dsn string) {
 				tx.Rollback()
 			}
 		}
+	}
+}
+
+// fadingTicket is lost once it has been asked for that a number of times.
+type fadingTicket struct {
+	ticket
+	looks int
+}
+
+func (f *fadingTicket) Lost() bool {
+	f.looks--
+	return f.looks < 0
+}
+
+// Whenever the lock is lost, a second check must not take its transaction's own token for a committed one.
+func testLossDuringLateCheck(t *testing.T, db *sql.DB) {
+	guard, held := fence.PostgreSQL(db), ticket{t.Name(), 1}
+	for looks := range 3 {
+		tx := begin(t, db)
+		if err := guard.ProtectOnce(t.Context(), fence.SQL(tx), held); err != nil {
+			t.Fatal(err)
+		}
+		err := guard.ProtectOnce(t.Context(), fence.SQL(tx), &fadingTicket{held, looks})
+		if !errors.Is(err, fence.ErrLate) {
+			t.Errorf("lost after %d looks: got %v, want ErrLate", looks, err)
+		}
+		tx.Rollback()
 	}
 }
 
