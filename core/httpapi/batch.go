@@ -50,7 +50,7 @@ var (
 	errEntryType      = errors.New("an entry of locks must be an object")
 	errLongEntry      = errors.New("the entry is longer than a single request may be")
 
-	notTried = problem{Code: codeNotTried, Message: "an earlier entry of the batch wasn't granted at once"}.reply()
+	notTried = problem{Code: codeNotTried, Message: "an earlier entry of the batch wasn't granted at once"}
 )
 
 func (v value) entries() ([]value, error) {

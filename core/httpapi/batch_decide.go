@@ -59,7 +59,7 @@ func (s *Server) decideBatch(ctx context.Context, t *task) reply {
 		rs.add(s.replyTo(r, &e.decision, took, true))
 	}
 	for range len(t.request.locks) - len(entries) {
-		rs.add(notTried)
+		rs.add(notTried.reply())
 	}
 	return rs.reply()
 }
