@@ -9,16 +9,21 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 const (
 	manyLocks = 60 // of the step "many hold"
 	manyLease = 12 // seconds
+
+	// quietAfter is when the cases with many locks have acquired them, and only wait.
+	quietAfter = 10 * time.Second
 )
 
 // TestBatches plays clients/cases/batches.toml. Its subtests are LANGUAGE/FORM/CASE.
+//
+// It isn't parallel, because a starved library repeats its requests, and the cases count them.
 func TestBatches(t *testing.T) {
-	t.Parallel()
 	w := newWorld(t)
 	var running sync.WaitGroup
 	w.preparing.Add(1)
@@ -45,7 +50,12 @@ func (w *world) playBatches(t *testing.T, l *language, prepared func()) {
 			w.start(t, &running, form+"/"+c.Name, func(t *testing.T, prepared func()) {
 				prepared()
 				w.preparing.Wait()
-				w.newPlay(t, driver, ln, nil, c.Name).runBehindProxy(c)
+				if strings.Contains(c.Steps, "clock within") {
+					time.Sleep(quietAfter)
+				}
+				repeatIfLate(t, c.Name, func(name string) bool {
+					return w.newPlay(t, driver, ln, nil, name).runBehindProxy(c)
+				})
 			})
 		}
 	}
@@ -53,7 +63,7 @@ func (w *world) playBatches(t *testing.T, l *language, prepared func()) {
 	running.Wait()
 }
 
-func (p *play) runBehindProxy(c tableCase) {
+func (p *play) runBehindProxy(c tableCase) (late bool) {
 	proxy := newFaultyProxy(p.server.HTTP)
 	server := httptest.NewServer(proxy)
 	p.root.Cleanup(func() {
@@ -65,7 +75,7 @@ func (p *play) runBehindProxy(c tableCase) {
 	p.ownSteps = proxy.steps(server)
 	p.ownSteps["many hold"] = func(p *play, prefix, _ string) string { return p.holdMany(prefix, file) }
 	p.ownSteps["many return"] = func(p *play, _, _ string) string { return p.returnMany() }
-	p.run(laneCase{c.Name, c.Rule, parseSteps(strings.ReplaceAll(c.Steps, "$proxy", file))})
+	return p.run(laneCase{c.Name, c.Rule, parseSteps(strings.ReplaceAll(c.Steps, "$proxy", file))})
 }
 
 func (p *play) holdMany(prefix, clientFile string) string {

@@ -121,9 +121,13 @@ func (w *world) playCase(t *testing.T, driver *libraryDriver, ln *lane, db *data
 		defer w.serializing.Unlock()
 	}
 
-	name := c.name
+	repeatIfLate(t, c.name, func(name string) bool { return w.newPlay(t, driver, ln, db, name).run(c) })
+}
+
+// repeatIfLate gives each attempt another name.
+func repeatIfLate(t *testing.T, name string, play func(name string) (late bool)) {
 	for attempt := 1; attempt <= timedAttempts; attempt++ {
-		late := w.newPlay(t, driver, ln, db, name).run(c)
+		late := play(name)
 		if !late {
 			return
 		}

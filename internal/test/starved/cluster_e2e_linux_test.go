@@ -3,7 +3,6 @@
 package starved
 
 import (
-	"encoding/json"
 	"net"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/internal/base/distant"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -41,12 +41,14 @@ func startServers(b testing.TB, roundTrip time.Duration, options testcluster.Opt
 
 	ca, err := os.ReadFile(c.CAFile)
 	check(b, err)
-	fields := map[string]any{"format": 1, "addresses": addrs, "urls": urls, "ca": string(ca), "token": c.Token()}
-	content, err := json.Marshal(fields)
-	check(b, err)
-	file := filepath.Join(b.TempDir(), "client.json")
-	check(b, os.WriteFile(file, content, 0o600))
-	return c, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"), "TICKETING_CLIENT_FILE=" + file}
+	return c, clientEnv(b, clientfile.File{Addresses: addrs, URLs: urls, CA: string(ca), Token: c.Token()})
+}
+
+// clientEnv returns the environment of a program that has this client file.
+func clientEnv(b testing.TB, content clientfile.File) []string {
+	file := filepath.Join(b.TempDir(), clientfile.Name)
+	check(b, os.WriteFile(file, content.Encode(), 0o600))
+	return []string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"), "TICKETING_CLIENT_FILE=" + file}
 }
 
 // relay forwards connections with a delay until the benchmark ends, and returns its address.

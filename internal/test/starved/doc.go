@@ -11,7 +11,7 @@
 //   - CORES is its CPU limit (0.25). With 0, it has none.
 //   - WORKERS is the number of its threads or tasks that compute in BenchmarkStarved (4). With 0, it is idle.
 //   - BURST is the number of acquires in that benchmark's burst (2000).
-//   - RUNS is how often BenchmarkBusy runs each program (5).
+//   - RUNS is how often BenchmarkBusy and BenchmarkManyLocks run each program (5).
 //   - ROUND_TRIP is the network delay between the program and the nodes, such as 20ms.
 //   - LIBRARY is a commit whose libraries replace today's, except for Go and Rust.
 //   - PROGRAM is a server that is already built.
