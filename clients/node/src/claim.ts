@@ -201,7 +201,8 @@ export class Claim {
     try {
       // Until then, the old claim's grant would look like another holder.
       if (this.#withdrawal) await within(this.lease.length, this.#withdrawal, this.lease.signal);
-      if (place.turn) {
+      // A key that went along in a batch may be queued at the server already, ahead of the calls in this line.
+      if (place.turn && !this.#answerAsFollower) {
         leaveStarts(this.call);
         await within(this.#waitLeft(), place.turn, this.lease.signal);
       }

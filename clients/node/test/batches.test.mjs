@@ -210,6 +210,18 @@ test('the keys behind a held one go in another batch when it is granted', async 
   assert.deepEqual(network.requests[1].holding, ['1']);
 });
 
+test('a key that waits since its batch keeps its place, although many later calls for it have begun', async (t) => {
+  const network = await warmNetwork(t);
+  const reply = withResults(network, GRANT, WAITING);
+  const isHeld = ({ operation, key }) => operation === 'acquire' && key === 'b' && network.clock < 3000;
+  network.reply = (request) => (isHeld(request) ? { status: 409, body: WAITING } : reply(request));
+  const calls = [['a', 'b'], ...'b'.repeat(100)].map((keys) => network.locks.hold(keys, () => 'ok'));
+  await network.run(Promise.all(calls));
+  const [batch, ...singles] = network.sent('acquire');
+  const again = singles.find(({ claim }) => claim === batch.locks[1].claim);
+  assert.equal(again.sent, batch.sent + STEP);
+});
+
 for (const [name, reply, summary] of [
   ['behind a gap', { body: { results: [GRANT, WAITING, GRANT] } }, ['cancel c', 'acquire b', 'acquire c']],
   ['of a lost answer', RESET, ['cancel b', 'cancel c', 'acquire a', 'acquire b', 'acquire c']],
