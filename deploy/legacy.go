@@ -276,6 +276,7 @@ func (m *maker) noteOldForms() {
 			"To do without it, set it to false below [settings.cluster]"})
 	}
 	if m.before.old {
-		m.out.Notes = append(m.out.Notes, Note{manifestFile, "converted from an older format, with the same CAs and tokens. The new service and container files need today's program or image: upgrade the nodes first"})
+		m.out.Notes = append(m.out.Notes, Note{manifestFile, "converted from an older format, with the same CAs and tokens. " +
+			"The new service and container files need today's program or image: upgrade the nodes first"})
 	}
 }

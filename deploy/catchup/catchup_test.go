@@ -217,6 +217,7 @@ func TestANodeThatCannotCatchUpYieldsButServes(t *testing.T) {
 
 func TestDisagreement(t *testing.T) {
 	bundle := facts.Facts{Revision: &first, Credentials: "x", Tokens: "x"}
+	caughtUp := facts.Facts{Revision: &first, Taken: &facts.Label{Number: second.Number, ID: second.ID}}
 	for name, c := range map[string]struct {
 		own, other facts.Facts
 		want       bool
@@ -225,7 +226,7 @@ func TestDisagreement(t *testing.T) {
 		"only other settings":       {bundle, facts.Facts{Revision: &second, Credentials: "x"}, false},
 		"an edit":                   {bundle, facts.Facts{Revision: &first, Credentials: "y", Tokens: "y"}, false},
 		"ahead, without hashes":     {bundle, facts.Facts{Revision: &second}, true},
-		"caught up, without hashes": {facts.Facts{Revision: &first, Taken: &facts.Label{Number: second.Number, ID: second.ID}}, facts.Facts{Revision: &second}, false},
+		"caught up, without hashes": {caughtUp, facts.Facts{Revision: &second}, false},
 		"no bundle":                 {facts.Facts{Tokens: "x"}, facts.Facts{Tokens: "y"}, true},
 		"no bundle, and no hashes":  {facts.Facts{Tokens: "x"}, facts.Facts{}, false},
 	} {
