@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"crypto/sha256"
 	_ "embed" // for the layout
+	"encoding/base64"
 	"fmt"
 	"html/template"
+	"io/fs"
 	"net/http"
 	"path"
 	"strings"
@@ -22,8 +24,9 @@ var layoutText string
 // Handler returns the handler for /manual and all paths below it. It loads the manual at the first request.
 //
 // commands returns the page with the full help of all commands. If it is nil, the manual has only their summary.
-func Handler(commands func() string) http.Handler {
-	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(compiledIn(commands)) })}
+// console has the style sheets and scripts that the pages load from the console's addresses.
+func Handler(commands func() string, console fs.FS) http.Handler {
+	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(compiledIn(commands), console) })}
 }
 
 type handler struct{ load func() (*site, error) }
@@ -35,13 +38,25 @@ type site struct {
 	searches chan struct{} // has a value for each search that runs or waits
 }
 
-func newSite(from sources) (*site, error) {
-	layout, err := template.New("layout").Parse(layoutText)
+func newSite(from sources, console fs.FS) (*site, error) {
+	integrity := func(file string) (string, error) { return integrityOf(console, file) }
+	layout, err := template.New("layout").Funcs(template.FuncMap{"integrity": integrity}).Parse(layoutText)
 	if err != nil {
 		return nil, err
 	}
 	b, err := load(from)
 	return &site{b, layout, make(chan struct{}, maxSearches)}, err
+}
+
+// integrityOf returns the hash with which a browser rejects another version of a file. During an upgrade, a load balancer
+// can send the requests for a page and its files to different nodes. The pages also work without those files.
+func integrityOf(files fs.FS, name string) (string, error) {
+	data, err := fs.ReadFile(files, name)
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.Sum256(data)
+	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:]), nil
 }
 
 // view is what the layout shows: a page, the findings of a search, or neither for an unknown address.

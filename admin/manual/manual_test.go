@@ -2,6 +2,8 @@ package manual
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
 	"html"
 	"io/fs"
 	"net/http"
@@ -19,8 +21,11 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
+// static has the sources of the console.
+var static = os.DirFS("../../web/static")
+
 // own serves the program's manual to all tests.
-var own = sync.OnceValue(func() http.Handler { return Handler(nil) })
+var own = sync.OnceValue(func() http.Handler { return Handler(nil, static) })
 
 // onlyDocs returns the sources of a manual without the runbook and the changelog.
 func onlyDocs(docs fs.FS) sources { return sources{dirs: map[string]fs.FS{"docs": docs}} }
@@ -31,7 +36,7 @@ func sample(files map[string]string) http.Handler {
 	for name, text := range files {
 		docs[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(onlyDocs(docs)) })}
+	return &handler{load: sync.OnceValues(func() (*site, error) { return newSite(onlyDocs(docs), static) })}
 }
 
 // browser follows addresses as a browser does, through a proxy at /locks/.
@@ -155,7 +160,6 @@ func TestEachTopicLeadsToItsSection(t *testing.T) {
 }
 
 func TestConsoleNamesOnlyKnownTopics(t *testing.T) {
-	static := os.DirFS("../../web/static")
 	scripts, _ := fs.Glob(static, "js/*.js") // the patterns are valid
 	nested, _ := fs.Glob(static, "js/*/*.js")
 	named := 0
@@ -241,9 +245,29 @@ func TestOtherAddresses(t *testing.T) {
 	}
 }
 
+// During an upgrade, a load balancer can send the request for such a file to a node of another version.
+func TestPagesAcceptOnlyTheirOwnVersionOfEachScriptAndStyleSheet(t *testing.T) {
+	_, answer := browse(t, own()).follow(front, "")
+	tags := regexp.MustCompile(`<.*"\.\./([^"]+\.(?:css|js))".*>`).FindAllStringSubmatch(answer.Body.String(), -1)
+	if len(tags) == 0 {
+		t.Fatal("the page loads no files")
+	}
+	for _, tag := range tags {
+		data, err := fs.ReadFile(static, tag[1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		sum := sha256.Sum256(data)
+		want := `integrity="sha256-` + base64.StdEncoding.EncodeToString(sum[:]) + `"`
+		if !strings.Contains(html.UnescapeString(tag[0]), want) {
+			t.Errorf("%s lacks %s", tag[0], want)
+		}
+	}
+}
+
 // The server makes the handler at its start, and most nodes never get a request for the manual.
 func TestNothingIsLoadedBeforeTheFirstRequest(t *testing.T) {
-	if n := testing.AllocsPerRun(1, func() { Handler(nil) }); n > 10 {
+	if n := testing.AllocsPerRun(1, func() { Handler(nil, static) }); n > 10 {
 		t.Errorf("got %v allocations, want at most 10", n)
 	}
 }

@@ -12,10 +12,11 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/manual"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/web"
 )
 
 // Only this package has the whole manual, with the details of the commands.
-var wholeManual = sync.OnceValue(func() http.Handler { return manual.Handler(newProgram().Reference) })
+var wholeManual = sync.OnceValue(func() http.Handler { return manual.Handler(newProgram().Reference, web.Files()) })
 
 // servedPage returns the HTML at an address of the manual.
 func servedPage(address string) string {

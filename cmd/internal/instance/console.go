@@ -112,7 +112,7 @@ func startConsole(ctx context.Context, i *Instance) (*console, error) {
 	c.admin = admin.New(admin.Config{
 		Metrics: i.telemetry.Metrics(), Ready: i.node.Ready, Caveat: i.expiredCaveat, Access: c.access, API: c.forward.Handler(c.handler()),
 		Support: support.Handler(i.config.Load), Files: web.Files(), Local: local, TLS: c.reloadable(choice), Logger: i.Logger,
-		Delay: i.delayUser, Manual: manual.Handler(i.Reference), Votes: i.votes,
+		Delay: i.delayUser, Manual: manual.Handler(i.Reference, web.Files()), Votes: i.votes,
 	})
 	c.running.Go(func() {
 		if err := c.admin.Serve(ln); err != nil {

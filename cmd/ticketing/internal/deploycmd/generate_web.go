@@ -70,7 +70,7 @@ func servePage(ctx context.Context, p *cli.Program, f *pageFlags) error {
 	}}
 	server := admin.New(admin.Config{
 		Metrics: http.NotFoundHandler(), Ready: func() error { return nil }, Access: guard, API: page.Handler(), Files: pageFiles{web.Files()}, Local: true,
-		Manual: manual.Handler(p.Reference),
+		Manual: manual.Handler(p.Reference, web.Files()),
 	})
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(ln) }()
