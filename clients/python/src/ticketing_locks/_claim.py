@@ -224,10 +224,9 @@ class Claim(Driver):
     def _join_turn(self) -> bool:
         """Report whether the acquire goes into a batch with other tasks' acquires. That would only delay a waiter."""
         loop = self._caller.loop
-        if not (loop and self._may_join_batch):
+        if not (loop and self._may_join_batch and self._key_line.is_first(self.hand_over)):
             return False
-        collector = collector_of_turn(self._transport, "acquire", self._caller.name, loop)
-        return collector is not None and self._key_line.is_first(self.hand_over) and self._join(collector)
+        return self._join(collector_of_turn(self._transport, "acquire", self._caller.name, loop))
 
     def _join(self, collector: Collector | None) -> bool:
         self._batch = collector.add(self) if collector else None
