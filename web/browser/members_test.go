@@ -72,6 +72,7 @@ func TestTheConsolesStepsReplaceANodeOfABundle(t *testing.T) {
 	d := testcluster.NewServer(t, program)
 	d.Config, d.Flags = filepath.Join(own, "nodes/d/ticketing.toml"), nil
 	d.Start()
+	d.AwaitLog("waiting to be added")
 	testenv.Run(t, ".", nil, program, "apply", own)
 	p.choose("Revoke billing")
 	p.confirm("Revoke token: billing")
