@@ -189,6 +189,7 @@ func TestAFailedSignOutSaysSo(t *testing.T) {
 	w.button("Sign out")
 	w.await(says(".toast.bad", "Sign-out failed: no response from the server. You may still be signed in"))
 	w.do(evaluate("window.fetch = window.online; true"))
+	w.expects("401") // for a request that is under way
 	w.button("Sign out")
 	w.await(`document.querySelector('input[name="token"]')`)
 }
