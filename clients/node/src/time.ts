@@ -31,7 +31,7 @@ export function now(): number {
   const offset = Date.now() - elapsed;
   if (process.platform === 'linux' && Math.abs(offset - wallOffset) > UPTIME_STEP) {
     wallOffset = offset;
-    bootOffset = Math.max(bootOffset, uptime() * SECOND - performance.now());
+    bootOffset = Math.max(bootOffset, Math.round(uptime() * SECOND) - performance.now());
   }
   return elapsed + bootOffset;
 }
