@@ -124,3 +124,11 @@ func TestAnEarlyVoteConsidersEntriesThatArrivedAfterTheRequest(t *testing.T) {
 		s.want(t, "term 3")
 	})
 }
+
+func TestARequestOfAnotherTermGetsNoEarlyVote(t *testing.T) {
+	withVoter(t, func(t *testing.T, n *node, s *votingStore) {
+		n.send(&raft.RequestVoteRequest{RPCHeader: from("c"), Term: 3, LastLogIndex: 5, LastLogTerm: 2}, nil)
+		must(t, n.followNobody(4))
+		s.want(t, "term 4")
+	})
+}
