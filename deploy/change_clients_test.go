@@ -173,7 +173,7 @@ func TestAClientsInstallerKeepsANewerFileAndThatOfAnotherCluster(t *testing.T) {
 		install(diverged, second, "another copy")
 		install(first, first, "is installed", "--replace")
 
-		// Like the installer of 0.3.0, this leaves the record as it is.
+		// This replaces the client file, but leaves the record as it is.
 		if err := os.WriteFile(filepath.Join(dir, "web.json"), []byte(fileOf(staging)), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -59,7 +59,7 @@ func TestAnImageForAnotherProcessorKeepsItsEdits(t *testing.T) {
 	}
 }
 
-// The installer of 0.3.0 has appended new entries. That is not an edit, so it needs no merge.
+// An installed list may have its newer entries at the end. That is not an edit, so it needs no merge.
 func TestAListInAnotherOrderNeedsNoMerge(t *testing.T) {
 	e, root := editBundle(t, specOf("a", TargetSystemd)), t.TempDir()
 	install := func() (string, error) {

@@ -20,7 +20,7 @@ func (e *editedBundle) renew() {
 	e.apply(Renew(e.load(), Options{Now: testTime}))
 }
 
-// asFormat1 gives a bundle the manifests and the format of 0.1.0.
+// asFormat1 gives a bundle these manifests and format 1.
 func (e *editedBundle) asFormat1(manifests string) {
 	m, err := parseManifest(e.b.File(manifestFile))
 	if err != nil {

@@ -31,6 +31,6 @@ func TestPodsThatAlreadyAllowedManyConnectionsKeepTheirMemory(t *testing.T) {
 	s := specOf("a", TargetKubernetes).WithInitialSettings()
 	b := render(t, s, Options{})
 	base := b.lookup(baseManifests)
-	base.Data = bytes.ReplaceAll(base.Data, []byte(raisedPodLimits), []byte(usualPodLimits)) // as 0.6.0 wrote it
+	base.Data = bytes.ReplaceAll(base.Data, []byte(raisedPodLimits), []byte(usualPodLimits)) // a bundle with the lower limits
 	wantTexts(t, render(t, s, Options{Keep: b}), baseManifests, "!"+raisedPodLimits)
 }

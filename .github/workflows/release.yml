@@ -1,4 +1,4 @@
-# Publishes a release when a tag such as v0.1.0 is pushed: the packages and the appliance as a GitHub release, and the container image in
+# Publishes a release when a tag such as v1.2.3 is pushed: the packages and the appliance as a GitHub release, and the container image in
 # the registry of this repository, ghcr.io. CONTRIBUTING.md has the steps before that.
 name: Release
 on:

@@ -426,7 +426,7 @@ func TestAChangeOfLeaderKeepsAGroupsIncident(t *testing.T) {
 	})
 }
 
-// asRelease leaves the ledgers as 0.4.0 does, with a problem of each job. The next leader has no incidents.
+// asRelease leaves the ledgers in format 2, with a problem of each job and no groups. The next leader has no incidents.
 func (f *fleet) asRelease(state string, keys ...string) {
 	f.kill("a")
 	for _, r := range f.settings.Receivers {

@@ -189,7 +189,7 @@ func (w *world) savedLedger(node string) ledger {
 	return cluster
 }
 
-// Version 0.8.0 seals notes like other events.
+// A stored batch may have a note among its other events.
 func TestANoteIsTakenOutOfAStoredBatch(t *testing.T) {
 	alert := event{Subject: subject{topicJob, "backup"}, Phase: passed, Kind: kindFailed, Text: "backup failed"}
 	for name, alerts := range map[string][]event{"alone": nil, "with an alert": {alert}} {

@@ -221,7 +221,7 @@ func TestAnUpgradeClosesTheIncidentOfANodeAndRepeatsNoOutage(t *testing.T) {
 	})
 }
 
-// releasedKey returns the key with which 0.3.0 has opened the incident of a node.
+// releasedKey returns the key of a node's incident that was opened without the cluster's ID.
 func releasedKey(node string) string {
 	identity := sha256.Sum256([]byte("orders\nTicketingNoLeader " + node))
 	return fmt.Sprintf("ticketing-%x", identity[:16])

@@ -499,7 +499,7 @@ func TestThePauseBetweenReportsDelaysNoNewIncident(t *testing.T) {
 	})
 }
 
-// 0.3.0 opened two incidents for a hung run. It has written this file in the same situation.
+// The file has two open incidents for one hung run. Version 0.3.0 has written it in the same situation.
 func TestIncidentsThatTheLastReleaseLeftOpenStayAndClose(t *testing.T) {
 	content, err := os.ReadFile("testdata/0.3.0/notified-hung.json")
 	if err != nil {

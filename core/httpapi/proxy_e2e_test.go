@@ -124,7 +124,7 @@ func (p *proxied) deadWaitersLeave() {
 	p.must("acquire", `{"key": "dead", "claim": %q}`, randomClaim())
 }
 
-// pollsHarmNoHolder has two waiters for each node. The polls of the second outlast the proxy's timeout, as those of 0.2.0 do.
+// pollsHarmNoHolder has two waiters for each node. The polls of the second outlast the proxy's timeout.
 func (p *proxied) pollsHarmNoHolder() {
 	leader, queued := p.Leader(), 0
 	held := p.must("acquire", `{"key": "k", "claim": %q, "lease": "8s"}`, randomClaim())

@@ -13,7 +13,7 @@ type BackupHead struct {
 	Origin uint64
 	// Lost means that the cluster reported lost records when the backup was taken.
 	Lost bool
-	// Taken is the leader's time when it took the backup. Servers before 0.6.0 stored the time of their last change instead.
+	// Taken is the leader's time when it took the backup. An old backup may have the time of the last change instead.
 	// It is zero below ScheduleLevel.
 	Taken time.Time
 	// Jobs is the number of job records.

@@ -272,7 +272,7 @@ func TestRecordsThatMatterStay(t *testing.T) {
 	wantRecords("false false true 10000")
 }
 
-// A node of version 0.2.0 applies the same entries.
+// A node that supports only ShareLevel applies the same entries.
 func TestBelowItsLevelAnyRecordMakesRoom(t *testing.T) {
 	m := machineAt(t, ShareLevel)
 	wantRun(t, m, hourly("period", 1), Succeeded)

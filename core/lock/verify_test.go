@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Programs since 0.4.0 rely on this frame when they save the backups of later versions.
+// Released programs rely on this frame when they save the backups of later versions.
 func TestNewestSnapshotCanBeVerifiedWithoutItsLayout(t *testing.T) {
 	m := New()
 	m.Apply(&Entry{Commands: []Command{{Kind: KindLevel, Level: Level}}}, new(Outcome))

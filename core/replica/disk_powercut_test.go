@@ -224,7 +224,7 @@ func TestATornNodeVotesOnlyWhenItHasTheLeadersLog(t *testing.T) {
 	})
 }
 
-// Release 0.2.0 writes the note only if one of its own fields changes.
+// A version that doesn't know lossless_tail writes the note only if one of its own fields changes.
 func TestAnOlderVersionCannotLeaveALosslessNoteBehind(t *testing.T) {
 	for _, tail := range []Tail{TailTorn, TailRecovering} {
 		notes, want := new(memoryNotes), note{NodeID: "a", Tail: tail, Lossless: true}

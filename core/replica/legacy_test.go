@@ -385,7 +385,7 @@ func TestLossThatAReleaseReportedIsStillReported(t *testing.T) {
 	}
 }
 
-// Since 0.5.0, the file also has the time that the tokens have reached.
+// In format 2, the file also has the time that the tokens have reached.
 func TestGrantedFilesOfReleasesOpenWhole(t *testing.T) {
 	for _, rec := range released.Since(released.V0_5) {
 		dir := filepath.Join(released.Files(t, rec.Name, "single/"+grantedFile), "single")

@@ -115,7 +115,7 @@ func TestCopyFromBeforeAClusterGrewStopsOnlyItself(t *testing.T) {
 	}, oneSegment, withMarker)
 }
 
-// dropRank makes the note of a stopped node look like that of a version before 0.6.0.
+// dropRank makes the note of a stopped node look like one that was stored without a rank.
 func (s *site) dropRank(i int) {
 	file := noteInDir{s.path(i, noteFile)}
 	n, err := readNote(file)

@@ -7,7 +7,7 @@ import (
 )
 
 // Several servers can share a marker file, such as production and a restore drill. Its third line has a record for
-// each markerfile.Server. Its second line is a summary of those records, and is all that a file of 0.6.0 has.
+// each markerfile.Server. Its second line is a summary of those records, and is all that a file of format 2 has.
 //
 // Invariant: the records count only while they match the summary. Otherwise the summary applies to every server.
 // So damage to the records can cost a grace period, but leaves every server protected.
@@ -24,7 +24,7 @@ type markerRecord struct {
 // markerRecords is the content of a marker file.
 type markerRecords struct {
 	Format int `json:"format"`
-	// Unowned applies to all servers without a record. It usually comes from 0.6.0, which didn't say who wrote it.
+	// Unowned applies to all servers without a record. It usually comes from format 2, which doesn't say who wrote it.
 	// No server removes it, because the first one to start need not be its owner.
 	Unowned marker `json:"unowned,omitzero"`
 	// Servers is in the order of their last writes.

@@ -141,7 +141,7 @@ func TestFullMarkerFileLowersNoRank(t *testing.T) {
 	wantMarker(t, data, productionServer, markerAt(9))
 }
 
-// shareMarker restarts a single server with a marker file that 0.6.0 has written for it, and returns the file's path.
+// shareMarker restarts a single server with its marker file in format 2, which has no records, and returns the file's path.
 func (s *site) shareMarker() string {
 	s.halt(0)
 	path := filepath.Join(s.t.TempDir(), "has-served")

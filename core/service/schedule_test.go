@@ -298,7 +298,7 @@ func TestAnIdleLeaderCommitsItsTimeOnlyForSchedules(t *testing.T) {
 	})
 }
 
-// formerLevel reports the table of a cluster that still has nodes of version 0.2.0.
+// formerLevel reports the table of a cluster whose feature level is too low for schedules.
 type formerLevel struct{ *slowProposer }
 
 func (formerLevel) Summary() lock.Summary { return lock.Summary{Level: lock.ShareLevel} }

@@ -78,7 +78,7 @@ func extensionVectors(t testing.TB) (list []extensionVector) {
 		}
 		list = append(list, more...)
 	}
-	// The file of 0.2.0 uses the outcome 6, which is now valid. pause.json repeats the case with 7.
+	// options.json lists the outcome 6 as unknown, but it is valid. pause.json repeats the case with 7.
 	return slices.DeleteFunc(list, func(v extensionVector) bool { return v.Name == "an unknown outcome" })
 }
 

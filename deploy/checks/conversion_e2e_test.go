@@ -19,7 +19,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-// These tests convert bundles that the program of 0.4.0 has made, and compare what kustomize builds before and after.
+// These tests convert bundles without an overlay, and compare what kustomize builds before and after.
+// The bundles were recorded from version 0.4.0.
 
 const (
 	manifests     = "kubernetes.yaml"
@@ -36,7 +37,7 @@ func bundleOf040(t *testing.T) string {
 }
 
 // frozenBundleOf040 returns that bundle after these steps: the edits "labels" and "claim", a new file webhook-url,
-// and "generate add-node --id d --replace b" of 0.4.0.
+// and "generate add-node --id d --replace b" of the same program.
 func frozenBundleOf040(t *testing.T) string {
 	return filepath.Join(released.Files(t, released.V0_4+"-kubernetes", "frozen"), "frozen/locks")
 }
@@ -196,7 +197,7 @@ func withEdits(base, plain, edited map[string]any) map[string]any {
 	return result
 }
 
-// compareFields ignores labels and annotations on what 0.4.0 didn't have, because an overlay gives them to all.
+// compareFields ignores labels and annotations on what the bundle lacked before, because an overlay gives them to all.
 func compareFields(t *testing.T, got, want, plainBefore map[string]any) {
 	for path, value := range want {
 		if got[path] != value {
@@ -216,7 +217,7 @@ func replaceB(b *deploy.Bundle, o deploy.Options) (deploy.Change, error) {
 	return deploy.ReplaceNode(b, "b", deploy.Node{ID: "d"}, o)
 }
 
-// An edit froze the files of 0.4.0, so the changes may be older than the conversion.
+// Without an overlay, an edit froze the files, so the changes may be older than the conversion.
 func TestEditedBundleGetsAWebhookAnImageAndANode(t *testing.T) {
 	for _, wasFrozen := range []bool{false, true} {
 		dir := bundleOf040(t)

@@ -28,7 +28,7 @@ func TestAgeOfTheFilesIsASign(t *testing.T) {
 	}
 	m.write(path, []byte("last week\n"))
 	m.wantSign("invalid time")
-	os.Remove(path) // as in the files of 0.3.0
+	os.Remove(path) // a node's files may lack it
 	m.wantSign("")
 }
 

@@ -154,7 +154,7 @@ func lifecycle(m *machine, install, refuse func(file string) string, remove stri
 		t.Errorf("got the files\n%s", token)
 	}
 
-	// Only a first installation serves HTTP. Without its file, this one is like that of 0.6.0.
+	// Only a first installation serves HTTP. Without its file, this one is like an upgraded one.
 	const findHTTP = "grep ' 0100007F:146B 00000000:0000 0A ' /proc/net/tcp" // a listener on 127.0.0.1:5227
 	m.run(findHTTP)
 	m.run("rm /etc/ticketing/ticketing.http-listen")

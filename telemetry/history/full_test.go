@@ -10,7 +10,7 @@ import (
 )
 
 func TestAFullHistoryOf030OpensWhole(t *testing.T) {
-	// What 0.3.0 counts for the events and the keys below. Don't change it.
+	// The sizes by which a stored history was filled with the events and the keys below. Don't change it.
 	const limit, rows, perEvent, perKey = mib, 17, 252 + 1 + 3*16, 320 + 4 + 17*52
 	full := Part{Began: 1}
 	for i := range units.Micros(limit / 4 / perEvent) {

@@ -153,7 +153,7 @@ func TestALateResultOfAStallRaisesNoLimit(t *testing.T) {
 }
 
 func TestAWatchedJobThatStartsEveryMinuteMayRunForFiveMinutes(t *testing.T) {
-	// Below the level, the table must learn exactly what 0.5.0 learns.
+	// Below the level, the table must learn exactly what a node without that level learns.
 	for level, longest := range map[uint32]time.Duration{lock.FleetLevel: time.Second, lock.CorrectionLevel: 80 * time.Second} {
 		w := newTimeline(t, level, time.Minute)
 		for i, took := range []time.Duration{time.Second, 80 * time.Second, time.Hour} {

@@ -324,7 +324,7 @@ func TestTimeoutsAreCountedAmongTheRequestsForTheirPlace(t *testing.T) {
 	wantHarm("6 of about 99 requests timed out.")
 
 	stored := s.episode(t, 200, Timeout)
-	stored.Counts[0].Of = 0 // as version 0.9.0 wrote it
+	stored.Counts[0].Of = 0 // a stored count may lack its total
 	if got := (Part{stored}).Harm(); got != "6 requests timed out." {
 		t.Errorf("got %q", got)
 	}

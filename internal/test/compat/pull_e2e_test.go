@@ -44,7 +44,7 @@ func startInstalledNode(t *testing.T) *nodeconfig.Manager {
 func TestBundlesOfAllReleasesCanBeAppliedAndPulled(t *testing.T) {
 	eachRelease(t, func(t *testing.T) {
 		if !must(deploy.Renew(must(deploy.Load("changing")), deploy.Options{})).StartsWithApply() {
-			change(t, "changing", render) // releases before 0.3.0 need one more installation
+			change(t, "changing", render) // nodes without a revision need one more installation
 			install(t)
 		}
 		node := startInstalledNode(t)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// gameDay4 has the problems that version 0.9.0 missed or misread.
+// gameDay4 has problems that are easy to miss or misread.
 var gameDay4 = []story{
 	{"leaked-slots", leakedSlots}, {"losing-every-lock", losingEveryLock}, {"crash-loop", crashLoop},
 	{"uppercase-id", uppercaseID}, {"padded-id", paddedID}, {"second-blocker", secondBlocker},

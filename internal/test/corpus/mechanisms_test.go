@@ -6,7 +6,7 @@ import (
 )
 
 // mechanism is how a cause does its harm, with the words by which a row can state that. The released rows have no field
-// for it. The words cover those of version 0.8.0, and the other plain ways to say the same.
+// for it. The words cover those of the released rows, and the other plain ways to say the same.
 type mechanism struct {
 	name  string
 	words *regexp.Regexp

@@ -8,7 +8,7 @@ import (
 // sampleSeed chooses the plays of TestASampleFollowsTheLaws.
 const sampleSeed = 1
 
-// reported has the disturbances that showed a fault of version 0.9.0 in these stories.
+// reported has the disturbances that have shown a fault in these stories.
 var reported = map[string]string{
 	"leaked-slots": "culprit-restart", "hung-job": "culprit-restart", "slow-dependency": "chance-timeouts",
 	"steady": "disk-stall", "standbys": "hand-over", "renamed-key": "long", "wrong-unit": "busy", "slow-pod": "deploy",

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// row has the fields of a row of GET /problems that version 0.9.0 has released, as far as the scoring reads them.
+// row has the released fields of a row of GET /problems, as far as the scoring reads them.
 type row struct {
 	ID, Kind                           string
 	Title, Where, Who, Summary, Detail string

@@ -75,7 +75,7 @@ func awaitBackupTimestamp(t *testing.T, c *testcluster.Cluster, want time.Time) 
 	}
 }
 
-// recordDailyBackups gives each node the file that 0.6.0 has after four daily backups.
+// recordDailyBackups gives each node a file in format 1 that records four daily backups.
 func recordDailyBackups(t *testing.T, c *testcluster.Cluster, last time.Time) {
 	t.Helper()
 	history := fmt.Sprintf(`{"format":1,"backups":{"first":%d,"last":%d}}`, last.Add(-72*time.Hour).UnixMilli(), last.UnixMilli())
