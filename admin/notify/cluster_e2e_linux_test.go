@@ -62,7 +62,7 @@ func TestTheSurvivorReportsAnOutageAndClosesTheOldLeadersProblem(t *testing.T) {
 	if !strings.Contains(failure.GeneratorURL, "/#/run?key=report&token=") {
 		t.Errorf("got %+v", failure)
 	}
-	time.Sleep(2 * pollInterval) // for the followers' copies
+	awaitLedgers(t, c, "failed with exit code 1")
 
 	leader, follower := c.Leader(), c.Follower()
 	follower.Kill()
@@ -81,6 +81,17 @@ func TestTheSurvivorReportsAnOutageAndClosesTheOldLeadersProblem(t *testing.T) {
 	}
 	if end := await(`job "report" was forgotten`); !maps.Equal(end.Labels, failure.Labels) || end.EndsAt.After(time.Now()) {
 		t.Errorf("%+v doesn't close %+v", end, failure)
+	}
+}
+
+// awaitLedgers waits until each node's ledger for the receiver of addReceiver contains a text.
+func awaitLedgers(t *testing.T, c *testcluster.Cluster, text string) {
+	t.Helper()
+	for _, n := range c.Nodes {
+		url := n.AdminURL + "/api/v1/notified?local=1&receiver=alerts"
+		testenv.Await(t, text+" in the ledger of "+n.ID, func() bool {
+			return strings.Contains(send(t.Context(), http.MethodGet, url, c.AdminToken(), ""), text)
+		})
 	}
 }
 

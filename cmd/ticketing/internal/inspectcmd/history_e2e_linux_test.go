@@ -67,7 +67,12 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 			}
 		}
 	}
-	time.Sleep(time.Second) // until the followers have copied the history
+	hasCause := func(e apitypes.TimelineEvent) bool { return e.Cause != nil }
+	for i := range slow {
+		awaitCopiedHistory(c, fmt.Sprintf("key=report-%d", i), func(past apitypes.Timeline) bool {
+			return slices.ContainsFunc(past.Events, hasCause)
+		})
+	}
 	first := c.Serving()
 	first.Kill()
 	second := c.Serving()
@@ -75,17 +80,30 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 
 	first.Start()
 	first.AwaitReady()
-	time.Sleep(2 * time.Second)
+	awaitCopiedHistory(c, "", func(past apitypes.Timeline) bool { return leaderChanges(past) >= 2 })
 	second.Kill()
 	check(c.Serving())
 	testenv.Await(t, "all three changes of leader in the history", func() bool {
-		var all apitypes.Timeline
-		r := c.Operate(first, "history", "--json")
-		if err := json.Unmarshal([]byte(r.Stdout), &all); err != nil {
-			return false
+		return leaderChanges(pastOf(c, first)) >= 3
+	})
+}
+
+func leaderChanges(past apitypes.Timeline) (count int) {
+	for _, e := range past.Events {
+		if e.Kind == "leader" {
+			count++
 		}
-		leaders := slices.DeleteFunc(all.Events, func(e apitypes.TimelineEvent) bool { return e.Kind != "leader" })
-		return len(leaders) >= 3
+	}
+	return count
+}
+
+// awaitCopiedHistory waits until each running node's own timeline for a query is complete.
+func awaitCopiedHistory(c *clitest.Cluster, query string, isComplete func(apitypes.Timeline) bool) {
+	c.T.Helper()
+	c.AwaitCopies("/timeline?local=1&"+query, func(answer string) bool {
+		var past apitypes.Timeline
+		err := json.Unmarshal([]byte(answer), &past)
+		return err == nil && isComplete(past)
 	})
 }
 

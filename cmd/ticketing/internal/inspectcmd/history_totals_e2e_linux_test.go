@@ -80,7 +80,9 @@ func TestHistoryIsTrueAcrossAFailoverAndARestart(t *testing.T) {
 	contend(c, "report")
 	check(100)
 
-	time.Sleep(3 * time.Second) // until the followers have copied the history
+	awaitCopiedHistory(c, "key=report", func(past apitypes.Timeline) bool {
+		return past.Totals != nil && past.Totals.Failed+past.Totals.Succeeded == 100
+	})
 	first := c.Serving()
 	first.Kill()
 	c.Leader()

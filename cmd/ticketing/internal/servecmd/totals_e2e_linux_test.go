@@ -5,9 +5,6 @@ package servecmd
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/cookiejar"
 	"strings"
 	"testing"
 	"time"
@@ -40,9 +37,10 @@ func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
 	}
 	old := c.Serving()
 	before := usage(old)
-	for _, n := range c.Running(old) {
-		awaitCopiedTotals(c, n, `"Count":3`, fmt.Sprintf(`"LockQuota":%d`, before.Namespaces[0].Locks.Rejected))
-	}
+	rejected := fmt.Sprintf(`"LockQuota":%d`, before.Namespaces[0].Locks.Rejected)
+	c.AwaitCopies("/memory?local=1", func(answer string) bool {
+		return strings.Contains(answer, `"Count":3`) && strings.Contains(answer, rejected)
+	})
 	old.Kill()
 
 	after := usage(c.Serving())
@@ -53,31 +51,5 @@ func TestNamespaceTotalsSurviveAFailOver(t *testing.T) {
 	}
 	if time.Since(after.TotalsSince) > time.Hour {
 		t.Errorf("the totals count since %s", after.TotalsSince)
-	}
-}
-
-// awaitCopiedTotals waits until the totals that a follower has copied contain some texts.
-func awaitCopiedTotals(c *clitest.Cluster, n *testcluster.Node, texts ...string) {
-	c.T.Helper()
-	jar, _ := cookiejar.New(nil)
-	browser := &http.Client{Timeout: testenv.Patience, Jar: jar}
-	secret := ""
-	read := func(link string) string {
-		request, _ := http.NewRequest(http.MethodGet, link, nil) // the URL is valid
-		request.Header.Set("Ticketing-Session", secret)
-		answer, err := browser.Do(request)
-		if err != nil {
-			c.T.Fatal(err)
-		}
-		defer answer.Body.Close()
-		if given, isSignIn := strings.CutPrefix(answer.Request.URL.Fragment, "/signin?secret="); isSignIn {
-			secret = given
-		}
-		body, _ := io.ReadAll(answer.Body)
-		return string(body)
-	}
-	read(strings.TrimSpace(c.Operate(n, "admin", "link").Stdout))
-	for _, text := range texts {
-		testenv.Await(c.T, "the copy of "+text, func() bool { return strings.Contains(read(n.AdminURL+"/api/v1/memory?local=1"), text) })
 	}
 }
