@@ -26,7 +26,7 @@ func TestCredentialsThatAreUnknownOrRefused(t *testing.T) {
 
 	s := NewServer(nil, slog.New(slog.DiscardHandler))
 	if got, err := ask(s); got != "" || err != nil {
-		t.Errorf("from a server like that of 0.3.0: got %q, %v", got, err)
+		t.Errorf("from a server without that route: got %q, %v", got, err)
 	}
 	s.HandleCredentials(func(net.Conn, url.Values) any { return nil })
 	if got, err := ask(s); got != "" || err == nil || !strings.Contains(err.Error(), "403") {

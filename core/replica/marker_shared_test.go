@@ -89,7 +89,7 @@ func TestRecordOfAnotherNodeHidesNoMarker(t *testing.T) {
 	want.Skipped = other.Skipped
 	wantMarker(t, data, productionServer, want)
 	if got := decodeMarker(data); !got.equal(other) {
-		t.Errorf("version 0.6.0 reads %+v", got)
+		t.Errorf("the summary line has %+v", got)
 	}
 }
 
