@@ -27,17 +27,18 @@ class Work:
 
 
 @pytest.mark.parametrize(("caught", "outcome"), [((), "timed_out"), (asyncio.TimeoutError, "succeeded")])
-def test_a_thread_keeps_the_lock_after_a_timeout(proxy, key, caught, outcome):
+def test_a_thread_keeps_the_lock_after_a_timeout(proxy, key, suspend, caught, outcome):
     work = Work()
 
     async def main() -> None:
         with suppress(asyncio.TimeoutError):
-            async with proxy.locks.hold(key, job=True, lease=3) as lock:
+            async with proxy.locks.hold(key, job=True, lease=250) as lock:
                 with suppress(caught):
                     await work.time_out()
         try:
             assert lock.lost and lock.ended
             pytest.raises(tl.LockLost, lock.check)
+            suspend(30)  # until a renewal is due
             await asyncio.to_thread(eventually, lambda: proxy.sent("renew"))
             assert not proxy.sent("release")
         finally:

@@ -2,6 +2,7 @@
 
 import json
 import logging
+import math
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -108,8 +109,15 @@ def count_warnings(caplog: pytest.LogCaptureFixture) -> int:
 
 def await_round(handles: list[tl.Handle]) -> None:
     """Wait until the locks are renewed, and the renewer has nothing left to do."""
+
+    def is_idle() -> bool:
+        """A batch can still be under way, or wait for its retry, when small requests have renewed its locks."""
+        is_any_put_off = any(renewal.slack == 0 for renewal in renewer._members.copy())
+        is_sending = renewer._requests or renewer._busy_since < math.inf or count_renewers() != 1
+        return not (is_any_put_off or is_sending) and renewer._plan_at > _values.now()
+
     (renewer,) = _renewer._process.get().renewers.values()
-    eventually(lambda: are_renewed(handles) and count_renewers() == 1 and renewer._plan_at > _values.now())
+    eventually(lambda: are_renewed(handles) and is_idle())
 
 
 def are_renewed(locks: list[Any]) -> bool:
@@ -385,10 +393,15 @@ def test_batches_that_a_proxy_swallows_cost_no_lock(
             send(connection, method, path, headers, body)
 
     def wait(connections: list[_http.Connection], timeout: float) -> None:
+        """Let time pass only while all senders wait in vain, so that the real requests use up none of the lease."""
         if silent.issuperset(connections):
-            suspend(min(timeout, 1))
+            waiting.add(threading.get_ident())
+            if len(waiting) >= count_renewers():
+                waiting.clear()
+                suspend(min(timeout, 1))
         _http.wait_readable(connections, min(timeout, 0.002))
 
+    waiting: set[int] = set()  # the threads that have met silence since the clock's last step
     silent: set[_http.Connection] = set()
     send, handles = _http.Connection.send, hold(proxy.locks, 3)
     ends = [handle._lease._first_end for handle in handles]
