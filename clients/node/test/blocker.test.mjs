@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeBlocker } from '../dist/blocker.js';
 import { FakeLocks } from '../dist/testing.js';
+import { Network } from './network.mjs';
 
 test('the fake names the holder, except during a pause', async () => {
   const locks = new FakeLocks({ logger: { warn() {} } });
@@ -16,6 +17,18 @@ test('the fake names the holder, except during a pause', async () => {
   locks.pause('k');
   const paused = await locks.hold('k', { wait: 0 }, assert.fail).catch((held) => held);
   assert.deepEqual([paused.name, paused.holder, paused.holderCount], ['PausedError', undefined, undefined]);
+});
+
+test('a wait that ends with its period names the holder, although the answer is somewhat late', async (t) => {
+  const network = new Network(t);
+  const waiting = { code: 'waiting', message: 'waiting', stamp: 'stamp' };
+  const held = { code: 'held', message: 'held', holder: 'web-1', holder_count: 1, held_ms: 12 };
+  const isLast = ({ wait, poll }) => parseInt(wait, 10) <= parseInt(poll, 10);
+  network.reply = (request) => request.wait && { status: 409, body: isLast(request) ? held : waiting };
+  network.answerTime = (request) =>
+    request.wait && (isLast(request) ? parseInt(request.wait, 10) + 400 : parseInt(request.poll, 10));
+  const call = network.locks.hold('k', { oncePer: 10_000, zone: 'UTC' }, assert.fail);
+  await assert.rejects(network.run(call), { name: 'PeriodOverError', holder: 'web-1', message: /"web-1" has held/ });
 });
 
 test('a message says only what the server has said', () => {

@@ -16,6 +16,9 @@ const hostileName = "web-9 \x1b[2J\r\"\u009b\u202e ünï"
 // ageSlack allows for the rounding of an age, and for the server's reading of its clock before a request.
 const ageSlack = time.Second
 
+// unanswered replaces the blocker if a call had to return before the server's last answer arrived.
+const unanswered = "unanswered"
+
 // blocker is what a driver has printed about the holder, after "end held" or "end period-over".
 type blocker struct {
 	count         int
@@ -29,6 +32,9 @@ func onBlocker(look func(p *play, b blocker, argument string) string) runnerStep
 		words := strings.SplitN(p.lastAnswer, " ", 3)
 		if len(words) < 3 {
 			return "none"
+		}
+		if words[2] == unanswered {
+			return unanswered
 		}
 		var b blocker
 		var milliseconds int64
