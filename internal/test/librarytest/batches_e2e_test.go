@@ -9,22 +9,26 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 )
 
 const (
 	manyLocks = 60 // of the step "many hold"
 	manyLease = 12 // seconds
-
-	// quietAfter is when the cases with many locks have acquired them, and only wait.
-	quietAfter = 10 * time.Second
 )
+
+// batchesWorld has what the cases of all languages share.
+type batchesWorld struct {
+	*world
+	stalls    func() *stallWatch // its first call starts the watch
+	acquiring sync.WaitGroup     // counts the cases that have yet to acquire their many locks
+}
 
 // TestBatches plays clients/cases/batches.toml. Its subtests are LANGUAGE/FORM/CASE.
 //
 // It isn't parallel, because a starved library repeats its requests, and the cases count them.
 func TestBatches(t *testing.T) {
-	w := newWorld(t)
+	w := &batchesWorld{world: newWorld(t)}
+	w.stalls = sync.OnceValue(func() *stallWatch { return w.watchStalls(t) })
 	var running sync.WaitGroup
 	w.preparing.Add(1)
 	for _, l := range loadLanguages(t) {
@@ -37,7 +41,7 @@ func TestBatches(t *testing.T) {
 }
 
 // playBatches plays the cases side by side. A language's forms share a renewer, so only the first holds many locks.
-func (w *world) playBatches(t *testing.T, l *language, prepared func()) {
+func (w *batchesWorld) playBatches(t *testing.T, l *language, prepared func()) {
 	driver := startLibraryDriver(t, buildLibrary(t, l), w.env)
 	var running sync.WaitGroup
 	for i, form := range l.Forms {
@@ -48,14 +52,7 @@ func (w *world) playBatches(t *testing.T, l *language, prepared func()) {
 				continue
 			}
 			w.start(t, &running, form+"/"+c.Name, func(t *testing.T, prepared func()) {
-				prepared()
-				w.preparing.Wait()
-				if strings.Contains(c.Steps, "clock within") {
-					time.Sleep(quietAfter)
-				}
-				repeatIfLate(t, c.Name, func(name string) bool {
-					return w.newPlay(t, driver, ln, nil, name).runBehindProxy(c)
-				})
+				w.playBatchCase(t, driver, ln, c, prepared)
 			})
 		}
 	}
@@ -63,8 +60,27 @@ func (w *world) playBatches(t *testing.T, l *language, prepared func()) {
 	running.Wait()
 }
 
-func (p *play) runBehindProxy(c tableCase) (late bool) {
-	proxy := newFaultyProxy(p.server.HTTP)
+// playBatchCase plays a case with a time limit only once the others have their many locks. Acquiring those can keep a
+// driver busy for many seconds.
+func (w *batchesWorld) playBatchCase(t *testing.T, driver *libraryDriver, ln *lane, c tableCase, prepared func()) {
+	acquired := func() {}
+	if strings.Contains(c.Steps, "many hold") {
+		w.acquiring.Add(1)
+		acquired = sync.OnceFunc(w.acquiring.Done)
+		defer acquired()
+	}
+	prepared()
+	w.preparing.Wait()
+	if strings.Contains(c.Steps, "clock within") {
+		w.acquiring.Wait()
+	}
+	repeatIfLate(t, c.Name, func(name string) bool {
+		return w.newPlay(t, driver, ln, nil, name).runBehindProxy(c, w.stalls(), acquired)
+	})
+}
+
+func (p *play) runBehindProxy(c tableCase, stalls *stallWatch, acquired func()) (late bool) {
+	proxy := newFaultyProxy(p.server.HTTP, stalls)
 	server := httptest.NewServer(proxy)
 	p.root.Cleanup(func() {
 		server.CloseClientConnections()
@@ -73,7 +89,10 @@ func (p *play) runBehindProxy(c tableCase) (late bool) {
 	file := p.clientFile(p.t, p.server.Addr, server.Listener.Addr().String(), p.cluster.Token())
 
 	p.ownSteps = proxy.steps(server)
-	p.ownSteps["many hold"] = func(p *play, prefix, _ string) string { return p.holdMany(prefix, file) }
+	p.ownSteps["many hold"] = func(p *play, prefix, _ string) string {
+		defer acquired()
+		return p.holdMany(prefix, file)
+	}
 	p.ownSteps["many return"] = func(p *play, _, _ string) string { return p.returnMany() }
 	return p.run(laneCase{c.Name, c.Rule, parseSteps(strings.ReplaceAll(c.Steps, "$proxy", file))})
 }

@@ -25,12 +25,13 @@ const silence = -1
 type faultyProxy struct {
 	node      string
 	transport http.Transport
+	stalls    *stallWatch
 
 	mu       sync.Mutex
 	faults   proxyFaults
-	renewals []time.Time    // when those arrived that the rate limit let pass
-	requests map[string]int // by operation
-	batches  map[string]int
+	renewals []time.Time            // when those arrived that the rate limit let pass
+	requests map[string][]time.Time // when they arrived, by operation
+	batches  map[string][]time.Time
 }
 
 // proxyFaults has the proxy's settings. The status 0 lets a request pass.
@@ -45,8 +46,10 @@ type proxyFaults struct {
 	losesBatches  bool
 }
 
-func newFaultyProxy(node string) *faultyProxy {
-	return &faultyProxy{node: node, requests: map[string]int{}, batches: map[string]int{}}
+func newFaultyProxy(node string, stalls *stallWatch) *faultyProxy {
+	return &faultyProxy{
+		node: node, stalls: stalls, requests: map[string][]time.Time{}, batches: map[string][]time.Time{},
+	}
 }
 
 func (f *faultyProxy) steps(server *httptest.Server) map[string]runnerStep {
@@ -89,14 +92,16 @@ func (p *play) number(word string) int {
 	return n
 }
 
-// atMost returns a step whose argument is "OPERATION COUNT". The operation must have been counted at least once.
-func (f *faultyProxy) atMost(counts map[string]int) runnerStep {
+// atMost returns a step whose argument is "OPERATION COUNT". The operation must have arrived at least once.
+// Requests during a stall don't count against the limit, because a library must repeat those that get no answer.
+func (f *faultyProxy) atMost(arrivals map[string][]time.Time) runnerStep {
 	return func(p *play, argument, _ string) string {
 		operation, limit, _ := strings.Cut(argument, " ")
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if counts[operation] == 0 || counts[operation] > p.number(limit) {
-			return fmt.Sprint(counts[operation])
+		count := f.stalls.countOutside(arrivals[operation])
+		if len(arrivals[operation]) == 0 || count > p.number(limit) {
+			return fmt.Sprint(count)
 		}
 		return "ok"
 	}
@@ -143,9 +148,9 @@ func (f *faultyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (f *faultyProxy) admit(operation string, entries int) (status int, faults proxyFaults) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.requests[operation]++
+	f.requests[operation] = append(f.requests[operation], time.Now())
 	if entries > 0 {
-		f.batches[operation]++
+		f.batches[operation] = append(f.batches[operation], time.Now())
 	}
 	switch {
 	case f.faults.statusIfLarge != 0 && entries > f.faults.maxEntries:
