@@ -19,10 +19,12 @@ import (
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
+// sinceYesterday is a weekly schedule. It is chosen once, so that midnight doesn't change it between two runs of a job.
+var sinceYesterday = fmt.Sprintf("0 0 * * %d", (time.Now().UTC().Weekday()+6)%7)
+
 // weekly returns the arguments for a job whose period lasts at least another day.
 func weekly(key string, more ...string) []string {
-	day := (time.Now().UTC().Weekday() + 6) % 7
-	return append([]string{key, "--schedule", fmt.Sprintf("0 0 * * %d", day), "--zone", "UTC", "--late-after", "7d"}, more...)
+	return append([]string{key, "--schedule", sinceYesterday, "--zone", "UTC", "--late-after", "7d"}, more...)
 }
 
 // startWaiter starts another host's run, and returns when that waits for the lock.
@@ -81,18 +83,32 @@ func TestAForgottenChildEndsAtTheLimitAndTheRunIsNotRepeated(t *testing.T) {
 	awaitJob(c, "k", "an incident", func(j jobs.Job) bool { return j.State == jobs.Failing && j.Alerting })
 }
 
+// socketsOf counts the open sockets of a process.
+func socketsOf(pid int) (n int) {
+	descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
+	for _, path := range descriptors {
+		target, _ := os.Readlink(path) // it may have been closed
+		if strings.HasPrefix(target, "socket:") {
+			n++
+		}
+	}
+	return n
+}
+
 func TestAJobThatEndsDuringARebootIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
 	gate := filepath.Join(t.TempDir(), "gate")
 	clitest.NoErrors(t, syscall.Mkfifo(gate, 0o600))
-	first := &startedRun{testcluster.Run(t, asUnderCron(c, weekly("k", "--", "sh", "-c", `echo guard=$PPID; cat "$0"`, gate)...)), t}
-	guard := first.announced("guard")
+	job := asUnderCron(c, weekly("k", "--", "sh", "-c", `echo began; cat "$0"`, gate)...)
+	first := &startedRun{testcluster.Run(t, job), t}
+	first.AwaitStdout("began")
 	waiter := startWaiter(c, "k")
 	server := c.Serving()
 	server.Kill()
 	clitest.NoErrors(t, os.WriteFile(gate, nil, 0o600))
-	testenv.Await(t, "the end of the job", func() bool { return syscall.Kill(guard, 0) != nil })
+	// A signal can count against the job until run has closed its socket to the guard. One unconnected socket stays.
+	testenv.Await(t, "run to see the end of the job", func() bool { return socketsOf(first.PID()) <= 1 })
 
 	first.Signal(syscall.SIGTERM) // instead of a wait for handOverTime
 	if r := first.result(); r.Code != 0 || !strings.Contains(r.Stderr, errHandedOver.Error()) {
