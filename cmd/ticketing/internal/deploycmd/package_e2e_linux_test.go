@@ -68,8 +68,8 @@ func TestAfterInstallingThePackageNobodyCannotMakeRootsBackupSkip(t *testing.T) 
 
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+"-- true")), "requires a client token", howTo)
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+withFile+"-- true")), "permission denied", howTo)
-	h.exits(0, on(packageHost, as("nobody", backup+"--watch-only -- echo ran")),
-		"ran\n", "root can copy /etc/ticketing/local-client.json")
+	watched := on(packageHost, as("nobody", backup+"--watch-only -- echo ran")) // it gives the server under a second
+	wantParts(t, h.await(watched, "root can copy /etc/ticketing/local-client.json"), "ran\n")
 	h.exits(0, on(packageHost, as("nobody", `curl -s --json '{"key": "backup"}' http://127.0.0.1:5227/v1/acquire`)),
 		"unauthorized", "root can copy /etc/ticketing/local-client.json")
 	// Nothing searches for the file.
