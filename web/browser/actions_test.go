@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -103,15 +104,19 @@ func TestThePageOfAPausedJobsProblemOffersResume(t *testing.T) {
 	w.inspect("problem-paused", loadAxe(t))
 
 	t.Log("so does the page of the pause itself")
-	var list struct{ Rows []struct{ ID, Title string } }
-	if err := get(s, tokens["admin"], "/problems", &list); err != nil {
-		t.Fatal(err)
-	}
-	for _, row := range list.Rows {
-		if row.Title == "Job paused" {
-			w.to("/problem?id=" + url.QueryEscape(row.ID))
+	testenv.AwaitNoError(t, timeout, func() error {
+		var list struct{ Rows []struct{ ID, Title string } }
+		if err := get(s, tokens["admin"], "/problems", &list); err != nil {
+			return err
 		}
-	}
+		for _, row := range list.Rows {
+			if row.Title == "Job paused" {
+				w.to("/problem?id=" + url.QueryEscape(row.ID))
+				return nil
+			}
+		}
+		return fmt.Errorf("no row for the pause in %v", list.Rows)
+	})
 	w.await(isPaused + " && " + says("h1", "Job paused"))
 	w.button("Resume…")
 	w.await(says("dialog", "viewers can’t"))
@@ -135,11 +140,12 @@ func TestThePageOfAPausedJobsProblemOffersResume(t *testing.T) {
 func TestAStopThatComesTooLateSaysSo(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t)
+	w := openTab(t)
+	w.signIn(s, tokens["admin"])
+	// The job starts after the browser, because the stop can reach a run from the age of 10 seconds.
 	end := filepath.Join(t.TempDir(), "end")
 	runJob(t, s, "until [ -e '"+end+"' ]; do sleep 0.1; done", "report", "--watch-only")
-	w := openTab(t)
-	w.expects("/api/v1/job?") // until the run has reported its start
-	w.signIn(s, tokens["admin"])
+	testenv.AwaitNoError(t, timeout, func() error { return get(s, tokens["admin"], "/job?key=report", new(any)) })
 	w.to("/job?key=report")
 	w.button("Stop…")
 	w.confirm("wrong input", "Stop", "^Stop requested")

@@ -79,7 +79,7 @@ func TestALinkCannotPlantTheSecretOfAnotherUsersSession(t *testing.T) {
 	}
 
 	other := w.another()
-	other.expects("/api/v1/session")
+	other.expects("/api/v1/session", "favicon.ico") // /livez names no icon
 	w.open("about:blank")
 	other.open(s.AdminURL + "/livez")
 	other.do(evaluate("localStorage.clear()"))

@@ -150,7 +150,7 @@ func TestDeployShowsTheSettingsOfALinkThatHaveNoField(t *testing.T) {
 	const spec = `{"name":"locks","node":[{"id":"a"}],"certificate_days":90,"settings":{"log_level":"debug"}}`
 	w.to("/deploy?spec=" + base64.RawURLEncoding.EncodeToString([]byte(spec)))
 	w.await(says(".deploy form .extras", "certificate_days = 90"))
-	w.click(`[aria-label="Remove certificate_days"]`)
+	w.clickMoving(`[aria-label="Remove certificate_days"]`)
 	w.click(`.rail a[href="#/cluster"]`)
 	w.awaitText("Single server")
 	w.click(`.rail a[href="#/deploy"]`)
@@ -183,6 +183,7 @@ func TestDeployKeepsItsInputButStoresNoSecret(t *testing.T) {
 	w.set("node[0].listen", "10.0.0.1")
 	w.fill(`[name="target"]`, strings.Repeat(kb.ArrowDown, 5))
 	w.awaitValue("target", "")
+	w.await("!document.querySelector('.beside header .badge')") // until then, the preview is that of another target
 	w.button("Show cluster.toml…")
 	w.awaitText("listen = '10.0.0.1'")
 	toml := eval[string](w, "document.querySelector('dialog pre').textContent")

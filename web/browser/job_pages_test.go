@@ -21,7 +21,7 @@ func TestTheListOfJobsFollowsItsSearchAndKeepsItsPlace(t *testing.T) {
 
 	w.to("/jobs?state=failing")
 	w.await(says(".also-failed", "also failed for 1 overdue job"))
-	w.click(".also-failed a")
+	w.clickMoving(".also-failed a")
 	w.await(`document.querySelector('[data-job="stuck"]')`)
 
 	w.to("/jobs")

@@ -17,8 +17,7 @@ func (b *tab) removeMember(id string) {
 	b.t.Helper()
 	find := `[...document.querySelectorAll('.node-list tbody tr')]
 		.find((row) => row.querySelector('b').textContent === ` + js(id) + `)?.querySelector('button.danger')`
-	b.await(find)
-	b.do(evaluate(find + ".click()"))
+	b.clickFound(find)
 }
 
 func TestTheConsolesStepsReplaceANodeOfABundle(t *testing.T) {
@@ -49,6 +48,7 @@ func TestTheConsolesStepsReplaceANodeOfABundle(t *testing.T) {
 	b.button("Close")
 
 	t.Log("Settings notices if the node is removed without them")
+	b.expects("/actions/remove-member") // after a failover, the leader first has to hear from the other node
 	testenv.AwaitNoError(t, timeout, func() error {
 		if status := awaitPromise(b, removeNodeC); status != 200 {
 			return fmt.Errorf("got status %d", status)
@@ -101,6 +101,7 @@ func TestAClusterWithoutABundleChangesItsMembersInTheConsole(t *testing.T) {
 	w.set("raft", testenv.FreeAddr(t)+" ")
 	w.button("Add member")
 	w.awaitText("of 4 nodes healthy")
+	w.await("!document.querySelector('dialog')") // or its answer would close the next dialog
 
 	w.removeMember("n4")
 	w.set("typed", "n4")

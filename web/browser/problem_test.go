@@ -87,8 +87,15 @@ func TestEightFailingJobsAreAllCurrentAndEachPagePausesItsOwn(t *testing.T) {
 	}
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
-	w.await(says(".problem-list .tally", "^8 now, none earlier$"))
-	w.await(fmt.Sprintf("[...document.querySelectorAll(%s)].every((row) => /Failed with exit code 3/.test(row.innerText))", js(currentRows)))
+	// A busy machine can add problems of its own.
+	w.await(`((rows) => {
+		const jobs = rows.filter((row) => !['stall', 'commits', 'disk'].includes(row.dataset.kind));
+		const now = rows.filter((row) => row.matches('.current')).length;
+		const tally = document.querySelector('.problem-list .tally')?.textContent;
+		return jobs.length === 8 &&
+			jobs.every((row) => row.matches('.current') && /Failed with exit code 3/.test(row.innerText)) &&
+			tally === now + ' now, ' + (rows.length - now || 'none') + ' earlier';
+	})([...document.querySelectorAll('.problem-list li[data-row]:not(.neutral)')])`)
 	w.inspect("eight-failing-jobs", loadAxe(t))
 	w.actOn("nightly-7", "Pause…")
 	w.await(says("dialog", "nightly-7"))

@@ -42,7 +42,8 @@ func TestAStuckLockHasARowAndItsTimeoutsHaveTraces(t *testing.T) {
 	w.inspect("stuck-problem", "")
 
 	w.to("/traces?q=" + callerTrace)
-	w.click(`main a[href^="#/trace?"]`)
+	w.await(says("h1", "Traces"))
+	w.clickMoving(`main a[href^="#/trace?"]`)
 	w.await(says("main", `not sampled\W+`+callerTrace))
 	w.inspect("stuck-trace", "")
 }

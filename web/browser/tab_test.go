@@ -199,8 +199,17 @@ func (b *tab) leaveBy(script, expression string) {
 func (b *tab) button(text string) {
 	b.t.Helper()
 	find := fmt.Sprintf(`[...document.querySelectorAll('dialog[open] button, button')].find((b) => b.textContent.trim() === %q && !b.disabled)`, text)
-	b.await(find)
-	b.do(chromedp.Evaluate(find+".click()", nil))
+	b.clickFound(find)
+}
+
+// clickFound waits until a JavaScript expression finds an element, and clicks it. If an update of the page removes the
+// element before the click, clickFound waits for its return.
+func (b *tab) clickFound(find string) {
+	b.t.Helper()
+	for hasClicked := false; !hasClicked; {
+		b.await(find)
+		hasClicked = eval[bool](b, "((found) => { found?.click(); return !!found; })("+find+")")
+	}
 }
 
 // fill types text into a field.
