@@ -180,12 +180,13 @@ final class Renewer {
     private void run(Renewal renewal) {
         try (renewal) {
             Answer answer = Answer.unknown("the renewal has failed in this process");
+            boolean staysOpen;
             try {
                 answer = renewal.send(surplus -> putBack(renewal, surplus));
             } finally {
-                finish(renewal, answer);
+                staysOpen = finish(renewal, answer);
             }
-            if (answer.kind() == Answer.Kind.SILENCE) {
+            if (staysOpen) {
                 listen(renewal);
             }
         } catch (InterruptedException | RuntimeException | Error e) {
@@ -195,10 +196,6 @@ final class Renewer {
 
     /** Waits for the answer to an overdue request, while its locks are sent again. */
     private void listen(Renewal renewal) throws InterruptedException {
-        boolean hasRoom = admitOverdue(renewal);
-        if (!hasRoom) {
-            return;
-        }
         try {
             renewal.awaitLateAnswer().ifPresent(answer -> noteLateAnswer(renewal, answer));
         } finally {
@@ -207,7 +204,7 @@ final class Renewer {
     }
 
     /** The newest copy makes room for the next one, because a slow server answers the oldest first. */
-    private synchronized boolean admitOverdue(Renewal renewal) {
+    private boolean admitOverdue(Renewal renewal) {
         long copies = 1 + overdue.stream().filter(renewal::isCopyOf).count();
         boolean hasRoom = copies < MAX_COPIES && overdue.size() < MAX_OVERDUE;
         if (hasRoom) {
@@ -231,7 +228,11 @@ final class Renewer {
         dispatch();
     }
 
-    private synchronized void finish(Renewal renewal, Answer answer) {
+    /**
+     * Returns true if the request is overdue and stays open. That is decided in the same step that sends its copy, so
+     * the copy can't take its place.
+     */
+    private synchronized boolean finish(Renewal renewal, Answer answer) {
         underWay.remove(renewal);
         if (answer.isDecision()) {
             silence = Attempts.FIRST_SILENCE;
@@ -243,6 +244,7 @@ final class Renewer {
         }
         checkWithin.accept(renewal.untilEvent());
         dispatch();
+        return answer.kind() == Answer.Kind.SILENCE && admitOverdue(renewal);
     }
 
     private void finishSmallRequest(Renewal renewal, Answer answer) {

@@ -33,6 +33,7 @@ final class Proxy {
     }
 
     Proxy() throws IOException {
+        Server.url(); // skips the test without a server, which a handler's thread can't do
         http.setExecutor(Transport.THREADS);
         http.createContext("/v1/", exchange -> {
             String operation = exchange.getRequestURI().getPath().substring("/v1/".length());
