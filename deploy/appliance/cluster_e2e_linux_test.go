@@ -46,12 +46,14 @@ func (s *story) tryOut(m *machine) {
 		m.typeLine(fmt.Sprintf("address %s/24 %s %s", s.host, s.address(1), s.server(1)))
 		m.awaitScreen("https://" + s.host + ":5280/")
 	})
-	s.check("Python acquires a lock over HTTP", answerTime, func() {
+	s.check("Python acquires a lock through a forwarded port", answerTime, func() {
 		s.must("! "+s.python(holdOnce)+" http://$host:5227", "client token")
 		used := m.code()
 		s.saveTrialToken(used)
 		testenv.Await(s.t, "the screen to show the next code", func() bool { return m.code() != used })
-		s.must(s.python(holdOnce)+" http://$host:5227 trial-token", "fencing token")
+		s.must("! "+s.python(holdOnce)+" http://$host:5227 trial-token", "except on localhost")
+		s.background("forward", "exec socat TCP-LISTEN:5227,bind=127.0.0.1,reuseaddr,fork TCP:$host:5227")
+		s.must(s.python(holdOnce)+" http://127.0.0.1:5227 trial-token", "fencing token")
 		s.checkPorts(5225, 5227, 5280)
 	})
 	s.check("the guest agent only reports", answerTime, func() { s.checkAgent(m) })
