@@ -93,15 +93,18 @@ func (p *play) number(word string) int {
 }
 
 // atMost returns a step whose argument is "OPERATION COUNT". The operation must have arrived at least once.
-// Requests during a stall don't count against the limit, because a library must repeat those that get no answer.
+// A library must repeat requests that get no answer, so if a stall explains the surplus, the case is played again.
 func (f *faultyProxy) atMost(arrivals map[string][]time.Time) runnerStep {
 	return func(p *play, argument, _ string) string {
 		operation, limit, _ := strings.Cut(argument, " ")
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		count := f.stalls.countOutside(arrivals[operation])
-		if len(arrivals[operation]) == 0 || count > p.number(limit) {
+		count, most := len(arrivals[operation]), p.number(limit)
+		switch {
+		case count == 0, f.stalls.countOutside(arrivals[operation]) > most:
 			return fmt.Sprint(count)
+		case count > most:
+			return tooLate
 		}
 		return "ok"
 	}
