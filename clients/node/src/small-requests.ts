@@ -7,6 +7,7 @@ import { sleep } from './time';
 
 const MAX_REQUESTS = 64; // at once
 const GROWTH = 4; // of a request's entries, over the largest one that was answered
+const TOO_MANY_REQUESTS = 429; // smaller requests would only reach a rate limit sooner
 
 /** What small requests need from the renewer. */
 interface Owner {
@@ -93,7 +94,7 @@ export class SmallRequests {
 
   #noteFailure(renewals: Renewal[], answer: Answer): void {
     this.#allowed = Math.max(Math.floor(this.#allowed / 2), 1);
-    if (!mayDependOnSize(answer)) return;
+    if (!mayDependOnSize(answer) || answer.status === TOO_MANY_REQUESTS) return;
     this.#largestFailed = Math.max(this.#largestFailed, renewals.length);
     if (answer.isPending) return;
     for (const renewal of renewals) this.#rejectedAt.set(renewal, renewals.length);

@@ -275,6 +275,17 @@ for (const status of [429, 503]) {
   });
 }
 
+test('small requests keep growing under a rate limit that rejects every batch', async (t) => {
+  const network = new Network(t);
+  await network.acquire(60);
+  let small = 0;
+  const isLimited = (request) => sizeOf(request) === 60 || ++small % 3 !== 1;
+  network.reply = (request) => (isLimited(request) ? { status: 429, body: 'Too Many Requests' } : undefined);
+  network.answerTime = () => STEP;
+  await network.pass(RENEWAL_DUE + 3000);
+  assert.ok(network.renewals.map(sizeOf).includes(16), `sizes: ${network.renewals.map(sizeOf)}`);
+});
+
 test('neither an election nor a rejected client token brings small requests', async (t) => {
   const network = new Network(t);
   await network.acquire(100);

@@ -14,7 +14,7 @@ from ._batch_size import BatchSize
 from ._lease import TICK
 from ._log import warn
 from ._renewal import MAX_PAUSE, SIZE_BLIND, STUCK_PART, Renewal, Sender, note_failed_batch
-from ._rescue import MAX_SMALL, Rescue
+from ._rescue import MAX_SMALL, RATE_LIMITED, Rescue
 from ._threads import PerProcess, Thread
 from ._transport import Transport
 from ._values import now
@@ -252,7 +252,7 @@ class Renewer:
                 self._start_helpers(self._send_small, self._rescue.admit)
                 answer = self._send_small_request(sender, renewals)
                 has_failed = answer.code not in ("ok", "not_current") and not sender.request.has_timed_out
-                was_rejected = has_failed and answer.code not in SIZE_BLIND
+                was_rejected = has_failed and answer.code not in SIZE_BLIND and answer.status != RATE_LIMITED
             finally:
                 self._rescue.give_back(renewals, was_rejected)
 
@@ -264,7 +264,7 @@ class Renewer:
             self._warn_once(*self._failure)
             self._times.put(_first_time(renewals))
         else:
-            self._rescue.note_failure(sender.entries)
+            self._rescue.note_failure(sender.entries, is_rate_limited=answer.status == RATE_LIMITED)
         if sender.unconfirmed(renewals):
             sender.pause()
         return answer

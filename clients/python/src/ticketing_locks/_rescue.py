@@ -11,6 +11,7 @@ from ._values import now
 
 MAX_SMALL = 64  # requests at a time
 GROWTH = 4  # a request has up to this multiple of the entries of the largest one that was answered
+RATE_LIMITED = 429  # a status that smaller requests would only get sooner
 
 
 class _Place(NamedTuple):
@@ -86,10 +87,10 @@ class Rescue:
             self._allowed = min(self._allowed + 1, MAX_SMALL)
             self._largest = max(self._largest, entries)
 
-    def note_failure(self, entries: int) -> None:
+    def note_failure(self, entries: int, is_rate_limited: bool = False) -> None:
         with self._mutex:
             self._allowed = max(self._allowed // 2, 1)
-            if entries > max(self._largest, 1):
+            if entries > max(self._largest, 1) and not is_rate_limited:
                 self._may_grow = False
 
     def _line_up(self, renewal: Renewal, sent_back_at: float = -math.inf, most_entries: float = math.inf) -> None:

@@ -16,6 +16,8 @@ import java.util.function.Consumer;
  * <p>Its monitor guards all state, and is never held during a request.
  */
 final class Renewer {
+    /** The status of a rate limit, which smaller requests would only reach sooner. */
+    private static final int TOO_MANY_REQUESTS = 429;
     /** The limit of overdue requests that still listen for their answers. */
     static final int MAX_OVERDUE = 64;
     /** The limit of a batch's unanswered copies. */
@@ -248,11 +250,12 @@ final class Renewer {
     }
 
     private void finishSmallRequest(Renewal renewal, Answer answer) {
-        Renewal.Result result = renewal.resultOf(answer);
+        boolean isRateLimited = answer.status() == TOO_MANY_REQUESTS;
+        Renewal.Result result = isRateLimited ? Renewal.Result.UNAVAILABLE : renewal.resultOf(answer);
         List<Grant> left = renewal.unrenewed();
         int size = renewal.grants().size();
         boolean isRejected = answer.status() != 0 && !answer.hasResults() && !answer.is("no_leader");
-        left.forEach(isRejected ? grant -> small.addRejected(grant, size) : small.backlog::add);
+        left.forEach(isRejected && !isRateLimited ? grant -> small.addRejected(grant, size) : small.backlog::add);
         small.noteEnd(size, result, left.isEmpty());
         if (result == Renewal.Result.ANSWERED) {
             warnOnce();
