@@ -358,6 +358,15 @@ def test_small_requests_grow_until_one_fails_and_begin_anew_with_the_next_failin
         assert renewed == renewals
 
 
+def test_a_rate_limit_leaves_small_requests_their_size() -> None:
+    rescue = _rescue.Rescue()
+    rescue.add(stranded(60))
+    assert rescue.admit("sender")
+    rescue.note_answer(1)
+    rescue.note_failure(4, is_rate_limited=True)
+    assert len(rescue.take("sender", 1000)) == 4
+
+
 @pytest.mark.parametrize(
     ("answers", "failures", "senders"), [(0, 0, 1), (5, 0, 6), (99, 0, 64), (99, 2, 16), (3, 9, 1)]
 )
