@@ -279,7 +279,7 @@ test('small requests keep growing under a rate limit that rejects every batch', 
   const network = new Network(t);
   await network.acquire(60);
   let small = 0;
-  const isLimited = (request) => sizeOf(request) === 60 || ++small % 3 !== 1;
+  const isLimited = (request) => sizeOf(request) > 16 || ++small % 3 !== 1;
   network.reply = (request) => (isLimited(request) ? { status: 429, body: 'Too Many Requests' } : undefined);
   network.answerTime = () => STEP;
   await network.pass(RENEWAL_DUE + 3000);
