@@ -102,6 +102,7 @@ func (n *meshNode) takeSnapshot() error {
 func TestRepeatedRecoverSkipsTokensOnce(t *testing.T) {
 	inMesh(t, 5, nil, func(t *testing.T, m *mesh) {
 		first := m.commitGrant(t, "x").Token
+		wantEqualStates(t, m.nodes...) // survivors without any grant would also allow for a missed restore
 		m.end(t)
 		left := m.nodes[:2]
 		planRecovery(t, left, true, left[0], left[0], left[1])
