@@ -29,7 +29,8 @@ func installEditedBundle(a *admin) {
 	a.edit("locks/kustomization.yaml", "\npatches:", `
 patches:
   - target: {kind: StatefulSet, name: locks}
-    patch: "[{op: add, path: /spec/volumeClaimTemplates/0/spec/storageClassName, value: fast}]"`)
+    patch: |-
+      - {op: add, path: /spec/volumeClaimTemplates/0/spec/storageClassName, value: fast}`)
 
 	a.install()
 	a.startClient()
