@@ -379,6 +379,7 @@ func TestTokensRiseAfterAReturnToACopy(t *testing.T) {
 		s.grant()
 		nodes := s.existing()
 		stopAll(nodes)
+		copied := time.Now()
 		var returns []func()
 		for _, n := range nodes {
 			returns = append(returns, n.Disk.copy())
@@ -389,10 +390,11 @@ func TestTokensRiseAfterAReturnToACopy(t *testing.T) {
 		lost := s.grant()
 
 		stopAll(nodes)
+		// Any sign of the return would start a recovery, which raises the tokens by itself.
 		for i, n := range nodes {
 			returns[i]()
-			n.marker.Store(nil)                   // otherwise the nodes would notice, and skip tokens
-			n.clock.skew.Store(-int64(time.Hour)) // as in a copy that includes the running process
+			n.marker.Store(nil)
+			n.clock.skew.Store(-int64(time.Since(copied))) // as in a copy that includes the running process
 		}
 		restartAll(nodes)
 		s.settle()
