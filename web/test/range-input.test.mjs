@@ -62,8 +62,8 @@ test('a link can have its times in any form', () => {
   for (const own of ['', 'since=1h', 'from=1000&to=5000', 'at=1000']) assert.deepEqual(read(own), {}, own);
 });
 
-// Each line has a kind of input, a text, and what 0.9.0 made of it. Never regenerate the file.
-test('what 0.9.0 accepted keeps its meaning, except that a typed range includes its last day', () => {
+// Each line has a kind of input, a text, and its recorded meaning. Never regenerate the file.
+test('recorded inputs keep their meaning, except that a typed range includes its last day', () => {
   process.env.TZ = 'Europe/Berlin';
   const then = Date.parse('2027-01-03T21:30:00+01:00');
   const read = {
