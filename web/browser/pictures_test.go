@@ -48,11 +48,11 @@ func savePictures(d *demo) {
 	d.visit("/job?key=backup-database", "document.querySelector('.durations') && "+says("main tbody", `(succeeded.*failed.*){5}`))
 	d.savePicture("job")
 
-	d.resize(470)
+	d.resize(430)
 	d.visit("/jobs", says("[data-job=send-invoices]", `failing`)+" && "+says("[data-job=backup-database]", `succeeded.*db-2`))
 	d.savePicture("jobs")
 
-	d.resize(540)
+	d.resize(530)
 	const failedRun = `document.querySelector('.job-facts a[href^="#/run?"]')`
 	d.visit("/job?key=send-invoices", failedRun)
 	d.do(evaluate(failedRun + ".click()"))
