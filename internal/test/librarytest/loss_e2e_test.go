@@ -20,11 +20,8 @@ var lossPhrases = map[string]*regexp.Regexp{
 }
 
 // lossReason returns the reasons that the driver's latest error gives. A cause counts only if its length is at least
-// the seconds in the argument. An unexpected pause makes the case late, because a busy machine can starve a driver.
-func (p *play) lossReason(least, want string) string {
-	if want != "pause" && lossPhrases["pause"].MatchString(p.lastAnswer) {
-		return tooLate + " paused"
-	}
+// the seconds in the argument.
+func (p *play) lossReason(least, _ string) string {
 	var reasons []string
 	for reason, phrase := range lossPhrases {
 		match := phrase.FindStringSubmatch(p.lastAnswer)
