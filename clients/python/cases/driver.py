@@ -88,7 +88,7 @@ def end_of(error):
 
 class Actor:
     def __init__(self, name):
-        self.name, self.lock = name, None
+        self.name, self.lock, self.has_forgotten = name, None, False
 
     def say(self, *words):
         os.write(1, (" ".join(map(str, [self.name, *words])) + "\n").encode())
@@ -108,7 +108,7 @@ class Actor:
             self.say("released ok")
 
     def end_normally(self):
-        if not self.lock:  # the handle was forgotten
+        if self.has_forgotten:
             gc.collect()
         self.say("end ok")
 
@@ -164,7 +164,7 @@ class Thread(Actor):
                 with self.reporting_release():
                     release_in_another_thread(lock)
             elif words[0] == "forget":
-                self.lock = None
+                self.lock, self.has_forgotten = None, True
                 return
             else:
                 self.obey(lock, words[0])
@@ -221,7 +221,7 @@ class Task(Actor):
                 with self.reporting_release():
                     await asyncio.create_task(lock.release_async())
             elif words[0] == "forget":
-                self.lock = None
+                self.lock, self.has_forgotten = None, True
                 return
             else:
                 self.obey(lock, words[0])

@@ -89,10 +89,10 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 	}
 	warm(driver)
 
-	// A case that freezes its process has its own, which must not start while the other cases keep the processors busy.
+	// A case that stops its process has its own, which must not start while the other cases keep the processors busy.
 	own := map[string]*libraryDriver{}
 	for _, c := range ln.cases {
-		if slices.ContainsFunc(c.steps, func(s step) bool { return s.command == "process freeze" }) {
+		if slices.ContainsFunc(c.steps, step.stopsProcess) {
 			own[c.name] = startLibraryDriver(t, driver.library, w.env)
 			warm(own[c.name])
 		}
@@ -110,6 +110,12 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 		})
 	}
 	running.Wait()
+}
+
+// stopsProcess reports whether a step stops all threads of its driver. "forget" runs the garbage collector, which can
+// take long enough on a busy machine to cost other cases their short leases.
+func (s step) stopsProcess() bool {
+	return s.command == "process freeze" || strings.HasSuffix(s.command, " forget")
 }
 
 // playCase plays a case, and repeats it with new keys if it was late.
