@@ -72,7 +72,7 @@ build/appliance-released/ticketing: $(APPLIANCE_KEY)
 	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive $(RELEASED) | tar -x -C "$$source" && cd "$$source" && \
 		SIGNING_KEY=$< deploy/appliance/build.sh $(abspath $(@D)) && CGO_ENABLED=0 go build -trimpath -o $(abspath $@) ./cmd/ticketing
 
-kubernetes-test: build/kubernetes/guest/disk.raw build/kubernetes/released/SHA256SUMS ## run bundles on a kubelet in qemu, as root, for up to an hour
+kubernetes-test: build/kubernetes/guest/disk.raw build/kubernetes/released/$(RELEASED) ## run bundles on a kubelet in qemu, as root, for up to an hour
 	cd deploy/packaging && go run . ../../build/kubernetes/today image
 	TODAY=$(abspath build/kubernetes/today) RELEASED=$(abspath build/kubernetes/released) go test -C deploy/kubelet -tags kubernetes \
 		-count=1 -timeout 3h -v -exec "./cluster.sh $(abspath build/kubernetes/guest)" $(ARGS)
@@ -81,9 +81,12 @@ build/kubernetes/guest/disk.raw: deploy/kubelet/build.sh $(shell find deploy/kub
 	deploy/kubelet/build.sh $(@D)
 
 # kubernetes-test upgrades from the last release, whose own sources build its program and its image.
-build/kubernetes/released/SHA256SUMS:
+# The target is an empty file that says which commit is built.
+build/kubernetes/released/$(RELEASED):
+	rm -rf $(@D)
 	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive $(RELEASED) | tar -x -C "$$source" && \
 		cd "$$source/deploy/packaging" && SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D)) image
+	touch $@
 
 lint: runtests ## run all linters and type checkers; ONLY=python selects a language
 test: runtests ## run the quick tests, and list the skipped ones; ONLY=core/lock selects a package
