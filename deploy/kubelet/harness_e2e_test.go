@@ -170,7 +170,7 @@ func (a *admin) edit(name, old, replacement string) {
 }
 
 // kubectlCommand matches a command up to the end of its line, or of its code span.
-var kubectlCommand = regexp.MustCompile("kubectl [^`\n]+")
+var kubectlCommand = regexp.MustCompile("([(]umask 077; )?kubectl [^`\n]+")
 
 // commandIn returns the first kubectl command of these instructions that has some words.
 func (a *admin) commandIn(instructions, words string) string {
