@@ -23,6 +23,10 @@ class _Place(NamedTuple):
     most_entries: float  # of a request with this lock
     renewal: Renewal
 
+    def is_outdated(self) -> bool:
+        """Report whether the lock has been renewed since it got this place."""
+        return self.ends_at != self.renewal.ends_at
+
 
 class Rescue:
     """Decides which locks go into the next small request, and how many threads send those requests."""
@@ -30,7 +34,7 @@ class Rescue:
     def __init__(self) -> None:
         self._mutex = threading.Lock()  # only the renewer's threads take it, and only while a batch fails
         self._waiting: list[_Place] = []  # a heap
-        self._members: set[Renewal] = set()  # those that wait, and those under way
+        self._members: dict[Renewal, _Place] = {}  # those that wait, and those under way, with their latest places
         self._senders: set[object] = set()
         self._forget()
 
@@ -42,7 +46,8 @@ class Rescue:
     def add(self, renewals: Iterable[Renewal]) -> None:
         with self._mutex:
             for renewal in renewals:
-                if renewal not in self._members:
+                place = self._members.get(renewal)
+                if place is None or place.is_outdated():
                     self._line_up(renewal)
 
     def admit(self, sender: object) -> bool:
@@ -73,14 +78,20 @@ class Rescue:
         """End a request. Those of its locks that are still stranded wait for another one.
 
         A proxy may object to one key, which must not cost the others their leases. So the locks of a rejected request
-        go on in smaller ones, and a lock that was rejected alone goes last.
+        go on in smaller ones, and a lock that was rejected alone goes last. Any other failure says nothing about
+        the keys, so each lock keeps its place and its limit until it is renewed.
         """
-        most_entries = math.ceil(len(renewals) / GROWTH) if was_rejected else math.inf
-        sent_back_at = now() if was_rejected and len(renewals) == 1 else -math.inf
+        most_entries = math.ceil(len(renewals) / GROWTH)
+        sent_back_at = now() if len(renewals) == 1 else -math.inf
         with self._mutex:
             for renewal in renewals:
-                self._members.discard(renewal)
-                self._line_up(renewal, sent_back_at, most_entries)
+                place = self._members.pop(renewal, None)
+                if place is None or place.is_outdated():
+                    self._line_up(renewal)
+                elif was_rejected:
+                    self._line_up(renewal, sent_back_at, most_entries)
+                else:
+                    self._line_up(renewal, place.sent_back_at, place.most_entries)
 
     def note_answer(self, entries: int) -> None:
         with self._mutex:
@@ -95,16 +106,19 @@ class Rescue:
 
     def _line_up(self, renewal: Renewal, sent_back_at: float = -math.inf, most_entries: float = math.inf) -> None:
         if renewal.is_stranded():
-            self._members.add(renewal)
-            heapq.heappush(self._waiting, _Place(sent_back_at, renewal.ends_at, id(renewal), most_entries, renewal))
+            place = _Place(sent_back_at, renewal.ends_at, id(renewal), most_entries, renewal)
+            self._members[renewal] = place
+            heapq.heappush(self._waiting, place)
 
     def _pop(self, count: float) -> list[Renewal]:
         renewals: list[Renewal] = []
         while self._waiting and len(renewals) < min(count, self._waiting[0].most_entries):
             place = heapq.heappop(self._waiting)
+            if self._members.get(place.renewal) is not place:  # a later place has replaced it
+                continue
             if place.renewal.is_stranded():
                 renewals.append(place.renewal)
                 count = min(count, place.most_entries)
             else:
-                self._members.discard(place.renewal)
+                del self._members[place.renewal]
         return renewals

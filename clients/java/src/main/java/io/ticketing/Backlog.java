@@ -2,8 +2,10 @@ package io.ticketing;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.WeakHashMap;
 import java.util.function.Consumer;
 
 /**
@@ -12,6 +14,8 @@ import java.util.function.Consumer;
  */
 final class Backlog {
     private final Queue<Waiting> queue = new PriorityQueue<>();
+    /** The latest place of each grant that was added with a limit. It must not keep an ended grant in memory. */
+    private final Map<Grant, Place> restricted = new WeakHashMap<>();
     private final Consumer<Grant> onRenewed;
     private long lastRank;
 
@@ -23,24 +27,35 @@ final class Backlog {
         }
     }
 
+    private record Place(long rank, Deadline leaseEnd, int mostEntries) {
+    }
+
     /** The consumer gets the grants that drop out because they were renewed. */
     Backlog(Consumer<Grant> onRenewed) {
         this.onRenewed = onRenewed;
     }
 
+    /** Adds a grant. It keeps an earlier rank and limit, unless it has been renewed since. */
     void add(Grant grant) {
-        add(grant, Batch.MAX_ENTRIES);
+        Deadline leaseEnd = grant.lease.end();
+        Place place = restricted.get(grant);
+        if (place == null || place.leaseEnd().nanos() != leaseEnd.nanos()) {
+            place = new Place(0, leaseEnd, Batch.MAX_ENTRIES);
+        }
+        queue.add(new Waiting(place.rank(), leaseEnd, place.mostEntries(), grant));
     }
 
     /** Adds a grant for a request of at most this size. */
     void add(Grant grant, int mostEntries) {
-        queue.add(new Waiting(0, grant.lease.end(), mostEntries, grant));
+        restricted.put(grant, new Place(0, grant.lease.end(), mostEntries));
+        add(grant);
     }
 
     /** Adds a grant for a request of its own, behind all others, however urgent it is. */
     void addLast(Grant grant) {
         lastRank++;
-        queue.add(new Waiting(lastRank, grant.lease.end(), 1, grant));
+        restricted.put(grant, new Place(lastRank, grant.lease.end(), 1));
+        add(grant);
     }
 
     /** Reports whether no grant needs a request. */

@@ -254,8 +254,9 @@ final class Renewer {
         Renewal.Result result = isRateLimited ? Renewal.Result.UNAVAILABLE : renewal.resultOf(answer);
         List<Grant> left = renewal.unrenewed();
         int size = renewal.grants().size();
-        boolean isRejected = answer.status() != 0 && !answer.hasResults() && !answer.is("no_leader");
-        left.forEach(isRejected && !isRateLimited ? grant -> small.addRejected(grant, size) : small.backlog::add);
+        boolean ignoresKeys = isRateLimited || answer.is("no_leader") || answer.is("unauthorized");
+        boolean isRejected = answer.status() != 0 && !answer.hasResults() && !ignoresKeys;
+        left.forEach(isRejected ? grant -> small.addRejected(grant, size) : small.backlog::add);
         small.noteEnd(size, result, left.isEmpty());
         if (result == Renewal.Result.ANSWERED) {
             warnOnce();
