@@ -19,16 +19,22 @@ interface Owner {
 }
 
 /**
+ * What follows from the latest rejection of a lock's request. A proxy may object to one key, so those locks go on in
+ * smaller requests, and one that was rejected alone goes behind all others.
+ */
+interface Restriction {
+  readonly maxEntries: number;
+  readonly rank: number;
+}
+
+/**
  * Begins with one single renewal, and sends more and larger requests only while they are answered. So a server that is
  * merely slow gets almost no further load. What it learns lasts only while it is busy.
  */
 export class SmallRequests {
-  /**
-   * The size of the last request with which each lock was rejected. A proxy may object to one key, so those locks go on
-   * in smaller requests, and one that was rejected alone goes last.
-   */
-  readonly #rejectedAt = new Map<Renewal, number>();
-  #waiting: Renewal[] = []; // the most urgent first
+  readonly #restrictions = new Map<Renewal, Restriction>();
+  #lastRank = 0;
+  #waiting: Renewal[] = []; // by rank, and then the most urgent first
   #running = 0;
   #allowed = 1; // at once
   #largestAnswered = 0; // entries
@@ -43,21 +49,29 @@ export class SmallRequests {
   }
 
   add(renewals: Renewal[]): void {
-    const rank = (renewal: Renewal) => Number(this.#rejectedAt.get(renewal) === 1);
+    const rank = (renewal: Renewal) => this.#restrictions.get(renewal)?.rank ?? 0;
     this.#waiting = [...new Set([...this.#waiting, ...renewals])].filter(isOpen);
     this.#waiting.sort((a, b) => rank(a) - rank(b) || byUrgency(a, b));
     this.#start();
   }
 
-  #sizeFor(first: Renewal): number {
+  /** Returns how many of the first waiting locks may share a request. */
+  #nextSize(): number {
     const growth = this.#largestFailed > this.#largestAnswered ? 1 : GROWTH;
-    const ownLimit = Math.ceil((this.#rejectedAt.get(first) ?? Infinity) / GROWTH);
-    return Math.min(Math.max(growth * this.#largestAnswered, 1), ownLimit, this.owner.batchSize());
+    let limit = Math.min(Math.max(growth * this.#largestAnswered, 1), this.owner.batchSize());
+    let size = 0;
+    for (const renewal of this.#waiting) {
+      if (!renewal.isOpen) continue;
+      limit = Math.min(limit, this.#restrictions.get(renewal)?.maxEntries ?? Infinity);
+      if (size >= limit) break;
+      size++;
+    }
+    return size;
   }
 
   #start(): void {
-    while (this.#running < this.#allowed && this.#waiting[0]) {
-      const renewals = takeBatch(this.#waiting, this.#sizeFor(this.#waiting[0]));
+    while (this.#running < this.#allowed && this.#waiting.length > 0) {
+      const renewals = takeBatch(this.#waiting, this.#nextSize());
       if (renewals.length > 0) void this.#run(renewals);
     }
   }
@@ -97,6 +111,8 @@ export class SmallRequests {
     if (!mayDependOnSize(answer) || answer.status === TOO_MANY_REQUESTS) return;
     this.#largestFailed = Math.max(this.#largestFailed, renewals.length);
     if (answer.isPending) return;
-    for (const renewal of renewals) this.#rejectedAt.set(renewal, renewals.length);
+    const maxEntries = Math.ceil(renewals.length / GROWTH);
+    const rank = renewals.length === 1 ? ++this.#lastRank : 0;
+    for (const renewal of renewals) this.#restrictions.set(renewal, { maxEntries, rank });
   }
 }

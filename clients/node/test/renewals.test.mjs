@@ -242,6 +242,30 @@ for (const [name, lease] of Object.entries({ most: LEASE - 10, least: LEASE + 10
   });
 }
 
+test('a lock that has failed alone once takes turns with a key that the proxy always rejects', async (t) => {
+  const network = new Network(t);
+  await network.acquire(1, { prefix: 'bad' });
+  await network.pass(STEP); // so the rejected key is more urgent
+  await network.acquire(1);
+  const isFirstAlone = () => network.renewals.filter(({ key }) => key === 'k0').length === 1;
+  network.reply = ({ keys }) => (keys.includes('bad0') || isFirstAlone() ? SERVER_ERROR : undefined);
+  network.answerTime = () => STEP;
+  await network.pass(LEASE);
+  assert.equal(network.errors.length, 1, `${network.errors}`);
+  assert.match(network.errors[0], /bad0/);
+});
+
+test("a key that was rejected alone doesn't join the small requests of other locks", async (t) => {
+  const network = new Network(t);
+  await network.acquire(1, { prefix: 'bad' });
+  await network.acquire(3);
+  network.reply = ({ keys }) => (keys.includes('bad0') ? SERVER_ERROR : undefined);
+  network.answerTime = () => STEP;
+  await network.pass(RENEWAL_DUE + 2000);
+  const small = network.renewals.filter((request) => sizeOf(request) < 4).map(({ keys }) => keys);
+  assert.deepEqual(small.slice(0, 3), [['bad0'], ['k0'], ['k1', 'k2']]);
+});
+
 test('small requests also get through if the server behind the proxy needs 2 s', async (t) => {
   const network = new Network(t);
   await network.acquire(10);
