@@ -9,10 +9,11 @@ import (
 
 // privateOutput matches a command that redirects a token, a backup or a support archive into a file.
 var privateOutput = regexp.MustCompile(
-	`(credential add|openssl rand|snapshot save -|snapshot export|support --output -)[^|]* >>? [^/ ]`)
+	`(credential add|openssl rand|snapshot save -|snapshot export|support --output -).* >`)
 
 // exposingCommands returns the indented commands that write private output before their block has set a umask.
 func exposingCommands(text string) (commands []string) {
+	text = strings.NewReplacer("\\\n", "", "> /dev/null", "").Replace(text)
 	hasUmask := false
 	for _, line := range strings.Split(text, "\n") {
 		isCommand := strings.HasPrefix(line, "    ")
@@ -34,8 +35,10 @@ func TestExamplesKeepPrivateOutputFromOtherUsers(t *testing.T) {
 
     (umask 077; ticketing snapshot save - > b)
     ticketing snapshot export /backup > /dev/null
-    ticketing snapshot export /backup > c`
-	want := []string{"ticketing snapshot export /backup > c"}
+    ticketing snapshot export /backup | gzip >/var/c
+    ticketing admin credential add d \
+      > d`
+	want := []string{"ticketing snapshot export /backup | gzip >/var/c", "ticketing admin credential add d       > d"}
 	got := exposingCommands(sample)
 	if !slices.Equal(got, want) {
 		t.Fatalf("commands of the sample: got %q, want %q", got, want)
