@@ -49,10 +49,13 @@ export class SmallRequests {
   }
 
   add(renewals: Renewal[]): void {
-    const rank = (renewal: Renewal) => this.#restrictions.get(renewal)?.rank ?? 0;
     this.#waiting = [...new Set([...this.#waiting, ...renewals])].filter(isOpen);
-    this.#waiting.sort((a, b) => rank(a) - rank(b) || byUrgency(a, b));
+    this.#waiting.sort((a, b) => this.#rankOf(a) - this.#rankOf(b) || byUrgency(a, b));
     this.#start();
+  }
+
+  #rankOf(renewal: Renewal): number {
+    return this.#restrictions.get(renewal)?.rank ?? 0;
   }
 
   /** Returns how many of the first waiting locks may share a request. */
@@ -110,7 +113,8 @@ export class SmallRequests {
     this.#allowed = Math.max(Math.floor(this.#allowed / 2), 1);
     if (!mayDependOnSize(answer) || answer.status === TOO_MANY_REQUESTS) return;
     this.#largestFailed = Math.max(this.#largestFailed, renewals.length);
-    if (answer.isPending) return;
+    const wasRejectedAlone = renewals.some((renewal) => this.#rankOf(renewal) > 0);
+    if (answer.isPending && !wasRejectedAlone) return; // such locks take turns, even if a proxy drops their requests
     const maxEntries = Math.ceil(renewals.length / GROWTH);
     const rank = renewals.length === 1 ? ++this.#lastRank : 0;
     for (const renewal of renewals) this.#restrictions.set(renewal, { maxEntries, rank });

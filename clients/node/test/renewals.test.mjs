@@ -242,18 +242,24 @@ for (const [name, lease] of Object.entries({ most: LEASE - 10, least: LEASE + 10
   });
 }
 
-test('a lock that has failed alone once takes turns with a key that the proxy always rejects', async (t) => {
-  const network = new Network(t);
-  await network.acquire(1, { prefix: 'bad' });
-  await network.pass(STEP); // so the rejected key is more urgent
-  await network.acquire(1);
-  const isFirstAlone = () => network.renewals.filter(({ key }) => key === 'k0').length === 1;
-  network.reply = ({ keys }) => (keys.includes('bad0') || isFirstAlone() ? SERVER_ERROR : undefined);
-  network.answerTime = () => STEP;
-  await network.pass(LEASE);
-  assert.equal(network.errors.length, 1, `${network.errors}`);
-  assert.match(network.errors[0], /bad0/);
-});
+for (const [name, laterAnswerTime] of [
+  ['rejects', STEP],
+  ['drops', NEVER],
+]) {
+  test(`a lock that was rejected alone once takes turns with a key whose requests a proxy ${name}`, async (t) => {
+    const network = new Network(t);
+    await network.acquire(1, { prefix: 'bad' });
+    await network.pass(STEP); // so that key is more urgent
+    await network.acquire(1);
+    const triesAlone = () => network.renewals.filter(({ key }) => key === 'k0').length;
+    const isRejected = ({ keys }) => keys.includes('bad0') || triesAlone() === 1;
+    network.reply = (request) => (isRejected(request) ? SERVER_ERROR : undefined);
+    network.answerTime = ({ keys }) => (keys.includes('bad0') && triesAlone() > 0 ? laterAnswerTime : STEP);
+    await network.pass(LEASE);
+    assert.equal(network.errors.length, 1, `${network.errors}`);
+    assert.match(network.errors[0], /bad0/);
+  });
+}
 
 test("a key that was rejected alone doesn't join the small requests of other locks", async (t) => {
   const network = new Network(t);

@@ -37,8 +37,11 @@ class Client:
     def reject(self) -> None:
         self._rescue.give_back(self._request, was_rejected=True)
 
+    def time_out(self) -> None:
+        self._rescue.give_back(self._request, is_overdue=True)
+
     def end(self) -> None:
-        """End the request without a rejection, as after a success, status 429, a timeout or `no_leader`."""
+        """End the request without a rejection, as after a success, status 429 or `no_leader`."""
         self._rescue.give_back(self._request)
 
 
@@ -84,6 +87,20 @@ def test_a_rate_limit_costs_no_lock_its_turn_among_those_that_were_rejected_alon
         client.end()
         assert client.send() == [number]
         client.reject()
+
+
+def test_a_timeout_costs_a_lock_its_turn_only_if_it_was_rejected_alone() -> None:
+    client = Client(2)
+    for number in (0, 1):
+        client.strand(number)
+        assert client.send() == [number]
+        client.time_out()
+        assert client.send() == [number]
+        client.reject()
+
+    for number in (0, 1, 0):
+        assert client.send() == [number]
+        client.time_out()
 
 
 @pytest.mark.parametrize("moment", ["by its request", "while it waits", "while its request is under way"])

@@ -30,7 +30,7 @@ const (
 
 const rival = "rival"
 
-// tooLate starts the result of "clock within" if the time is over.
+// tooLate starts the result of a step that finds the case delayed, so that it must be played again.
 const tooLate = "too-late"
 
 // runnerStep gets the rest of its command, and the result that the table wants.

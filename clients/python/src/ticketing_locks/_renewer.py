@@ -247,14 +247,16 @@ class Renewer:
 
     def _send_small(self, sender: Sender) -> None:
         while renewals := self._rescue.take(sender, self._size.entries()):
-            was_rejected = False
+            was_rejected = is_overdue = False
             try:
                 self._start_helpers(self._send_small, self._rescue.admit)
                 answer = self._send_small_request(sender, renewals)
-                has_failed = answer.code not in ("ok", "not_current") and not sender.request.has_timed_out
-                was_rejected = has_failed and answer.code not in SIZE_BLIND and answer.status != RATE_LIMITED
+                has_failed = answer.code not in ("ok", "not_current")
+                may_depend_on_keys = has_failed and answer.code not in SIZE_BLIND and answer.status != RATE_LIMITED
+                is_overdue = may_depend_on_keys and sender.request.has_timed_out
+                was_rejected = may_depend_on_keys and not is_overdue
             finally:
-                self._rescue.give_back(renewals, was_rejected)
+                self._rescue.give_back(renewals, was_rejected, is_overdue)
 
     def _send_small_request(self, sender: Sender, renewals: list[Renewal]) -> Answer:
         answer = sender.send(renewals)

@@ -23,6 +23,9 @@ class _Place(NamedTuple):
     most_entries: float  # of a request with this lock
     renewal: Renewal
 
+    def was_rejected_alone(self) -> bool:
+        return self.sent_back_at > -math.inf
+
     def is_outdated(self) -> bool:
         """Report whether the lock has been renewed since it got this place."""
         return self.ends_at != self.renewal.ends_at
@@ -74,12 +77,12 @@ class Rescue:
                 self._senders.discard(sender)  # at once, so that the other senders don't leave for the same reason
             return renewals
 
-    def give_back(self, renewals: Sequence[Renewal], was_rejected: bool = False) -> None:
+    def give_back(self, renewals: Sequence[Renewal], was_rejected: bool = False, is_overdue: bool = False) -> None:
         """End a request. Those of its locks that are still stranded wait for another one.
 
         A proxy may object to one key, which must not cost the others their leases. So the locks of a rejected request
-        go on in smaller ones, and a lock that was rejected alone goes last. Any other failure says nothing about
-        the keys, so each lock keeps its place and its limit until it is renewed.
+        go on in smaller ones, and a lock that was rejected alone goes last. Such locks take turns, even if the proxy
+        drops their requests. After any other failure, a lock keeps its place and its limit.
         """
         most_entries = math.ceil(len(renewals) / GROWTH)
         sent_back_at = now() if len(renewals) == 1 else -math.inf
@@ -88,7 +91,7 @@ class Rescue:
                 place = self._members.pop(renewal, None)
                 if place is None or place.is_outdated():
                     self._line_up(renewal)
-                elif was_rejected:
+                elif was_rejected or (is_overdue and place.was_rejected_alone()):
                     self._line_up(renewal, sent_back_at, most_entries)
                 else:
                     self._line_up(renewal, place.sent_back_at, place.most_entries)

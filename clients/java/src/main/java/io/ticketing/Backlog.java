@@ -9,8 +9,9 @@ import java.util.WeakHashMap;
 import java.util.function.Consumer;
 
 /**
- * Grants that wait for a request of the {@link Renewer}. The lease that ends first goes first. A grant drops out when
- * it ends, or when another request renews it. Its user adds each grant only once, and provides the mutual exclusion.
+ * Grants that wait for a request of the {@link Renewer}. The lease that ends first goes first, except for grants that
+ * were added last. A grant drops out when it ends, or when another request renews it. Its user adds each grant only
+ * once, and provides the mutual exclusion.
  */
 final class Backlog {
     private final Queue<Waiting> queue = new PriorityQueue<>();
@@ -27,6 +28,7 @@ final class Backlog {
         }
     }
 
+    /** A grant's rank and limit. They apply while its lease has this end, so a renewal cancels them. */
     private record Place(long rank, Deadline leaseEnd, int mostEntries) {
     }
 
@@ -37,12 +39,8 @@ final class Backlog {
 
     /** Adds a grant. It keeps an earlier rank and limit, unless it has been renewed since. */
     void add(Grant grant) {
-        Deadline leaseEnd = grant.lease.end();
-        Place place = restricted.get(grant);
-        if (place == null || place.leaseEnd().nanos() != leaseEnd.nanos()) {
-            place = new Place(0, leaseEnd, Batch.MAX_ENTRIES);
-        }
-        queue.add(new Waiting(place.rank(), leaseEnd, place.mostEntries(), grant));
+        Place place = placeOf(grant);
+        queue.add(new Waiting(place.rank(), place.leaseEnd(), place.mostEntries(), grant));
     }
 
     /** Adds a grant for a request of at most this size. */
@@ -56,6 +54,18 @@ final class Backlog {
         lastRank++;
         restricted.put(grant, new Place(lastRank, grant.lease.end(), 1));
         add(grant);
+    }
+
+    /** Reports whether a grant was added behind all others, and hasn't been renewed since. */
+    boolean wasAddedLast(Grant grant) {
+        return placeOf(grant).rank() > 0;
+    }
+
+    private Place placeOf(Grant grant) {
+        Deadline leaseEnd = grant.lease.end();
+        Place place = restricted.get(grant);
+        boolean applies = place != null && place.leaseEnd().nanos() == leaseEnd.nanos();
+        return applies ? place : new Place(0, leaseEnd, Batch.MAX_ENTRIES);
     }
 
     /** Reports whether no grant needs a request. */

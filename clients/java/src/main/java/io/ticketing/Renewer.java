@@ -255,8 +255,16 @@ final class Renewer {
         List<Grant> left = renewal.unrenewed();
         int size = renewal.grants().size();
         boolean ignoresKeys = isRateLimited || answer.is("no_leader") || answer.is("unauthorized");
-        boolean isRejected = answer.status() != 0 && !answer.hasResults() && !ignoresKeys;
-        left.forEach(isRejected ? grant -> small.addRejected(grant, size) : small.backlog::add);
+        boolean isError = answer.status() != 0 && !answer.hasResults() && !ignoresKeys;
+        boolean isRejected = isError || result == Renewal.Result.FAILED;
+        for (Grant grant : left) {
+            boolean losesTurn = result == Renewal.Result.OVERDUE && small.backlog.wasAddedLast(grant);
+            if (isRejected || losesTurn) {
+                small.addRejected(grant, size);
+            } else {
+                small.backlog.add(grant);
+            }
+        }
         small.noteEnd(size, result, left.isEmpty());
         if (result == Renewal.Result.ANSWERED) {
             warnOnce();

@@ -26,6 +26,9 @@ class SmallRequestsTest {
     private static final Node.Fault PASS = request -> request.pass().call();
     private static final Node.Fault REJECT = request -> request.respond(403, "<html>");
     private static final Node.Fault RATE_LIMIT = request -> request.respond(429, "<html>");
+    private static final Node.Fault TIME_OUT = request -> Exchanges.silence(ofSeconds(1));
+    private static final Node.Fault BREAK =
+            request -> Answer.failure(Answer.Kind.FAILURE, Answer.UNKNOWN, "the connection failed", null);
 
     private final Node node = new Node(new FakeServer());
     private final Locks locks = Locks.builder().build(List.of(node));
@@ -44,7 +47,7 @@ class SmallRequestsTest {
     static Stream<Named<Node.Fault>> blindFailures() {
         return Stream.of(
                 Named.of("status 429", RATE_LIMIT),
-                Named.of("a timeout", request -> Exchanges.silence(ofSeconds(1))),
+                Named.of("a timeout", TIME_OUT),
                 Named.of("no leader", Node::lackLeader),
                 Named.of("a refused client token", request -> request.reject(401, "unauthorized")));
     }
@@ -133,6 +136,22 @@ class SmallRequestsTest {
             expect(number).answer(RATE_LIMIT);
             expect(number).answer(REJECT);
         }
+    }
+
+    @Test
+    void locksThatWereRejectedAloneTakeTurnsIfTheirRequestsAreDropped() throws Exception {
+        strand(0, 1);
+        expect(0).answer(REJECT);
+        expect(1).answer(REJECT);
+        expect(0).answer(TIME_OUT);
+        expect(1);
+    }
+
+    @Test
+    void brokenConnectionCountsAsARejection() throws Exception {
+        strand(0, 1);
+        expect(0).answer(BREAK);
+        expect(1);
     }
 
     @Test
