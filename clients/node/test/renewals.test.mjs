@@ -261,6 +261,18 @@ for (const [name, laterAnswerTime] of [
   });
 }
 
+test('a key whose connections a proxy breaks goes behind the other locks', async (t) => {
+  const network = new Network(t);
+  await network.acquire(1, { prefix: 'bad' });
+  await network.pass(STEP); // so that key is more urgent
+  await network.acquire(1);
+  network.reply = ({ keys }) => (keys.includes('bad0') ? RESET : undefined);
+  network.answerTime = () => STEP;
+  await network.pass(LEASE);
+  assert.equal(network.errors.length, 1, `${network.errors}`);
+  assert.match(network.errors[0], /bad0/);
+});
+
 test("a key that was rejected alone doesn't join the small requests of other locks", async (t) => {
   const network = new Network(t);
   await network.acquire(1, { prefix: 'bad' });

@@ -1,8 +1,10 @@
 """What a rejected small request means for its locks lasts until they are renewed, whatever else fails meanwhile."""
 
+from unittest.mock import Mock
+
 import pytest
 
-from ticketing_locks import _answer, _lease, _renewal, _rescue, _values
+from ticketing_locks import _answer, _lease, _renewal, _renewer, _rescue, _values
 
 LEASE = 250
 
@@ -122,3 +124,29 @@ def test_a_lock_that_was_renewed_joins_the_others_again(moment: str) -> None:
 
     assert client.send() == [0, 1]
     assert client.send() == []
+
+
+@pytest.mark.parametrize(
+    ("code", "status", "has_timed_out", "was_rejected", "is_overdue"),
+    [
+        pytest.param("ok", 200, False, False, False, id="a success"),
+        pytest.param("unknown", 502, False, True, False, id="an error page"),
+        pytest.param("unknown", 0, False, True, False, id="a broken connection"),
+        pytest.param("unknown", 0, True, False, True, id="a timeout"),
+        pytest.param("unknown", 429, False, False, False, id="a rate limit"),
+        pytest.param("no_leader", 503, False, False, False, id="no leader"),
+        pytest.param("unauthorized", 401, False, False, False, id="a refused client token"),
+        pytest.param("unreachable", 0, True, False, False, id="a timeout before the connection"),
+    ],
+)
+def test_only_a_failure_that_may_depend_on_the_keys_counts_against_them(
+    code: str, status: int, has_timed_out: bool, was_rejected: bool, is_overdue: bool
+) -> None:
+    renewals, renewer, sender = Client(1).renewals, Mock(), Mock()
+    renewer._rescue.take.side_effect = [renewals, []]
+    renewer._send_small_request.return_value = _answer.Answer(code, "", status=status)
+    sender.request.has_timed_out = has_timed_out
+
+    _renewer.Renewer._send_small(renewer, sender)
+
+    renewer._rescue.give_back.assert_called_once_with(renewals, was_rejected, is_overdue)
