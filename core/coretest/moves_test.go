@@ -92,6 +92,73 @@ func TestClusterWithoutAnIdentityMoves(t *testing.T) {
 	})
 }
 
+func TestIdentityFromTheMiddleOfAMoveIsTheLifeOfThatMove(t *testing.T) {
+	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
+		nodes := s.existing()
+		stopAll(nodes)
+		for _, n := range nodes {
+			n.level.Store(lock.Level)
+		}
+		s.readdress(nodes...)
+		restartAll(nodes)
+		leader := s.AwaitLeader(healTimeout)
+		s.must(leader.Replica().Finalize(s.t.Context())) // before its next attempt to store the addresses
+		s.wantMovedInFirstLife()
+	})
+}
+
+func TestClusterMovesBeforeItsFirstEpoch(t *testing.T) {
+	const maxAttempts = 40 // Raft's random timers decide whether an election comes before the stop
+	hasMoved := false
+	for attempt := 0; attempt < maxAttempts && !hasMoved; attempt++ {
+		inScene(t, func(s scene) {
+			if !s.foundWithoutElection() {
+				return
+			}
+			s.readdress(s.existing()...)
+			restartAll(s.existing())
+			s.wantMovedInFirstLife()
+			hasMoved = true
+		})
+	}
+	if !hasMoved {
+		t.Error("every attempt has elected a leader")
+	}
+}
+
+// foundWithoutElection replaces the cluster with one on new machines, and stops it when all nodes have stored the
+// voters. It returns false if a leader was elected by then.
+func (s scene) foundWithoutElection() bool {
+	nodes := s.existing()
+	stopAll(nodes)
+	s.unmount(nodes)
+	for _, n := range nodes {
+		n.marker.Store(nil)
+	}
+	restartAll(nodes)
+	lacksVoters := func(n *Node) bool { return n.Disk.voters() == nil }
+	for waited := time.Duration(0); slices.ContainsFunc(nodes, lacksVoters); waited += time.Millisecond {
+		if waited > healTimeout {
+			s.t.Fatal("a node has not started the cluster")
+		}
+		s.Run(time.Millisecond)
+	}
+	hasEntries := func(n *Node) bool { return n.Replica().Status().Last > 1 }
+	wasElected := slices.ContainsFunc(nodes, hasEntries)
+	stopAll(nodes)
+	return !wasElected
+}
+
+// wantMovedInFirstLife expects a finished move without a second life, which would refuse a member that missed the first.
+func (s scene) wantMovedInFirstLife() {
+	s.t.Helper()
+	s.settle()
+	s.must(checkAddresses(s.Leader().Replica(), s.existing()))
+	if got := s.identity(); got.Generation != 1 {
+		s.t.Errorf("got the identity %v", got)
+	}
+}
+
 func TestMemberWithoutAVoteGetsInAfterAMoveWithItsOldList(t *testing.T) {
 	inScene(t, func(s scene) {
 		voters, before := s.existing(), s.identity()

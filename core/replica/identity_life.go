@@ -98,7 +98,11 @@ func (r *Replica) foundingLife(members []answer) (lock.Command, error) {
 		}
 		directories = append(directories, a.status.Introduction.Directory)
 	}
-	return lock.Command{Kind: lock.KindLife, Lineage: firstLife(directories)}, nil
+	life := firstLife(directories)
+	if r.moving.agreed.Load() != nil {
+		r.markAsMoved(life) // a second life would refuse a member that has missed this one
+	}
+	return lock.Command{Kind: lock.KindLife, Lineage: life}, nil
 }
 
 // recoveredLife returns the command that commits the lineage of a recovery, if the state lacks it.

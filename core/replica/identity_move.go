@@ -49,16 +49,20 @@ func (ri *raftInstance) movedLife() []lock.Command {
 		return nil
 	}
 	ri.r.log.Warn("the cluster is moving to new addresses")
-	n := ri.r.currentNote()
-	own := n.introduction()
+	own := ri.r.Introduction()
 	continues := []uint64{own.Listed}
 	if !ri.allSendListed() {
 		continues = append(continues, own.Life)
 	}
 	life := ri.r.nextLife(own.Identity, continues)
 	life.Life = life.Life&^keptInMove | own.Life&keptInMove
-	life.Continues = append(life.Continues, listedID(life.Life, n.list)) // tells a later leader that this move has its life
+	ri.r.markAsMoved(life)
 	return []lock.Command{{Kind: lock.KindLife, Lineage: life}}
+}
+
+// markAsMoved records in a new life that the move to this node's list of members needs no further one.
+func (r *Replica) markAsMoved(life *lock.Lineage) {
+	life.Continues = append(life.Continues, listedID(life.Life, r.currentNote().list))
 }
 
 // allSendListed reports whether every member can prove with Introduction.Listed that it takes part in the move. That is
