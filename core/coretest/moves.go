@@ -67,11 +67,16 @@ func (o *operator) move() error {
 func (c *Cluster) readdress(moved ...*Node) {
 	c.written.forget()
 	for _, n := range moved {
-		c.Network.redirect(n.address(), vacant)
-		n.movedTo.Store(new(fmt.Sprintf("%s.%d:5226", n.Name, time.Since(c.History.began))))
-		c.Network.redirect(n.address(), n.raftAddr())
+		c.assign(n, fmt.Sprintf("%s.%d:5226", n.Name, time.Since(c.History.began)))
 	}
 	listAll(c.existing())
+}
+
+// assign gives a stopped node an address, and vacates its old one.
+func (c *Cluster) assign(n *Node, address string) {
+	c.Network.redirect(n.address(), vacant)
+	n.movedTo.Store(&address)
+	c.Network.redirect(address, n.raftAddr())
 }
 
 // newestConfiguration is the newest list of members that any node has written to its log, whether or not it was committed.

@@ -2,6 +2,7 @@ package coretest
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 func TestMoveOfMostVotersBeginsOneNewLifeWithoutAGracePeriod(t *testing.T) {
@@ -75,17 +77,31 @@ func (s scene) followerBeside(than *Node) *Node {
 	return nil
 }
 
+// upgradeAndMove restarts all nodes with the newest program, and some of them at new addresses.
+func (s scene) upgradeAndMove(moved ...*Node) {
+	nodes := s.existing()
+	stopAll(nodes)
+	for _, n := range nodes {
+		n.level.Store(lock.Level)
+	}
+	s.readdress(moved...)
+	restartAll(nodes)
+}
+
+// leaderOfUnstoredMove returns the first leader after a move, before it has stored any address.
+func (s scene) leaderOfUnstoredMove(moved int) *replica.Replica {
+	s.t.Helper()
+	leader := s.AwaitLeader(healTimeout).Replica()
+	if got := len(unstoredNodes(leader, s.existing())); got != moved {
+		s.t.Fatalf("the leader lacks %d of %d new addresses", got, moved)
+	}
+	return leader
+}
+
 func TestClusterWithoutAnIdentityMoves(t *testing.T) {
 	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		nodes := s.existing()
-		stopAll(nodes)
-		for _, n := range nodes {
-			n.level.Store(lock.Level)
-		}
-		s.readdress(nodes...)
-		restartAll(nodes)
-		s.settle()
-		s.must(checkAddresses(s.Leader().Replica(), nodes))
+		s.upgradeAndMove(s.existing()...)
+		s.wantMovedInFirstLife()
 		if level := s.Leader().Replica().Status().Level; level != lock.BaseLevel {
 			t.Errorf("got level %d", level)
 		}
@@ -95,34 +111,96 @@ func TestClusterWithoutAnIdentityMoves(t *testing.T) {
 func TestIdentityFromTheMiddleOfAMoveIsTheLifeOfThatMove(t *testing.T) {
 	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
 		nodes := s.existing()
-		stopAll(nodes)
-		for _, n := range nodes {
-			n.level.Store(lock.Level)
-		}
-		s.readdress(nodes...)
-		restartAll(nodes)
-		leader := s.AwaitLeader(healTimeout)
-		s.must(leader.Replica().Finalize(s.t.Context())) // before its next attempt to store the addresses
+		withoutIdentity := nodes[0].Replica().Introduction()
+		s.upgradeAndMove(nodes...)
+		s.must(s.leaderOfUnstoredMove(len(nodes)).Finalize(s.t.Context()))
 		s.wantMovedInFirstLife()
+		s.must(nodes[2].Replica().Admit(nodes[0].Name, withoutIdentity))
+
+		first := s.identity()
+		s.upgradeAndMove(nodes...)
+		s.settle()
+		if !s.identity().Supersedes(first) {
+			t.Errorf("the next move has changed the identity %v to %v", first, s.identity())
+		}
+	})
+}
+
+func TestIdentityFromAMoveOfOneVoterDoesNotCountForALaterMove(t *testing.T) {
+	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
+		nodes := s.existing()
+		s.upgradeAndMove(nodes[0])
+		s.settle()
+		first, addresses := s.identity(), []string{nodes[0].address(), nodes[1].address()}
+		for _, n := range nodes[:2] {
+			s.upgradeAndMove(n)
+			s.settle()
+		}
+
+		stopAll(nodes)
+		for i, n := range nodes[:2] {
+			s.assign(n, addresses[i])
+		}
+		listAll(nodes)
+		restartAll(nodes)
+		s.settle()
+		if !s.identity().Supersedes(first) {
+			t.Errorf("the return of two voters has changed the identity %v to %v", first, s.identity())
+		}
+	})
+}
+
+func TestMoveBeginsALifeWhenARemovalMakesItOneOfMostVoters(t *testing.T) {
+	untilItHappens(t, "a removal during the move", func(s scene) bool {
+		fourth := s.Add(s.nextName())
+		s.must(s.Leader().Replica().AddMember(s.t.Context(), fourth.member()))
+		s.settle()
+		s.must(s.Leader().Replica().PromoteMember(s.t.Context(), fourth.Name))
+		s.settle()
+
+		nodes, before := s.existing(), s.identity()
+		s.upgradeAndMove(nodes[:2]...)
+		leader := s.AwaitLeader(healTimeout)
+		isUnstored := len(unstoredNodes(leader.Replica(), nodes)) == 2
+		hasAgreed := leader == fourth // it needs the vote of a moved node
+		if !isUnstored || !hasAgreed {
+			return false
+		}
+		if err := leader.Replica().RemoveMember(s.t.Context(), nodes[2].Name); err != nil {
+			return false // it doesn't know yet that the others are healthy
+		}
+		nodes[2].stop()
+		s.Run(settleTime)
+		s.must(checkAddresses(s.AwaitLeader(healTimeout).Replica(), nodes[:2]))
+		if !s.identity().Supersedes(before) {
+			t.Errorf("got %v after %v", s.identity(), before)
+		}
+		return true
 	})
 }
 
 func TestClusterMovesBeforeItsFirstEpoch(t *testing.T) {
-	const maxAttempts = 40 // Raft's random timers decide whether an election comes before the stop
-	hasMoved := false
-	for attempt := 0; attempt < maxAttempts && !hasMoved; attempt++ {
-		inScene(t, func(s scene) {
-			if !s.foundWithoutElection() {
-				return
-			}
-			s.readdress(s.existing()...)
-			restartAll(s.existing())
-			s.wantMovedInFirstLife()
-			hasMoved = true
-		})
+	untilItHappens(t, "a stop before the first election", func(s scene) bool {
+		if !s.foundWithoutElection() {
+			return false
+		}
+		s.readdress(s.existing()...)
+		restartAll(s.existing())
+		s.wantMovedInFirstLife()
+		return true
+	})
+}
+
+// untilItHappens repeats a scene until it reports an event that depends on Raft's random timers.
+func untilItHappens(t *testing.T, event string, attempt func(s scene) bool) {
+	t.Helper()
+	const maxAttempts = 60
+	hasHappened := false
+	for i := 0; i < maxAttempts && !hasHappened; i++ {
+		inScene(t, func(s scene) { hasHappened = attempt(s) })
 	}
-	if !hasMoved {
-		t.Error("every attempt has elected a leader")
+	if !hasHappened {
+		t.Errorf("no attempt has led to %s", event)
 	}
 }
 
@@ -191,15 +269,9 @@ func TestMoveResumesAfterAPartition(t *testing.T) {
 }
 
 func TestInterruptedMoveGrantsLocksAndAnAdminCanFinishIt(t *testing.T) {
-	const maxAttempts = 40 // Raft's random timers decide whether the address is lost
 	for _, moved := range []int{1, 2, 3} {
-		wasLost := false
-		for attempt := 0; attempt < maxAttempts && !wasLost; attempt++ {
-			inScene(t, func(s scene) { wasLost = s.interruptAndFinishMove(moved) })
-		}
-		if !wasLost {
-			t.Errorf("%d moved: no attempt has lost the last address", moved)
-		}
+		event := fmt.Sprintf("the loss of the last of %d addresses", moved)
+		untilItHappens(t, event, func(s scene) bool { return s.interruptAndFinishMove(moved) })
 	}
 }
 

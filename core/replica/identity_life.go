@@ -89,8 +89,8 @@ func (r *Replica) forgetLineage() error {
 
 // foundingLife returns the command that gives a cluster its first identity. members are the statuses of all other
 // members. It returns a Refusal if one of them could not prove later that it belongs to the cluster.
-func (r *Replica) foundingLife(members []answer) (lock.Command, error) {
-	self := answer{member: r.Self(), status: Status{Introduction: r.Introduction()}}
+func (ri *raftInstance) foundingLife(members []answer) (lock.Command, error) {
+	self := answer{member: ri.r.Self(), status: Status{Introduction: ri.r.Introduction()}}
 	var directories []uint64
 	for _, a := range append(members, self) {
 		if a.status.Introduction.Directory == 0 {
@@ -99,8 +99,8 @@ func (r *Replica) foundingLife(members []answer) (lock.Command, error) {
 		directories = append(directories, a.status.Introduction.Directory)
 	}
 	life := firstLife(directories)
-	if r.moving.agreed.Load() != nil {
-		r.markAsMoved(life) // a second life would refuse a member that has missed this one
+	if ri.isMajorityMoved() {
+		ri.r.markAsMoved(life) // a second life for the move would refuse a member that has missed this one
 	}
 	return lock.Command{Kind: lock.KindLife, Lineage: life}, nil
 }

@@ -60,7 +60,7 @@ func (ri *raftInstance) movedLife() []lock.Command {
 	return []lock.Command{{Kind: lock.KindLife, Lineage: life}}
 }
 
-// markAsMoved records in a new life that the move to this node's list of members needs no further one.
+// markAsMoved records in a new life that the move to this node's list of members needs no further life.
 func (r *Replica) markAsMoved(life *lock.Lineage) {
 	life.Continues = append(life.Continues, listedID(life.Life, r.currentNote().list))
 }

@@ -79,7 +79,7 @@ func (r *Replica) raiseLevel(ctx context.Context, level uint32) error {
 			return err
 		}
 	}
-	commands, err := r.levelCommands(level, answers)
+	commands, err := ri.levelCommands(level, answers)
 	if err != nil {
 		return err
 	}
@@ -111,12 +111,12 @@ func (r *Replica) checkCanRise(a answer, level uint32) error {
 
 // levelCommands returns the commands that raise the level. members are the statuses of all other members. No cluster
 // reaches lock.IdentityLevel without an identity, so that comes first.
-func (r *Replica) levelCommands(level uint32, members []answer) ([]lock.Command, error) {
-	raise := append(r.lossReport(level), lock.Command{Kind: lock.KindLevel, Level: level})
-	if !r.needsIdentity(level) {
+func (ri *raftInstance) levelCommands(level uint32, members []answer) ([]lock.Command, error) {
+	raise := append(ri.r.lossReport(level), lock.Command{Kind: lock.KindLevel, Level: level})
+	if !ri.r.needsIdentity(level) {
 		return raise, nil
 	}
-	life, err := r.foundingLife(members)
+	life, err := ri.foundingLife(members)
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (ri *raftInstance) initialLevel() ([]lock.Command, error) {
 	if level <= ri.r.level() {
 		return nil, nil
 	}
-	commands, err := ri.r.levelCommands(level, members)
+	commands, err := ri.levelCommands(level, members)
 	if err != nil && !followsLoss { // a member has not answered since it prepared
 		return []lock.Command{{Kind: lock.KindLevel, Level: lock.IdentityLevel - 1}}, nil
 	}

@@ -89,10 +89,10 @@ func (ri *raftInstance) followMove() {
 	ri.r.log.Warn("all voters agree to the new addresses in cluster.members: using them. If these nodes are copies, their originals must never run again")
 	state.agreed.Store(&agreed)
 	defer state.agreed.Store(nil)
-	if ri.owesMovedLife() {
-		ri.leadership.endEpoch() // it may lead already, with the votes of nodes that kept their addresses
-	}
 	for len(ri.unstored(agreed)) > 0 {
+		if ri.owesMovedLife() {
+			ri.leadership.endEpoch() // only a new epoch begins that life, and this node may serve already
+		}
 		err := ri.storeMoves(agreed)
 		if err != nil && !errors.Is(err, ErrNotLeader) {
 			ri.r.log.Warn("cannot store the new addresses yet", "error", err)
