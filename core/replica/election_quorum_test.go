@@ -166,11 +166,15 @@ func (l lonely) impersonate() (Transport, raft.RPCHeader) {
 	return l.mesh.join(other.Raft), raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(other.ID), Addr: []byte(other.Raft)}
 }
 
-// heartbeats returns a function that sends the node the heartbeat of a leader.
+// heartbeats returns a function that sends the node the heartbeat of a leader. Like a leader, it sends one at a
+// time: a second one would be answered before raft has recorded the sender of the first.
 func (l lonely) heartbeats() func() {
 	leader, header := l.impersonate()
 	self := l.r.Self()
+	turn := make(chan struct{}, 1)
 	return func() {
+		turn <- struct{}{}
+		defer func() { <-turn }()
 		beat := &raft.AppendEntriesRequest{RPCHeader: header, Term: l.raft.CurrentTerm()}
 		_ = leader.AppendEntries(raft.ServerID(self.ID), raft.ServerAddress(self.Raft), beat, new(raft.AppendEntriesResponse))
 	}
