@@ -158,6 +158,8 @@ func TestMoveBeginsALifeWhenARemovalMakesItOneOfMostVoters(t *testing.T) {
 		s.must(s.Leader().Replica().PromoteMember(s.t.Context(), fourth.Name))
 		s.settle()
 
+		// Nodes ask each other at whole seconds, and a leader removes nobody before it knows that the others are healthy.
+		s.Run(time.Until(time.Now().Truncate(time.Second).Add(1900 * time.Millisecond)))
 		nodes, before := s.existing(), s.identity()
 		s.upgradeAndMove(nodes[:2]...)
 		leader := s.AwaitLeader(healTimeout)
@@ -167,7 +169,7 @@ func TestMoveBeginsALifeWhenARemovalMakesItOneOfMostVoters(t *testing.T) {
 			return false
 		}
 		if err := leader.Replica().RemoveMember(s.t.Context(), nodes[2].Name); err != nil {
-			return false // it doesn't know yet that the others are healthy
+			return false
 		}
 		nodes[2].stop()
 		s.Run(settleTime)

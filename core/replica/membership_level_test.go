@@ -124,6 +124,21 @@ func TestLevelRisesNoFurtherThanTheBaseLevel(t *testing.T) {
 	}
 }
 
+func TestLeaderRepeatsAFailedRaise(t *testing.T) {
+	inMesh(t, 3, oldC, func(t *testing.T, m *mesh) {
+		noError(t, m.leader(t).TransferLeadership(t.Context(), "a"))
+		m.run(10 * time.Second)
+		a := m.nodes[0]
+		_, endChange, err := a.lockMembers(t.Context())
+		noError(t, err)
+		m.upgrade(t, m.nodes[2])
+		m.run(2*raiseTimeout + 10*time.Second)
+		wantLevel(t, m, 1)
+		endChange()
+		wantBaseLevel(t, m)
+	})
+}
+
 // A raise has two entries: the identity, and the level.
 func TestNextLeaderFinishesARaise(t *testing.T) {
 	for written := range uint64(2) {

@@ -32,6 +32,18 @@ func TestAnyAnswerAtAnOldAddressPreventsAMove(t *testing.T) {
 	}
 }
 
+func TestCopiesDoNotMoveWhenTheirOriginalsFallSilent(t *testing.T) {
+	r := &Replica{ctx: t.Context(), process: 1, strangers: map[string]meeting{}}
+	moves := []move{{id: "b", from: "old:1", to: "new:1"}}
+	for _, answer := range []error{nil, errNoRoute} {
+		r.opts.Ask = func(context.Context, Member) (Status, error) { return Status{}, answer }
+		restarted := &raftInstance{r: r}
+		if restarted.checkVacated(moves) == nil {
+			t.Errorf("the node agrees after the answer %v", answer)
+		}
+	}
+}
+
 // In a mesh, a node answers at any address.
 func TestOnlyAnotherProcessAtAnOldAddressPreventsAMove(t *testing.T) {
 	inMesh(t, 2, nil, func(t *testing.T, m *mesh) {
