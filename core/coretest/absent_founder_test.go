@@ -35,15 +35,20 @@ func (s scene) foundWithoutThird(waives bool) {
 	s.Run(10 * time.Second)
 }
 
-// foundWithoutIdentity replaces the cluster with one on new machines that has started without its third founder.
-// That node is still down, because the cluster gets an identity as soon as it answers.
-func (s scene) foundWithoutIdentity() {
-	s.t.Helper()
+// replaceMachines stops all nodes, and leaves them nothing that shows an earlier cluster.
+func (s scene) replaceMachines() {
 	stopAll(s.existing())
 	s.unmount(s.existing())
 	for _, n := range s.existing() {
 		n.marker.Store(nil)
 	}
+}
+
+// foundWithoutIdentity replaces the cluster with one on new machines that has started without its third founder.
+// That node is still down, because the cluster gets an identity as soon as it answers.
+func (s scene) foundWithoutIdentity() {
+	s.t.Helper()
+	s.replaceMachines()
 	s.foundWithoutThird(false)
 	if level := s.nextLeaderStatus().Level; level >= lock.IdentityLevel {
 		s.t.Fatalf("got the feature level %d without the third founder", level)

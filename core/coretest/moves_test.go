@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
-	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 func TestMoveOfMostVotersBeginsOneNewLifeWithoutAGracePeriod(t *testing.T) {
@@ -88,16 +87,6 @@ func (s scene) upgradeAndMove(moved ...*Node) {
 	restartAll(nodes)
 }
 
-// leaderOfUnstoredMove returns the first leader after a move, before it has stored any address.
-func (s scene) leaderOfUnstoredMove(moved int) *replica.Replica {
-	s.t.Helper()
-	leader := s.AwaitLeader(healTimeout).Replica()
-	if got := len(unstoredNodes(leader, s.existing())); got != moved {
-		s.t.Fatalf("the leader lacks %d of %d new addresses", got, moved)
-	}
-	return leader
-}
-
 func TestClusterWithoutAnIdentityMoves(t *testing.T) {
 	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
 		s.upgradeAndMove(s.existing()...)
@@ -113,7 +102,11 @@ func TestIdentityFromTheMiddleOfAMoveIsTheLifeOfThatMove(t *testing.T) {
 		nodes := s.existing()
 		withoutIdentity := nodes[0].Replica().Introduction()
 		s.upgradeAndMove(nodes...)
-		s.must(s.leaderOfUnstoredMove(len(nodes)).Finalize(s.t.Context()))
+		leader := s.AwaitLeader(healTimeout).Replica()
+		if got := len(unstoredNodes(leader, nodes)); got != len(nodes) {
+			s.t.Fatalf("the leader lacks only %d of the new addresses", got)
+		}
+		s.must(leader.Finalize(s.t.Context()))
 		s.wantMovedInFirstLife()
 		s.must(nodes[2].Replica().Admit(nodes[0].Name, withoutIdentity))
 
@@ -209,12 +202,8 @@ func untilItHappens(t *testing.T, event string, attempt func(s scene) bool) {
 // foundWithoutElection replaces the cluster with one on new machines, and stops it when all nodes have stored the
 // voters. It returns false if a leader was elected by then.
 func (s scene) foundWithoutElection() bool {
+	s.replaceMachines()
 	nodes := s.existing()
-	stopAll(nodes)
-	s.unmount(nodes)
-	for _, n := range nodes {
-		n.marker.Store(nil)
-	}
 	restartAll(nodes)
 	lacksVoters := func(n *Node) bool { return n.Disk.voters() == nil }
 	for waited := time.Duration(0); slices.ContainsFunc(nodes, lacksVoters); waited += time.Millisecond {
