@@ -3,7 +3,7 @@
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 
-# More flags for demo and cluster, such as -port 5525. bin/devcluster -help lists them.
+# More flags for demo and cluster, such as -port 5525. bin/localcluster -help lists them.
 ARGS ?=
 # The time for each fuzz target.
 FUZZTIME ?= 10s
@@ -17,7 +17,7 @@ RELEASED := 59537c45
 # Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 
-.PHONY: help run demo cluster devcluster build packages dist dist-test crons-test upgrade-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
+.PHONY: help run demo cluster localcluster build packages dist dist-test crons-test upgrade-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,14 +25,14 @@ help: ## list the targets
 run: build ## start a server that only this machine can reach, with its data in .data
 	TICKETING_DATA_DIR=$${TICKETING_DATA_DIR-.data} TICKETING_HTTP_LISTEN=$${TICKETING_HTTP_LISTEN:-127.0.0.1:5227} exec $(BIN) serve --print-link
 
-demo: build devcluster ## start three nodes and an example shop that uses them, and print the console's address and admin token
-	@exec bin/devcluster -demo -program $(BIN) $(ARGS)
+demo: build localcluster ## start three nodes and an example shop that uses them, and print the console's address and admin token
+	@exec bin/localcluster -demo -program $(BIN) $(ARGS)
 
-cluster: build devcluster ## start a cluster of three nodes on this machine; ARGS=-fresh deletes its data first
-	@exec bin/devcluster -program $(BIN) $(ARGS)
+cluster: build localcluster ## start a cluster of three nodes on this machine; ARGS=-fresh deletes its data first
+	@exec bin/localcluster -program $(BIN) $(ARGS)
 
-devcluster:
-	CGO_ENABLED=0 GOGC=400 go build $(BUILD_FLAGS) -o bin/devcluster ./cmd/devcluster
+localcluster:
+	CGO_ENABLED=0 GOGC=400 go build $(BUILD_FLAGS) -o bin/localcluster ./tools/localcluster
 
 build: ## compile the program to bin/ticketing
 	CGO_ENABLED=0 GOGC=400 go build $(BUILD_FLAGS) -o $(BIN) ./cmd/ticketing
@@ -124,8 +124,8 @@ fuzz: ## run every fuzz target for FUZZTIME (10s)
 	done
 
 bench: ## compare a single server with Redis, for 2 minutes
-	cmd/peers/bench.sh
+	tools/benchmarks/bench.sh
 
 bench-cluster: ## compare a cluster of three nodes with etcd and an earlier release, for 10 minutes
-	cmd/peers/cluster.sh
-	cmd/peers/release.sh
+	tools/benchmarks/cluster.sh
+	tools/benchmarks/release.sh

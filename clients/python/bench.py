@@ -1,6 +1,6 @@
 """Measures the waits of processes on one key beside redis-py's Lock.
 
-cmd/peers/python.sh runs it.
+tools/benchmarks/python.sh runs it.
 """
 
 import math

@@ -1,6 +1,6 @@
 """Takes locks with this library or with redis-py's Lock.
 
-cmd/peers/README.md describes the drivers. One caller is a thread, and several are asyncio tasks.
+tools/benchmarks/README.md describes the drivers. One caller is a thread, and several are asyncio tasks.
 """
 
 import asyncio

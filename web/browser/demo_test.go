@@ -26,7 +26,7 @@ type demo struct {
 func startDemo(t *testing.T) *demo {
 	t.Helper()
 	needBrowser(t) // skip before the programs are built
-	tool, program := testenv.GoProgram(t, "cmd/devcluster"), testenv.Program(t)
+	tool, program := testenv.GoProgram(t, "tools/localcluster"), testenv.Program(t)
 	port := testenv.FreePort(t, 1, 2, 55, 10, 11, 12, 65, 20, 21, 22, 75) // those of three nodes
 	cmd := exec.Command(tool, "-demo", "-program", program, "-port", strconv.Itoa(port))
 	keyboard, err := cmd.StdinPipe()

@@ -18,7 +18,7 @@ pages() {
 sections() {
   local pattern='docs/[A-Za-z/-]+\.md#[a-z0-9_-]+'
   matches "$pattern" cmd/ticketing/help dashboards/RUNBOOK.md 'clients/*/README.md' ':!clients/cases'
-  matches "$pattern" ':!*.md' ':!*_test.go' ':!*/manual/*' ':!clients/cases' ':!cmd/peers'
+  matches "$pattern" ':!*.md' ':!*_test.go' ':!*/manual/*' ':!clients/cases' ':!cmd/peers' ':!tools/benchmarks'
   matches 'RUNBOOK(\.md)?#[a-z0-9_-]+' dashboards deploy ':!*_test.*' ':!*.md' | sed 's|.*#|dashboards/RUNBOOK.md#|'
 }
 

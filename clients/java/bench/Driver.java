@@ -27,7 +27,7 @@ import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
 /**
- * Acquires and releases free locks for cmd/peers, with this library or with Redisson's RLock. For each line
+ * Acquires and releases free locks for tools/benchmarks, with this library or with Redisson's RLock. For each line
  * "CALLERS MILLISECONDS" of its input, it prints the number of locks.
  */
 public final class Driver {

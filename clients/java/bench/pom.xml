@@ -6,7 +6,7 @@
   <artifactId>ticketing-bench</artifactId>
   <version>0</version>
   <packaging>pom</packaging>
-  <description>The jars that Driver.java needs beside the library. cmd/peers/libraries.sh copies them.</description>
+  <description>The jars that Driver.java needs beside the library. tools/benchmarks/libraries.sh copies them.</description>
 
   <dependencies>
     <dependency>

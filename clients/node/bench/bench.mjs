@@ -1,4 +1,4 @@
-// Measures the waits of processes on one key, beside redlock. cmd/peers/node.sh runs it.
+// Measures the waits of processes on one key, beside redlock. tools/benchmarks/node.sh runs it.
 // Arguments: the addresses of Ticketing's HTTP API and of Redis, the number of rounds, and the seconds of each.
 
 import { fork } from 'node:child_process';

@@ -1,4 +1,4 @@
-// Takes free locks with this library or with redlock. cmd/peers/README.md describes the drivers.
+// Takes free locks with this library or with redlock. tools/benchmarks/README.md describes the drivers.
 
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';

@@ -87,7 +87,7 @@ func (c *pairClient) pair() {
 	c.request(wire.Request{Op: wire.OpRelease, Key: key, Token: token}, 1+8+len(key)+1)
 }
 
-// This is the budget of cmd/peers/README.md. AllocsPerRun rounds down, so the sampled traces don't count.
+// This is the budget of tools/benchmarks/README.md. AllocsPerRun rounds down, so the sampled traces don't count.
 func TestUncontendedPairAllocatesOnlyItsGrant(t *testing.T) {
 	c := connectToDefaults(t)
 	// The console still allocates in the background after the start, so the first counts may be too high.

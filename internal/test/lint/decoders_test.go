@@ -23,7 +23,7 @@ var ownLimits = map[string]string{
 	"core/replica/recovery_plan.go":                           "a peers file has 64 KiB and flat fields",
 	"core/replica/internal/store":                             "it reads its own metadata, and reports anything else as damage",
 
-	"cmd/peers":                      "not part of the product",
+	"tools/benchmarks":               "not part of the product",
 	"cmd/ticketing/internal/clitest": "not part of the product",
 	"internal/test":                  "not part of the product",
 }

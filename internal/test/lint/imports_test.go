@@ -20,6 +20,8 @@ const (
 	commands = "cmd/ticketing/internal"
 	// clitest is the harness for their tests.
 	clitest = commands + "/clitest"
+	// benchmarks is the import path of tools/benchmarks. Its go.mod explains why the two differ.
+	benchmarks = "cmd/benchmarks"
 )
 
 // goLibrary is what the Go library may link of this project, because it becomes a part of its users' programs.
@@ -82,7 +84,8 @@ var onlyIn = map[string][]string{
 	"golang.org/x/oauth2":                 {"admin/access/openid"},
 	"github.com/gorilla/websocket":        {"admin"},
 	module + "/core/coretest":             {"core/coretest"},
-	module + "/internal/test":             {"internal/test", clitest},
+	module + "/internal/test":             {"internal/test", clitest, benchmarks},
+	module + "/" + benchmarks:             {benchmarks},
 	module + "/" + clitest:                {},
 }
 
@@ -245,8 +248,11 @@ func TestImportRulesFindBadSamples(t *testing.T) {
 		{"core/wire", "time", true},
 		{"client", module + "/internal/base/bootclock", true},
 		{"core/replica", module + "/core/replica/internal/shiny", true},
+		{"tools/localcluster", module + "/deploy", true},
 
 		{"shiny", "fmt", false},
+		{"cmd/internal/support", module + "/tools/localcluster", false},
+		{"cmd/internal/support", module + "/" + benchmarks, false},
 		{"internal/shiny", "fmt", false},
 		{"cmd/ticketing", module + "/client", false},
 		{commands + "/crontabcmd", module + "/" + commands + "/runcmd/supervisor", false},

@@ -23,7 +23,7 @@ type goPackage struct {
 }
 
 // ignored are directories with generated or downloaded files.
-var ignored = []string{"build", "clients/rust/target", "clients/rust/bench/target", "cmd/peers/build"}
+var ignored = []string{"build", "clients/rust/target", "clients/rust/bench/target", "tools/benchmarks/build"}
 
 // isIgnored reports whether a directory has no packages of ours.
 func isIgnored(dir string) bool {

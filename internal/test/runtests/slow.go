@@ -72,7 +72,7 @@ var longest = []string{
 // They start next, the longest first.
 var waiting = []string{
 	"dashboards", "internal/test/mistakes", "admin/notify", commands + "crontabcmd", "core/calendar/schedule", "core/httpapi",
-	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "cmd/devcluster", "core/replica",
+	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "tools/localcluster", "core/replica",
 }
 
 // The shares of the machine that a suite can get.

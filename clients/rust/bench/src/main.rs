@@ -1,4 +1,4 @@
-//! Takes free locks with the Rust library or with rslock. cmd/peers/README.md describes the drivers.
+//! Takes free locks with the Rust library or with rslock. tools/benchmarks/README.md describes the drivers.
 
 use std::{
     env, fs, io,
