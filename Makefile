@@ -13,7 +13,7 @@ ONLY :=
 # The file that build writes.
 BIN ?= bin/ticketing
 # The commit of the last release.
-RELEASED := 59537c45
+RELEASED := 8513bb10
 # Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 

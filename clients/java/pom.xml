@@ -4,7 +4,7 @@
 
   <groupId>io.ticketing</groupId>
   <artifactId>ticketing-client</artifactId>
-  <version>0.11.0</version>
+  <version>0.12.0</version>
   <description>Client library and ShedLock provider for Ticketing, a lock server with leases and fencing tokens</description>
   <url>https://github.com/ticketing-io/ticketing</url>
   <licenses>

@@ -4,7 +4,7 @@
 #
 # The arguments select languages among java, python and node. Without any, it measures all three.
 #
-#   BENCH_RELEASE          the commit to compare with (59537c45, which is 0.10.0)
+#   BENCH_RELEASE          the commit to compare with (8513bb10, which is 0.11.0)
 #   BENCH_RELEASE_PROGRAM  its program ticketing (built from that commit)
 #   BENCH_DRIVERS          a directory that keeps the drivers for later runs; delete a driver to rebuild it (none)
 #   BENCH_ROUNDS           number of measurements of each row; 0 only builds (5)
@@ -15,7 +15,7 @@ cd "$(dirname "$0")/../.."
 (($# > 0)) || set -- python node java
 # shellcheck source=tools/benchmarks/drivers.sh
 source tools/benchmarks/drivers.sh
-release=${BENCH_RELEASE:-59537c45}
+release=${BENCH_RELEASE:-8513bb10}
 rounds=${BENCH_ROUNDS:-5}
 seconds=${BENCH_SECONDS:-0.6}
 # shellcheck source=tools/benchmarks/measure.sh

@@ -4,14 +4,14 @@
 #
 # The arguments select languages. Without any, it measures all.
 #
-#   BENCH_RELEASE     the commit to compare with (59537c45, which is 0.10.0)
+#   BENCH_RELEASE     the commit to compare with (8513bb10, which is 0.11.0)
 #   BENCH_ROUNDS      number of measurements of each row (21)
 #   BENCH_SECONDS     length of a measurement in seconds (0.5)
 #   BENCH_CALLERS     numbers of concurrent callers, separated by commas (32)
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-release=${BENCH_RELEASE:-59537c45}
+release=${BENCH_RELEASE:-8513bb10}
 rounds=${BENCH_ROUNDS:-21}
 seconds=${BENCH_SECONDS:-0.5}
 # shellcheck source=tools/benchmarks/drivers.sh

@@ -4,7 +4,7 @@
 #
 # The budget for new features is counted from commit 3585f029.
 #
-#   BENCH_RELEASE     the commit to compare with, such as HEAD or main~3 (59537c45, which is 0.10.0)
+#   BENCH_RELEASE     the commit to compare with, such as HEAD or main~3 (8513bb10, which is 0.11.0)
 #   BENCH_SETUPS      "single cluster", or one of them
 #   BENCH_CLIENTS     "ticketing acquire hold", or some of them: 16 connections without the library, and
 #                     64 goroutines on one broker with Acquire or with Hold. "acquire256" has 256 goroutines
@@ -13,7 +13,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-release=${BENCH_RELEASE:-59537c45}
+release=${BENCH_RELEASE:-8513bb10}
 rounds=${BENCH_ROUNDS:-5}
 seconds=${BENCH_SECONDS:-2}
 # shellcheck source=tools/benchmarks/measure.sh

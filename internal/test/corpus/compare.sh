@@ -4,7 +4,7 @@
 # FILE keeps the verdicts of the release, which isn't played again if it exists. The flags are for "go test".
 set -euo pipefail
 
-release=59537c45
+release=8513bb10
 
 corpus=internal/test/corpus
 saved=$(realpath "${1:?name a file for the verdicts of the last release}")

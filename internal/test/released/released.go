@@ -31,13 +31,14 @@ const (
 	V0_8    = "22365ad0"
 	V0_9    = "f7f39a67"
 	V0_10   = "59537c45"
+	V0_11   = "8513bb10"
 )
 
 // Latest is the newest release. Programs that follow its manual must keep working, and a cluster upgrades from it.
-const Latest = V0_10
+const Latest = V0_11
 
 // All has every release, the oldest first.
-var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10}
+var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, V0_11}
 
 // SkipUnlessUpgradeTest skips an upgrade test that takes too long for CI, unless "make upgrade-test" runs it.
 func SkipUnlessUpgradeTest(t *testing.T) {

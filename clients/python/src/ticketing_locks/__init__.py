@@ -32,7 +32,7 @@ from ._nesting import current_lock
 from ._observe import Holder, Observation, Observer
 from ._values import key_for
 
-__version__ = "0.11.0"
+__version__ = "0.12.0"
 
 __all__ = [
     "AlreadyDone",
