@@ -73,7 +73,7 @@ func send(ctx context.Context, method, url, token, body string) string {
 }
 
 // The test mostly waits, because a stuck lock alerts only after three minutes.
-func TestAHungServiceHasARowATraceAndAnAlertThatARollbackResolves(t *testing.T) {
+func TestAHungServiceHasARowATraceAndAnAlertThatOutlastsARollback(t *testing.T) {
 	t.Parallel()
 	pager := new(eventLog)
 	receiver := httptest.NewServer(pager)
@@ -131,16 +131,16 @@ func TestAHungServiceHasARowATraceAndAnAlertThatARollbackResolves(t *testing.T) 
 		t.Errorf("want a healthy server that names the holder, got %+v and %+v", status, restart)
 	}
 
-	n.Stop()
-	n.Start()
-	await("/metrics", metric)
-	if _, wasResolved := pager.ofStuckLock(); wasResolved {
-		t.Error("a restart has resolved the alert")
+	for _, n.Program = range []string{c.Program, released.Program(t, released.Latest)} {
+		n.Stop()
+		n.Start()
+		await("/metrics", metric)
+		if _, wasResolved := pager.ofStuckLock(); wasResolved {
+			t.Errorf("a restart with %s has resolved the alert", n.Program)
+		}
 	}
 
-	n.Stop()
-	n.Program = released.Program(t, released.Latest)
-	n.Start()
+	n.Post("release", `{"key": "inventory", "token": "%d"}`, held.Token)
 	testenv.Await(t, "the end of the alert", func() bool {
 		_, wasResolved := pager.ofStuckLock()
 		return wasResolved

@@ -37,6 +37,9 @@ const (
 // Latest is the newest release. Programs that follow its manual must keep working, and a cluster upgrades from it.
 const Latest = V0_11
 
+// LatestVersion is the number of the release Latest.
+const LatestVersion = "0.11.0"
+
 // All has every release, the oldest first.
 var All = []string{Preview, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, V0_11}
 

@@ -205,14 +205,14 @@ func TestAnInstallerWithAnOlderProgramStopsNoNodeAndNoJob(t *testing.T) {
 	h.run("ticketing generate installer locks --client app --program old --out client.sh")
 	h.run("for host in a web; do ssh root@$host mount -t tmpfs -o noexec none /opt; done")
 	for _, shell := range []string{"sh", "TMPDIR=/opt sh"} {
-		h.refuses("web", "ssh root@web "+shell+" < client.sh", "0.10.0 is older", "--replace")
+		h.refuses("web", "ssh root@web "+shell+" < client.sh", released.LatestVersion+" is older", "--replace")
 	}
 	h.refuses("a", "ticketing generate installer locks a --program /bin/true | ssh root@a sh"+withReplace, "is not Ticketing")
 	h.run("ssh root@a sh" + withReplace + " < client.sh; ssh root@a systemctl restart ticketing") // the node's program stays
 	h.accepts("locks", "app")
 	h.exits(0, watched, "works")
 
-	h.exits(0, "ssh root@web sh"+withReplace+" < client.sh; ssh root@web ticketing version", "0.10.0")
+	h.exits(0, "ssh root@web sh"+withReplace+" < client.sh; ssh root@web ticketing version", released.LatestVersion)
 }
 
 func TestAnInstallerReplacesATooOldProgramOnlyOnAStoppedNode(t *testing.T) {
@@ -229,7 +229,7 @@ func TestAnInstallerReplacesATooOldProgramOnlyOnAStoppedNode(t *testing.T) {
 	h.accepts("locks", "app")
 }
 
-// Follows docs/operate/upgrade.md from 0.10.0, back, and forward again. A lock stays held.
+// Follows docs/operate/upgrade.md from the latest release, back, and forward again. A lock stays held.
 func TestTheUpgradeAndTheRollbackOfTheManual(t *testing.T) {
 	t.Parallel()
 	for _, allowApply := range []bool{true, false} {
@@ -277,7 +277,7 @@ func upgradeAndRollBack(t *testing.T, allowApply bool) {
 
 	follow("# Upgrade", clitest.ProgramVersion(t))
 	h.refuses(host, withoutProgram("./OLD", "outdated"), "the bundle is outdated")
-	follow("## Roll back", "0.10.0")
+	follow("## Roll back", released.LatestVersion)
 	follow("# Upgrade", clitest.ProgramVersion(t))
 
 	t.Log("a client shares the node's program")
