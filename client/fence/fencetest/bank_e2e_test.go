@@ -37,11 +37,12 @@ const (
 
 // Processes transfer money between accounts under one lock of a real server. One is stopped (SIGSTOP) while it
 // holds the lock. PAUSES sets how often, and SEED the transfers (make evidence).
-func TestPausedHoldersLoseMoneyOnlyWithoutTheFence(t *testing.T) {
+func TestTimingPausedHoldersLoseMoneyOnlyWithoutTheFence(t *testing.T) {
 	if number, err := strconv.ParseUint(os.Getenv("BANK_TELLER"), 10, 64); err == nil {
 		runTeller(t, number)
 		return
 	}
+	t.Parallel()
 	dsn, addr := postgresDSN(testdb.PostgreSQL(t)), testcluster.Serve(t, "--data-dir", t.TempDir()).Addr
 	db := open(t, "pgx", dsn)
 	if err := fence.PostgreSQL(db).Migrate(t.Context()); err != nil {

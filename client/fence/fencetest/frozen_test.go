@@ -34,7 +34,8 @@ func testFrozen(t *testing.T, db *sql.DB) {
 	const token = 1<<32 - 1 // the successor's differs in both halves
 	quick, idle := fence.PostgreSQL(db), fence.PostgreSQL(db)
 	quick.FrozenAfter = limit
-	idle.FrozenAfter, idle.IdleTimeout = -1, 20*limit
+	idle.FrozenAfter = -1
+	idle.IdleTimeout = 5 * time.Second // it also applies between the statements of the holder's check
 	patient := fence.PostgreSQL(db)
 	patient.FrozenAfter = time.Hour
 	for _, c := range []struct {

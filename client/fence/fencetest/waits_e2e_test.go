@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/client/fence"
 	"github.com/ticketing-io/ticketing/internal/test/testdb"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // These tests are for the statements in clients/fence-sql with which all libraries wait in PostgreSQL.
@@ -63,20 +64,35 @@ func TestWaitsInPostgreSQL(t *testing.T) {
 		"released successor": testReleasedSuccessor,
 		"two predecessors":   testTwoPredecessors,
 		"overlapping checks": testOverlappingChecks,
-		"busy predecessor":   testBusyPredecessor,
 		"second key":         testFrozenAtSecondKey,
 		"loss of other key":  testLossOfOtherKey,
 		"other schema":       testOtherSchema,
 		"timeouts":           testTimeouts,
 		"deadlock":           testDeadlock,
 		"short timeouts":     testShortTimeouts,
-		"unmarked queue":     testUnmarkedQueue,
 		"busy table":         testTimeoutOnBusyTable,
-		"waiting blockers":   testWaitingBlockers,
 		"endless queue":      testEndlessQueue,
-		"last slice":         testSliceAfterTakeover,
 		"roles":              testRoles,
 		"untrusted role":     testUntrustedRole,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, db, dsn)
+		})
+	}
+}
+
+// In these tests, a step must end before one of the check's time limits.
+func TestTimingWaitsInPostgreSQL(t *testing.T) {
+	t.Parallel()
+	dsn := postgresDSN(testdb.PostgreSQL(t))
+	db := open(t, "pgx", dsn)
+	execute(t, db, fence.PostgreSQLTable)
+	for name, test := range map[string]func(*testing.T, *sql.DB, string){
+		"busy predecessor": testBusyPredecessor,
+		"unmarked queue":   testUnmarkedQueue,
+		"waiting blockers": testWaitingBlockers,
+		"last slice":       testSliceAfterTakeover,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -318,7 +334,6 @@ func testTimeouts(t *testing.T, db *sql.DB, dsn string) {
 
 // A successor ends a frozen holder although each of its attempts has little time, also if only its driver knows that.
 func testShortTimeouts(t *testing.T, db *sql.DB, dsn string) {
-	const attempts = 20
 	for settings, deadline := range map[string]time.Duration{
 		"&lock_timeout=20":       time.Minute,
 		"&statement_timeout=100": time.Minute,
@@ -330,16 +345,15 @@ func testShortTimeouts(t *testing.T, db *sql.DB, dsn string) {
 		f.FrozenAfter = 500 * time.Millisecond
 		time.Sleep(f.FrozenAfter)
 
-		var err error
-		for range attempts {
+		// The attempt that ends the holder may time out before that session has rolled back.
+		testenv.AwaitNoError(t, testenv.Patience, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), deadline)
-			err = f.OneOfMany(ctx, ticket{key, 2}, noWork)
-			cancel()
-			if err == nil {
-				break
-			}
+			defer cancel()
+			return f.OneOfMany(ctx, ticket{key, 2}, noWork)
+		})
+		if thaw() == nil {
+			t.Errorf("%q: the frozen holder has committed", settings)
 		}
-		wantTakeover(t, err, thaw())
 	}
 }
 
@@ -448,21 +462,13 @@ func testEndlessQueue(t *testing.T, db *sql.DB, dsn string) {
 	}
 }
 
-// A check whose time is up when it ends a frozen holder gets one more slice. A busy machine may need several attempts.
+// A check whose time is up when it ends a frozen holder gets one more slice. It looks at the holder after 100, 600 and
+// 1100 ms, and only the last look finds it frozen.
 func testSliceAfterTakeover(t *testing.T, db *sql.DB, dsn string) {
-	const attempts = 10
-	hasty := impatient(open(t, "pgx", dsn+"&lock_timeout=50"))
-	var err error
-	for i := range attempts {
-		key := t.Name() + strconv.Itoa(i)
-		freeze(t, impatient(db), ticket{key, 1})
-		time.Sleep(2 * soon)
-		err = <-startOnce(t, hasty, ticket{key, 2})
-		if err == nil {
-			return
-		}
-	}
-	t.Errorf("no check has passed after it ended the frozen holder: %v", err)
+	f := fence.PostgreSQL(open(t, "pgx", dsn+"&lock_timeout=1100"))
+	f.FrozenAfter = time.Second
+	thaw := freeze(t, impatient(db), ticket{t.Name(), 1})
+	wantTakeover(t, <-startOnce(t, f, ticket{t.Name(), 2}), thaw())
 }
 
 // A check that is part of a deadlock fails, although its usual slices are too short to find one.

@@ -18,8 +18,9 @@ import (
 	"time"
 )
 
-// outputDir gets the report, and the output of each failure.
-const outputDir = "build/evidence"
+// outputDir gets the report, and the output of each failure. A selection of parts has a directory of its own, so that the
+// parts can run one after another.
+var outputDir = filepath.Join("build/evidence", os.Getenv("PARTS"))
 
 // part is one section of the report.
 type part struct {
@@ -36,7 +37,7 @@ var parts = []part{
 	{"cluster-steps", "DEPTH", 3, suite{"core/replica", "TestEverySequenceOfAdminStepsOnThreeNodes", 0}.campaign},
 	{"processes", "FAULTS", 30, suite{"cmd/ticketing/internal/servecmd", "TestLocksStayCorrectUnderRandomFaults", 0}.campaign},
 	{"power", "CUTS", 300, suite{"cmd/ticketing/internal/servecmd", "TestPowerCutsUnderLoadNeedNoOperator", 0}.campaign},
-	{"postgres", "PAUSES", 10, suite{"client/fence/fencetest", "TestPausedHoldersLoseMoneyOnlyWithoutTheFence", 0}.campaign},
+	{"postgres", "PAUSES", 10, suite{"client/fence/fencetest", "TestTimingPausedHoldersLoseMoneyOnlyWithoutTheFence", 0}.campaign},
 	{"planted", "PLANTED_RUNS", 20, plantAll},
 }
 
