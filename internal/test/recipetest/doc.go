@@ -5,6 +5,8 @@
 //
 //	go test -tags e2e -v -run 'TestRecipes/gocron' ./internal/test/recipetest
 //
+// With -short, the test ends after that tick, and leaves out the outage of the whole cluster.
+//
 // # Add a recipe
 //
 // Write its section of docs/libraries/schedulers.md, its program, and a file LANGUAGE_e2e_test.go that calls register in init.

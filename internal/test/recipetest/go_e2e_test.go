@@ -11,7 +11,7 @@ import (
 func init() {
 	const dir = "client/fence/fencetest/recipes"
 	for name, heading := range map[string]string{"robfig-cron": "robfig/cron", "gocron": "gocron"} {
-		register(recipe{name: name, heading: heading, sources: []string{dir + "/main.go"},
+		register(recipe{name: name, language: "go", heading: heading, sources: []string{dir + "/main.go"},
 			prepare: func(t *testing.T) program { return program{command: []string{testenv.GoProgram(t, dir), name}} },
 		})
 	}

@@ -15,6 +15,7 @@ import (
 // recipe is a section of docs/libraries/schedulers.md, and the program that contains its code.
 type recipe struct {
 	name      string   // of the subtest, and the start of its keys: a-z, 0-9 and "-"
+	language  string   // as in LANGUAGES
 	heading   string   // of its section, without "## "
 	sources   []string // the program's files, relative to the root of the repository
 	eventLoop bool     // its work can block an event loop
@@ -39,6 +40,9 @@ var sourceBlock = regexp.MustCompile("(?s)```(?:go|python|java|js|javascript|ts|
 func TestTheGuideShowsTheCodeThatRuns(t *testing.T) {
 	guide := read(t, "docs/libraries/schedulers.md")
 	for _, r := range recipes {
+		if !testenv.WantsLanguage(t, r.language) {
+			continue
+		}
 		t.Run(r.name, func(t *testing.T) {
 			_, rest, _ := strings.Cut(guide, "\n## "+r.heading+"\n")
 			section, _, _ := strings.Cut(rest, "\n## ")

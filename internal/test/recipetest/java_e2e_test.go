@@ -15,9 +15,10 @@ func init() {
 
 func javaRecipe(name, heading, class string) recipe {
 	return recipe{
-		name:    name,
-		heading: heading,
-		sources: []string{"clients/java/src/test/java/recipes/" + class + ".java"},
+		name:     name,
+		language: "java",
+		heading:  heading,
+		sources:  []string{"clients/java/src/test/java/recipes/" + class + ".java"},
 		prepare: func(t *testing.T) program {
 			// Logback would print Quartz's debug lines.
 			return program{command: testenv.JavaTestProgram(t, "recipes."+class, "/logback/")}

@@ -18,6 +18,7 @@ func nodeRecipe(name, heading, source, script string) recipe {
 	const dir = "clients/node/recipes"
 	return recipe{
 		name:      name,
+		language:  "node",
 		heading:   heading,
 		sources:   []string{dir + "/" + source},
 		eventLoop: true,

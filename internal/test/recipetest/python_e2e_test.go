@@ -18,11 +18,13 @@ const pythonRecipes = "clients/python/recipes/"
 
 func init() {
 	register(recipe{
-		name: "apscheduler", heading: "APScheduler", sources: []string{pythonRecipes + "with_apscheduler.py"},
+		name: "apscheduler", language: "python", heading: "APScheduler",
+		sources: []string{pythonRecipes + "with_apscheduler.py"},
 		prepare: func(t *testing.T) program { return pythonProgram(t, "with_apscheduler.py") },
 	})
 	register(recipe{
-		name: "rq", heading: "RQ", sources: []string{pythonRecipes + "rq_jobs.py", pythonRecipes + "with_rq.py"},
+		name: "rq", language: "python", heading: "RQ",
+		sources: []string{pythonRecipes + "rq_jobs.py", pythonRecipes + "with_rq.py"},
 		prepare: func(t *testing.T) program { return pythonProgram(t, "with_rq.py", "REDIS_URL="+startRedis(t)) },
 	})
 }

@@ -17,7 +17,7 @@ import (
 
 const (
 	// lead is the least time between a step of the test and the tick that it prepares.
-	lead = 4 * time.Second
+	lead = 10 * time.Second
 	// lateReturn is how long after a tick the servers start again. So that tick's calls begin without a server.
 	lateReturn = 3 * time.Second
 	// historyPause is the time between two looks at a job's history, each of which starts a process.
@@ -26,6 +26,12 @@ const (
 
 // TestRecipes does what concerns all recipes. Each recipe goes through trial.run meanwhile, and meets it before each step.
 func TestRecipes(t *testing.T) {
+	wanted := slices.DeleteFunc(slices.Clone(recipes), func(r recipe) bool {
+		return !testenv.WantsLanguage(t, r.language)
+	})
+	if len(wanted) == 0 {
+		t.Skip("no language in LANGUAGES has a recipe")
+	}
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -33,7 +39,7 @@ func TestRecipes(t *testing.T) {
 	defer cancel()
 
 	var trials []*trial
-	for _, r := range recipes {
+	for _, r := range wanted {
 		tr := &trial{world: w, recipe: r, ctx: ctx, arrived: make(chan struct{}), proceed: make(chan struct{})}
 		trials = append(trials, tr)
 		running.Go(func() { // t.Parallel would run only as many as there are processors
@@ -138,6 +144,9 @@ func (tr *trial) run(t *testing.T) {
 	finishBlocked()
 	finishFrozen()
 	tr.resume(gated(paused))
+	if testing.Short() { // the outage takes two more minutes
+		return
+	}
 
 	tr.meet() // it kills all nodes
 	var awaitLogs []func()
