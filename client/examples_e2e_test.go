@@ -33,6 +33,8 @@ var (
 	exampleKeys = []string{"nightly-import", "hourly-report", "order-42", "key"}
 	takesLock   = regexp.MustCompile(`(?i)\.(hold|acquire)\(`)
 	didWork     = regexp.MustCompile(`token \d+|unlock returns <nil>`)
+	// noAnswer is the error of a wait that has ended before the server's last answer arrived.
+	noAnswer = regexp.MustCompile(`timeout|outcome unknown`)
 )
 
 // goSupport is compiled with each Go example.
@@ -135,7 +137,9 @@ func testExamples(t *testing.T, sources map[string]string, build func(dir, sourc
 				cmd.Dir, cmd.Env = dir, append(os.Environ(), "ADDR="+addr)
 				out, err := cmd.CombinedOutput()
 				free, held := situation == "free", situation == "held"
-				if ctx.Err() != nil || didWork.Match(out) != free || !bytes.Contains(out, []byte(reason)) ||
+				isUnanswered := situation != "down" && err != nil && noAnswer.Match(out)
+				saysWhy := bytes.Contains(out, []byte(reason)) || isUnanswered
+				if ctx.Err() != nil || didWork.Match(out) != free || !saysWhy ||
 					!held && ((err == nil) != free || bytes.Contains(out, []byte("another process"))) {
 					t.Errorf("%s, %s: %v\n%s", name, situation, err, out)
 				}

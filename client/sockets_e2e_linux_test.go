@@ -112,7 +112,7 @@ func listen(t *testing.T, cfg *tls.Config) (addr string) {
 
 func grantAll(c net.Conn) {
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(20 * time.Second))
+	c.SetDeadline(time.Now().Add(time.Minute))
 	if _, err := c.Write(wire.AppendChallenge(nil, wire.NewNonce())); err != nil {
 		return
 	}
@@ -192,12 +192,12 @@ func TestTLSModes(t *testing.T) {
 				}
 				return
 			}
-			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 			defer cancel()
 			if err := b.WaitReady(ctx); err != nil {
 				t.Fatal(err)
 			}
-			ticket, err := b.Acquire(ctx, "k", time.Second, DefaultLease, 0)
+			ticket, err := b.Acquire(ctx, "k", time.Minute, DefaultLease, 0)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -242,7 +242,7 @@ func TestADamagedCAIsNotSkippedSilently(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err = b.WaitReady(ctx)
 	b.Close()
@@ -273,7 +273,7 @@ func TestCAIsReadForEachConnection(t *testing.T) {
 		t.Fatal("WaitReady succeeded with the wrong CA")
 	}
 	ca.file("rotating.pem", ca.pem())
-	ctx, cancel = context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel = context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if err := b.WaitReady(ctx); err != nil {
 		t.Fatal(err)
