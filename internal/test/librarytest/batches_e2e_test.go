@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
 const (
@@ -19,40 +20,50 @@ const (
 // batchesWorld has what the cases of all languages share.
 type batchesWorld struct {
 	*world
-	stalls    func() *stallWatch // its first call starts the watch
-	acquiring sync.WaitGroup     // counts the cases that have yet to acquire their many locks
+	// others counts the cases without many locks. They go first, because acquiring those keeps a driver busy.
+	others sync.WaitGroup
 }
 
-// TestBatches plays clients/cases/batches.toml. Its subtests are LANGUAGE/FORM/CASE.
-//
-// It isn't parallel, because a starved library repeats its requests, and the cases count them.
+// TestBatches plays clients/cases/batches.toml, without the timing cases. Its subtests are LANGUAGE/FORM/CASE.
 func TestBatches(t *testing.T) {
-	w := &batchesWorld{world: newWorld(t)}
-	w.stalls = sync.OnceValue(func() *stallWatch { return w.watchStalls(t) })
-	var running sync.WaitGroup
-	w.preparing.Add(1)
-	for _, l := range loadLanguages(t) {
-		if slices.Contains(httpLanguages, l.name) {
-			w.start(t, &running, l.name, func(t *testing.T, prepared func()) { w.playBatches(t, l, prepared) })
-		}
-	}
-	w.preparing.Done()
-	running.Wait()
+	t.Parallel()
+	playBatches(t, playlists(t, withReleased(batchLanes), untimed))
 }
 
-// playBatches plays the cases side by side. A language's forms share a renewer, so only the first holds many locks.
-func (w *batchesWorld) playBatches(t *testing.T, l *language, prepared func()) {
-	driver := startLibraryDriver(t, buildLibrary(t, l), w.env)
-	var running sync.WaitGroup
-	for i, form := range l.Forms {
+// TestTimingBatches plays the timing cases. It isn't parallel, because they count requests, and a library repeats one
+// whose answer is half a second late.
+func TestTimingBatches(t *testing.T) {
+	playBatches(t, playlists(t, withReleased(batchLanes), timed))
+}
+
+// batchLanes has a lane for each form. A language's forms share a renewer, so only the first holds many locks.
+func batchLanes(t *testing.T, l *language) (lanes []*lane) {
+	if !slices.Contains(httpLanguages, l.name) {
+		return nil
+	}
+	for _, form := range l.Forms {
 		ln := &lane{name: form, form: form}
+		lanes = append(lanes, ln.add(l.loadCases(t, "batches.toml")))
+	}
+	return choose(lanes, func(ln *lane, c laneCase) bool { return ln.form == l.Forms[0] || !c.has("many hold") })
+}
+
+func playBatches(t *testing.T, lists []*playlist) {
+	if len(lists) > 0 {
+		w := &batchesWorld{world: newDisklessWorld(t, testcluster.Options{Single: true})}
+		w.playEach(t, lists, w.playList)
+	}
+}
+
+// playList plays the cases side by side.
+func (w *batchesWorld) playList(t *testing.T, list *playlist, prepared func()) {
+	driver := startLibraryDriver(t, list.library, w.env)
+	var running sync.WaitGroup
+	for _, ln := range list.lanes {
 		w.newPlay(t, driver, ln, nil, "warm-up").run(laneCase{steps: parseSteps(holdWarmUp)})
-		for _, c := range loadCases(t, "batches.toml") {
-			if i > 0 && strings.Contains(c.Steps, "many hold") {
-				continue
-			}
-			w.start(t, &running, form+"/"+c.Name, func(t *testing.T, prepared func()) {
-				w.playBatchCase(t, driver, ln, c, prepared)
+		for _, c := range ln.cases {
+			w.start(t, &running, ln.name+"/"+c.name, func(t *testing.T, prepared func()) {
+				w.playInTurn(w.newPlay(t, driver, ln, nil, c.name), c, prepared)
 			})
 		}
 	}
@@ -60,27 +71,22 @@ func (w *batchesWorld) playBatches(t *testing.T, l *language, prepared func()) {
 	running.Wait()
 }
 
-// playBatchCase plays a case with a time limit only once the others have their many locks. Acquiring those can keep a
-// driver busy for many seconds.
-func (w *batchesWorld) playBatchCase(t *testing.T, driver *libraryDriver, ln *lane, c tableCase, prepared func()) {
-	acquired := func() {}
-	if strings.Contains(c.Steps, "many hold") {
-		w.acquiring.Add(1)
-		acquired = sync.OnceFunc(w.acquiring.Done)
-		defer acquired()
+func (w *batchesWorld) playInTurn(p *play, c laneCase, prepared func()) {
+	holdsMany := c.has("many hold")
+	if !holdsMany {
+		w.others.Add(1)
+		defer w.others.Done()
 	}
 	prepared()
 	w.preparing.Wait()
-	if strings.Contains(c.Steps, "clock within") {
-		w.acquiring.Wait()
+	if holdsMany {
+		w.others.Wait()
 	}
-	repeatIfLate(t, c.Name, func(name string) bool {
-		return w.newPlay(t, driver, ln, nil, name).runBehindProxy(c, w.stalls(), acquired)
-	})
+	p.runBehindProxy(c)
 }
 
-func (p *play) runBehindProxy(c tableCase, stalls *stallWatch, acquired func()) (late bool) {
-	proxy := newFaultyProxy(p.server.HTTP, stalls)
+func (p *play) runBehindProxy(c laneCase) {
+	proxy := newFaultyProxy(p.server.HTTP)
 	server := httptest.NewServer(proxy)
 	p.root.Cleanup(func() {
 		server.CloseClientConnections()
@@ -89,12 +95,9 @@ func (p *play) runBehindProxy(c tableCase, stalls *stallWatch, acquired func()) 
 	file := p.clientFile(p.t, p.server.Addr, server.Listener.Addr().String(), p.cluster.Token())
 
 	p.ownSteps = proxy.steps(server)
-	p.ownSteps["many hold"] = func(p *play, prefix, _ string) string {
-		defer acquired()
-		return p.holdMany(prefix, file)
-	}
+	p.ownSteps["many hold"] = func(p *play, prefix, _ string) string { return p.holdMany(prefix, file) }
 	p.ownSteps["many return"] = func(p *play, _, _ string) string { return p.returnMany() }
-	return p.run(laneCase{c.Name, c.Rule, parseSteps(strings.ReplaceAll(c.Steps, "$proxy", file))})
+	p.run(c.with("$proxy", file))
 }
 
 func (p *play) holdMany(prefix, clientFile string) string {

@@ -18,23 +18,40 @@ import (
 const casesAtOnce = 10
 
 // databaseCasesAtOnce is how many cases with a database work at once, in all languages together. They keep the
-// processors busy, so more would be no faster, and would starve the renewals of short leases.
+// processors busy, so more would be no faster.
 const databaseCasesAtOnce = 3
 
-// timedAttempts is how often a check of a time limit may be made. A busy machine can delay one attempt, but a library
-// that overruns the limit does so in each.
-const timedAttempts = 3
-
-// TestCases plays the table in clients/cases. Its subtests are LANGUAGE/FORM/CASE and LANGUAGE/DRIVER:DATABASE/CASE.
-//
-// They run in goroutines, because t.Parallel would allow only one for each processor.
+// TestCases plays the main tables in clients/cases, without the timing cases. Its subtests are LANGUAGE/FORM/CASE and
+// LANGUAGE/DRIVER:DATABASE/CASE.
 func TestCases(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	playCases(t, playlists(t, mainLanes, untimed))
+}
+
+// TestTimingCases plays the timing cases of the same tables.
+func TestTimingCases(t *testing.T) {
+	lists := playlists(t, mainLanes, timed)
+	buildAndRunInParallel(t, lists)
+	playCases(t, lists)
+}
+
+func playCases(t *testing.T, lists []*playlist) {
+	if len(lists) > 0 {
+		w := newWorld(t)
+		w.playEach(t, lists, w.playLanguage)
+	}
+}
+
+// playEach plays the lists side by side, each in a subtest with the name of its language. They run in goroutines,
+// because t.Parallel would allow only one for each processor.
+func (w *world) playEach(t *testing.T, lists []*playlist, play func(t *testing.T, list *playlist, prepared func())) {
 	var running sync.WaitGroup
 	w.preparing.Add(1)
-	for _, l := range loadLanguages(t) {
-		w.start(t, &running, l.name, func(t *testing.T, prepared func()) { w.playLanguage(t, l, prepared) })
+	for _, list := range lists {
+		w.start(t, &running, list.name, func(t *testing.T, prepared func()) {
+			list.build(t)
+			play(t, list, prepared)
+		})
 	}
 	w.preparing.Done()
 	running.Wait()
@@ -51,11 +68,10 @@ func (w *world) start(t *testing.T, running *sync.WaitGroup, name string, test f
 	})
 }
 
-func (w *world) playLanguage(t *testing.T, l *language, prepared func()) {
-	lanes := l.lanes(t)
-	driver := startLibraryDriver(t, buildLibrary(t, l), w.env)
+func (w *world) playLanguage(t *testing.T, list *playlist, prepared func()) {
+	driver := startLibraryDriver(t, list.library, w.env)
 	var running sync.WaitGroup
-	for _, ln := range lanes {
+	for _, ln := range list.lanes {
 		w.start(t, &running, ln.name, func(t *testing.T, prepared func()) { w.playLane(t, driver, ln, prepared) })
 	}
 	prepared()
@@ -89,10 +105,10 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 	}
 	warm(driver)
 
-	// A case that stops its process has its own, which must not start while the other cases keep the processors busy.
+	// A case that freezes its process has its own, which must not start while the other cases keep the processors busy.
 	own := map[string]*libraryDriver{}
 	for _, c := range ln.cases {
-		if slices.ContainsFunc(c.steps, step.stopsProcess) {
+		if c.has("process freeze") {
 			own[c.name] = startLibraryDriver(t, driver.library, w.env)
 			warm(own[c.name])
 		}
@@ -112,34 +128,13 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 	running.Wait()
 }
 
-// stopsProcess reports whether a step stops all threads of its driver. "forget" runs the garbage collector, which can
-// take long enough on a busy machine to cost other cases their short leases.
-func (s step) stopsProcess() bool {
-	return s.command == "process freeze" || strings.HasSuffix(s.command, " forget")
-}
-
-// playCase plays a case, and repeats it with new keys if it was late.
 func (w *world) playCase(t *testing.T, driver *libraryDriver, ln *lane, db *database, c laneCase) {
 	// The lanes share their tables, so PostgreSQL may abort serializable transactions that overlap, even with different keys.
-	isSerializable := slices.ContainsFunc(c.steps, func(s step) bool { return strings.Contains(s.command, "SERIALIZABLE") })
-	if isSerializable {
+	if c.has("SERIALIZABLE") {
 		w.serializing.Lock()
 		defer w.serializing.Unlock()
 	}
-
-	repeatIfLate(t, c.name, func(name string) bool { return w.newPlay(t, driver, ln, db, name).run(c) })
-}
-
-// repeatIfLate gives each attempt another name.
-func repeatIfLate(t *testing.T, name string, play func(name string) (late bool)) {
-	for attempt := 1; attempt <= timedAttempts; attempt++ {
-		late := play(name)
-		if !late {
-			return
-		}
-		name += "-again"
-	}
-	t.Errorf("the case was late %d times", timedAttempts)
+	w.newPlay(t, driver, ln, db, c.name).run(c)
 }
 
 // play is one run of one case.
@@ -176,8 +171,8 @@ func (w *world) newPlay(t *testing.T, driver *libraryDriver, ln *lane, db *datab
 	}
 }
 
-// run fails the test at the first wrong result, unless that only says that the case is late.
-func (p *play) run(c laneCase) (late bool) {
+// run fails the test at the first wrong result.
+func (p *play) run(c laneCase) {
 	p.takePlace()
 	defer p.leavePlace()
 	defer p.tidy()
@@ -187,10 +182,6 @@ func (p *play) run(c laneCase) (late bool) {
 		want := p.expand(s.want)
 		got := p.do(strings.Fields(p.expand(s.command)), want)
 		fmt.Fprintf(&story, "  %-50s %s\n", s.command, strings.ReplaceAll(got, p.prefix, "@"))
-		if matches(got, tooLate) {
-			p.t.Logf("%s\n%s%s", c.rule, &story, s.expectation())
-			return true
-		}
 		if want != "" && !matches(got, want) {
 			p.t.Fatalf("%s\n%s%s", c.rule, &story, s.expectation())
 		}
@@ -198,7 +189,6 @@ func (p *play) run(c laneCase) (late bool) {
 			break
 		}
 	}
-	return false
 }
 
 // takePlace waits until a case with a database may work. It has its place until it ends or sleeps.

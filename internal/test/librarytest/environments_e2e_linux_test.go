@@ -3,8 +3,6 @@
 package librarytest
 
 import (
-	"os"
-	"strings"
 	"sync"
 	"testing"
 
@@ -12,56 +10,50 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
 
-// TestEnvironments plays clients/cases/environments.toml. Its subtests are LANGUAGE/CASE.
+// TestEnvironments plays clients/cases/environments.toml, without the timing cases. Its subtests are LANGUAGE/CASE.
 //
-// It isn't parallel, because its bursts would starve the short leases of other tests.
+// It isn't parallel, because its bursts need the processors.
 func TestEnvironments(t *testing.T) {
+	playEnvironments(t, playlists(t, withReleased(environmentLanes), untimed))
+}
+
+// TestTimingEnvironments plays the timing cases.
+func TestTimingEnvironments(t *testing.T) {
+	lists := playlists(t, withReleased(environmentLanes), timed)
+	buildAndRunInParallel(t, lists)
+	playEnvironments(t, lists)
+}
+
+func newTLSWorld(t *testing.T) *world {
+	return newDisklessWorld(t, testcluster.Options{Single: true, TLS: true})
+}
+
+func playEnvironments(t *testing.T, lists []*playlist) {
 	w := newTLSWorld(t)
 	w.variables = serveWithIntermediateCA(t)
-	var running, calm sync.WaitGroup
-	w.preparing.Add(1)
-	for _, l := range loadLanguages(t) {
-		w.start(t, &running, l.name, func(t *testing.T, prepared func()) { w.playEnvironments(t, l, &calm, prepared) })
-	}
-	w.preparing.Done()
-	running.Wait()
+	w.playEach(t, lists, w.playWithOwnHosts)
 }
 
-// newTLSWorld returns a world whose server has TLS. It has no disk, which would set the pace of a burst.
-func newTLSWorld(t *testing.T) *world {
-	c := testcluster.New(t, testcluster.Options{Single: true, TLS: true})
-	c.Nodes[0].Set("data_dir", nil)
-	c.Start()
-	w := worldOf(t, c)
-	w.env = append(os.Environ(), c.Env()...)
-	return w
-}
-
-// playEnvironments plays the cases side by side. The bursts wait for calm, which counts the other cases of all languages.
-func (w *world) playEnvironments(t *testing.T, l *language, calm *sync.WaitGroup, prepared func()) {
-	driver := startLibraryDriver(t, withOwnHosts(t, buildLibrary(t, l)), w.env)
-	ln := &lane{name: "environments", form: l.Forms[0]}
+// playWithOwnHosts plays the cases side by side, but only one burst at a time. A driver reads its commands in order,
+// so one burst would delay the steps of another.
+func (w *world) playWithOwnHosts(t *testing.T, list *playlist, prepared func()) {
+	driver := startLibraryDriver(t, withOwnHosts(t, list.library), w.env)
+	ln := list.lanes[0]
 	w.newPlay(t, driver, ln, nil, "warm-up").run(laneCase{steps: parseSteps(holdWarmUp)})
 
 	var running sync.WaitGroup
-	var bursting sync.Mutex // a driver reads its commands in order, so one burst would delay the steps of another
-	for _, c := range loadCases(t, "environments.toml") {
-		w.start(t, &running, c.Name, func(t *testing.T, prepared func()) {
-			isBurst := strings.Contains(c.Steps, "burst ")
-			if !isBurst {
-				calm.Add(1)
-				defer calm.Done()
-			}
-			p := w.newPlay(t, driver, ln, nil, c.Name)
-			steps := p.prepareName(c.Steps)
+	var bursting sync.Mutex
+	for _, c := range ln.cases {
+		w.start(t, &running, c.name, func(t *testing.T, prepared func()) {
+			p := w.newPlay(t, driver, ln, nil, c.name)
+			ready := p.prepareName(c)
 			prepared()
 			w.preparing.Wait()
-			if isBurst {
-				calm.Wait()
+			if c.has("burst ") {
 				bursting.Lock()
 				defer bursting.Unlock()
 			}
-			p.run(laneCase{c.Name, c.Rule, parseSteps(steps)})
+			p.run(ready)
 		})
 	}
 	prepared()

@@ -25,13 +25,12 @@ const silence = -1
 type faultyProxy struct {
 	node      string
 	transport http.Transport
-	stalls    *stallWatch
 
 	mu       sync.Mutex
 	faults   proxyFaults
-	renewals []time.Time            // when those arrived that the rate limit let pass
-	requests map[string][]time.Time // when they arrived, by operation
-	batches  map[string][]time.Time
+	renewals []time.Time    // when those arrived that the rate limit let pass
+	requests map[string]int // by operation
+	batches  map[string]int
 }
 
 // proxyFaults has the proxy's settings. The status 0 lets a request pass.
@@ -46,10 +45,8 @@ type proxyFaults struct {
 	losesBatches  bool
 }
 
-func newFaultyProxy(node string, stalls *stallWatch) *faultyProxy {
-	return &faultyProxy{
-		node: node, stalls: stalls, requests: map[string][]time.Time{}, batches: map[string][]time.Time{},
-	}
+func newFaultyProxy(node string) *faultyProxy {
+	return &faultyProxy{node: node, requests: map[string]int{}, batches: map[string]int{}}
 }
 
 func (f *faultyProxy) steps(server *httptest.Server) map[string]runnerStep {
@@ -93,18 +90,14 @@ func (p *play) number(word string) int {
 }
 
 // atMost returns a step whose argument is "OPERATION COUNT". The operation must have arrived at least once.
-// A library must repeat requests that get no answer, so if a stall explains the surplus, the case is played again.
-func (f *faultyProxy) atMost(arrivals map[string][]time.Time) runnerStep {
+func (f *faultyProxy) atMost(counts map[string]int) runnerStep {
 	return func(p *play, argument, _ string) string {
 		operation, limit, _ := strings.Cut(argument, " ")
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		count, most := len(arrivals[operation]), p.number(limit)
-		switch {
-		case count == 0, f.stalls.countOutside(arrivals[operation]) > most:
+		count := counts[operation]
+		if count == 0 || count > p.number(limit) {
 			return fmt.Sprint(count)
-		case count > most:
-			return tooLate
 		}
 		return "ok"
 	}
@@ -151,9 +144,9 @@ func (f *faultyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (f *faultyProxy) admit(operation string, entries int) (status int, faults proxyFaults) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.requests[operation] = append(f.requests[operation], time.Now())
+	f.requests[operation]++
 	if entries > 0 {
-		f.batches[operation] = append(f.batches[operation], time.Now())
+		f.batches[operation]++
 	}
 	switch {
 	case f.faults.statusIfLarge != 0 && entries > f.faults.maxEntries:

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os/exec"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -43,11 +42,11 @@ func withOwnHosts(t *testing.T, l library) library {
 	return l
 }
 
-// prepareName sets up what the variable $name or $cluster stands for, and returns the steps without that variable.
-func (p *play) prepareName(steps string) string {
-	needsCluster := strings.Contains(steps, "$cluster")
-	if !needsCluster && !strings.Contains(steps, "$name") {
-		return steps
+// prepareName sets up what the variable $name or $cluster stands for, and returns the case without that variable.
+func (p *play) prepareName(played laneCase) laneCase {
+	needsCluster := played.has("$cluster")
+	if !needsCluster && !played.has("$name") {
+		return played
 	}
 	if !hasMountNamespaces() {
 		p.t.Skip("needs root and mount namespaces")
@@ -83,7 +82,7 @@ func (p *play) prepareName(steps string) string {
 		})
 	}
 	file := saveTLSClientFile(p.root, sharedName+port, sharedName+httpPort, load(p.t, c.CAFile), c.Token())
-	return strings.NewReplacer("$name", file, "$cluster", file).Replace(steps)
+	return played.with("$name", file).with("$cluster", file)
 }
 
 // namedAddress is one IP address of sharedName, which leads to one node.

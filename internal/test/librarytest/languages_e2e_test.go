@@ -36,9 +36,12 @@ func nodeDriver(t *testing.T) []string {
 	return []string{need.Tool(t, "node"), filepath.Join(testenv.NodeLibrary(t), "test/driver.mjs")}
 }
 
-func pythonDriver(t *testing.T) []string {
-	project := filepath.Join(testenv.Root(t), "clients/python")
-	requirements, err := os.ReadFile(project + "/integration/requirements.txt")
+func pythonDriver(t *testing.T) []string { return pythonDriverIn(t, testenv.Root(t)) }
+
+// pythonDriverIn uses the driver and the library below a root, with today's frameworks.
+func pythonDriverIn(t *testing.T, root string) []string {
+	project := filepath.Join(root, "clients/python")
+	requirements, err := os.ReadFile(filepath.Join(testenv.Root(t), "clients/python/integration/requirements.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,157 +4,163 @@ package librarytest
 
 import (
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/internal/test/released"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// releasedSuite is a group of a release's test files that one command can run.
-type releasedSuite struct {
-	name, files string // files is a pattern below the root
-	run         func(r *releasedRun)
-	usesProgram bool // the tests talk to real servers
-}
+// announcedCases lists, by release, the cases that today's libraries need not pass, because the changelog's upgrade
+// steps announce the new behavior. Any other failure of a released case breaks compatibility. An entry looks like this:
+//
+//	released.V0_11: {"holds.toml: stop-by-default"},
+var announcedCases = map[string][]string{}
 
-var releasedSuites = []releasedSuite{
-	{"go", "client/*_test.go", runReleasedGo, false},
-	{"go-fake", "client/clienttest/*_test.go", runReleasedGo, false},
-	{"go-fence", "client/fence/*_test.go", runReleasedGo, false},
-	{"go-databases", "client/fence/fencetest/*_test.go", runReleasedGoDatabases, false},
-	{"java", "clients/java/src/test/java/io/ticketing/*Test.java", runReleasedJava, true},
-	{"java-fence", "clients/java/src/test/java/io/ticketing/fence/*IT.java", runReleasedJavaFence, true},
-	{"node", "clients/node/test/*.test.mjs", runReleasedNode, true},
-	{"node-fence", "clients/node/test/fence/*.test.mjs", runReleasedNodeFence, false},
-	{"python", "clients/python/tests/test_*.py", runReleasedPython, true},
-	{"python-integration", "clients/python/integration/test_*.py", runReleasedPythonIntegration, true},
-	{"rust", "clients/rust/src/tests/*.rs", runReleasedRust, true},
-}
-
-// releasedRun is one run of a suite.
-type releasedRun struct {
-	t        *testing.T
-	library  string         // the root of the sources whose library is tested
-	tree     string         // a copy of the release, in which the run may change the directories client and clients
-	files    []string       // the test files to run, relative to tree
-	excluded []excludedTest // single tests of the suite
-}
-
-// TestReleasedTests runs the latest release's library tests against today's libraries. It leaves out the files that haven't
-// changed, because today's suites run those. With LIBRARIES=released, it tests the release's libraries against today's server instead.
-func TestReleasedTests(t *testing.T) {
+// TestReleasedCases plays the latest release's main tables, without the timing cases. It uses that release's driver
+// programs, as a user would keep a program, with today's libraries. With -short, it leaves out what TestCases plays:
+// unchanged cases of a language whose driver is unchanged too.
+//
+// With LIBRARIES=released, it uses the release's libraries as well, and so tests today's server.
+func TestReleasedCases(t *testing.T) {
 	t.Parallel()
-	testsServer := os.Getenv("LIBRARIES") == "released"
-	var running sync.WaitGroup // most tests wait, so they run side by side without taking a place of t.Parallel
-	for _, s := range releasedSuites {
-		if testsServer && !s.usesProgram {
-			continue
-		}
-		running.Go(func() {
-			t.Run(s.name, func(t *testing.T) {
-				r := newReleasedRun(t, s, testsServer)
-				t.Logf("%d files: %s", len(r.files), strings.Join(r.files, " "))
-				if len(r.files) > 0 {
-					s.run(r)
-				}
-			})
-		})
-	}
-	running.Wait()
+	playCases(t, releasedPlaylists(t, untimed))
 }
 
-func newReleasedRun(t *testing.T, s releasedSuite, testsServer bool) *releasedRun {
-	release := released.Source(t, released.Latest)
-	r := &releasedRun{t: t, library: testenv.Root(t), tree: copyRelease(t, release)}
-	excluded := slices.Concat(neverRun, excludedTests[released.Latest])
-	if testsServer {
-		r.library, excluded = release, neverRun
-	}
-
-	paths, err := filepath.Glob(filepath.Join(release, s.files))
-	check(t, err)
-	if len(paths) == 0 {
-		t.Fatalf("the release has no files %s", s.files)
-	}
-	for _, name := range paths {
-		file := strings.TrimPrefix(name, release+"/")
-		own := slices.DeleteFunc(slices.Clone(excluded), func(e excludedTest) bool { return e.file != file })
-		today, _ := os.ReadFile(filepath.Join(testenv.Root(t), file)) // the file may be gone
-		isLeftOut := slices.ContainsFunc(own, excludedTest.isWholeFile)
-		r.excluded = append(r.excluded, slices.DeleteFunc(own, excludedTest.isWholeFile)...)
-		if isLeftOut {
-			r.takeFromLibrary(file) // the release's version may no longer compile
-			continue
-		}
-		if testsServer || string(today) != load(t, name) {
-			r.files = append(r.files, file)
-		}
-	}
-	return r
+// TestTimingReleasedCases does the same with the timing cases.
+func TestTimingReleasedCases(t *testing.T) {
+	lists := releasedPlaylists(t, timed)
+	buildAndRunInParallel(t, lists)
+	playCases(t, lists)
 }
 
-// copyRelease returns a directory with a copy of a release's libraries, and links to the rest of its files.
-func copyRelease(t *testing.T, release string) string {
-	tree := t.TempDir()
-	entries, err := os.ReadDir(release)
-	check(t, err)
-	for _, entry := range entries {
-		from, to := filepath.Join(release, entry.Name()), filepath.Join(tree, entry.Name())
-		if entry.Name() == "client" || entry.Name() == "clients" {
-			check(t, os.CopyFS(to, os.DirFS(from)))
-		} else {
-			check(t, os.Symlink(from, to))
+func releasedPlaylists(t *testing.T, keep filter) (lists []*playlist) {
+	release, libraries := released.Source(t, released.Latest), testenv.Root(t)
+	switch choice := os.Getenv("LIBRARIES"); choice {
+	case "":
+	case "released":
+		libraries = release
+	default:
+		t.Fatalf("LIBRARIES=%s: the only value is released", choice)
+	}
+
+	for _, l := range loadLanguages(t) {
+		driver := releasedDrivers[l.name]
+		list := &playlist{library: library{language: l}, lanes: releasedLanes(t, l, mainLanes)}
+		list.builder = func(t *testing.T) []string { return driver.build(t, release, libraries) }
+		if testing.Short() && libraries != release && driver.isUnchanged(t, release) {
+			list.builder = driverBuilders[l.name]
+			list.lanes = choose(list.lanes, differsFrom(mainLanes(t, l)))
+		}
+		list.lanes = choose(list.lanes, keep)
+		if len(list.lanes) > 0 {
+			lists = append(lists, list)
 		}
 	}
-	return tree
+	return lists
 }
 
-// takeFromLibrary replaces a file or directory of the tree with that of the tested library, or removes it if the library has none.
-func (r *releasedRun) takeFromLibrary(name string) {
-	from, to := filepath.Join(r.library, name), filepath.Join(r.tree, name)
-	check(r.t, os.RemoveAll(to))
-	_, err := os.Stat(from)
-	if err == nil {
-		testenv.Run(r.t, "", nil, "cp", "-R", from, to)
-	}
-}
-
-// dir returns the directory of the test files, relative to the tree.
-func (r *releasedRun) dir() string { return path.Dir(r.files[0]) }
-
-// The table of cases is too slow to play twice. Today's table covers the release's as long as it still has each of its cases.
-func TestReleasedCasesAreStillInTheTable(t *testing.T) {
-	t.Parallel()
-	files := []string{"holds.toml", "jobs.toml", "scheduler.toml", "fence.toml"}
-	today := loadCases(t, files...)
-	for _, name := range files {
-		file := path.Join("clients/cases", name)
-		for _, old := range loadCasesIn(t, filepath.Join(released.Source(t, released.Latest), "clients/cases"), name) {
-			isKept := slices.ContainsFunc(today, func(c tableCase) bool {
-				return slices.Equal(parseSteps(c.Steps), parseSteps(old.Steps)) && slices.Equal(c.Databases, old.Databases)
-			})
-			isExcluded := slices.ContainsFunc(excludedTests[released.Latest], func(e excludedTest) bool {
-				return e.file == file && e.test == old.Name
-			})
-			if !isKept && !isExcluded {
-				t.Errorf("%s: the released case %s has changed: restore it and add a new case, or list it in excludedTests", file, old.Name)
+// withReleased adds to a table those of the latest release's cases that it no longer has. Today's drivers play them.
+func withReleased(cases table) table {
+	return func(t *testing.T, l *language) []*lane {
+		lanes := cases(t, l)
+		for _, old := range choose(releasedLanes(t, l, cases), differsFrom(lanes)) {
+			ln := findLane(lanes, old.name)
+			if ln == nil {
+				t.Fatalf("%s no longer has the released form %s", l.name, old.name)
+			}
+			for _, c := range old.cases {
+				c.name = "released-" + c.name
+				ln.cases = append(ln.cases, c)
 			}
 		}
+		return lanes
 	}
 }
 
-func TestReleasedTestsAreExcludedByName(t *testing.T) {
-	t.Parallel()
-	for _, e := range slices.Concat(neverRun, excludedTests[released.Latest]) {
-		text := load(t, filepath.Join(released.Source(t, released.Latest), e.file))
-		name, _, _ := strings.Cut(strings.Trim(e.test, "*"), "/")
-		if !strings.Contains(text, name) || e.reason == "" {
-			t.Errorf("%+v needs a reason, and the name of a test in that file", e)
+// releasedLanes returns a language's lanes in the latest release, without the announced cases. A case gets the marks
+// of today's case with its name too, because a released table can't be corrected.
+func releasedLanes(t *testing.T, l *language, cases table) []*lane {
+	old := loadLanguage(t, releasedCasesDir(t), l.name)
+	old.MainDrivers = l.MainDrivers
+	lanes, todaysLanes := cases(t, old), cases(t, l)
+	for _, ln := range lanes {
+		for i := range ln.cases {
+			c := &ln.cases[i]
+			today := findLane(todaysLanes, ln.name).findCase(c.name)
+			c.timing = c.timing || today.timing || ln.timeLimit(*c) != ""
+			c.transactions = c.transactions || today.transactions
+		}
+	}
+	return choose(lanes, func(_ *lane, c laneCase) bool {
+		return !slices.Contains(announcedCases[released.Latest], c.file+": "+c.name)
+	})
+}
+
+func releasedCasesDir(t *testing.T) string {
+	return filepath.Join(released.Source(t, released.Latest), "clients/cases")
+}
+
+// differsFrom returns a filter for the cases that these lanes don't play with the same commands and results.
+func differsFrom(lanes []*lane) filter {
+	isSame := func(a, b step) bool { return a.command == b.command && a.want == b.want && a.last == b.last }
+	return func(ln *lane, c laneCase) bool {
+		other := findLane(lanes, ln.name).findCase(c.name)
+		return !slices.EqualFunc(c.steps, other.steps, isSame)
+	}
+}
+
+// findLane returns the lane with a name, or nil.
+func findLane(lanes []*lane, name string) *lane {
+	for _, ln := range lanes {
+		if ln.name == name {
+			return ln
+		}
+	}
+	return nil
+}
+
+// findCase returns the case with a name. If there is none, or the lane is nil, it returns a case without steps.
+func (ln *lane) findCase(name string) laneCase {
+	if ln == nil {
+		return laneCase{}
+	}
+	for _, c := range ln.cases {
+		if c.name == name {
+			return c
+		}
+	}
+	return laneCase{}
+}
+
+func TestAnnouncedCasesAreInTheRelease(t *testing.T) {
+	for _, entry := range announcedCases[released.Latest] {
+		file, name, _ := strings.Cut(entry, ": ")
+		if !strings.Contains(load(t, filepath.Join(releasedCasesDir(t), file)), "\nname = \""+name+"\"\n") {
+			t.Errorf("%q isn't a case of the latest release", entry)
+		}
+	}
+}
+
+func TestAChangedCaseDiffersFromTheReleasedOne(t *testing.T) {
+	laneWith := func(name, caseName, steps string) *lane {
+		return &lane{name: name, cases: []laneCase{{name: caseName, steps: parseSteps(steps)}}}
+	}
+	const steps = "a hold @k -> held \n a return -> end ok"
+	old := laneWith("block", "return", steps)
+	for change, today := range map[string]*lane{
+		"none":    laneWith("block", "return", steps),
+		"result":  laneWith("block", "return", "a hold @k -> held \n a return -> end lost"),
+		"command": laneWith("block", "return", "a hold @k job=true -> held \n a return -> end ok"),
+		"length":  laneWith("block", "return", "a hold @k -> held"),
+		"case":    laneWith("block", "other", steps),
+		"form":    laneWith("run", "return", steps),
+	} {
+		differs := differsFrom([]*lane{today})(old, old.cases[0])
+		if differs != (change != "none") {
+			t.Errorf("change %s: differs is %t", change, differs)
 		}
 	}
 }

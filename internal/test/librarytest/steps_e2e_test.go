@@ -22,16 +22,14 @@ const (
 	// lookLimit is how long a step waits for what it wants to see. The long lease outlasts it.
 	lookLimit = 30 * time.Second
 	lookPause = 50 * time.Millisecond
-	// periodLeft is how much of a period remains at least after "clock period", in seconds.
-	periodLeft = 8
+	// periodLeft is how much of a period remains at least after "clock period". A period above a minute leaves
+	// longPeriodLeft, so its case needs no quiet machine.
+	periodLeft, longPeriodLeft = 8 * time.Second, 20 * time.Second
 	// A call ends "at the end of the period" within these seconds before and after it.
 	periodEarly, periodLate = 2, 4
 )
 
 const rival = "rival"
-
-// tooLate starts the result of a step that finds the case delayed, so that it must be played again.
-const tooLate = "too-late"
 
 // runnerStep gets the rest of its command, and the result that the table wants.
 type runnerStep func(p *play, argument, want string) string
@@ -307,15 +305,18 @@ func (p *play) duration(seconds string) time.Duration {
 func (p *play) within(seconds, _ string) string {
 	took := time.Since(p.calledAt)
 	if took > p.duration(seconds) {
-		return fmt.Sprintf("%s (%.1f s)", tooLate, took.Seconds())
+		return fmt.Sprintf("too-late (%.1f s)", took.Seconds())
 	}
 	return "on-time"
 }
 
 // enterPeriod waits for the next period of this length if the current one is nearly over.
 func (p *play) enterPeriod(seconds string) {
-	period := p.duration(seconds)
-	p.periodEnd = time.Now().Add(periodLeft * time.Second).Truncate(period).Add(period) // weeks begin on Monday
+	period, left := p.duration(seconds), periodLeft
+	if period > time.Minute {
+		left = longPeriodLeft
+	}
+	p.periodEnd = time.Now().Add(left).Truncate(period).Add(period) // weeks begin on Monday
 	time.Sleep(time.Until(p.periodEnd.Add(-period)))
 }
 

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // casesDir has the table. Its README.md describes the format.
@@ -23,6 +25,10 @@ const schedulerForm = "scheduler"
 type tableCase struct {
 	Name, Rule, Steps string
 	Databases         []string // empty means all
+	Timing            bool     // only the TestTiming... tests play it
+	Transactions      bool     // all database drivers play it even with -short
+
+	file string
 }
 
 // step is one line of a case.
@@ -35,11 +41,13 @@ type step struct {
 }
 
 type language struct {
-	name       string
-	Forms      []string
-	Handles    []string            // further forms; each can be nested with the one at its index in Forms
-	Databases  map[string][]string // by driver or framework
-	Exceptions []exception         `toml:"exception"`
+	name        string
+	dir         string // of its table
+	Forms       []string
+	Handles     []string            // further forms; each can be nested with the one at its index in Forms
+	MainDrivers []string            `toml:"main-drivers"`
+	Databases   map[string][]string // by driver or framework
+	Exceptions  []exception         `toml:"exception"`
 }
 
 type exception struct {
@@ -53,13 +61,39 @@ type lane struct {
 	form             string
 	block            string // with a handle: the form that $block stands for
 	access, database string // the driver or framework and its database, or empty
+	isFurtherDriver  bool   // access isn't one of the language's main drivers
 	cases            []laneCase
 }
 
 // laneCase is a case with the results that its language's exceptions give.
 type laneCase struct {
-	name, rule string
-	steps      []step
+	file, name, rule     string
+	steps                []step
+	timing, transactions bool
+}
+
+// has reports whether a command of the case contains the text.
+func (c laneCase) has(text string) bool {
+	return slices.ContainsFunc(c.steps, func(s step) bool { return strings.Contains(s.command, text) })
+}
+
+// with returns the case with a value in place of a variable.
+func (c laneCase) with(variable, value string) laneCase {
+	c.steps = slices.Clone(c.steps)
+	for i, s := range c.steps {
+		c.steps[i].command = strings.ReplaceAll(s.command, variable, value)
+	}
+	return c
+}
+
+// add gives the lane those of the cases that apply to its database, and returns it.
+func (ln *lane) add(cases []tableCase) *lane {
+	for _, c := range cases {
+		if len(c.Databases) == 0 || slices.Contains(c.Databases, ln.database) {
+			ln.cases = append(ln.cases, laneCase{c.file, c.Name, c.Rule, parseSteps(c.Steps), c.Timing, c.Transactions})
+		}
+	}
+	return ln
 }
 
 func decodeFile(t *testing.T, dir, name string, into any) {
@@ -74,39 +108,51 @@ func decodeFile(t *testing.T, dir, name string, into any) {
 	}
 }
 
-func loadCases(t *testing.T, files ...string) []tableCase { return loadCasesIn(t, casesDir, files...) }
-
-func loadCasesIn(t *testing.T, dir string, files ...string) (cases []tableCase) {
+func (l *language) loadCases(t *testing.T, files ...string) (cases []tableCase) {
 	for _, name := range files {
 		var file struct{ Case []tableCase }
-		decodeFile(t, dir, name, &file)
-		cases = append(cases, file.Case...)
+		decodeFile(t, l.dir, name, &file)
+		cases = append(cases, inFile(name, file.Case)...)
+	}
+	return cases
+}
+
+func inFile(name string, cases []tableCase) []tableCase {
+	for i := range cases {
+		cases[i].file = name
 	}
 	return cases
 }
 
 // loadHandleCases returns the cases of handles.toml, and those of holds.toml that it lists.
-func loadHandleCases(t *testing.T) []tableCase {
+func (l *language) loadHandleCases(t *testing.T) []tableCase {
 	var file struct {
 		Holds []string
 		Case  []tableCase
 	}
-	decodeFile(t, casesDir, "handles.toml", &file)
+	decodeFile(t, l.dir, "handles.toml", &file)
 	isUnlisted := func(c tableCase) bool { return !slices.Contains(file.Holds, c.Name) }
-	shared := slices.DeleteFunc(loadCases(t, "holds.toml"), isUnlisted)
+	shared := slices.DeleteFunc(l.loadCases(t, "holds.toml"), isUnlisted)
 	if len(shared) != len(file.Holds) {
 		t.Fatalf("handles.toml lists %d cases, but holds.toml has only %d of them", len(file.Holds), len(shared))
 	}
-	return append(shared, file.Case...)
+	return append(shared, inFile("handles.toml", file.Case)...)
 }
 
+// loadLanguages returns the languages that the variable LANGUAGES allows.
 func loadLanguages(t *testing.T) (languages []*language) {
 	for _, name := range slices.Sorted(maps.Keys(driverBuilders)) {
-		l := &language{name: name}
-		decodeFile(t, casesDir, "languages/"+name+".toml", l)
-		languages = append(languages, l)
+		if testenv.WantsLanguage(t, name) {
+			languages = append(languages, loadLanguage(t, casesDir, name))
+		}
 	}
 	return languages
+}
+
+func loadLanguage(t *testing.T, dir, name string) *language {
+	l := &language{name: name, dir: dir}
+	decodeFile(t, dir, "languages/"+name+".toml", l)
+	return l
 }
 
 func parseSteps(text string) (steps []step) {
@@ -129,27 +175,22 @@ func matches(got, want string) bool {
 	})
 }
 
-// lanes returns all that the language must pass.
-func (l *language) lanes(t *testing.T) (lanes []*lane) {
-	add := func(ln *lane, cases []tableCase) {
-		for _, c := range cases {
-			if len(c.Databases) == 0 || slices.Contains(c.Databases, ln.database) {
-				ln.cases = append(ln.cases, laneCase{c.Name, c.Rule, parseSteps(c.Steps)})
-			}
-		}
-		lanes = append(lanes, ln)
-	}
-	holds, fence := loadCases(t, "holds.toml", "jobs.toml"), loadCases(t, "fence.toml")
+// mainLanes returns the lanes of the tables for holds, jobs, handles, schedulers and the fence.
+func mainLanes(t *testing.T, l *language) (lanes []*lane) {
+	add := func(ln *lane, cases []tableCase) { lanes = append(lanes, ln.add(cases)) }
+	holds, fence := l.loadCases(t, "holds.toml", "jobs.toml"), l.loadCases(t, "fence.toml")
 	for _, form := range l.Forms {
 		add(&lane{name: form, form: form}, holds)
 	}
 	for i, form := range l.Handles {
-		add(&lane{name: form, form: form, block: l.Forms[i]}, loadHandleCases(t))
+		add(&lane{name: form, form: form, block: l.Forms[i]}, l.loadHandleCases(t))
 	}
-	add(&lane{name: schedulerForm, form: schedulerForm}, loadCases(t, "scheduler.toml"))
+	add(&lane{name: schedulerForm, form: schedulerForm}, l.loadCases(t, "scheduler.toml"))
 	for _, access := range slices.Sorted(maps.Keys(l.Databases)) {
 		for _, database := range l.Databases[access] {
-			add(&lane{name: access + ":" + database, form: l.Forms[0], access: access, database: database}, fence)
+			ln := &lane{name: access + ":" + database, form: l.Forms[0], access: access, database: database}
+			ln.isFurtherDriver = !slices.Contains(l.MainDrivers, access)
+			add(ln, fence)
 		}
 	}
 
@@ -159,6 +200,11 @@ func (l *language) lanes(t *testing.T) (lanes []*lane) {
 		}
 	}
 	return lanes
+}
+
+func environmentLanes(t *testing.T, l *language) []*lane {
+	ln := &lane{name: "environments", form: l.Forms[0]}
+	return []*lane{ln.add(l.loadCases(t, "environments.toml"))}
 }
 
 func (ln *lane) isCalled(name string) bool {

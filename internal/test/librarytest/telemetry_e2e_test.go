@@ -42,13 +42,16 @@ var driverCalls = map[string]struct{ file, text string }{
 // blindForm can't see that its block has thrown.
 const blindForm = "java/block/"
 
-// TestTelemetry plays clients/cases/telemetry.toml. All forms take each step together, so they share its waits and its failover.
-func TestTelemetry(t *testing.T) {
+// TestTimingTelemetry plays clients/cases/telemetry.toml. All forms take each step together, so they share its waits
+// and its failover.
+func TestTimingTelemetry(t *testing.T) {
+	libraries := buildLibraries(t)
+	cases := withReleased(telemetryLanes)(t, libraries[0].language)[0].cases // all languages have the same
 	t.Parallel()
-	o := newObservatory(t)
-	o.playTogether(t, tableCase{Name: "warm-up", Steps: holdWarmUp})
-	for _, c := range loadCases(t, "telemetry.toml") {
-		t.Run(c.Name, func(t *testing.T) { o.playTogether(t, c) })
+	o := newObservatory(t, libraries)
+	o.playTogether(t, laneCase{name: "warm-up", steps: parseSteps(holdWarmUp)})
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) { o.playTogether(t, c) })
 		if t.Failed() {
 			return // its open calls would disturb the next case
 		}
@@ -61,6 +64,11 @@ func TestTelemetry(t *testing.T) {
 	}
 }
 
+func telemetryLanes(t *testing.T, l *language) []*lane {
+	ln := &lane{name: "telemetry"}
+	return []*lane{ln.add(l.loadCases(t, "telemetry.toml"))}
+}
+
 // observatory is a cluster whose spans and counters the test can read, with a driver for each language.
 type observatory struct {
 	*world
@@ -71,8 +79,7 @@ type observatory struct {
 	metrics   map[*testcluster.Node]string // the last ones of each node, even if that has died
 }
 
-func newObservatory(t *testing.T) *observatory {
-	libraries := buildLibraries(t)
+func newObservatory(t *testing.T, libraries []library) *observatory {
 	o := &observatory{seenSpans: map[string]string{}, metrics: map[*testcluster.Node]string{}}
 	endpoint := httptest.NewServer(&o.collector)
 	t.Cleanup(endpoint.Close)
@@ -94,22 +101,22 @@ func newObservatory(t *testing.T) *observatory {
 	return o
 }
 
-func (o *observatory) playTogether(t *testing.T, c tableCase) {
+func (o *observatory) playTogether(t *testing.T, c laneCase) {
 	o.scrape(t)
 	var plays []*observedPlay
 	for _, d := range o.drivers {
 		for _, form := range slices.Concat(d.Forms, d.Handles) {
-			plays = append(plays, o.observe(o.newPlay(t, d, &lane{name: form, form: form}, nil, c.Name)))
+			plays = append(plays, o.observe(o.newPlay(t, d, &lane{name: form, form: form}, nil, c.name)))
 		}
 	}
-	for _, s := range parseSteps(c.Steps) {
+	for _, s := range c.steps {
 		command, isShared := strings.CutPrefix(s.command, "all ")
 		if isShared {
 			o.takeSharedStep(t, command, plays)
 			continue
 		}
 		for _, p := range plays {
-			p.take(s, c.Rule)
+			p.take(s, c.rule)
 		}
 	}
 }

@@ -73,6 +73,17 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
+// newDisklessWorld returns a world whose server has no disk, which would set the pace of many calls.
+func newDisklessWorld(t *testing.T, options testcluster.Options) *world {
+	c := testcluster.New(t, options)
+	c.Nodes[0].Set("data_dir", nil)
+	c.Nodes[0].Set("in_memory", true)
+	c.Start()
+	w := worldOf(t, c)
+	w.env = append(os.Environ(), c.Env()...)
+	return w
+}
+
 // clientFile writes a client file that lasts as long as the drivers, and returns its path.
 func (w *world) clientFile(t *testing.T, addr, httpAddr, token string) string {
 	content := clientfile.File{Addresses: []string{addr}, URLs: []string{"http://" + httpAddr}, Token: token}
