@@ -5,6 +5,7 @@ package librarytest
 import (
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/ticketing-io/ticketing/deploy"
@@ -42,6 +43,7 @@ func startExampleCluster(t *testing.T) string {
 }
 
 func TestTheExamplesOfABundleAcquireALock(t *testing.T) {
+	t.Parallel()
 	dir, root := startExampleCluster(t), testenv.Root(t)
 	examples := map[string]func(t *testing.T) string{
 		"Go": func(t *testing.T) string {
@@ -67,6 +69,9 @@ func TestTheExamplesOfABundleAcquireALock(t *testing.T) {
 		},
 	}
 	for language, run := range examples {
+		if !testenv.WantsLanguage(t, strings.ToLower(language)) {
+			continue
+		}
 		t.Run(language, func(t *testing.T) {
 			if out := run(t); !regexp.MustCompile(`fencing token \d{16}`).MatchString(out) {
 				t.Errorf("got %q, want a fencing token", out)

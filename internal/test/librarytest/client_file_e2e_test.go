@@ -65,8 +65,7 @@ func TestClientFileInEveryLibrary(t *testing.T) {
 	publicEnv, _ := clientFileEnv(t, public)
 	testenv.Await(t, "the refusal of the leader", func() bool {
 		r := ticketing(t, append(publicEnv, "SSL_CERT_FILE="+c.CAFile), "acquire", "public", "--wait", "1s")
-		leaderHasChanged := c.Leader() != leader
-		return strings.Contains(r.Log(), leader.Addr+": not in the client file") || leaderHasChanged
+		return strings.Contains(r.Log(), leader.Addr+": not in the client file")
 	})
 
 	t.Log("step: each library holds a lock")

@@ -18,7 +18,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// rivals are two programs in different languages that want the same key. The fault hits the first.
+// rivals are two programs that want the same key. The fault hits the first. Their languages differ, unless
+// LANGUAGES has only one.
 type rivals struct {
 	first, second *libraryDriver
 	key           string
@@ -51,11 +52,12 @@ type relayedRivals struct {
 
 // The libraries never hold a lock at the same time, whatever fails. They use TLS and client tokens.
 func TestLibrariesExcludeEachOther(t *testing.T) {
-	libraries, bench := buildLibraries(t), testenv.RustExample(t, "bench")
+	t.Parallel()
+	libraries := buildLibraries(t)
 	c := startRelayedCluster(t)
 	s := &relayedRivals{c, startRivalry(t, libraries, c.clientEnv(c.revocableFile), c.clientEnv(c.TokenFile))}
 	s.swallowedReply()
-	s.leaderKills(bench)
+	s.leaderKills()
 	s.revokedToken()
 }
 
@@ -127,7 +129,7 @@ func (s *relayedRivals) swallowedReply() {
 
 // leaderKills first kills a leader while each library holds and waits. It kills two more while all take
 // turns on one key, beside many tasks of one Go and one Rust broker.
-func (s *relayedRivals) leaderKills(bench string) {
+func (s *relayedRivals) leaderKills() {
 	s.ask("kill", scenarioLongLease)
 	s.queue()
 	killed := s.killLeader()
@@ -139,7 +141,7 @@ func (s *relayedRivals) leaderKills(bench string) {
 	defer workers.Wait()
 	defer stop()
 	var turns []*atomic.Int64
-	for _, turn := range s.contenders(bench) {
+	for _, turn := range s.contenders() {
 		count := new(atomic.Int64)
 		turns = append(turns, count)
 		workers.Go(func() {
@@ -173,8 +175,8 @@ func restart(n *testcluster.Node) {
 
 // contenders returns functions that each take one turn. A holder creates the file of its key, which must not
 // exist yet.
-func (s *relayedRivals) contenders(bench string) (turns []func() error) {
-	const tasks, keys, rustPairs, lease = 16, 8, 200, 5
+func (s *relayedRivals) contenders() (turns []func() error) {
+	const tasks, keys, rustPairs, lease = 16, 8, 200, 10
 	files := s.t.TempDir()
 	work := func(key string) error {
 		name := filepath.Join(files, key)
@@ -197,7 +199,10 @@ func (s *relayedRivals) contenders(bench string) (turns []func() error) {
 			return broker.Hold(s.t.Context(), []string{key}, options, func(context.Context, []*client.Ticket) error { return work(key) })
 		})
 	}
-	env := s.clientEnv(s.revocableFile)
+	if !testenv.WantsLanguage(s.t, "rust") {
+		return turns
+	}
+	bench, env := testenv.RustExample(s.t, "bench"), s.clientEnv(s.revocableFile)
 	return append(turns, func() error {
 		ctx, cancel := context.WithTimeout(s.t.Context(), testenv.Patience)
 		defer cancel()

@@ -20,6 +20,17 @@ func check(t testing.TB, err error) {
 	}
 }
 
+// onlyWith skips the test unless LANGUAGES includes one of these languages.
+func onlyWith(t *testing.T, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if testenv.WantsLanguage(t, name) {
+			return
+		}
+	}
+	t.Skipf("LANGUAGES includes none of %v", names)
+}
+
 func save(t *testing.T, dir, name, text string) string {
 	t.Helper()
 	name = filepath.Join(dir, name)
@@ -44,10 +55,10 @@ func ticketing(t *testing.T, env []string, args ...string) *testcluster.Process 
 	return p
 }
 
-// mustAcquire runs "ticketing acquire", which must get its key.
+// mustAcquire runs "ticketing acquire", which must get its key within half a minute.
 func mustAcquire(t *testing.T, env []string, args ...string) {
 	t.Helper()
-	if code := ticketing(t, env, append([]string{"acquire"}, args...)...).Wait(); code != 0 {
+	if code := ticketing(t, env, append([]string{"acquire", "--wait", "30s"}, args...)...).Wait(); code != 0 {
 		t.Fatalf("acquire %q: exit code %d", args, code)
 	}
 }

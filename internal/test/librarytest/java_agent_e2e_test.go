@@ -31,6 +31,7 @@ var javaAgentOptions = []string{
 var printedSpan = regexp.MustCompile(`'Traced.handle' : (\w{32}) (\w{16})`)
 
 func TestJavaAgentGivesRequestsTheCallersTrace(t *testing.T) {
+	onlyWith(t, "java")
 	t.Parallel()
 	server := watchRequests(t, serve(t).HTTP)
 	agent := "-javaagent:" + testenv.JavaTool(t, javaAgent)

@@ -15,8 +15,9 @@ import (
 )
 
 // The threads share one carrier, as under a container's CPU limit, and there are too few files for a connection each.
-// The test isn't parallel, because it would starve the short leases of others.
+// The test isn't parallel, because it keeps a processor busy.
 func TestJavaKeepsItsLocksInABurstOfVirtualThreads(t *testing.T) {
+	onlyWith(t, "java")
 	limited := []string{need.Tool(t, "prlimit"), "--nofile=2048", javaWithVirtualThreads(t), "-XX:ActiveProcessorCount=1"}
 	program := testenv.JavaTestProgram(t, "VirtualBurst", "/logback/")
 	env := newTLSWorld(t).cluster.Env()

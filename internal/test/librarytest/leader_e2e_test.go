@@ -18,8 +18,8 @@ import (
 // httpLanguages are those whose libraries use the HTTP API, where a follower forwards requests instead of redirecting them.
 var httpLanguages = []string{"java", "node", "python"}
 
-func TestLibrariesFindTheLeaderWithOneConnectionToEachNode(t *testing.T) {
-	t.Parallel()
+// A library repeats a request on a new connection after as little as half a second, so the test isn't parallel.
+func TestTimingLibrariesFindTheLeaderWithOneConnectionToEachNode(t *testing.T) {
 	var opened atomic.Int64
 	countedRelay := func(from, to string) string {
 		return accept(t, from, func(conn net.Conn) {
@@ -56,25 +56,22 @@ func TestLibrariesFindTheLeaderWithOneConnectionToEachNode(t *testing.T) {
 				}
 			}
 			holdFiveTimes() // some drivers connect their default client as they start
-
-			// A stall of the machine causes retries on new connections, so a library gets further tries.
-			testenv.Await(t, "a new client that opens one connection to each node", func() bool {
-				opened.Store(0)
-				holdFiveTimes("client=" + newFile())
-				t.Logf("new connections: %d", opened.Load())
-				return opened.Load() <= int64(len(c.Nodes))
-			})
-			if !slices.Contains(httpLanguages, l.name) {
-				return
+			if slices.Contains(httpLanguages, l.name) {
+				testenv.Await(t, "the client to stop sending its requests to followers", func() bool {
+					holdFiveTimes()
+					forwarded := 0
+					for _, n := range c.Running(leader) {
+						forwarded += len(watched[n].takeRequests())
+					}
+					return forwarded == 0
+				})
 			}
-			testenv.Await(t, "five holds without a request to a follower", func() bool {
-				holdFiveTimes()
-				forwarded := 0
-				for _, n := range c.Running(c.Leader()) {
-					forwarded += len(watched[n].takeRequests())
-				}
-				return forwarded == 0
-			})
+
+			opened.Store(0)
+			holdFiveTimes("client=" + newFile())
+			if count := opened.Load(); count > int64(len(c.Nodes)) {
+				t.Errorf("a new client has opened %d connections to %d nodes", count, len(c.Nodes))
+			}
 		})
 	}
 }

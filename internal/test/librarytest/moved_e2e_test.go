@@ -63,7 +63,7 @@ func TestHoldersInEveryLibraryKeepTheirLocksInAMove(t *testing.T) {
 		d.send("check")
 		d.expect("valid")
 		d.release()
-		d.hold(d.name, movedLease, "wait=0")
+		d.hold(d.name, movedLease, "wait=20") // less than a lock that wasn't released would have left
 		d.held(0)
 		if strings.Contains(d.Log(), ignoredFile) {
 			t.Errorf("%s has refused a new address:\n%s", d.name, d.Log())

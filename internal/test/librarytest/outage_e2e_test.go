@@ -23,6 +23,8 @@ const (
 	outageSeconds = 4  // for which a client's traffic is counted
 	// maxProbes is for each URL in that time. The pause between probes grows from 50 milliseconds to a second.
 	maxProbes = 8 * outageSeconds
+	// outageOnset isn't counted. In that time, the calls' own requests fail, and the pause between probes grows.
+	outageOnset = 8 * time.Second
 )
 
 // maxOutageConnections is for all URLs in outageSeconds, by their number: two a second with one URL, and one in two
@@ -66,7 +68,8 @@ func passTo(conn net.Conn, addr string) {
 	io.Copy(conn, node)
 }
 
-func TestWaitingCallsShareOneProbeInAnOutageAndStillFindAnotherNode(t *testing.T) {
+func TestTimingWaitingCallsShareOneProbeInAnOutageAndStillFindAnotherNode(t *testing.T) {
+	onlyWith(t, httpLanguages...)
 	t.Parallel()
 	// The stranded node has the credentials of the working one, but its own peers never start.
 	c := testcluster.New(t, testcluster.Options{ProductionTimers: true})
@@ -85,7 +88,8 @@ func TestWaitingCallsShareOneProbeInAnOutageAndStillFindAnotherNode(t *testing.T
 			t.Parallel()
 			driver := startLibraryDriver(t, buildLibrary(t, l), append(os.Environ(), c.Env()...))
 			clients := []*strandedClient{strand(t, driver, c, stranded, 1), strand(t, driver, c, stranded, 3)}
-			awaitLittleTraffic(t, clients)
+			time.Sleep(outageOnset)
+			wantLittleTraffic(t, clients)
 			for _, client := range clients {
 				client.target.Store(working) // the open connections stay with the stranded node
 				for _, call := range client.calls {
@@ -122,23 +126,20 @@ func strand(t *testing.T, driver *libraryDriver, c *testcluster.Cluster, node *t
 	return client
 }
 
-// awaitLittleTraffic waits for outageSeconds in which each client sends only a few probes, on few new connections. The first
-// seconds of the outage don't qualify, and neither does a stall of the machine, whose timeouts cost connections.
-func awaitLittleTraffic(t *testing.T, clients []*strandedClient) {
-	testenv.Await(t, "only a few probes and connections", func() bool {
-		for _, client := range clients {
-			client.opened.Store(0)
-			client.probes.Store(0)
-			client.others.Store(0)
+// wantLittleTraffic checks that each client sends only a few probes in outageSeconds, on few new connections.
+func wantLittleTraffic(t *testing.T, clients []*strandedClient) {
+	for _, client := range clients {
+		client.opened.Store(0)
+		client.probes.Store(0)
+		client.others.Store(0)
+	}
+	time.Sleep(outageSeconds * time.Second)
+	for _, client := range clients {
+		opened, probes, others := client.opened.Load(), client.probes.Load(), client.others.Load()
+		t.Logf("%d URLs: %d new connections, %d probes, %d other requests", client.urls, opened, probes, others)
+		onlyProbes := others == 0 && probes > 0 && probes <= int64(client.urls*maxProbes)
+		if !onlyProbes || opened > maxOutageConnections[client.urls] {
+			t.Errorf("%d URLs: want only a few probes and connections", client.urls)
 		}
-		time.Sleep(outageSeconds * time.Second)
-		isLittle := true
-		for _, client := range clients {
-			opened, probes, others := client.opened.Load(), client.probes.Load(), client.others.Load()
-			t.Logf("%d URLs: %d new connections, %d probes, %d other requests", client.urls, opened, probes, others)
-			onlyProbes := others == 0 && probes > 0 && probes <= int64(client.urls*maxProbes)
-			isLittle = isLittle && onlyProbes && opened <= maxOutageConnections[client.urls]
-		}
-		return isLittle
-	})
+	}
 }

@@ -14,10 +14,28 @@ import (
 // In seconds: the lease that must survive a frozen node, and the wait that must get a free key.
 const frozenLease, frozenWait = 10, "wait=3"
 
-// The libraries know only the address of a proxy from docs/operate/reverse-proxy.md. Go and Rust pass it in TCP mode.
 func TestLibrariesThroughProxies(t *testing.T) {
+	t.Parallel()
+	throughProxies(t, testcluster.Proxies, func(_ *testcluster.Cluster, s *rivalry) { s.pause() })
+}
+
+func TestTimingLibrariesPassAFrozenNodeThroughProxies(t *testing.T) {
+	t.Parallel()
+	proxies := testcluster.Proxies
+	if testing.Short() {
+		proxies = proxies[:1]
+	}
+	throughProxies(t, proxies, func(c *testcluster.Cluster, s *rivalry) {
+		s.frozenNode(c, "follower", c.Follower())
+		s.frozenNode(c, "leader", c.Leader())
+	})
+}
+
+// throughProxies lets the libraries hand over a lock through each proxy, and then disturbs them. They know only the
+// address of a proxy from docs/operate/reverse-proxy.md. Go and Rust pass it in TCP mode.
+func throughProxies(t *testing.T, proxies []string, disturb func(*testcluster.Cluster, *rivalry)) {
 	libraries := buildLibraries(t)
-	for _, program := range testcluster.Proxies {
+	for _, program := range proxies {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
 			c := testcluster.Start(t, testcluster.Options{TLS: true, ProductionTimers: true})
@@ -26,9 +44,7 @@ func TestLibrariesThroughProxies(t *testing.T) {
 			s.ask("plain", scenarioLongLease)
 			s.queue()
 			s.handOver()
-			s.frozenNode(c, "follower", c.Follower())
-			s.frozenNode(c, "leader", c.Leader())
-			s.pause()
+			disturb(c, s)
 		})
 	}
 }
@@ -42,7 +58,7 @@ func (s *rivalry) frozenNode(c *testcluster.Cluster, step string, n *testcluster
 	}
 	n.Freeze()
 	leaseOver := time.After((frozenLease + 1) * time.Second)
-	c.Leader() // on a busy machine, an election can outlast the short wait
+	c.Leader() // the short wait is for passing the node, and not for an election
 
 	for round := range c.Nodes { // so that the proxy's turn comes to the frozen node
 		for _, p := range s.pairs {

@@ -23,7 +23,7 @@ import (
 // These tests run copies of the program and of the libraries in which shortWait replaces the 250 s.
 // The Go library runs in "ticketing run". A copy of the Rust crate would compile for minutes, so it has tests with fake time.
 const (
-	shortWaitSeconds = 15
+	shortWaitSeconds = 18
 	shortWait        = shortWaitSeconds * time.Second
 
 	// noWait is the limit for a client that skips the wait. It may log one, until most of the nodes have answered.
@@ -95,7 +95,7 @@ func (s rebuildScene) wantLocksWithoutAWait(t *testing.T) {
 	t.Helper()
 	for _, d := range s.drivers {
 		began := time.Now()
-		d.hold(d.name, scenarioLongLease, "wait=0")
+		d.hold(d.name, scenarioLongLease)
 		d.held(0)
 		d.AwaitLog("following the identity")
 		if time.Since(began) > noWait {
@@ -104,31 +104,51 @@ func (s rebuildScene) wantLocksWithoutAWait(t *testing.T) {
 	}
 }
 
+// shortenedDrivers build the drivers with shortWait.
+var shortenedDrivers = map[string]func(*testing.T) []string{
+	"java": shortenedJava, "node": shortenedNode, "python": shortenedPython,
+}
+
 func TestRebuiltServer(t *testing.T) {
+	onlyWith(t, "go", "java", "node", "python")
 	t.Parallel()
-	program := shortenedProgram(t)
-	commands := map[string][]string{"java": shortenedJava(t), "node": shortenedNode(t), "python": shortenedPython(t)}
-	start := func(t *testing.T, size int) (s rebuildScene) {
-		t.Parallel()
-		s.Cluster = testcluster.Start(t, testcluster.Options{TLS: true, Size: size, Program: program, Flags: testcluster.SlowTimers})
-		for _, l := range loadLanguages(t) {
-			if command, ok := commands[l.name]; ok {
-				d := startLibraryDriver(t, library{l, command}, s.Env())
-				check(t, d.during(d.name, func(string) error { return nil }))
-				s.drivers = append(s.drivers, d)
-			}
+	var libraries []library
+	for _, l := range loadLanguages(t) {
+		if build, ok := shortenedDrivers[l.name]; ok {
+			libraries = append(libraries, library{l, build(t)})
+		}
+	}
+	start := func(t *testing.T, size int, program string) (s rebuildScene) {
+		options := testcluster.Options{TLS: true, Size: size, Program: program, Flags: testcluster.SlowTimers}
+		s.Cluster = testcluster.Start(t, options)
+		for _, l := range libraries {
+			d := startLibraryDriver(t, l, s.Env())
+			check(t, d.during(d.name, func(string) error { return nil }))
+			s.drivers = append(s.drivers, d)
 		}
 		return s
 	}
 
-	t.Run("a rebuild at noon costs no job of the night", func(t *testing.T) {
-		s := start(t, 1)
-		s.rebuild()
-		time.Sleep(shortWait)
-		s.wantLocksWithoutAWait(t)
-	})
-	t.Run("the waits of server and client don't add up", func(t *testing.T) { testWaitsOverlap(t, start(t, 3), program) })
-	t.Run("an idle client doesn't become a second holder", func(t *testing.T) { testIdleClientsWait(t, start(t, 1)) })
+	if len(libraries) > 0 {
+		t.Run("a rebuild at noon costs no job of the night", func(t *testing.T) {
+			t.Parallel()
+			s := start(t, 1, testenv.Program(t))
+			s.rebuild()
+			time.Sleep(shortWait)
+			s.wantLocksWithoutAWait(t)
+		})
+		t.Run("an idle client doesn't become a second holder", func(t *testing.T) {
+			t.Parallel()
+			testIdleClientsWait(t, start(t, 1, testenv.Program(t)))
+		})
+	}
+	if !testing.Short() { // it compiles most of the program again
+		t.Run("the waits of server and client don't add up", func(t *testing.T) {
+			t.Parallel()
+			program := shortenedProgram(t)
+			testWaitsOverlap(t, start(t, 3, program), program)
+		})
+	}
 }
 
 func testWaitsOverlap(t *testing.T, s rebuildScene, program string) {

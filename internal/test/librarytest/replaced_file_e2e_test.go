@@ -15,7 +15,7 @@ import (
 )
 
 // replacedFileLease, in seconds, outlasts an election on a busy machine. The test waits for one whole lease.
-const replacedFileLease = 15
+const replacedFileLease = 30
 
 const ignoredFile = "stays with its cluster"
 

@@ -16,6 +16,7 @@ import (
 // The first program in the Rust guide works with a server in its default configuration. Both are in a network
 // namespace of their own, where the default ports are free.
 func TestFirstRustProgram(t *testing.T) {
+	onlyWith(t, "rust")
 	t.Parallel()
 	ip, unshare, nsenter := need.Tool(t, "ip"), need.Tool(t, "unshare"), need.Tool(t, "nsenter")
 	if out, err := exec.Command(unshare, "--net", "true").CombinedOutput(); err != nil {

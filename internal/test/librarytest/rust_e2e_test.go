@@ -15,6 +15,7 @@ import (
 )
 
 func TestRustLibraryWithClientCertificates(t *testing.T) {
+	onlyWith(t, "rust")
 	t.Parallel()
 	cargo := need.Tool(t, "cargo")
 	c := testcluster.Start(t, testcluster.Options{TLS: true, ClientCertificates: true})
@@ -25,6 +26,7 @@ func TestRustLibraryWithClientCertificates(t *testing.T) {
 }
 
 func TestRustLibraryRefusesAListOfTwoClusters(t *testing.T) {
+	onlyWith(t, "rust")
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Size: 2})
 	for _, n := range c.Nodes {
@@ -35,6 +37,7 @@ func TestRustLibraryRefusesAListOfTwoClusters(t *testing.T) {
 }
 
 func TestRustHolderLearnsThatTheServerWasEmptied(t *testing.T) {
+	onlyWith(t, "rust")
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{Single: true})
 	runRustMistake(t, c, "a_holder_returns_to_an_emptied_server", func() {

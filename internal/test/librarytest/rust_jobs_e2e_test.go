@@ -60,6 +60,7 @@ func startBalancer(t *testing.T, nodes []*testcluster.Node) string {
 }
 
 func TestRustJobsKeepTheirOrderThroughALeaderKillBehindALoadBalancer(t *testing.T) {
+	onlyWith(t, "rust")
 	t.Parallel()
 	program := testenv.RustExample(t, "job")
 	c := testcluster.New(t, testcluster.Options{Bare: true})
@@ -104,10 +105,11 @@ func TestRustJobsKeepTheirOrderThroughALeaderKillBehindALoadBalancer(t *testing.
 }
 
 func TestRustCooldownDoesNotDependOnTheLease(t *testing.T) {
+	onlyWith(t, "rust")
 	t.Parallel()
 	program, addr := testenv.RustExample(t, "job"), testcluster.Serve(t).Addr
 	startRustJob(t, program, addr, "long", "840").finish(t, "running")
 	startRustJob(t, program, addr, "long", "840").finish(t, "cooling down for another 8")
 	startRustJob(t, program, addr, "short", "1").finish(t, "running")
-	mustAcquire(t, nil, "short", "--addr", addr, "--wait", "30s") // half of the job's lease
+	mustAcquire(t, nil, "short", "--addr", addr) // it waits for half of the job's lease
 }

@@ -17,16 +17,10 @@ type silentCall struct {
 	warm   bool // its client was connected before
 }
 
-// One silent node of three fails no call with a short wait, although a wait ends on time. The subtests only select languages.
-func TestOneSilentNodeFailsNoCall(t *testing.T) {
-	var libraries []library
-	for _, l := range loadLanguages(t) {
-		selected := false
-		t.Run(l.name, func(*testing.T) { selected = true })
-		if selected {
-			libraries = append(libraries, buildLibrary(t, l))
-		}
-	}
+// One silent node of three fails no call with a short wait, although a wait ends on time. The election takes much of
+// the calls' time, so the test isn't parallel.
+func TestTimingOneSilentNodeFailsNoCall(t *testing.T) {
+	libraries := buildLibraries(t)
 	c := testcluster.Start(t, testcluster.Options{TLS: true, ProductionTimers: true})
 	var calls []silentCall
 	for _, l := range libraries {
@@ -34,24 +28,16 @@ func TestOneSilentNodeFailsNoCall(t *testing.T) {
 		calls = append(calls, silentCall{driver, true}, silentCall{driver, false})
 	}
 
-	for role, choose := range map[string]func() *testcluster.Node{"follower": c.Follower, "leader": c.Leader} {
-		failed := calls
-		for attempt := 0; attempt < timedAttempts && len(failed) > 0; attempt++ {
-			failed = callPastSilentNode(t, c, choose(), fmt.Sprint(role, "-", attempt), failed)
-		}
-		for _, call := range failed {
-			t.Errorf("%s, warm=%t: a silent %s failed the call %d times", call.driver.name, call.warm, role, timedAttempts)
-		}
-	}
+	callPastSilentNode(t, c, c.Follower(), "follower", calls)
+	callPastSilentNode(t, c, c.Leader(), "leader", calls)
 }
 
-// callPastSilentNode makes the calls while a node is frozen, and returns those that found no server in time.
-// A busy machine explains no other failure, so those are not repeated.
-func callPastSilentNode(t *testing.T, c *testcluster.Cluster, silent *testcluster.Node, round string, calls []silentCall) (failed []silentCall) {
-	key := func(i int) string { return fmt.Sprint(round, "/", i) }
+// callPastSilentNode makes the calls while a node is frozen. Each must get its key.
+func callPastSilentNode(t *testing.T, c *testcluster.Cluster, n *testcluster.Node, role string, calls []silentCall) {
+	key := func(i int) string { return fmt.Sprint(role, "/", i) }
 	var files []string
 	for i, call := range calls {
-		files = append(files, "client="+clientFileStartingAt(t, c, silent))
+		files = append(files, "client="+clientFileStartingAt(t, c, n))
 		if call.warm {
 			call.driver.hold(key(i), scenarioLongLease, files[i])
 			call.driver.held(0)
@@ -59,7 +45,7 @@ func callPastSilentNode(t *testing.T, c *testcluster.Cluster, silent *testcluste
 		}
 	}
 
-	silent.Freeze()
+	n.Freeze()
 	var actors []*actor
 	for i, call := range calls {
 		call.driver.hold(key(i), scenarioLongLease, files[i], "wait=1")
@@ -67,20 +53,14 @@ func callPastSilentNode(t *testing.T, c *testcluster.Cluster, silent *testcluste
 	}
 	for i, a := range actors {
 		result := a.read()
-		switch {
-		case matches(result, "held"):
-		case matches(result, "end unavailable"):
-			t.Logf("%s: %s, warm=%t: %s", round, a.driver.name, calls[i].warm, result)
-			failed = append(failed, calls[i])
-		default:
-			t.Errorf("%s: %s, warm=%t: got %q for a free key", round, a.driver.name, calls[i].warm, result)
+		if !matches(result, "held") {
+			t.Errorf("silent %s: %s, warm=%t: got %q for a free key", role, a.driver.name, calls[i].warm, result)
 		}
 		a.send("return")
 	}
 
-	silent.Thaw()
+	n.Thaw()
 	c.Leader()
-	return failed
 }
 
 // clientFileStartingAt writes a new client file that lists one node before the others, and returns its path.

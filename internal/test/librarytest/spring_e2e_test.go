@@ -21,12 +21,15 @@ const (
 	// eventLimit is so long that only a real failure reaches it on a busy machine.
 	eventLimit = 3 * time.Minute
 	// The cron expression and the lockAtLeastFor of the job "tick" in clients/java/src/test/java/bank/Jobs.java.
-	tickPeriod, tickAtLeast = 10 * time.Second, 6 * time.Second
+	tickPeriod, tickAtLeast = 20 * time.Second, 12 * time.Second
+	// cutLead is how long before a trigger B is cut off. The run of the previous trigger has long ended by then.
+	cutLead = 7 * time.Second
 )
 
-func TestJDBCFenceAndSpringBoot(t *testing.T) {
+func TestJDBCFence(t *testing.T) {
+	onlyWith(t, "java")
 	t.Parallel()
-	cluster := testcluster.Start(t, testcluster.Options{})
+	cluster := testcluster.Start(t, testcluster.Options{Single: true})
 	env := append(cluster.Env(), "TEST_POSTGRES="+testdb.PostgreSQL(t), "TEST_MARIADB="+testdb.MariaDB(t))
 
 	target := testenv.Maven(t, env, "-Dtest=FenceIT", "test")
@@ -46,7 +49,6 @@ func TestJDBCFenceAndSpringBoot(t *testing.T) {
 			t.Errorf("got %q", out)
 		}
 	})
-	testBank(t, cluster, env)
 }
 
 // bank is two instances of a Spring Boot application.
@@ -55,7 +57,11 @@ type bank struct {
 	a, b    *instance
 }
 
-func testBank(t *testing.T, cluster *testcluster.Cluster, env []string) {
+func TestSpringBoot(t *testing.T) {
+	onlyWith(t, "java")
+	t.Parallel()
+	cluster := testcluster.Start(t, testcluster.Options{})
+	env := append(cluster.Env(), "TEST_POSTGRES="+testdb.PostgreSQL(t))
 	k := &bank{cluster, startInstance(t, cluster, env), startInstance(t, cluster, env)}
 	k.a.await(t, "ready")
 	k.b.await(t, "ready")
@@ -112,14 +118,13 @@ func (k *bank) testCutOff(t *testing.T) {
 // testTriggers delays B's requests for a trigger until A's lockAtLeastFor is over.
 func (k *bank) testTriggers(t *testing.T) {
 	runs := func(i *instance, trigger time.Time) int { return len(i.lines(fmt.Sprint("tick ", trigger.Unix()))) }
-	nextTrigger := func() time.Time { return time.Now().Add(time.Second).Truncate(tickPeriod).Add(tickPeriod) }
-	testenv.AwaitWithin(t, eventLimit, "A runs a trigger while B is cut off", func() bool {
-		trigger := nextTrigger()
-		mend := k.b.route.cut()
-		defer mend()
-		time.Sleep(time.Until(trigger.Add(tickAtLeast + time.Second)))
-		return runs(k.a, trigger) > 0
-	})
+	trigger := time.Now().Add(cutLead).Truncate(tickPeriod).Add(tickPeriod)
+	time.Sleep(time.Until(trigger.Add(-cutLead)))
+	mend := k.b.route.cut()
+	defer mend()
+	testenv.Await(t, "A to run the trigger while B is cut off", func() bool { return runs(k.a, trigger) > 0 })
+	time.Sleep(time.Until(trigger.Add(tickAtLeast + time.Second)))
+	mend()
 	k.b.await(t, `net.javacrumbs.shedlock.support.LockException: lock "tick": this instance doesn't run the job`)
 
 	// B's late request must leave nothing locked.

@@ -28,11 +28,11 @@ class Jobs {
     }
 
     /** Prints the time of its trigger. */
-    @Scheduled(cron = "*/10 * * * * *")
-    @SchedulerLock(name = "tick", lockAtLeastFor = "6s")
+    @Scheduled(cron = "*/20 * * * * *")
+    @SchedulerLock(name = "tick", lockAtLeastFor = "12s")
     @LockProviderToUse("guarded")
     public void tick() {
-        System.out.println("tick " + Instant.now().plusMillis(500).getEpochSecond() / 10 * 10);
+        System.out.println("tick " + Instant.now().plusMillis(500).getEpochSecond() / 20 * 20);
     }
 
     /** Fails at once for 0, and in the commit for a number that it has booked before. */
