@@ -97,7 +97,8 @@ async fn postgresql_ends_frozen_holders_and_rejects_old_tokens() {
     };
     assert!(matches!(tokio::join!(begin(&quick, 1), commit), (Err(FenceError::Stale), Ok(()))));
 
-    let idle = quick.clone().frozen_after(None).idle_timeout(secs(1));
+    // The timeout also applies between the statements of the holder's check.
+    let idle = quick.clone().frozen_after(None).idle_timeout(secs(5));
     for (holder, token) in [(&quick, 3), (&idle, 5)] {
         let frozen = begin(holder, token).await.unwrap();
         begin(&quick, token + 1).await.unwrap().commit().await.unwrap();

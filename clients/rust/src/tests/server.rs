@@ -10,10 +10,15 @@ fn connect() -> TicketBroker {
     TicketBroker::builder().addrs([addr]).token(token).connect().unwrap()
 }
 
+/// Returns a start whose minute can't end during a test, and that the server still accepts.
+fn soon() -> SystemTime {
+    SystemTime::now() + secs(120)
+}
+
 #[tokio::test]
 #[ignore = "needs TEST_ADDR"]
 async fn a_job_runs_until_it_succeeds() {
-    let (broker, start) = (connect(), SystemTime::now());
+    let (broker, start) = (connect(), soon());
     let job = |start| broker.hold(["report"]).job().once_per(secs(60)).scheduled_at(start).overdue(secs(3600));
     for result in [Err(()), Ok(())] {
         assert_eq!(job(start).run(async |_| result).await.unwrap(), result);
@@ -28,7 +33,7 @@ async fn a_job_runs_until_it_succeeds() {
 #[tokio::test]
 #[ignore = "needs TEST_ADDR"]
 async fn a_tick_succeeds_once_unless_it_is_run_again() {
-    let (broker, start) = (connect(), SystemTime::now());
+    let (broker, start) = (connect(), soon());
     let job = |schedule: &str| broker.hold(["payroll"]).job().schedule(schedule).zone("Asia/Tokyo").scheduled_at(start);
     let work = async |_| Ok::<(), ()>(());
     assert_eq!(job("61 * * * *").run(work).await.unwrap_err().kind(), ErrorKind::Schedule);
