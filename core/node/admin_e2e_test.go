@@ -44,6 +44,7 @@ func TestASingleServerHasNoMembers(t *testing.T) {
 
 // All nodes list the members, but only the leader changes them.
 func TestOnlyTheLeaderChangesMembers(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	c.startAll()
 	leader := c.leader()
@@ -73,7 +74,9 @@ func TestOnlyTheLeaderChangesMembers(t *testing.T) {
 	}
 	to := (leader + 1) % 3
 	// The leader rejects the transfer until it has a status of the member.
-	testenv.AwaitNoError(t, 20*time.Second, func() error { return c.nodes[leader].TransferLeadership(t.Context(), id(to)) })
+	testenv.AwaitNoError(t, testenv.Patience, func() error {
+		return c.nodes[leader].TransferLeadership(t.Context(), id(to))
+	})
 	if got := c.leader(); got != to {
 		t.Errorf("leader: got %s, want %s", id(got), id(to))
 	}
@@ -81,6 +84,7 @@ func TestOnlyTheLeaderChangesMembers(t *testing.T) {
 
 // An admin stream connects two nodes and identifies them. It ends when one of them stops.
 func TestCloseEndsAdminStreams(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	c.startAll()
 	streams := c.nodes[0].AdminStreams()

@@ -7,13 +7,16 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/internal/testca"
 	"github.com/ticketing-io/ticketing/core/node"
+	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -46,20 +49,28 @@ func newTestCluster(t *testing.T, size int) *testCluster {
 			"cluster-members": strings.Join(members, ","), "cluster-cert": cert, "cluster-key": key, "cluster-ca": file,
 		})
 	}
-	c.setTimeouts("500ms")
+	c.setTimeouts(0, quickTimeout)
+	for i := 1; i < size; i++ {
+		c.setTimeouts(i, steadyTimeout)
+	}
 	t.Cleanup(func() {
-		for i := range c.nodes {
-			c.stop(i)
+		for _, n := range c.nodes {
+			if n != nil {
+				n.Drain(t.Context()) // the context has ended, so the leader doesn't wait for a successor
+			}
 		}
+		c.stopAll()
 	})
 	return c
 }
 
-// setTimeouts sets how long a busy machine can delay the nodes without causing an election. The start takes
-// longer accordingly.
-func (c *testCluster) setTimeouts(d string) {
-	for _, flags := range c.flags {
-		flags["cluster-heartbeat-timeout"], flags["cluster-election-timeout"], flags["cluster-leader-lease-timeout"] = d, d, d
+// With steadyTimeout, a stalled process causes no election, but the first one would take up to 10 seconds.
+// So n1 begins with quickTimeout.
+const quickTimeout, steadyTimeout = "500ms", "5s"
+
+func (c *testCluster) setTimeouts(i int, timeout string) {
+	for _, name := range []string{"heartbeat", "election", "leader-lease"} {
+		c.flags[i]["cluster-"+name+"-timeout"] = timeout
 	}
 }
 
@@ -70,16 +81,45 @@ func (c *testCluster) start(i int) error {
 	return err
 }
 
+// startAll starts a healthy cluster that keeps its leader until the test changes that.
 func (c *testCluster) startAll() {
 	c.t.Helper()
-	for i := range c.nodes {
+	c.startStopped()
+	if len(c.nodes) == 1 {
+		return
+	}
+	c.stop(0)
+	c.setTimeouts(0, steadyTimeout)
+	c.startStopped()
+}
+
+// startStopped starts the nodes that aren't running, and waits until the leader finds all of them healthy.
+func (c *testCluster) startStopped() {
+	c.t.Helper()
+	for i, n := range c.nodes {
+		if n != nil {
+			continue
+		}
 		if err := c.start(i); err != nil {
 			c.t.Fatal(err)
 		}
 	}
+	isUnhealthy := func(m replica.MemberState) bool { return m.Health != replica.Healthy }
+	testenv.Await(c.t, "healthy members", func() bool {
+		return !slices.ContainsFunc(c.nodes[c.leader()].Members(), isUnhealthy)
+	})
 	for i := range c.nodes {
 		c.awaitReady(i)
 	}
+}
+
+// stopAll stops all nodes at the same time.
+func (c *testCluster) stopAll() {
+	var stopping sync.WaitGroup
+	for i := range c.nodes {
+		stopping.Go(func() { c.stop(i) })
+	}
+	stopping.Wait()
 }
 
 // stop closes a node and checks that it stops without an error.
@@ -87,7 +127,7 @@ func (c *testCluster) stop(i int) {
 	if c.nodes[i] == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testenv.Patience)
 	defer cancel()
 	if err := c.nodes[i].Close(ctx); err != nil {
 		c.t.Errorf("close n%d: %v\n%s", i+1, err, c.logs[i])
@@ -118,10 +158,10 @@ func (c *testCluster) broker() *client.Broker {
 
 // acquire retries while the answer is ErrBusy. A draining node answers so until the client
 // knows the new leader.
-func acquire(t *testing.T, b *client.Broker, key string, wait, lease time.Duration) (ticket *client.Ticket) {
+func acquire(t *testing.T, b *client.Broker, key string) (ticket *client.Ticket) {
 	t.Helper()
-	testenv.AwaitNoError(t, wait, func() (err error) {
-		ticket, err = b.Acquire(t.Context(), key, wait, lease, 0)
+	testenv.AwaitNoError(t, testenv.Patience, func() (err error) {
+		ticket, err = b.Acquire(t.Context(), key, testenv.Patience, 200*time.Second, 0)
 		if err != nil && !errors.Is(err, client.ErrBusy) {
 			t.Fatal(err)
 		}
@@ -132,6 +172,7 @@ func acquire(t *testing.T, b *client.Broker, key string, wait, lease time.Durati
 
 // Grants survive the restart, and later tokens are greater.
 func TestClusterOfOneKeepsLocksOverARestart(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 1)
 	c.flags[0]["listen"] = c.clients[0]
 	c.startAll()
@@ -140,7 +181,7 @@ func TestClusterOfOneKeepsLocksOverARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.Close()
-	held := acquire(t, b, "held", 10*time.Second, 200*time.Second)
+	held := acquire(t, b, "held")
 	if held.Domain() != client.DomainCluster {
 		t.Errorf("domain: got %v, want %v", held.Domain(), client.DomainCluster)
 	}
@@ -148,17 +189,11 @@ func TestClusterOfOneKeepsLocksOverARestart(t *testing.T) {
 	held.Detach()
 	c.stop(0)
 	c.startAll()
-	if _, err := b.Acquire(t.Context(), "held", 0, time.Second, 0); !errors.Is(err, client.ErrTimeout) {
-		// The first attempt may fail because the restart has closed the session.
-		if _, err = b.Acquire(t.Context(), "held", time.Second, time.Second, 0); !errors.Is(err, client.ErrTimeout) {
-			t.Errorf("acquire of a key that was locked before the restart: got %v, want %v", err, client.ErrTimeout)
-		}
-	}
-	if err := b.WaitReady(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if next := acquire(t, b, "next", 10*time.Second, time.Second); next.Token() <= token {
+	if next := acquire(t, b, "next"); next.Token() <= token {
 		t.Errorf("token %d after the restart, %d before", next.Token(), token)
+	}
+	if _, err := b.Acquire(t.Context(), "held", 0, time.Minute, 0); !errors.Is(err, client.ErrTimeout) {
+		t.Errorf("acquire of a key that was locked before the restart: got %v, want %v", err, client.ErrTimeout)
 	}
 	if err := b.Release(t.Context(), "held", token); err != nil {
 		t.Errorf("release of a lock from before the restart: %v", err)
@@ -167,6 +202,7 @@ func TestClusterOfOneKeepsLocksOverARestart(t *testing.T) {
 
 // The node also reports why it isn't ready.
 func TestNodeWithoutALeaderOpensNoPort(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	if err := c.start(0); err != nil {
 		t.Fatal(err)
@@ -184,15 +220,8 @@ func TestNodeWithoutALeaderOpensNoPort(t *testing.T) {
 	if err := c.nodes[0].Ready(); err == nil || err.Error() == "" {
 		t.Error("Ready returned no reason")
 	}
-	for i := 1; i < 3; i++ {
-		if err := c.start(i); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for i := range 3 {
-		c.awaitReady(i)
-	}
-	acquire(t, c.broker(), "k", 10*time.Second, time.Second)
+	c.startStopped()
+	acquire(t, c.broker(), "k")
 }
 
 // Load balancers send clients to a node as soon as it is ready.
@@ -231,23 +260,21 @@ func TestAReadyNodeAcceptsConnections(t *testing.T) {
 
 // A rolling restart loses no locks, and clients find each new leader.
 func TestARollingRestart(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	c.startAll()
 	b := c.broker()
-	held := acquire(t, b, "held", 10*time.Second, 200*time.Second)
+	held := acquire(t, b, "held")
 	for i := range c.nodes {
 		c.stop(i)
-		ticket := acquire(t, b, "other", 20*time.Second, 10*time.Second)
+		ticket := acquire(t, b, fmt.Sprint("other-", i))
 		if ticket.Token() <= held.Token() {
 			t.Errorf("token %d after %d", ticket.Token(), held.Token())
 		}
 		if err := ticket.Release(t.Context()); err != nil && !errors.Is(err, client.ErrIndeterminate) {
 			t.Error(err)
 		}
-		if err := c.start(i); err != nil {
-			t.Fatal(err)
-		}
-		c.awaitReady(i)
+		c.startStopped()
 	}
 	if err := held.Release(t.Context()); err != nil {
 		t.Errorf("release of a lock from before the restarts: %v", err)

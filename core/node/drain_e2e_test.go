@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -75,17 +74,18 @@ func (c *testCluster) leader() (i int) {
 // A draining leader transfers the leadership, and its clients lose no locks. After that, it
 // can stop without another change of leader.
 func TestALeaderDrains(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	c.startAll()
 	b := c.broker()
-	held := acquire(t, b, "held", 10*time.Second, 200*time.Second)
+	held := acquire(t, b, "held")
 	old := c.leader()
 	c.nodes[old].Drain(t.Context())
 	if st := c.nodes[old].State(); st.Serving || st.Leader.ID == st.ID || !errors.Is(c.nodes[old].Ready(), node.ErrDraining) {
 		t.Errorf("after the drain: %+v, ready %v", st, c.nodes[old].Ready())
 	}
 	next := c.leader()
-	if ticket := acquire(t, b, "other", 20*time.Second, 10*time.Second); ticket.Token() <= held.Token() {
+	if ticket := acquire(t, b, "other"); ticket.Token() <= held.Token() {
 		t.Errorf("token %d after %d", ticket.Token(), held.Token())
 	}
 	if err := held.Release(t.Context()); err != nil && !errors.Is(err, client.ErrIndeterminate) {
@@ -98,14 +98,10 @@ func TestALeaderDrains(t *testing.T) {
 }
 
 func TestNodesThatStopTogetherDoNotWaitForEachOther(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	c.startAll()
-	c.leader()
-	var stopping sync.WaitGroup
-	for i := range c.nodes {
-		stopping.Go(func() { c.stop(i) })
-	}
-	stopping.Wait()
+	c.stopAll()
 	for _, log := range c.logs {
 		if strings.Contains(log.String(), "before the other voters have taken over") {
 			t.Errorf("a node has waited until its timeout:\n%s", log)
@@ -124,7 +120,6 @@ func TestAPlannedStopAnswersReleases(t *testing.T) {
 				n, _, _ = start(t, map[string]string{})
 			} else {
 				c := newTestCluster(t, size)
-				c.setTimeouts("2s")
 				c.startAll()
 				i := c.leader()
 				n, c.nodes[i] = c.nodes[i], nil
@@ -177,6 +172,7 @@ func acquireAndRelease(c *rawClient, key string) error {
 // A draining node that is elected transfers the leadership again, but not to another
 // draining node.
 func TestANodeThatDrainsDoesNotStayTheLeader(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	c.startAll()
 	first := c.leader()
@@ -187,9 +183,9 @@ func TestANodeThatDrainsDoesNotStayTheLeader(t *testing.T) {
 	if third == first || third == second {
 		t.Fatalf("n%d is draining, but serves", third+1)
 	}
-	acquire(t, c.broker(), "k", 20*time.Second, time.Second)
+	acquire(t, c.broker(), "k")
 	// The leader rejects the transfer as soon as it has the member's new status.
-	testenv.AwaitWithin(t, 20*time.Second, "the rejection of a transfer to a draining node", func() bool {
+	testenv.Await(t, "the rejection of a transfer to a draining node", func() bool {
 		c.leader()
 		return c.nodes[third].TransferLeadership(t.Context(), "n"+string(rune('1'+first))) != nil
 	})
@@ -209,7 +205,7 @@ func TestCloseInterruptsADrain(t *testing.T) {
 		defer close(drained)
 		c.nodes[0].Drain(context.Background())
 	}()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), testenv.Patience)
 	defer cancel()
 	if err := c.nodes[0].Close(ctx); err != nil {
 		t.Error(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // operation is an acquire or a release in a history.
@@ -123,7 +124,7 @@ func (h *history) do(t *testing.T, c *rawClient, id int, in operation, wait uint
 	if err := c.flush(); err != nil {
 		t.Error(err)
 	}
-	c.SetReadDeadline(time.Now().Add(10 * time.Second))
+	c.SetReadDeadline(time.Now().Add(testenv.Patience))
 	out, err := c.read()
 	if err != nil {
 		t.Error(err)

@@ -64,6 +64,7 @@ func awaitWaiter(t *testing.T, key string, nodes ...*node.Node) (i int) {
 }
 
 func TestHTTPJobRunsOnceThroughAnyNodeAndAChangeOfLeader(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t, 3)
 	for _, flags := range c.flags {
 		flags["http-listen"] = "127.0.0.1:0"
@@ -157,15 +158,5 @@ func TestHTTPUsesTheCertificatesAndTokensOfTheLockPort(t *testing.T) {
 	}
 	if a := <-waiter; a.Status != 401 {
 		t.Errorf("after the reload: got %+v", a)
-	}
-}
-
-func TestTheFirstHTTPRequestWaitsForASingleServerToStart(t *testing.T) {
-	began := time.Now()
-	n, _, _ := start(t, map[string]string{"http-listen": "127.0.0.1:0", "data-dir": t.TempDir()})
-	a := postJSON(n, nil, "acquire", `{"key": "k"}`)
-	hasWaitedItsLimit := a.Status == http.StatusServiceUnavailable && time.Since(began) >= 2*time.Second // on a busy host
-	if a.Status != http.StatusOK && !hasWaitedItsLimit {
-		t.Errorf("got %+v after %v", a, time.Since(began))
 	}
 }

@@ -50,7 +50,7 @@ func serve() error {
 	}
 	fmt.Println(n.Addr())
 	io.Copy(io.Discard, os.Stdin)
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	return n.Close(ctx)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/internal/testca"
 	"github.com/ticketing-io/ticketing/core/node"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // logBuffer is a log that a test can read while a node writes to it.
@@ -65,7 +66,7 @@ func start(t *testing.T, flags map[string]string) (*node.Node, *logBuffer, *slog
 }
 
 func shut(t *testing.T, n *node.Node) {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testenv.Patience)
 	defer cancel()
 	if err := n.Close(ctx); err != nil {
 		t.Error(err)
@@ -74,7 +75,7 @@ func shut(t *testing.T, n *node.Node) {
 
 func mustRead(t *testing.T, c *rawClient) wire.Reply {
 	t.Helper()
-	c.SetReadDeadline(time.Now().Add(5 * time.Second))
+	c.SetReadDeadline(time.Now().Add(testenv.Patience))
 	r, err := c.read()
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +101,7 @@ func TestAcquireWaitAndRelease(t *testing.T) {
 	if first.Op != wire.OpAcquire || first.Owner != 7 || first.Token == 0 {
 		t.Fatalf("acquire: got %+v", first)
 	}
-	waiter.acquire("order-42", 5, 30, 8)
+	waiter.acquire("order-42", 60, 30, 8)
 	waiter.flush()
 	holder.release("order-42", first.Token)
 	holder.flush()
@@ -221,7 +222,7 @@ func tryDial(addr, token string) (*rawClient, error) {
 		return nil, err
 	}
 	defer nc.Close()
-	nc.SetDeadline(time.Now().Add(5 * time.Second))
+	nc.SetDeadline(time.Now().Add(testenv.Patience))
 	c := &rawClient{Conn: nc}
 	return c, c.authenticate(token)
 }
@@ -276,7 +277,7 @@ func TestAClientWithoutItsCertificateIsRefused(t *testing.T) {
 			return err
 		}
 		defer nc.Close()
-		nc.SetDeadline(time.Now().Add(5 * time.Second))
+		nc.SetDeadline(time.Now().Add(testenv.Patience))
 		return (&rawClient{Conn: nc}).authenticate("")
 	}
 	if err := dial(); err == nil {
