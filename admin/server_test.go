@@ -147,41 +147,17 @@ func TestLargeHeadersAreRejected(t *testing.T) {
 	<-served
 }
 
-// flood opens 2*first unauthenticated connections that each send a part of a request. It returns
-// after the first half. All of them stay open until the test ends.
-func flood(t *testing.T, addr string, first int) {
+// flood opens unauthenticated connections that each send a part of a request. They stay open until the test ends.
+func flood(t *testing.T, addr string, count int) {
 	t.Helper()
-	all := make([]net.Conn, 0, 2*first)
-	open := func() {
+	for range count {
 		nc, err := net.Dial("tcp", addr)
 		if err != nil {
-			return // the server may be busy with the others
+			continue // the server may be busy with the others
 		}
-		all = append(all, nc)
+		t.Cleanup(func() { nc.Close() })
 		io.WriteString(nc, "POST /api/v1/session HTTP/1.1\r\nHost: localhost\r\nContent-Length: 50\r\n\r\n{")
 	}
-	for range first {
-		open()
-	}
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(stopped)
-		for range first {
-			select {
-			case <-stop:
-				return
-			default:
-				open()
-			}
-		}
-	}()
-	t.Cleanup(func() {
-		close(stop)
-		<-stopped
-		for _, nc := range all {
-			nc.Close()
-		}
-	})
 }
 
 // Unauthenticated connections with incomplete requests must not block health checks or end a user's

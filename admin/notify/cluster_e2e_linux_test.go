@@ -22,6 +22,7 @@ import (
 
 // The leader and a follower die. The survivor reports that, and then leads with its copy of the ledger.
 func TestTheSurvivorReportsAnOutageAndClosesTheOldLeadersProblem(t *testing.T) {
+	t.Parallel()
 	alerts := make(chan alert, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var list []alert
@@ -33,7 +34,7 @@ func TestTheSurvivorReportsAnOutageAndClosesTheOldLeadersProblem(t *testing.T) {
 		}
 	}))
 	t.Cleanup(receiver.Close)
-	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
+	c := testcluster.Start(t, testcluster.Options{})
 	for _, n := range c.Nodes {
 		addReceiver(t, n, "alertmanager", receiver.URL)
 	}

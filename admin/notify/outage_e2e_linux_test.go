@@ -16,7 +16,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-func TestTheLeaderPostsAnOutageOfAllNodesAfterTheirRestart(t *testing.T) {
+// The job's short lease must last until the outage, and the nodes must have saved their ledgers by then.
+func TestTimingTheLeaderPostsAnOutageOfAllNodesAfterTheirRestart(t *testing.T) {
 	t.Parallel()
 	posts := make(chan slackEvent, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -17,7 +17,9 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-func TestANodeThatRestartsIsNeitherPostedNorDeclaredLost(t *testing.T) {
+// A node that stalled during its restart would rightly be posted as unreachable.
+func TestTimingANodeThatRestartsIsNeitherPostedNorDeclaredLost(t *testing.T) {
+	t.Parallel()
 	posts := make(chan string, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // await misses an incomplete post

@@ -45,7 +45,7 @@ func TestThawedFollowerDropsTheAcquiresOfCallersThatHaveLeft(t *testing.T) {
 	})
 	var blocked []string
 	for i := range callers {
-		if a := p.send(t.Context(), "acquire", `{"key": "k%d"}`, i); a.Status != http.StatusOK {
+		if a := p.ask("acquire", `{"key": "k%d", "claim": %q}`, i, randomClaim()); a.Status != http.StatusOK {
 			blocked = append(blocked, fmt.Sprintf("k%d (%s)", i, a.Code))
 		}
 	}

@@ -51,13 +51,20 @@ func (p *proxied) send(ctx context.Context, operation, format string, values ...
 	return a
 }
 
-// must sends a request until a node answers it, and expects status 200.
-func (p *proxied) must(operation, format string, values ...any) (a answered) {
+// ask sends a request until a node answers it.
+func (p *proxied) ask(operation, format string, values ...any) (a answered) {
 	p.t.Helper()
 	testenv.Await(p.t, "an answer to "+operation, func() bool {
 		a = p.send(p.t.Context(), operation, format, values...)
 		return a.Status < http.StatusInternalServerError
 	})
+	return a
+}
+
+// must is like ask, and expects status 200.
+func (p *proxied) must(operation, format string, values ...any) answered {
+	p.t.Helper()
+	a := p.ask(operation, format, values...)
 	if a.Status != http.StatusOK {
 		p.t.Fatalf("%s: got %+v", operation, a)
 	}
@@ -92,7 +99,9 @@ func randomClaim() string {
 	return fmt.Sprintf("%x", claim)
 }
 
-func TestDocumentedProxies(t *testing.T) {
+// The documented timeouts are as short as half a second.
+func TestTimingDocumentedProxies(t *testing.T) {
+	t.Parallel()
 	for _, program := range testcluster.Proxies {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
@@ -182,7 +191,7 @@ func TestReleaseThatNginxRepeatsSucceeds(t *testing.T) {
 
 	held = p.must("acquire", `{"key": "k", "claim": %q}`, randomClaim())
 	testenv.Run(t, "", p.Env(), p.Program, "release", "k", held.Token)
-	if a := p.send(t.Context(), "release", `{"key": "k", "token": %q, "name": "test"}`, held.Token); a.Code != codeNotCurrent {
+	if a := p.ask("release", `{"key": "k", "token": %q, "name": "test"}`, held.Token); a.Code != codeNotCurrent {
 		t.Errorf("after another client's release: got %+v", a)
 	}
 }

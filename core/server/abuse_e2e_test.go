@@ -134,8 +134,8 @@ func TestAbusiveClientsDontAffectOthers(t *testing.T) {
 	if what := stillConnected(s); what != "" {
 		t.Errorf("still connected: %s", what)
 	}
-	testenv.AwaitWithin(t, 10*time.Second, "only the good client is left", func() bool { return s.server.Connections() == 1 })
-	testenv.AwaitWithin(t, 10*time.Second, "the goroutines have ended", func() bool { return runtime.NumGoroutine() < 50 })
+	testenv.Await(t, "only the good client is left", func() bool { return s.server.Connections() == 1 })
+	testenv.Await(t, "the goroutines have ended", func() bool { return runtime.NumGoroutine() < 50 })
 	t.Logf("%d round trips, %d new clients, %d KiB of heap, closed: %v", rounds, newClients, (int(peak)-int(before))>>10, s.observer.reasons())
 }
 

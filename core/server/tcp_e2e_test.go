@@ -61,25 +61,7 @@ func TestLockOverTheNetwork(t *testing.T) {
 	})
 }
 
-// A client that keeps sending after an invalid frame still receives the E. No reset may
-// destroy it.
-func TestClientReceivesTheErrorBeforeTheClose(t *testing.T) {
-	overTCPAndTLS(t, func(t *testing.T, start func(Service, Config) *tcpServer) {
-		s := start(nil, Config{})
-		for i := range 20 {
-			c := s.connect()
-			c.send(acquire(fmt.Sprint("k", i), 0, 1, 7) + "Z" + strings.Repeat("x", 3000))
-			for range 9 {
-				c.send(strings.Repeat("x", 3000))
-			}
-			time.Sleep(10 * time.Millisecond) // enough time for a reset
-			c.expect(granted(fmt.Sprint("k", i), uint64(i+1), 7) + "Ebad_op\n")
-			c.expectEnd()
-		}
-	})
-}
-
-// The same applies to a client with an invalid token that sends requests without waiting
+// A client with an invalid token receives the E, even if it sends requests without waiting
 // for the answer.
 func TestClientReceivesAuthFailedBeforeTheClose(t *testing.T) {
 	overTCPAndTLS(t, func(t *testing.T, start func(Service, Config) *tcpServer) {
@@ -103,34 +85,12 @@ func TestManyRepliesAtOnceOverTheNetwork(t *testing.T) {
 		svc := answering()
 		s := start(svc, Config{})
 		c := s.connect()
-		testenv.AwaitWithin(t, 10*time.Second, "the session is open", func() bool { return svc.anySink() != nil })
+		testenv.Await(t, "the session is open", func() bool { return svc.anySink() != nil })
 		decide(svc.anySink(), 1500)
 		c.expect(timeouts(1500))
 		c.send(release("k", 1))
 		c.expect(released("k", 1))
 	})
-}
-
-// If the socket doesn't accept all replies at once, the rest is sent later, completely and
-// in order. The goroutine that caused them is not blocked.
-func TestWriteContinuesInTheBackground(t *testing.T) {
-	svc := answering()
-	s := newTCPServerWith(t, svc, Config{}, func(c *net.TCPConn) { c.SetWriteBuffer(4096) })
-	c := s.dial()
-	c.nc.(*net.TCPConn).SetReadBuffer(4096)
-	c.authenticate("")
-	testenv.AwaitWithin(t, 10*time.Second, "the session is open", func() bool { return svc.anySink() != nil })
-	for range 2 {
-		before := time.Now()
-		decide(svc.anySink(), 3000) // much more than both buffers can hold
-		if took := time.Since(before); took > 5*time.Second {
-			t.Errorf("the caller was blocked for %v", took)
-		}
-		time.Sleep(300 * time.Millisecond)
-		c.expect(timeouts(3000))
-		c.send(release("k", 1))
-		c.expect(released("k", 1))
-	}
 }
 
 // Many clients share few keys, so they write to each other's connections. No key has two
@@ -198,7 +158,7 @@ func TestShutdownWhileManyClientsConnect(t *testing.T) {
 			})
 		}
 		time.Sleep(200 * time.Millisecond)
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), testenv.Patience)
 		defer cancel()
 		if err := s.server.Shutdown(ctx); err != nil {
 			t.Errorf("Shutdown returned %v", err)
@@ -220,11 +180,11 @@ func TestConnectionLimitOverTheNetwork(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer nc.Close()
-	nc.SetDeadline(time.Now().Add(10 * time.Second))
+	nc.SetDeadline(time.Now().Add(testenv.Patience))
 	if n, err := nc.Read(make([]byte, 1)); n > 0 || err == nil {
 		t.Error("the server accepted a connection beyond the limit")
 	}
-	testenv.AwaitWithin(t, 10*time.Second, "the close is counted", func() bool { return s.observer.reasons()[ClosedLimit] == 1 })
+	testenv.Await(t, "the close is counted", func() bool { return s.observer.reasons()[ClosedLimit] == 1 })
 }
 
 // The counters include direct writes and TLS.

@@ -105,7 +105,7 @@ func TestClientTokensAreNeverLogged(t *testing.T) {
 				t.Fatal("an invalid token file was accepted")
 			}
 			log.Error("reload failed; the previous configuration stays in effect", "error", err, "config", cfg, "tokens", cfg.ClientTokens)
-			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 			defer cancel()
 			if err := n.Close(ctx); err != nil {
 				t.Error(err)

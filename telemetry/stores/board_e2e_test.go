@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/config"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/node"
-	"github.com/ticketing-io/ticketing/telemetry/jobs"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 func TestALeaderStoresAnIncidentThatNobodyReads(t *testing.T) {
@@ -26,23 +26,12 @@ func TestALeaderStoresAnIncidentThatNobodyReads(t *testing.T) {
 	_, stop := s.StartBoard(n.Service(), func() []string { return nil })
 	defer stop()
 
-	await(t, "the node to serve", n.Service().Serves)
+	testenv.Await(t, "the node to serve", n.Service().Serves)
 	failure := lock.Command{
 		Kind: lock.KindReport, Key: "backup", Wall: time.Duration(time.Now().Add(time.Millisecond).UnixNano()), Lease: time.Minute,
 		Holder: lock.Holder{Name: "db-1 cron[7]"}, Report: lock.Report{Ending: lock.Failed},
 		Options: &lock.Options{Job: true}, Notice: &lock.Notice{Watch: 1, Ago: time.Minute}, // its wait for a retry is over
 	}
 	n.Service().ProposeCommand(failure, func(lock.Result, error) {})
-	await(t, "an incident in the server's store", func() bool { return len(s.Incidents.Open()) == 1 })
-}
-
-func await(t *testing.T, what string, isDone func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(2 * jobs.ReturnTime)
-	for !isDone() {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	testenv.Await(t, "an incident in the server's store", func() bool { return len(s.Incidents.Open()) == 1 })
 }
