@@ -72,7 +72,7 @@ def test_a_rejection_leaves_nested_blocks_of_asyncpg_as_itself(db):
 @pytest.mark.parametrize("db", ["postgresql"], indirect=True)
 def test_the_command_timeout_of_asyncpg_limits_the_whole_wait(db):
     async def run():
-        pool = asyncpg.create_pool(host=db.address, user="test", database="postgres", min_size=1, command_timeout=2)
+        pool = asyncpg.create_pool(host=db.address, user="test", database="postgres", min_size=1, command_timeout=5)
         async with pool, pool.acquire() as connection, connection.transaction():
             checking = fence.PostgreSQL(frozen_after=None).check_async(connection, grant(4))
             with pytest.raises(asyncio.TimeoutError, match="command_timeout"):

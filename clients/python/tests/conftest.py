@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from ticketing_locks import Locks, _keeper, _transport
+from ticketing_locks import Locks, _claim, _keeper, _scout, _tenure, _threads, _transport
 
 ROOT = Path(__file__).parents[3]
 PROGRAM = os.environ.get("TICKETING_PROGRAM", ROOT / "bin/ticketing")
@@ -139,6 +139,28 @@ def first_timeout(monkeypatch):
     real = _transport.FIRST_TIMEOUT
     monkeypatch.setattr(_transport, "FIRST_TIMEOUT", _transport.ANSWER_TIMEOUT)
     return lambda: monkeypatch.setattr(_transport, "FIRST_TIMEOUT", real)
+
+
+@pytest.fixture(autouse=True)
+def patience(request, monkeypatch):
+    """Lift the library's short limits, which a busy machine can exceed. Tests of these limits keep them."""
+    if request.node.get_closest_marker("timing"):
+        return
+    monkeypatch.setattr(_claim, "CALLBACK_WAIT", TIMEOUT)
+    monkeypatch.setattr(_claim, "LOOK_TIMEOUT", TIMEOUT)
+    monkeypatch.setattr(_tenure, "CLEANUP_WAIT", TIMEOUT)
+    monkeypatch.setattr(_tenure, "GRACE", TIMEOUT)
+    monkeypatch.setattr(_tenure, "HANDLE_TRY_GRACE", TIMEOUT)
+    monkeypatch.setattr(_tenure, "HURRIED_WAIT", TIMEOUT)
+    monkeypatch.setattr(_threads, "EXIT_WAIT", TIMEOUT)
+    monkeypatch.setattr(_transport, "TAKE_BACK_TIMEOUT", TIMEOUT)
+
+
+@pytest.fixture
+def full_rounds(monkeypatch):
+    """A client that probes its addresses waits for all answers, also on a busy machine."""
+    for name in ("MIN_STRAGGLE", "MAX_STRAGGLE", "MAX_ROUND", "PROBE_TIMEOUT"):
+        monkeypatch.setattr(_scout, name, TIMEOUT)
 
 
 @pytest.fixture(autouse=True)

@@ -12,9 +12,13 @@ import sys
 import time
 import types
 
-from ticketing_locks import Locks, _keeper
+from ticketing_locks import Locks, _keeper, _threads, _transport
 
 CHILD_TIMEOUT = 30
+
+# A busy machine must not leave a thread behind.
+_threads.EXIT_WAIT = CHILD_TIMEOUT
+_transport.FIRST_TIMEOUT = _transport.ANSWER_TIMEOUT
 
 count, form = int(sys.argv[1]), sys.argv[2]
 fork = ctypes.PyDLL(None).fork if form == "uwsgi" else os.fork

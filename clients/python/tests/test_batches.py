@@ -11,7 +11,7 @@ import pytest
 from conftest import TIMEOUT, Proxy, eventually, fails, has_no_threads, post, refuse, swallow
 
 import ticketing_locks as tl
-from ticketing_locks import _batch, _batch_switch, _claim, _collector, _driver, _tenure, _threads, _transport, _turns
+from ticketing_locks import _batch, _batch_switch, _claim, _collector, _driver, _tenure, _threads, _turns
 
 Suspend = Callable[[float], None]
 Fault = Callable[[Any], Any]
@@ -24,8 +24,6 @@ def patient(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_driver, "UNATTENDED_PART", 1)
     monkeypatch.setattr(_batch, "RELEASE_WITHIN", TIMEOUT)
     monkeypatch.setattr(_claim, "OWN_CANCEL", TIMEOUT)
-    monkeypatch.setattr(_tenure, "CLEANUP_WAIT", TIMEOUT)
-    monkeypatch.setattr(_transport, "TAKE_BACK_TIMEOUT", TIMEOUT)
 
 
 @pytest.fixture

@@ -38,27 +38,17 @@ def start_cluster_of_one(stack, directory):
     return start(stack, directory, *flags, f"--cluster-members=n1={raft_address}={client_address}")
 
 
-def is_refused(call, error):
-    """On a busy machine, the second cluster's answer can be too late for the first call."""
-    try:
-        call()
-    except error as refusal:
-        assert "different clusters" in str(refusal)
-        return True
-    return False
-
-
-def test_a_list_of_two_clusters_is_refused_until_one_stops(tmp_path, key):
+def test_a_list_of_two_clusters_is_refused_until_one_stops(tmp_path, key, full_rounds):
     with ExitStack() as stays, ExitStack() as stops:
         first, second = start_cluster_of_one(stays, tmp_path / "1"), start_cluster_of_one(stops, tmp_path / "2")
         locks = tl.Locks([first, second])
-        eventually(lambda: is_refused(lambda: locks.holders(key), tl.Rejected))
+        pytest.raises(tl.Rejected, locks.holders, key).match("different clusters")
         error = fails(tl.Rejected, locks.hold(key), "different clusters")
         assert error.code == "not_cluster" and first in str(error) and second in str(error)
 
         coordinator = coordination.get_coordinator(f"ticketing://{first},{second}", b"host")
         lock = coordinator.get_lock(key)
-        eventually(lambda: is_refused(lambda: lock.acquire() and lock.release(), tooz.ToozError))
+        pytest.raises(tooz.ToozError, lock.acquire).match("different clusters")
 
         stops.close()
         with tl.Locks([second, first]).hold(key, wait=TIMEOUT):

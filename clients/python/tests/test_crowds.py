@@ -11,7 +11,7 @@ import pytest
 from conftest import TIMEOUT, Proxy, eventually, fails
 
 import ticketing_locks as tl
-from ticketing_locks import _claim, _driver, _lease, _tenure, _turns
+from ticketing_locks import _claim, _driver, _lease, _turns
 
 
 @pytest.fixture(autouse=True)
@@ -131,7 +131,6 @@ def test_a_short_wait_without_a_turn_fails_unsent(
 ) -> None:
     monkeypatch.setattr(_claim, "TRY_TIMEOUT", 0)
     monkeypatch.setattr(_claim, "LATE_TURN", 0.05)
-    monkeypatch.setattr(_tenure, "GRACE", TIMEOUT)
     proxy.always["acquire"] = lambda _: None
     with ThreadPoolExecutor() as pool, ExitStack() as cleanup:
         cleanup.callback(proxy.always.clear)

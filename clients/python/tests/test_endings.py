@@ -110,7 +110,6 @@ def test_a_generator_can_be_closed_after_a_loss(fake_locks, unused):
 
 
 def test_a_cancelled_block_tells_its_thread_before_the_release(proxy, key, monkeypatch):
-    monkeypatch.setattr(tl._claim, "CALLBACK_WAIT", TIMEOUT)
     seen = []
 
     def work(lock, cancel):

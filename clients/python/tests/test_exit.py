@@ -62,9 +62,13 @@ def finish(process):
 
 
 def await_polls(proxy, count):
-    """Wait until the program has sent further acquires. After the second, it knows that it is queued."""
-    target = len(proxy.sent("acquire")) + count
-    eventually(lambda: len(proxy.sent("acquire")) >= target)
+    """Wait until the program has sent further acquires with a stamp, which shows that it knows that it is queued."""
+
+    def count_polls():
+        return sum("stamp" in body for body in proxy.sent("acquire"))
+
+    target = count_polls() + count
+    eventually(lambda: count_polls() >= target)
 
 
 @pytest.fixture(autouse=True)

@@ -27,7 +27,6 @@ def test_no_child_hangs_after_a_hold_over_tls(certificates, tmp_path):
 
 
 def test_a_hold_waits_for_a_thread_that_works_but_not_for_a_silent_server(locks, key, certificates, monkeypatch):
-    monkeypatch.setattr(_threads, "EXIT_WAIT", TIMEOUT)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         config = Locks(f"https://127.0.0.1:{silent.getsockname()[1]}", ca="cert")._real.config
         url = config.urls[0]

@@ -17,14 +17,8 @@ import pytest
 from conftest import ROOT, TIMEOUT, Proxy, eventually, has_no_threads, refuse, run_python
 
 import ticketing_locks as tl
-from ticketing_locks import _claim, _tenure, fence
+from ticketing_locks import _claim, fence
 from ticketing_locks.testing import FakeServer
-
-
-@pytest.fixture(autouse=True)
-def patient_try(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A try must get its answer even on a busy machine."""
-    monkeypatch.setattr(_tenure, "HANDLE_TRY_GRACE", TIMEOUT)
 
 
 def logged_losses(caplog: pytest.LogCaptureFixture) -> list[str]:

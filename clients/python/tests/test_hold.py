@@ -126,11 +126,12 @@ def test_a_loss_reaches_the_work_while_a_renewal_hangs(proxy, locks, key, suspen
         assert proxy.sent("release")[0]["outcome"] == "failed"
 
 
-def test_a_loss_cancels_an_async_block(server, locks, key):
+def test_a_loss_cancels_an_async_block(server, locks, key, suspend):
     async def main():
         with pytest.raises(tl.LockLost, match="renew"):
-            async with locks.hold(key, lease=2) as lock:
+            async with locks.hold(key, lease=250) as lock:
                 post(server, "release", key=key, token=str(lock.token))
+                suspend(30)  # a renewal is due
                 await asyncio.sleep(TIMEOUT)
                 pytest.fail("not cancelled")
         await asyncio.sleep(0)
@@ -203,6 +204,7 @@ def test_sigint_cancels_a_wait(proxy, locks, key, other):
     proxy.once["acquire"] = interrupt
     code = """if True:
         import signal, sys, ticketing_locks
+        ticketing_locks._tenure.CLEANUP_WAIT = 60
         signal.signal(signal.SIGINT, signal.default_int_handler)
         try:
             with ticketing_locks.Locks().hold(sys.argv[1]):
@@ -337,7 +339,7 @@ def test_shared_locks(server, locks, key, options, third):
         assert not lock.exclusive and locks.holders(key)[0].note == "grüße"
 
 
-def test_several_addresses_lead_to_the_leader(server, proxy, key):
+def test_several_addresses_lead_to_the_leader(server, proxy, key, full_rounds):
     with socket.socket() as dead, Proxy(server) as follower:
         dead.bind(("127.0.0.1", 0))
         follower.headers["Ticketing-Forwarded"] = "true"

@@ -19,6 +19,7 @@ from ticketing_locks import _claim, _identity, _scout
 TABLE = json.loads((ROOT / "clients/testdata/identities.json").read_text())
 IDENTITIES = TABLE["identities"]
 LOST_DATA = "the server has lost its data"
+RENEWAL = 30  # seconds after which a lease of 250 s needs a renewal
 
 
 @pytest.mark.parametrize("case", TABLE["cases"])
@@ -77,10 +78,8 @@ def second(server):
 
 
 @pytest.fixture
-def both(proxy, second, monkeypatch):
-    """A client of both proxies. Its rounds wait for both, also on a busy machine."""
-    for name in ("MIN_STRAGGLE", "MAX_STRAGGLE", "MAX_ROUND", "PROBE_TIMEOUT"):
-        monkeypatch.setattr(_scout, name, TIMEOUT)
+def both(proxy, second, full_rounds):
+    """A client of both proxies."""
     return tl.Locks([proxy.address, second.address])
 
 
@@ -178,13 +177,14 @@ def test_a_probe_through_a_single_address_leaves_no_connection(proxy, key):
     assert proxy.connections[0] == ["ready"]
 
 
-def test_a_holder_stays_with_its_cluster_when_a_second_one_appears(proxy, second, both, key):
+def test_a_holder_stays_with_its_cluster_when_a_second_one_appears(proxy, second, both, key, suspend):
     become(proxy, "A1")
     become(second, None)
-    with both.hold(key, lease=6):
+    with both.hold(key, lease=250):
         become(second, "B1")
         forget_grant(second, "renew", lost=True)
         proxy.once["renew"] = refuse(503, "unknown")
+        suspend(RENEWAL)
         eventually(lambda: len(proxy.sent("renew")) > 1)
         assert fails(tl.Rejected, both.hold(key + "2", wait=0.1), "different clusters").code == "not_cluster"
     assert proxy.sent("release") and not second.sent("release")
@@ -212,12 +212,13 @@ def test_a_client_with_a_cluster_waits_for_the_end_of_a_conflict(proxy, second, 
     assert not second.requests
 
 
-def test_a_holder_keeps_its_lock_across_a_move(proxy, second, both, key):
+def test_a_holder_keeps_its_lock_across_a_move(proxy, second, both, key, suspend):
     become(proxy, "A1")
     become(second, None)
-    with both.hold(key, lease=6) as lock:
+    with both.hold(key, lease=250) as lock:
         become(second, "A1-moved")
         proxy.once["renew"] = refuse(503, "no_leader")  # then the old node serves again
+        suspend(RENEWAL)
         eventually(lambda: second.sent("renew"))
         lock.check()
     use(both, key)
@@ -380,11 +381,13 @@ def test_a_load_balancer_with_a_stray_node_still_works(proxy, key):
 
 @pytest.mark.parametrize("op", ["renew", "release"])
 @pytest.mark.parametrize(("identity", "fields"), [("A1", {"lost": True}), ("B1", {"lost": True}), ("none", {})])
-def test_a_holder_learns_that_the_server_has_lost_its_data(proxy, key, op, identity, fields):
+def test_a_holder_learns_that_the_server_has_lost_its_data(proxy, key, suspend, op, identity, fields):
     become(proxy, "A1")
-    with pytest.raises(tl.LockLost, match=LOST_DATA), proxy.locks.hold(key, lease=6) as lock:
+    with pytest.raises(tl.LockLost, match=LOST_DATA), proxy.locks.hold(key, lease=250) as lock:
         forget_grant(proxy, op, **fields)
         proxy.headers["Ticketing-Identity"] = IDENTITIES[identity]
+        if op == "renew":
+            suspend(RENEWAL)
         while op == "renew":
             lock.check()
             time.sleep(0.01)
@@ -400,15 +403,15 @@ def test_a_holder_asks_a_stranger_if_its_cluster_is_gone(proxy, second, both, ke
 
 
 @pytest.mark.parametrize("other", ["A1", "none"])
-def test_another_identity_never_prolongs_a_lock(proxy, key, other, monkeypatch):
+def test_another_identity_never_prolongs_a_lock(proxy, key, other, monkeypatch, suspend):
     monkeypatch.setattr(_claim, "RELEASE_RETRIES", 0)
     become(proxy, "A2")
-    with pytest.raises(tl.LockLost, match="not renewed in time"), proxy.locks.hold(key, lease=3) as lock:
+    with pytest.raises(tl.LockLost, match="not renewed in time"), proxy.locks.hold(key, lease=250) as lock:
         become(proxy, other)
-        deadline = time.monotonic() + TIMEOUT
-        while time.monotonic() < deadline:
-            lock.check()
-            time.sleep(0.01)
+        suspend(100)
+        eventually(lambda: len(proxy.sent("renew")) + len(proxy.probes) > 3)
+        suspend(150)
+        lock.check()
     if other == "A1":  # an earlier life gets nothing once it is known
         assert len(proxy.sent("renew")) == 1 and not proxy.sent("release")
 

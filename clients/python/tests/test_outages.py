@@ -11,7 +11,7 @@ import pytest
 from conftest import TIMEOUT, Proxy, eventually, fails, has_no_threads, refuse
 
 import ticketing_locks as tl
-from ticketing_locks import _http, _outage, _probe, _reuse, _scout, _spare, _tenure, _transport
+from ticketing_locks import _http, _outage, _probe, _reuse, _scout, _spare, _transport
 
 OPERATIONS = ("ready", "acquire", "renew", "release", "cancel", "holders")
 
@@ -22,7 +22,6 @@ def nodes(request: pytest.FixtureRequest, server: str, monkeypatch: pytest.Monke
     for name in ("BALANCER_TIMEOUT", "PROBE_TIMEOUT", "MAX_ROUND"):
         monkeypatch.setattr(_scout, name, TIMEOUT)
     monkeypatch.setattr(_reuse, "TRUSTED", TIMEOUT)
-    monkeypatch.setattr(_tenure, "GRACE", TIMEOUT)
     with ExitStack() as stack:
         proxies = [stack.enter_context(Proxy(server)) for _ in range(request.param)]
         stack.callback(recover, proxies)

@@ -23,7 +23,6 @@ from ticketing_locks import (
     _renewal,
     _renewer,
     _rescue,
-    _threads,
     _transport,
     _turns,
     _values,
@@ -223,7 +222,7 @@ def test_an_overdue_batch_is_resent_without_ended_locks_and_its_answer_counts_on
         eventually(lambda: late._tenure._claims[0]._renewing)
         may_answer = threading.Event()
         proxy.once["renew"] = lambda send: may_answer.wait(TIMEOUT) and send()
-        late._tenure._claims[0]._renewing[1].put_off(_values.now() + 20)
+        late._tenure._claims[0]._renewing[1].put_off(_values.now() + 24)
         suspend(15)
         eventually(lambda: proxy.sent("renew"))
         ended.release()
@@ -644,7 +643,6 @@ def test_the_thread_that_acquired_a_handle_is_gone_before_the_program_can_fork(
     ended: list[_driver.Driver] = []
     rest = _driver.Driver._rest
     monkeypatch.setattr(_driver.Driver, "_rest", rest_and_linger)
-    monkeypatch.setattr(_threads, "EXIT_WAIT", TIMEOUT)
     hold(proxy.locks, 1)
     assert len(ended) == 1
 

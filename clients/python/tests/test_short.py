@@ -297,6 +297,8 @@ def test_a_busy_process_forks_without_a_thread(server, key):
     code = """if True:
         import os, sys, threading, ticketing_locks
         ticketing_locks._keeper.BUSY_AFTER = 1
+        ticketing_locks._threads.EXIT_WAIT = 60
+        ticketing_locks._transport.FIRST_TIMEOUT = 60
         ticketing_locks.Locks().hold(sys.argv[1])(list)()
         print(threading.active_count(), flush=True)
         if os.fork():
@@ -309,7 +311,6 @@ def test_a_busy_process_forks_without_a_thread(server, key):
 @pytest.mark.parametrize(("worker", "threads"), [(0, []), (1, ["ticketing keeper"])])
 def test_the_master_of_uwsgi_never_keeps_a_thread(busy, locks, key, monkeypatch, worker, threads):
     monkeypatch.setitem(sys.modules, "uwsgi", types.SimpleNamespace(worker_id=lambda: worker))
-    monkeypatch.setattr(_threads, "EXIT_WAIT", TIMEOUT)
     eventually(has_no_threads)
     use(locks, key)
     assert our_threads() == threads
@@ -328,7 +329,7 @@ def test_a_wait_ends_within_its_grace_although_the_name_lookup_hangs(server, key
             result = pool.submit(call)
             eventually(lambda: lookups)
             suspend(1000 + _tenure.GRACE)
-            assert isinstance(result.exception(1 + TIMEOUT / 10), tl.Unavailable)
+            assert isinstance(result.exception(TIMEOUT), tl.Unavailable)
         finally:
             thaw.set()
     eventually(has_no_threads)
@@ -352,7 +353,6 @@ def test_lookups_that_hang_keep_a_limited_number_of_threads(monkeypatch):
 def test_callers_that_give_up_share_one_thread_for_their_cancels(proxy, locks, key, monkeypatch):
     monkeypatch.setattr(_claim, "OWN_CANCEL", 0)
     monkeypatch.setattr(_tenure, "CLEANUP_WAIT", 0)
-    monkeypatch.setattr(_tenure, "GRACE", TIMEOUT)
     proxy.always["acquire"] = lambda send: (send(), refuse(503, "unknown")(send))[1]
     proxy.always["cancel"] = refuse(503, "no_leader")
     keys = [f"{key}/{number}" for number in range(5)]

@@ -6,10 +6,11 @@ import socket
 import socketserver
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 
 import pytest
-from conftest import TIMEOUT, eventually, fails, has_no_threads, run_python, serve
+from conftest import TIMEOUT, eventually, has_no_threads, run_python, serve
 
 import ticketing_locks as tl
 from ticketing_locks import _claim, _tenure, _transport
@@ -53,6 +54,7 @@ def succeeds(hold, form):
     return True
 
 
+@pytest.mark.timing
 def test_short_waits_get_past_a_slow_handshake(certificates, tmp_path, key, first_timeout):
     first_timeout()
     with serve(tmp_path, "--tls-cert=cert", "--tls-key=key") as address, slow_relay(address) as slow:
@@ -156,13 +158,15 @@ def test_a_wait_that_is_too_short_for_many_free_keys_says_so(proxy, locks, key, 
     eventually(lambda: not any(map(locks.holders, keys)))
 
 
-@pytest.mark.parametrize(("wait", "has_advice"), [(0, True), (0.2, False)])
-def test_a_stalled_try_says_how_to_limit_it(key, caplog, monkeypatch, wait, has_advice):
+@pytest.mark.parametrize(("wait", "has_advice"), [(0, True), (TIMEOUT, False)])
+def test_a_stalled_try_says_how_to_limit_it(key, caplog, monkeypatch, suspend, wait, has_advice):
     monkeypatch.setattr(_claim, "FIRST_WARNING", 0)
-    monkeypatch.setattr(_claim, "TRY_TIMEOUT", 0.2)
-    with socket.socket() as closed:
+    with socket.socket() as closed, ThreadPoolExecutor() as pool:
         closed.bind(("127.0.0.1", 0))
-        fails(tl.Unavailable, tl.Locks(f"127.0.0.1:{closed.getsockname()[1]}").hold(key, wait=wait))
+        hold = tl.Locks(f"127.0.0.1:{closed.getsockname()[1]}").hold(key, wait=wait)
+        result = pool.submit(hold(list))
+        eventually(lambda: "still trying" in caplog.text)
+        suspend(10 * TIMEOUT)
+        assert isinstance(result.exception(TIMEOUT), tl.Unavailable)
     eventually(has_no_threads)
     assert ("pass a short positive wait" in caplog.text) == has_advice
-    assert "still trying" in caplog.text or not has_advice

@@ -14,8 +14,8 @@ from ticketing_locks import _claim, _client, _source
 
 # Each acquires its lock in line 2.
 FORMS = {
-    "with": "\nwith locks.hold(key, lease=3): work()",
-    "decorator": "\n@locks.hold(key, lease=3)\ndef job(): work()\njob()",
+    "with": "\nwith locks.hold(key, lease=250): work()",
+    "decorator": "\n@locks.hold(key, lease=250)\ndef job(): work()\njob()",
     "tooz": "lock = driver.get_lock(key)\nwith lock: work()",
 }
 
@@ -25,14 +25,15 @@ def header(proxy: Any, op: str, name: str) -> list[str | None]:
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_the_server_learns_the_line_and_that_the_block_raised(proxy: Any, key: str, form: str) -> None:
+def test_the_server_learns_the_line_and_that_the_block_raised(proxy: Any, key: str, suspend: Any, form: str) -> None:
     def work() -> None:
+        suspend(30)  # a renewal is due
         eventually(lambda: proxy.sent("renew"))
         raise ArithmeticError("secret")
 
-    driver = coordination.get_coordinator(f"ticketing://{proxy.address}?lock_timeout=3", b"member")
+    driver = coordination.get_coordinator(f"ticketing://{proxy.address}?lock_timeout=250", b"member")
     names = {"locks": tl.Locks(proxy.address), "driver": driver, "key": key, "work": work}
-    with suppress(ArithmeticError, tl.LockLost):  # a busy machine can outlast the lease
+    with pytest.raises(ArithmeticError):
         exec(compile(FORMS[form], "/srv/gr\xfc\r\n\udcff.py", "exec"), names)
     assert header(proxy, "renew", "Ticketing-Source")[0].startswith("gr%C3%BC%0D%0A%3F.py:2%20from%20test_source.py:")
     assert set(eventually(lambda: proxy.sent("release"))[0]) == {"key", "name", "token"}
@@ -62,9 +63,10 @@ def test_a_block_that_was_cut_off_may_still_be_running(
     assert bool(header(proxy, "release", "Ticketing-Idle-Ms")[0]) == returned
 
 
-def test_a_renewal_carries_the_trace_context(proxy: Any, key: str) -> None:
+def test_a_renewal_carries_the_trace_context(proxy: Any, key: str, suspend: Any) -> None:
     trace = f"00-{'a' * 32}-{'b' * 16}-01"
-    with suppress(tl.LockLost), tl.Locks(proxy.address, traceparent=lambda: trace).hold(key, lease=3):
+    with tl.Locks(proxy.address, traceparent=lambda: trace).hold(key, lease=250):
+        suspend(30)  # a renewal is due
         eventually(lambda: proxy.sent("renew"))
     assert header(proxy, "renew", "traceparent")[0] == trace
 

@@ -155,6 +155,7 @@ def thaw():
     event.set()
 
 
+@pytest.mark.timing
 def test_a_frozen_node_fails_no_short_wait_and_is_avoided_afterwards(proxy, frozen, key, first_timeout, suspend):
     first_timeout()
     locks = tl.Locks([frozen, proxy.address])
@@ -164,6 +165,7 @@ def test_a_frozen_node_fails_no_short_wait_and_is_avoided_afterwards(proxy, froz
     assert locks._real.scout.route("acquire", 0, lambda: False).addresses == [f"http://{proxy.address}"]
 
 
+@pytest.mark.timing
 def test_a_name_with_several_addresses_gets_past_a_frozen_one(server, key, first_timeout, monkeypatch):
     first_timeout()
     port, resolve = int(server.partition(":")[2]), socket.getaddrinfo
@@ -186,6 +188,7 @@ def test_an_error_names_the_silent_node(frozen, key, monkeypatch):
     eventually(lambda: not any(key in thread.name for thread in threading.enumerate()))
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("arrives", [False, True])
 @pytest.mark.parametrize("op", ["acquire", "renew", "release"])
 def test_a_silent_connection_of_a_load_balancer_is_replaced(

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -35,11 +34,7 @@ func TestPythonIntegration(t *testing.T) {
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
-			out := testenv.Run(t, t.TempDir(), env, bin+"/pytest", "-q", "-rfEs", file)
-			t.Log(out)
-			if skip := regexp.MustCompile(`SKIPPED .*?: (?:needs )?(.*)`).FindStringSubmatch(out); skip != nil {
-				need.Missing(t, "%s", skip[1])
-			}
+			runPytest(t, bin, env, file)
 		})
 	}
 }

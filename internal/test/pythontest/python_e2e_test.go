@@ -12,6 +12,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
+// TestPythonLibrary runs the library's own tests, except those with the marker "timing".
 func TestPythonLibrary(t *testing.T) {
 	source := filepath.Join(testenv.Root(t), "clients/python")
 	bin := testenv.PythonTools(t)
@@ -25,11 +26,7 @@ func TestPythonLibrary(t *testing.T) {
 		env := []string{"PYTHONPATH=" + site, "PYTHONDONTWRITEBYTECODE=", "TICKETING_PROGRAM=" + program}
 		// The other project's package is among the requirements, and must stay visible.
 		testenv.Run(t, site, env, bin+"/python", "-c", "import saro_ticketing, ticketing_locks")
-		out := testenv.Run(t, t.TempDir(), env, bin+"/pytest", "-q", "-rfEs", filepath.Join(source, tests))
-		t.Log(out)
-		if skip := regexp.MustCompile(`SKIPPED .*?: (?:needs )?(.*)`).FindStringSubmatch(out); skip != nil {
-			need.Missing(t, "%s", skip[1])
-		}
+		runPytest(t, bin, env, "-m", "not timing", filepath.Join(source, tests))
 	}
 
 	t.Run("wheel", func(t *testing.T) {
@@ -49,4 +46,26 @@ func TestPythonLibrary(t *testing.T) {
 		}
 		pytest(t, library, "tests/test_input.py::test_the_examples_print_what_they_say")
 	})
+}
+
+// TestTimingPython runs the library's tests with the marker "timing".
+func TestTimingPython(t *testing.T) {
+	t.Parallel()
+	source := filepath.Join(testenv.Root(t), "clients/python")
+	program := testenv.Program(t)
+	env := []string{"PYTHONPATH=" + source + "/src", "PYTHONDONTWRITEBYTECODE=", "TICKETING_PROGRAM=" + program}
+	runPytest(t, testenv.PythonTools(t), env, "-m", "timing", filepath.Join(source, "tests"))
+}
+
+var skipReason = regexp.MustCompile(`SKIPPED .*?: (?:needs )?(.*)`)
+
+// runPytest runs the pytest in bin, outside the checkout. A skipped test counts as a missing tool.
+func runPytest(t *testing.T, bin string, env []string, args ...string) {
+	t.Helper()
+	command := append([]string{bin + "/pytest", "-q", "-rfEs"}, args...)
+	out := testenv.Run(t, t.TempDir(), env, command...)
+	t.Log(out)
+	if skip := skipReason.FindStringSubmatch(out); skip != nil {
+		need.Missing(t, "%s", skip[1])
+	}
 }

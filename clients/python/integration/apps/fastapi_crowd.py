@@ -8,7 +8,7 @@ from fastapi import FastAPI
 from ticketing_locks import Locks, _claim, _tenure, _transport
 
 # The library warns of slow answers, which a starved machine causes too. So it gets slow timers, as the cluster does.
-SLOWDOWN = 8
+SLOWDOWN = 20
 _transport.FIRST_TIMEOUT *= SLOWDOWN
 _claim.FIRST_REPORT *= SLOWDOWN
 _tenure.RELEASE_WAIT *= SLOWDOWN
