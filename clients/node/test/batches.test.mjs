@@ -68,6 +68,7 @@ test('a burst of 2,000 calls needs few requests and connections', async (t) => {
   );
   assert.ok(network.requests.length < 200, `${network.requests.length} requests`);
   assert.ok(network.sockets.length <= 6, `${network.sockets.length} connections`);
+  assert.deepEqual(network.warnings, []);
 });
 
 test('a call that must wait continues alone, with its claim and its stamp', async (t) => {

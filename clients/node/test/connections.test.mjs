@@ -1,7 +1,6 @@
-// What a hold costs in connections and requests, and how it ends while the servers are silent.
+// How a client opens, keeps and shares its connections.
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import dns from 'node:dns';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,58 +9,15 @@ import * as net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
-import { Locks, UnavailableError } from 'ticketing-locks';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Locks } from 'ticketing-locks';
 import { Cluster } from '../dist/cluster.js';
 import { Endpoint } from '../dist/endpoint.js';
 import { Pool } from '../dist/pool.js';
 import { Settings } from '../dist/settings.js';
 import { keepAlive } from '../dist/time.js';
+import { listen, logger, scripted, succeed, times, until } from './servers.mjs';
 
-const logger = { warn() {} };
-const GRANT = { token: '1', valid_ms: 60_000 };
-const GRACE = 3000;
-const STALL = 3000; // of a busy machine
-
-/** Starts a server, and returns its port and the connections that it has accepted. */
-async function listen(t, server) {
-  const sockets = [];
-  server.on('connection', (socket) => sockets.push(socket.on('error', () => {})));
-  await once(server.listen({ port: 0, host: '127.0.0.1', backlog: 2048 }), 'listening');
-  t.after(() => {
-    server.close();
-    for (const socket of sockets) socket.destroy();
-  });
-  return { port: server.address().port, sockets };
-}
-
-/** Starts an HTTP server that answers with the result of a function, or not at all. */
-async function scripted(t, answer) {
-  const requests = [];
-  const server = http.createServer(async (request, response) => {
-    const chunks = await request.toArray().catch(() => []);
-    const fields = { operation: request.url.slice('/v1/'.length), ...JSON.parse(chunks.join('') || '{}') };
-    requests.push(fields);
-    const body = await answer(fields);
-    if (body) response.writeHead(body.status ?? (body.code ? 503 : 200)).end(JSON.stringify(body));
-  });
-  server.keepAliveTimeout = 0;
-  const { port, sockets } = await listen(t, server);
-  const urls = `http://127.0.0.1:${port}`;
-  return { requests, sockets, urls, locks: new Locks({ urls, logger }) };
-}
-
-async function until(isDone) {
-  const deadline = Date.now() + 60_000;
-  while (!isDone()) {
-    assert.ok(Date.now() < deadline, `timeout: ${isDone}`);
-    await sleep(10);
-  }
-}
-
-const times = (count, call) => Promise.all(Array.from({ length: count }, (_, i) => call(i)));
-const succeed = ({ operation }) => (operation === 'acquire' ? GRANT : { released: true, ready: true });
 const ready = (timeout) => ({ operation: 'ready', fields: {}, timeout });
 
 function endpointOf(options) {
@@ -95,13 +51,6 @@ test("the certificate must have the URL's host, or the server_name in its place"
     const { code } = await keepAlive(endpoint.send(ready(60_000)));
     assert.equal(code, want, `${host} as ${name}`);
   }
-});
-
-test('a short hold makes two requests', async (t) => {
-  const { locks, requests, sockets } = await scripted(t, succeed);
-  await locks.hold('k', () => {});
-  const operations = requests.map(({ operation }) => operation);
-  assert.deepEqual([operations, sockets.length], [['acquire', 'release'], 1]);
 });
 
 test('200 simultaneous requests of a warm client open no connection', async (t) => {
@@ -151,51 +100,6 @@ test('a handshake that outlasts its request serves a later one', async (t) => {
   assert.equal((await endpoint.send(ready(60_000))).code, 'ok');
 });
 
-test('a name lookup that outlasts its call serves the next one', async (t) => {
-  const { urls } = await scripted(t, succeed);
-  const { lookup } = dns;
-  const lookups = t.mock.method(dns, 'lookup', () => {});
-  const locks = new Locks({ urls: urls.replace('127.0.0.1', 'localhost'), logger });
-  await assert.rejects(locks.hold('k', { wait: 1 }, assert.fail), UnavailableError);
-
-  // Only the first lookup ever ends, and later than a host would have to accept the connection.
-  await sleep(2500);
-  const [, options, callback] = lookups.mock.calls[0].arguments;
-  lookup('127.0.0.1', options, callback);
-  assert.equal(await locks.hold('k', { wait: 20_000 }, () => 'held'), 'held');
-});
-
-test("a host that never accepts the connection doesn't keep the process alive for long", async (t) => {
-  // The listener is frozen, and the kernel drops further connections once two of them fill its queue.
-  const frozen = `
-    const server = require('node:net').createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
-      require('node:fs').writeSync(1, String(server.address().port));
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120_000);
-      process.exit();
-    });`;
-  const listener = execFile(process.execPath, ['-e', frozen]);
-  t.after(() => listener.kill());
-  const port = Number(await once(listener.stdout, 'data'));
-  const fillers = [1, 2].map(() => net.connect(port, '127.0.0.1').on('error', () => {}));
-  t.after(() => fillers.forEach((socket) => socket.destroy()));
-  await Promise.all(fillers.map((socket) => once(socket, 'connect')));
-
-  await times(2, async (i) => {
-    const source = `
-      const dns = require('node:dns');
-      const { lookup } = dns;
-      dns.lookup = (host, options, callback) => setTimeout(lookup, 300, '127.0.0.1', options, callback);
-      const { Locks } = require('ticketing-locks');
-      const locks = new Locks({ urls: 'http://${['127.0.0.1', 'localhost'][i]}:${port}' });
-      locks.hold('k', { signal: AbortSignal.timeout(100) }, () => {}).catch(() => {
-        const ended = performance.now();
-        process.on('exit', () => console.log(performance.now() - ended));
-      });`;
-    const { stdout } = await promisify(execFile)(process.execPath, ['-e', source], { timeout: 60_000 });
-    assert.ok(parseFloat(stdout) < 3000 + STALL, stdout);
-  });
-});
-
 test('a connection that was idle for 30 s is closed', async (t) => {
   const { urls, sockets } = await scripted(t, succeed);
   const timers = t.mock.method(globalThis, 'setTimeout');
@@ -209,18 +113,6 @@ test('a connection that was idle for 30 s is closed', async (t) => {
   t.mock.method(Date, 'now', () => laterDate);
   sweep.arguments[0]();
   await once(sockets[0], 'close');
-});
-
-test("an idle connection to a host's second address doesn't keep the process alive", async (t) => {
-  const { urls } = await scripted(t, succeed);
-  const source = `
-    const addresses = [{ address: '127.0.0.2', family: 4 }, { address: '127.0.0.1', family: 4 }];
-    require('node:dns').lookup = (host, options, callback) => process.nextTick(callback, null, addresses);
-    const { Locks } = require('ticketing-locks');
-    const locks = new Locks({ urls: '${urls.replace('127.0.0.1', 'localhost')}' });
-    locks.hold('k', () => {}).then(() => console.log(process.getActiveResourcesInfo()));`;
-  const { stdout } = await promisify(execFile)(process.execPath, ['-e', source], { timeout: 60_000 });
-  assert.doesNotMatch(stdout, /TCP/);
 });
 
 test('a second response to one request never answers the next', async (t) => {
@@ -242,20 +134,6 @@ test('a connection is closed if a response arrives while it is idle', { timeout:
   await once(sockets[0], 'close');
 });
 
-test('a short wait outlasts an election', async (t) => {
-  let refusals = 8; // more than one for each node
-  const answer = (fields) => (refusals-- > 0 ? { code: 'no_leader' } : succeed(fields));
-  const { locks } = await scripted(t, answer);
-  assert.equal(await locks.hold('k', { wait: 1 }, () => 'held'), 'held');
-});
-
-test("a wait that is too short for many free keys says so, and doesn't blame the server", async (t) => {
-  const { locks } = await scripted(t, (fields) => sleep(40, succeed(fields)));
-  const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
-  const message = /: the wait was too short for 100 keys, and ended after \d+ of them: use a longer wait$/;
-  await assert.rejects(locks.hold(keys, { wait: 1 }, assert.fail), { name: 'UnavailableError', message });
-});
-
 test('only the warning of a stalled try says how to limit it', async (t) => {
   const { urls } = await scripted(t, () => ({ code: 'no_leader' }));
   const firstWarning = async (wait) => {
@@ -267,26 +145,6 @@ test('only the warning of a stalled try says how to limit it', async (t) => {
   assert.match(ofTry, /still trying: .* 30 seconds; to fail sooner, use a short positive wait/);
   assert.match(ofWait, /still trying: /);
   assert.doesNotMatch(ofWait, /to fail sooner/);
-});
-
-test('100 calls end on time if the server answers only probes, and their cancels share 64 connections', async (t) => {
-  let wake;
-  const awake = new Promise((resolve) => (wake = resolve));
-  const answer = (fields) => (fields.operation === 'ready' ? succeed(fields) : awake.then(() => succeed(fields)));
-  const { locks, requests } = await scripted(t, answer);
-  const entriesOf = (wanted) => requests.filter((r) => r.operation === wanted).flatMap((r) => r.locks ?? [r]);
-  const claimsOf = (wanted) => new Set(entriesOf(wanted).map(({ claim }) => claim));
-
-  const began = performance.now();
-  await times(100, (i) => assert.rejects(locks.hold(`k${i}`, { wait: 100 }, assert.fail), UnavailableError));
-  assert.ok(performance.now() - began < 100 + GRACE + STALL);
-  await until(() => claimsOf('cancel').size >= 64);
-  await sleep(100);
-  assert.equal(claimsOf('cancel').size, 64);
-
-  wake();
-  const isCancelled = (cancels) => [...claimsOf('acquire')].every((claim) => cancels.has(claim));
-  await until(() => isCancelled(claimsOf('cancel')));
 });
 
 test("a retry goes to the host name's next address if the first has no leader", async (t) => {

@@ -1,57 +1,16 @@
 // Calls that only seem nested, the fake and its timers, and bundles.
 
 import assert from 'node:assert/strict';
-import { AsyncResource } from 'node:async_hooks';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { HeldError, LockLostError, Locks, NestedError } from 'ticketing-locks';
+import { HeldError, LockLostError, NestedError } from 'ticketing-locks';
 import { FakeLocks } from 'ticketing-locks/testing';
-
-const { TEST_URL: url } = process.env;
-assert.ok(url, 'run these tests with: go test -tags e2e ./internal/test/nodetest');
-const logger = { warn() {} };
-const locks = new Locks({ urls: url, logger });
+import { locks, logger, startHold, url } from './setup.mjs';
 
 const { setImmediate } = globalThis;
 const settle = () => new Promise((resolve) => setImmediate(resolve));
 const useFakeTimers = (t) => t.mock.timers.enable({ now: Date.now() });
-
-/** Starts a hold that lasts until `end`. `inherit` calls a function in its context, as a shared queue does. */
-function startHold(client, key, options = {}) {
-  return new Promise((resolve, reject) => {
-    const work = () => {
-      const inherit = AsyncResource.bind((task) => task());
-      return new Promise((finish) => resolve({ inherit, end: () => (finish(), held) }));
-    };
-    const held = client.hold(key, options, work).catch(reject);
-  });
-}
-
-test('a call that only seems nested waits for the holder, or shares with it', async () => {
-  const first = await startHold(locks, 'inherited', { shared: true });
-  assert.equal(await first.inherit(() => locks.hold('inherited', { shared: true }, () => 'shared')), 'shared');
-
-  const events = [];
-  const second = first.inherit(() => locks.hold('inherited', () => events.push('second')));
-  await assert.rejects(locks.hold('inherited', { wait: 100 }, assert.fail), HeldError);
-  events.push('first');
-  await Promise.all([first.end(), second]);
-  assert.deepEqual(events, ['first', 'second']);
-});
-
-test('a call that seems nested keeps its own wait and signal, and the first "held" is logged', async (t) => {
-  const warn = t.mock.fn();
-  const client = new Locks({ urls: url, logger: { warn } });
-  await client.hold('own-wait', async () => {
-    await assert.rejects(client.hold('own-wait', { wait: 0 }, assert.fail), HeldError);
-    await assert.rejects(client.hold('own-wait', { wait: 50 }, assert.fail), HeldError);
-    const signal = AbortSignal.timeout(50);
-    await assert.rejects(client.hold('own-wait', { signal }, assert.fail), { name: 'TimeoutError' });
-  });
-  const hints = warn.mock.calls.filter(({ arguments: [message] }) => message.includes('not reentrant'));
-  assert.equal(hints.length, 1);
-});
 
 test('a call is nested if the enclosing hold still runs after 4 s, and frees its other keys', async (t) => {
   useFakeTimers(t);

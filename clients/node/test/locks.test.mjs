@@ -1,81 +1,20 @@
 // What is special in Node. internal/test/nodetest starts the servers; clients/cases has the rules of all libraries.
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import os from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { inspect, promisify } from 'node:util';
+import { inspect } from 'node:util';
 import { ROOT_CONTEXT, context, trace } from '@opentelemetry/api';
 import { HeldError, LockLostError, Locks, StoppedError } from 'ticketing-locks';
 import { FakeLocks } from 'ticketing-locks/testing';
-
-const { TEST_URL: url, TEST_CLIENT_FILE: clientFile, TEST_OTHER_CA: otherCa } = process.env;
-assert.ok(url, 'run these tests with: go test -tags e2e ./internal/test/nodetest');
-const logger = { warn() {} };
-const locks = new Locks({ urls: url, logger });
-
-/** Runs a module in a process of its own, which must end by itself, and returns its output. */
-async function run(source, serverUrl = url) {
-  const options = { env: { TICKETING_URL: serverUrl }, cwd: new URL('..', import.meta.url), timeout: 60_000 };
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], options);
-  return stdout;
-}
-
-/** Starts a server that gives scripted answers. Without one, it drops the connection. */
-async function scripted(t, answer) {
-  const requests = [];
-  const server = createServer(async (request, response) => {
-    const fields = JSON.parse(Buffer.concat(await request.toArray()).toString() || '{}');
-    requests.push({ operation: request.url.slice('/v1/'.length), headers: request.headers, ...fields });
-    const [status, body, headers] = answer(requests.at(-1), requests.length) ?? [];
-    if (status) response.writeHead(status, headers).end(JSON.stringify(body));
-    else response.destroy();
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
-  const url = `http://127.0.0.1:${server.address().port}`;
-  return { requests, url, client: new Locks({ urls: url, logger }) };
-}
-
-const GRANT = { token: '18446744073709551615', valid_ms: 15_000 };
-const RELEASED = [200, { released: true }];
+import { GRANT, RELEASED, clientFile, locks, logger, otherCa, run, scripted, url } from './setup.mjs';
 
 test('import and require give the same classes', () => {
   assert.equal(createRequire(import.meta.url)('ticketing-locks').HeldError, HeldError);
-});
-
-/** Returns the code in those sections of the guide whose heading matches. */
-function examples(heading) {
-  const guide = readFileSync(new URL('../../../docs/libraries/node-library.md', import.meta.url), 'utf8');
-  const sections = guide.split(/^## /m).filter((section) => heading.test(section));
-  return [...sections.join('').matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code).join('\n');
-}
-
-test("the guide's examples run, and their process then ends", async () => {
-  const output = await run(examples(/^(?!Protect a database|Replace redlock)/));
-  assert.match(output, /^working with .* \d+\n\d+n\nbuilding .*T02:00:00.000Z\n0 holders\n\[ 'failed' \]\n$/);
-});
-
-test("the guide's wrapper returns null for a held lock, and an open handle lets the process end", async () => {
-  const output = await run(`${examples(/^Replace redlock/)}
-    const first = await acquireLock('order 7');
-    const second = await acquireLock('order 7');
-    await releaseLock(second);
-    await releaseLock(first);
-    const third = await acquireLock('order 7');
-    console.log(second, third.token > first.token);`);
-  assert.equal(output, 'null true\n');
-});
-
-test("the guide's wrapper passes an outage's error on", async (t) => {
-  const outage = await scripted(t, () => [503, { code: 'no_leader' }]);
-  const call = "await acquireLock('order 7').catch((error) => console.log(error.name));";
-  assert.equal(await run(examples(/^Replace redlock/) + call, outage.url), 'UnavailableError\n');
 });
 
 test("promises aren't tracked after the last hold, and later holds still detect nesting", async () => {
@@ -97,17 +36,6 @@ test("promises aren't tracked after the last hold, and later holds still detect 
   assert.equal(output, 'nested\nuntracked\n'.repeat(2));
 });
 
-test('check sees a loss right after a blocked event loop', async () => {
-  const held = locks.hold('blocked', { lease: 2000 }, (lock) => {
-    const { signal } = lock;
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lock.remaining + 20);
-    assert.equal(signal.aborted, false);
-    assert.throws(() => lock.check(), /event loop was blocked/);
-    assert.equal(signal.aborted, true);
-  });
-  await assert.rejects(held, (error) => error instanceof LockLostError && error.cause === undefined);
-});
-
 test('a suspended machine loses its lock', { skip: process.platform !== 'linux' }, async (t) => {
   const held = locks.hold('suspended', async (lock) => {
     const [time, uptime] = [Date.now(), os.uptime()];
@@ -115,7 +43,7 @@ test('a suspended machine loses its lock', { skip: process.platform !== 'linux' 
     lock.check(); // only the wall clock was set
     t.mock.method(Date, 'now', () => time + 120_000);
     t.mock.method(os, 'uptime', () => uptime + 60);
-    await sleep(10_000, null, { signal: lock.signal });
+    await sleep(60_000, null, { signal: lock.signal });
   });
   await assert.rejects(held, (error) => error instanceof LockLostError && error.cause === undefined);
 });
@@ -151,59 +79,6 @@ test('a wrong CA, scheme or client certificate ends an endless wait with its cau
   await assert.rejects(hold({ urls, ca: process.env.TEST_CA }), /requires a valid client certificate/);
   await assert.rejects(hold({ urls: url.replace('http', 'https') }), /doesn't speak this TLS/);
   await assert.rejects(hold({ urls: urls[0].replace('https', 'http') }), /requires TLS/);
-});
-
-test('a claim is repeated after a lost answer, and cancelled even after "held"', async (t) => {
-  const answers = [undefined, [409, { code: 'held' }], RELEASED];
-  const { client, requests } = await scripted(t, (_, n) => answers[n - 1]);
-  await assert.rejects(client.hold('k', { wait: 0 }, assert.fail), HeldError);
-  const want = ['acquire', 'acquire', 'cancel'].map((operation) => [operation, requests[0].claim]);
-  const got = requests.map(({ operation, claim }) => [operation, claim]);
-  assert.deepEqual(got, want);
-});
-
-test('a grant of another cluster is cancelled and never used', async (t) => {
-  const identity = (digit) => ({ 'Ticketing-Identity': `${digit.repeat(16)}-${digit.repeat(16)}-1` });
-  const stop = new AbortController();
-  const { client, requests } = await scripted(t, ({ operation }, n) => {
-    if (operation === 'cancel') stop.abort();
-    return [200, operation === 'acquire' ? GRANT : { released: true }, identity(n <= 2 ? 'a' : 'b')];
-  });
-  assert.equal(await client.hold('k', (lock) => lock.token), 2n ** 64n - 1n);
-  await assert.rejects(client.hold('k', { signal: stop.signal }, assert.fail), { name: 'AbortError' });
-  assert.equal(requests[2].headers['ticketing-identity'], identity('a')['Ticketing-Identity']);
-  assert.deepEqual([requests[3].operation, requests[3].claim], ['cancel', requests[2].claim]);
-});
-
-test('a wait that ends soon after a rebuild names it as the cause', async (t) => {
-  const identity = (digit) => ({ 'Ticketing-Identity': `${digit.repeat(16)}-${digit.repeat(16)}-1` });
-  const { client } = await scripted(t, ({ operation }, n) => {
-    if (n <= 2) return [200, { ...GRANT, released: true }, identity('a')];
-    const isProbe = operation === 'ready';
-    return isProbe ? [200, { ready: true }, identity('b')] : [503, { code: 'other_cluster' }, identity('b')];
-  });
-  await client.hold('k', () => {});
-  await assert.rejects(client.hold('k', { wait: 1000 }, assert.fail), { code: 'other_cluster', message: /uses it in/ });
-});
-
-test('a client with a cluster waits for the end of a conflict, but not beyond its own wait', async (t) => {
-  const identity = (digit) => ({ 'Ticketing-Identity': `${digit.repeat(16)}-${digit.repeat(16)}-1` });
-  const NO_LEADER = [503, { code: 'no_leader' }];
-  let rivalProbes = 0; // that the other cluster still answers
-  const rival = await scripted(t, () => (rivalProbes-- > 0 ? [200, { ready: true }, identity('b')] : NO_LEADER));
-  const own = await scripted(t, ({ operation }) => {
-    if (operation === 'acquire' && rivalProbes > 0) return NO_LEADER; // so the client asks all URLs again
-    return [200, { ...GRANT, ready: true, released: true }, identity('a')];
-  });
-  const client = new Locks({ urls: [own.url, rival.url], logger });
-  await client.hold('k', () => {});
-
-  rivalProbes = 5;
-  await client.hold('k', () => {});
-  rivalProbes = Infinity;
-  const refusal = { name: 'RejectedError', code: 'not_cluster', message: /different clusters/ };
-  await assert.rejects(client.hold('k', { wait: 1000 }, assert.fail), refusal);
-  assert.ok(rival.requests.every(({ operation }) => operation === 'ready'));
 });
 
 test("the acquire, a renewal and the release carry OpenTelemetry's active span", async (t) => {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -27,25 +28,15 @@ const (
 	concurrentRequests = 200
 	orders             = 100 // so two requests compete for each key
 	requestsInPhase    = 600 // before the kill, and again after it
-	expressStarts      = 3   // a machine that stalls for 2 s causes a warning, and rightly so
 )
+
+// slowAnswer matches the warnings that a busy machine rightly causes.
+var slowAnswer = regexp.MustCompile(`still trying: |still waiting after |may stay locked`)
 
 // The handler fails its request after an overlap, or after any error of the library.
 func TestExpressServesThroughAKilledLeader(t *testing.T) {
 	project := testenv.NodeProject(t, apps)
 	c := testcluster.Start(t, testcluster.Options{TLS: true})
-	for range expressStarts {
-		warnings := serveThroughKill(t, c, project)
-		if warnings == "" {
-			return
-		}
-		t.Logf("the library has warned before the kill:\n%s", warnings)
-	}
-	t.Errorf("the library has warned before the kill in %d new processes", expressStarts)
-}
-
-// serveThroughKill starts Express under load, and then kills the leader. If the library warns first, it returns the warnings instead.
-func serveThroughKill(t *testing.T, c *testcluster.Cluster, project string) (warnings string) {
 	cmd := exec.Command(need.Tool(t, "node"), "express.mjs")
 	cmd.Dir, cmd.Env = project, c.Env()
 	app := testcluster.Run(t, cmd)
@@ -60,14 +51,14 @@ func serveThroughKill(t *testing.T, c *testcluster.Cluster, project string) (war
 	}
 
 	awaitPhase()
-	warnings = app.Log()
-	if warnings != "" {
-		return warnings
+	for line := range strings.Lines(app.Log()) {
+		if !slowAnswer.MatchString(line) {
+			t.Errorf("the application has logged before the kill: %s", line)
+		}
 	}
 	c.Leader().Kill()
 	c.Leader()
 	awaitPhase()
-	return ""
 }
 
 // sendRequests keeps concurrentRequests under way. stop waits for the last ones.

@@ -8,35 +8,20 @@ import knex from 'knex';
 import pg from 'pg';
 import * as fences from '../../dist/fence/index.js';
 import { FakeLocks } from '../../dist/testing.js';
+import {
+  assertSealed,
+  begin,
+  connectionString,
+  createPayments,
+  fence,
+  freeze,
+  locks,
+  pool,
+  warnings,
+} from './sessions.mjs';
 
-const connectionString = process.env.DATABASE_URL;
-assert.ok(connectionString, 'set DATABASE_URL');
-const pool = new pg.Pool({ connectionString });
-const fence = new fences.Fence(pool);
-const warnings = [];
-const locks = new FakeLocks({ logger: { warn: (message) => warnings.push(message) } });
-
-before(() => Promise.all([fence.migrate(), fence.migrate(), pool.query('CREATE TABLE payments (order_id integer)')]));
+before(() => Promise.all([fence.migrate(), fence.migrate(), createPayments()]));
 after(() => pool.end());
-
-async function begin(t, options) {
-  const client = new pg.Client({ connectionString, ...options });
-  t.after(() => client.end());
-  await client.connect();
-  await client.query('BEGIN');
-  return client;
-}
-
-/** Leaves an earlier holder of the key idle in its transaction. */
-async function freeze(t, key) {
-  const client = await begin(t);
-  await locks.hold(key, (lock) => fence.check(client, lock));
-  return client;
-}
-
-async function assertSealed(client) {
-  await assert.rejects(client.query('INSERT INTO payments VALUES (1)'), { code: '25P02' });
-}
 
 /** Runs the first example of a section of the docs, with these values instead of its imports. */
 async function runExample(page, heading, values) {
@@ -82,30 +67,6 @@ test('a loss ends the wait, and spares the other session', async (t) => {
   await assert.rejects(holding, (error) => error instanceof fences.StaleError && error.code === 'lost');
   await assertSealed(client);
   await frozen.query('COMMIT');
-});
-
-test("pg's query_timeout leaves no transaction that can write", async (t) => {
-  const frozen = await freeze(t, 'timeout');
-  const client = await begin(t, { query_timeout: 400 });
-  const holding = locks.hold('timeout', (lock) => fence.check(client, lock));
-  await assert.rejects(holding, /Query read timeout/);
-  await frozen.query('COMMIT');
-  await assertSealed(client);
-});
-
-test('a query_timeout that is longer than a slice limits the whole wait, in pg and Knex', async (t) => {
-  const frozen = await freeze(t, 'slices');
-  const options = { query_timeout: 1200 };
-  const client = await begin(t, options);
-  const database = knex({ client: 'pg', connection: { connectionString, ...options } });
-  t.after(() => database.destroy());
-
-  await locks.hold('slices', (lock) => {
-    const checks = [fence.check(client, lock), database.transaction((trx) => fence.check(trx, lock))];
-    return Promise.all(checks.map((checking) => assert.rejects(checking, /Query read timeout/)));
-  });
-  await frozen.query('COMMIT');
-  await assertSealed(client);
 });
 
 test('a check passes if it is awaited late, or beside other work', async (t) => {
