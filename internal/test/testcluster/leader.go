@@ -76,7 +76,7 @@ func (n *Node) LeaderAddr() string {
 		return ""
 	}
 	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(lookLimit))
+	conn.SetDeadline(time.Now().Add(answerLimit))
 
 	in := bufio.NewScanner(conn)
 	in.Scan()

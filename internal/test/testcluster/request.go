@@ -23,7 +23,7 @@ type Answer struct {
 	Code  string `json:"code"`
 }
 
-// Post sends a request such as "acquire" to the node's HTTP API, and waits for at most two seconds.
+// Post sends a request such as "acquire" to the node's HTTP API, and waits for at most 15 seconds.
 // The JSON of its body is formatted as by fmt.Sprintf.
 func (n *Node) Post(operation, format string, args ...any) Answer {
 	c := n.cluster

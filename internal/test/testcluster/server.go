@@ -22,7 +22,7 @@ func Serve(t testing.TB, flags ...string) *Node {
 // For a configuration file that has its own addresses, replace Flags, and set Config.
 func NewServer(t testing.TB, program string, flags ...string) *Node {
 	t.Helper()
-	c := &Cluster{t: t, bare: true, web: &http.Client{Timeout: lookLimit, Transport: &http.Transport{DisableKeepAlives: true}}}
+	c := &Cluster{t: t, bare: true, web: &http.Client{Timeout: answerLimit, Transport: &http.Transport{DisableKeepAlives: true}}}
 	n := &Node{ID: "the server", Dir: shortTempDir(t), Addr: testenv.FreeAddr(t), Admin: testenv.FreeAddr(t), Program: program, InMemory: true, cluster: c}
 	n.AdminURL = "http://" + n.Admin
 	n.Flags = append([]string{"--listen", n.Addr, "--admin-listen", n.Admin}, flags...)

@@ -22,15 +22,21 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-// lookLimit is how long a node has to say whether it leads.
-const lookLimit = 2 * time.Second
+// answerLimit is how long a node has to answer one request. It outlasts a few stalls. It is less than testenv.Patience,
+// so that a wait can ask again after a request that went to a frozen leader.
+const answerLimit = 15 * time.Second
 
 // Client is the name of the client whose token Env has.
 const Client = "app"
 
-// SlowTimers are Flags with which a busy machine causes no election. The first one takes longer too.
+// SlowTimers are Flags with which a node that stalls for two seconds causes no election. A first start then takes about
+// ten seconds, and a failover nearly four. Longer timers would exceed the five seconds for which commands wait for a
+// leader.
+//
 // They come first in the Flags of each Node, unless it is alone or the test asks for ProductionTimers.
-var SlowTimers = []string{"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s"}
+var SlowTimers = []string{
+	"--cluster-heartbeat-timeout=3s", "--cluster-election-timeout=3s", "--cluster-leader-lease-timeout=3s",
+}
 
 // Options configure a cluster. The zero value has three nodes on loopback, plain connections and SlowTimers.
 type Options struct {
@@ -131,7 +137,7 @@ func New(t testing.TB, o Options) *Cluster {
 	}
 
 	transport := &http.Transport{DialContext: c.hub.dial, TLSClientConfig: c.TLSConfig(), DisableKeepAlives: true}
-	c.web = &http.Client{Timeout: lookLimit, Transport: transport}
+	c.web = &http.Client{Timeout: answerLimit, Transport: transport}
 	return c
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
@@ -27,6 +28,23 @@ func TestClusterOutlivesItsLeaders(t *testing.T) {
 	second.Start()
 	testenv.Run(t, "", c.Env(), c.Program, "acquire", "k", "--wait=1m", "--cert", c.CertFile, "--key", c.KeyFile)
 	testenv.Run(t, "", nil, c.Program, "jobs", "--admin", c.Leader().AdminURL, "--credential-file", c.AdminTokenFile, "--ca", c.CAFile)
+}
+
+// The test freezes the nodes itself, and another stall on top of that would be too long for the timers.
+func TestTimingSlowTimersOutlastAStallOfAnyNode(t *testing.T) {
+	t.Parallel()
+	c := Start(t, Options{})
+	leader := c.Leader()
+	before := leader.State()
+	for _, n := range []*Node{leader, c.Follower()} {
+		n.Freeze()
+		time.Sleep(2 * time.Second)
+		n.Thaw()
+		c.Leader()
+		if after := leader.State(); after != before {
+			t.Fatalf("after a stall of %s: the leader has the state %+v, want %+v", n.ID, after, before)
+		}
+	}
 }
 
 func TestCutLeaderIsReplacedAndReturns(t *testing.T) {

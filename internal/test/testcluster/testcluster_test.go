@@ -6,7 +6,7 @@ import (
 )
 
 func TestClustersHaveSlowTimersByDefault(t *testing.T) {
-	own := []string{"--cluster-election-timeout=3s"}
+	own := []string{"--cluster-election-timeout=4s"}
 	for name, test := range map[string]struct {
 		Options
 		want []string
