@@ -22,6 +22,11 @@ const (
 	outlasts = "shop/reports" // a long hold outlasts that outage
 )
 
+// timers make the outage long enough to be the cause of a wait, and short enough for a release that waits for its end.
+var timers = []string{
+	"--cluster-heartbeat-timeout=2s", "--cluster-election-timeout=2s", "--cluster-leader-lease-timeout=2s",
+}
+
 func sleep(d time.Duration) func() { return func() { time.Sleep(d) } }
 
 // play lets clients use the keys. It returns the console of the last leader, and the traces of the first one.
@@ -86,7 +91,7 @@ func (log *truth) play() (last console, earlierTraces view) {
 	log.killed = time.Now()
 	first.node.Kill()
 	endRestock()
-	log.elected = log.killed.Add(time.Second) // SlowTimers allow no earlier election
+	log.elected = log.killed.Add(time.Second) // the timers allow no earlier election
 	last = console{t, c.Leader(), c.AdminToken()}
 	testenv.Await(t, "the waiters are back", func() bool {
 		_, total := last.queue(outlasts)
@@ -126,8 +131,9 @@ func (log *truth) awaitRecords(c console, key string) {
 	}
 }
 
-func TestAllViewsNameTheTrueCauseOfEachWait(t *testing.T) {
-	log := &truth{t: t, cluster: testcluster.Start(t, testcluster.Options{})}
+// The clients' log is the truth only if no process stalls.
+func TestTimingAllViewsNameTheTrueCauseOfEachWait(t *testing.T) {
+	log := &truth{t: t, cluster: testcluster.Start(t, testcluster.Options{Flags: timers})}
 	c, earlierTraces := log.play()
 
 	log.awaitRecords(c, failOver)

@@ -87,7 +87,8 @@ func (b *background) await(t *testing.T, text string) {
 	testenv.Await(t, fmt.Sprintf("the output %q", text), func() bool { return strings.Contains(b.output(), text) })
 }
 
-func TestTheCommandsRefuseAListOfTwoClusters(t *testing.T) {
+// After the first answer, a new client gives the other addresses only a fraction of a second.
+func TestTimingTheCommandsRefuseAListOfTwoClusters(t *testing.T) {
 	t.Parallel()
 	_, second, both := twoClusters(t)
 	second.Start()
@@ -100,14 +101,10 @@ func TestTheCommandsRefuseAListOfTwoClusters(t *testing.T) {
 		{[]string{"release", "key", "1"}, 1},
 		{[]string{"run", "key", "--", "/bin/true"}, 121},
 	} {
-		// A busy machine can delay a node for longer than a command waits for its answer.
-		var r testcluster.Result
-		testenv.Await(t, fmt.Sprint("the refusal of ", test.args), func() bool {
-			r = both.Command(test.args...)
-			return strings.Contains(r.Output, "belong to different clusters")
-		})
+		r := both.Command(test.args...)
+		isRefused := strings.Contains(r.Output, "belong to different clusters")
 		explained := strings.Contains(r.Output, second.Nodes[0].Addr) && strings.Contains(r.Output, "Keep only the addresses of one cluster")
-		if r.Code != test.code || !explained {
+		if r.Code != test.code || !isRefused || !explained {
 			t.Errorf("%v: got the exit code %d, want %d:\n%s", test.args, r.Code, test.code, r.Output)
 		}
 	}
@@ -137,7 +134,8 @@ func TestTheGoLibraryRefusesAListOfTwoClustersAndKeepsItsLocks(t *testing.T) {
 	wantHolder(t, first, "next", ticketFrom(t, first, broker, "next").Token())
 }
 
-func TestRunningClientsFollowARestoreAtOnce(t *testing.T) {
+// A new client avoids the forgotten nodes only if the restored one answers within a fraction of a second.
+func TestTimingRunningClientsFollowARestoreAtOnce(t *testing.T) {
 	t.Parallel()
 	old, restored, both := twoClusters(t)
 	backup := filepath.Join(t.TempDir(), "backup")
@@ -163,7 +161,9 @@ func TestRunningClientsFollowARestoreAtOnce(t *testing.T) {
 	// Neither a running client nor a new one goes back to the forgotten nodes.
 	old.Start()
 	wantHolder(t, restored, "second", ticketFrom(t, restored, broker, "second").Token())
-	testenv.Await(t, "a new client to see the held key", func() bool { return both.Command("acquire", "second", "--try", "--lease", "1s").Code == 3 })
+	if r := both.Command("acquire", "second", "--try", "--lease", "1s"); r.Code != 3 {
+		t.Errorf("a new client doesn't see the held key: %+v", r)
+	}
 }
 
 func TestRunSaysThatTheServerHasLostItsData(t *testing.T) {

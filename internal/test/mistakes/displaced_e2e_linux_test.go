@@ -109,7 +109,7 @@ func TestAdviceSavesTheStateOfADisplacedDirectory(t *testing.T) {
 // No node can store its vote, so the two that remain never get a leader.
 func TestDisplacedNodesWithoutALeaderSaveTheirState(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
+	c := testcluster.Start(t, testcluster.Options{})
 	grantOf(t, c, "job")
 	runDaily(t, c)
 	leader := c.Leader()

@@ -5,13 +5,11 @@ package mistakes
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -30,7 +28,7 @@ func delayed(t *testing.T, c *testcluster.Cluster, to *testcluster.Node, body st
 	}))
 	defer proxy.Close()
 
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 10 * time.Second}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testenv.Patience}
 	post := func(ctx context.Context, url string, body []byte) string {
 		request, _ := http.NewRequestWithContext(ctx, http.MethodPost, url+"/v1/acquire", bytes.NewReader(body))
 		request.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + c.Token()}}
@@ -50,22 +48,18 @@ func delayed(t *testing.T, c *testcluster.Cluster, to *testcluster.Node, body st
 func TestLateAcquireTakesNoKeyAfterItsJobHasEnded(t *testing.T) {
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{})
-	var key, answer string
-	round := 0
-	testenv.Await(t, "a job without an election, which a busy machine can cause", func() bool {
-		round++
-		key = fmt.Sprint("report-", round)
-		leader, follower := c.Leader(), c.Follower()
-		acquire := fmt.Sprintf(`{"key": %q, "claim": "0123456789abcdef%016x", "lease": "250s", "job": true}`, key, round)
-		deliver := delayed(t, c, follower, acquire)
+	const key = "report"
+	const acquire = `{"key": "report", "claim": "0123456789abcdef0123456789abcdef", "lease": "250s", "job": true}`
+	leader := c.Leader()
+	deliver := delayed(t, c, c.Follower(), acquire)
 
-		token := leader.Post("acquire", "%s", acquire).Token
-		released := leader.Post("release", `{"key": %q, "token": "%d", "outcome": "succeeded"}`, key, token)
-		answer = deliver()
-		decided := !strings.Contains(answer, `"no_leader"`) && !strings.Contains(answer, `"unknown"`)
-		return released.Status == http.StatusOK && !released.Forwarded && decided && c.Leader() == leader
-	})
+	token := leader.Post("acquire", acquire).Token
+	released := leader.Post("release", `{"key": %q, "token": "%d", "outcome": "succeeded"}`, key, token)
+	if released.Status != http.StatusOK {
+		t.Fatalf("release: got %s", released.Body)
+	}
 
+	answer := deliver()
 	if !strings.Contains(answer, `"code":"superseded"`) {
 		t.Errorf("the late request got %s", answer)
 	}

@@ -13,7 +13,7 @@ import (
 
 func TestWarningOfLostGrantsOutlivesTheLeadershipAndChangesNoExitCode(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, testcluster.Options{ProductionTimers: true})
+	c := testcluster.Start(t, testcluster.Options{})
 	unknown := grantOf(t, c, "other") + 1<<40
 	var answer testcluster.Answer
 	testenv.Await(t, "an answer to the renewal", func() bool {

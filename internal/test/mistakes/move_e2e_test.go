@@ -13,7 +13,7 @@ import (
 )
 
 // moveTime is longer than nodes need to agree to new addresses and to elect a leader.
-const moveTime = 6 * time.Second
+const moveTime = 7 * time.Second
 
 // configureAddresses writes the nodes' current Raft fields to their files.
 func configureAddresses(c *testcluster.Cluster) {

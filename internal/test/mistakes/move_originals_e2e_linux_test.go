@@ -12,7 +12,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-func TestClientOfMovedNodesAndTheirOriginalsUsesOnlyTheMovedOnes(t *testing.T) {
+// A new client avoids the originals only if a moved node answers within a fraction of a second.
+func TestTimingClientOfMovedNodesAndTheirOriginalsUsesOnlyTheMovedOnes(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {

@@ -72,16 +72,10 @@ func TestGracePeriodAfterALongPowerCutIsExplainedAndCanBeWaived(t *testing.T) {
 	n.AwaitLog(why)
 	awaitInStatus(t, c, n, why)
 	operate(t, c, n, "status", "--alive")
-	testenv.AwaitNoError(t, testenv.Patience, func() error { // on a busy machine, the wait can end before the answer
-		got := c.Command("run", "free", "--wait", "1s", "--", "true")
-		if got.Code == 0 {
-			t.Fatalf("ticketing run has got a lock: %s", got.Output)
-		}
-		if !strings.Contains(got.Output, why) {
-			return fmt.Errorf("ticketing run: got %s", got.Output)
-		}
-		return nil
-	})
+	refused := c.Command("run", "free", "--wait", "6s", "--", "true")
+	if refused.Code == 0 || !strings.Contains(refused.Output, why) {
+		t.Errorf("ticketing run: got %+v", refused)
+	}
 	if got := n.Post("acquire", `{"key": "free", "lease": "5s"}`); got.Code != "busy" || !strings.Contains(got.Body, "for another ") {
 		t.Errorf("acquire: got %s", got.Body)
 	}

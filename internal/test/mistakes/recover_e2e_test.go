@@ -43,7 +43,8 @@ func wantRejoin(t *testing.T, lone *testcluster.Node, majority *testcluster.Clus
 	wantHolder(t, all, "held", held)
 }
 
-func TestRecoverIsRefusedBesideAMajority(t *testing.T) {
+// A node counts as gone unless it answers within two seconds.
+func TestTimingRecoverIsRefusedBesideAMajority(t *testing.T) {
 	t.Parallel()
 	lone, majority, held := besideMajority(t, testcluster.Options{ProductionTimers: true})
 	if r := recoverAlone(t, lone); r.Code != exitRefused || !strings.Contains(r.Output, "still run") {
@@ -52,7 +53,8 @@ func TestRecoverIsRefusedBesideAMajority(t *testing.T) {
 	wantRejoin(t, lone, majority, held)
 }
 
-func TestRecoveryIsRefusedIfTheMajorityReturnsAndCanBeWithdrawn(t *testing.T) {
+// The majority has two seconds to answer the node that starts.
+func TestTimingRecoveryIsRefusedIfTheMajorityReturnsAndCanBeWithdrawn(t *testing.T) {
 	t.Parallel()
 	lone, majority, held := besideMajority(t, testcluster.Options{ProductionTimers: true})
 	majority.Kill()

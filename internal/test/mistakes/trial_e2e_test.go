@@ -27,7 +27,9 @@ func runTrial(t *testing.T, c *testcluster.Cluster, n *testcluster.Node) uint64 
 }
 
 // The first node's files still list only itself. On a new machine with another trial, they must start no second cluster.
-func TestTrialGrowsIntoAClusterButNotIntoASecondOne(t *testing.T) {
+//
+// The node listens only one second for the calls of the other cluster's leader.
+func TestTimingTrialGrowsIntoAClusterButNotIntoASecondOne(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Size: 1, Spares: 2, TLS: true, ProductionTimers: true})
 	first := c.Nodes[0]
