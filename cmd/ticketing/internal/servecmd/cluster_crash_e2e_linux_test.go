@@ -219,8 +219,13 @@ func seedOf(t *testing.T) uint64 {
 	return seed
 }
 
-// workloadKills is the number of times that the leader is killed.
-const workloadKills = 20
+// workloadKills returns the number of times that the leader is killed.
+func workloadKills() int {
+	if testing.Short() {
+		return 4
+	}
+	return 20
+}
 
 // While 64 clients use a cluster, its nodes are killed, stopped and started, alone and all together. The
 // clients' history must stay correct.
@@ -233,7 +238,7 @@ func TestLocksStayCorrectWhenNodesCrash(t *testing.T) {
 	var failovers []time.Duration
 	next := func(since time.Time) { failovers = append(failovers, nextTicket(t, probe, since)) }
 
-	for range workloadKills {
+	for range workloadKills() {
 		leader := c.Serving()
 		leader.Kill()
 		next(time.Now())

@@ -17,6 +17,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
+	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
 // A node with a full disk goes out of service, and recovers when the disk has free space again. No
@@ -86,7 +87,10 @@ func loadUntilOutOfService(t *testing.T, full *testcluster.Node, others ...*test
 	}
 	defer load.Wait()
 	defer stop()
-	full.AwaitLog("node is out of service until the disk recovers")
+	// How long the log takes to fill its segment depends on the CPU time that the load gets.
+	testenv.AwaitWithin(t, 3*testenv.Patience, full.ID+" to go out of service", func() bool {
+		return strings.Contains(full.Log(), "node is out of service until the disk recovers")
+	})
 }
 
 // fill writes a file until the disk is full.
@@ -116,13 +120,13 @@ func TestLeasesDoNotDependOnTheNodesClocks(t *testing.T) {
 		c.Nodes[i].Wrapper = []string{"unshare", "--time", "--monotonic", offset, "--boottime", offset, "--"}
 	}
 	c.Start()
-	const lease = 3 * time.Second
+	const lease = 6 * time.Second // longer than a failover
 	for _, n := range c.Nodes {
 		c.TransferTo(n)
 		start := time.Now()
-		first := c.Acquire("k", lease)
+		first := c.Acquire(n.ID, lease)
 		n.Kill() // the next leader has another clock
-		if again := c.Acquire("k", lease); again <= first {
+		if again := c.Acquire(n.ID, lease); again <= first {
 			t.Errorf("token %d after %d", again, first)
 		}
 		if held := time.Since(start); held < lease {

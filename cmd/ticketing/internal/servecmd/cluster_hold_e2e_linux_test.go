@@ -21,11 +21,11 @@ import (
 const (
 	// holdKeys is the number of locks that are held during the whole test. Each has two waiters.
 	holdKeys  = 100
-	holdLease = 5 * time.Second
+	holdLease = 8 * time.Second
 	// holdInterval is the longest time between two renewals, plus the part of the lease that the client
 	// reserves for the holder to stop.
 	holdInterval = holdLease/3 + holdLease/20
-	// holdKills is how often the leader is killed. The variable HOLD_KILLS overrides it; 30 take four
+	// holdKills is how often the leader is killed. The variable HOLD_KILLS overrides it; 30 take six
 	// minutes.
 	holdKills = 3
 	// holdPause is long enough for each lock to be renewed or lost after a kill.
@@ -63,9 +63,10 @@ func (k *holders) hold(ctx context.Context, broker *client.Broker, n int) {
 	}
 }
 
-// While leaders are killed, a lock never has two holders. Holders keep their locks if a new leader serves
-// soon enough to renew them.
-func TestHoldersKeepTheirLocksWhenLeadersAreKilled(t *testing.T) {
+// While leaders are killed, a lock never has two holders. Holders keep their locks, because a new leader
+// serves soon enough to renew them.
+func TestTimingHoldersKeepTheirLocksWhenLeadersAreKilled(t *testing.T) {
+	t.Parallel()
 	kills, err := strconv.Atoi(os.Getenv("HOLD_KILLS"))
 	if err != nil {
 		kills = holdKills
@@ -93,8 +94,8 @@ func TestHoldersKeepTheirLocksWhenLeadersAreKilled(t *testing.T) {
 		time.Sleep(holdPause)
 	}
 	t.Logf("%d leaders killed: longest outage %s, %d locks lost", kills, longest.Round(time.Millisecond), k.lost.Load())
-	if longest < holdLease-holdInterval && k.lost.Load() > 0 {
-		t.Errorf("%d locks were lost, although each outage took at most %s", k.lost.Load(), longest)
+	if k.lost.Load() > 0 {
+		t.Errorf("%d locks were lost, and the longest outage took %s", k.lost.Load(), longest)
 	}
 	cancel()
 	running.Wait()

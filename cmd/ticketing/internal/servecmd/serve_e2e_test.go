@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/signals"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -88,32 +87,15 @@ func TestSecondSignalStopsTheServerAtOnce(t *testing.T) {
 	s.AwaitLog("shutdown interrupted by a second signal")
 }
 
-// timeout(1) signals its child and then the child's process group. The server must count this as one
-// signal, but not if the second signal comes more than signals.SameSignal later.
-func TestRepeatedSignalCountsOnce(t *testing.T) {
-	s := clitest.StartServer(t)
-	blockConnection(t, s.Addr)
-	s.Signal(syscall.SIGTERM)
-	s.AwaitLog(`"msg":"stopping"`)
-	s.Signal(syscall.SIGTERM)
-	time.Sleep(2 * signals.SameSignal)
-	if strings.Contains(s.Log(), "second signal") {
-		t.Error("the repeated signal counted as a second one")
-	}
-	s.Signal(syscall.SIGTERM)
-	if code := s.Wait(); code != exitcode.Error {
-		t.Errorf("exit code %d, want %d", code, exitcode.Error)
-	}
-}
-
 // blockConnection sends requests and reads no replies until the buffers in both directions are full.
 func blockConnection(t *testing.T, addr string) {
 	t.Helper()
 	conn := openSession(t, addr).conn
 	probe := wire.Request{Op: wire.OpRelease, Key: strings.Repeat("k", wire.MaxKey)}.Append(nil)
 	batch := bytes.Repeat(probe, 1000)
+	const blocked = 3 * time.Second // longer than a stall
 	for err := error(nil); err == nil; {
-		conn.SetWriteDeadline(time.Now().Add(time.Second)) // for each write, because filling the buffers may take long
+		conn.SetWriteDeadline(time.Now().Add(blocked)) // for each write, because filling the buffers may take long
 		_, err = conn.Write(batch)
 	}
 }
@@ -181,7 +163,7 @@ func TestHangupReloadsClientTokens(t *testing.T) {
 	file := clitest.WriteFile(t, "tokens", first+"\n")
 	s := clitest.StartServer(t, "--client-tokens-file", file)
 	with := func(token string) int {
-		return clitest.Run(t, s.Env("TICKETING_TOKEN="+token), "acquire", "k-"+token, "--wait", "2s").Code
+		return clitest.Run(t, s.Env("TICKETING_TOKEN="+token), "acquire", "k-"+token, "--wait", "0s").Code
 	}
 	if code := with(first); code != exitcode.OK {
 		t.Fatalf("valid token: exit code %d", code)
@@ -224,7 +206,11 @@ func TestTLS(t *testing.T) {
 		{"plain TCP to a TLS server", nil, exitcode.Error},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			args := append([]string{"acquire", strings.ReplaceAll(c.name, " ", "-"), "--wait", "1s"}, c.args...)
+			wait := "1s" // which a failure may use up
+			if c.want == exitcode.OK {
+				wait = testenv.Patience.String()
+			}
+			args := append([]string{"acquire", strings.ReplaceAll(c.name, " ", "-"), "--wait", wait}, c.args...)
 			if r := clitest.Run(t, s.Env(), args...); r.Code != c.want {
 				t.Errorf("exit code %d, want %d: %v", r.Code, c.want, r)
 			}

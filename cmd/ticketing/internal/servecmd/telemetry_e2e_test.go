@@ -14,6 +14,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
+	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
@@ -152,9 +153,9 @@ func TestTracesOnStandardOutput(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServerWith(t, clitest.TracesOnStdout, "--trace-slow-threshold", "100ms")
 	clitest.AcquireToken(t, s.Env(), "order\u202e42")
-	if r := clitest.Run(t, s.Env(), "acquire", "order\u202e42", "--wait", "1s"); r.Code != exitcode.Timeout {
-		t.Fatalf("got %v", r)
-	}
+	waiter := openSession(t, s.Addr) // a command would cancel its request if the answer were late
+	waiter.send(wire.Request{Op: wire.OpAcquire, Key: "order\u202e42", Wait: 1, Lease: 30})
+	waiter.expect(wire.OpTimeout)
 	if line := s.AwaitStdout("timeout after "); !regexp.MustCompile(`timeout after [1-9]\d*\.\d+ ?s`).MatchString(line) {
 		t.Errorf("got %q, want at least the wait of one second", line)
 	}
