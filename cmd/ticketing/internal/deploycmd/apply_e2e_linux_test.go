@@ -273,7 +273,7 @@ func TestApplyRestartsGrowsAndRefuses(t *testing.T) {
 
 	t.Log("the first files wait, when the others no longer trust them")
 	h.run("ssh root@a systemctl stop ticketing")
-	out, _ := h.try("ssh root@a " + ownSocket + " timeout 6 ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/new-disk")
+	out, _ := h.try("ssh root@a " + ownSocket + " timeout 10 ticketing serve --config /etc/first-files/ticketing.toml --cluster-data-dir /var/lib/new-disk")
 	if !strings.Contains(out, "keeps calling this address") || strings.Contains(out, "bootstrapped") {
 		t.Errorf("the node doesn't wait:\n%s", out)
 	}

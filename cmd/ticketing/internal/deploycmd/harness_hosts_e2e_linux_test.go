@@ -16,7 +16,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -116,7 +115,7 @@ func (h *hosts) command(ctx context.Context, line string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "nsenter", "--target", pid, "--mount", "--net", "--uts",
 		"bash", "-e", "-o", "pipefail", "-c", "cd \"$0\"\n"+line, h.dir)
 	cmd.Env = []string{"HOME=/run/user", "USER=root", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
-	cmd.WaitDelay = time.Second
+	cmd.WaitDelay = testenv.Patience
 	return cmd
 }
 

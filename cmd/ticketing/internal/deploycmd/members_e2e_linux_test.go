@@ -135,7 +135,7 @@ func TestRestartOfARemovedNodeIsHarmless(t *testing.T) {
 	removed.Start()
 	removed.AwaitLog("removed")
 	for range 80 { // longer than several election timeouts
-		ticket, err := broker.Acquire(t.Context(), "k", 5*time.Second, 5*time.Second, 0)
+		ticket, err := broker.Acquire(t.Context(), "k", testenv.Patience, testenv.Patience, 0)
 		if err != nil {
 			t.Errorf("acquire: %v", err)
 			continue

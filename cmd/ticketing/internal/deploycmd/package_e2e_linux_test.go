@@ -68,8 +68,6 @@ func TestAfterInstallingThePackageNobodyCannotMakeRootsBackupSkip(t *testing.T) 
 
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+"-- true")), "requires a client token", howTo)
 	h.exits(exitcode.RunError, on(packageHost, as("nobody", backup+withFile+"-- true")), "permission denied", howTo)
-	watched := on(packageHost, as("nobody", backup+"--watch-only -- echo ran")) // it gives the server under a second
-	wantParts(t, h.await(watched, "root can copy /etc/ticketing/local-client.json"), "ran\n")
 	h.exits(0, on(packageHost, as("nobody", `curl -s --json '{"key": "backup"}' http://127.0.0.1:5227/v1/acquire`)),
 		"unauthorized", "root can copy /etc/ticketing/local-client.json")
 	// Nothing searches for the file.
@@ -78,6 +76,17 @@ func TestAfterInstallingThePackageNobodyCannotMakeRootsBackupSkip(t *testing.T) 
 
 	h.exits(0, on(packageHost, "cp -a /etc/ticketing /opt/before; "+
 		configure+" 0.11.0; diff -r /etc/ticketing /opt/before"))
+}
+
+// A watched run gives the server less than a second to answer.
+func TestTimingAWatchedRunWithoutATokenNamesThePackagesClientFile(t *testing.T) {
+	t.Parallel()
+	h := newHosts(t, packageHost)
+	h.installProgram()
+	startPackagedServer(h, packageHost)
+
+	watched := as("nobody", "ticketing run backup --once-per week --watch-only -- echo ran")
+	h.exits(0, on(packageHost, watched), "ran\n", "root can copy /etc/ticketing/local-client.json")
 }
 
 // The user alice types the tutorial's first commands, and later moves her jobs to a node that replaces that server.

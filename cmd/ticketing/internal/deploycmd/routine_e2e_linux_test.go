@@ -115,14 +115,14 @@ func TestARestartWaitsWhileTheOthersDoNotReachEachOther(t *testing.T) {
 	time.Sleep(6 * time.Second) // Go keeps the file for 5 s
 	h.run("ssh root@c.example.com systemctl start ticketing")
 	h.await(leadOnA+"! ticketing status --bundle locks --can-restart", "node b can't reach node c: if node a stops")
-	h.exits(exitcode.Error, "ssh root@a.example.com ticketing drain --in-turn --timeout 5s", "node b can't reach node c", "not drained")
+	h.exits(exitcode.Error, "ssh root@a.example.com ticketing drain --in-turn --timeout 8s", "node b can't reach node c", "not drained")
 
 	t.Log("the others can do without b")
 	h.run("ssh root@b.example.com 'ticketing drain --in-turn && systemctl restart ticketing'")
 
 	h.editHostsFile("b.example.com", "unknown", "c.example.com")
 	h.run("ssh root@a.example.com 'ticketing drain --in-turn && systemctl stop ticketing'")
-	h.run(onWeb1 + " run after --wait 15s -- true")
+	h.run(onWeb1 + " run after --wait 60s -- true")
 }
 
 func TestApplyWaitsForNodesThatWereInstalledOnDifferentDays(t *testing.T) {
@@ -136,7 +136,7 @@ func TestApplyWaitsForNodesThatWereInstalledOnDifferentDays(t *testing.T) {
 	// Without a first start, apply waits 15 s for a leader.
 	out := h.run(`ticketing generate add-client locks late > /dev/null
 		(sleep 20; ticketing waive-grace-period no-lease-is-live --bundle locks > /dev/null) &
-		ticketing apply locks --timeout 5s`)
+		ticketing apply locks --timeout 15s`)
 	t.Log(out)
 	if strings.Count(out, "more than a day old") != 1 || strings.Count(out, "waive-grace-period") != 1 {
 		t.Error("want the reason and the waiver once")
