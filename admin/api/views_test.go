@@ -17,6 +17,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/admin/apitypes"
 	"github.com/ticketing-io/ticketing/internal/base/units"
+	"github.com/ticketing-io/ticketing/internal/test/race"
 	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
@@ -33,7 +34,7 @@ func TestEveryViewAgreesWithTheClients(t *testing.T) {
 
 func testViews(t *testing.T, seed uint64) {
 	a, random := new(application), rand.New(rand.NewPCG(seed, 0))
-	fillsTables := seed%2 == 1
+	fillsTables := seed%2 == 1 && !race.IsOn() // the detector would make it too slow
 	for _, command := range []string{"gunicorn", "celery", "index.js", "main.py", "syncd", "java"} {
 		a.deployments = append(a.deployments, newDeployment(command, 1+random.IntN(5), random))
 	}

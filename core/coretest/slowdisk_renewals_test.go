@@ -11,6 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/race"
 )
 
 const (
@@ -121,6 +122,6 @@ func keepLocks(t *testing.T, nodes, locks int, syncTime, length time.Duration) {
 
 // The figures are those of docs/reference/limits.md.
 func TestThousandsOfLocksSurviveVerySlowDisks(t *testing.T) {
-	keepLocks(t, 3, 3000, time.Second, defaultLease+time.Second)
-	keepLocks(t, 3, 2000, verySlowSync, defaultLease+time.Second)
+	keepLocks(t, 3, race.Fewer(3000, programLocks), time.Second, defaultLease+time.Second)
+	keepLocks(t, 3, race.Fewer(2000, programLocks), verySlowSync, defaultLease+time.Second)
 }

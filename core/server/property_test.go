@@ -14,6 +14,7 @@ import (
 	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/service"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/race"
 )
 
 var seedFlag = flag.Uint64("seed", 0, "replay the random test with this seed")
@@ -57,7 +58,7 @@ func (f *recordingService) Abandon(key string, token uint64) {
 // Every grant is either part of a write or released as undelivered, never both. Clients,
 // operators and the shutdown act at random.
 func TestEveryGrantIsWrittenOrReleased(t *testing.T) {
-	seeds := 60
+	seeds := race.Fewer(60, 20)
 	if testing.Short() {
 		seeds = 10
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
+	"github.com/ticketing-io/ticketing/internal/test/race"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -261,7 +262,7 @@ func TestALateResultNeedsItsLevel(t *testing.T) {
 
 // Two machines watch a job, and one locks it. The results of the first two arrive at any time, in any order, and several times.
 func TestNoLateResultSkipsATickWithoutASuccess(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range race.Fewer[uint64](40, 4) {
 		withMachines(t, func(w *world, a, b *machine) {
 			f := &lateFleet{w: w, random: rand.New(rand.NewPCG(seed, 70)), watchers: []*machine{a, b}, locker: w.machine("db-3")}
 			w.reportTo(&f.events)

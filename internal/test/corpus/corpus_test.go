@@ -179,11 +179,6 @@ func (o *outcome) objection(t *truth) string {
 	return ""
 }
 
-func hasRaceDetector() bool {
-	info, ok := debug.ReadBuildInfo()
-	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
-}
-
 func TestTheSeedDecidesEverythingThatTheClientsDo(t *testing.T) {
 	w := usual(story{"batch", blockingBatch}).timed(0, time.Minute, 0)
 	recordOf := func(seed uint64) (requests []string) {

@@ -3,6 +3,8 @@ package corpus
 import (
 	"slices"
 	"testing"
+
+	"github.com/ticketing-io/ticketing/internal/test/race"
 )
 
 // sampleSeed chooses the plays of TestASampleFollowsTheLaws.
@@ -31,7 +33,7 @@ func sampledDisturbance(w workload) disturbance {
 // TestASampleFollowsTheLaws plays each story with one disturbance. That also checks that it does what it declares.
 func TestASampleFollowsTheLaws(t *testing.T) {
 	for _, w := range workloads() {
-		isTooSlow := len(w.stories) > 1 || hasRaceDetector()
+		isTooSlow := len(w.stories) > 1 || race.IsOn()
 		if isTooSlow {
 			continue
 		}
