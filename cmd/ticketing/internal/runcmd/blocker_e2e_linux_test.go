@@ -11,7 +11,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 )
 
-func TestCommandsNameTheHolderOfAKeyThatStaysLocked(t *testing.T) {
+func TestTimingCommandsNameTheHolderOfAKeyThatStaysLocked(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	token := clitest.AcquireToken(t, s.Env(), "k", "--lease", "250s")

@@ -15,7 +15,7 @@ import (
 )
 
 // A job that is stopped loses all its descendants, whatever their session.
-func TestRunStopsProcessesInOtherSessions(t *testing.T) {
+func TestTimingRunStopsProcessesInOtherSessions(t *testing.T) {
 	t.Parallel()
 	const script = `setsid -f sh -c 'echo daemon=$$; exec sleep 100'; sh -c 'trap "" TERM; echo worker=$$; exec sleep 100'; :`
 	for name, c := range map[string]struct {
@@ -48,32 +48,38 @@ func TestRunStopsProcessesInOtherSessions(t *testing.T) {
 	}
 }
 
+// scriptCase is a shell line, and a pattern for what observe returns.
+type scriptCase struct {
+	name, line, want string
+	act              func(*testing.T, int)
+}
+
+func superviseScripts(t *testing.T, s clitest.Service, all []scriptCase) {
+	cases := make(overlapping, 4)
+	defer cases.wait()
+	for _, c := range all {
+		cases.run(t, c.name, func(t *testing.T) {
+			got := observe(t, s, "ticketing run KEY", c.line, c.act)
+			if !regexp.MustCompile("^" + c.want + "$").MatchString(got) {
+				t.Errorf("\n got %s\nwant %s", got, c.want)
+			}
+		})
+	}
+}
+
 // run neither cuts work short nor skips it without a message.
 func TestRunSupervisesScripts(t *testing.T) {
 	t.Parallel()
 	s, other := clitest.StartServer(t), clitest.StartServer(t)
 	term := toProcess(unix.SIGTERM)
-	cases := make(overlapping, 4)
-	defer cases.wait()
-	for _, c := range []struct {
-		name, line, want string
-		act              func(*testing.T, int)
-	}{
-		{"clean-up after the timeout", `$LOCK --timeout 3s -- sh -c 'handler; :'`, `exit=122 err=.*timed out.* signals=TERM\|clean`, nil},
+	superviseScripts(t, s, []scriptCase{
 		{"clean-up after TERM", `exec $LOCK -- sh -c 'handler; :'`, `exit=143 signals=TERM\|clean`, term},
 		{"clean-up in another session", `exec $LOCK -- sh -c 'setsid -w handler; :'`, `exit=143 signals=TERM\|clean`, term},
 		{"clean-up in a nested run", `exec $LOCK -- sh -c 'ticketing run $KEY-2 -- handler; :'`, `exit=143 signals=TERM\|clean`, term},
 		{"the command decides how long it cleans up", `exec $LOCK --kill-after 1ms -- handler`, `exit=9 signals=TERM\|clean`, term},
-		{"TERM to run and the guard only", `exec $LOCK --kill-after 100ms -- handler`, `exit=9 signals=TERM\|clean`,
-			func(t *testing.T, pid int) { term(t, childOf(t, pid)); term(t, pid) }},
-		{"the caller's logger survives a timeout", `exec > >(sort >log); exec $LOCK --timeout 2s --kill-after 0s -- sh -c 'trap "" TERM; echo a; sleep 60'`,
-			`exit=122 err=.*timed out.* log=a`, nil},
 
 		{"wait for children", `$LOCK --wait-children --kill-after 1ms -- sh -c '(sleep 0.5; ticketing acquire $KEY --try 2>/dev/null; echo $?) &'`, `exit=0 out=3`, nil},
 		{"the timeout ends the wait", `$LOCK --wait-children --timeout 1s -- sh -c 'sleep 100 &'`, `exit=122 err=.*timed out.*`, nil},
-		{"TERM ends the wait", `exec $LOCK --wait-children -- sh -c '(sleep 0.5; handler) &'`, `exit=143 err=.*stopped processes.*handler\[.* signals=TERM\|clean`, term},
-		{"a child is stopped and a daemon stays", `$LOCK --kill-after 1s -- sh -c 'setsid sh -c "await go; echo alive" & setsid -fw sh -c "trap \"\" TERM; exec sleep 100" &'; : >go`,
-			`exit=0 out=alive err=.*left running: setsid\[\d+\], sleep\[\d+\]\|.*within 1s: sleep\[\d+\]\|.*`, nil},
 		{"a possible daemon is named", `$LOCK --kill-after 300ms -- setsid -w sh -c '(await go; echo alive) &'; : >go`,
 			`exit=0 out=alive err=ticketing run: processes continue without the lock: .*`, nil},
 
@@ -84,13 +90,23 @@ func TestRunSupervisesScripts(t *testing.T) {
 		{"same key in a daemon after the job", `$LOCK -- setsid -f sh -c 'await go; $LOCK -- echo ran'; : >go`, `exit=0 out=ran`, nil},
 
 		{"cooldown as long as the lease", `$LOCK --try --cooldown 15s -- true`, `exit=0`, nil},
-	} {
-		cases.run(t, c.name, func(t *testing.T) {
-			if got := observe(t, s, "ticketing run KEY", c.line, c.act); !regexp.MustCompile("^" + c.want + "$").MatchString(got) {
-				t.Errorf("\n got %s\nwant %s", got, c.want)
-			}
-		})
-	}
+	})
+}
+
+// These scripts must be ready before a short limit, or need run to recognize a signal to several processes.
+func TestTimingRunSupervisesScripts(t *testing.T) {
+	t.Parallel()
+	term := toProcess(unix.SIGTERM)
+	superviseScripts(t, clitest.StartServer(t), []scriptCase{
+		{"clean-up after the timeout", `$LOCK --timeout 3s -- sh -c 'handler; :'`, `exit=122 err=.*timed out.* signals=TERM\|clean`, nil},
+		{"TERM to run and the guard only", `exec $LOCK --kill-after 100ms -- handler`, `exit=9 signals=TERM\|clean`,
+			func(t *testing.T, pid int) { term(t, childOf(t, pid)); term(t, pid) }},
+		{"the caller's logger survives a timeout", `exec > >(sort >log); exec $LOCK --timeout 2s --kill-after 0s -- sh -c 'trap "" TERM; echo a; sleep 60'`,
+			`exit=122 err=.*timed out.* log=a`, nil},
+		{"TERM ends the wait", `exec $LOCK --wait-children -- sh -c '(sleep 2; handler) &'`, `exit=143 err=.*stopped processes.*handler\[.* signals=TERM\|clean`, term},
+		{"a child is stopped and a daemon stays", `$LOCK --kill-after 1s -- sh -c 'setsid sh -c "await go; echo alive" & setsid -fw sh -c "trap \"\" TERM; exec sleep 100" &'; : >go`,
+			`exit=0 out=alive err=.*left running: setsid\[\d+\], sleep\[\d+\]\|.*within 1s: sleep\[\d+\]\|.*`, nil},
+	})
 }
 
 func TestRunExplainsItsWaitOnATerminal(t *testing.T) {

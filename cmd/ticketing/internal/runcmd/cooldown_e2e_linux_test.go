@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
@@ -52,17 +50,13 @@ func TestReleaseWithACooldown(t *testing.T) {
 	wantCooling(t, s, "k", "1h5")
 }
 
-func TestMinimumOutlastsAFailureAndACrash(t *testing.T) {
+func TestMinimumOutlastsAFailure(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	crashed := startRun(t, s, "crashed", "--minimum", "2h", "--lease", "3s", "--", "sh", "-c", "echo ready; sleep 100")
-	crashed.AwaitStdout("ready")
-	crashed.Signal(unix.SIGKILL)
 	if r := runResult(t, s, "failed", "--minimum", "2h", "--", "false"); r != (clitest.Result{Code: 1}) {
 		t.Error(r)
 	}
 	wantCooling(t, s, "failed", "1h5")
-	wantCooling(t, s, "crashed", "1h5")
 }
 
 // Six machines have the same line in their crontab, and their clocks differ by more than the duration of

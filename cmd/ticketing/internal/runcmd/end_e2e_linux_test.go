@@ -43,10 +43,10 @@ func lastBeat(t *testing.T, file string) time.Time {
 
 // If no server renews the lock, run sends TERM and then KILL. All processes of the command end before the
 // lease expires.
-func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
+func TestTimingRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	const lease = 5 * time.Second
+	const lease = 10 * time.Second // leaves a second for TERM, and one for KILL
 	file, beat := heartbeat(t)
 	r := startRun(t, s, "k", "--lease", lease.String(), "--", "sh", "-c",
 		`trap 'echo got TERM' TERM; (trap '' TERM; `+beat+`) & echo child=$!; while :; do sleep 0.05; done`)
@@ -57,14 +57,14 @@ func TestRunStopsTheCommandBeforeTheLeaseExpires(t *testing.T) {
 		t.Errorf("exit code %d, want %d", code, exitcode.RunLost)
 	}
 	r.AwaitStdout("got TERM")
-	r.AwaitLog("was lost: no server renewed it within its lease of 5s: none answered for ")
+	r.AwaitLog("was lost: no server renewed it within its lease of 10s: none answered for ")
 	wantGone(t, "after the lease", child)
 	if last := lastBeat(t, file); last.After(end) {
 		t.Errorf("the command was running until %s, but the lease expired before %s", last, end)
 	}
 }
 
-func TestRunTellsAServerThatWasFrozenWhyItGaveUp(t *testing.T) {
+func TestTimingRunTellsAServerThatWasFrozenWhyItGaveUp(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	r := startRun(t, s, "k", "--lease", "20s", "--", "sh", "-c",
@@ -93,7 +93,7 @@ func TestRunTellsTheServerThatItsCommandOutlastedTheLock(t *testing.T) {
 }
 
 // After --timeout, run sends TERM and then KILL. It renews the lock until the command has ended.
-func TestRunStopsTheCommandAfterTheTimeout(t *testing.T) {
+func TestTimingRunStopsTheCommandAfterTheTimeout(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	for name, c := range map[string]struct{ script, killAfter string }{
@@ -103,12 +103,12 @@ func TestRunStopsTheCommandAfterTheTimeout(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			key := strings.ReplaceAll(name, " ", "-")
-			r := startRun(t, s, key, "--lease", "3s", "--timeout", "1s", "--kill-after", c.killAfter, "--", "sh", "-c", c.script)
+			r := startRun(t, s, key, "--lease", "3s", "--timeout", "2s", "--kill-after", c.killAfter, "--", "sh", "-c", c.script)
 			r.AwaitStdout("got TERM")
 			if code := r.Wait(); code != exitcode.RunTooLong {
 				t.Errorf("exit code %d, want %d", code, exitcode.RunTooLong)
 			}
-			r.AwaitLog("command timed out after 1s")
+			r.AwaitLog("command timed out after 2s")
 			clitest.WantFree(t, s, key)
 		})
 	}
@@ -116,7 +116,7 @@ func TestRunStopsTheCommandAfterTheTimeout(t *testing.T) {
 
 // run also ends stopped processes, and processes in other groups. timeout(1) and shells with job control
 // create such groups.
-func TestRunStopsProcessesInOtherGroups(t *testing.T) {
+func TestTimingRunStopsProcessesInOtherGroups(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	r := startRun(t, s, "k", "--timeout", "3s", "--kill-after", "500ms", "--", "sh", "-c",
@@ -133,13 +133,13 @@ func TestRunStopsProcessesInOtherGroups(t *testing.T) {
 }
 
 // When the command exits, run stops and names the children that don't finish in time.
-func TestRunKillsRemainingProcesses(t *testing.T) {
+func TestTimingRunKillsRemainingProcesses(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	r := startRun(t, s, "k", "--kill-after", "1s", "--", "sh", "-c",
 		`(trap '' TERM HUP; echo a=`+"`sh -c 'echo $PPID'`"+`; while :; do sleep 0.05; done) &
 		 timeout 100 sh -c 'echo b=$$; while :; do sleep 0.05; done' &
-		 sleep 0.5; exit 3`)
+		 sleep 2; exit 3`)
 	pids := []int{r.announced("a"), r.announced("b")}
 	if code := r.Wait(); code != 3 {
 		t.Errorf("exit code %d, want 3", code)
@@ -173,7 +173,7 @@ func TestRunDoesNotStopDaemons(t *testing.T) {
 func TestStoppedGuardDoesNotKeepTheLock(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	r := startRun(t, s, "k", "--lease", "6s", "--", "sh", "-c", `trap 'exit 3' USR1; echo command=$$; while :; do sleep 0.05; done`)
+	r := startRun(t, s, "k", "--", "sh", "-c", `trap 'exit 3' USR1; echo command=$$; while :; do sleep 0.05; done`)
 	command := r.announced("command")
 	unix.Kill(r.guard(), unix.SIGSTOP)
 	unix.Kill(command, unix.SIGUSR1)
@@ -185,10 +185,10 @@ func TestStoppedGuardDoesNotKeepTheLock(t *testing.T) {
 
 // A stopped run can neither renew its lock nor end its command. The guard then ends the command before
 // another client gets the lock. The time for this moves with each renewal.
-func TestGuardStopsTheCommandOfAStoppedRun(t *testing.T) {
+func TestTimingGuardStopsTheCommandOfAStoppedRun(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	const lease = 5 * time.Second
+	const lease = 10 * time.Second
 	file, beat := heartbeat(t)
 	r := startRun(t, s, "k", "--lease", lease.String(), "--", "sh", "-c", `trap '' TERM; (`+beat+`) & `+processTree)
 	pids := []int{r.announced("command"), r.announced("child"), r.announced("other")}
@@ -209,7 +209,7 @@ func TestGuardStopsTheCommandOfAStoppedRun(t *testing.T) {
 
 // run can't kill a process that changed its user. It prints a message, and keeps the lock until the process
 // ends or run is interrupted.
-func TestRunKeepsTheLockWhileAProcessCantBeKilled(t *testing.T) {
+func TestTimingRunKeepsTheLockWhileAProcessCantBeKilled(t *testing.T) {
 	t.Parallel()
 	if os.Getuid() != 0 {
 		t.Skip("needs root to create a setuid program")

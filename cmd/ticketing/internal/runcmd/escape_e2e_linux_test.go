@@ -33,7 +33,7 @@ func init() {
 	}
 }
 
-// chainTime is the time in seconds after which a chain ends by itself.
+// chainTime is the time in seconds after which a chain ends by itself. It also ends when its file is removed.
 const chainTime = 15
 
 // chain uses only raw system calls after the first fork, because the new process has only one thread of the
@@ -42,6 +42,10 @@ const chainTime = 15
 //go:norace
 func chain(file string, stay, own bool) {
 	fd, err := unix.Open(file, unix.O_CREAT|unix.O_WRONLY, 0o600)
+	if err != nil {
+		panic(err)
+	}
+	path, err := unix.BytePtrFromString(file) // absolute, so faccessat ignores its directory
 	if err != nil {
 		panic(err)
 	}
@@ -62,7 +66,8 @@ func chain(file string, stay, own bool) {
 	for {
 		unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&now)), 0)
 		unix.RawSyscall6(unix.SYS_PWRITE64, uintptr(fd), uintptr(unsafe.Pointer(&now)), unsafe.Sizeof(now), 0, 0, 0)
-		if now.Sec > start.Sec+chainTime || fork() != 0 {
+		_, _, missing := unix.RawSyscall(unix.SYS_FACCESSAT, 0, uintptr(unsafe.Pointer(path)), unix.F_OK)
+		if missing != 0 || now.Sec > start.Sec+chainTime || fork() != 0 {
 			unix.RawSyscall(unix.SYS_EXIT_GROUP, 0, 0, 0)
 		}
 	}
@@ -103,7 +108,7 @@ func TestRunStopsAJobThatKeepsForking(t *testing.T) {
 		})
 		t.Run(group+" group, timeout", func(t *testing.T) {
 			t.Parallel()
-			key, file := "stay-"+group, filepath.Join(t.TempDir(), "chain")
+			key, file := "stay-"+group, clitest.WriteFile(t, "chain", "")
 			if r := runResult(t, s, key, "--timeout", "3s", "--kill-after", "500ms", "--", thisTest, asChain, file, "stay", group); r.Code != exitcode.RunTooLong {
 				t.Errorf("got %v", r)
 			}
@@ -127,7 +132,7 @@ func TestRunStopsAJobThatKeepsForking(t *testing.T) {
 func TestRunStopsAJobThatKeepsCreatingGroups(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	file := filepath.Join(t.TempDir(), "beat")
+	file := clitest.WriteFile(t, "beat", "")
 	r := runResult(t, s, "k", "--timeout", "2s", "--kill-after", "500ms", "--", "bash", "-c", `set -m; trap '' TERM; while :; do ( date +%s.%N > "$0" ) & done`, file)
 	if r.Code != exitcode.RunTooLong || len(r.Stderr) > 1000 {
 		t.Errorf("got %v", r)
@@ -137,11 +142,11 @@ func TestRunStopsAJobThatKeepsCreatingGroups(t *testing.T) {
 }
 
 // Without free file descriptors, run and the guard can't read /proc. They still end the command.
-func TestRunStopsTheCommandWithoutFileDescriptors(t *testing.T) {
+func TestTimingRunStopsTheCommandWithoutFileDescriptors(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	file, beat := heartbeat(t)
-	const lease = 4 * time.Second
+	const lease = 10 * time.Second
 	r := startRun(t, s, "k", "--lease", lease.String(), "--", "sh", "-c", `trap '' TERM; echo command=$$; `+beat)
 	command := r.announced("command")
 	for _, pid := range []int{r.PID(), r.guard()} {

@@ -97,7 +97,7 @@ func TestJobsKeepTheirOrderThroughALeaderKill(t *testing.T) {
 	}
 }
 
-func TestWaitersDoNotLockOutAHolder(t *testing.T) {
+func TestTimingWaitersDoNotLockOutAHolder(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t, "--max-connections", "32")
 	addr, outage := outageProxy(t, s.Addr)

@@ -179,24 +179,15 @@ var comparisons = []comparison{
 	{name: "setsid that waits", line: `$LOCK setsid -w sh -c 'sleep 0.2; exit 3'`, flock: "exit=3"},
 	{name: "nohup", line: `nohup $LOCK sh -c 'kill -HUP $$; echo alive'`, flock: "exit=0 out=alive"},
 
-	{name: "service manager stops a script", line: `exec $LOCK sh -c 'handler; echo never'`, act: stopService, flock: "exit=143 signals=TERM|clean"},
 	{name: "TERM to the group", line: `exec $LOCK sh -c 'handler; echo never'`, act: toGroup(unix.SIGTERM), flock: "exit=143 signals=TERM|clean"},
 	{name: "USR1 to the group", line: `exec $LOCK sh -c 'handler; echo never'`, act: toGroup(unix.SIGUSR1), flock: "exit=138 signals=USR1|clean"},
 	{name: "under timeout", line: `exec timeout 60 $LOCK sh -c ': >up; exec sleep 60'`, act: toProcess(unix.SIGALRM), flock: "exit=124"},
 	{name: "process 1", line: inContainer + ` $LOCK sh -c 'echo a; exit 3'`, flock: "exit=3 out=a"},
 
-	{name: "service manager stops a program", line: `exec $LOCK handler`, act: stopService,
-		flock: "exit=143 signals=TERM|clean", run: "exit=9 signals=TERM|clean", why: "a signal to the wrapper"},
 	{name: "TERM to the main process", line: `$LOCK sh -c ': >up; await go; echo continued' & await up; kill $!; wait $!; echo $?; : >go`,
 		flock: "exit=0 out=143|continued", run: "exit=0 out=143", why: "a signal to the wrapper"},
-	{name: "TERM to process 1", line: inContainer + ` $LOCK sh -c 'handler & await up; kill 1; sleep 3'`,
-		flock: "exit=0", run: "exit=143 signals=TERM|clean", why: "process 1 of a container"},
-	{name: "background work of process 1", line: inContainer + ` $LOCK sh -c '(sleep 1; echo done) &'`,
-		flock: "exit=0", run: "exit=0 out=done", why: "process 1 of a container"},
 	{name: "daemon of process 1", line: inContainer + ` $LOCK sh -c 'setsid sleep 600 &' 2>&1 | sed 's/: sleep.*//; q'`,
 		flock: "exit=0", run: "exit=0 out=ticketing run: processes end with the container", why: "process 1 of a container"},
-	{name: "KILL to the main process", line: `exec 2>/dev/null; { $LOCK sh -c ': >up; sleep 3; echo continued' & await up; kill -9 $!; } | cat`,
-		flock: "exit=0 out=continued", run: "exit=0", why: "`kill -9` of the wrapper"},
 	{name: "slow background work", line: `${LOCK/ --/ --kill-after 100ms --} sh -c '(await go; echo done) &' 2>/dev/null; : >go`,
 		flock: "exit=0 out=done", run: "exit=0", why: "children outlive the command"},
 	{name: "daemon and the next holder", line: `$LOCK sh -c 'setsid await go &'; TRY=${LOCK/flock/flock -n}; $TRY echo next; : >go`,
@@ -209,6 +200,19 @@ var comparisons = []comparison{
 		flock: "exit=3", run: "exit=0 out= program runs without the lock", why: "`setsid PROGRAM` as the command"},
 	{name: "ignored PIPE", line: `trap '' PIPE; $LOCK sh -c 'kill -PIPE $$'`, flock: "exit=0", run: "exit=141", why: "the caller ignores a signal"},
 	{name: "closed input", line: `$LOCK sh -c '[ /dev/stdin -ef /dev/null ]' <&-`, flock: "exit=1", run: "exit=0", why: "stdin, stdout or stderr is closed"},
+}
+
+// timedComparisons need a step to end before a sleep does, or need run to recognize a signal to all processes.
+var timedComparisons = []comparison{
+	{name: "service manager stops a script", line: `exec $LOCK sh -c 'handler; echo never'`, act: stopService, flock: "exit=143 signals=TERM|clean"},
+	{name: "service manager stops a program", line: `exec $LOCK handler`, act: stopService,
+		flock: "exit=143 signals=TERM|clean", run: "exit=9 signals=TERM|clean", why: "a signal to the wrapper"},
+	{name: "TERM to process 1", line: inContainer + ` $LOCK sh -c 'handler & await up; kill 1; sleep 3'`,
+		flock: "exit=0", run: "exit=143 signals=TERM|clean", why: "process 1 of a container"},
+	{name: "background work of process 1", line: inContainer + ` $LOCK sh -c '(sleep 1; echo done) &'`,
+		flock: "exit=0", run: "exit=0 out=done", why: "process 1 of a container"},
+	{name: "KILL to the main process", line: `exec 2>/dev/null; { $LOCK sh -c ': >up; sleep 3; echo continued' & await up; kill -9 $!; } | cat`,
+		flock: "exit=0 out=continued", run: "exit=0", why: "`kill -9` of the wrapper"},
 }
 
 // overlapping runs as many subtests at once as its capacity. They mostly wait, and t.Parallel would run only
@@ -231,13 +235,22 @@ func (o overlapping) wait() {
 
 func TestRunBehavesLikeFlock(t *testing.T) {
 	t.Parallel()
+	compareWithFlock(t, comparisons)
+}
+
+func TestTimingRunBehavesLikeFlock(t *testing.T) {
+	t.Parallel()
+	compareWithFlock(t, timedComparisons)
+}
+
+func compareWithFlock(t *testing.T, all []comparison) {
 	need.Tool(t, "flock")
 	doc := clitest.Document(t, "docs/jobs/run-reference.md") +
 		clitest.Document(t, "cmd/ticketing/internal/runcmd/supervisor/DESIGN.md")
 	s := clitest.StartServer(t)
 	cases := make(overlapping, 4)
 	defer cases.wait()
-	for _, c := range comparisons {
+	for _, c := range all {
 		cases.run(t, c.name, func(t *testing.T) {
 			ofRun := cmp.Or(c.run, c.flock)
 			for lock, want := range map[string]string{underFlock: c.flock, underRun: ofRun, underCapture: ofRun} {

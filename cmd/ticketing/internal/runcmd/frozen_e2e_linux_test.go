@@ -16,7 +16,7 @@ import (
 
 // A run that wakes up after another client has got its lock reports the pause. That is a possible overlap only if
 // the guard was frozen too, so that the command outlived the lease.
-func TestAFrozenRunReportsAnOverlapOnlyIfItsCommandOutlivedTheLease(t *testing.T) {
+func TestTimingAFrozenRunReportsAnOverlapOnlyIfItsCommandOutlivedTheLease(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup // they only wait, so they don't take turns for the processors
 	for name, c := range map[string]struct{ freezesAll, wakesCommandFirst bool }{

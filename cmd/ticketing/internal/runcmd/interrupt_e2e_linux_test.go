@@ -12,23 +12,25 @@ import (
 
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/clitest"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
 // stopsCleanly is a job that exits with 0 after a signal, although its work is incomplete.
 const stopsCleanly = `trap 'kill $! 2>/dev/null; exit 0' TERM INT QUIT HUP; sh -c 'echo pid=$PPID; exec sleep 100' & wait`
 
-// wantOutcomes checks how the runs of a job ended. Each has its outcome and its code.
+// wantOutcomes waits until the runs of a job have these outcomes and codes. A watched run may leave its result to a
+// sender.
 func wantOutcomes(c *clitest.Cluster, key string, want ...string) {
 	c.T.Helper()
-	var got []string
-	for _, r := range recordedRuns(c, key) {
-		if r.Token != "" {
-			got = append(got, fmt.Sprint(r.Outcome, " ", r.Code))
+	awaitJob(c, key, fmt.Sprintf("the runs %q", want), func(job jobs.Job) bool {
+		var got []string
+		for _, r := range job.Runs {
+			if r.Token != "" {
+				got = append(got, fmt.Sprint(r.Outcome, " ", r.Code))
+			}
 		}
-	}
-	if !slices.Equal(got, want) {
-		c.T.Errorf("runs of %s: got %q, want %q", key, got, want)
-	}
+		return slices.Equal(got, want)
+	})
 }
 
 func awaitWaiter(c *clitest.Cluster, key string, r *startedRun) {
@@ -96,7 +98,7 @@ func TestASignalThatDoesNotStopTheWorkLeavesASuccess(t *testing.T) {
 }
 
 // The terminal sends Ctrl-C only to the command.
-func TestCtrlCInterruptsAJobThatHandlesIt(t *testing.T) {
+func TestTimingCtrlCInterruptsAJobThatHandlesIt(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
 	const awaitWitness = `until grep -qs "(exe) . $(cut -d' ' -f4 /proc/$PPID/stat) $$ " /proc/[0-9]*/stat; do sleep 0.05; done; `

@@ -87,7 +87,7 @@ func TestCommandsNameADenial(t *testing.T) {
 	config, dir := clitest.WriteFile(t, "ticketing.toml", ""), t.TempDir()
 	s := clitest.StartServer(t, "--config", config, "--data-dir", t.TempDir(), "--client-tokens-file", clitest.WriteFile(t, "tokens", "web "+token+"\n"))
 	tokenFile := clitest.WriteFile(t, "token", token)
-	long := startRun(t, s, "long", "--token-file", tokenFile, "--lease", "8s", "--", "sh", "-c", "echo ready; sleep 100")
+	long := startRun(t, s, "long", "--token-file", tokenFile, "--", "sh", "-c", "echo ready; sleep 100")
 	short := startRun(t, s, "short", "--token-file", tokenFile, "--lease", "250s", "--overdue", "1h", "--",
 		"sh", "-c", `echo ready; while [ -e "$0" ]; do sleep 0.1; done`, dir)
 	long.AwaitStdout("ready")

@@ -10,7 +10,7 @@ import (
 )
 
 // After the leader is killed, a running job keeps its lock, and a waiting one still gets it.
-func TestJobsSurviveAChangeOfLeader(t *testing.T) {
+func TestTimingJobsSurviveAChangeOfLeader(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 3, 0, clitest.DefaultTimers...)
 	first := startRun(t, c, "k", "--lease", "15s", "--", "sh", "-c", "echo ready; sleep 20; exit 4")

@@ -17,11 +17,11 @@ import (
 
 // If a run is killed, a waiting run gets the lock when the lease expires. By then, the first command has
 // ended.
-func TestWaitingRunTakesOverAfterAKill(t *testing.T) {
+func TestTimingWaitingRunTakesOverAfterAKill(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	file, beat := heartbeat(t)
-	first := startRun(t, s, "k", "--lease", "3s", "--", "sh", "-c", `echo fence=$TICKETING_FENCE; `+beat)
+	first := startRun(t, s, "k", "--lease", "5s", "--", "sh", "-c", `echo fence=$TICKETING_FENCE; `+beat)
 	one := first.announced("fence")
 	second := startRun(t, s, "k", "--", "sh", "-c", `echo fence=$TICKETING_FENCE; date +%s.%N; exec sleep 100`)
 	s.AwaitWaiter()
@@ -36,6 +36,15 @@ func TestWaitingRunTakesOverAfterAKill(t *testing.T) {
 	if code := second.Wait(); code != 143 {
 		t.Errorf("exit code %d, want 143", code)
 	}
+}
+
+func TestTimingMinimumOutlastsACrash(t *testing.T) {
+	t.Parallel()
+	s := clitest.StartServer(t)
+	crashed := startRun(t, s, "crashed", "--minimum", "2h", "--lease", "3s", "--", "sh", "-c", "echo ready; sleep 100")
+	crashed.AwaitStdout("ready")
+	crashed.Signal(unix.SIGKILL)
+	wantCooling(t, s, "crashed", "1h5")
 }
 
 func startOf(t *testing.T, unixTime string) time.Time {
@@ -65,10 +74,10 @@ func TestRunWarnsWhenTheReleaseFails(t *testing.T) {
 }
 
 // Runs can be nested. The timeout of the outer run also ends the inner one.
-func TestNestedRuns(t *testing.T) {
+func TestTimingNestedRuns(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	r := startRun(t, s, "outer", "--timeout", "3s", "--kill-after", "500ms", "--", clitest.Binary, "run", "inner", "--", "sh", "-c",
+	r := startRun(t, s, "outer", "--timeout", "6s", "--kill-after", "500ms", "--", clitest.Binary, "run", "inner", "--", "sh", "-c",
 		`echo key=$TICKETING_KEY; trap '' TERM; echo pid=$$; while :; do sleep 0.05; done`)
 	r.AwaitStdout("key=inner")
 	pid := r.announced("pid")

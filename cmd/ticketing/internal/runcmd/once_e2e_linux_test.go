@@ -72,7 +72,7 @@ func TestAnUploadInTheBackgroundFinishesUnderTheLock(t *testing.T) {
 	awaitOutcome(c, "k", "succeeded")
 }
 
-func TestAForgottenChildEndsAtTheLimitAndTheRunIsNotRepeated(t *testing.T) {
+func TestTimingAForgottenChildEndsAtTheLimitAndTheRunIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
 	r := runResult(t, c, weekly("k", "--timeout", "3s", "--", "sh", "-c", "tail -f /dev/null &")...)
@@ -121,7 +121,7 @@ func TestAJobThatEndsDuringARebootIsNotRepeated(t *testing.T) {
 	awaitOutcome(c, "k", "succeeded")
 }
 
-func TestNoHostTakesOverWorkBehindSSH(t *testing.T) {
+func TestTimingNoHostTakesOverWorkBehindSSH(t *testing.T) {
 	t.Parallel()
 	const mayRun = "may still be running"
 	c, ssh := clitest.StartCluster(t, 3, 0), fakeSSH(t)

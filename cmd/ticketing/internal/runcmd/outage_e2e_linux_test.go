@@ -63,7 +63,7 @@ func outageProxy(t *testing.T, servers ...string) (addr string, outage func(d ti
 }
 
 // The jobs start at different times, so the outage begins at every point between two renewals.
-func TestJobsSurviveAnOutageOfSevenSeconds(t *testing.T) {
+func TestTimingJobsSurviveAnOutageOfSevenSeconds(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	addr, outage := outageProxy(t, s.Addr)
@@ -101,7 +101,7 @@ func TestScheduledJobFailsIfNoServerAnswers(t *testing.T) {
 	}
 }
 
-func TestRunNamesARevokedToken(t *testing.T) {
+func TestTimingRunNamesARevokedToken(t *testing.T) {
 	t.Parallel()
 	const token = "the-first-token-of-all\n"
 	tokens := clitest.WriteFile(t, "tokens", token)

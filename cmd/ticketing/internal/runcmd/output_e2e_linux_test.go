@@ -34,31 +34,16 @@ func keptOutput(c *clitest.Cluster, t *testing.T, key string) string {
 	return job.LastFailureOutput.Output
 }
 
-func TestRunSendsTheEndOfAFailedRunOnRequest(t *testing.T) {
-	t.Parallel()
+const keep = "ticketing run $KEY --overdue 1h --keep-output"
+
+// outputCase is a shell line, what observe returns for it, and the end of the output that the server keeps.
+type outputCase struct{ name, line, seen, kept string }
+
+func keepOutputs(t *testing.T, all []outputCase) {
 	c := clitest.StartCluster(t, 1, 0)
-	var numbers strings.Builder
-	for n := range 100_000 {
-		fmt.Fprintln(&numbers, n+1)
-	}
-	const keep = "ticketing run $KEY --overdue 1h --keep-output"
 	cases := make(overlapping, 4)
 	defer cases.wait()
-	for _, test := range []struct{ name, line, seen, kept string }{
-		{"failure", keep + ` -- sh -c 'seq 100000; exit 3' | wc -l`, "exit=0 out=100000", numbers.String()[numbers.Len()-4096:]},
-		{"both streams", keep + ` -- sh -c 'echo a; echo b >&2; echo c; false' 2>&1`, "exit=1 out=a|b|c", "a\nb\nc\n"},
-		{"discarded stream", keep + ` -- sh -c 'echo a >&2; false' 2>/dev/null`, "exit=1", "a\n"},
-		{"timeout", keep + ` --timeout 2s -- sh -c 'echo a; sleep 600' 2>/dev/null`, "exit=122 out=a", "a\n"},
-		{"without the option", `ticketing run $KEY --overdue 1h -- sh -c 'echo a; false'`, "exit=1 out=a", ""},
-		{"unknown command", keep + ` -- nowhere 2>/dev/null`, "exit=125", "ticketing run: exec: \"nowhere\": executable file not found in $PATH\n"},
-		{"script that can't start", keep + ` -- bin/crlf 2>/dev/null`, "exit=125",
-			"ticketing run: cannot start the command: bin/crlf: the script has Windows line endings (CRLF)\n" +
-				"  The command was not started.\n  Check its name, its path and its permissions.\n"},
-		{"full disk", keep + ` -- printf a >/dev/full 2>/dev/null`, "exit=1",
-			"a\nticketing run: cannot pass on the output of the command: no space left on device\n"},
-		{"reader that never reads", `{ ` + keep + ` --timeout 2s --kill-after 0s -- sh -c 'seq 30000; echo last' 2>/dev/null; echo $? >code; } | await code`,
-			"exit=0 code=1", "30000\nlast\nticketing run: cannot pass on the output of the command: its reader did not take it in time\n"},
-	} {
+	for _, test := range all {
 		cases.run(t, test.name, func(t *testing.T) {
 			key := strings.ReplaceAll(test.name, " ", "-")
 			if seen := observe(t, c, "", fmt.Sprintf("KEY=%q; %s", key, test.line), nil); seen != test.seen {
@@ -70,6 +55,35 @@ func TestRunSendsTheEndOfAFailedRunOnRequest(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRunSendsTheEndOfAFailedRunOnRequest(t *testing.T) {
+	t.Parallel()
+	var numbers strings.Builder
+	for n := range 100_000 {
+		fmt.Fprintln(&numbers, n+1)
+	}
+	keepOutputs(t, []outputCase{
+		{"failure", keep + ` -- sh -c 'seq 100000; exit 3' | wc -l`, "exit=0 out=100000", numbers.String()[numbers.Len()-4096:]},
+		{"both streams", keep + ` -- sh -c 'echo a; echo b >&2; echo c; false' 2>&1`, "exit=1 out=a|b|c", "a\nb\nc\n"},
+		{"discarded stream", keep + ` -- sh -c 'echo a >&2; false' 2>/dev/null`, "exit=1", "a\n"},
+		{"without the option", `ticketing run $KEY --overdue 1h -- sh -c 'echo a; false'`, "exit=1 out=a", ""},
+		{"unknown command", keep + ` -- nowhere 2>/dev/null`, "exit=125", "ticketing run: exec: \"nowhere\": executable file not found in $PATH\n"},
+		{"script that can't start", keep + ` -- bin/crlf 2>/dev/null`, "exit=125",
+			"ticketing run: cannot start the command: bin/crlf: the script has Windows line endings (CRLF)\n" +
+				"  The command was not started.\n  Check its name, its path and its permissions.\n"},
+		{"full disk", keep + ` -- printf a >/dev/full 2>/dev/null`, "exit=1",
+			"a\nticketing run: cannot pass on the output of the command: no space left on device\n"},
+	})
+}
+
+func TestTimingRunSendsWhatAJobPrintedBeforeItsTimeout(t *testing.T) {
+	t.Parallel()
+	keepOutputs(t, []outputCase{
+		{"timeout", keep + ` --timeout 2s -- sh -c 'echo a; sleep 600' 2>/dev/null`, "exit=122 out=a", "a\n"},
+		{"reader that never reads", `{ ` + keep + ` --timeout 2s --kill-after 0s -- sh -c 'seq 30000; echo last' 2>/dev/null; echo $? >code; } | await code`,
+			"exit=0 code=1", "30000\nlast\nticketing run: cannot pass on the output of the command: its reader did not take it in time\n"},
+	})
 }
 
 // A buffered stdout, such as Python's, is written at the exit, and so after the error.

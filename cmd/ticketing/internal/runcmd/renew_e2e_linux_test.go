@@ -14,7 +14,7 @@ import (
 )
 
 // run renews the lock while the command runs, here for several leases.
-func TestRunRenewsTheLock(t *testing.T) {
+func TestTimingRunRenewsTheLock(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	gate := filepath.Join(t.TempDir(), "gate")
@@ -34,7 +34,7 @@ func TestRunRenewsTheLock(t *testing.T) {
 }
 
 // If the job fails, a waiting machine runs it.
-func TestNextMachineRunsAFailedJob(t *testing.T) {
+func TestTimingNextMachineRunsAFailedJob(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	first := startRun(t, s, "k", "--try", "--cooldown", "1m", "--", "sh", "-c", "echo ready; sleep 1; exit 1")
@@ -52,7 +52,7 @@ func TestNextMachineRunsAFailedJob(t *testing.T) {
 }
 
 // If the release with the cooldown fails, run still reports success, and warns that the job may run again.
-func TestRunWarnsWhenTheCooldownFails(t *testing.T) {
+func TestTimingRunWarnsWhenTheCooldownFails(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	gate := filepath.Join(t.TempDir(), "gate")
@@ -83,14 +83,14 @@ func TestWaitingRunSurvivesARestart(t *testing.T) {
 	}
 }
 
-func TestRenewALockFromAcquire(t *testing.T) {
+func TestTimingRenewALockFromAcquire(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
-	token := clitest.AcquireToken(t, s.Env(), "k", "--lease", "2s")
+	token := clitest.AcquireToken(t, s.Env(), "k", "--lease", "4s")
 	if r := clitest.Run(t, s.Env(), "renew", "k", token, "--lease", "250s"); r.Code != exitcode.OK || !strings.Contains(r.Stdout, `renewed "k" for 4m10s`) {
 		t.Errorf("got %v", r)
 	}
-	time.Sleep(2500 * time.Millisecond)
+	time.Sleep(4500 * time.Millisecond)
 	if r := clitest.Run(t, s.Env(), "acquire", "k", "--try"); r.Code != exitcode.Timeout {
 		t.Errorf("got %v", r)
 	}

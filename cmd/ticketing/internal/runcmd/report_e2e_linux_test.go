@@ -77,7 +77,7 @@ func wantOneLine(t *testing.T, stderr, text string) {
 	}
 }
 
-func TestTroubleCostsAWatchedJobOneLine(t *testing.T) {
+func TestTimingTroubleCostsAWatchedJobOneLine(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
 	m := newCronMachine(c)
@@ -100,17 +100,11 @@ func TestTroubleCostsAWatchedJobOneLine(t *testing.T) {
 		{"hanging", "--client-file=" + hanging, "is not recorded"},
 		{"token", "--token=wrong", "is not recorded"},
 	} {
-		// A busy machine may not reach its own server in time.
-		testenv.AwaitNoError(t, testenv.Patience, func() error {
-			r := m.start(trouble.key, "--watch-only, "+trouble.flags, startsNow)
-			if r.Code != 0 || r.Stdout != "ran\n" || strings.Count(r.Stderr, "\n") != 1 {
-				t.Fatalf("%s: got %v", trouble.key, r)
-			}
-			if !strings.Contains(r.Stderr, trouble.line) {
-				return fmt.Errorf("%s: got %v, want %q", trouble.key, r, trouble.line)
-			}
-			return nil
-		})
+		r := m.start(trouble.key, "--watch-only, "+trouble.flags, startsNow)
+		if r.Code != 0 || r.Stdout != "ran\n" {
+			t.Fatalf("%s: got %v", trouble.key, r)
+		}
+		wantOneLine(t, r.Stderr, trouble.line)
 	}
 	awaitJob(c, "typo", "a success", func(j jobs.Job) bool { return j.State == jobs.Succeeded && j.Schedule == nil })
 }
@@ -119,7 +113,9 @@ func TestRemovingWatchOnlyTurnsTheLockOnAndKeepsTheRecord(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
 	m, day := newCronMachine(c), daysAgo(2, 0)
-	testenv.Await(t, "a recorded run", func() bool { return m.start("k", "--watch-only, --try, --schedule=@daily", day).Stderr == "" })
+	at := "--scheduled-at=" + day.Format(time.RFC3339)
+	wantSilence(t, watchTrue(t, c, "k", "--try", "--schedule=@daily", "--zone=UTC", at))
+	awaitOutcome(c, "k", "succeeded")
 	m.skips("k", "--try, --schedule=@daily", day)
 	m.runs("k", "--try, --schedule=@daily", day.AddDate(0, 0, 1))
 	awaitJob(c, "k", "both runs", func(j jobs.Job) bool { return j.Runs[0].Watched && !j.LastRun.Watched && !j.Watched })

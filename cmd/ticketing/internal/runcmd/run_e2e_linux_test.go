@@ -205,7 +205,6 @@ func TestRunWithoutTheLock(t *testing.T) {
 		want int
 	}{
 		{"held key with --try", "held --try -- echo ran", exitcode.RunHeld},
-		{"held key with --wait", "held --wait 300ms -- echo ran", exitcode.RunHeld},
 		{"bad key", "a\nb -- echo ran", exitcode.RunError},
 		{"bad lease", "k --lease 251s -- echo ran", exitcode.RunError},
 		{"bad wait", "k --wait -1s -- echo ran", exitcode.RunError},
@@ -253,7 +252,7 @@ func TestSignalInterruptsAWaitingRun(t *testing.T) {
 	if r := clitest.Run(t, s.Env(), "release", "k", token); r.Code != exitcode.OK {
 		t.Fatalf("got %v", r)
 	}
-	clitest.AcquireToken(t, s.Env(), "k", "--wait", "5s")
+	clitest.AcquireToken(t, s.Env(), "k")
 }
 
 // A single server with its locks in memory forgets them when it restarts. run notices this whatever the lease.

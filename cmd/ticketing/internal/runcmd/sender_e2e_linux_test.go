@@ -58,7 +58,7 @@ func awaitStoreFile(t *testing.T, pattern string) {
 	testenv.Await(t, "a file "+pattern, func() bool { return len(storeFiles(t, pattern)) > 0 })
 }
 
-func TestResultsArriveWithTheirTrueTimesAfterARestartOfTheServer(t *testing.T) {
+func TestTimingResultsArriveWithTheirTrueTimesAfterARestartOfTheServer(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
 	node := c.Serving()
@@ -86,7 +86,7 @@ func TestResultsArriveWithTheirTrueTimesAfterARestartOfTheServer(t *testing.T) {
 			t.Errorf("%s: got %+v", key, got)
 		}
 	}
-	const transit = time.Second // of the report, on a busy machine
+	const transit = time.Second // of the report
 	got := awaitOutcome(c, "throughout", "failed").Runs[0]
 	end := got.Start.Add(time.Duration(got.Duration) * time.Millisecond)
 	if got.Start.Before(began.Add(-transit)) || end.After(ended.Add(transit)) || !strings.Contains(got.Client, " sh[") {
@@ -149,7 +149,7 @@ func copyLate(to, from net.Conn, delay time.Duration) {
 	}
 }
 
-func TestTheResultOfAShortJobArrivesOverARoundTripOf400ms(t *testing.T) {
+func TestTimingTheResultOfAShortJobArrivesOverARoundTripOf400ms(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t, "--data-dir", t.TempDir())
 	proxy, connections := distantProxy(t, s.Addr, 400*time.Millisecond)
@@ -219,7 +219,7 @@ func TestAnyLaterRunRestartsADeadSender(t *testing.T) {
 	}
 }
 
-func TestAResultWaitsForItsOwnCluster(t *testing.T) {
+func TestTimingAResultWaitsForItsOwnCluster(t *testing.T) {
 	t.Parallel()
 	own, other := t.TempDir(), t.TempDir()
 	s := clitest.StartServer(t, "--data-dir", own)
@@ -249,7 +249,7 @@ func TestAResultWaitsForItsOwnCluster(t *testing.T) {
 	testenv.Await(t, "the stored result", func() bool { return hasJob("stored") })
 }
 
-func TestUnderSystemdARunSaysWhatWaitsAndItsSenderTriesOnceMoreAfterTerm(t *testing.T) {
+func TestTimingUnderSystemdARunSaysWhatWaitsAndItsSenderTriesOnceMoreAfterTerm(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t, "--data-dir", t.TempDir())
 	proxy, _ := distantProxy(t, s.Addr, 400*time.Millisecond)
@@ -274,7 +274,7 @@ func TestTheFirstProcessOfAContainerSaysThatItsResultWaits(t *testing.T) {
 	wantOneLine(t, clitest.ResultOf(t, cmd).Stderr, "may end with this container")
 }
 
-func TestARunThatGetsNoProcessorAtItsEndKeepsItsResult(t *testing.T) {
+func TestTimingARunThatGetsNoProcessorAtItsEndKeepsItsResult(t *testing.T) {
 	t.Parallel()
 	c := clitest.StartCluster(t, 1, 0)
 	node := c.Serving()

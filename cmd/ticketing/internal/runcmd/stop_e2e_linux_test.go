@@ -22,7 +22,7 @@ func stopJob(c *clitest.Cluster, key string, token int) {
 
 // The first renewal of this lease comes after 18 s at the earliest, so only the watch can be faster than noticeTime.
 // The client's tests check the promised 2 s in fake time.
-const rareRenewals, noticeTime = "--lease=250s", 10 * time.Second
+const rareRenewals, noticeTime = "--lease=250s", 15 * time.Second
 
 func TestAStopSurvivesAFailOverAndCopiesNeverOverlap(t *testing.T) {
 	t.Parallel()

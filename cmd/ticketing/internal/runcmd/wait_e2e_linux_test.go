@@ -13,7 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
-func TestAWaitingRunNamesTheHolder(t *testing.T) {
+func TestTimingAWaitingRunNamesTheHolder(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	onTerminal(t, s, "sh", "-c", "exec ticketing run k --note web-1:80 -- sh -c 'echo ready; read x'").await("ready")
@@ -59,7 +59,7 @@ func runAsCron(t *testing.T, script string) clitest.Result {
 // howToStart begins the advice, whether or not a server is installed on the machine of the test.
 const howToStart = "To start "
 
-func TestAPersonLearnsAtOnceThatNoServerListens(t *testing.T) {
+func TestTimingAPersonLearnsAtOnceThatNoServerListens(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{
 		"run k -- true", "run k --try -- true", "run k --watch-only -- true", "acquire k", "renew k 7", "release k 7", "holder k", "bench",
@@ -86,7 +86,7 @@ func TestTheCheckForAServerIsNoFailedHandshake(t *testing.T) {
 	ts.await(`{reason="handshake_broken"} 0`)
 }
 
-func TestCronGetsNoOutputDuringAShortRestart(t *testing.T) {
+func TestTimingCronGetsNoOutputDuringAShortRestart(t *testing.T) {
 	t.Parallel()
 	r := runAsCron(t, `
 		"$0" run a -- true & plain=$!
@@ -102,7 +102,7 @@ func TestCronGetsNoOutputDuringAShortRestart(t *testing.T) {
 	}
 }
 
-func TestMessagesAboutALongOutageSayHowToStartTheServer(t *testing.T) {
+func TestTimingMessagesAboutALongOutageSayHowToStartTheServer(t *testing.T) {
 	t.Parallel()
 	r := runAsCron(t, `"$0" run k --wait 7s -- true`)
 	waiting, failure, _ := strings.Cut(r.Stderr, "\n")

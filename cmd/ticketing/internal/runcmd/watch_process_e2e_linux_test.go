@@ -24,16 +24,35 @@ const (
 	underKeptWatch = "ticketing run KEY --watch-only --keep-output --"
 )
 
-func TestAWatchedCommandBehavesAsAlone(t *testing.T) {
-	t.Parallel()
+// watchCase is a shell line, and what observe returns for it.
+type watchCase struct {
+	name, line, want string
+	act              func(*testing.T, int)
+	captured         bool // also with --keep-output
+}
+
+func compareWithAlone(t *testing.T, all []watchCase) {
 	s := clitest.StartServer(t)
 	cases := make(overlapping, 4)
 	defer cases.wait()
-	for _, c := range []struct {
-		name, line, want string
-		act              func(*testing.T, int)
-		captured         bool // also with --keep-output
-	}{
+	for _, c := range all {
+		cases.run(t, c.name, func(t *testing.T) {
+			locks := []string{alone, underWatch}
+			if c.captured {
+				locks = append(locks, underKeptWatch)
+			}
+			for _, lock := range locks {
+				if got := observe(t, s, lock, c.line, c.act); got != c.want {
+					t.Errorf("%s\n got %q\nwant %q", lock, got, c.want)
+				}
+			}
+		})
+	}
+}
+
+func TestAWatchedCommandBehavesAsAlone(t *testing.T) {
+	t.Parallel()
+	compareWithAlone(t, []watchCase{
 		{name: "streams and exit code", line: `echo a | $LOCK sh -c 'cat; echo b >&2; exit 7'`, want: "exit=7 out=a err=b", captured: true},
 		{name: "more descriptors", line: `$LOCK sh -c 'cat <&3 >&9' 3<<<a 9>nine`, want: "exit=0 nine=a", captured: true},
 		{name: "unread input stays", line: `seq 2 | while read x; do $LOCK echo $x; done`, want: "exit=0 out=1|2"},
@@ -52,24 +71,19 @@ func TestAWatchedCommandBehavesAsAlone(t *testing.T) {
 		{name: "nohup", line: `nohup $LOCK sh -c 'kill -HUP $$; echo alive'`, want: "exit=0 out=alive"},
 		{name: "TERM to run", line: `exec $LOCK handler`, act: toProcess(unix.SIGTERM), want: "exit=9 signals=TERM|clean"},
 		{name: "USR1 to run", line: `exec $LOCK handler`, act: toProcess(unix.SIGUSR1), want: "exit=9 signals=USR1|clean"},
+		{name: "TERM to a group that it has left", line: `exec $LOCK timeout 60 sh -c ': >up; exec sleep 60'`, act: toGroup(unix.SIGTERM), want: "exit=143"},
+	})
+}
+
+// run forwards a second copy of a signal if the witness is late. As process 1, it prints a line if the server is late.
+func TestTimingAWatchedCommandBehavesAsAlone(t *testing.T) {
+	t.Parallel()
+	compareWithAlone(t, []watchCase{
 		{name: "TERM to the group", line: `exec $LOCK handler`, act: toGroup(unix.SIGTERM), want: "exit=9 signals=TERM|clean", captured: true},
 		{name: "USR1 to the group", line: `exec $LOCK handler`, act: toGroup(unix.SIGUSR1), want: "exit=9 signals=USR1|clean"},
-		{name: "TERM to a group that it has left", line: `exec $LOCK timeout 60 sh -c ': >up; exec sleep 60'`, act: toGroup(unix.SIGTERM), want: "exit=143"},
 		{name: "service manager", line: `exec $LOCK handler`, act: stopService, want: "exit=9 signals=TERM|clean", captured: true},
 		{name: "process 1", line: inContainer + ` $LOCK sh -c 'echo a; exit 3'`, want: "exit=3 out=a"},
-	} {
-		cases.run(t, c.name, func(t *testing.T) {
-			locks := []string{alone, underWatch}
-			if c.captured {
-				locks = append(locks, underKeptWatch)
-			}
-			for _, lock := range locks {
-				if got := observe(t, s, lock, c.line, c.act); got != c.want {
-					t.Errorf("%s\n got %q\nwant %q", lock, got, c.want)
-				}
-			}
-		})
-	}
+	})
 }
 
 func TestAWatchedRunDiesOfTheSignalOfItsCommand(t *testing.T) {
@@ -78,7 +92,7 @@ func TestAWatchedRunDiesOfTheSignalOfItsCommand(t *testing.T) {
 	for _, sig := range []syscall.Signal{unix.SIGTERM, unix.SIGQUIT, unix.SIGSEGV, unix.SIGUSR1, unix.SIGPIPE, unix.SIGKILL} {
 		key := fmt.Sprint("k", int(sig))
 		script := fmt.Sprintf("ulimit -c 0; kill -%d $$", sig)
-		cmd := clitest.Command(c.Env(), "run", key, "--watch-only", "--overdue", "1h", "--", "sh", "-c", script)
+		cmd := asUnderCron(c, key, "--watch-only", "--overdue", "1h", "--", "sh", "-c", script)
 		out, _ := cmd.CombinedOutput()
 		status := cmd.ProcessState.Sys().(syscall.WaitStatus)
 		if status.Signal() != sig || status.CoreDump() || len(out) > 0 {
@@ -88,7 +102,7 @@ func TestAWatchedRunDiesOfTheSignalOfItsCommand(t *testing.T) {
 	}
 }
 
-func TestAWatchedCommandKeepsTheTerminal(t *testing.T) {
+func TestTimingAWatchedCommandKeepsTheTerminal(t *testing.T) {
 	t.Parallel()
 	s := clitest.StartServer(t)
 	ts := onTerminal(t, s, "bash", "--norc", "-i")
@@ -121,7 +135,7 @@ func (ts *terminalSession) announcedPID() int {
 	return pid
 }
 
-func TestATimeoutEndsOnlyTheDescendantsOfAWatchedCommand(t *testing.T) {
+func TestTimingATimeoutEndsOnlyTheDescendantsOfAWatchedCommand(t *testing.T) {
 	t.Parallel()
 	// The caller leaves a logger to run, and has a process of its own in the group. The job has an orphan, a daemon and
 	// a child that ignores TERM. Each of these would keep the output open.
