@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -122,6 +123,12 @@ func (c *Cron) awaitSleep(moreThan int) (sleeps int) {
 		match := sleepingCron.FindStringSubmatch(status)
 		if match == nil || c.read(proc+"children") != "" {
 			return fmt.Errorf("cron doesn't sleep:\n%s", status)
+		}
+		// A process in a frozen cgroup has the status of one that sleeps.
+		waitsIn, _ := os.ReadFile(proc + "wchan") // some kernels lack the file
+		again := sleepingCron.FindStringSubmatch(c.read(proc + "status"))
+		if strings.Contains(string(waitsIn), "freezer") || again == nil || again[1] != match[1] {
+			return errors.New("cron is frozen, or has run meanwhile")
 		}
 		sleeps, _ = strconv.Atoi(match[1])
 		if sleeps <= moreThan {
