@@ -93,6 +93,8 @@ func (c *agingCluster) path(name string) string { return filepath.Join(c.dir, na
 func (c *agingCluster) config(id string) config.Config {
 	cfg, _, err := config.Load(config.Sources{File: c.path("nodes/" + id + "/ticketing.toml"), Env: noVariables})
 	c.check(err)
+	const slow = 3 * time.Second // as testcluster.SlowTimers: an election would fail the clients' requests
+	cfg.Cluster.Heartbeat, cfg.Cluster.Election, cfg.Cluster.LeaderLease = slow, slow, slow
 	return cfg
 }
 

@@ -44,7 +44,7 @@ func wantNoProblems(t *testing.T, s *clitest.Server) {
 
 // The commands of Getting started work as they are printed, against a server like that of "make run". They cause no
 // problems, however slowly they are typed.
-func TestGettingStartedLeadsFromALockToItsMetrics(t *testing.T) {
+func TestTimingGettingStartedLeadsFromALockToItsMetrics(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "curl")
 	guide := clitest.Document(t, "docs/start/getting-started.md")

@@ -25,7 +25,7 @@ var (
 	clockFlag = regexp.MustCompile(`--(schedule|once-per|cooldown)`)
 )
 
-func TestTheExampleOfTheReadmeAlwaysPrintsWhatItSays(t *testing.T) {
+func TestTimingTheExampleOfTheReadmeAlwaysPrintsWhatItSays(t *testing.T) {
 	t.Parallel()
 	found := readmeExample.FindStringSubmatch(clitest.Document(t, "README.md"))
 	if found == nil {
@@ -46,7 +46,7 @@ func TestTheExampleOfTheReadmeAlwaysPrintsWhatItSays(t *testing.T) {
 	wantNoProblems(t, s)
 }
 
-func TestThePythonExampleOfTheReadmeWorksInAClone(t *testing.T) {
+func TestTimingThePythonExampleOfTheReadmeWorksInAClone(t *testing.T) {
 	t.Parallel()
 	need.Tool(t, "python3")
 	found := pythonExample.FindStringSubmatch(clitest.Document(t, "README.md"))

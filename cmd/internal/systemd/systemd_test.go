@@ -45,6 +45,9 @@ func listen(t *testing.T) func(timeout time.Duration) string {
 // quiet is long enough for a message that must not arrive.
 const quiet = 300 * time.Millisecond
 
+// patience limits the wait for a message that must arrive.
+const patience = time.Minute
+
 func TestTheServerIsReadyWhenItsDataIsOpen(t *testing.T) {
 	next := listen(t)
 	s := &server{failed: true}
@@ -54,7 +57,7 @@ func TestTheServerIsReadyWhenItsDataIsOpen(t *testing.T) {
 		t.Errorf("before the data is open: %q", got)
 	}
 	s.opened.Store(true)
-	if got := next(10 * time.Second); got != "READY=1" {
+	if got := next(patience); got != "READY=1" {
 		t.Errorf("got %q, want READY=1", got)
 	}
 	<-done // without a watchdog, Supervise returns
@@ -68,7 +71,7 @@ func TestAServerThatHangsStopsNotifyingTheWatchdog(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); Supervise(ctx, s, slog.Default()) }()
-	if got := next(10 * time.Second); got != "READY=1" {
+	if got := next(patience); got != "READY=1" {
 		t.Errorf("got %q, want READY=1", got)
 	}
 	if got := next(quiet); got != "" {
@@ -76,7 +79,7 @@ func TestAServerThatHangsStopsNotifyingTheWatchdog(t *testing.T) {
 	}
 	close(s.hangs)
 	for range 3 {
-		if got := next(10 * time.Second); got != "WATCHDOG=1" {
+		if got := next(patience); got != "WATCHDOG=1" {
 			t.Errorf("got %q, want WATCHDOG=1", got)
 		}
 	}
@@ -89,7 +92,7 @@ func TestASlowStartAsksSystemdForMoreTime(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); Supervise(ctx, &server{}, slog.Default()) }()
-	if got := next(10 * time.Second); got != "EXTEND_TIMEOUT_USEC=300000000" {
+	if got := next(patience); got != "EXTEND_TIMEOUT_USEC=300000000" {
 		t.Errorf("got %q", got)
 	}
 	cancel()

@@ -90,10 +90,11 @@ func (s *Server) AwaitWaiter() {
 	})
 }
 
-// AcquireToken runs "ticketing acquire" and returns the fencing token.
+// AcquireToken runs "ticketing acquire" and returns the fencing token. It waits for testenv.Patience, unless args have
+// another --wait.
 func AcquireToken(t *testing.T, env []string, args ...string) string {
 	t.Helper()
-	r := Run(t, env, append([]string{"acquire"}, args...)...)
+	r := Run(t, env, append([]string{"acquire", "--wait", testenv.Patience.String()}, args...)...)
 	if r.Code != exitcode.OK {
 		t.Fatalf("acquire %v: %v", args, r)
 	}

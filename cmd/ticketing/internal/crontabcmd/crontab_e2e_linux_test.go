@@ -242,7 +242,7 @@ func TestWrapAndCheckTestTheFilesAsTheUserOfTheLine(t *testing.T) {
 	}
 }
 
-func TestWrapPrintsACrontabDespiteASignalOrAClosedStderr(t *testing.T) {
+func TestTimingWrapPrintsACrontabDespiteASignalOrAClosedStderr(t *testing.T) {
 	t.Parallel()
 	// A write of more than a pipe holds returns only when wrap is reading. The output is the same whether or not the signal is in time.
 	const pipeSize = 64 << 10
@@ -266,8 +266,7 @@ func TestWrapPrintsACrontabDespiteASignalOrAClosedStderr(t *testing.T) {
 		_, err = io.WriteString(stdin, text)
 		err = errors.Join(err, cmd.Process.Signal(sig), stdin.Close())
 		code := process.Wait()
-		wasStarved := stdout.String() == noCrontab+"\n"
-		if err != nil || stdout.String() != text && !wasStarved {
+		if err != nil || stdout.String() != text {
 			t.Errorf("signal %d: exit code %d, %d of %d bytes, %v", sig, code, stdout.Len(), len(text), err)
 		}
 	}

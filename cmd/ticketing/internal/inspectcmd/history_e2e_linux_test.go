@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -21,6 +22,8 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
+
+var causedWait = regexp.MustCompile(`waited (\S+) because nightly`)
 
 // history shows who held a key while a job waited for it. It still does after the leader was killed, and on
 // a leader that was restarted since.
@@ -39,17 +42,30 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 	nightly, web := named("nightly"), named("web")
 	acquire := func(b *client.Broker, key string) *client.Ticket {
 		t.Helper()
-		ticket, err := b.Acquire(t.Context(), key, 20*time.Second, 20*time.Second, 0)
+		ticket, err := b.Acquire(t.Context(), key, testenv.Patience, clitest.LongLease, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return ticket
 	}
+	var longest [slow]time.Duration // the waits as the client has measured them
 	for i := range slow {
 		key := fmt.Sprintf("report-%d", i)
 		held := acquire(nightly, key)
-		time.AfterFunc(1200*time.Millisecond, func() { held.Close() })
-		acquire(web, key).Close()
+		asked, granted := time.Now(), make(chan error, 1)
+		go func() {
+			ticket, err := web.Acquire(t.Context(), key, testenv.Patience, clitest.LongLease, 0)
+			if err == nil {
+				err = ticket.Close()
+			}
+			granted <- err
+		}()
+		testenv.Await(t, "the waiter", func() bool {
+			return strings.Contains(c.Operate(c.Serving(), "locks", "show", key, "--json").Stdout, `"queue_total":1`)
+		})
+		time.Sleep(1200 * time.Millisecond)
+		clitest.NoErrors(t, held.Close(), <-granted)
+		longest[i] = time.Since(asked)
 		for n := range 300 {
 			acquire(web, fmt.Sprintf("order-%d", n)).Close()
 		}
@@ -62,8 +78,14 @@ func TestHistorySurvivesAChangeOfLeader(t *testing.T) {
 				r = c.Operate(n, "history", fmt.Sprintf("report-%d", i))
 				return r.Code == exitcode.OK && strings.Contains(r.Stdout, " because nightly held the lock")
 			})
-			if !strings.Contains(r.Stdout, "waited 1.") {
-				t.Errorf("history of %s: missing the wait:\n%v", n.ID, r)
+			found := causedWait.FindStringSubmatch(r.Stdout)
+			if found == nil {
+				t.Fatalf("history of %s: missing the wait:\n%v", n.ID, r)
+			}
+			const rounding = 500 * time.Millisecond
+			waited, err := time.ParseDuration(found[1])
+			if err != nil || waited < time.Second || waited > longest[i]+rounding {
+				t.Errorf("history of %s: want a wait of 1s to %v:\n%v", n.ID, longest[i], r)
 			}
 		}
 	}

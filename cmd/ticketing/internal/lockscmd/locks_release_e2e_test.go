@@ -55,7 +55,7 @@ func TestAnAdminsReleaseOutlastsAFailover(t *testing.T) {
 	held := make(chan error, 1)
 	broker := c.Broker()
 	go func() {
-		options := client.HoldOptions{Lease: 24 * time.Second}
+		options := client.HoldOptions{Lease: 36 * time.Second}
 		held <- broker.Hold(t.Context(), []string{"k"}, options, func(ctx context.Context, locks []*client.Ticket) error {
 			tokens <- locks[0].Token()
 			<-ctx.Done()

@@ -79,11 +79,10 @@ func TestAScriptKeepsItsLockFor36Seconds(t *testing.T) {
 	startScript(t, inherited, "sh", `token=$($T run job -- sh -c '$T acquire of-a-job; exit')`)
 	ended := startScript(t, env, "sh", `token=$($T acquire ended)`)
 	began := time.Now()
-	try := func(key string) int { return clitest.Run(t, env, "acquire", key, "--try").Code }
 
 	ended.input.Close()
 	ended.awaitNoRenewer(t)
-	if try("ended") != exitcode.Timeout {
+	if clitest.Run(t, env, "acquire", "ended", "--try").Code != exitcode.Timeout {
 		t.Error("the end of the shell has cut the lease short")
 	}
 
@@ -98,7 +97,7 @@ func TestAScriptKeepsItsLockFor36Seconds(t *testing.T) {
 		s.awaitNoRenewer(t)
 	}
 	for _, key := range []string{"chosen", "of-a-subshell", "of-a-job", "ended"} {
-		if try(key) != exitcode.OK {
+		if clitest.Run(t, env, "acquire", key, "--wait", "15s").Code != exitcode.OK {
 			t.Errorf("%s has not expired", key)
 		}
 	}

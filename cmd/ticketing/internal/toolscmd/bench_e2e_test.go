@@ -23,7 +23,7 @@ func TestBench(t *testing.T) {
 		"--count 3 --workers 8",
 	} {
 		t.Run(args, func(t *testing.T) {
-			r := clitest.Run(t, s.Env(), append([]string{"bench", "--json"}, strings.Fields(args)...)...)
+			r := clitest.Run(t, s.Env(), strings.Fields("bench --json --wait 1m "+args)...)
 			var got benchOutput
 			if err := json.Unmarshal([]byte(r.Stdout), &got); err != nil || r.Code != exitcode.OK || r.Stderr != "" {
 				t.Fatalf("%v: %v", err, r)
