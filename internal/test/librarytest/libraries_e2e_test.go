@@ -35,6 +35,7 @@ func serve(t *testing.T, flags ...string) *testcluster.Node {
 }
 
 func TestRustLibrary(t *testing.T) {
+	onlyWith(t, "rust")
 	t.Parallel()
 	cargo := need.Tool(t, "cargo")
 	env := append(clientEnv, "TZ=Europe/Berlin", "TEST_ADDR="+serve(t, "--data-dir", t.TempDir()).Addr)
@@ -65,10 +66,22 @@ func startJavaServers(t *testing.T) javaServers {
 	return javaServers{plain: s, secure: secure, dir: dir, certificates: certificates, env: env}
 }
 
+// TestJavaLibrary runs the library's own tests, except those with the tag "timing".
 func TestJavaLibrary(t *testing.T) {
+	onlyWith(t, "java")
 	t.Parallel()
 	s := startJavaServers(t)
-	target := testenv.Maven(t, s.env, "package")
+	target := testenv.Maven(t, s.env, "-DexcludedGroups=timing", "package")
+
+	t.Run("the guide's examples work outside the checkout", func(t *testing.T) { testJavaGuide(t, target, s.plain, s.secure, s.certificates) })
+}
+
+// TestTimingJava runs the library's tests with the tag "timing". They mostly wait, so two processes share them.
+func TestTimingJava(t *testing.T) {
+	onlyWith(t, "java")
+	t.Parallel()
+	s := startJavaServers(t)
+	target := testenv.Maven(t, s.env, "-Dgroups=timing", "-DforkCount=2", "surefire:test")
 
 	t.Run("all 15 tests of ShedLock ran", func(t *testing.T) {
 		var report struct {
@@ -86,5 +99,4 @@ func TestJavaLibrary(t *testing.T) {
 			t.Errorf("got:\n%s", out)
 		}
 	})
-	t.Run("the guide's examples work outside the checkout", func(t *testing.T) { testJavaGuide(t, target, s.plain, s.secure, s.certificates) })
 }

@@ -10,11 +10,13 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** When a call's own limit is the problem, its error or warning says how to change that limit. */
 @Timeout(120)
+@Tag("timing")
 class AdviceTest {
     private final String key = UUID.randomUUID().toString();
     private final Proxy proxy = new Proxy();

@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -111,6 +112,7 @@ class BurstTest {
     }
 
     @Test
+    @Tag("timing")
     void callWhoseTurnComesInItsLastSecondIsNotSent() throws Exception {
         fillThrottle();
         Future<?> call = Transport.THREADS.submit(
@@ -166,6 +168,7 @@ class BurstTest {
     }
 
     @Test
+    @Tag("timing")
     void waitersForManyHeldKeysLeaveRoomForAFreeOne() throws Exception {
         Locks rival = Locks.builder().build(List.of(server));
         List<String> keys = Stream.iterate(0, i -> i + 1).limit(Throttle.MAX_UNANSWERED).map(i -> "k" + i).toList();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.OS;
@@ -82,6 +83,7 @@ class ClustersTest {
     }
 
     @Test
+    @Tag("timing")
     void listOfTwoClustersIsRefused() throws Exception {
         String first = startClusterOfOne();
         String second = startClusterOfOne();
@@ -110,7 +112,7 @@ class ClustersTest {
         }
         assertThat(fails("lost", lock::close)).hasMessageContaining("the server has lost its data");
 
-        assertThat(fails("other_cluster", () -> locks.request(KEY).tryHold(ofMillis(100))))
+        assertThat(fails("other_cluster", () -> locks.request(KEY).retryTime(Server.TIMEOUT).tryHold(ofMillis(100))))
                 .hasMessageContaining("uses it in 250 s");
         nanos.addAndGet(Choice.SWITCH_AFTER.toNanos());
         locks.hold(KEY).close();

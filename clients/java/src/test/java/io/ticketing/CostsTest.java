@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadPoolExecutor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,6 +27,7 @@ class CostsTest {
     private final String key = UUID.randomUUID().toString();
 
     @Test
+    @Tag("timing")
     void shortHoldMakesTwoRequestsInTheThreadOfItsCaller() throws Exception {
         Access access = new Access(null, System.getenv("TICKETING_TOKEN"), "", true);
         Endpoint real = new HttpEndpoint(Address.parse(Server.url(), false), () -> access, () -> false);
@@ -34,22 +36,22 @@ class CostsTest {
             sent.add(operation);
             return real.exchange(operation, json, trace, required);
         };
-        Locks locks = Locks.builder().build(List.of(counted));
+        Locks locks = Server.patient(Locks.builder().build(List.of(counted)));
         var threads = (ThreadPoolExecutor) Transport.THREADS;
 
-        // A stalled machine, or what an earlier test has left in the background, can spoil a round.
-        boolean wasCheap = false;
-        for (int round = 0; round < 50 && !wasCheap; round++) {
+        int holds = 100;
+        long tasksBefore = threads.getTaskCount();
+        for (int i = 0; i < holds; i++) {
             sent.clear();
-            long tasks = threads.getTaskCount();
             locks.request(key).run(Lock::check);
-            Thread.sleep(20); // a task counts only when its thread has woken up
-            wasCheap = threads.getTaskCount() == tasks && sent.equals(List.of("acquire", "release"));
+            assertThat(sent).containsExactly("acquire", "release");
         }
-        assertThat(wasCheap).as("the last round sent " + sent).isTrue();
+        // Earlier tests can have left some work in the background.
+        assertThat(threads.getTaskCount() - tasksBefore).isLessThan(holds / 2);
     }
 
     @Test
+    @Tag("timing")
     void callersThatGiveUpShareAFewCancels() throws Exception {
         int callers = 200;
         var thaw = new CountDownLatch(1);

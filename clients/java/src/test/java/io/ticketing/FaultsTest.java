@@ -24,6 +24,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -41,7 +42,7 @@ class FaultsTest {
 
     FaultsTest() throws IOException {
         proxy = new Proxy();
-        locks = Locks.builder().urls(proxy.url()).build();
+        locks = Server.patient(Locks.builder().urls(proxy.url()).build());
     }
 
     @AfterEach
@@ -59,12 +60,14 @@ class FaultsTest {
     }
 
     private void assertJobFails(String code, Locks.Builder client, String prefix) {
-        var provider = new TicketingLockProvider(client.retryTime(ZERO).build(), prefix).withTakeover();
+        Locks withoutRetries = Server.patient(client.retryTime(ZERO).build());
+        var provider = new TicketingLockProvider(withoutRetries, prefix).withTakeover();
         assertThat(assertThrows(LockException.class, () -> provider.lock(job(ofHours(1), ofHours(1)))))
                 .hasMessageContaining(": " + code + ": ");
     }
 
     @Test
+    @Tag("timing")
     void lockOutlastsItsLeaseWhileTheCommonPoolIsBusy() throws Exception {
         var done = new CountDownLatch(1);
         for (int i = 0; i < ForkJoinPool.getCommonPoolParallelism(); i++) {
@@ -81,13 +84,11 @@ class FaultsTest {
     }
 
     @Test
+    @Tag("timing")
     void leaseThatEndsBeforeTheFirstTickIsRenewed() throws Exception {
-        // A stalled machine can spoil a round.
-        for (int round = 0; round < 20 && proxy.sent("renew").isEmpty(); round++) {
-            Lock lock = locks.request(key + round).lease(Timer.TICK).hold();
-            Server.await(() -> !proxy.sent("renew").isEmpty() || !lock.isHeld());
-            lock.hold.abandon();
-        }
+        Lock lock = locks.request(key).lease(Timer.TICK).hold();
+        Server.await(() -> !proxy.sent("renew").isEmpty() || !lock.isHeld());
+        lock.hold.abandon();
         assertThat(proxy.sent("renew")).isNotEmpty();
     }
 
@@ -111,7 +112,8 @@ class FaultsTest {
         LockRequest ofClient = Locks.builder().urls(proxy.url()).retryTime(ofHours(1)).build().request(key + "-other");
         Future<Boolean> second = Transport.THREADS.submit(() -> ofClient.tryRun(wait, Lock::check));
 
-        assertThat(locks.request(key).retryTime(ofHours(1)).tryRun(wait, Lock::check)).isTrue();
+        LockRequest ofCall = Locks.builder().urls(proxy.url()).build().request(key).retryTime(ofHours(1));
+        assertThat(ofCall.tryRun(wait, Lock::check)).isTrue();
         assertThat(second.get()).isTrue();
     }
 
@@ -231,6 +233,7 @@ class FaultsTest {
     }
 
     @Test
+    @Tag("timing")
     void jobGoesOnAfterLockAtMostFor() {
         SimpleLock lock = new TicketingLockProvider(locks).withTakeover()
                 .lock(job(Duration.ofMillis(1), ZERO)).orElseThrow();

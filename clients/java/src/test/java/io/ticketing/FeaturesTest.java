@@ -90,7 +90,8 @@ class FeaturesTest {
             assertThat(lock.forKey(first).token()).isLessThan(lock.token());
         }
         try (Lock blocker = locks.hold(second).handOff()) {
-            assertThat(locks.requestAll(blocker.key(), first).minimum(ofHours(1)).tryHold(ofMillis(20))).isEmpty();
+            LockRequest both = locks.requestAll(blocker.key(), first).minimum(ofHours(1)).retryTime(Server.TIMEOUT);
+            assertThat(both.tryHold(ofMillis(20))).isEmpty();
             locks.hold(first).close();
         }
     }

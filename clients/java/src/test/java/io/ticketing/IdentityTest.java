@@ -23,6 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +41,7 @@ class IdentityTest {
     private final AtomicLong nanos = new AtomicLong();
     private final Proxy first = new Proxy();
     private final Proxy second = new Proxy();
-    private final Locks one = Locks.builder().urls(first.url()).clock(nanos::get).build();
+    private final Locks one = Server.patient(Locks.builder().urls(first.url()).clock(nanos::get).build());
     private final Locks both = Locks.builder().urls(first.url(), second.url()).clock(nanos::get).build();
 
     IdentityTest() throws IOException {
@@ -102,6 +103,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void twoClustersAreRefusedUntilOnlyOneServes() throws Exception {
         become(first, "A1");
         become(second, "B1");
@@ -126,6 +128,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void clientWithAClusterWaitsForTheEndOfAConflictButNotBeyondItsOwnWait() throws Exception {
         become(first, "A1");
         loseLeader(second);
@@ -148,6 +151,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void holderKeepsItsLockAcrossAMove() throws Exception {
         become(first, "A1");
         loseLeader(second);
@@ -164,6 +168,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void steadyPathAsksNobodyAndProbesHaveNoToken() throws Exception {
         List<String> required = new CopyOnWriteArrayList<>();
         become(first, "A1");
@@ -183,6 +188,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void holderStaysWithItsClusterWhenASecondOneAppears() throws Exception {
         become(first, "A1");
         loseLeader(second);
@@ -199,6 +205,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void silentAddressIsNotAwaitedButItsLateAnswerCounts() throws Exception {
         Semaphore thaw = new Semaphore(0);
         become(first, "B1");
@@ -216,6 +223,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void silentAddressDoesNotHideTheEndOfAnElection() throws Exception {
         first.always.put("ready", Proxy::stall);
         second.once.put("ready", NO_LEADER);
@@ -276,6 +284,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void limitedWaitSaysWhyAndForHowLong() throws Exception {
         become(first, "A1");
         one.hold(key).close();
@@ -300,12 +309,14 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void rebuildOfLongAgoCostsNoRunEvenWithoutRetries() throws Exception {
         replaceWhileIdle(one, first);
         one.request(key).retryTime(ZERO).tryHold().orElseThrow().close();
     }
 
     @Test
+    @Tag("timing")
     void oneWrongAddressDoesNotWinDuringAnElection() throws Exception {
         loseLeader(second);
         replaceWhileIdle(both, first);
@@ -313,6 +324,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void shedLockNamesARecentRebuildAsTheCause() throws Exception {
         become(first, "A1");
         one.hold(key).close();
@@ -356,6 +368,7 @@ class IdentityTest {
     }
 
     @Test
+    @Tag("timing")
     void holderAsksAStrangerIfItsClusterIsGone() throws Exception {
         become(first, "A1");
         loseLeader(second);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 class JobsTest {
     private final String key = UUID.randomUUID().toString();
     private final Proxy proxy = new Proxy();
-    private final Locks locks = Locks.builder().urls(proxy.url()).build();
+    private final Locks locks = Server.patient(Locks.builder().urls(proxy.url()).build());
 
     JobsTest() throws IOException {
         Server.url();

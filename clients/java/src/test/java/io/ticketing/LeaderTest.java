@@ -7,11 +7,13 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A client sends its requests to the leader. Proxies in front of one server play the nodes. */
 @Timeout(120)
+@Tag("timing")
 class LeaderTest {
     private static final int HOLDS = 5;
     private static final Proxy.Fault FORWARD = (exchange, status, body) -> {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +25,7 @@ class OutageTest {
 
     private final FakeServer server = new FakeServer();
     private final List<Node> nodes = Stream.generate(() -> new Node(server)).limit(3).toList();
-    private final Locks locks = Locks.builder().build(List.copyOf(nodes));
+    private final Locks locks = Server.patient(Locks.builder().build(List.copyOf(nodes)));
     private final Outage outage = new Outage(() -> { });
 
     private void beginOutage() {
@@ -65,6 +66,7 @@ class OutageTest {
     }
 
     @Test
+    @Tag("timing")
     void callThatDoesNotWaitGetsTheResultOfANewProbe() throws Exception {
         beginOutage();
         LockRequest once = locks.request("k").retryTime(ZERO);

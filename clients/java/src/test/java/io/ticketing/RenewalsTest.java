@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -461,6 +462,7 @@ class RenewalsTest {
     }
 
     @Test
+    @Tag("timing")
     void maximumThatEndsBeforeTheLeaseIsTheCauseEvenAfterAStall() throws Throwable {
         whileTimerStandsStill(() -> {
             Lock lock = locks.request("k").lease(ofSeconds(2)).maximum(ofMillis(50)).hold();

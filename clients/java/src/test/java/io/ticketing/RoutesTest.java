@@ -20,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,7 +33,7 @@ class RoutesTest {
     private final String key = UUID.randomUUID().toString();
     private final Locks direct = Locks.builder().urls(Server.url()).build();
     private final Proxy proxy = new Proxy();
-    private final Locks proxied = Locks.builder().urls(proxy.url()).build();
+    private final Locks proxied = Server.patient(Locks.builder().urls(proxy.url()).build());
 
     RoutesTest() throws IOException {
         Checks.recordLog();
@@ -44,6 +45,7 @@ class RoutesTest {
     }
 
     @Test
+    @Tag("timing")
     void frozenNodeBehindOneUrlFailsNoShortWait() throws Exception {
         try (Balancer balancer = new Balancer()) {
             balancer.frozen.set(1);
@@ -53,6 +55,7 @@ class RoutesTest {
     }
 
     @Test
+    @Tag("timing")
     void deadPooledConnectionsCostNoLock() throws Exception {
         try (Balancer balancer = new Balancer()) {
             Locks locks = Locks.builder().urls(balancer.url()).build();
@@ -74,7 +77,8 @@ class RoutesTest {
             Server.await(() -> proxy.sent("renew").size() > 1);
             Proxy.pass(exchange, status, body);
         });
-        try (Lock lock = proxied.request(key).lease(ofSeconds(60)).maximum(ofSeconds(30)).releaseAtMaximum().hold()) {
+        Locks locks = Locks.builder().urls(proxy.url()).build();
+        try (Lock lock = locks.request(key).lease(ofSeconds(60)).maximum(ofSeconds(30)).releaseAtMaximum().hold()) {
             lock.extend(ofHours(1)); // renews at once, for the whole lease
             Server.await(() -> lock.remaining().compareTo(ofSeconds(33)) > 0);
         }
@@ -117,7 +121,7 @@ class RoutesTest {
     @ParameterizedTest
     @ValueSource(strings = {"TEST_ADDR", "TEST_CONSOLE"})
     void wrongPortFailsAtOnceWithoutACancel(String variable) {
-        Locks locks = Locks.builder().urls(System.getenv(variable)).build();
+        Locks locks = Server.patient(Locks.builder().urls(System.getenv(variable)).build());
         assertThat(fails("unreachable", () -> locks.hold(key))).hasMessageContaining("http.listen");
         assertThat(Checks.logged(key)).isEmpty();
     }
@@ -132,7 +136,7 @@ class RoutesTest {
     @Test
     void pollCanBeSet() throws Exception {
         try (Lock blocker = direct.hold(key)) {
-            Locks locks = Locks.builder().urls(proxy.url()).poll(ofMillis(100)).build();
+            Locks locks = Locks.builder().urls(proxy.url()).poll(ofMillis(100)).retryTime(Server.TIMEOUT).build();
             assertThat(locks.request(blocker.key()).tryHold(ofMillis(300))).isEmpty();
         }
         assertThat(proxy.sent("acquire")).extracting(request -> request.get("poll").getAsString())

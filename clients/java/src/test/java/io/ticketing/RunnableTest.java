@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -54,6 +55,7 @@ class RunnableTest {
     }
 
     @Test
+    @Tag("timing")
     void ownLimitEndsTheWait() throws Exception {
         try (Lock other = fake.holdElsewhere(key)) {
             weekly.asRunnable(Duration.ofMillis(50), lock -> fail()).run();

@@ -29,6 +29,15 @@ final class Server {
         return System.getenv("TEST_URL");
     }
 
+    /**
+     * Returns the client, which for the next ten seconds gives each answer the longest time. So a busy machine causes
+     * no further attempts or cancels.
+     */
+    static Locks patient(Locks locks) {
+        locks.transport.noteLateness(TIMEOUT);
+        return locks;
+    }
+
     static HttpResponse<String> post(String operation, String body) {
         var request = HttpRequest.newBuilder(URI.create(url() + "/v1/" + operation))
                 .header("Content-Type", "application/json")

@@ -6,8 +6,10 @@ import io.ticketing.shedlock.TicketingLockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.test.support.AbstractExtensibleLockProviderIntegrationTest;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** The tests of ShedLock's authors, all unchanged. */
+@Tag("timing")
 class ShedLockSuiteTest extends AbstractExtensibleLockProviderIntegrationTest {
     private static TicketingLockProvider provider;
 

@@ -27,6 +27,7 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +50,7 @@ class ShedLockTest {
 
     ShedLockTest() throws IOException {
         proxy = new Proxy();
-        provider = new TicketingLockProvider(Locks.builder().urls(proxy.url()).build());
+        provider = new TicketingLockProvider(Server.patient(Locks.builder().urls(proxy.url()).build()));
     }
 
     @AfterEach
@@ -118,6 +119,7 @@ class ShedLockTest {
     }
 
     @Test
+    @Tag("timing")
     void guardKeepsOthersOutUntilTheLostJobHasEnded() {
         var brief = new TicketingLockProvider(Locks.builder().urls(proxy.url()).build(), "", ofSeconds(2));
         proxy.always.put("renew", Proxy::stall);

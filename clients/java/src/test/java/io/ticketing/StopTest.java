@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 class StopTest {
     private final String key = UUID.randomUUID().toString();
     private final Proxy proxy = new Proxy();
-    private final Locks locks = Locks.builder().urls(proxy.url()).build();
+    private final Locks locks = Server.patient(Locks.builder().urls(proxy.url()).build());
     private final FakeLocks fake = new FakeLocks();
 
     StopTest() throws IOException {

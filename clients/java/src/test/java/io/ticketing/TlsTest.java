@@ -65,7 +65,7 @@ class TlsTest {
     }
 
     private TicketingException assertFailsAtOnce(Locks.Builder client, String advice) {
-        TicketingException e = fails("unreachable", () -> client.build().hold(key));
+        TicketingException e = fails("unreachable", () -> Server.patient(client.build()).hold(key));
         assertThat(e).hasMessageContaining(advice);
         assertThat(Checks.logged(key)).isEmpty();
         return e;
@@ -189,7 +189,7 @@ class TlsTest {
     void brokenConnectionBeforeARefusalWarnsOnlyIfTheAddressHasWorked(boolean hasWorked) throws Exception {
         Proxy proxy = new Proxy();
         try {
-            Locks locks = Locks.builder().urls(proxy.url()).build();
+            Locks locks = Server.patient(Locks.builder().urls(proxy.url()).build());
             if (hasWorked) {
                 locks.holders(key);
             }

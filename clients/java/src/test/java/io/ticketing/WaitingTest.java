@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class WaitingTest {
     private final String key = UUID.randomUUID().toString();
-    private final Locks locks = Locks.builder().urls(Server.url()).name("web-3").build();
+    private final Locks locks = Locks.builder().urls(Server.url()).name("web-3").retryTime(Server.TIMEOUT).build();
     private final ExecutorService pool = Executors.newSingleThreadExecutor();
 
     @AfterEach
