@@ -79,14 +79,15 @@ func (o *operator) must(script string, wants ...string) {
 }
 
 // saveTrialToken signs in to a trial with the code from its screen, and writes its client token into the file trial-token.
+// The files jar and secret keep the session.
 func (o *operator) saveTrialToken(code string) {
 	o.t.Helper()
 	o.must(fmt.Sprintf(`api() {
 			route=$1; shift
 			curl --silent --show-error --noproxy '*' --insecure --cookie jar --cookie-jar jar "$@" "https://$host:5280/api/v1/$route"
 		}
-		secret=$(api session --json '{"token":%q}' | sed -n 's/.*"secret":"\([^"]*\)".*/\1/p')
-		api trial-token --header "Ticketing-Session: $secret" | grep -o 'tkc_[^"]*' > trial-token`, code))
+		api session --json '{"token":%q}' | sed -n 's/.*"secret":"\([^"]*\)".*/\1/p' > secret
+		api trial-token --header "Ticketing-Session: $(cat secret)" | grep -o 'tkc_[^"]*' > trial-token`, code))
 }
 
 // await repeats a script until it succeeds.

@@ -101,7 +101,7 @@ func TestManageSimulated(t *testing.T) {
 	s.must(`edit '1i settings = {namespace = [{prefix = "", clients = ["app"]}, {prefix = "closed/", clients = []}]}'; configure
 		! locks/clients/app/acquire.sh closed/key -- true`, "applied: ticketing.toml\n", "denied")
 	s.postsToWebhook()
-	s.rotateDuringJob(5 * time.Second)
+	s.rotateDuringJob(15 * time.Second)
 	s.must("cp first/cluster.toml locks/; edit ''; configure; locks/clients/app/acquire.sh closed/key -- true")
 	s.must(`grep "$(sha256sum < locks/nodes/a/appliance.iso | cut -c -64)" var/lib/ticketing/audit.jsonl`, "configure-appliance", `"ops"`, `"done"`)
 	s.must(`ticketing appliance configure locks/nodes/a/appliance.iso --config etc/ticketing/ticketing.toml`, "already has")

@@ -8,9 +8,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ticketing-io/ticketing/internal/test/released"
 )
 
-// Appliances of 0.10.0 update to today's build, and go on from there. They take turns, to leave CPU time for TestCluster.
+// Appliances of the latest release update to today's build, and go on from there. They take turns, to leave CPU time
+// for TestCluster.
 func TestReleased(t *testing.T) {
 	t.Parallel()
 	t.Run("node", updateNode)
@@ -60,24 +63,25 @@ func updateTrial(t *testing.T) {
 	s := newStory(t, "trial", 2)
 	s.startNetwork(s.withDHCP())
 	m := s.newMachine("a", likeProxmox(releasedImage))
-	s.step("0.10.0 boots", bootTime, func() {
+	s.step("the latest release boots", bootTime, func() {
 		m.start()
 		m.awaitScreen("healthy: locks are granted")
-		m.awaitScreen("Ticketing 0.10.0")
+		m.awaitScreen("Ticketing " + released.LatestVersion)
 		s.checkPorts(5225, 5227, 5280)
 	})
 	s.step("the update keeps the locks", updateTime, func() {
-		s.must("touch trial-token") // 0.10.0 needs none
+		s.saveTrialToken(m.code())
 		s.keepsLock(trialClient, func() {
-			s.must(fmt.Sprintf(`post() { curl --silent --show-error --noproxy '*' --insecure --cookie jar --cookie-jar jar "$@"; }
-				post --json '{"token":%q}' "https://$host:5280/api/v1/session"
-				post --header 'Content-Type: application/octet-stream' --data-binary @"$(echo %s.update)" \
-					"https://$host:5280/api/v1/actions/install-update?reason=test"`, m.code(), today), `"done":true`)
+			s.must(`curl --silent --show-error --noproxy '*' --insecure --cookie jar \
+				--header "Ticketing-Session: $(cat secret)" --header 'Content-Type: application/octet-stream' \
+				--data-binary @"$(echo `+today+`.update)" \
+				"https://$host:5280/api/v1/actions/install-update?reason=test"`, `"done":true`)
+			build := s.build(0)
+			m.awaitScreen("Ticketing " + build[:strings.LastIndex(build, ".")])
 			m.awaitScreen("This is a trial")
-			s.saveTrialToken(m.code())
 		})
 	})
-	s.check("the update opens no port, and requires the client token", answerTime, func() {
+	s.check("the update opens no port, and still requires the client token", answerTime, func() {
 		s.checkPorts(5225, 5227, 5280)
 		s.must("! ticketing acquire stranger --try --addr $host:5225", "token")
 	})
@@ -118,7 +122,7 @@ func updateNode(t *testing.T) {
 	s := newStory(t, "node", 3)
 	s.startNetwork()
 	m := s.newMachine("a", likeProxmox(releasedImage))
-	s.step("0.10.0 boots", bootTime, func() {
+	s.step("the latest release boots", bootTime, func() {
 		old := s.operator
 		old.program = filepath.Join(env(s.t, "BUILD"), "appliance-released", "ticketing")
 		old.render(fmt.Sprintf("http = false\ntime_servers = ['time.corp.example']\nsyslog_server = 'udp://%s'", s.server(1)),
@@ -126,7 +130,7 @@ func updateNode(t *testing.T) {
 		m.attach("first")
 		m.start()
 		m.awaitScreen("leader of a cluster")
-		m.awaitScreen("Ticketing 0.10.0")
+		m.awaitScreen("Ticketing " + released.LatestVersion)
 		s.checkPorts(5225, 5226, 5280)
 	})
 	s.step("the update keeps the locks", updateTime, func() {
