@@ -7,6 +7,7 @@ import (
 
 // The server's one-time link signs in only the first user who opens it.
 func TestOneTimeLinkWorksOnce(t *testing.T) {
+	t.Parallel()
 	s := startAlone(t, "--print-link")
 	link := signInLink(t, s)
 	w := openTab(t)
@@ -26,6 +27,7 @@ func TestOneTimeLinkWorksOnce(t *testing.T) {
 }
 
 func TestOneTimeLinkLeadsToThePageThatAskedForASignIn(t *testing.T) {
+	t.Parallel()
 	s := startAlone(t, "--print-link")
 	w := openTab(t)
 	w.expects("/api/v1/session")
@@ -38,6 +40,7 @@ func TestOneTimeLinkLeadsToThePageThatAskedForASignIn(t *testing.T) {
 
 // Viewers see no actions, and the server rejects their requests for some.
 func TestViewerHasNoActions(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	acquire(t, b, "held", 200*time.Second)
@@ -58,6 +61,7 @@ func TestViewerHasNoActions(t *testing.T) {
 
 // Signing out closes the feed and invalidates the cookie.
 func TestSignOut(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	w := openTab(t)
 	w.signIn(s, tokens["operator"])
@@ -70,6 +74,7 @@ func TestSignOut(t *testing.T) {
 }
 
 func TestSignInWithWrongToken(t *testing.T) {
+	t.Parallel()
 	s, _ := startSingle(t)
 	w := openTab(t)
 	w.expects("/api/v1/session")

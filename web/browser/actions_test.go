@@ -137,7 +137,8 @@ func TestThePageOfAPausedJobsProblemOffersResume(t *testing.T) {
 	w.await(says(".paused-job", "backup is skipped.*Resume…"))
 }
 
-func TestAStopThatComesTooLateSaysSo(t *testing.T) {
+// The job must end before the stop can reach it.
+func TestTimingAStopThatComesTooLateSaysSo(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t)
 	w := openTab(t)

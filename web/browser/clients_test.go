@@ -9,6 +9,7 @@ import (
 )
 
 func TestOneLeakingPodStandsOutAmong200(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	for i := range 200 {
 		pod := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: fmt.Sprintf("web-%d shop[1]", i)})
@@ -35,6 +36,7 @@ func TestOneLeakingPodStandsOutAmong200(t *testing.T) {
 }
 
 func TestAClientsPageListsTheClosedConnectionsOfItsRange(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "quant-1 forecast[7]"})
 	acquire(t, b, "model", time.Minute).Close()

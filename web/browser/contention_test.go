@@ -72,6 +72,7 @@ func namesIn(card string) string {
 }
 
 func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
+	t.Parallel()
 	past := &pastWaiting{ages: []time.Duration{63 * time.Minute, 62 * time.Minute, 3 * time.Minute}, rows: shopRows}
 	s, tokens := startWithProfile(t, past)
 	w := openTab(t)
@@ -90,6 +91,7 @@ func TestWhoCausedTheWaitingAnHourAgo(t *testing.T) {
 }
 
 func TestKeyPageLeadsToItsRequests(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	holder := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-0 checkout[7]"})
 	ticket := acquire(t, holder, "stock/42", time.Minute)
@@ -130,7 +132,10 @@ func TestKeyPageLeadsToItsRequests(t *testing.T) {
 
 // Overview's card and Requests count a call once. The problem's row and History count its retries too, but not the
 // limit's own entries.
-func TestARejectedCallCountsOnceAndItsRetriesAsAttempts(t *testing.T) {
+//
+// A retry belongs to its call only if it follows within seconds.
+func TestTimingARejectedCallCountsOnceAndItsRetriesAsAttempts(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--max-total-waiters", "1")
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
@@ -181,6 +186,7 @@ func TestARejectedCallCountsOnceAndItsRetriesAsAttempts(t *testing.T) {
 }
 
 func TestAKeyOpensItsOwnPageFromEveryTable(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	acquire(t, connect(t, s.Addr), "commander", time.Minute)
 	w := openTab(t)
@@ -193,6 +199,7 @@ func TestAKeyOpensItsOwnPageFromEveryTable(t *testing.T) {
 }
 
 func TestTheWaitTimeLeadsToTheCommitsOfTheChosenRange(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	acquire(t, connect(t, s.Addr), "stock/42", time.Minute)
 	w := openTab(t)
@@ -219,6 +226,7 @@ const withRollouts = `(() => {
 })()`
 
 func TestCloseRolloutsShareAReadableLabel(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	acquire(t, connect(t, s.Addr), "stock/42", time.Minute)
 	w := openTab(t)

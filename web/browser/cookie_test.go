@@ -12,6 +12,7 @@ import (
 
 // The browser gives the session's cookie to a server on another port, which can do nothing with it.
 func TestTheCookieThatAnotherPortReceivesOpensNothing(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
@@ -69,6 +70,7 @@ func TestTheCookieThatAnotherPortReceivesOpensNothing(t *testing.T) {
 
 // A sign-in keeps the page's secret, so a viewer who had planted one would get an admin's session with its cookie.
 func TestALinkCannotPlantTheSecretOfAnotherUsersSession(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])

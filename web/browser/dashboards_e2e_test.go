@@ -40,6 +40,7 @@ func consoleLinks(t *testing.T) map[string][]string {
 // Metrics have no lock keys, so the dashboards' links must lead to the names. The browser comes from another site,
 // as it does from Grafana, and so its first request has no session cookie.
 func TestLinksOfTheDashboardsLeadToTheNames(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b, err := client.New(client.Config{Addrs: []string{s.Addr}, Name: "web-3 shop[4121]"})
 	if err != nil {

@@ -42,7 +42,7 @@ func startDemo(t *testing.T) *demo {
 }
 
 const (
-	// scenePatience bounds the wait for a scene. All but the flash sale repeat within this time, so a loaded machine may spoil one.
+	// scenePatience bounds the wait for a scene. All but the flash sale repeat within this time.
 	scenePatience = 3 * time.Minute
 	// reloadAfter is how long a page may lack a scene before it is opened again. Not all pages update by themselves.
 	reloadAfter = 4 * time.Second
@@ -93,7 +93,9 @@ func (d *demo) openCheckoutTrace() {
 }
 
 // A visitor who signs in to the demo finds each of its scenes in the console, and stays signed in when the leader is killed.
-func TestDemoShowsEachScene(t *testing.T) {
+//
+// The demo has the default election timers and short leases, and plays its flash sale only once.
+func TestTimingDemoShowsEachScene(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t)
 	if *update {
@@ -103,6 +105,10 @@ func TestDemoShowsEachScene(t *testing.T) {
 	t.Log("a semaphore, and an elected leader with standbys")
 	d.visit("/keys", says("tr[data-key=payment-gateway]", `3 of 3 slots`))
 	d.visit("/key?key=dispatcher", says("main", `dispatching orders on worker-\d`)+" && "+says("main", `as a standby`))
+
+	if testing.Short() {
+		return // the other scenes take minutes
+	}
 
 	t.Log("who makes the checkout wait, and when the lease expires")
 	d.visit("/key?key=checkout", says("main", `Expires in [\d.]+ s`)+" && "+says("main", `because office-1 stock-recount h\w+ the lock`))

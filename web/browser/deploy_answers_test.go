@@ -99,6 +99,7 @@ func settingsOf(t *testing.T, bundle string) (files []string) {
 }
 
 func TestFormAndCommandCreateTheSameSettings(t *testing.T) {
+	t.Parallel()
 	page, url := startPage(t)
 	w := openTab(t)
 	w.open(url)

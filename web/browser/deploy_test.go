@@ -51,6 +51,7 @@ func startPage(t *testing.T) (page *testcluster.Process, url string) {
 
 // The form creates a valid bundle, and its cluster grants locks.
 func TestFormCreatesWorkingCluster(t *testing.T) {
+	t.Parallel()
 	page, url := startPage(t)
 	w := openTab(t)
 	dir := t.TempDir()
@@ -75,11 +76,11 @@ func TestFormCreatesWorkingCluster(t *testing.T) {
 	}
 	w.do(evaluate(`document.querySelector('[name="client_certificates"]').click()`))
 	w.awaitText("all nodes are on one machine")
-	for _, th := range themes {
+	for _, th := range themesToCheck(themes...) {
 		w.setTheme(th)
 		w.await("document.querySelectorAll('.file').length > 40")
 		w.wide(t)
-		save(t, filepath.Join(artefacts, "generate-"+th.name+".png"), w.screenshot())
+		w.keepScreenshot("generate-" + th.name)
 		w.accessible(t, loadAxe(t), th)
 	}
 	w.setTheme(themes[0])
@@ -144,6 +145,7 @@ func startAndLock(t *testing.T, bundle string, addrs []string) {
 
 // The address contains the values of the form, so that users can share them as a link.
 func TestLinkFillsInTheForm(t *testing.T) {
+	t.Parallel()
 	_, url := startPage(t)
 	w := openTab(t)
 	w.open(url)
@@ -169,6 +171,7 @@ func TestLinkFillsInTheForm(t *testing.T) {
 
 // In the console of a server, only admins can create a bundle. The audit log has their reason.
 func TestConsoleCreatesBundleForAdmins(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	w := openTab(t)
 	dir := t.TempDir()

@@ -9,7 +9,10 @@ import (
 )
 
 // A name and a time from a ticket lead to an incident that more holds have followed than a chart can draw.
-func TestANameAndATimeLeadToTheEvidence(t *testing.T) {
+//
+// The client cancels its request if the server reports the timeout late.
+func TestTimingANameAndATimeLeadToTheEvidence(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--webhook-cluster-name", "shop-prod")
 	const key, culprit, victim = "price-list:eur", "office-1 report[7]", "web-1 shop[9]"
 	web := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: victim})

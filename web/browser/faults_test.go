@@ -11,12 +11,18 @@ import (
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
 )
 
+// noteStaleData records in window.wasStale that the page has marked its data as stale, which ends with the election.
+const noteStaleData = `new MutationObserver(() => {
+	window.wasStale ||= !!document.querySelector('.stale') && document.body.innerText.includes('stale since');
+}).observe(document.body, {subtree: true, childList: true, characterData: true, attributes: true})`
+
 // After the leader was killed, the page shows stale data, then recovers without a reload. The
 // locks are still held.
 func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	b := connectAs(t, "reports", c.clients()...)
-	acquire(t, b, "held-through", 200*time.Second)
+	acquire(t, b, "held-through", 250*time.Second)
 	leads, follows := c.Leader(), c.Follower()
 	w := openTab(t)
 	w.expects("503", "502", "WebSocket", "Failed to load resource")
@@ -24,9 +30,9 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 	w.to("/keys")
 	w.await(`document.querySelector('tr[data-key="held-through"]')`)
 	w.do(evaluate("window.neverLoadedAgain = true"))
+	w.do(evaluate(noteStaleData))
 	leads.Kill()
-	w.await("document.querySelector('.stale')")
-	w.awaitText("stale since")
+	w.await("window.wasStale")
 	leads = c.Leader()
 	w.await("!document.querySelector('.stale') && document.querySelector('.frame[data-feed=open]')")
 	w.await(`document.querySelector('tr[data-key="held-through"] [role=timer]')?.textContent.includes('min')`)
@@ -41,7 +47,7 @@ func TestPageRecoversAfterLeaderWasKilled(t *testing.T) {
 	w.await("document.querySelector('.lanes .outage')")
 	w.to("/")
 	w.await("document.querySelector('.vitals .down') && " + says("[data-kind=outage]", `No locks were granted for \d`))
-	save(t, filepath.Join(artefacts, "overview-outage.png"), w.screenshot())
+	w.keepScreenshot("overview-outage")
 }
 
 // After a failover, each node's console shows the earlier entries of the audit log, and which
@@ -101,6 +107,7 @@ func TestBusyServerIsShown(t *testing.T) {
 
 // If the server hangs, the page keeps its data and marks it as stale.
 func TestStaleDataIsMarked(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	acquire(t, b, "held", 250*time.Second)
@@ -166,6 +173,7 @@ func TestLostQuorumIsShown(t *testing.T) {
 
 // A server that can't write to its disk shows why, instead of empty lists, and continues when the disk has room.
 func TestFullDiskIsShownInsteadOfEmptyLists(t *testing.T) {
+	t.Parallel()
 	disk := t.TempDir()
 	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=1m"); err != nil {
 		need.Missing(t, "the right to mount a file system: %v", err)
@@ -218,6 +226,7 @@ func TestPageLinksToOtherConsoles(t *testing.T) {
 }
 
 func TestReducedMotion(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	w := openTab(t)
 	w.reduceMotion()

@@ -14,6 +14,7 @@ import (
 
 // On a new server, a visitor finds out why clients were rejected, and reaches the traces and the generator.
 func TestFirstVisitAfterABurst(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--max-waiters", "1", "--http-listen", testenv.FreeAddr(t))
 	connect := func(name string) *client.Broker {
 		return connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name})

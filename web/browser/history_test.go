@@ -40,6 +40,7 @@ func deadlockUntil(t *testing.T, s *testcluster.Node, enough func() bool) {
 }
 
 func TestHistoryShowsWhatHappenedAtATime(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	has := func(query string) func() bool {
 		return func() bool {
@@ -55,7 +56,8 @@ func TestHistoryShowsWhatHappenedAtATime(t *testing.T) {
 	deadlockUntil(t, s, has("kind=deadlock"))
 	elected := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames["reports"]})
 	var during time.Time
-	elected.Hold(t.Context(), []string{"election"}, client.HoldOptions{Lease: 5 * time.Second, Overdue: time.Hour}, func(ctx context.Context, _ []*client.Ticket) error {
+	options := client.HoldOptions{Lease: passingLease, RenewAfter: time.Second, Overdue: time.Hour}
+	elected.Hold(t.Context(), []string{"election"}, options, func(ctx context.Context, _ []*client.Ticket) error {
 		s.Stop()
 		<-ctx.Done() // the lock is lost
 		during = time.Now()

@@ -2,7 +2,6 @@ package browser
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -90,7 +89,7 @@ func TestOverviewNamesThreeCausesAmong500Machines(t *testing.T) {
 	w.inspect("fleet-overview", axe)
 	for _, th := range []theme{themes[1], themes[3]} {
 		w.setTheme(th)
-		save(t, filepath.Join(artefacts, "fleet-overview-"+th.name+".png"), w.screenshot())
+		w.keepScreenshot("fleet-overview-" + th.name)
 	}
 
 	w.actOn("web-317 is silent", "Show the host")

@@ -9,6 +9,7 @@ import (
 )
 
 func TestTheListOfJobsFollowsItsSearchAndKeepsItsPlace(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	list := []pastJob{{"billing/send", "web", time.Hour, time.Second, 0, "+x", ""}}
 	for i := range 110 {
@@ -66,10 +67,11 @@ func TestTheListOfJobsFollowsItsSearchAndKeepsItsPlace(t *testing.T) {
 	w.await(says(".labeled-key", key))
 	w.await(`document.querySelector('.labeled-key').getBoundingClientRect().right <=
 		document.querySelector('.jobs td').getBoundingClientRect().right`)
-	save(t, filepath.Join(artefacts, "long-key-phone.png"), w.screenshot())
+	w.keepScreenshot("long-key-phone")
 }
 
 func TestAStoppedJobsPageSaysEachThingOnce(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
@@ -89,12 +91,12 @@ func TestAStoppedJobsPageSaysEachThingOnce(t *testing.T) {
 	w.await(says(".verdict .output", "half done") + " && " + says(".job-unusual", "wrong input"))
 	w.await(says(".problem-list", "Other problems"))
 	w.await("document.querySelectorAll('.output').length === 1 && !document.querySelector('.all-clear')")
-	save(t, filepath.Join(artefacts, "stopped-job.png"), w.screenshot())
+	w.keepScreenshot("stopped-job")
 
 	t.Log("after a success, the stopped run is among the unusual ones, beside its badge")
 	startRun(t, s, nil, append(job, "true")...).Wait()
 	w.await(says(".job-unusual .badge", "interrupted") + " && " + says(".job-unusual .output", "half done"))
 	w.await(`[...document.querySelectorAll('.job-unusual li > .badge')].every((badge) =>
 		badge.getBoundingClientRect().right < badge.nextElementSibling.getBoundingClientRect().left)`)
-	save(t, filepath.Join(artefacts, "stopped-job-later.png"), w.screenshot())
+	w.keepScreenshot("stopped-job-later")
 }

@@ -130,6 +130,7 @@ func restoreTable(t testing.TB, s *testcluster.Node, admin string, m *lock.Machi
 }
 
 func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	leads := c.Leader()
 	restoreJobs(t, leads, c.tokens["admin"], exampleJobs)
@@ -181,6 +182,7 @@ func TestJobsAreOneClickAwayAfterARestartOfAllNodes(t *testing.T) {
 
 // The console, status, the metrics and the webhook show a deadlock, and the advice ends it.
 func TestADeadlockIsShownEverywhere(t *testing.T) {
+	t.Parallel()
 	var posts received
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { io.Copy(&posts, r.Body) }))
 	t.Cleanup(receiver.Close)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -14,7 +13,10 @@ import (
 )
 
 // A new key appears without a reload, counts down, and disappears only when its lease has expired.
-func TestKeyAppearsCountsDownAndExpires(t *testing.T) {
+//
+// The page must be seen in each half of the lease.
+func TestTimingKeyAppearsCountsDownAndExpires(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	w := openTab(t)
@@ -22,29 +24,30 @@ func TestKeyAppearsCountsDownAndExpires(t *testing.T) {
 	w.to("/keys")
 	w.awaitText("No locks yet")
 	w.do(evaluate("window.neverLoadedAgain = true"))
-	acquire(t, b, "short-lived", 5*time.Second)
+	acquire(t, b, "short-lived", 8*time.Second)
 	const left = `document.querySelector('tr[data-key="short-lived"] [role=timer]')?.textContent`
-	w.await(left + `?.match(/^[34]\.\d s$/)`)
-	w.await(left + `?.match(/^[12]\.\d s$/) && document.querySelector('.late[title^="No renewal in the last"]')`)
+	w.await(left + `?.match(/^[4-7]\.\d s$/)`)
+	w.await(left + `?.match(/^[0-3]\.\d s$/) && document.querySelector('.late[title^="No renewal in the last"]')`)
 	w.await(`!document.querySelector('tr[data-key]') && document.querySelector('tr[data-past="short-lived"]')`)
 	if !eval[bool](w, "window.neverLoadedAgain === true") {
 		t.Error("the page was reloaded")
 	}
 }
 
-// A lock that is renewed shows its remaining time, but is not listed as expiring, even with a short lease.
+// A lock that is renewed shows its remaining time, but is not listed as expiring, even if the filter covers its lease.
 // Its page shows the holder's name, escaped and shortened, with the full address.
 func TestRenewedLockIsNotExpiring(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	name := "web-3.a-very-long-name-of-a-host.eu-central-1.compute.example.com /opt/jobs/bin/<b>scheduler</b>\u202e[4121]"
-	elect(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name}), "scheduler", 9*time.Second)
+	elect(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name}), "scheduler", 30*time.Second)
 	w := openTab(t)
 	w.signIn(s, tokens["viewer"])
 	w.to("/keys")
 	const row = `document.querySelector('tr[data-key="scheduler"]')`
-	w.await(row + `?.lastElementChild.textContent.match(/^\d\.\d s$/)`)
+	w.await(row + `?.lastElementChild.textContent.match(/^\d\d s$/)`)
 	w.await(row + "?.textContent.includes('127.0.0.1:')")
-	w.to("/keys?expiring=10")
+	w.to("/keys?expiring=60")
 	w.awaitText("No active key matches")
 	w.to("/key?key=scheduler")
 	w.await("[...document.querySelectorAll('.facts dt')].some((d) => d.textContent === 'Renewed' && /^([3-9]|[1-9][0-9]+) times$/.test(d.nextElementSibling.textContent))")
@@ -59,6 +62,7 @@ func TestRenewedLockIsNotExpiring(t *testing.T) {
 
 // When the lock is released, the first waiter becomes the holder and the others move up.
 func TestWaitersMoveUp(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	ticket := acquire(t, b, "busy", 200*time.Second)
@@ -84,6 +88,7 @@ func TestWaitersMoveUp(t *testing.T) {
 
 // The page of a busy key limits its requests, however often the holder changes.
 func TestPageOfBusyKeyLimitsItsRequests(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	stop := make(chan struct{})
@@ -115,6 +120,7 @@ func TestPageOfBusyKeyLimitsItsRequests(t *testing.T) {
 // A forced release applies only to the token that the page has shown. If the holder has changed
 // since, the page reports it and the lock is not released.
 func TestForcedReleaseRejectsStaleToken(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	ticket := acquire(t, b, "moving", 200*time.Second)
@@ -140,6 +146,7 @@ func TestForcedReleaseRejectsStaleToken(t *testing.T) {
 
 // By default, the dialog shows the remaining time, and reports success only when the holder has released the lock.
 func TestForcedReleaseWaitsForTheHolder(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	ticket := acquire(t, connect(t, s.Addr), "slow", 100*time.Second)
 	w := openTab(t)
@@ -149,10 +156,10 @@ func TestForcedReleaseWaitsForTheHolder(t *testing.T) {
 	w.button("Force release…")
 	w.fill(`dialog input[name="typed"]`, "slow")
 	w.fill(`dialog input[name="reason"]`, "a test")
-	save(t, filepath.Join(artefacts, "release.png"), w.screenshot())
+	w.keepScreenshot("release")
 	w.button("Release lock")
 	w.await(`/Waiting up to \d+ s for the work to stop/.test(document.querySelector('dialog').innerText)`)
-	save(t, filepath.Join(artefacts, "release-waiting.png"), w.screenshot())
+	w.keepScreenshot("release-waiting")
 	if err := ticket.Release(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -162,6 +169,7 @@ func TestForcedReleaseWaitsForTheHolder(t *testing.T) {
 // After a forced release, the next waiter gets the key, the former holder's release is not
 // current, and the audit log has the reason.
 func TestForcedRelease(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	ticket := acquire(t, b, "stuck", 200*time.Second)
@@ -195,6 +203,7 @@ func TestForcedRelease(t *testing.T) {
 }
 
 func TestDroppedWaiterGetsBusy(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	acquire(t, b, "busy", 200*time.Second)
@@ -218,6 +227,7 @@ func TestDroppedWaiterGetsBusy(t *testing.T) {
 // Keys with HTML, URLs and control characters are shown completely and escaped.
 // The browser can find and copy keys and client names, even if they are shortened.
 func TestHostileKeys(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	const pod = "checkout-with-a-long-name-of-its-deployment-7d9f8b6c5d-h2x4v worker.py[1]"
 	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: pod})
@@ -270,6 +280,7 @@ func (w *tab) findAndSelect(text string) {
 
 // The list stays fast with many keys, because the page contains only the visible rows.
 func TestManyKeys(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	const many = 20000
@@ -296,6 +307,7 @@ func TestManyKeys(t *testing.T) {
 
 // The selected key stays selected and focused when the list changes.
 func TestSelectedKeyStaysSelected(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	before := acquire(t, b, "a-first", 200*time.Second)
@@ -327,6 +339,7 @@ func TestSelectedKeyStaysSelected(t *testing.T) {
 }
 
 func TestKeyboardShortcuts(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connect(t, s.Addr)
 	for _, key := range []string{"a-first", "b-second", "c-third"} {

@@ -30,6 +30,7 @@ func adopt(t *testing.T, s *testcluster.Node, file, text string) {
 }
 
 func TestJobsAreShownAndFoundByTheirLabels(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	adopt(t, s, filepath.Join(t.TempDir(), "shop"), "@yearly root php /srv/artisan schedule:run\n"+
 		"@yearly root ticketing run noted --schedule @yearly --note '<img src=x> & Co' -- true\n")

@@ -37,8 +37,8 @@ func TestLanesOfAKey(t *testing.T) {
 		return connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name})
 	}
 	const key, dead, stuck, leader, hasty = "shop/stock", "batch-1 import[7]", "batch-2 report[8]", "web-1 shop[9]", "web-2 <b>shop</b>[10]"
-	acquire(t, as(dead), key, time.Second)
-	acquire(t, as(stuck), key, 200*time.Second)
+	acquire(t, as(dead), key, passingLease)
+	acquire(t, as(stuck), key, 250*time.Second)
 
 	w := openTab(t)
 	w.setTheme(themes[0])
@@ -46,7 +46,7 @@ func TestLanesOfAKey(t *testing.T) {
 	w.to("/key?since=5m&key=" + key)
 	w.await(inLane(dead, "path.hold") + " && " + inLane(dead, "path.expired"))
 	w.await(inLane(stuck, "path.wait") + " && " + inLane(stuck, "path.lease") + " && " + inLane(stuck, ".holding"))
-	w.await("/[1-3] min/.test(" + inLane(stuck, ".on-lease") + "?.textContent)")
+	w.await("/[2-4] min/.test(" + inLane(stuck, ".on-lease") + "?.textContent)")
 
 	if _, err := as(hasty).Acquire(t.Context(), key, 300*time.Millisecond, time.Second, 0); err == nil {
 		t.Fatal("a held key was granted")
@@ -62,8 +62,9 @@ func TestLanesOfAKey(t *testing.T) {
 	defer wg.Wait()
 	defer stop()
 	renewing := as(leader)
+	options := client.HoldOptions{Lease: 30 * time.Second, RenewAfter: renewAfter}
 	wg.Go(func() {
-		renewing.Hold(ctx, []string{key}, client.HoldOptions{Lease: 9 * time.Second}, func(ctx context.Context, _ []*client.Ticket) error {
+		renewing.Hold(ctx, []string{key}, options, func(ctx context.Context, _ []*client.Ticket) error {
 			<-ctx.Done()
 			return nil
 		})
@@ -75,7 +76,7 @@ func TestLanesOfAKey(t *testing.T) {
 
 	// The lease shrinks, and a renewal makes it longer again.
 	left := "parseFloat(" + inLane(leader, ".on-lease") + "?.textContent.match(/[\\d.]+/))"
-	w.await(fmt.Sprintf("(window.least = Math.min(window.least ?? 9, %s || 9)) < %s - 0.5", left, left))
+	w.await(fmt.Sprintf("(window.least = Math.min(window.least ?? 30, %s || 30)) < %s - 0.5", left, left))
 	w.await(inLane(leader, "path.renewal"))
 	w.review(t, "lanes")
 
@@ -118,6 +119,7 @@ func TestLanesOfAKey(t *testing.T) {
 
 // With more events than the feed carries, the page counts the dropped ones and marks their time. A bar without a trace says so.
 func TestLanesOfAHotKey(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--trace-sample-ratio", "0", "--trace-slow-threshold", "4m")
 	const key, name = "hot", "web-1 shop[9]"
 	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name})

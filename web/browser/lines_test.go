@@ -53,6 +53,7 @@ func fleetJobs(t *testing.T) *lock.Machine {
 }
 
 func TestAFleetFitsOnOnePageAndAMachineIsPausedAndForgotten(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	restoreTable(t, s, tokens["admin"], fleetJobs(t))
 	out, err := manage(t, s, tokens["viewer"], "jobs").Output()

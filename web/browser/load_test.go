@@ -47,7 +47,7 @@ func connectWith(t testing.TB, c client.Config) *client.Broker {
 func acquire(t *testing.T, b *client.Broker, key string, lease time.Duration) *client.Ticket {
 	t.Helper()
 	for {
-		ticket, err := b.Acquire(t.Context(), key, 20*time.Second, lease, 0)
+		ticket, err := b.Acquire(t.Context(), key, timeout, lease, 0)
 		if err == nil {
 			return ticket
 		}
@@ -57,14 +57,22 @@ func acquire(t *testing.T, b *client.Broker, key string, lease time.Duration) *c
 	}
 }
 
-// elect holds and renews a key until the test ends, like the leader of an election.
+const (
+	// passingLease is for a lease whose end a test waits for. It is long enough that the grant arrives in time.
+	passingLease = 12 * time.Second
+	// renewAfter lets a test see the renewals of a long lease soon.
+	renewAfter = 3 * time.Second
+)
+
+// elect holds and renews a key until the test ends, like the leader of an election. The lease can be 9 to 60 seconds.
 func elect(t testing.TB, b *client.Broker, key string, lease time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	held := make(chan struct{})
 	var wg sync.WaitGroup
+	options := client.HoldOptions{Lease: lease, RenewAfter: renewAfter}
 	wg.Go(func() {
-		b.Hold(ctx, []string{key}, client.HoldOptions{Lease: lease}, func(ctx context.Context, _ []*client.Ticket) error {
+		b.Hold(ctx, []string{key}, options, func(ctx context.Context, _ []*client.Ticket) error {
 			close(held)
 			<-ctx.Done()
 			return nil
@@ -146,7 +154,7 @@ func hold(t *testing.T, b *client.Broker, many int, key func(i int) string) {
 	for worker := range workers {
 		wg.Go(func() {
 			for i := worker; i < many; i += workers {
-				if _, err := b.Acquire(t.Context(), key(i), 20*time.Second, 250*time.Second, 0); err != nil {
+				if _, err := b.Acquire(t.Context(), key(i), timeout, 250*time.Second, 0); err != nil {
 					t.Errorf("%s: %v", key(i), err)
 					return
 				}

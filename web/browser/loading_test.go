@@ -76,6 +76,7 @@ func (p *fileProxy) expect(t *testing.T, want ...string) {
 
 // One file needs few round trips, and can't be mixed with those of another version.
 func TestTheWholeConsoleIsOneCompressedFile(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	proxy := startFileProxy(t, s)
 	w := openTab(t)

@@ -2,7 +2,6 @@ package browser
 
 import (
 	"fmt"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 )
 
 func TestAUserFindsALostLockByWhatAMessageSays(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	connect := func(name string) *client.Broker {
 		return connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: name})
@@ -45,5 +45,5 @@ func TestAUserFindsALostLockByWhatAMessageSays(t *testing.T) {
 	w.search(token)
 	w.await(says("h1", "History") + " && document.querySelector('.history-list .overlap')")
 	w.await("[...document.querySelectorAll('.history-list .lateness')].every((e) => e.scrollWidth <= e.clientWidth)")
-	save(t, filepath.Join(artefacts, "history-overlap.png"), w.screenshot())
+	w.keepScreenshot("history-overlap")
 }

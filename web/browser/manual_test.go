@@ -160,7 +160,7 @@ func TestManual(t *testing.T) {
 		subtest("it is accessible in "+th.name, th, func(t *testing.T) {
 			for name, page := range map[string]string{"page": "reverse-proxy", "search": "search?q=no_leader"} {
 				w.open(manual + page)
-				save(t, filepath.Join(artefacts, "manual-"+name+"-"+th.name+".png"), w.screenshot())
+				w.keepScreenshot("manual-" + name + "-" + th.name)
 				w.accessible(t, axe, th)
 			}
 		})

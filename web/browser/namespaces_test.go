@@ -12,6 +12,7 @@ import (
 
 // An operator sees which namespace is full and who fills it, and releases what the preview has shown.
 func TestNamespacesAndTheReleaseOfALeak(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"tokens": "billing the-token-of-billing\nshop the-token-of-shop\n",
@@ -55,20 +56,17 @@ namespace = [
 	w.actOn("Quota reached", "Show who uses the most")
 	w.await("document.querySelector(" + js(release) + ") && /^shop.*40 of 40full/.test(document.querySelector('.quotas tbody tr').textContent)")
 	w.await("document.body.textContent.includes('billing/<b>')")
-	for _, th := range themes {
-		if th.name != "light-desktop" && th.name != "dark-phone" {
-			continue
-		}
+	for _, th := range themesToCheck(themes[0], themes[3]) {
 		w.setTheme(th)
 		w.wide(t)
 		w.cut(t, th)
-		save(t, filepath.Join(artefacts, "namespaces-"+th.name+".png"), w.screenshot())
+		w.keepScreenshot("namespaces-" + th.name)
 		w.accessible(t, axe, th)
 	}
 	w.setTheme(themes[0])
 	w.click(release)
 	w.awaitText("This releases 39 locks")
-	save(t, filepath.Join(artefacts, "release-all.png"), w.screenshot())
+	w.keepScreenshot("release-all")
 	if err := other.Release(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +94,7 @@ namespace = [
 	w.click(".manages input")
 	w.fill(`[name="settings.namespace[0].prefix"]`, "eu/")
 	w.await("/no namespace has the prefix/.test(document.querySelector('.manages').textContent)")
-	save(t, filepath.Join(artefacts, "deploy-namespaces.png"), w.screenshot())
+	w.keepScreenshot("deploy-namespaces")
 
 	w.click(`[name="oidc"]`)
 	w.fill(`[name="settings.admin.oidc.issuer"]`, "https://id.example.com")
@@ -105,7 +103,7 @@ namespace = [
 	w.click(".provider .manages input")
 	w.await("/register the console at the provider/.test(document.querySelector('.provider').textContent)")
 	w.do(evaluate("document.querySelector('.provider').scrollIntoView({block: 'center'})"))
-	save(t, filepath.Join(artefacts, "deploy-provider.png"), w.screenshot())
+	w.keepScreenshot("deploy-provider")
 	w.button("Show cluster.toml…")
 	w.await(`/settings.admin.oidc.grant]]\s+group = 'billing-oncall'\s+manages = /.test(document.querySelector('dialog').textContent)`)
 }

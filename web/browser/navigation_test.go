@@ -52,6 +52,7 @@ func timeOf(query url.Values, name string) time.Time {
 }
 
 func TestNavigationChartsAndTimeZones(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	daily := pastJob{key: "etl", hosts: "db", period: client.Day, took: time.Minute, runs: strings.Repeat("+", 19) + "x"}
 	restoreJobs(t, s, tokens["admin"], []pastJob{daily})

@@ -12,6 +12,7 @@ import (
 )
 
 func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "ticketing.toml")
 	save(t, file, nil)
 	s, tokens := startSingle(t, "--config", file)
@@ -28,7 +29,7 @@ func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
 	w.awaitText("no run starts before")
 	w.awaitText("last reload of the server failed")
 	w.awaitText("needs attention")
-	save(t, filepath.Join(artefacts, "job-cooldown.png"), w.screenshot())
+	w.keepScreenshot("job-cooldown")
 
 	w.to("/deploy")
 	w.await(`document.querySelector('[name=target]')`)
@@ -40,6 +41,7 @@ func TestACooldownAFailedReloadAndTheFormOfAnAppliance(t *testing.T) {
 }
 
 func TestLostGrantsHaveABannerButNeedNoAttention(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	beforeRestart := uint64(time.Now().Add(-time.Hour).UnixMicro())
 	broker := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: clientNames["reports"]})
@@ -55,5 +57,5 @@ func TestLostGrantsHaveABannerButNeedNoAttention(t *testing.T) {
 	if text := w.text(); strings.Contains(strings.ToLower(text), "needs attention") {
 		t.Errorf("got %s", text)
 	}
-	save(t, filepath.Join(artefacts, "lost-grants.png"), w.screenshot())
+	w.keepScreenshot("lost-grants")
 }

@@ -1,9 +1,7 @@
 package browser
 
 import (
-	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 )
@@ -12,19 +10,20 @@ import (
 func (b *tab) review(t *testing.T, name string) {
 	t.Helper()
 	axe := loadAxe(t)
-	for _, th := range themes[:3] {
+	for _, th := range themesToCheck(themes[:3]...) {
 		b.setTheme(th)
 		b.wide(t)
 		b.cut(t, th)
-		save(t, filepath.Join(artefacts, name+"-"+th.name+".png"), b.screenshot())
+		b.keepScreenshot(name + "-" + th.name)
 		b.accessible(t, axe, th)
 	}
 }
 
 func TestPastRunsAndSharedKeys(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	run := func(args ...string) *testcluster.Process { return startRun(t, s, nil, args...) }
-	acquire(t, connect(t, s.Addr), "backup", 3*time.Second) // its holder vanishes
+	acquire(t, connect(t, s.Addr), "backup", passingLease) // its holder vanishes
 	for _, script := range []string{"true", "exit 3", "true"} {
 		run("backup", "--", "sh", "-c", script).Wait()
 	}
@@ -48,7 +47,7 @@ func TestPastRunsAndSharedKeys(t *testing.T) {
 		const r = e.getBoundingClientRect();
 		return e.contains(document.elementFromPoint(r.x + r.width / 2, r.y + r.height / 2));
 	})`)
-	save(t, filepath.Join(artefacts, "menu-light-phone.png"), w.screenshot())
+	w.keepScreenshot("menu-light-phone")
 	w.button("Less")
 
 	w.to("/key?key=pool")

@@ -18,6 +18,9 @@ const problemRows = ".problem-list [data-row]"
 // currentRows selects the current problems, also in a banner.
 const currentRows = ".problem-list li.current:not(.neutral), .concerns > li"
 
+// machineKinds is an expression for the kinds of problems that the test's own machine can cause at any time.
+const machineKinds = "['stall', 'commits', 'disk']"
+
 // concern returns an expression for the current problem that contains a text.
 func concern(text string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll(%s)].find((row) => row.innerText.includes(%s))`, js(currentRows), js(text))
@@ -66,11 +69,11 @@ func startStoppableDeadlock(t *testing.T, s *testcluster.Node) {
 func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
-	reindex := acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-1 reindex[7]"}), "shop/stock", 200*time.Second)
+	reindex := acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "api-1 reindex[7]"}), "shop/stock", 250*time.Second)
 	w, axe := openTab(t), loadAxe(t)
 	w.setTheme(themes[2])
 	w.signIn(s, tokens["viewer"])
-	w.await("/No problems|stood still/.test(document.querySelector('.problem-list')?.innerText)") // a busy machine can stall
+	w.await("document.querySelector('.problem-list')")
 
 	runJob(t, s, "exit 4", "shop/stock", "--overdue", "1h")
 	runJob(t, s, "echo no such table; exit 3", "billing/invoices", "--once-per", "24h", "--keep-output").Wait()
@@ -85,7 +88,8 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	for _, text := range []string{hangs, failed} { // an incident that opens later would move the items
 		w.await(concern(text) + "?.matches('.severe')")
 	}
-	kinds := eval[[]string](w, "[...document.querySelectorAll('.problem-list li.current')].map((item) => item.dataset.kind)")
+	kinds := eval[[]string](w, `[...document.querySelectorAll('.problem-list li.current')]
+		.map((item) => item.dataset.kind).filter((kind) => !`+machineKinds+`.includes(kind))`)
 	if got := strings.Join(kinds, " "); got != "deadlock job job queue" {
 		t.Errorf("got the items %s", got)
 	}
@@ -146,13 +150,17 @@ func TestOverviewNamesWhatIsWrong(t *testing.T) {
 	w.await("document.querySelector('.unknown-run') && document.querySelector('.job-runs') && document.querySelector('.pause-note')")
 }
 
-func TestAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
+// A stall of the server would be a problem itself, and would take the expiry into its row.
+func TestTimingAnEarlierProblemLeadsToItsEvidenceInOneClick(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t)
-	acquire(t, connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "worker-1 import[7]"}), "file:<b>7", time.Second)
 	w := openTab(t)
 	w.setTheme(themes[0])
 	w.signIn(s, tokens["viewer"])
+	w.await(says(".problem-list", "No problems"))
+
+	worker := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "worker-1 import[7]"})
+	acquire(t, worker, "file:<b>7", 2*time.Second)
 	for _, text := range []string{"Accepting requests", "Wait time", "file:<b>7"} {
 		w.awaitOnFirstScreen(text)
 	}

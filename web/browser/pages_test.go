@@ -38,6 +38,7 @@ var allPages = []consolePage{
 // Every page shows data without errors, in light and dark and on all screen sizes. It complies
 // with the content security policy and has no serious accessibility problems.
 func TestAllPagesInAllThemes(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	load(t, c.clients()...)
 	leads := c.Leader()
@@ -45,28 +46,32 @@ func TestAllPagesInAllThemes(t *testing.T) {
 	if err := handOver(t, leads, c.tokens["viewer"], other, b, "nightly-report").Release(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	elect(t, b, "nightly-report", 15*time.Second)
+	elect(t, b, "nightly-report", time.Minute)
 	wait(t, other, "nightly-report", 30*time.Second)
 	wait(t, connectAs(t, "warehouse", c.clients()...), "nightly-report", 30*time.Second)
 	wait(t, other, "nightly-report", 30*time.Second)
 	acquire(t, b, "of-a-test", 200*time.Second)
-	elect(t, b, "scheduler", 15*time.Second)
+	elect(t, b, "scheduler", time.Minute)
 	w := openTab(t)
 	w.signIn(leads, c.tokens["admin"])
 	forceRelease(w, "of-a-test", "the reason of a test")
 	axe := loadAxe(t)
 	w.await("!document.querySelector('.toast')")
+	checked := themes
+	if testing.Short() {
+		checked = []theme{themes[0], themes[3]} // light and wide, dark and narrow
+	}
 	for _, p := range allPages {
 		t.Run(p.name, func(t *testing.T) {
 			w.t = t
-			for _, th := range themes {
+			for _, th := range checked {
 				w.setTheme(th)
 				w.to("/none")
 				w.to(p.path)
 				w.await(p.shows)
 				w.wide(t)
 				w.cut(t, th)
-				save(t, filepath.Join(artefacts, p.name+"-"+th.name+".png"), w.screenshot())
+				w.keepScreenshot(p.name + "-" + th.name)
 				w.accessible(t, axe, th)
 			}
 		})
@@ -119,6 +124,14 @@ func (b *tab) cut(t testing.TB, th theme) {
 			.filter((e) => e.offsetHeight > 0 && e.offsetHeight < 40).map((e) => e.textContent)`) {
 			t.Errorf("%s: too small for a touch screen: %s", th.name, text)
 		}
+	}
+}
+
+// keepScreenshot saves a screenshot in artefacts for people to look at. No test reads it, so -short leaves it out.
+func (b *tab) keepScreenshot(name string) {
+	b.t.Helper()
+	if !testing.Short() {
+		save(b.t, filepath.Join(artefacts, name+".png"), b.screenshot())
 	}
 }
 

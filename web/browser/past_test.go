@@ -52,6 +52,7 @@ func pileUp(t *testing.T, c *cluster, checkouts int, wait time.Duration) {
 
 // History, a trace, a client and a key name the same cause of a wait, also behind more than 16 holders and after a failover.
 func TestReasonForWait(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t)
 	leads, follows := c.Leader(), c.Follower()
 	pileUp(t, c, 18, 2*time.Second)
@@ -107,6 +108,7 @@ func TestReasonForWait(t *testing.T) {
 }
 
 func TestParameterChangeDoesNotUndoNavigation(t *testing.T) {
+	t.Parallel()
 	w := openTab(t)
 	w.openSources()
 	eval[any](w, `import('./js/state.js').then(({changeParams}) => {
@@ -121,6 +123,7 @@ func TestParameterChangeDoesNotUndoNavigation(t *testing.T) {
 }
 
 func TestSearchFindsClientByName(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	b := connectWith(t, client.Config{Addrs: []string{s.Addr}, Name: "web-1 stock[30512]"})
 	acquire(t, b, "stock/berlin", 200*time.Second)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestTheSearchAndTheRangeTakeWhatPeoplePaste(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	key := client.KeyFor("Nightly Import")
 	handOver(t, s, tokens["viewer"], connect(t, s.Addr), connect(t, s.Addr), key)

@@ -21,7 +21,8 @@ func changingAnswers(route, change string) string {
 	})()`, js(route), change)
 }
 
-func TestAProblemHasAPageThatExplainsIt(t *testing.T) {
+// A stall of the server would take the timeouts into its own row.
+func TestTimingAProblemHasAPageThatExplainsIt(t *testing.T) {
 	t.Parallel()
 	s, tokens := startSingle(t)
 	const key, culprit, victim = "stock:<b>", "office-1 recount", "web-1 shop"
@@ -87,9 +88,8 @@ func TestEightFailingJobsAreAllCurrentAndEachPagePausesItsOwn(t *testing.T) {
 	}
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
-	// A busy machine can add problems of its own.
 	w.await(`((rows) => {
-		const jobs = rows.filter((row) => !['stall', 'commits', 'disk'].includes(row.dataset.kind));
+		const jobs = rows.filter((row) => !` + machineKinds + `.includes(row.dataset.kind));
 		const now = rows.filter((row) => row.matches('.current')).length;
 		const tally = document.querySelector('.problem-list .tally')?.textContent;
 		return jobs.length === 8 &&

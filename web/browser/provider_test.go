@@ -146,6 +146,7 @@ func (c *cluster) signIns() (homes []*testcluster.Node) {
 
 // The provider is at localhost and the consoles at 127.0.0.1, which are different sites for the browser.
 func TestSignInThroughARealProvider(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	issuer := fmt.Sprint("https://localhost:", testenv.FreePort(t))
 	writeCertificate(t, filepath.Join(dir, "oidc-ca.pem"), filepath.Join(dir, "key.pem"))

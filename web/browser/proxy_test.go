@@ -176,6 +176,7 @@ func TestTheRecipeWorksWithTheTLSOfABundle(t *testing.T) {
 }
 
 func TestConsoleWorksUnderAPathOfNginx(t *testing.T) {
+	t.Parallel()
 	s := startAlone(t, "--print-link")
 	console := startNginx(t, s)
 	w := openTab(t)

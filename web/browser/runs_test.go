@@ -123,6 +123,7 @@ func fact(name string) string {
 
 // On a phone without a session, the link of a notification leads through the sign-in to the reason of the failure.
 func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
+	t.Parallel()
 	s, tokens, pager := startWithPager(t, "--admin-log-url", "https://logs.example/search?q={key}")
 	const reason = `relation "<b>ledger</b>" does not exist`
 	script := fmt.Sprintf(`seq -f 'imported row %%g' 500; printf '\033[31mERROR:\033[0m %%s\n' '%s'; exit 3`, reason)
@@ -168,6 +169,7 @@ func TestANotificationLeadsToTheReasonOfAFailure(t *testing.T) {
 
 // From the link of a notification, one dialog stops a hung job and keeps the next machine from starting it.
 func TestAHungJobIsStoppedAndPausedInOneDialog(t *testing.T) {
+	t.Parallel()
 	s, tokens, pager := startWithPager(t)
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])

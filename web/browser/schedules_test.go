@@ -12,6 +12,7 @@ import (
 )
 
 func TestAConflictAndARecordFromTheFutureAreShownAndReset(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	future := pastJob{key: "payroll", hosts: "batch", took: time.Minute, runs: "++", schedule: "0 2 * * 1-5"}
 	restoreJobsOf(t, s, tokens["admin"], []pastJob{future}, time.Now().AddDate(3, 0, 0))

@@ -84,8 +84,6 @@ func newCluster(t testing.TB, flags ...string) *cluster {
 	}
 	common := []string{
 		"--admin-credentials-file", file, "--client-tokens-file", writeFile(t, filepath.Join(dir, "tokens"), lines),
-		// Long timeouts prevent elections on a busy machine.
-		"--cluster-heartbeat-timeout", "3s", "--cluster-election-timeout", "3s", "--cluster-leader-lease-timeout", "3s",
 	}
 
 	c := testcluster.New(t, testcluster.Options{Bare: true, Flags: append(common, flags...)})

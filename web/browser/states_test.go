@@ -3,7 +3,6 @@ package browser
 import (
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -14,16 +13,17 @@ import (
 // inspect checks the current page in light, dark and on a phone, and saves screenshots.
 func (b *tab) inspect(name, axe string) {
 	b.t.Helper()
-	for _, th := range []theme{themes[2], themes[5], themes[0]} {
+	for _, th := range themesToCheck(themes[2], themes[5], themes[0]) {
 		b.setTheme(th)
 		b.wide(b.t)
 		b.cut(b.t, th)
-		save(b.t, filepath.Join(artefacts, name+"-"+th.name+".png"), b.screenshot())
+		b.keepScreenshot(name + "-" + th.name)
 		b.accessible(b.t, axe, th)
 	}
 }
 
 func TestEndCooldown(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t)
 	if out, err := exec.Command(testenv.Program(t), "run", "nightly-report", "--addr", s.Addr, "--try", "--cooldown", "14m", "--", "true").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -64,6 +64,7 @@ func announcingUpgrade(automatic bool) string {
 }
 
 func TestFinalizeUpgrade(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])

@@ -155,9 +155,9 @@ func eval[T any](b *tab, expression string) (v T) {
 	return v
 }
 
-// text returns the text of the page, for error messages.
+// text returns the text of the page, or "" if the browser doesn't answer.
 func (b *tab) text() (text string) {
-	ctx, cancel := context.WithTimeout(b.ctx, time.Second)
+	ctx, cancel := context.WithTimeout(b.ctx, timeout)
 	defer cancel()
 	_ = chromedp.Run(ctx, chromedp.Evaluate("document.body.innerText", &text))
 	return text
@@ -288,6 +288,15 @@ var themes = []theme{
 	{"light-desktop", false, 1440, 900}, {"dark-desktop", true, 1440, 900},
 	{"light-phone", false, 390, 844}, {"dark-phone", true, 390, 844},
 	{"light-tablet", false, 820, 1180}, {"dark-laptop", true, 1024, 768},
+}
+
+// themesToCheck returns a list of themes, or only its last one with -short. A check in one theme costs more CPU time
+// than most steps of a test.
+func themesToCheck(list ...theme) []theme {
+	if testing.Short() {
+		return list[len(list)-1:]
+	}
+	return list
 }
 
 // setTheme switches the color scheme and screen size.

@@ -20,6 +20,7 @@ func (b *tab) awaitActions(names ...string) {
 
 // The console is a follower's, so that each right must survive the way to the leader.
 func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
+	t.Parallel()
 	credentials := filepath.Join(t.TempDir(), "credentials")
 	out, err := exec.Command(testenv.Program(t), "admin", "credential", "add", "bob", "--role", "viewer",
 		"--manages", "billing/", "--manages", "biling/old/", "--file", credentials).Output()
@@ -38,10 +39,11 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 		t.Errorf("the log doesn't report the unknown namespace")
 	}
 
-	t.Setenv("TICKETING_TOKEN", clientTokens["billing"])
+	asBilling := []string{"TICKETING_TOKEN=" + clientTokens["billing"]}
 	b := connectWith(t, client.Config{Addrs: c.clients(), Token: clientTokens["billing"], Name: "web-3 billing[4121]"})
 	for _, prefix := range []string{"billing/", "billing/eu/"} {
-		runJob(t, leader, "echo no such table; exit 3", prefix+"invoices", "--once-per", "24h", "--keep-output").Wait()
+		startRun(t, leader, asBilling, prefix+"invoices", "--once-per", "24h", "--keep-output",
+			"--", "sh", "-c", "echo no such table; exit 3").Wait()
 		acquire(t, b, prefix+"ledger", 250*time.Second)
 		wait(t, b, prefix+"ledger", 250*time.Second)
 	}
@@ -64,7 +66,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	const patterns = "document.querySelector('.request-rows')?.textContent"
 	w.to("/requests")
 	w.await(patterns + ".includes('billing/ledger') && " + onlyOwn)
-	save(t, filepath.Join(artefacts, "team-contention.png"), w.screenshot())
+	w.keepScreenshot("team-contention")
 	w.button("All")
 	w.await(patterns + ".includes('billing/eu/ledger')")
 	w.button("My namespaces")
@@ -94,7 +96,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	// Links to the keys of another team work, but offer no actions.
 	w.to("/keys?q=billing/eu/&match=prefix")
 	w.await(`document.querySelector('[data-key="billing/eu/ledger"]')`)
-	save(t, filepath.Join(artefacts, "team-search.png"), w.screenshot())
+	w.keepScreenshot("team-search")
 	w.button("My namespaces")
 	w.await(`document.querySelector('[data-key="billing/ledger"]') && ` + onlyOwn)
 	w.to("/key?key=billing/eu/ledger")
@@ -117,7 +119,7 @@ func TestATeamSeesAndOperatesItsOwnJobs(t *testing.T) {
 	w.to("/client?name=billing")
 	w.button("Release all…")
 	w.awaitText("Outside your namespaces, 1 lock stays.")
-	save(t, filepath.Join(artefacts, "team-release-all.png"), w.screenshot())
+	w.keepScreenshot("team-release-all")
 	w.click("dialog [name=now]")
 	w.fill("dialog [name=typed]", "1")
 	w.fill("dialog [name=reason]", "a leak")

@@ -8,6 +8,7 @@ import (
 )
 
 func TestOneSearchShowsWhatWasUnusual(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w := openTab(t)
 	w.signIn(s, tokens["operator"])

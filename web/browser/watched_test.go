@@ -67,6 +67,7 @@ func adoptedJobs(t *testing.T) *lock.Machine {
 }
 
 func TestDeclaredAndWatchedJobsAreShownAndStopped(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w, axe := openTab(t), loadAxe(t)
 	w.signIn(s, tokens["admin"])
@@ -122,6 +123,7 @@ func TestDeclaredAndWatchedJobsAreShownAndStopped(t *testing.T) {
 }
 
 func TestAWatchedRunOpensItsOwnEntryInHistory(t *testing.T) {
+	t.Parallel()
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
