@@ -82,6 +82,7 @@ func startAlertmanager(t *testing.T, receiverURL string) string {
 
 // Alertmanager gives PagerDuty one incident for each group, so alerts without a common cause must not share one.
 func TestTheDocumentedRouteGroupsOnlyTheWatchedJobsOfOneHost(t *testing.T) {
+	t.Parallel()
 	need.Tool(t, "amtool")
 	groups := &teams{status: map[string]string{}}
 	receivers := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -132,6 +133,7 @@ func TestTheDocumentedRouteGroupsOnlyTheWatchedJobsOfOneHost(t *testing.T) {
 
 // The webhook's alert is TicketingJobProblem, and that of the rules TicketingJobFailing.
 func TestAlertmanagerRoutesTheJobsOfTwoTeams(t *testing.T) {
+	t.Parallel()
 	need.Tool(t, "prometheus")
 	received := &teams{status: map[string]string{}}
 	receivers := httptest.NewServer(received)

@@ -111,6 +111,7 @@ func startCollector(t *testing.T, key string) (url string, last *atomic.Value) {
 // Two new clusters join a running Prometheus, one by the manual's steps and one by those in its own README.
 // So nothing here depends on a setting that an admin would have to find.
 func TestThePrintedStepsMonitorTwoNewClusters(t *testing.T) {
+	t.Parallel()
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
 	collectorURL, lastBatch := startCollector(t, "key-of-shop")

@@ -21,15 +21,13 @@ type cluster struct {
 	tokenFile string // empty if the nodes need no token
 }
 
-// startCluster starts three nodes that name their jobs and trace each acquire. Their long timeouts
-// let them keep a leader on a busy machine.
+// startCluster starts three nodes that name their jobs and trace each acquire.
 func startCluster(t *testing.T) *cluster {
 	t.Helper()
 	variables := []string{
 		"TICKETING_TRACE_SAMPLE_RATIO=1", "OTEL_TRACES_EXPORTER=none", "TICKETING_METRICS_MAX_JOB_KEYS=10",
 	}
-	timers := []string{"--cluster-heartbeat-timeout=3s", "--cluster-election-timeout=3s", "--cluster-leader-lease-timeout=3s"}
-	c := testcluster.Start(t, testcluster.Options{Flags: timers, Variables: variables})
+	c := testcluster.Start(t, testcluster.Options{Variables: variables})
 	return &cluster{t, c.Nodes, c.TokenFile}
 }
 
@@ -85,7 +83,7 @@ func (c *cluster) runJob(key string, exit int) {
 // loseLock lets a lease expire, and releases the lock after another client has got it.
 func (c *cluster) loseLock(key string) {
 	c.t.Helper()
-	token, firstErr := c.command("acquire", key, "--lease", "1s").Output()
+	token, firstErr := c.command("acquire", key, "--lease", "12s").Output() // the grant must arrive in time
 	secondErr := c.command("acquire", key, "--wait", "60s").Run()
 	if firstErr != nil || secondErr != nil {
 		c.t.Fatal(firstErr, secondErr)

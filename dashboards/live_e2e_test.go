@@ -19,6 +19,7 @@ import (
 // This shows what the known load assumes: the provisioned scrapes, the rules, exemplars, the
 // metrics of a process, and what real leaders and followers report. A second Prometheus has the released rules.
 func TestPanelsShowARealCluster(t *testing.T) {
+	t.Parallel()
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
 	c := startCluster(t)
@@ -70,6 +71,7 @@ func TestPanelsShowARealCluster(t *testing.T) {
 
 // A server in memory counts as the leader, and raises no alert about a cluster.
 func TestPanelsShowARealSingleServer(t *testing.T) {
+	t.Parallel()
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
 	c := startConfigured(t, "in_memory = true")

@@ -13,6 +13,7 @@ import (
 
 // Each panel shows what the known load has done, in the text and color that Grafana gives it.
 func TestPanelsShowTheKnownLoad(t *testing.T) {
+	t.Parallel()
 	need.Tool(t, "prometheus")
 	grafana := startDisplay(t)
 	load := playKnownLoad(t)

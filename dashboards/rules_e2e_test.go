@@ -13,6 +13,7 @@ import (
 // promtool evaluates every loaded rule at every step of a case. To save that time, each case runs with only the rules
 // that can affect its result.
 func TestRulesPassTheirUnitTests(t *testing.T) {
+	t.Parallel()
 	dir, rules := t.TempDir(), parseYAML[ruleSet](t, read(t, rulesFile))
 	args := []string{"test", "rules"}
 	for _, file := range rulesTests {

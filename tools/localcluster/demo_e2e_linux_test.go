@@ -110,7 +110,9 @@ func TestDemoLeavesNothingBehind(t *testing.T) {
 }
 
 // After a failover, the node with the visitor's console may lead. The keystroke then kills another node, and the visitor stays signed in.
-func TestDemoNeverKillsTheConsole(t *testing.T) {
+//
+// The demo has the default election timers, so a stall would move the leadership.
+func TestTimingDemoNeverKillsTheConsole(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t)
 	base := strings.TrimSuffix(strings.Fields(d.AwaitStdout("  Address  "))[1], "/")

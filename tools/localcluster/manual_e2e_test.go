@@ -77,7 +77,7 @@ func TestLocksStayHeldWhileNodesChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer broker.Close()
-	ticket, err := broker.Acquire(t.Context(), "order-42", time.Second, 250*time.Second, 0)
+	ticket, err := broker.Acquire(t.Context(), "order-42", testenv.Patience, 250*time.Second, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
