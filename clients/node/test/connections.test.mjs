@@ -160,25 +160,6 @@ test("a retry goes to the host name's next address if the first has no leader", 
   assert.equal(await locks.hold('k', { wait: 60_000 }, () => 'held'), 'held');
 });
 
-test('calls for many held keys soon make room for a free key', async (t) => {
-  const answered = new Set();
-  const { locks, requests } = await scripted(t, (request) => {
-    if (request.operation !== 'acquire' || request.key === 'free') return succeed(request);
-    if (request.stamp) answered.add(request.key);
-    return request.stamp ? undefined : { status: 409, code: 'waiting', stamp: 'stamp' };
-  });
-  const aborter = new AbortController();
-  t.after(() => aborter.abort());
-  const hold = (key) => locks.hold(key, { signal: aborter.signal }, () => {}).catch(() => {});
-  void times(65, (i) => hold(`held-${i}`));
-  void hold('free');
-
-  await until(() => answered.has('held-64') && requests.some(({ operation }) => operation === 'release'));
-  const polls = requests.filter(({ key }) => key === 'held-64').map(({ poll }) => parseInt(poll));
-  assert.equal(polls[0], 10);
-  assert.ok(polls.at(-1) >= 250);
-});
-
 test('calls that end without an answer make room for later ones', async (t) => {
   const isAnswered = ({ key, operation }) => key === 'free' || operation !== 'acquire';
   const { locks, requests } = await scripted(t, (request) => isAnswered(request) && succeed(request));

@@ -1,7 +1,6 @@
 // What is special in Node. internal/test/nodetest starts the servers; clients/cases has the rules of all libraries.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import os from 'node:os';

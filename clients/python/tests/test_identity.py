@@ -403,7 +403,7 @@ def test_a_holder_asks_a_stranger_if_its_cluster_is_gone(proxy, second, both, ke
 
 
 @pytest.mark.parametrize("other", ["A1", "none"])
-def test_another_identity_never_prolongs_a_lock(proxy, key, other, monkeypatch, suspend):
+def test_another_identity_never_prolongs_a_lock(proxy, key, other, monkeypatch, suspend, full_rounds):
     monkeypatch.setattr(_claim, "RELEASE_RETRIES", 0)
     become(proxy, "A2")
     with pytest.raises(tl.LockLost, match="not renewed in time"), proxy.locks.hold(key, lease=250) as lock:

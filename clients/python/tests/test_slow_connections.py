@@ -81,6 +81,7 @@ def test_a_node_with_a_spare_connection_is_preferred_to_one_without_any(server, 
     assert transport.best_node([first.address, second.address]) is second
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("form", ["thread", "task"])
 def test_a_lookup_that_outlasts_its_call_serves_the_next_one(proxy, key, monkeypatch, form):
     thaw, lookups, look_up = threading.Event(), [], socket.getaddrinfo

@@ -162,4 +162,4 @@ def test_the_retry_of_a_slow_acquire_gets_the_rest_of_the_wait(proxy, key, first
         hold(thaw.set)()
     else:
         asyncio.run(hold(asyncio.to_thread)(thaw.set))
-    assert limits[0] < 110 < limits[1]
+    assert limits[0] < 150 < limits[1]

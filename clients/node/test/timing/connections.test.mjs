@@ -112,3 +112,22 @@ test('100 calls end on time if the server answers only probes, and their cancels
   const isCancelled = (cancels) => [...claimsOf('acquire')].every((claim) => cancels.has(claim));
   await until(() => isCancelled(claimsOf('cancel')));
 });
+
+test('calls for many held keys soon make room for a free key', async (t) => {
+  const answered = new Set();
+  const { locks, requests } = await scripted(t, (request) => {
+    if (request.operation !== 'acquire' || request.key === 'free') return succeed(request);
+    if (request.stamp) answered.add(request.key);
+    return request.stamp ? undefined : { status: 409, code: 'waiting', stamp: 'stamp' };
+  });
+  const aborter = new AbortController();
+  t.after(() => aborter.abort());
+  const hold = (key) => locks.hold(key, { signal: aborter.signal }, () => {}).catch(() => {});
+  void times(65, (i) => hold(`held-${i}`));
+  void hold('free');
+
+  await until(() => answered.has('held-64') && requests.some(({ operation }) => operation === 'release'));
+  const polls = requests.filter(({ key }) => key === 'held-64').map(({ poll }) => parseInt(poll));
+  assert.equal(polls[0], 10);
+  assert.ok(polls.at(-1) >= 250);
+});
