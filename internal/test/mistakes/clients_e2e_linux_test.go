@@ -21,7 +21,7 @@ import (
 
 // twoClusters returns a running cluster and one that is not started, with the same credentials. both has all nodes.
 func twoClusters(t *testing.T) (first, second, both *testcluster.Cluster) {
-	first = testcluster.Start(t, testcluster.Options{Spares: 1, ProductionTimers: true})
+	first = testcluster.Start(t, testcluster.Options{Spares: 1})
 	spare := first.Spares[0]
 	spare.SetMembers(spare)
 	return first, first.Of(spare), first.Of(slices.Concat(first.Nodes, first.Spares)...)
