@@ -329,7 +329,7 @@ func fleetDetailsOf(j *lock.Job) (list []string) {
 }
 
 func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
-	for _, rec := range released.Recordings[1:] { // the preview stored only clusters
+	for _, rec := range released.Since(released.V0_1) {
 		t.Run(rec.Name, func(t *testing.T) {
 			dir := released.Files(t, rec.Name, "single", "single.held")
 			inMesh(t, 1, rightAfterTheCrash(t, singleIn(filepath.Join(dir, "single"))), func(t *testing.T, m *mesh) {
@@ -343,16 +343,32 @@ func TestSingleServerOfAReleaseKeepsItsLocks(t *testing.T) {
 	}
 }
 
+// The last sign of life is the log's last entry in 0.10.0, and in aliveFile after that.
 func TestSingleServerOfAReleaseKeepsItsLocksLongAfterItsCrash(t *testing.T) {
-	rec := released.Recordings[len(released.Recordings)-1]
-	dir := released.Files(t, rec.Name, "single", "single.held")
-	inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
-		if st := m.leader(t).Status(); !st.AfterCrash || st.GracePeriod < GracePeriod-time.Minute {
-			t.Errorf("got status %+v", st)
+	for _, rec := range released.Newest(released.V0_10) {
+		dir := released.Files(t, rec.Name, "single", "single.held")
+		inMesh(t, 1, singleIn(filepath.Join(dir, "single")), func(t *testing.T, m *mesh) {
+			if st := m.leader(t).Status(); !st.AfterCrash || st.GracePeriod < GracePeriod-time.Minute {
+				t.Errorf("%s: got status %+v", rec.Name, st)
+			}
+			isErased := func(line string) bool { return line == "claimed: has the claim" }
+			want := slices.DeleteFunc(featuresAt(rec.Level), isErased)
+			checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"), want)
+		})
+	}
+}
+
+func TestSignsOfLifeOfReleasesOpenWhole(t *testing.T) {
+	for _, rec := range released.Newest(released.V0_11) {
+		for server, wasKilled := range map[string]bool{"a": true, "single": true, "lost/data": false} {
+			dir := filepath.Join(released.Files(t, rec.Name, server+"/"+aliveFile), server)
+			loaded := readAliveRecord(aliveIn(dir))
+			wantFieldsOf(t, contentOf(t, dir, aliveFile), loaded)
+			if loaded.At.IsZero() || loaded.Running != wasKilled || loaded.Longest != 250*time.Second {
+				t.Errorf("%s, %s: got %+v", rec.Name, server, loaded)
+			}
 		}
-		want := slices.DeleteFunc(featuresAt(rec.Level), func(line string) bool { return line == "claimed: has the claim" })
-		checkRecordedLocks(t, m.leader(t), contentOf(t, dir, "single.held"), want)
-	})
+	}
 }
 
 func TestBackupsOfReleasesRestore(t *testing.T) {

@@ -62,6 +62,29 @@ func TestFilesThatAReleaseReceivedStayInEffect(t *testing.T) {
 	})
 }
 
+// The installed files still have the admin eve, whom the recorded apply has removed.
+func TestRevocationsOfAReleaseOutlastItsDataDirectory(t *testing.T) {
+	sinceRelease(t, released.V0_11, "applied", func(t *testing.T, l *Loaded) {
+		if err := os.RemoveAll(l.Config.Cluster.DataDir); err != nil {
+			t.Fatal(err)
+		}
+		l, err := Load(l.sources)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var users []string
+		for _, c := range l.Credentials {
+			users = append(users, c.Name)
+		}
+		if l.Received() || !slices.Contains(users, "alice") || slices.Contains(users, "eve") {
+			t.Errorf("got the users %q in revision %v", users, l.Revision)
+		}
+		if !l.hasForgottenOperator("eve", time.Now().AddDate(0, 0, -2)) {
+			t.Errorf("the certificate of eve isn't among the revocations %v", l.revocations)
+		}
+	})
+}
+
 func TestDescriptionsThatAReleaseReceivedOrInstalledOpen(t *testing.T) {
 	for _, dir := range []string{"applied", "machine/etc/ticketing"} {
 		sinceRelease(t, released.V0_8, dir, func(t *testing.T, l *Loaded) {

@@ -25,6 +25,7 @@ var addrs = []string{"a:1", "b:1", "c:1"}
 type state struct {
 	leader        string
 	level, origin uint64
+	held          uint64 // the only fencing token whose release is accepted
 	down          bool
 	frozen        string        // this address accepts connections, and says nothing
 	delay         time.Duration // of each frame
@@ -66,6 +67,7 @@ func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	dir := filepath.Join(t.TempDir(), "store")
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, bootedAt: time.Now(), state: state{leader: "b:1", level: wire.FleetLevel, origin: 7, boot: "first"}}
+		w.held = heldToken
 		w.senderLife, w.killSenders = context.WithCancel(t.Context())
 		w.Machine = Machine{Dirs: []string{dir}, StartSender: w.startSender, clock: w.now}
 		w.Client = client.Config{Addrs: addrs, Token: "the-secret", Name: "web-1 job[1]", Dial: w.dial}
@@ -228,7 +230,7 @@ func (w *world) take(name string, r wire.Request, out chan<- []byte) {
 		out <- wire.Reply{Op: wire.OpFailed, Owner: r.Owner, Ext: &wire.Fields{Code: w.failure}}.Append(nil)
 		return
 	}
-	if r.Op == wire.OpRelease && r.Token != heldToken {
+	if r.Op == wire.OpRelease && r.Token != w.held {
 		out <- wire.Reply{Op: wire.OpNotCurrent, Owner: r.Owner, Text: r.Key, Token: r.Token, Ext: new(wire.Fields)}.Append(nil)
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 )
 
-// heldToken is the only fencing token whose release the fake server accepts.
+// heldToken is the fencing token whose release the fake server accepts by default.
 const heldToken = 7
 
 // handOver leaves the success of a run that has ended 30 seconds ago to a sender, while the server is down.

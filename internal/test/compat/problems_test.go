@@ -52,6 +52,11 @@ func TestProblemsOpen(t *testing.T) {
 			{"symptom": "revoked", "pattern": "forced", "cause": object{"kind": "admin", "reason": "hangs"}},
 			{"symptom": "server", "fact": object{"title": "Job forgotten"}},
 		})
+		if slices.Contains(released.Since(released.V0_11), rec) {
+			wantAll(t, opened, []object{
+				{"symptom": "overlap", "pattern": "overlapped", "cause": object{"other_is_itself": true}},
+			})
+		}
 		wantAll(t, []object{reencoded[object](t, store.Coverage())}, []object{coverage})
 		for _, e := range store.Episodes() {
 			isGrouped := e.Symptom != problems.OfServer // the detectors list their own facts

@@ -57,6 +57,15 @@ type Recording struct {
 	Level uint32
 }
 
+// HasSingle reports whether the recording has the files of a single server. The preview stored only clusters. Since
+// 0.11.0, only a cluster with an unhealthy member stays below level 11.
+func (r Recording) HasSingle() bool {
+	const baseLevel = 11
+	release, _, _ := strings.Cut(r.Name, "-")
+	risesAtOnce := slices.Index(All, release) >= slices.Index(All, V0_11)
+	return release != Preview && (!risesAtOnce || r.Level >= baseLevel)
+}
+
 // Recordings has each level of each release, the oldest first.
 var Recordings = []Recording{
 	{Preview, 1},
@@ -147,12 +156,15 @@ var Recordings = []Recording{
 	{V0_10 + "-level9", 9},
 	{V0_10 + "-level10", 10},
 	{V0_10 + "-level11", 11},
+	{V0_11 + "-level11", 11},
 }
 
-// Since returns the recordings of a release and of all later ones. For the name of a recording, it leaves out the lower levels.
+// Since returns the recordings with a single server, of a release and of all later ones. For the name of a recording,
+// it leaves out the lower levels.
 func Since(name string) []Recording {
 	first := slices.IndexFunc(Recordings, func(r Recording) bool { return strings.HasPrefix(r.Name, name) })
-	return slices.DeleteFunc(slices.Clone(Recordings[first:]), func(r Recording) bool { return r.Level < Recordings[first].Level })
+	isLeftOut := func(r Recording) bool { return r.Level < Recordings[first].Level || !r.HasSingle() }
+	return slices.DeleteFunc(slices.Clone(Recordings[first:]), isLeftOut)
 }
 
 // Newest returns the recording at the highest level of a release, and that of each later release. Only those have all kinds of files.
@@ -336,6 +348,8 @@ var sums = map[string]string{
 	V0_10 + "-level9":  "e0fb3eb80ade5fef6da916ba3bf4fd98ea43c4947ad766b84ea36bdc728447c9",
 	V0_10 + "-level10": "35a88ebd486f164a8047e6870d33c83d603e595ccae8fb6b823463dfdcca3659",
 	V0_10 + "-level11": "30e6cb3dfe8fc436e48631d631ef7d60a5152840a9405c19b273eee062c30c44",
+
+	V0_11 + "-level11": "9891ce98c420a9418bbd6ce827f9a00273163a1dc7d0c4ed1e1f5d0749b192a9",
 }
 
 // Files returns a new directory with files of a recording. testdata/record.sh lists their names.

@@ -2,9 +2,12 @@
 # Records what a released program stores at a feature level, in COMMIT-levelLEVEL.tar.gz. Run it in this directory,
 # once for each level of a new release, and add the printed hash to released.go.
 #
-#   record.sh PROGRAM COMMIT LEVEL [OLD]
+#   record.sh PROGRAM COMMIT LEVEL [FIRST OLD]
 #
-# Below the newest level, OLD is the program of 35354a9. It only creates the directories, so that they start at level 1.
+# Since 8513bb10, a server rises to level 11 by itself unless a member of its cluster is down. So below that level,
+# there is no single server, and c stays down. FIRST, the program of 35354a9, then creates the directories at level 1,
+# and OLD, the program of 59537c45, raises them to LEVEL.
+#
 # The records name the host, and the ports are fixed. So give each run namespaces of its own, also to run several at once:
 #
 #   unshare --net --uts sh -c 'ip link set lo up && hostname recorder && ./record.sh ...'
@@ -25,14 +28,17 @@
 #   undone   the same server after its data from before the loss has come back
 #   shared   the server "restored" of 05853055 after an upgrade and the end of its backups, and a drill beside it; since a3fa30f8
 #   reverted the server "lost" after an outdated copy has replaced its data; since 22365ad0
+#   state    a user's XDG_STATE_HOME, with the default data directory of a server that was killed during a job with
+#            a lock, and with that job's result; since 8513bb10
 #
 # The preview and 0.1.0 have only level 1, in COMMIT.tar.gz.
 set -euo pipefail
-program=$(realpath "$1") commit=$2 level=$3 old=${4:+$(realpath "$4")}
+program=$(realpath "$1") commit=$2 level=$3 first=${4:+$(realpath "$4")} old=${5:+$(realpath "$5")}
 archive=$PWD/$commit-level$level.tar.gz
 [[ ! -e $archive ]] || { echo "$archive exists" >&2; exit 1; }
 work=$(mktemp -d)
-trap 'jobs -p | xargs -r kill -9 || true; rm -rf "$work"' EXIT
+end_jobs() { jobs -p | xargs -r kill || true; }
+trap 'end_jobs; rm -rf "$work"' EXIT
 go run seed.go "$level" > "$work/seed"
 mkdir "$work/files"
 cd "$work/files"
@@ -69,11 +75,13 @@ start() {
 
 stop() {
   kill "${pids[@]}"
-  wait
+  wait "${pids[@]}" || true
 }
 
-# lead N... starts servers. The other functions then use the first one, which leads.
+# lead PROGRAM N... starts servers. The other functions then use the first one, which leads.
 lead() {
+  local program=$1
+  shift
   start "$program" "$@"
   export TICKETING_ADDR=127.0.0.1:2731$1 TICKETING_ADMIN=http://127.0.0.1:2733$1
   http=127.0.0.1:2734$1
@@ -85,17 +93,20 @@ lead() {
   fi
 }
 
-# begin N... starts servers at the level. From level 6 on, a tick of the job "minutely" falls into an outage.
+# found_at_level creates the cluster's directories at a level below the newest.
+found_at_level() {
+  start "$first" 0 1 2
+  stop
+  lead "$old" 0 1 2
+  ((level == 1)) || "$old" snapshot restore ../seed --without-grace-period no-lease-is-live
+  sleep 2
+  stop
+}
+
+# begin N... starts servers. From level 6 on, a tick of the job "minutely" falls into an outage.
 begin() {
-  if [[ $old ]]; then
-    start "$old" "$@"
-    stop
-  fi
-  lead "$@"
-  if [[ $old ]] && ((level > 1)); then
-    "$program" snapshot restore ../seed --without-grace-period no-lease-is-live
-    sleep 2
-  fi
+  pids=()
+  lead "$program" "$@"
   ((level < 11)) || run_on_clone
   if ((level >= 6)); then
     finish minutely '"schedule": "* * * * *", "zone": "UTC"' '"outcome": "succeeded"'
@@ -106,13 +117,14 @@ begin() {
     stop
     ((level < 10)) || store_result late -- true # the next run delivers it
     sleep 70
-    lead "$@"
+    lead "$program" "$@"
   fi
 }
 
-# post PATH FIELDS [CURL_FLAG...] sends a request to the HTTP API.
+# post PATH FIELDS [CURL_FLAG...] sends a request to the HTTP API, from the client $client.
+client=recorder
 post() {
-  curl -sS --fail-with-body -H "Authorization: Bearer $TICKETING_TOKEN" "$http/v1/$1" --json "{\"name\": \"recorder\", $2}" "${@:3}"
+  curl -sS --fail-with-body -H "Authorization: Bearer $TICKETING_TOKEN" "$http/v1/$1" --json "{\"name\": \"$client\", $2}" "${@:3}"
 }
 
 # grant KEY FIELDS prints the token of a new lock.
@@ -156,6 +168,17 @@ store_result() {
   run "$1" --watch-only "${@:2}" || (($? == 3))
   sleep 5
   kill -9 "$(tr -d ' ' < "$(echo "$work"/ticketing-results/*.lock)")"
+}
+
+# store_release kills a server without options during a job with a lock, and then the sender of that job's result.
+store_release() {
+  local -x XDG_STATE_HOME=$PWD/state TICKETING_ADDR=127.0.0.1:27350
+  "$program" serve --listen "$TICKETING_ADDR" --admin-listen 127.0.0.1:27351 --client-tokens-file ../tokens >&2 &
+  local server=$!
+  curl -fs --retry 60 --retry-delay 1 --retry-all-errors 127.0.0.1:27351/readyz >&2
+  run locked --try --cooldown 2h --lease 20s -- kill -9 "$server" || true
+  sleep 5
+  kill -9 "$(tr -d ' ' < "$(echo state/ticketing-results/*.lock)")"
 }
 
 # use_level stores what the levels add, and prints the exclusive locks among it.
@@ -264,7 +287,7 @@ fill_journal() {
   "$program" renew outlived "$token" >&2 || true # both come too late
   "$program" release outlived "$token" >&2 || true
 
-  "$program" locks release-all --prefix forced --up-to-token "$("$program" acquire forced)" --reason hangs >&2
+  "$program" locks release-all --prefix forced --up-to-token "$("$program" acquire forced --lease 30s)" --reason hangs --now >&2
 }
 
 # give_up releases two locks that their holders have counted as lost: one while its work runs, and one long after.
@@ -277,6 +300,17 @@ give_up() {
   token=$(grant dropped '"lease": "2s"')
   sleep 4
   post release "\"key\": \"dropped\", \"token\": \"$token\"" -H "$mark" -H 'Ticketing-Idle-Ms: 3500' >&2 || true
+}
+
+# overlap_itself lets a process acquire a lock again, and only then release its expired one.
+overlap_itself() {
+  local client='web-1 billing[77]' expired next
+  expired=$(grant overlapped '"lease": "2s"')
+  sleep 4
+  next=$(grant overlapped '"lease": "30s"')
+  sleep 2
+  post release "\"key\": \"overlapped\", \"token\": \"$expired\"" >&2 || true
+  post release "\"key\": \"overlapped\", \"token\": \"$next\"" >&2
 }
 
 # queue_behind_writer lets a reader wait in vain, because a writer waits for the reader that use_level has left.
@@ -293,7 +327,7 @@ hold() {
   "$program" renew "held-$1" "$token" --lease 250s >&2
   echo "held-$1 $token"
   "$program" acquire "expired-$1" --lease 1s >&2
-  "$program" release "released-$1" "$("$program" acquire "released-$1")" >&2
+  "$program" release "released-$1" "$("$program" acquire "released-$1" --lease 30s)" >&2
   "$program" bench --workers 1 --count 8 >&2
   sleep 1.5
 }
@@ -314,6 +348,7 @@ END
   "$program" generate render ../applied.toml --out ../bundle >&2
   env -u TICKETING_ADMIN -u TICKETING_ADMIN_CREDENTIAL "$program" apply ../bundle --operator alice >&2
   stop
+  grep -q '^admin:' applied/revoked
 }
 
 # serve_node DIRECTORY starts a node of a bundle.
@@ -480,15 +515,24 @@ share_marker() {
   stop
 }
 
-if [[ ! $old ]]; then
+if [[ $old ]]; then
+  found_at_level
+  begin 0 1
+else
+  ( # These mostly wait for grace periods.
+    trap end_jobs EXIT
+    lose_records
+    restore_and_undo
+    share_marker
+    revert_to_copy
+  ) &
+  losses=$!
   apply_bundle
   miss_apply
   install_twice
   revoke_in_pod
+  begin 0 1 2
 fi
-
-pids=()
-begin 0 1 2
 use_level > held
 for n in {1..10}; do hold "$n"; done >> held
 "$program" snapshot save backup
@@ -497,7 +541,7 @@ sleep 2.3
 # The request must reach the leader before its next idle entry. Starting a program can take too long.
 body='{"key": "uncommitted", "lease": "250s"}'
 exec 3<>/dev/tcp/127.0.0.1/27340
-kill -9 "${pids[1]}" "${pids[2]}"
+kill -9 "${pids[@]:1}"
 printf '%s\r\n' 'POST /v1/acquire HTTP/1.1' "Host: $http" "Authorization: Bearer $TICKETING_TOKEN" \
   'Content-Type: application/json' "Content-Length: $((${#body} + 2))" '' "$body" >&3
 ((level >= 3)) || timeout 2 "$program" acquire uncommitted --lease 250s || true # a cluster has no HTTP API yet
@@ -505,30 +549,27 @@ sleep 1.5
 kill -9 "${pids[0]}"
 grep -qr uncommitted a/log || { echo "another entry was in flight: run this again" >&2; exit 1; }
 
-pids=()
-begin 3
-{ use_level; hold 1; } > single.held
-pile_up
 if [[ ! $old ]]; then
+  begin 3
+  { use_level; hold 1; } > single.held
+  pile_up
   fill_journal
   give_up
+  overlap_itself
   queue_behind_writer
   timeout 120 sh -c 'until zgrep -q "symptom.:.revoked" single/.problems; do sleep 1; done' # the forced release is judged
-fi
-((level < 4)) || timeout 120 sh -c 'until zgrep -q "incident.:{[^}]*failing" single/.incidents; do sleep 1; done' # its incident is open
-sleep 20 # until the history and the profile are saved
-kill -9 "${pids[3]}"
+  timeout 120 sh -c 'until zgrep -q other_is_itself single/.problems; do sleep 1; done'
+  timeout 120 sh -c 'until zgrep -q "incident.:{[^}]*failing" single/.incidents; do sleep 1; done' # its incident is open
+  sleep 20 # until the history and the profile are saved
+  kill -9 "${pids[3]}"
 
-if [[ ! $old ]]; then
   store_result stored --keep-output -- sh -c 'echo disk full; exit 3'
   mv "$work/ticketing-results" results
-  lose_records
-  restore_and_undo
-  share_marker
-  revert_to_copy
+  store_release
+  wait "$losses"
 fi
 
-for dir in a b c single; do
+for dir in a b c; do
   [[ $(cat "$dir/.level") == "$level" ]] || { echo "$dir is not at level $level" >&2; exit 1; }
 done
 find . -name "*.wal" -exec fallocate --dig-holes {} \;
