@@ -71,7 +71,8 @@ func newSingle(t *testing.T, dataDir string) servers {
 
 // newCluster returns three nodes that make snapshots often. dataDir is that of the first.
 func newCluster(t *testing.T, dataDir string) servers {
-	all := testcluster.New(t, testcluster.Options{Bare: true, ProductionTimers: true}).Nodes
+	all := testcluster.New(t, testcluster.Options{Bare: true}).Nodes
+	all[0].DataDir = dataDir
 	all[0].Set("cluster.data_dir", dataDir)
 	for _, n := range all {
 		n.Set("cluster.snapshot_interval", "1s")

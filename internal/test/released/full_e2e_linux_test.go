@@ -26,9 +26,7 @@ const (
 func TestAFullHistoryAndRunningJobsSurviveAnUpgradeAndARollback(t *testing.T) {
 	released.SkipUnlessUpgradeTest(t)
 	old, current := released.Program(t, released.Latest), testenv.Program(t)
-	firstDir := t.TempDir()
-	all, full := newCluster(t, firstDir), writeFullHistory(t)
-	all[0].DataDir = firstDir
+	all, full := newCluster(t, t.TempDir()), writeFullHistory(t)
 	all.start(old)
 	for _, n := range all {
 		n.Stop()

@@ -3,6 +3,8 @@
 package released_test
 
 import (
+	"compress/gzip"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,14 +14,13 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/internal/test/released"
+	"github.com/ticketing-io/ticketing/internal/test/testcluster"
 	"github.com/ticketing-io/ticketing/internal/test/testenv"
+	"github.com/ticketing-io/ticketing/telemetry/requests"
 )
 
 // namedKeys is enough for a learned pattern.
 const namedKeys = 40
-
-// copyTime is usually enough for the counts to reach a follower.
-const copyTime = 3 * time.Second
 
 // lockNames locks keys that end in different names.
 func (all servers) lockNames(t *testing.T, prefix string) {
@@ -37,6 +38,28 @@ func (all servers) lockNames(t *testing.T, prefix string) {
 	}
 }
 
+// savedRows returns the JSON of the rows in a node's file .requests, as far as that has been written.
+func savedRows(t *testing.T, n *testcluster.Node) string {
+	file, err := os.Open(filepath.Join(n.DataDir, ".requests"))
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	unpacked, err := gzip.NewReader(file)
+	if err != nil {
+		return ""
+	}
+
+	store, records := requests.New(), json.NewDecoder(unpacked)
+	var record struct{ Requests json.RawMessage }
+	for records.Decode(&record) == nil {
+		check(t, store.Merge(record.Requests))
+	}
+	rows, err := json.Marshal(store.Report(requests.Query{From: time.Now().Add(-time.Hour), To: time.Now()}).Rows)
+	check(t, err)
+	return string(rows)
+}
+
 func TestRequestCountsSurviveAMixedClusterAndARollback(t *testing.T) {
 	t.Parallel()
 	all, current, old := newCluster(t, t.TempDir()), testenv.Program(t), released.Program(t, released.Latest)
@@ -45,18 +68,14 @@ func TestRequestCountsSurviveAMixedClusterAndARollback(t *testing.T) {
 	rowOf := func(prefix string) string { return fmt.Sprintf(`"pattern":"%s*","program":"web-* shop"`, prefix) }
 	prefixes := []string{"new:", "old:"}
 	for from, prefix := range prefixes {
-		// On a busy machine, a short leadership can end before its counts are copied. Its time is then a gap.
-		testenv.AwaitNoError(t, grantsLimit, func() error {
-			all.lead(t, from)
-			all.lockNames(t, prefix)
-			time.Sleep(copyTime)
-			all.lead(t, 1-from)
-			out := all.awaitAdmin(t, `"requests"`, "profile", "--json")
-			if !strings.Contains(out, rowOf(prefix)) {
-				return fmt.Errorf("the next leader has no row for %s: %s", prefix, out)
-			}
-			return nil
+		all.lead(t, from)
+		all.lockNames(t, prefix)
+		next := all[1-from]
+		testenv.Await(t, "the counts to reach "+next.ID, func() bool {
+			return strings.Contains(savedRows(t, next), rowOf(prefix))
 		})
+		all.lead(t, 1-from)
+		all.awaitAdmin(t, rowOf(prefix), "profile", "--json")
 	}
 
 	// Only the file that today's program has written remains.

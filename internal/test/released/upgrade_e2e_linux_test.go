@@ -146,71 +146,30 @@ func (all servers) checkBackupsBy(t *testing.T, old string) {
 	}
 }
 
+// The latest release rises to lock.BaseLevel by itself. core/replica opens the recorded files of the lower levels.
 func TestUpgradeAndRollBack(t *testing.T) {
 	t.Parallel()
+	kinds := map[string]func(t *testing.T, dataDir string) servers{"cluster": newCluster}
+	if !testing.Short() {
+		kinds["single"] = newSingle
+	}
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
-	old := released.Program(t, released.Latest)
-	for name, c := range map[string]struct {
-		start func(t *testing.T, program string, level uint32) servers
-		level uint32
-	}{
-		"cluster":                    {startClusterAt, lock.BaseLevel},
-		"cluster at the first level": {startClusterAt, 1},
-		"single without an identity": {startSingleAt, lock.IdentityLevel - 1},
-	} {
+	for name, create := range kinds {
 		cases.Go(func() {
-			t.Run(name, func(t *testing.T) { upgradeAndRollBack(t, c.start(t, old, c.level), old, c.level) })
+			t.Run(name, func(t *testing.T) { upgradeAndRollBack(t, create(t, t.TempDir())) })
 		})
 	}
 	cases.Wait()
 }
 
-// dataAt returns a data directory for the latest release. For a low feature level, it has a single server's data.
-func dataAt(t *testing.T, level uint32) string {
-	if level == lock.BaseLevel {
-		return t.TempDir()
-	}
-	return filepath.Join(released.Files(t, fmt.Sprint(released.Latest, "-level", level), "single"), "single")
-}
-
-func startSingleAt(t *testing.T, program string, level uint32) servers {
-	all := newSingle(t, dataAt(t, level))
-	all.start(program)
-	return all
-}
-
-// startClusterAt grows a cluster from its first node, because a new one would have the newest level.
-func startClusterAt(t *testing.T, program string, level uint32) servers {
-	all := newCluster(t, dataAt(t, level))
-	for _, n := range all {
-		n.SetMembers(all[0])
-	}
-	all[:1].start(program)
-	for _, n := range all[1:] {
-		launch(n, program)
-		add := []string{"members", "add", n.ID, "--raft", n.Raft, "--client", n.Addr}
-		for _, args := range [][]string{add, {"members", "promote", n.ID}} {
-			testenv.AwaitNoError(t, testenv.Patience, func() error {
-				_, err := all.operate(t, program, args...)
-				return err
-			})
-		}
-	}
-	all.awaitReady()
-	return all
-}
-
-// upgradeAndRollBack begins with servers that run an old program at a feature level.
-func upgradeAndRollBack(t *testing.T, all servers, old string, level uint32) {
-	current := testenv.Program(t)
-	all.awaitLevel(t, level) // today's command saves a backup of the old servers
+func upgradeAndRollBack(t *testing.T, all servers) {
+	old, current := released.Program(t, released.Latest), testenv.Program(t)
+	all.start(old)
+	all.awaitLevel(t, lock.BaseLevel) // today's command saves a backup of the old servers
 	finishOld, finishNew := startJob(t, all, old, "old-job"), startJob(t, all, current, "new-job")
 	grants, stopLoad := startLoad(t, all)
 	held := []grant{all.acquire(t, old)}
-	checkFeatures := func(string) {}
-	if level >= lock.ShareLevel {
-		checkFeatures = useFeatures(t, all, old)
-	}
+	checkFeatures := useFeatures(t, all, old)
 	change := func(some servers, program string) {
 		for _, s := range some {
 			s.Stop()

@@ -13,14 +13,14 @@ async function awaitRenewal(handle) {
 }
 
 async function main() {
-  const locks = new Locks();
+  const locks = new Locks({ name: 'node' });
   const keys = ['node-1', 'node-2', 'node-3'];
   const handles = await Promise.all(keys.map((key) => locks.acquire(key, { wait: 30_000, maximum: 60_000 })));
   for (const handle of handles) assert.ok(handle.extend(Infinity));
   await awaitRenewal(handles.at(-1));
   const error = await new Locks().acquire(keys[0], { wait: 200, maximum: 60_000 }).catch((held) => held);
   assert.equal(error.name, 'HeldError');
-  assert.equal(error.holder, undefined); // either the library or the server is too old for it
+  assert.equal(error.holder, 'node');
 
   for (const handle of handles) {
     await handle.release();

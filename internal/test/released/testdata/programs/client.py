@@ -27,7 +27,7 @@ with contextlib.ExitStack() as stack:
         tl.Locks().acquire(keys[0], maximum=60, wait=0.2)
         raise AssertionError("the lock has two holders")
     except tl.Held as error:
-        assert getattr(error, "holder", None) is None  # either the library or the server is too old for it
+        assert error.holder == "python"
 
 for key, handle in zip(keys, handles, strict=True):
     assert not handle.extend(60)
