@@ -112,6 +112,9 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 			own[c.name] = startLibraryDriver(t, driver.library, w.env)
 			warm(own[c.name])
 		}
+		if c.has("clock within") {
+			w.measuring.Add(1)
+		}
 	}
 	prepared()
 	w.preparing.Wait()
@@ -122,6 +125,9 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 		places <- struct{}{}
 		running.Go(func() {
 			defer func() { <-places }()
+			if c.has("clock within") {
+				defer w.measuring.Done()
+			}
 			t.Run(c.name, func(t *testing.T) { w.playCase(t, cmp.Or(own[c.name], driver), ln, db, c) })
 		})
 	}
@@ -133,6 +139,9 @@ func (w *world) playCase(t *testing.T, driver *libraryDriver, ln *lane, db *data
 	if c.has("SERIALIZABLE") {
 		w.serializing.Lock()
 		defer w.serializing.Unlock()
+	}
+	if c.has(" forget") {
+		w.measuring.Wait() // the garbage collector stops all of the driver's calls
 	}
 	w.newPlay(t, driver, ln, db, c.name).run(c)
 }
