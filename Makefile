@@ -10,6 +10,10 @@ FUZZTIME ?= 10s
 # The languages for lint, the packages for test and race, or the names for suites.
 # Only the command line sets it, so that a stray variable can't skip checks.
 ONLY :=
+# Flags for the test runner, such as -short. "go run ./internal/test/runtests -help" lists them.
+RUNFLAGS :=
+# The commit with which check compares the files. The default is the upstream branch, or else HEAD.
+BASE :=
 # The file that build writes.
 BIN ?= bin/ticketing
 # The commit of the last release.
@@ -17,7 +21,7 @@ RELEASED := 8513bb10
 # Like a release, the program has no debug information. The quick tests use the same flags, and so share its compiled packages.
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 
-.PHONY: help run demo cluster localcluster build packages dist dist-test crons-test upgrade-test appliance appliance-test kubernetes-test test test-all race suites runtests sim evidence fuzz lint bench bench-cluster
+.PHONY: help run demo cluster localcluster build packages dist dist-test crons-test upgrade-test appliance appliance-test kubernetes-test check release-check test test-all race suites runtests sim evidence fuzz lint bench bench-cluster bench-all
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -88,25 +92,32 @@ build/kubernetes/released/$(RELEASED):
 		cd "$$source/deploy/packaging" && SOURCE_DATE_EPOCH=0 go run . $(abspath $(@D)) image
 	touch $@
 
+check: ## run the linters and tests that your change can affect; BASE=COMMIT says where the change begins
+	@go run ./internal/test/runtests -changed -base='$(BASE)'
+
+# With CI set, a missing tool fails a test instead of skipping it.
+release-check: ## run every check, as root, for hours; after an interruption or a failure, it resumes
+	@CI=true go run ./internal/test/runtests -resume lint quick libraries system race timing release
+
 lint: runtests ## run all linters and type checkers; ONLY=python selects a language
 test: runtests ## run the quick tests, and list the skipped ones; ONLY=core/lock selects a package
 test-all: runtests ## run the quick and the slow tests
 race: runtests ## run the quick tests with the race detector
-suites: runtests ## list the suites of CI; ONLY='NAME ...' runs some of them
+suites: runtests ## list all suites; ONLY='NAME ...' runs some of them
 lint test test-all race suites:
 	@:
 
 # These targets share one run of the test runner, so that "make lint test test-all race" runs nothing twice and has one summary.
 names.lint = $(or $(addprefix lint:,$(ONLY)),lint)
 names.test = $(or $(addprefix quick:,$(ONLY)),quick)
-names.test-all = quick libraries system
+names.test-all = quick libraries system timing
 names.race = $(or $(addprefix race:,$(ONLY)),race)
 names.suites = $(or $(ONLY),list)
 names = $(sort $(foreach goal,$(MAKECMDGOALS),$(names.$(goal))))
 
 # The quick tests alone compile with BUILD_FLAGS, and the runner shares their standard library.
 runtests:
-	@go run $(if $(filter-out quick%,$(names)),,$(BUILD_FLAGS)) ./internal/test/runtests $(names)
+	@go run $(if $(filter-out quick%,$(names)),,$(BUILD_FLAGS)) ./internal/test/runtests $(strip $(RUNFLAGS) $(names))
 
 # A seed doesn't reproduce the timers of raft, so a failed run saves its complete history in HISTORIES.
 sim: ## simulate RUNS (100) clusters with random faults in fake time, starting with SEED
@@ -129,3 +140,7 @@ bench: ## compare a single server with Redis, for 2 minutes
 bench-cluster: ## compare a cluster of three nodes with etcd and an earlier release, for 10 minutes
 	tools/benchmarks/cluster.sh
 	tools/benchmarks/release.sh
+
+bench-all: ## measure the figures of docs/reference/performance.md on an idle machine, into build/benchmarks.md
+	mkdir -p build
+	tools/benchmarks/all.sh | tee build/benchmarks.md

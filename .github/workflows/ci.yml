@@ -1,28 +1,32 @@
-# Runs the parts of .ci/run side by side, and govulncheck, for every pushed branch and pull request, and for the release workflow.
-# govulncheck also runs weekly, because vulnerabilities are published without a commit here.
+# Runs the parts of .ci/run side by side, and govulncheck. A pushed branch or a pull request gets CI's fixed selection.
+# Every night, and for the release workflow, it runs all slow tests.
 name: CI
 on:
   push:
     branches: ["**"]
   pull_request:
   workflow_call:
+    inputs:
+      full:
+        description: Run all slow tests.
+        type: boolean
+        default: false
   schedule:
-    - cron: "17 5 * * 1"
+    - cron: "17 2 * * *"
 permissions:
   contents: read
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
-    if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, quick, libraries, system, race]
+        part: [lint, quick, libraries, system, race, timing]
     container:
       image: rust:1-bookworm # .ci/run needs root on Debian, and cargo for the Rust library
       # Tests create network namespaces and containers, and expect that orphaned processes are reaped.
@@ -42,7 +46,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - run: .ci/run ${{ matrix.part }}
+      - run: .ci/run ${{ (inputs.full || github.event_name == 'schedule') && '--full' || '' }} ${{ matrix.part }}
 
   # Not in .ci/run, because it needs Go's online database, and its result changes with that.
   govulncheck:

@@ -9,6 +9,8 @@ permissions: {}
 jobs:
   checks:
     uses: ./.github/workflows/ci.yml
+    with:
+      full: true
     permissions:
       contents: read
 

@@ -27,6 +27,11 @@ type skippedTest struct{ Name, Reason string }
 // runChanged runs the quick tests that a change may have affected. A package with hidden inputs runs after every change,
 // and Go's test cache decides about the others.
 func (r *report) runChanged(quick suite) error {
+	env, err := quickEnv()
+	if err != nil {
+		return err
+	}
+	quick.env = slices.Concat(quick.env, env)
 	flags, err := ownGoFlags()
 	if err != nil {
 		return err
@@ -49,7 +54,7 @@ func (r *report) runChanged(quick suite) error {
 	if err != nil {
 		return err
 	}
-	r.runParts(suites)
+	r.runAll(suites, wholeProcessor)
 	maps.Copy(known.Passed, r.passed)
 	return known.save()
 }

@@ -29,7 +29,8 @@ func lintSuites(packages []goPackage) (suites []suite) {
 			}
 		}
 		for _, language := range slices.Sorted(maps.Keys(tests)) {
-			s := newSuite(lintPart, language, p.dir, goTest("-tags=e2e", runFlag(tests[language]), "."))
+			s := newSuite(lintPart, language, p.dir, goTest("-tags=e2e"))
+			s.tests = tests[language]
 			if p.dir != lintDir {
 				s.label += " in " + p.dir
 			}

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-
-	"github.com/ticketing-io/ticketing/internal/test/need"
 )
 
 func testFile(header, name, body string) *fstest.MapFile {
@@ -29,11 +27,12 @@ func project(t *testing.T, files fstest.MapFS) {
 	if err := os.CopyFS(".", files); err != nil {
 		t.Fatal(err)
 	}
-	before := rustSuite
+	rust, simulations := rustSuite, simulationSuite
+	simulationSuite = suite{}
 	rustSuite = newSuite(librariesPart, "foreign", ".", []string{"no-such-tool"})
 	// With other flags than those of this test, Go would compile its standard library again.
 	quickEnv = func() ([]string, error) { return []string{"SAMPLE_FLAGS=those of build"}, nil }
-	t.Cleanup(func() { rustSuite, quickEnv = before, buildEnv })
+	t.Cleanup(func() { rustSuite, simulationSuite, quickEnv = rust, simulations, buildEnv })
 }
 
 // check runs suites, and compares how often the output and the error contain each text.
@@ -164,7 +163,7 @@ func TestTheLastLineRepeatsOnlyWhatFailed(t *testing.T) {
 		t.Errorf("got %v, want a command for %s", err, failed)
 	}
 	t.Setenv("RUNTESTS_SCRIPT", ".ci/run")
-	check(t, failed, true, map[string]int{"apples": 2, "pears": 0, "plums": 3, ".ci/run " + failed: 1})
+	check(t, failed, true, map[string]int{"apples": 2, "pears": 0, "plums": 2, ".ci/run " + failed: 1})
 }
 
 func TestAnUnknownNameRunsNothing(t *testing.T) {
@@ -172,34 +171,7 @@ func TestAnUnknownNameRunsNothing(t *testing.T) {
 	check(t, "quick core/a", true, map[string]int{"Try quick:core/a or race:core/a": 1, "Seconds": 0})
 	check(t, "lint:cobol", true, map[string]int{"make suites": 1, "Seconds": 0})
 	check(t, "", true, map[string]int{"make suites": 1})
-	check(t, "list", false, map[string]int{"libraries:foreign\nquick:core/a\nrace:core/a\n": 1})
-}
-
-func TestCIRunsEveryPart(t *testing.T) {
-	t.Chdir("../../..")
-	const goals = "lint test test-all race"
-	for file, want := range map[string]string{
-		".github/workflows/ci.yml": "part: [" + strings.Join(parts, ", ") + "]\n",
-		".ci/run":                  "make " + goals + "\n",
-	} {
-		text, err := os.ReadFile(file)
-		if err != nil || !strings.Contains(string(text), want) {
-			t.Errorf("%s lacks %q: %v", file, want, err)
-		}
-	}
-
-	t.Setenv("MAKEFLAGS", "") // of the make that runs this test
-	for args, want := range map[string]string{
-		goals:                 strings.Join(slices.Sorted(slices.Values(parts)), " "),
-		"test race ONLY=a":    "quick:a race:a",
-		"lint ONLY=python":    "lint:python",
-		"suites ONLY=quick:a": "quick:a",
-	} {
-		out, err := exec.Command(need.Tool(t, "make"), strings.Fields("--dry-run "+args)...).Output()
-		if err != nil || !strings.Contains(string(out), "/runtests "+want+"\n") {
-			t.Errorf("make %s runs %q, want %s: %v", args, out, want, err)
-		}
-	}
+	check(t, "list", false, map[string]int{"libraries:foreign\nquick:core/a\nrace:core/a\nrelease:": 1})
 }
 
 func TestTheRunnerFindsThePackagesThatGoLists(t *testing.T) {

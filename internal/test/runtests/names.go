@@ -6,18 +6,23 @@ import (
 	"strings"
 )
 
-// Each suite belongs to one part. The GitHub workflow has a job for each part.
+// Each suite belongs to one part. The GitHub workflow has a job for each part except the last.
 const (
 	lintPart      = "lint"
 	quickPart     = "quick"
 	librariesPart = "libraries" // the slow tests of the client libraries
 	systemPart    = "system"    // all other slow tests
 	racePart      = "race"
+	timingPart    = "timing"  // the lane for tests with an upper bound on real time, which runs alone
+	releasePart   = "release" // the checks that take hours, or need special tools
 )
 
+// listName is the argument that prints all names.
+const listName = "list"
+
 var (
-	parts     = []string{lintPart, quickPart, librariesPart, systemPart, racePart}
-	slowParts = []string{librariesPart, systemPart}
+	parts     = []string{lintPart, quickPart, librariesPart, systemPart, racePart, timingPart, releasePart}
+	slowParts = []string{librariesPart, systemPart, timingPart}
 )
 
 // inParts returns the suites that belong to one of these parts.
@@ -41,7 +46,7 @@ func namesOf(suites []suite) (names []string) {
 
 // selectSuites returns the suites with these names, each with only the subjects that were named.
 // An unknown name is an error, because a mistyped one must not pass for a success.
-func selectSuites(all []suite, names []string) (selected []suite, err error) {
+func selectSuites(all []suite, names []string) ([]suite, error) {
 	if len(names) == 0 {
 		return nil, fmt.Errorf("name at least one suite. %s", namesHint)
 	}
@@ -51,6 +56,11 @@ func selectSuites(all []suite, names []string) (selected []suite, err error) {
 			return nil, unknownName(name, known)
 		}
 	}
+	return withNames(all, names), nil
+}
+
+// withNames is selectSuites, except that it ignores unknown names.
+func withNames(all []suite, names []string) (selected []suite) {
 	for _, s := range all {
 		if !slices.Contains(names, s.part) {
 			isLeftOut := func(subject string) bool { return !slices.Contains(names, s.nameOf(subject)) }
@@ -60,7 +70,7 @@ func selectSuites(all []suite, names []string) (selected []suite, err error) {
 			selected = append(selected, s)
 		}
 	}
-	return selected, nil
+	return selected
 }
 
 var namesHint = fmt.Sprintf(`The parts are %s, and "make suites" lists their suites`, strings.Join(parts, ", "))

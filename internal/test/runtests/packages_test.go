@@ -16,7 +16,7 @@ func TestASlowSuiteNamesEachKindOfTest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	command := slowSuites(packages)[0].command
+	command := slowSuites(packages)[0].commandLine()
 	const want = "-run=^(FuzzA|TestLintian|Example|TestExternal)$"
 	if !slices.Contains(command, want) {
 		t.Errorf("%q lacks %s", command, want)

@@ -26,8 +26,11 @@ type report struct {
 	start   time.Time
 	times   []timing // of the suites, in the order in which they ended
 
-	passed     map[string][]skippedTest // by the package's directory
-	failedSlow []failedTest
+	passed map[string][]skippedTest // by the package's directory
+
+	options     options
+	cachesQuick bool   // the quick tests that are known to pass are left out
+	progress    string // the directory in which a run that can resume notes its passed suites
 }
 
 func (r *report) print(text string) {
@@ -77,15 +80,18 @@ func (r *report) failSuite(s suite, failedPackages []string, err error) {
 func (r *report) repeatCommand() string {
 	names := strings.Join(namesOf(r.repeat), " ")
 	script := os.Getenv("RUNTESTS_SCRIPT")
-	if script != "" {
+	switch {
+	case script != "":
 		return script + " " + names
+	case r.options.short:
+		return "make suites RUNFLAGS=-short ONLY='" + names + "'"
 	}
 	return "make suites ONLY='" + names + "'"
 }
 
 // readEvents reads the output of go test -json, and prints about as much as go test does without that flag.
 // It returns the directories of the packages that failed.
-func (r *report) readEvents(s suite, from io.Reader) (failedPackages []string) {
+func (r *report) readEvents(from io.Reader) (failedPackages []string) {
 	type test struct{ suite, name string }
 	output := map[test][]byte{} // of unfinished tests
 	skipped := map[string][]skippedTest{}
@@ -119,7 +125,6 @@ func (r *report) readEvents(s suite, from io.Reader) (failedPackages []string) {
 		case e.Action == "fail":
 			r.print(string(output[t]))
 			r.fail(t.suite + ": " + t.name + excerpt(output[t]))
-			r.planRerun(s, t.name)
 			delete(output, t)
 		case e.Action == "skip":
 			reason := skipReason(output[t])
@@ -174,7 +179,9 @@ func (r *report) summarize(slow []suite) error {
 			fmt.Fprintf(r.out, "  %s\n", s.label)
 		}
 	}
-	fmt.Fprintln(r.out, "\nCI runs \"make lint test-all race\". See docs/internals/testing.md for these and the other targets.")
+	if len(slow) > 0 {
+		fmt.Fprintln(r.out, "\nRun \"make check\" before you send a change. docs/internals/testing.md has all commands.")
+	}
 	if len(r.skipped) == 0 {
 		fmt.Fprintln(r.out, "\nNo other test was skipped.")
 	} else {

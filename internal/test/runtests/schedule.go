@@ -14,12 +14,26 @@ import (
 // yieldingTimeout is the flag of go test for a suite that can yield, which may last as long as all other suites.
 const yieldingTimeout = "-timeout=90m"
 
-// runParts runs suites part by part, and continues after a failure.
-//
-// The slow suites leave the CPUs idle whenever they wait for a lease or an election, but running more of them at once would disturb
-// their timing. So the race detector's builds and the suites that can yield run beside them, at the lowest priority.
+// The timing lane has this many packages at once, and this many tests in each. Its tests mostly wait.
+const timingSuitesAtOnce, timingTestsAtOnce = 3, 8
+
+// runParts runs suites part by part, and continues after a failure. Nothing runs beside the timing lane, or beside a
+// suite of the part release.
 func (r *report) runParts(suites []suite) {
-	slow := inParts(suites, slowParts...)
+	isAlone := func(s suite) bool { return s.part == timingPart || s.part == releasePart }
+	stopPauses := r.startPauses()
+	r.runTogether(slices.DeleteFunc(slices.Clone(suites), isAlone))
+	stopPauses()
+	r.runAll(inParts(suites, timingPart), timingSuitesAtOnce*halfProcessor)
+	r.runAll(inParts(suites, releasePart), wholeProcessor)
+}
+
+// runTogether runs the suites that can share the machine.
+//
+// The slow suites leave the CPUs idle whenever they wait for a lease or an election. The race detector's builds and the
+// suites that can yield use that time, at the lowest priority.
+func (r *report) runTogether(suites []suite) {
+	slow := slices.DeleteFunc(inParts(suites, slowParts...), func(s suite) bool { return s.canYield })
 	if len(slow) > 0 {
 		var builds []suite
 		for _, s := range inParts(suites, racePart) {
@@ -38,20 +52,32 @@ func (r *report) runParts(suites []suite) {
 		}
 	}
 
-	processors := runtime.GOMAXPROCS(0)
-	r.runAll(inParts(foreground, lintPart), processors)
-	r.runAll(inParts(foreground, quickPart), 1)
+	machine := runtime.GOMAXPROCS(0) * wholeProcessor
+	r.runAll(inParts(foreground, lintPart), machine)
+	r.runQuick(inParts(foreground, quickPart))
 	var wg sync.WaitGroup
-	wg.Go(func() { r.runAll(background, 1) })
-	r.runAll(slow, processors)
-	r.runAll(inParts(foreground, racePart), 1)
+	wg.Go(func() { r.runAll(background, wholeProcessor) })
+	r.runAll(inParts(foreground, slowParts...), machine)
+	r.runAll(inParts(foreground, racePart), wholeProcessor)
 	wg.Wait()
 }
 
-// runAll runs suites in their order, as many at once as fit on this number of processors.
-func (r *report) runAll(suites []suite, processors int) {
+// runQuick runs the quick tests, without those that are known to pass if it may cache the results.
+func (r *report) runQuick(suites []suite) {
+	if !r.cachesQuick || len(suites) == 0 {
+		r.runAll(suites, wholeProcessor)
+		return
+	}
+	err := r.runChanged(suites[0])
+	if err != nil {
+		r.fail("cache the results: " + err.Error())
+	}
+}
+
+// runAll runs suites in their order, as many at once as fit into this many shares of the machine.
+func (r *report) runAll(suites []suite, shares int) {
 	var wg sync.WaitGroup
-	used := make(chan struct{}, processors*wholeProcessor)
+	used := make(chan struct{}, shares)
 	for _, s := range suites {
 		share := min(s.share(), cap(used))
 		for range share {
@@ -61,6 +87,8 @@ func (r *report) runAll(suites []suite, processors int) {
 			failedPackages, err := r.runSuite(s)
 			if err != nil {
 				r.failSuite(s, failedPackages, err)
+			} else {
+				r.notePassed(s)
 			}
 			for range share {
 				<-used
@@ -73,6 +101,9 @@ func (r *report) runAll(suites []suite, processors int) {
 // runSuite returns an error if the suite has failed, along with the directories of the Go packages that are to blame.
 func (r *report) runSuite(s suite) (failedPackages []string, err error) {
 	args := s.commandLine()
+	if r.options.short && s.command[0] == "go" && slices.Contains(slowParts, s.part) {
+		args = append(args, "-short")
+	}
 	if s.isInBackground {
 		args = slices.Concat([]string{"nice", "-n", "19"}, args)
 	}
@@ -85,6 +116,11 @@ func (r *report) runSuite(s suite) (failedPackages []string, err error) {
 	}
 	start := time.Now()
 	defer func() { r.addTimes(s, start, cmd.ProcessState) }()
+	if s.part == releasePart {
+		r.print("\n== " + s.label + "\n")
+		cmd.Stdout, cmd.Stderr = r.out, os.Stderr
+		return nil, cmd.Run()
+	}
 	if s.command[0] != "go" {
 		out, err := cmd.CombinedOutput()
 		if err == nil {
@@ -101,6 +137,6 @@ func (r *report) runSuite(s suite) (failedPackages []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	failedPackages = r.readEvents(s, events)
+	failedPackages = r.readEvents(events)
 	return failedPackages, cmd.Wait()
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/fstest"
+	"time"
 )
 
 // The command isn't Go's, so only its exit code shows the failure, as with cargo.
@@ -17,5 +19,25 @@ func TestAFailedCommandFailsTheRunInEachPart(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+func TestTheTimingLaneRunsAfterAllOtherTestsHaveEnded(t *testing.T) {
+	const slow = "//go:build e2e"
+	project(t, fstest.MapFS{
+		"a/a_test.go":          testFile(slow, "TestTimingA", `t.Skip("needs apples")`),
+		"a/b_test.go":          testFile(slow, "TestTimings", `t.Skip("needs pears")`),
+		lintDir + "/a_test.go": testFile(slow, "TestLintGo", ""), // runs in the background
+	})
+	check(t, "system", false, map[string]int{"apples": 0, "pears": 1})
+
+	all, err := allSuites()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &report{out: io.Discard, start: time.Now()}
+	r.runParts(inParts(all, lintPart, systemPart, timingPart))
+	if len(r.times) != 3 || r.times[2].label != "timing:a" || r.times[2].start < r.times[1].end {
+		t.Errorf("the suites ran like this: %v", r.times)
 	}
 }

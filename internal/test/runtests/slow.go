@@ -2,29 +2,45 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
 
-// slowSuites returns a suite for each package with slow tests, and one for the Rust library.
+// timingTest matches the names of the tests that run in the timing lane.
+var timingTest = regexp.MustCompile(`^TestTiming[A-Z]`)
+
+// slowSuites returns a suite for each package's slow tests, another for its tests in the timing lane, and the suites of
+// the Rust library and the simulations.
 func slowSuites(packages []goPackage) (suites []suite) {
 	for _, p := range packages {
-		tests := slices.DeleteFunc(p.testsBeyondQuickPart(), lintTest.MatchString)
-		if len(tests) > 0 {
-			suites = append(suites, slowSuite(slowPartOf(p.dir), p.dir, runFlag(tests)))
+		tests := map[string][]string{} // by part
+		for _, test := range p.testsBeyondQuickPart() {
+			part := partOf(p.dir, test)
+			tests[part] = append(tests[part], test)
+		}
+		for _, part := range slowParts {
+			if len(tests[part]) > 0 {
+				suites = append(suites, slowSuite(part, p.dir, tests[part]))
+			}
 		}
 	}
 	sortLongestFirst(suites)
-	return append(suites, rustSuite)
+	return append(suites, rustSuite, simulationSuite)
 }
 
-// slowSuite returns a suite that runs tests of one package with these flags.
-func slowSuite(part, dir string, flags ...string) suite {
-	command := append(goTest("-tags=e2e"), flags...)
-	if strings.HasPrefix(dir, "cmd/ticketing") {
+// slowSuite returns a suite that runs these tests of one package.
+func slowSuite(part, dir string, tests []string) suite {
+	command := goTest("-tags=e2e")
+	switch {
+	case part == timingPart:
+		command = append(command, fmt.Sprint("-parallel=", timingTestsAtOnce))
+	case strings.HasPrefix(dir, "cmd/ticketing"):
 		command = append(command, fmt.Sprint("-parallel=", atOnce))
 	}
-	return newSuite(part, dir, dir, append(command, "."))
+	s := newSuite(part, dir, dir, command)
+	s.tests = tests
+	return s
 }
 
 func sortLongestFirst(suites []suite) {
@@ -44,8 +60,14 @@ func (p goPackage) testsBeyondQuickPart() []string {
 // libraryTests are the packages that test the client libraries, besides those below client and clients.
 var libraryTests = []string{"internal/test/librarytest", "internal/test/nodetest", "internal/test/pythontest", recipeSuite}
 
-func slowPartOf(dir string) string {
-	if strings.HasPrefix(dir, "client") || slices.Contains(libraryTests, dir) {
+// partOf returns the part of a test that "make test" leaves out.
+func partOf(dir, test string) string {
+	switch {
+	case lintTest.MatchString(test):
+		return lintPart
+	case timingTest.MatchString(test):
+		return timingPart
+	case strings.HasPrefix(dir, "client"), slices.Contains(libraryTests, dir):
 		return librariesPart
 	}
 	return systemPart
@@ -54,6 +76,15 @@ func slowPartOf(dir string) string {
 // rustSuite is slow because of its first build. It starts last, when other suites have done that.
 // All of them use the same features, so that the crate and its dependencies are built once.
 var rustSuite = newSuite(librariesPart, "clients/rust", "clients/rust", []string{"cargo", "test", "--locked", "--all-features"})
+
+const simulationsName = "simulations"
+
+// simulationSuite runs more simulations than the quick tests do, for about a minute of CPU time.
+var simulationSuite = suite{
+	part: systemPart, subjects: []string{simulationsName}, label: "system:" + simulationsName, dir: "core/coretest",
+	command: goTest("-cpu=1", yieldingTimeout), tests: []string{"TestSimulations"},
+	env: []string{"RUNS=100", rareCollections}, canYield: true,
+}
 
 // recipeSuite waits for the ticks of real minutes, so it needs no share of the machine.
 // It starts when the suites of the libraries have built them.
@@ -84,6 +115,8 @@ const (
 
 func (s suite) share() int {
 	switch {
+	case s.part == timingPart:
+		return halfProcessor
 	case s.dir == recipeSuite:
 		return noShare
 	case slices.Contains(waiting, s.dir):

@@ -15,6 +15,7 @@ type suite struct {
 	label    string   // in the report
 	dir      string
 	command  []string
+	tests    []string // the Go tests that the command runs, or nil for all
 	env      []string // additional variables
 
 	takesPackages  bool // the subjects are packages, which follow the command as its arguments
@@ -30,6 +31,9 @@ func newSuite(part, subject, dir string, command []string) suite {
 
 func (s suite) commandLine() []string {
 	args := slices.Clone(s.command)
+	if s.tests != nil {
+		args = append(args, runFlag(s.tests))
+	}
 	if s.takesPackages {
 		for _, dir := range s.subjects {
 			args = append(args, modulePrefix+dir)
@@ -45,7 +49,8 @@ func allSuites() ([]suite, error) {
 		return nil, err
 	}
 	race, err := raceSuites(packages)
-	return slices.Concat(lintSuites(packages), []suite{quickSuite(packages)}, slowSuites(packages), race), err
+	quick := []suite{quickSuite(packages)}
+	return slices.Concat(lintSuites(packages), quick, slowSuites(packages), race, releaseSuites()), err
 }
 
 // atOnce is how many tests or packages run together where many of them wait, even on fewer processors.
@@ -87,7 +92,7 @@ func quickSuite(packages []goPackage) suite {
 	return packageSuite(quickPart, ".", dirs, fmt.Sprint("-p=", atOnce))
 }
 
-// quickEnv returns the variables for the quick tests when they run alone. Tests replace it.
+// quickEnv returns the variables for the quick tests when their results are cached. Tests replace it.
 var quickEnv = buildEnv
 
 // buildFlags are the Makefile's BUILD_FLAGS.
