@@ -101,6 +101,7 @@ func (o *observer) lockAPI() {
 	plain := grant("plain", "")
 	o.call("plain", renew, plain+"}")
 	o.call("all fields", renew, plain+`, "lease": "250s", "name": "tester"}`)
+	time.Sleep(2 * time.Millisecond) // the answer leaves out a held_ms of 0
 	o.call("held", acquire, `{"key": "plain"}`)
 	waiter := `{"key": "plain", "wait": "1m", "poll": "50ms", ` + claim
 	stamp := o.call("poll", acquire, waiter+"}")["stamp"]

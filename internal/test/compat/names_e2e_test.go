@@ -32,7 +32,7 @@ func TestReleasedNamesStillWork(t *testing.T) {
 	}
 	o := observe(t, testenv.Program(t), root)
 	for _, name := range recorded(t, released.Latest, "names.txt") {
-		if !o.has(name) && !removedNames.MatchString(name) {
+		if !o.has(name) && !isRemovalAnnounced(name) {
 			t.Errorf("the latest release has this, but today's program doesn't: %s", name)
 		}
 	}

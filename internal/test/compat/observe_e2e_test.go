@@ -269,6 +269,7 @@ func (o *observer) answers() {
 	for _, path := range []string{"/node", "/session", "/overview", "/keys", "/connections", "/admission", "/cluster", "/audit"} {
 		get(path, path)
 	}
+	delete(o.names, "field /overview .attention.items[].key string") // only in a slow run does a key need attention
 	for _, setting := range list("/config", "settings") {
 		o.note("key", fmt.Sprint(setting.(map[string]any)["key"]))
 	}

@@ -156,6 +156,16 @@ var Recordings = []Recording{
 	{V0_10 + "-level9", 9},
 	{V0_10 + "-level10", 10},
 	{V0_10 + "-level11", 11},
+	{V0_11 + "-level1", 1},
+	{V0_11 + "-level2", 2},
+	{V0_11 + "-level3", 3},
+	{V0_11 + "-level4", 4},
+	{V0_11 + "-level5", 5},
+	{V0_11 + "-level6", 6},
+	{V0_11 + "-level7", 7},
+	{V0_11 + "-level8", 8},
+	{V0_11 + "-level9", 9},
+	{V0_11 + "-level10", 10},
 	{V0_11 + "-level11", 11},
 }
 
@@ -349,6 +359,16 @@ var sums = map[string]string{
 	V0_10 + "-level10": "35a88ebd486f164a8047e6870d33c83d603e595ccae8fb6b823463dfdcca3659",
 	V0_10 + "-level11": "30e6cb3dfe8fc436e48631d631ef7d60a5152840a9405c19b273eee062c30c44",
 
+	V0_11 + "-level1":  "5ddb2c4dd25c33a25b1e8d3e7b07185e72d5a1e3e0ae4823dbcee3443d730574",
+	V0_11 + "-level2":  "5f909732b5436c4cd43959b89149bef9f1dfefe4d237ec7305a59befd4b143fb",
+	V0_11 + "-level3":  "975f3f6eb195dad19d31291112440bfa99e6b17859e42f5acdcced24197b868d",
+	V0_11 + "-level4":  "3a195453698e407a4d316c4e9bd38cc2fd4eeef749c039d32381c8f9f53b0b40",
+	V0_11 + "-level5":  "456b6bed5099492405f79debc56e0babd5f96b51c10b75996ffb31f3119a5c4d",
+	V0_11 + "-level6":  "1e1558aa7de6319c455d2b5f4c5a6647d547055207a4d76630bf3db83cf0f630",
+	V0_11 + "-level7":  "19340d477e32904c383f3441542afe1b21c9dbaa6a1860451dd0e10312862886",
+	V0_11 + "-level8":  "32bb3a0c677cf42f53591189f5cd1a82db632c5640d982d2c68332a23fda7f98",
+	V0_11 + "-level9":  "ea01c1ed8c43e0dc6a9b6a50f7bf64421cd31d2664604e05cb9bf22d86a80403",
+	V0_11 + "-level10": "472de590019a73362c8ee2a123edae79c8c8014b03886308c29ba9a82b3faf85",
 	V0_11 + "-level11": "9891ce98c420a9418bbd6ce827f9a00273163a1dc7d0c4ed1e1f5d0749b192a9",
 }
 
