@@ -22,11 +22,12 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, quick, libraries, system, race, timing]
+        # The timing lane follows the other slow tests, which build its programs.
+        part: [lint, quick, race, libraries system timing]
     container:
       image: rust:1-bookworm # .ci/run needs root on Debian, and cargo for the Rust library
       # Tests create network namespaces and containers, and expect that orphaned processes are reaped.

@@ -81,42 +81,64 @@ var linted = map[string]*regexp.Regexp{
 }
 
 // affectedSuites returns what "make check" runs for these changed files. It always has the quick tests, because their
-// cache knows best which of them a change can affect.
+// cache knows best which of them a change can affect. Of a slow suite, it has the main paths and the changed tests.
 func affectedSuites(all []suite, files []string) []suite {
 	names := []string{quickPart}
-	var libraries []string // of the files that have an owner, with "" for a file of no single library
+	var changedTests []string
 	for _, file := range files {
-		for language, pattern := range linted {
-			if pattern.MatchString(file) {
-				names = append(names, lintPart+":"+language)
-			}
-		}
-		if slices.Contains(concurrent, path.Dir(file)) && path.Ext(file) == ".go" {
-			names = append(names, racePart+":"+path.Dir(file))
-		}
-		o := ownerOf(all, file)
-		for _, subject := range o.suites {
-			for _, part := range slowParts {
-				names = append(names, part+":"+subject)
-			}
-			if subject == casesSuite || subject == recipeSuite {
-				libraries = append(libraries, o.library)
-			}
+		names = append(names, namesFor(all, file)...)
+		if strings.HasSuffix(file, "_test.go") {
+			tests, _ := testsIn(file) // a deleted file has none
+			changedTests = append(changedTests, tests...)
 		}
 	}
 
-	selected := withNames(all, names)
-	if len(libraries) == 0 || slices.Contains(libraries, "") {
-		return selected
-	}
-	slices.Sort(libraries)
-	languages := "LANGUAGES=" + strings.Join(slices.Compact(libraries), ",")
-	for i, s := range selected {
-		if s.dir == casesSuite || s.dir == recipeSuite {
-			selected[i].env = slices.Concat(s.env, []string{languages})
+	var selected []suite
+	for _, s := range withNames(all, names) {
+		if testsAllLibraries(s.dir) {
+			s.env = slices.Concat(s.env, languagesEnv(all, files))
 		}
+		selected = append(selected, s.mainPaths(changedTests))
 	}
 	return selected
+}
+
+// namesFor returns the names of the suites that a changed file selects. Some of them may not exist.
+func namesFor(all []suite, file string) (names []string) {
+	for language, pattern := range linted {
+		if pattern.MatchString(file) {
+			names = append(names, lintPart+":"+language)
+		}
+	}
+	if slices.Contains(concurrent, path.Dir(file)) && path.Ext(file) == ".go" {
+		names = append(names, racePart+":"+path.Dir(file))
+	}
+	for _, subject := range ownerOf(all, file).suites {
+		for _, part := range slowParts {
+			names = append(names, part+":"+subject)
+		}
+	}
+	return names
+}
+
+func testsAllLibraries(dir string) bool { return dir == casesSuite || dir == recipeSuite }
+
+// languagesEnv returns the variable that limits the tests of all libraries to the changed ones. It returns nil if a
+// change concerns all of them.
+func languagesEnv(all []suite, files []string) []string {
+	var libraries []string
+	for _, file := range files {
+		o := ownerOf(all, file)
+		if !slices.ContainsFunc(o.suites, testsAllLibraries) {
+			continue
+		}
+		if o.library == "" {
+			return nil
+		}
+		libraries = append(libraries, o.library)
+	}
+	slices.Sort(libraries)
+	return []string{"LANGUAGES=" + strings.Join(slices.Compact(libraries), ",")}
 }
 
 // ownerOf returns the slow suites that a change to a file can affect most directly.

@@ -127,10 +127,19 @@ func TestCheckRunsTheSlowTestsOfChangedFoldersOnly(t *testing.T) {
 	repository(t, fstest.MapFS{
 		"a/a_test.go": testFile(slow, "TestA", `t.Error("bad apples", testing.Short())`),
 		"a/sub/data":  {},
+		"a/b_test.go": testFile(slow, "TestRare", `t.Error("bad figs")`),
 		"b/a_test.go": testFile(slow, "TestB", `t.Error("bad pears")`),
 		"c/a_test.go": testFile("", "TestC", `t.Skip("needs plums")`),
 	})
+	before := laterTests
+	t.Cleanup(func() { laterTests = before })
+	laterTests = map[string][]string{"a": {"TestRare"}}
+
 	check(t, "-changed", false, map[string]int{"differ from HEAD: 0": 1, "plums": 1})
 	edit(t, "a/sub/data", "new")
-	check(t, "-changed", true, map[string]int{"apples true": 2, "pears": 0, "RUNFLAGS=-short ONLY='system:a'": 1})
+	check(t, "-changed", true, map[string]int{
+		"apples true": 2, "figs": 0, "pears": 0, "RUNFLAGS=-short ONLY='system:a'": 1,
+	})
+	edit(t, "a/b_test.go", read(t, "a/b_test.go")+"// edited\n")
+	check(t, "-changed", true, map[string]int{"figs": 2, "pears": 0})
 }

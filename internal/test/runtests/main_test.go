@@ -187,7 +187,7 @@ func TestTheRunnerFindsThePackagesThatGoLists(t *testing.T) {
 	command := quickSuite(packages).commandLine()
 	for name := range strings.FieldsSeq(string(listed)) {
 		isOurs := !strings.Contains(name, "/node_modules/") && !strings.HasPrefix(name, modulePrefix+"build/")
-		if isOurs && !slices.Contains(command, name) {
+		if isOurs && !slices.Contains(command, "./"+strings.TrimPrefix(name, modulePrefix)) {
 			t.Errorf("the quick tests leave out %s", name)
 		}
 	}

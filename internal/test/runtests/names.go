@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Each suite belongs to one part. The GitHub workflow has a job for each part except the last.
+// Each suite belongs to one part.
 const (
 	lintPart      = "lint"
 	quickPart     = "quick"

@@ -21,6 +21,11 @@ var evidenceParts = []string{
 
 // releaseSuites returns the checks that only "make release-check" runs.
 func releaseSuites() (suites []suite) {
+	released := []string{"go", "test", "-count=1", "-tags=e2e", "-timeout=1h", "-parallel=8", "-run=ReleasedCases"}
+	oldLibraries := newSuite(releasePart, "released-libraries", casesSuite, released)
+	oldLibraries.env = []string{"LIBRARIES=released"} // the latest release's libraries, against today's server
+	suites = append(suites, oldLibraries)
+
 	for _, target := range releaseTargets {
 		suites = append(suites, newSuite(releasePart, target, ".", []string{"make", target}))
 	}

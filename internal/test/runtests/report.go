@@ -67,8 +67,10 @@ func (r *report) pass(dir string, skipped []skippedTest) {
 // failSuite records that a suite has failed. If it tests several packages and only some are to blame, only those need to be repeated.
 func (r *report) failSuite(s suite, failedPackages []string, err error) {
 	r.fail(fmt.Sprintf("%s: %v", s.label, err))
-	if s.takesPackages && len(failedPackages) > 0 {
-		s.subjects = failedPackages
+	hasPassed := func(dir string) bool { return !slices.Contains(failedPackages, dir) }
+	failed := slices.DeleteFunc(slices.Clone(s.subjects), hasPassed)
+	if s.takesPackages && len(failed) > 0 {
+		s.subjects = failed
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -14,70 +14,7 @@ var concurrent = []string{
 	"telemetry/events", "telemetry/logs", "telemetry/metrics", "telemetry/share", "telemetry/stores", "telemetry/trace",
 }
 
-// laterSuites are the slow suites that .ci/run leaves to "make release-check", except for their part of the timing lane.
-var laterSuites = []string{"admin/manual", "telemetry/history", "tools/benchmarks", "tools/benchmarks/libraries"}
-
-// laterTests are the slow tests that .ci/run leaves to "make release-check", by their directory. A test may wait only if
-// another test in .ci/run covers its main path, and if it isn't the only guard against two holders, wrong fencing
-// tokens, lost data or unauthorized access.
-var laterTests = map[string][]string{
-	"admin/notify": {
-		"TestAHungServiceHasARowATraceAndAnAlertThatOutlastsARollback",
-		"TestAJobsNextProblemAlertsAfterAlertmanagerHasRestarted",
-		"TestAMonthOfManyMachinesAnnouncesEachCause",
-		"TestAMonthOfProblemsPagesByTheTable",
-		"TestEximReceivesMailWithEachKindOfTLSAndLogin",
-		"TestTheMonthFindsPlantedMistakes",
-		"TestTheMonthOfManyMachinesFindsHiddenCauses",
-	},
-	commands + "crontabcmd": {
-		"TestADeclaredJobThatCronNeverStartsIsLate",
-		"TestCheckKnowsWhichFilesDebiansCronIgnores",
-		"TestWrappedLinesMeanTheSameToBusyBox",
-	},
-	commands + "deploycmd": {
-		"TestALateFirstInstallationOfAContainerEndsHealthy",
-		"TestANodeCanRequestItsOwnRemoval",
-		"TestARestartWaitsWhileTheOthersDoNotReachEachOther",
-		"TestAnInstallerEndsARotationOnlyIfApplyCannot",
-		"TestAnInstallerReplacesATooOldProgramOnlyOnAStoppedNode",
-		"TestAnInstallerWithAnOlderProgramStopsNoNodeAndNoJob",
-		"TestApplyRestartsGrowsAndRefuses",
-		"TestApplyWaitsForNodesThatWereInstalledOnDifferentDays",
-		"TestBundleOnSeparateMachines",
-		"TestChangeTheAddressOfOneNode",
-		"TestChangeTheAddressesOfAllNodes",
-		"TestConsoleGetsACompanyCertificate",
-		"TestCronTutorialLeadsToAWatchedCronJob",
-		"TestInstallersOnAServerOfTheLastRelease",
-		"TestOnlyAnotherVersionNeedsARestartAtOnce",
-		"TestRestartOfARemovedNodeIsHarmless",
-		"TestRotateSecretsUnderLoad",
-		"TestThePrintedStepsEndNoJob",
-		"TestUndoALossOfDataAfterNodesWereAddedAndMoved",
-		"TestUndoALossOfDataAfterTheOnlyNodeWasReplaced",
-	},
-	commands + "inspectcmd": {"TestHistorySurvivesAChangeOfLeader", "TestPprofShowsTheWaitingAcrossAFailOver"},
-	commands + "lockscmd":   {"TestARenewerOutlastsAnOutage"},
-	commands + "servecmd": {
-		"TestLeaderWarnsAboutTheDiskSpaceOfAllNodes",
-		"TestNodeWithAFullDiskRecovers",
-		"TestSingleServerWithAFullDiskSaysSo",
-		"TestTeamsShareACluster",
-	},
-	"core/calendar/schedule": {"TestTicksAgreeWithCronsim", "TestTicksAgreeWithDebiansCronAcrossBothChanges"},
-	"core/node":              {"TestAnIndependentClientIsServed", "TestServerConformsToItsOpenAPIFile"},
-	"deploy":                 {"TestRustExampleCompiles"},
-	"deploy/packaging":       {"TestContainers"},
-	"internal/test/nodetest": {
-		"TestExpressServesThroughAKilledLeader",
-		"TestInstallation",
-		"TestRuntimesHoldWithAClientFile",
-	},
-	"internal/test/pythontest": {"TestFastAPIThroughKilledLeader"},
-}
-
-// inCI returns what .ci/run runs of these suites. A new suite or slow test belongs to it unless it is listed above.
+// inCI returns what .ci/run runs of these suites. A new suite or slow test belongs to it unless later.go lists it.
 func inCI(suites []suite) (selected []suite) {
 	for _, s := range suites {
 		switch s.part {
@@ -87,15 +24,23 @@ func inCI(suites []suite) (selected []suite) {
 			isSequential := func(dir string) bool { return !slices.Contains(concurrent, dir) }
 			s.subjects = slices.DeleteFunc(slices.Clone(s.subjects), isSequential)
 		case librariesPart, systemPart:
-			isLater := func(test string) bool { return slices.Contains(laterTests[s.dir], test) }
-			s.tests = slices.DeleteFunc(slices.Clone(s.tests), isLater)
 			if slices.Contains(laterSuites, s.dir) {
 				continue
 			}
+			s = s.mainPaths(nil)
 		}
 		if len(s.subjects) > 0 {
 			selected = append(selected, s)
 		}
 	}
 	return selected
+}
+
+// mainPaths returns a suite without its laterTests, except for those in keep.
+func (s suite) mainPaths(keep []string) suite {
+	isLater := func(test string) bool {
+		return slices.Contains(laterTests[s.dir], test) && !slices.Contains(keep, test)
+	}
+	s.tests = slices.DeleteFunc(slices.Clone(s.tests), isLater)
+	return s
 }

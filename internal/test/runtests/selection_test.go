@@ -61,7 +61,7 @@ func TestTheCommandsRunTheirParts(t *testing.T) {
 	const goals = "lint test test-all race"
 	ciParts := parts[:slices.Index(parts, releasePart)]
 	for file, want := range map[string]string{
-		".github/workflows/ci.yml":      "part: [" + strings.Join(ciParts, ", ") + "]\n",
+		".github/workflows/ci.yml":      "part: [lint, quick, race, " + strings.Join(slowParts, " ") + "]\n",
 		".github/workflows/release.yml": "full: true\n",
 		".ci/run":                       "make " + goals + " RUNFLAGS=",
 	} {

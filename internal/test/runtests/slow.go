@@ -35,7 +35,7 @@ func slowSuite(part, dir string, tests []string) suite {
 	switch {
 	case part == timingPart:
 		command = append(command, fmt.Sprint("-parallel=", timingTestsAtOnce))
-	case strings.HasPrefix(dir, "cmd/ticketing"):
+	case strings.HasPrefix(dir, "cmd/ticketing"), dir == browserSuite, dir == casesSuite, dir == mistakesSuite, dir == "dashboards":
 		command = append(command, fmt.Sprint("-parallel=", atOnce))
 	}
 	s := newSuite(part, dir, dir, command)
@@ -95,14 +95,14 @@ const commands = "cmd/ticketing/internal/"
 
 // longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
-	"internal/test/librarytest", commands + "deploycmd", "web/browser", commands + "runcmd", commands + "servecmd",
+	"internal/test/librarytest", mistakesSuite, commands + "deploycmd", "web/browser", commands + "runcmd", commands + "servecmd",
 	"internal/test/pythontest", "client/fence/fencetest", recipeSuite, "core/node", "internal/test/released", "internal/test/compat",
 }
 
 // waiting are the slow suites that mostly wait for leases, elections or scrapes, so two can share a processor.
 // They start next, the longest first.
 var waiting = []string{
-	"dashboards", "internal/test/mistakes", "admin/notify", commands + "crontabcmd", "core/calendar/schedule", "core/httpapi",
+	"dashboards", mistakesSuite, "admin/notify", commands + "crontabcmd", "core/calendar/schedule", "core/httpapi",
 	"internal/test/causes", commands + "inspectcmd", commands + "repaircmd", "cmd/ticketing", "deploy/appliance", "tools/localcluster", "core/replica",
 }
 
@@ -138,7 +138,7 @@ var needs = map[string]string{
 	"deploy":                 "cargo",
 	"deploy/appliance":       "curl, openssl, the git history",
 	"deploy/packaging":       "root, podman, runc, gcc",
-	"internal/test/compat":   "the git history, python3, a JDK, Maven",
+	"internal/test/compat":   "the git history, python3, a JDK, Maven, cargo",
 	"internal/test/librarytest": "root, ip, the git history, a JDK, Maven, cargo, gcc, python3, " +
 		"PostgreSQL, MariaDB, sqlite3, nginx with its stream module, haproxy",
 	"internal/test/mistakes":   "root, ip, the git history",

@@ -36,10 +36,18 @@ func (s suite) commandLine() []string {
 	}
 	if s.takesPackages {
 		for _, dir := range s.subjects {
-			args = append(args, modulePrefix+dir)
+			args = append(args, s.patternOf(dir))
 		}
 	}
 	return args
+}
+
+// patternOf returns a package's directory relative to the suite's module, whose import path may differ from its folder.
+func (s suite) patternOf(dir string) string {
+	if s.dir == "." {
+		return "./" + dir
+	}
+	return "." + strings.TrimPrefix(dir, s.dir)
 }
 
 // allSuites returns the suites of all parts, in the order in which they start.
