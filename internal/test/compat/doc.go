@@ -5,7 +5,7 @@
 //   - stored_e2e_test.go, history_test.go: configuration, credentials, audit logs, bundles, the history, runs, incidents and the profile
 //   - libraries_e2e_test.go: the APIs of the Python, Java and Node libraries
 //   - api_e2e_test.go: the API of the Go library
+//   - rust_e2e_test.go: the API of the Rust library
 //
-// The released programs wrote the files in testdata/COMMIT, through record.sh. Never change them. For the
-// Rust library, see clients/rust/tests.
+// The released programs wrote the files in testdata/COMMIT, through record.sh. Never change them.
 package compat
