@@ -2,7 +2,7 @@ package main
 
 // laterSuites are the slow suites that .ci/run leaves to "make release-check", except for their part of the timing lane.
 var laterSuites = []string{
-	"admin/manual", recipeSuite, "telemetry/history", "tools/benchmarks", "tools/benchmarks/libraries",
+	"admin/manual", "internal/test/starved", recipeSuite, "telemetry/history", "tools/benchmarks", "tools/benchmarks/libraries",
 	"tools/localcluster", "web",
 }
 
@@ -68,6 +68,16 @@ var laterTests = map[string][]string{
 		"TestTheExamplesOfABundleAcquireALock",
 	},
 	"client": {"TestGoExamplesNeverSkipWorkInSilence", "TestRustExamplesNeverSkipWorkInSilence"},
+	"internal/test/compat": {
+		"TestChangesOfTheNodeLibraryAreNoticed",
+		"TestChangesOfThePythonLibraryAreNoticed",
+		"TestChangesOfTheRustLibraryAreNoticed",
+	},
+	"internal/test/released": {
+		"TestClientsAndServersOfDifferentVersions",
+		"TestLibrariesAndServersOfDifferentVersions",
+		"TestRequestCountsSurviveAMixedClusterAndARollback",
+	},
 	"internal/test/nodetest": {
 		"TestExpressServesThroughAKilledLeader",
 		"TestInstallation",
