@@ -149,10 +149,7 @@ func (all servers) checkBackupsBy(t *testing.T, old string) {
 // The latest release rises to lock.BaseLevel by itself. core/replica opens the recorded files of the lower levels.
 func TestUpgradeAndRollBack(t *testing.T) {
 	t.Parallel()
-	kinds := map[string]func(t *testing.T, dataDir string) servers{"cluster": newCluster}
-	if !testing.Short() {
-		kinds["single"] = newSingle
-	}
+	kinds := map[string]func(t *testing.T, dataDir string) servers{"cluster": newCluster, "single": newSingle}
 	var cases sync.WaitGroup // they mostly wait, so they don't take turns for the processors
 	for name, create := range kinds {
 		cases.Go(func() {

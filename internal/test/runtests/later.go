@@ -38,10 +38,8 @@ var laterTests = map[string][]string{
 		"TestChangeTheAddressesOfAllNodes",
 		"TestConsoleGetsACompanyCertificate",
 		"TestCronTutorialLeadsToAWatchedCronJob",
-		"TestInstallersOnAServerOfTheLastRelease",
 		"TestOnlyAnotherVersionNeedsARestartAtOnce",
 		"TestRestartOfARemovedNodeIsHarmless",
-		"TestRotateSecretsUnderLoad",
 		"TestThePrintedStepsEndNoJob",
 		"TestUndoALossOfDataAfterNodesWereAddedAndMoved",
 		"TestUndoALossOfDataAfterTheOnlyNodeWasReplaced",
@@ -51,13 +49,11 @@ var laterTests = map[string][]string{
 	commands + "servecmd": {
 		"TestLeaderWarnsAboutTheDiskSpaceOfAllNodes",
 		"TestNodeWithAFullDiskRecovers",
-		"TestSingleServerWithAFullDiskSaysSo",
 		"TestTeamsShareACluster",
 	},
 	"core/calendar/schedule": {"TestTicksAgreeWithCronsim", "TestTicksAgreeWithDebiansCronAcrossBothChanges"},
 	"core/node":              {"TestAnIndependentClientIsServed", "TestServerConformsToItsOpenAPIFile"},
 	"deploy":                 {"TestRustExampleCompiles"},
-	"deploy/packaging":       {"TestContainers"},
 	"internal/test/librarytest": {
 		"TestHoldersInEveryLibraryKeepTheirLocksInAMove",
 		"TestJavaAgentGivesRequestsTheCallersTrace",
@@ -81,7 +77,6 @@ var laterTests = map[string][]string{
 	"internal/test/nodetest": {
 		"TestExpressServesThroughAKilledLeader",
 		"TestInstallation",
-		"TestRuntimesHoldWithAClientFile",
 	},
 	"internal/test/pythontest": {"TestFastAPIThroughKilledLeader"},
 	"dashboards": {

@@ -51,6 +51,9 @@ func run(out io.Writer, args []string) error {
 	if err != nil {
 		return err
 	}
+	// These variables narrow the libraries' tests, and a stray one must not skip checks.
+	os.Unsetenv("LANGUAGES")
+	os.Unsetenv("LIBRARIES")
 	all, err := allSuites()
 	if err != nil {
 		return err

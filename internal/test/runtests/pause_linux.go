@@ -61,6 +61,7 @@ func (r *report) pauseUntilDone(ctx context.Context) error {
 		return err
 	}
 
+	count := 0
 	for wait(ctx, pauseGap) {
 		candidates := testProcesses(os.Getpid(), false)
 		if len(candidates) == 0 {
@@ -69,9 +70,17 @@ func (r *report) pauseUntilDone(ctx context.Context) error {
 		pid := candidates[rand.N(len(candidates))]
 		name := programOf(pid)
 		group, _ := controlGroup(pid)
-		if group != home || moveTo(freezer, strconv.Itoa(pid)) != nil { // it is in a container, or has ended
+		if group != home { // it is in a container, or has ended
 			continue
 		}
+		err = moveTo(freezer, strconv.Itoa(pid))
+		if errors.Is(err, syscall.ESRCH) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		count++
 		r.print(fmt.Sprintf("%s paused %s, process %d\n", time.Now().Format(time.TimeOnly), name, pid))
 		wait(ctx, pauseLength)
 		frozen, err := os.ReadFile(filepath.Join(freezer, "cgroup.procs")) // also has a child that was just starting
@@ -82,6 +91,7 @@ func (r *report) pauseUntilDone(ctx context.Context) error {
 			_ = moveTo(home, member) // a test may have killed it
 		}
 	}
+	r.print(fmt.Sprintln("Pauses in all:", count))
 	return nil
 }
 

@@ -21,7 +21,8 @@ var evidenceParts = []string{
 
 // releaseSuites returns the checks that only "make release-check" runs.
 func releaseSuites() (suites []suite) {
-	released := []string{"go", "test", "-count=1", "-tags=e2e", "-timeout=1h", "-parallel=8", "-run=ReleasedCases"}
+	// With -parallel=1, the timing cases don't run beside the others.
+	released := []string{"go", "test", "-count=1", "-tags=e2e", "-timeout=1h", "-parallel=1", "-run=ReleasedCases"}
 	oldLibraries := newSuite(releasePart, "released-libraries", casesSuite, released)
 	oldLibraries.env = []string{"LIBRARIES=released"} // the latest release's libraries, against today's server
 	suites = append(suites, oldLibraries)
@@ -74,7 +75,10 @@ func (r *report) notePassed(s suite) {
 	if r.progress == "" {
 		return
 	}
-	err := os.WriteFile(r.progressFile(s), nil, 0o644)
+	state, err := stateOfFiles()
+	if err == nil && state == filepath.Base(r.progress) { // after an edit, the suite has tested other files
+		err = os.WriteFile(r.progressFile(s), nil, 0o644)
+	}
 	if err != nil {
 		r.fail("record the progress: " + err.Error())
 	}

@@ -233,3 +233,13 @@ func TestCIRunsItsSelectionWithOnlyTheMainCases(t *testing.T) {
 	check(t, "-ci system:b", true, map[string]int{".ci/run --full system:b": 1, "Seconds": 0})
 	check(t, "-ci list", false, map[string]int{"system:a": 1, "system:b": 0, "race:": 0, "release:": 0})
 }
+
+func TestAStrayVariableSkipsNoLibrary(t *testing.T) {
+	const source = `//go:build e2e
+
+package p
+import ("os"; "testing"); func TestA(t *testing.T) { t.Skipf("needs [%s]", os.Getenv("LANGUAGES")) }`
+	project(t, fstest.MapFS{"a/a_test.go": {Data: []byte(source)}})
+	t.Setenv("LANGUAGES", "python")
+	check(t, "system", false, map[string]int{"needs []": 1})
+}
