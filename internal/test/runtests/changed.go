@@ -100,7 +100,10 @@ func affectedSuites(all []suite, files []string) []suite {
 		if testsAllLibraries(s.dir) {
 			s.env = slices.Concat(s.env, languagesEnv(all, files))
 		}
-		selected = append(selected, s.mainPaths(changedTests))
+		s = s.mainPaths(changedTests)
+		if len(s.subjects) > 0 {
+			selected = append(selected, s)
+		}
 	}
 	return selected
 }
@@ -112,7 +115,7 @@ func namesFor(all []suite, file string) (names []string) {
 			names = append(names, lintPart+":"+language)
 		}
 	}
-	if slices.Contains(concurrent, path.Dir(file)) && path.Ext(file) == ".go" {
+	if path.Ext(file) == ".go" {
 		names = append(names, racePart+":"+path.Dir(file))
 	}
 	for _, subject := range ownerOf(all, file).suites {

@@ -2,8 +2,8 @@ package main
 
 // laterSuites are the slow suites that .ci/run leaves to "make release-check", except for their part of the timing lane.
 var laterSuites = []string{
-	"admin/manual", "internal/test/starved", recipeSuite, "telemetry/history", "tools/benchmarks", "tools/benchmarks/libraries",
-	"tools/localcluster", "web",
+	"admin/manual", "client", "internal/test/corpus", "internal/test/starved", recipeSuite, "telemetry/history",
+	"tools/benchmarks", "tools/benchmarks/libraries", "tools/localcluster", "web",
 }
 
 // laterTests are the slow tests that .ci/run leaves to "make release-check", by their directory. A test may wait only if
@@ -63,7 +63,6 @@ var laterTests = map[string][]string{
 		"TestSpringBoot",
 		"TestTheExamplesOfABundleAcquireALock",
 	},
-	"client": {"TestGoExamplesNeverSkipWorkInSilence", "TestRustExamplesNeverSkipWorkInSilence"},
 	"internal/test/compat": {
 		"TestChangesOfTheNodeLibraryAreNoticed",
 		"TestChangesOfThePythonLibraryAreNoticed",
@@ -156,5 +155,42 @@ var laterTests = map[string][]string{
 		"TestUnreachableFollowerIsShown",
 		"TestWaitersMoveUp",
 		"TestWhoCausedTheWaitingAnHourAgo",
+	},
+}
+
+// laterRaceTests are long quick tests that .ci/run runs only without the race detector. They check rules or files, with
+// goroutines that the package's shorter tests start too.
+var laterRaceTests = map[string][]string{
+	"admin/api": {
+		"TestAProblemKeepsItsNumbersAfterItsRecordsAndItsLeaderAreGone",
+		"TestEveryRouteWithEveryRoleInsideAndOutsideItsNamespaces",
+		"TestLostGrantsAreShownButLeaveTheHealthAlone",
+		"TestOutcomesOfOneProgram",
+	},
+	"admin/notify": {
+		"TestAChatGetsManyJobsByNameOrInACount",
+		"TestADeadMachineIsOneIncidentUntilEachJobHasSucceeded",
+		"TestALineThatFailsOnManyMachinesIsOneIncident",
+		"TestALockedJobOrTheClusterWaitsForNoWatchedJob",
+		"TestAMailNamesItsProblemAndNoneIsSentForNoise",
+		"TestAMailboxIsRemindedOfAGroupInOneLine",
+		"TestAProgramGetsOneOverlapNoteAnHourWhicheverNodeLeads",
+		"TestAReceiverThatWasDownGetsOnlyTheNewestReminder",
+		"TestAReminderListsOnlyTheReceiversOwnIncidents",
+		"TestAStuckWarningKeepsItsStartForDays",
+		"TestOneReminderEverySixHoursReplacesTheRepeatsOfEachJob",
+		"TestResultsThatArriveInAnyOrderAfterAnOutagePostNothing",
+		"TestStuckLocksShareOneWarningOfAKnownKind",
+	},
+	"core/coretest": {
+		"TestEachTickOfAYearHasOneSuccessOrAnAlert",
+	},
+	"core/replica": {
+		"TestBackupsOfReleasesRestore",
+		"TestSingleServerOfAReleaseKeepsItsLocks",
+		"TestWritersReproduceTheFilesOfReleases",
+	},
+	"core/service": {
+		"TestMarksAreBounded",
 	},
 }

@@ -25,7 +25,7 @@ func TestUntilFrozen(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 		if time.Since(before) > 1900*time.Millisecond { t.Skip("needs no more pauses") }
 	}
-}; func TestTimingA(t *testing.T) { time.Sleep(7 * time.Second) }`
+}` + "\nfunc TestTimingA(t *testing.T) { time.Sleep(7 * time.Second) }" // the runner must not find it here
 	project(t, fstest.MapFS{"a/a_test.go": {Data: []byte(source)}})
 	check(t, "-pauses system", false, map[string]int{"needs no more pauses": 1, "Pauses in all: 0": 0})
 	check(t, "-pauses timing", false, map[string]int{"Pauses in all: 0": 1, "ok  ": 1})

@@ -5,11 +5,11 @@ import "slices"
 // concurrent are the packages whose own goroutines share state. Only they get the race detector in .ci/run and
 // "make check".
 var concurrent = []string{
-	"admin", "admin/access", "admin/api", "admin/feed", "admin/forward", "admin/notify", "admin/table",
+	"admin", "admin/access", "admin/api", "admin/audit", "admin/feed", "admin/forward", "admin/notify", "admin/table",
 	"client", "client/clienttest", "client/fence",
 	"cmd/internal/instance", "cmd/internal/logqueue", "cmd/internal/runreport", commands + "runcmd/supervisor",
 	"core/coretest", "core/httpapi", "core/internal/handshakes", "core/link", "core/node", "core/replica",
-	"core/replica/internal/raftfix", "core/server", "core/service",
+	"core/replica/internal/raftfix", "core/replica/internal/store", "core/server", "core/service",
 	"deploy/catchup", "internal/base/rawsocket", "internal/base/wakeup",
 	"telemetry/events", "telemetry/logs", "telemetry/metrics", "telemetry/share", "telemetry/stores", "telemetry/trace",
 }
@@ -17,18 +17,11 @@ var concurrent = []string{
 // inCI returns what .ci/run runs of these suites. A new suite or slow test belongs to it unless later.go lists it.
 func inCI(suites []suite) (selected []suite) {
 	for _, s := range suites {
-		switch s.part {
-		case releasePart:
+		isSlow := s.part == librariesPart || s.part == systemPart
+		if s.part == releasePart || isSlow && slices.Contains(laterSuites, s.dir) {
 			continue
-		case racePart:
-			isSequential := func(dir string) bool { return !slices.Contains(concurrent, dir) }
-			s.subjects = slices.DeleteFunc(slices.Clone(s.subjects), isSequential)
-		case librariesPart, systemPart:
-			if slices.Contains(laterSuites, s.dir) {
-				continue
-			}
-			s = s.mainPaths(nil)
 		}
+		s = s.mainPaths(nil)
 		if len(s.subjects) > 0 {
 			selected = append(selected, s)
 		}
@@ -36,11 +29,24 @@ func inCI(suites []suite) (selected []suite) {
 	return selected
 }
 
-// mainPaths returns a suite without its laterTests, except for those in keep.
+// mainPaths returns a suite without the tests that can wait, except for the slow ones in keep.
 func (s suite) mainPaths(keep []string) suite {
 	isLater := func(test string) bool {
 		return slices.Contains(laterTests[s.dir], test) && !slices.Contains(keep, test)
 	}
 	s.tests = slices.DeleteFunc(slices.Clone(s.tests), isLater)
+	if s.part != racePart {
+		return s
+	}
+
+	isLeftOut := func(dir string) bool { return !slices.Contains(concurrent, dir) }
+	s.subjects = slices.DeleteFunc(slices.Clone(s.subjects), isLeftOut)
+	var skipped []string
+	for _, dir := range s.subjects {
+		skipped = append(skipped, laterRaceTests[dir]...)
+	}
+	if len(skipped) > 0 {
+		s.command = slices.Concat(s.command, []string{"-skip=" + exactly(skipped)})
+	}
 	return s
 }

@@ -174,6 +174,14 @@ func TestTheSelectionNamesOnlyWhatExists(t *testing.T) {
 			}
 		}
 	}
+	for dir, tests := range laterRaceTests {
+		p, _, err := readPackage(dir)
+		for _, test := range tests {
+			if !slices.Contains(p.quickTests, test) {
+				t.Errorf("%s has no quick test %s: %v", dir, test, err)
+			}
+		}
+	}
 	for _, dir := range concurrent {
 		if !slices.Contains(namesOf(all), racePart+":"+dir) {
 			t.Errorf("%s has no tests with the race detector", dir)
@@ -238,8 +246,18 @@ func TestAStrayVariableSkipsNoLibrary(t *testing.T) {
 	const source = `//go:build e2e
 
 package p
-import ("os"; "testing"); func TestA(t *testing.T) { t.Skipf("needs [%s]", os.Getenv("LANGUAGES")) }`
+import ("os"; "testing")
+func TestA(t *testing.T) { t.Skipf("needs [%s]", os.Getenv("LANGUAGES")) }`
 	project(t, fstest.MapFS{"a/a_test.go": {Data: []byte(source)}})
 	t.Setenv("LANGUAGES", "python")
 	check(t, "system", false, map[string]int{"needs []": 1})
+}
+
+func TestCIUsesTheRaceDetectorForTheShorterTestsOfConcurrentPackages(t *testing.T) {
+	s := packageSuite(racePart, ".", []string{"core/config", "core/service"}, "-race")
+	command := strings.Join(inCI([]suite{s})[0].commandLine(), " ")
+	const want = " -skip=^(TestMarksAreBounded)$ ./core/service"
+	if !strings.HasSuffix(command, want) {
+		t.Errorf("got %q, want it to end with %q", command, want)
+	}
 }

@@ -32,7 +32,7 @@ func newSuite(part, subject, dir string, command []string) suite {
 func (s suite) commandLine() []string {
 	args := slices.Clone(s.command)
 	if s.tests != nil {
-		args = append(args, runFlag(s.tests))
+		args = append(args, "-run="+exactly(s.tests))
 	}
 	if s.takesPackages {
 		for _, dir := range s.subjects {
@@ -66,7 +66,8 @@ var atOnce = max(4, runtime.GOMAXPROCS(0))
 
 // longestQuick are the packages whose quick tests take longest. They start first, so that none runs alone at the end.
 var longestQuick = []string{
-	"deploy", "core/replica", "core/node", "core/coretest", "admin/notify", "deploy/nodeconfig", "core/server", "core/service",
+	"internal/test/corpus", "cmd/ticketing", "deploy", "admin/notify", "core/replica", "admin/api", "core/node",
+	"core/coretest", "internal/test/runtests", "deploy/nodeconfig", "core/server", "core/service",
 }
 
 // placeIn returns the position of a directory in a list. All that aren't listed share the last position.
@@ -131,5 +132,5 @@ func goTest(args ...string) []string {
 	return append([]string{"go", "test", "-json", afresh, "-vet=off", "-timeout=30m"}, args...)
 }
 
-// runFlag returns the flag of go test that selects exactly these tests.
-func runFlag(tests []string) string { return "-run=^(" + strings.Join(tests, "|") + ")$" }
+// exactly returns the pattern with which go test selects these tests and no others.
+func exactly(tests []string) string { return "^(" + strings.Join(tests, "|") + ")$" }
