@@ -42,9 +42,9 @@ func TestProblemsOpen(t *testing.T) {
 
 		opened := reencoded[[]object](t, store.Episodes())
 		wantAll(t, opened, episodes)
-		causeOfTimeouts := object{"kind": "outage"} // they began within 30 seconds after one
-		if rec.Name == released.V0_9+"-level11" {
-			causeOfTimeouts = object{"kind": "long_hold", "key": "held-1"}
+		causeOfTimeouts := object{"kind": "long_hold", "key": "held-1"}
+		if rec.Name == released.V0_10+"-level11" {
+			causeOfTimeouts = object{"kind": "outage"} // they began within 30 seconds after one
 		}
 		wantAll(t, opened, []object{
 			{"symptom": "timeout", "pattern": "held-*", "cause": causeOfTimeouts},
