@@ -7,6 +7,9 @@
 #
 # The node is a qemu guest without a network device. Emulation is slow, so the control plane runs outside of it.
 # One SSH connection over a virtio serial port carries the requests between the API server and the node.
+#
+# Such a cluster can't test zones, network policies, storage drivers, registries, a company's CA, the Prometheus operator,
+# Argo CD, Flux, or the wait after lost volumes.
 set -euo pipefail
 
 # In namespaces of their own, the programs reach no network, and end with this script.
