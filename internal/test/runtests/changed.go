@@ -70,22 +70,26 @@ var owners = []owner{
 	{folder: "web", suites: []string{browserSuite}},
 }
 
-// linted says which files each language's linters read. The house rules read all files.
+// linted says which files each language's linters read. The house rules always run.
 var linted = map[string]*regexp.Regexp{
 	"go":         regexp.MustCompile(`\.go$|go\.(mod|sum)$|^(README|docs/.*)\.md$`),
 	"java":       regexp.MustCompile(`^clients/java/`),
 	"javascript": regexp.MustCompile(`^(web|clients/node|dashboards/display)/|^admin/api/openapi\.yaml$`),
 	"python":     regexp.MustCompile(`^clients/python/`),
-	"rules":      regexp.MustCompile(``),
 	"rust":       regexp.MustCompile(`^clients/rust/`),
 	"shell":      regexp.MustCompile(`\.sh$|^deploy/|(^|/)[^./]+$`), // scripts may have no extension
 	"workflows":  regexp.MustCompile(`^\.github/`),
 }
 
-// affectedSuites returns what "make check" runs for these changed files. It always has the quick tests, because their
-// cache knows best which of them a change can affect. Of a slow suite, it has the main paths and the changed tests.
-func affectedSuites(all []suite, files []string) []suite {
-	names := []string{quickPart}
+// affectedSuites returns what "make check" runs for these changed files. Of a slow suite, it has the main paths
+// and the tests in changed files.
+func affectedSuites(all []suite, packages []goPackage, files []string) []suite {
+	names := []string{lintPart + ":rules"}
+	for _, dir := range affectedPackages(packages, files) {
+		if dir != lintDir { // its quick tests are the house rules
+			names = append(names, quickPart+":"+dir)
+		}
+	}
 	var changedTests []string
 	for _, file := range files {
 		names = append(names, namesFor(all, file)...)
@@ -148,7 +152,7 @@ func languagesEnv(all []suite, files []string) []string {
 
 // ownerOf returns the slow suites that a change to a file can affect most directly.
 func ownerOf(all []suite, file string) (o owner) {
-	if path.Base(file) == "DESIGN.md" {
+	if path.Base(file) == designNote {
 		return o
 	}
 	dir := path.Dir(file)

@@ -41,17 +41,17 @@ func TestAChangeSelectsItsLintersAndItsOwners(t *testing.T) {
 		"admin/notifying/gone.go":          "lint:go system:web/browser",
 		".ci/run .github/workflows/ci.yml": "lint:shell lint:workflows",
 	} {
-		selected := affectedSuites(all, strings.Fields(files))
+		selected := affectedSuites(all, nil, strings.Fields(files))
 		names := namesOf(inParts(selected, lintPart, librariesPart, systemPart, racePart, releasePart))
 		got := strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == "lint:rules" }), " ")
 		if got != want {
 			t.Errorf("%s: got %q, want %q", files, got, want)
 		}
-		if len(inParts(selected, quickPart)) != 1 {
-			t.Errorf("%s: the quick tests are missing", files)
+		if !slices.Contains(namesOf(selected), "lint:rules") {
+			t.Errorf("%s: the house rules are missing", files)
 		}
 	}
-	names := namesOf(affectedSuites(all, []string{commands + "runcmd/run.go"}))
+	names := namesOf(affectedSuites(all, nil, []string{commands + "runcmd/run.go"}))
 	if !slices.Contains(names, "timing:"+jobsSuite) {
 		t.Errorf("%q lacks the owner's part of the timing lane", names)
 	}
@@ -65,7 +65,7 @@ func TestAChangeToSomeLibrariesPlaysOnlyTheirCases(t *testing.T) {
 		"clients/rust/a.rs clients/cases/holds.toml":   "",
 		"clients/rust/a.rs " + casesSuite + "/help.go": "",
 	} {
-		selected := affectedSuites(all, strings.Fields(files))
+		selected := affectedSuites(all, nil, strings.Fields(files))
 		i := slices.IndexFunc(selected, func(s suite) bool { return s.dir == casesSuite })
 		if got := strings.Join(selected[i].env, " "); got != want {
 			t.Errorf("%s: got %q, want %q", files, got, want)
@@ -90,7 +90,7 @@ func TestOwnersAndLintersExist(t *testing.T) {
 		}
 	}
 	for _, s := range inParts(all, lintPart) {
-		if linted[s.subjects[0]] == nil {
+		if linted[s.subjects[0]] == nil && s.label != "lint:rules" {
 			t.Errorf("no change selects %s", s.label)
 		}
 	}
@@ -122,7 +122,7 @@ func TestChangedFilesAreAllThatThisBranchHasTouched(t *testing.T) {
 	check(t, "-changed -base=mian", true, map[string]int{"mian": 1, "Seconds": 0})
 }
 
-func TestCheckRunsTheSlowTestsOfChangedFoldersOnly(t *testing.T) {
+func TestCheckRunsTheTestsOfChangedFoldersOnly(t *testing.T) {
 	const slow = "//go:build e2e"
 	repository(t, fstest.MapFS{
 		"a/a_test.go": testFile(slow, "TestA", `t.Error("bad apples", testing.Short())`),
@@ -135,10 +135,11 @@ func TestCheckRunsTheSlowTestsOfChangedFoldersOnly(t *testing.T) {
 	t.Cleanup(func() { laterTests = before })
 	laterTests = map[string][]string{"a": {"TestRare"}}
 
-	check(t, "-changed", false, map[string]int{"differ from HEAD: 0": 1, "plums": 1})
+	check(t, "-changed", false, map[string]int{"differ from HEAD: 0": 1, "plums": 0})
+	edit(t, "c/data", "new")
 	edit(t, "a/sub/data", "new")
 	check(t, "-changed", true, map[string]int{
-		"apples true": 2, "figs": 0, "pears": 0, "RUNFLAGS=-short ONLY='system:a'": 1,
+		"apples true": 2, "figs": 0, "pears": 0, "plums": 1, "RUNFLAGS=-short ONLY='system:a'": 1,
 	})
 	edit(t, "a/b_test.go", read(t, "a/b_test.go")+"// edited\n")
 	check(t, "-changed", true, map[string]int{"figs": 2, "pears": 0})

@@ -13,7 +13,7 @@ import (
 )
 
 // volatileVariables are those that the shell and make change from one command to the next.
-var volatileVariables = []string{"_", "OLDPWD", "SHLVL", "MAKEFLAGS", "MAKEOVERRIDES", "MFLAGS", "MAKE_TERMOUT", "MAKE_TERMERR", "ONLY", "BASE"}
+var volatileVariables = []string{"_", "OLDPWD", "SHLVL", "MAKEFLAGS", "MAKEOVERRIDES", "MFLAGS", "MAKE_TERMOUT", "MAKE_TERMERR", "ONLY"}
 
 // machineFingerprint returns a hash of what a suite depends on outside the repository: its command, its variables, the user,
 // Go's version and the programs in PATH.

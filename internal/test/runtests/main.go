@@ -74,10 +74,16 @@ func run(out io.Writer, args []string) error {
 			return err
 		}
 	}
-	// Beside whole other parts, it is cheaper to share their build cache, which has Go's default flags.
+	// Beside other parts, it is cheaper to share their build cache, which has Go's default flags.
 	isOnlyQuick := len(selected) == 1 && selected[0].part == quickPart
-	r.cachesQuick = (isOnlyQuick || o.changed) && os.Getenv("CI") == ""
-	r.runParts(selected)
+	if isOnlyQuick && os.Getenv("CI") == "" {
+		err = r.runChanged(selected[0])
+		if err != nil {
+			r.fail("cache the results: " + err.Error())
+		}
+	} else {
+		r.runParts(selected)
+	}
 
 	var skipped []suite
 	if slices.Equal(o.names, []string{quickPart}) {
@@ -94,7 +100,8 @@ func (o options) choose(out io.Writer, all []suite) ([]suite, error) {
 			return nil, err
 		}
 		fmt.Fprintf(out, "Files that differ from %s: %d. To compare with another commit, set BASE.\n", base, len(files))
-		return affectedSuites(all, files), nil
+		packages, err := findPackages()
+		return affectedSuites(all, packages, files), err
 	}
 
 	names := o.names

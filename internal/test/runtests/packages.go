@@ -19,6 +19,7 @@ type goPackage struct {
 	isOnlySlow  bool     // all its files need the tag e2e
 	quickTests  []string // the names of the tests that need no build tag
 	slowTests   []string // those that the tag e2e adds
+	imports     []string
 	testImports []string // of the quick tests
 }
 
@@ -60,6 +61,7 @@ func readPackage(dir string) (p goPackage, found bool, err error) {
 		return p, false, err
 	}
 	p = goPackage{dir: dir, name: all.Name, module: moduleOf(dir), isOnlySlow: !hasQuickFiles}
+	p.imports = quick.Imports
 	p.testImports = slices.Concat(quick.TestImports, quick.XTestImports)
 	quickFiles := slices.Concat(quick.TestGoFiles, quick.XTestGoFiles)
 	p.quickFiles = slices.Concat(quick.GoFiles, quick.CgoFiles, quickFiles)

@@ -28,9 +28,8 @@ type report struct {
 
 	passed map[string][]skippedTest // by the package's directory
 
-	options     options
-	cachesQuick bool   // the quick tests that are known to pass are left out
-	progress    string // the directory in which a run that can resume notes its passed suites
+	options  options
+	progress string // the directory in which a run that can resume notes its passed suites
 }
 
 func (r *report) print(text string) {

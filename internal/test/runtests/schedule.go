@@ -54,24 +54,12 @@ func (r *report) runTogether(suites []suite) {
 
 	machine := runtime.GOMAXPROCS(0) * wholeProcessor
 	r.runAll(inParts(foreground, lintPart), machine)
-	r.runQuick(inParts(foreground, quickPart))
+	r.runAll(inParts(foreground, quickPart), wholeProcessor)
 	var wg sync.WaitGroup
 	wg.Go(func() { r.runAll(background, wholeProcessor) })
 	r.runAll(inParts(foreground, slowParts...), machine)
 	r.runAll(inParts(foreground, racePart), wholeProcessor)
 	wg.Wait()
-}
-
-// runQuick runs the quick tests, without those that are known to pass if it may cache the results.
-func (r *report) runQuick(suites []suite) {
-	if !r.cachesQuick || len(suites) == 0 {
-		r.runAll(suites, wholeProcessor)
-		return
-	}
-	err := r.runChanged(suites[0])
-	if err != nil {
-		r.fail("cache the results: " + err.Error())
-	}
 }
 
 // runAll runs suites in their order, as many at once as fit into this many shares of the machine.

@@ -101,7 +101,7 @@ func quickSuite(packages []goPackage) suite {
 	return packageSuite(quickPart, ".", dirs, fmt.Sprint("-p=", atOnce))
 }
 
-// quickEnv returns the variables for the quick tests when their results are cached. Tests replace it.
+// quickEnv returns the variables for the quick tests when they run alone. Tests replace it.
 var quickEnv = buildEnv
 
 // buildFlags are the Makefile's BUILD_FLAGS.
