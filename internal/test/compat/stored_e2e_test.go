@@ -357,10 +357,21 @@ func TestBundlesOfFormat3KeepWhatItAdds(t *testing.T) {
 	})
 }
 
+// hasFormat checks the format of a bundle that the subtest's release wrote. Up to 0.10.0, that is the lowest format
+// with the bundle's features. Later releases always write format 6.
+func hasFormat(t *testing.T, dir string, lowest int) {
+	t.Helper()
+	format := lowest
+	if slices.Contains(since(released.V0_11), filepath.Base(t.Name())) {
+		format = 6
+	}
+	contains(t, dir+"/MANIFEST.json", fmt.Sprint(`"format": `, format), true)
+}
+
 func TestBundlesOfFormat4KeepWhatItAdds(t *testing.T) {
 	eachOf(t, since(released.V0_5), func(t *testing.T) {
 		// Only the manifest knows that the name in the edited file was once that of a node.
-		contains(t, "stale/MANIFEST.json", `"format": 4`, true)
+		hasFormat(t, "stale", 4)
 		warnings := change(t, "stale", render).Bundle.Warnings
 		if got := fmt.Sprint(warnings); !strings.Contains(got, "it still has the name a.example.com") {
 			t.Errorf("got the warnings %s", got)
@@ -378,7 +389,7 @@ func TestBundlesOfFormat4KeepWhatItAdds(t *testing.T) {
 func TestBundlesOfFormat5KeepWhatItAdds(t *testing.T) {
 	eachOf(t, since(released.V0_7), func(t *testing.T) {
 		for _, dir := range []string{"networked", "traced"} {
-			contains(t, dir+"/MANIFEST.json", `"format": 5`, true)
+			hasFormat(t, dir, 5)
 			change(t, dir, render)
 			change(t, dir, deploy.Renew)
 		}
