@@ -81,6 +81,7 @@ var laterTests = map[string][]string{
 	"dashboards": {
 		"TestAlertmanagerRoutesTheJobsOfTwoTeams",
 		"TestPanelsShowARealCluster",
+		"TestPanelsShowTheKnownLoad",
 		"TestThePrintedStepsMonitorTwoNewClusters",
 	},
 	"web/browser": {
@@ -97,6 +98,7 @@ var laterTests = map[string][]string{
 		"TestATrialShowsItsClientTokenAndLeadsToTheDeployPage",
 		"TestAUserFindsALostLockByWhatAMessageSays",
 		"TestAWatchedRunOpensItsOwnEntryInHistory",
+		"TestAnAdminManagesAClusterInTheBrowser",
 		"TestAuditLogAfterFailover",
 		"TestBusyServerIsShown",
 		"TestCloseRolloutsShareAReadableLabel",
@@ -131,6 +133,7 @@ var laterTests = map[string][]string{
 		"TestOneSearchShowsWhatWasUnusual",
 		"TestOneTimeLinkLeadsToThePageThatAskedForASignIn",
 		"TestOverviewNamesThreeCausesAmong500Machines",
+		"TestOverviewNamesWhatIsWrong",
 		"TestOverviewShowsTheAgeOfTheLastBackup",
 		"TestOverviewWarnsAboutANodeThatReadsItsOwnTokens",
 		"TestPageLinksToOtherConsoles",
