@@ -105,15 +105,13 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 	}
 	warm(driver)
 
-	// A case that freezes its process has its own, which must not start while the other cases keep the processors busy.
+	// A case that freezes its process has its own, and so has one that stops all threads to collect garbage. It must not
+	// start while the other cases keep the processors busy.
 	own := map[string]*libraryDriver{}
 	for _, c := range ln.cases {
-		if c.has("process freeze") {
+		if c.has("process freeze") || c.has(" forget") {
 			own[c.name] = startLibraryDriver(t, driver.library, w.env)
 			warm(own[c.name])
-		}
-		if c.has("clock within") {
-			w.measuring.Add(1)
 		}
 	}
 	prepared()
@@ -125,9 +123,6 @@ func (w *world) playLane(t *testing.T, driver *libraryDriver, ln *lane, prepared
 		places <- struct{}{}
 		running.Go(func() {
 			defer func() { <-places }()
-			if c.has("clock within") {
-				defer w.measuring.Done()
-			}
 			t.Run(c.name, func(t *testing.T) { w.playCase(t, cmp.Or(own[c.name], driver), ln, db, c) })
 		})
 	}
@@ -139,9 +134,6 @@ func (w *world) playCase(t *testing.T, driver *libraryDriver, ln *lane, db *data
 	if c.has("SERIALIZABLE") {
 		w.serializing.Lock()
 		defer w.serializing.Unlock()
-	}
-	if c.has(" forget") {
-		w.measuring.Wait() // the garbage collector stops all of the driver's calls
 	}
 	w.newPlay(t, driver, ln, db, c.name).run(c)
 }

@@ -17,11 +17,9 @@ func TestEnvironments(t *testing.T) {
 	playEnvironments(t, playlists(t, withReleased(environmentLanes), untimed))
 }
 
-// TestTimingEnvironments plays the timing cases.
+// TestTimingEnvironments plays the timing cases. It isn't parallel, because its bursts keep the processors busy.
 func TestTimingEnvironments(t *testing.T) {
-	lists := playlists(t, withReleased(environmentLanes), timed)
-	buildAndRunInParallel(t, lists)
-	playEnvironments(t, lists)
+	playEnvironments(t, playlists(t, withReleased(environmentLanes), timed))
 }
 
 func newTLSWorld(t *testing.T) *world {

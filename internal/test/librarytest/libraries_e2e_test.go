@@ -78,8 +78,7 @@ func TestJavaLibrary(t *testing.T) {
 
 // TestTimingJava runs the library's tests with the tag "timing". They mostly wait, so two processes share them.
 func TestTimingJava(t *testing.T) {
-	onlyWith(t, "java")
-	t.Parallel()
+	onlyWith(t, "java") // not parallel, because Maven and its JVMs keep the processors busy
 	s := startJavaServers(t)
 	target := testenv.Maven(t, s.env, "-Dgroups=timing", "-DforkCount=2", "surefire:test")
 

@@ -30,7 +30,6 @@ type world struct {
 	variables *strings.Replacer
 
 	preparing      sync.WaitGroup
-	measuring      sync.WaitGroup // counts the unfinished cases with "clock within"
 	databasePlaces chan struct{}
 	serializing    sync.Mutex // held by a case with serializable transactions
 	spreading      sync.Mutex // one "burst spread" is enough to keep the processors busy

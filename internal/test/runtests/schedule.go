@@ -24,7 +24,7 @@ func (r *report) runParts(suites []suite) {
 	stopPauses := r.startPauses()
 	r.runTogether(slices.DeleteFunc(slices.Clone(suites), isAlone))
 	stopPauses()
-	r.runAll(inParts(suites, timingPart), timingSuitesAtOnce*halfProcessor)
+	r.runAll(inParts(suites, timingPart), wholeLane)
 	r.runAll(inParts(suites, releasePart), wholeProcessor)
 }
 

@@ -95,7 +95,7 @@ const commands = "cmd/ticketing/internal/"
 
 // longest are the slow suites that start first, in this order. So none runs alone at the end.
 var longest = []string{
-	"internal/test/librarytest", mistakesSuite, commands + "deploycmd", "web/browser", commands + "runcmd", commands + "servecmd",
+	"internal/test/librarytest", "web/browser", mistakesSuite, commands + "deploycmd", commands + "runcmd", commands + "servecmd",
 	"internal/test/pythontest", "client/fence/fencetest", recipeSuite, "core/node", "internal/test/released", "internal/test/compat",
 }
 
@@ -111,10 +111,13 @@ const (
 	noShare = iota
 	halfProcessor
 	wholeProcessor
+	wholeLane = timingSuitesAtOnce * halfProcessor
 )
 
 func (s suite) share() int {
 	switch {
+	case s.part == timingPart && (s.dir == casesSuite || s.dir == browserSuite): // their programs start in bursts
+		return wholeLane
 	case s.part == timingPart:
 		return halfProcessor
 	case s.dir == recipeSuite:
