@@ -83,7 +83,7 @@ const simulationsName = "simulations"
 var simulationSuite = suite{
 	part: systemPart, subjects: []string{simulationsName}, label: "system:" + simulationsName, dir: "core/coretest",
 	command: goTest("-cpu=1", yieldingTimeout), tests: []string{"TestSimulations"},
-	env: []string{"RUNS=60", rareCollections}, canYield: true,
+	env: []string{"RUNS=140", rareCollections}, canYield: true,
 }
 
 // recipeSuite waits for the ticks of real minutes, so it needs no share of the machine.
