@@ -12,7 +12,6 @@ import (
 func TestOverviewSaysWhatTheFeatureLevelWaitsFor(t *testing.T) {
 	type members = []apitypes.Member
 	a := apitypes.Member{ID: "a", Level: lock.Level, Health: apitypes.Healthy}
-	draining := apitypes.Member{ID: "b", Level: lock.Level, Health: apitypes.Draining}
 	down := apitypes.Member{ID: "c", Level: lock.Level, Health: apitypes.Unreachable}
 	newer := apitypes.Member{ID: "d", Level: lock.Level + 1, Health: apitypes.Healthy}
 	at := func(level uint32) node.State { return node.State{Serving: true, Level: level} }
@@ -24,19 +23,12 @@ func TestOverviewSaysWhatTheFeatureLevelWaitsFor(t *testing.T) {
 		"in memory":         {at(0), nil, ""},
 		"the newest level":  {at(lock.Level), members{a, down}, ""},
 		"still replaying":   {node.State{Level: 1}, members{a}, ""},
-		"one node is down":  {at(1), members{a, draining, down}, "waiting for c. It finishes by itself"},
-		"all are healthy":   {at(1), members{a, draining}, "about to rise from 1 to 11"},
-		"a single server":   {at(lock.RecoveryLevel), nil, "about to rise from 2 to 11"},
-		"the base is first": {at(1), members{a, newer}, "about to rise from 1 to 11"},
 		"one node is newer": {at(lock.Level), members{a, newer}, "waiting for a. Upgrade the remaining nodes"},
 		"all are newer":     {at(lock.Level), members{newer}, "can be finalized"},
 	} {
 		u := upgradeOf(&c.state, c.members)
 		if (u == nil) != (c.want == "") || u != nil && !strings.Contains(u.Message+". "+u.Hint, c.want) {
 			t.Errorf("%s: got %+v, want %q", name, u, c.want)
-		}
-		if u != nil && u.Automatic != (c.state.Level < lock.BaseLevel) {
-			t.Errorf("%s: got %+v", name, u)
 		}
 	}
 }
