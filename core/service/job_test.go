@@ -25,10 +25,10 @@ func (c *client) report(token, outcome uint64, cooldown time.Duration) {
 }
 
 func TestTheWireAndTheTableAgree(t *testing.T) {
-	got := []int64{wire.OutcomeSucceeded, wire.OutcomeFailed, wire.OutcomeSignalled, wire.OutcomeTimedOut, wire.OutcomeCutShort, wire.MaxZone, wire.MaxNote, wire.Unlimited, wire.JobLevel, wire.ShareLevel, wire.ScheduleLevel, wire.MaxSchedule}
-	want := []int64{int64(lock.Succeeded), int64(lock.Failed), int64(lock.Signalled), int64(lock.TimedOut), int64(lock.CutShort), lock.MaxZone, lock.MaxNote, lock.Unlimited, lock.JobLevel, lock.ShareLevel, lock.ScheduleLevel, lock.MaxPlanText}
-	got = append(got, wire.PauseLevel, wire.MaxBy, wire.MaxReason, wire.WatchLevel, wire.MaxFile)
-	want = append(want, lock.PauseLevel, lock.MaxBy, lock.MaxReason, lock.WatchLevel, lock.MaxFile)
+	got := []int64{wire.OutcomeSucceeded, wire.OutcomeFailed, wire.OutcomeSignalled, wire.OutcomeTimedOut, wire.OutcomeCutShort, wire.MaxZone, wire.MaxNote, wire.Unlimited, wire.MaxSchedule}
+	want := []int64{int64(lock.Succeeded), int64(lock.Failed), int64(lock.Signalled), int64(lock.TimedOut), int64(lock.CutShort), lock.MaxZone, lock.MaxNote, lock.Unlimited, lock.MaxPlanText}
+	got = append(got, wire.BaseLevel, wire.MaxBy, wire.MaxReason, wire.MaxFile)
+	want = append(want, lock.BaseLevel, lock.MaxBy, lock.MaxReason, lock.MaxFile)
 	got = append(got, wire.ExitRemoteWork, wire.ExitStoppedChildren)
 	want = append(want, int64(lock.RemoteWork), int64(lock.StoppedChildren))
 	if !slices.Equal(got, want) {

@@ -51,6 +51,8 @@ const (
 	// CrowdedPercent is the share of the connections above which no further one may start to wait with
 	// a claim. The rest is for holders that reconnect.
 	CrowdedPercent = 90
+	// BaseLevel is the lowest feature level at which a server grants locks. It equals lock.BaseLevel.
+	BaseLevel = 11
 	// ClaimLevel is the feature level that claims, minimums and cooldowns need.
 	ClaimLevel = 3
 	// JobLevel is the feature level that periods and Overdue need.
