@@ -38,11 +38,8 @@ func (a *jobRoutes) forgetMachine(ctx context.Context, body *action) error {
 	}
 	isOwn := jobs.IsOwn(record, body.Machine)
 	err := awaitCommit(ctx, func(done func(error)) { a.Locks.ForgetMachine(body.Key, body.Machine, isOwn, done) })
-	switch {
-	case errors.Is(err, service.ErrNoMachine):
+	if errors.Is(err, service.ErrNoMachine) {
 		return notOwnJob(body)
-	case errors.Is(err, service.ErrFleetLevel):
-		return jobRejection(err.Error(), "Until then, forget its watched jobs by their keys.")
 	}
 	return jobProblem(body.Key, err)
 }

@@ -149,13 +149,12 @@ func jobRejection(message, hint string) error {
 func (a *jobRoutes) interventionProblem(body *action, err error) error {
 	_, isPausedLonger := errors.AsType[*service.LongerPauseError](err)
 	switch {
-	case errors.Is(err, service.ErrLevel), isPausedLonger:
+	case isPausedLonger:
 		return jobRejection(err.Error(), "")
 	case errors.Is(err, service.ErrNotPaused):
 		return jobRejection(err.Error(), "Its pause may have ended by itself.")
 	case errors.Is(err, service.ErrNotStoppable):
-		const causes = ": its program doesn't allow that, or it got the lock before the feature level rose"
-		return jobRejection(err.Error()+causes, a.manualStopHint(body))
+		return jobRejection(err.Error()+": its program doesn't allow that", a.manualStopHint(body))
 	case errors.Is(err, service.ErrNoJob) && body.Token != "":
 		return jobRejection("only a job can be paused, and this key is not a job", "Stop it without a pause.")
 	case errors.Is(err, service.ErrNotCurrent) && a.namesWatchedRun(body):

@@ -37,7 +37,7 @@ func problemOf(err error) *answer.Problem {
 		return rejected("Wait until it is finished, then try again.")
 	case errors.Is(err, replica.ErrNotFresh):
 		return rejected(`If you are repeating a restore, "ticketing jobs" shows whether it has taken effect. ` +
-			"Another restore can correct a wrong one only until the first lock is granted, and only from feature level 11 on. " +
+			"Another restore can correct a wrong one only until the first lock is granted. " +
 			"To restore now, save a backup, keep the clients away, and start all nodes with only the file .granted in their data directories.")
 	case errors.Is(err, replica.ErrBadSnapshot):
 		return rejected("Use another snapshot file.")

@@ -110,7 +110,7 @@ func (c *quietCluster) describe() (job jobs.Job) {
 	return job
 }
 
-// The next methods implement service.Proposer and service.Summarizer.
+// The next methods implement service.Proposer.
 
 // Propose first makes up for the beats that Summary hides. Only those from the next tick on can matter.
 func (c *quietCluster) Propose(e *lock.Entry) (*lock.Outcome, bool) {

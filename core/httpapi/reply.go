@@ -219,14 +219,13 @@ type grant struct {
 	Valid     int64  `json:"valid_ms"`
 	Exclusive bool   `json:"exclusive"`
 	Durable   bool   `json:"durable"`
-	Ignored   string `json:"ignored,omitempty"`
 	jobInfo
 	stopInfo
 }
 
 // isPlain reports whether a grant has no optional field, and a key that JSON doesn't escape.
 func (g *grant) isPlain() bool {
-	return g.Ignored == "" && g.jobInfo == jobInfo{} && g.stopInfo == stopInfo{} && unescapedBytes.isWord(g.Key)
+	return g.jobInfo == jobInfo{} && g.stopInfo == stopInfo{} && unescapedBytes.isWord(g.Key)
 }
 
 // unescapedBytes are ASCII characters that package json doesn't escape.
@@ -279,7 +278,8 @@ func (s *Server) bodyOf(r *request, a *service.Answer, delay, took time.Duration
 	case service.Granted:
 		waited := delay + a.Ext.Waited
 		valid := waited - waited/driftShare + r.Lease
-		return grant{r.key, a.Token, valid.Milliseconds(), r.Slots <= 1, s.Durable, ignoredOptions(r, a.Ext), jobInfoOf(r, a.Ext), stopInfoOf(a.Ext)}
+		job, stop := jobInfoOf(r, a.Ext), stopInfoOf(a.Ext)
+		return grant{r.key, a.Token, valid.Milliseconds(), r.Slots <= 1, s.Durable, job, stop}
 	case service.Renewed:
 		return renewal{r.Lease.Milliseconds(), stopInfoOf(a.Ext)}
 	case service.Released:

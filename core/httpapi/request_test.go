@@ -115,9 +115,9 @@ func FuzzGrantIsEncodedLikePackageJSONDoes(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, key string, token uint64, valid int64, isExclusive, isDurable bool) {
 		plain := grant{Key: key, Token: token, Valid: valid, Exclusive: isExclusive, Durable: isDurable}
-		ignored, job, stopped := plain, plain, plain
-		ignored.Ignored, job.Tick, stopped.Stop = "x", noon, true
-		for _, g := range []grant{plain, ignored, job, stopped} {
+		job, stopped := plain, plain
+		job.Tick, stopped.Stop = noon, true
+		for _, g := range []grant{plain, job, stopped} {
 			got, want := string(success(g).Body), string(encode(g))
 			if got != want {
 				t.Errorf("got %s, want %s", got, want)

@@ -22,16 +22,6 @@ func stopInfoOf(x *wire.Fields) stopInfo {
 	return stopInfo{true, x.By, x.Reason}
 }
 
-// ignoredOptions tells the holder of a grant which of its options the feature level can't store, or returns "".
-func ignoredOptions(r *request, grant *wire.Fields) string {
-	setsAlerts := r.WarnAfter != 0 || r.AlertAfter != 0
-	if !setsAlerts || grant.Level >= wire.PauseLevel {
-		return ""
-	}
-	return fmt.Sprintf(`warn_after and alert_after have no effect below feature level %d: %s`,
-		wire.PauseLevel, lock.LevelAdvice)
-}
-
 // withPause adds the pause of the job, if there is one. The code stays that of a held key, so that every client understands it.
 func (p problem) withPause(pause wire.Intervention) problem {
 	if pause.PausedUntil == 0 {

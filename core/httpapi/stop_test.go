@@ -84,22 +84,11 @@ func TestPauseEndsTheWaitOfARunThatSkipsPauses(t *testing.T) {
 
 func TestAlertOptionsReachTheRecord(t *testing.T) {
 	anywhere(t, func(t *testing.T, n *testNode) {
-		n.post("acquire", `{"key": "k", "warn_after": "90s", "alert_after": 3}`).want(200, "ignored=<nil>")
+		n.post("acquire", `{"key": "k", "warn_after": "90s", "alert_after": 3}`).want(200)
 		if j := n.service.Job("k"); j == nil || j.WarnAfter != 90*time.Second || j.AlertAfter != 3 {
 			t.Errorf("got %+v", j)
 		}
 	})
-}
-
-func TestAGrantNamesTheOptionsThatItsLevelIgnores(t *testing.T) {
-	answer := service.Answer{Outcome: service.Granted, Ext: &wire.Fields{Level: wire.PauseLevel - 1}}
-	for _, options := range []wire.Options{{WarnAfter: time.Hour}, {AlertAfter: 2}, {}} {
-		body := new(Server).bodyOf(&request{Fields: wire.Fields{Options: options}}, &answer, 0, 0)
-		warns := strings.Contains(string(encode(body)), `"ignored":"warn_after and alert_after have no effect`)
-		if want := options != (wire.Options{}); warns != want {
-			t.Errorf("%+v: got %s", options, encode(body))
-		}
-	}
 }
 
 func TestNoOutputMakesAReleaseFail(t *testing.T) {

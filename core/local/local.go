@@ -59,8 +59,8 @@ func (p *Proposer) Oldest(limit int) []string { return p.machine.Oldest(limit) }
 // NextDeadline returns the elapsed time at which the next lease expires.
 func (p *Proposer) NextDeadline() (time.Duration, bool) { return p.machine.NextDeadline() }
 
-// Summary implements service.Summarizer.
+// Summary describes the table.
 func (p *Proposer) Summary() lock.Summary { return p.machine.Summary() }
 
-// Read implements service.Summarizer.
+// Read calls f with the table.
 func (p *Proposer) Read(f func(*lock.Machine)) { f(p.machine) }

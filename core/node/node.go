@@ -27,12 +27,7 @@ import (
 	"github.com/ticketing-io/ticketing/internal/base/limits"
 )
 
-// Without these, the service would run without claims, jobs and namespaces.
-var (
-	_ service.Summarizer = (*local.Proposer)(nil)
-	_ service.Summarizer = (*replica.Replica)(nil)
-	_ replica.Settler    = (*service.Service)(nil)
-)
+var _ replica.Settler = (*service.Service)(nil)
 
 // Options has the parts of a node that don't come from its configuration.
 type Options struct {

@@ -282,14 +282,14 @@ func (r *Replica) Len() (n int) {
 	return n
 }
 
-// Summary implements service.Summarizer. Its identity is right even while the node replays its log.
+// Summary implements service.Proposer. Its identity is right even while the node replays its log.
 func (r *Replica) Summary() (s lock.Summary) {
 	r.view(func(m *lock.Machine) { s = m.Summary() })
 	s.Identity = r.Identity()
 	return s
 }
 
-// Read implements service.Summarizer.
+// Read implements service.Proposer.
 func (r *Replica) Read(f func(*lock.Machine)) { r.view(f) }
 
 // Oldest returns the keys with the oldest grants, oldest first, at most limit.

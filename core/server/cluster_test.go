@@ -247,6 +247,18 @@ func (p *fakeCluster) NextDeadline() (time.Duration, bool) {
 	return p.local.NextDeadline()
 }
 
+func (p *fakeCluster) Summary() lock.Summary {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.local.Summary()
+}
+
+func (p *fakeCluster) Read(f func(*lock.Machine)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.local.Read(f)
+}
+
 // apply applies the pending entry, if there is one.
 func (p *fakeCluster) apply() *lock.Outcome {
 	p.mu.Lock()

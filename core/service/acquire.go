@@ -20,7 +20,7 @@ type Acquire struct {
 	// Stateless is for a claim whose client doesn't count attempts, so it may have accepted any earlier answer.
 	// The service counts them, and never releases the grant as undelivered. Neither may the caller. In
 	// the grant's answer, Ext.Waited is the time from the call to the start of the lease, and Ext has
-	// the level and the identity.
+	// the identity.
 	Stateless bool
 }
 

@@ -7,10 +7,10 @@ func (s *Service) checkRules(w *waiter) verdict {
 	switch {
 	case !w.space.mayLock(w.session):
 		return busy(RefusedDenied)
+	case !s.role.draining && s.table.summary.Level < w.level(): // a draining follower's summary is outdated
+		return busy(RefusedLevel)
 	case !w.claimed():
 		return undecided
-	case !s.role.draining && !s.table.allows(s.table.claimKind(&w.terms)):
-		return busy(RefusedLevel)
 	case w.attempt <= s.claims.lastAttempt(w.claim), s.claims.spent.refuses(w, s.clock.now):
 		return superseded
 	}

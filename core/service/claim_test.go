@@ -7,7 +7,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ticketing-io/ticketing/core/local"
 	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
@@ -209,27 +208,6 @@ func TestRestoredLockIsBusyDuringTheGracePeriod(t *testing.T) {
 		c.claim(2, 1, waitADay)
 		c.acquire(7, "k", 0, time.Second)
 		c.want("0s B k owner=12", "0s B k owner=21", "0s B k owner=7")
-	})
-}
-
-func TestFeaturesAboveTheLevelFail(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := startWorld(t, struct{ Proposer }{local.New(1)}, nil, DefaultLimits(), nil)
-		c := w.open()
-		c.acquire(7, "k", 0, time.Second)
-		c.take()
-		c.claim(1, 1, waitADay)
-		c.cancelClaim(1)
-		c.cool(1, time.Second)
-		got := ""
-		for _, m := range c.take() {
-			got += m.Ext.Code + " "
-		}
-		if got != "level level level " {
-			t.Errorf("got codes %q", got)
-		}
-		c.cool(1, 0)
-		c.want("0s R k token=1")
 	})
 }
 

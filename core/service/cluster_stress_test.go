@@ -115,6 +115,18 @@ func (r *fakeReplica) NextDeadline() (time.Duration, bool) {
 	return r.machine.NextDeadline()
 }
 
+func (r *fakeReplica) Summary() lock.Summary {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.machine.Summary()
+}
+
+func (r *fakeReplica) Read(f func(*lock.Machine)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.machine.Read(f)
+}
+
 // propose commits entries and reports their outcomes until stop is closed.
 func (r *fakeReplica) propose(stop chan struct{}) {
 	for {

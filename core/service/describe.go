@@ -4,14 +4,14 @@ import (
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// A job's description is only for people, so it never fails a request: below its level, the server drops it.
+// A job's description is only for people, so it never fails a request.
 //
 // Invariant: a declaration sets the whole description. A run sets only the label, and only if it has one, because
 // an older client has none. A description that the record already has costs no command.
 
 // describing returns the command that gives a job a description, or nil if none is needed.
 func (t *table) describing(key string, d lock.Description) *lock.Command {
-	if !t.allows(lock.KindDescribe) || d == t.description(key) {
+	if d == t.description(key) {
 		return nil
 	}
 	return &lock.Command{Kind: lock.KindDescribe, Key: key, Description: &d}

@@ -2,7 +2,6 @@ package service
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/lock"
@@ -66,17 +65,5 @@ func TestALateResultReplacesNoNewerLabel(t *testing.T) {
 		a.declareAs(lock.Description{Label: "new"})
 		late.tell(wire.OutcomeSucceeded)
 		w.wantDescription(lock.Description{Label: "new"})
-	})
-}
-
-func TestBelowItsLevelALabelIsDroppedAndFailsNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newSlowWorld(t, DefaultLimits(), nil)
-		a := w.machine("web-1")
-		w.s.lock(nil)
-		w.s.table.summary.Level = lock.WatchLevel
-		w.s.unlock()
-		a.declareAs(lock.Description{Label: "pg_dump", Caveat: "pipe"})
-		w.wantDescription(lock.Description{})
 	})
 }

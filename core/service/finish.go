@@ -166,8 +166,7 @@ func (s *Service) addFields(a *Answer, w *waiter, v verdict) {
 		a.Attempt = w.attempt
 		if w.stateless() {
 			a.Ext = &wire.Fields{Waited: s.flight.entry.Elapsed - w.options.arrivedAt}
-			a.Ext.Level = uint64(s.table.summary.Level) // its session gets no State
-			setIdentity(a.Ext, s.table.summary.Identity)
+			setIdentity(a.Ext, s.table.summary.Identity) // its session gets no State
 		}
 		a.Ext = withStop(a.Ext, v.stop)
 		a.Ext = s.events.withTraced(a.Ext, w, v)

@@ -1,10 +1,13 @@
 package service
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/local"
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
@@ -17,17 +20,33 @@ func (r *recorder) wantEnd(t *testing.T, owner uint64, result AcquireResult, why
 	}
 }
 
-func TestAnAcquireAboveTheFeatureLevelIsReported(t *testing.T) {
+// oldTable reports a feature level at which no node may serve.
+type oldTable struct{ *local.Proposer }
+
+func (oldTable) Summary() lock.Summary { return lock.Summary{Level: lock.BaseLevel - 1} }
+
+func TestNothingIsGrantedBelowTheBaseLevel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var rec recorder
-		p := newSlowWorld(t, DefaultLimits(), nil).slow
-		c := startWorld(t, lowLevel{p}, p, DefaultLimits(), &rec).open()
-		c.send(1, "k", slots(2, time.Hour))
-		answers := c.take()
-		if len(answers) != 1 || answers[0].Outcome != Failed || answers[0].Ext.Code != wire.CodeLevel || answers[0].Sent == nil {
-			t.Fatalf("got %+v, want Failed with the code level and the observer's callback", answers)
-		}
+		table := oldTable{local.New(1)}
+		c := startWorld(t, table, nil, DefaultLimits(), &rec).open()
+		c.acquire(1, "k", time.Hour, time.Second)
+		c.want("0s B k owner=1")
 		rec.wantEnd(t, 1, AcquireRejected, RefusedLevel)
+
+		c.send(2, "k", wire.Fields{Wait: time.Hour})
+		answers := c.take()
+		if len(answers) != 1 || answers[0].Outcome != Failed || answers[0].Sent == nil {
+			t.Fatalf("got %+v, want Failed with the observer's callback", answers)
+		}
+		refusal := answers[0].Ext
+		if refusal.Code != wire.CodeLevel || !strings.HasSuffix(refusal.Message, `"ticketing upgrade finalize"`) {
+			t.Errorf("got the code %q and the message %q", refusal.Code, refusal.Message)
+		}
+		rec.wantEnd(t, 2, AcquireRejected, RefusedLevel)
+		if table.Len() != 0 {
+			t.Errorf("the table has %d grants", table.Len())
+		}
 	})
 }
 

@@ -2,31 +2,22 @@ package service
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/ticketing-io/ticketing/core/lock"
 )
 
-// Errors of ForgetMachine. In both cases, nothing has changed.
-var (
-	// ErrNoMachine means that the machine has neither asked for the job nor declared it.
-	ErrNoMachine = errors.New("the job doesn't list this machine")
-	// ErrFleetLevel means that the feature level is below lock.FleetLevel.
-	ErrFleetLevel = fmt.Errorf("forgetting a machine needs feature level %d: %s", lock.FleetLevel, lock.LevelAdvice)
-)
+// ErrNoMachine means that the machine has neither asked for the job nor declared it. Nothing has changed.
+var ErrNoMachine = errors.New("the job doesn't list this machine")
 
 // ForgetMachine withdraws a machine's declarations of a job, and no longer expects its requests. With isOwn, it removes the
 // whole record instead, if that is still lock.Job.OnlyWatchedBy the machine.
-// It calls done like ProposeCommand, which can also get ErrNoJob, ErrNoMachine or ErrFleetLevel.
+// It calls done like ProposeCommand, which can also get ErrNoJob or ErrNoMachine.
 func (s *Service) ForgetMachine(key, host string, isOwn bool, done func(error)) {
-	j, level, now := s.jobToChange(key)
+	j, now := s.jobToChange(key)
 	switch {
 	case j == nil:
 		done(ErrNoJob)
-		return
-	case level < lock.FleetLevel:
-		done(ErrFleetLevel)
 		return
 	case host == "" || len(host) > lock.MaxHolderName:
 		done(ErrNoMachine)

@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/telemetry/jobs"
 )
 
@@ -40,15 +39,5 @@ func TestAForgottenMachineTakesItsScheduleAlongButNotTheJob(t *testing.T) {
 		w.forgetMachine("web-1", nil)
 		w.pass(time.Hour)
 		w.wantJob(jobs.Late, "*")
-	})
-}
-
-func TestForgettingAMachineNeedsItsLevel(t *testing.T) {
-	withMachines(t, func(w *world, a, _ *machine) {
-		a.declare("crontab", "@hourly")
-		w.s.lock(nil)
-		w.s.table.summary.Level = lock.WatchLevel
-		w.s.unlock()
-		w.forgetMachine("web-1", ErrFleetLevel)
 	})
 }

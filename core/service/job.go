@@ -81,30 +81,25 @@ func (t *table) job(key string) (j *lock.Job) {
 	return j
 }
 
-// jobToChange returns what an admin's command for a job depends on: its record or nil, the feature level, and the Unix time.
-func (s *Service) jobToChange(key string) (j *lock.Job, level uint32, now time.Duration) {
+// jobToChange returns what an admin's command for a job depends on: its record or nil, and the Unix time.
+func (s *Service) jobToChange(key string) (j *lock.Job, now time.Duration) {
 	s.lock(nil)
 	defer s.unlock()
-	return s.table.job(key), s.table.summary.Level, s.clock.wall()
+	return s.table.job(key), s.clock.wall()
 }
 
-// ResetJob lets a job run again in its period, and in another zone. It ends a conflict, and from lock.ScheduleLevel
-// on, it erases the times that are in the future. With forget, it removes the whole record.
+// ResetJob lets a job run again in its period, and in another zone. It ends a conflict, and erases the times that are
+// in the future. With forget, it removes the whole record.
 // It calls done like ProposeCommand, which can also get ErrNoJob, ErrJobRunning or ErrJobPaused.
 func (s *Service) ResetJob(key string, forget bool, done func(error)) {
-	j, level, now := s.jobToChange(key)
-	if j == nil { // otherwise the feature level allows the command
+	j, now := s.jobToChange(key)
+	if j == nil {
 		done(ErrNoJob)
 		return
 	}
-	cmd := lock.Command{Kind: lock.KindReset, Key: key}
-	switch {
-	case forget && level >= lock.FleetLevel:
-		cmd.Kind, cmd.Wall = lock.KindRemove, now
-	case forget:
-		cmd.Kind = lock.KindForget
-	case level >= lock.ScheduleLevel:
-		cmd.Kind, cmd.Wall = lock.KindClear, now
+	cmd := lock.Command{Kind: lock.KindRemove, Key: key, Wall: now}
+	if !forget {
+		cmd.Kind = lock.KindClear
 		cmd.Options = &lock.Options{Schedule: lock.Schedule{Plan: restarted(j.Plan, now)}}
 	}
 	s.ProposeCommand(cmd, func(r lock.Result, err error) {
@@ -137,7 +132,7 @@ func (s *Service) admitRun(w *waiter, taken bool) verdict {
 	if v.ends() {
 		return v
 	}
-	if taken && s.table.isNews(j, o) {
+	if taken && isNews(j, o) {
 		s.noteTaken(w, j)
 	}
 	// In flight, an acquire that can't be granted would make the tries of all other machines time out.
@@ -179,9 +174,8 @@ func (t *table) impossibleTime(j *lock.Job) time.Duration {
 }
 
 // isNews reports whether a job's record would learn something from a run that has found its key taken. j may be nil.
-func (t *table) isNews(j *lock.Job, o *options) bool {
-	adopts := t.summary.Level >= lock.ScheduleLevel && j.WouldAdopt(&o.Schedule)
-	return adopts || j.WouldMiss(&o.Schedule)
+func isNews(j *lock.Job, o *options) bool {
+	return j.WouldAdopt(&o.Schedule) || j.WouldMiss(&o.Schedule)
 }
 
 func reportOf(x *wire.Fields) lock.Report {
@@ -192,16 +186,12 @@ func reportOf(x *wire.Fields) lock.Report {
 	return report
 }
 
-// finishWith returns the command for a report, and the report that the feature level can store.
-func (t *table) finishWith(report lock.Report) (lock.Kind, lock.Report) {
-	if report.Ending != lock.Interrupted {
-		return lock.KindFinish, report
+// finishKind returns the command for a release with a report.
+func finishKind(report lock.Report) lock.Kind {
+	if report.Ending == lock.Interrupted {
+		return lock.KindInterrupt
 	}
-	if t.summary.Level >= lock.ScheduleLevel {
-		return lock.KindInterrupt, report
-	}
-	report.Ending = lock.Signalled
-	return lock.KindFinish, report
+	return lock.KindFinish
 }
 
 // periodDone reports whether a waiter's job has succeeded in its period.

@@ -130,29 +130,6 @@ func TestAJobThatCouldRunTwiceIsRejected(t *testing.T) {
 	})
 }
 
-// lowLevel reports a table whose upgrade is not finalized.
-type lowLevel struct{ *slowProposer }
-
-func (lowLevel) Summary() lock.Summary { return lock.Summary{Level: lock.ClaimLevel} }
-
-func TestNoJobOrShareIsProposedBelowItsLevel(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := newSlowWorld(t, DefaultLimits(), nil).slow
-		p.proposed = func(e *lock.Entry) {
-			if level := lock.EntryLevel(lock.AppendEntry(nil, e)); level > lock.ClaimLevel {
-				t.Errorf("proposed %+v", e)
-			}
-		}
-		c := startWorld(t, lowLevel{p}, p, DefaultLimits(), nil).open()
-		for i, o := range []wire.Options{{Job: true}, everySecond(0).Options, {Overdue: time.Hour}, {Slots: 2}, {Note: "n"}} {
-			c.send(uint64(i+1), "k", wire.Fields{Options: o})
-			c.w.commitAll()
-		}
-		c.report(1, wire.OutcomeSucceeded, 0)
-		c.wantBrief("A1 F2:level F3:level F4:level F5:level R0")
-	})
-}
-
 func TestAForcedReleaseThatComesTooLateLeavesTheCooldown(t *testing.T) {
 	for _, sameEntry := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

@@ -36,8 +36,6 @@ func (s *Service) admitJobRequest(r *jobRequest) bool {
 	switch {
 	case !served:
 		s.turnAway(c)
-	case !s.table.allows(r.command.Kind):
-		s.out.deliver(c, &Answer{Outcome: Failed, Owner: r.id, Ext: s.table.levelTooLow(r.command.Kind)})
 	case r.key != "" && !s.usage.spaces.of(r.key).mayLock(c):
 		s.deny(c, r.id, r.key, "acquire")
 	case len(s.backlog.jobRequests) >= maxJobRequests:
@@ -58,7 +56,7 @@ func (s *Service) settleJobRequest(r *jobRequest, result *lock.Result) {
 	a := Answer{Outcome: Declared, Key: r.key, Owner: r.id, Ext: &r.fields}
 	switch {
 	case result.Status == lock.JobsFull:
-		a.Outcome, a.Ext = Failed, s.table.jobsFull(&r.command)
+		a.Outcome, a.Ext = Failed, jobsFull(&r.command)
 		s.noteFullRoom(a.Ext)
 	case result.Status == lock.Exhausted:
 		s.end(r.session, EndNotActive, "")

@@ -247,19 +247,6 @@ func TestAResentResultIsNotCountedAgainAfterItHasLeftTheRecord(t *testing.T) {
 	})
 }
 
-func TestALateResultNeedsItsLevel(t *testing.T) {
-	withMachines(t, func(w *world, a, _ *machine) {
-		w.s.mu.Lock()
-		w.s.table.summary.Level = lock.WatchLevel
-		w.s.mu.Unlock()
-		a.begin(wire.Fields{}).store(wire.OutcomeFailed).wantCode(wire.CodeLevel)
-		a.begin(wire.Fields{}).send(0)
-		if kind := w.slow.inFlight.Commands[0].Kind; kind != lock.KindWatch {
-			t.Errorf("got the kind %d", kind)
-		}
-	})
-}
-
 // Two machines watch a job, and one locks it. The results of the first two arrive at any time, in any order, and several times.
 func TestNoLateResultSkipsATickWithoutASuccess(t *testing.T) {
 	for seed := range race.Fewer[uint64](40, 4) {

@@ -135,7 +135,7 @@ func (all *spaces) overShare(own, total, limit int) bool {
 	return len(all.list) > 0 && total >= limit/2 && own > limit/4/(len(all.list)+1)
 }
 
-// SetNamespaces replaces the rules. The prefixes must differ, and the Proposer must be a Summarizer.
+// SetNamespaces replaces the rules. The prefixes must differ.
 // Waiters and observers that are no longer allowed are denied. Lower quotas end nothing.
 func (s *Service) SetNamespaces(rules []Namespace) { s.SetAccess(rules, nil) }
 

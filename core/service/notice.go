@@ -14,7 +14,7 @@ func (s *Service) noteTaken(w *waiter, j *lock.Job) {
 	cmd := lock.Command{Kind: lock.KindAwait, Key: w.key, Wall: s.table.clock.wall(), Options: &w.options.Options}
 	yields := w.options.run.triesOnce && hasRegularRun(j)
 	switch {
-	case yields && s.table.allows(lock.KindNotice):
+	case yields:
 		cmd = s.table.noticeOf(w, lock.Notice{Yields: true})
 	case w.options.NeedsScheduleLevel():
 		cmd.Kind = lock.KindAsk
@@ -27,7 +27,7 @@ func hasRegularRun(j *lock.Job) bool { return j != nil && j.Running.PlanID != 0 
 
 // noteAsker tells the record that a machine has asked for its job.
 func (s *Service) noteAsker(w *waiter) {
-	if !s.takesNotices() {
+	if !s.role.serves() {
 		return
 	}
 	if s.table.job(w.key).WouldNoteAsker(w.session.holder.Host(), s.table.arrival(w), &w.options.Schedule) {
@@ -40,14 +40,12 @@ func (s *Service) noteSkip(w *waiter) {
 	o := w.options
 	drift := o.driftOfSkip(s.table.job(w.key), w.session.holder, s.table.arrival(w))
 	o.run.info.Needless = drift == lock.Needless
-	if drift != 0 && s.takesNotices() {
+	if drift != 0 && s.role.serves() {
 		s.backlog.addNote(s.table.noticeOf(w, lock.Notice{Drift: drift}))
 		return
 	}
 	s.noteAsker(w)
 }
-
-func (s *Service) takesNotices() bool { return s.role.serves() && s.table.allows(lock.KindNotice) }
 
 // arrival returns the Unix time of an acquire's first attempt.
 func (t *table) arrival(w *waiter) time.Duration { return t.clock.wall() - (t.clock.now - w.waitStart) }

@@ -68,7 +68,7 @@ func (s *Service) ForceRelease(key string, token uint64, done func(released bool
 }
 
 // needsRevoke reports whether an admin's release must also void a minimum, end a cooldown or reach a job's record.
-// Otherwise, a plain release does the same at any feature level.
+// Otherwise, a plain release does the same.
 func (t *table) needsRevoke(key string) (needs bool) {
 	t.read(func(m *lock.Machine) {
 		g, _ := m.Current(key)

@@ -13,8 +13,6 @@ import (
 
 // Errors of Stop, Pause, Resume and Evict. In all cases, nothing has changed.
 var (
-	// ErrLevel means that the feature level is below lock.PauseLevel.
-	ErrLevel = fmt.Errorf("stop and pause need feature level %d: %s", lock.PauseLevel, lock.LevelAdvice)
 	// ErrNotCurrent means that the key has no grant with this token, or no longer has.
 	ErrNotCurrent = errors.New("the grant has ended")
 	// ErrNotStoppable means that the holder has not said that it acts on a stop.
@@ -33,7 +31,7 @@ func (*LongerPauseError) Error() string { return "the job is already paused for 
 // Stop asks the holder of a grant to end its work. The grant stays until it is released or expires. Unless pause is 0,
 // the same commit pauses the job for at least that time. by and reason are cut to lock.MaxBy and lock.MaxReason.
 //
-// It calls done like ProposeCommand, which can also get ErrLevel, ErrNotCurrent or ErrNotStoppable, and with a pause,
+// It calls done like ProposeCommand, which can also get ErrNotCurrent or ErrNotStoppable, and with a pause,
 // ErrNoJob or ErrPauseLength. Asking again succeeds, and keeps the first request.
 func (s *Service) Stop(key string, token uint64, by, reason string, pause time.Duration, done func(error)) {
 	if pause < 0 || pause > lock.MaxPause {
@@ -45,7 +43,7 @@ func (s *Service) Stop(key string, token uint64, by, reason string, pause time.D
 }
 
 // Pause lets nobody acquire the key of a job for the time d, which replaces that of a current pause. It ends no grant.
-// It calls done like ProposeCommand, which can also get ErrLevel, ErrNoJob or ErrPauseLength.
+// It calls done like ProposeCommand, which can also get ErrNoJob or ErrPauseLength.
 func (s *Service) Pause(key string, d time.Duration, by, reason string, done func(error)) {
 	s.PauseUnlessLonger(key, d, math.MaxInt64, by, reason, done)
 }
@@ -68,7 +66,7 @@ func (s *Service) PauseUnlessLonger(key string, d, mayShorten time.Duration, by,
 	s.intervene(lock.Command{Kind: lock.KindPause, Key: key, Cooldown: d, Cause: causeOf(by, reason)}, check, done)
 }
 
-// Resume ends the pause of a job. It calls done like ProposeCommand, which can also get ErrLevel, ErrNoJob or ErrNotPaused.
+// Resume ends the pause of a job. It calls done like ProposeCommand, which can also get ErrNoJob or ErrNotPaused.
 func (s *Service) Resume(key string, done func(error)) {
 	s.intervene(lock.Command{Kind: lock.KindResume, Key: key}, nil, done)
 }
@@ -93,10 +91,6 @@ func (s *Service) intervene(cmd lock.Command, check func(*lock.Command) error, d
 
 	s.lock(nil)
 	defer s.unlock()
-	if s.role.serves() && !s.table.allows(cmd.Kind) {
-		s.out.answerOrder(answer, lock.Result{}, ErrLevel)
-		return
-	}
 	s.table.setCooldown(&cmd, cmd.Cooldown)
 	s.proposeOrder(order{command: cmd, done: answer, check: check})
 }

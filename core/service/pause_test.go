@@ -338,26 +338,6 @@ func TestOperatorsLearnWhyAStopOrAPauseFailed(t *testing.T) {
 	})
 }
 
-func TestBelowItsLevelNothingOfStopAndPauseIsProposed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := newSlowWorld(t, DefaultLimits(), nil).slow
-		p.proposed = func(e *lock.Entry) {
-			if level := lock.EntryLevel(lock.AppendEntry(nil, e)); level > lock.ClaimLevel {
-				t.Errorf("proposed %+v", e)
-			}
-		}
-		w := startWorld(t, lowLevel{p}, p, DefaultLimits(), nil)
-		c := w.open()
-		c.send(1, "k", wire.Fields{Options: wire.Options{Stoppable: true, SkipPaused: true, WarnAfter: time.Hour, AlertAfter: 2}})
-		w.commitAll()
-		c.watchGrant(1)
-		c.wantBrief("A1 F9:level")
-		w.stop(1, 0, ErrLevel)
-		w.pause(time.Hour, ErrLevel)
-		w.resume(ErrLevel)
-	})
-}
-
 func TestAlertsAloneAskForARecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, DefaultLimits(), nil)

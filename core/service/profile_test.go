@@ -28,7 +28,7 @@ func (s *Service) checkProfile() (err error) {
 	}
 	slow, _ := s.table.proposer.(*slowProposer)
 	isSettled := s.flight.idle() && !s.flight.lost && s.backlog.empty() // a queued release has left its account already
-	tableIsKnown := isSettled && s.table.summarizer != nil && (slow == nil || !slow.tampered)
+	tableIsKnown := isSettled && (slow == nil || !slow.tampered)
 	ledger.Each(func(key string, a *contention.Account) {
 		holders, waiters := a.Use()
 		inTable := holders

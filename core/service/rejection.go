@@ -34,9 +34,9 @@ var displacedRunFields = failure(wire.CodeOutdated, "this result was sent before
 	"it is left out, because it may be recorded already")
 
 // jobsFull explains why a report or a declaration got no record.
-func (t *table) jobsFull(cmd *lock.Command) *wire.Fields {
+func jobsFull(cmd *lock.Command) *wire.Fields {
 	locks := cmd.Declaration != nil && !cmd.Declaration.Watched
-	if locks || t.summary.Level < lock.FleetLevel {
+	if locks {
 		return jobsFullFields
 	}
 	return watchedJobsFullFields
@@ -51,11 +51,6 @@ func failure(code, format string, args ...any) *wire.Fields {
 func denied(c *Session, rules *Namespace) *wire.Fields {
 	return failure(wire.CodeDenied, "client token %q is not among the clients of namespace %q: "+
 		"use another key or token, or ask an admin to add it", c.identity, rules.Prefix)
-}
-
-func (t *table) levelTooLow(kind lock.Kind) *wire.Fields {
-	return failure(wire.CodeLevel, "this needs feature level %d, but the level is %d: %s",
-		kind.Level(), t.summary.Level, lock.LevelAdvice)
 }
 
 // rejection explains a Final refusal of an acquire.
@@ -80,7 +75,8 @@ func (t *table) rejection(w *waiter, why Refusal) *wire.Fields {
 		return failure(wire.CodeInMemory, "this server keeps its locks in memory, so a restart would repeat the job: "+
 			"start it without --in-memory")
 	case RefusedLevel:
-		return t.levelTooLow(t.claimKind(&w.terms))
+		return failure(wire.CodeLevel, "this request needs feature level %d, but the server is at level %d: "+
+			`ask an admin to finish the upgrade with "ticketing upgrade finalize"`, w.level(), t.summary.Level)
 	}
 	return &wire.Fields{Code: why.String()}
 }

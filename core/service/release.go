@@ -143,8 +143,6 @@ func (s *Service) accept(r *tokenRequest, kind requestKind) {
 		s.flight.answerProbe(probe{session: c, key: r.key}, &s.out)
 	case !r.space.mayLock(c):
 		s.denyTokenRequest(r)
-	case r.ext != nil && !s.table.allows(r.kind()):
-		s.out.deliver(c, &Answer{Outcome: Failed, Owner: r.ext.id, Ext: s.table.levelTooLow(r.kind())})
 	case r.renews():
 		s.queueTokenRequest(r)
 	case r.revoke:

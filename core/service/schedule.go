@@ -158,9 +158,6 @@ func milliseconds(unix time.Duration) uint64 { return uint64(max(unix, 0).Millis
 // prepareRun completes the options of a job's run with what only the serving leader knows.
 func (t *table) prepareRun(w *waiter) {
 	o := w.options
-	if t.summary.Level < lock.ScheduleLevel { // these two are advisory
-		o.Chosen, o.NoOverdue = false, false
-	}
 	if o.run == nil {
 		return
 	}

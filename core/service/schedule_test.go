@@ -298,37 +298,6 @@ func TestAnIdleLeaderCommitsItsTimeOnlyForSchedules(t *testing.T) {
 	})
 }
 
-// formerLevel reports the table of a cluster whose feature level is too low for schedules.
-type formerLevel struct{ *slowProposer }
-
-func (formerLevel) Summary() lock.Summary { return lock.Summary{Level: lock.ShareLevel} }
-
-func TestNothingOfASchedulesLevelIsProposedBelowIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := newSlowWorld(t, DefaultLimits(), nil).slow
-		p.proposed = func(e *lock.Entry) {
-			if level := lock.EntryLevel(lock.AppendEntry(nil, e)); level > lock.ShareLevel {
-				t.Errorf("proposed %+v", e)
-			}
-		}
-		w := startWorld(t, formerLevel{p}, p, DefaultLimits(), nil)
-		a, repeat, advised := w.machine("web-1"), oncePer(time.Hour), oncePer(time.Hour)
-		repeat.Again, advised.Scheduled, advised.NoOverdue = true, true, true
-		for _, x := range []wire.Fields{cron("@daily"), repeat} {
-			if got := a.ask(x, Failed).Ext; got.Code != wire.CodeLevel {
-				t.Errorf("got %+v", got)
-			}
-		}
-		token := a.ask(advised, Granted).Token
-		advised.Start, advised.PeriodEnd = at(-time.Hour), at(0)
-		a.ask(advised, TimedOut)
-		a.report(token, wire.OutcomeInterrupted, 0)
-		if got := w.s.Job("k").LastFailure.Ending; got != lock.Signalled {
-			t.Errorf("got %v", got)
-		}
-	})
-}
-
 func TestARepeatLosesNoLaterRunInSilence(t *testing.T) {
 	repeated := func(x wire.Fields) wire.Fields {
 		x.Again = true

@@ -30,7 +30,8 @@ func (s *Service) Elected() {
 	s.stopServing(elected, "")
 }
 
-// Lead makes this node serve. addr is its client address.
+// Lead makes this node serve. addr is its client address. The table must have reached lock.BaseLevel, or every acquire
+// is rejected.
 func (s *Service) Lead(addr string) {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
@@ -209,7 +210,7 @@ func (s *Service) summarize() {
 	var state nodeState
 	switch {
 	case s.role.serves():
-		s.table.updateSummary()
+		s.table.summary = s.table.proposer.Summary()
 		state = nodeState{s.table.summary.Level, s.table.summary.Identity}
 	case s.role.knowsLeader():
 		state.identity = s.table.identity()

@@ -28,10 +28,6 @@ type Proposer interface {
 	// NextDeadline returns when the next lease, cooldown or pause or the grace period ends.
 	// It returns false if there is none.
 	NextDeadline() (at time.Duration, ok bool)
-}
-
-// Summarizer is a Proposer that supports the features above the first level.
-type Summarizer interface {
 	// Summary describes the table as of the last applied entry.
 	Summary() lock.Summary
 	// Read calls f with that table, which doesn't change meanwhile.
@@ -45,49 +41,26 @@ type Summarizer interface {
 // which may already have applied the entry in flight. So a read only predicts what a command will do, and
 // the service never grants a key without the outcome of an entry.
 type table struct {
-	proposer   Proposer
-	summarizer Summarizer // the proposer, or nil
-	summary    lock.Summary
-	clock      *clock
-	steady     steadyClock
+	proposer Proposer
+	summary  lock.Summary
+	clock    *clock
+	steady   steadyClock
 }
 
 func newTable(p Proposer, c *clock) table {
-	t := table{proposer: p, summary: lock.New().Summary(), clock: c}
-	t.summarizer, _ = p.(Summarizer)
+	t := table{proposer: p, clock: c}
 	t.setSteadyClock()
 	return t
 }
 
-// read does nothing without a Summarizer.
-func (t *table) read(f func(*lock.Machine)) {
-	if t.summarizer != nil {
-		t.summarizer.Read(f)
-	}
-}
-
-func (t *table) updateSummary() {
-	if t.summarizer != nil {
-		t.summary = t.summarizer.Summary()
-	}
-}
+func (t *table) read(f func(*lock.Machine)) { t.proposer.Read(f) }
 
 // identity also works on a follower, whose summary is outdated.
-func (t *table) identity() lock.Identity {
-	if t.summarizer == nil {
-		return lock.Identity{}
-	}
-	return t.summarizer.Summary().Identity
-}
-
-// allows reports whether the feature level allows a kind of command.
-func (t *table) allows(kind lock.Kind) bool { return kind.Level() <= t.summary.Level }
+func (t *table) identity() lock.Identity { return t.proposer.Summary().Identity }
 
 // size returns the numbers of grants and of cooldowns, also on a follower.
 func (t *table) size() (held, cooling int) {
-	if t.summarizer != nil {
-		cooling = t.summarizer.Summary().Cooling
-	}
+	cooling = t.proposer.Summary().Cooling
 	return max(0, t.proposer.Len()-cooling), cooling
 }
 
@@ -115,32 +88,12 @@ func (t *table) writeGrant(cmd *lock.Command, w *waiter) {
 	if !w.claimed() {
 		return
 	}
-	cmd.Kind, cmd.Claim, cmd.Attempt = t.claimKind(&w.terms), w.claim, w.attempt
-	cmd.Stoppable = w.stoppable && cmd.Kind == lock.KindHold
+	cmd.Kind, cmd.Claim, cmd.Attempt = w.claimKind(), w.claim, w.attempt
+	cmd.Stoppable = w.stoppable
 	t.setCooldown(cmd, w.minimum)
 	if cmd.Kind != lock.KindClaim && w.options != nil {
 		cmd.Options = &w.options.Options
 	}
-}
-
-// claimKind returns the command that grants a claim with these terms. A mere wish for a job record,
-// for stops or for alerts is dropped below its level.
-func (t *table) claimKind(x *terms) lock.Kind {
-	o := x.options
-	needsHold := x.stoppable || o != nil && o.Alerts != lock.Alerts{}
-	switch {
-	case needsHold && t.allows(lock.KindHold):
-		return lock.KindHold
-	case o == nil:
-		return lock.KindClaim
-	case o.Job && o.NeedsScheduleLevel():
-		return lock.KindRun
-	case o.Share != lock.Share{}:
-		return lock.KindShare
-	case o.Schedule != lock.Schedule{}, o.Job && t.summary.Level >= lock.JobLevel:
-		return lock.KindStart
-	}
-	return lock.KindClaim
 }
 
 // writeTokenRequest makes an empty command a release or renewal.
@@ -154,7 +107,7 @@ func (t *table) writeTokenRequest(cmd *lock.Command, r *tokenRequest) {
 	}
 	cmd.Claim = r.ext.claim
 	t.setCooldown(cmd, r.ext.cooldown)
-	if r.ext.report.Ending != 0 && t.summary.Level >= lock.JobLevel {
-		cmd.Kind, cmd.Report = t.finishWith(r.ext.report)
+	if r.ext.report.Ending != 0 {
+		cmd.Kind, cmd.Report = finishKind(r.ext.report), r.ext.report
 	}
 }

@@ -69,6 +69,18 @@ func termsOf(a *Acquire, job jobView) (t terms) {
 
 func (t *terms) claimed() bool { return t.claim != lock.Claim{} }
 
+// claimKind returns the command that grants a claim with these terms. An ordinary lock gets the shorter one.
+func (t *terms) claimKind() lock.Kind {
+	hasOptions := t.options != nil && t.options.Options != lock.Options{}
+	if t.stoppable || hasOptions {
+		return lock.KindHold
+	}
+	return lock.KindClaim
+}
+
+// level returns the feature level that an acquire with these terms needs.
+func (t *terms) level() uint32 { return max(lock.BaseLevel, t.claimKind().Level()) }
+
 func (t *terms) isJob() bool { return t.options != nil && t.options.Job }
 
 func (t *terms) holding() wire.Tokens {

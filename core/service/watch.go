@@ -92,12 +92,8 @@ func (s *Service) watch(w *watch, wait time.Duration, crowded bool) {
 	p := s.usage.spaces.of(key)
 	startsToWait := wait > 0 && c.waiters.len == 0 && c.watches.len == 0
 	switch {
-	case s.table.summarizer == nil:
-		s.out.deliver(c, &Answer{Outcome: Failed, Owner: id, Ext: failure(wire.CodeUnsupported, "this server can't list holders")})
 	case !p.mayObserve(c):
 		s.deny(c, id, key, "observe")
-	case w.token != 0 && !s.table.allows(lock.KindStop):
-		s.out.deliver(c, &Answer{Outcome: Failed, Owner: id, Ext: s.table.levelTooLow(lock.KindStop)})
 	case s.table.summary.Grace: // a holder may be missing from the table
 		s.out.deliver(c, w.refusal(RefusedGracePeriod.String()))
 	case crowded && startsToWait:

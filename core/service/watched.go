@@ -10,11 +10,8 @@ func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 	o := optionsOf(&x.Options, s.viewJob(c, key, x))
 	r := &jobRequest{session: c, id: id, key: key, remarks: remarksOf(x)}
 	r.command = lock.Command{
-		Kind: lock.KindWatch, Key: key, Lease: x.Lease, Report: reportOf(x),
+		Kind: lock.KindReport, Key: key, Lease: x.Lease, Report: reportOf(x),
 		Options: &o.Options, Notice: &lock.Notice{Watch: x.Run, Ran: x.Waited, Ago: x.Ago, Resent: x.Resent},
-	}
-	if x.Ago != 0 {
-		r.command.Kind = lock.KindReport // so that a lower level refuses it
 	}
 
 	s.lock(c)
@@ -22,9 +19,6 @@ func (s *Service) ReportRun(c *Session, id uint64, key string, x *wire.Fields) {
 	admitted := s.admitJobRequest(r)
 	if !admitted {
 		return
-	}
-	if s.table.allows(lock.KindReport) { // the level is certain only now that the node serves
-		r.command.Kind = lock.KindReport
 	}
 	r.command.Holder, r.command.Wall = c.holder, s.table.clock.wall()
 	if o.run != nil {
@@ -64,7 +58,7 @@ func (t *table) prepareWatched(r *jobRequest, o *options) {
 	}
 
 	started := cmd.Wall - o.run.age
-	isOvertaken := cmd.Kind == lock.KindReport && j.UsedBetween(started, cmd.Wall)
+	isOvertaken := j.UsedBetween(started, cmd.Wall)
 	if isOvertaken && o.Plan.ID != 0 && o.Plan.Same(&j.Plan) {
 		o.Plan.LateAfter = j.Plan.LateAfter
 		o.Plan = askedFor(o.Plan, o.run.ticks, o.run.period)
@@ -93,7 +87,7 @@ func (s *Service) settleWatch(r *jobRequest, result *lock.Result) *wire.Fields {
 	case run.Ending != 0:
 		s.signs.remove(id)
 		s.events.resultOutput(r, run, result)
-	case known && r.command.Kind == lock.KindReport:
+	case known:
 		s.noteSign(&r.command)
 	}
 	if result.Job && run.Ending.Success() {
