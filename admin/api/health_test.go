@@ -88,9 +88,9 @@ func TestHealth(t *testing.T) {
 }
 
 func TestAClusterThatWaitsForAFounderNamesTheWayOut(t *testing.T) {
-	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: "any words", WhyCode: replica.ReasonAbsentFounder}}
+	s := apitypes.Stats{Node: apitypes.Node{Clustered: true, Why: "any words", WhyCode: replica.ReasonAbsentMember}}
 	got := healthOf(&s, []apitypes.Member{{Health: apitypes.Healthy}, {Health: apitypes.Healthy}, {Health: apitypes.Unreachable}}, 0).Problems[0]
-	if !strings.Contains(got.Hint, "empty replacement") {
+	if !strings.Contains(got.Hint, "ticketing recover") {
 		t.Errorf("got the hint %q", got.Hint)
 	}
 }

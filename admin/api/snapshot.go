@@ -52,7 +52,7 @@ func (a *clusterRoutes) restoreSnapshot(w http.ResponseWriter, r *http.Request) 
 	after := a.Node.State()
 	raisedLevel := after.Level > max(before.Level, lock.BaseLevel) && !before.Records.Founding
 	result := apitypes.Restored{Done: true, RollbackEnded: raisedLevel, Replaced: after.Records.Replaced, Node: after.ID}
-	result.Correctable = after.Level >= lock.CorrectionLevel
+	result.Correctable = true // the command of 0.11.0 needs it
 	if result.Replaced != "" {
 		result.ReplacedJobs = jobsBefore.Jobs + jobsBefore.WatchedJobs
 	}

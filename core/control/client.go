@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/ticketing-io/ticketing/core/link"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 	"github.com/ticketing-io/ticketing/internal/base/safedecode"
 )
@@ -50,7 +49,7 @@ func memberOf(host string) (addr, id string, err error) {
 	return addr, id, err
 }
 
-// Status requests the status of a member. It returns link.ErrTooOld for one that lacks lock.BaseLevel, because the
+// Status requests the status of a member. It returns link.ErrTooOld for one before version 0.11.0, because the
 // fields that such a node doesn't send would read as good news.
 func (c *Client) Status(ctx context.Context, m replica.Member) (st replica.Status, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -70,7 +69,7 @@ func (c *Client) Status(ctx context.Context, m replica.Member) (st replica.Statu
 	if err := safedecode.Records.ReadJSON(res.Body, maxResponse, &st); err != nil {
 		return st, fmt.Errorf("invalid status: %w", err)
 	}
-	if st.Supports < lock.BaseLevel {
+	if st.Version == "" {
 		return replica.Status{}, link.ErrTooOld
 	}
 	return st, nil

@@ -94,7 +94,7 @@ func TestClientReceivesTheWholeStatus(t *testing.T) {
 		if got, want := strings.Join(dials, ", "), "b at [fd00::b]:5226, c at c:1"; got != want {
 			t.Errorf("dialled %s, want %s", got, want)
 		}
-		said.Supports--
+		said.Version = ""
 		if got, err := client.Status(t.Context(), b); !errors.Is(err, link.ErrTooOld) || got.Ready {
 			t.Errorf("status of a node that is too old: got %+v, %v", got, err)
 		}

@@ -1,7 +1,6 @@
 package coretest
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -12,7 +11,7 @@ import (
 )
 
 // foundWithoutThird starts stopped, empty nodes, one of which fails before the first election. It gives the others
-// time to elect a leader, which can't ask that node for its version.
+// time to elect a leader, which has to wait for that node.
 func (s scene) foundWithoutThird(waives bool) {
 	s.t.Helper()
 	nodes := s.existing()
@@ -44,37 +43,22 @@ func (s scene) replaceMachines() {
 	}
 }
 
-// foundWithoutIdentity replaces the cluster with one on new machines that has started without its third founder.
-// That node is still down, because the cluster gets an identity as soon as it answers.
-func (s scene) foundWithoutIdentity() {
-	s.t.Helper()
-	s.replaceMachines()
-	s.foundWithoutThird(false)
-	if level := s.nextLeaderStatus().Level; level >= lock.IdentityLevel {
-		s.t.Fatalf("got the feature level %d without the third founder", level)
-	}
-}
-
 // third returns the founder that is down.
 func (s scene) third() *Node { return slices.DeleteFunc(s.existing(), (*Node).Runs)[0] }
 
-// wantWaitFor expects a leader that names the absent founder. Waiting leaders give way, so there isn't always one.
+// wantWaitFor expects that no node serves, and that all running ones name the absent member.
 func (s scene) wantWaitFor(absent *Node) {
 	s.t.Helper()
-	explains := func(n *Node) bool {
-		r := n.Replica()
-		if r == nil {
-			return false
+	s.wantNoService()
+	for _, n := range s.existing() {
+		if !n.Runs() {
+			continue
 		}
-		st := r.Status()
-		return st.ReasonCode == replica.ReasonAbsentFounder && strings.Contains(st.Reason, "members: "+absent.Name)
+		st := n.Replica().Status()
+		if st.ReasonCode != replica.ReasonAbsentMember || !strings.Contains(st.Reason, "members: "+absent.Name) {
+			s.t.Fatalf("%s doesn't name %s: %+v", n.Name, absent.Name, st)
+		}
 	}
-	s.must(await(healTimeout, func() error {
-		if !slices.ContainsFunc(s.existing(), explains) {
-			return errors.New("no node says what the cluster is waiting for")
-		}
-		return nil
-	}))
 }
 
 func (s scene) startThird() {
@@ -112,16 +96,43 @@ func (s scene) wantSafeReturn(mount func()) {
 	s.grantAbove(token)
 }
 
-func TestClusterGetsItsIdentityWhenTheLastFounderReturns(t *testing.T) {
-	inScene(t, func(s scene) {
-		s.foundWithoutIdentity()
-		token := s.grant()
+func TestNewClusterWaitsForItsLastFounder(t *testing.T) {
+	inStoppedScene(t, func(s scene) {
+		s.foundWithoutThird(false)
+		s.wantWaitFor(s.third())
 		s.startThird()
-		if st := s.nextLeaderStatus(); st.Level != lock.BaseLevel || s.identity() == (lock.Identity{}) {
-			s.t.Errorf("got the feature level %d, and the identity %v", st.Level, s.identity())
+		if st := s.nextLeaderStatus(); st.Level != lock.Level || st.GracePeriod > 0 || s.identity() == (lock.Identity{}) {
+			s.t.Errorf("got %+v", st)
 		}
+		token := s.grant()
+		s.Leader().stop()
 		s.grantAbove(token)
 	})
+}
+
+func TestRecoveryReplacesALostFounder(t *testing.T) {
+	for _, followsLoss := range []bool{false, true} {
+		inScene(t, func(s scene) {
+			s.restore(s.backup())
+			token := s.grant()
+			if followsLoss {
+				s.loseMounts()
+			} else {
+				s.replaceMachines()
+				token = 0
+			}
+			s.foundWithoutThird(false)
+			s.third().destroy()
+			s.must(s.plan(s.existing()...))
+			restartAll(s.existing())
+			st := s.nextLeaderStatus()
+			if st.GracePeriod == 0 || st.LostAt.IsZero() == followsLoss {
+				s.t.Errorf("after a loss: %t; got %+v", followsLoss, st)
+			}
+			s.settle()
+			s.grantAbove(token)
+		})
+	}
 }
 
 func TestTokensKeepRisingIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
@@ -131,7 +142,6 @@ func TestTokensKeepRisingIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 		for _, waives := range []bool{false, true} {
 			s.loseMounts()
 			s.foundWithoutThird(waives)
-			s.wantNoService()
 			s.wantWaitFor(s.third())
 			s.startThird()
 			token = s.grantAbove(token)
@@ -167,26 +177,8 @@ func TestLostFounderIsReplacedByEmptyingAllNodes(t *testing.T) {
 	})
 }
 
-func TestClusterStartsAfterALossWithoutAFounderThatHasAnswered(t *testing.T) {
-	inScene(t, func(s scene) {
-		s.loseMounts()
-		nodes := s.existing()
-		restartAll(nodes)
-		late := slices.Clone(nodes)
-		for waited := time.Duration(0); len(late) > 1 && waited < healTimeout; waited += time.Millisecond {
-			s.Run(time.Millisecond)
-			late = slices.DeleteFunc(late, func(n *Node) bool { return n.Disk.voters() != nil })
-		}
-		nodes[0].stop()
-		if level := s.nextLeaderStatus().Level; level != lock.Level {
-			s.t.Errorf("got the feature level %d", level)
-		}
-	})
-}
-
 func TestMountsReturnSafelyIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 	inScene(t, func(s scene) {
-		s.foundWithoutIdentity()
 		s.grant()
 		mount := s.loseMounts()
 		s.foundWithoutThird(false)
@@ -195,10 +187,8 @@ func TestMountsReturnSafelyIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
 	})
 }
 
-func TestRollbackIsNoticedIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
-	inScene(t, func(s scene) {
-		s.foundWithoutIdentity()
-		s.grant()
+func TestRollbackToDataWithoutAnIdentityIsNoticed(t *testing.T) {
+	inOldScene(t, func(s scene) {
 		toCopy := s.copyAll()
 		restartAll(s.existing())
 		s.settle()
@@ -221,14 +211,9 @@ func (s scene) copyAll() (toCopy func()) {
 }
 
 // Two clusters without an identity would mix their logs here.
-func TestRollingReturnOfMountsIsSafeIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
-	inScene(t, func(s scene) {
+func TestRollingReturnOfOldDataIsSafeIfAFounderFailsBeforeTheFirstElection(t *testing.T) {
+	inOldScene(t, func(s scene) {
 		nodes := s.existing()
-		s.foundWithoutIdentity()
-		for range 10 {
-			s.grant()
-		}
-		stopAll(nodes)
 		mounts := map[*Node]func(){}
 		for _, n := range nodes {
 			mounts[n] = n.Disk.copy()

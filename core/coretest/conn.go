@@ -243,10 +243,8 @@ func (c *conn) answer(a service.Answer) {
 			case a.Outcome == service.Failed && a.Ext.Code == wire.CodeOverQuota:
 				c.run.node.cluster.Network.events.count("claims over a quota")
 				a.Outcome = service.Busy
-			case a.Outcome == service.Failed && a.Ext.Code != wire.CodeLevel:
+			case a.Outcome == service.Failed:
 				c.run.node.cluster.Ledger.Violation("the request of owner %d failed: %s", o.Owner, a.Ext.Message)
-			case a.Outcome == service.Failed && o.Owner == 0:
-				a.Outcome = service.Busy // a release above the feature level, which has no effect
 			case a.Outcome == service.NotCurrent && o.renewal() && c.run.node.cluster.Ledger.doubted(o.Token):
 				a.Outcome = service.Busy // rejected, but no proof that the grant has ended
 			case o.claim.cancel:

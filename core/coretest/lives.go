@@ -135,8 +135,13 @@ func (r *run) ask(ctx context.Context, m replica.Member) (replica.Status, error)
 	return r.node.cluster.status(ctx, r.node, m)
 }
 
-// checkMayServe checks that a new leader has looked for a later life, and had not stopped for one.
+// checkMayServe checks that a new leader has an identity, has looked for a later life, and had not stopped for one.
 func (r *run) checkMayServe() {
+	r.replica.Read(func(m *lock.Machine) {
+		if m.Level() < lock.BaseLevel || m.Identity() == (lock.Identity{}) {
+			r.node.violation("serves at the feature level %d, with the identity %v", m.Level(), m.Identity())
+		}
+	})
 	if first := r.notes.first; first.Successor != nil && first.Plan == nil {
 		r.node.violation("serves, although it has stopped for %v", first.Successor.Identity)
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -71,15 +70,11 @@ func TestLostRecoveryTakesItsGracePeriodAgain(t *testing.T) {
 	}
 }
 
-func TestDataAtTheFirstLevelReturnsWithHigherTokens(t *testing.T) {
-	inSceneAt(t, 1, func(s scene) {
-		s.grant()
-		nodes, backup := s.existing(), s.backup()
-		stopAll(nodes)
-		for _, n := range nodes {
-			n.level.Store(lock.Level)
-		}
+func TestOldDataReturnsWithHigherTokens(t *testing.T) {
+	inOldScene(t, func(s scene) {
+		nodes := s.existing()
 		mount := s.startWithoutMounts()
+		backup := s.backup()
 		s.restore(backup)
 		s.restore(backup)
 		token := s.grant()

@@ -20,21 +20,35 @@ type scene struct {
 	t *testing.T
 }
 
-func inScene(t *testing.T, do func(s scene)) { inSceneAt(t, lock.Level, do) }
+func inScene(t *testing.T, do func(s scene)) {
+	inStoppedScene(t, func(s scene) {
+		restartAll(s.existing())
+		s.settle()
+		do(s)
+	})
+}
 
-func inSceneAt(t *testing.T, level uint32, do func(s scene)) {
+// inOldScene begins with nodes that have the data of an old version, without an identity, and don't run.
+func inOldScene(t *testing.T, do func(s scene)) {
+	inStoppedScene(t, func(s scene) {
+		s.storeOldData(lock.IdentityLevel - 1)
+		for _, n := range s.existing() { // one at a time, for the ID of its data directory
+			n.restart()
+			s.Run(time.Second)
+			n.stop()
+		}
+		do(s)
+	})
+}
+
+func inStoppedScene(t *testing.T, do func(s scene)) {
 	synctest.Test(t, func(t *testing.T) {
 		timers := replica.DefaultTimers()
 		timers.Grace = time.Second
 		s := scene{prepare(Config{Seed: 1, Nodes: 3, Timers: timers}), t}
 		defer s.Close()
-		for _, n := range s.Nodes() {
-			n.level.Store(level)
-			n.Start()
-		}
 		s.exited = func(n *Node, err error) { t.Errorf("%s exited: %v", n.Name, err) }
 		s.Ledger.fork(false)
-		s.settle()
 		do(s)
 	})
 }
@@ -91,17 +105,6 @@ func (s scene) plan(nodes ...*Node) (err error) {
 		err = errors.Join(err, errNode)
 	}
 	return err
-}
-
-// upgrade restarts one node after the other with this version.
-func (s scene) upgrade() {
-	for _, n := range s.Nodes() {
-		n.stop()
-		time.Sleep(settleTime)
-		n.level.Store(lock.Level)
-		n.restart()
-		s.settle()
-	}
 }
 
 func (s scene) wantStranger(at *Node, id string) {
@@ -180,17 +183,14 @@ func TestMemberThatMissedARestoreGetsIn(t *testing.T) {
 }
 
 func TestMemberThatMissedTheFirstIdentityGetsIn(t *testing.T) {
-	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		nodes := s.existing()
-		stopAll(nodes)
-		for _, n := range nodes {
-			n.level.Store(lock.Level)
-		}
-		restartAll(nodes)
-		s.nextLeaderStatus()
-		absent, leader := s.follower(), s.Leader()
+	inOldScene(t, func(s scene) {
+		absent := s.existing()[2]
+		restartAll(s.existing()[:2])
+		s.wantWaitFor(absent)
+		absent.restart()
+		s.Run(time.Millisecond)
 		absent.Disk.Hang()
-		s.must(leader.Replica().Finalize(s.t.Context()))
+		leader := s.AwaitLeader(healTimeout)
 		if got := absent.Replica().Identity(); got != (lock.Identity{}) {
 			s.t.Fatalf("the member has learned the identity %v", got)
 		}
@@ -329,15 +329,13 @@ func TestManySupersededNodesCanBeRecoveredTogether(t *testing.T) {
 }
 
 func TestRecoveryOfANodeWithoutTheIdentityLeavesTheOthersAlone(t *testing.T) {
-	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		hasty := s.follower()
-		hasty.stop()
-		toCopy := hasty.Disk.copy()
-		hasty.restart()
-		s.settle()
-		s.upgrade()
-
+	inOldScene(t, func(s scene) {
 		nodes := s.existing()
+		hasty := nodes[0]
+		toCopy := hasty.Disk.copy()
+		restartAll(nodes)
+		s.settle()
+
 		stopAll(nodes)
 		toCopy()
 		s.must(s.plan(hasty))

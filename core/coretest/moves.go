@@ -56,7 +56,7 @@ func (o *operator) move() error {
 	if err != nil {
 		return err
 	}
-	needsNewLife := 2*len(moved) > len(nodes) && before != lock.Identity{}
+	needsNewLife := 2*len(moved) > len(nodes)
 	if after.Supersedes(before) != needsNewLife {
 		return fmt.Errorf("%d of %d voters have moved, and the identity %v has become %v", len(moved), len(nodes), before, after)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ticketing-io/ticketing/core/lock"
+	"github.com/ticketing-io/ticketing/core/replica"
 )
 
 func TestMoveOfMostVotersBeginsOneNewLifeWithoutAGracePeriod(t *testing.T) {
@@ -76,20 +77,17 @@ func (s scene) followerBeside(than *Node) *Node {
 	return nil
 }
 
-// upgradeAndMove restarts all nodes with the newest program, and some of them at new addresses.
-func (s scene) upgradeAndMove(moved ...*Node) {
+// move restarts all nodes, and some of them at new addresses.
+func (s scene) move(moved ...*Node) {
 	nodes := s.existing()
 	stopAll(nodes)
-	for _, n := range nodes {
-		n.level.Store(lock.Level)
-	}
 	s.readdress(moved...)
 	restartAll(nodes)
 }
 
 func TestClusterWithoutAnIdentityMoves(t *testing.T) {
-	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
-		s.upgradeAndMove(s.existing()...)
+	inOldScene(t, func(s scene) {
+		s.move(s.existing()...)
 		s.wantMovedInFirstLife()
 		if level := s.Leader().Replica().Status().Level; level != lock.BaseLevel {
 			t.Errorf("got level %d", level)
@@ -97,21 +95,26 @@ func TestClusterWithoutAnIdentityMoves(t *testing.T) {
 	})
 }
 
-func TestIdentityFromTheMiddleOfAMoveIsTheLifeOfThatMove(t *testing.T) {
-	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
+func TestFirstIdentityIsTheLifeOfAMoveAndRefusesTheOriginals(t *testing.T) {
+	inOldScene(t, func(s scene) {
 		nodes := s.existing()
-		withoutIdentity := nodes[0].Replica().Introduction()
-		s.upgradeAndMove(nodes...)
-		leader := s.AwaitLeader(healTimeout).Replica()
-		if got := len(unstoredNodes(leader, nodes)); got != len(nodes) {
-			s.t.Fatalf("the leader lacks only %d of the new addresses", got)
+		introduce := func(n *Node) replica.Introduction {
+			r, err := replica.New(n.options())
+			s.must(err)
+			return r.Introduction()
 		}
-		s.must(leader.Finalize(s.t.Context()))
+		original := introduce(nodes[0])
+		s.readdress(nodes...)
+		moved := introduce(nodes[0])
+		restartAll(nodes)
 		s.wantMovedInFirstLife()
-		s.must(nodes[2].Replica().Admit(nodes[0].Name, withoutIdentity))
+		s.must(nodes[2].Replica().Admit(nodes[0].Name, moved))
+		if nodes[2].Replica().Admit(nodes[0].Name, original) == nil {
+			t.Error("the original of a moved node is admitted")
+		}
 
 		first := s.identity()
-		s.upgradeAndMove(nodes...)
+		s.move(nodes...)
 		s.settle()
 		if !s.identity().Supersedes(first) {
 			t.Errorf("the next move has changed the identity %v to %v", first, s.identity())
@@ -120,13 +123,13 @@ func TestIdentityFromTheMiddleOfAMoveIsTheLifeOfThatMove(t *testing.T) {
 }
 
 func TestIdentityFromAMoveOfOneVoterDoesNotCountForALaterMove(t *testing.T) {
-	inSceneAt(t, lock.IdentityLevel-1, func(s scene) {
+	inOldScene(t, func(s scene) {
 		nodes := s.existing()
-		s.upgradeAndMove(nodes[0])
+		s.move(nodes[0])
 		s.settle()
 		first, addresses := s.identity(), []string{nodes[0].address(), nodes[1].address()}
 		for _, n := range nodes[:2] {
-			s.upgradeAndMove(n)
+			s.move(n)
 			s.settle()
 		}
 
@@ -154,7 +157,7 @@ func TestMoveBeginsALifeWhenARemovalMakesItOneOfMostVoters(t *testing.T) {
 		// Nodes ask each other at whole seconds, and a leader removes nobody before it knows that the others are healthy.
 		s.Run(time.Until(time.Now().Truncate(time.Second).Add(1900 * time.Millisecond)))
 		nodes, before := s.existing(), s.identity()
-		s.upgradeAndMove(nodes[:2]...)
+		s.move(nodes[:2]...)
 		leader := s.AwaitLeader(healTimeout)
 		isUnstored := len(unstoredNodes(leader.Replica(), nodes)) == 2
 		hasAgreed := leader == fourth // it needs the vote of a moved node

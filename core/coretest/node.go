@@ -31,8 +31,7 @@ type Node struct {
 	alive     atomic.Pointer[[]byte]           // its signs of life
 	stopped   atomic.Bool                      // by the operator: Start does nothing
 	destroyed atomic.Bool
-	level     atomic.Uint32 // that its program supports from the next start on; 0 for the newest
-	hidden    atomic.Bool   // clients can't connect
+	hidden    atomic.Bool // clients can't connect
 	clock     wallClock
 	serving   atomic.Int64 // number of the current serving period; 0 if it does not serve
 
@@ -127,7 +126,6 @@ func (n *Node) options() replica.Options {
 		Timers:      n.cluster.config.Timers,
 		Logger:      n.cluster.config.Logger.With("node", n.Name),
 		Stores:      func() (*replica.Stores, error) { return n.openStores(notes.run) },
-		Level:       n.level.Load(),
 		Notes:       notes,
 		WallClock:   n.clock.Now,
 		EarlierLife: n.cluster.signOfEarlierLife,

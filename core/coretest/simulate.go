@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/replica"
 )
 
@@ -21,7 +22,7 @@ type Simulation struct {
 	Schedule
 	Length time.Duration // how long faults are injected, in fake time
 
-	upgrades bool // the nodes begin at a low feature level, and the operator upgrades them during the faults
+	upgrades bool // the nodes begin with data of a low feature level, which they must raise during the faults
 }
 
 const (
@@ -58,7 +59,7 @@ func DefaultSimulation(seed uint64) Simulation {
 	}
 	s.watchedJobs = seed%13 < 7
 	s.quietPeriods = seed/2%8 == 4 // half of the runs with tailFaults
-	s.upgrades = seed%17 < 6
+	s.upgrades = seed%17 < 3
 	s.wildcards = seed%11 < 5
 	s.clockSteps = s.Claims && seed%7 < 3
 	if s.Options = seed%3 == 2; s.Options {
@@ -98,13 +99,12 @@ func (s Simulation) Run() (r Result) {
 	defer c.Close()
 	r.Cluster, c.exited = c, c.supervise
 	if s.upgrades {
-		level := s.firstLevel(random)
-		for _, n := range c.Nodes() {
-			n.level.Store(level)
-		}
+		c.storeOldData(pick(random, []uint32{1, lock.RecoveryLevel, lock.IdentityLevel - 1}))
 	}
 	c.Heal()
-	if err := await(settleTime, c.agrees); err != nil {
+	if s.upgrades {
+		time.Sleep(upTo(random, 2*s.Timers.Election))
+	} else if err := await(settleTime, c.agrees); err != nil {
 		r.Err = fmt.Errorf("the cluster did not start in time: %w", err)
 		return r
 	}
@@ -194,8 +194,7 @@ func (s Simulation) disturb(c *Cluster, random *rand.Rand) (faults []string, err
 	o := &operator{c, split(), time.Now().Add(s.Length + healTimeout)}
 	operating.Go(func() {
 		if s.upgrades {
-			log("operator: " + upgrading.name)
-			err = upgrading.do(o)
+			err = o.awaitUpgrade()
 		}
 		for len(procedures) > 0 && err == nil {
 			if pause(ctx, upTo(o.random, s.Length/3)); ctx.Err() != nil {

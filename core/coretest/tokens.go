@@ -19,7 +19,6 @@ const maxTokenLag = time.Second
 type proposal struct {
 	by       *run
 	reading  int // index of its first reading of the clock for this entry
-	level    uint32
 	skipped  uint64
 	identity lock.Identity // of its state
 	opening  *opening
@@ -57,7 +56,7 @@ type proposer struct {
 func (r proposer) Propose(e *lock.Entry) (*lock.Outcome, bool) {
 	r.run.checkGiveUps(e)
 	p := &proposal{by: r.run, opening: r.run.opening.Load()}
-	r.Read(func(m *lock.Machine) { p.level, p.skipped, p.identity = m.Level(), m.Skipped(), m.Identity() })
+	r.Read(func(m *lock.Machine) { p.skipped, p.identity = m.Skipped(), m.Identity() })
 
 	// Until the entry is recorded, the replica must neither read the clock for it nor apply it.
 	all := r.run.node.cluster.proposals
@@ -102,9 +101,6 @@ func (all *proposals) bounds(p *proposal) (lowest, highest uint64) {
 
 	// In fake time, any number of commands can take a token in the same microsecond.
 	highest = uint64(max(all.latest, now.UnixMicro())) + p.skipped + all.commands
-	if p.level < lock.IdentityLevel {
-		return 0, highest
-	}
 
 	// The counter needn't follow a clock that is far ahead.
 	clock := min(slices.Min(all.readings[p.by][p.reading:]), now.Add(maxClockSkew).UnixMicro())

@@ -13,7 +13,7 @@ var (
 	// ErrVersion means that the two sides have no protocol version in common.
 	ErrVersion = errors.New("incompatible cluster protocol version")
 	// ErrTooOld means that the other side runs a program that this one can't work with.
-	ErrTooOld = errors.New("the node runs a version of Ticketing that is too old: upgrade it to 0.10.0 or later")
+	ErrTooOld = errors.New("the node runs a version of Ticketing that is too old: upgrade it to 0.11.0 or later")
 	// ErrRefused means that the other side rejected the stream. It does not trust this side's
 	// certificate, does not know or serve this kind of stream, or has too many of them.
 	ErrRefused = errors.New("connection rejected by the node")

@@ -171,7 +171,7 @@ func (l *Link) decide(c *Conn, h hello, certified *Identity) (answer, string) {
 	}
 	switch {
 	case h.version < oldestVersion:
-		return answerVersion, peer.String() + " runs a version of Ticketing that is too old; upgrade it to 0.10.0 or later"
+		return answerVersion, peer.String() + " runs a version of Ticketing that is too old; upgrade it to 0.11.0 or later"
 	case h.version > version:
 		return answerVersion, fmt.Sprintf("unsupported cluster protocol version %d", h.version)
 	case maxByKind[kind] == 0:

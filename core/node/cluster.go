@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,7 +61,7 @@ type cluster struct {
 // which calls it if the node can't continue.
 func newCluster(ctx context.Context, cfg config.Config, log *slog.Logger, fail func(error), given Options) (*cluster, error) {
 	c := &cluster{log: log, single: cfg.Durable(), ended: make(chan error, 1), drain: make(chan struct{}), drainLoop: make(chan struct{})}
-	c.version = given.Version
+	c.version = cmp.Or(given.Version, "unknown") // the other nodes take one without a version for too old
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	var err error
 	c.link, err = link.Listen(ctx, linkConfig(cfg, log))

@@ -18,16 +18,12 @@ const maxRecoveryRounds = 5
 var errRecoveryStillDue = errors.New("another recovery is due")
 
 // firstEpochRecovery returns the recovery that belongs into the entry of a cluster's first epoch, if any. It can't have an
-// entry of its own, because after that epoch, grantedFile no longer shows a loss. level has the commands that precede it.
-func (ri *raftInstance) firstEpochRecovery(level []lock.Command) []lock.Command {
+// entry of its own, because after that epoch, grantedFile no longer shows a loss.
+func (ri *raftInstance) firstEpochRecovery() []lock.Command {
 	e := ri.collectEvidence()
 	if !e.isFirstEpoch {
 		return nil
 	}
-	for _, c := range level {
-		e.level = max(e.level, c.Level)
-	}
-
 	d := decideRecovery(e)
 	if d.cause == noRecovery {
 		return nil

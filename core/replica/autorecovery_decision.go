@@ -47,7 +47,7 @@ func decideRecovery(e recoveryEvidence) recoveryDecision {
 		return d
 	case discardedLocks:
 		mustWait = !e.leasesEnded
-		d.recovery = lock.Recovery{Skipped: e.grantedSkipped, Jump: e.jumpAfterDiscard()}
+		d.recovery = lock.Recovery{Skipped: e.grantedSkipped, Jump: reachedStep}
 	case unfinishedWait:
 		mustWait = true
 	case lostEntries:
@@ -120,26 +120,10 @@ func (e recoveryEvidence) jumpAfterLoss() uint64 {
 	return lock.TailJump
 }
 
-// jumpAfterDiscard returns how many tokens to skip after locks were discarded. Below lock.IdentityLevel, no command
-// can raise the counter, so the jump also covers the amount by which the tokens were ahead of the clock.
-func (e recoveryEvidence) jumpAfterDiscard() uint64 {
-	if e.level >= lock.IdentityLevel {
-		return reachedStep
-	}
-	lead := e.grantedReached - min(e.grantedReached, firstCounterAt(e.now))
-	return reachedStep + lead
-}
-
-// firstCounterAt returns a multiple of reachedStep that the counter reaches in a first epoch at the given time.
-func firstCounterAt(now time.Time) uint64 {
-	return uint64(now.UnixMicro()-1) / reachedStep * reachedStep
-}
-
 // regainedCounter returns the token that brings the counter back to the time in grantedFile, or 0 if it isn't behind.
 // The recovery or restore that follows a loss has skipped the rest of that reachedStep.
 func (e recoveryEvidence) regainedCounter() uint64 {
-	canRaise := !e.isFirstEpoch && e.level >= lock.IdentityLevel
-	if !canRaise || e.reached >= e.grantedReached {
+	if e.isFirstEpoch || e.reached >= e.grantedReached {
 		return 0
 	}
 	return e.grantedReached + e.skipped
@@ -148,8 +132,7 @@ func (e recoveryEvidence) regainedCounter() uint64 {
 // undoneGeneration returns the generation of the later life that the voters give up, or 0. Clients that have used
 // that life refuse every earlier one.
 func (e recoveryEvidence) undoneGeneration() uint64 {
-	hasIdentity := e.generation != 0
-	if !hasIdentity || e.undoneRank <= e.generation {
+	if e.undoneRank <= e.generation {
 		return 0
 	}
 	return e.undoneRank

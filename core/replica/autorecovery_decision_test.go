@@ -33,24 +33,21 @@ func combine(visit func(), dimensions ...dimension) {
 
 // forAllEvidence visits every possible combination, with numbers on both sides of each threshold.
 func forAllEvidence(visit func(recoveryEvidence)) {
-	e := recoveryEvidence{now: time.UnixMicro(sampleCounter + 1), fullGrace: GracePeriod, reached: sampleCounter}
+	e := recoveryEvidence{fullGrace: GracePeriod, reached: sampleCounter}
 	const some = 3 * lock.TokenJump
 	visitIfPossible := func() {
 		hasState := e.skipped != 0 || e.graceLeft != 0
 		hasGrantedNumbers := e.grantedSkipped != 0 || e.grantedReached != 0
 		switch {
 		case e.isFirstEpoch && hasState:
-		case e.level < lock.RecoveryLevel && hasState:
 		case hasGrantedNumbers && !e.hasGrantedFile:
 		case e.isLossless && !e.isTorn:
-		case e.generation != 0 && e.level < lock.IdentityLevel:
 		default:
 			visit(e)
 		}
 	}
 	combine(visitIfPossible,
 		vary(&e.isFirstEpoch, false, true),
-		vary(&e.level, lock.RecoveryLevel-1, lock.RecoveryLevel, lock.IdentityLevel),
 		vary(&e.skipped, 0, some),
 		vary(&e.graceLeft, 0, time.Second),
 		vary(&e.hasGrantedFile, false, true),
@@ -61,7 +58,7 @@ func forAllEvidence(visit func(recoveryEvidence)) {
 		vary(&e.isTorn, false, true),
 		vary(&e.isLossless, false, true),
 		vary(&e.servedSkipped, 0, some, some+lock.TailJump, some+lock.TokenJump),
-		vary(&e.generation, 0, sampleGeneration),
+		vary(&e.generation, 1, sampleGeneration),
 		vary(&e.lostSeveralWrites, false, true),
 		vary(&e.undoneRank, 0, sampleGeneration, sampleGeneration+1),
 		vary(&e.markerSkipped, 0, some, some+lock.TailJump, some+lock.TokenJump),
@@ -93,7 +90,6 @@ func settle(e recoveryEvidence) settlement {
 func (s *settlement) commit(d recoveryDecision) {
 	s.recoveries++
 	s.longest = max(s.longest, d.recovery.Jump)
-	s.level = max(s.level, lock.RecoveryLevel)
 	s.skipped = max(s.skipped, d.recovery.Skipped) + d.recovery.Jump
 	s.graceLeft = max(s.graceLeft, d.recovery.Grace)
 	if d.recovery.Grace == 0 {
@@ -130,10 +126,7 @@ func possibleLosses(e recoveryEvidence) (l losses) {
 
 // highestPossibleToken returns the highest token that a client may have.
 func highestPossibleToken(e recoveryEvidence, l losses) uint64 {
-	reached := e.reached
-	if l.discard || e.level >= lock.IdentityLevel {
-		reached = max(reached, e.grantedReached)
-	}
+	reached := max(e.reached, e.grantedReached)
 	highest := reached + e.skipped
 	if l.discard {
 		highest = reached + e.grantedSkipped + reachedStep
@@ -159,11 +152,8 @@ func brokenPromise(e recoveryEvidence, after settlement) string {
 	recoversAtOnce := l.discard || l.leases
 	lacksSkipped := e.markerSkipped > e.skipped
 	isIntact := !recoversAtOnce && !e.isTorn && !lacksSkipped
-	undoesLife := e.isTorn && e.generation != 0 && e.undoneRank > e.generation
-	wantedTime := e.reached
-	if e.level >= lock.IdentityLevel {
-		wantedTime = max(e.reached, e.grantedReached)
-	}
+	undoesLife := e.isTorn && e.undoneRank > e.generation
+	wantedTime := max(e.reached, e.grantedReached)
 
 	switch {
 	case after.recoveries > 2 || after.isTorn:
@@ -177,13 +167,13 @@ func brokenPromise(e recoveryEvidence, after settlement) string {
 	case !needsWait && after.graceLeft != e.graceLeft:
 		return "intact data causes no wait"
 	case isIntact && after.recoveries > 0:
-		return "intact data keeps its tokens and its feature level"
+		return "intact data keeps its tokens"
 	case l.many != (after.longest >= lock.TokenJump):
 		return "all renewals end after a long loss, and only then"
 	case after.skipped%lock.TailJump != 0:
 		return "grantedFile can store the skipped tokens"
 	case after.reached != wantedTime:
-		return "the counter regains exactly its time, if the feature level allows it"
+		return "the counter regains exactly its time"
 	case undoesLife && after.generation <= e.undoneRank:
 		return "a new life follows the one that was undone"
 	case !undoesLife && after.generation != e.generation:
@@ -204,19 +194,6 @@ func TestRecoveryKeepsItsPromisesForAllEvidence(t *testing.T) {
 	})
 	if len(causes) != int(skippedElsewhere)+1 {
 		t.Errorf("the combinations reach only the causes %v", causes)
-	}
-}
-
-func TestDiscardSkipsTheLeadOfTheTokensOnlyIfTheCounterCannotBeRaised(t *testing.T) {
-	for level, want := range map[uint32]uint64{lock.IdentityLevel - 1: 3 * reachedStep, lock.IdentityLevel: reachedStep} {
-		// An epoch sets the counter to one microsecond before its time, which is in the previous step here.
-		e := recoveryEvidence{
-			now: time.UnixMicro(sampleCounter), isFirstEpoch: true, level: level,
-			hasGrantedFile: true, grantedReached: sampleCounter + reachedStep,
-		}
-		if got := decideRecovery(e).recovery.Jump; got != want {
-			t.Errorf("level %d: got a jump of %d, want %d", level, got, want)
-		}
 	}
 }
 

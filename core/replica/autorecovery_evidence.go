@@ -9,12 +9,10 @@ import (
 
 // recoveryEvidence is everything that a new leader knows about grants that its state may lack.
 type recoveryEvidence struct {
-	now       time.Time
 	fullGrace time.Duration // the length of a new grace period
 
 	// From the replicated state.
 	isFirstEpoch bool          // no epoch has begun yet
-	level        uint32        // the feature level
 	skipped      uint64        // the number of skipped tokens
 	reached      uint64        // the time that the counter has reached; see token_time.go
 	graceLeft    time.Duration // the rest of a running grace period
@@ -32,7 +30,7 @@ type recoveryEvidence struct {
 	isTorn        bool   // the tail is not intact
 	isLossless    bool   // it lacks nothing that was acknowledged
 	servedSkipped uint64 // the skipped tokens when this node last began to serve
-	generation    uint64 // of the cluster's identity; 0 if it has none
+	generation    uint64 // of the cluster's identity; 0 before the first epoch
 
 	// From this node and the last status of the other members.
 	lostSeveralWrites bool   // a voter may have lost more than its last write
@@ -48,10 +46,8 @@ type recoveryEvidence struct {
 func (ri *raftInstance) collectEvidence() recoveryEvidence {
 	own := ri.r.Status()
 	e := recoveryEvidence{
-		now:               time.Now(),
 		fullGrace:         ri.r.opts.Timers.gracePeriod(false),
 		isFirstEpoch:      own.Epoch == 0,
-		level:             own.Level,
 		graceLeft:         own.GracePeriod,
 		grantedReached:    own.Reached,
 		owesWait:          own.Founding.OwesWait,

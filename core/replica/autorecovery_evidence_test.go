@@ -10,7 +10,6 @@ import (
 
 func wantEvidence(t *testing.T, ri *raftInstance, want recoveryEvidence) {
 	t.Helper()
-	want.now = time.Now()
 	if got := ri.collectEvidence(); got != want {
 		t.Fatalf("\n got %+v\nwant %+v", got, want)
 	}
@@ -25,7 +24,7 @@ func (r *Replica) setMarker(m marker) {
 func TestEvidenceHasTheStateAndTheGrantedFile(t *testing.T) {
 	onSite(t, 1, func(s *site) {
 		ri := s.nodes[0].running(s.t)
-		want := recoveryEvidence{fullGrace: GracePeriod, level: lock.Level, generation: 1, reached: ri.r.Status().Next - 1}
+		want := recoveryEvidence{fullGrace: GracePeriod, generation: 1, reached: ri.r.Status().Next - 1}
 		wantEvidence(s.t, ri, want)
 
 		s.must(ri.r.hints.granted.raise(0))

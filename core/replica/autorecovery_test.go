@@ -192,16 +192,14 @@ func TestCounterRegainsItsTimeAfterARecovery(t *testing.T) {
 	})
 }
 
-func TestFirstEpochSkipsTheLeadOnlyIfItsLevelCannotRaiseTheCounter(t *testing.T) {
-	for level, jump := range map[uint32]uint64{lock.IdentityLevel - 1: 3 * reachedStep, lock.IdentityLevel: reachedStep} {
-		inEmptyMesh(t, func(t *testing.T, m *mesh) {
-			self := meshMember("a")
-			n := m.start(t, self, []Member{self}, func(o *Options) { o.Level = level })
-			n.hints.granted.value.Store(new(uint64(lock.TokenJump))) // while the founder still listens
-			n.hints.granted.reached.Store(firstCounterAt(time.Now()) + 2*reachedStep)
-			wantOneRecovery(t, m.leader(t).disk, lock.Recovery{Grace: GracePeriod, Jump: jump, Skipped: lock.TokenJump})
-		})
-	}
+func TestFirstEpochSkipsOnlyTheRoundingOfTheGrantedFile(t *testing.T) {
+	inEmptyMesh(t, func(t *testing.T, m *mesh) {
+		self := meshMember("a")
+		n := m.start(t, self, []Member{self}, nil)
+		n.hints.granted.value.Store(new(uint64(lock.TokenJump))) // while the founder still listens
+		n.hints.granted.reached.Store((uint64(time.Now().UnixMicro())/reachedStep + 2) * reachedStep)
+		wantOneRecovery(t, m.leader(t).disk, lock.Recovery{Grace: GracePeriod, Jump: reachedStep, Skipped: lock.TokenJump})
+	})
 }
 
 func TestSkippingTokensDoesNotMendATail(t *testing.T) {

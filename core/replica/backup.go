@@ -24,9 +24,6 @@ func (r *Replica) SaveSnapshot(ctx context.Context, w io.Writer) error {
 	if err := r.awaitNewestState(ctx); err != nil {
 		return err
 	}
-	if err := r.checkLossIsStored(); err != nil {
-		return err
-	}
 	var s *lock.Snapshot
 	r.view(func(m *lock.Machine) { s = m.Snapshot() })
 	if !r.Displacement().Stranded { // a stranded node's state is only as new as its last entry

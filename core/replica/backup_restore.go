@@ -22,7 +22,7 @@ const restoreStartTimeout = 2 * time.Minute
 // An empty node first starts its cluster: see firststart_founding.go. A cluster that reports lost records may have
 // granted locks. Its state is then saved in the data directory, and waive is refused.
 //
-// From feature level 11 on, another restore can correct a wrong one until the cluster grants a lock. It can't
+// Another restore can correct a wrong one until the cluster grants a lock. It can't
 // waive a grace period that is running.
 //
 // It returns ErrBadSnapshot if the snapshot is invalid, ErrNotFresh if any other cluster has
@@ -50,7 +50,7 @@ func (r *Replica) RestoreSnapshot(ctx context.Context, from io.Reader, waive boo
 	}
 	ctx, cancel := context.WithTimeout(ctx, restoreStartTimeout)
 	defer cancel()
-	err = r.raiseLevel(ctx, max(file.level, lock.RecoveryLevel))
+	err = r.raiseLevel(ctx, file.level)
 	if err != nil {
 		return err
 	}
@@ -139,10 +139,10 @@ func (ri *raftInstance) restore(file *backup, waive bool) error {
 	}
 	ri.progressed()
 
-	e := ri.epochEntry(lock.Command{Kind: lock.KindRestore, Recovery: ri.r.opts.Timers.operatorRecovery(waive)})
-	if ri.r.Identity() != (lock.Identity{}) {
-		e.Commands = append(e.Commands, lock.Command{Kind: lock.KindLife, Lineage: ri.r.restoredLife(file.identity)})
-	}
+	e := ri.epochEntry(
+		lock.Command{Kind: lock.KindRestore, Recovery: ri.r.opts.Timers.operatorRecovery(waive)},
+		lock.Command{Kind: lock.KindLife, Lineage: ri.r.restoredLife(file.identity)},
+	)
 	switch out, err := ri.apply(lock.AppendEntry(nil, &e), func() {}); {
 	case err != nil:
 		return fmt.Errorf("%w: restore: %w", ErrUnknown, err)
@@ -160,7 +160,6 @@ var errRestoreInterrupted = fmt.Errorf("nothing was restored: %w", errLeadership
 
 // checkRestorable returns why the machine would refuse a restore, or nil.
 func (r *Replica) checkRestorable(waive bool) (err error) {
-	pending := r.checkLossIsStored()
 	r.view(func(m *lock.Machine) {
 		_, isInGracePeriod := m.GraceUntil()
 		switch {
@@ -168,8 +167,6 @@ func (r *Replica) checkRestorable(waive bool) (err error) {
 			err = refuse("the grace period of the last restore is still running, and another restore cannot end it: " +
 				"restore without --without-grace-period")
 		case m.JustRestored(), !m.HasGranted():
-		case pending != nil:
-			err = pending
 		case m.LostAt() != 0 && waive:
 			err = refuse("the cluster has granted locks since it lost its records, so this restore needs its grace period")
 		case m.LostAt() != 0:

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -41,10 +40,11 @@ func (r *Replica) noticeLoss() {
 	r.learnFounding(f)
 }
 
-// pendingLoss returns the time of a loss that a state can't store at its level, or 0. A cluster stays below that level
-// if a founder lacked it at the first epoch. Each founder then reports the loss by itself.
+// pendingLoss returns the time of a loss that the state doesn't report yet, or 0. The first epoch reports it, but an old
+// version may have begun that at a level that can't.
 func (f Founding) pendingLoss(m *lock.Machine) time.Duration {
-	wasRestored := m.Skipped() >= f.Skipped+lock.TokenJump
+	hadLeader := len(m.Members()) > 0 // otherwise, only a recovery can have skipped tokens
+	wasRestored := hadLeader && m.Skipped() >= f.Skipped+lock.TokenJump
 	if !f.reportsLoss() || m.Level() >= lock.LossLevel || wasRestored {
 		return 0
 	}
@@ -57,35 +57,14 @@ func (r *Replica) pendingLoss() (at time.Duration) {
 	return at
 }
 
-// lossReport returns the command that stores a pending loss, if the cluster rises to a level that can.
-func (r *Replica) lossReport(level uint32) []lock.Command {
-	at := r.pendingLoss()
-	if at == 0 || level < lock.LossLevel {
-		return nil
-	}
-	return []lock.Command{{Kind: lock.KindLoss, Wall: at}}
-}
-
-// checkLossIsStored returns a Refusal while a loss is pending. A backup would not show it, and no entry could end it.
-func (r *Replica) checkLossIsStored() error {
-	if r.pendingLoss() == 0 {
-		return nil
-	}
-	return refuse("the cluster has lost its records, and needs feature level %d to handle that: %s",
-		lock.LossLevel, lock.LevelAdvice)
-}
-
 // acceptLoss ends the report of lost records.
 func (r *Replica) acceptLoss() error {
 	if _, err := r.leading(); err != nil {
 		return err
 	}
-	if err := r.checkLossIsStored(); err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(r.ctx, acceptTimeout)
 	defer cancel()
-	if err := r.orderAtAnyLevel(ctx, lock.Command{Kind: lock.KindLoss}); err != nil {
+	if err := r.order(ctx, lock.Command{Kind: lock.KindLoss}); err != nil {
 		return err
 	}
 	r.log.Warn("an admin has accepted the loss of the earlier records")
@@ -119,9 +98,9 @@ func (r *Replica) saveReplaced() (string, error) {
 }
 
 // lostAt returns when a state began without its earlier records, or zero.
-func (f Founding) lostAt(m *lock.Machine) time.Time {
-	at := cmp.Or(m.LostAt(), f.pendingLoss(m))
-	if at == 0 || m.Epoch() == 0 {
+func lostAt(m *lock.Machine) time.Time {
+	at := m.LostAt()
+	if at == 0 {
 		return time.Time{}
 	}
 	return time.Unix(0, int64(at)).UTC()

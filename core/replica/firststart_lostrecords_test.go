@@ -20,9 +20,9 @@ func withLostData(o *Options) {
 }
 
 // startAfterLoss starts a, b and c. Only a knows that it has served, and it doesn't become the first leader.
-func (m *mesh) startAfterLoss(t *testing.T, changeC func(*Options)) (a, b, c *meshNode) {
+func (m *mesh) startAfterLoss(t *testing.T) (a, b, c *meshNode) {
 	members := []Member{meshMember("a"), meshMember("b"), meshMember("c")}
-	b, c = m.start(t, members[1], members, nil), m.start(t, members[2], members, changeC)
+	b, c = m.start(t, members[1], members, nil), m.start(t, members[2], members, nil)
 	a = m.start(t, members[0], members, func(o *Options) {
 		withLostData(o)
 		o.Timers.Heartbeat, o.Timers.Election = 3*time.Second, 3*time.Second
@@ -57,7 +57,7 @@ func (m *mesh) wantFullGracePeriod(t *testing.T) {
 
 func TestLostRecordsAreReportedUntilAWaiver(t *testing.T) {
 	inEmptyMesh(t, func(t *testing.T, m *mesh) {
-		a, _, _ := m.startAfterLoss(t, nil)
+		a, _, _ := m.startAfterLoss(t)
 		if !a.Status().LostData || !a.Stats().RecordsLost {
 			t.Error("the waiting node reports no loss")
 		}
@@ -80,7 +80,7 @@ func TestLostRecordsAreReportedUntilAWaiver(t *testing.T) {
 func TestWaiverDuringTheWaitAcceptsTheLoss(t *testing.T) {
 	for i := range 3 {
 		inEmptyMesh(t, func(t *testing.T, m *mesh) {
-			m.startAfterLoss(t, nil)
+			m.startAfterLoss(t)
 			noError(t, m.nodes[i].WaiveGracePeriod())
 			m.wantLoss(t, false)
 		})
@@ -114,7 +114,7 @@ func TestOnlyADeliberateDiscardReportsNoLoss(t *testing.T) {
 func TestWaitingClusterTakesARestoreAtAnyNode(t *testing.T) {
 	for i := range 3 {
 		inEmptyMesh(t, func(t *testing.T, m *mesh) {
-			m.startAfterLoss(t, nil)
+			m.startAfterLoss(t)
 			err := m.nodes[i].RestoreSnapshot(t.Context(), backupOf(t, 2), false)
 			if errors.Is(err, ErrNotLeader) {
 				err = m.leader(t).RestoreSnapshot(t.Context(), backupOf(t, 2), false)
@@ -133,7 +133,7 @@ func TestWaitingClusterTakesARestoreAtAnyNode(t *testing.T) {
 func TestRestoreThatDoesNotCommitEndsNoWait(t *testing.T) {
 	for _, crashes := range []bool{false, true} {
 		inEmptyMesh(t, func(t *testing.T, m *mesh) {
-			a, b, _ := m.startAfterLoss(t, nil)
+			a, b, _ := m.startAfterLoss(t)
 			done, asked := make(chan error), a.Replica
 			go func() { done <- asked.RestoreSnapshot(t.Context(), backupOf(t, 1), true) }()
 			if crashes { // before the first election
@@ -154,33 +154,12 @@ func TestRestoreThatDoesNotCommitEndsNoWait(t *testing.T) {
 
 func TestInvalidBackupLeavesTheNodesEmpty(t *testing.T) {
 	inEmptyMesh(t, func(t *testing.T, m *mesh) {
-		a, _, _ := m.startAfterLoss(t, nil)
+		a, _, _ := m.startAfterLoss(t)
 		if err := a.RestoreSnapshot(t.Context(), strings.NewReader("junk"), true); !errors.Is(err, ErrBadSnapshot) {
 			t.Errorf("got %v", err)
 		}
 		time.Sleep(time.Minute)
 		wantDelayed(t, m.nodes...)
-	})
-}
-
-func TestLossAtALowLevelIsStoredWhenTheLevelRises(t *testing.T) {
-	inEmptyMesh(t, func(t *testing.T, m *mesh) {
-		a, _, c := m.startAfterLoss(t, func(o *Options) { o.Level = lock.LossLevel - 1 })
-		time.Sleep(GracePeriod)
-		m.commitGrant(t, "later")
-		leader := m.leader(t)
-		since := leader.Status().LostAt
-		wantRefusal(t, leader.SaveSnapshot(t.Context(), new(bytes.Buffer)), lock.LevelAdvice)
-		wantRefusal(t, leader.RestoreSnapshot(t.Context(), backupOf(t, 1), false), lock.LevelAdvice)
-		wantRefusal(t, leader.WaiveGracePeriod(), lock.LevelAdvice)
-
-		m.upgrade(t, c)
-		time.Sleep(10 * time.Second)
-		wantLevel(t, m, lock.BaseLevel)
-		m.wantLoss(t, true)
-		if got := a.Status().LostAt; !got.Equal(since) {
-			t.Errorf("lost at %v, and before the upgrade at %v", got, since)
-		}
 	})
 }
 
@@ -209,24 +188,4 @@ func TestRestoreReplacesWhatWasGrantedAfterALoss(t *testing.T) {
 		m.wantFullGracePeriod(t)
 		m.wantLoss(t, false)
 	})
-}
-
-// A leader of an older version knows nothing of the loss, and so accepts a restore below lock.LossLevel.
-func TestARestoreByAnOlderLeaderEndsTheReportOfALoss(t *testing.T) {
-	founding, state := Founding{LostAt: time.Hour}, lock.New()
-	state.Apply(&lock.Entry{First: 1}, new(lock.Outcome))
-	if founding.lostAt(state).IsZero() {
-		t.Fatal("no loss is reported before the restore")
-	}
-
-	state.Apply(&lock.Entry{Epoch: state.Epoch(), Commands: []lock.Command{
-		{Kind: lock.KindStage, Part: backupOf(t, 1).String()},
-		{Kind: lock.KindRestore, Recovery: &lock.Recovery{Jump: lock.TokenJump}},
-	}}, new(lock.Outcome))
-	if state.Level() >= lock.LossLevel {
-		t.Fatalf("the restore has raised the level to %d", state.Level())
-	}
-	if at := founding.lostAt(state); !at.IsZero() {
-		t.Errorf("the loss at %v is still reported", at)
-	}
 }

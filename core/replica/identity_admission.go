@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -33,7 +34,8 @@ type Introduction struct {
 	Directory uint64 `json:"directory,omitempty"`
 	// Replaces is the life for which it had stopped, before an operator recovered it.
 	Replaces uint64 `json:"replaces,omitempty"`
-	// Listed depends on its life and its configured members. After a move, it tells the moved nodes from their originals.
+	// Listed depends on its configured members, and on its life or else on Directory. After a move, it tells the moved
+	// nodes from their originals.
 	Listed uint64 `json:"listed,omitempty"`
 	// Blank means that it has never been in a cluster.
 	Blank bool `json:"blank,omitempty"`
@@ -45,7 +47,7 @@ func (r *Replica) Introduction() Introduction { return r.currentNote().introduct
 func (n note) introduction() Introduction {
 	return Introduction{
 		Lineage: n.lineage(), Directory: n.Directory, Replaces: n.lastRecovery().Replaces,
-		Listed: listedID(n.lineage().Life, n.list), Blank: !n.HadState && n.Lineage == nil,
+		Listed: listedID(cmp.Or(n.lineage().Life, n.Directory), n.list), Blank: !n.HadState && n.Lineage == nil,
 	}
 }
 

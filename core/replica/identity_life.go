@@ -26,9 +26,9 @@ func drawID() uint64 {
 	return max(1, binary.BigEndian.Uint64(b[:]))
 }
 
-// firstLife returns the lineage of a new origin, whose members have these data directories.
-func firstLife(directories []uint64) *lock.Lineage {
-	return &lock.Lineage{Identity: lock.Identity{Origin: drawID(), Life: drawID(), Generation: 1}, Continues: directories}
+// firstLife returns the lineage of a new origin, whose members have these IDs.
+func firstLife(members []uint64) *lock.Lineage {
+	return &lock.Lineage{Identity: lock.Identity{Origin: drawID(), Life: drawID(), Generation: 1}, Continues: members}
 }
 
 // nextLife returns the lineage after a restore or recovery. Two of them can start from the same state, and then only
@@ -45,7 +45,7 @@ func (r *Replica) nextLife(after lock.Identity, continues []uint64) *lock.Lineag
 func (r *Replica) clockGeneration() uint64 { return uint64(max(0, r.wallClock().UnixMilli())) }
 
 // restoredLife returns the lineage with which this cluster continues a backup. A member that misses the entry still has
-// this cluster's present life, or none.
+// this cluster's present life, or one that it continues.
 func (r *Replica) restoredLife(backup lock.Identity) *lock.Lineage {
 	own := r.currentNote().lineage()
 	after := lock.Identity{Origin: cmp.Or(backup.Origin, own.Origin), Generation: max(backup.Generation, own.Generation)}
@@ -87,22 +87,26 @@ func (r *Replica) forgetLineage() error {
 	return r.updateNote(func(n *note) { n.Lineage = nil })
 }
 
-// foundingLife returns the command that gives a cluster its first identity. members are the statuses of all other
-// members. It returns a Refusal if one of them could not prove later that it belongs to the cluster.
-func (ri *raftInstance) foundingLife(members []answer) (lock.Command, error) {
-	self := answer{member: ri.r.Self(), status: Status{Introduction: ri.r.Introduction()}}
-	var directories []uint64
-	for _, a := range append(members, self) {
-		if a.status.Introduction.Directory == 0 {
-			return lock.Command{}, refuse("%q has not joined the cluster yet: wait for it, or remove it", a.member.ID)
-		}
-		directories = append(directories, a.status.Introduction.Directory)
+// foundingLife returns a cluster's first identity. members are the statuses of all other members.
+func (ri *raftInstance) foundingLife(members []answer) *lock.Lineage {
+	var ids []uint64
+	for _, a := range members {
+		ids = append(ids, ri.firstID(a.status.Introduction))
 	}
-	life := firstLife(directories)
+	life := firstLife(append(ids, ri.firstID(ri.r.Introduction())))
 	if ri.isMajorityMoved() {
 		ri.r.markAsMoved(life) // a second life for the move would refuse a member that has missed this one
 	}
-	return lock.Command{Kind: lock.KindLife, Lineage: life}, nil
+	return life
+}
+
+// firstID returns the ID by which the first life knows a member that has missed it, or 0 if the member has none yet.
+// During a move, that ID must not admit the member's original.
+func (ri *raftInstance) firstID(member Introduction) uint64 {
+	if ri.isMajorityMoved() {
+		return member.Listed
+	}
+	return member.Directory
 }
 
 // recoveredLife returns the command that commits the lineage of a recovery, if the state lacks it.

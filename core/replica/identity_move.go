@@ -17,7 +17,8 @@ import (
 // addresses from a replaced client file only after a move (docs/internals/PROTOCOL.md, "Identity").
 const keptInMove = 1<<32 - 1
 
-// listedID returns the ID by which a new life knows the nodes that have this life and this list of members. It is 0 without a life.
+// listedID returns the ID by which a new life knows the nodes that have this life and this list of members.
+// A node without a life passes the ID of its data directory, which may be 0.
 func listedID(life, list uint64) uint64 {
 	if life == 0 {
 		return 0

@@ -124,7 +124,6 @@ func (ri *raftInstance) lead() {
 		switch {
 		case !leads:
 			serving = 0
-			ri.absentFounder.Store(nil) // the next leader may start the cluster
 			leader := ri.otherLeader()
 			if leader.Client != known && leader.Client != "" {
 				ri.r.log.Info("following leader", "leader", leader.ID, "address", leader.Client)
@@ -140,21 +139,13 @@ func (ri *raftInstance) lead() {
 			serving = 0
 			if err := ri.begin(change); err != nil {
 				ri.r.log.Debug("elected leader, but not serving yet", "error", err)
-				retry.Reset(ri.retryPause())
+				retry.Reset(leadRetry)
 				continue
 			}
 			serving, term = change, ri.raft.CurrentTerm()
 		}
 		ri.updateMarker()
 	}
-}
-
-// retryPause returns the time until the next attempt to serve. Each one writes an entry, and a founder may be away for long.
-func (ri *raftInstance) retryPause() time.Duration {
-	if ri.absentFounder.Load() != nil {
-		return askPause
-	}
-	return leadRetry
 }
 
 // whyNotLeader returns why this node lost the leadership that it had in the given term.
@@ -271,25 +262,24 @@ func (ri *raftInstance) catchUpAndBeginEpoch() (uint64, error) {
 func (ri *raftInstance) epochNeedsCommands() bool {
 	var lacksMembers bool
 	ri.r.view(func(m *lock.Machine) { lacksMembers = len(ri.missingMembers(m)) > 0 })
-	isFirst := ri.r.Status().Epoch == 0
-	return isFirst || lacksMembers || len(ri.r.recoveredLife()) > 0 || ri.owesMovedLife()
+	return !ri.r.hasBaseLevel() || lacksMembers || len(ri.r.recoveredLife()) > 0 || ri.owesMovedLife()
 }
 
 // beginEpoch applies the entry that starts an epoch. The entry also adds members that are
 // missing in the replicated state.
 func (ri *raftInstance) beginEpoch() (uint64, error) {
-	level, err := ri.initialLevel()
+	level, err := ri.baseLevelCommands()
 	if err != nil {
-		previous := ri.absentFounder.Swap(&err)
-		if previous == nil {
-			ri.r.log.Warn("cluster not started yet: waiting for its members", "reason", err)
-		}
 		return 0, err
 	}
-	ri.absentFounder.Store(nil)
-	e := ri.epochEntry(slices.Concat(level, ri.firstEpochRecovery(level), ri.r.recoveredLife(), ri.movedLife())...)
+	e := ri.epochEntry(slices.Concat(level, ri.firstEpochRecovery(), ri.r.recoveredLife(), ri.movedLife())...)
 	ri.r.view(func(m *lock.Machine) { e.Commands = append(e.Commands, ri.missingMembers(m)...) })
-	return ri.applyEpoch(e)
+	raisesOldData := len(level) > 0 && !ri.r.isNewCluster()
+	epoch, err := ri.applyEpoch(e)
+	if err == nil && raisesOldData {
+		ri.r.log.Warn("feature level raised", "level", ri.r.level())
+	}
+	return epoch, err
 }
 
 // applyEpoch commits an entry that starts an epoch, and returns that epoch.

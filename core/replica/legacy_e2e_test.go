@@ -30,8 +30,9 @@ func TestClustersOfReleasesReachOneState(t *testing.T) {
 				defer m.end(t)
 				m.start(t, members[1], members, rightAfterTheCrash(t, below(dir)))
 				m.start(t, members[2], members, rightAfterTheCrash(t, below(dir)))
-				leader := m.leader(t)
+				time.Sleep(3 * time.Second) // for the election
 				m.start(t, members[0], members, rightAfterTheCrash(t, below(dir)))
+				leader := m.leader(t)
 				added := meshMember(fmt.Sprint("new", round)) // it receives the old entries from the leader
 				m.start(t, added, members, nil)
 				time.Sleep(3 * time.Second)

@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/lock"
 )
 
 func withMarker(o *Options) { o.Marker = new(memoryNotes) }
@@ -135,7 +133,7 @@ func TestCopyWithoutARankIsOutdatedToo(t *testing.T) {
 		s.options[0].DataDir = copied
 		s.boot(0)
 		s.wantRolledBack()
-	}, oneSegment, func(o *Options) { o.Level = lock.CorrectionLevel - 1 })
+	}, oneSegment)
 }
 
 func TestServerWithAMarkerStartsOnAFullDisk(t *testing.T) {

@@ -465,14 +465,6 @@ func await(ctx context.Context, f raft.Future) error {
 	}
 }
 
-// order commits a command through the service and waits for the result.
-func (r *Replica) order(ctx context.Context, cmd lock.Command) error {
-	if err := r.checkLevel(cmd.Kind.Level()); err != nil {
-		return err
-	}
-	return r.orderAtAnyLevel(ctx, cmd)
-}
-
 // proposeCommand works like Service.ProposeCommand. After a command that marks a node as removed, it closes that node's streams,
 // because a node learns of its removal only when it connects again. It also closes them after an error, as the command may still be applied.
 func (r *Replica) proposeCommand(cmd lock.Command, done func(lock.Result, error)) {
@@ -485,8 +477,8 @@ func (r *Replica) proposeCommand(cmd lock.Command, done func(lock.Result, error)
 	})
 }
 
-// orderAtAnyLevel is order for a command that may raise the level.
-func (r *Replica) orderAtAnyLevel(ctx context.Context, cmd lock.Command) error {
+// order commits a command through the service and waits for the result.
+func (r *Replica) order(ctx context.Context, cmd lock.Command) error {
 	type outcome struct {
 		result lock.Result
 		err    error

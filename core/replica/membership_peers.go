@@ -107,7 +107,6 @@ func (ri *raftInstance) watchPeers() {
 		minApplied = ri.ask(servers, minApplied)
 		ri.syncMembers()
 		ri.provokeCheckpoints()
-		ri.reachBaseLevel()
 	}
 }
 

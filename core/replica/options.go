@@ -91,7 +91,7 @@ type Options struct {
 	Poller Poller
 	// Observer may be nil.
 	Observer Observer
-	// Level is the newest feature level that this node supports; 0 is lock.Level.
+	// Level is the newest feature level that this node supports. It is for tests; 0 is lock.Level.
 	Level uint32
 	// WallClock returns the time that tokens and generations follow; nil for time.Now.
 	WallClock func() time.Time

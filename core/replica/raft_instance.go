@@ -64,12 +64,10 @@ type raftInstance struct {
 	judgedTerm    uint64    // the last term whose election needs no further grace period; of the leading loop
 
 	awaitedReturn atomic.Pointer[string] // the last result of firstAbsentNode, for Status
-	// absentFounder says which member the first epoch is waiting for, or is nil.
-	absentFounder atomic.Pointer[error]
+	absentMembers atomic.Pointer[string] // what awaitAllMembers is waiting for, or nil
 
 	enteredTerm     atomic.Uint64 // ahead of raft's term while that is being written
 	transferring    atomic.Bool   // a leadership transfer is in progress or has succeeded
-	raising         atomic.Bool   // see reachBaseLevel
 	leaving         atomic.Bool   // the node is about to stop, and starts no more elections
 	abstains        atomic.Bool   // its data is in doubt, and it leaves the election to the others
 	progress        atomic.Bool   // see progressed

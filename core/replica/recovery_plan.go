@@ -45,8 +45,8 @@ type Survivor struct {
 // The recovery happens when all listed nodes have started.
 //
 // Grants may be lost with the other nodes. So the recovery raises the token counter, and the
-// cluster grants no locks for GracePeriod, unless waive is true on all nodes. It also raises the
-// feature level to lock.RecoveryLevel. Recover returns ErrInUse if the node is running.
+// cluster grants no locks for GracePeriod, unless waive is true on all nodes. Recover
+// returns ErrInUse if the node is running.
 //
 // With Options.Ask, it returns ErrAlive while the members that the file omits run as a cluster. The start of the node
 // checks that again.
@@ -276,7 +276,7 @@ func (r *Replica) offerSurvivor(own *Survivor, alive error) {
 	r.survivor.Store(own)
 }
 
-// lifeAfterRecovery returns the lineage for this node and the other survivors, or nil if the cluster has no identity.
+// lifeAfterRecovery returns the lineage for this node and the other survivors.
 // logged is the newest identity in the stores, which no survivor may have applied.
 func (r *Replica) lifeAfterRecovery(logged lock.Identity, survivors []answer) *lock.Lineage {
 	newest := logged
@@ -289,9 +289,6 @@ func (r *Replica) lifeAfterRecovery(logged lock.Identity, survivors []answer) *l
 		if id := a.status.Introduction.Directory; id != 0 {
 			directories = append(directories, id)
 		}
-	}
-	if newest == (lock.Identity{}) {
-		return nil
 	}
 	return r.nextLife(newest, directories)
 }
@@ -323,9 +320,6 @@ func (r *Replica) finishPlan(rec *recovery, entries []*raft.Log, lineage *lock.L
 		}
 		n.Plan, n.Diverged, n.Successor, n.Recovered = nil, false, nil, &last
 		n.Lineage = cmp.Or(lineage, n.Lineage)
-		if n.Lineage == nil { // the omitted nodes may have a life that continues this directory
-			n.Directory = drawID()
-		}
 		if len(entries) > 1 { // this recovery also makes up for a torn tail
 			n.mend()
 		}

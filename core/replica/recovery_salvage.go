@@ -27,8 +27,7 @@ type Salvaged struct {
 
 // Salvage makes the damaged data directory of a stopped single server usable again. It keeps the locks
 // up to the damage, and moves the previous files aside. The server then continues far above all earlier
-// tokens, and grants no locks for GracePeriod, unless waive is true. The feature level rises to
-// lock.RecoveryLevel if it was lower.
+// tokens, and grants no locks for GracePeriod, unless waive is true.
 //
 // Salvage does nothing if the server can start. If it is interrupted, the server doesn't start until it
 // is repeated. Its errors include ErrInUse, ErrNotData and ErrTooNew.
@@ -130,9 +129,7 @@ func (r *Replica) rebuild(m *lock.Machine, remains store.Remains, aside string, 
 	}
 	return r.updateNote(func(n *note) {
 		n.Salvaging = false
-		if level.Level >= lock.IdentityLevel {
-			n.Lineage = r.nextLife(latest(m.Identity(), n.lineage().Identity), nil)
-		}
+		n.Lineage = r.nextLife(latest(m.Identity(), n.lineage().Identity), nil)
 		n.mend()
 	})
 }

@@ -31,11 +31,11 @@ type ReasonCode string
 
 // The reason codes.
 const (
-	ReasonNoLeader      ReasonCode = "no_leader"      // the node lacks nothing but a leader
-	ReasonSlowElection  ReasonCode = "slow_election"  // the same, while voters are storing their votes on slow disks
-	ReasonAbsentFounder ReasonCode = "absent_founder" // a first leader is waiting for a member
-	ReasonDraining      ReasonCode = "draining"       // set by core/node
-	ReasonStopping      ReasonCode = "stopping"
+	ReasonNoLeader     ReasonCode = "no_leader"     // the node lacks nothing but a leader
+	ReasonSlowElection ReasonCode = "slow_election" // the same, while voters are storing their votes on slow disks
+	ReasonAbsentMember ReasonCode = "absent_member" // the leader needs all members; see leader_baselevel.go
+	ReasonDraining     ReasonCode = "draining"      // set by core/node
+	ReasonStopping     ReasonCode = "stopping"
 )
 
 // reasonStarting is the Status.Reason with Status.Starting.
@@ -67,11 +67,10 @@ type Status struct {
 	Level       uint32        `json:"level"`           // the cluster's feature level
 	Supports    uint32        `json:"supports_level"`  // this program's
 
-	// ReasonCode goes with Reason, which is only for people. Version 0.10.0 doesn't send it.
+	// ReasonCode goes with Reason, which is only for people.
 	ReasonCode ReasonCode `json:"reason_code,omitempty"`
 
 	// Version is that of the node's program, so that a later version can refuse one that is too old. core/node sets it.
-	// Version 0.10.0 doesn't send it.
 	Version string `json:"version,omitempty"`
 
 	State         *Checkpoint `json:"state,omitempty"`         // nil only in a zero Status
@@ -128,7 +127,7 @@ type Status struct {
 	// SlowVote means that it is storing a term or a vote on a slow disk.
 	SlowVote bool `json:"slow_vote,omitempty"`
 
-	// For data that may be outdated. Version 0.10.0 sends none of them.
+	// For data that may be outdated.
 	InDoubt      bool          `json:"in_doubt,omitempty"`         // its own data may be outdated
 	LongestLease time.Duration `json:"longest_lease_ns,omitempty"` // that it knows of
 	AfterCrash   bool          `json:"after_crash,omitempty"`      // such data is the only cause of GracePeriod
@@ -173,7 +172,7 @@ func (r *Replica) Status() Status {
 	}
 	r.view(func(m *lock.Machine) {
 		st.Held, st.Next, st.Epoch, st.Time, st.Level = m.Held(), m.NextToken(), m.Epoch(), m.Now(), m.Level()
-		st.LostAt = st.Founding.lostAt(m)
+		st.LostAt = lostAt(m)
 		if until, ok := m.GraceUntil(); ok {
 			st.GracePeriod = until - m.Now()
 			st.AfterCrash = m.GraceCauses() == lock.AfterCrash
@@ -250,11 +249,13 @@ func (ri *raftInstance) describe(st *Status) {
 	}
 	obstacle, awaited := ri.r.moving.obstacle.Load(), ri.awaitedReturn.Load()
 	awaitsReturn := st.Undoes != 0 && awaited != nil && *awaited != ""
-	absentFounder := ri.absentFounder.Load()
+	absence := ri.r.leadersAbsenceReason(string(id))
+	if own := ri.absentMembers.Load(); own != nil && st.Role == Leader {
+		absence = *own
+	}
 	switch {
-	case st.Role == Leader && absentFounder != nil:
-		st.ReasonCode = ReasonAbsentFounder
-		st.Reason = "cluster not started yet: after a loss of data, it needs all members: " + (*absentFounder).Error()
+	case absence != "":
+		st.ReasonCode, st.Reason = ReasonAbsentMember, absence
 	case st.Role == Leader:
 		if st.Ready = ri.r.serving.Load(); !st.Ready {
 			st.Reason = "elected leader, but not serving yet"

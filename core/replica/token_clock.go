@@ -78,7 +78,7 @@ type counterStep struct {
 func (r *Replica) takeStep(now uint64) counterStep {
 	var last, target uint64
 	r.view(func(m *lock.Machine) {
-		if m.Level() >= lock.IdentityLevel && m.NextToken() > 0 {
+		if m.NextToken() > 0 {
 			last, target = m.NextToken()-1, min(now-1+min(m.Skipped(), lock.MaxClockToken), lock.MaxClockToken)
 		}
 	})

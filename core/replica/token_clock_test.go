@@ -118,19 +118,6 @@ func TestUnusedServerStopsWriting(t *testing.T) {
 	})
 }
 
-func TestStepsDoNotRaiseAnOldFeatureLevel(t *testing.T) {
-	const level = lock.IdentityLevel - 1
-	onSite(t, 1, func(s *site) {
-		for _, quiet := range []time.Duration{2 * maxTokenLag, 2 * stepInterval} {
-			s.lockOnce()
-			time.Sleep(quiet)
-		}
-		if got := s.leader(s.t).Status().Level; got != level {
-			s.t.Errorf("got level %d, want %d", got, level)
-		}
-	}, func(o *Options) { o.Level = level })
-}
-
 func TestTailJumpCoversASharedStepAndAFullWrite(t *testing.T) {
 	const commandsPerEntry = 2 * service.MaxForcedReleases
 	const releasedJump = 1 << 24 // the next leader may run an older version

@@ -55,25 +55,18 @@ func (s fastSite) wantHigherTokens(most uint64) {
 }
 
 func TestDiscardingLowersNoTokenThatIsAheadOfTheClock(t *testing.T) {
-	for name, c := range map[string]struct {
-		nodes int
-		level uint32
-	}{"single": {1, lock.Level}, "cluster": {3, lock.Level}, "old level": {3, lock.IdentityLevel - 1}} {
+	for name, nodes := range map[string]int{"single": 1, "cluster": 3} {
 		t.Run(name, func(t *testing.T) {
-			onFastSite(t, c.nodes, func(s fastSite) {
+			onFastSite(t, nodes, func(s fastSite) {
 				s.grantAheadAndHalt(clockError)
 				s.discard()
-				for i := range c.nodes - 1 { // only the last node has the file, and another one leads
+				for i := range nodes - 1 { // only the last node has the file, and another one leads
 					s.must(os.Remove(filepath.Join(s.options[i].DataDir, grantedFile)))
-					s.options[i].Level = c.level
-					last := &s.options[c.nodes-1].Timers
+					last := &s.options[nodes-1].Timers
 					last.Heartbeat, last.Election = time.Minute, time.Minute
 				}
 				s.boot(s.all()...)
 				s.wantHigherTokens(2 * reachedStep)
-				if level := s.leader(s.t).Status().Level; level != c.level {
-					s.t.Errorf("got level %d, want %d", level, c.level)
-				}
 			})
 		})
 	}

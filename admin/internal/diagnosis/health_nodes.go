@@ -114,8 +114,8 @@ func (s *Server) notReady(healthy, voters int) (message, hint string) {
 		return s.Why, hintsMember[replica.OutOfService]
 	case !s.State.Clustered:
 		return s.Why, "If the server is starting, wait. Otherwise fix the reason: the server then continues by itself."
-	case s.State.ReasonCode == replica.ReasonAbsentFounder:
-		return s.Why, absentFounderHint
+	case s.State.ReasonCode == replica.ReasonAbsentMember:
+		return s.Why, absentMemberHint
 	case s.State.Leader.ID != "":
 		return s.Why, "Wait. If this lasts longer than a minute, read the log of this node."
 	case healthy >= quorum && s.State.ReasonCode == replica.ReasonSlowElection:
@@ -132,7 +132,7 @@ func (s *Server) notReadyTopic() string {
 	switch {
 	case s.Draining:
 		return explain.Restart
-	case s.State.Role == replica.Waiting, s.State.ReasonCode == replica.ReasonAbsentFounder:
+	case s.State.Role == replica.Waiting, s.State.ReasonCode == replica.ReasonAbsentMember:
 		return explain.FirstStart
 	case s.State.Role == replica.Stopped || !s.State.Clustered:
 		return explain.OutOfService
@@ -160,8 +160,8 @@ const waitingHint = "A new or recovered cluster starts when all its members run 
 	"Without a bundle, make sure that the former members are stopped for good, then correct cluster.members and restart the node. " +
 	"To add this node to a running cluster: ticketing members add"
 
-const absentFounderHint = "Check the mounts of all nodes, and start the missing one. If it is lost for good, stop the others, " +
-	"discard their data as the manual describes, and start them together with an empty replacement that has the same ID and address."
+const absentMemberHint = "Start the missing node, and check its mount and its network. " +
+	"If it is lost for good, stop the others and run ticketing recover on them."
 
 const startingHint = "Wait. It continues by itself when it has read its log."
 

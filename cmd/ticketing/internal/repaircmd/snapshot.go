@@ -134,13 +134,10 @@ func newSnapshotRestore(p *cli.Program) *cobra.Command {
 	})
 }
 
-// correctionText returns the lines that say what a restore has replaced, and how to undo or correct it. It may return "".
+// correctionText returns the lines that say what a restore has replaced, and how to undo or correct it.
 func correctionText(r apitypes.Restored) string {
-	if r.Replaced == "" && r.Correctable {
-		return "If this is the wrong backup, restore the right one before the first lock is granted.\n"
-	}
 	if r.Replaced == "" {
-		return ""
+		return "If this is the wrong backup, restore the right one before the first lock is granted.\n"
 	}
 
 	machine, file := "the server", cli.Printable(r.Replaced)
@@ -153,11 +150,8 @@ func correctionText(r apitypes.Restored) string {
 	}
 	text := fmt.Sprintf("The restore has replaced %s, so jobs that had succeeded can run again.\n", replaced)
 	text += fmt.Sprintf("The state from before the restore is in %s on %s.\n", file, machine)
-	if r.Correctable {
-		return text + fmt.Sprintf("To undo the restore, run this there before the first lock is granted: ticketing snapshot restore %s\n", file)
-	}
-	return text + "To undo the restore, copy that file out of the data directory and restore it. " +
-		"If the cluster refuses it, stop all nodes and empty their data directories first, but keep the file .granted.\n"
+	const undo = "To undo the restore, run this there before the first lock is granted: ticketing snapshot restore %s\n"
+	return text + fmt.Sprintf(undo, file)
 }
 
 // restoredCredentials is a warning, because no node can notice that it was installed from an outdated bundle.

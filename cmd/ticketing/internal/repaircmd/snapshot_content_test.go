@@ -130,9 +130,8 @@ func TestRestoreSaysWhatItHasReplaced(t *testing.T) {
 		answer string
 		flags  []string
 	}{
-		"replaced":           {1, replaced + `,"correctable":true}`, nil},
-		"replaced-json":      {1, replaced + `,"correctable":true}`, []string{"--json"}},
-		"replaced-low-level": {0, replaced + `}`, nil},
+		"replaced":      {1, replaced + `,"correctable":true}`, nil},
+		"replaced-json": {1, replaced + `,"correctable":true}`, []string{"--json"}},
 	} {
 		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 			f.Node("a").Answers["restore-snapshot?reason=ticketing+snapshot+restore"] = []byte(c.answer)

@@ -1,0 +1,160 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/ticketing-io/ticketing/core/lock"
+)
+
+// A new cluster, and the data of an old version, are below lock.BaseLevel. Their leader raises the level before it serves.
+//
+// Invariant: no node serves below lock.BaseLevel, or without an identity. Both come with the entry that starts an epoch.
+//
+// Invariant: that entry follows one round of requests in which every member has answered, also those without a vote.
+// So the first identity knows all members, and none of them has another identity already.
+
+// absentMemberAdvice is the way out of that wait.
+const absentMemberAdvice = `Start the missing node. If it is lost for good, stop the others and run "ticketing recover" on them`
+
+// errLostIdentity means that only a member has the identity, because the others have lost the entry with it.
+// They learn it from that member's next request for a vote.
+var errLostIdentity = errors.New("it has the cluster's identity, which the leader lacks")
+
+// hasBaseLevel reports whether the applied entries allow the cluster to serve.
+func (r *Replica) hasBaseLevel() bool {
+	return r.level() >= lock.BaseLevel && r.Identity() != lock.Identity{}
+}
+
+// isNewCluster reports whether no applied entry has begun an epoch.
+func (r *Replica) isNewCluster() (isNew bool) {
+	isNew = true
+	r.view(func(m *lock.Machine) { isNew = m.Epoch() == 0 })
+	return isNew
+}
+
+// baseLevelCommands returns the commands that the next epoch needs to reach the base level, or none if it has.
+// It waits until all members answer, or until the leadership changes.
+func (ri *raftInstance) baseLevelCommands() ([]lock.Command, error) {
+	r := ri.r
+	if r.hasBaseLevel() {
+		return nil, nil
+	}
+	members, err := ri.awaitAllMembers()
+	if err != nil {
+		return nil, err
+	}
+
+	var commands []lock.Command
+	if r.Identity() == (lock.Identity{}) {
+		commands = append(commands, lock.Command{Kind: lock.KindLife, Lineage: ri.foundingLife(members)})
+	}
+	if at := r.pendingLoss(); at != 0 {
+		commands = append(commands, lock.Command{Kind: lock.KindLoss, Wall: at})
+	}
+	return append(commands, lock.Command{Kind: lock.KindLevel, Level: r.startingLevel(members)}), nil
+}
+
+// startingLevel returns the newest level that all members support for a new cluster. Any other cluster gets the base
+// level, so that it can still roll back.
+func (r *Replica) startingLevel(members []answer) uint32 {
+	if !r.isNewCluster() {
+		return lock.BaseLevel
+	}
+	level := r.opts.Level
+	for _, a := range members {
+		level = min(level, a.status.Supports)
+	}
+	return level
+}
+
+// awaitAllMembers returns the answers of the other members, as soon as all of them allow the base level.
+func (ri *raftInstance) awaitAllMembers() ([]answer, error) {
+	defer ri.absentMembers.Store(nil)
+	reminded := time.Now().Add(askGrace - askReminder)
+	for {
+		answers := ri.r.askAll(ri.otherMembers())
+		var obstacles []string
+		mayStay := true
+		for _, a := range answers {
+			ri.r.recordAnswer(a, 0)
+			err := ri.checkPresent(a)
+			if err != nil {
+				obstacles = append(obstacles, fmt.Sprintf("%s: %v", a.member.ID, err))
+			}
+			mayStay = mayStay && !errors.Is(err, errLostIdentity)
+		}
+		if len(obstacles) == 0 {
+			return answers, nil
+		}
+		if mayStay { // another leader would have to wait too
+			ri.progressed()
+		}
+
+		reason := ri.r.absenceReason(obstacles)
+		ri.absentMembers.Store(&reason)
+		if time.Since(reminded) >= askReminder {
+			reminded = time.Now()
+			ri.r.log.Warn("no locks are granted until all members answer", "reason", reason, "advice", absentMemberAdvice)
+		}
+		if err := ri.pauseAsLeader(askPause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// checkPresent returns an error unless a member's answer allows the base level.
+func (ri *raftInstance) checkPresent(a answer) error {
+	theirs := a.status.Introduction
+	switch {
+	case a.err != nil:
+		return a.err
+	case a.status.Supports < lock.BaseLevel:
+		return checkSupport(a.member.ID, a.status.Supports, lock.BaseLevel)
+	case ri.r.Identity() != lock.Identity{}:
+		return nil
+	case theirs.Identity != lock.Identity{}: // a second identity would shut this member out
+		return errLostIdentity
+	case ri.firstID(theirs) == 0:
+		return errors.New("it has not joined the cluster yet")
+	}
+	return nil
+}
+
+// absenceReason returns the Status.Reason of a leader that waits for members.
+func (r *Replica) absenceReason(obstacles []string) string {
+	subject := "the data of an older version is not upgraded yet"
+	if r.isNewCluster() {
+		subject = "cluster not started yet"
+	}
+	return subject + ": it needs all members: " + strings.Join(obstacles, "; ")
+}
+
+// leadersAbsenceReason returns the reason of a follower whose leader waits for members, or "".
+func (r *Replica) leadersAbsenceReason(leader string) string {
+	p, _ := r.lastSeen(leader)
+	if p.status.ReasonCode != ReasonAbsentMember || r.hasBaseLevel() {
+		return ""
+	}
+	return p.status.Reason
+}
+
+// pauseAsLeader waits for a while in the leading loop. It returns an error if the leadership has changed.
+func (ri *raftInstance) pauseAsLeader(d time.Duration) error {
+	leads, before := ri.leadership.get()
+	if !leads {
+		return errLeadershipChanged
+	}
+	select {
+	case <-time.After(d):
+	case <-ri.leadership.changed:
+	case <-ri.stop:
+		return errStopped
+	}
+	if _, now := ri.leadership.get(); now != before {
+		return errLeadershipChanged
+	}
+	return nil
+}
