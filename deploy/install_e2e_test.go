@@ -246,8 +246,8 @@ func TestAnInstallerChecksBeforeItInstallsItsPackage(t *testing.T) {
 	m, dir := newTestMachine(t), t.TempDir()
 	m.mustRun([]byte(`cd "$1"
 		mkdir -p package/DEBIAN package/usr/bin "$DESTDIR/var/lib/ticketing"
-		printf 'Package: ticketing\nVersion: 0.10.0\nArchitecture: all\nMaintainer: test\nDescription: test\n' > package/DEBIAN/control
-		printf '#!/bin/sh\necho ticketing 0.10.0\necho \047"level":"11"\047\n' > package/usr/bin/ticketing
+		printf 'Package: ticketing\nVersion: 0.11.0\nArchitecture: all\nMaintainer: test\nDescription: test\n' > package/DEBIAN/control
+		printf '#!/bin/sh\necho ticketing 0.11.0\necho \047"level":"11"\047\n' > package/usr/bin/ticketing
 		printf '#!/bin/sh\ntouch "$DESTDIR/installed"\n' > dpkg
 		chmod -R 755 .
 		"$2" --build package`), "sh", "-es", dir, need.Tool(t, "dpkg-deb"))
@@ -277,8 +277,8 @@ func TestAnInstallerChecksBeforeItInstallsItsPackage(t *testing.T) {
 	m.mustRun(nodeInstaller(t, newer.Bundle, nil), "sh")
 
 	setLevel("12")
-	refuses(nodeInstaller(t, newer.Bundle, deb), "0.10.0 can't open the data", "--replace")
-	refuses(client, "0.10.0 can't open the data", "--replace")
+	refuses(nodeInstaller(t, newer.Bundle, deb), "0.11.0 can't open the data", "--replace")
+	refuses(client, "0.11.0 can't open the data", "--replace")
 	setLevel("11")
 	refuses(nodeInstaller(t, older, deb), "a newer revision")
 	m.onlyChecks(nodeInstaller(t, newer.Bundle, deb))

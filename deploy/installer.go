@@ -103,12 +103,21 @@ func (b *Bundle) NodeInstaller(id string, program []byte) ([]byte, error) {
 	return in.script()
 }
 
+// newestCheck is the name of the last check that was added to installFile.
+const newestCheck = "check_rolling_upgrade"
+
 // installScript returns a node's installFile. That of a bundle from an earlier release checks too little, so such a
-// bundle gets today's, even if nobody has rendered it again.
+// bundle gets today's, even if nobody has rendered it again. From checksFormat on, an admin's edits stay.
 func (b *Bundle) installScript(s Spec, id string) ([]byte, error) {
+	name := nodeDir(id) + "/" + installFile
+	script := b.File(name)
 	rendered, err := parseManifest(b.File(manifestFile))
-	if err != nil || rendered.Format >= checksFormat {
-		return b.File(nodeDir(id) + "/" + installFile), nil
+	if err != nil || bytes.Contains(script, []byte(newestCheck)) {
+		return script, nil
+	}
+	isEdited := func(i manifestItem) bool { return i.Path == name && i.SHA256 != sum(script) }
+	if rendered.Format >= checksFormat && slices.ContainsFunc(rendered.Files, isEdited) {
+		return script, nil
 	}
 	m := maker{s: s.withDefaults(), out: b}
 	return expand(installFile, m.unitOf(&m.s.Nodes[s.index(id)]))

@@ -18,6 +18,7 @@ const fakeKubectl = `kubectl() {
     *revision-hash*) echo old ;;
     *Ready*) case $DOWN in *"${2#pod/}"*) echo False ;; *) echo True ;; esac ;;
     *"members list"*) echo '[{"role":"leader"},{"role":"voter"},{"role":"'"$ROLE"'"}]' ;;
+    *"ticketing version") echo "ticketing  $VERSION" ;;
     *drain*) $TURN && echo "<drain $2>" ;;
     "delete pod"*) DOWN=; echo "<delete $3>" ;;
     *'@.name=="config"'*) echo used ;;
@@ -42,9 +43,10 @@ func TestRestartScriptNeverTakesASecondNodeDown(t *testing.T) {
 		{"ROLE=nonvoter", "", "", "each of its 2 voters"},
 		{"APPLIED=false", "", "", "no new pod could start"},
 		{"TURN=false", "", "", "orders-0 was not restarted"},
+		{"VERSION=0.10.0", "", "", "Upgrade to 0.11.0 first"},
 		{"DOWN=", "orders-0 database-0", "", "database-0 is not a pod"},
 	} {
-		env := []string{"DOWN=", "ROLE=voter", "TURN=true", "APPLIED=true", newest, c.env}
+		env := []string{"DOWN=", "ROLE=voter", "TURN=true", "APPLIED=true", "VERSION=0.11.0", newest, c.env}
 		args := append([]string{"-c", fakeKubectl, "sh"}, strings.Fields(c.args)...)
 		out, err := run(t, dir, env, "sh", args...)
 		actions := strings.Join(regexp.MustCompile(`<.*>`).FindAllString(out, -1), "")

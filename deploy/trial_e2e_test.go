@@ -97,8 +97,8 @@ func TestTrialStaysIfItCannotBeReplacedSafely(t *testing.T) {
 	m.shell("mkdir -p srv/locks; echo '{}' > srv/locks/node.json")
 	m.refuses(installNode, "have the data of a server")
 
-	m.shell(`rm -r srv; printf '#!/bin/sh\necho "ticketing  0.9.0"; echo \047"level":"11"\047' > "$node/ticketing"; chmod +x "$node/ticketing"`)
-	m.refuses(installNode, "0.9.0 is too old for this bundle")
+	m.shell(`rm -r srv; printf '#!/bin/sh\necho "ticketing  0.10.0"; echo \047"level":"11"\047' > "$node/ticketing"; chmod +x "$node/ticketing"`)
+	m.refuses(installNode, "0.10.0 is too old for this bundle")
 
 	m.shell(`rm "$node/ticketing"; echo "listen = ':5225'" >> etc/ticketing/ticketing.toml`)
 	m.refuses(installNode, "a single server with its own settings")

@@ -86,7 +86,7 @@ func (r *release) packagedFiles() error {
 	return nil
 }
 
-// levelCheck returns the script that refuses a version which can't open the data.
+// levelCheck returns the script that refuses a version which can't open the data, or can't replace the running node.
 func levelCheck() ([]byte, error) {
 	script, err := os.ReadFile("scripts/checklevel.sh")
 	return bytes.ReplaceAll(script, []byte("@LEVEL@"), fmt.Append(nil, lock.Level)), err

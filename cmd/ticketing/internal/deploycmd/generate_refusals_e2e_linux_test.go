@@ -215,16 +215,32 @@ func TestAnInstallerWithAnOlderProgramStopsNoNodeAndNoJob(t *testing.T) {
 	h.exits(0, "ssh root@web sh"+withReplace+" < client.sh; ssh root@web ticketing version", released.LatestVersion)
 }
 
+// The script asks only the installed file for its version, so a stand-in is enough.
 func TestAnInstallerReplacesATooOldProgramOnlyOnAStoppedNode(t *testing.T) {
 	t.Parallel()
-	const install = "ticketing generate installer locks a --program /usr/local/bin/ticketing | ssh root@a sh"
+	const install, check = "ssh root@a sh < install.sh", "ssh root@a sh -s -- --restart --check < install.sh"
 	h := newHosts(t, "a")
 	h.installProgram()
-	h.run("ticketing generate init locks --host a --target systemd; " + install)
+	h.run("cp " + released.Program(t, released.Latest) + ` old
+		./old generate init locks --host a --target systemd # its own script would check too little
+		ticketing generate installer locks a --program /usr/local/bin/ticketing --out install.sh`)
+	h.run(install)
 	h.accepts("locks", "app")
-	h.run(`printf '#!/bin/sh\necho "ticketing  0.9.0"\n' > old; chmod +x old; scp old root@a:/usr/local/bin/old
-		ssh root@a mv /usr/local/bin/old /usr/local/bin/ticketing`)
-	h.refuses("a", install, "runs Ticketing 0.9.0", "to 0.10.0 first", "stop all nodes")
+	pretend := func(version, level string) {
+		h.write("a", "/usr/local/bin/old", "#!/bin/sh\necho 'ticketing  "+version+"'\n")
+		h.run(on("a", "cd /usr/local/bin; chmod +x old; mv old ticketing; echo "+level+" > /var/lib/ticketing/.level"))
+	}
+
+	pretend("0.12.0", "7") // it waits for a member
+	h.run(check)
+	pretend("0.11.0", "11")
+	h.run(check)
+	pretend("0.11.0", "10")
+	h.refuses("a", install, "not finished its upgrade to 0.11.0", "no upgrade in progress", "stop all nodes")
+	h.run(on("a", "rm /var/lib/ticketing/.granted; echo 1 > /var/lib/ticketing/.level")) // it has never served
+	h.run(check)
+	pretend("0.10.0", "11")
+	h.refuses("a", install, "runs Ticketing 0.10.0", "to 0.11.0 first", "stop all nodes")
 	h.run("ssh root@a systemctl stop ticketing; " + install)
 	h.accepts("locks", "app")
 }
