@@ -82,7 +82,7 @@ func (b *Broker) acquire(ctx context.Context, began time.Duration, trail *timeli
 	ticket := &Ticket{ticketHook: b.hookOfTickets, b: b, key: r.key, trace: r.trace, site: r.site}
 	c.ticket, c.claim, c.trace = ticket, r.claim, r.trace
 	if r.claim != nil {
-		c.level, ticket.forHandle = r.claim.level, r.claim.forHandle
+		ticket.forHandle = r.claim.forHandle
 	}
 
 	if bad = b.submit(c); bad == nil {

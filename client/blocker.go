@@ -7,7 +7,7 @@ import (
 )
 
 // HeldError says who held the lock when a wait ended with ErrHeld, ErrPeriodOver or ErrCancelled. Use errors.As to get
-// it. An error has none during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+// it. An error has none during a cooldown or a pause, or between two holders.
 // Only [Broker.Hold], [Broker.Lock] and jobs ask for it, because [Broker.Acquire] uses the protocol's basic requests.
 type HeldError struct {
 	Key string // the one that the call was waiting for
@@ -34,7 +34,7 @@ func (e *callError) As(target any) bool {
 
 // noteBlocker records the holder that the T for c names. Callers hold b.mu.
 func (c *call) noteBlocker(x *wire.Fields) {
-	mayHaveHadRoom := c.cancelled != nil && c.claimed && !c.inQueue // a semaphore's slot, behind a slow commit
+	mayHaveHadRoom := c.cancelled != nil && c.hasClaim() && !c.inQueue // a semaphore's slot, behind a slow commit
 	if x != nil && !mayHaveHadRoom {
 		c.blocker = x.Blocker()
 	}

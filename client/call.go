@@ -82,9 +82,7 @@ type call struct {
 
 	// These need the extension.
 	claim    *claim         // acquire of Hold, cancel
-	claimed  bool           // acquire: it was sent with its claim
 	inQueue  bool           // acquire: its Q has arrived
-	level    uint8          // the feature level that it needs, or 0
 	with     ReleaseOptions // release
 	errored  bool           // release: the work of Hold has returned an error
 	released *Ticket        // release: nil if the caller only has the token
@@ -132,6 +130,9 @@ func (c *call) nodeAddr() string {
 }
 
 func (c *call) isQuery() bool { return isQuery(c.op) }
+
+// hasClaim reports whether c is an acquire of Hold, or the cancel of its claim.
+func (c *call) hasClaim() bool { return c.claim != nil }
 
 // isAwaited reports whether anybody waits for the outcome of c. Otherwise, it has no deadline and is never retried.
 func (c *call) isAwaited() bool { return c.purpose != forAbandoned && c.purpose != forLateAnswer }

@@ -34,6 +34,7 @@ type model struct {
 
 type modelLock struct {
 	token uint64
+	claim wire.Claim // of the holder; may be zero
 	timer *time.Timer
 	end   time.Time
 	queue []*modelWaiter
@@ -174,8 +175,17 @@ func (m *model) decide(s *modelSession, r wire.Request) {
 		l = &modelLock{}
 		m.locks[r.Key] = l
 	}
+	terms := termsOf(r)
+	hasClaim := terms.Claim != wire.Claim{}
+	claimHolds := hasClaim && l.token != 0 && l.claim == terms.Claim
+	if hasClaim {
+		m.dropAttempts(terms.Claim)
+	}
 	switch {
-	case r.Op == wire.OpCancel:
+	case r.Op == wire.OpCancel && claimHolds:
+		s.replies <- answer(wire.OpRelease, r)
+		m.free(l)
+	case r.Op == wire.OpCancel && !hasClaim:
 		m.drop(func(w *modelWaiter) bool {
 			found := w.s == s && w.r.Owner == r.Owner && w.r.Key == r.Key
 			if found {
@@ -186,23 +196,23 @@ func (m *model) decide(s *modelSession, r wire.Request) {
 	case r.Op != wire.OpAcquire && (r.Token == 0 || r.Token != l.token):
 		s.replies <- answer(wire.OpNotCurrent, r)
 	case r.Op == wire.OpRenew:
-		if end := time.Now().Add(time.Duration(r.Lease) * time.Second); end.After(l.end) {
-			l.end = end
-			l.timer.Reset(time.Until(end))
-		}
+		l.extend(terms.Lease)
 		s.replies <- answer(wire.OpRenew, r)
 	case r.Op == wire.OpRelease:
 		s.replies <- answer(wire.OpRelease, r)
 		m.free(l)
 	case !m.neverBusy && m.chance(2):
 		s.replies <- answer(wire.OpBusy, r)
+	case claimHolds:
+		l.extend(terms.Lease)
+		s.replies <- grant(r, l.token)
 	case l.token == 0:
 		m.grant(l, s, r)
-	case r.Wait == 0:
+	case terms.Wait == 0:
 		s.replies <- answer(wire.OpTimeout, r)
 	default:
 		w := &modelWaiter{s: s, r: r}
-		w.timer = time.AfterFunc(time.Duration(r.Wait)*time.Second, func() {
+		w.timer = time.AfterFunc(terms.Wait, func() {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			for i, o := range l.queue {
@@ -213,15 +223,37 @@ func (m *model) decide(s *modelSession, r wire.Request) {
 			}
 		})
 		l.queue = append(l.queue, w)
+		if hasClaim {
+			s.replies <- answer(wire.OpQueued, r)
+		}
+	}
+}
+
+// dropAttempts ends the earlier attempts of a claim.
+func (m *model) dropAttempts(claim wire.Claim) {
+	m.drop(func(w *modelWaiter) bool {
+		found := termsOf(w.r).Claim == claim
+		if found {
+			w.s.replies <- answer(wire.OpBusy, w.r)
+		}
+		return found
+	})
+}
+
+func (l *modelLock) extend(lease time.Duration) {
+	if end := time.Now().Add(lease); end.After(l.end) {
+		l.end = end
+		l.timer.Reset(lease)
 	}
 }
 
 func (m *model) grant(l *modelLock, s *modelSession, r wire.Request) {
 	m.token++
 	token := m.token
-	l.token = token
-	l.end = time.Now().Add(time.Duration(r.Lease) * time.Second)
-	l.timer = time.AfterFunc(time.Duration(r.Lease)*time.Second, func() {
+	terms := termsOf(r)
+	l.token, l.claim = token, terms.Claim
+	l.end = time.Now().Add(terms.Lease)
+	l.timer = time.AfterFunc(terms.Lease, func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if l.token == token {

@@ -20,13 +20,12 @@ type claim struct {
 	span    *span         // of all attempts; may be nil
 	terms   *wire.Options // may be nil
 	holding wire.Tokens
-	level   uint8 // that it needs; 0 if a plain acquire can replace it
 
 	forHandle bool
 
 	// These belong to the call of the latest attempt, and to Hold between attempts.
 	mayHold bool     // it may have a grant that no ticket holds
-	sentOn  *session // nil unless the latest attempt was sent with the claim
+	sentOn  *session // nil unless the latest attempt was sent
 
 	// Guarded by the broker's mu.
 	attempt uint64
@@ -38,7 +37,7 @@ type claim struct {
 const lateAttempt = 100 * time.Millisecond
 
 func (h *holder) newClaim(holding wire.Tokens) *claim {
-	k := &claim{minimum: h.options.Minimum, began: h.b.clock.mono(), terms: h.terms, holding: holding, level: h.options.level()}
+	k := &claim{minimum: h.options.Minimum, began: h.b.clock.mono(), terms: h.terms, holding: holding}
 	k.forHandle = h.forHandle
 	if !h.options.Try {
 		k.wait = h.options.Wait
@@ -58,7 +57,7 @@ func (k *claim) noteAnswer(c *call, r wire.Reply) {
 	}
 	// The answer to a cancel, or of a busy server, may lack what an earlier one has said.
 	if r.Ext != nil && r.Op != wire.OpBusy && (r.Ext.PeriodEnd != 0 || k.answer.periodEnd == 0) {
-		k.answer = jobAnswer{r.Ext.JobInfo, r.Ext.PeriodEnd, c.sess.level}
+		k.answer = jobAnswer{r.Ext.JobInfo, r.Ext.PeriodEnd}
 	}
 	if (r.Op == wire.OpDone || r.Op == wire.OpTimeout && c.cancelled == nil) && c.purpose == forCaller {
 		k.mayHold = false
@@ -68,7 +67,7 @@ func (k *claim) noteAnswer(c *call, r wire.Reply) {
 // discardGrant releases the grant of an acquire that can't use it. The grant of a claim stays,
 // because a later attempt may receive the same token. Hold resends or cancels the claim.
 func (b *Broker) discardGrant(c *call, token uint64, now time.Duration) {
-	if !c.claimed {
+	if !c.hasClaim() {
 		b.compensate(c.key, token, now)
 	}
 }
@@ -77,7 +76,7 @@ func (b *Broker) discardGrant(c *call, token uint64, now time.Duration) {
 // ends the requests of observers, unless the node still leads.
 func (s *session) returnClaims(why error, now time.Duration) {
 	s.sentAcquires.each(func(c *call) {
-		if (c.claimed || c.isQuery() && why != errReplaced) && c.purpose == forCaller && c.cancelled == nil {
+		if (c.hasClaim() || c.isQuery() && why != errReplaced) && c.purpose == forCaller && c.cancelled == nil {
 			s.b.abandon(c, &fault{kind: ErrIndeterminate, cause: why}, now)
 		}
 	})
@@ -87,7 +86,7 @@ func (s *session) returnClaims(why error, now time.Duration) {
 func (b *Broker) cancelClaim(key string, k *claim) {
 	now := b.clock.mono()
 	if c := b.newCompensation(key, backgroundReleaseTimeout, now); c != nil {
-		c.op, c.claim, c.level = wire.OpCancel, k, wire.ClaimLevel
+		c.op, c.claim = wire.OpCancel, k
 		if b.closing {
 			b.hurry(c)
 		}

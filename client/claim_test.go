@@ -70,17 +70,17 @@ func TestGivingUpFreesASwallowedGrant(t *testing.T) {
 }
 
 // extendedSession is session for a single server that answers the hello at once.
-func (n *fakeNode) extendedSession(level uint64) *peer {
+func (n *fakeNode) extendedSession() *peer {
 	p := n.session(singleReady)
-	p.state = &wire.Fields{Level: level, Serving: true}
+	p.state = &wire.Fields{Level: wire.BaseLevel, Serving: true}
 	p.pendingRequests()
 	return p
 }
 
-func (l *lab) openExtended(level uint64, change ...func(*Config)) (*Broker, *fakeNode, *peer) {
+func (l *lab) openExtended(change ...func(*Config)) (*Broker, *fakeNode, *peer) {
 	n := l.node(testAddr)
 	b := l.broker(change...)
-	return b, n, n.extendedSession(level)
+	return b, n, n.extendedSession()
 }
 
 func extended(r wire.Reply, x wire.Fields) wire.Reply {
@@ -90,14 +90,14 @@ func extended(r wire.Reply, x wire.Fields) wire.Reply {
 
 func TestResendHasAttemptStampAndWaitedTime(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, n, p := l.openExtended(wire.ClaimLevel)
+		b, n, p := l.openExtended()
 		began := time.Now()
 		l.holdKeys(b, HoldOptions{}, "k")
 		first := p.acquire("k")
 		p.send(extended(answer(wire.OpQueued, first), wire.Fields{Stamp: wire.Stamp{7}}))
 		l.answerProbes(p, time.Minute)
 		p.c.Close()
-		x := n.extendedSession(wire.ClaimLevel).acquire("k").Ext
+		x := n.extendedSession().acquire("k").Ext
 		if x.Claim != first.Ext.Claim || x.Attempt != 2 || x.Stamp != (wire.Stamp{7}) || x.Wait != wire.MaxLongWait {
 			l.Fatalf("got %+v after %+v", x, first.Ext)
 		}
@@ -108,13 +108,13 @@ func TestResendHasAttemptStampAndWaitedTime(t *testing.T) {
 // Otherwise the server would blame a holder for a wait that was mostly an outage.
 func TestAFirstAttemptSaysHowLongItHasWaitedForALeader(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, n, p := l.openExtended(wire.ClaimLevel)
+		b, n, p := l.openExtended()
 		p.c.Close()
 		l.sleep(time.Millisecond)
 		began := time.Now()
 		l.holdKeys(b, HoldOptions{}, "k")
 		l.sleep(time.Second)
-		x := n.extendedSession(wire.ClaimLevel).acquire("k").Ext
+		x := n.extendedSession().acquire("k").Ext
 		if x.Attempt != 1 {
 			l.Fatalf("got %+v", x)
 		}
@@ -125,7 +125,7 @@ func TestAFirstAttemptSaysHowLongItHasWaitedForALeader(t *testing.T) {
 // A release would end the grant of the later attempt, and the key would get a second holder.
 func TestGrantOfAnEarlierAttemptIsNeverReleased(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		h := l.holdKeys(b, HoldOptions{Try: true}, "k")
 		first := p.acquire("k")
 		p.cancelled(first)
@@ -140,10 +140,10 @@ func TestGrantOfAnEarlierAttemptIsNeverReleased(t *testing.T) {
 
 func TestGrantBehindTheEndOfASessionIsNeverReleased(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, n, p := l.openExtended(wire.ClaimLevel)
+		b, n, p := l.openExtended()
 		l.holdKeys(b, HoldOptions{}, "k")
 		p.send(wire.Reply{Op: wire.OpError, Text: string(wire.NotActive)}, extended(grant(p.acquire("k"), 7), wire.Fields{}))
-		p = n.extendedSession(wire.ClaimLevel)
+		p = n.extendedSession()
 		p.acquire("k")
 		p.wantNoRequests()
 	})
@@ -151,7 +151,7 @@ func TestGrantBehindTheEndOfASessionIsNeverReleased(t *testing.T) {
 
 func TestGrantThatCrossesACancelCancelsTheClaim(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		h := l.holdKeys(b, HoldOptions{}, "k")
 		a := p.acquire("k")
 		h.cancel()
@@ -167,27 +167,18 @@ func TestGrantThatCrossesACancelCancelsTheClaim(t *testing.T) {
 	})
 }
 
-// Only if both attempts had the claim does a T show that another client holds the lock.
-func TestHeldAfterALostAttemptWhileServersChange(t *testing.T) {
-	for _, levels := range [][2]uint64{{3, 3}, {3, 0}, {0, 3}, {2, 3}, {3, 2}} {
-		inLab(t, func(l *lab) {
-			b, n, p := l.openExtended(levels[0])
-			h := l.holdKeys(b, HoldOptions{Try: true}, "k")
-			p.acquire("k")
-			p.c.Close()
-			p = n.extendedSession(levels[1])
-			a := p.acquire("k")
-			if (a.Ext != nil) != (levels[1] == 3) {
-				l.Fatalf("levels %v: got %+v", levels, a)
-			}
-			if p.send(answer(wire.OpTimeout, a)); levels[0] == levels[1] {
-				h.wantError("held", "timeout")
-				p.wantNoRequests()
-			} else {
-				h.wantError("timeout")
-			}
-		})
-	}
+// Both attempts have the same claim, so a T shows that another client holds the lock.
+func TestHeldAfterALostAttempt(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, n, p := l.openExtended()
+		h := l.holdKeys(b, HoldOptions{Try: true}, "k")
+		p.acquire("k")
+		p.c.Close()
+		p = n.extendedSession()
+		p.send(answer(wire.OpTimeout, p.acquire("k")))
+		h.wantError("held", "timeout")
+		p.wantNoRequests()
+	})
 }
 
 func TestEndlessWaitersTakeTurnsWithOtherAcquires(t *testing.T) {
@@ -235,7 +226,7 @@ func TestWaitersLeaveConnectionsForHolders(t *testing.T) {
 
 func TestHolderStaysConnectedToACrowdedServer(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		l.holdKeys(b, HoldOptions{}, "a", "b")
 		p.send(extended(grant(p.acquire("a"), 1), wire.Fields{}))
 		p.send(extended(answer(wire.OpBusy, p.acquire("b")), wire.Fields{Code: wire.CodeCrowded}))
@@ -260,7 +251,7 @@ func TestFreeKeyIsNotHeldRightAfterAnElection(t *testing.T) {
 func TestCancelledClaimIsHeldOnlyIfItWasQueued(t *testing.T) {
 	for queued, want := range map[bool][]string{true: {"held", "timeout"}, false: {"timeout"}} {
 		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(wire.ClaimLevel)
+			b, _, p := l.openExtended()
 			h := l.holdKeys(b, HoldOptions{Wait: time.Second}, "k")
 			a := p.acquire("k")
 			if queued {
@@ -284,7 +275,7 @@ func (l *lab) answerProbes(p *peer, d time.Duration) {
 // Otherwise, a lock whose work never started would stay held for its minimum.
 func TestGivingUpFreesAGrantThatArrivedAfterItsLease(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		h := l.holdKeys(b, HoldOptions{Try: true, Lease: time.Second, Minimum: time.Hour}, "k")
 		r := p.acquire("k")
 		l.sleep(2 * time.Second)

@@ -37,10 +37,7 @@ func (b *Broker) markCutOff(locks []*Ticket) {
 	}
 }
 
-// mayDiagnose reports whether the server may be new enough to use these reports. s may be nil. Callers hold b.mu, as for
-// all functions below.
-func (s *session) mayDiagnose() bool { return s != nil && s.level >= wire.FleetLevel }
-
+// renewsTicket reports whether c renews the lock of a ticket. Callers hold b.mu, as for all functions below.
 func (c *call) renewsTicket() bool { return c.op == wire.OpRenew && c.ticket != nil }
 
 // endWork notes that the work under t has ended by now, unless that is already known. t may be nil.

@@ -47,7 +47,7 @@ func TestRenewalsNameTheLineThatAcquiredTheLock(t *testing.T) {
 		},
 	} {
 		inLab(t, func(l *lab) {
-			b, p := l.openAt(wire.FleetLevel)
+			b, p := l.openAnswering()
 			a := l.begin(func(ctx context.Context, _ *attempt) { call(WithTraceParent(ctx, callersTrace), b) })
 			p.grantClaim(wire.Fields{})
 			r := p.renewal("k", 7)
@@ -66,7 +66,7 @@ func TestALostLockIsReleasedWhenItsWorkEnds(t *testing.T) {
 		"renewed too late": func(l *lab, b *Broker) wire.Op { l.jumpAhead(b, time.Minute); return wire.OpRenew },
 	} {
 		inLab(t, func(l *lab) {
-			b, p := l.openAt(wire.FleetLevel)
+			b, p := l.openAnswering()
 			h := l.holdKeys(b, HoldOptions{}, "k")
 			p.grantClaim(wire.Fields{})
 			r := p.renewal("k", 7)
@@ -131,7 +131,7 @@ func TestAShortWaitIsReportedExactly(t *testing.T) {
 
 func TestAWaitOfWholeSecondsIsReportedInSeconds(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, p := l.openAt(wire.FleetLevel)
+		b, p := l.openAnswering()
 		h := l.holdKeys(b, HoldOptions{Wait: 90 * time.Second}, "k")
 		p.acquire("k")
 		h.cancel()
@@ -142,7 +142,7 @@ func TestAWaitOfWholeSecondsIsReportedInSeconds(t *testing.T) {
 func TestCloseHardlyWaitsForTheReleaseOfALostLock(t *testing.T) {
 	for _, endsDuringClose := range []bool{false, true} {
 		inLab(t, func(l *lab) {
-			b, p := l.openAt(wire.FleetLevel)
+			b, p := l.openAnswering()
 			h := l.holdKeys(b, HoldOptions{}, "k")
 			p.grantClaim(wire.Fields{})
 			p.send(extended(answer(wire.OpNotCurrent, p.renewal("k", 7)), wire.Fields{}))
@@ -160,7 +160,7 @@ func TestCloseHardlyWaitsForTheReleaseOfALostLock(t *testing.T) {
 
 func TestALostTicketIsReleasedOnceAndReportsNoSuccess(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, p := l.openAt(wire.FleetLevel)
+		b, p := l.openAnswering()
 		a := l.begin(func(ctx context.Context, a *attempt) {
 			lock, _ := b.Acquire(WithTraceParent(ctx, callersTrace), "k", 0, time.Minute, 0)
 			defer lock.Close()
@@ -184,7 +184,7 @@ func TestALostTicketIsReleasedOnceAndReportsNoSuccess(t *testing.T) {
 // Such a server may have given the same fencing token to another client.
 func TestALockIsNotReleasedOnAServerThatHasLostItsData(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, p := l.openAt(wire.FleetLevel)
+		b, p := l.openAnswering()
 		h := l.holdKeys(b, HoldOptions{}, "k")
 		p.grantClaim(wire.Fields{})
 		p.send(extended(answer(wire.OpNotCurrent, p.renewal("k", 7)), wire.Fields{Code: wire.CodeLost}))
@@ -198,7 +198,7 @@ func TestALockIsNotReleasedOnAServerThatHasLostItsData(t *testing.T) {
 func TestEachAttemptOfAReleaseSaysHowLongAgoTheWorkEnded(t *testing.T) {
 	for work, wantGaveUp := range map[time.Duration]bool{time.Second: false, 3 * time.Second: true} {
 		inLab(t, func(l *lab) {
-			b, p := l.openAt(wire.FleetLevel)
+			b, p := l.openAnswering()
 			const delay = 2500*time.Millisecond + 900*time.Microsecond
 			a := l.begin(func(ctx context.Context, _ *attempt) {
 				lock, _ := b.Acquire(ctx, "k", 0, 2*time.Second, 0)
@@ -222,7 +222,7 @@ func TestEachAttemptOfAReleaseSaysHowLongAgoTheWorkEnded(t *testing.T) {
 
 func TestAReleaseDuringTheWorkDoesNotSayThatItHasEnded(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, p := l.openAt(wire.FleetLevel)
+		b, p := l.openAnswering()
 		a := l.begin(func(ctx context.Context, _ *attempt) {
 			lock, _ := b.Acquire(ctx, "k", 0, time.Minute, 0)
 			lock.Renew(ctx, time.Minute)
@@ -250,7 +250,7 @@ func TestWorkWhoseCallWasCutOffMayStillBeRunning(t *testing.T) {
 		"a call's timeout":    {func(context.Context) error { return context.DeadlineExceeded }, 0},
 	} {
 		inLab(t, func(l *lab) {
-			b, p := l.openAt(wire.FleetLevel)
+			b, p := l.openAnswering()
 			a := l.begin(func(ctx context.Context, _ *attempt) {
 				b.Hold(ctx, []string{"k"}, HoldOptions{}, func(ctx context.Context, _ []*Ticket) error {
 					<-ctx.Done()

@@ -20,7 +20,7 @@ type DoneError struct {
 	SucceededAt time.Time
 	SucceededBy string // chosen by that client: escape it before you display it
 
-	// CanRunAgain reports whether the server's feature level allows HoldOptions.Again.
+	// CanRunAgain is always true, because every server supports HoldOptions.Again.
 	CanRunAgain bool
 
 	// Doubt explains why the skip may be a mistake. If it isn't zero, a run may be missing, so report the skip. It is
@@ -46,7 +46,7 @@ func (h *holder) explainSkip(err error) {
 		return // the server skipped a run without a period
 	}
 	done := DoneError{Until: h.timeOf(h.answer.periodEnd), SucceededBy: h.answer.SucceededBy}
-	done.CanRunAgain = h.answer.level >= wire.ScheduleLevel
+	done.CanRunAgain = true
 	if h.answer.SucceededAt != 0 {
 		done.SucceededAt = h.timeOf(h.answer.SucceededAt)
 	}

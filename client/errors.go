@@ -88,9 +88,9 @@ var (
 	// may or may not be released. If the error also matches ErrNotCurrent, you no longer hold the lock, but it is
 	// unknown whether this release freed it or its lease expired.
 	ErrIndeterminate = errors.New("outcome unknown")
-	// ErrUnsupported means that the server can't provide an option. It may be too old, its feature level may be too low
-	// because an upgrade isn't finished, or it may keep its locks in memory, which rules out Schedule and OncePer. Hold
-	// didn't call work. After a release with this error, the lock is still held.
+	// ErrUnsupported means that the server can't handle the call. It may be too old, an admin may have to finish its
+	// upgrade, or it may keep its locks in memory, which rules out Schedule and OncePer. Hold didn't call work. After a
+	// release with this error, the lock is still held.
 	ErrUnsupported = errors.New("not supported by the server")
 	// ErrNoCooldown means that the work of Hold succeeded, but no server confirmed
 	// HoldOptions.Cooldown. Don't repeat the work. Another process may get the lock too early.

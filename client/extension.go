@@ -14,8 +14,9 @@ import (
 func (s *session) handleState(x *wire.Fields, now time.Duration) {
 	first := !s.extended
 	s.extended, s.node.extended = true, true
+	s.levelErr = nil // a node that doesn't serve may be at any level
 	if x.Serving {
-		s.level = x.Level
+		s.levelErr = clienthook.CheckLevel(x.Level)
 		s.endNegotiation()
 	}
 	if s.leader != "" { // a single server has no successor
@@ -37,17 +38,18 @@ func (s *session) endNegotiation() {
 	}
 }
 
-// wantsExtension reports whether c must be extended if the server allows that.
-func (s *session) wantsExtension(c *call) bool {
+// needsExtension reports whether c has fields, or needs those of its reply.
+func (s *session) needsExtension(c *call) bool {
 	expectsStop := c.op == wire.OpRenew && c.ticket != nil && c.ticket.stoppable // only an extended K can have it
 	asksForBlocker := c.op == wire.OpAcquire && clienthook.NamesBlocker(&s.b.cfg.configHook)
-	return c.trace != nil || c.with != ReleaseOptions{} || c.isQuery() || expectsStop || asksForBlocker
+	hasFields := c.hasClaim() || c.trace != nil || c.with != ReleaseOptions{} || c.isQuery()
+	return hasFields || expectsStop || asksForBlocker
 }
 
 // mustNegotiate reports whether the form of c depends on an answer that has not arrived. If so, it
 // requests a probe, because a server that is too old would never answer the hello.
 func (s *session) mustNegotiate(c *call) bool {
-	if s.negotiated || c.claim == nil && !s.wantsExtension(c) && !s.b.mayBeLost(c) {
+	if s.negotiated || !s.needsExtension(c) && !s.b.mayBeLost(c) {
 		return false
 	}
 	if s.probe.key == "" {
@@ -56,54 +58,37 @@ func (s *session) mustNegotiate(c *call) bool {
 	return true
 }
 
-// features names what each feature level adds, for errors.
-var features = [...]string{
-	wire.ClaimLevel:    "cooldowns and minimums",
-	wire.JobLevel:      "jobs and outcomes",
-	wire.ShareLevel:    "shared locks, slots and notes",
-	wire.ScheduleLevel: "schedules and repeated runs",
-	wire.PauseLevel:    "watches",
-	wire.WatchLevel:    "watched runs and declarations",
-}
-
-// unsupported returns why the server can't do what c asks for, or nil.
-func (s *session) unsupported(c *call) *fault {
-	if s.level >= uint64(c.level) {
+// unsupported returns why the server gets no requests, or nil.
+func (s *session) unsupported() *fault {
+	if s.levelErr == nil {
 		return nil
 	}
-	const format = "%s need feature level %d, but the level is %d; " + levelAdvice
-	return &fault{kind: ErrUnsupported, detail: fmt.Sprintf(format, features[c.level], c.level, s.level)}
+	kind := markedError{ErrUnsupported, clienthook.ErrUnfinishedUpgrade}
+	return &fault{kind: kind, detail: s.levelErr.Error()}
 }
 
-// mayExtend reports whether c is extended although a plain request would do, to carry a trace context, an outcome or
-// a diagnosis, or to learn of a stop or of lost data.
+// mayExtend reports whether c is sent as an extended request. Even if a plain one would do, that carries a diagnosis,
+// or brings news of a stop or of lost data.
 func (s *session) mayExtend(c *call) bool {
 	// That includes each renewal by token, which also brings the stop for a ticket of this broker with that token.
-	asksForNews := s.level >= wire.PauseLevel && s.b.mayBeLost(c)
-	hasDiagnosis := s.mayDiagnose() && (c.errored || c.renewsTicket() || c.tellsOfLoss())
-	return s.extended && s.wantsExtension(c) || asksForNews || hasDiagnosis
+	asksForNews := s.b.mayBeLost(c)
+	hasDiagnosis := c.errored || c.renewsTicket() || c.tellsOfLoss()
+	return s.extended && (s.needsExtension(c) || asksForNews || hasDiagnosis)
 }
 
 // appendExtended appends c as an extended request. wait is the wait of an acquire.
 func (s *session) appendExtended(buf []byte, c *call, wait, now time.Duration) []byte {
 	x := wire.Fields{Lease: time.Duration(c.lease) * time.Second, Wait: wait, Cooldown: c.cooldownAt(now)}
 	x.Outcome, x.Exit = uint64(c.with.Outcome), uint64(c.with.Code)
-	if c.with.Outcome == Interrupted && s.level < wire.ScheduleLevel {
-		x.Outcome = wire.OutcomeSignalled
-	}
-	if s.level >= wire.PauseLevel {
-		x.Output = c.with.Output[max(len(c.with.Output)-wire.MaxOutput, 0):]
-	}
+	x.Output = c.with.Output[max(len(c.with.Output)-wire.MaxOutput, 0):]
 	if c.trace != nil {
 		c.trace.addTo(&x)
 	}
-	if s.mayDiagnose() {
-		c.addDiagnosis(&x)
-	}
+	c.addDiagnosis(&x)
 	switch k := c.claim; {
 	case c.op == wire.OpCancel:
 		x.Claim = k.secret
-	case c.claimed:
+	case c.hasClaim():
 		k.attempt++
 		k.sentOn, s.sentClaims = s, true
 		x.Claim, x.Attempt, x.Stamp, x.Minimum = k.secret, k.attempt, k.stamp, k.minimum

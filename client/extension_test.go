@@ -89,18 +89,71 @@ func TestCloseKeepsTheCooldown(t *testing.T) {
 	})
 }
 
-func TestCooldownsFailEarlyBelowTheirLevel(t *testing.T) {
-	for level := uint64(1); level < wire.ClaimLevel; level++ {
+func TestAServerGetsNoRequestsUntilItsUpgradeIsFinished(t *testing.T) {
+	const format = `the server is at feature level %d, but this library needs 11: ` +
+		`an admin must finish its upgrade ("ticketing status" says how)`
+	for _, level := range []uint64{1, 7, wire.BaseLevel - 1} {
 		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(level)
-			for _, o := range []HoldOptions{{Cooldown: time.Second}, {Minimum: time.Second}} {
-				h := l.holdKeys(b, o, "k")
-				p.wantNoRequests()
-				h.wantError("unsupported")
-				wantText(l, h.err, "ticketing status")
+			b, _, p := l.open()
+			p.state = &wire.Fields{Level: level, Serving: true}
+			p.settle()
+			renew := func(ctx context.Context, a *attempt) { a.err = b.Renew(ctx, "k", 1, time.Second) }
+			for _, a := range []*attempt{
+				l.holdKeys(b, HoldOptions{}, "k").attempt, l.holdKeys(b, hourly, "k").attempt,
+				l.acquire(b, "k", time.Minute), l.release(b, "k", 1), l.begin(renew),
+			} {
+				a.wantError("unsupported")
+				a.wantTook(0)
+				wantText(l, a.err, fmt.Sprintf(format, level))
 			}
-			wantKinds(l, b.ReleaseWith(l.Context(), "k", 1, ReleaseOptions{Cooldown: 1}), "unsupported")
+			for _, err := range b.Observe(l.Context(), "k") {
+				wantKinds(l, err, "unsupported")
+			}
 			p.wantNoRequests()
+
+			p.announce(production, true)
+			h := l.holdKeys(b, HoldOptions{}, "k")
+			p.grantClaim(wire.Fields{})
+			h.wantWorking(true)
+		})
+	}
+}
+
+func TestHoldWorksWhenAFollowerAnnouncesTheFinishedUpgradeFirst(t *testing.T) {
+	inLab(t, func(l *lab) {
+		const other = "node-2:5225"
+		leader, follower := l.node(testAddr), l.node(other)
+		b := l.broker(func(c *Config) { c.Addrs = []string{testAddr, other} })
+		p, q := leader.session(leaderReady), follower.session(leaderReady)
+		p.state, q.state = &wire.Fields{Level: 7, Serving: true}, &wire.Fields{Level: 7}
+		p.settle()
+		q.settle()
+		l.holdKeys(b, HoldOptions{}, "k").wantError("unsupported")
+
+		q.announce(production, false)
+		h := l.holdKeys(b, HoldOptions{}, "k")
+		p.wantClosed(true)
+		p = leader.session(leaderReady)
+		p.announce(production, true)
+		p.grantClaim(wire.Fields{})
+		h.wantWorking(true)
+	})
+}
+
+func TestTheLevelOfANodeThatDoesNotServeMeansNothing(t *testing.T) {
+	for _, ready := range []wire.Reply{singleReady, leaderIs("node-2:5225")} {
+		inLab(t, func(l *lab) {
+			n := l.node(testAddr)
+			b := l.broker()
+			p := n.session(ready)
+			p.state = &wire.Fields{Level: 1}
+			p.settle()
+			h := l.holdKeys(b, hourly, "k")
+			p.settle()
+			h.wantPending()
+			p.announce(production, true)
+			p.grantClaim(wire.Fields{})
+			h.wantWorking(true)
 		})
 	}
 }
@@ -119,7 +172,7 @@ func TestAServerThatIsTooOldIsRefusedUntilItIsUpgraded(t *testing.T) {
 			wantText(l, err, "the server is too old")
 		}
 
-		p = n.extendedSession(wire.ClaimLevel)
+		p = n.extendedSession()
 		a := l.acquire(b, "k", time.Minute)
 		p.send(grant(p.acquire("k"), 7))
 		a.wantTicket()
@@ -141,7 +194,7 @@ func TestInvalidCooldowns(t *testing.T) {
 
 func TestFailureEndsOnlyItsCall(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		h := l.holdKeys(b, HoldOptions{}, "k")
 		r := l.begin(func(ctx context.Context, a *attempt) { a.err = b.ReleaseWith(ctx, "l", 1, ReleaseOptions{Cooldown: 1}) })
 		p.send(extended(answer(wire.OpFailed, p.next()), wire.Fields{Code: "new"}), extended(answer(wire.OpFailed, p.next()), wire.Fields{Code: wire.CodeLevel}))
@@ -153,7 +206,7 @@ func TestFailureEndsOnlyItsCall(t *testing.T) {
 
 func TestHoldJoinsTheSpanOfItsContextWithoutAnySetup(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.JobLevel)
+		b, _, p := l.openExtended()
 		parent := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{2}, TraceFlags: 1})
 		a := l.begin(func(ctx context.Context, a *attempt) {
 			ctx = trace.ContextWithSpanContext(ctx, parent)
@@ -175,17 +228,16 @@ func TestHoldJoinsTheSpanOfItsContextWithoutAnySetup(t *testing.T) {
 func TestAcquireAndReleaseCarryTheTrace(t *testing.T) {
 	const parent = "00-0102030405060708090a0b0c0d0e0f10-1112131415161718-"
 	for _, test := range []struct {
-		level  uint64
 		header string
 		sent   bool
-	}{{3, parent + "01", true}, {2, parent + "00", true}, {3, "invalid", false}} {
+	}{{parent + "01", true}, {parent + "00", true}, {"invalid", false}} {
 		inLab(t, func(l *lab) {
 			n := l.node(testAddr)
 			b := l.broker()
 			a := l.begin(func(ctx context.Context, a *attempt) {
 				a.ticket, a.err = b.Acquire(WithTraceParent(ctx, test.header), "k", time.Second, time.Second, 0)
 			})
-			p := n.extendedSession(test.level)
+			p := n.extendedSession()
 			acquire := p.acquire("k")
 			p.send(grant(acquire, 7))
 			go a.wantTicket().Close()

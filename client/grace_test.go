@@ -84,7 +84,7 @@ func TestASilentClusterEndsAWaitOnTimeAndItsLateGrantIsFreed(t *testing.T) {
 
 func TestUnansweredReleasesOfEarlierKeysEndWithTheGrace(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		began := time.Now()
 		h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "j", "k")
 		p.send(extended(grant(p.acquire("j"), 7), wire.Fields{}))
@@ -96,7 +96,7 @@ func TestAWaitThatIsTooShortForManyFreeKeysSaysSo(t *testing.T) {
 	// Two keys leave no time for the third, or its grant comes too late.
 	for delay, kinds := range map[time.Duration][]string{shortWait / 2: {"timeout"}, shortWait * 3 / 8: {"timeout", "indeterminate"}} {
 		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(wire.ClaimLevel)
+			b, _, p := l.openExtended()
 			began := time.Now()
 			keys := []string{"a", "b", "c", "d"}
 			h := l.holdKeys(b, HoldOptions{Wait: shortWait}, keys...)
@@ -115,7 +115,7 @@ func TestAWaitThatIsTooShortForManyFreeKeysSaysSo(t *testing.T) {
 
 func TestAnUnansweredSearchForAParentEndsWithTheGrace(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.PauseLevel, func(c *Config) { c.Holding = "41" })
+		b, _, p := l.openExtended(func(c *Config) { c.Holding = "41" })
 		began := time.Now()
 		h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "k")
 		r := p.acquire("k")
@@ -174,7 +174,7 @@ func TestTheGraceEndsBeforeTheNextCallOfAJob(t *testing.T) {
 
 func TestASilentSingleServerGetsNoGrace(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, _ := l.openExtended(wire.ClaimLevel)
+		b, _, _ := l.openExtended()
 		h := l.holdKeys(b, HoldOptions{Wait: shortWait}, "k")
 		h.wantError("timeout", "indeterminate")
 		h.wantTook(shortWait + serverTimeoutGrace + cancelTimeout)

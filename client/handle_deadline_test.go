@@ -24,7 +24,7 @@ func TestLockTimesOutBeforeItsContextDoes(t *testing.T) {
 
 func TestAReleaseAfterTheMaximumReportsTheLossToTheServer(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, p := l.openAt(wire.FleetLevel)
+		b, p := l.openAnswering()
 		work := l.begin(func(_ context.Context, a *attempt) {
 			h := l.lock(b, time.Second, "k")
 			<-h.Context().Done()

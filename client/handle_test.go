@@ -10,8 +10,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // clients/cases/handles.toml has the cases that all libraries share.
@@ -115,7 +113,7 @@ func TestAHandlesTryGivesUpAfterAboutThreeSeconds(t *testing.T) {
 	for name, open := range map[string]func(*lab) *Broker{
 		"no server": func(l *lab) *Broker { return l.broker() },
 		"silent server": func(l *lab) *Broker {
-			b, _, _ := l.openExtended(wire.ClaimLevel)
+			b, _, _ := l.openExtended()
 			return b
 		},
 	} {

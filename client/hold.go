@@ -145,9 +145,8 @@ type HoldOptions struct {
 //		})
 //
 // Until the wait is over, Hold retries after a busy server, a lost connection, a leader election or an unknown result.
-// If the servers are at feature level 3 or higher, it keeps its place in the queue meanwhile, and recovers a lock that
-// was granted but whose answer was lost. It acquires several keys in byte order, so two callers can't deadlock. work
-// receives the locks in the order of keys.
+// It keeps its place in the queue meanwhile, and recovers a lock that was granted but whose answer was lost. It
+// acquires several keys in byte order, so two callers can't deadlock. work receives the locks in the order of keys.
 //
 // Hold renews the locks until work returns, however long that takes. The context of work is derived from ctx. It also
 // ends shortly before a lock can be lost, which happens if no server answers for most of a lease. work must stop then,
@@ -179,7 +178,7 @@ type HoldOptions struct {
 //	ErrCancelled               ctx ended
 //	ErrAuthFailed              every server rejects the client token
 //	ErrConfig                  the configuration works with no server, or leads to two clusters
-//	ErrUnsupported             the server can't provide one of the options
+//	ErrUnsupported             the server needs an upgrade, or can't provide one of the options
 //	ErrDenied, ErrOverQuota    the key's namespace rejects the acquire
 //	ErrSchedule, ErrZone, ErrClock, ErrJobsFull, ErrNoTakeover
 //	ErrInvalidKey, ErrInvalidOptions, ErrUnsupportedDuration, ErrClosed

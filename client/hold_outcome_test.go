@@ -50,26 +50,6 @@ func TestErrHeldOnlyIfServerSaysSo(t *testing.T) {
 	}
 }
 
-// A grant whose answer was lost locks the key, although no process does the work.
-func TestOwnLostAttemptIsNotErrHeld(t *testing.T) {
-	for wait, want := range map[time.Duration]bool{10 * time.Second: false, 20 * time.Second: true} {
-		inLab(t, func(l *lab) {
-			b, n, p := l.open()
-			h := l.holdKeys(b, HoldOptions{Wait: wait}, "job")
-			end := time.Now().Add(wait)
-			p.acquire("job")
-			p.c.Close()
-			p = n.session(singleReady)
-			r := p.acquire("job")
-			l.answerProbes(p, time.Until(end))
-			p.send(answer(wire.OpTimeout, r))
-			if err := h.join().err; !errors.Is(err, ErrTimeout) || errors.Is(err, ErrHeld) != want {
-				l.Errorf("wait %s: got %v, want ErrHeld: %t", wait, err, want)
-			}
-		})
-	}
-}
-
 func TestNestedHoldFailsAtOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.node(testAddr).set(func(n *fakeNode) { n.auto = answering(wire.OpAcquire) })

@@ -59,7 +59,7 @@ func TestHoldRenewsUntilWorkReturns(t *testing.T) {
 		b, _, p := l.open()
 		h := l.holdKeys(b, HoldOptions{}, "job")
 		r := p.acquire("job")
-		if r.Lease != 15 || r.Wait != 255 {
+		if r.Ext.Lease != 15*time.Second || r.Ext.Wait != wire.MaxLongWait {
 			l.Fatalf("unexpected request %+v", r)
 		}
 		p.send(grant(r, 7))
@@ -216,7 +216,8 @@ func TestHoldReportsLockLostDuringWork(t *testing.T) {
 			if result != nil {
 				wantText(l, h.err, "disk full")
 			}
-			p.wantNoRequests() // the lock is already lost
+			p.release("job", 7) // tells the server that the work has ended
+			p.wantNoRequests()
 		})
 	}
 }
@@ -233,7 +234,7 @@ func TestHoldRetriesAfterFailures(t *testing.T) {
 		l.answerProbes(p, 255*time.Second)
 		p.send(answer(wire.OpTimeout, r)) // another client held it for the entire wait
 		again := p.acquire("job")
-		if again.Owner == r.Owner || again.Wait != 255 {
+		if again.Owner == r.Owner || again.Ext.Claim != r.Ext.Claim || again.Ext.Wait < 50*time.Minute {
 			l.Fatalf("next request: got %+v after %+v", again, r)
 		}
 		h.attempt.wantPending()
@@ -242,16 +243,16 @@ func TestHoldRetriesAfterFailures(t *testing.T) {
 	})
 }
 
-// The wait is exact, although the server counts in seconds.
 func TestHoldWaitIsExact(t *testing.T) {
 	inLab(t, func(l *lab) {
 		b, _, p := l.open()
 		h := l.holdKeys(b, HoldOptions{Wait: 1300 * time.Millisecond}, "job")
 		r := p.acquire("job")
-		if r.Wait != 2 {
-			l.Fatalf("wait %d, want 2", r.Wait)
+		if r.Ext.Wait != 1300*time.Millisecond {
+			l.Fatalf("wait %s, want 1.3s", r.Ext.Wait)
 		}
-		p.cancelled(r)
+		p.send(answer(wire.OpQueued, r))
+		l.sleep(r.Ext.Wait)
 		p.send(answer(wire.OpTimeout, r))
 		h.wantError("timeout", "held")
 		h.wantTook(1300 * time.Millisecond)
@@ -276,26 +277,11 @@ func TestTryRetriesUntilServerAnswers(t *testing.T) {
 		n.set(func(n *fakeNode) { n.refuse = false })
 		p := n.session(singleReady)
 		r := p.acquire("job")
-		if r.Wait != 0 {
-			l.Fatalf("wait %d, want 0", r.Wait)
+		if r.Ext.Wait != 0 {
+			l.Fatalf("wait %s, want 0", r.Ext.Wait)
 		}
 		p.send(answer(wire.OpTimeout, r))
 		h.wantError("timeout", "held")
-	})
-	// A lost attempt of this call may hold the lock. Then no other client has it.
-	inLab(t, func(l *lab) {
-		b, n, p := l.open()
-		h := l.holdKeys(b, HoldOptions{Try: true, Lease: 5 * time.Second}, "job")
-		p.acquire("job")
-		p.c.Close()
-		p = n.session(singleReady)
-		r := p.acquire("job")
-		if r.Wait != 15 {
-			l.Fatalf("wait: got %d, want 15 (one lease and an election)", r.Wait)
-		}
-		l.sleep(4 * time.Second)
-		p.send(grant(r, 8))
-		<-h.started
 	})
 }
 
@@ -360,6 +346,7 @@ func TestHoldReacquiresLockLostWhileWaitingForAnother(t *testing.T) {
 		p.send(answer(wire.OpNotCurrent, p.renewal("a", 1)))
 		p.cancelled(r)
 		p.send(answer(wire.OpTimeout, r))
+		p.send(answer(wire.OpNotCurrent, p.release("a", 1)))
 		p.send(grant(p.acquire("a"), 3))
 		p.send(grant(p.acquire("b"), 4))
 		<-h.started
@@ -461,22 +448,14 @@ func TestRenewalsAreSpreadOverTime(t *testing.T) {
 		most, all := 0, 0
 		for range 10 * seconds {
 			l.sleep(100 * time.Millisecond)
-			for bunch := 0; ; bunch = 0 {
-				synctest.Wait()
-				p.drain()
-				bunch, p.pending = len(p.pending), nil
-				if bunch == 0 {
-					break
-				}
-				most, all = max(most, bunch), all+bunch
-				b.mu.Lock()
+			for p.pendingRequests() > 0 {
+				bunch := p.pending
+				p.pending = nil
+				most, all = max(most, len(bunch)), all+len(bunch)
 				var answers []wire.Reply
-				for _, s := range []*session{b.serving} {
-					for c := s.sentReleases.head; c != nil; c = c.next {
-						answers = append(answers, wire.Reply{Op: wire.OpRenew, Token: c.token, Text: c.key})
-					}
+				for _, r := range bunch {
+					answers = append(answers, answer(wire.OpRenew, r))
 				}
-				b.unlock()
 				p.send(answers...)
 			}
 		}

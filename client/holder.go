@@ -50,7 +50,7 @@ type holder struct {
 	assumedEnd      time.Duration // with a Job's schedule: when the wait must end at the earliest; 0 after an answer
 	assumesDeadline bool          // deadline is assumedEnd
 
-	voidable map[*Ticket]*claim // with a minimum or a record: the locks acquired so far that have a claim
+	voidable map[*Ticket]*claim // with a minimum or a record: the locks acquired so far
 
 	terms     *wire.Options  // nil for a plain lock
 	zone      *time.Location // nil without a period
@@ -58,7 +58,6 @@ type holder struct {
 	periodEnd time.Duration  // 0 if no period ends the wait
 	answer    jobAnswer
 	start     *clienthook.Start // nil unless the caller is "ticketing run"
-	granted   bool              // a server has granted one of the keys
 	holding   wire.Tokens       // of the caller's other locks
 
 	mu     sync.Mutex
@@ -212,15 +211,15 @@ func (h *holder) acquire(ctx context.Context, key string, holding wire.Tokens) (
 		}
 		return nil, err
 	}
-	h.granted, t.inHold = true, true
-	t.shared, t.scheduled = !h.options.exclusive(), h.options.scheduled()
+	t.inHold = true
+	t.shared = !h.options.exclusive()
 	if h.options.Schedule != "" && h.answer.Tick != 0 {
 		t.tick = h.timeOf(h.answer.Tick)
 	}
 	if h.options.periodic() && h.ownPeriodEnd() != 0 {
 		t.periodEnd = h.timeOf(h.ownPeriodEnd())
 	}
-	if k.sentOn != nil && (k.minimum > 0 || h.options.isJob()) {
+	if k.minimum > 0 || h.options.isJob() {
 		if h.voidable == nil {
 			h.voidable = make(map[*Ticket]*claim)
 		}
@@ -238,13 +237,13 @@ func (h *holder) plannedWait(k *claim) time.Duration {
 	return min(max(h.endOfWait()-k.began, 0), wire.MaxLongWait)
 }
 
-// attempt makes as many attempts as necessary. Each may reach a server with or without claims.
+// attempt makes as many attempts as necessary.
 func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, error) {
 	b, pause, start := h.b, holdRetryFirst, h.b.clock.mono()
 	var last error
 	var decided bool           // a server has answered the last attempt
-	var ownLease time.Duration // with Try: how long a lost attempt of this call may hold the lock, or 0
-	mayBeOwn := h.gaveBack     // a lost attempt without the claim may hold the lock
+	var ownLease time.Duration // with Try: how long an earlier claim of this call may hold the lock, or 0
+	mayBeOwn := h.gaveBack     // an earlier claim of this call may hold the lock
 	for {
 		began := b.clock.mono()
 		if began >= h.endOfAttempts(began, decided) {
@@ -272,9 +271,7 @@ func (h *holder) attempt(ctx context.Context, key string, k *claim) (*Ticket, er
 		}
 		held, unknown := errors.Is(err, ErrHeld), errors.Is(err, ErrIndeterminate)
 		decided = held || errors.Is(err, ErrBusy) || errors.Is(err, errRecentConflict)
-		if k.sentOn == nil {
-			mayBeOwn = mayBeOwn || unknown
-		} else if unknown || errors.Is(err, ErrInsufficientLease) {
+		if unknown || errors.Is(err, ErrInsufficientLease) {
 			k.mayHold = true
 		}
 		if errors.Is(err, ErrPaused) && h.options.skipsPause() {

@@ -45,12 +45,9 @@ func (s *session) noteIdentity(x *wire.Fields) (changed bool) {
 // sightings returns what serves.
 func (b *Broker) sightings() (seen []follow.Sighting) {
 	for s := range b.sessions {
-		// When the level rises, a follower's S may overtake that of its leader, which must not look like another cluster.
-		leader := b.serving
-		aheadOfLeader := leader != nil && leader.extended && leader.identity.IsNone() && !s.leads && s.leader == leader.leader
 		// A session may retire before its first S. The acquires that it took meanwhile must still get their answers.
 		isFirstWord := s.state == sessionRetiring && s.announced && b.takesAnyIdentity()
-		if s.announces() && !aheadOfLeader || isFirstWord {
+		if s.announces() || isFirstWord {
 			seen = append(seen, follow.Sighting{Identity: s.identity, Addr: s.node.addr, Listed: s.node.configured, Age: s.age, AgeAt: s.ageAt})
 		}
 	}
@@ -142,8 +139,7 @@ func (b *Broker) ready() bool { return b.serving != nil && b.decision.Block == f
 // because they could then still grant.
 func (b *Broker) dropUnfollowed(now time.Duration) {
 	for s := range b.sessions {
-		// A retiring session without an identity may only be late with the S of a rise of the level.
-		hasRequests := s.state == sessionServing || s.state == sessionRetiring && !s.identity.IsNone()
+		hasRequests := s.state == sessionServing || s.state == sessionRetiring
 		if !hasRequests || !b.isForeign(s) {
 			continue
 		}

@@ -24,7 +24,7 @@ var (
 )
 
 func stateOf(id follow.Identity, serving bool) *wire.Fields {
-	return &wire.Fields{Level: wire.PauseLevel, Serving: serving, Origin: id.Origin, Life: id.Life, Generation: id.Generation}
+	return &wire.Fields{Level: wire.BaseLevel, Serving: serving, Origin: id.Origin, Life: id.Life, Generation: id.Generation}
 }
 
 // join answers the next connection as a node of id that names leader. An empty leader makes it a single server.
@@ -422,19 +422,6 @@ func TestALeaderOutsideTheListIsCheckedToo(t *testing.T) {
 		p.wantNoRequests()
 		p.c.Close()
 		leader.join(restored, "leader:1").acquire("k")
-	})
-}
-
-func TestFinalizeDisturbsNoWaiter(t *testing.T) {
-	inLab(t, func(l *lab) {
-		b, first, second := l.list()
-		leader, follower := first.join(follow.Identity{}, "a:1"), second.join(follow.Identity{}, "a:1")
-		waiter := l.acquire(b, "k", 9*time.Second)
-		r := leader.acquire("k")
-		follower.announce(production, false)
-		leader.announce(production, true)
-		leader.send(grant(r, 7))
-		waiter.wantTicket()
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 // With this lease, a renewal is due after 1.7 to 2 s, and Hold gives up after 5.7 s.
 const lossLease = 6 * time.Second
 
-var diagnosingState = &wire.Fields{Serving: true, Level: wire.FleetLevel, Origin: 1, Life: 1, Generation: 1}
+var diagnosingState = &wire.Fields{Serving: true, Level: wire.BaseLevel, Origin: 1, Life: 1, Generation: 1}
 
 // reply answers an extended request, and lets the client read that.
 func (p *peer) reply(op wire.Op, r wire.Request) {
@@ -219,7 +219,7 @@ func TestAHandleAtItsMaximumSaysHowLongItWasHeld(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inLab(t, func(l *lab) {
-				b, p := l.openAt(wire.FleetLevel)
+				b, p := l.openAnswering()
 				var h *Handle
 				locking := l.begin(func(context.Context, *attempt) { h = l.lock(b, 2*time.Second, "j", "k") })
 				p.send(extended(grant(p.acquire("j"), 6), wire.Fields{}))

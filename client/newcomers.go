@@ -153,7 +153,7 @@ func (b *Broker) askNewcomer(cfg *Config, addr string) (follow.Newcomer, error) 
 
 	s.noteIdentity(state.Ext)
 	inUse, _ := b.inUse()
-	mayLackLeader := !s.announced && !inUse.Identity.IsNone() // at a low level, each follower looks like that
+	mayLackLeader := !s.announced && !inUse.Identity.IsNone() // a cluster without an identity announces none
 	if mayLackLeader {
 		return follow.Newcomer{}, errors.New("it announces no identity")
 	}

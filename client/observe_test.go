@@ -85,12 +85,12 @@ func TestObserveEndsWithAFinalError(t *testing.T) {
 
 func TestObserverPollsACrowdedServer(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, n, p := l.openExtended(wire.ShareLevel)
+		b, n, p := l.openExtended()
 		l.observeAll(b, "k")
 		p.send(extended(answer(wire.OpObserve, p.next()), wire.Fields{Options: wire.Options{Version: 7}}))
 		p.send(extended(answer(wire.OpBusy, p.next()), wire.Fields{Code: wire.CodeCrowded}))
 		p.wantClosed(true)
-		if x := n.extendedSession(wire.ShareLevel).next().Ext; x.Wait != 0 || x.Version != 7 {
+		if x := n.extendedSession().next().Ext; x.Wait != 0 || x.Version != 7 {
 			l.Fatalf("got %+v", x)
 		}
 	})
@@ -98,7 +98,7 @@ func TestObserverPollsACrowdedServer(t *testing.T) {
 
 func TestAnUnansweredObserverIsCutOffOnTime(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, _ := l.openExtended(wire.ShareLevel)
+		b, _, _ := l.openExtended()
 		began := time.Now()
 		var first error
 		b.Observe(l.Context(), "k")(func(_ Observation, err error) bool {

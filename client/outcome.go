@@ -21,8 +21,7 @@ const (
 	Signalled Outcome = wire.OutcomeSignalled // a signal ended the command
 	TimedOut  Outcome = wire.OutcomeTimedOut
 	CutShort  Outcome = wire.OutcomeCutShort // the command succeeded, but its children had to be stopped
-	// Interrupted means that the work was told to stop before it ended, whatever it returned. Below
-	// feature level 6, the server gets Signalled.
+	// Interrupted means that the work was told to stop before it ended, whatever it returned.
 	Interrupted Outcome = wire.OutcomeInterrupted
 )
 

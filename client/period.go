@@ -26,7 +26,6 @@ var errGrantedAfterPeriod = fmt.Errorf("%w: the lock was granted after the end o
 type jobAnswer struct {
 	wire.JobInfo
 	periodEnd uint64 // with a schedule, the next tick; otherwise the record's end, after OpDone
-	level     uint64 // the server's feature level
 }
 
 // start returns the time that chooses the period.

@@ -163,22 +163,12 @@ func TestAScheduleThatComesBackIsAConflict(t *testing.T) {
 	})
 }
 
-func TestNoOverdueRemovesTheLimitOrWarns(t *testing.T) {
+func TestNoOverdueRemovesTheLimit(t *testing.T) {
 	inCluster(t, func(l *lab, c *cluster, b *Broker) {
 		l.wantWarnings(b, "k", HoldOptions{Overdue: Day})
 		l.wantWarnings(b, "k", HoldOptions{NoOverdue: true})
 		if got := c.leader.service.Job("k").Overdue; got != 0 {
 			l.Errorf("the limit is still %s", got)
-		}
-	})
-	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ShareLevel)
-		var got Warning
-		h := l.holdKeys(b, HoldOptions{NoOverdue: true, Try: true, Warn: func(w Warning) { got = w }}, "k")
-		p.send(extended(answer(wire.OpTimeout, p.next()), wire.Fields{}))
-		h.join()
-		if got.Kind != WarnOverdueKept {
-			l.Errorf("got %+v", got)
 		}
 	})
 }
@@ -208,17 +198,15 @@ func TestCancelledWorkIsNoSuccess(t *testing.T) {
 	})
 }
 
-func TestOlderServersGetSignalledForInterrupted(t *testing.T) {
-	for level, want := range map[uint64]uint64{wire.ShareLevel: wire.OutcomeSignalled, wire.ScheduleLevel: wire.OutcomeInterrupted} {
-		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(level)
-			go b.ReleaseWith(l.Context(), "k", 7, ReleaseOptions{Outcome: Interrupted, Code: 15})
-			synctest.Wait()
-			r := p.next()
-			if r.Ext.Outcome != want || r.Ext.Exit != 15 {
-				l.Errorf("level %d: got outcome %d with %d", level, r.Ext.Outcome, r.Ext.Exit)
-			}
-			p.send(extended(answer(wire.OpRelease, r), wire.Fields{}))
-		})
-	}
+func TestAnInterruptedRunIsReportedWithItsSignal(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, _, p := l.openExtended()
+		go b.ReleaseWith(l.Context(), "k", 7, ReleaseOptions{Outcome: Interrupted, Code: 15})
+		synctest.Wait()
+		r := p.next()
+		if r.Ext.Outcome != wire.OutcomeInterrupted || r.Ext.Exit != 15 {
+			l.Errorf("got outcome %d with %d", r.Ext.Outcome, r.Ext.Exit)
+		}
+		p.send(extended(answer(wire.OpRelease, r), wire.Fields{}))
+	})
 }

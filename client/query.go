@@ -18,12 +18,6 @@ func (b *Broker) query(ctx context.Context, r wire.Request) (*wire.Fields, error
 	c := b.calls.Get().(*call)
 	defer b.recycle(c)
 	c.op, c.key, c.token, c.fields, c.wait = r.Op, r.Key, r.Token, r.Ext, uint32(seconds(r.Ext.Wait))
-	switch {
-	case r.Op != wire.OpObserve:
-		c.level = wire.WatchLevel
-	case r.Token != 0:
-		c.level = wire.PauseLevel
-	}
 	c.began = b.clock.mono()
 	c.deadline = c.began + max(r.Ext.Wait+observeGrace, immediateTimeout)
 

@@ -125,15 +125,15 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 		return
 	}
 	c.timeline.answer(now.mono)
-	if c.claimed {
+	if c.hasClaim() {
 		c.claim.noteAnswer(c, r)
 	}
 	switch r.Op {
 	case wire.OpAcquire:
-		if c.claimed && r.Ext != nil {
+		if c.hasClaim() && r.Ext != nil {
 			s.b.noteStop(c.ticket, r.Ext.Intervention)
 		}
-		mayHaveQueued := c.inQueue || c.blocking() && !c.claimed
+		mayHaveQueued := c.inQueue || c.blocking() && !c.hasClaim()
 		if !mayHaveQueued {
 			s.b.patience.noteAnswer(now.mono - c.sentAt.mono)
 		}
@@ -150,7 +150,7 @@ func (s *session) handleAcquireReply(r wire.Reply, now instant) {
 		}
 		if f.kind == ErrHeld && r.Op == wire.OpBusy { // B crossed the cancel at the end of the wait
 			f = &fault{kind: ErrTimeout, cause: ErrBusy}
-		} else if f.kind == ErrHeld && c.cancelled != nil && c.claimed && !c.inQueue {
+		} else if f.kind == ErrHeld && c.cancelled != nil && c.hasClaim() && !c.inQueue {
 			f = &fault{kind: ErrTimeout, detail: "the server did not decide in time"}
 		}
 		s.b.finish(c, f, now.mono)
@@ -172,7 +172,7 @@ func (b *Broker) granted(c *call, token uint64, now instant) {
 	if floor := c.sess.probe.floor; floor.mono > start.mono {
 		start = floor
 	}
-	t.token, t.stoppable = token, c.claimed && !t.forHandle && c.sess.level >= wire.PauseLevel
+	t.token, t.stoppable = token, c.hasClaim() && !t.forHandle
 	t.term = b.term
 	t.extend(start, c.lease)
 	if c.sess.durable {

@@ -27,15 +27,14 @@ func (b *Broker) Release(ctx context.Context, key string, token uint64) error {
 // ReleaseOptions configure a release.
 type ReleaseOptions struct {
 	// Cooldown is how long nobody can acquire the key after the release, whatever the lease
-	// was: up to 7 days, rounded up to milliseconds. If the server has no cooldowns, the
-	// release fails with ErrUnsupported, and the lock stays held.
+	// was: up to 7 days, rounded up to milliseconds.
 	Cooldown time.Duration
 	// Outcome is how the work ended, for the history and the job's record.
 	Outcome Outcome
 	// Code is the exit code with Succeeded and Failed, or the signal with Signalled and Interrupted.
 	Code uint32
 	// Output is the text that the work printed, or its error, which the console shows. Only the last 4,096 bytes are
-	// sent, and nothing is sent to servers below feature level 7.
+	// sent.
 	Output string
 }
 
@@ -60,12 +59,6 @@ func (c *call) setRelease(t *Ticket, o ReleaseOptions, trace *traceParent) {
 	c.with, c.trace, c.released = o, trace, t
 	if t != nil {
 		c.term, c.errored = t.term, t.errored.Load()
-	}
-	switch {
-	case o.Outcome != 0 && t != nil && t.scheduled:
-		c.level = wire.JobLevel
-	case o.Cooldown > 0:
-		c.level = wire.ClaimLevel
 	}
 }
 

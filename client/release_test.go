@@ -145,7 +145,7 @@ func TestUnexpectedAnswerEndsSession(t *testing.T) {
 
 func TestContextCancelsRelease(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		synctest.Wait()
 		p.c.in.setCapacity(0)
 		sent := l.release(b, "a", 1)
@@ -166,32 +166,33 @@ func TestRepeatedReleasesGetTheirOwnAnswers(t *testing.T) {
 		b, _, p := l.open()
 		first, second, other := l.release(b, "k", 7), l.release(b, "k", 7), l.release(b, "other", 7)
 		r := p.release("k", 7)
-		p.release("k", 7)
+		again := p.release("k", 7)
 		o := p.release("other", 7)
 		p.send(answer(wire.OpRelease, r))
 		wantKinds(l, first.join().err)
 		second.wantPending()
 		other.wantPending()
-		p.send(answer(wire.OpRelease, o), answer(wire.OpNotCurrent, r))
+		p.send(answer(wire.OpRelease, o), answer(wire.OpNotCurrent, again))
 		second.wantError("not current")
 		wantKinds(l, other.join().err)
 	})
 }
 
-// Each answer belongs to the oldest request, even if its caller has given up.
+// Each answer belongs to its own request, even if that caller has given up.
 func TestCancelledReleaseKeepsItsPlaceInOrder(t *testing.T) {
 	for cancelled := range 3 {
 		inLab(t, func(l *lab) {
 			b, _, p := l.open()
 			var all []*attempt
-			var r wire.Request
+			var sent []wire.Request
 			for range 3 {
 				all = append(all, l.release(b, "k", 7))
-				r = p.release("k", 7)
+				sent = append(sent, p.release("k", 7))
 			}
 			all[cancelled].cancel()
 			all[cancelled].wantError("indeterminate", "context canceled")
-			p.send(answer(wire.OpRelease, r), answer(wire.OpNotCurrent, r), answer(wire.OpNotCurrent, r))
+			p.send(answer(wire.OpRelease, sent[0]))
+			p.send(answer(wire.OpNotCurrent, sent[1]), answer(wire.OpNotCurrent, sent[2]))
 			for i, a := range all {
 				switch {
 				case i == cancelled:
@@ -208,7 +209,7 @@ func TestCancelledReleaseKeepsItsPlaceInOrder(t *testing.T) {
 
 func TestReleasesHaveTheirOwnLimit(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		synctest.Wait()
 		for i := range 130 {
 			l.release(b, "k", uint64(i+1))
@@ -225,7 +226,7 @@ func TestReleasesHaveTheirOwnLimit(t *testing.T) {
 
 func TestReleasesAreWrittenBeforeAcquires(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		synctest.Wait()
 		p.c.in.setCapacity(0)
 		l.acquire(b, "first", 0)
@@ -292,7 +293,7 @@ func TestCompensationIsRetried(t *testing.T) {
 func TestAReleaseReportsTheExitCodeOrSignal(t *testing.T) {
 	for _, outcome := range []Outcome{Succeeded, Failed, Signalled, Interrupted} {
 		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(wire.ScheduleLevel)
+			b, _, p := l.openExtended()
 			options := ReleaseOptions{Outcome: outcome, Code: 9}
 			l.begin(func(ctx context.Context, a *attempt) { a.err = b.ReleaseWith(ctx, "k", 7, options) }).wantPending()
 			if x := p.release("k", 7).Ext; x.Outcome != uint64(outcome) || x.Exit != 9 {

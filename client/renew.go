@@ -116,7 +116,7 @@ func (b *Broker) markLost(t *Ticket, refusal *fault) {
 		t.giveUp()
 	}
 	t.statedEnd.Store(refusal)
-	t.owesRelease = refusal != dataLost && b.serving.mayDiagnose()
+	t.owesRelease = refusal != dataLost
 	b.untrack(t)
 	cause := t.lossCause()
 	b.stopRenewing(t)

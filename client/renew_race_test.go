@@ -36,11 +36,11 @@ func TestHoldRenewsAfterFailedRenewal(t *testing.T) {
 		<-h.started
 		a := l.renew(h.locks[0], time.Minute)
 		r := p.renewal("job", 7)
-		p.renewal("job", 7) // sent by Hold
+		ofHold := p.renewal("job", 7)
 		p.send(answer(wire.OpRenew, r))
 		wantKinds(l, a.join().err)
 		l.sleep(4 * time.Second) // the server hangs until the original end of the lease
-		p.send(answer(wire.OpRenew, r))
+		p.send(answer(wire.OpRenew, ofHold))
 		if n := l.answerRenewals(p, time.Minute); n < 50 {
 			l.Errorf("renewals in a minute: got %d, want at least 50", n)
 		}

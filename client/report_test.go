@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
@@ -85,7 +84,7 @@ func TestASuccessIsReportedWhileItCanPreventARepeat(t *testing.T) {
 
 func TestALateSuccessCountsAndDoesNotProlongItsCooldown(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, n, p := l.openExtended(uint64(lock.Level))
+		b, n, p := l.openExtended()
 		h := l.holdKeys(b, HoldOptions{Cooldown: time.Hour}, "k")
 		p.send(extended(grant(p.next(), 7), wire.Fields{}))
 		h.wantWorking(true)
@@ -97,7 +96,7 @@ func TestALateSuccessCountsAndDoesNotProlongItsCooldown(t *testing.T) {
 
 		n.set(func(n *fakeNode) { n.refuse = false })
 		l.sleep(backoffLongest)
-		release := n.extendedSession(uint64(lock.Level)).next()
+		release := n.extendedSession().next()
 		if release.Ext.Cooldown != 50*time.Minute || Outcome(release.Ext.Outcome) != Succeeded {
 			l.Errorf("got %+v", release.Ext)
 		}

@@ -58,7 +58,7 @@ func (s *session) awaitsOnlyLateAnswers() bool {
 		return false
 	}
 	for c := s.sentAcquires.head; c != nil; c = c.next {
-		mustReleaseGrant := c.op == wire.OpAcquire && !c.claimed // Hold resends or cancels a claim
+		mustReleaseGrant := c.op == wire.OpAcquire && !c.hasClaim() // Hold resends or cancels a claim
 		if c.isAwaited() || mustReleaseGrant {
 			return false
 		}

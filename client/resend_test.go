@@ -39,9 +39,6 @@ func (l *lab) resendAfter(d time.Duration, id follow.Identity) resentLock {
 func replyTo(op wire.Op, r wire.Request) wire.Reply {
 	reply := answer(op, r)
 	reply.Token = 7
-	if r.Ext != nil {
-		reply.Ext = &wire.Fields{}
-	}
 	return reply
 }
 

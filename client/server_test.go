@@ -63,7 +63,7 @@ func startServer() (addr string, stop func()) {
 			for r, ok := dec.Next(); ok; r, ok = dec.Next() {
 				if r.Key == wire.Hello {
 					dec.Extend()
-					conn.Write(wire.Reply{Op: wire.OpState, Ext: &wire.Fields{Level: 1, Serving: true}}.Append(nil))
+					conn.Write(wire.Reply{Op: wire.OpState, Ext: &wire.Fields{Level: wire.BaseLevel, Serving: true}}.Append(nil))
 				}
 				if r.Op != wire.OpIdentify && r.Op != wire.OpCancel { // they have no answer
 					conn.Write(decide(r).Append(nil))

@@ -87,8 +87,8 @@ type session struct {
 	leads      bool   // its node says that it is the leader, or it is a single server
 	heldBack   bool   // it leads, but waits until the decision admits it
 	extended   bool   // an S has arrived, so its identity is known, which may be none
-	level      uint64 // the server's feature level; 0 until it has served
-	negotiated bool   // requests need not wait for the level
+	levelErr   error  // why its last S rules out requests, or nil
+	negotiated bool   // requests need not wait for an S
 
 	identity  follow.Identity // the last one that its node announced
 	announced bool            // its last S says that this identity serves

@@ -11,7 +11,7 @@ import (
 
 func TestTheSourceReachesPastAWrapper(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, p := l.openAt(wire.FleetLevel)
+		b, p := l.openAnswering()
 		a := l.begin(func(ctx context.Context, _ *attempt) { inMain(ctx, b) })
 		p.grantClaim(wire.Fields{})
 		r := p.renewal("k", 7)

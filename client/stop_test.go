@@ -40,10 +40,10 @@ func (h *holdCall) wantStopped(key string, within time.Duration) {
 	}
 }
 
-// openAt is open with a server that has the extension at a feature level.
-func (l *lab) openAt(level uint64) (*Broker, *peer) {
+// openAnswering is open with a server that answers the hello as soon as the test reads it.
+func (l *lab) openAnswering() (*Broker, *peer) {
 	b, _, p := l.open()
-	p.state = &wire.Fields{Serving: true, Level: level}
+	p.state = &wire.Fields{Serving: true, Level: wire.BaseLevel}
 	return b, p
 }
 
@@ -112,7 +112,7 @@ func TestAStopEndsTheWaitForFurtherKeys(t *testing.T) {
 
 func TestWorkDoesNotStartUnderAGrantThatIsAlreadyStopped(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, p := l.openAt(wire.PauseLevel)
+		b, p := l.openAnswering()
 		h := l.holdKeys(b, HoldOptions{}, "k")
 		p.grantClaim(wire.Fields{Intervention: wire.Intervention{Stop: true}})
 		p.send(answer(wire.OpRelease, p.release("k", 7)))
@@ -185,19 +185,17 @@ func TestAWatchNoticesAForcedRelease(t *testing.T) {
 	}
 }
 
-func TestShortWorkAndOlderServersGetNoWatch(t *testing.T) {
-	for level, work := range map[uint64]time.Duration{wire.PauseLevel: watchAfter - 1, wire.ScheduleLevel: 10 * time.Second} {
-		inLab(t, func(l *lab) {
-			b, p := l.openAt(level)
-			h := l.holdKeys(b, HoldOptions{Lease: 250 * time.Second, Watch: true}, "k")
-			p.grantClaim(wire.Fields{})
-			l.sleep(work)
-			h.finish <- nil
-			p.send(answer(wire.OpRelease, p.release("k", 7)))
-			h.wantError()
-			p.wantNoRequests()
-		})
-	}
+func TestShortWorkGetsNoWatch(t *testing.T) {
+	inLab(t, func(l *lab) {
+		b, p := l.openAnswering()
+		h := l.holdKeys(b, HoldOptions{Lease: 250 * time.Second, Watch: true}, "k")
+		p.grantClaim(wire.Fields{})
+		l.sleep(watchAfter - 1)
+		h.finish <- nil
+		p.send(answer(wire.OpRelease, p.release("k", 7)))
+		h.wantError()
+		p.wantNoRequests()
+	})
 }
 
 func TestAPauseSkipsJobsAndHoldsOtherCallsBack(t *testing.T) {
@@ -239,32 +237,25 @@ func TestAlertOptionsReachTheRecord(t *testing.T) {
 	})
 }
 
-func TestTheErrorIsSentOnlyOnRequestAndIgnoredOptionsAreReported(t *testing.T) {
+func TestTheErrorIsSentOnlyOnRequest(t *testing.T) {
 	end := strings.Repeat("\xff", wire.MaxOutput)
 	for _, test := range []struct {
-		level   uint64
 		options HoldOptions
 		output  string
-		warns   bool
 	}{
-		{wire.PauseLevel, HoldOptions{KeepOutput: true}, end, false},
-		{wire.PauseLevel, HoldOptions{Report: true}, "", false},
-		{wire.ScheduleLevel, HoldOptions{KeepOutput: true}, "", true},
-		{wire.ScheduleLevel, HoldOptions{WarnAfter: time.Minute}, "", true},
-		{wire.ScheduleLevel, HoldOptions{AlertAfter: 2}, "", true},
+		{HoldOptions{KeepOutput: true}, end},
+		{HoldOptions{Report: true}, ""},
 	} {
 		inLab(t, func(l *lab) {
-			b, p := l.openAt(test.level)
-			warned := false
-			test.options.Warn = func(w Warning) { warned = w.Kind == WarnIgnoredOption }
+			b, p := l.openAnswering()
 			h := l.holdKeys(b, test.options, "k")
 			p.grantClaim(wire.Fields{})
 			h.finish <- errors.New("start" + end)
 			r := p.release("k", 7)
 			p.send(wire.Reply{Op: wire.OpRelease, Owner: r.Owner, Token: 7, Text: "k", Ext: &wire.Fields{}})
 			h.join()
-			if r.Ext.Output != test.output || r.Ext.Outcome != wire.OutcomeFailed || warned != test.warns {
-				l.Fatalf("%+v: sent %d bytes with the outcome %d; warned: %v", test.options, len(r.Ext.Output), r.Ext.Outcome, warned)
+			if r.Ext.Output != test.output || r.Ext.Outcome != wire.OutcomeFailed {
+				l.Fatalf("%+v: sent %d bytes with the outcome %d", test.options, len(r.Ext.Output), r.Ext.Outcome)
 			}
 		})
 	}
@@ -275,7 +266,7 @@ func TestRequestsCarryAValidTraceState(t *testing.T) {
 	long := "a=" + strings.Repeat("x", 256) + ",b=" + strings.Repeat("x", 256)
 	for state, want := range map[string]string{"vendor=a,other=b": "vendor=a,other=b", "no value": "", long: ""} {
 		inLab(t, func(l *lab) {
-			b, p := l.openAt(wire.PauseLevel)
+			b, p := l.openAnswering()
 			l.begin(func(ctx context.Context, _ *attempt) {
 				ctx = WithTraceState(WithTraceParent(ctx, parent), state)
 				b.Hold(ctx, []string{"k"}, HoldOptions{}, func(context.Context, []*Ticket) error { return nil })

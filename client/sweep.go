@@ -176,7 +176,7 @@ func (b *Broker) sweepSent(s *session, now time.Duration) (owed time.Duration) {
 		if c.answerDueAt <= now {
 			owed = min(owed, c.answerDueAt)
 		}
-		isIgnored := c.claimed && !c.inQueue && c.sentAt.mono >= s.lastRead // a claim gets at least a Q at once
+		isIgnored := c.hasClaim() && !c.inQueue && c.sentAt.mono >= s.lastRead // a claim gets at least a Q at once
 		if isIgnored {
 			owed = min(owed, c.sentAt.mono)
 		}
@@ -232,7 +232,7 @@ func (b *Broker) expireAcquire(c *call, now time.Duration) {
 // mustYieldPermit reports whether c has had its turn. Otherwise, claims that wait without end could
 // keep all permits from the acquires of free keys.
 func (b *Broker) mustYieldPermit(c *call, now time.Duration) bool {
-	return c.claimed && b.acquires.waiting.n > 0 && now-c.sentAt.mono >= maxPlainWait
+	return c.hasClaim() && b.acquires.waiting.n > 0 && now-c.sentAt.mono >= maxPlainWait
 }
 
 // expireTickets ends the tickets whose leases have expired. The timers of tickets can be late,

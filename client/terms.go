@@ -28,21 +28,6 @@ func (o *HoldOptions) setsAlerts() bool { return o.WarnAfter != 0 || o.AlertAfte
 
 func (o *HoldOptions) exclusive() bool { return !o.Shared && o.Slots <= 1 }
 
-// level returns the feature level that the options need, or 0 if any server will do.
-func (o *HoldOptions) level() uint8 {
-	switch {
-	case o.Schedule != "" || o.Again:
-		return wire.ScheduleLevel
-	case !o.exclusive() || o.Note != "":
-		return wire.ShareLevel
-	case o.scheduled() || o.Report:
-		return wire.JobLevel
-	case o.Minimum > 0 || o.Cooldown > 0:
-		return wire.ClaimLevel
-	}
-	return 0
-}
-
 func invalidOptions(why string) *fault { return &fault{kind: ErrInvalidOptions, detail: why} }
 
 // checkTerms checks the options for jobs and shared locks. keys is the number of keys.
@@ -95,7 +80,7 @@ func (o *HoldOptions) checkPeriod(keys int) *fault {
 // setTerms translates the options for the wire. A plain Hold has no terms.
 func (h *holder) setTerms() *fault {
 	o := &h.options
-	isPlain := !o.isJob() && o.level() < wire.ShareLevel && !o.SkipPaused && !o.KeepOutput
+	isPlain := !o.isJob() && o.exclusive() && o.Note == "" && !o.SkipPaused && !o.KeepOutput
 	if isPlain {
 		return nil
 	}

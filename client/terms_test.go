@@ -126,26 +126,13 @@ func TestOutcomesOfWork(t *testing.T) {
 func TestRejectionsAreNeitherRetriedNorHeld(t *testing.T) {
 	for code, kind := range map[string]string{"denied": "denied", "over_quota": "over quota", "zone": "zone", "clock": "clock", "schedule": "schedule", "jobs_full": "jobs full", "no_takeover": "no takeover", "dropped": "dropped", "in_memory": "unsupported"} {
 		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(wire.JobLevel)
+			b, _, p := l.openExtended()
 			for _, try := range []bool{false, true} {
 				h := l.holdKeys(b, HoldOptions{OncePer: Day, Location: time.UTC, Try: try}, "k")
 				p.send(extended(answer(wire.OpFailed, p.next()), wire.Fields{Code: code, Message: "\"why\"\x1b"}))
 				h.wantError(kind)
 				wantText(l, h.err, `"why"\x1b`)
 				p.wantNoRequests()
-			}
-		})
-	}
-}
-
-func TestOptionsNeverFallBack(t *testing.T) {
-	for level, list := range map[uint64][]HoldOptions{0: {hourly, {Shared: true}}, 3: {hourly, {Overdue: Day}, {Report: true}}, 4: {{Slots: 2}, {Shared: true}, {Note: "n"}}, 5: {nightly, {OncePer: Day, Again: true}}} {
-		inLab(t, func(l *lab) {
-			b, _, p := l.openExtended(level)
-			for _, o := range list {
-				h := l.holdKeys(b, o, "k")
-				p.wantNoRequests()
-				h.wantError("unsupported")
 			}
 		})
 	}
@@ -210,7 +197,7 @@ func TestNamespacesNameTheirRejections(t *testing.T) {
 func TestHoldNamesTheLocksOfItsCaller(t *testing.T) {
 	t.Setenv("TICKETING_HOLDING", "3,x,4")
 	inLab(t, func(l *lab) {
-		b, _, p := l.openExtended(wire.ClaimLevel)
+		b, _, p := l.openExtended()
 		next := func(key string, want ...uint64) {
 			r := p.acquire(key)
 			if got := r.Ext.Holding.List(); !slices.Equal(got, want) {
@@ -229,27 +216,16 @@ func TestHoldNamesTheLocksOfItsCaller(t *testing.T) {
 	})
 }
 
-func TestAnUnusedLockOfAJobIsReleasedOnAServerWithoutClaims(t *testing.T) {
-	inLab(t, func(l *lab) {
-		b, _, p := l.open()
-		h := l.holdKeys(b, HoldOptions{Record: true, Try: true}, "a", "b")
-		p.send(grant(p.acquire("a"), 1))
-		p.send(answer(wire.OpTimeout, p.acquire("b")))
-		p.send(answer(wire.OpRelease, p.release("a", 1)))
-		h.wantError("held", "timeout")
-	})
-}
-
 // Leases stand still in an outage, so the server can still have a lock that the client counts as lost.
 func TestATryIsNotHeldByTheLockThatItGivesBack(t *testing.T) {
 	inLab(t, func(l *lab) {
-		b, n, p := l.openExtended(wire.JobLevel)
+		b, n, p := l.openExtended()
 		h := l.holdKeys(b, HoldOptions{Cooldown: time.Minute, Try: true, Lease: time.Second}, "a", "b")
 		p.send(extended(grant(p.acquire("a"), 1), wire.Fields{}))
 		p.acquire("b")
 		p.c.Close()
 		l.sleep(2 * time.Second)
-		p = n.extendedSession(wire.JobLevel)
+		p = n.extendedSession()
 		r := p.next()
 		for r.Op != wire.OpAcquire { // the cancels are not committed yet
 			r = p.next()

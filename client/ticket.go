@@ -46,7 +46,6 @@ type Ticket struct {
 	site      callSite     // of its acquire
 	domain    Domain
 	shared    bool          // others may hold the key too
-	scheduled bool          // its job depends on the outcome
 	stoppable bool          // the server accepts stop requests for it
 	forHandle bool          // Lock has acquired it
 	tick      time.Time     // of its job's schedule

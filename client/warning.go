@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/core/calendar/period"
-	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/base/duration"
 )
 
@@ -36,10 +35,9 @@ const (
 	// WarnShortOverdue means that Overdue isn't longer than the job's period, so the job can become overdue even if
 	// every run is on time.
 	WarnShortOverdue
-	// WarnOverdueKept means that the server's feature level is too low for NoOverdue.
+	// WarnOverdueKept is no longer reported.
 	WarnOverdueKept
-	// WarnIgnoredOption means that the server's feature level is too low for WarnAfter, AlertAfter or KeepOutput.
-	// The work runs without them.
+	// WarnIgnoredOption is no longer reported.
 	WarnIgnoredOption
 )
 
@@ -49,20 +47,15 @@ type Warning struct {
 	Message string // what was found, in one line
 }
 
-// levelAdvice says what to do if the cluster's feature level is too low.
-const levelAdvice = `"ticketing status" says what the upgrade is waiting for`
-
 // cures has the advice of the log for each kind.
 var cures = [...]string{
-	WarnOtherPeriod:   "give each job its own key",
-	WarnLaterPeriod:   "to make up for a missed period, set Again",
-	WarnEarlyStart:    "use Schedule, which accepts an early start",
-	WarnOffSchedule:   "check Schedule and Location, or raise LateAfter",
-	WarnConflict:      "use the same Schedule and Location on all machines",
-	WarnCronTZ:        "use Schedule, or set Location",
-	WarnShortOverdue:  "use a longer Overdue, or Schedule without Overdue",
-	WarnOverdueKept:   levelAdvice,
-	WarnIgnoredOption: levelAdvice,
+	WarnOtherPeriod:  "give each job its own key",
+	WarnLaterPeriod:  "to make up for a missed period, set Again",
+	WarnEarlyStart:   "use Schedule, which accepts an early start",
+	WarnOffSchedule:  "check Schedule and Location, or raise LateAfter",
+	WarnConflict:     "use the same Schedule and Location on all machines",
+	WarnCronTZ:       "use Schedule, or set Location",
+	WarnShortOverdue: "use a longer Overdue, or Schedule without Overdue",
 }
 
 func warningf(kind WarningKind, format string, args ...any) Warning {
@@ -76,10 +69,6 @@ func (h *holder) warn(w Warning) {
 	}
 	if h.options.Warn != nil {
 		h.options.Warn(w)
-	}
-	if w.Kind == WarnIgnoredOption {
-		h.log("option is ignored", w)
-		return
 	}
 	h.log("job may miss a run", w)
 }
@@ -97,8 +86,6 @@ func (h *holder) warnOfJob(skipped bool) {
 	}
 	h.warn(h.ignoredCronTZ())
 	h.warn(h.shortOverdue())
-	h.warn(h.keptOverdue())
-	h.warn(h.ignoredOptions())
 	h.warn(h.conflict())
 	if !skipped {
 		h.warn(h.otherPeriod())
@@ -126,35 +113,6 @@ func (h *holder) shortOverdue() Warning {
 		return Warning{}
 	}
 	return warningf(WarnShortOverdue, "the job is overdue after %s, but succeeds only once in %s", duration.Flag(h.options.Overdue), duration.Flag(length))
-}
-
-func (h *holder) keptOverdue() Warning {
-	canHaveLimit := h.answer.level >= wire.JobLevel
-	if !h.options.NoOverdue || !canHaveLimit || h.answer.level >= wire.ScheduleLevel {
-		return Warning{}
-	}
-	return warningf(WarnOverdueKept, "an earlier overdue limit stays: its removal needs feature level %d, but the level is %d", wire.ScheduleLevel, h.answer.level)
-}
-
-// ignoredOptions warns only a run that starts, so that a job's other machines stay silent.
-func (h *holder) ignoredOptions() Warning {
-	if !h.granted || h.answer.level >= wire.PauseLevel {
-		return Warning{}
-	}
-	var ignored []string
-	if h.options.WarnAfter != 0 {
-		ignored = append(ignored, "the time after which a run is slow")
-	}
-	if h.options.AlertAfter != 0 {
-		ignored = append(ignored, "the number of failures before an alert")
-	}
-	if h.options.KeepOutput {
-		ignored = append(ignored, "the output of a failed run")
-	}
-	if len(ignored) == 0 {
-		return Warning{}
-	}
-	return warningf(WarnIgnoredOption, "below feature level %d, the server can't store %s", wire.PauseLevel, strings.Join(ignored, ", or "))
 }
 
 func (h *holder) conflict() Warning {

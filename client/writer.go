@@ -108,7 +108,7 @@ func (s *session) fillBuffer(buf []byte, now instant) []byte {
 
 // appendRelease appends a release, a renewal or the cancel of a claim, or ends c if it can't be sent.
 func (s *session) appendRelease(buf []byte, c *call, now instant) []byte {
-	f := s.unsupported(c)
+	f := s.unsupported()
 	if c.op == wire.OpRenew && c.ticket != nil && c.ticket.currentState() != ticketHeld {
 		f = &fault{kind: ErrNotCurrent, detail: "the ticket has ended"}
 	} else if f != nil && c.maybeSent {
@@ -120,7 +120,7 @@ func (s *session) appendRelease(buf []byte, c *call, now instant) []byte {
 	}
 	s.releases.remove(c)
 	s.markSent(c, now)
-	if c.level > 0 || s.mayExtend(c) {
+	if s.mayExtend(c) {
 		return s.appendExtended(buf, c, 0, now.mono)
 	}
 	c.owner = 0 // an earlier attempt may have been extended
@@ -129,7 +129,7 @@ func (s *session) appendRelease(buf []byte, c *call, now instant) []byte {
 
 // appendAcquire appends an acquire or an observer's request, or ends c if it can't be sent.
 func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
-	f := s.unsupported(c)
+	f := s.unsupported()
 	if c.deadline <= now.mono {
 		f = s.b.unsentFault(c)
 	}
@@ -140,13 +140,12 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	if c.isQuery() {
 		return s.appendQuery(buf, c, now)
 	}
-	c.claimed = c.claim != nil && s.level >= wire.ClaimLevel
 	var wait time.Duration
 	switch {
 	case c.wait == 0:
-	case c.claimed && c.endless():
+	case c.hasClaim() && c.endless():
 		wait = wire.MaxLongWait // exactly, so that the server recognizes a standby
-	case c.claimed:
+	case c.hasClaim():
 		wait = c.deadline - now.mono
 	default:
 		c.wait, c.deadline = min(c.wait, wire.MaxWait), min(c.deadline, now.mono+maxPlainWait)
@@ -159,7 +158,7 @@ func (s *session) appendAcquire(buf []byte, c *call, now instant) []byte {
 	if c.answerDueAt >= c.deadline && c.answerDueAt-c.deadline < serverTimeoutGrace {
 		c.cancelAt = c.answerDueAt + serverTimeoutGrace // the server's own T should arrive first
 	}
-	if c.claimed || s.mayExtend(c) {
+	if s.mayExtend(c) {
 		return s.appendExtended(buf, c, wait, now.mono)
 	}
 	return wire.Request{Op: wire.OpAcquire, Wait: uint8(wait / time.Second), Lease: c.lease, Owner: c.owner, Key: c.key}.Append(buf)

@@ -118,7 +118,7 @@ func (f *Fence) checkTicket(ticket Ticket) error {
 	}
 	if ticket.Domain() != client.DomainCluster && !f.AllowSingleProcess {
 		return fmt.Errorf("fence: %w: key %q, token %d: after a restart it could grant a lock that is still in use; "+
-			"start it without --in-memory (version 0.10.0 needs --data-dir), or set AllowSingleProcess to accept the risk",
+			"start it without --in-memory, or set AllowSingleProcess to accept the risk",
 			ErrSingleProcess, key, token)
 	}
 	return nil

@@ -143,7 +143,7 @@ func serveFaulty(conn net.Conn, token func() uint64) {
 		dec.Feed(buf[:n])
 		for r, ok := dec.Next(); ok; r, ok = dec.Next() {
 			if r.Key == wire.Hello {
-				out = wire.Reply{Op: wire.OpState, Ext: &wire.Fields{Level: 1, Serving: true}}.Append(out)
+				out = wire.Reply{Op: wire.OpState, Ext: &wire.Fields{Level: wire.BaseLevel, Serving: true}}.Append(out)
 			}
 			if r.Op == wire.OpIdentify || r.Op == wire.OpCancel { // they have no other reply
 				continue
