@@ -26,7 +26,6 @@ type backlog struct {
 
 	cause       error // why the run has stored its own result, or nil
 	isReachable bool  // a server has just taken a result, so what a sender has last said is outdated
-	needsLook   bool  // the cluster was older, and is too far for a short run to see its level
 }
 
 // Resume does for a run that is not watched what Finish does beside its own result: it restarts the sender of the client's
@@ -63,7 +62,7 @@ func (m *Machine) openExisting() (*store, Order) {
 // settle starts a sender if one is needed, and says the run's own line together with what the store adds.
 func (b *backlog) settle(own string, say func(string) bool) {
 	var startErr error
-	if b.needsLook || len(b.store.results(b.order.destination)) > 0 {
+	if len(b.store.results(b.order.destination)) > 0 {
 		startErr = b.startSender()
 	}
 

@@ -66,7 +66,7 @@ func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "store")
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, bootedAt: time.Now(), state: state{leader: "b:1", level: wire.FleetLevel, origin: 7, boot: "first"}}
+		w := &world{t: t, bootedAt: time.Now(), state: state{leader: "b:1", level: wire.BaseLevel, origin: 7, boot: "first"}}
 		w.held = heldToken
 		w.senderLife, w.killSenders = context.WithCancel(t.Context())
 		w.Machine = Machine{Dirs: []string{dir}, StartSender: w.startSender, clock: w.now}

@@ -52,9 +52,6 @@ func (r *Reporter) rememberCluster() {
 	}
 }
 
-// canStore reports whether a result may be left to a sender.
-func (p *progress) canStore() bool { return p.store != nil && !p.cluster().isOlder() }
-
 // Finish reports the end of the run, and returns within a second. It returns the line that the job's author must read, or "".
 func (r *Reporter) Finish(outcome client.ReleaseOptions) string {
 	began := time.Now()
@@ -69,7 +66,7 @@ func (r *Reporter) Finish(outcome client.ReleaseOptions) string {
 	switch {
 	case p.delivered:
 		return p.warning
-	case p.canStore():
+	case p.store != nil:
 		return fmt.Sprintf("the result of %q may not be recorded, but the command was not affected: %s did not respond in time",
 			r.run.Key, p.store.dir())
 	}
@@ -122,16 +119,13 @@ func (r *Reporter) settle(began time.Time, say func(string) bool) {
 	b := backlog{machine: &r.machine, store: p.store, order: r.machine.order(p.store, p.servers), now: r.ended}
 	own := r.verdict(&p)
 	mayArriveLater := !p.delivered && !isFinal(p.err)
-	switch {
-	case mayArriveLater && p.canStore():
+	if mayArriveLater {
 		stored, err := p.store.put(b.order.destination, r.result(&p), p.resent)
 		b.order.unsynced, b.cause, own = stored, p.err, p.warning
 		if err != nil {
 			p.storeErr = err
 			b.order.unsynced, own = "", r.notRecorded(&p)
 		}
-	case mayArriveLater && p.seen == cluster{}:
-		b.needsLook = true
 	}
 	b.isReachable = p.delivered
 	r.rememberCluster()
@@ -143,7 +137,7 @@ func (r *Reporter) endReports(began time.Time) progress {
 	await(r.reported, handOverTime)
 	p := r.snapshot()
 	deadline := began.Add(handOverTime)
-	if !p.canStore() || r.machine.SenderRisk != "" {
+	if p.store == nil || r.machine.SenderRisk != "" {
 		deadline = began.Add(resultTime)
 	}
 	await(r.reported, time.Until(deadline))

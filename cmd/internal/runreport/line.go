@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ticketing-io/ticketing/client"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
@@ -53,6 +52,7 @@ type line struct {
 	decoder wire.ReplyDecoder
 	buffer  [readSize]byte
 	lastID  uint64
+	isReady bool // the node serves, and has accepted the client token
 }
 
 // openLine connects to one address. Its error is a followerError if the node names another one as the leader.
@@ -122,17 +122,20 @@ func (l *line) greet(needsCluster bool) error {
 			return errOutOfOrder
 		case !r.Ext.Serving:
 			return followerError{ready.Text}
-		case r.Ext.Level < wire.WatchLevel:
-			return finalError{fmt.Errorf("watched runs need %s", levelAdvice(wire.WatchLevel, r.Ext.Level))}
 		default:
-			l.Level, l.Origin = r.Ext.Level, r.Ext.Origin
-			return nil
+			return l.accept(r.Ext)
 		}
 	}
 }
 
-func levelAdvice(needed, level uint64) string {
-	return fmt.Sprintf("feature level %d, but the level is %d; %s", needed, level, lock.LevelAdvice)
+// accept takes over the state of a serving node, unless that must get no requests.
+func (l *line) accept(state *wire.Fields) error {
+	err := clienthook.CheckLevel(state.Level)
+	if err != nil {
+		return finalError{err}
+	}
+	l.isReady, l.Origin = true, state.Origin
+	return nil
 }
 
 // report sends one report or release under a client's name, and returns the answer. After an error that is not final, close the line.
@@ -202,13 +205,12 @@ func (l *line) read() (wire.Reply, error) {
 }
 
 func (l *line) endedBy(r wire.Reply) error {
-	isReady := l.Level != 0 // then a rejected token has been replaced, and the next line may have the new one
 	switch {
 	case r.Op == wire.OpMoved:
 		return followerError{r.Text}
 	case r.Op != wire.OpError:
 		return nil
-	case wire.Reason(r.Text) != wire.AuthFailed || isReady:
+	case wire.Reason(r.Text) != wire.AuthFailed || l.isReady: // the next line may have a new token
 		return fmt.Errorf("the server closed the connection with error %q", r.Text)
 	case l.link.NoToken && l.link.TokenHint == "":
 		return finalError{fmt.Errorf("%w: %w: %s", client.ErrAuthFailed, clienthook.ErrNoToken, clientfile.HowToGet)}

@@ -7,12 +7,11 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 const (
-	// quickInterval is the time between two signs of life with a lease of the author's, and at a low feature level.
+	// quickInterval is the time between two signs of life with a lease of the author's.
 	quickInterval = time.Second
 	// longestQuickPause limits the pause after a failure at that pace.
 	longestQuickPause = 3 * time.Second
@@ -31,38 +30,33 @@ type pace struct {
 }
 
 // isSlow reports whether the run reports about each wire.SignInterval, and keeps no connection in between.
-func (p *pace) isSlow(c cluster) bool { return p.given == 0 && !c.isOlder() }
+func (p *pace) isSlow() bool { return p.given == 0 }
 
-func (p *pace) lease(c cluster) time.Duration {
-	if p.isSlow(c) {
-		return wire.SignLease
-	}
-	return cmp.Or(p.given, client.DefaultHoldLease)
-}
+func (p *pace) lease() time.Duration { return cmp.Or(p.given, wire.SignLease) }
 
 // next returns the time from the last sign to the next one. err is the result of the last.
-func (p *pace) next(c cluster, err error) time.Duration {
+func (p *pace) next(err error) time.Duration {
 	if err != nil {
 		p.failures++
-		return p.afterFailure(c, err)
+		return p.afterFailure(err)
 	}
 
 	p.signs, p.failures = p.signs+1, 0
 	switch {
-	case !p.isSlow(c):
-		return p.quickInterval(c)
+	case !p.isSlow():
+		return p.quickInterval()
 	case p.signs == 1: // runs that have started together part here
 		return between(wire.SignInterval/6, wire.SignInterval)
 	}
 	return between(wire.SignInterval*9/10, wire.SignInterval)
 }
 
-func (p *pace) quickInterval(c cluster) time.Duration { return min(quickInterval, p.lease(c)/4) }
+func (p *pace) quickInterval() time.Duration { return min(quickInterval, p.lease()/4) }
 
-func (p *pace) afterFailure(c cluster, err error) time.Duration {
+func (p *pace) afterFailure(err error) time.Duration {
 	pause := backoff(p.failures, firstPause, longestPause)
-	if !p.isSlow(c) {
-		pause = backoff(p.failures, p.quickInterval(c), longestQuickPause)
+	if !p.isSlow() {
+		pause = backoff(p.failures, p.quickInterval(), longestQuickPause)
 	}
 	if isFinal(err) || errors.Is(err, errCrowded) {
 		return max(pause, between(rejectedPause, 2*rejectedPause))

@@ -143,11 +143,10 @@ func (r *Reporter) sendSigns() error {
 			return err
 		}
 
-		p := r.snapshot()
-		if err != nil || r.pace.isSlow(p.cluster()) {
+		if err != nil || r.pace.isSlow() {
 			r.hangUp()
 		}
-		pause := r.pace.next(p.cluster(), err)
+		pause := r.pace.next(err)
 		if err == nil {
 			pause -= time.Since(began)
 		}
@@ -194,7 +193,7 @@ func (r *Reporter) sendResult() {
 		case err == nil, isFinal(err), r.sending.Err() != nil:
 			return
 		case hadLine: // it may have been dead for a while
-		case p.canStore() && r.machine.SenderRisk == "":
+		case p.store != nil && r.machine.SenderRisk == "":
 			return
 		default:
 			sleep(r.sending, between(resultPause/2, resultPause))
@@ -209,7 +208,7 @@ func (r *Reporter) reportResult(p *progress) error {
 		return r.sending.Err()
 	}
 
-	_, err := r.report(r.sending, r.result(p).fieldsAt(r.machine.clock.now(), p.seen, p.resent))
+	_, err := r.report(r.sending, r.result(p).fieldsAt(r.machine.clock.now(), p.resent))
 	r.update(func(now *progress) { now.delivered = err == nil })
 	return err
 }
@@ -316,7 +315,7 @@ func (r *Reporter) fields(p *progress, at moment) wire.Fields {
 	x := r.run.Fields
 	x.Options = p.terms
 	x.Run, x.Unattended, x.Label = r.run.Fields.Run, r.run.Fields.Unattended, r.run.Fields.Label
-	x.Lease, x.Waited = r.pace.lease(p.cluster()), min(at.since(r.began), wire.MaxLongWait)
+	x.Lease, x.Waited = r.pace.lease(), min(at.since(r.began), wire.MaxLongWait)
 	if x.Start != 0 {
 		x.Clock = wireClock(at.Wall)
 	}

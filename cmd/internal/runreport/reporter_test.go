@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/core/wire"
 )
 
@@ -55,7 +54,7 @@ func TestAStopReachesARunWithinAMinuteAndOnce(t *testing.T) {
 func TestRunsThatStartTogetherSignApart(t *testing.T) {
 	perSecond := map[time.Duration]int{}
 	for range 2000 {
-		perSecond[new(pace).next(cluster{}, nil).Truncate(time.Second)]++
+		perSecond[new(pace).next(nil).Truncate(time.Second)]++
 	}
 	for second, count := range perSecond {
 		if count > 100 {
@@ -64,19 +63,16 @@ func TestRunsThatStartTogetherSignApart(t *testing.T) {
 	}
 }
 
-func TestAnOwnLeaseAndOlderServersKeepTheQuickPace(t *testing.T) {
+func TestAnOwnLeaseKeepsTheQuickPace(t *testing.T) {
 	for name, c := range map[string]struct {
-		level                  uint64
-		given, lease, interval time.Duration
+		lease, interval time.Duration
 	}{
-		"own lease":   {wire.FleetLevel, time.Minute, time.Minute, time.Second},
-		"short lease": {wire.FleetLevel, 2 * time.Second, 2 * time.Second, 500 * time.Millisecond},
-		"older":       {wire.WatchLevel, 0, client.DefaultHoldLease, time.Second},
+		"own lease":   {time.Minute, time.Second},
+		"short lease": {2 * time.Second, 500 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(t *testing.T, w *world) {
-				w.level = c.level
-				r := w.Start(Run{Key: "k", Lease: c.given})
+				r := w.Start(Run{Key: "k", Lease: c.lease})
 				w.pass(10 * c.interval)
 				if len(w.arrivals) != 11 || w.arrivals[10].Lease != c.lease || len(w.dials) > 2 {
 					t.Errorf("got %d signs with the lease %s over %d connections", len(w.arrivals), w.arrivals[0].Lease, len(w.dials))
@@ -118,23 +114,18 @@ func TestASlowServerGetsOneHandshakeFromTheRunAndOneFromTheSender(t *testing.T) 
 }
 
 func TestAReportFindsTheNewLeaderWhileTheLastOneHangs(t *testing.T) {
-	for _, level := range []uint64{wire.WatchLevel, wire.FleetLevel} {
-		t.Run("", func(t *testing.T) {
-			inWorld(t, func(t *testing.T, w *world) {
-				w.level = level
-				w.job("first", "")
-				w.set(func(s *state) { s.frozen, s.leader = s.leader, "c:1" })
-				w.job("second", "")
-				w.pass(time.Minute)
-				w.dials = nil
-				w.job("third", "")
-				w.wantResults("first", "second", "third")
-				if len(w.dials) > 2 {
-					t.Errorf("got %d dials, want at most one for the start and one for the result", len(w.dials))
-				}
-			})
-		})
-	}
+	inWorld(t, func(t *testing.T, w *world) {
+		w.job("first", "")
+		w.set(func(s *state) { s.frozen, s.leader = s.leader, "c:1" })
+		w.job("second", "")
+		w.pass(time.Minute)
+		w.dials = nil
+		w.job("third", "")
+		w.wantResults("first", "second", "third")
+		if len(w.dials) > 2 {
+			t.Errorf("got %d dials, want at most one for the start and one for the result", len(w.dials))
+		}
+	})
 }
 
 func TestAReportFindsTheLeaderBehindALoadBalancer(t *testing.T) {
@@ -150,7 +141,7 @@ func TestAFinalErrorCostsItsLineAtOnceAndStoresNothing(t *testing.T) {
 	for line, cause := range map[string]func(*world){
 		"check the client token": func(w *world) { w.rejectsToken = true },
 		"jobs_full":              func(w *world) { w.failure = wire.CodeJobsFull },
-		"need feature level 9":   func(w *world) { w.level = wire.PauseLevel },
+		"finish its upgrade":     func(w *world) { w.level = wire.BaseLevel - 1 },
 		"missing.json":           func(w *world) { w.Client.Addrs, w.Client.Token, w.Client.ClientFile = nil, "", "/missing.json" },
 	} {
 		t.Run(line, func(t *testing.T) {
@@ -215,22 +206,17 @@ func TestFinishDoesNotWaitForAStoreThatHangs(t *testing.T) {
 	})
 }
 
-func TestWithOlderServersALateResultIsLostWithALineUntilTheirUpgrade(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		w.level, w.down = wire.WatchLevel, true
+func TestAStoredResultWaitsUntilTheUpgradeIsFinished(t *testing.T) {
+	inWorld(t, func(_ *testing.T, w *world) {
+		w.level, w.down = wire.BaseLevel-1, true
 		w.job("stored", "")
 		w.setDown(false)
 		w.pass(time.Minute)
-		w.job("direct", "needs feature level 10")
-		w.set(func(s *state) { s.level, s.delay = wire.FleetLevel, time.Second })
-		w.job("lost", "is not recorded")
-		w.pass(time.Minute)
-		w.job("late", "")
-		w.pass(time.Minute)
-		w.wantResults("direct", "late")
-		if w.results()[0].Ago != 0 {
-			t.Error("the older server got the field ago")
-		}
+		w.wantResults()
+		w.set(func(s *state) { s.level = wire.BaseLevel })
+		w.pass(2 * time.Minute)
+		w.job("direct", "")
+		w.wantResults("stored", "direct")
 	})
 }
 

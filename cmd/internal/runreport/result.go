@@ -51,7 +51,7 @@ func (r *result) request(x wire.Fields) wire.Request {
 // fieldsAt returns what a cluster gets at a later moment.
 //
 // Clock continues from the run's end. So the server checks the clock that has chosen the run's tick, even if it was set since.
-func (r *result) fieldsAt(now moment, to cluster, resent bool) wire.Fields {
+func (r *result) fieldsAt(now moment, resent bool) wire.Fields {
 	if r.token != 0 {
 		return r.releaseAt(now)
 	}
@@ -59,9 +59,7 @@ func (r *result) fieldsAt(now moment, to cluster, resent bool) wire.Fields {
 	if x.Start != 0 {
 		x.Clock = wireClock(r.ended.Wall.Add(ago))
 	}
-	if to.isNew() {
-		x.Ago, x.Resent = ago, resent
-	}
+	x.Ago, x.Resent = ago, resent
 	return x
 }
 

@@ -14,7 +14,7 @@ const (
 	// leaderHeadStart is how long the last known leader may take before the next address is dialed too. It allows for a
 	// handshake at a round trip of 400 ms.
 	leaderHeadStart = 2 * time.Second
-	// shortHeadStart replaces it if the leader is unknown, or if a result that comes late is lost.
+	// shortHeadStart replaces it if the leader is unknown.
 	shortHeadStart = 250 * time.Millisecond
 	// maxRedials limits the dials of one search to addresses that have led to a follower. Behind a load balancer, they are
 	// the only way to the leader.
@@ -51,7 +51,7 @@ func connect(ctx context.Context, to *servers, known cluster) (*line, error) {
 	if s.isConfigured(known.Leader) { // otherwise, the configured addresses may lead to another cluster by now
 		s.putFirst(known.Leader)
 	}
-	if known.Leader != "" && known.isNew() {
+	if known.Leader != "" {
 		headStart = leaderHeadStart
 	}
 

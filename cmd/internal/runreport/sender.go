@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/ticketing-io/ticketing/core/wire"
 )
 
 // replacedAfter is how long only another cluster must serve before the results of the former one are dropped. Meanwhile, an
@@ -88,11 +86,6 @@ func (s *sender) run(ctx context.Context, failures int) error {
 }
 
 func (s *sender) deliverAll(ctx context.Context, failures int) {
-	if s.known.isOlder() && len(s.waiting()) == 0 { // a run was too short to learn whether that is still so
-		l, _ := s.connect(ctx)
-		l.close()
-	}
-
 	for len(s.waiting()) > 0 && ctx.Err() == nil {
 		if failures > 0 {
 			sleep(ctx, s.pauseAfter(failures))
@@ -188,15 +181,13 @@ func (s *sender) send(ctx context.Context, l *line, e entry) error {
 		return finalError{fmt.Errorf("%w: restore its backup within an hour", errOtherCluster)}
 	case !l.owns(r.origin):
 		return s.store.drop(e, notRecorded(r, errOtherCluster))
-	case !l.isNew() && r.token == 0:
-		return s.store.drop(e, notRecorded(r, "it came late, which needs "+levelAdvice(wire.FleetLevel, l.Level)))
 	}
 
 	sent, err := s.store.rename(e, kindSent) // first, because this process can end at any time
 	if err != nil {
 		return err
 	}
-	answer, err := l.report(ctx, r.name, r.request(r.fieldsAt(s.clock.now(), l.cluster, e == sent)))
+	answer, err := l.report(ctx, r.name, r.request(r.fieldsAt(s.clock.now(), e == sent)))
 	switch {
 	case errors.Is(err, errLockEnded):
 		return s.store.drop(sent, mayNotBeRecorded(r))

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/internal/background"
-	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clientfile"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
@@ -66,15 +65,8 @@ func shortHash(text string) string {
 // cluster is what a run or a sender has learned about a destination. The zero value knows nothing.
 type cluster struct {
 	Leader string `json:"leader,omitempty"` // the address at which it has served
-	Level  uint64 `json:"level,omitempty"`
 	Origin uint64 `json:"origin,omitempty"` // 0 for a server in memory
 }
-
-// isOlder reports whether the cluster is known to take no late results.
-func (c cluster) isOlder() bool { return c.Level != 0 && c.Level < wire.FleetLevel }
-
-// isNew reports whether the cluster is known to take late results, and to allow the slow pace.
-func (c cluster) isNew() bool { return c.Level >= wire.FleetLevel }
 
 // owns reports whether the cluster may get the reports for an origin. The origin 0 is unknown, or that of a server in memory.
 func (c cluster) owns(origin uint64) bool { return origin == 0 || origin == c.Origin }

@@ -13,6 +13,7 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/crontabcmd/crontab"
+	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
 )
 
 // accessTime is how long wrap --install waits for a server to accept or refuse the entries' client token.
@@ -47,7 +48,7 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 	}
 	if changesLock {
 		err = server.declare(ctx, e.before, io.Discard)
-		if err != nil && !errors.Is(err, client.ErrUnsupported) {
+		if err != nil && !storesNoDeclarations(err) {
 			return withAdvice(err, needsServer, "Check the server and the connection flags, and try again.")
 		}
 		spacingNotes, err := server.checkSpacing(ctx, wrapped, f.locks())
@@ -75,14 +76,19 @@ func (f *wrapFlags) wrapInPlace(ctx context.Context, e *edit) error {
 	}
 	err = server.declare(ctx, wrapped, e.p.Stdout)
 	switch {
-	case errors.Is(err, client.ErrUnsupported):
-		return withAdvice(err, undeclared, "To store declarations, the server needs a data directory and feature level 9.")
+	case storesNoDeclarations(err):
+		return withAdvice(err, undeclared, "To store declarations, the server needs a data directory.")
 	case errors.Is(err, client.ErrDenied):
 		return withAdvice(err, undeclared, "If the client token is limited to a namespace, unwrap the crontab, and wrap it with --prefix.")
 	case err != nil:
 		return withAdvice(err, undeclared, "Correct that, and then run: "+server.commandLine("wrap --install"))
 	}
 	return refusal
+}
+
+// storesNoDeclarations reports whether err comes from a server that grants locks, but keeps them in memory.
+func storesNoDeclarations(err error) bool {
+	return errors.Is(err, client.ErrUnsupported) && !errors.Is(err, clienthook.ErrUnfinishedUpgrade)
 }
 
 // withUnconnected adds a note for each entry under run whose user couldn't connect, unless it has one.

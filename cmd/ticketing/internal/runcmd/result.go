@@ -14,7 +14,6 @@ import (
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/lockcli"
-	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/runflags"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/runcmd/supervisor"
 	"github.com/ticketing-io/ticketing/core/wire"
 	"github.com/ticketing-io/ticketing/internal/clientlib/clienthook"
@@ -109,21 +108,12 @@ func reportOf(end supervisor.End) client.ReleaseOptions {
 	return client.ReleaseOptions{Outcome: client.Succeeded, Code: uint32(end.Exit)}
 }
 
-// recordSuccess releases the lock with the outcome and the cooldown. A server without cooldowns gets a
-// renewal instead. exit is the code of the command.
+// recordSuccess releases the lock with the outcome and the cooldown. exit is the code of the command.
 func (r *runner) recordSuccess(lock *client.Ticket, with client.ReleaseOptions, exit int) error {
 	with.Cooldown = r.flags.Cooldown
 	err := r.deliver(lock, with)
-	key, token := lock.Detach()
-	renewal := errors.Is(err, client.ErrUnsupported) && r.flags.Cooldown <= runflags.MaxLease && !r.flags.Scheduled()
-	if renewal {
-		err = r.broker.Renew(context.Background(), key, token, r.flags.Cooldown)
-	}
+	lock.Detach()
 	switch {
-	case err == nil && renewal && lockcli.WholeSeconds(r.flags.Cooldown) < lockcli.WholeSeconds(r.flags.Lease):
-		return &cli.ExitCodeError{Code: exit, Warning: cli.NewFault(exit, fmt.Errorf("--cooldown %s is shorter than --lease %s", r.flags.Cooldown, r.flags.Lease),
-			fmt.Sprintf("The command succeeded, but the lock stays held for up to %s. A run that starts in that time is skipped.", r.flags.Lease),
-			shortCooldownAdvice)}
 	case err == nil:
 		return &cli.ExitCodeError{Code: exit}
 	case errors.Is(err, client.ErrNotCurrent) && !errors.Is(err, client.ErrIndeterminate):

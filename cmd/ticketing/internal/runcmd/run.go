@@ -193,9 +193,6 @@ func (r *runner) holdOptions() client.HoldOptions {
 	if !o.Shared {
 		o.Slots = r.flags.Slots
 	}
-	if r.flags.Cooldown > runflags.MaxLease {
-		o.Cooldown = r.flags.Cooldown // no renewal can replace it, so Hold must refuse a cluster without cooldowns
-	}
 	return o
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/ticketing-io/ticketing/client"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli"
 	"github.com/ticketing-io/ticketing/cmd/ticketing/internal/cli/exitcode"
-	"github.com/ticketing-io/ticketing/core/lock"
 	"github.com/ticketing-io/ticketing/internal/base/display"
 )
 
@@ -24,9 +23,7 @@ var cures = map[client.WarningKind]string{
 		"To end it now, which also forgets the last success: ticketing jobs reset KEY",
 	client.WarnCronTZ: "If your cron honors CRON_TZ, use --schedule, or pass the same time zone to --zone. " +
 		"Debian's cron ignores CRON_TZ, so remove it there.",
-	client.WarnShortOverdue:  "Use an --overdue that is longer than the time between two runs. With --schedule, a missing run is reported even without --overdue.",
-	client.WarnOverdueKept:   lock.LevelAdvice + ".",
-	client.WarnIgnoredOption: "The command runs anyway. " + lock.LevelAdvice + ".",
+	client.WarnShortOverdue: "Use an --overdue that is longer than the time between two runs. With --schedule, a missing run is reported even without --overdue.",
 }
 
 // needlessCure is the advice for a start whose machine has succeeded for its tick. A longer --late-after would hide the loss.
@@ -87,18 +84,10 @@ func (r *runner) skipLine(done client.DoneError) string {
 	if done.Doubt.Kind != 0 {
 		line += ", but " + done.Doubt.Message
 	}
-	if done.CanRunAgain {
-		line += ". To run it anyway, add --again."
-	} else {
-		line += r.withKey(`. To run it anyway, first run "ticketing jobs reset KEY".`)
-	}
+	line += ". To run it anyway, add --again."
 	cure := cures[done.Doubt.Kind]
 	if done.Doubt.Kind == client.WarnOffSchedule {
 		cure = r.offScheduleCure()
 	}
 	return strings.TrimSpace(line + " " + cure)
 }
-
-// shortCooldownAdvice is for a feature level at which a cooldown can't be shorter than the lease.
-const shortCooldownAdvice = "Use a --lease that is no longer than the cooldown, or finish the servers' upgrade: " +
-	lock.LevelAdvice + "."

@@ -120,9 +120,8 @@ var outcomes = []Outcome{
 		cli.Advice{Means: "A key must be 1 to 128 bytes of UTF-8, without spaces or line breaks.", Todo: "Use a valid key."},
 		cli.Advice{Means: "A key must be 1 to 128 bytes of UTF-8, without spaces or line breaks.", Todo: "Use the key that was acquired."}},
 	{client.ErrUnsupported, "unsupported", exitcode.Error, exitcode.RunError,
-		cli.Advice{Means: "Nothing was acquired.", Todo: "Ask the server's admin to fix this, or leave out the flag " +
-			"that needs the feature. A --cooldown of at most 250s works with every server."},
-		cli.Advice{Means: "Nothing was released.", Todo: `Until the servers are upgraded, release without --cooldown, or keep the lock with "ticketing renew".`}},
+		cli.Advice{Means: "Nothing was acquired.", Todo: "Ask the server's admin to fix this."},
+		cli.Advice{Means: "Nothing was released.", Todo: "Ask the server's admin to fix this."}},
 	{client.ErrNoCooldown, "no_cooldown", exitcode.Error, exitcode.RunError,
 		cli.Advice{Means: "The work succeeded, but the lock may become free before the cooldown is over.", Todo: "Check that no other host repeats the work."},
 		cli.Advice{}},

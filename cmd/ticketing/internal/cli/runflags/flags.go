@@ -28,8 +28,7 @@ const (
 	WaitForever = time.Duration(math.MaxInt64)
 	// DefaultKillAfter is the time that a stopped command has to clean up, between TERM and KILL.
 	DefaultKillAfter = 10 * time.Second
-	// MaxLease also limits the cooldown on a server without cooldowns, where it is a renewal.
-	MaxLease = wire.MaxLease * time.Second
+	maxLease         = wire.MaxLease * time.Second
 )
 
 // Flags are the flags of run.
@@ -211,7 +210,7 @@ func (f *Flags) Check(given func(flag string) bool) error {
 		f.Wait = 0
 	}
 	switch {
-	case f.Lease <= 0 || f.Lease > MaxLease:
+	case f.Lease <= 0 || f.Lease > maxLease:
 		return fmt.Errorf("invalid --lease %s: must be 1s to 250s. It does not limit the command, because the lock is renewed", f.Lease)
 	case f.Timeout < 0:
 		return fmt.Errorf("invalid --timeout %s: must not be negative", f.Timeout)
