@@ -53,20 +53,6 @@ const (
 	CrowdedPercent = 90
 	// BaseLevel is the lowest feature level at which a server grants locks. It equals lock.BaseLevel.
 	BaseLevel = 11
-	// ClaimLevel is the feature level that claims, minimums and cooldowns need.
-	ClaimLevel = 3
-	// JobLevel is the feature level that periods and Overdue need.
-	JobLevel = 4
-	// ShareLevel is the feature level that slots and notes need.
-	ShareLevel = 5
-	// ScheduleLevel is the feature level that Schedule, Again, NoOverdue and OutcomeInterrupted need.
-	ScheduleLevel = 6
-	// PauseLevel is the feature level that stops, pauses, WarnAfter, AlertAfter, Output and an OpObserve with a token need.
-	PauseLevel = 7
-	// WatchLevel is the feature level that OpWatch and OpDeclare need.
-	WatchLevel = 9
-	// FleetLevel is the feature level that Ago needs. From it on, a watched run can keep the slow pace.
-	FleetLevel = 10
 )
 
 // The slow pace of a watched run.

@@ -52,7 +52,7 @@ const (
 	OutcomeSignalled
 	OutcomeTimedOut
 	OutcomeCutShort
-	OutcomeInterrupted // below ScheduleLevel, send OutcomeSignalled
+	OutcomeInterrupted
 )
 
 // A client adds one of these to Options.Exit if it has stopped the work, and no other run may start in the same period.
@@ -84,11 +84,11 @@ type Options struct {
 	SkipPaused bool          // acquire: don't wait while the job is paused
 	WarnAfter  time.Duration // run of a job: it is slow after this time; 0 means the default
 	AlertAfter uint64        // run of a job: failures alert once this many periods in a row have one; 0 means 1
-	Output     string        // release: the last output of the work, any bytes; don't send it below PauseLevel
+	Output     string        // release: the last output of the work, any bytes
 
 	Run        uint64 // watch: a random number that is the same in all reports of a run
 	Unattended bool   // with Schedule: a scheduler has started it, and should do so only once for each tick
-	Label      string // run of a job, declare: what people call the job; ignored below FleetLevel
+	Label      string // run of a job, declare: what people call the job
 
 	Slots uint64 // acquire: how many may hold the key at once; 0 means 1
 	Note  string // acquire: for observers
@@ -134,7 +134,7 @@ type JobInfo struct {
 type Declaration struct {
 	File      string // names the file among those of the client's machine
 	Watched   bool   // the job's runs hold no lock
-	Caveat    string // a code for why the job's exit code isn't that of its work; ignored below FleetLevel
+	Caveat    string // a code for why the job's exit code isn't that of its work
 	Withdrawn string // reply to a request without a key: the key that was withdrawn, or "" if none is left
 
 	FindSimilar bool   // don't store the declaration, but list the jobs that could be the same under another key

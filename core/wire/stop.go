@@ -2,7 +2,7 @@ package wire
 
 import "time"
 
-// Limits of the fields of PauseLevel.
+// Limits of the fields for stops, pauses, alerts and a run's output.
 const (
 	// MaxWarnAfter is the longest WarnAfter.
 	MaxWarnAfter = 365 * 24 * time.Hour
