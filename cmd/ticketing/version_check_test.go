@@ -26,13 +26,13 @@ func withVersions(t *testing.T, own, leader string, test func(run func(string) c
 func TestAdminCommandsRefuseAServerThatIsTooOld(t *testing.T) {
 	lines := []string{"status", "history", "profile", "jobs", "locks list", "watch", "members promote d", "drain"}
 	for _, c := range []struct{ own, leader, want string }{
-		{"0.9.0+1a2b3c4", "", "a.example:5226 runs version 0.9.0+1a2b3c4: this command needs 0.10.0 or later"},
-		{"0.10.0", "0.6.0", "the leader, node b, runs version 0.6.0: this command needs 0.10.0 or later"},
+		{"0.10.0+1a2b3c4", "", "a.example:5226 runs version 0.10.0+1a2b3c4: this command needs 0.11.0 or later"},
+		{"0.11.0", "0.10.0", "the leader, node b, runs version 0.10.0: this command needs 0.11.0 or later"},
 	} {
 		withVersions(t, c.own, c.leader, func(run func(string) clitest.Result, a *clitest.FakeNode) {
 			for _, line := range lines {
 				r := run(line)
-				isClear := strings.Contains(r.Stderr, c.want) && strings.Contains(r.Stderr, "to 0.10.0 first")
+				isClear := strings.Contains(r.Stderr, c.want) && strings.Contains(r.Stderr, "to 0.11.0 first")
 				if r.Code != exitcode.Error || r.Stdout != "" || !isClear {
 					t.Errorf("%s: got %v", line, r)
 				}
@@ -53,8 +53,8 @@ func TestAdminCommandsAskForEachVersionOnce(t *testing.T) {
 		own, leader string
 		want        []string
 	}{
-		{"0.10.0", "", []string{"/node"}},
-		{"1.0.0", "0.10.0+1a2b3c4", []string{"/node", "/overview"}},
+		{"0.11.0", "", []string{"/node"}},
+		{"1.0.0", "0.11.0+1a2b3c4", []string{"/node", "/overview"}},
 	} {
 		withVersions(t, c.own, c.leader, func(run func(string) clitest.Result, a *clitest.FakeNode) {
 			r := run("profile --json --since 1h")

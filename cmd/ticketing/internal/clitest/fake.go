@@ -42,7 +42,7 @@ func (n *FakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		path += "?" + r.URL.RawQuery
 	}
 	if path == "/node" && n.Answers[path] == nil { // each command's check of the version, which isn't recorded
-		answer.JSON(w, map[string]string{"version": "0.10.0"})
+		answer.JSON(w, map[string]string{"version": "0.11.0"})
 		return
 	}
 	if action, ok := strings.CutPrefix(path, "/actions/"); ok {

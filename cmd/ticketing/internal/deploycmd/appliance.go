@@ -90,7 +90,7 @@ func newApplianceConfigure(p *cli.Program) *cobra.Command {
 		if err != nil {
 			return cli.NewFault(exitcode.Error, err, "Nothing was changed.", "Use the file nodes/ID/appliance.iso of the bundle.")
 		}
-		query := url.Values{"reason": {reason()}, "refuse_older": {"1"}} // a node of 0.10.0 refuses only on request
+		query := url.Values{"reason": {reason()}}
 		if *replace {
 			query.Set("refuse_older", "0")
 		}

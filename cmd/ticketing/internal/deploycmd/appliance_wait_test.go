@@ -23,7 +23,7 @@ func updateFile(t *testing.T, build string) string {
 }
 
 func TestUpdateWaitsForItsBuild(t *testing.T) {
-	const old, rebuild = "0.10.0.20270115093000", "0.10.0.20270201120000"
+	const old, rebuild = "0.11.0.20270115093000", "0.11.0.20270201120000"
 	for name, c := range map[string]struct {
 		running, state string
 		code           int
@@ -37,7 +37,7 @@ func TestUpdateWaitsForItsBuild(t *testing.T) {
 	} {
 		clitest.WithCluster(t, Commands, func(t *testing.T, f *clitest.FakeCluster) {
 			a := f.Node("a")
-			a.Answers["/node"] = map[string]any{"id": "a", "version": "0.10.0", "leader": map[string]string{"id": "a"}}
+			a.Answers["/node"] = map[string]any{"id": "a", "version": "0.11.0", "leader": map[string]string{"id": "a"}}
 			state := map[string]any{"id": "a", "build": c.running, "update": apitypes.UpdateProgress{State: c.state}}
 			a.Answers["/appliances?local=1"] = map[string]any{"appliances": []any{state}}
 			r := f.Run("appliance", "update", updateFile(t, rebuild), "--wait", "9s", "--reason", "test", "--node", "a.example:5226")

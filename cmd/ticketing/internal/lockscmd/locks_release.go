@@ -144,7 +144,8 @@ func isOutage(err error) bool {
 	return errors.As(err, new(*adminclient.RequestError))
 }
 
-// askOnce always sends the parameter now. A leader up to version 0.10.0 rejects that, and can only release at once.
+// askOnce always sends the parameter now. So if the check of versions has missed a leader before 0.11.0, that leader
+// rejects the request instead of releasing at once.
 func (r *forcedRelease) askOnce(ctx context.Context, into any) error {
 	body, err := json.Marshal(r.fields)
 	if err != nil {
@@ -157,15 +158,5 @@ func (r *forcedRelease) askOnce(ctx context.Context, into any) error {
 	if r.now {
 		request.Query.Set("now", "1")
 	}
-	err = r.call.Ask(ctx, &request, adminclient.Decode(into))
-	if r.now && adminclient.IsUnknownParameter(err, "now") {
-		request.Query = nil
-		err = r.call.Ask(ctx, &request, adminclient.Decode(into))
-	}
-	if !adminclient.IsUnknownParameter(err, "now") {
-		return err
-	}
-	return cli.NewFault(exitcode.Refused, errors.New("the leader's version is too old to wait for a lock's holder"),
-		answer.NothingReleased,
-		"Finish the upgrade first. Or stop the holder yourself, and send the command to the leader itself with --now.")
+	return r.call.Ask(ctx, &request, adminclient.Decode(into))
 }

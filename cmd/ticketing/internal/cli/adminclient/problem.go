@@ -19,15 +19,6 @@ func IsUnknownRoute(p *answer.Problem) bool {
 	return p.Code == answer.NotFound && p.UnknownRoute
 }
 
-// IsUnknownParameter reports whether a server has refused a request because it doesn't know a query parameter.
-func IsUnknownParameter(err error, name string) bool {
-	p, ok := errors.AsType[*answer.Problem](err)
-	if !ok {
-		return false
-	}
-	return p.UnknownParameter == name || p.Message == `unknown parameter: "`+name+`"` // 0.10.0 sends only this sentence
-}
-
 // IsRemoved reports whether a node could not forward a request, because the leader rejects it as removed.
 func IsRemoved(err error, node string) bool {
 	p, ok := errors.AsType[*answer.Problem](err)

@@ -17,18 +17,18 @@ const versionTimeout = 2 * time.Second
 
 // ErrTooOld means that a server or its leader runs a version whose answers this program would misread. The request was
 // not sent.
-var ErrTooOld = errors.New("this command needs 0.10.0 or later")
+var ErrTooOld = errors.New("this command needs 0.11.0 or later")
 
 // TooOldTodo is the advice for ErrTooOld.
 const TooOldTodo = "Use the server's own version of ticketing, or upgrade the server. " +
 	"A single server only needs a restart with the new program.\n" +
-	"Upgrade a cluster to 0.10.0 first, or stop all of its nodes before you start one with the new program."
+	"Upgrade a cluster to 0.11.0 first, or stop all of its nodes before you start one with the new program."
 
-// isTooOld reports whether a version is before 0.10.0.
+// isTooOld reports whether a version is before 0.11.0.
 func isTooOld(version string) bool {
 	rest, isZero := strings.CutPrefix(version, "0.")
 	minor, _, _ := strings.Cut(rest, ".")
-	return isZero && len(minor) == 1
+	return isZero && (len(minor) == 1 || minor == "10")
 }
 
 // versionCheck is what a server has told about versions. All copies of its Endpoint share it.

@@ -17,7 +17,7 @@ func (followerOfSlowLeader) RoundTrip(r *http.Request) (*http.Response, error) {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	}
-	body := strings.NewReader(`{"id": "b", "version": "0.10.0", "leader": {"id": "a"}}`)
+	body := strings.NewReader(`{"id": "b", "version": "0.11.0", "leader": {"id": "a"}}`)
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(body)}, nil
 }
 
@@ -37,9 +37,10 @@ func TestASlowLeaderDelaysOnlyTheFirstRequest(t *testing.T) {
 	})
 }
 
-func TestOnlyVersionsBeforeTheTenthAreTooOld(t *testing.T) {
+func TestOnlyVersionsBeforeTheEleventhAreTooOld(t *testing.T) {
 	for version, want := range map[string]bool{
-		"0.1.0": true, "0.9.0+1a2b3c4": true, "0.10.0": false, "0.11.0-dev": false, "1.0.0": false, "": false,
+		"0.1.0": true, "0.9.0+1a2b3c4": true, "0.10.0": true, "0.10.1+1a2b3c4": true,
+		"0.11.0": false, "0.12.0-dev": false, "0.100.0": false, "1.0.0": false, "": false,
 	} {
 		if got := isTooOld(version); got != want {
 			t.Errorf("%q: got %t, want %t", version, got, want)

@@ -92,7 +92,7 @@ func spoil(name, problem string, change func(w *world, c *fakeNode)) scenario {
 var failures = []scenario{
 	spoil("invalid files", "node c rejects its files: rejected\nAsk the node.", func(_ *world, c *fakeNode) { c.rejects = true }),
 	spoil("invalid files hold up a revocation", "To revoke something first, undo", func(_ *world, c *fakeNode) { c.rejects = true }),
-	spoil("a version that is too old", "Upgrade a cluster to 0.10.0 first", func(_ *world, c *fakeNode) { c.err = adminclient.ErrTooOld }),
+	spoil("a version that is too old", "Upgrade a cluster to 0.11.0 first", func(_ *world, c *fakeNode) { c.err = adminclient.ErrTooOld }),
 	spoil("not allowed", "cluster.allow_apply is off", func(_ *world, c *fakeNode) { c.state.Allowed = false }),
 	spoil("no revision", "not installed from a bundle", func(_ *world, c *fakeNode) { c.state.Revision = nil }),
 	spoil("another cluster", "from another bundle", func(_ *world, c *fakeNode) { c.state.Revision = new(revision.First()) }),
