@@ -80,15 +80,6 @@ func TestPageCompliesWithContentSecurityPolicy(t *testing.T) {
 	}
 }
 
-// A page of version 0.10.0 asks for these files, and must not run with those of another version.
-func TestSingleModulesAreNotServed(t *testing.T) {
-	for _, name := range []string{"js/app.js", "js/pages/overview.js", "vendor/preact.mjs"} {
-		if _, err := fs.Stat(Files(), name); err == nil {
-			t.Errorf("%s is served", name)
-		}
-	}
-}
-
 // TestModules runs the JavaScript tests in test.
 func TestModules(t *testing.T) {
 	testModules(t, need.Tool(t, "node"))

@@ -24,8 +24,7 @@ type pair struct{ cookie, secret string }
 // sessionKey is the hash of a pair. A memory dump therefore contains no valid one.
 type sessionKey [sha256.Size]byte
 
-// key returns the key of a pair's session. Without a secret, it matches only sessions that began on a node of
-// version 0.10.0, which keep working in a rolling upgrade.
+// key returns the key of a pair's session.
 func (p pair) key() sessionKey { return sha256.Sum256([]byte(p.cookie + p.secret)) }
 
 func (p pair) cookieHash() [sha256.Size]byte { return sha256.Sum256([]byte(p.cookie)) }
@@ -98,11 +97,4 @@ func withSecretInHeader(r *http.Request) *http.Request {
 	}
 	r.Header.Set(protocolsHeader, strings.Join(others, ", "))
 	return r
-}
-
-// isFromOlderPage reports whether a request comes from a console that was loaded before the server's upgrade, and
-// would drop the secret. Today's console always sends secretHeader, if need be empty.
-func isFromOlderPage(r *http.Request) bool {
-	isFromScriptOfPage := r.Header.Get("Sec-Fetch-Dest") == "empty"
-	return isFromScriptOfPage && r.Header.Values(secretHeader) == nil
 }

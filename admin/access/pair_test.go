@@ -1,7 +1,6 @@
 package access
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"strings"
@@ -84,32 +83,6 @@ func TestASignInDeletesTheCookieOfADeadNode(t *testing.T) {
 		answer := b.ask("POST", "/api/v1/session", fmt.Sprintf(`{"token":%q}`, b.tokens[Admin]), withSession(earlier))
 		if deleted := answer.Result().Cookies()[0]; deleted.Name != earlier.Name || deleted.MaxAge >= 0 {
 			t.Errorf("got the cookie %v", deleted)
-		}
-	})
-}
-
-func TestAPageFromBeforeAnUpgradeIsToldToReload(t *testing.T) {
-	w := newTestServer(t, Config{})
-	fromPage := withHeader("Sec-Fetch-Dest", "empty")
-	answer := w.ask("POST", "/api/v1/session", fmt.Sprintf(`{"token":%q}`, w.tokens[Admin]), fromPage)
-	if answer.Code != http.StatusBadRequest || !strings.Contains(answer.Body.String(), "Reload the page") {
-		t.Errorf("got %d %s", answer.Code, answer.Body)
-	}
-	w.signIn(Admin, fromPage, withHeader(secretHeader, ""))
-}
-
-// A node of version 0.10.0 names a session by the hash of its cookie alone.
-func TestSessionsInARollingUpgrade(t *testing.T) {
-	inCluster(t, func(t *testing.T, _ *testCluster, a, b *testServer) {
-		h := a.access.find(a.tokens[Admin])
-		if err := a.access.add(sha256.Sum256([]byte("older")), &session{user: h.user(), by: h}); err != nil {
-			t.Fatal(err)
-		}
-		if !b.signedIn(&browser{Cookie: &http.Cookie{Name: a.access.cookie, Value: "older"}}) {
-			t.Error("a node rejects the session of an older one")
-		}
-		if a.access.use(sha256.Sum256([]byte(a.signIn(Admin).Value)), "") != nil {
-			t.Error("an older node would accept the cookie alone")
 		}
 	})
 }

@@ -87,13 +87,6 @@ func readSignIn(r *http.Request, limit int) ([]byte, *answer.Problem) {
 
 // signIn starts a session for a valid token, or for the code on an appliance's screen.
 func (a *Access) signIn(w http.ResponseWriter, r *http.Request) {
-	if isFromOlderPage(r) {
-		answer.Refuse(w, &answer.Problem{
-			Status: http.StatusBadRequest, Code: answer.BadRequest,
-			Message: "this page is from an older version of the server", Hint: "Reload the page, and sign in again.",
-		})
-		return
-	}
 	address := addressOf(r)
 	var form struct {
 		Token string `json:"token"`

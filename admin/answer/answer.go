@@ -49,7 +49,7 @@ type Problem struct {
 	Remedy string `json:"remedy,omitempty"`
 	// UnknownRoute is set with NotFound if the server lacks the route, and not the thing that the request names.
 	UnknownRoute bool `json:"unknown_route,omitempty"`
-	// UnknownParameter is set with BadRequest if the route lacks this query parameter. Version 0.10.0 doesn't send it.
+	// UnknownParameter is set with BadRequest if the route lacks this query parameter.
 	UnknownParameter string `json:"unknown_parameter,omitempty"`
 	// RemovedNode is the node that could not forward the request, because the leader rejects it as removed.
 	RemovedNode string `json:"removed_node,omitempty"`

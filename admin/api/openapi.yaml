@@ -2051,7 +2051,7 @@ paths:
                   description: >-
                     limits the action to this host. If only this host watches the job, and the job's key has never been
                     locked, the record is deleted, even while the job is running or paused. Otherwise, the server only
-                    forgets that this host has declared or started the job. Requires feature level 10
+                    forgets that this host has declared or started the job
       responses:
         "200":
           description: "OK"
@@ -2065,8 +2065,7 @@ paths:
       description: >-
         The client is told your user name and your reason, and keeps its lock until the work has ended. The request fails with 409
         `stale_token` if the lock is no longer held with this `token`, or the run has already ended. It fails with 409 `rejected`
-        if the client doesn't accept stop requests, or if the cluster's feature level is below 7. In these cases, the pause in
-        `pause_ms` isn't applied either.
+        if the client doesn't accept stop requests. In these cases, the pause in `pause_ms` isn't applied either.
       x-role: admin
       x-node: leader
       x-teams: true
@@ -2102,7 +2101,7 @@ paths:
         A run that is already in progress continues. Clients whose runs are skipped are told your user name and your reason. If
         the job is already paused for longer, that pause stays, and the response has it in `kept_pause`. Otherwise the new pause
         replaces the old one. A watched job still runs during a pause, because it doesn't
-        need a lock. The request fails with 404 if the job doesn't exist, and with 409 if the cluster's feature level is below 7.
+        need a lock. The request fails with 404 if the job doesn't exist.
       x-role: admin
       x-node: leader
       x-teams: true
@@ -5623,7 +5622,7 @@ components:
       description: "one step, counted from the start of the range. Its durations are means, except for wait_p99_ms"
       type: object
       additionalProperties: false
-      required: [counted_ms, requests, failed, failed_tries, expired, wait_ms, wait_p99_ms, hold_ms, commit_ms]
+      required: [counted_ms, requests, failed, failed_tries, timeouts, expired, wait_ms, wait_p99_ms, hold_ms, commit_ms]
       properties:
         counted_ms:
           type: integer
@@ -5922,8 +5921,7 @@ components:
           additionalProperties: {type: integer}
           description: >-
             like `counts`, but a pile-up counts as its waits, and a limit's change doesn't count. It includes the
-            rejections, timeouts, expiries and failed runs that were only counted. Absent if there are no entries, and
-            before 0.10.0
+            rejections, timeouts, expiries and failed runs that were only counted. Absent if there are no entries
         buckets_from_ms:
           type: integer
           description: "the start of the time that `buckets` covers. Without `trim`, it is the start of the range"
@@ -6396,7 +6394,7 @@ components:
           description: "there are jobs, and nothing else seems to acquire locks"
         console_url:
           type: string
-          description: "where people open the console, for links to the rows' pages; absent before 0.10.0"
+          description: "where people open the console, for links to the rows' pages"
         rows:
           type: array
           description: "up to 500 current problems whatever the range (a gap counts any others), then the earlier ones with the gravest first, then the neutral changes"
@@ -6788,7 +6786,7 @@ components:
       description: "a rise of the feature level that is still to come"
       type: object
       additionalProperties: false
-      required: [level, target, enables, waiting_for, can_roll_back, message, hint]
+      required: [level, target, enables, waiting_for, message, hint]
       properties:
         level:
           type: integer
@@ -6798,10 +6796,7 @@ components:
           description: "next feature level"
         automatic:
           type: boolean
-          description: "true if the cluster gets there by itself, so that you don't need to finalize the upgrade"
-        can_roll_back:
-          type: boolean
-          description: "whether you can still roll back to the previous version"
+          description: "only from a leader of version 0.11.0: true if you don't need to finalize the upgrade"
         enables:
           type: array
           items: {type: string}

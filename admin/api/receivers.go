@@ -12,10 +12,9 @@ import (
 func (a *statusRoutes) addReceivers(o *apitypes.Overview) {
 	receivers, heartbeat := a.Receivers()
 	o.Notifies = receiversText(receivers, heartbeat)
-	o.HasReceivers = new(len(receivers) > 0)
+	o.HasReceivers = len(receivers) > 0
 	if o.Team != nil {
-		text, hasReceivers := teamReceiversText(receivers, o.Team.Manages)
-		o.Team.Notifies, o.Team.HasReceivers = text, &hasReceivers
+		o.Team.Notifies, o.Team.HasReceivers = teamReceiversText(receivers, o.Team.Manages)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestOverviewSaysWhoIsToldAndStaysHealthy(t *testing.T) {
 			var o apitypes.Overview
 			w.get("/overview", &o)
 			isCalm := o.Health.State == apitypes.StateHealthy && len(o.Health.Warnings) == 0 && o.Attention.AllClear != ""
-			if o.Notifies != c.want || *o.HasReceivers != (c.receivers != nil) || !isCalm {
+			if o.Notifies != c.want || o.HasReceivers != (c.receivers != nil) || !isCalm {
 				t.Errorf("got %q and %+v, want %q", o.Notifies, o.Health, c.want)
 			}
 		}
@@ -46,7 +46,7 @@ func TestATeamSeesOnlyItsOwnReceivers(t *testing.T) {
 		a.Receivers = func() ([]config.Receiver, bool) { return receivers, true }
 		o := apitypes.Overview{Team: &apitypes.Team{Manages: []string{"billing/", "shop/"}}}
 		a.addReceivers(&o)
-		if o.Team.Notifies != want || *o.Team.HasReceivers != (len(receivers) > 1) {
+		if o.Team.Notifies != want || o.Team.HasReceivers != (len(receivers) > 1) {
 			t.Errorf("got %q, want %q", o.Team.Notifies, want)
 		}
 	}

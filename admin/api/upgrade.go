@@ -24,9 +24,7 @@ func upgradeOf(st *node.State, members []apitypes.Member) *apitypes.Upgrade {
 	if st.Level >= target {
 		return nil
 	}
-	u := &apitypes.Upgrade{
-		Level: st.Level, Target: target, Enables: lock.Features(st.Level, target), Waiting: []string{}, Rollback: true,
-	}
+	u := &apitypes.Upgrade{Level: st.Level, Target: target, Enables: lock.Features(st.Level, target), Waiting: []string{}}
 	for _, m := range members {
 		if m.Level < target {
 			u.Waiting = append(u.Waiting, m.ID)

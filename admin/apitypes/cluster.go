@@ -62,12 +62,10 @@ type Cluster struct {
 // Upgrade describes a rise of the feature level that is still to come. Health ignores it, because a rolling upgrade
 // waits for a healthy cluster after each node.
 type Upgrade struct {
-	Level     uint32   `json:"level"`               // the replicated feature level
-	Target    uint32   `json:"target"`              // the next one
-	Enables   []string `json:"enables"`             // what the target adds, as far as this node knows
-	Waiting   []string `json:"waiting_for"`         // the members that aren't ready for the target
-	Automatic bool     `json:"automatic,omitempty"` // no admin has to finalize it
-	Rollback  bool     `json:"can_roll_back"`       // only a leader of 0.10.0 says false
+	Level   uint32   `json:"level"`       // the replicated feature level
+	Target  uint32   `json:"target"`      // the next one
+	Enables []string `json:"enables"`     // what the target adds, as far as this node knows
+	Waiting []string `json:"waiting_for"` // the members that aren't ready for the target
 	Notice
 }
 

@@ -27,9 +27,9 @@ type Overview struct {
 	Jobs         jobs.Counts     `json:"jobs,omitempty"`
 	Team         *Team           `json:"team,omitempty"`
 	Attention    *Attention      `json:"attention,omitempty"`
-	Notifies     string          `json:"notifies,omitempty"`      // who learns of problems, in one line
-	HasReceivers *bool           `json:"has_receivers,omitempty"` // set with Notifies, except by version 0.10.0
-	Backup       *backups.Status `json:"backup,omitempty"`        // nil if the locks are only in memory
+	Notifies     string          `json:"notifies,omitempty"` // who learns of problems, in one line
+	HasReceivers bool            `json:"has_receivers"`      // whether Notifies names a receiver
+	Backup       *backups.Status `json:"backup,omitempty"`   // nil if the locks are only in memory
 }
 
 // MarshalJSON leaves out the figures and lists of a node that is out of service. They would be zero and empty.
@@ -133,8 +133,8 @@ type Team struct {
 	Contended    []table.Form `json:"contended,omitempty"`
 	Standbys     []table.Form `json:"standbys,omitempty"`
 	Attention    *Attention   `json:"attention,omitempty"`
-	Notifies     string       `json:"notifies,omitempty"`      // who learns of the problems of its jobs, in one line
-	HasReceivers *bool        `json:"has_receivers,omitempty"` // set with Notifies, except by version 0.10.0
+	Notifies     string       `json:"notifies,omitempty"` // who learns of the problems of its jobs, in one line
+	HasReceivers bool         `json:"has_receivers"`      // whether Notifies names a receiver
 }
 
 // NeedsUsage reports whether the limit's problem says who fills it. That takes a count of the whole lock table.

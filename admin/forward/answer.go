@@ -179,7 +179,6 @@ func (f *Forwarder) answer(w http.ResponseWriter, r *http.Request, k kind, who U
 	ctx := context.WithValue(f.config.WithUser(r.Context(), who), forwardedKey{}, who.Node)
 	out := w
 	if k == feed {
-		w.Header().Set(apartHeader, "1")
 		feeding := newFeedWriter(w, f.ctx, true)
 		if feeding.unbounded() != nil {
 			return // the stream has ended

@@ -26,9 +26,6 @@ const managesHeader = headerPrefix + "Manages"
 // identityHeader has the issuer and subject of an identity provider's user, for the audit log.
 const identityHeader = headerPrefix + "Identity"
 
-// apartHeader is in the answer to a forwarded feed. Without it, a follower of 0.10.0 keeps only a few feeds open.
-const apartHeader = headerPrefix + "Apart"
-
 // maxWord is the limit for the user's name, role, address, node and identity in bytes.
 const maxWord = 512
 

@@ -95,8 +95,8 @@ func concernsFirstStart(r *http.Request) bool {
 	return r.URL.Path == prefix+"actions/waive-grace-period" || r.URL.Path == prefix+"actions/restore-snapshot"
 }
 
-// lacksNow reports whether a release doesn't say if it should wait for the holders. A leader up to version 0.10.0
-// would release at once, but it rejects the parameter now.
+// lacksNow reports whether a release doesn't say if it should wait for the holders. A leader before version 0.11.0
+// would release at once, but it rejects the parameter now. The link between nodes can't refuse such a leader.
 func lacksNow(r *http.Request) bool {
 	isRelease := r.URL.Path == prefix+"actions/force-release" || r.URL.Path == prefix+"actions/release-all"
 	return isRelease && !r.URL.Query().Has("now")

@@ -186,7 +186,6 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, to *route, who
 			}))
 		},
 		ModifyResponse: func(res *http.Response) error {
-			res.Header.Del(apartHeader)
 			res.Header.Del("Set-Cookie") // cookies belong to this node
 			for name := range w.Header() {
 				res.Header.Del(name) // this node has already set it

@@ -55,7 +55,6 @@ func (f *finder) noteOverlaps(program string, list []overlap) {
 	}
 	last := list[len(list)-1]
 	note := event{Kind: kindOverlap, State: "possible", Text: overlapText(list, hadNote), Page: last.page()}
-	note.Bulk = true // for older versions, which have it in their outbox
 	f.notes, f.changed = append(f.notes, f.complete(note, s, passed, maxJobText)), true
 	f.Hints[lastOverlapNote+program], f.Hints[lastOverlapCounted+program] = now, last.revealed()
 }

@@ -27,8 +27,7 @@ const (
 	maxStuckNamed = 5
 )
 
-// A chat's open warning is in ledger.Hints under these texts. In ledger.Open, version 0.10.0 would never close it after
-// a rollback, and remind the chat of it forever.
+// A chat's open warning is in ledger.Hints under these texts, and not in ledger.Open, because 0.11.0 stores it there.
 const (
 	firstStuckWarning = "stuck first"
 	lastStuckWarning  = "stuck last"

@@ -126,7 +126,7 @@ func TestAStuckLockDoesNotStopTheHeartbeat(t *testing.T) {
 	})
 }
 
-// Version 0.10.0 would remind a chat of an open problem that it can't close.
+// Version 0.11.0 looks for the warning in the hints.
 func TestAChatsStuckWarningIsNoOpenProblemOfItsLedger(t *testing.T) {
 	withChat(t, func(w *world) {
 		w.stick("inventory")

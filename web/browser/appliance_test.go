@@ -19,7 +19,8 @@ import (
 // refuseAsOlder answers like a node with a newer revision. The test's nodes don't come from a bundle.
 const refuseAsOlder = `{
 	const send = fetch, error = {code: 'rejected', message: 'outdated', hint: '', undoes: 'The old client token <app> becomes valid.'};
-	window.fetch = async (url, init) => String(url).includes('refuse_older=1') ? Response.json({error}, {status: 409}) : send(url, init);
+	const isRefused = (url) => url.includes('configure-appliance') && !url.includes('refuse_older=0');
+	window.fetch = async (url, init) => isRefused(String(url)) ? Response.json({error}, {status: 409}) : send(url, init);
 	true;
 }`
 

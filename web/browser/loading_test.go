@@ -37,7 +37,7 @@ type fileProxy struct {
 
 	mu       sync.Mutex
 	requests []string // the path and the status of each
-	isOlder  bool     // the script is missing, as on a node of version 0.10.0
+	isBroken bool     // the script can't be loaded
 }
 
 func startFileProxy(t *testing.T, s *testcluster.Node) *fileProxy {
@@ -54,7 +54,7 @@ func (p *fileProxy) note(answer *http.Response) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	path := answer.Request.URL.Path
-	if path == consoleScript && p.isOlder {
+	if path == consoleScript && p.isBroken {
 		answer.StatusCode = http.StatusNotFound
 	}
 	if !strings.HasPrefix(path, "/api/") && path != "/icon.svg" {
@@ -105,7 +105,7 @@ func TestTheWholeConsoleIsOneCompressedFile(t *testing.T) {
 
 	t.Log("without the file, the page says what to do")
 	proxy.mu.Lock()
-	proxy.isOlder = true
+	proxy.isBroken = true
 	proxy.mu.Unlock()
 	w.expects(consoleScript)
 	w.open("about:blank")

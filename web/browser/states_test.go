@@ -1,7 +1,6 @@
 package browser
 
 import (
-	"fmt"
 	"os/exec"
 	"testing"
 	"time"
@@ -56,11 +55,10 @@ func TestEndCooldown(t *testing.T) {
 	w.awaitText("the-admin ended the cooldown")
 }
 
-// announcingUpgrade gives the overview an upgrade without waiting members, because no level needs finalizing yet.
-func announcingUpgrade(automatic bool) string {
+// announcingUpgrade gives the overview an upgrade, because no level needs finalizing yet.
+func announcingUpgrade(waitingFor string) string {
 	return changingAnswers("/overview", `(overview) => ({ ...overview, upgrade: {
-		level: 11, target: 12, enables: ['more'], waiting_for: [], can_roll_back: true, message: '', hint: 'Wait.',
-		automatic: `+fmt.Sprint(automatic)+` } })`)
+		level: 11, target: 12, enables: ['more'], waiting_for: `+waitingFor+`, message: '', hint: 'Wait.' } })`)
 }
 
 func TestFinalizeUpgrade(t *testing.T) {
@@ -68,10 +66,10 @@ func TestFinalizeUpgrade(t *testing.T) {
 	s, tokens := startSingle(t, "--data-dir", t.TempDir())
 	w := openTab(t)
 	w.signIn(s, tokens["admin"])
-	w.await(announcingUpgrade(true))
-	w.awaitText("Upgrade in progress.")
+	w.await(announcingUpgrade("['b']"))
+	w.awaitText("Upgrade in progress: waiting for b.")
 	w.await("!document.querySelector('.upgrade a')")
-	w.await(announcingUpgrade(false))
+	w.await(announcingUpgrade("[]"))
 	w.click(".upgrade a")
 	w.await("document.querySelector('.upgrade button')")
 	w.inspect("upgrade", loadAxe(t))

@@ -117,9 +117,9 @@ func isRecordOf(id string, e *problems.Episode) bool {
 	}
 }
 
-// namesJob reports whether an ID is that of any state of a job.
+// namesJob reports whether an ID is that of any state of a job. Links in old notifications also have an incident's ID.
 func namesJob(id, key string) bool {
 	_, rest, _ := strings.Cut(id, "/")
 	place, isOfKey := strings.CutSuffix(rest, "job/"+key)
-	return key != "" && isOfKey && (place == "" || strings.HasPrefix(place, jobs.Label(key))) // 0.10.0 added the incident's ID
+	return key != "" && isOfKey && (place == "" || strings.HasPrefix(place, jobs.Label(key)))
 }

@@ -8,7 +8,7 @@ import (
 func (i *Instance) PublishFacts() {
 	i.publishing.Lock()
 	defer i.publishing.Unlock()
-	own := &facts.Facts{Certificates: i.config.Load().CertificateTerms(), ClusterIDs: true}
+	own := &facts.Facts{Certificates: i.config.Load().CertificateTerms()}
 	if i.Files != nil {
 		i.Files.Describe(own)
 	}

@@ -38,8 +38,6 @@ type Facts struct {
 	Refused string `json:"refused,omitempty"`
 	// NeedRestart are the settings that the node has reloaded, and that take effect only after a restart.
 	NeedRestart []string `json:"need_restart,omitempty"`
-	// ClusterIDs is always true. Without it, a leader of 0.10.0 leaves the cluster's ID out of new incidents.
-	ClusterIDs bool `json:"cluster_ids,omitempty"`
 	// LowSpaceDir is a directory whose disk is low on space, and LowSpaceMiB is what is free there.
 	LowSpaceDir string `json:"low_space_dir,omitempty"`
 	LowSpaceMiB int64  `json:"low_space_mib,omitempty"`

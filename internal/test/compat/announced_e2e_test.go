@@ -12,7 +12,9 @@ import (
 var announced []string
 
 // removedNames match the names of the latest release whose removal the changelog's upgrade steps announce.
-var removedNames []*regexp.Regexp
+var removedNames = []*regexp.Regexp{
+	regexp.MustCompile(`^described admin get /overview .* \.upgrade\.can_roll_back `),
+}
 
 func isRemovalAnnounced(name string) bool {
 	return slices.ContainsFunc(removedNames, func(r *regexp.Regexp) bool { return r.MatchString(name) })

@@ -1,5 +1,4 @@
 // Requests to the server, except for the feed.
-import { unknownParameterOf } from './codes.js';
 import { keepSecret, readSecret } from './signin/secret.js';
 
 /** The error of a failed request, with the server's message and hint. */
@@ -16,7 +15,7 @@ export class Problem extends Error {
     this.code = error.code;
     this.hint = error.hint;
     this.leader = error.leader;
-    this.unknownParameter = unknownParameterOf(error);
+    this.unknownParameter = error.unknown_parameter;
     this.leftMs = error.left_ms;
     this.undoes = error.undoes?.split('\n');
   }
@@ -204,5 +203,5 @@ export async function adoptSecret(secret) {
 
 export async function signOut() {
   await ask('DELETE', '/session', () => {});
-  keepSecret();
+  keepSecret('');
 }

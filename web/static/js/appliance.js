@@ -53,7 +53,6 @@ const configure = (id) => ({
     offset: 32808,
     magic: 'TICKETING ',
     wrong: 'not the appliance.iso of a bundle',
-    mayBeOlder: true,
   },
   done: (/** @type {Api.Configured} */ r) =>
     (r.changed.length || r.need_install ? 'Configuration applied.' : 'The node already has this configuration.') +

@@ -115,7 +115,7 @@ export function ActionDialog({
       let answer;
       if (upload && uploaded) {
         const query = new URLSearchParams({ reason: sent.reason });
-        if (upload.mayBeOlder) query.set('refuse_older', mayUndo ? '0' : '1');
+        if (mayUndo) query.set('refuse_older', '0');
         answer = await post(`${path}?${query}`, await checked(uploaded, upload));
       } else if (file) save(await download(path, sent), file);
       else answer = await send(path, sent);
@@ -201,8 +201,8 @@ function Undoes({ changes, accepted, onAccept }) {
 }
 
 /**
- * A file that has the text magic at an offset. With mayBeOlder, the server first checks whether it would undo changes.
- * @typedef {{label: string, offset: number, magic: string, wrong: string, mayBeOlder?: boolean}} Upload
+ * A file that has the text magic at an offset.
+ * @typedef {{label: string, offset: number, magic: string, wrong: string}} Upload
  */
 
 /** Rejects a wrong file at once: a browser would send all of it first. @param {File} file @param {Upload} upload */

@@ -47,10 +47,7 @@ const reasons = {
   jobs_full: ['Too many jobs', 'The server has reached its limit of jobs.'],
   in_memory: ['No data directory', 'Scheduled jobs need a server with a data directory.'],
   no_takeover: ['No takeover', 'A run for the same scheduled time was stopped, and must not be repeated.'],
-  level: [
-    'Feature level too low',
-    'The request uses a feature that the cluster hasn’t enabled yet. The Cluster page says what it is waiting for.',
-  ],
+  level: ['Feature level too low', 'The request used a feature that the cluster hadn’t enabled yet.'],
 };
 
 /** Explains a reason. One that only a newer server knows has just a name. @param {string} reason */

@@ -70,7 +70,6 @@ export async function repeat(step, onWait) {
       onWait(progress.left_ms ?? 0);
     } catch (err) {
       if (!(err instanceof Problem)) throw err;
-      if (err.unknownParameter === 'now') throw oldLeader();
       if (!outageCodes.includes(err.code) || performance.now() - answered > failoverTime) throw err;
       await new Promise((resolve) => setTimeout(resolve, retryTime));
     }
@@ -86,13 +85,6 @@ const lostTrack = (n) =>
     hint:
       'The leader can’t match every lock to the client token, for example after a failover. ' +
       'Check the list of locks, and release what remains by its holder’s name or by its key.',
-  });
-
-const oldLeader = () =>
-  new Problem(409, {
-    code: 'rejected',
-    message: 'the leader’s version is too old to wait for a lock’s holder',
-    hint: 'Nothing was released. Finish the upgrade first, or stop the holder and use the leader’s own console.',
   });
 
 /**

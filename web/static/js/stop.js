@@ -128,9 +128,6 @@ function CannotStop({ of: { key, client, job }, onClose }) {
   return html`<${Dialog} title="This holder can't be asked to stop" onClose=${onClose}>
     <div class="says">
       <p><b><${Name} of=${client} whole /></b> acquired the lock without support for stop requests.</p>
-      <p class="muted">
-        Either its program doesn't accept them, or it acquired the lock before the cluster's feature level rose.
-      </p>
       <ul>
         ${job && html`<li>Pause the job first, so that no other host takes over.</li>`}
         <li>End the process on its host. That is the safe way.</li>

@@ -15,7 +15,7 @@ const namedSpans = 3;
 /**
  * @typedef {object} Figure
  * @property {string} name
- * @property {(point: Api.RequestPoint) => number} of NaN if the leader's version doesn't count it
+ * @property {(point: Api.RequestPoint) => number} of
  * @property {(value: number) => string} text
  * @property {(most: number) => import('../parts/scale.js').Scale} scaleFor
  * @property {number} least the least height of its chart, so that noise stays flat
@@ -35,9 +35,9 @@ const mean = { text: span, scaleFor: scales.duration, least: 20 };
 /** @type {Figure[]} */
 const figures = [
   { name: 'Requests', ...rate((p) => p.requests) },
-  { name: 'Failed tries', ...rate((p) => p.failed_tries ?? NaN) },
-  { name: 'Timed out', ...rate((p) => p.timeouts ?? NaN), tone: 'warn' },
-  { name: 'Rejected', ...rate((p) => p.failed - (p.failed_tries ?? NaN) - (p.timeouts ?? NaN)), tone: 'warn' },
+  { name: 'Failed tries', ...rate((p) => p.failed_tries) },
+  { name: 'Timed out', ...rate((p) => p.timeouts), tone: 'warn' },
+  { name: 'Rejected', ...rate((p) => p.failed - p.failed_tries - p.timeouts), tone: 'warn' },
   { name: 'Expired locks', of: (p) => p.expired, text: count, scaleFor: scales.count, least: 0, tone: 'bad' },
   { name: 'Mean wait', of: (p) => p.wait_ms, ...mean },
   { name: 'Mean hold', of: (p) => p.hold_ms, ...mean, hasOutliers: true },
@@ -57,7 +57,7 @@ function Strip({ figure, of: { series, from, to, step_ms: step } }) {
   });
   const peak = most > 0 ? `up to ${figure.text(most)}` : 'none';
   return html`<div class="figure ${figure.tone ?? ''}">
-    <div class="name"><b>${figure.name}</b><span class="muted">${Number.isNaN(most) ? 'not known' : peak}</span></div>
+    <div class="name"><b>${figure.name}</b><span class="muted">${peak}</span></div>
     <div class="plot">
       <svg viewBox="0 0 ${(to - from) / step} 1" preserveAspectRatio="none" aria-hidden="true"><path d=${bars.join('')} /></svg>
       ${most > 0 && html`<${ValueAxis} of=${scale} brief />`}

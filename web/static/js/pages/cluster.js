@@ -87,16 +87,15 @@ function MemberDialog({ action, leaving, onClose, onDone }) {
 export function Upgrade({ onAct }) {
   const u = overview.value?.data.upgrade;
   if (!u) return null;
-  const isWaiting = u.waiting_for.length > 0;
-  const due = !isWaiting && !u.automatic;
-  const progress = isWaiting ? `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.` : 'Upgrade in progress.';
+  const due = u.waiting_for.length === 0;
+  const progress = `Upgrade in progress: waiting for ${u.waiting_for.join(', ')}.`;
   const action = onAct
     ? html`<button type="button" onClick=${() => onAct(finalize(u))}>Finalize…</button>`
     : html`<a href=${href('/cluster')}>Finalize on the Cluster page</a>`;
   return html`<section class="banner upgrade" aria-label="Upgrade">
     <div>
       <b>${due ? 'The upgrade can be finalized.' : progress}</b>
-      <small>${due && u.can_roll_back ? 'Until then, new features are off, and you can roll back.' : u.hint}</small>
+      <small>${due ? 'Until then, new features are off, and you can roll back.' : u.hint}</small>
     </div>
     ${due && hasRole('admin') && action}
   </section>`;

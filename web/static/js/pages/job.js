@@ -1,7 +1,6 @@
 // The page of a job: its state and the reason, what was unusual in the time range, its runs, its settings and its incidents.
 import { useMemo, useState } from '../../vendor/hooks.mjs';
 import { html, Key, Title } from '../ui.js';
-import { isOfFailedRun } from '../codes.js';
 import { ActionDialog } from '../dialog.js';
 import { duration, keyText } from '../format.js';
 import { IncidentNote, Incidents } from '../incidents.js';
@@ -85,7 +84,7 @@ function Sections({ of: job, onChanged }) {
 
 /** The job's state and its failed runs have cards of their own, with the output. @param {Api.ProblemRow} row */
 function isShownAbove(row) {
-  return row.kind === 'job' && (Boolean(row.concern) || isOfFailedRun(row));
+  return row.kind === 'job' && (Boolean(row.concern) || row.code === 'failed_run');
 }
 
 /** @param {{of: Api.Job, runs: Api.JobRun[]}} props */

@@ -2,7 +2,6 @@
 import { html, Title } from '../ui.js';
 import { AdmissionState, NearLimits, useAdmission } from '../admission.js';
 import { Trial } from '../appliance-state.js';
-import { hasReceivers } from '../codes.js';
 import { Help } from '../explain.js';
 import { duration } from '../format.js';
 import { Outage } from '../health.js';
@@ -59,7 +58,7 @@ function Jobs({ listed }) {
 function Notifies() {
   const shown = chosenTeam() ?? overview.value?.data;
   if (!shown?.notifies) return null;
-  const says = hasReceivers(shown)
+  const says = shown.has_receivers
     ? `Notifications go to ${shown.notifies}`
     : `No notifications are set up${chosenTeam() ? ' for your namespaces' : ''}`;
   return html`<p class="notifies muted">${says}.<${Help} topic="notifications" /></p>`;

@@ -16,8 +16,8 @@ export function readSecret() {
   }
 }
 
-/** @param {string} [secret] none after a sign-out, or after a sign-in at a node of version 0.10.0 */
-export function keepSecret(secret = '') {
+/** @param {string} secret empty after a sign-out */
+export function keepSecret(secret) {
   try {
     localStorage.setItem(storageKey(), secret);
   } catch {
