@@ -21,7 +21,6 @@ export interface Body {
   tick?: string;
   period_end?: string;
   warning?: string;
-  ignored?: string;
   success?: { by: string; for: string; expected: boolean };
   holder?: string;
   held_ms?: number;

@@ -384,7 +384,6 @@ export class Claim {
     const endedTooSoon = code === 'held' && !body.paused_until && this.#periodEnd > assumedEnd && this.#waitLeft() > 0;
     if (endedTooSoon) return { ...answer, code: 'waiting' };
     if (code !== 'waiting' && body.warning) this.#warn(`the job may miss a run: ${body.warning}`);
-    if (body.ignored) this.#warn(body.ignored);
     return answer;
   }
 

@@ -23,7 +23,7 @@ const MAX_SLOW_GAP = 500; // a node is slow, and not frozen, if its last decisio
 const AVOID_FAILED = MINUTE; // for how long other nodes are preferred
 const REFRESH = MINUTE; // between searches for a leader that didn't serve during the last round
 
-/** Only a leader gives these answers, so one without an identity proves that its cluster has none. */
+/** Only a leader gives these answers, so one without an identity proves that the server has none. */
 const DECISIONS = ['ok', 'waiting', 'held', 'done', 'period_over', 'not_current', 'other_cluster'];
 const LOST_DATA = 'the server has lost its data, or was restored or replaced, and no longer knows this grant';
 

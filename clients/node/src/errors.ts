@@ -34,7 +34,7 @@ export class HeldError extends LockError {
    * The name of the client that has held the lock longest, which can be "". If the holders differ in their slots, only
    * those with the fewest count. Escape the name before you display it.
    *
-   * It is undefined during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+   * It is undefined during a cooldown or a pause, or between two holders.
    */
   declare holder?: string;
   /** The milliseconds since `holder` acquired the lock, not counting the servers' outages. */

@@ -5,7 +5,7 @@ import { SECOND } from './time';
 /** ORIGIN-LIFE-GENERATION, or NONE. A restore or move keeps the origin, and has a new life and generation. */
 export type Identity = string;
 
-/** The identity of a server in memory, or of one below feature level 8. */
+/** The identity of a server in memory. */
 export const NONE = 'none';
 
 const SWITCH_AFTER = 250 * SECOND; // the longest lease, so no holder of the followed cluster still relies on its lock
@@ -199,22 +199,14 @@ export interface Newcomer {
   isSingle: boolean;
   /** The client uses this URL already. */
   isListed: boolean;
-  /** The file has a CA, and it is the one in use. */
-  hasSameCa: boolean;
   followed: Identity;
-  followsCluster: boolean;
   followedServes: boolean;
 }
 
 /** Returns why the client must not take a URL from a replaced file, or "" if it may. */
 export function objection(newcomer: Newcomer): string {
   const { shown, followed, isSingle, isListed } = newcomer;
-  if (followed === NONE) {
-    if (isListed) return '';
-    if (shown !== NONE) return `it has the identity ${shown}, but this client has seen none`;
-    if (!newcomer.hasSameCa) return 'without an identity, only an unchanged CA shows that it is the same cluster';
-    return isSingle || !newcomer.followsCluster ? 'a single server shares its locks with no other server' : '';
-  }
+  if (followed === NONE) return isListed ? '' : 'this client has seen no identity to compare it with';
 
   const isAnotherSingle = isSingle && !isListed;
   const isSame = shown === followed || movedFrom(shown, followed);

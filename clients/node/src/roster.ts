@@ -132,15 +132,14 @@ export class Roster {
     if (code !== 'ok') return 'it is not ready';
 
     // Only a server that can pass gets the token.
-    const hasSameCa = version.ca !== '' && version.ca === this.#inUse.ca;
     const { followed } = this.follower;
-    const canPass = originOf(shown) === originOf(followed) && (hasSameCa || followed !== NONE);
+    const canPass = followed !== NONE && originOf(shown) === originOf(followed);
     const kind = canPass ? await askKind(endpoint) : 'cluster';
     if (kind !== 'cluster' && kind !== 'single') return kind;
-    const newcomer = { shown, hasSameCa, isSingle: kind === 'single', isListed: this.urls.includes(url) };
+    const newcomer = { shown, isSingle: kind === 'single', isListed: this.urls.includes(url) };
 
     // The servers in use may be silent, so they are asked only if their answer matters.
-    let problem = objection({ ...newcomer, followed, followsCluster: false, followedServes: true });
+    let problem = objection({ ...newcomer, followed, followedServes: true });
     if (problem) problem = objection({ ...newcomer, ...(await this.#askOwn()) });
     if (problem) checks.refused.set(url, this.follower.followed);
     else if (checks === this.#checks) this.#use(version, [...this.urls, url]);
@@ -149,9 +148,7 @@ export class Roster {
 
   async #askOwn() {
     const own = await this.follower.findFollowed();
-    const { followed } = this.follower;
-    const isSingle = own && followed === NONE && (await askKind(own)) === 'single';
-    return { followed, followsCluster: !isSingle, followedServes: own !== undefined };
+    return { followed: this.follower.followed, followedServes: own !== undefined };
   }
 }
 

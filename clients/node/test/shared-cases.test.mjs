@@ -55,8 +55,8 @@ test('which identity a client follows', () => {
 
 test('which URLs of a replaced file it takes', () => {
   for (const row of load('clients/testdata/newcomers.json')) {
-    const inUse = { followed: row.followed ?? NONE, followsCluster: row.cluster, followedServes: row.serves };
-    const shown = { shown: row.shown ?? NONE, isSingle: row.single, isListed: row.listed, hasSameCa: row.same_ca };
+    const inUse = { followed: row.followed ?? NONE, followedServes: row.serves };
+    const shown = { shown: row.shown ?? NONE, isSingle: row.single, isListed: row.listed };
     assert.equal(objection({ ...inUse, ...shown }) === '', row.taken ?? false, row.name);
   }
 });

@@ -193,9 +193,9 @@ def test_a_foreign_clusters_grants_are_cancelled_and_never_used(proxy: Proxy, ke
 
 
 REFUSALS = {
-    "an older server": refuse(400, "invalid"),
-    "an older server's limit": refuse(413, "too_large"),
-    "an older leader": refuse(422, "unsupported"),
+    "invalid": refuse(400, "invalid"),
+    "too large": refuse(413, "too_large"),
+    "unsupported": refuse(422, "unsupported"),
     "a proxy's page": lambda send: (403, b"<html>"),
     "too few results": lambda send: (200, b'{"results": []}'),
 }

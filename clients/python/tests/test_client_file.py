@@ -102,8 +102,8 @@ def test_only_the_cluster_in_use_gives_new_urls(case):
         origin, life, generation = case[name].split("-")
         return Identity(origin, life, int(generation))
 
-    in_use = InUse(identity("followed"), "cluster" in case, "serves" in case)
-    shown = Newcomer(identity("shown"), "single" in case, "listed" in case, "same_ca" in case)
+    in_use = InUse(identity("followed"), "serves" in case)
+    shown = Newcomer(identity("shown"), "single" in case, "listed" in case)
     assert (in_use.objection(shown) == "") == ("taken" in case)
 
 

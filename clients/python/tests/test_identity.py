@@ -336,7 +336,7 @@ def test_a_silent_address_does_not_delay_a_rebuild_of_long_ago(proxy, second, ke
 def test_a_late_take_back_ends_no_accepted_grant(proxy, server, key):
     late_cancels = []
 
-    def before_finalize(send):
+    def without_identity(send):
         proxy.headers["Ticketing-Identity"] = IDENTITIES["none"]
         proxy.once["ready"] = lambda send: become(proxy, "A1") or send()
         proxy.once["cancel"] = late_cancels.append
@@ -350,7 +350,7 @@ def test_a_late_take_back_ends_no_accepted_grant(proxy, server, key):
 
     become(proxy, "A1")
     use(proxy.locks, key)
-    proxy.once["acquire"] = before_finalize
+    proxy.once["acquire"] = without_identity
     with proxy.locks.hold(key, wait=TIMEOUT):
         assert json.loads(post(server, "holders", key=key)[1])["count"] == 1
 

@@ -118,16 +118,6 @@ def test_by_default_a_stop_breaks_no_inner_hold_off(fake_locks):
     assert fake_locks.outcomes("a") == ["succeeded"]
 
 
-def test_options_that_the_server_ignores_are_logged(proxy, key, caplog):
-    def below_level_7(send):
-        status, body = send()
-        return status, json.dumps(json.loads(body) | {"ignored": "warn_after has no effect"}).encode()
-
-    proxy.once["acquire"] = below_level_7
-    with proxy.locks.hold(key, warn_after=60):
-        assert caplog.messages == [f"lock {key!r}: warn_after has no effect"]
-
-
 def test_a_paused_job_is_skipped_at_once_and_its_period_stays_open(locks, admin, key, caplog):
     def daily(**options):
         return locks.hold(key, once_per="day", zone="UTC", scheduled_at=start, **options)

@@ -77,10 +77,9 @@ impl FollowedFile {
         (versions.newest.clone(), addrs.cloned().collect())
     }
 
-    /// Reports whether the broker uses an address already, and whether a version has the CA in use.
-    pub fn compare(&self, version: &ClientFile, addr: &str) -> (bool, bool) {
-        let versions = self.versions();
-        (versions.lists(addr), !version.ca.is_empty() && version.ca == versions.in_use.ca)
+    /// Reports whether the broker uses an address already.
+    pub fn lists(&self, addr: &str) -> bool {
+        self.versions().lists(addr)
     }
 
     /// Notes that an address has passed its check with the credentials of a version, unless the file has changed again.

@@ -1,4 +1,4 @@
-//! Chooses between the plain and the extended form of each request, when it is written.
+//! Writes the requests of a session, once the server has said what it supports.
 
 use std::{mem, sync::Arc, time::Duration};
 
@@ -7,13 +7,9 @@ use crate::{
     clock::Moment,
     requests::{Acquire, Action, Answer, Change, Changed, Failed, Server, State},
     source,
-    terms::{COOLDOWNS, Feature},
     wire::{
         self, Request,
-        extension::{
-            CLAIM_LEVEL, Frame, HELLO, IDENTITY_LEVEL, MAX_LONG_WAIT, MAX_OUTPUT, Outcome, PAUSE_LEVEL, SCHEDULE_LEVEL,
-            millis,
-        },
+        extension::{BASE_LEVEL, Frame, HELLO, MAX_LONG_WAIT, MAX_OUTPUT, millis},
         seconds,
     },
 };
@@ -33,15 +29,17 @@ impl State {
         }
         // A server that is too old ignores the hello. Only the answer to a probe shows that.
         if !self.server.known && self.probe.key.is_none() {
-            self.probe.key = self.key_that_needs_negotiation();
+            self.probe.key = self.unsent_key();
         }
         if let (Some(key), None) = (&self.probe.key, self.probe.sent) {
             Request { op: b'R', key, ..Request::default() }.append(out);
             self.probe.sent = Some(now);
         }
-        self.fill_changes(out, now, &mut answers);
-        self.fill_acquires(out, now, &mut answers);
-        self.fill_observes(out);
+        if self.server.known {
+            self.fill_changes(out, now, &mut answers);
+            self.fill_acquires(out, now, &mut answers);
+            self.fill_observes(out, &mut answers);
+        }
         for owner in self.cancels.drain(..) {
             if let Some(call) = self.acquires.get(&owner) {
                 Request { op: b'C', owner, key: &call.key, ..Request::default() }.append(out);
@@ -50,36 +48,34 @@ impl State {
         answers
     }
 
-    fn key_that_needs_negotiation(&self) -> Option<Arc<str>> {
+    /// Returns the key of any request that waits to be written.
+    fn unsent_key(&self) -> Option<Arc<str>> {
         let changes = self.unsent.iter().map(|change| &change.key);
-        let acquires = self.queue.iter().filter_map(|owner| self.acquires.get(owner));
+        let acquires = self.queue.iter().filter_map(|owner| self.acquires.get(owner)).map(|call| &call.key);
         let observes = self.unsent_observes.iter().map(|(_, call)| &call.key);
-        changes
-            .chain(acquires.filter(|call| call.wants_extension()).map(|call| &call.key))
-            .chain(observes)
-            .next()
-            .cloned()
+        changes.chain(acquires).chain(observes).next().cloned()
     }
 
     fn fill_changes(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
-        let mut deferred = Vec::new();
         while let Some(mut change) = self.unsent.pop_front_if(|_| out.len() < MAX_WRITE) {
             if change.answer.is_closed() {
                 answers.push(Answer::Changed(change, Changed::Lost { sent: false })); // its caller gave up
-            } else if !self.server.known {
-                deferred.push(change);
-            } else if let Err(err) = change.append(&self.server, out) {
+            } else if let Err(err) = self.server.check_level() {
                 answers.push(Answer::Changed(change, Changed::Rejected(err)));
             } else {
+                change.append(out);
                 change.sent = Some(now);
                 self.sent.push_back(change);
             }
         }
-        deferred.into_iter().rev().for_each(|change| self.unsent.push_front(change));
     }
 
-    fn fill_observes(&mut self, out: &mut Vec<u8>) {
-        while let Some((id, call)) = self.unsent_observes.pop_front_if(|_| self.server.known && out.len() < MAX_WRITE) {
+    fn fill_observes(&mut self, out: &mut Vec<u8>, answers: &mut Vec<Answer>) {
+        while let Some((id, call)) = self.unsent_observes.pop_front_if(|_| out.len() < MAX_WRITE) {
+            if let Err(err) = self.server.check_level() {
+                answers.push(Answer::Observed(call, Err(err)));
+                continue;
+            }
             let (key, version, wait) = (&*call.key, call.version, millis(call.wait));
             Frame { kind: b'O', id, key, version, wait, ..Frame::default() }.append(out);
             self.observes.insert(id, call);
@@ -87,30 +83,23 @@ impl State {
     }
 
     fn fill_acquires(&mut self, out: &mut Vec<u8>, now: Moment, answers: &mut Vec<Answer>) {
-        let mut deferred = Vec::new();
         while let Some(owner) = self.queue.pop_front_if(|_| out.len() < MAX_WRITE) {
             let Some(call) = self.acquires.get_mut(&owner) else {
                 continue; // withdrawn
             };
-            if call.wants_extension() && !self.server.known {
-                deferred.push(owner);
-            } else if let Err(why) = call.append(owner, now, &self.server, out) {
+            if let Err(why) = call.append(owner, now, &self.server, out) {
                 answers.extend(self.acquires.remove(&owner).map(|call| Answer::Acquired(call, Err(why))));
             } else {
                 call.sent = Some(now);
                 self.sent_claims |= call.is_claimed();
             }
         }
-        deferred.into_iter().rev().for_each(|owner| self.queue.push_front(owner));
     }
 }
 
 impl Acquire {
-    fn wants_extension(&self) -> bool {
-        self.claim.is_some() || self.trace.is_some()
-    }
-
     fn append(&mut self, owner: u64, now: Moment, server: &Server, out: &mut Vec<u8>) -> Result<(), Failed> {
+        server.check_level().map_err(Failed::Rejected)?;
         let left = match self.deadline.saturating_duration_since(now.timer) {
             Duration::ZERO => return Err(Failed::Unsent),
             _ if self.immediate => Duration::ZERO,
@@ -121,74 +110,57 @@ impl Acquire {
             let lease = 1000 * u64::from(lease);
             Frame { kind: b'A', id: owner, key, lease, wait, ..Frame::default() }.with_trace(self.trace.as_ref())
         };
-        if let Some(feature) = self.claim.as_ref().and_then(|claim| claim.terms.feature()) {
-            server.require(feature).map_err(Failed::Rejected)?;
-        }
         match &self.claim {
-            Some(claim) if server.level >= CLAIM_LEVEL => {
+            Some(claim) => {
                 let mut frame = extended(millis(left.min(MAX_LONG_WAIT)));
                 claim.attach(&mut frame);
                 frame.append(out);
                 self.attempt = frame.attempt;
             }
-            _ if self.trace.is_some() => extended(1000 * wait).append(out),
-            _ => Request { op: b'A', wait: wait as u8, lease, owner, token: 0, key }.append(out),
+            None if self.trace.is_some() => extended(1000 * wait).append(out),
+            None => Request { op: b'A', wait: wait as u8, lease, owner, token: 0, key }.append(out),
         }
         Ok(())
     }
 }
 
 impl Change {
-    fn wants_extension(&self, server: &Server) -> bool {
-        // Only an extended `N` can say that the server has lost its data.
-        server.level >= IDENTITY_LEVEL
-            || self.action.has_outcome()
-            || self.action.needs_claim_level()
-            || matches!(self.action, Action::Release { trace: Some(_), .. } | Action::Renew { stoppable: true, .. })
-    }
-
-    fn append(&mut self, server: &Server, out: &mut Vec<u8>) -> Result<(), Error> {
-        if self.action.needs_claim_level() {
-            server.require(COOLDOWNS)?;
-        }
-        self.extended = self.wants_extension(server);
+    /// Always uses the extended form, because only an extended `N` can say that the server has lost its data.
+    fn append(&self, out: &mut Vec<u8>) {
         let (id, key, token) = (self.id, &*self.key, self.action.token());
         match self.action {
             Action::Cancel(ref claim) => {
                 Frame { kind: b'C', id, key, claim: Some(claim.secret), ..Frame::default() }.append(out);
             }
-            Action::Release { cooldown, outcome, ref output, ref trace, work, .. } if self.extended => {
-                let too_new = outcome == Outcome::Interrupted && server.level < SCHEDULE_LEVEL;
-                let outcome = if too_new { Outcome::Signalled } else { outcome };
+            Action::Release { cooldown, outcome, ref output, ref trace, work, .. } => {
                 let (cooldown, outcome) = (millis(work.rest_of(cooldown)), outcome as u64);
-                let room = if server.level >= PAUSE_LEVEL { MAX_OUTPUT } else { 0 };
-                let output = &output.as_bytes()[output.len().saturating_sub(room)..];
+                let output = &output.as_bytes()[output.len().saturating_sub(MAX_OUTPUT)..];
                 let frame = Frame { kind: b'R', id, key, token, cooldown, outcome, output, ..Frame::default() };
                 let frame =
                     Frame { errored: work.errored.into(), gave_up: work.gave_up.into(), idle: work.idle(), ..frame };
                 let frame = Frame { loss: work.loss.reason as u64, loss_time: millis(work.loss.lasted), ..frame };
                 frame.with_trace(trace.as_ref()).append(out);
             }
-            Action::Renew { lease, ref trace, source, .. } if self.extended => {
+            Action::Renew { lease, ref trace, source, .. } => {
                 let source = &source.map(source::describe).unwrap_or_default();
                 let frame =
                     Frame { kind: b'K', id, key, token, lease: 1000 * u64::from(lease), source, ..Frame::default() };
                 frame.with_trace(trace.as_ref()).append(out);
             }
-            Action::Release { .. } => Request { op: b'R', token, key, ..Request::default() }.append(out),
-            Action::Renew { lease, .. } => Request { op: b'K', lease, token, key, ..Request::default() }.append(out),
         }
-        Ok(())
     }
 }
 
 impl Server {
-    fn require(&self, Feature { name, level }: Feature) -> Result<(), Error> {
-        if self.level >= level {
+    /// Refuses a leader that serves below [`BASE_LEVEL`], because it would ignore options and may have no identity.
+    fn check_level(&self) -> Result<(), Error> {
+        let Some(level) = self.level.filter(|level| *level < BASE_LEVEL) else {
             return Ok(());
-        }
-        let advice = "\"ticketing status\" says what the upgrade is waiting for";
-        let why = format!("{name} need feature level {level}, but the level is {}; {advice}", self.level);
+        };
+        let why = format!(
+            "the server is at feature level {level}, but this library needs {BASE_LEVEL}: \
+             an admin must finish its upgrade (\"ticketing status\" says how)"
+        );
         Err(Error::new(ErrorKind::Unsupported, why))
     }
 }

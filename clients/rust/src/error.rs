@@ -55,8 +55,8 @@ pub enum ErrorKind {
     /// [`Hold::run`](crate::Hold::run) was called inside the work of a holder of the same lock, so it
     /// would wait for its own caller. Nothing was sent.
     Nested,
-    /// The server can't provide an option or a call. Its feature level may be too low because an upgrade hasn't been
-    /// finished, or it may keep its locks in memory, which rules out schedules and periods. The request had no effect.
+    /// The server can't provide an option or a call. An admin may have to finish its upgrade, or it may keep its locks
+    /// in memory, which rules out schedules and periods. The request had no effect.
     Unsupported,
     /// The work of [`Hold::run_with_cooldown`](crate::Hold::run_with_cooldown) succeeded, but no server
     /// confirmed the cooldown. The job may run again elsewhere.
@@ -364,7 +364,7 @@ impl Error {
     }
 
     /// For an [`ErrorKind::Held`] or [`ErrorKind::PeriodOver`] error, returns who held the lock when the wait ended.
-    /// There is none during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+    /// There is none during a cooldown or a pause, or between two holders.
     /// [`acquire`](crate::TicketBroker::acquire) doesn't ask for it, because it uses the protocol's basic requests.
     pub fn blocker(&self) -> Option<&Blocker> {
         match self.details.as_deref()? {

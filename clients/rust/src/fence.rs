@@ -97,8 +97,8 @@ impl fmt::Display for FenceError {
             Self::Stale => f.write_str("stale fencing token: the lock has ended, or a newer holder has written"),
             Self::Applied => f.write_str("already applied: a transaction with this fencing token was committed"),
             Self::SingleProcess => f.write_str(
-                "the lock server keeps its locks only in memory: start it without --in-memory \
-                 (version 0.10.0 needs --data-dir), or call allow_single_process to accept the risk",
+                "the lock server keeps its locks only in memory: start it without --in-memory, \
+                 or call allow_single_process to accept the risk",
             ),
             Self::NotExclusive => f.write_str("only an exclusive lock can fence: hold it without slots or shared"),
             Self::NoTransaction => f.write_str("the database has already ended the transaction: begin a new one"),

@@ -40,8 +40,6 @@ const MAX_REPORT_TIME: Duration = Duration::from_hours(7 * 24);
 const TRY_TIME: Duration = Duration::from_secs(30);
 /// How long the report of a success is awaited. Without it, the job runs again.
 const RECORD_TIME: Duration = Duration::from_secs(30);
-/// By how much a change of the leader may lengthen a lease, which doesn't run while no node serves.
-const ELECTION_TIME: Duration = Duration::from_secs(10);
 /// The first and the longest pause after an attempt without a certain answer.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
@@ -184,7 +182,7 @@ impl Hold {
     /// `work` receives the locks in the order of the keys.
     ///
     /// Until the wait is over, `run` retries after a busy server, a lost connection, a leader election or an unknown
-    /// result. It keeps its place in the queue meanwhile, unless the server is below feature level 3.
+    /// result. It keeps its place in the queue meanwhile.
     ///
     /// **If a lock can't be renewed, the future of `work` is dropped before the lease can end.** Tasks and threads that
     /// it has spawned keep running, so stop them when [`Lock::expired`] returns.
@@ -426,9 +424,7 @@ impl Hold {
         let left =
             |limit: &Limit, decided: bool| limit.attempts_left(|| !decided && self.broker.cluster().expects_leader());
         let (mut pause, mut crowded_pause) = (FIRST_PAUSE, FIRST_CROWDED_PAUSE);
-        // With `try_once`: how long an attempt of ours may hold the lock.
-        let mut behind = Duration::ZERO;
-        // An attempt without the claim and with an unknown result may hold the lock, or a grant that was given back.
+        // A grant that this call gave back may still hold the lock.
         let mut may_be_own = gave_back;
         let lease = check_lease(self.lease_or_default())?;
         let mut last: Option<Error> = None;
@@ -438,10 +434,7 @@ impl Hold {
             if left(limit, decided).is_zero() {
                 return Err(self.timed_out(kept.len(), last).during("acquire", key, None, Duration::ZERO));
             }
-            let mut wait = limit.wait_left().min(ENDLESS);
-            if self.once {
-                wait = wait.min(behind);
-            }
+            let mut wait = if self.once { Duration::ZERO } else { limit.wait_left().min(ENDLESS) };
             if let Some(left) = self.terms.period_left() {
                 wait = wait.min(left);
             }
@@ -463,7 +456,7 @@ impl Hold {
             decided = held || err.is(ErrorKind::Busy) || err.recent_conflict;
             // Nobody renews the grant of a lost attempt, so it can't last longer than one lease.
             let outlasted = err.queued.as_secs() >= lease.into();
-            may_be_own = err.is(ErrorKind::Indeterminate) && !claimed || may_be_own && !outlasted;
+            may_be_own &= !outlasted;
             if held && (may_be_own || claim.may_hold() && !outlasted) {
                 let why = "the key is locked, possibly by an earlier attempt of this call whose answer was lost";
                 err = Error::new(ErrorKind::Timeout, why).during("acquire", key, None, began.elapsed());
@@ -473,10 +466,6 @@ impl Hold {
                 ErrorKind::Timeout if held && began.elapsed() >= wait.min(TURN) => {
                     last = Some(err);
                     continue;
-                }
-                ErrorKind::Indeterminate if self.once && !claimed && behind.is_zero() => {
-                    behind = (self.lease_or_default() + ELECTION_TIME).min(TURN);
-                    *limit = limit.extended_to(pause + behind);
                 }
                 ErrorKind::Timeout | ErrorKind::Busy | ErrorKind::Indeterminate | ErrorKind::InsufficientLease => {}
                 _ if err.recent_conflict => {}

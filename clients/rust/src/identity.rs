@@ -12,7 +12,7 @@ const SWITCH_TIME: Duration = Duration::from_secs(MAX_LEASE);
 const CONFLICT_TIME: Duration = Duration::from_secs(20);
 
 /// Tells a cluster from all others. A restore or move keeps the origin, and starts a life of a higher generation.
-/// A server in memory has none, and neither has one below feature level 8.
+/// A server in memory has none.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Identity {
     pub origin: u64,
@@ -240,8 +240,6 @@ pub(crate) struct Newcomer {
     pub is_single: bool,
     /// The broker uses this address already.
     pub is_listed: bool,
-    /// The file has a CA, and it is the one in use.
-    pub same_ca: bool,
 }
 
 /// What a broker knows about the servers that it uses. It passes the cases in clients/testdata/newcomers.json.
@@ -249,8 +247,6 @@ pub(crate) struct Newcomer {
 pub(crate) struct InUse {
     /// The followed one.
     pub identity: Option<Identity>,
-    /// A node has named a leader.
-    pub is_cluster: bool,
     pub serves: bool,
 }
 
@@ -258,7 +254,7 @@ impl InUse {
     /// Returns why the broker must not take an address from a replaced file.
     pub fn objection(self, shown: Newcomer) -> Option<String> {
         let Some(followed) = self.identity else {
-            return self.objection_without_identity(shown);
+            return (!shown.is_listed).then(|| "this client has seen no identity to compare it with".into());
         };
         let Some(identity) = shown.identity else {
             return Some(format!("it has no identity, but this client follows {followed}"));
@@ -280,20 +276,6 @@ impl InUse {
         }
         // A backup that was restored for a test has the same origin.
         self.serves.then(|| "it has a copy of the data, and the cluster in use still serves".into())
-    }
-
-    fn objection_without_identity(self, shown: Newcomer) -> Option<String> {
-        match shown.identity {
-            _ if shown.is_listed => None,
-            Some(identity) => Some(format!("it has the identity {identity}, but this client has seen none")),
-            None if !shown.same_ca => {
-                Some("without an identity, only an unchanged CA shows that it is the same cluster".into())
-            }
-            None if shown.is_single || !self.is_cluster => {
-                Some("a single server shares its locks with no other server".into())
-            }
-            None => None,
-        }
     }
 }
 

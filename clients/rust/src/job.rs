@@ -167,10 +167,9 @@ impl Job {
     ///
     /// Returns the errors of [`run`](Self::run).
     pub async fn run_keeping_output<T, E: fmt::Display, F: Future<Output = Result<T, E>>>(
-        mut self,
+        self,
         work: impl FnOnce(Vec<Lock>) -> F,
     ) -> Result<Result<T, E>, Error> {
-        self.hold.terms.keeps_output = true;
         self.run_and_report(work, |result| result.as_ref().err().map(|err| format!("{err:#}"))).await
     }
 
@@ -187,7 +186,6 @@ impl Job {
         let work = |locks| {
             started = true;
             warn(false);
-            warning::report_ignored(&terms, &key, &self.on_warning);
             work(locks)
         };
         let outcome_of = |result: &Result<T, E>| {

@@ -41,11 +41,6 @@ impl Limit {
         Self { deadline: earlier(self.deadline, Some(Instant::now() + time)), ..self }
     }
 
-    /// Returns a limit whose attempts go on for at least this time from now. It is only for a try, which has no grace.
-    pub fn extended_to(self, time: Duration) -> Self {
-        Self { deadline: self.deadline.max(Some(Instant::now() + time)), ..self }
-    }
-
     /// Returns how long an acquire may stay in the server's queue.
     pub fn wait_left(&self) -> Duration {
         left(earlier(self.deadline, self.grace_start))

@@ -71,7 +71,6 @@ struct Shared {
     token: Token,
     domain: Domain,
     exclusive: bool,
-    stoppable: bool,
     trace: Option<Trace>,
     tick: OnceLock<SystemTime>,
     source: OnceLock<Source>,
@@ -97,7 +96,6 @@ impl Lock {
         token: Token,
         durable: bool,
         exclusive: bool,
-        stoppable: bool,
         end: Moment,
         trace: Option<Trace>,
     ) -> Self {
@@ -105,20 +103,7 @@ impl Lock {
         let lease = Mutex::new(Lease { end, over: false, ending: None, kept: false });
         let (over, stop, stopped) = (Notify::new(), OnceLock::new(), Notify::new());
         let (tick, source) = (OnceLock::new(), OnceLock::new());
-        Self(Arc::new(Shared {
-            key,
-            token,
-            domain,
-            exclusive,
-            stoppable,
-            trace,
-            tick,
-            source,
-            lease,
-            over,
-            stop,
-            stopped,
-        }))
+        Self(Arc::new(Shared { key, token, domain, exclusive, trace, tick, source, lease, over, stop, stopped }))
     }
 
     /// The key of the lock.
@@ -190,11 +175,6 @@ impl Lock {
             }
             stopped.await;
         }
-    }
-
-    /// Reports whether the server accepts stop requests for the lock. Only an extended renewal can bring one.
-    pub(crate) fn is_stoppable(&self) -> bool {
-        self.0.stoppable
     }
 
     /// Passes the first stop request on to the work. The lock stays held.

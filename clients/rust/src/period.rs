@@ -100,8 +100,6 @@ impl Period {
 /// What the latest reply to a run has said about its job (docs/internals/PROTOCOL.md, "What a run learns").
 #[derive(Clone, Default)]
 pub(crate) struct JobAnswer {
-    /// The feature level of the server.
-    pub level: u64,
     pub tick: u64,
     pub period_end: u64,
     /// With a schedule: the next tick.
@@ -119,9 +117,8 @@ pub(crate) struct JobAnswer {
 }
 
 impl JobAnswer {
-    pub fn new(reply: &Frame<'_>, level: u64) -> Self {
+    pub fn new(reply: &Frame<'_>) -> Self {
         Self {
-            level,
             tick: reply.tick,
             period_end: reply.period_end,
             over: (reply.tick != 0).then(|| moment_of(reply.period_end.min(MAX_START))),

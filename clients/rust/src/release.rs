@@ -48,7 +48,7 @@ impl TicketBroker {
     ///
     /// # Errors
     ///
-    /// See [`release`](Self::release). After [`ErrorKind::Unsupported`], the lock is still held.
+    /// See [`release`](Self::release).
     pub async fn release_with_cooldown(&self, key: &str, token: Token, cooldown: Duration) -> Result<(), Error> {
         let (outcome, output, trace) = (Outcome::Unreported, String::new(), self.trace());
         let release = Action::Release { token, cooldown, outcome, output, trace, work: WorkEnd::default() };
@@ -74,7 +74,7 @@ impl TicketBroker {
     /// If the future is dropped, the server may still renew the lease.
     pub async fn renew(&self, key: &str, token: Token, lease: Duration) -> Result<(), Error> {
         let (key, lease) = (check_key(key)?, check_lease(lease)?);
-        let renewal = Action::Renew { token, lease, stoppable: false, trace: self.trace(), source: None };
+        let renewal = Action::Renew { token, lease, trace: self.trace(), source: None };
         self.change(&key, &renewal, Instant::now() + RELEASE_TIME).await.map(drop)
     }
 
@@ -85,8 +85,7 @@ impl TicketBroker {
         if lock.remaining().is_zero() {
             return Err(lost("the ticket no longer holds the lock"));
         }
-        let renewal =
-            Action::Renew { token, lease, stoppable: lock.is_stoppable(), trace: lock.trace(), source: lock.source() };
+        let renewal = Action::Renew { token, lease, trace: lock.trace(), source: lock.source() };
         let mut others = Unanswered::default();
         let answer = self.first_answer(key, &renewal, lock.end().timer, &mut others).await;
         if !others.is_empty() {
@@ -211,7 +210,7 @@ impl TicketBroker {
         let session = self.cluster().session(deadline, false).await?;
         let (answer, answered) = oneshot::channel();
         let (key, id) = (key.clone(), self.next_id()?);
-        session.change(Change { action: action.clone(), id, extended: false, key, answer, place, sent: None });
+        session.change(Change { action: action.clone(), id, key, answer, place, sent: None });
         Ok(Sent { session, answered })
     }
 

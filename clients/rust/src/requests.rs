@@ -23,7 +23,7 @@ use crate::{
     source::Source,
     wire::{
         Reply,
-        extension::{Frame, Outcome, PAUSE_LEVEL, Trace},
+        extension::{Frame, Outcome, Trace},
     },
     work_end::WorkEnd,
 };
@@ -100,9 +100,10 @@ pub(crate) struct Report {
 /// What a server said about itself.
 #[derive(Default)]
 pub(crate) struct Server {
-    /// The negotiation is over, so requests that want the extension can be written.
+    /// The negotiation is over, so requests can be written.
     pub known: bool,
-    pub level: u64,
+    /// The feature level, while the node serves.
+    pub level: Option<u64>,
     /// What the last `S` said.
     serving: Option<bool>,
     identity: Option<Identity>,
@@ -211,8 +212,6 @@ pub(crate) struct Grant {
     pub trace: Option<Trace>,
     /// The claim that the acquire was sent with.
     pub claim: Option<Arc<Claim>>,
-    /// The server accepts stop requests for it.
-    pub stoppable: bool,
     pub stop: Option<Stop>,
 }
 
@@ -220,7 +219,7 @@ pub(crate) struct Grant {
 pub(crate) enum Failed {
     /// Granted after the deadline or a cancel. The lock is being released.
     Late,
-    /// A `T`, `B` or `F`, or the server lacks a feature.
+    /// A `T`, `B` or `F`, or the server's feature level is too low.
     Rejected(Error),
     /// Certainly not sent, or without effect. It can be sent again.
     Unsent,
@@ -232,7 +231,7 @@ pub(crate) enum Failed {
 #[derive(Clone)]
 pub(crate) enum Action {
     Release { token: Token, cooldown: Duration, outcome: Outcome, output: String, trace: Option<Trace>, work: WorkEnd },
-    Renew { token: Token, lease: u8, stoppable: bool, trace: Option<Trace>, source: Option<Source> },
+    Renew { token: Token, lease: u8, trace: Option<Trace>, source: Option<Source> },
     Cancel(Arc<Claim>),
 }
 
@@ -261,12 +260,9 @@ impl Action {
         matches!(self, Self::Renew { .. })
     }
 
-    pub fn has_outcome(&self) -> bool {
-        matches!(self, Self::Release { outcome, .. } if *outcome != Outcome::Unreported)
-    }
-
-    pub fn needs_claim_level(&self) -> bool {
-        !matches!(self, Self::Renew { .. } | Self::Release { cooldown: Duration::ZERO, .. })
+    /// Reports whether the end of the lease has the same effect.
+    pub fn is_plain_release(&self) -> bool {
+        matches!(self, Self::Release { cooldown: Duration::ZERO, outcome: Outcome::Unreported, .. })
     }
 }
 
@@ -284,8 +280,6 @@ pub(crate) struct Observe {
 pub(crate) struct Change {
     pub action: Action,
     pub id: u64,
-    /// It was sent as an extended request, so its reply has the ID.
-    pub extended: bool,
     pub key: Arc<str>,
     pub answer: oneshot::Sender<Changed>,
     /// It is held until the answer, or until a renewal's next attempt needs it.
@@ -307,7 +301,7 @@ pub(crate) enum Changed {
     NotCurrent {
         cause: Option<EndCause>,
     },
-    /// An `F`, or the server lacks a feature.
+    /// An `F`, or the server's feature level is too low.
     Rejected(Error),
     /// The session no longer serves, so the renewal must be sent again. This attempt's answer may still come.
     Replaced(oneshot::Receiver<Changed>),
@@ -452,8 +446,9 @@ impl State {
         let first = self.server.serving.replace(serving).is_none();
         self.server.identity = Identity::from_state(state);
         self.server.age = Age::from_state(state, Instant::now());
+        self.server.level = serving.then_some(state.level);
         if serving {
-            (self.server.known, self.server.level) = (true, state.level);
+            self.server.known = true;
             self.server.granting = self.server.identity;
         }
         if let Some(asked) = self.question.repeated.take() {
@@ -487,7 +482,7 @@ impl State {
         let fields = Frame { kind: reply.op, ..reply.extended.unwrap_or_default() };
         if let Some(claim) = call.claim.as_ref().filter(|_| call.is_claimed()) {
             claim.note(call.attempt, call.withdrawn, &fields);
-            claim.terms.learn(&fields, self.server.level);
+            claim.terms.learn(&fields);
         }
         let outcome = match reply.op {
             b'Q' => {
@@ -528,21 +523,15 @@ impl State {
     }
 
     fn take_for_change(&mut self, reply: &Reply<'_>, events: &mut Vec<Event>) -> Result<(), Error> {
-        // Plain requests of one token are answered in the order in which they were sent. Their `F` has no ID.
-        let matches = |c: &Change| match reply.extended {
-            Some(_) if reply.owner != 0 => c.extended && c.id == reply.owner,
-            _ => !c.extended && c.action.token() == reply.token && *c.key == *reply.text,
-        };
-        let at = self.sent.iter().position(matches).ok_or_else(|| unexpected(reply))?;
+        let fields = reply.extended.ok_or_else(|| unexpected(reply))?;
+        let at = self.sent.iter().position(|change| change.id == reply.owner).ok_or_else(|| unexpected(reply))?;
         let outcome = match (reply.op, self.sent[at].action.is_renewal()) {
             (b'K', true) | (b'R', false) => Changed::Done(Confirmed {
                 sent: self.sent[at].sent.expect("it was sent"),
-                stop: reply.extended.as_ref().and_then(Stop::from_reply),
+                stop: Stop::from_reply(&fields),
             }),
-            (b'N', _) => {
-                Changed::NotCurrent { cause: reply.extended.and_then(|fields| EndCause::from_code(fields.code)) }
-            }
-            (b'F', _) => Changed::Rejected(failure(&reply.extended.unwrap_or_default())),
+            (b'N', _) => Changed::NotCurrent { cause: EndCause::from_code(fields.code) },
+            (b'F', _) => Changed::Rejected(failure(&fields)),
             _ => return Err(unexpected(reply)),
         };
         events.push(Event::Answer(Answer::Changed(self.sent.remove(at).expect("it was found"), outcome)));
@@ -574,11 +563,10 @@ impl State {
         let token = Token::new(reply.token).expect("the decoder rejects token 0");
         let late = call.withdrawn || Instant::now() > call.deadline;
         let claim = call.claim.clone().filter(|_| call.is_claimed());
-        let stoppable = claim.as_ref().is_some_and(|claim| claim.terms.stoppable) && self.server.level >= PAUSE_LEVEL;
         let stop = reply.extended.as_ref().and_then(Stop::from_reply);
         let (key, trace) = (call.key.clone(), call.trace.clone());
         let (durable, identity) = (self.durable, self.server.granting);
-        Grant { key, token, lease_end, durable, identity, late, trace, claim, stoppable, stop }
+        Grant { key, token, lease_end, durable, identity, late, trace, claim, stop }
     }
 
     /// For how long the server has owed an answer and sent nothing, if it owes one.

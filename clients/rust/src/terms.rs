@@ -8,26 +8,11 @@ use std::{
 use crate::{
     Error, ErrorKind,
     period::{JobAnswer, Period},
-    wire::extension::{
-        CLAIM_LEVEL, Frame, JOB_LEVEL, MAX_ALERT_AFTER, MAX_NOTE, MAX_OVERDUE, MAX_WARN_AFTER, SCHEDULE_LEVEL,
-        SLOTS_LEVEL, millis,
-    },
+    wire::extension::{Frame, MAX_ALERT_AFTER, MAX_NOTE, MAX_OVERDUE, MAX_WARN_AFTER, millis},
 };
 
 /// The least that must be left of a period at the call, for the end of that period to stop the run.
 pub(crate) const SHORTEST_PERIOD_WAIT: Duration = Duration::from_millis(250);
-
-/// Options that a server below a feature level can't provide.
-#[derive(Clone, Copy)]
-pub(crate) struct Feature {
-    pub name: &'static str,
-    pub level: u64,
-}
-
-pub(crate) const COOLDOWNS: Feature = Feature { name: "cooldowns and minimums", level: CLAIM_LEVEL };
-const JOBS: Feature = Feature { name: "jobs", level: JOB_LEVEL };
-const SLOTS: Feature = Feature { name: "slots, shared locks and notes", level: SLOTS_LEVEL };
-const SCHEDULES: Feature = Feature { name: "schedules and repeated runs", level: SCHEDULE_LEVEL };
 
 #[derive(Clone, Default)]
 pub(crate) struct Terms {
@@ -43,7 +28,6 @@ pub(crate) struct Terms {
     pub no_overdue: bool,
     pub warn_after: Duration,
     pub alert_after: u32,
-    pub keeps_output: bool,
     pub stoppable: bool,
     /// The wait ends before the next tick, and the caller logs each error.
     pub for_scheduler: bool,
@@ -95,33 +79,19 @@ impl Terms {
         self.needs_record() || self.no_overdue || !self.cooldown.is_zero() || self.sets_alerts()
     }
 
-    /// The feature with the highest level that these terms need.
-    pub fn feature(&self) -> Option<Feature> {
-        if self.period.as_ref().is_some_and(|period| period.timing.schedule.is_some() || period.timing.again) {
-            Some(SCHEDULES)
-        } else if self.slots.is_some() || !self.note.is_empty() {
-            Some(SLOTS)
-        } else if self.reports {
-            Some(JOBS)
-        } else {
-            self.cools_down().then_some(COOLDOWNS)
-        }
-    }
-
     pub fn answer(&self) -> MutexGuard<'_, JobAnswer> {
         self.answer.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Keeps what a reply to an acquire says about the job.
-    pub fn learn(&self, reply: &Frame<'_>, level: u64) {
-        let is_job = self.is_run() || self.reports;
-        if !is_job || !matches!(reply.kind, b'A' | b'Q' | b'T' | b'D') {
+    pub fn learn(&self, reply: &Frame<'_>) {
+        if !self.is_run() || !matches!(reply.kind, b'A' | b'Q' | b'T' | b'D') {
             return;
         }
         let mut answer = self.answer();
         // The answer to a withdrawal may lack what an earlier one has said.
         if reply.period_end != 0 || answer.period_end == 0 {
-            *answer = JobAnswer::new(reply, level);
+            *answer = JobAnswer::new(reply);
         }
     }
 

@@ -31,8 +31,7 @@ impl Ticket {
     pub(crate) fn new(broker: TicketBroker, grant: Grant) -> Self {
         let exclusive = grant.claim.as_ref().is_none_or(|claim| claim.terms.slots.is_none());
         let mut ending = Action::release(grant.token, grant.trace.clone());
-        let lock =
-            Lock::new(grant.key, grant.token, grant.durable, exclusive, grant.stoppable, grant.lease_end, grant.trace);
+        let lock = Lock::new(grant.key, grant.token, grant.durable, exclusive, grant.lease_end, grant.trace);
         if let Some(stop) = grant.stop {
             lock.ask_to_stop(stop);
         }
@@ -109,8 +108,7 @@ impl Ticket {
     ///
     /// # Errors
     ///
-    /// See [`release`](Self::release). After [`ErrorKind::Unsupported`] or
-    /// an invalid duration, the key stays locked until the lease expires.
+    /// See [`release`](Self::release). After an invalid duration, the key stays locked until the lease expires.
     ///
     /// # Cancellation safety
     ///
@@ -197,7 +195,7 @@ impl Drop for Ticket {
                 *outcome = Outcome::Failed; // nobody told the work to stop
             }
             // The end of the lease can't replace a cooldown, an outcome or a cancel. A hold's release outlasts an outage too.
-            let must_arrive = self.ending.needs_claim_level() || self.ending.has_outcome() || self.is_kept();
+            let must_arrive = !self.ending.is_plain_release() || self.is_kept();
             self.release_in_background(if must_arrive { self.later_time } else { RELEASE_TIME });
         }
     }

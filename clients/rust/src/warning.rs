@@ -6,7 +6,6 @@ use crate::{
     calendar::{Calendar, cron_tz},
     period::{JobAnswer, Period},
     terms::Terms,
-    wire::extension::{JOB_LEVEL, PAUSE_LEVEL, SCHEDULE_LEVEL},
 };
 
 /// Why a job may not run as its author expects.
@@ -29,9 +28,9 @@ pub enum WarningKind {
     CronTz,
     /// `overdue` isn't longer than the job's period, so the job can become overdue even if every run is on time.
     ShortOverdue,
-    /// The feature level of the server is too low to remove the limit of `overdue`.
+    /// Never reported. It exists so that older programs still compile.
     OverdueKept,
-    /// The feature level of the server is too low for `warn_after`, `alert_after` or the output. The work runs anyway.
+    /// Never reported. It exists so that older programs still compile.
     IgnoredOption,
 }
 
@@ -63,9 +62,7 @@ impl fmt::Display for Warning {
             WarningKind::Conflict => "use the same schedule and zone on all machines",
             WarningKind::CronTz => "use schedule, or set zone",
             WarningKind::ShortOverdue => "use a longer overdue, or schedule without overdue",
-            WarningKind::OverdueKept | WarningKind::IgnoredOption => {
-                "\"ticketing status\" says what the upgrade is waiting for"
-            }
+            WarningKind::OverdueKept | WarningKind::IgnoredOption => return f.write_str(&self.found),
         };
         write!(f, "{}; {cure}", self.found)
     }
@@ -73,47 +70,20 @@ impl fmt::Display for Warning {
 
 /// Reports what is doubtful about a job, once its wait has ended. `skipped` leaves out what the `Skip` says.
 pub(crate) fn report(terms: &Terms, skipped: bool, key: &str, on_warning: impl Fn(&Warning)) {
+    let Some(period) = &terms.period else {
+        return;
+    };
     let answer = terms.answer().clone();
-    let mut found = vec![kept_overdue(terms, &answer)];
-    if let Some(period) = &terms.period {
-        found.extend([
-            ignored_cron_tz(period),
-            short_overdue(terms.overdue, period, &answer),
-            conflict(period, &answer),
-        ]);
-        found.push(other_period(period, &answer).filter(|_| !skipped));
-    }
+    let found = [
+        ignored_cron_tz(period),
+        short_overdue(terms.overdue, period, &answer),
+        conflict(period, &answer),
+        other_period(period, &answer).filter(|_| !skipped),
+    ];
     for warning in found.iter().flatten() {
         tracing::warn!(key, reason = %warning, "job may miss a run");
         on_warning(warning);
     }
-}
-
-/// Reports the options that the server can't store. It is for a run that starts, so that the others stay silent.
-pub(crate) fn report_ignored(terms: &Terms, key: &str, on_warning: impl Fn(&Warning)) {
-    let options = [
-        (!terms.warn_after.is_zero(), "warn_after"),
-        (terms.alert_after != 0, "alert_after"),
-        (terms.keeps_output, "the output of a failed run"),
-    ];
-    let used: Vec<_> = options.into_iter().filter_map(|(is_used, name)| is_used.then_some(name)).collect();
-    if used.is_empty() || terms.answer().level >= PAUSE_LEVEL {
-        return;
-    }
-    let found = format!("below feature level {PAUSE_LEVEL}, the server can't store {}", used.join(" or "));
-    let warning = Warning::new(WarningKind::IgnoredOption, found);
-    tracing::warn!(key, reason = %warning, "option is ignored");
-    on_warning(&warning);
-}
-
-fn kept_overdue(terms: &Terms, answer: &JobAnswer) -> Option<Warning> {
-    let level = answer.level;
-    if !terms.no_overdue || !(JOB_LEVEL..SCHEDULE_LEVEL).contains(&level) {
-        return None;
-    }
-    let found =
-        format!("an earlier overdue limit stays: its removal needs feature level {SCHEDULE_LEVEL}, not {level}");
-    Some(Warning::new(WarningKind::OverdueKept, found))
 }
 
 fn ignored_cron_tz(period: &Period) -> Option<Warning> {

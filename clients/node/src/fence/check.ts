@@ -78,8 +78,7 @@ export class Check {
     for (const { key, exclusive, durable } of this.locks) {
       if (!exclusive) throw new UnprotectedError(key, 'not_exclusive', "a shared lock or a slot can't fence");
       if (durable || this.rules.allowInMemory) continue;
-      const advice =
-        'start it without --in-memory (version 0.10.0 needs --data-dir), or set allowInMemory to accept the risk';
+      const advice = 'start it without --in-memory, or set allowInMemory to accept the risk';
       throw new UnprotectedError(key, 'in_memory', `the server's tokens can repeat after a restart: ${advice}`);
     }
   }

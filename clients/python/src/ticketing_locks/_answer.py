@@ -17,7 +17,7 @@ TEMPORARY = ("busy", "superseded", *NODE_FAILURES)
 MAY_HOLD = ("ok", "waiting", "unknown", "superseded")  # after these, an acquire's claim may have a grant
 TOO_LARGE = "too_large"
 
-# Only a leader gives these answers, so one without an identity proves that its cluster has none.
+# Only a leader gives these answers, so one without an identity proves that the server has none.
 DECISIONS = ("ok", "waiting", "held", "done", "period_over", "not_current", "other_cluster")
 
 TOO_OLD = "the server is too old for this client; upgrade it"

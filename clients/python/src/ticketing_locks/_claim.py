@@ -651,8 +651,6 @@ class Claim(Driver):
         self._note_stop(answer)
         fields = answer.body
         tick, period_end = parse_time(fields.get("tick")), parse_time(fields.get("period_end"))
-        if fields.get("ignored"):
-            log.warning("lock %r: %s", self.key, fields["ignored"])
         return Grant(int(fields["token"]), fields["exclusive"], fields["durable"], tick, period_end, self._warn(fields))
 
     def _verdict(self, answer: Answer) -> Error:

@@ -133,11 +133,6 @@ class FromClientFile:
         newest, (version, listed) = self.newest, self._in_use
         return newest, [url for url in newest.urls if version is not newest or url not in listed]
 
-    def compare(self, version: Version, url: SplitResult) -> tuple[bool, bool]:
-        """Report whether the client uses a URL already, and whether a version has the CA in use."""
-        in_use, listed = self._in_use
-        return url in listed, version.ca != "" and version.ca == in_use.ca
-
     def admit(self, version: Version, url: SplitResult) -> None:
         """Note that a URL has passed its check with the credentials of a version, unless the file has changed again."""
         if version is self.newest:

@@ -29,7 +29,7 @@ class Error(Exception):
 class Blocked(Error):
     """The attributes that `Held` and `PeriodOver` share, which say who held the lock when the wait ended.
 
-    They are None during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+    They are None during a cooldown or a pause, or between two holders.
     """
 
     holder: str | None = None

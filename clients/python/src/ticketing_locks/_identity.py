@@ -38,7 +38,7 @@ class Identity(NamedTuple):
         return self.origin != other.origin or self.generation == other.generation
 
 
-NO_IDENTITY = Identity()  # of a server in memory, or a cluster below feature level 8
+NO_IDENTITY = Identity()  # of a server in memory
 
 
 def parse_identity(header: str) -> Identity:
@@ -67,7 +67,6 @@ class Newcomer:
     identity: Identity
     is_single: bool
     is_listed: bool  # the client uses this URL already
-    same_ca: bool  # the file has a CA, and it is the one in use
 
 
 @dataclass(frozen=True)
@@ -75,13 +74,12 @@ class InUse:
     """What a client knows about the servers that it uses. It passes the cases in clients/testdata/newcomers.json."""
 
     identity: Identity  # the followed one
-    is_cluster: bool
     serves: bool
 
     def objection(self, shown: Newcomer) -> str:
         """Return why the client must not take a URL from a replaced file, or "" if it may."""
         if self.identity == NO_IDENTITY:
-            return self._objection_without_identity(shown)
+            return "" if shown.is_listed else "this client has seen no identity to compare it with"
 
         is_same = shown.identity == self.identity or shown.identity.moved_from(self.identity)
         is_another_single = shown.is_single and not shown.is_listed
@@ -94,17 +92,6 @@ class InUse:
             return "it has a copy of the data; restart this program if the copy has replaced the original"
         # A backup that was restored for a test has the same origin.
         return "it has a copy of the data, and the cluster in use still serves" if self.serves else ""
-
-    def _objection_without_identity(self, shown: Newcomer) -> str:
-        if shown.is_listed:
-            return ""
-        if shown.identity != NO_IDENTITY:
-            return f"it has the identity {shown.identity}, but this client has seen none"
-        if not shown.same_ca:
-            return "without an identity, only an unchanged CA shows that it is the same cluster"
-        if shown.is_single or not self.is_cluster:
-            return "a single server shares its locks with no other server"
-        return ""
 
 
 @dataclass(frozen=True)

@@ -112,14 +112,13 @@ class Vetting:
         identity = sighting.identity
 
         # The token is sent only to a server that can pass.
-        is_listed, same_ca = self._file.compare(version, url)
         followed = self._scout.followed
-        is_related = identity.origin == followed.origin and (same_ca or followed != NO_IDENTITY)
+        is_related = followed != NO_IDENTITY and identity.origin == followed.origin
         is_single = is_related and _is_single(url, version.credentials)
-        shown = Newcomer(identity, is_single, is_listed, same_ca)
+        shown = Newcomer(identity, is_single, is_listed=url in self._file.urls)
 
         # The servers in use may be silent, so they are asked only if their answer matters.
-        in_use = InUse(followed, is_cluster=False, serves=True)
+        in_use = InUse(followed, serves=True)
         if in_use.objection(shown):
             in_use = self._ask_own()
         if objection := in_use.objection(shown):
@@ -130,10 +129,7 @@ class Vetting:
 
     def _ask_own(self) -> InUse:
         serving = self._scout.find_followed()
-        followed = self._scout.followed
-        may_be_single = serving and followed == NO_IDENTITY
-        is_single = may_be_single and _is_single(serving[0], self._file.credentials(serving[0]))
-        return InUse(followed, is_cluster=not is_single, serves=bool(serving))
+        return InUse(self._scout.followed, serves=bool(serving))
 
 
 def _is_single(url: SplitResult, credentials: Credentials) -> bool:

@@ -30,8 +30,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 #[derive(Default)]
 struct Vetting {
     version: Arc<ClientFile>,
-    /// The followed identity, and whether it is a cluster. The refusals hold only for these.
-    basis: (Option<Identity>, bool),
+    /// The followed identity. The refusals hold only for it.
+    basis: Option<Identity>,
     refused: Vec<String>,
     next: Option<Instant>,
     has_warned: bool,
@@ -61,8 +61,7 @@ impl Cluster {
     /// Checks the addresses of the newest version that are due, and warns once for each version.
     async fn vet(self: &Arc<Self>, file: &Arc<FollowedFile>, vetting: &mut Vetting) {
         let (version, mut addrs) = file.unchecked();
-        let in_use = self.in_use();
-        let basis = (in_use.identity, in_use.is_cluster);
+        let basis = self.in_use().identity;
         if !Arc::ptr_eq(&version, &vetting.version) {
             *vetting = Vetting { version: version.clone(), basis, ..Vetting::default() };
         }
@@ -111,15 +110,12 @@ impl Cluster {
         let answer = answer.map_err(|_| finding("no answer with its identity", false))?;
         let (ready, identity, serving) = answer.map_err(|err| finding(err.why(), false))?;
 
-        let in_use = self.in_use();
-        // At a low feature level, each follower looks like that.
-        let may_lack_leader = identity.is_none() && !serving && in_use.identity.is_some();
+        let may_lack_leader = identity.is_none() && !serving;
         if may_lack_leader {
             return Err(finding("it announces no identity", false));
         }
-        let (is_listed, same_ca) = file.compare(&version, &addr);
-        let shown = Newcomer { identity, is_single: matches!(ready, Ready::Single), is_listed, same_ca };
-        if let Some(objection) = in_use.objection(shown) {
+        let shown = Newcomer { identity, is_single: matches!(ready, Ready::Single), is_listed: file.lists(&addr) };
+        if let Some(objection) = self.in_use().objection(shown) {
             return Err(finding(&objection, true));
         }
         file.admit(&version, &addr);

@@ -84,8 +84,7 @@ impl Cluster {
 
     pub(super) fn in_use(&self) -> InUse {
         let survey = self.survey();
-        let is_cluster = self.serving.borrow().leader.is_some();
-        InUse { identity: survey.following.followed(), is_cluster, serves: survey.following.absent_since().is_none() }
+        InUse { identity: survey.following.followed(), serves: survey.following.absent_since().is_none() }
     }
 
     /// Reviews the nodes whenever a round must begin or end.
@@ -150,20 +149,12 @@ impl Cluster {
 
     fn sighting(&self, report: &Report, session: &Session) -> Option<Sighting> {
         let addr = session.route.addr.clone();
-        let counts = report.serves && !self.is_ahead_of_leader(report);
-        counts.then(|| Sighting {
+        report.serves.then(|| Sighting {
             listed: self.addrs().contains(&addr),
             addr,
             identity: report.identity,
             age: report.age,
         })
-    }
-
-    /// Reports whether a follower's `S` may have overtaken that of the serving node, as their cluster gets its identity.
-    fn is_ahead_of_leader(&self, follower: &Report) -> bool {
-        let serving = self.serving.borrow().session.as_ref().map(|session| session.report());
-        let is_behind = |leader: Report| leader.serves && leader.identity.is_none() && leader.leader == follower.leader;
-        !follower.leads && serving.is_some_and(is_behind)
     }
 
     fn names_unlisted_leader(&self, report: &Report, followed: Option<Identity>) -> bool {
@@ -236,7 +227,7 @@ impl Cluster {
     /// Lets a leader of the followed identity serve. The others stay connected, so that their end is noticed.
     fn admit_candidates(&self, survey: &Survey, reports: &[(Report, Arc<Session>)]) {
         let followed = survey.following.followed();
-        // The only address gives the first identity, whatever it is, so plain acquires need not wait for it.
+        // The only address gives the first identity, whatever it is, so its session may take requests already.
         let takes_unknown = followed.is_none() && self.addrs().len() == 1;
         for (report, session) in reports.iter().filter(|(report, _)| report.is_candidate && report.leads) {
             let is_followed = if report.is_identified { report.identity == followed } else { takes_unknown };

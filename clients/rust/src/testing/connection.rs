@@ -13,7 +13,7 @@ use crate::{
     config::Stream,
     wire::{
         self,
-        extension::{Frame, HELLO, PAUSE_LEVEL},
+        extension::{BASE_LEVEL, Frame, HELLO},
     },
 };
 
@@ -75,7 +75,7 @@ fn take_request(input: &[u8], caller: &mut Caller, table: &watch::Sender<Table>)
     match request.kind {
         b'I' if request.key == HELLO => {
             caller.extended = true;
-            caller.reply(Frame { kind: b'S', level: PAUSE_LEVEL, serving: 1, ..Frame::default() });
+            caller.reply(Frame { kind: b'S', level: BASE_LEVEL, serving: 1, ..Frame::default() });
         }
         b'I' => caller.name = request.key.into(),
         _ => table.send_modify(|table| table.handle(caller, &request)),

@@ -187,7 +187,7 @@ async fn unknown_replies_end_the_session_and_stray_grants_are_released() {
 #[tokio::test(start_paused = true)]
 async fn a_grant_with_too_little_time_left_is_released() {
     let (broker, _node, mut peer) = open().await;
-    peer.state(1).await;
+    peer.state(true).await;
     peer.probes = true; // and never answered, so the lease counts from the request
     let call = async { broker.acquire("k", secs(60), secs(10), secs(5)).await };
     let server = async {

@@ -4,13 +4,13 @@ use std::future::pending;
 
 use tokio::time::sleep;
 
-use super::lab::{open_at, secs, start};
+use super::lab::{open_serving, secs, start};
 use crate::{ErrorKind, testing, wire::extension::Frame};
 
 #[tokio::test(start_paused = true)]
 async fn the_message_says_only_what_the_server_has_said() {
     const HELD: &str = "timeout: another client holds the lock";
-    let (broker, _node, mut peer) = open_at(3).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let timeout = Frame { kind: b'T', key: "k", ..Frame::default() };
     for (reply, end) in [
         (timeout, HELD.into()),

@@ -10,7 +10,6 @@ use crate::{
     client_file::ClientFile,
     config::Versions,
     identity::{Identity, InUse, Newcomer},
-    wire::extension::IDENTITY_LEVEL,
 };
 
 struct TempFile(PathBuf);
@@ -150,13 +149,8 @@ fn only_the_cluster_in_use_gives_new_addresses() {
             let parts: Vec<u64> = case[name].as_str()?.split('-').map(hex).collect();
             Some(Identity { origin: parts[0], life: parts[1], generation: parts[2] })
         };
-        let in_use = InUse { identity: identity("followed"), is_cluster: has("cluster"), serves: has("serves") };
-        let shown = Newcomer {
-            identity: identity("shown"),
-            is_single: has("single"),
-            is_listed: has("listed"),
-            same_ca: has("same_ca"),
-        };
+        let in_use = InUse { identity: identity("followed"), serves: has("serves") };
+        let shown = Newcomer { identity: identity("shown"), is_single: has("single"), is_listed: has("listed") };
         assert_eq!(in_use.objection(shown).is_none(), has("taken"), "{}", case["name"]);
     }
 }
@@ -170,19 +164,19 @@ async fn a_new_address_gets_a_session_only_if_its_check_shows_the_followed_ident
     let (mut first, mut new, mut other) = (net.node(HERE), net.node("new:1"), net.node("other:1"));
     let broker = net.builder(&[]).client_file(&file.0).connect().unwrap();
     let mut leader = first.session(&format!("L{HERE}\n")).await;
-    leader.announce(IDENTITY_LEVEL, ours).await;
+    leader.announce(true, ours).await;
     tokio::spawn(async move { leader.quiet(secs(3600)).await });
 
     fs::write(&file.0, file_for(&["other:1"], "")).unwrap();
     let mut check = other.session("Lother:1\n").await;
-    check.announce(IDENTITY_LEVEL, theirs).await;
+    check.announce(true, theirs).await;
     assert_eq!(check.read().await, None);
     other.quiet(secs(60)).await;
     broker.ready().unwrap();
 
     fs::write(&file.0, file_for(&[HERE, "new:1"], "")).unwrap();
     let mut check = new.session(&format!("L{HERE}\n")).await;
-    check.announce(0, ours).await;
+    check.announce(false, ours).await;
     assert_eq!(check.read().await, None);
     new.accept().await;
 }

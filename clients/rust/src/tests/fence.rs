@@ -24,7 +24,6 @@ fn ticket(broker: &TicketBroker, token: u64, durable: bool) -> Ticket {
             late: false,
             trace: None,
             claim: None,
-            stoppable: false,
             stop: None,
         },
     )
@@ -36,8 +35,7 @@ async fn check<DB: Dialect>(pool: Pool<DB>) {
     fence.migrate().await.unwrap();
     fence.migrate().await.unwrap();
 
-    let shared =
-        Lock::new("rust-42".into(), Token::new(10).unwrap(), true, false, false, Moment::now().after(secs(30)), None);
+    let shared = Lock::new("rust-42".into(), Token::new(10).unwrap(), true, false, Moment::now().after(secs(30)), None);
     assert!(matches!(fence.begin_once(&shared).await, Err(FenceError::NotExclusive)));
     assert!(matches!(fence.begin_one_of_many(&shared).await, Err(FenceError::NotExclusive)));
 

@@ -4,7 +4,7 @@ use std::{future::pending, time::Duration};
 
 use tokio::time::{Instant, sleep};
 
-use super::lab::{Net, Peer, millis, open_at, secs, start};
+use super::lab::{Net, Peer, millis, open_serving, secs, start};
 use crate::{Error, ErrorKind, TicketBroker};
 
 const WAIT: Duration = Duration::from_millis(500);
@@ -14,11 +14,11 @@ async fn open_cluster() -> (TicketBroker, Peer, Peer) {
     let net = Net::default();
     let (mut one, mut two) = (net.node("a:1"), net.node("b:1"));
     let broker = net.builder(&["a:1", "b:1"]).connect().unwrap();
-    (broker, one.session_at("La:1\n", 3).await, two.session_at("La:1\n", 0).await)
+    (broker, one.leader("La:1\n").await, two.follower("La:1\n").await)
 }
 
 async fn elect(follower: &mut Peer) {
-    follower.state(3).await;
+    follower.state(true).await;
     follower.raw(b"Lb:1\n").await;
 }
 
@@ -68,13 +68,13 @@ async fn a_silent_cluster_ends_a_wait_on_time_and_the_claim_is_cancelled() {
 
 #[tokio::test(start_paused = true)]
 async fn an_unanswered_release_of_an_earlier_key_goes_on_in_the_background() {
-    let (broker, mut node, mut peer) = open_at(3).await;
+    let (broker, mut node, mut peer) = open_serving().await;
     let (began, hold) = (Instant::now(), start(broker.hold(["j", "k"]).wait(WAIT)));
     peer.answer('A', "j", b'A').await;
     assert_unavailable_on_time(&hold.await.unwrap().unwrap_err(), began);
 
     sleep(secs(12)).await; // longer than a release of a ticket is repeated
-    let mut peer = node.session_at("\n", 3).await;
+    let mut peer = node.leader("\n").await;
     let requests = [peer.read().await.unwrap(), peer.read().await.unwrap()];
     assert!(requests.iter().any(|asked| (asked.op, asked.token) == (b'R', 7)), "{requests:?}");
 }
@@ -100,7 +100,7 @@ async fn hold_too_many_keys(broker: &TicketBroker, peer: &mut Peer, delay: Durat
 #[tokio::test(start_paused = true)]
 async fn a_wait_that_is_too_short_for_many_free_keys_says_so() {
     for delay in [millis(40), millis(50)] {
-        let (single, _node, mut server) = open_at(3).await;
+        let (single, _node, mut server) = open_serving().await;
         let (cluster, mut leader, _follower) = open_cluster().await;
         for (broker, peer) in [(&single, &mut server), (&cluster, &mut leader)] {
             let err = hold_too_many_keys(broker, peer, delay).await;

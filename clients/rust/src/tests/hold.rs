@@ -104,9 +104,10 @@ async fn the_wait_is_exact_and_reported() {
         broker.hold(["k"]).wait(millis(5300)).on_waiting(move |reason| seen.lock().unwrap().push(reason.to_owned()));
     let hold = tokio::spawn(hold.run(async |_| ()));
     let asked = peer.next('A', "k").await;
-    assert_eq!(asked.wait, 6);
+    assert_eq!(asked.fields().wait, 5300);
+    peer.send(b'Q', &asked, 0).await;
     peer.next('C', "k").await;
-    assert!(began.elapsed() <= millis(5310), "{:?}", began.elapsed());
+    assert!(began.elapsed() <= millis(5410), "{:?}", began.elapsed());
     peer.send(b'T', &asked, 0).await;
     assert_eq!(hold.await.unwrap().unwrap_err().kind(), ErrorKind::Timeout);
     assert_eq!(*reasons.lock().unwrap(), ["another client holds the lock"]);
@@ -124,21 +125,6 @@ async fn closing_the_broker_ends_the_work() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn try_once_waits_for_its_own_lost_attempt() {
-    let (broker, mut node, mut peer) = open().await;
-    let hold = tokio::spawn(broker.hold(["k"]).try_once().run(async |_| ()));
-    peer.next('A', "k").await;
-    drop(peer); // the lock may have been granted
-    let mut peer = node.session("\n").await;
-    let asked = peer.next('A', "k").await;
-    assert_eq!(asked.wait, 25, "one lease and 10 s");
-    peer.quiet(secs(14)).await;
-    peer.grant(&asked, 8).await;
-    renew_until_release(&mut peer).await;
-    hold.await.unwrap().unwrap();
-}
-
-#[tokio::test(start_paused = true)]
 async fn hold_starts_again_if_a_lock_is_lost_before_the_work() {
     let (broker, _node, mut peer) = open().await;
     let hold = tokio::spawn(broker.hold(["a", "b"]).run(async |_| ()));
@@ -146,6 +132,7 @@ async fn hold_starts_again_if_a_lock_is_lost_before_the_work() {
     let waiting = peer.next('A', "b").await;
     let renewal = peer.next('K', "a").await;
     peer.send(b'N', &renewal, 1).await;
+    assert_eq!(peer.answer('C', "b", b'N').await.fields().claim, waiting.fields().claim);
     let release = peer.next('R', "a").await;
     peer.next('C', "b").await;
     peer.send(b'T', &waiting, 0).await;

@@ -8,11 +8,7 @@ use tokio::{
 };
 
 use super::lab::{HERE, Net, Node, Peer, acquire, millis, secs, settle, start};
-use crate::{
-    Error, ErrorKind, Ticket, TicketBroker, Token,
-    identity::Identity,
-    wire::extension::{Frame, IDENTITY_LEVEL},
-};
+use crate::{Error, ErrorKind, Ticket, TicketBroker, Token, identity::Identity, wire::extension::Frame};
 
 const OURS: Option<Identity> = Some(Identity { origin: 1, life: 1, generation: 1 });
 const RESTORED: Option<Identity> = Some(Identity { origin: 1, life: 2, generation: 2 });
@@ -22,13 +18,13 @@ const SINGLE: &str = "\n\n";
 
 async fn leader(node: &mut Node, ready: &str, identity: Option<Identity>) -> Peer {
     let mut peer = node.session(ready).await;
-    peer.announce(IDENTITY_LEVEL, identity).await;
+    peer.announce(true, identity).await;
     peer
 }
 
 async fn follower(node: &mut Node, ready: &str, identity: Option<Identity>) -> Peer {
     let mut peer = node.session(ready).await;
-    peer.announce(0, identity).await;
+    peer.announce(false, identity).await;
     peer
 }
 
@@ -93,7 +89,7 @@ async fn two_clusters_are_refused_until_only_one_serves() {
 
         match ending {
             "closes" => drop(theirs),
-            "loses its leader" => theirs.announce(0, None).await,
+            "loses its leader" => theirs.announce(false, None).await,
             _ => {}
         }
         let began = Instant::now();
@@ -230,7 +226,7 @@ async fn an_earlier_life_and_a_node_without_an_identity_are_skipped() {
         start(broker.hold(["k"]));
         let mut skipped = a.session("La:1\n").await;
         if sends_state {
-            skipped.announce(7, identity).await;
+            skipped.announce(true, identity).await;
         }
         skipped.quiet(millis(20)).await;
         leader(&mut b, "Lb:1\n", RESTORED).await.answer('A', "k", b'Q').await;
@@ -248,18 +244,16 @@ async fn a_cluster_that_sends_no_state_is_used() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_waiter_stays_when_its_cluster_gets_an_identity() {
+async fn a_cluster_is_used_once_its_upgrade_has_given_it_an_identity() {
     let (broker, mut a, mut b) = two_addresses();
     let mut faster = follower(&mut b, "La:1\n", None).await;
-    let mut ours = leader(&mut a, "La:1\n", None).await;
-    let call = acquire(&broker, "k", 60);
-    let asked = ours.next('A', "k").await;
-    faster.announce(0, OURS).await;
-    settle().await;
-    ours.announce(IDENTITY_LEVEL, OURS).await;
-    ours.quiet(secs(5)).await;
-    ours.grant(&asked, 7).await;
-    drop(call.await.unwrap().unwrap());
+    let mut old = a.session("La:1\n").await;
+    old.send_state(Frame { level: 7, serving: 1, ..Frame::default() }).await;
+    assert_eq!(acquire(&broker, "k", 60).await.unwrap().unwrap_err().kind(), ErrorKind::Unsupported);
+
+    faster.announce(false, OURS).await;
+    old.closed(secs(2)).await;
+    drop(ticket(&broker, &mut leader(&mut a, "La:1\n", OURS).await).await);
 }
 
 #[tokio::test(start_paused = true)]
@@ -286,7 +280,7 @@ async fn anything_else_gets_acquires_only_after_250_s() {
         start(broker.hold(["k"]));
         let mut other = node.session(SINGLE).await;
         if sends_state {
-            other.announce(IDENTITY_LEVEL, identity).await;
+            other.announce(true, identity).await;
         }
         let began = Instant::now();
         let short = acquire(&broker, "short", 100);
@@ -304,7 +298,7 @@ async fn the_wait_ends_when_both_age_and_absence_reach_250_s() {
         let (broker, mut node, _) = after(OURS).await;
         let mut peer = follower(&mut node, SINGLE, None).await;
         peer.quiet(secs(absence)).await;
-        peer.announce_age(IDENTITY_LEVEL, THEIRS, age * 1000).await;
+        peer.announce_age(true, THEIRS, age * 1000).await;
         settle().await;
         let began = Instant::now();
         start(broker.hold(["k"]));
@@ -319,9 +313,9 @@ async fn a_single_server_that_pauses_its_service_is_no_other_cluster() {
     let mut peer = follower(&mut node, SINGLE, None).await;
     for _ in 0..2 {
         peer.quiet(secs(300)).await;
-        peer.announce(IDENTITY_LEVEL, OURS).await;
+        peer.announce(true, OURS).await;
         let _key_and_token = ticket(&broker, &mut peer).await.detach();
-        peer.announce(0, None).await;
+        peer.announce(false, None).await;
     }
 }
 
@@ -385,11 +379,11 @@ async fn a_holder_is_told_that_the_server_has_lost_its_data() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_plain_answer_means_lost_data_only_from_another_cluster() {
+async fn an_answer_without_a_code_means_lost_data_only_from_another_cluster() {
     let (broker, mut node, _) = after(OURS).await;
     for identity in [OURS, None] {
         let mut peer = node.session(SINGLE).await;
-        peer.announce(7, identity).await;
+        peer.announce(true, identity).await;
         let (released, _) = tokio::join!(broker.release("k", Token::new(7).unwrap()), peer.answer('R', "k", b'N'));
         assert_eq!(released.unwrap_err().is(ErrorKind::DataLost), identity.is_none());
     }
@@ -403,7 +397,7 @@ async fn the_first_release_of_a_broker_can_learn_of_the_loss() {
     let server = async {
         let mut peer = node.session(SINGLE).await;
         sleep(millis(5)).await;
-        peer.announce(IDENTITY_LEVEL, OURS).await;
+        peer.announce(true, OURS).await;
         answer_lost(&mut peer, 'R').await;
     };
     let (released, ()) = tokio::join!(broker.release("k", Token::new(7).unwrap()), server);

@@ -8,7 +8,7 @@ use std::{
 use serde_json::Value;
 use tokio::{task::JoinHandle, time::Instant};
 
-use super::lab::{HERE, Net, millis, open_at, secs, settle};
+use super::lab::{HERE, Net, millis, open_serving, secs, settle};
 use crate::{Error, ErrorKind, Job, TicketBroker, period::Timing};
 
 const DAY: Duration = Duration::from_hours(24);
@@ -42,7 +42,7 @@ fn periods_match_the_vectors() {
 
 #[tokio::test(start_paused = true)]
 async fn only_ok_is_reported_as_a_success() {
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let job = || broker.hold(["k"]).job().cooldown(secs(1));
     for (result, release) in [(Some(Ok(())), (1, 1000)), (Some(Err(())), (2, 0)), (None, (2, 0))] {
         let run = tokio::spawn(job().run(async move |_| result.expect("the work panics")));
@@ -54,27 +54,25 @@ async fn only_ok_is_reported_as_a_success() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn cancelled_work_is_interrupted_and_older_servers_get_signalled() {
-    for (level, outcome) in [(6, 6), (5, 3)] {
-        let (broker, _node, mut peer) = open_at(level).await;
-        let job = || broker.hold(["k"]).job().cooldown(secs(1));
-        let run = start(job().interrupted_if(|| true));
-        peer.answer('A', "k", b'A').await;
-        let fields = peer.answer('R', "k", b'R').await.fields();
-        assert_eq!((fields.outcome, fields.cooldown), (outcome, 0));
-        assert_eq!(run.await.unwrap().unwrap_err().kind(), ErrorKind::Interrupted);
+async fn cancelled_work_is_interrupted() {
+    let (broker, _node, mut peer) = open_serving().await;
+    let job = || broker.hold(["k"]).job().cooldown(secs(1));
+    let run = start(job().interrupted_if(|| true));
+    peer.answer('A', "k", b'A').await;
+    let fields = peer.answer('R', "k", b'R').await.fields();
+    assert_eq!((fields.outcome, fields.cooldown), (6, 0));
+    assert_eq!(run.await.unwrap().unwrap_err().kind(), ErrorKind::Interrupted);
 
-        let run = tokio::spawn(job().run(|_| pending::<Result<(), ()>>()));
-        peer.answer('A', "k", b'A').await;
-        settle().await;
-        run.abort();
-        assert_eq!(peer.next('R', "k").await.fields().outcome, outcome);
-    }
+    let run = tokio::spawn(job().run(|_| pending::<Result<(), ()>>()));
+    peer.answer('A', "k", b'A').await;
+    settle().await;
+    run.abort();
+    assert_eq!(peer.next('R', "k").await.fields().outcome, 6);
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_outcome_alone_needs_no_record() {
-    let (broker, _node, mut peer) = open_at(4).await;
+    let (broker, _node, mut peer) = open_serving().await;
     start(broker.hold(["k"]).job());
     assert_eq!(peer.answer('A', "k", b'A').await.fields().job, 0);
     assert_eq!(peer.next('R', "k").await.fields().outcome, 1);
@@ -82,12 +80,12 @@ async fn an_outcome_alone_needs_no_record() {
 
 #[tokio::test(start_paused = true)]
 async fn all_attempts_have_the_same_period_until_it_is_done() {
-    let (broker, mut node, mut peer) = open_at(4).await;
+    let (broker, mut node, mut peer) = open_serving().await;
     let run = start(minutely(&broker).overdue(400 * DAY));
     let first = peer.next('A', "k").await.fields();
     assert_eq!((first.period, first.zone, millis(first.overdue)), (60_000, "UTC +00:00/+00:00", 400 * DAY));
     drop(peer);
-    let mut peer = node.session_at("\n", 4).await;
+    let mut peer = node.leader("\n").await;
     let second = peer.answer('A', "k", b'D').await.fields();
     assert_eq!((second.start, second.period_end), (first.start, first.period_end));
     assert_eq!(run.await.unwrap().unwrap_err().kind(), ErrorKind::Done);
@@ -96,7 +94,7 @@ async fn all_attempts_have_the_same_period_until_it_is_done() {
 
 #[tokio::test(start_paused = true)]
 async fn the_end_of_the_period_ends_the_wait_and_is_not_held() {
-    let (broker, _node, mut peer) = open_at(4).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let run = start(minutely(&broker));
     let asked = peer.answer('A', "k", b'Q').await;
     assert!((60_000..=240_000).contains(&asked.fields().wait));
@@ -108,7 +106,7 @@ async fn the_end_of_the_period_ends_the_wait_and_is_not_held() {
 
 #[tokio::test(start_paused = true)]
 async fn a_run_after_its_period_tries_once() {
-    let (broker, _node, mut peer) = open_at(4).await;
+    let (broker, _node, mut peer) = open_serving().await;
     for (reply, kind) in [(b'T', Some(ErrorKind::PeriodOver)), (b'D', Some(ErrorKind::Done)), (b'A', None)] {
         let run = start(minutely(&broker).scheduled_at(SystemTime::now() - DAY));
         assert_eq!(peer.answer('A', "k", reply).await.fields().wait, 0);
@@ -123,19 +121,19 @@ async fn a_run_after_its_period_tries_once() {
 async fn an_unconfirmed_success_is_reported_and_retried() {
     let net = Net::default();
     let broker = net.builder(&[HERE]).connect().unwrap();
-    let mut peer = net.node(HERE).session_at("\n", 4).await;
+    let mut peer = net.node(HERE).leader("\n").await;
     let run = start(minutely(&broker));
     peer.answer('A', "k", b'A').await;
     drop(peer);
     let began = Instant::now();
     assert_eq!((run.await.unwrap().unwrap_err().kind(), began.elapsed().as_secs()), (ErrorKind::NotRecorded, 30));
     let mut node = net.node(HERE);
-    assert_eq!(node.session_at("\n", 4).await.next('R', "k").await.fields().outcome, 1);
+    assert_eq!(node.leader("\n").await.next('R', "k").await.fields().outcome, 1);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_run_whose_work_never_starts_is_cancelled() {
-    let (broker, _node, mut peer) = open_at(4).await;
+    let (broker, _node, mut peer) = open_serving().await;
     start(broker.hold(["a", "b"]).try_once().job().overdue(DAY));
     let claim = peer.answer('A', "a", b'A').await.fields().claim;
     peer.answer('A', "b", b'T').await;
@@ -144,7 +142,7 @@ async fn a_run_whose_work_never_starts_is_cancelled() {
 
 #[tokio::test(start_paused = true)]
 async fn rejections_are_neither_retried_nor_held() {
-    let (broker, _node, mut peer) = open_at(4).await;
+    let (broker, _node, mut peer) = open_serving().await;
     for (code, kind) in [
         ("denied", ErrorKind::Denied),
         ("over_quota", ErrorKind::OverQuota),
@@ -165,8 +163,8 @@ async fn rejections_are_neither_retried_nor_held() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn invalid_and_unsupported_options_send_nothing() {
-    let (broker, _node, mut peer) = open_at(3).await;
+async fn invalid_options_send_nothing() {
+    let (broker, _node, mut peer) = open_serving().await;
     let hold = || broker.hold(["k"]);
     let lengths = [secs(0), millis(1500), secs(420), 2 * DAY, Duration::MAX];
     for (job, kind) in
@@ -182,14 +180,11 @@ async fn invalid_and_unsupported_options_send_nothing() {
             (hold().shared().job().once_per(DAY), ErrorKind::InvalidOptions),
             (hold().shared().job().cooldown(DAY), ErrorKind::InvalidOptions),
             (hold().slots(2).minimum(DAY).job(), ErrorKind::InvalidOptions),
-            (hold().job(), ErrorKind::Unsupported),
             (minutely(&broker).schedule("@daily"), ErrorKind::InvalidOptions),
             (minutely(&broker).late_after(DAY), ErrorKind::InvalidOptions),
             (hold().job().again(), ErrorKind::InvalidOptions),
             (hold().job().schedule(""), ErrorKind::Schedule),
             (hold().job().schedule("@daily").late_after(secs(0)), ErrorKind::UnsupportedDuration),
-            (minutely(&broker), ErrorKind::Unsupported),
-            (hold().job().overdue(DAY), ErrorKind::Unsupported),
         ])
     {
         let err = start(job).await.unwrap().unwrap_err();

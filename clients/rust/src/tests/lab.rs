@@ -20,7 +20,7 @@ use crate::{
     identity::Identity,
     wire::{
         Reply, Request,
-        extension::{Frame, HELLO},
+        extension::{BASE_LEVEL, Frame, HELLO},
         server,
     },
 };
@@ -44,7 +44,7 @@ pub(super) struct Peer {
     hello: bool,
     /// The last `S`, which answers each further hello.
     state: Option<Frame<'static>>,
-    /// It never answers the hello. Otherwise, an `S` with level 1 precedes the first `N` at the latest.
+    /// It never answers the hello. Otherwise, an `S` precedes the first `N` at the latest.
     pub too_old: bool,
     /// It has sent that `S`, and sends another one when its role changes.
     late_state: bool,
@@ -118,10 +118,17 @@ impl Node {
         peer
     }
 
-    /// The same, followed by an `S` with this level.
-    pub async fn session_at(&mut self, ready: &str, level: u64) -> Peer {
+    /// The same, followed by the `S` of a node that serves.
+    pub async fn leader(&mut self, ready: &str) -> Peer {
         let mut peer = self.session(ready).await;
-        peer.state(level).await;
+        peer.state(true).await;
+        peer
+    }
+
+    /// The same for a node that doesn't serve.
+    pub async fn follower(&mut self, ready: &str) -> Peer {
+        let mut peer = self.session(ready).await;
+        peer.state(false).await;
         peer
     }
 
@@ -145,7 +152,7 @@ impl Peer {
         if let Some(leader) = bytes.strip_prefix(b"L") {
             self.leads = leader.trim_ascii_end() == self.addr.as_bytes();
             if self.late_state {
-                self.state(self.leads.into()).await;
+                self.state(self.leads).await;
             }
         }
         self.write(bytes).await;
@@ -161,21 +168,26 @@ impl Peer {
         self.write(&out).await;
     }
 
-    /// Sends an `S`. Level 0 means that the node doesn't serve.
-    pub async fn state(&mut self, level: u64) {
-        self.announce(level, None).await;
+    /// Sends an `S`.
+    pub async fn state(&mut self, serves: bool) {
+        self.announce(serves, None).await;
     }
 
     /// The same with an identity.
-    pub async fn announce(&mut self, level: u64, identity: Option<Identity>) {
-        self.announce_age(level, identity, 0).await;
+    pub async fn announce(&mut self, serves: bool, identity: Option<Identity>) {
+        self.announce_age(serves, identity, 0).await;
     }
 
     /// The same with the age of its origin in milliseconds.
-    pub async fn announce_age(&mut self, level: u64, identity: Option<Identity>, age: u64) {
+    pub async fn announce_age(&mut self, serves: bool, identity: Option<Identity>, age: u64) {
         let Identity { origin, life, generation } = identity.unwrap_or(Identity { origin: 0, life: 0, generation: 0 });
-        let serving = (level > 0).into();
-        let state = Frame { kind: b'S', level, serving, origin, life, generation, age, ..Frame::default() };
+        let (level, serving) = if serves { (BASE_LEVEL, 1) } else { (0, 0) };
+        self.send_state(Frame { level, serving, origin, life, generation, age, ..Frame::default() }).await;
+    }
+
+    /// Sends an `S` with these fields.
+    pub async fn send_state(&mut self, fields: Frame<'static>) {
+        let state = Frame { kind: b'S', ..fields };
         self.state = Some(state);
         self.frame(state).await;
     }
@@ -183,7 +195,7 @@ impl Peer {
     pub async fn send(&mut self, op: u8, asked: &Asked, token: u64) {
         if op == b'N' && token == 0 && self.state.is_none() && !self.too_old {
             self.late_state = true;
-            self.state(self.leads.into()).await;
+            self.state(self.leads).await;
         }
         if asked.extended.is_some() {
             return self.frame(Frame { token, ..asked.reply(op) }).await;
@@ -275,10 +287,10 @@ pub(super) async fn open() -> (TicketBroker, Node, Peer) {
     (broker, node, peer)
 }
 
-/// The same at this feature level.
-pub(super) async fn open_at(level: u64) -> (TicketBroker, Node, Peer) {
+/// The same, after the server's `S`.
+pub(super) async fn open_serving() -> (TicketBroker, Node, Peer) {
     let (broker, node, mut peer) = open().await;
-    peer.state(level).await;
+    peer.state(true).await;
     (broker, node, peer)
 }
 

@@ -4,7 +4,7 @@ use std::{future::pending, ops::RangeInclusive, time::Duration};
 
 use tokio::time::{advance, sleep};
 
-use super::lab::{Node, Peer, acquire, millis, open_at, secs, settle};
+use super::lab::{Node, Peer, acquire, millis, open_serving, secs, settle};
 use crate::{TicketBroker, clock::tests::SLEPT};
 
 const NO_ANSWER: u64 = 2;
@@ -14,7 +14,7 @@ const REFUSED: u64 = 4;
 /// Starts a hold with a lease of 6 s, and returns right after its first renewal. The next one is due after 1.8 to 2 s,
 /// and the hold gives up after 5.7 s.
 async fn hold_renewed() -> (TicketBroker, Node, Peer) {
-    let (broker, node, mut peer) = open_at(10).await;
+    let (broker, node, mut peer) = open_serving().await;
     tokio::spawn(broker.hold(["k"]).lease(secs(6)).run(async |_| pending::<()>().await));
     peer.answer('A', "k", b'A').await;
     peer.answer('K', "k", b'K').await;
@@ -63,7 +63,7 @@ async fn an_outage_is_the_reason_unless_the_server_refuses_the_client() {
             () = refuse => {}
         }
         for _ in ["the release", "its retry"] {
-            want_loss(&mut node.session_at("\n", 10).await, reason, time.clone()).await;
+            want_loss(&mut node.leader("\n").await, reason, time.clone()).await;
         }
     }
 }

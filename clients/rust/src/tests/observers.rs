@@ -5,7 +5,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::lab::{Asked, Peer, millis, open, open_at, secs};
+use super::lab::{Asked, Peer, millis, open, open_serving, secs};
 use crate::{ErrorKind, wire::extension::Frame};
 
 /// Answers with a state that has one holder less than its version.
@@ -22,7 +22,7 @@ async fn answer(peer: &mut Peer, known: u64, version: u64) {
 
 #[tokio::test(start_paused = true)]
 async fn the_current_state_comes_first_and_then_only_changes() {
-    let (broker, mut node, mut peer) = open_at(3).await;
+    let (broker, mut node, mut peer) = open_serving().await;
     let mut observer = broker.observe("k");
     assert_eq!(join!(observer.next(), answer(&mut peer, 0, 1)).0.unwrap().count, 0);
     let (holders, ()) = join!(observer.next(), async {
@@ -30,7 +30,7 @@ async fn the_current_state_comes_first_and_then_only_changes() {
         peer.answer('O', "k", b'B').await;
         peer.next('O', "k").await;
         drop(peer);
-        answer(&mut node.session_at("\n", 3).await, 1, 2).await;
+        answer(&mut node.leader("\n").await, 1, 2).await;
     });
     let holder = &holders.unwrap().oldest[0];
     assert_eq!((holder.token.get(), holder.slots, &*holder.name, &*holder.note), (7, 5, "web", ":80"));
@@ -38,7 +38,7 @@ async fn the_current_state_comes_first_and_then_only_changes() {
 
 #[tokio::test(start_paused = true)]
 async fn dropped_calls_share_a_request_and_a_slow_observer_skips() {
-    let (broker, _node, mut peer) = open_at(5).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let mut observer = broker.observe("k");
     for _ in 0..10 {
         timeout(millis(10), observer.next()).await.unwrap_err();
@@ -50,18 +50,18 @@ async fn dropped_calls_share_a_request_and_a_slow_observer_skips() {
 
 #[tokio::test(start_paused = true)]
 async fn a_cut_off_observer_is_told_and_starts_again() {
-    let (broker, mut node, mut peer) = open_at(5).await;
+    let (broker, mut node, mut peer) = open_serving().await;
     let mut observer = broker.observe("k");
     let first = join!(observer.next(), answer(&mut peer, 0, 2)).0.unwrap();
     let began = Instant::now();
     assert_eq!((observer.next().await.unwrap_err().kind(), began.elapsed()), (ErrorKind::CutOff, secs(10)));
-    let (again, ()) = join!(observer.next(), async { answer(&mut node.session_at("\n", 5).await, 0, 2).await });
+    let (again, ()) = join!(observer.next(), async { answer(&mut node.leader("\n").await, 0, 2).await });
     assert_eq!(again.unwrap(), first);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_late_answer_is_ignored() {
-    let (broker, _node, mut peer) = open_at(5).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let mut observer = broker.observe("k");
     let (result, late) = join!(observer.next(), peer.next('O', "k"));
     assert_eq!(result.unwrap_err().kind(), ErrorKind::CutOff);
@@ -74,7 +74,7 @@ async fn lasting_errors_are_not_a_cut_off() {
     let (broker, _node, mut peer) = open().await;
     let mut observer = broker.observe("k");
     assert_eq!(broker.observe("a b").next().await.unwrap_err().kind(), ErrorKind::InvalidKey);
-    peer.state(5).await;
+    peer.state(true).await;
     assert_eq!(join!(observer.next(), peer.fail('O', "k", "denied")).0.unwrap_err().kind(), ErrorKind::Denied);
     assert_eq!(join!(observer.next(), broker.close()).0.unwrap_err().kind(), ErrorKind::Closed);
 }

@@ -45,6 +45,7 @@ async fn a_lost_attempt_of_the_same_call_is_not_held() {
         drop(peer);
         let mut peer = node.session("\n").await;
         let asked = peer.next('A', "k").await;
+        peer.send(b'Q', &asked, 0).await;
         peer.next('C', "k").await;
         peer.send(b'T', &asked, 0).await;
         let err = hold.await.unwrap().unwrap_err();

@@ -2,7 +2,7 @@
 
 use std::{env, process::Command};
 
-use super::lab::{Peer, open_at, secs, start};
+use super::lab::{Peer, open_serving, secs, start};
 use crate::{ErrorKind, wire::extension::Frame};
 
 const PARENT: u64 = 41;
@@ -31,7 +31,7 @@ async fn a_wait_for_the_lock_of_a_parent_is_nested() {
         (PARENT, 2, 2, false),
         (9, 1, 1, false),
     ] {
-        let (broker, _node, mut peer) = open_at(6).await;
+        let (broker, _node, mut peer) = open_serving().await;
         let tried = start(broker.hold(["k"]).slots(own_slots).try_once());
         peer.answer('A', "k", b'T').await;
         name_holder(&mut peer, holder, their_slots).await;

@@ -13,7 +13,7 @@ use tracing_subscriber::{
     registry,
 };
 
-use super::lab::{HERE, Net, open_at, secs};
+use super::lab::{HERE, Net, open_serving, secs};
 use crate::{
     Hold,
     cutoff::{shortest_gap, sparing_wait},
@@ -60,7 +60,7 @@ fn an_assumed_tick_ends_the_grace_but_not_the_wait() {
 #[tokio::test(start_paused = true)]
 async fn a_named_tick_replaces_the_assumption_and_the_wait_ends_before_it() {
     for left in [600, 7200] {
-        let (broker, node, mut peer) = open_at(6).await;
+        let (broker, node, mut peer) = open_serving().await;
         let period_end = now() + 1000 * left;
         let waiting = tokio::spawn(wait_of(broker.hold(["k"]), "@daily"));
         let asked = peer.next('A', "k").await;
@@ -75,7 +75,7 @@ async fn a_named_tick_replaces_the_assumption_and_the_wait_ends_before_it() {
 async fn the_default_lease_is_that_of_all_libraries_and_is_renewed_after_5_seconds() {
     let cases = std::fs::read("../testdata/default-leases.json").unwrap();
     for case in serde_json::from_slice::<Vec<serde_json::Value>>(&cases).unwrap() {
-        let (broker, _node, mut peer) = open_at(6).await;
+        let (broker, _node, mut peer) = open_serving().await;
         let job = match (case["schedule"].as_str(), case["period"].as_u64()) {
             (Some(schedule), _) => broker.hold(["k"]).job().schedule(schedule).zone("UTC"),
             (_, Some(period)) => broker.hold(["k"]).job().once_per(secs(period)).zone("UTC").again(),
@@ -95,7 +95,7 @@ async fn a_success_is_reported_after_a_long_outage_without_prolonging_its_cooldo
     let net = Net::default();
     let mut node = net.node(HERE);
     let broker = net.builder(&[HERE]).connect().unwrap();
-    let mut peer = node.session_at("\n", 6).await;
+    let mut peer = node.leader("\n").await;
     let work = async |_| {
         tokio::time::sleep(secs(1)).await;
         Ok::<_, ()>(())
@@ -107,7 +107,7 @@ async fn a_success_is_reported_after_a_long_outage_without_prolonging_its_cooldo
 
     tokio::time::sleep(secs(600)).await;
     let mut node = net.node(HERE);
-    let release = node.session_at("\n", 6).await.answer('R', "k", b'R').await.fields();
+    let release = node.leader("\n").await.answer('R', "k", b'R').await.fields();
     assert_eq!((release.outcome, release.cooldown), (1, 50 * 60_000));
 }
 
@@ -123,7 +123,7 @@ impl<S: Subscriber> Layer<S> for Levels {
 /// The default filter of `tracing_subscriber` drops warnings.
 #[tokio::test(start_paused = true)]
 async fn a_job_that_never_runs_is_logged_as_an_error() {
-    let (broker, _node, _peer) = open_at(6).await;
+    let (broker, _node, _peer) = open_serving().await;
     let (sender, levels) = channel();
     let _subscriber = set_default(registry().with(Levels(sender)));
     assert_eq!(broker.hold(["k"]).job().run_or_skip(async |_| Ok::<_, String>(())).await, None);

@@ -9,7 +9,7 @@ use std::{
 
 use tokio::time::Instant;
 
-use super::lab::{Peer, millis, open_at, secs, start};
+use super::lab::{Peer, millis, open_serving, secs, start};
 use crate::{Error, ErrorKind, Job, TicketBroker, WarningKind, period::Timing, wire::extension::Frame};
 
 /// Lengths, and a midnight in UTC, in milliseconds.
@@ -54,7 +54,7 @@ fn reply(kind: u8) -> Frame<'static> {
 
 #[tokio::test(start_paused = true)]
 async fn a_schedule_is_sent_with_the_name_of_its_zone() {
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let job = nightly(&broker).zone("Europe/Berlin").late_after(secs(600)).overdue(Duration::ZERO);
     let (sent, err, warnings) = exchange(&mut peer, job, reply(b'A')).await;
     assert_eq!((sent.schedule, sent.zone, sent.late_after), ("0 0 * * *", "Europe/Berlin +01:00/+02:00", 600_000));
@@ -64,7 +64,7 @@ async fn a_schedule_is_sent_with_the_name_of_its_zone() {
 
 #[tokio::test(start_paused = true)]
 async fn again_waits_although_its_period_is_over() {
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     for job in [nightly(&broker), daily(&broker)] {
         let (sent, ..) = exchange(&mut peer, at(job, 0).again(), reply(b'A')).await;
         assert_eq!((sent.start, sent.scheduled, sent.again), (MIDNIGHT, 1, 1));
@@ -73,19 +73,8 @@ async fn again_waits_although_its_period_is_over() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn below_the_level_nothing_is_sent() {
-    let (broker, _node, mut peer) = open_at(5).await;
-    for job in [nightly(&broker), daily(&broker).again()] {
-        assert_eq!(job.run(async |_| Ok::<(), ()>(())).await.unwrap_err().kind(), ErrorKind::Unsupported);
-    }
-    peer.quiet(secs(1)).await;
-    let (_, _, warnings) = exchange(&mut peer, daily(&broker).overdue(Duration::ZERO), reply(b'A')).await;
-    assert_eq!(warnings, [WarningKind::OverdueKept]);
-}
-
-#[tokio::test(start_paused = true)]
 async fn the_next_tick_ends_the_wait_and_is_not_held() {
-    let (broker, node, mut peer) = open_at(6).await;
+    let (broker, node, mut peer) = open_serving().await;
     let over = Frame { tick: MIDNIGHT, period_end: MIDNIGHT + DAY, ..reply(b'T') };
     let err = exchange(&mut peer, at(nightly(&broker), 0), over).await.1.unwrap();
     assert!(err.kind() == ErrorKind::PeriodOver && !err.is(ErrorKind::Held), "{err}");
@@ -101,7 +90,7 @@ async fn the_next_tick_ends_the_wait_and_is_not_held() {
 
 #[tokio::test(start_paused = true)]
 async fn work_does_not_start_after_an_outage_has_outlasted_its_period() {
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     // Only the clock of the timers is fake, so the test dates the call back.
     for (called_before_end, starts) in [(HOUR, false), (0, true)] {
         let end = now() - 1000;
@@ -124,7 +113,7 @@ async fn work_does_not_start_after_an_outage_has_outlasted_its_period() {
 #[tokio::test(start_paused = true)]
 async fn a_skip_has_a_doubt_unless_it_is_certainly_intended() {
     use WarningKind::{EarlyStart, LaterPeriod, OffSchedule, OtherPeriod};
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let skip = Frame { period_end: MIDNIGHT + DAY, ..reply(b'D') };
     let done = Frame { succeeded_at: MIDNIGHT + 1, succeeded_by: "web-1", succeeded_for: MIDNIGHT, ..skip };
     let tick = Frame { tick: MIDNIGHT, ..done };
@@ -149,7 +138,7 @@ async fn a_skip_has_a_doubt_unless_it_is_certainly_intended() {
 
 #[tokio::test(start_paused = true)]
 async fn misleading_settings_get_a_warning() {
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let changed = Frame { other_schedule: "@hourly", other_zone: "UTC", other_holder: "web-2", ..reply(b'A') };
     for (job, reply, want) in [
         (nightly(&broker), changed, &[][..]),
@@ -173,7 +162,7 @@ async fn only_a_schedule_follows_cron_tz() {
         let text = String::from_utf8_lossy(&output.stdout);
         return assert!(text.contains("1 passed"), "{text}");
     }
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let job = || broker.hold(["k"]).job();
     for (job, follows, want) in [
         (job().schedule("@daily"), true, &[][..]),

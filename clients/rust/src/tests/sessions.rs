@@ -85,6 +85,7 @@ async fn a_durable_single_server_says_so() {
 #[tokio::test(start_paused = true)]
 async fn a_silent_server_is_left_after_10_s() {
     let (broker, mut node, mut peer) = open().await;
+    peer.state(true).await;
     peer.probes = true;
     let began = Instant::now();
     let call = acquire(&broker, "k", 60);
@@ -105,7 +106,7 @@ async fn a_server_that_is_too_old_is_refused_until_it_is_upgraded() {
         assert!(err.is(ErrorKind::Config) && err.to_string().contains("the server is too old"), "{err}");
     }
 
-    let mut peer = node.session_at("\n", 3).await;
+    let mut peer = node.leader("\n").await;
     settle().await;
     let call = acquire(&broker, "k", 60);
     peer.answer('A', "k", b'A').await;

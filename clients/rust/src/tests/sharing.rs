@@ -1,11 +1,11 @@
 //! Slots, notes, namespaces, and the tokens that reveal deadlocks.
 
-use super::lab::{Net, acquire, open, open_at, secs, start};
+use super::lab::{Net, acquire, open_serving, secs};
 use crate::{ErrorKind, Token};
 
 #[tokio::test(start_paused = true)]
 async fn only_one_slot_is_exclusive() {
-    let (broker, _node, mut peer) = open_at(5).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let hold = || broker.hold(["k"]).note("web-1:80");
     for (hold, slots) in [(hold().slots(1), 0), (hold().slots(5), 5), (hold().shared(), 0xffff_ffff)] {
         let exclusive = tokio::spawn(hold.run(async |locks| locks[0].is_exclusive()));
@@ -16,22 +16,12 @@ async fn only_one_slot_is_exclusive() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn slots_and_notes_never_fall_back_to_a_plain_lock() {
-    for (broker, _node, mut peer) in [open().await, open_at(2).await, open_at(4).await] {
-        for hold in [start(broker.hold(["k"]).shared()), start(broker.hold(["k"]).note("n"))] {
-            peer.quiet(secs(1)).await;
-            assert_eq!(hold.await.unwrap().unwrap_err().kind(), ErrorKind::Unsupported);
-        }
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn a_waiter_names_its_newest_grants_of_the_same_servers() {
-    let (broker, _node, mut peer) = open_at(3).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let net = Net::default();
     let mut node = net.node("other:5225");
     let elsewhere = net.builder(&["other:5225"]).connect().unwrap().hold(["k"]);
-    let mut other = node.session_at("\n", 3).await;
+    let mut other = node.leader("\n").await;
     let inner = broker.hold((11..30).map(|n| n.to_string()));
     tokio::spawn(broker.hold(["10"]).run(|_| inner.run(|_| elsewhere.run(async |_| ()))));
     for n in 10..30u64 {
@@ -44,8 +34,8 @@ async fn a_waiter_names_its_newest_grants_of_the_same_servers() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn calls_without_a_claim_learn_of_a_denial() {
-    let (broker, _node, mut peer) = open_at(2).await;
+async fn every_call_learns_of_a_denial() {
+    let (broker, _node, mut peer) = open_serving().await;
     let call = acquire(&broker, "k", 5);
     peer.fail('A', "k", "denied").await;
     let token = Token::new(7).unwrap();

@@ -8,7 +8,7 @@ use tokio::{
 };
 
 use super::lab::{Asked, HERE, Net, Node, Peer, acquire, millis, secs, settle, start};
-use crate::{Error, Lock, Ticket, TicketBroker, Token, identity::Identity, wire::extension::IDENTITY_LEVEL};
+use crate::{Error, Lock, Ticket, TicketBroker, Token, identity::Identity};
 
 const OURS: Option<Identity> = Some(Identity { origin: 1, life: 1, generation: 1 });
 const RESTORED: Option<Identity> = Some(Identity { origin: 1, life: 2, generation: 2 });
@@ -30,7 +30,7 @@ async fn serve(mut node: Node, ready: &'static str, delay: Duration) {
 
 async fn answer_late(mut peer: Peer, ready: &str, delay: Duration) {
     peer.greet(ready).await;
-    peer.announce(IDENTITY_LEVEL, OURS).await;
+    peer.announce(true, OURS).await;
     let mut owed: Vec<(Instant, Asked)> = Vec::new();
     loop {
         let due = owed.first().map_or_else(Instant::now, |(due, _)| *due);
@@ -76,13 +76,13 @@ async fn two_nodes() -> (TicketBroker, Peer, Peer) {
     let (mut a, mut b) = (net.node("a:1"), net.node("b:1"));
     let broker = net.builder(&["a:1", "b:1"]).connect().unwrap();
     let (mut old, mut next) = (a.session("La:1\n").await, b.session("La:1\n").await);
-    old.announce(IDENTITY_LEVEL, OURS).await;
-    next.announce(0, OURS).await;
+    old.announce(true, OURS).await;
+    next.announce(false, OURS).await;
     (broker, old, next)
 }
 
 async fn take_over(next: &mut Peer, identity: Option<Identity>) {
-    next.announce(IDENTITY_LEVEL, identity).await;
+    next.announce(true, identity).await;
     next.raw(b"Lb:1\n").await;
 }
 
@@ -191,10 +191,10 @@ async fn a_slow_leader_that_freezes_is_left_as_soon_as_a_fast_one() {
         start(broker.hold(["k"]));
         let mut sessions = Vec::new();
         for _ in 0..3 {
-            sessions.push(node.session_at("La:1\n", 3).await);
+            sessions.push(node.leader("La:1\n").await);
         }
         let froze = Instant::now();
-        node.session_at("Lb:1\n", 3).await.next('A', "k").await;
+        node.leader("Lb:1\n").await.next('A', "k").await;
         assert!((millis(500)..millis(700)).contains(&froze.elapsed()), "{:?}", froze.elapsed());
     }
 }
@@ -207,7 +207,7 @@ async fn patience_delays_no_overdue_renewal() {
         let broker = net.builder(&[HERE]).connect().unwrap();
         let hold = tokio::spawn(broker.hold(["k"]).lease(secs(6)).run(async |_| sleep(secs(20)).await));
         let mut dead = node.session(ready).await;
-        dead.announce(IDENTITY_LEVEL, OURS).await;
+        dead.announce(true, OURS).await;
         dead.answer('A', "k", b'A').await;
         dead.next('K', "k").await;
         broker.cluster().patience.note_answer(secs(5));
@@ -224,7 +224,7 @@ async fn sessions_that_wait_for_late_answers_do_not_pile_up() {
         let mut node = net.node(HERE);
         let broker = net.builder(&[HERE]).connect().unwrap();
         let mut first = node.session(ready).await;
-        first.announce(IDENTITY_LEVEL, OURS).await;
+        first.announce(true, OURS).await;
         for lease in [1, 3, 15, 60] {
             let key = format!("k{lease}");
             tokio::spawn(broker.hold([&key]).lease(secs(lease)).run(async |_| sleep(secs(90)).await));

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::lab::{acquire, open_at, secs};
+use super::lab::{acquire, open_serving, secs};
 use crate::{Hold, TicketBroker, builder::service_name};
 
 #[tokio::test(start_paused = true)]
 async fn the_renewal_of_a_ticket_names_the_line_of_its_acquire() {
-    let (broker, _node, mut peer) = open_at(10).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let (acquire, line) = (broker.acquire("k", secs(1), secs(30), Duration::ZERO), line!());
     let (ticket, _) = tokio::join!(acquire, peer.answer('A', "k", b'A'));
     let ticket = ticket.unwrap();
@@ -20,7 +20,7 @@ async fn the_renewal_of_a_ticket_names_the_line_of_its_acquire() {
 
 #[tokio::test(start_paused = true)]
 async fn only_an_err_marks_the_release() {
-    let (broker, _node, mut peer) = open_at(10).await;
+    let (broker, _node, mut peer) = open_serving().await;
     for result in [Ok(()), Err(())] {
         tokio::spawn(broker.hold(["k"]).run_with_cooldown(Duration::ZERO, async move |_| result));
         peer.answer('A', "k", b'A').await;
@@ -35,7 +35,7 @@ async fn a_wrapper_with_track_caller_names_its_caller() {
         broker.hold(["k"])
     }
 
-    let (broker, _node, mut peer) = open_at(10).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let (hold, line) = (wrapper(&broker), line!());
     tokio::spawn(hold.run(async |_| sleep(secs(60)).await));
     peer.answer('A', "k", b'A').await;
@@ -44,7 +44,7 @@ async fn a_wrapper_with_track_caller_names_its_caller() {
 
 #[tokio::test(start_paused = true)]
 async fn only_an_expired_ticket_was_given_up_and_its_work_ends_with_the_drop() {
-    let (broker, _node, mut peer) = open_at(10).await;
+    let (broker, _node, mut peer) = open_serving().await;
     for (work, said) in [(secs(1), (0, 0)), (secs(40), (1, 1))] {
         let acquired = acquire(&broker, "k", 5);
         peer.answer('A', "k", b'A').await;

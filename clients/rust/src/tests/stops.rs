@@ -2,15 +2,14 @@
 
 use std::{
     future::pending,
-    sync::{Arc, Mutex},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use tokio::time::{Instant, sleep};
 
-use super::lab::{Asked, Peer, open_at, secs, settle, start};
+use super::lab::{Asked, Peer, open_serving, secs, settle, start};
 use crate::{
-    ErrorKind, Job, Lock, Warning, WarningKind, testing,
+    ErrorKind, Job, Lock, testing,
     wire::extension::{Frame, Outcome},
 };
 
@@ -21,7 +20,7 @@ async fn ask_to_stop(peer: &mut Peer, asked: &Asked) {
 
 #[tokio::test(start_paused = true)]
 async fn a_renewal_with_a_stop_drops_the_work_and_reports_an_interruption() {
-    let (broker, _node, mut peer) = open_at(7).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let hold = tokio::spawn(broker.hold(["k"]).stoppable(secs(0)).run(|_| pending::<()>()));
     assert_eq!(peer.answer('A', "k", b'A').await.fields().stoppable, 1);
     let renewal = peer.next('K', "k").await;
@@ -36,14 +35,14 @@ async fn a_renewal_with_a_stop_drops_the_work_and_reports_an_interruption() {
 
 #[tokio::test(start_paused = true)]
 async fn a_hold_cannot_be_asked_by_default_because_its_tasks_would_outlive_the_lock() {
-    let (broker, _node, mut peer) = open_at(7).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let _hold = tokio::spawn(broker.hold(["k"]).run(|_| pending::<()>()));
     assert_eq!(peer.answer('A', "k", b'A').await.fields().stoppable, 0);
 }
 
 #[tokio::test(start_paused = true)]
 async fn work_does_not_start_under_a_grant_that_is_already_stopped() {
-    let (broker, _node, mut peer) = open_at(7).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let hold = tokio::spawn(broker.hold(["k"]).stoppable(secs(0)).run(async |_| unreachable!("the work has started")));
     let acquire = peer.next('A', "k").await;
     ask_to_stop(&mut peer, &acquire).await;
@@ -103,7 +102,7 @@ async fn a_pause_skips_jobs_and_holds_other_calls_back() {
 
 #[tokio::test(start_paused = true)]
 async fn the_error_of_a_pause_says_who_why_and_until_when() {
-    let (broker, _node, mut peer) = open_at(7).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let hold = start(broker.hold(["k"]).try_once());
     let asked = peer.next('A', "k").await;
     peer.frame(Frame { paused_until: 86_400_000, by: "alice", reason: "migration", ..asked.reply(b'T') }).await;
@@ -114,14 +113,11 @@ async fn the_error_of_a_pause_says_who_why_and_until_when() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_error_is_sent_only_on_request_and_ignored_options_are_reported() {
+async fn the_error_is_sent_only_on_request() {
     let end = "x".repeat(4096);
-    for (level, keeps_output, output) in [(7, true, &*end), (7, false, ""), (6, true, "")] {
-        let (broker, _node, mut peer) = open_at(level).await;
-        let warnings = Arc::new(Mutex::new(Vec::new()));
-        let seen = warnings.clone();
-        let on_warning = move |warning: &Warning| seen.lock().unwrap().push(warning.kind());
-        let job = broker.hold(["k"]).job().warn_after(secs(90)).alert_after(3).on_warning(on_warning);
+    for (keeps_output, output) in [(true, &*end), (false, "")] {
+        let (broker, _node, mut peer) = open_serving().await;
+        let job = broker.hold(["k"]).job().warn_after(secs(90)).alert_after(3);
         let text = format!("start{end}");
         let work = async move |_| Err::<(), String>(text);
         let run = if keeps_output { tokio::spawn(job.run_keeping_output(work)) } else { tokio::spawn(job.run(work)) };
@@ -130,7 +126,6 @@ async fn the_error_is_sent_only_on_request_and_ignored_options_are_reported() {
         assert_eq!((acquire.job, acquire.warn_after, acquire.alert_after), (1, 90_000, 3));
         assert_eq!(peer.answer('R', "k", b'R').await.fields().output, output.as_bytes());
         run.await.unwrap().unwrap().unwrap_err();
-        assert_eq!(warnings.lock().unwrap().contains(&WarningKind::IgnoredOption), level == 6);
     }
 }
 

@@ -82,7 +82,7 @@ async fn a_renewal_counts_from_the_moment_before_it_was_sent() {
     sleep(secs(5)).await;
     let server = async {
         let asked = peer.next('K', "k").await;
-        assert_eq!((asked.token, asked.lease), (7, 100));
+        assert_eq!((asked.token, asked.fields().lease), (7, 100_000));
         sleep(secs(2)).await;
         peer.send(b'K', &asked, 7).await;
     };

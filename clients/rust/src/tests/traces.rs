@@ -8,7 +8,7 @@ use tracing::Instrument;
 use tracing_opentelemetry::OpenTelemetrySpanExt;
 use tracing_subscriber::layer::SubscriberExt;
 
-use super::lab::{HERE, Net, Peer, open_at, start};
+use super::lab::{HERE, Net, Peer, open_serving, start};
 
 fn incoming_request() -> Context {
     let state = TraceState::from_key_value([("vendor", "a")]).unwrap();
@@ -27,7 +27,7 @@ async fn expect_trace(peer: &mut Peer) {
 
 #[tokio::test(start_paused = true)]
 async fn requests_join_the_current_context_without_any_setup() {
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     tokio::spawn(broker.hold(["k"]).run(async |_| ()).with_context(incoming_request()));
     expect_trace(&mut peer).await;
 
@@ -40,7 +40,7 @@ async fn requests_join_the_current_span_of_tracing() {
     // The default tracer of the layer records nothing, and its spans have the IDs of their parents.
     let _subscriber =
         tracing::subscriber::set_default(tracing_subscriber::registry().with(tracing_opentelemetry::layer()));
-    let (broker, _node, mut peer) = open_at(6).await;
+    let (broker, _node, mut peer) = open_serving().await;
     let span = tracing::info_span!("import");
     span.set_parent(incoming_request()).unwrap();
     tokio::spawn(broker.hold(["k"]).run(async |_| ()).instrument(span));
@@ -55,7 +55,7 @@ async fn a_trace_state_is_sent_only_if_the_protocol_can_carry_it() {
         let parent = || Some("00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01".into());
         let builder = net.builder(&[HERE]).trace_parent_fn(parent).trace_state_fn(move || Some(state.clone()));
         start(builder.connect().unwrap().hold(["k"]));
-        let fields = node.session_at("\n", 7).await.next('A', "k").await.fields();
+        let fields = node.leader("\n").await.next('A', "k").await.fields();
         assert_eq!((fields.trace.is_some(), fields.trace_state), (true, want));
     }
 }

@@ -6,17 +6,8 @@ use super::{Reply, is_key};
 
 /// The name of the `I` that asks for the extension.
 pub(crate) const HELLO: &str = "\0ticketing extension";
-/// The feature level of claims, cooldowns and minimums.
-pub(crate) const CLAIM_LEVEL: u64 = 3;
-/// The feature levels of job records, and of slots and notes.
-pub(crate) const JOB_LEVEL: u64 = 4;
-pub(crate) const SLOTS_LEVEL: u64 = 5;
-/// The feature level of schedules, repeated runs, and the outcome `Interrupted`.
-pub(crate) const SCHEDULE_LEVEL: u64 = 6;
-/// The feature level of stops, pauses, `warn_after`, `alert_after` and `output`.
-pub(crate) const PAUSE_LEVEL: u64 = 7;
-/// The feature level of identities, and of the code `lost`.
-pub(crate) const IDENTITY_LEVEL: u64 = 8;
+/// The lowest feature level that this library supports.
+pub(crate) const BASE_LEVEL: u64 = 11;
 pub(crate) const MAX_WARN_AFTER: Duration = Duration::from_hours(365 * 24);
 pub(crate) const MAX_ALERT_AFTER: u32 = 1000;
 /// The longest output and the longest `tracestate` in bytes.
@@ -45,7 +36,6 @@ pub(crate) enum Outcome {
     Unreported = 0,
     Succeeded = 1,
     Failed = 2,
-    Signalled = 3,
     Interrupted = 6,
 }
 

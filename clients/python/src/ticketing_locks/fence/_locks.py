@@ -49,8 +49,7 @@ def accept(locks: Sequence[Grant], allow_in_memory: bool) -> list[Grant]:
         if not lock.durable and not allow_in_memory:
             raise ValueError(
                 f"cannot fence {lock.key!r}: after a restart, the server could grant a lock that is still in use; "
-                "start it without --in-memory (version 0.10.0 needs --data-dir), "
-                "or pass allow_in_memory=True to accept the risk"
+                "start it without --in-memory, or pass allow_in_memory=True to accept the risk"
             )
     by_key = {lock.key: lock for lock in locks}
     for lock in locks:

@@ -208,7 +208,6 @@ final class Acquisition {
                 throw waitTooShort(key, answer.code(), acquired);
             }
             answer.text("warning").ifPresent(text -> warn("job \"" + key + "\": " + text));
-            answer.text("ignored").ifPresent(text -> warn("job \"" + key + "\": " + text));
             switch (answer.code()) {
                 case Answer.OK -> {
                     checkInTime(key, "the grant came too late", null);

@@ -220,7 +220,7 @@ record Answer(Kind kind, String code, String message, int status, JsonObject bod
         return hasFailed && kind != Kind.MISMATCH && !flag(TURNED_AWAY);
     }
 
-    /** Reports whether only a leader gives this answer. If it has no identity, its cluster has none. */
+    /** Reports whether only a leader gives this answer. If it has no identity, the server has none. */
     boolean isDecision() {
         return kind == Kind.SERVER && DECISIONS.contains(code);
     }

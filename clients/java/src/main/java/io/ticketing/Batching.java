@@ -3,7 +3,7 @@ package io.ticketing;
 import java.time.Duration;
 import java.util.Set;
 
-/** Decides whether a client's acquires or releases may share a request, which an older server or a proxy can refuse. */
+/** Decides whether a client's acquires or releases may share a request, which a proxy can refuse. */
 final class Batching {
     /** The most keys of one call that share a request. If its answer is lost, each acquire needs a cancel. */
     static final int MAX_KEYS = 256;

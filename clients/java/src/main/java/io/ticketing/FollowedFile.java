@@ -141,17 +141,6 @@ final class FollowedFile {
         return listed.contains(address);
     }
 
-    synchronized boolean hasCaInUse(Version version) {
-        return !version.content().ca().isEmpty() && version.content().ca().equals(inUse.content().ca());
-    }
-
-    /** Returns an endpoint for a URL in use, for the requests of a check. */
-    synchronized Endpoint endpointToCheck(String url) {
-        Address address = byAddress.keySet().stream().filter(each -> each.toString().equals(url)).findFirst()
-                .orElseThrow();
-        return HttpEndpoint.toCheck(address, byAddress.get(address));
-    }
-
     /** Takes note that a URL has passed its check with the credentials of a version, unless the file has changed. */
     synchronized void admit(Version version, Address address) {
         if (version == newest) {

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 record Identity(String origin, String life, BigInteger generation) {
     static final String HEADER = "Ticketing-Identity";
     static final String AGE_HEADER = "Ticketing-Age-Ms";
-    /** That of a server in memory, or of a cluster below feature level 8. */
+    /** That of a server in memory. */
     static final Identity NONE = new Identity("", "", BigInteger.ZERO);
 
     private static final Pattern FORMAT = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})-([0-9]{1,20})");

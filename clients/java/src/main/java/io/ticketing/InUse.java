@@ -6,20 +6,19 @@ package io.ticketing;
  * @param identity the followed one
  * @param serves the followed identity serves now
  */
-record InUse(Identity identity, boolean isCluster, boolean serves) {
+record InUse(Identity identity, boolean serves) {
     /**
      * What a URL in a replaced client file has shown.
      *
      * @param isListed the client uses this URL already
-     * @param sameCa the file has a CA, and it is the one in use
      */
-    record Newcomer(Identity identity, boolean isSingle, boolean isListed, boolean sameCa) {
+    record Newcomer(Identity identity, boolean isSingle, boolean isListed) {
     }
 
     /** Returns why the client must not take a URL from a replaced file, or "" if it may. */
     String objection(Newcomer shown) {
         if (identity.isNone()) {
-            return objectionWithoutIdentity(shown);
+            return shown.isListed() ? "" : "this client has seen no identity to compare it with";
         }
 
         boolean isSame = shown.identity().equals(identity) || shown.identity().movedFrom(identity);
@@ -36,18 +35,5 @@ record InUse(Identity identity, boolean isCluster, boolean serves) {
         }
         // A backup that was restored for a test has the same origin.
         return serves ? "it has a copy of the data, and the cluster in use still serves" : "";
-    }
-
-    private String objectionWithoutIdentity(Newcomer shown) {
-        if (shown.isListed()) {
-            return "";
-        }
-        if (!shown.identity().isNone()) {
-            return "it has the identity " + shown.identity() + ", but this client has seen none";
-        }
-        if (!shown.sameCa()) {
-            return "without an identity, only an unchanged CA shows that it is the same cluster";
-        }
-        return shown.isSingle() || !isCluster ? "a single server shares its locks with no other server" : "";
     }
 }

@@ -324,7 +324,7 @@ public final class LockRequest {
 
     /**
      * Sets an action to call if the request gives up because the lock stays held. It gets the holder's name and age.
-     * It isn't called during a cooldown or a pause, between two holders, or if the server's version is 0.10.0.
+     * It isn't called during a cooldown or a pause, or between two holders.
      */
     public LockRequest onHeld(Consumer<Blocker> action) {
         onHeld = Objects.requireNonNull(action);

@@ -110,8 +110,7 @@ final class Vetting {
 
         // The token is sent only to a server that can pass.
         Identity followed = scout.followed();
-        boolean sameCa = file.hasCaInUse(current.version);
-        boolean isRelated = ready.identity().origin().equals(followed.origin()) && (sameCa || !followed.isNone());
+        boolean isRelated = !followed.isNone() && ready.identity().origin().equals(followed.origin());
         boolean isSingle = false;
         if (isRelated) {
             Answer kind = askKind(endpoint);
@@ -120,10 +119,10 @@ final class Vetting {
                 return kind.code() + ": " + kind.message();
             }
         }
-        Newcomer shown = new Newcomer(ready.identity(), isSingle, file.isListed(url), sameCa);
+        Newcomer shown = new Newcomer(ready.identity(), isSingle, file.isListed(url));
 
         // The servers in use may be silent, so they are asked only if their answer matters.
-        InUse assumed = new InUse(followed, false, true);
+        InUse assumed = new InUse(followed, true);
         InUse inUse = assumed.objection(shown).isEmpty() ? assumed : askOwn();
         String objection = inUse.objection(shown);
         if (objection.isEmpty()) {
@@ -136,10 +135,7 @@ final class Vetting {
 
     private InUse askOwn() throws InterruptedException {
         List<String> serving = scout.findFollowed();
-        Identity followed = scout.followed();
-        boolean mayBeSingle = !serving.isEmpty() && followed.isNone();
-        boolean isSingle = mayBeSingle && askKind(file.endpointToCheck(serving.get(0))).is(Answer.NOT_CLUSTER);
-        return new InUse(followed, !isSingle, !serving.isEmpty());
+        return new InUse(scout.followed(), !serving.isEmpty());
     }
 
     /** Sends a request without a key, which a single server rejects for its header, and a cluster for its body. */

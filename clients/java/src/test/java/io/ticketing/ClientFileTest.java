@@ -146,9 +146,8 @@ class ClientFileTest {
     void onlyTheClusterInUseGivesNewUrls() throws IOException {
         String cases = Files.readString(Path.of("../testdata/newcomers.json"));
         for (JsonObject each : GSON.fromJson(cases, JsonObject[].class)) {
-            var inUse = new InUse(identity(each, "followed"), each.has("cluster"), each.has("serves"));
-            var shown = new InUse.Newcomer(identity(each, "shown"), each.has("single"), each.has("listed"),
-                    each.has("same_ca"));
+            var inUse = new InUse(identity(each, "followed"), each.has("serves"));
+            var shown = new InUse.Newcomer(identity(each, "shown"), each.has("single"), each.has("listed"));
             assertThat(inUse.objection(shown).isEmpty()).as(each.get("name").getAsString())
                     .isEqualTo(each.has("taken"));
         }

@@ -274,7 +274,7 @@ class IdentityTest {
         become(first, "A1");
         one.hold(key).close();
         first.once.put("acquire", (exchange, status, body) -> {
-            exchange.getResponseHeaders().remove(Identity.HEADER); // it was granted just before "upgrade finalize"
+            exchange.getResponseHeaders().remove(Identity.HEADER); // as from a server in memory
             Proxy.pass(exchange, status, body);
         });
         one.hold(key).close();

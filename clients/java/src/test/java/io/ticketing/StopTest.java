@@ -201,19 +201,6 @@ class StopTest {
     }
 
     @Test
-    void optionsThatTheServerIgnoresAreLogged() throws Exception {
-        Endpoint belowLevel7 = (operation, json, trace, required) -> Exchange.inThread(() -> {
-            Deadline sent = Deadline.now();
-            var response = Server.post(operation, json);
-            JsonObject body = JsonParser.parseString(response.body()).getAsJsonObject();
-            body.addProperty("ignored", "warn_after has no effect");
-            return Answer.parse(operation, response.statusCode(), body.toString(), sent);
-        });
-        Locks.builder().build(List.of(belowLevel7)).request(key).warnAfter(ofHours(1)).run(Lock::check);
-        assertThat(Checks.logged(key)).singleElement().asString().contains("warn_after has no effect");
-    }
-
-    @Test
     void shedLockJobIsStoppedAndPaused() throws Throwable {
         LockingTaskExecutor executor = new TicketingLockProvider(locks).withOutput().withStoppable(key)
                 .withWarnAfter(key, ofMinutes(5)).withAlertAfter(key, 2).executor();

@@ -186,8 +186,7 @@ public final class Fence {
         if (!lock.durable() && !singleProcess) {
             throw FenceException.refused(ticket + ": the lock server keeps its locks only in memory, so after a "
                     + "restart it could grant a lock that is still in use: "
-                    + "start it without --in-memory (version 0.10.0 needs --data-dir), "
-                    + "or call allowingSingleProcess to accept the risk");
+                    + "start it without --in-memory, or call allowingSingleProcess to accept the risk");
         }
         return ticket;
     }
